@@ -16,7 +16,7 @@ include(cmake/folder.cmake)
 
 # Level by level, as in docs/architecture.md: an arrow goes only downward.
 firn_folder(p2p/base PkgConfig::uv Threads::Threads)
-firn_folder(p2p/crypto firn_base PkgConfig::sodium PkgConfig::gnutls)
+firn_folder(p2p/crypto firn_base PkgConfig::sodium Decaf::decaf PkgConfig::gnutls)
 firn_folder(p2p/limits firn_crypto)
 firn_folder(p2p/store firn_crypto PkgConfig::sqlite)
 firn_folder(p2p/quic firn_crypto PkgConfig::uv PkgConfig::ngtcp2 PkgConfig::gnutls)

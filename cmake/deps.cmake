@@ -8,6 +8,15 @@ pkg_check_modules(sqlite REQUIRED IMPORTED_TARGET sqlite3>=3.40)
 pkg_check_modules(ngtcp2 REQUIRED IMPORTED_TARGET libngtcp2>=1.11 libngtcp2_crypto_gnutls>=1.11)
 pkg_check_modules(avahi REQUIRED IMPORTED_TARGET avahi-client>=0.8)
 pkg_check_modules(cares REQUIRED IMPORTED_TARGET libcares>=1.18)
+
+# libdecaf has no file for pkg-config. The variables are named as if it had one.
+find_path(decaf_INCLUDE_DIRS decaf/ed255.h PATH_SUFFIXES decaf REQUIRED)
+find_library(decaf_LINK_LIBRARIES decaf REQUIRED)
+set(decaf_LIBRARIES decaf)
+add_library(Decaf::decaf INTERFACE IMPORTED)
+target_include_directories(Decaf::decaf INTERFACE ${decaf_INCLUDE_DIRS})
+target_link_libraries(Decaf::decaf INTERFACE ${decaf_LINK_LIBRARIES})
+
 if(FIRN_PROGRAMS)
   pkg_check_modules(raft REQUIRED IMPORTED_TARGET raft>=0.22.1)
   pkg_check_modules(yaml REQUIRED IMPORTED_TARGET yaml-0.1>=0.2)

@@ -16,6 +16,8 @@ target_compile_definitions(firn_test_lib PUBLIC
 set(threaded base store discovery documents server_api lib)
 # Tests of these folders that have one thread and much to compute.
 set(unthreaded unit/documents/recon unit/documents/recon_model)
+# Tests of other folders that run threads.
+set(also_threaded unit/crypto/verifier)
 
 set(long_computing sim/peers/many sim/transfers/swarm_many sim/gossip/swarm
   sim/gossip/idle
@@ -56,8 +58,8 @@ function(firn_test kind folder file)
   endif()
   set(labels ${kind})
   # That calls fail changes nothing about who runs beside whom.
-  if(folder IN_LIST threaded AND NOT name IN_LIST unthreaded
-      AND NOT kind STREQUAL "fault")
+  if((folder IN_LIST threaded OR name IN_LIST also_threaded)
+      AND NOT name IN_LIST unthreaded AND NOT kind STREQUAL "fault")
     list(APPEND labels tsan)
     add_dependencies(tests_threaded ${target})
   endif()

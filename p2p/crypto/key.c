@@ -53,20 +53,6 @@ enum err key_verify(const struct node_id *id, const void *msg, size_t len,
     return ERR_OK;
 }
 
-/* Signing again is faster than checking. The comparison takes the same time for
- * all signatures: otherwise a forger could find a right one byte by byte. */
-bool key_made(const struct key *k, const void *msg, size_t len,
-              const uint8_t sig[static KEY_SIG_LEN])
-{
-    uint8_t again[KEY_SIG_LEN];
-    bool is_same;
-
-    key_sign(k, msg, len, again);
-    is_same = sodium_memcmp(again, sig, sizeof again) == 0;
-    sodium_memzero(again, sizeof again);
-    return is_same || key_verify(&k->id, msg, len, sig) == ERR_OK;
-}
-
 void key_to_pkcs8(const struct key *k, uint8_t out[static KEY_PKCS8_LEN])
 {
     /* RFC 8410 section 7: version 0, id-Ed25519, the seed as an octet string

@@ -10,7 +10,6 @@
  * which is safe from any thread. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -40,11 +39,6 @@ void key_sign(const struct key *k, const void *msg, size_t len,
 ERR_RESULT enum err key_verify(const struct node_id *id, const void *msg,
                                size_t len,
                                const uint8_t sig[static KEY_SIG_LEN]);
-
-/* Is `sig` by `k` over these bytes? The same result as that of key_verify(), in a
- * third of the time if `sig` was made as RFC 8032 describes. */
-bool key_made(const struct key *k, const void *msg, size_t len,
-              const uint8_t sig[static KEY_SIG_LEN]);
 
 /* The DER PKCS#8 form that TLS libraries load. Secret: wipe it after use. */
 #define KEY_PKCS8_LEN 48

@@ -166,11 +166,6 @@ void doc_set_key(struct doc *doc, const struct key *key)
     doc->may_write = true;
 }
 
-const struct key *doc_get_key(const struct doc *doc)
-{
-    return doc->may_write ? &doc->key : NULL;
-}
-
 static void add_known(struct doc *doc)
 {
     struct node_addr at;

@@ -85,8 +85,6 @@ void doc_close(struct doc *doc);
 
 /* It may be written from now on. */
 void doc_set_key(struct doc *doc, const struct key *key);
-/* Borrowed as long as `doc` is held. NULL: this node may only read. */
-const struct key *doc_get_key(const struct doc *doc);
 
 /* ---- documents.c: the table --------------------------------------------*/
 

@@ -120,10 +120,12 @@ void entry_proofs_init(struct entry_proofs *p)
 {
     pthread_mutex_init(&p->lock, NULL);
     p->at = calloc(PROOFS, sizeof *p->at);
+    verifier_init(&p->verifier);
 }
 
 void entry_proofs_clear(struct entry_proofs *p)
 {
+    verifier_clear(&p->verifier);
     free(p->at);
     pthread_mutex_destroy(&p->lock);
 }
@@ -160,33 +162,25 @@ static void hash_proof(struct entry_text *t, size_t len,
     hash_bytes(t->ptr, len + SIGS, out);
 }
 
-static bool is_signed_by_doc(const struct entry_text *t, size_t len,
-                             const struct doc_entry *e,
-                             const struct entry_rules *r)
-{
-    if (r->doc_key != NULL)
-        return key_made(r->doc_key, t->ptr, len, e->doc_sig);
-    return key_verify(&r->doc, t->ptr, len, e->doc_sig) == ERR_OK;
-}
-
 static bool is_signed(struct entry_text *t, const struct doc_entry *e,
                       const struct entry_rules *r)
 {
-    struct entry_proofs *proofs = r->proofs;
+    struct entry_proofs *p = r->proofs;
     size_t len = text_signed(t, e);
-    bool has_proofs = proofs != NULL && proofs->at != NULL;
+    struct verifier *v;
     struct hash h;
 
-    if (has_proofs) {
-        hash_proof(t, len, e, &h);
-        if (is_proven(proofs, &h))
-            return true;
-    }
-    if (!is_signed_by_doc(t, len, e, r) ||
-        key_verify(&e->author, t->ptr, len, e->author_sig) != ERR_OK)
+    if (p == NULL || p->at == NULL)
+        return key_verify(&r->doc, t->ptr, len, e->doc_sig) == ERR_OK &&
+               key_verify(&e->author, t->ptr, len, e->author_sig) == ERR_OK;
+    hash_proof(t, len, e, &h);
+    if (is_proven(p, &h))
+        return true;
+    v = &p->verifier;
+    if (verifier_check(v, &r->doc, t->ptr, len, e->doc_sig) != ERR_OK ||
+        verifier_check(v, &e->author, t->ptr, len, e->author_sig) != ERR_OK)
         return false;
-    if (has_proofs)
-        note_proof(proofs, &h);
+    note_proof(p, &h);
     return true;
 }
 

@@ -19,6 +19,7 @@
 #include "base/err.h"
 #include "crypto/id.h"
 #include "crypto/key.h"
+#include "crypto/verifier.h"
 #include "store/doc.h"
 
 /* Document and author, which precede the key in an identifier. */
@@ -56,7 +57,8 @@ const char *entry_fault_text(enum entry_fault f);
  * is signed, both keys and both signatures. */
 struct entry_proofs {
     pthread_mutex_t lock;
-    struct hash *at; /* by their first bytes; NULL: no memory */
+    struct hash *at;          /* by their first bytes; NULL: no memory */
+    struct verifier verifier; /* checks all other entries */
 };
 void entry_proofs_init(struct entry_proofs *p);
 void entry_proofs_clear(struct entry_proofs *p);
@@ -66,8 +68,6 @@ struct entry_rules {
     uint64_t now_us;             /* wall clock, since 1970 */
     uint64_t max_drift_us;       /* an entry may be so far ahead */
     struct entry_proofs *proofs; /* NULL: check all signatures */
-    const struct key *doc_key;   /* of `doc`, which makes checks faster; NULL:
-                                    not known */
 };
 
 /* Check an entry that names the document `doc` against the rules, and set its

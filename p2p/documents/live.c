@@ -634,8 +634,7 @@ static void start_batch(struct doc *doc)
     b->rules = (struct entry_rules){.doc = doc->row.id,
                                     .now_us = docs_now_us(doc->docs),
                                     .max_drift_us = WRITE_DRIFT_MAX_US,
-                                    .proofs = &doc->docs->proofs,
-                                    .doc_key = doc_get_key(doc)};
+                                    .proofs = &doc->docs->proofs};
     b->latest_us = writer_is_renewed(doc)
                        ? b->rules.now_us + b->rules.max_drift_us
                        : UINT64_MAX;

@@ -86,9 +86,6 @@ struct session_ops {
     /* May entries here that are too far in the future give way to older ones?
      * NULL: no. */
     bool (*yields)(void *arg);
-    /* The key of the document, which must stay until `ended`. NULL, also as a
-     * result: not known. */
-    const struct key *(*doc_key)(void *arg);
 };
 
 struct session_config {

@@ -382,12 +382,10 @@ void session_submit(struct session *s, bool must)
         return;
     }
     p->state = PARCEL_CHECKING;
-    p->rules = (struct entry_rules){
-        .doc = s->doc_id,
-        .now_us = now_us(s),
-        .max_drift_us = s->cfg.max_drift_us,
-        .proofs = s->cfg.proofs,
-        .doc_key = ops->doc_key != NULL ? ops->doc_key(s->cfg.arg) : NULL};
+    p->rules = (struct entry_rules){.doc = s->doc_id,
+                                    .now_us = now_us(s),
+                                    .max_drift_us = s->cfg.max_drift_us,
+                                    .proofs = s->cfg.proofs};
     p->latest_us = ops->yields != NULL && ops->yields(s->cfg.arg)
                        ? p->rules.now_us + p->rules.max_drift_us
                        : UINT64_MAX;

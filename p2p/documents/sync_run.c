@@ -151,17 +151,11 @@ static bool on_yields(void *arg)
     return writer_is_renewed(((const struct sync_run *)arg)->partner->doc);
 }
 
-static const struct key *on_doc_key(void *arg)
-{
-    return doc_get_key(((const struct sync_run *)arg)->partner->doc);
-}
-
 static const struct session_ops run_ops = {.asked = on_asked,
                                            .stored = on_stored,
                                            .ended = on_ended,
                                            .now_us = on_clock,
-                                           .yields = on_yields,
-                                           .doc_key = on_doc_key};
+                                           .yields = on_yields};
 
 static void configure(struct sync_run *run, struct session_config *cfg)
 {

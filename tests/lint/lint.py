@@ -57,6 +57,7 @@ FOREIGN = [
     ("uv.h", r"p2p/base/|p2p/quic/udp|p2p/discovery/"),
     ("raft", r"p2p/cluster/"),
     ("sodium", r"p2p/(crypto|quic)/"),
+    ("decaf", r"p2p/crypto/"),
     ("gnutls/", r"(p2p/(crypto|quic)|server/(api|tunnels))/"),
     ("ngtcp2/", r"p2p/quic/"),
     ("sqlite3.h", r"p2p/store/"),

@@ -60,48 +60,6 @@ TEST(key, a_signature_is_good_for_these_bytes_and_this_key_only)
     CHECK_ERR(key_verify(&a.id, "firn", 4, sig), ERR_AUTH);
 }
 
-/* Sign with a random nonce, where RFC 8032 derives one from the message. */
-static void sign_at_random(const struct key *k, const char *text,
-                           uint8_t sig[static KEY_SIG_LEN])
-{
-    uint8_t r[32], a[64], h[64];
-    crypto_hash_sha512_state st;
-
-    crypto_hash_sha512(a, k->secret, KEY_SEED_LEN);
-    a[0] &= 248;
-    a[31] = (a[31] & 63) | 64;
-    crypto_core_ed25519_scalar_random(r);
-    CHECK(crypto_scalarmult_ed25519_base_noclamp(sig, r) == 0);
-    crypto_hash_sha512_init(&st);
-    crypto_hash_sha512_update(&st, sig, 32);
-    crypto_hash_sha512_update(&st, k->id.b, NODE_ID_LEN);
-    crypto_hash_sha512_update(&st, (const uint8_t *)text, strlen(text));
-    crypto_hash_sha512_final(&st, h);
-    crypto_core_ed25519_scalar_reduce(h, h);
-    crypto_core_ed25519_scalar_mul(h, h, a);
-    crypto_core_ed25519_scalar_add(sig + 32, h, r);
-}
-
-TEST(key, who_has_the_key_finds_the_same_signatures_right)
-{
-    uint8_t sig[2][KEY_SIG_LEN];
-    struct key a, b;
-
-    key_generate(&a);
-    key_generate(&b);
-    key_sign(&a, "firn", 4, sig[0]);
-    sign_at_random(&a, "firn", sig[1]);
-    CHECK(memcmp(sig[0], sig[1], KEY_SIG_LEN) != 0);
-    for (int i = 0; i < 2; i++) {
-        CHECK_OK(key_verify(&a.id, "firn", 4, sig[i]));
-        CHECK(key_made(&a, "firn", 4, sig[i]));
-        CHECK(!key_made(&a, "fern", 4, sig[i]));
-        CHECK(!key_made(&b, "firn", 4, sig[i]));
-        sig[i][63] ^= 1;
-        CHECK(!key_made(&a, "firn", 4, sig[i]));
-    }
-}
-
 /* RFC 8032 section 7.1, test 2. */
 TEST(key, signs_as_the_standard_says)
 {

@@ -166,20 +166,27 @@ TEST(entry, both_must_have_signed_and_each_in_its_place)
     CHECK_EQ_U64(check(&m), ENTRY_FORGED);
 }
 
-/* The result is the same with the document's key at hand. */
-TEST(entry, a_writer_checks_the_same_signatures)
+TEST(entry, a_forged_one_is_found_after_many_right_ones)
 {
     struct made m = make();
+    struct entry_proofs proofs;
 
-    m.rules.doc_key = &m.doc;
-    CHECK_EQ_U64(check(&m), ENTRY_GOOD);
-    for (size_t i = 0; i < KEY_SIG_LEN; i++) {
-        m.e.doc_sig[i] ^= 1;
-        CHECK_EQ_U64(check(&m), ENTRY_FORGED);
-        m.e.doc_sig[i] ^= 1;
+    entry_proofs_init(&proofs);
+    m.rules.proofs = &proofs;
+    for (size_t i = 0; i <= VERIFIER_WARM_UP; i++) {
+        m.e.timestamp--;
+        CHECK_OK(entry_sign(&m.e, &m.doc, &m.author));
+        CHECK_EQ_U64(check(&m), ENTRY_GOOD);
     }
-    m.e.author_sig[0] ^= 1;
-    CHECK_EQ_U64(check(&m), ENTRY_FORGED);
+    CHECK_EQ_U64(proofs.verifier.checks_by_table, 2);
+    for (size_t i = 0; i < 2 * KEY_SIG_LEN; i++) {
+        uint8_t *sig = i % 2 == 0 ? m.e.doc_sig : m.e.author_sig;
+
+        sig[i / 2] ^= 1;
+        CHECK_EQ_U64(check(&m), ENTRY_FORGED);
+        sig[i / 2] ^= 1;
+    }
+    entry_proofs_clear(&proofs);
 }
 
 TEST(entry, what_is_of_another_document_or_too_far_ahead_is_refused)
