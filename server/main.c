@@ -29,6 +29,7 @@
 #include "server/reach/reach.h"
 #include "server/tunnels/tunnels.h"
 #include "server/users.h"
+#include "store/store.h"
 
 enum exit_code { EXIT_OK = 0, EXIT_RUNTIME = 1, EXIT_USAGE = 2 };
 
@@ -704,6 +705,7 @@ int main(int argc, char **argv)
             log_warn(LOG_NODE, "%s", warnings.at[i].text);
         signals_block();
         raise_descriptors();
+        store_tune_process();
         code = run(&p, &o);
     }
     config_clear(&p.config);

@@ -534,7 +534,8 @@ static enum err write_one(struct db *db, struct write_step *s, size_t i)
     if (w->content == DOC_BYTES)
         e = doc_put_content(db, &entry->hash, w->bytes.ptr, w->bytes.len);
     if (e == ERR_OK)
-        e = doc_put(db, s->doc, entry, true, &put);
+        e = s->is_latest ? doc_put_newest(db, s->doc, entry, &put)
+                         : doc_put(db, s->doc, entry, true, &put);
     if (e != ERR_OK)
         return e;
     if (s->newest < entry->timestamp)

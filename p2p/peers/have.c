@@ -188,6 +188,7 @@ static void on_announce(struct timer *t, void *arg)
     if (p->is_online && h->batch_len > 0)
         peers_step(p, &e);
     h->batch_len = 0;
+    map_clear(&h->by_hash);
     free(h->batch);
     h->batch = NULL;
 }
@@ -195,10 +196,12 @@ static void on_announce(struct timer *t, void *arg)
 /* The latest state of a blob replaces an older one. */
 static struct node_have *place_for(struct have *h, const struct hash *hash)
 {
-    for (size_t i = h->batch_len; i-- > 0;)
-        if (hash_equal(&h->batch[i].hash, hash))
-            return &h->batch[i];
-    return h->batch_len < HAVE_BATCH ? &h->batch[h->batch_len++] : NULL;
+    struct node_have *at = map_get(&h->by_hash, hash);
+
+    if (at == NULL && h->batch_len < HAVE_BATCH &&
+        map_set(&h->by_hash, hash, &h->batch[h->batch_len]) == ERR_OK)
+        at = &h->batch[h->batch_len++];
+    return at;
 }
 
 void peers_have(struct peers *p, const struct hash *hash, uint64_t size,
@@ -230,6 +233,7 @@ void peers_have(struct peers *p, const struct hash *hash, uint64_t size,
 enum err have_init(struct peers *p)
 {
     list_init(&p->have.answers);
+    map_init(&p->have.by_hash, HASH_SIZE, HAVE_BATCH);
     return timer_new(p->cfg.loop, on_announce, p, &p->have.timer);
 }
 
@@ -245,5 +249,6 @@ void have_close(struct peers *p)
 void have_clear(struct peers *p)
 {
     timer_free(p->have.timer);
+    map_clear(&p->have.by_hash);
     free(p->have.batch);
 }

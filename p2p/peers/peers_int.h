@@ -105,6 +105,7 @@ struct have {
     struct timer *timer;
     struct node_have *batch; /* HAVE_BATCH; NULL: no announcement waits */
     size_t batch_len;
+    struct map by_hash; /* -> its place in the batch */
 };
 
 /* ---- find.c: which member has a blob of this name -----------------------*/

@@ -443,16 +443,19 @@ static enum err open_complete(struct blob *b, const struct row *row)
     return blob_shape(b, row->size);
 }
 
+/* Content that fits its hash keeps its size, and needs no more memory than that. */
 static enum err open_inline(struct blob *b, struct db *db,
                             const struct row *row)
 {
-    enum err e = shape_memory(b);
     struct hash h;
+    enum err e;
 
+    b->small = malloc(row->size > 0 ? row->size : 1);
+    if (b->small == NULL)
+        return ERR_NOMEM;
     b->size = row->size;
     b->is_proven = true;
-    if (e == ERR_OK)
-        e = row_get_content(db, row->content, b->small, row->size);
+    e = row_get_content(db, row->content, b->small, row->size);
     if (e == ERR_OK) {
         hash_bytes(b->small, row->size, &h);
         if (!hash_equal(&h, &b->hash))
@@ -467,7 +470,8 @@ static enum err open_inline(struct blob *b, struct db *db,
         return e;
     b->is_unsure = true;
     b->was_whole = true;
-    return ERR_OK;
+    unshape_blob(b);
+    return shape_memory(b);
 }
 
 static enum err open_partial(struct blob *b, struct db *db,
@@ -504,7 +508,7 @@ static enum err open_row(struct blob *b, struct db *db, const struct row *row)
     b->is_cached = row->owner == ROW_CACHED;
     if (row->state == ROW_PARTIAL)
         return open_partial(b, db, row);
-    if (row->content != 0 || row->size <= STORE_INLINE_MAX)
+    if (row->size <= STORE_INLINE_MAX)
         return open_inline(b, db, row);
     return open_complete(b, row);
 }

@@ -43,6 +43,12 @@ static const char *const statements[] = {
 #undef DB_TEXT
 };
 
+/* The call fails, and changes nothing, once SQLite is in use. */
+void store_tune_process(void)
+{
+    (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+}
+
 static bool is_sync_failure(int rc)
 {
     return rc == SQLITE_IOERR_FSYNC || rc == SQLITE_IOERR_DIR_FSYNC;
@@ -337,6 +343,7 @@ enum err db_commit(struct db *db)
 enum err db_save(struct db *db)
 {
     db->saved = db->tally;
+    db->quota_saved = db->quota_left;
     ref_log_save(&db->docs->log);
     return db_done(db, db_stmt(db, DB_SAVE));
 }
@@ -344,6 +351,7 @@ enum err db_save(struct db *db)
 void db_save_undo(struct db *db)
 {
     db->tally = db->saved;
+    db->quota_left = db->quota_saved;
     ref_log_undo(&db->docs->log);
     if (db_done(db, db_stmt(db, DB_SAVE_UNDO)) != ERR_OK ||
         db_done(db, db_stmt(db, DB_SAVE_KEEP)) != ERR_OK)

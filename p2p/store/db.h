@@ -37,6 +37,7 @@ struct store;
  * doc_int.h. */
 #define DB_STATEMENTS(X)                                                       \
     X(BEGIN, "BEGIN IMMEDIATE")                                                \
+    X(BEGIN_READ, "BEGIN")                                                     \
     X(COMMIT, "COMMIT")                                                        \
     X(ROLLBACK, "ROLLBACK")                                                    \
     X(SAVE, "SAVEPOINT one")                                                   \
@@ -52,6 +53,9 @@ struct store;
     X(ROW_GET, "SELECT size, proven, state, held, content, added_ms, owner, "  \
                "used_ms FROM blobs WHERE hash = ?1")                           \
     X(ROW_PUT, "REPLACE INTO blobs (hash, size, proven, state, held, "         \
+               "content, added_ms, owner, used_ms) "                           \
+               "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)")                  \
+    X(ROW_ADD, "INSERT INTO blobs (hash, size, proven, state, held, "          \
                "content, added_ms, owner, used_ms) "                           \
                "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)")                  \
     X(ROW_USE, "UPDATE blobs SET used_ms = max(used_ms, ?2), "                 \
@@ -299,9 +303,10 @@ struct db {
     bool in_tx;
     bool has_room; /* for content, as of the transaction's begin */
     uint64_t quota_left;
-    bool has_min_free; /* the same, but not for values of documents */
-    bool is_refused;   /* a setting refused content; the disk is all right */
-    bool sync_failed;  /* a flush failed: the state of the disk is unknown */
+    bool has_min_free;    /* the same, but not for values of documents */
+    uint64_t quota_saved; /* quota_left as of the savepoint */
+    bool is_refused;      /* a setting refused content; the disk is all right */
+    bool sync_failed;     /* a flush failed: the state of the disk is unknown */
     struct doc_work *docs; /* what a step gathers: doc_int.h */
 };
 

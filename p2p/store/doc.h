@@ -121,6 +121,12 @@ ERR_RESULT enum err doc_put(struct db *db, int64_t doc,
                             const struct doc_entry *e, bool owns_content,
                             struct doc_put *out);
 
+/* The same with `owns_content`, for an entry that the caller knows to be newer than all
+ * that could govern it. These are not searched for. */
+ERR_RESULT enum err doc_put_newest(struct db *db, int64_t doc,
+                                   const struct doc_entry *e,
+                                   struct doc_put *out);
+
 /* Remove in advance what a put would displace. Each removal takes some microseconds, and
  * other requests wait for the step. So thousands of entries (a whole folder of keys) are
  * removed in steps of their own. A few are left to the put, which removes them in the

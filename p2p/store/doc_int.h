@@ -72,7 +72,6 @@ struct doc_ruler {
  * between them needs no lookup in the table, and a later one fewer lookups. */
 struct doc_gap {
     bool is_known;
-    bool is_inside; /* the place of the last doc_rule_find() is between them */
     int64_t doc;
     struct buf before;
     struct doc_version version; /* of the entry there */
@@ -156,6 +155,9 @@ ERR_RESULT enum err doc_entry_give(struct db *db, int64_t doc,
 struct doc_version doc_entry_version(const struct doc_entry *e);
 int doc_version_compare(const struct doc_version *a,
                         const struct doc_version *b);
+
+/* Does the gap show that there is no entry at this place or below it? */
+bool doc_gap_covers(const struct doc_gap *gap, int64_t doc, struct slice place);
 
 /* The ruler of a place, which may be the entry that is there. It is the newest
  * of all that govern the place, or it would have been removed itself. */

@@ -310,7 +310,7 @@ enum err doc_below(struct db *db, int64_t doc, const struct node_id *author,
     bool is_vacant = true;
     sqlite3_stmt *st;
 
-    if (e != ERR_OK)
+    if (e != ERR_OK || doc_gap_covers(&db->docs->gap, doc, place_of(place)))
         return e;
     st = doc_entry_stmt(db, DB_ENTRY_SCAN, doc, place_of(place));
     while (db_next(db, st, &e)) {

@@ -399,6 +399,19 @@ static bool is_after_last(const struct doc_gap *gap, int64_t doc,
            place_compare(place_of(&gap->before), place) < 0;
 }
 
+static bool is_in_gap(const struct doc_gap *gap, int64_t doc,
+                      struct slice place)
+{
+    return is_after_last(gap, doc, place) &&
+           (!gap->has_after || place_compare(place, place_of(&gap->after)) < 0);
+}
+
+bool doc_gap_covers(const struct doc_gap *gap, int64_t doc, struct slice place)
+{
+    return is_in_gap(gap, doc, place) &&
+           !(gap->has_after && place_begins_with(place_of(&gap->after), place));
+}
+
 enum err doc_rule_find(struct db *db, int64_t doc, struct slice place,
                        struct doc_ruler *out)
 {
@@ -406,10 +419,7 @@ enum err doc_rule_find(struct db *db, int64_t doc, struct slice place,
     bool is_after = is_after_last(gap, doc, place);
     size_t common = is_after ? place_common(place_of(&gap->before), place) : 0;
 
-    gap->is_inside =
-        is_after &&
-        (!gap->has_after || place_compare(place, place_of(&gap->after)) < 0);
-    if (!gap->is_inside) {
+    if (!is_in_gap(gap, doc, place)) {
         enum err e = search_ruler(db, doc, place, place.len, common, out);
 
         if (e != ERR_OK || out->len > 0 || !is_after)
@@ -582,10 +592,9 @@ static enum err clear_place(struct db *db, int64_t doc, struct slice place,
     if (is_vacant(v, doc, place)) {
         gap->has_after = true;
         err = place_copy(&gap->after, place_of(&v->after));
-    } else if (!gap->is_inside ||
-               (gap->has_after &&
-                place_begins_with(place_of(&gap->after), place)))
+    } else if (!doc_gap_covers(gap, doc, place)) {
         err = clear_all(&c, place);
+    }
     *removed = c.removed;
     return err;
 }
@@ -675,12 +684,18 @@ static enum err insert_row(struct db *db, int64_t doc, struct slice place,
     return db_done(db, st);
 }
 
-static enum err store_entry(struct db *db, int64_t doc, struct slice place,
+/* After begin_put(). */
+static enum err store_entry(struct db *db, int64_t doc,
                             const struct doc_entry *e, bool owns_content,
                             const struct doc_ruler *ruler, struct doc_put *out)
 {
-    enum err err = clear_place(db, doc, place, e, &out->removed);
+    struct slice place = place_of(&db->docs->place);
+    enum err err;
 
+    /* A tombstone makes room. */
+    if (e->size > 0 && !db->has_room)
+        return ERR_NO_SPACE;
+    err = clear_place(db, doc, place, e, &out->removed);
     if (err == ERR_OK)
         err = note_gap(db, doc, place, e, ruler);
     if (err == ERR_OK)
@@ -691,7 +706,10 @@ static enum err store_entry(struct db *db, int64_t doc, struct slice place,
         err = refs_add(db, &e->hash);
     if (err == ERR_OK)
         err = name_content(db, e, owns_content, &out->has_content);
-    return err == ERR_OK ? insert_row(db, doc, place, e) : err;
+    if (err == ERR_OK)
+        err = insert_row(db, doc, place, e);
+    db->docs->err = err;
+    return err;
 }
 
 /* Does the ruler decide? Then `out` is set. */
@@ -714,32 +732,42 @@ static bool is_ruled(struct slice place, const struct doc_entry *e,
     return true;
 }
 
-enum err doc_put(struct db *db, int64_t doc, const struct doc_entry *e,
-                 bool owns_content, struct doc_put *out)
+/* Check the entry and its document, and set doc_work.place. */
+static enum err begin_put(struct db *db, int64_t doc, const struct doc_entry *e)
 {
-    struct doc_work *w = db->docs;
-    struct doc_ruler ruler;
-    struct slice place;
     enum err err;
 
     if (e->key.len > DOC_KEY_MAX || e->timestamp > INT64_MAX)
         return ERR_RANGE;
     err = find_doc(db, doc);
-    if (err == ERR_OK)
-        err = place_set(&w->place, &e->author, e->key);
+    return err == ERR_OK ? place_set(&db->docs->place, &e->author, e->key)
+                         : err;
+}
+
+enum err doc_put(struct db *db, int64_t doc, const struct doc_entry *e,
+                 bool owns_content, struct doc_put *out)
+{
+    const struct buf *place = &db->docs->place;
+    struct doc_ruler ruler;
+    enum err err = begin_put(db, doc, e);
+
     if (err != ERR_OK)
         return err;
-    place = place_of(&w->place);
-    err = doc_rule_find(db, doc, place, &ruler);
+    err = doc_rule_find(db, doc, place_of(place), &ruler);
     *out = (struct doc_put){.outcome = DOC_STORED};
-    if (err != ERR_OK || is_ruled(place, e, &ruler, out))
+    if (err != ERR_OK || is_ruled(place_of(place), e, &ruler, out))
         return err;
-    /* A tombstone makes room. */
-    if (e->size > 0 && !db->has_room)
-        return ERR_NO_SPACE;
-    err = store_entry(db, doc, place, e, owns_content, &ruler, out);
-    w->err = err;
-    return err;
+    return store_entry(db, doc, e, owns_content, &ruler, out);
+}
+
+enum err doc_put_newest(struct db *db, int64_t doc, const struct doc_entry *e,
+                        struct doc_put *out)
+{
+    const struct doc_ruler unknown = {.len = SIZE_MAX};
+    enum err err = begin_put(db, doc, e);
+
+    *out = (struct doc_put){.outcome = DOC_STORED};
+    return err == ERR_OK ? store_entry(db, doc, e, true, &unknown, out) : err;
 }
 
 /* ---- taking back ---------------------------------------------------------*/

@@ -92,7 +92,8 @@ static enum err delete_content(struct db *db, int64_t id)
 enum err row_put(struct db *db, const struct hash *h, const struct row *old,
                  const struct row *new)
 {
-    sqlite3_stmt *st = db_stmt(db, DB_ROW_PUT);
+    /* REPLACE copies each page that it changes into a statement journal. */
+    sqlite3_stmt *st = db_stmt(db, old != NULL ? DB_ROW_PUT : DB_ROW_ADD);
     enum err e;
 
     db_bind_hash(st, 1, h);

@@ -20,6 +20,7 @@
 #define LOOKS_MAX 3
 
 struct row_reader {
+    struct store *store;
     struct db db; /* only `sql` and a few statements */
     struct mailbox *box;
     pthread_t thread;
@@ -27,41 +28,42 @@ struct row_reader {
 
 /* Those of row_get(), row_get_content(), row_get_held(), and of one state. */
 static const enum db_statement used[] = {
-    DB_SAVE, DB_SAVE_KEEP, DB_ROW_GET, DB_CONTENT_GET, DB_HELD_GET,
+    DB_BEGIN_READ, DB_COMMIT, DB_ROW_GET, DB_CONTENT_GET, DB_HELD_GET,
 };
 
-static void look(struct row_reader *r, struct job *j)
+/* All jobs that have waited share one transaction, whose locks cost more than a
+ * look-up. False: the job that ends the thread was among them. */
+static bool run_looks(struct row_reader *r, struct mail *m)
 {
     struct db *db = &r->db;
-    enum err e;
+    uint64_t seen = atomic_load(&r->store->commits_done);
+    enum err e = db_done(db, db_stmt(db, DB_BEGIN_READ));
 
-    j->seen = atomic_load(&j->store->commits_done);
-    j->err = db_done(db, db_stmt(db, DB_SAVE));
-    if (j->err != ERR_OK)
-        return;
-    j->err = j->db(j, db);
-    e = db_done(db, db_stmt(db, DB_SAVE_KEEP));
-    if (j->err == ERR_OK)
-        j->err = e;
+    while (m != NULL) {
+        struct job *j = LIST_ENTRY(m, struct job, letter.mail);
+
+        if (j->db == NULL)
+            break;
+        m = m->next;
+        j->seen = seen;
+        j->err = e == ERR_OK ? j->db(j, db) : e;
+        /* An error may have ended the transaction. */
+        if (j->err != ERR_NOT_FOUND)
+            e = j->err;
+        store_post(r->store, &j->letter);
+    }
+    /* If this fails, so does the next BEGIN: no job sees an old state. */
+    (void)!db_done(db, db_stmt(db, DB_COMMIT));
+    return m == NULL;
 }
 
 static void *run_reader(void *arg)
 {
     struct row_reader *r = arg;
 
-    for (;;) {
-        struct mail *m = mailbox_wait(r->box, UINT64_MAX), *next;
-
-        for (; m != NULL; m = next) {
-            struct job *j = LIST_ENTRY(m, struct job, letter.mail);
-
-            next = m->next;
-            if (j->db == NULL)
-                return NULL;
-            look(r, j);
-            store_post(j->store, &j->letter);
-        }
-    }
+    while (run_looks(r, mailbox_wait(r->box, UINT64_MAX)))
+        continue;
+    return NULL;
 }
 
 /* ---- jobs ---------------------------------------------------------------------*/
@@ -107,11 +109,14 @@ static enum err open_reader(struct store *s, struct row_reader *r)
 {
     enum err e = db_open_reader(s->db_file, &r->db.sql);
 
+    r->store = s;
     for (size_t i = 0; i < sizeof used / sizeof *used && e == ERR_OK; i++)
         e = db_prepare(&r->db, used[i]);
     if (e == ERR_OK)
         e = mailbox_new_thread(&r->box);
-    return e == ERR_OK ? store_start_thread(&r->thread, run_reader, r) : e;
+    return e == ERR_OK
+               ? store_start_thread(&r->thread, "firn-reader", run_reader, r)
+               : e;
 }
 
 void reader_start(struct store *s)

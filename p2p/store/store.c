@@ -547,7 +547,8 @@ static enum err make_empty(struct store *s)
     return e == ERR_OK ? ranges_add(&b->checked, 0, 1) : e;
 }
 
-enum err store_start_thread(pthread_t *out, void *(*run)(void *arg), void *arg)
+enum err store_start_thread(pthread_t *out, const char *name,
+                            void *(*run)(void *arg), void *arg)
 {
     sigset_t all, old;
     int rc;
@@ -559,13 +560,15 @@ enum err store_start_thread(pthread_t *out, void *(*run)(void *arg), void *arg)
     sigdelset(&all, SIGSEGV);
     pthread_sigmask(SIG_SETMASK, &all, &old);
     rc = pthread_create(out, NULL, run, arg);
+    if (rc == 0)
+        pthread_setname_np(*out, name);
     pthread_sigmask(SIG_SETMASK, &old, NULL);
     return err_from_errno(rc);
 }
 
 static enum err start_thread(struct store *s)
 {
-    enum err e = store_start_thread(&s->thread, job_thread, s);
+    enum err e = store_start_thread(&s->thread, "firn-store", job_thread, s);
 
     s->has_thread = e == ERR_OK;
     if (e == ERR_OK)

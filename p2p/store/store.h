@@ -63,6 +63,10 @@ struct store_config {
 ERR_RESULT enum err store_open(const struct store_config *cfg,
                                struct store **out, struct errmsg *em);
 
+/* [before other threads exist] Switch off SQLite's statistics of memory, which take a
+ * global lock at each allocation. It affects the whole process: not for libraries. */
+void store_tune_process(void);
+
 /* [any] As in store_config, from now on. */
 void store_set_room(struct store *s, uint64_t quota, uint64_t min_free,
                     enum store_policy policy);

@@ -64,6 +64,7 @@ struct store {
     struct map blobs; /* hash to struct blob: handles that can be found; other
                          threads read it, so it is changed under table_lock */
     struct map gates; /* hash to struct job: the holder of its gate */
+    struct put_op *last_put; /* of the open group of small blobs; or NULL */
     struct list
         idle; /* struct blob in the table without references, longest idle
                          first */
@@ -100,8 +101,8 @@ void store_step_copy(struct store *s, enum store_access access,
                      size_t size);
 
 /* Start a thread that gets no signals but those that it causes itself. */
-ERR_RESULT enum err store_start_thread(pthread_t *out, void *(*run)(void *arg),
-                                       void *arg);
+ERR_RESULT enum err store_start_thread(pthread_t *out, const char *name,
+                                       void *(*run)(void *arg), void *arg);
 
 /* The reader thread, for job_look(). Without one the store thread does its work. */
 void reader_start(struct store *s);
