@@ -97,19 +97,15 @@ static inline uint32_t rotr(uint32_t x, int n)
 
 static void mix(uint32_t v[16], const uint32_t m[16])
 {
-#define G(a, b, c, d, x, y)                                                    \
+#define HALF_G(a, b, c, d, x, d_bits, b_bits)                                  \
     v[a] = v[a] + m[x] + v[b];                                                 \
-    v[d] = rotr(v[d] ^ v[a], 16);                                              \
+    v[d] = rotr(v[d] ^ v[a], d_bits);                                          \
     v[c] += v[d];                                                              \
-    v[b] = rotr(v[b] ^ v[c], 12);                                              \
-    v[a] = v[a] + m[y] + v[b];                                                 \
-    v[d] = rotr(v[d] ^ v[a], 8);                                               \
-    v[c] += v[d];                                                              \
-    v[b] = rotr(v[b] ^ v[c], 7);
-#define ROUND(...) BLAKE3_ROUND(G, __VA_ARGS__)
+    v[b] = rotr(v[b] ^ v[c], b_bits);
+#define ROUND(...) BLAKE3_ROUND(HALF_G, __VA_ARGS__)
     BLAKE3_ROUNDS(ROUND)
 #undef ROUND
-#undef G
+#undef HALF_G
 }
 
 /* One block in plain words. */

@@ -34,18 +34,25 @@ enum blake3_flags {
     R(9, 14, 11, 5, 8, 12, 15, 1, 13, 3, 0, 10, 2, 6, 4, 7)                    \
     R(11, 15, 5, 0, 1, 9, 8, 6, 14, 10, 2, 12, 3, 4, 7, 13)
 
-/* Columns, then diagonals, of the 4 x 4 state. G(a, b, c, d, x, y) mixes four
- * state words with two message words. */
-#define BLAKE3_ROUND(G, m0, m1, m2, m3, m4, m5, m6, m7, m8, m9, m10, m11, m12, \
+/* Columns, then diagonals, of the 4 x 4 state. H(a, b, c, d, x, d_bits, b_bits) is one
+ * half of the function G: it mixes four state words with a message word, and rotates d
+ * and b. The steps of one G wait for each other, so halves of four take turns. */
+#define BLAKE3_COLUMNS(H, w, x, y, z, ...)                                     \
+    H(0, 4, 8, 12, w, __VA_ARGS__)                                             \
+    H(1, 5, 9, 13, x, __VA_ARGS__)                                             \
+    H(2, 6, 10, 14, y, __VA_ARGS__)                                            \
+    H(3, 7, 11, 15, z, __VA_ARGS__)
+#define BLAKE3_DIAGONALS(H, w, x, y, z, ...)                                   \
+    H(0, 5, 10, 15, w, __VA_ARGS__)                                            \
+    H(1, 6, 11, 12, x, __VA_ARGS__)                                            \
+    H(2, 7, 8, 13, y, __VA_ARGS__)                                             \
+    H(3, 4, 9, 14, z, __VA_ARGS__)
+#define BLAKE3_ROUND(H, m0, m1, m2, m3, m4, m5, m6, m7, m8, m9, m10, m11, m12, \
                      m13, m14, m15)                                            \
-    G(0, 4, 8, 12, m0, m1)                                                     \
-    G(1, 5, 9, 13, m2, m3)                                                     \
-    G(2, 6, 10, 14, m4, m5)                                                    \
-    G(3, 7, 11, 15, m6, m7)                                                    \
-    G(0, 5, 10, 15, m8, m9)                                                    \
-    G(1, 6, 11, 12, m10, m11)                                                  \
-    G(2, 7, 8, 13, m12, m13)                                                   \
-    G(3, 4, 9, 14, m14, m15)
+    BLAKE3_COLUMNS(H, m0, m2, m4, m6, 16, 12)                                  \
+    BLAKE3_COLUMNS(H, m1, m3, m5, m7, 8, 7)                                    \
+    BLAKE3_DIAGONALS(H, m8, m10, m12, m14, 16, 12)                             \
+    BLAKE3_DIAGONALS(H, m9, m11, m13, m15, 8, 7)
 
 /* Flags of the first, of every, and of the last block. */
 struct blake3_flagset {

@@ -172,22 +172,28 @@ INLINE void prefetch(const uint8_t *const in[], size_t at, size_t len)
 #undef PREFETCH
 }
 
+/* Makes the compiler compute `x` at this place. With only 16 vector registers the order
+ * of the source is a tenth faster than the one that gcc chooses. */
+INLINE vec in_order(vec x)
+{
+#if defined(__x86_64__) && KERNEL_LANES <= 8
+    __asm__ volatile("" : "+x"(x));
+#endif
+    return x;
+}
+
 /* All seven rounds. */
 INLINE void mix(vec v[16], const vec m[16])
 {
-#define G(a, b, c, d, x, y)                                                    \
-    v[a] = v[a] + m[x] + v[b];                                                 \
-    v[d] = ROTR(v[d] ^ v[a], 16);                                              \
-    v[c] += v[d];                                                              \
-    v[b] = ROTR(v[b] ^ v[c], 12);                                              \
-    v[a] = v[a] + m[y] + v[b];                                                 \
-    v[d] = ROTR(v[d] ^ v[a], 8);                                               \
-    v[c] += v[d];                                                              \
-    v[b] = ROTR(v[b] ^ v[c], 7);
-#define ROUND(...) BLAKE3_ROUND(G, __VA_ARGS__)
+#define HALF_G(a, b, c, d, x, d_bits, b_bits)                                  \
+    v[a] = in_order(in_order(v[a] + m[x]) + v[b]);                             \
+    v[d] = in_order(ROTR(v[d] ^ v[a], d_bits));                                \
+    v[c] = in_order(v[c] + v[d]);                                              \
+    v[b] = in_order(ROTR(v[b] ^ v[c], b_bits));
+#define ROUND(...) BLAKE3_ROUND(HALF_G, __VA_ARGS__)
     BLAKE3_ROUNDS(ROUND)
 #undef ROUND
-#undef G
+#undef HALF_G
 }
 
 INLINE vec same(uint32_t word)
