@@ -53,17 +53,19 @@ enum err sendq_add(struct sendq *q, const void *bytes, size_t len,
     return ERR_OK;
 }
 
-size_t sendq_peek(const struct sendq *q, ngtcp2_vec *out, size_t max)
+size_t sendq_peek(const struct sendq *q, size_t enough, ngtcp2_vec *out,
+                  size_t max)
 {
     size_t skip = q->next_off;
-    size_t n = 0;
+    size_t n = 0, bytes = 0;
 
-    for (size_t i = q->next; i < q->len && n < max; i++) {
+    for (size_t i = q->next; i < q->len && n < max && bytes < enough; i++) {
         const struct sendq_piece *p = piece_at(q, i);
 
         if (p->len > skip)
             out[n++] = (ngtcp2_vec){(uint8_t *)(uintptr_t)p->bytes + skip,
                                     p->len - skip};
+        bytes += p->len - skip;
         skip = 0;
     }
     return n;
@@ -308,9 +310,12 @@ void stream_acked(struct stream *s, uint64_t until)
     sendq_acked(&s->out, until);
 }
 
+/* One packet's worth: ngtcp2 goes through all pieces several times for each packet. */
 void stream_offer(const struct stream *s, struct stream_offer *o)
 {
-    o->len = sendq_peek(&s->out, o->vecs, STREAM_VECS);
+    size_t packet = ngtcp2_conn_get_path_max_tx_udp_payload_size(s->c->ng);
+
+    o->len = sendq_peek(&s->out, packet, o->vecs, STREAM_VECS);
     o->bytes = 0;
     for (size_t i = 0; i < o->len; i++)
         o->bytes += o->vecs[i].len;

@@ -52,8 +52,10 @@ static inline uint64_t sendq_unsent(const struct sendq *q)
     return q->queued - q->sent;
 }
 
-/* The unsent pieces in order, at most `max`; returns how many. */
-size_t sendq_peek(const struct sendq *q, ngtcp2_vec *out, size_t max);
+/* The unsent pieces in order, at most `max`, until they have `enough` bytes; returns how
+ * many. */
+size_t sendq_peek(const struct sendq *q, size_t enough, ngtcp2_vec *out,
+                  size_t max);
 
 /* The next `len` bytes, as sendq_peek() gave them, are on their way. */
 void sendq_mark_sent(struct sendq *q, size_t len);

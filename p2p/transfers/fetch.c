@@ -124,7 +124,8 @@ static uint64_t unit_of(const struct fetch_request *rq, size_t part)
 static void note_activity(struct fetch_request *rq)
 {
     rq->told_ms = loop_now_ms(fetch_loop(rq->fetch));
-    source_mark(rq->fetch->cfg.sources->at[rq->source]);
+    source_mark(rq->fetch->cfg.sources->at[rq->source],
+                loop_now_ms(fetch_loop(rq->fetch)));
     fetch_feed(rq->fetch,
                (struct fetch_event){.kind = FETCH_BYTES, .id = rq->id});
 }
@@ -133,9 +134,10 @@ static void note_activity(struct fetch_request *rq)
 static void on_bytes(struct getter *g, size_t len, void *arg)
 {
     struct fetch_request *rq = arg;
+    uint64_t now_ms = loop_now_ms(fetch_loop(rq->fetch));
 
-    source_mark(rq->fetch->cfg.sources->at[rq->source]);
-    if (loop_now_ms(fetch_loop(rq->fetch)) - rq->told_ms >= ALIVE_EVERY_MS)
+    source_mark(rq->fetch->cfg.sources->at[rq->source], now_ms);
+    if (now_ms - rq->told_ms >= ALIVE_EVERY_MS)
         note_activity(rq);
 }
 
@@ -411,7 +413,7 @@ static enum err open_stream(struct fetch *f, struct fetch_request *rq)
         s->info.state = SOURCE_ACTIVE;
         s->asked++;
         rq->is_open = true;
-        source_mark(s);
+        source_mark(s, loop_now_ms(fetch_loop(f)));
         conn_set_probe(s->conn, f->scheduler.cfg.first_byte_ms / PROBES);
     }
     return rq->is_refused ? ERR_OK : e;

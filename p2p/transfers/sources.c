@@ -264,9 +264,9 @@ void source_fail_answer(struct source *s, const struct getter_end *end,
     source_fail(s, end->err, part != NULL ? both : what);
 }
 
-void source_mark(struct source *s)
+void source_mark(struct source *s, uint64_t now_ms)
 {
-    s->marked_ms = clock_mono_ms();
+    s->marked_ms = now_ms;
 }
 
 /* Packets soon after the last byte may have been on their way when the peer

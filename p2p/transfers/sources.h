@@ -90,5 +90,5 @@ void source_fail_answer(struct source *s, const struct getter_end *end,
 
 /* Bytes of an answer came. Later: did the connection receive anything in the
  * second half of the silence since? If not, it is dead. */
-void source_mark(struct source *s);
+void source_mark(struct source *s, uint64_t now_ms);
 bool source_has_moved(const struct source *s);

@@ -26,10 +26,10 @@ TEST(sendq, gives_pieces_in_order_and_from_the_middle)
     add(&q, "abc");
     add(&q, "defg");
     CHECK_EQ_U64(sendq_unsent(&q), 7);
-    CHECK_EQ_U64(sendq_peek(&q, v, 4), 2);
+    CHECK_EQ_U64(sendq_peek(&q, SIZE_MAX, v, 4), 2);
     CHECK_MEM(v[1].base, v[1].len, "defg", 4);
     sendq_mark_sent(&q, 4);
-    CHECK_EQ_U64(sendq_peek(&q, v, 4), 1);
+    CHECK_EQ_U64(sendq_peek(&q, SIZE_MAX, v, 4), 1);
     CHECK_MEM(v[0].base, v[0].len, "efg", 3);
     sendq_clear(&q);
 }
@@ -42,7 +42,8 @@ TEST(sendq, peek_takes_no_more_than_asked)
     sendq_init(&q);
     for (int i = 0; i < 9; i++)
         add(&q, "x");
-    CHECK_EQ_U64(sendq_peek(&q, v, 2), 2);
+    CHECK_EQ_U64(sendq_peek(&q, SIZE_MAX, v, 2), 2);
+    CHECK_EQ_U64(sendq_peek(&q, 1, v, 2), 1);
     sendq_clear(&q);
 }
 
@@ -108,7 +109,7 @@ TEST(sendq, an_empty_piece_does_not_stand_in_the_way)
     sendq_init(&q);
     add(&q, "");
     add(&q, "ab");
-    CHECK_EQ_U64(sendq_peek(&q, v, 4), 1);
+    CHECK_EQ_U64(sendq_peek(&q, SIZE_MAX, v, 4), 1);
     sendq_mark_sent(&q, 2);
     sendq_acked(&q, 2);
     CHECK_EQ_U64(released, 2);
