@@ -21,9 +21,8 @@
 #define STAGE_SIZE (32u << 10) /* small pieces sent as one */
 #define LOOK_AHEAD 64          /* children looked up before their turn */
 
-/* Pages of a mapped blob are requested ahead, and given back to the system
- * when they were sent, in steps of so many bytes. Else the process would
- * seem to grow. */
+/* Pages of a mapped blob are given back to the system when they were sent, in
+ * steps of so many bytes. Else the process would seem to grow. */
 #define PAGES_STEP (8u << 20)
 
 /* An answer ends when its peer takes nothing for so long. */

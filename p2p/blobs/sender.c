@@ -1,6 +1,7 @@
 /* The verified stream of one blob after the other.
  *
- *     blob_check()     a worker hashes one run (2 MiB) ahead of what is sent
+ *     blob_check()     a worker hashes one run (2 MiB) ahead of what is sent;
+ *                      if it was hashed before, blob_load() reads it from the disk
  *     bao_encoder      hashes and groups, as pointers into the mapped file
  *     struct stage     small pieces are copied side by side into one of 32 KiB,
  *                      neighbours in the file are lent to the stream as one
@@ -222,7 +223,10 @@ static void run_check(struct work *w)
 {
     struct check_work *cw = (struct check_work *)w;
 
-    cw->err = blob_check(cw->blob, cw->begin, cw->end);
+    if (blob_is_checked(cw->blob, cw->begin, cw->end))
+        blob_load(cw->blob, cw->begin, cw->end);
+    else
+        cw->err = blob_check(cw->blob, cw->begin, cw->end);
 }
 
 static void check_done(struct work *w)
@@ -307,7 +311,8 @@ static void go_ahead(struct check_ahead *c, uint64_t group)
 
     while (c->work == NULL && c->failed == ERR_OK &&
            c->checked <= group + CHECK_RUN_GROUPS && next_run(c, &run)) {
-        if (blob_is_checked(c->blob, run.begin, run.end))
+        if (blob_is_checked(c->blob, run.begin, run.end) &&
+            blob_is_resident(c->blob, run.begin, run.end))
             c->checked = run.end;
         else if (is_small(c))
             check_now(c, &run);
@@ -515,14 +520,10 @@ enum err sender_begin(struct sender *s, struct blob *b,
     return ERR_OK;
 }
 
-/* Ask for the pages that come next, and give back those that were sent long
- * ago, so that the loop neither waits for the disk nor seems to grow. They
- * stay in the page cache; a retransmission maps them again. */
+/* Give back the pages that were sent long ago, so that the process does not seem to
+ * grow. They stay in the page cache; a retransmission maps them again. */
 static void tend_pages(struct sender *s, uint64_t offset)
 {
-    uint8_t *base = (uint8_t *)(uintptr_t)s->enc.source.data;
-    uint64_t left;
-
     if (!s->is_mapped || offset < s->mapped_to)
         return;
     if (s->mapped_to - s->mapped_from >= 2 * PAGES_STEP) {
@@ -535,9 +536,6 @@ static void tend_pages(struct sender *s, uint64_t offset)
         s->mapped_from = offset / TREE_GROUP * TREE_GROUP;
         s->mapped_to = s->mapped_from + PAGES_STEP;
     }
-    left = s->enc.source.size - offset;
-    (void)madvise(base + offset / TREE_GROUP * TREE_GROUP,
-                  left < PAGES_STEP ? left : PAGES_STEP, MADV_WILLNEED);
 }
 
 static enum err queue_piece(struct sender *s, const struct bao_piece *p)

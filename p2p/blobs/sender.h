@@ -23,8 +23,8 @@ struct workers;
 /* ---- checking ahead -----------------------------------------------------*/
 
 /* Checks the groups of a blob against its tree on a worker, in runs, one run
- * ahead of what is sent. Groups that this process has checked before cost
- * nothing.
+ * ahead of what is sent. Groups that this process has checked before are only
+ * read from the disk there, and cost nothing while they are in memory.
  *
  *     check_ahead_start -> check_ahead_ready(group) ... -> check_ahead_stop */
 

@@ -63,6 +63,12 @@ bool blob_is_checked(struct blob *b, uint64_t begin, uint64_t end);
  *   ERR_CORRUPT  damage found: the wrong groups are no longer held */
 ERR_RESULT enum err blob_check(struct blob *b, uint64_t begin, uint64_t end);
 
+/* Are these groups in memory, so that reading blob_data() does not wait for the disk? */
+bool blob_is_resident(const struct blob *b, uint64_t begin, uint64_t end);
+
+/* Read groups into memory. Call it on a worker. Errors show when they are used. */
+void blob_load(const struct blob *b, uint64_t begin, uint64_t end);
+
 /* How many of the `max` bytes from `at` on are held. More may become so meanwhile. */
 size_t blob_held_from(const struct blob *b, uint64_t at, size_t max);
 
