@@ -187,7 +187,7 @@ bool live_look(struct doc *doc)
 {
     announce_ready(doc);
     /* While more is being written, each report would start one more sync. */
-    if (doc->live.is_behind && !doc->writer.is_signing) {
+    if (doc->live.is_behind && doc->writer.signing_len == 0) {
         doc->live.is_behind = false;
         report_own(doc);
     }

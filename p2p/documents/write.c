@@ -14,6 +14,8 @@
 #include "documents/write_step.h"
 
 #define WRITER_BATCH 512 /* writes; some milliseconds of the store thread */
+#define SIGNING_MAX 2    /* batches, so that workers do not wait for the loop */
+#define READY_MAX 8      /* batches that go to the store together */
 #define SIGNERS 8        /* work items of a batch, at most */
 #define SIGN_EACH 32     /* writes of a work item, at least */
 
@@ -38,7 +40,7 @@ struct signer {
 
 /* Some writes of one job, at the workers or the store. */
 struct write_batch {
-    struct list node; /* in writer.behind */
+    struct list node; /* in writer.signing, .ready or .behind */
     uint64_t number;
     struct write_job *job;
     struct write_step step;
@@ -256,18 +258,22 @@ static void run_signer(struct work *w)
     write_step_sign(&s->batch->step, s->begin, s->end);
 }
 
-static void on_signed(struct work *w)
+/* Batches become ready in their order, whichever was signed first. */
+static void on_signed(struct work *work)
 {
-    struct write_batch *b = LIST_ENTRY(w, struct signer, work)->batch;
-
+    struct write_batch *b = LIST_ENTRY(work, struct signer, work)->batch;
     struct doc *doc = b->job->doc;
+    struct writer *w = &doc->writer;
 
     if (--b->signing > 0)
         return;
-    /* The store runs steps in the order of their submission, so the next batch
-     * may be signed now. */
-    submit_batch(b);
-    doc->writer.is_signing = false;
+    while (w->signing_len > 0 &&
+           LIST_ENTRY(w->signing.next, struct write_batch, node)->signing ==
+               0) {
+        list_push_back(&w->ready, list_pop_front(&w->signing));
+        w->signing_len--;
+        w->ready_len++;
+    }
     start_batches(doc);
 }
 
@@ -328,23 +334,56 @@ static void begin_batch(struct doc *doc)
     }
     if (j->taken == j->len)
         list_remove(&j->node);
-    doc->writer.is_signing = true;
+    list_push_back(&doc->writer.signing, &b->node);
+    doc->writer.signing_len++;
     set_dates(b);
     sign_batch(b);
+}
+
+/* Signed batches wait for each other, since a commit writes each page once, however
+ * many of them have changed it. They wait only while more batches are still to be
+ * signed than are ready, so that the store does not finish long after the workers. */
+static bool is_gathering(const struct writer *w)
+{
+    size_t coming = 0;
+
+    if (w->ready_len >= READY_MAX)
+        return false;
+    LIST_FOREACH (it, next, &w->jobs) {
+        const struct write_job *j = LIST_ENTRY(it, struct write_job, node);
+
+        coming += (j->len - j->taken + WRITER_BATCH - 1) / WRITER_BATCH;
+        if (coming > w->ready_len)
+            return true;
+    }
+    return false;
+}
+
+/* The store runs steps in the order of their submission. */
+static void submit_ready(struct writer *w)
+{
+    w->ready_len = 0;
+    while (!list_is_empty(&w->ready))
+        submit_batch(
+            LIST_ENTRY(list_pop_front(&w->ready), struct write_batch, node));
 }
 
 static void start_batches(struct doc *doc)
 {
     struct writer *w = &doc->writer;
 
-    if (w->is_due && !w->is_signing && !w->is_renewing) {
+    if (w->is_due && w->signing_len == 0 && !w->is_renewing) {
+        submit_ready(w);
         w->is_due = false;
         w->is_renewing = true;
         if (!renew_start(doc))
             w->is_renewing = false;
     }
-    while (!w->is_signing && !w->is_renewing && !list_is_empty(&w->jobs))
+    while (w->signing_len < SIGNING_MAX && !w->is_due && !w->is_renewing &&
+           !list_is_empty(&w->jobs))
         begin_batch(doc);
+    if (!is_gathering(w))
+        submit_ready(w);
 }
 
 void writer_renew(struct doc *doc)
@@ -383,12 +422,14 @@ void writer_init(struct writer *w)
 {
     *w = (struct writer){0};
     list_init(&w->jobs);
+    list_init(&w->signing);
+    list_init(&w->ready);
     list_init(&w->behind);
 }
 
 void writer_clear(struct writer *w)
 {
-    assert(list_is_empty(&w->jobs) && !w->is_signing && !w->is_renewing);
+    assert(list_is_empty(&w->jobs) && w->signing_len == 0 && !w->is_renewing);
     free(w->clocks);
 }
 

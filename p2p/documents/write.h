@@ -107,8 +107,11 @@ struct writer_clock {
  * several steps at the store. Later batches that are at the store already
  * return with ERR_BUSY, and wait in `behind` until it is done. */
 struct writer {
-    struct list jobs; /* calls of doc_write() with writes in no batch yet */
-    bool is_signing;
+    struct list jobs;    /* calls of doc_write() with writes in no batch yet */
+    struct list signing; /* struct write_batch at the workers, in order */
+    size_t signing_len;
+    struct list ready; /* signed batches that wait for more, in order */
+    size_t ready_len;
     bool is_renewing; /* renew_start() runs; nothing is signed until it ends */
     bool is_due;      /* for renew_start() */
     bool has_renewed; /* the last run succeeded */

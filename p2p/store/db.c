@@ -28,8 +28,9 @@
  * for DB_PATIENCE_MS; then all writes that have arrived fail. */
 #define LOCK_PAUSE_MS 10 /* between two attempts to get the lock */
 
-/* A turn of writes ends after so many changes, or so long: TURN_MS, or more where a
- * commit is slow, so that it takes no more than a fifth of the time. */
+/* A turn of writes ends after so many changes, or after TURN_MAX_MS. If a read waits it
+ * ends after TURN_MS, or more where a commit is slow, so that this takes no more than a
+ * fifth of the time. */
 #define BATCH_MAX 4096
 #define TURN_MS 30
 #define TURN_MAX_MS 100
@@ -329,8 +330,11 @@ static void roll_back(struct db *db)
 
 enum err db_commit(struct db *db)
 {
-    enum err e = db_done(db, db_stmt(db, DB_COMMIT));
+    enum err e;
 
+    db_vfs_begin_commit(&db->vfs);
+    e = db_done(db, db_stmt(db, DB_COMMIT));
+    db_vfs_end_commit(&db->vfs, e == ERR_OK);
     if (e != ERR_OK) {
         roll_back(db);
         return e;
@@ -630,19 +634,21 @@ static uint64_t turn_ms(const struct store *s)
 {
     uint64_t ms = s->commit_ms * TURN_COMMITS;
 
-    return ms < TURN_MS ? TURN_MS : ms < TURN_MAX_MS ? ms : TURN_MAX_MS;
+    if (atomic_load(&s->reads_waiting) == 0 || ms > TURN_MAX_MS)
+        return TURN_MAX_MS;
+    return ms < TURN_MS ? TURN_MS : ms;
 }
 
 /* One turn: one transaction. */
 static void run_writes(struct store *s, struct job_queue *q)
 {
-    uint64_t end = clock_mono_ms() + turn_ms(s), began;
+    uint64_t began = clock_mono_ms();
     struct job_batch b;
 
     if (q->first == NULL || is_locked(s, q))
         return;
     batch_init(&b, s);
-    while (q->first != NULL && clock_mono_ms() < end) {
+    while (q->first != NULL && clock_mono_ms() - began < turn_ms(s)) {
         struct mail *m = q->first;
 
         q->first = m->next;
@@ -673,6 +679,7 @@ static bool sort_mail(struct store *s, struct mail *m, struct job_queue *writes)
             *writes->last = m;
             writes->last = &m->next;
         } else {
+            atomic_fetch_sub(&s->reads_waiting, 1);
             j->err = j->db(j, &s->db);
             store_post(s, &j->letter);
         }
@@ -745,6 +752,7 @@ static void send_to_db(struct job *j, job_db_fn *step, job_fn *next,
 
 void job_db_read(struct job *j, job_db_fn *step, job_fn *next)
 {
+    atomic_fetch_add(&j->store->reads_waiting, 1);
     send_to_db(j, step, next, false);
 }
 

@@ -18,6 +18,7 @@
 #include "base/workers.h"
 #include "crypto/hash.h"
 #include "crypto/id.h"
+#include "store/db_vfs.h"
 #include "store/room.h"
 
 struct doc_work;

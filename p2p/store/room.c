@@ -1,5 +1,5 @@
-/* Room on the disk: what content may use, the reserve of the database, and the layer
- * between SQLite and its files that uses the reserve. room.h explains them. */
+/* Room on the disk: what content may use, and the reserve of the database. room.h explains
+ * them. */
 #include <errno.h>
 #include <fcntl.h>
 #include <sqlite3.h>
@@ -8,7 +8,6 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "base/list.h"
 #include "base/log.h"
 #include "store/db.h"
 #include "store/files.h"
@@ -122,8 +121,7 @@ void room_promise(struct room *r, int64_t bytes)
     atomic_fetch_add(&r->promised, bytes);
 }
 
-/* SQLite found no room: empty the reserve. true: now there is more room. */
-static bool room_spend(struct room *r)
+bool room_spend(struct room *r)
 {
     bool has_more;
 
@@ -165,137 +163,6 @@ bool room_restore(struct room *r)
     atomic_store(&r->is_spent, !is_whole);
     pthread_mutex_unlock(&r->lock);
     return is_whole;
-}
-
-/* ---- SQLite's files -----------------------------------------------------------
- *
- * SQLite's own VFS opens the files. Only the methods that may need room are replaced. */
-
-static struct db_file_kind *kind_of(sqlite3_file *file)
-{
-    return LIST_ENTRY(file->pMethods, struct db_file_kind, methods);
-}
-
-/* Keep the error number, which SQLite changes by its next call. true: a retry can
- * succeed. */
-static bool note_failure(struct db_vfs *v, int rc)
-{
-    if (rc == SQLITE_OK)
-        return false;
-    v->err = rc == SQLITE_FULL || rc == SQLITE_IOERR_SHMSIZE
-                 ? ERR_NO_SPACE
-                 : err_from_errno(errno);
-    return v->err == ERR_NO_SPACE && room_spend(v->room);
-}
-
-static int write_at(sqlite3_file *file, const void *bytes, int len,
-                    sqlite3_int64 at)
-{
-    struct db_file_kind *k = kind_of(file);
-    int rc = k->real->xWrite(file, bytes, len, at);
-
-    if (note_failure(k->owner, rc))
-        rc = k->real->xWrite(file, bytes, len, at);
-    return rc;
-}
-
-/* Never retried: the pages that were written before may be lost. */
-static int sync_file(sqlite3_file *file, int flags)
-{
-    struct db_file_kind *k = kind_of(file);
-    int rc = k->real->xSync(file, flags);
-
-    (void)note_failure(k->owner, rc);
-    return rc;
-}
-
-/* SQLite writes one byte into each page of the index, and then writes to its map. If
- * blocks are smaller than pages, the rest of a page may find no room, which raises
- * SIGBUS. So all blocks are allocated first. */
-static int fill_index(struct db_vfs *v, int page, int len)
-{
-    int rc =
-        v->index < 0 ? 0 : posix_fallocate(v->index, (off_t)page * len, len);
-
-    errno = rc;
-    return rc == ENOSPC || rc == EDQUOT ? SQLITE_IOERR_SHMSIZE : SQLITE_OK;
-}
-
-static int map_index(sqlite3_file *file, int page, int len, int extend,
-                     void volatile **out)
-{
-    struct db_file_kind *k = kind_of(file);
-    int rc = k->real->xShmMap(file, page, len, extend, out);
-
-    if (note_failure(k->owner, rc))
-        rc = k->real->xShmMap(file, page, len, extend, out);
-    if (rc != SQLITE_OK || *out == NULL)
-        return rc;
-    rc = fill_index(k->owner, page, len);
-    return note_failure(k->owner, rc) ? fill_index(k->owner, page, len) : rc;
-}
-
-static void open_index(struct db_vfs *v, const char *db)
-{
-    char path[4096 + 8];
-
-    snprintf(path, sizeof path, "%s-shm", db);
-    v->index = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-}
-
-static int open_file(sqlite3_vfs *vfs, const char *name, sqlite3_file *file,
-                     int flags, int *flags_out)
-{
-    struct db_vfs *v = LIST_ENTRY(vfs, struct db_vfs, vfs);
-    sqlite3_vfs *real = vfs->pAppData;
-    struct db_file_kind *k =
-        (flags & SQLITE_OPEN_MAIN_DB) != 0 ? &v->main : &v->others;
-    int rc = real->xOpen(real, name, file, flags, flags_out);
-
-    if (note_failure(v, rc))
-        rc = real->xOpen(real, name, file, flags, flags_out);
-    if (file->pMethods == NULL)
-        return rc;
-    if (rc == SQLITE_OK && k == &v->main && v->index < 0)
-        open_index(v, name);
-    k->real = file->pMethods;
-    k->owner = v;
-    k->methods = *k->real;
-    k->methods.xWrite = write_at;
-    k->methods.xSync = sync_file;
-    if (k->real->xShmMap != NULL)
-        k->methods.xShmMap = map_index;
-    file->pMethods = &k->methods;
-    return rc;
-}
-
-enum err db_vfs_init(struct db_vfs *v, struct room *room)
-{
-    sqlite3_vfs *real = sqlite3_vfs_find(NULL);
-
-    *v = (struct db_vfs){.index = -1};
-    if (real == NULL)
-        return ERR_INTERNAL;
-    v->vfs = *real;
-    snprintf(v->name, sizeof v->name, "firn-%p", (void *)v);
-    v->vfs.zName = v->name;
-    v->vfs.pNext = NULL;
-    v->vfs.pAppData = real;
-    v->vfs.xOpen = open_file;
-    if (sqlite3_vfs_register(&v->vfs, 0) != SQLITE_OK)
-        return ERR_INTERNAL;
-    v->room = room;
-    return ERR_OK;
-}
-
-void db_vfs_clear(struct db_vfs *v)
-{
-    if (v->room == NULL)
-        return;
-    sqlite3_vfs_unregister(&v->vfs);
-    if (v->index >= 0)
-        close(v->index);
-    v->room = NULL;
 }
 
 /* ---- a start on a full disk -----------------------------------------------------

@@ -15,7 +15,6 @@
 #pragma once
 
 #include <pthread.h>
-#include <sqlite3.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -65,28 +64,8 @@ void room_promise(struct room *r, int64_t bytes);
 /* Fill the reserve again as far as there is room. true: it is whole. */
 bool room_restore(struct room *r);
 
-/* ---- SQLite's files: a write that finds no room is retried with the reserve --------*/
-
-/* The replaced methods of one kind of file. */
-struct db_file_kind {
-    sqlite3_io_methods methods;
-    const sqlite3_io_methods *real;
-    struct db_vfs *owner;
-};
-
-struct db_vfs {
-    sqlite3_vfs vfs; /* `zName` is for sqlite3_open_v2() */
-    char name[32];
-    struct room *room;                /* borrowed; NULL: not registered */
-    struct db_file_kind main, others; /* the database; its log */
-    int index; /* descriptor of the index of the log; -1. It is closed last, since
-                  that ends the locks that SQLite has on the file. */
-    enum err err; /* of the last call that failed, as the system said it */
-};
-
-/* Until db_vfs_clear() it must stay where it is. ERR_INTERNAL */
-ERR_RESULT enum err db_vfs_init(struct db_vfs *v, struct room *room);
-void db_vfs_clear(struct db_vfs *v); /* also when zeroed */
+/* SQLite found no room: empty the reserve. true: now there is more room. */
+bool room_spend(struct room *r);
 
 /* For a start on a full disk without a reserve, as an older version leaves it; the
  * database is closed. Merge its log into it, and delete the content of partial blobs

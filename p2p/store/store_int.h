@@ -40,6 +40,7 @@ struct store {
     atomic_uint policy;          /* enum store_policy */
     struct mailbox *box;         /* to the loop: struct letter */
     struct mailbox *db_box;      /* to the store thread: struct job */
+    atomic_size_t reads_waiting; /* in db_box */
     pthread_t thread;
     bool has_thread;
     struct row_reader *reader; /* reader.c; NULL: the store thread does it */

@@ -31,8 +31,8 @@
 /* Shorter lines fill a batch earlier. */
 #define LINE_USUAL_BYTES 64
 
-/* Memory of the batches under way. */
-#define BUSY_BYTES (4u << 20)
+/* Memory of the batches under way: enough to sign the next ones during a commit. */
+#define BUSY_BYTES (8u << 20)
 
 struct lines;
 

@@ -1,6 +1,7 @@
 #include "server/api/event_feed.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,12 +25,6 @@ static json_t *json_hash_of(const struct event_facts *f)
 static json_t *json_event(const struct event_facts *f, const char *tag)
 {
     switch (f->type) {
-    case EVENT_BLOB_ADDED:
-    case EVENT_BLOB_STATE:
-        return json_pack("{s:o, s:o, s:s}", "hash", json_hash_of(f), "size",
-                         f->is_complete || f->size > 0 ? json_u64(f->size)
-                                                       : json_null(),
-                         "state", f->is_complete ? "complete" : "partial");
     case EVENT_BLOB_REMOVED:
         return json_pack("{s:o}", "hash", json_hash_of(f));
     case EVENT_TAG:
@@ -50,14 +45,33 @@ static json_t *json_event(const struct event_facts *f, const char *tag)
                          "kind", f->name, "id", json_hash_of(f));
     case EVENT_TASK_ERROR:
         return json_pack("{s:s, s:s}", "task", f->name, "text", f->text);
+    case EVENT_BLOB_ADDED: /* format_blob_event() */
+    case EVENT_BLOB_STATE:
     case EVENT_TYPE_COUNT:
         break;
     }
     return NULL;
 }
 
+/* Without jansson, because a collection brings tens of thousands of these in a second.
+ * No field needs escaping. */
+static char *format_blob_event(const struct event_facts *f)
+{
+    char hash[HASH_TEXT_SIZE], size[24] = "null", text[160];
+
+    hash_format(f->hash, hash);
+    if (f->is_complete || f->size > 0)
+        snprintf(size, sizeof size, "%" PRIu64, f->size);
+    snprintf(text, sizeof text,
+             "{\"hash\":\"%s\",\"size\":%s,\"state\":\"%s\"}", hash, size,
+             f->is_complete ? "complete" : "partial");
+    return strdup(text);
+}
+
 char *event_json(const struct event_facts *facts, const char *transfer_tag)
 {
+    if (facts->type == EVENT_BLOB_ADDED || facts->type == EVENT_BLOB_STATE)
+        return format_blob_event(facts);
     return json_format(json_event(facts, transfer_tag));
 }
 
