@@ -2,10 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import {
-  closeSync, existsSync, openSync, unlinkSync, writeSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { guard } from '../node/lib/scope.mjs';
@@ -41,8 +38,8 @@ export async function inTurn(times, named, { writes = true, unit = 's' } = {}) {
   for (let i = 0; i < times; i++) {
     for (const [name, fn] of Object.entries(named)) {
       if (writes) {
-        warmMemory();
         await flushed();
+        await warmMemory();
       }
       const result = await fn(i);
       (results[name] ??= []).push(result);
@@ -58,17 +55,11 @@ function describe(result) {
 }
 
 /** A virtual machine gives free memory back to its host, and getting it again takes
- * several times as long as writing to it. This gets the memory before all runs. */
-function warmMemory() {
-  const path = join(process.env.FIRN_TMP ?? tmpdir(), `bench-${process.pid}`);
-  const piece = Buffer.alloc(4 * MiB);
-  const fd = openSync(path, 'w');
-  try {
-    for (let i = 0; i < WARM; i += piece.length) writeSync(fd, piece);
-  } finally {
-    closeSync(fd);
-    unlinkSync(path);
-  }
+ * several times as long as writing to it. This gets the memory before a run, and not by
+ * a file, which would keep the disk busy into the run. */
+async function warmMemory() {
+  await command('dd', 'if=/dev/zero', 'of=/dev/null', `bs=${WARM}`, 'count=1',
+    'status=none');
 }
 
 /** Writes everything to disk, so that a run does not slow down the next one. */

@@ -1,12 +1,17 @@
 // Many transfers at once: a hundred blobs, each a transfer of its own, of one
 // provider. For iroh a hundred downloads.
 
+import { once } from 'node:events';
+import { Agent, request } from 'node:http';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 
 import { Firnd } from '../node/lib/firnd.mjs';
 import { writeRandom } from '../node/lib/content.mjs';
 import { Iroh035 } from '../node/lib/iroh.mjs';
 import { scoped } from '../node/lib/scope.mjs';
+import { sseEvents } from '../node/lib/sse.mjs';
+import { within } from '../node/lib/wait.mjs';
 import { MB, median, note, table } from './runs.mjs';
 import {
   COMPARE_HEAD, compareRows, compareThree, LONG_MS, watched,
@@ -23,12 +28,45 @@ async function timed(fn) {
   return (performance.now() - start) / 1000;
 }
 
+function send(node, agent, path, json) {
+  const req = request(node.url(`/api/v1${path}`), json
+    ? { agent, method: 'POST', headers: { 'content-type': 'application/json' } }
+    : { agent });
+  req.end(JSON.stringify(json));
+  return once(req, 'response').then(([res]) => {
+    if (res.statusCode >= 300) throw new Error(`${path}: ${res.statusCode}`);
+    return res;
+  });
+}
+
+/** The client shares the processors with both nodes. So it follows one stream of
+ * events, by node:http: a stream for each transfer by fetch() takes a fifth of all CPU. */
+export async function fetchAll(node, tickets) {
+  const agent = new Agent({ keepAlive: true });
+  const events = await send(node, agent, '/events?types=transfer');
+  const follow = async () => {
+    const completed = new Set();
+    for await (const { data } of sseEvents(Readable.toWeb(events))) {
+      if (data.state === 'failed') throw new Error(JSON.stringify(data));
+      if (data.state === 'completed') completed.add(data.id);
+      if (completed.size === tickets.length) return;
+    }
+    throw new Error('the events ended before the transfers');
+  };
+  try {
+    await Promise.all([follow(), all(tickets, async (ticket) =>
+      (await send(node, agent, '/transfers', { ticket })).resume())]);
+  } finally {
+    agent.destroy();
+  }
+}
+
 function firnRun(provider, tickets, args = []) {
   return () => scoped(async (scope) => {
     const receiver = await Firnd.start(scope, { args: [...args, AT_ONCE] });
     const outcome = await watched([provider.pid, receiver.pid],
-      () => timed(() => all(tickets, (ticket) =>
-        receiver.fetch({ ticket }, LONG_MS))));
+      () => timed(() => within(LONG_MS, 'all transfers complete',
+        fetchAll(receiver, tickets))));
     await receiver.stop(LONG_MS);
     return outcome;
   });

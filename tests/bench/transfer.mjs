@@ -15,7 +15,7 @@ import { Firnd } from '../node/lib/firnd.mjs';
 import { Iroh035 } from '../node/lib/iroh.mjs';
 import { anonymousBytes, measure } from '../node/lib/proc.mjs';
 import { scoped } from '../node/lib/scope.mjs';
-import { MB, MiB, inTurn, median, note, spread, table } from './runs.mjs';
+import { MB, MiB, command, inTurn, median, note, spread, table } from './runs.mjs';
 
 export const LONG_MS = 600_000;
 export const ETHERNET = ['--p2p.max_udp_payload=1452'];
@@ -89,6 +89,14 @@ export function compareRows(firn, ethernet, iroh) {
 export const COMPARE_HEAD = ['', 'Firn', 'Firn, datagrams up to 1452',
   'iroh 0.35', 'iroh / Firn', 'iroh / Firn, 1452'];
 
+/** A run that begins with the provider's files in the page cache. Some hosts drop pages
+ * that were not used for a while; then both ends of the run would share one disk. */
+const cached = (provider, run) => async () => {
+  await command('find', provider.dir, '-type', 'f', '-size', '+1M',
+    '-exec', 'cat', '{}', '+');
+  return run();
+};
+
 /** Run the three in turn. `add` and `addIroh` put the content into a node and
  * give what `how` takes: its ticket, unless other runs are given. */
 export async function compareThree(scope, pairs, name, add, addIroh,
@@ -98,10 +106,10 @@ export async function compareThree(scope, pairs, name, add, addIroh,
   const iroh = await Iroh035.start(scope, { persistent: true });
   note(`${name}: adding the content to three providers`);
   const runs = {
-    [`${name}: firn`]: how.firnRun(firn, await add(firn)),
+    [`${name}: firn`]: cached(firn, how.firnRun(firn, await add(firn))),
     [`${name}: firn, 1452`]:
-      how.firnRun(ethernet, await add(ethernet), ETHERNET),
-    [`${name}: iroh`]: how.irohRun(iroh, await addIroh(iroh)),
+      cached(ethernet, how.firnRun(ethernet, await add(ethernet), ETHERNET)),
+    [`${name}: iroh`]: cached(iroh, how.irohRun(iroh, await addIroh(iroh))),
   };
   return Object.values(await inTurn(pairs, runs));
 }
