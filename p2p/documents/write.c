@@ -1,7 +1,7 @@
 /* The writer of a document.
  *
- *     doc_write -> job -> batches -> sign (workers) -> run_batch (store thread)
- *               -> neighbours and listener are notified
+ *     doc_write -> job -> batches -> sign (workers) -> ready
+ *               -> run_batch (store thread) -> neighbours and listener are notified
  *               -> after the last batch of the job: done
  *
  * If a batch cannot be stored, all its writes fail; other batches continue. */
@@ -15,9 +15,13 @@
 
 #define WRITER_BATCH 512 /* writes; some milliseconds of the store thread */
 #define SIGNING_MAX 2    /* batches, so that workers do not wait for the loop */
-#define READY_MAX 8      /* batches that go to the store together */
+#define READY_MAX 8      /* batches that wait for each other */
 #define SIGNERS 8        /* work items of a batch, at most */
 #define SIGN_EACH 32     /* writes of a work item, at least */
+
+/* Writes of one document at the store: about one turn, since all other writers of the
+ * node wait behind them. */
+#define STORING_MAX 3072
 
 /* One call of doc_write(). */
 struct write_job {
@@ -169,10 +173,14 @@ static void finish_batch(struct write_batch *b)
         send_written(doc, &b->step);
     note_clock(&doc->writer, &j->author, b->step.newest);
     j->ended += b->step.len;
+    doc->writer.storing -= b->step.len;
     write_step_clear(&b->step);
     free(b);
+    doc_hold(doc);
     if (j->ended == j->len)
         finish_job(j);
+    start_batches(doc);
+    doc_drop(doc);
 }
 
 /* ---- at the store ------------------------------------------------------*/
@@ -360,12 +368,16 @@ static bool is_gathering(const struct writer *w)
 }
 
 /* The store runs steps in the order of their submission. */
-static void submit_ready(struct writer *w)
+static void submit_ready(struct writer *w, size_t max_storing)
 {
-    w->ready_len = 0;
-    while (!list_is_empty(&w->ready))
-        submit_batch(
-            LIST_ENTRY(list_pop_front(&w->ready), struct write_batch, node));
+    while (w->ready_len > 0 && w->storing < max_storing) {
+        struct write_batch *b =
+            LIST_ENTRY(list_pop_front(&w->ready), struct write_batch, node);
+
+        w->ready_len--;
+        w->storing += b->step.len;
+        submit_batch(b);
+    }
 }
 
 static void start_batches(struct doc *doc)
@@ -373,7 +385,7 @@ static void start_batches(struct doc *doc)
     struct writer *w = &doc->writer;
 
     if (w->is_due && w->signing_len == 0 && !w->is_renewing) {
-        submit_ready(w);
+        submit_ready(w, SIZE_MAX); /* their dates may need renewal, too */
         w->is_due = false;
         w->is_renewing = true;
         if (!renew_start(doc))
@@ -383,7 +395,7 @@ static void start_batches(struct doc *doc)
            !list_is_empty(&w->jobs))
         begin_batch(doc);
     if (!is_gathering(w))
-        submit_ready(w);
+        submit_ready(w, STORING_MAX);
 }
 
 void writer_renew(struct doc *doc)

@@ -110,8 +110,9 @@ struct writer {
     struct list jobs;    /* calls of doc_write() with writes in no batch yet */
     struct list signing; /* struct write_batch at the workers, in order */
     size_t signing_len;
-    struct list ready; /* signed batches that wait for more, in order */
+    struct list ready; /* signed batches that wait, in order */
     size_t ready_len;
+    size_t storing;   /* writes of the batches that have left `ready` */
     bool is_renewing; /* renew_start() runs; nothing is signed until it ends */
     bool is_due;      /* for renew_start() */
     bool has_renewed; /* the last run succeeded */

@@ -183,6 +183,16 @@ static bool read_escape(struct line_reader *r, uint8_t **to)
     return true;
 }
 
+/* The ASCII characters that come next and stand for themselves. */
+static size_t count_plain(const struct line_reader *r)
+{
+    const char *at = r->at;
+
+    while (at < r->end && *at >= ' ' && *at <= '~' && *at != '"' && *at != '\\')
+        at++;
+    return (size_t)(at - r->at);
+}
+
 /* Into the room, which is not used up by that. */
 static enum err read_text(struct line_reader *r, struct slice *out)
 {
@@ -192,8 +202,10 @@ static enum err read_text(struct line_reader *r, struct slice *out)
         return wrong(r, "a text in quotes is expected");
     r->at++;
     while (r->at < r->end && *r->at != '"') {
-        size_t len = utf8_len(r->at, (size_t)(r->end - r->at));
+        size_t len = count_plain(r);
 
+        if (len == 0)
+            len = utf8_len(r->at, (size_t)(r->end - r->at));
         if (len == 0 || (uint8_t)*r->at < 0x20)
             return wrong(r, "a text is not UTF-8, or has a control character "
                             "that is not escaped");

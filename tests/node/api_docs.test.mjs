@@ -183,6 +183,19 @@ test('fifty thousand lines are written and listed', async () => {
   assert.equal(await text(node, `${doc}/entries/k/49999`), 'value 49999');
 });
 
+test('of many lines for one key the last one wins', async () => {
+  const doc = await newDoc(node, 'order');
+  const lines = [...Array(12_000).keys()].map((i) => JSON.stringify(
+    { key: `k${Math.floor(i / 1000)}.`, value: `${i}` }));
+  const { body } = await node.call('POST', `${doc}/entries`,
+    { body: lines.join('\n') });
+  assert.equal(body.written, lines.length);
+  for (let k = 0; k < 12; k++) {
+    const value = await node.api('GET', `/docs/order/entries/k${k}.`);
+    assert.equal(String(value), `${k * 1000 + 999}`);
+  }
+});
+
 test('lines may come in any pieces, and are there before the end', async () => {
   const doc = await newDoc(node, 'pieces');
   const { req, answer } = open('POST', `${doc}/entries`);
