@@ -41,7 +41,7 @@ function send(node, agent, path, json) {
 
 /** The client shares the processors with both nodes. So it follows one stream of
  * events, by node:http: a stream for each transfer by fetch() takes a fifth of all CPU. */
-export async function fetchAll(node, tickets) {
+async function fetchAll(node, tickets) {
   const agent = new Agent({ keepAlive: true });
   const events = await send(node, agent, '/events?types=transfer');
   const follow = async () => {

@@ -204,6 +204,31 @@ TEST(cache, a_quota_holds_for_adds_of_any_size)
     fixture_close(&f);
 }
 
+TEST(cache, of_small_blobs_that_come_together_those_fail_that_do_not_fit)
+{
+    static const size_t sizes[] = {1000, 16000, 2000};
+    static const uint8_t bytes[16000];
+    struct answer a[3] = {0};
+    struct store_stats st;
+    struct hash h[3];
+    struct fixture f;
+
+    open_with_quota(&f, 10000);
+    for (size_t i = 0; i < 3; i++) {
+        hash_bytes(bytes, sizes[i], &h[i]);
+        store_put_small(f.store, &h[i], bytes, sizes[i], got_done, &a[i]);
+    }
+    for (size_t i = 0; i < 3; i++) {
+        wait_for(&f, &a[i]);
+        CHECK_ERR(a[i].e, i == 1 ? ERR_NO_SPACE : ERR_OK);
+    }
+    check_content(&f, &h[0], bytes, sizes[0]);
+    check_content(&f, &h[2], bytes, sizes[2]);
+    store_get_stats(f.store, &st);
+    CHECK_EQ_U64(st.bytes_complete, 3000);
+    fixture_close(&f);
+}
+
 /* ---- many --------------------------------------------------------------------*/
 
 /* A sanitizer looks for other faults than delays, and makes each blob slower. */

@@ -4,6 +4,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "store/db.h"
+
 #define KEYS 300
 
 static const char prefix[] = "key-";
@@ -149,5 +151,30 @@ TEST(db_damage, a_look_at_all_of_the_database_finds_what_lists_lack)
         loop_run_once(f.loop, 5);
         store_get_stats(f.store, &stats);
     } while (!stats.is_db_damaged);
+    fixture_close(&f);
+}
+
+static enum err damage_size(struct db *db, void *arg)
+{
+    return db_exec(db, "UPDATE blobs SET size = size | (1 << 26)", NULL);
+}
+
+TEST(db_damage, a_small_blob_with_a_large_size_is_not_served)
+{
+    struct fixture f;
+    struct blob *b;
+    struct hash h;
+
+    fixture_open(&f);
+    h = add_made(&f, 1000, 1);
+    CHECK_OK(step(&f, STORE_WRITE, damage_size, NULL));
+    fixture_reopen(&f);
+    CHECK_OK(get_blob(&f, &h, &b));
+    CHECK_EQ_U64(blob_held_bytes(b), 0);
+    blob_unref(b);
+    add_made(&f, 1000, 1);
+    check_made(&f, &h, 1000, 1);
+    fixture_reopen(&f);
+    check_made(&f, &h, 1000, 1);
     fixture_close(&f);
 }

@@ -1,5 +1,8 @@
 #include "nodes.h"
 
+#include <fcntl.h>
+#include <sys/resource.h>
+
 static struct world world;
 static struct node a, b;
 
@@ -30,6 +33,34 @@ TEST(transfer, blobs_of_all_sizes_arrive_whole)
         node_fetch(&b, &h, false, &a);
         node_check_holds(&b, &h, sizes[i], i);
     }
+    close_two();
+}
+
+static uint64_t bytes_read_by_loop(void)
+{
+    struct rusage usage;
+
+    CHECK(getrusage(RUSAGE_THREAD, &usage) == 0);
+    return (uint64_t)usage.ru_inblock * 512;
+}
+
+/* Read-ahead of the kernel may still begin on the loop, so some bytes are allowed. */
+TEST(transfer, the_loop_does_not_read_cold_content_from_the_disk)
+{
+    const size_t size = 20000000;
+    struct blob *blob;
+    uint64_t before;
+    struct hash h;
+
+    open_two();
+    h = node_add_made(&a, size, 1);
+    blob = node_get(&a, &h);
+    CHECK(posix_fadvise(blob_fd(blob), 0, 0, POSIX_FADV_DONTNEED) == 0);
+    before = bytes_read_by_loop();
+    node_fetch(&b, &h, false, &a);
+    CHECK(bytes_read_by_loop() - before < size / 8);
+    blob_unref(blob);
+    node_check_holds(&b, &h, size, 1);
     close_two();
 }
 
