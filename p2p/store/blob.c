@@ -148,8 +148,10 @@ const uint8_t *blob_data(const struct blob *b)
     const uint8_t *at = NULL;
 
     lock_blob(b);
-    if (b->size > 0)
-        at = b->data != NULL ? mapping_at(b->data) : b->small;
+    if (b->size > 0 && blob_is_small(b))
+        at = b->small;
+    else if (b->size > 0 && b->data != NULL)
+        at = mapping_at(b->data);
     unlock_blob(b);
     return at;
 }
@@ -164,12 +166,13 @@ const uint8_t *blob_outboard(const struct blob *b)
     return at;
 }
 
+/* The files of an earlier, larger claim stay open, since a thread may still write there. */
 int blob_fd(const struct blob *b)
 {
     int fd;
 
     lock_blob(b);
-    fd = b->read_fd;
+    fd = blob_is_small(b) ? -1 : b->read_fd;
     unlock_blob(b);
     return fd;
 }
@@ -372,7 +375,12 @@ static enum err shape_files(struct blob *b, uint64_t size)
                             &b->read_fd);
     if (e == ERR_OK)
         e = map_files(b, size, b->tree_fd);
-    return e;
+    if (e != ERR_OK)
+        return e;
+    /* That of an earlier, smaller claim would be taken for the content. */
+    free(b->small);
+    b->small = NULL;
+    return ERR_OK;
 }
 
 static enum err shape_memory(struct blob *b)

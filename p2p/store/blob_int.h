@@ -169,7 +169,8 @@ void blob_on_news(struct letter *l);
 /* Start the next step that is due: write the row, flush, or save. */
 void blob_keep(struct blob *b);
 
-/* Blobs of at most one group: content in the database. */
+/* ---- blobs of at most one group, with content in the database: blob_small.c ------*/
+
 enum row_change { ROW_SAME, ROW_MADE, ROW_FILLED };
 
 struct small {

@@ -167,3 +167,36 @@ test('a hash that no peer has is a clear error within 5 s', async (t) => {
     assert.equal(source.error.code, 'not_found', JSON.stringify(source));
   }
 });
+
+// Small content is kept in the database, large content in files.
+
+async function claimInVain(t, firnd, what, size) {
+  const evil = await Iroh1.start(t);
+  await evil.answer([{ hash: what.hash, response: claiming(size).subarray(0, 20) }]);
+  const { id } = await firnd.startTransfer(
+    { ...what, peers: [`${evil.id}@${evil.addresses[0]}`] });
+  assert.equal((await firnd.ended(id)).state, 'failed');
+}
+
+test('a small blob is served right after a claim that it is large', async (t) => {
+  const [firnd, good] = await Promise.all([Firnd.start(t, { args: QUICK }), Firnd.start(t)]);
+  const { hash } = await good.addBytes(pattern(500));
+  await claimInVain(t, firnd, { hash }, 2_000_000n);
+  await firnd.fetch({ hash, peers: [good.peer] });
+  // Several ranges are read in the same way as for TLS and archives.
+  const parts = await firnd.getBytes(hash, { range: '0-99,400-499' });
+  assert.ok(parts.includes(pattern(100)));
+});
+
+test('a large child arrives after a claim that it is small', async (t) => {
+  const [firnd, good] = await Promise.all([Firnd.start(t, { args: QUICK }), Firnd.start(t)]);
+  const content = pattern(8_000_000);
+  const { hash } = await good.addBytes(content);
+  const root = await firnd.addBytes(Buffer.from(hash, 'hex'));
+  await claimInVain(t, firnd, { hash }, 2_000_000n);
+  await claimInVain(t, firnd, { hash: root.hash, format: 'hash_seq' }, 500n);
+  await firnd.fetch({ hash, peers: [good.peer] });
+  assert.equal(await firnd.stop(), 0);
+  await firnd.restart();
+  assert.ok((await firnd.getBytes(hash)).equals(content));
+});

@@ -294,6 +294,42 @@ TEST(partial, a_false_size_can_be_replaced_until_it_is_proven)
     fixture_close(&f);
 }
 
+/* Small content is in memory and large content in files, so a claim can choose wrongly. */
+static void fill_after_claim(uint64_t claimed, size_t size)
+{
+    uint8_t first[100];
+    struct fixture f;
+    struct origin o;
+    struct blob *b;
+
+    fixture_open(&f);
+    origin_make(&o, size, 5);
+    b = want_blob(&f, &o.hash);
+    CHECK_OK(blob_set_size(b, claimed));
+    CHECK_OK(blob_set_size(b, size));
+    CHECK_OK(give_parents(&o, b));
+    for (uint64_t g = 0; g < o.groups; g++)
+        CHECK_OK(give_group(&o, b, g));
+    CHECK(blob_copy_out(b, 0, first, sizeof first) == sizeof first);
+    CHECK_MEM(first, sizeof first, o.bytes, sizeof first);
+    blob_unref(b);
+    check_content(&f, &o.hash, o.bytes, size);
+    fixture_reopen(&f);
+    check_content(&f, &o.hash, o.bytes, size);
+    origin_free(&o);
+    fixture_close(&f);
+}
+
+TEST(partial, a_small_blob_is_whole_after_a_large_claim)
+{
+    fill_after_claim(1000000, 500);
+}
+
+TEST(partial, a_large_blob_is_whole_after_a_small_claim)
+{
+    fill_after_claim(500, 8000000);
+}
+
 TEST(partial, the_last_group_of_a_false_size_is_not_believed)
 {
     struct fixture f;
