@@ -47,9 +47,10 @@ ssize_t pwrite(int fd, const void *bytes, size_t len, off_t at)
     return n > 0 ? syscall(SYS_pwrite64, fd, bytes, n, at) : -1;
 }
 
+/* SQLite's writes end after a page, so that a commit can fail at each of its pages. */
 ssize_t pwrite64(int fd, const void *bytes, size_t len, off64_t at)
 {
-    return pwrite(fd, bytes, len, at);
+    return pwrite(fd, bytes, len < 4096 ? len : 4096, at);
 }
 
 ssize_t pwritev(int fd, const struct iovec *iov, int len, off_t at)

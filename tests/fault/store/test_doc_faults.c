@@ -29,9 +29,10 @@ ssize_t pwrite(int fd, const void *bytes, size_t len, off_t at)
     return syscall(SYS_pwrite64, fd, bytes, len, at);
 }
 
+/* SQLite's writes end after a page, so that a commit can fail at each of its pages. */
 ssize_t pwrite64(int fd, const void *bytes, size_t len, off64_t at)
 {
-    return pwrite(fd, bytes, len, at);
+    return pwrite(fd, bytes, len < 4096 ? len : 4096, at);
 }
 
 /* Nothing need reach the real disk. */
