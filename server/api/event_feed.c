@@ -57,14 +57,16 @@ static json_t *json_event(const struct event_facts *f, const char *tag)
  * No field needs escaping. */
 static char *format_blob_event(const struct event_facts *f)
 {
-    char hash[HASH_TEXT_SIZE], size[24] = "null", text[160];
+    const char *quote = f->hash != NULL ? "\"" : "";
+    char hash[HASH_TEXT_SIZE] = "null", size[24] = "null", text[160];
 
-    hash_format(f->hash, hash);
+    if (f->hash != NULL)
+        hash_format(f->hash, hash);
     if (f->is_complete || f->size > 0)
         snprintf(size, sizeof size, "%" PRIu64, f->size);
     snprintf(text, sizeof text,
-             "{\"hash\":\"%s\",\"size\":%s,\"state\":\"%s\"}", hash, size,
-             f->is_complete ? "complete" : "partial");
+             "{\"hash\":%s%s%s,\"size\":%s,\"state\":\"%s\"}", quote, hash,
+             quote, size, f->is_complete ? "complete" : "partial");
     return strdup(text);
 }
 
