@@ -294,6 +294,11 @@ const struct setting config_settings[] = {
     CHOICE("store.eviction", store.policy, "lru", "lru|lfu",
            "which by-products are deleted first when room is needed: those not "
            "used for the longest time, or those used least often"),
+    DURATION("store.scrub_interval", store.scrub_interval_ms, "720h", 0,
+             3650 * 24 * HOUR,
+             "time in which the node reads every complete blob once, in the "
+             "background, and repairs damage from peers (720h is 30 days); "
+             "0s: never"),
     SIZE("blobs.max_size", blobs_max_size, "0", 0, UINT64_MAX,
          "refuse blobs that are larger than this; 0: no limit"),
     INT("store.max_open", store.max_open, "1024", 16, 1000000,

@@ -251,6 +251,7 @@ struct damaged {
     uint64_t transfer; /* the last one; 0: none yet */
     uint64_t next_ms;  /* no other transfer before; monotonic clock */
     uint64_t pause_ms;
+    size_t peers;  /* connected at the last check */
     bool is_asked; /* the store is looking at it */
 };
 
@@ -310,10 +311,15 @@ static bool has_ended(struct damaged *d, bool *is_cancelled)
     return has_ended;
 }
 
-static void look_at(struct damaged *d)
+static void look_at(struct damaged *d, size_t peers)
 {
+    uint64_t soon_ms = clock_mono_ms() + TICK_MS;
     bool is_cancelled = false;
 
+    /* A peer that has just connected may have the blob. */
+    if (peers > d->peers && d->next_ms > soon_ms)
+        d->next_ms = soon_ms;
+    d->peers = peers;
     if (d->is_asked || clock_mono_ms() < d->next_ms ||
         (d->transfer != 0 && !has_ended(d, &is_cancelled)))
         return;
@@ -331,8 +337,12 @@ static void tick(struct timer *t, void *arg)
 
     /* Without p2p a transfer would only wait. */
     if (n->transfers != NULL && n->quic != NULL) {
+        struct core_stats s;
+
+        core_get_stats(peers_core(n->peers), &s);
         LIST_FOREACH (node, tmp, &n->mend.blobs)
-            look_at(LIST_ENTRY(node, struct damaged, node));
+            look_at(LIST_ENTRY(node, struct damaged, node),
+                    s.peers[PEER_CONNECTED]);
     }
     if (n->mend.len > 0)
         timer_start(t, TICK_MS);

@@ -652,6 +652,9 @@ static void settle_scan(struct blob_lookup *op)
     blob_settle(b, &op->scan.valid);
     op->is_damaged = b->was_whole && !blob_is_complete(b);
     b->is_damaged = op->is_damaged;
+    if (op->is_damaged)
+        atomic_fetch_add(&s->damaged_groups,
+                         op->scan.groups - ranges_count(&b->held));
     publish_handle(op);
 }
 

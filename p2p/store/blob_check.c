@@ -20,6 +20,7 @@
  *       open the handle -> were its files replaced or removed?
  *           yes: detach the handle, and open what is there now
  *       -> scan all held groups -> damaged ones are mended, if the disk has them
+ *     store_probe()   are the files in place? If not: store_verify()
  *     heal_start()    makes a new tree
  *     mend_start()    after damage was found */
 #define PIECE 2048              /* groups hashed at a time: 32 MiB */
@@ -402,7 +403,7 @@ struct verify_op {
     struct hash hash;
     struct scan scan;
     struct blob *blob;
-    bool is_lost;  /* its files were replaced or removed */
+    bool is_lost;  /* its files were replaced, resized or removed */
     bool is_alone; /* no other job mends it meanwhile */
     store_verified_fn *done;
     void *arg;
@@ -511,13 +512,12 @@ static enum err find_moved_files(struct job *j)
     const struct files *f = &j->store->files;
     char name[FILES_NAME_SIZE];
     struct stat open_one, named;
-    uint64_t len;
 
     files_name(&op->hash, FILE_DATA, name);
     op->is_lost = fstat(blob_fd(op->blob), &open_one) == 0 &&
                   (fstatat(f->blobs, name, &named, AT_SYMLINK_NOFOLLOW) != 0 ||
                    named.st_ino != open_one.st_ino ||
-                   files_len(f, &op->hash, FILE_TREE, &len) != ERR_OK);
+                   !files_fit(f, &op->hash, blob_size(op->blob, NULL)));
     return ERR_OK;
 }
 
@@ -552,6 +552,101 @@ void store_verify(struct store *s, const struct hash *h,
         job_later(&op->job, answer_verify);
     else
         store_get(s, h, verify_found, op);
+}
+
+/* ---- store_probe ----------------------------------------------------------------*/
+
+struct probe_op {
+    struct job job;
+    struct hash hash;
+    struct row row;
+    store_done_fn *done;
+    void *arg;
+};
+
+static struct probe_op *to_probe(struct job *j)
+{
+    return LIST_ENTRY(j, struct probe_op, job);
+}
+
+static void answer_probe(struct job *j)
+{
+    struct probe_op *op = to_probe(j);
+    store_done_fn *done = op->done;
+    void *arg = op->arg;
+    enum err e = j->err;
+
+    op_free(op);
+    done(e, arg);
+}
+
+static void probe_verified(enum err e, const struct store_verified *v,
+                           void *arg)
+{
+    struct probe_op *op = arg;
+
+    op->job.err = e == ERR_OK && !v->is_whole ? ERR_NOT_FOUND : e;
+    answer_probe(&op->job);
+}
+
+static void probe_files_seen(struct job *j)
+{
+    struct probe_op *op = to_probe(j);
+
+    if (j->err == ERR_OK)
+        answer_probe(j);
+    else
+        store_verify(j->store, &op->hash, probe_verified, op);
+}
+
+static enum err probe_files(struct job *j)
+{
+    struct probe_op *op = to_probe(j);
+
+    return files_fit(&j->store->files, &op->hash, op->row.size) ? ERR_OK
+                                                                : ERR_CORRUPT;
+}
+
+/* An open handle is newer than the row. */
+static void probe_row_read(struct job *j)
+{
+    struct probe_op *op = to_probe(j);
+    const struct blob *b = table_peek(j->store, &op->hash);
+
+    if (b != NULL)
+        op->row.size = blob_size(b, NULL);
+    if (j->err == ERR_OK &&
+        (b != NULL ? !blob_is_complete(b) : op->row.state == ROW_PARTIAL))
+        j->err = ERR_NOT_FOUND;
+    if (j->err != ERR_OK || op->row.size <= STORE_INLINE_MAX)
+        answer_probe(j);
+    else
+        job_sync(j, probe_files, probe_files_seen);
+}
+
+static enum err probe_row(struct job *j, struct db *db)
+{
+    struct probe_op *op = to_probe(j);
+
+    return row_get(db, &op->hash, &op->row);
+}
+
+void store_probe(struct store *s, const struct hash *h, store_done_fn *done,
+                 void *arg)
+{
+    struct probe_op *op = op_new(s, sizeof *op);
+
+    if (op == NULL) {
+        done(ERR_NOMEM, arg);
+        return;
+    }
+    op->hash = *h;
+    op->done = done;
+    op->arg = arg;
+    if (op->job.err != ERR_OK || hash_equal(h, &HASH_EMPTY))
+        job_later(&op->job, answer_probe);
+    else
+        job_db_read(&op->job, probe_row, probe_row_read);
 }
 
 /* ---- a new tree -------------------------------------------------------------------*/

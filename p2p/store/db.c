@@ -769,8 +769,8 @@ static void run_in_pool(struct work *w)
     store_post(j->store, &j->letter);
 }
 
-static void send_to_pool(struct job *j, struct workers *pool, job_pool_fn *step,
-                         job_fn *next)
+void job_in_pool(struct job *j, struct workers *pool, job_pool_fn *step,
+                 job_fn *next)
 {
     j->pool = step;
     j->next = next;
@@ -781,17 +781,17 @@ static void send_to_pool(struct job *j, struct workers *pool, job_pool_fn *step,
 
 void job_sync(struct job *j, job_pool_fn *step, job_fn *next)
 {
-    send_to_pool(j, j->store->flushers, step, next);
+    job_in_pool(j, j->store->flushers, step, next);
 }
 
 void job_background(struct job *j, job_pool_fn *step, job_fn *next)
 {
-    send_to_pool(j, j->store->background, step, next);
+    job_in_pool(j, j->store->background, step, next);
 }
 
 void job_work(struct job *j, job_pool_fn *step, job_fn *next)
 {
-    send_to_pool(j, j->store->workers, step, next);
+    job_in_pool(j, j->store->workers, step, next);
 }
 
 void job_enter(struct job *j, const struct hash *gate, job_fn *next)

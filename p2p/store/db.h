@@ -51,6 +51,9 @@ struct store;
                      "AND name < 'gone;' AND value < ?1 LIMIT 1")              \
     X(GONE_NOTE_TRIM, "DELETE FROM meta WHERE name > 'gone:' "                 \
                       "AND name < 'gone;' AND value < ?1")                     \
+    X(META_DELETE, "DELETE FROM meta WHERE name = ?1")                         \
+    X(DAMAGE_LIST, "SELECT substr(name, 9) FROM meta WHERE name > 'damaged:' " \
+                   "AND name < 'damaged;' LIMIT ?1")                           \
     X(ROW_GET, "SELECT size, proven, state, held, content, added_ms, owner, "  \
                "used_ms FROM blobs WHERE hash = ?1")                           \
     X(ROW_PUT, "REPLACE INTO blobs (hash, size, proven, state, held, "         \
@@ -103,6 +106,8 @@ struct store;
                         "(SELECT hash FROM held)")                             \
     X(ROW_FILES, "SELECT hash FROM blobs WHERE hash >= ?1 AND hash <= ?2 "     \
                  "AND content IS NULL AND size > 0 ORDER BY hash")             \
+    X(ROW_NEXT_WHOLE, "SELECT hash FROM blobs WHERE hash > ?1 AND state > 0 "  \
+                      "ORDER BY hash LIMIT 1")                                 \
     X(ROW_DOUBT, "UPDATE blobs SET state = 0, held = 0 WHERE state = 1")       \
     X(CONTENT_GET, "SELECT bytes FROM content WHERE id = ?1")                  \
     X(CONTENT_ADD, "INSERT INTO content (bytes) VALUES (?1)")                  \
@@ -469,6 +474,9 @@ void job_look(struct job *j, job_db_fn *step, job_fn *next);
 void job_sync(struct job *j, job_pool_fn *step, job_fn *next);
 void job_background(struct job *j, job_pool_fn *step, job_fn *next);
 void job_work(struct job *j, job_pool_fn *step, job_fn *next);
+/* The same in any other pool. */
+void job_in_pool(struct job *j, struct workers *pool, job_pool_fn *step,
+                 job_fn *next);
 
 /* Run `next` on the loop, after what is running there now. Any thread. */
 void job_later(struct job *j, job_fn *next);

@@ -89,6 +89,37 @@ static enum err delete_content(struct db *db, int64_t id)
     return db_done(db, st);
 }
 
+/* The row of a damaged blob looks like that of an interrupted download. A note in `meta`
+ * tells them apart, so that the repair continues after a restart. */
+static enum err note_damage(struct db *db, const struct hash *h,
+                            bool is_damaged)
+{
+    char name[sizeof "damaged:" + HASH_TEXT_SIZE] = "damaged:";
+    sqlite3_stmt *st;
+
+    hash_format(h, name + strlen(name));
+    if (is_damaged)
+        return db_meta_set(db, name, 1);
+    st = db_stmt(db, DB_META_DELETE);
+    db_bind_text(st, 1, name);
+    return db_done(db, st);
+}
+
+enum err rows_damaged(struct db *db, struct hash *out, size_t max, size_t *len)
+{
+    sqlite3_stmt *st = db_stmt(db, DB_DAMAGE_LIST);
+    char text[HASH_TEXT_SIZE];
+    enum err e = ERR_OK;
+
+    *len = 0;
+    db_bind_u64(st, 1, max);
+    while (*len < max && db_next(db, st, &e))
+        *len += db_column_text(st, 0, text, sizeof text) &&
+                hash_parse(text, &out[*len]) == ERR_OK;
+    sqlite3_reset(st);
+    return e;
+}
+
 enum err row_put(struct db *db, const struct hash *h, const struct row *old,
                  const struct row *new)
 {
@@ -110,6 +141,9 @@ enum err row_put(struct db *db, const struct hash *h, const struct row *old,
     if (e == ERR_OK && old != NULL && old->content != 0 &&
         old->content != new->content)
         e = delete_content(db, old->content);
+    if (e == ERR_OK && old != NULL &&
+        (old->state == ROW_PARTIAL) != (new->state == ROW_PARTIAL))
+        e = note_damage(db, h, new->state == ROW_PARTIAL);
     if (e != ERR_OK)
         return e;
     if (old != NULL)
@@ -139,6 +173,8 @@ static enum err row_delete(struct db *db, const struct hash *h,
     e = db_done(db, st);
     if (e == ERR_OK && old->content != 0)
         e = delete_content(db, old->content);
+    if (e == ERR_OK && old->state == ROW_PARTIAL)
+        e = note_damage(db, h, false);
     if (e == ERR_OK)
         e = row_forget_held(db, h);
     if (e == ERR_OK)

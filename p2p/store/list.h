@@ -58,6 +58,10 @@ ERR_RESULT enum err row_get(struct db *db, const struct hash *h,
 ERR_RESULT enum err row_put(struct db *db, const struct hash *h,
                             const struct row *old, const struct row *new);
 
+/* Blobs that were complete and are partial now; at most `max`. */
+ERR_RESULT enum err rows_damaged(struct db *db, struct hash *out, size_t max,
+                                 size_t *len);
+
 /* A by-product was used so many times, or added again (0). No row, or one of ROW_ASKED: no
  * change. */
 ERR_RESULT enum err row_use(struct db *db, const struct hash *h,

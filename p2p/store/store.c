@@ -13,6 +13,7 @@
 #include "store/blob_int.h"
 #include "store/cache.h"
 #include "store/doc_refs.h"
+#include "store/scrub.h"
 #include "store/store_int.h"
 #include "store/sweep.h"
 
@@ -195,6 +196,7 @@ void store_get_stats(struct store *s, struct store_stats *out)
     out->commits = s->commits;
     out->freed_blobs = s->freed_blobs;
     out->freed_bytes = s->freed_bytes;
+    out->scrub = s->scrubbed;
     out->scans_waiting = s->scans_waiting;
     out->flushes_waiting = s->flushes_waiting;
     pthread_mutex_unlock(&s->stats_lock);
@@ -216,11 +218,26 @@ void store_listen(struct store *s, store_listener_fn *fn, void *arg)
     s->listener_arg = arg;
 }
 
+void store_watch(struct store *s, struct store_watcher *w)
+{
+    list_push_back(&s->watchers, &w->node);
+}
+
+void store_unwatch(struct store_watcher *w)
+{
+    list_remove(&w->node);
+}
+
 void store_tell(struct store *s, enum store_change change, const struct hash *h,
                 uint64_t size, const char *tag)
 {
     if (s->listener != NULL)
         s->listener(change, h, size, tag, s->listener_arg);
+    LIST_FOREACH (it, tmp, &s->watchers) {
+        struct store_watcher *w = LIST_ENTRY(it, struct store_watcher, node);
+
+        w->fn(change, h, size, tag, w->arg);
+    }
 }
 
 void store_on_lost(struct store *s, store_lost_fn *fn, void *arg)
@@ -478,6 +495,7 @@ static struct store *new_store(const struct store_config *cfg)
     map_init(&s->gates, HASH_SIZE, SIZE_MAX);
     list_init(&s->idle);
     list_init(&s->stale);
+    list_init(&s->watchers);
     pthread_mutex_init(&s->table_lock, NULL);
     pthread_mutex_init(&s->stats_lock, NULL);
     return s;
@@ -576,7 +594,7 @@ static enum err start_thread(struct store *s)
     return e;
 }
 
-static enum err start_all(struct store *s)
+static enum err start_all(struct store *s, const struct store_config *cfg)
 {
     enum err e = op_spares_init(&s->spares);
 
@@ -601,6 +619,8 @@ static enum err start_all(struct store *s)
     if (e == ERR_OK)
         e = deleted_new(s);
     if (e == ERR_OK)
+        e = scrub_new(s, cfg->scrub_interval_ms);
+    if (e == ERR_OK)
         e = start_thread(s);
     return e;
 }
@@ -614,6 +634,7 @@ static void free_store(struct store *s)
     fade_free(s);
     cache_free(s);
     deleted_free(s);
+    scrub_free(s);
     blob_free(s->empty);
     mailbox_free(s->db_box);
     mailbox_free(s->box);
@@ -668,13 +689,14 @@ enum err store_open(const struct store_config *cfg, struct store **out,
     }
     if (e == ERR_OK) {
         s->db_file = sqlite3_db_filename(s->db.sql, "main");
-        e = start_all(s);
+        e = start_all(s, cfg);
     }
     if (e == ERR_OK)
         e = sweep_start(s);
     if (e == ERR_OK) {
         store_note_write(s, ERR_OK, false);
         fade_start(s);
+        scrub_start(s);
         *out = s;
         return ERR_OK;
     }
@@ -777,6 +799,7 @@ void store_close(struct store *s)
     timer_stop(s->probe_timer);
     fade_stop(s);
     cache_stop(s);
+    scrub_stop(s);
     wait_for_jobs(s);
     deleted_finish(s);
     save_all(s);
@@ -784,6 +807,7 @@ void store_close(struct store *s)
     close_all(s);
     end_thread(s);
     cache_save(s);
+    scrub_save(s);
     if (is_clean)
         mark_clean(s);
     sweep_free(s);

@@ -25,6 +25,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "base/list.h"
 #include "crypto/hash.h"
 #include "store/blob.h"
 
@@ -45,11 +46,14 @@ struct store_config {
     struct workers *workers; /* borrowed; must outlive the store */
     uint64_t max_blob_bytes; /* refuse larger blobs; 0: no limit */
     enum store_policy policy;
-    size_t max_open;     /* idle handles that stay open, e.g. 1024 */
-    uint64_t quota;      /* bytes that all blobs may take; 0: no limit */
-    uint64_t min_free;   /* bytes of the disk that blobs leave free; 0: 5 %,
+    size_t max_open;   /* idle handles that stay open, e.g. 1024 */
+    uint64_t quota;    /* bytes that all blobs may take; 0: no limit */
+    uint64_t min_free; /* bytes of the disk that blobs leave free; 0: 5 %,
                                 but at most 1 GiB */
-    bool leaves_signals; /* do not call mapping_catch_faults() (files.h): the
+    uint64_t
+        scrub_interval_ms; /* each complete blob is hashed once in this time;
+                                   0: never */
+    bool leaves_signals;   /* do not call mapping_catch_faults() (files.h): the
                                 owner of the process decides about signals */
 };
 
@@ -70,6 +74,9 @@ void store_tune_process(void);
 /* [any] As in store_config, from now on. */
 void store_set_room(struct store *s, uint64_t quota, uint64_t min_free,
                     enum store_policy policy);
+
+/* [loop] As in store_config, from now on. A pass that has begun continues. */
+void store_set_scrub_interval(struct store *s, uint64_t ms);
 
 /* [loop, not from within a callback] Finish running requests, flush, close. Other
  * callbacks run with ERR_CLOSED, from within this call. Before it, all adds must have
@@ -355,6 +362,12 @@ typedef void store_verified_fn(enum err e, const struct store_verified *v,
 void store_verify(struct store *s, const struct hash *h,
                   store_verified_fn *done, void *arg);
 
+/* [loop] Is the blob complete, and are its files in place? Reads no content and counts as no
+ * use. Files that are missing or cut short are damage, as if store_verify() had found it.
+ *   ERR_NOT_FOUND  it is absent or partial */
+void store_probe(struct store *s, const struct hash *h, store_done_fn *done,
+                 void *arg);
+
 /* ---- tags ---------------------------------------------------------------*/
 
 #define STORE_TAG_MAX 255 /* bytes; any UTF-8 without control characters */
@@ -511,6 +524,12 @@ bool store_has_room(struct store *s, uint64_t bytes);
 void store_make_room(struct store *s, uint64_t bytes, store_done_fn *done,
                      void *arg);
 
+struct store_scrub_stats {
+    uint64_t passes, blobs, bytes; /* checked since the start */
+    uint64_t damaged_blobs;        /* found since the start */
+    uint64_t ended_ms; /* of the last complete pass; wall clock; 0: none yet */
+};
+
 struct store_stats {
     uint64_t blobs_complete, blobs_partial;
     uint64_t bytes_complete, bytes_partial; /* held */
@@ -529,6 +548,7 @@ struct store_stats {
     uint64_t min_free;
     enum err health;    /* ERR_OK, or why writing is refused now */
     bool is_db_damaged; /* found by the check of firn.db */
+    struct store_scrub_stats scrub;
 };
 void store_get_stats(struct store *s, struct store_stats *out); /* [any] */
 
@@ -549,8 +569,18 @@ typedef void store_listener_fn(enum store_change change, const struct hash *h,
                                uint64_t size, const char *tag, void *arg);
 void store_listen(struct store *s, store_listener_fn *fn, void *arg);
 
+/* [loop] Further listeners, in the caller's memory. `fn` must not remove a watcher. */
+struct store_watcher {
+    struct list node; /* private */
+    store_listener_fn *fn;
+    void *arg;
+};
+void store_watch(struct store *s, struct store_watcher *w);
+void store_unwatch(struct store_watcher *w);
+
 /* [loop] `fn` gets each blob that was whole, has lost groups to damage, and cannot be
- * mended from the disk; contents of documents too. Fetching it mends it. There is one
+ * mended from the disk; contents of documents too. Fetching it mends it. Blobs that are
+ * still damaged are reported again after a restart and after each scrub. There is one
  * listener; NULL ends it. */
 typedef void store_lost_fn(const struct hash *h, void *arg);
 void store_on_lost(struct store *s, store_lost_fn *fn, void *arg);

@@ -6,6 +6,7 @@
  *                   copying into partial blobs, removing files
  *     background    other flushes, saving, unmapping, directory listings
  *     workers       hashing, 32 MiB at a time; writes of large adds
+ *     scrub         reads with idle I/O priority
  *     any           store_add_write(), and all of blob.h */
 #pragma once
 
@@ -25,6 +26,7 @@
 struct cache;
 struct deleted;
 struct fade;
+struct scrub;
 struct sweep;
 struct timer;
 
@@ -79,6 +81,8 @@ struct store {
     struct fade *fade;       /* removes what documents no longer need */
     struct cache *cache;     /* deletes by-products when room is needed */
     struct deleted *deleted; /* notes of deletions, until they are on disk */
+    struct scrub *scrub;     /* hashes all complete blobs, slowly */
+    struct list watchers;    /* struct store_watcher */
     store_listener_fn *listener;
     void *listener_arg;
     store_lost_fn *lost;
@@ -89,6 +93,7 @@ struct store {
     struct tally tally; /* as of the last commit */
     uint64_t commits;
     uint64_t freed_blobs, freed_bytes; /* deleted by cache.c */
+    struct store_scrub_stats scrubbed;
     uint64_t scans_waiting;
     uint64_t flushes_waiting;
     int64_t held_ahead; /* bytes held by open partial blobs beyond

@@ -66,6 +66,7 @@ static void put_into_force(struct node_settings *s)
     transfers_configure(n->transfers, &now->transfers);
     store_set_room(n->store, now->store.quota, now->store.min_free,
                    now->store.policy);
+    store_set_scrub_interval(n->store, now->store.scrub_interval_ms);
     copies_set_grace(s->cfg.copies, now->images_grace_ms);
     boots_set_ahead(s->cfg.boots, now->images_prefetch);
     limit_speed(n, now);

@@ -31,10 +31,18 @@ bool setting_is_shared(const struct setting *s)
 
 bool setting_is_live(const struct setting *s)
 {
-    static const char *const live[] = {
-        "peers.",         "topology.", "images.",     "transfers.",
-        "serve.",         "log.",      "store.quota", "store.min_free",
-        "store.eviction", "limits.",   NULL};
+    static const char *const live[] = {"peers.",
+                                       "topology.",
+                                       "images.",
+                                       "transfers.",
+                                       "serve.",
+                                       "log.",
+                                       "store.quota",
+                                       "store.min_free",
+                                       "store.eviction",
+                                       "limits.",
+                                       "store.scrub_interval",
+                                       NULL};
 
     return is_in(s->name, live);
 }
