@@ -151,7 +151,7 @@ static void on_written(enum err e, void *arg)
 
 static enum err write_report(struct node *n)
 {
-    struct doc *doc = docs_find(n->docs, NODE_DOC_STATE);
+    struct doc *doc = docs_shared(n->docs, NODE_DOC_STATE);
     struct state_report *r = doc != NULL ? calloc(1, sizeof *r) : NULL;
     char id[NODE_ID_HEX_SIZE];
     enum err e;
@@ -180,14 +180,20 @@ static enum err write_report(struct node *n)
 
 /* ---- the timer ----------------------------------------------------------*/
 
+/* The id of the document is included, because a new cluster has no report yet. */
 static uint64_t hash_facts(const struct node *n)
 {
+    const struct doc *doc = docs_shared(n->docs, NODE_DOC_STATE);
+    struct doc_info info = {0};
     struct buf b;
     struct hash h = {0};
     uint64_t out;
 
     buf_init(&b, TEXT_MAX);
-    if (add_facts(&b, n) == ERR_OK)
+    if (doc != NULL)
+        doc_get_info(doc, &info);
+    if (add_facts(&b, n) == ERR_OK &&
+        buf_add(&b, info.id.b, sizeof info.id.b) == ERR_OK)
         hash_bytes(b.ptr, b.len, &h);
     buf_clear(&b);
     memcpy(&out, h.b, sizeof out);
@@ -202,7 +208,8 @@ static void on_look(struct timer *t, void *arg)
     enum err e;
 
     timer_start(t, LOOK_MS);
-    if (r->is_writing || (facts == r->facts && now < r->due_ms))
+    if (r->is_writing || docs_is_changing(n->docs) ||
+        (facts == r->facts && now < r->due_ms))
         return;
     r->facts = facts;
     r->due_ms = now + n->config->docs_report_interval_ms;

@@ -107,6 +107,9 @@ void docs_member(struct docs *d, const struct node_addr *peer, bool is_there);
 typedef void docs_change_fn(enum err e, const struct errmsg *em, void *arg);
 void docs_change_cluster(struct docs *d, const char *secret, bool takes_along,
                          docs_change_fn *done, void *arg);
+/* Is docs_change_cluster() running? The cluster's documents may then be missing, or hold
+ * only a part of the entries that are taken along. */
+bool docs_is_changing(const struct docs *d);
 
 /* ---- documents ---------------------------------------------------------*/
 
@@ -257,6 +260,9 @@ struct doc_event {
 struct docs_listener {
     struct list list; /* private */
     void (*fn)(const struct doc_event *e, void *arg);
+    /* docs_change_cluster() has ended, so docs_shared() may return other documents.
+     * May be NULL. */
+    void (*cluster_changed)(void *arg);
     void *arg;
 };
 void docs_listen(struct docs *d, struct docs_listener *l);

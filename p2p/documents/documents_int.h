@@ -66,6 +66,7 @@ struct docs {
     struct timer *alarm; /* runs while a document has something to do later */
     size_t alive;        /* documents, also deleted ones, and calls of make.c:
                             docs_free() waits for them */
+    bool is_changing;    /* docs_change_cluster() runs */
     bool is_closing;
     struct docs_stats stats;
     struct list listeners; /* struct docs_listener */

@@ -150,6 +150,21 @@ static void drop_both(struct docs_change *x)
     x->after.len = 0;
 }
 
+bool docs_is_changing(const struct docs *d)
+{
+    return d->is_changing;
+}
+
+static void notify_cluster_changed(struct docs *d)
+{
+    LIST_FOREACH (it, tmp, &d->listeners) {
+        struct docs_listener *l = LIST_ENTRY(it, struct docs_listener, list);
+
+        if (l->cluster_changed != NULL)
+            l->cluster_changed(l->arg);
+    }
+}
+
 static void end_change(struct docs_change *x, enum err e)
 {
     drop_both(x);
@@ -159,6 +174,8 @@ static void end_change(struct docs_change *x, enum err e)
                  "contents are not here",
                  x->left);
     x->docs->alive--;
+    x->docs->is_changing = false;
+    notify_cluster_changed(x->docs);
     x->done(e, &x->em, x->arg);
     buf_clear(&x->keys);
     buf_clear(&x->after);
@@ -383,6 +400,7 @@ void docs_change_cluster(struct docs *d, const char *secret, bool takes_along,
     buf_init(&x->keys, PAGE * DOC_WRITE_KEY_MAX);
     buf_init(&x->after, 1u << 16);
     d->alive++;
+    d->is_changing = true;
     d->cfg.cluster_secret = secret;
     change_next(x);
 }

@@ -194,7 +194,9 @@ static void note_start(struct boots *b, const struct hash *hash)
     struct hash next;
 
     habits_start(&b->habits, loop_now_ms(b->cfg.loop), hash);
-    if (!b->cfg.fetches_ahead || !habits_next(&b->habits, &next))
+    /* The predicted image may have been deleted, or belong to a former cluster. */
+    if (!b->cfg.fetches_ahead || !habits_next(&b->habits, &next) ||
+        !catalogue_has_hash(b->cfg.catalogue, &next))
         return;
     b->stats.ahead++;
     start_transfer(b, &next, NULL, PRIORITY_LOW);

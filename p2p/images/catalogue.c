@@ -51,6 +51,7 @@ static enum err add_record(struct catalogue *c, const struct hash *id,
         return ERR_NOMEM;
     memcpy(r->key, key.ptr, key.len);
     entry_parse_key(r);
+    r->known_ms = loop_now_ms(c->cfg.loop);
     e = map_set(&c->by_key, id, r);
     if (e != ERR_OK) {
         entry_free(r);
@@ -459,6 +460,16 @@ static void on_doc(const struct doc_event *e, void *arg)
     }
 }
 
+/* Events of the new document are ignored until find_document() has seen it. */
+static void on_cluster_changed(void *arg)
+{
+    struct catalogue *c = arg;
+
+    (void)find_document(c);
+    wake(c);
+    tell_changed(c);
+}
+
 static void on_time(struct timer *t, void *arg)
 {
     struct catalogue *c = arg;
@@ -622,15 +633,42 @@ const char *catalogue_next_channel(const struct catalogue *c, size_t *it,
 
 /* ---- copies -----------------------------------------------------------------*/
 
-static const struct catalogue_record *find_key(const struct catalogue *c,
-                                               const char *key)
+static const struct catalogue_record *find_record(const struct catalogue *c,
+                                                  const char *key)
 {
-    const struct catalogue_record *r;
     struct hash id;
 
     key_hash(key, strlen(key), &id);
-    r = map_get(&c->by_key, &id);
+    return map_get(&c->by_key, &id);
+}
+
+static const struct catalogue_record *find_key(const struct catalogue *c,
+                                               const char *key)
+{
+    const struct catalogue_record *r = find_record(c, key);
+
     return r != NULL && r->is_read ? r : NULL;
+}
+
+bool catalogue_has_entry(const struct catalogue *c, const struct image *im)
+{
+    char key[CATALOGUE_KEY_MAX + 1], hash[HASH_TEXT_SIZE];
+
+    hash_format(&im->hash, hash);
+    snprintf(key, sizeof key, IMAGE_KEY "%s/%s/%s/", im->name, im->version,
+             hash);
+    return find_record(c, key) != NULL;
+}
+
+bool catalogue_has_hash(struct catalogue *c, const struct hash *hash)
+{
+    const struct image *im;
+    size_t it = 0;
+
+    while ((im = catalogue_next(c, &it)) != NULL)
+        if (hash_equal(&im->hash, hash))
+            return true;
+    return false;
 }
 
 const struct catalogue_record *catalogue_wish(const struct catalogue *c,
@@ -689,7 +727,8 @@ enum err catalogue_new(const struct catalogue_config *cfg,
     list_init(&c->waits);
     list_init(&c->todo);
     buf_init(&c->after, 1u << 20);
-    c->listener = (struct docs_listener){.fn = on_doc, .arg = c};
+    c->listener = (struct docs_listener){
+        .fn = on_doc, .cluster_changed = on_cluster_changed, .arg = c};
     docs_listen(cfg->docs, &c->listener);
     wake(c);
     *out = c;

@@ -10,7 +10,8 @@
  * The hash is a part of the key: two nodes that make the same version of different content
  * at once make two entries, which is shown as a conflict. The one added first counts.
  *
- * This module keeps all of them in memory, in order.
+ * This module keeps all of them in memory, in order. When the node founds, joins or leaves
+ * a cluster, the module reads the document of the new cluster.
  *
  * Thread: the loop. Callbacks run from the loop, and inside the call only where it says so.
  * Pointers to images are valid until the loop turns. */

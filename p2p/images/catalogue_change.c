@@ -22,7 +22,8 @@ struct catalogue_change {
     struct hash hash;
     char *json;
     char key[CATALOGUE_KEY_MAX + 1]; /* ENTRY */
-    struct doc_write *writes;        /* their keys are in `keys` */
+    struct node_id doc;       /* ENTRY: the document that it is meant for */
+    struct doc_write *writes; /* their keys are in `keys` */
     char (*keys)[CATALOGUE_KEY_MAX + 1];
     size_t len;
     char text[IMAGE_NAME_SIZE + 16];
@@ -249,7 +250,8 @@ static enum err prepare_channel(struct catalogue_change *x)
 
 static enum err prepare_entry(struct catalogue_change *x)
 {
-    enum err e = make_writes(x, 1);
+    enum err e =
+        node_id_equal(&x->doc, &x->c->doc) ? make_writes(x, 1) : ERR_CANCELLED;
 
     if (e == ERR_OK)
         add_write(x, x->key, x->json);
@@ -363,6 +365,7 @@ void catalogue_write(struct catalogue *c, const char *key, const char *json,
     if (x == NULL)
         return;
     x->what = CHANGE_ENTRY;
+    x->doc = c->doc;
     snprintf(x->key, sizeof x->key, "%s", key);
     x->json = json != NULL ? strdup(json) : NULL;
     run_change(c);

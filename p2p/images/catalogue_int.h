@@ -37,8 +37,9 @@ struct catalogue_record {
     enum entry_kind kind;
     char key[CATALOGUE_KEY_MAX + 1];
     struct hash value;
-    bool is_read;  /* its value was here */
-    unsigned seen; /* in which reading of all */
+    bool is_read;      /* its value was here */
+    unsigned seen;     /* in which reading of all */
+    uint64_t known_ms; /* when its key was first read; the loop's clock */
     struct image image;
     char *json, *description; /* those of `image` */
     char *labels; /* of an image or a node, or those that a node must have */
@@ -126,6 +127,12 @@ const struct image *catalogue_version(struct catalogue *c, const char *name,
 const struct catalogue_record *
 catalogue_channel(struct catalogue *c, const char *name, const char *channel);
 
+/* Is there an entry with this name, version and hash? Unlike catalogue_version() this also
+ * finds an entry whose value has not arrived yet, as after an edit on another node. */
+bool catalogue_has_entry(const struct catalogue *c, const struct image *im);
+/* Is this blob the content of any version? Linear in the number of versions. */
+bool catalogue_has_hash(struct catalogue *c, const struct hash *hash);
+
 /* How many copies of an image are wanted. NULL: nothing was said. */
 const struct catalogue_record *catalogue_wish(const struct catalogue *c,
                                               const struct image *im);
@@ -137,7 +144,8 @@ bool catalogue_has_copy(const struct catalogue *c, const struct image *im,
 const struct ranges *catalogue_boot(const struct catalogue *c,
                                     const struct hash *image);
 
-/* Write an entry; NULL: delete it. Errors of doc_write(). */
+/* Write an entry; NULL: delete it. ERR_CANCELLED: the node has changed its cluster since the
+ * call. Otherwise errors of doc_write(). */
 void catalogue_write(struct catalogue *c, const char *key, const char *json,
                      catalogue_done_fn *done, void *arg);
 
