@@ -236,12 +236,20 @@ static bool is_told_here(const char *line)
 
 static void check_health(struct doctor *d)
 {
+    static const char images[] = "[!]images degraded: ";
     char *text = get_text(d, "/readyz?verbose"), *rest = text, *line;
     size_t failing = 0;
 
     if (text == NULL)
         return;
     while ((line = strsep(&rest, "\n")) != NULL) {
+        if (strncmp(line, images, strlen(images)) == 0) {
+            failing++;
+            doctor_say(d, DOCTOR_WARN, "images",
+                       "`firn images copies NAME:VERSION` shows which nodes "
+                       "have a replica, and why the others have none.",
+                       "%s", line + strlen(images));
+        }
         if (!is_told_here(line))
             continue;
         failing++;

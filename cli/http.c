@@ -622,6 +622,10 @@ static const struct hint {
     {"image_word_taken", "Choose another word.",
      "a version or a channel of this image is called so"},
     {"image_refused", ""},
+    {"tag_reserved",
+     "Only the node changes tags of the form image:NAME:VERSION. "
+     "`firn images rm` deletes an image."},
+    {"last_replica", "`firn images rm` deletes the image."},
     {"transfer_not_found", "`firn transfers` lists the transfers."},
     /* No hint: the message is enough, and the node's hints name parts of a request. */
     {"invalid_request", ""},

@@ -11,6 +11,7 @@
 #include "cli/table.h"
 
 #define PIN_TAG "pinned:"
+#define ID_PREFIX_MIN 8 /* hex digits that name a node */
 
 /* The image that the first argument names, with `ref` complete. */
 static enum err find_image(struct cli *c, const struct opts *o,
@@ -68,6 +69,56 @@ static enum err print_places(struct cli *c, const json_t *placement)
     e = table_print(&t);
     table_clear(&t);
     return e;
+}
+
+/* Will the missing replicas arrive without anybody's help? */
+static bool are_replicas_coming(const json_t *placement)
+{
+    const json_t *place;
+    size_t i;
+
+    json_array_foreach(json_object_get(placement, "items"), i, place)
+    {
+        if (strcmp(api_str(place, "state"), "none") != 0 &&
+            !json_is_true(json_object_get(place, "connected")))
+            return false;
+    }
+    return json_is_true(json_object_get(placement, "satisfiable"));
+}
+
+static bool has_any_label(const json_t *placement, const char *key)
+{
+    const json_t *place;
+    size_t i;
+
+    json_array_foreach(json_object_get(placement, "items"), i, place)
+    {
+        if (json_object_get(json_object_get(place, "labels"), key) != NULL)
+            return true;
+    }
+    return false;
+}
+
+/* A new policy has too few replicas at first, which is no reason for a warning. Warnings go
+ * to standard error even with --quiet and --json. */
+static void warn_about_policy(const json_t *placement, bool is_new)
+{
+    const char *warning = api_str(placement, "warning");
+    const char *spread = api_str(placement, "spread");
+    struct errmsg em = {0};
+
+    fflush(stdout);
+    if (*warning != '\0' && !(is_new && are_replicas_coming(placement))) {
+        err_set(&em, "warning: %s.", warning);
+        cli_complain(ERR_OK, &em);
+    }
+    if (*spread != '\0' && !has_any_label(placement, spread)) {
+        err_set(&em,
+                "warning: --spread has no effect, because none of these nodes "
+                "has the label \"%s\". Set it in node.labels.",
+                spread);
+        cli_complain(ERR_OK, &em);
+    }
 }
 
 /* KEY=VALUE of each --where. */
@@ -145,6 +196,8 @@ enum err cmd_images_copies(struct cli *c, const struct opts *o,
         e = api_call(c, "GET", path_text(&p), NULL, &placement, em);
     if (e == ERR_OK)
         e = print_places(c, placement);
+    if (e == ERR_OK)
+        warn_about_policy(placement, number != NULL);
     path_clear(&p);
     json_decref(image);
     json_decref(placement);
@@ -164,7 +217,7 @@ static enum err start_on(struct cli *c, const char *machine, const json_t *body,
     if (machine != NULL) {
         path_fixed(&p, "nodes/");
         path_segment(&p, machine);
-        path_fixed(&p, "/");
+        path_fixed(&p, "/api/v1/");
     }
     path_fixed(&p, "transfers");
     e = api_call(c, "POST", path_text(&p), body, NULL, em);
@@ -178,6 +231,7 @@ struct prefetch {
     size_t started, failed;
 };
 
+/* `machine` NULL: the node of the URL, which does not forward calls to itself. */
 static void prefetch_on(struct prefetch *f, const char *machine,
                         const char *name)
 {
@@ -194,26 +248,61 @@ static void prefetch_on(struct prefetch *f, const char *machine,
     cli_complain_about("prefetch on", name, e, &em);
 }
 
-static enum err on_machine(const json_t *node, void *arg)
+static bool is_self(const json_t *node)
 {
-    const char *name = api_str(node, "name");
+    return json_is_true(json_object_get(node, "self"));
+}
 
-    prefetch_on(arg, api_str(node, "id"),
-                *name != '\0' ? name : api_str(node, "id"));
-    return ERR_OK;
+/* Does this name, or this beginning of an id, mean the node of the URL and no other? */
+static bool names_self(const json_t *nodes, const char *word)
+{
+    bool has_self = false, has_other = false;
+    const json_t *node;
+    size_t i;
+
+    json_array_foreach(nodes, i, node)
+    {
+        if (strcmp(api_str(node, "name"), word) != 0 &&
+            (strlen(word) < ID_PREFIX_MIN ||
+             strncmp(api_str(node, "id"), word, strlen(word)) != 0))
+            continue;
+        has_self |= is_self(node);
+        has_other |= !is_self(node);
+    }
+    return has_self && !has_other;
 }
 
 static enum err prefetch_all(struct prefetch *f, const struct opts *o,
                              struct errmsg *em)
 {
-    const char *machine;
+    const json_t *nodes, *node;
+    json_t *list = NULL;
+    const char *word;
+    size_t i;
+    enum err e;
 
-    if (opts_has(o, "all"))
-        return pages_walk_all(f->c, "/api/v1/nodes", on_machine, f, em);
-    if (opts_value(o, "on") == NULL)
+    if (!opts_has(o, "all") && !opts_has(o, "on"))
         return start_on(f->c, NULL, f->body, em);
-    for (size_t i = 0; (machine = opts_nth(o, "on", i)) != NULL; i++)
-        prefetch_on(f, machine, machine);
+    /* With --node the calls to further nodes would be forwarded twice. */
+    e = http_choose_node(f->c->http, NULL);
+    if (e == ERR_OK)
+        e = api_call(f->c, "GET", "/api/v1/nodes", NULL, &list, em);
+    if (e != ERR_OK)
+        return e;
+    nodes = json_object_get(list, "items");
+    if (opts_has(o, "all")) {
+        json_array_foreach(nodes, i, node)
+        {
+            const char *id = api_str(node, "id"), *name = api_str(node, "name");
+
+            prefetch_on(f, is_self(node) ? NULL : id,
+                        *name != '\0' ? name : id);
+        }
+    } else {
+        for (i = 0; (word = opts_nth(o, "on", i)) != NULL; i++)
+            prefetch_on(f, names_self(nodes, word) ? NULL : word, word);
+    }
+    json_decref(list);
     return ERR_OK;
 }
 
@@ -239,7 +328,7 @@ enum err cmd_images_prefetch(struct cli *c, const struct opts *o,
         e = prefetch_all(&f, o, em);
     }
     if (e == ERR_OK && f.failed > 0) {
-        err_set(em, "not on %zu of %zu machines", f.failed,
+        err_set(em, "The transfer did not start on %zu of %zu nodes.", f.failed,
                 f.failed + f.started);
         e = ERR_UNREACHABLE;
     }

@@ -577,7 +577,8 @@ paths:
         - name: force
           in: query
           description: Also delete a blob that has tags, with its tags, or that an
-            entry of a document refers to.
+            entry of a document refers to. The replica of an image is refused with
+            `last_replica` unless another node that is online has one.
           schema: {type: boolean, default: false}
       responses:
         "204": {$ref: "#/components/responses/Done"}
@@ -1087,7 +1088,10 @@ paths:
       security: [{token: ["blobs:write"]}]
       tags: [tags]
       summary: Set a tag
-      description: The blob does not have to be on this node yet.
+      description: |
+        The blob does not have to be on this node yet. Tags of the form `image:NAME:VERSION`
+        keep replicas of images; every operation that sets a tag refuses them with
+        `tag_reserved`.
       requestBody:
         required: true
         content:
@@ -1109,9 +1113,11 @@ paths:
       security: [{token: ["blobs:write"]}]
       tags: [tags]
       summary: Remove a tag; the blob stays
+      description: The tag of a replica is refused with `tag_reserved` while its image exists.
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/images:
     get:
@@ -5046,6 +5052,16 @@ components:
           description: "`null`: nothing was said; the image stays where it was added."
         where: {type: [object, "null"], additionalProperties: {type: string}}
         spread: {type: [string, "null"]}
+        wanted: {type: integer, description: "`replicas` as a number; 1 without a policy."}
+        online:
+          type: integer
+          description: Replicas on nodes that are online and have the labels of `where`.
+        satisfiable:
+          type: boolean
+          description: Whether enough nodes can hold a replica.
+        warning:
+          type: [string, "null"]
+          description: Says that there are too few replicas, and why; otherwise `null`.
         items:
           type: array
           items:
@@ -5515,6 +5531,8 @@ components:
         - image_exists
         - image_word_taken
         - image_changes
+        - tag_reserved
+        - last_replica
         - image_refused
         - blob_tagged
         - blob_partial

@@ -23,6 +23,10 @@
 #define SLICE 200 /* images in one turn of the loop */
 /* A node that has not written its entry for so long is none any more. */
 #define FORGET_DAYS 7
+#define PROBE_MS 5000 /* between two checks that files of replicas exist */
+#define PROBES 64     /* replicas in one such check */
+/* A new version is in the catalogue a moment before its first replica is. */
+#define NEW_IMAGE_MS 5000
 #define TAG "image:"
 
 enum own_state {
@@ -38,7 +42,10 @@ struct own_copy {
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
     struct hash hash;
     enum own_state state;
-    bool was_listed;   /* the image was in the catalogue */
+    bool was_listed;   /* the image was in the catalogue of this cluster */
+    bool has_tag;      /* with state NONE: the replica is damaged */
+    bool is_wanted;    /* the node is to fetch it if need be */
+    bool is_probing;   /* KEPT: the store checks its files */
     uint64_t transfer; /* FETCHING */
     struct backoff backoff;
     uint64_t retry_ms;       /* NONE: not before */
@@ -58,15 +65,21 @@ struct copies {
     struct copies_config cfg;
     struct timer *timer;
     struct defer defer;
-    struct map own;  /* the hash of "NAME/VERSION" -> struct own_copy */
-    struct map seen; /* node id -> struct node_sighting */
-    size_t position; /* in the catalogue: the next to be looked at */
-    bool is_due;     /* all are to be looked at */
-    bool has_tags;   /* those of earlier runs were read */
+    struct store_watcher watcher;
+    struct node_id doc; /* of the catalogue, as of the last look */
+    struct map own;     /* the hash of "NAME/VERSION" -> struct own_copy */
+    struct map seen;    /* node id -> struct node_sighting */
+    size_t position;    /* in the catalogue: the next to be looked at */
+    bool is_due;        /* all are to be looked at */
+    bool has_tags;      /* those of earlier runs were read */
     bool has_majority;
     bool is_waiting;   /* something happens with time alone: look again soon */
     uint64_t outlook;  /* sum of which nodes are there, as of the last look */
     uint64_t quiet_ms; /* no entries are written before */
+    uint64_t probe_ms; /* when the next replicas are probed */
+    size_t probe_it;   /* in `own`: the next to be probed */
+    struct copies_shortage shortage; /* as of the last complete look */
+    struct copies_shortage counted;  /* by the look that is running */
     bool is_full, is_telling;
     bool is_closing;
     size_t fetching;
@@ -215,7 +228,7 @@ static bool may_tell(const struct copies *k)
 static void note_told(struct copies *k, enum err e)
 {
     k->alive--;
-    if (e != ERR_OK)
+    if (e != ERR_OK && e != ERR_CANCELLED)
         k->quiet_ms = loop_now_ms(k->cfg.loop) + QUIET_MS;
 }
 
@@ -326,6 +339,62 @@ static void try_later(struct own_copy *o)
         loop_now_ms(o->copies->cfg.loop) + backoff_fail(&o->backoff, rng_u64());
 }
 
+/* For the lookups of the catalogue. */
+static struct image image_of(const struct own_copy *o)
+{
+    struct image im = {.hash = o->hash};
+
+    memcpy(im.name, o->name, sizeof im.name);
+    memcpy(im.version, o->version, sizeof im.version);
+    return im;
+}
+
+/* Is the version in the catalogue, with the content that this node has? */
+static bool is_listed(const struct own_copy *o)
+{
+    struct image im = image_of(o);
+
+    return catalogue_has_entry(o->copies->cfg.catalogue, &im);
+}
+
+/* Does the catalogue say that this node keeps the replica? */
+static bool is_told(const struct own_copy *o)
+{
+    struct image im = image_of(o);
+
+    return catalogue_has_copy(o->copies->cfg.catalogue, &im,
+                              &o->copies->cfg.self);
+}
+
+/* Images of a former cluster are not listed either, but they keep their replicas. */
+static bool is_deleted(const struct own_copy *o)
+{
+    return !is_listed(o) && (o->was_listed || is_told(o));
+}
+
+/* The version has other content from now on, and its tag will move there. The image of a
+ * former cluster remains as a file, since this node may have its only copy. */
+static void change_content(struct own_copy *o, const struct hash *hash)
+{
+    if (hash_equal(&o->hash, hash))
+        return;
+    if (o->has_tag && !is_listed(o) && !is_deleted(o))
+        store_keep(o->copies->cfg.store, &o->hash);
+    o->hash = *hash;
+    o->state = OWN_NONE;
+    o->has_tag = o->was_listed = false;
+    o->retry_ms = 0;
+}
+
+bool copies_parse_tag(const char *tag, char name[static IMAGE_NAME_SIZE],
+                      char version[static IMAGE_NAME_SIZE])
+{
+    return strncmp(tag, TAG, strlen(TAG)) == 0 &&
+           strchr(tag + strlen(TAG), ':') != NULL &&
+           image_name_split(tag + strlen(TAG), name, version) &&
+           image_name_is_valid(name) && image_name_is_valid(version);
+}
+
 static void make_tag(const struct own_copy *o, struct store_tag *out)
 {
     *out = (struct store_tag){.hash = o->hash};
@@ -387,25 +456,40 @@ static void on_held(enum err e, void *arg)
     }
     o->state = e == ERR_OK ? OWN_KEPT : OWN_NONE;
     o->surplus_ms = 0;
-    if (e == ERR_OK)
-        tell_copy(o, true);
-    else if (e == ERR_NOT_FOUND && o->done == NULL)
+    k->is_waiting = true;
+    if (e == ERR_OK) {
+        o->has_tag = true;
+        backoff_reset(&o->backoff);
+        if (is_listed(o) && !is_told(o))
+            tell_copy(o, true);
+    } else if (e == ERR_NOT_FOUND && o->done == NULL && o->is_wanted) {
         start_fetch(o);
-    else
+    } else {
         try_later(o);
+    }
     answer_keep(o, e);
 }
 
-/* Keep the blob if it is here, else fetch it. */
-static void hold(struct own_copy *o)
+static void on_hold_probed(enum err e, void *arg)
 {
-    struct copies *k = o->copies;
+    struct own_copy *o = arg;
     struct store_tag tag;
 
     make_tag(o, &tag);
+    if (e == ERR_OK && !o->copies->is_closing)
+        store_tag_hold(o->copies->cfg.store, &tag, on_held, o);
+    else
+        on_held(e, o);
+}
+
+/* Keep the blob if it is complete, else fetch it if it is wanted. */
+static void hold(struct own_copy *o)
+{
+    struct copies *k = o->copies;
+
     o->state = OWN_BUSY;
     k->alive++;
-    store_tag_hold(k->cfg.store, &tag, on_held, o);
+    store_probe(k->cfg.store, &o->hash, on_hold_probed, o);
 }
 
 static void on_started(uint64_t id, void *arg)
@@ -498,6 +582,7 @@ static void on_released(enum err e, void *arg)
     if (!is_back(o->copies))
         return;
     o->state = e == ERR_OK || e == ERR_NOT_FOUND ? OWN_NONE : OWN_KEPT;
+    o->has_tag = o->state == OWN_KEPT;
     if (o->state == OWN_NONE)
         tell_copy(o, false);
 }
@@ -509,8 +594,109 @@ static void release(struct own_copy *o)
 
     make_tag(o, &tag);
     o->state = OWN_BUSY;
+    o->is_wanted = false;
     k->alive++;
     store_tag_delete(k->cfg.store, tag.name, on_released, o);
+}
+
+/* ---- replicas follow the store ------------------------------------------------------*/
+
+static void lose_replica(struct own_copy *o)
+{
+    if (o->state != OWN_KEPT)
+        return;
+    if (is_listed(o))
+        log_warn(LOG_BLOBS,
+                 "image %s:%s: the replica on this node is damaged or deleted",
+                 o->name, o->version);
+    o->state = OWN_NONE;
+    /* The store can often repair the blob from its own disk meanwhile. */
+    try_later(o);
+    copies_look(o->copies);
+}
+
+static void on_probed(enum err e, void *arg)
+{
+    struct own_copy *o = arg;
+
+    o->is_probing = false;
+    if (is_back(o->copies) && e == ERR_NOT_FOUND)
+        lose_replica(o);
+}
+
+static void probe_replica(struct own_copy *o)
+{
+    if (o->state != OWN_KEPT || o->is_probing)
+        return;
+    o->is_probing = true;
+    o->copies->alive++;
+    store_probe(o->copies->cfg.store, &o->hash, on_probed, o);
+}
+
+/* The store does not notice a removed file before it is read or scrubbed. */
+static void probe_next_replicas(struct copies *k)
+{
+    uint64_t now = loop_now_ms(k->cfg.loop);
+
+    if (now < k->probe_ms)
+        return;
+    k->probe_ms = now + PROBE_MS;
+    for (size_t n = 0; n < PROBES; n++) {
+        struct own_copy *o = map_next(&k->own, &k->probe_it, NULL);
+
+        if (o == NULL) {
+            k->probe_it = 0;
+            return;
+        }
+        probe_replica(o);
+    }
+}
+
+static void note_untagged(struct copies *k, const struct hash *h,
+                          const char *tag)
+{
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    struct own_copy *o = copies_parse_tag(tag, name, version)
+                             ? find_own(k, name, version)
+                             : NULL;
+
+    if (o == NULL || !hash_equal(&o->hash, h))
+        return;
+    o->has_tag = false;
+    lose_replica(o);
+    copies_look(k);
+}
+
+static void note_blob_state(struct copies *k, const struct hash *h,
+                            bool is_complete)
+{
+    struct own_copy *o;
+    size_t it = 0;
+
+    while ((o = map_next(&k->own, &it, NULL)) != NULL) {
+        if (!hash_equal(&o->hash, h))
+            continue;
+        if (is_complete) {
+            o->retry_ms = 0;
+            copies_look(k);
+        } else {
+            lose_replica(o);
+        }
+    }
+}
+
+/* A deleted blob loses its tags first. */
+static void on_store_change(enum store_change change, const struct hash *h,
+                            uint64_t size, const char *tag, void *arg)
+{
+    struct copies *k = arg;
+
+    if (change == STORE_UNTAGGED)
+        note_untagged(k, h, tag);
+    else if (change == STORE_DAMAGED)
+        note_blob_state(k, h, false);
+    else if (change == STORE_COMPLETED && k->is_waiting)
+        note_blob_state(k, h, true);
 }
 
 /* ---- what should be -----------------------------------------------------------------*/
@@ -544,6 +730,114 @@ static enum copies_state state_of(const struct copies *k,
     return has ? COPY_KEPT : COPY_WANTED;
 }
 
+/* The placement of one image, as this node sees it. */
+struct image_survey {
+    struct copies_count count;
+    enum copies_state own;
+    bool is_placed; /* all chosen nodes are online and have their replicas */
+};
+
+static bool is_new_image(const struct copies *k, const struct image *im)
+{
+    const struct catalogue_record *r =
+        LIST_ENTRY(im, const struct catalogue_record, image);
+
+    return loop_now_ms(k->cfg.loop) - r->known_ms < NEW_IMAGE_MS;
+}
+
+/* Without a policy one replica is enough, even on a node that is offline. */
+static void survey_without_policy(const struct copies *k,
+                                  const struct image *im,
+                                  struct copies_count *out)
+{
+    size_t holders = 0;
+
+    for (size_t i = 0; i < k->nodes_len; i++) {
+        const struct node_id *id = &k->nodes[i].id;
+
+        if (!catalogue_has_copy(k->cfg.catalogue, im, id))
+            continue;
+        holders++;
+        out->online += is_there(k, id);
+    }
+    out->wanted = out->possible = 1;
+    out->is_short = holders == 0 && !is_new_image(k, im);
+}
+
+/* Uses the nodes of the last look_at_nodes(). */
+static struct image_survey survey_image(struct copies *k,
+                                        const struct image *im)
+{
+    struct image_survey s = {.own = COPY_NONE};
+    struct copies_count *count = &s.count;
+    struct placement_wish wish;
+    size_t len, chosen = 0, kept = 0, remaining = 0;
+
+    count->has_policy = copies_get_wish(k, im, &wish);
+    if (!count->has_policy) {
+        survey_without_policy(k, im, count);
+        return s;
+    }
+    len = placement_order(k->nodes, k->nodes_len, &wish, &im->hash, k->order);
+    for (size_t i = 0; i < len; i++) {
+        const struct node_id *id = &k->nodes[k->order[i]].id;
+        enum copies_state state =
+            state_of(k, im, k->order[i], wish.replicas, &chosen, &kept);
+
+        if (is_self(k, id))
+            s.own = state;
+        remaining += !is_gone(k, id);
+        count->online +=
+            (state == COPY_KEPT || state == COPY_SURPLUS) && is_there(k, id);
+    }
+    count->wanted = wish.replicas != PLACEMENT_ALL ? wish.replicas
+                    : remaining > 0                ? remaining
+                                                   : 1;
+    count->possible = chosen;
+    count->has_no_match = len == 0 && wish.where[0] != '\0';
+    count->is_short = count->online < count->wanted;
+    s.is_placed = kept == chosen && chosen > 0;
+    return s;
+}
+
+void copies_describe(const struct image *im, const struct copies_count *count,
+                     char out[static COPIES_TEXT_SIZE])
+{
+    char cause[80] = "";
+
+    if (count->has_no_match)
+        snprintf(cause, sizeof cause, ", and no node has the required labels");
+    else if (count->possible == 0)
+        snprintf(cause, sizeof cause, ", and no node can hold one");
+    else if (count->possible < count->wanted)
+        snprintf(cause, sizeof cause, ", and only %zu node%s can hold one",
+                 count->possible, count->possible == 1 ? "" : "s");
+    if (count->has_policy)
+        snprintf(out, COPIES_TEXT_SIZE, "%s:%s has %zu of %zu replica%s%s",
+                 im->name, im->version, count->online, count->wanted,
+                 count->wanted == 1 ? "" : "s", cause);
+    else
+        snprintf(out, COPIES_TEXT_SIZE, "%s:%s has no replica", im->name,
+                 im->version);
+}
+
+static void count_shortage(struct copies *k, const struct image *im,
+                           const struct copies_count *count)
+{
+    struct copies_shortage *s = &k->counted;
+
+    /* A new image without a replica becomes a shortage with time alone. */
+    k->is_waiting |= count->online == 0 && is_new_image(k, im);
+    if (!count->is_short)
+        return;
+    if (s->underreplicated == 0 || count->online < s->worst_online) {
+        s->worst_online = count->online;
+        copies_describe(im, count, s->worst);
+    }
+    s->underreplicated++;
+    s->unsatisfiable += count->possible < count->wanted;
+}
+
 static void fetch_or_keep(struct copies *k, struct own_copy *o)
 {
     uint64_t now = loop_now_ms(k->cfg.loop);
@@ -566,82 +860,120 @@ static void let_go(struct copies *k, struct own_copy *o, bool is_enough)
         release(o);
 }
 
+/* Can the node's record of a version be used for the content of `im`? In a conflict the node
+ * stays with the content that it has. The replica of a deleted image is released first. */
+static bool can_change_content(const struct own_copy *o)
+{
+    return (o->state == OWN_NONE || o->state == OWN_KEPT) && !is_listed(o) &&
+           !is_deleted(o);
+}
+
 static void look_at_image(struct copies *k, const struct image *im)
 {
     struct own_copy *o = find_own(k, im->name, im->version);
-    enum copies_state own = COPY_NONE;
-    struct placement_wish wish;
-    size_t len, chosen = 0, kept = 0;
+    struct image_survey s = survey_image(k, im);
+    bool is_chosen = s.own == COPY_KEPT || s.own == COPY_WANTED;
+    bool is_known = o != NULL && hash_equal(&o->hash, &im->hash);
+    /* The tag may be gone, or the entry may be from an earlier time in this cluster. */
+    bool is_unconfirmed =
+        !is_known && catalogue_has_copy(k->cfg.catalogue, im, &k->cfg.self);
 
-    if (o != NULL && !hash_equal(&o->hash, &im->hash))
-        return; /* a conflict: the other one is here */
-    if (o != NULL)
-        o->was_listed = true;
-    if (!copies_get_wish(k, im, &wish))
-        return;
-    len = placement_order(k->nodes, k->nodes_len, &wish, &im->hash, k->order);
-    for (size_t i = 0; i < len; i++) {
-        enum copies_state s =
-            state_of(k, im, k->order[i], wish.replicas, &chosen, &kept);
-
-        if (is_self(k, &k->nodes[k->order[i]].id))
-            own = s;
-    }
-    if (own == COPY_KEPT || own == COPY_WANTED) {
+    if (im == catalogue_version(k->cfg.catalogue, im->name, im->version))
+        count_shortage(k, im, &s.count);
+    if (!is_known) {
+        if (!is_chosen && !is_unconfirmed)
+            return;
+        if (o != NULL && !can_change_content(o))
+            return;
+        o = make_own(k, im->name, im->version, &im->hash);
         if (o == NULL)
-            o = make_own(k, im->name, im->version, &im->hash);
-        if (o != NULL)
-            fetch_or_keep(k, o);
-    } else if (o != NULL && o->state == OWN_KEPT) {
-        let_go(k, o, kept == chosen && chosen > 0);
+            return;
+        change_content(o, &im->hash);
     }
+    o->was_listed = true;
+    /* A damaged replica is repaired even if it is surplus: it may be the last one. */
+    o->is_wanted = is_chosen || (o->has_tag && o->state != OWN_KEPT);
+    if (o->is_wanted)
+        fetch_or_keep(k, o);
+    else if (is_unconfirmed)
+        hold(o);
+    else if (o->state == OWN_KEPT && s.count.has_policy)
+        let_go(k, o, s.is_placed);
+    else
+        o->surplus_ms = 0;
 }
 
-/* Is the image of this copy still in the catalogue? */
-static bool is_listed(const struct copies *k, const struct own_copy *o)
+/* Bring the tag and the entry of a replica in line with its state. */
+static void look_at_replica(struct copies *k, struct own_copy *o)
 {
-    const struct image *im =
-        catalogue_version(k->cfg.catalogue, o->name, o->version);
+    bool is_kept = o->state == OWN_KEPT, is_idle = o->state == OWN_NONE;
+    bool is_needed = is_listed(o) ? o->is_wanted || o->has_tag : o->has_tag;
 
-    return im != NULL;
+    if ((is_kept || is_idle) && o->has_tag && is_deleted(o)) {
+        release(o);
+    } else if (is_kept ? is_listed(o) && !is_told(o)
+                       : o->state != OWN_BUSY && is_told(o)) {
+        tell_copy(o, is_kept);
+    } else if (is_idle && !is_needed && !o->is_telling && !o->is_probing) {
+        /* Another content of this version may have waited for its turn. */
+        drop_own(k, o);
+    } else if (o->surplus_ms == 0 && !o->is_telling &&
+               (is_kept || (is_idle && o->has_tag && !is_listed(o)))) {
+        return;
+    }
+    k->is_waiting = true;
 }
 
-/* After a change of the cluster the images of the former one are not listed, nor are the
- * entries of their copies. Those stay; only a deleted image is let go. */
 static void look_at_own(struct copies *k)
 {
     struct own_copy *o;
     size_t it = 0;
 
     while ((o = map_next(&k->own, &it, NULL)) != NULL) {
-        struct image im = {.hash = o->hash};
-        bool is_told;
-
-        k->is_waiting |=
-            o->state != OWN_KEPT || o->surplus_ms != 0 || o->is_telling;
-        snprintf(im.name, sizeof im.name, "%s", o->name);
-        snprintf(im.version, sizeof im.version, "%s", o->version);
-        is_told = catalogue_has_copy(k->cfg.catalogue, &im, &k->cfg.self);
         if (o->state == OWN_FETCHING)
             look_at_fetch(o);
-        else if (o->state == OWN_KEPT && !is_listed(k, o) && is_told)
-            release(o);
-        else if (o->state == OWN_KEPT && is_listed(k, o) && !is_told)
-            tell_copy(o, true);
-        else if (o->state == OWN_NONE && !o->is_telling && is_told)
-            tell_copy(o, false);
-        else if (o->state == OWN_NONE && !o->is_telling && !is_listed(k, o))
-            drop_own(k, o);
+        look_at_replica(k, o);
     }
 }
 
 /* ---- when ------------------------------------------------------------------------------*/
 
+/* During a change of the cluster the catalogue may have the entry of a replica before that
+ * of its image, which would look like a deletion. */
 static bool is_ready(const struct copies *k)
 {
     const struct catalogue *c = k->cfg.catalogue;
 
-    return k->has_tags && c->has_doc && c->known == c->changes;
+    return k->has_tags && c->has_doc && c->known == c->changes &&
+           !docs_is_changing(c->cfg.docs);
+}
+
+/* A node that has come online may have what could not be fetched before. */
+static void retry_fetches(struct copies *k)
+{
+    struct own_copy *o;
+    size_t it = 0;
+
+    while ((o = map_next(&k->own, &it, NULL)) != NULL)
+        o->retry_ms = 0;
+}
+
+/* What the node has learned in its former cluster does not apply in this one. */
+static void note_cluster(struct copies *k)
+{
+    struct node_sighting *s;
+    struct own_copy *o;
+
+    if (node_id_equal(&k->doc, &k->cfg.catalogue->doc))
+        return;
+    k->doc = k->cfg.catalogue->doc;
+    k->quiet_ms = 0;
+    for (size_t it = 0; (s = map_next(&k->seen, &it, NULL)) != NULL;)
+        s->there_ms = loop_now_ms(k->cfg.loop);
+    for (size_t it = 0; (o = map_next(&k->own, &it, NULL)) != NULL;) {
+        o->was_listed = o->is_wanted = false;
+        o->surplus_ms = o->retry_ms = 0;
+    }
 }
 
 /* A few images in each turn of the loop, then the others. */
@@ -652,15 +984,20 @@ static void look_on(struct copies *k)
     if (k->is_closing || !is_ready(k) || !k->is_due)
         return;
     if (k->position == 0) {
+        note_cluster(k);
         look_at_nodes(k);
+        if (outlook_of(k) != k->outlook)
+            retry_fetches(k);
         k->outlook = outlook_of(k);
         k->is_waiting = false;
+        k->counted = (struct copies_shortage){0};
     }
     for (size_t n = 0; n < SLICE; n++) {
         im = catalogue_next(k->cfg.catalogue, &k->position);
         if (im == NULL) {
             k->position = 0;
             k->is_due = false;
+            k->shortage = k->counted;
             look_at_own(k);
             tell_node(k);
             return;
@@ -699,6 +1036,7 @@ static void on_time(struct timer *t, void *arg)
         catalogue_sync(k->cfg.catalogue, ignore_result, NULL);
     if (!is_ready(k) || k->is_due)
         return;
+    probe_next_replicas(k);
     store_get_stats(k->cfg.store, &st);
     /* Room for more has to be worth a change of places. */
     if (k->is_full && store_room(k->cfg.store) > st.disk_total / 20) {
@@ -725,7 +1063,7 @@ void copies_keep(struct copies *k, const char *name, const char *version,
     }
     if (o->state == OWN_FETCHING)
         k->fetching--;
-    o->hash = *hash;
+    change_content(o, hash);
     o->done = done;
     o->arg = arg;
     hold(o);
@@ -756,11 +1094,54 @@ void copies_get_stats(const struct copies *k, struct copies_stats *out)
     const struct own_copy *o;
     size_t it = 0;
 
-    *out = (struct copies_stats){.images = catalogue_len(k->cfg.catalogue)};
+    *out = (struct copies_stats){.images = catalogue_len(k->cfg.catalogue),
+                                 .shortage = k->shortage};
     while ((o = map_next(&k->own, &it, NULL)) != NULL) {
         out->kept += o->state == OWN_KEPT;
         out->fetching += o->state == OWN_FETCHING;
     }
+}
+
+void copies_count(struct copies *k, const struct image *im,
+                  struct copies_count *out)
+{
+    look_at_nodes(k);
+    *out = survey_image(k, im).count;
+}
+
+bool copies_needs_tag(const struct copies *k, const char *tag)
+{
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    const struct own_copy *o = copies_parse_tag(tag, name, version)
+                                   ? find_own(k, name, version)
+                                   : NULL;
+
+    return !k->has_tags || (o != NULL && is_listed(o));
+}
+
+const struct image *copies_find_last(struct copies *k, const struct hash *hash)
+{
+    const struct image *im, *found = NULL;
+    size_t it = 0;
+
+    look_at_nodes(k);
+    while ((im = catalogue_next(k->cfg.catalogue, &it)) != NULL) {
+        const struct own_copy *o;
+
+        if (!hash_equal(&im->hash, hash))
+            continue;
+        o = find_own(k, im->name, im->version);
+        if (o != NULL && o->has_tag && hash_equal(&o->hash, hash))
+            found = im;
+        for (size_t i = 0; i < k->nodes_len; i++) {
+            const struct node_id *id = &k->nodes[i].id;
+
+            if (!is_self(k, id) && is_there(k, id) &&
+                catalogue_has_copy(k->cfg.catalogue, im, id))
+                return NULL;
+        }
+    }
+    return found;
 }
 
 size_t copies_places(struct copies *k, const struct image *im,
@@ -808,11 +1189,13 @@ static void on_tags(enum err e, const struct store_tag *tags, size_t len,
     for (size_t i = 0; i < len; i++) {
         struct own_copy *o = NULL;
 
-        if (strncmp(tags[i].name, TAG, strlen(TAG)) == 0 &&
-            image_name_split(tags[i].name + strlen(TAG), name, version))
+        if (copies_parse_tag(tags[i].name, name, version))
             o = make_own(k, name, version, &tags[i].hash);
-        if (o != NULL)
-            o->state = OWN_KEPT;
+        if (o == NULL || o->state != OWN_NONE)
+            continue;
+        o->state = OWN_KEPT;
+        o->has_tag = true;
+        probe_replica(o);
     }
     if (e == ERR_OK && !is_over && len > 0) {
         read_tags(k, tags[len - 1].name);
@@ -846,6 +1229,8 @@ enum err copies_new(const struct copies_config *cfg, struct copies **out)
         return e;
     }
     timer_start_repeat(k->timer, LOOK_MS);
+    k->watcher = (struct store_watcher){.fn = on_store_change, .arg = k};
+    store_watch(cfg->store, &k->watcher);
     read_tags(k, "image"); /* "image:" comes after it */
     *out = k;
     return ERR_OK;
@@ -863,6 +1248,7 @@ void copies_free(struct copies *k)
     if (k == NULL)
         return;
     k->is_closing = true;
+    store_unwatch(&k->watcher);
     timer_free(k->timer);
     while (k->alive > 0)
         loop_run_once(k->cfg.loop, 100);

@@ -5,6 +5,9 @@
  *     a copy is not wanted here   it becomes a by-product, as soon as enough nodes that
  *                                 were chosen before this one say that they keep theirs
  *     the image is deleted        the same, at once
+ *     the blob is damaged, or     the node no longer counts as a holder until it has
+ *     its file is removed         fetched the blob again
+ *     the node changes clusters   it keeps the replicas of the former one
  *
  * Each node decides for itself, from the catalogue and from which nodes are there. A node
  * that was gone for the grace time is replaced. A node that sees half of the others or fewer
@@ -83,10 +86,49 @@ struct copies_place {
     bool is_full; /* it has no room, and is passed over */
 };
 
+/* The replicas of one version. With a policy, only nodes with its labels count. */
+struct copies_count {
+    size_t wanted;   /* 1 without a policy */
+    size_t online;   /* replicas on nodes that are online */
+    size_t possible; /* nodes that can hold one; at most `wanted` */
+    bool has_policy;
+    bool has_no_match; /* no node has the labels of the policy */
+    bool is_short; /* too few are online; without a policy: no node has one */
+};
+void copies_count(struct copies *k, const struct image *im,
+                  struct copies_count *out);
+
+/* For a count that `is_short`: "debian:12 has 2 of 3 replicas", with the cause if the policy
+ * cannot be met. Any thread. */
+#define COPIES_TEXT_SIZE (2 * IMAGE_NAME_SIZE + 160)
+void copies_describe(const struct image *im, const struct copies_count *count,
+                     char out[static COPIES_TEXT_SIZE]);
+
+/* Versions that have too few replicas. */
+struct copies_shortage {
+    uint64_t underreplicated;
+    uint64_t unsatisfiable; /* of these: too few nodes can hold a replica */
+    char worst
+        [COPIES_TEXT_SIZE]; /* describes the one with the fewest; "": none */
+    size_t worst_online;
+};
+
+/* A version of which this blob is a replica, if no other node that is online has one; else
+ * NULL. Borrowed until the loop turns. */
+const struct image *copies_find_last(struct copies *k, const struct hash *hash);
+
+/* Is this the tag "image:NAME:VERSION", by which a node keeps a replica? Only this module
+ * may set such tags. Any thread. */
+bool copies_parse_tag(const char *tag, char name[static IMAGE_NAME_SIZE],
+                      char version[static IMAGE_NAME_SIZE]);
+/* Does such a tag keep the replica of a version that is in the catalogue? */
+bool copies_needs_tag(const struct copies *k, const char *tag);
+
 struct copies_stats {
     uint64_t images;   /* versions in the catalogue */
     uint64_t kept;     /* of these, the copies that this node keeps */
     uint64_t fetching; /* and those that it fetches to keep them */
+    struct copies_shortage shortage;
 };
 void copies_get_stats(const struct copies *k, struct copies_stats *out);
 

@@ -30,6 +30,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has found damaged files on its disk"
           description: "Damaged parts are fetched again from other nodes. Check the disk."
+      - alert: FirnImagesUnderreplicated
+        expr: firn_images_underreplicated > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} sees too few replicas of {{ $value }} image version(s)"
+          description: "`firn status` there names the image; `firn images copies NAME:VERSION` shows the cause."
       - alert: FirnDiskAlmostFull
         expr: firn_disk_free_bytes / firn_disk_size_bytes < 0.05
         for: 10m

@@ -9,6 +9,7 @@
 #include "base/ranges.h"
 #include "crypto/ticket.h"
 #include "crypto/tree.h"
+#include "images/copies.h"
 #include "peers/core.h"
 #include "peers/peers.h"
 #include "server/api/blobs.h"
@@ -52,6 +53,8 @@ struct blob_delete_job {
     struct http_job job;
     struct hash hash;
     bool force;
+    /* ---- */
+    char last_of[2 * IMAGE_NAME_SIZE]; /* the image that needs it; "": none */
 };
 
 struct blob_ticket_job {
@@ -206,11 +209,30 @@ static void verify_run(void *arg)
     store_verify(verify->job.node->store, &verify->hash, verify_done, verify);
 }
 
+/* A replica may be deleted if the node can fetch it again. */
+static void delete_unless_last(enum err e, void *arg)
+{
+    struct blob_delete_job *del = arg;
+    const struct image *im =
+        e == ERR_OK ? copies_find_last(del->job.ops->copies, &del->hash) : NULL;
+
+    if (im != NULL && job_is_open(&del->job))
+        snprintf(del->last_of, sizeof del->last_of, "%s:%s", im->name,
+                 im->version);
+    if (im != NULL || e == ERR_CLOSED)
+        job_finish(&del->job, im != NULL ? ERR_CONFLICT : e);
+    else
+        store_delete(del->job.node->store, &del->hash, true, job_done, del);
+}
+
 static void delete_run(void *arg)
 {
     struct blob_delete_job *del = arg;
 
-    store_delete(del->job.node->store, &del->hash, del->force, job_done, del);
+    if (del->force)
+        catalogue_sync(del->job.ops->images, delete_unless_last, del);
+    else
+        store_delete(del->job.node->store, &del->hash, false, job_done, del);
 }
 
 static void ticket_row(enum err e, const struct store_item *items, size_t len,
@@ -456,13 +478,28 @@ void handle_blob_verify(struct call *c)
     call_run(c, SUBJECT_BLOB, verify_answered);
 }
 
+static void delete_answered(struct call *c)
+{
+    const struct blob_delete_job *del = c->job;
+
+    if (del->job.err == ERR_OK)
+        reply_no_content(c);
+    else if (del->job.err == ERR_CONFLICT && del->last_of[0] != '\0')
+        reply_problem(c, PROBLEM_LAST_REPLICA,
+                      "This file is the image %s, and no other node that is "
+                      "online has a replica.",
+                      del->last_of);
+    else
+        reply_err(c, del->job.err, SUBJECT_BLOB, &del->job.em);
+}
+
 void handle_blob_delete(struct call *c)
 {
     struct blob_delete_job *del = call_job(c, sizeof *del, delete_run, NULL);
 
     if (del != NULL && read_hash(c, c->args[0], &del->hash) &&
         read_flag(c, "force", &del->force))
-        call_run(c, SUBJECT_BLOB, reply_no_content);
+        call_run_any(c, delete_answered);
 }
 
 static void ticket_answered(struct call *c)

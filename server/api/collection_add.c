@@ -708,7 +708,7 @@ void handle_collection_add(struct call *c)
     struct collection_body *body;
     enum err e;
 
-    if (add == NULL || !read_tag_param(c, add->tag.name))
+    if (add == NULL || !read_new_tag_param(c, add->tag.name))
         return;
     body = read_body(c);
     if (body == NULL)

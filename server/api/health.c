@@ -3,6 +3,7 @@
 #include "server/api/health.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -495,6 +496,22 @@ static void report_keys(struct health_report *r, const struct stats_job *s)
                         why[0] != '\0' ? why : "the other members are asked");
 }
 
+static void report_images(struct health_report *r, const struct copies_stats *s)
+{
+    uint64_t count = s->shortage.underreplicated;
+    char why[COPIES_TEXT_SIZE + 64];
+
+    if (count > 1) {
+        snprintf(why, sizeof why, "%s (%" PRIu64 " versions have too few)",
+                 s->shortage.worst, count);
+        report_degraded(r, "images", why);
+    } else if (count == 1) {
+        report_degraded(r, "images", s->shortage.worst);
+    } else if (s->images > 0) {
+        report_add(r, "images", NULL);
+    }
+}
+
 /* A damaged database is read and written on, as far as it goes. */
 static void report_store(struct health_report *r, const struct store_stats *s)
 {
@@ -528,6 +545,7 @@ static void ready_answered(struct call *c)
         report_store(&r, &s->store);
         report_docs(&r, s);
         report_keys(&r, s);
+        report_images(&r, &s->copies);
         report_p2p(&r, s);
         report_clone(&r, s);
         for (int k = 0; k < DISCOVERY_KINDS && s->has_peers; k++)

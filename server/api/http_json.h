@@ -132,8 +132,14 @@ bool check_p2p(struct call *c);
 /* A tag's name: 1 to 255 bytes. `pointer` says where it was. */
 bool check_tag(struct call *c, const char *pointer, const char *name);
 
+/* The same for a tag that the client wants to set: those of replicas are refused. In
+ * tags.c. */
+bool check_new_tag(struct call *c, const char *pointer, const char *name);
+
 /* The `tag` parameter into `out`; "" when absent. */
 bool read_tag_param(struct call *c, char *out);
+/* The same with check_new_tag(). In tags.c. */
+bool read_new_tag_param(struct call *c, char *out);
 /* A parameter with one of the words; the first when it is absent. */
 bool read_enum(struct call *c, const char *name, const char *const *words,
                size_t len, int *out);

@@ -25,6 +25,8 @@ struct placement_job {
     /* ---- */
     bool has_wish;
     json_t *items;
+    struct copies_count count;
+    char warning[COPIES_TEXT_SIZE]; /* "": there are enough replicas */
 };
 
 /* ---- on the loop --------------------------------------------------------*/
@@ -91,6 +93,9 @@ static enum err read_places(struct placement_job *p, const struct image *im)
         if (buf_add(&p->where, wish.where, strlen(wish.where)) != ERR_OK)
             p->has_wish = false;
     }
+    copies_count(k, im, &p->count);
+    if (p->count.is_short)
+        copies_describe(im, &p->count, p->warning);
     len = copies_places(k, im, at, PLACES_MAX);
     p->items = json_array();
     for (size_t i = 0; i < len && i < PLACES_MAX; i++)
@@ -190,9 +195,13 @@ static void get_answered(struct call *c)
     }
     p->items = NULL;
     reply_json(c, 200,
-               json_pack("{s:o, s:o, s:o, s:o}", "replicas", replicas, "where",
-                         where, "spread", json_text(p->spread), "items",
-                         items));
+               json_pack("{s:o, s:o, s:o, s:o, s:o, s:b, s:o, s:o}", "replicas",
+                         replicas, "where", where, "spread",
+                         json_text(p->spread), "wanted",
+                         json_u64(p->count.wanted), "online",
+                         json_u64(p->count.online), "satisfiable",
+                         (int)(p->count.possible >= p->count.wanted), "warning",
+                         json_text(p->warning), "items", items));
     reply_header(c, "Cache-Control", "no-store");
 }
 

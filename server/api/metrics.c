@@ -125,6 +125,18 @@ static void add_store(struct metrics *m, const struct store_stats *s)
                   s->flushes_waiting);
     metrics_counter(m, "firn_store_damaged_groups_total",
                     "Chunk groups found damaged on disk.", s->damaged_groups);
+    metrics_counter(m, "firn_store_scrub_passes_total",
+                    "Completed passes of the scrub.", s->scrub.passes);
+    metrics_counter(m, "firn_store_scrub_blobs_total",
+                    "Blobs that the scrub has checked.", s->scrub.blobs);
+    metrics_counter(m, "firn_store_scrub_bytes_total",
+                    "Bytes that the scrub has checked.", s->scrub.bytes);
+    metrics_counter(m, "firn_store_scrub_damaged_blobs_total",
+                    "Blobs that the scrub has found damaged.",
+                    s->scrub.damaged_blobs);
+    metrics_gauge(m, "firn_store_scrub_completed_timestamp_seconds",
+                  "End of the last complete pass of the scrub; 0: none yet.",
+                  s->scrub.ended_ms / 1000);
     metrics_counter(m, "firn_store_commits_total",
                     "Transactions of the database.", s->commits);
     metrics_gauge(m, "firn_store_healthy",
@@ -256,6 +268,13 @@ static void add_images(struct metrics *m, const struct stats_job *s)
         "Copies of images that this node keeps, or fetches for that.");
     metrics_add(m, "{state=\"kept\"} %" PRIu64, s->copies.kept);
     metrics_add(m, "{state=\"fetching\"} %" PRIu64, s->copies.fetching);
+    metrics_gauge(m, "firn_images_underreplicated",
+                  "Versions with fewer replicas online than wanted.",
+                  s->copies.shortage.underreplicated);
+    metrics_gauge(m, "firn_images_unsatisfiable",
+                  "Versions whose policy wants more replicas than the nodes "
+                  "can hold.",
+                  s->copies.shortage.unsatisfiable);
     metrics_family(m, "firn_image_reads_total", "counter",
                    "Reads of disks by name: miss, if nothing of the disk was "
                    "here.");

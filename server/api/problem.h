@@ -75,6 +75,13 @@
     X(IMAGE_CHANGES, "image_changes", 409, false,                              \
       "A channel may mean another version at any time",                        \
       "Name the version, so that a running machine never changes its disk.")   \
+    X(TAG_RESERVED, "tag_reserved", 409, false,                                \
+      "This tag belongs to an image",                                          \
+      "Tags of the form image:NAME:VERSION keep replicas, and only the node "  \
+      "changes them. Choose another name, or delete the image.")               \
+    X(LAST_REPLICA, "last_replica", 409, false,                                \
+      "This blob is the last replica of an image",                             \
+      "Delete the image instead.")                                             \
     X(IMAGE_REFUSED, "image_refused", 422, false,                              \
       "This file cannot be an image", "`detail` has the reason.")              \
     X(TRANSFER_NOT_FOUND, "transfer_not_found", 404, false,                    \

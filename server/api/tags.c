@@ -1,8 +1,11 @@
-/* Tags: names that keep blobs. */
+/* Tags: names that keep blobs. Clients can read the tags of replicas (images/copies.h) but
+ * not set them. They can delete one only if its image is not in the catalogue, as after the
+ * node has left a cluster. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "images/copies.h"
 #include "server/api/http_json.h"
 #include "server/api/http_reply.h"
 #include "server/api/routes.h"
@@ -57,6 +60,25 @@ static void delete_run(void *arg)
     store_tag_delete(del->job.node->store, del->tag.name, job_done, del);
 }
 
+static void delete_if_unlisted(enum err e, void *arg)
+{
+    struct tag_job *del = arg;
+
+    if (e == ERR_OK && copies_needs_tag(del->job.ops->copies, del->tag.name))
+        e = ERR_CONFLICT;
+    if (e == ERR_OK)
+        delete_run(del);
+    else
+        job_finish(&del->job, e);
+}
+
+static void delete_replica_run(void *arg)
+{
+    struct tag_job *del = arg;
+
+    catalogue_sync(del->job.ops->images, delete_if_unlisted, del);
+}
+
 static void list_done(enum err e, const struct store_tag *tags, size_t len,
                       bool more, void *arg)
 {
@@ -90,6 +112,30 @@ static void list_release(void *arg)
 }
 
 /* ---- http ---------------------------------------------------------------*/
+
+static bool is_replica_tag(const char *tag)
+{
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+
+    return copies_parse_tag(tag, name, version);
+}
+
+bool check_new_tag(struct call *c, const char *pointer, const char *name)
+{
+    if (!check_tag(c, pointer, name))
+        return false;
+    if (!is_replica_tag(name))
+        return true;
+    reply_problem(c, PROBLEM_TAG_RESERVED,
+                  "The tag %s is reserved for the replica of an image.", name);
+    return false;
+}
+
+bool read_new_tag_param(struct call *c, char *out)
+{
+    return read_tag_param(c, out) &&
+           (*out == '\0' || check_new_tag(c, "?tag", out));
+}
 
 static json_t *json_tag(const struct store_tag *tag)
 {
@@ -144,10 +190,26 @@ void handle_tag_get(struct call *c)
         call_run(c, SUBJECT_TAG, tag_answered);
 }
 
+static void delete_answered(struct call *c)
+{
+    const struct tag_job *del = c->job;
+
+    if (del->job.err == ERR_OK)
+        reply_no_content(c);
+    else if (del->job.err == ERR_CONFLICT)
+        reply_problem(c, PROBLEM_TAG_RESERVED,
+                      "The tag %s keeps the replica of an image.",
+                      del->tag.name);
+    else
+        reply_err(c, del->job.err, SUBJECT_TAG, &del->job.em);
+}
+
 void handle_tag_delete(struct call *c)
 {
-    if (make_job(c, delete_run) != NULL)
-        call_run(c, SUBJECT_TAG, reply_no_content);
+    job_fn *run = is_replica_tag(c->args[0]) ? delete_replica_run : delete_run;
+
+    if (make_job(c, run) != NULL)
+        call_run_any(c, delete_answered);
 }
 
 static void read_tag(struct json_in *in, struct store_tag *out)
@@ -168,7 +230,8 @@ void handle_tag_put(struct call *c)
     struct tag_job *set = make_job(c, set_run);
     struct json_in in;
 
-    if (set == NULL || !json_in_open(&in, c))
+    if (set == NULL || !check_new_tag(c, "?name", set->tag.name) ||
+        !json_in_open(&in, c))
         return;
     read_tag(&in, &set->tag);
     if (json_in_end(&in))

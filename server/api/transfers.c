@@ -434,7 +434,7 @@ static void read_tag(struct json_in *in, const char *tag,
 {
     if (tag == NULL || in->failed)
         return;
-    in->failed = !check_tag(in->call, "/tag", tag);
+    in->failed = !check_new_tag(in->call, "/tag", tag);
     snprintf(out->tag, sizeof out->tag, "%s", tag);
     out->request.tag = out->tag;
 }

@@ -296,7 +296,7 @@ void handle_upload(struct call *c)
         return;
     u->has_expected = c->args[0] != NULL;
     if ((u->has_expected && !read_hash(c, c->args[0], &u->expected)) ||
-        !read_tag_param(c, u->tag))
+        !read_new_tag_param(c, u->tag))
         return;
     upload_take_name(c, u->add);
     if (c->response == NULL)

@@ -71,6 +71,17 @@ tests:
           - {labels: '{alertname="FirnWrongDataReceived", instance="a"}', value: 1}
           - {labels: '{alertname="FirnTransfersFail", instance="a"}', value: 1}
 
+  - name: too few replicas, on b only while a new policy is carried out
+    interval: 1m
+    input_series:
+      - {series: 'firn_images_underreplicated{instance="a"}', values: 2x40}
+      - {series: 'firn_images_underreplicated{instance="b"}', values: 1x25 0x15}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 24m}
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples: [{labels: '{alertname="FirnImagesUnderreplicated", instance="a"}', value: 1}]
+
   - name: a node that is the only one
     interval: 1m
     input_series:

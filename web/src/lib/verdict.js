@@ -86,10 +86,18 @@ const ofAccess = ({ node, host }) => (node.http_protected === false && !loopback
 
 /** @type {(known: Known, state: Part['state']) => Trouble[]} */
 const ofParts = ({ parts }, state) => (parts ?? [])
-  .filter((part) => part.state === state && part.name !== 'p2p')
+  .filter((part) => part.state === state && !['p2p', 'images'].includes(part.name))
   .map((part) => ({
     tone: state === 'failed' ? 'bad' : 'warn', text: `${part.name}: ${visible(part.text)}`,
     action: 'See why', href: '#/node',
+  }));
+
+/** Too few replicas. @type {(known: Known) => Trouble[]} */
+const ofImages = ({ parts }) => (parts ?? [])
+  .filter((part) => part.name === 'images' && part.state !== 'well')
+  .map((part) => ({
+    tone: 'warn', text: `The image ${visible(part.text)}.`, action: 'See the images',
+    href: '#/images',
   }));
 
 /** @type {(known: Known) => Trouble[]} */
@@ -129,7 +137,8 @@ function ofTransfers({ transfers, now }) {
 /** The worst first. @type {(known: Known) => Trouble[]} */
 export const troublesOf = (known) => [
   ...ofEngine(known), ...ofAccess(known), ...ofParts(known, 'failed'), ...ofStorage(known),
-  ...ofMachines(known), ...ofTransfers(known), ...ofParts(known, 'degraded'),
+  ...ofMachines(known), ...ofImages(known), ...ofTransfers(known),
+  ...ofParts(known, 'degraded'),
 ];
 
 /**
