@@ -625,7 +625,7 @@ const struct cmd images_table[] = {
     {"images prefetch", "NAME[:VERSION]", "fetch the disk before it is needed",
      "Fetch the disk to this node, or to others. It is a by-product there: "
      "nodes\n"
-     "delete it when they need the room.\n"
+     "delete it when they need the room. --all and --on need a login.\n"
      "\n"
      "  firn images prefetch debian:12.4 --all",
      prefetch_options, 1, 1, OPT_IMAGES, false, false, cmd_images_prefetch},

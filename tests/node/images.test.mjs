@@ -5,6 +5,7 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { test } from 'node:test';
 
 import { pattern } from './lib/content.mjs';
+import { hasReplica, holdersOf, sql } from './lib/data_dir.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { until } from './lib/wait.mjs';
 
@@ -15,7 +16,7 @@ async function openCluster(t, names, args = []) {
   const cluster = randomUUID();
   const nodes = await Promise.all(names.map((name) => Firnd.start(t, {
     cluster, discovery: ['exchange'], args: [`--node.name=${name}`, ...args] })));
-  await Promise.all(nodes.slice(1).map((n) => n.connect(nodes[0].peer)));
+  await Promise.all(nodes.slice(1).map((n) => nodes[0].connect(n.peer)));
   return nodes;
 }
 
@@ -65,7 +66,8 @@ test('the content of a version never changes, and channels have no disk', async 
   assert.equal(taken.body.code, 'image_word_taken');
   assert.equal((await a.call('DELETE', `${API}/debian/12`)).status, 204);
   assert.equal((await get(a, 'debian/stable')).status, 404);
-  await until('nothing keeps the file', async () => (await a.api('GET', '/tags')).items.length === 0);
+  await until('nothing keeps the file',
+    async () => (await sql(a, 'SELECT name FROM tags')).length === 0);
 });
 
 test('versions that were added twice at once are shown as a conflict', async (t) => {
@@ -84,59 +86,47 @@ test('versions that were added twice at once are shown as a conflict', async (t)
   assert.equal((await listed(a))[0].conflict, false);
 });
 
-async function holders(node, name) {
-  const { items } = await node.api('GET', `/images/${name}/placement`);
-  return items.filter((i) => i.state === 'kept').map((i) => i.name).sort();
+/** Add an image; gives what hasReplica() takes. */
+async function addImage(node, ref, bytes) {
+  const { body: { hash } } = await put(node, ref.replace(':', '/'), bytes);
+  return { ref, hash, bytes };
 }
 
 test('three copies are made, and made again', async (t) => {
-  const names = ['a', 'b', 'c', 'd', 'e'];
-  const nodes = await openCluster(t, names, ['--images.grace=3s', '--peers.dead_after=2s',
-    '--peers.ping_interval=500ms', '--topology.interval=500ms']);
+  const nodes = await openCluster(t, ['a', 'b', 'c', 'd', 'e'], ['--images.grace=3s',
+    '--peers.dead_after=2s', '--peers.ping_interval=500ms', '--topology.interval=500ms']);
   const [a] = nodes;
-  await put(a, 'x/1', Buffer.alloc(3_000_000, pattern(251)));
-  await until('all machines are known',
+  const image = await addImage(a, 'x:1', randomBytes(300_000));
+  await until('all nodes are known',
     async () => (await a.api('GET', '/images/x/1/placement')).items.length === 5);
-  assert.deepEqual(await holders(a, 'x/1'), ['a']);
-  await a.api('PUT', '/images/x/1/placement', { json: { replicas: 3 } });
-  await until('there are three', async () => (await holders(a, 'x/1')).length >= 3);
-  await until('no more than three stay', async () => (await holders(a, 'x/1')).length === 3);
-  const first = await holders(a, 'x/1');
-  for (const name of first) {
-    const image = await get(nodes[names.indexOf(name)], 'x/1');
-    assert.equal(image.body.state, 'complete');
-  }
+  const { items } = await a.api('PUT', '/images/x/1/placement', { json: { replicas: 3 } });
+  const [first, second, third, fourth] = items.map((i) => nodes.find((n) => n.id === i.node));
+  const ids = (some) => some.map((node) => node.id).sort().join();
+  const areHolders = (wanted) => async () =>
+    ids(await holdersOf(nodes.filter((node) => node.isRunning), image)) === ids(wanted);
+  await until('only the first three have replicas', areHolders([first, second, third]));
 
-  // Another one than that which is asked.
-  const gone = first.find((name) => name !== 'a');
-  const lost = nodes[names.indexOf(gone)];
-  await lost.kill9();
-  await until('another node has taken over', async () => {
-    const now = await holders(a, 'x/1');
-    return now.length === 3 && !now.includes(gone);
-  }, 120_000);
-  await lost.restart({ samePort: true });
-  await until('the old places are taken again',
-    async () => (await holders(a, 'x/1')).join() === first.join(), 60_000);
+  await first.kill9();
+  await until('the fourth has taken over', areHolders([second, third, fourth]), 120_000);
+  await first.restart({ samePort: true });
+  await until('the original placement applies again', areHolders([first, second, third]), 60_000);
 });
 
 test('a new version costs what has changed in it', async (t) => {
   const [a, b, c] = await openCluster(t, ['a', 'b', 'c']);
-  const bytes = randomBytes(3_000_000);
-  await put(a, 'x/1', bytes);
+  const old = await addImage(a, 'x:1', randomBytes(3_000_000));
   await a.api('PUT', '/images/x/1/placement', { json: { replicas: 'all' } });
-  await until('both have the first', async () => (await holders(a, 'x/1')).length === 3);
-  bytes.fill(0, 1_000_000, 1_010_000);
-  const { body: { hash } } = await put(a, 'x/2', bytes);
+  await until('both have the first', async () => (await holdersOf([b, c], old)).length === 2);
+  const image = await addImage(a, 'x:2', Buffer.from(old.bytes).fill(0, 1_000_000, 1_010_000));
   const copied = async (node) => (await node.api('GET', '/transfers')).items
-    .find((i) => i.hash === hash)?.bytes_copied;
+    .filter((i) => i.hash === image.hash).reduce((sum, i) => sum + i.bytes_copied, 0);
 
-  // One keeps it, the other one reads it.
+  // One reads it, the other one keeps it.
   await until('the second is listed', async () => (await get(c, 'x/2')).status === 200);
-  assert.deepEqual((await get(c, 'x/2/disk')).body, bytes);
+  assert.deepEqual((await get(c, 'x/2/disk')).body, image.bytes);
   assert.ok(await copied(c) > 2_900_000, `${await copied(c)}`);
   await a.api('PUT', '/images/x/2/placement', { json: { replicas: 'all' } });
-  await until('all have the second', async () => (await holders(a, 'x/2')).length === 3);
+  await until('the other one has the second', () => hasReplica(b, image));
   assert.ok(await copied(b) > 2_900_000, `${await copied(b)}`);
 });
 
