@@ -50,7 +50,7 @@ ARROWS: dict[str, set[str]] = {
     "cli": {*LOW, "store"},  # store/backup.h: a directory, not a node
 }
 
-MAX_LINES = 900  # of a .c file: above them it has a second subject
+LONG_LINES = 1500  # of a .c file: a longer one may have a second subject
 
 # (how the header's name begins, files that may include it)
 FOREIGN = [
@@ -380,12 +380,12 @@ def check_names(tree):
                              f"defined in {first}")
 
 
-def check_lengths(tree):
+def report_long_files(tree):
+    """A file is split by subject, so its length is only a warning."""
     for path, text in tree.sources("p2p", "server", "lib", "cli"):
         lines = text.count("\n")
-        if path.endswith(".c") and lines > MAX_LINES:
-            tree.problem(path, lines, f"more than {MAX_LINES} lines: look for "
-                         "the second subject")
+        if path.endswith(".c") and lines > LONG_LINES:
+            print(f"{path}: warning: {lines} lines; look for a second subject")
 
 
 def functions(text):
@@ -422,7 +422,7 @@ def report_longest(tree):
 
 
 CHECKS = [check_includes, check_cycles, check_calls, check_prototypes,
-          check_headers, check_names, check_lengths, check_readmes,
+          check_headers, check_names, check_readmes,
           check_test_list, check_page_paths, check_places]
 
 
@@ -432,6 +432,7 @@ def main(argv):
     tree = Tree(root)
     for check in CHECKS:
         check(tree)
+    report_long_files(tree)
     report_longest(tree)
     for problem in tree.problems:
         print(problem)

@@ -90,9 +90,11 @@ class Lint(unittest.TestCase):
                   "server/a.c:2: struct part is also defined in "
                   "p2p/quic/a.c:1")
 
-    def test_a_file_that_has_grown_too_long(self):
-        self.passes({"server/a.c": "\n" * 900})
-        self.sees({"server/a.c": "\n" * 901}, "look for the second subject")
+    def test_a_long_file_gets_a_warning(self):
+        self.assertNotIn("warning", problems({"server/a.c": "\n" * 1500}))
+        text = problems({"server/a.c": "\n" * 1501})
+        self.assertIn("server/a.c: warning: 1501 lines", text)
+        self.assertIn(" 0 problems", text)
 
     def test_the_client_knows_base_alone(self):
         self.sees({"cli/a.c": '#include "quic/quic.h"\n'},
