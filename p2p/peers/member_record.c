@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/feature_level.h"
 #include "base/text.h"
 #include "peers/peers_limits.h"
 
@@ -68,7 +69,7 @@ static bool read_body(struct cursor *c, struct member_record *r)
 {
     uint8_t kind;
 
-    if (!cursor_u8(c, &kind) || kind < MEMBER_ADD || kind > MEMBER_WITHDRAW ||
+    if (!cursor_u8(c, &kind) || kind < MEMBER_ADD || kind > MEMBER_LEVEL ||
         !read_id(c, &r->subject) || !read_id(c, &r->by) ||
         !read_u32(c, EPOCH_MAX, &r->by_epoch) ||
         !field_number(c, MEMBER_TIME_MAX, &r->at_ms))
@@ -84,6 +85,9 @@ static bool read_body(struct cursor *c, struct member_record *r)
                read_flag(c, &r->is_reusable);
     case MEMBER_WITHDRAW:
         return true;
+    case MEMBER_LEVEL:
+        return read_u32(c, FEATURE_LEVEL_MAX, &r->level) &&
+               r->level > FEATURE_LEVEL_BASE;
     }
     return false;
 }

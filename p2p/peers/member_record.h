@@ -22,7 +22,8 @@ enum member_kind {
     MEMBER_ADD = 1,
     MEMBER_REMOVE,
     MEMBER_INVITE,
-    MEMBER_WITHDRAW
+    MEMBER_WITHDRAW,
+    MEMBER_LEVEL /* from FEATURE_LEVEL_SNAPSHOT_HASH on */
 };
 
 /* What the fields are for depends on the kind. */
@@ -43,7 +44,9 @@ struct member_record {
     size_t keeps_len;        /* number of them */
     uint64_t expires_ms;     /* INVITE */
     bool is_reusable;        /* INVITE */
+    uint32_t level;          /* LEVEL */
     bool was_let_in, counts; /* for members.c */
+    bool is_needed;          /* for members_remove() */
 };
 
 /* False: malformed. `out` borrows the bytes; the signature is not checked. */

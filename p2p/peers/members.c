@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/feature_level.h"
 #include "base/map.h"
 #include "peers/member_record.h"
 #include "peers/peer_wire.h"
@@ -20,7 +21,14 @@ struct members {
     struct cluster_member *list; /* by id */
     size_t list_len;
     struct hash sum;
+    uint32_t level;
 };
+
+/* Records of codes are dropped after the code has expired; all others stay. */
+static bool is_permanent(const struct member_record *r)
+{
+    return r->kind != MEMBER_INVITE && r->kind != MEMBER_WITHDRAW;
+}
 
 /* ---- records about one node ---------------------------------------------*/
 
@@ -203,8 +211,10 @@ static void evaluate(struct members *m)
     for (size_t i = 0; i < m->len; i++) {
         struct member_record *r = &m->at[i];
 
-        if (r->kind == MEMBER_REMOVE)
+        if (r->kind == MEMBER_REMOVE || r->kind == MEMBER_LEVEL)
             r->counts = find_add(m, &r->by, r->by_epoch, false) != NULL;
+        if (r->kind == MEMBER_LEVEL && r->counts && r->level > m->level)
+            m->level = r->level;
     }
     follow_chains(m, true);
     list_members(m);
@@ -221,6 +231,7 @@ enum err members_new(const struct hash *cluster, const struct node_id *founder,
         return ERR_NOMEM;
     m->cluster = *cluster;
     m->founder = *founder;
+    m->level = FEATURE_LEVEL_BASE;
     map_init(&m->by_hash, HASH_SIZE, MEMBERS_MAX_RECORDS);
     *out = m;
     return ERR_OK;
@@ -278,7 +289,7 @@ static enum err put_record(struct members *m, const struct member_record *r)
         return e;
     m->at[m->len++] = *r;
     m->bytes += r->len;
-    for (size_t i = 0; i < HASH_SIZE && r->kind <= MEMBER_REMOVE; i++)
+    for (size_t i = 0; i < HASH_SIZE && is_permanent(r); i++)
         m->sum.b[i] ^= r->hash.b[i];
     return ERR_OK;
 }
@@ -353,7 +364,7 @@ bool members_is_current(const struct members *m, size_t number, uint64_t now_ms)
     const struct member_record *r = &m->at[number];
     bool is_known = false;
 
-    if (r->kind <= MEMBER_REMOVE)
+    if (is_permanent(r))
         return true;
     if (r->kind == MEMBER_INVITE)
         return r->expires_ms > now_ms;
@@ -442,8 +453,10 @@ static bool is_by_member(const struct members *all, const struct members *known,
 {
     const struct cluster_member *one = members_get(all, id);
 
-    while (one != NULL && !members_has(known, &one->id)) {
-        if (!members_has(all, &one->by))
+    /* Two members may have admitted each other, so the walk is bounded. */
+    for (size_t steps = 0; one != NULL && !members_has(known, &one->id);
+         steps++) {
+        if (steps == all->list_len || !members_has(all, &one->by))
             return false;
         one = members_get(all, &one->by);
     }
@@ -478,6 +491,11 @@ bool members_would_have(const struct members *m, const struct node_id *id,
 const struct node_id *members_founder(const struct members *m)
 {
     return &m->founder;
+}
+
+uint32_t members_level(const struct members *m)
+{
+    return m->level;
 }
 
 const struct hash *members_sum(const struct members *m)
@@ -662,27 +680,46 @@ enum err members_add(struct members *m, const struct key *key,
     return end_record(m, key, &b, &w);
 }
 
-/* The ids that a member has added, and that count. */
-static void put_keeps(const struct members *m, const struct node_id *id,
-                      struct field_writer *w)
+/* Mark the ADDs of one membership as needed. True if a mark is new. */
+static bool mark_membership(struct members *m, const struct node_id *id,
+                            uint32_t epoch)
 {
-    size_t len = 0;
+    const struct member_record *r;
+    bool is_new = false;
 
-    for (int pass = 0; pass < 2; pass++) {
-        if (pass == 1)
-            field_put_varint(w, len);
-        for (size_t i = 0; i < m->len; i++) {
-            const struct member_record *r = &m->at[i];
+    for (size_t it = first_about(m, id); (r = next_about(m, id, &it)) != NULL;)
+        if (r->kind == MEMBER_ADD && r->counts && r->epoch == epoch &&
+            !r->is_needed)
+            is_new = m->at[r - m->at].is_needed = true;
+    return is_new;
+}
 
-            if (r->kind != MEMBER_ADD || !r->counts ||
-                !node_id_equal(&r->by, id))
-                continue;
-            if (pass == 0 && len < MEMBERS_MAX)
-                len++;
-            else if (pass == 1 && len > 0 && len--)
-                field_put_bytes(w, r->subject.b, NODE_ID_LEN);
-        }
+/* Mark every ADD on a chain from the founder to a member other than `leaving`.
+ * A chain may pass through nodes that were removed long ago. */
+static void mark_needed(struct members *m, const struct node_id *leaving)
+{
+    bool is_more = true;
+
+    for (size_t i = 0; i < m->len; i++)
+        m->at[i].is_needed = false;
+    for (size_t i = 0; i < m->list_len; i++)
+        if (!node_id_equal(&m->list[i].id, leaving))
+            (void)mark_membership(m, &m->list[i].id, m->list[i].epoch);
+    while (is_more) {
+        is_more = false;
+        /* Backwards, because a signer's ADD usually arrived earlier. */
+        for (size_t i = m->len; i-- > 0;)
+            if (m->at[i].is_needed)
+                is_more |= mark_membership(m, &m->at[i].by, m->at[i].by_epoch);
     }
+}
+
+/* A REMOVE of `id` ends this ADD, and with it a membership, unless it vouches
+ * for the added node. */
+static bool needs_vouching(const struct member_record *r,
+                           const struct node_id *id)
+{
+    return r->is_needed && node_id_equal(&r->by, id);
 }
 
 enum err members_remove(struct members *m, const struct key *key,
@@ -691,15 +728,24 @@ enum err members_remove(struct members *m, const struct key *key,
     const struct cluster_member *by = members_get(m, &key->id);
     const struct cluster_member *one = members_get(m, id);
     struct field_writer w;
+    size_t vouched = 0;
     struct buf b;
 
     if (by == NULL)
         return ERR_ACCESS;
     if (one == NULL)
         return ERR_NOT_FOUND;
+    mark_needed(m, id);
+    for (size_t i = 0; i < m->len; i++)
+        vouched += needs_vouching(&m->at[i], id);
+    if (vouched > MEMBERS_MAX)
+        return ERR_CONFLICT;
     w = member_record_begin(&b, MEMBER_REMOVE, id, &by->id, by->epoch, now_ms);
     field_put_varint(&w, one->epoch);
-    put_keeps(m, id, &w);
+    field_put_varint(&w, vouched);
+    for (size_t i = 0; i < m->len; i++)
+        if (needs_vouching(&m->at[i], id))
+            field_put_bytes(&w, m->at[i].subject.b, NODE_ID_LEN);
     return end_record(m, key, &b, &w);
 }
 
@@ -735,5 +781,21 @@ enum err members_withdraw(struct members *m, const struct key *key,
         return ERR_NOT_FOUND;
     w = member_record_begin(&b, MEMBER_WITHDRAW, code, &by->id, by->epoch,
                             now_ms);
+    return end_record(m, key, &b, &w);
+}
+
+enum err members_raise_level(struct members *m, const struct key *key,
+                             uint32_t level, uint64_t now_ms)
+{
+    const struct cluster_member *by = members_get(m, &key->id);
+    struct field_writer w;
+    struct buf b;
+
+    assert(level > m->level && level <= FEATURE_LEVEL_MAX);
+    if (by == NULL)
+        return ERR_ACCESS;
+    w = member_record_begin(&b, MEMBER_LEVEL, &by->id, &by->id, by->epoch,
+                            now_ms);
+    field_put_varint(&w, level);
     return end_record(m, key, &b, &w);
 }

@@ -4,6 +4,7 @@
  *     REMOVE    `by` ends a membership, and those before it
  *     INVITE    a code with which nodes may come in (the public half of its key)
  *     WITHDRAW  ends a code
+ *     LEVEL     raises the feature level of the cluster (base/feature_level.h)
  *
  * The set only grows, and everything follows from the set alone. So nodes agree as soon
  * as they have the same records, in whatever order these came:
@@ -14,6 +15,7 @@
  *  - A REMOVE also ends what the removed node has added, unless the remover knew of it
  *    and vouches for it. Otherwise a stolen node could let in a new key of its own, by
  *    way of a member that has not heard of the removal yet.
+ *  - A LEVEL counts like a REMOVE, so the level never falls.
  *
  * docs/protocol.md, "Clusters", has the bytes.
  *
@@ -81,7 +83,10 @@ bool members_code(const struct members *m, const struct node_id *id,
 bool members_next_code(const struct members *m, uint64_t now_ms, size_t *it,
                        struct members_code *out);
 
-/* Equal for two nodes that know the same ADD and REMOVE records. */
+/* The feature level of the cluster: FEATURE_LEVEL_BASE to FEATURE_LEVEL_MAX. */
+uint32_t members_level(const struct members *m);
+
+/* Equal for two nodes that know the same ADD, REMOVE and LEVEL records. */
 const struct hash *members_sum(const struct members *m);
 
 /* ---- changes ------------------------------------------------------------*/
@@ -97,7 +102,9 @@ ERR_RESULT enum err members_add(struct members *m, const struct key *key,
                                 const struct node_id *id,
                                 const struct node_id *code, const char *name,
                                 uint64_t now_ms);
-/* ERR_NOT_FOUND: it is none. */
+/* Ends the membership of `id` and of no other node.
+ *   ERR_NOT_FOUND  it is no member
+ *   ERR_CONFLICT   more members depend on `id` than one record can vouch for */
 ERR_RESULT enum err members_remove(struct members *m, const struct key *key,
                                    const struct node_id *id, uint64_t now_ms);
 ERR_RESULT enum err members_invite(struct members *m, const struct key *key,
@@ -108,6 +115,11 @@ ERR_RESULT enum err members_invite(struct members *m, const struct key *key,
 ERR_RESULT enum err members_withdraw(struct members *m, const struct key *key,
                                      const struct node_id *code,
                                      uint64_t now_ms);
+/* `level` is above members_level() and at most FEATURE_LEVEL_MAX: asserted. The
+ * caller has checked that every member supports it. */
+ERR_RESULT enum err members_raise_level(struct members *m,
+                                        const struct key *key, uint32_t level,
+                                        uint64_t now_ms);
 
 /* ---- records as bytes ---------------------------------------------------*/
 
@@ -128,8 +140,8 @@ bool members_is_current(const struct members *m, size_t number,
 /* Drop codes that have expired, so that they take no room for ever. Numbers of records
  * change. */
 void members_forget_codes(struct members *m, uint64_t now_ms);
-/* The records that prove that a node is a member, and those of codes that have not
- * expired. At most `max` numbers; returns how many. */
+/* The records that prove that a node is a member, those of levels, and those of codes
+ * that have not expired. At most `max` numbers; returns how many. */
 size_t members_greeting(const struct members *m, const struct node_id *id,
                         uint64_t now_ms, size_t *numbers, size_t max);
 

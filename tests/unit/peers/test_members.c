@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/feature_level.h"
 #include "base/rng.h"
 #include "test.h"
 
@@ -390,4 +391,82 @@ TEST(members, after_any_partition_those_who_talk_agree)
         for (int i = 0; i < PARTIES; i++)
             members_free(m[i]);
     }
+}
+
+static struct node_id numbered_id(uint32_t number)
+{
+    uint8_t seed[KEY_SEED_LEN] = {2};
+    struct key k;
+
+    memcpy(seed + 1, &number, sizeof number);
+    key_from_seed(seed, &k);
+    return k.id;
+}
+
+TEST(members, a_founder_that_admitted_a_thousand_nodes_leaves_alone)
+{
+    struct members *m = found(0), *other;
+
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
+        struct node_id id = numbered_id(i);
+
+        CHECK_OK(members_add(m, &key[0], &id, NULL, "", 1000));
+        CHECK_OK(members_remove(m, &key[0], &id, 2000));
+    }
+    CHECK_OK(add(m, 0, 1));
+    CHECK_OK(add(m, 0, 2));
+    CHECK_OK(members_remove(m, &key[0], &key[0].id, 3000));
+    other = copy(m);
+    exchange(m, other, "12");
+    members_free(m);
+    members_free(other);
+}
+
+TEST(members, a_removal_vouches_for_removed_nodes_on_the_chain_to_a_member)
+{
+    struct members *m = found(1);
+
+    CHECK_OK(add(m, 1, 2));
+    CHECK_OK(add(m, 2, 3));
+    CHECK_OK(members_remove(m, &key[3], &key[2].id, 2000));
+    CHECK_OK(members_remove(m, &key[3], &key[1].id, 2000));
+    CHECK_OK(members_remove(m, &key[3], &key[0].id, 2000));
+    check_members(m, "3");
+    members_free(m);
+}
+
+TEST(members, a_removal_that_cannot_vouch_for_all_members_is_refused)
+{
+    struct members *a = found(1), *b = copy(a);
+
+    /* Only concurrent admissions can exceed MEMBERS_MAX. */
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
+        struct node_id id = numbered_id(i);
+
+        CHECK_OK(members_add(i % 2 ? a : b, &key[0], &id, NULL, "", 1000));
+    }
+    tell(a, b);
+    CHECK_ERR(members_remove(a, &key[1], &key[0].id, 2000), ERR_CONFLICT);
+    CHECK_EQ_U64(members_len(a), MEMBERS_MAX + 2);
+    members_free(a);
+    members_free(b);
+}
+
+TEST(members, the_feature_level_spreads_and_outlasts_its_signer)
+{
+    struct members *a = found(2), *b = copy(a);
+
+    CHECK_ERR(members_raise_level(a, &key[3], FEATURE_LEVEL_MAX, 1000),
+              ERR_ACCESS);
+    CHECK_OK(members_raise_level(a, &key[1], FEATURE_LEVEL_MAX, 1000));
+    CHECK_EQ_U64(members_level(b), FEATURE_LEVEL_BASE);
+    CHECK(!hash_equal(members_sum(a), members_sum(b)));
+    CHECK_OK(members_remove(b, &key[0], &key[1].id, 2000));
+    exchange(a, b, "02");
+    members_forget_codes(b, UINT64_MAX);
+    members_free(a);
+    a = copy(b);
+    CHECK_EQ_U64(members_level(a), FEATURE_LEVEL_MAX);
+    members_free(a);
+    members_free(b);
 }

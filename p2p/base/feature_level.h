@@ -1,0 +1,20 @@
+/* Feature levels of a cluster.
+ *
+ * Released nodes reject member records and skip Raft commands that they do not
+ * know, so a cluster of mixed versions would diverge. Each new record kind,
+ * Raft command, key limit and snapshot format therefore belongs to a level, and
+ * a node uses it only when members_level() has reached that level.
+ * server/node_level.h describes when the level rises; it never falls.
+ *
+ * To add a level, append it here and to the table in docs/operation.md. A level
+ * does not change once it has been released. */
+#pragma once
+
+enum feature_level {
+    /* The release 6f22737, which does not report a level. */
+    FEATURE_LEVEL_BASE = 1,
+    /* Raft snapshots contain a hash; the member list has LEVEL records. */
+    FEATURE_LEVEL_SNAPSHOT_HASH,
+
+    FEATURE_LEVEL_MAX = FEATURE_LEVEL_SNAPSHOT_HASH
+};
