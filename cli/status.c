@@ -191,19 +191,57 @@ static void print_storage(const json_t *storage)
 
 static enum err print_json(const struct status *s)
 {
-    json_t *v = json_pack("{s:O, s:O, s:O, s:O, s:O, s:{s:I, s:I, s:I, s:O?}}",
-                          "name", json_object_get(s->node, "name"), "id",
-                          json_object_get(s->node, "id"), "problems",
-                          s->problems, "storage", s->storage, "peers",
-                          json_object_get(s->node, "peers"), "transfers",
-                          "running", (json_int_t)s->activity.running_len,
-                          "waiting", (json_int_t)s->activity.waiting, "paused",
-                          (json_int_t)s->activity.paused, "rates",
-                          json_object_get(s->stats, "rates"));
+    json_t *v = json_pack(
+        "{s:O, s:O, s:O, s:O, s:O, s:{s:I, s:I, s:I, s:O?}, s:O?}", "name",
+        json_object_get(s->node, "name"), "id", json_object_get(s->node, "id"),
+        "problems", s->problems, "storage", s->storage, "peers",
+        json_object_get(s->node, "peers"), "transfers", "running",
+        (json_int_t)s->activity.running_len, "waiting",
+        (json_int_t)s->activity.waiting, "paused",
+        (json_int_t)s->activity.paused, "rates",
+        json_object_get(s->stats, "rates"), "cluster",
+        json_object_get(s->node, "cluster"));
     enum err e = v != NULL ? cli_print_json(v) : ERR_PROTO;
 
     json_decref(v);
     return e;
+}
+
+/* One line for each reason why members keep the cluster from new features. */
+static void print_feature_level(const json_t *level)
+{
+    static const struct {
+        const char *reason, *level, *text;
+    } texts[] = {{"older_version", "supported",
+                  "is held back by an older version of Firn on"},
+                 {"setting", "supported",
+                  "is held back by cluster.max_feature_level on"},
+                 {"offline", "supported", "is held back by offline members:"},
+                 {"unsupported", "current",
+                  "is in use; keys are unavailable until you upgrade"}};
+    const json_t *member;
+    size_t i;
+
+    for (size_t k = 0; k < sizeof texts / sizeof *texts; k++) {
+        bool has_line = false;
+
+        json_array_foreach(json_object_get(level, "held_back_by"), i, member)
+        {
+            const char *name = api_str(member, "name");
+
+            if (strcmp(api_str(member, "reason"), texts[k].reason) != 0)
+                continue;
+            if (has_line)
+                fputs(", ", stdout);
+            else
+                printf("           feature level %" PRIu64 " %s ",
+                       api_u64(level, texts[k].level, 0), texts[k].text);
+            term_put(stdout, *name != '\0' ? name : api_str(member, "id"));
+            has_line = true;
+        }
+        if (has_line)
+            putchar('\n');
+    }
 }
 
 static void print_cluster(const json_t *cluster)
@@ -218,6 +256,7 @@ static void print_cluster(const json_t *cluster)
     } else if (strcmp(state, "member") == 0) {
         fputs("cluster    ", stdout);
         term_line(stdout, api_str(cluster, "name"));
+        print_feature_level(json_object_get(cluster, "feature_level"));
     }
 }
 

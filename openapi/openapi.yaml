@@ -4000,7 +4000,7 @@ components:
   schemas:
     Cluster:
       type: object
-      required: [state, name, founder, members, keys]
+      required: [state, name, founder, members, keys, feature_level]
       properties:
         state:
           type: string
@@ -4012,6 +4012,31 @@ components:
         founder: {type: [string, "null"], description: Node that made it.}
         members: {type: array, items: {$ref: "#/components/schemas/Member"}}
         keys: {$ref: "#/components/schemas/ClusterKeys"}
+        feature_level: {$ref: "#/components/schemas/FeatureLevel"}
+    FeatureLevel:
+      description: |
+        The cluster uses new stored and wire formats only when every member supports them.
+        `null`: this node is not on a member list.
+      type: [object, "null"]
+      required: [current, supported, held_back_by]
+      properties:
+        current: {type: integer, minimum: 1, description: The level of the cluster. It never falls.}
+        supported: {type: integer, minimum: 1, description: The highest level that this node supports.}
+        held_back_by:
+          type: array
+          description: The members that keep the cluster below `supported`, or do not support `current`.
+          items:
+            type: object
+            required: [id, name, reason]
+            properties:
+              id: {type: string}
+              name: {type: [string, "null"]}
+              reason:
+                type: string
+                enum: [offline, setting, older_version, unsupported]
+                description: |
+                  `offline`: its version is unknown. `setting`: its `cluster.max_feature_level`.
+                  `unsupported`: its version does not support `current`, so it has no keys.
     ClusterKeys:
       description: The keys that all members agree on, and who votes on their changes.
       type: object
@@ -4378,6 +4403,7 @@ components:
           properties:
             state: {type: string, enum: [none, secret, member, removed]}
             name: {type: [string, "null"]}
+            feature_level: {$ref: "#/components/schemas/FeatureLevel"}
         http_socket: {type: [string, "null"], description: Path of the Unix socket that serves this interface.}
         http_certificate:
           type: [object, "null"]

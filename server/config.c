@@ -853,13 +853,23 @@ static enum err check_labels(const struct config_texts *t, struct errmsg *em)
     return ERR_OK;
 }
 
+static enum err check_node_name(const char *name, struct errmsg *em)
+{
+    if (utf8_is_text(name, strlen(name)))
+        return ERR_OK;
+    err_set(em, "node.name must be UTF-8 without tabs or other control "
+                "characters");
+    return ERR_INVALID;
+}
+
 enum err config_check(const struct config *c, struct errmsg *em)
 {
     enum err e = check_exposure(c, em);
 
     if (e == ERR_OK)
         e = check_labels(&c->node_labels, em);
-
+    if (e == ERR_OK)
+        e = check_node_name(c->node_name, em);
     if (e == ERR_OK)
         e = check_order("p2p.stream_window", c->quic.stream_window,
                         "p2p.max_stream_window", c->quic.max_stream_window, em);

@@ -244,6 +244,10 @@ const struct setting config_settings[] = {
              30 * 24 * HOUR,
              "a voter that is gone for this long gives its vote to another "
              "member"),
+    INT("cluster.max_feature_level", cluster_max_feature_level, "0", 0, 1000,
+        "keeps the cluster at this feature level, so that nodes of an older "
+        "version can still join and an upgrade can be undone; 0: no limit. It "
+        "does not lower a level that the cluster has reached"),
     TEXTS(
         "access.peers", access_peers, "",
         "who may read the blobs and documents of this node: anyone who knows a "

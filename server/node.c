@@ -14,11 +14,13 @@
 
 #include "base/clock.h"
 #include "base/loop.h"
+#include "base/text.h"
 #include "base/workers.h"
 #include "crypto/key.h"
 #include "documents/documents.h"
 #include "gossip/gossip.h"
 #include "server/audit.h"
+#include "server/node_level.h"
 #include "store/store.h"
 #include "transfers/transfers.h"
 
@@ -78,11 +80,11 @@ static enum err open_dir(struct node *n, struct errmsg *em)
 static void choose_name(struct node *n)
 {
     const char *name = n->config->node_name;
+    char host[sizeof n->name] = "";
 
-    if (*name != '\0')
-        snprintf(n->name, sizeof n->name, "%s", name);
-    else if (gethostname(n->name, sizeof n->name - 1) != 0)
-        snprintf(n->name, sizeof n->name, "node");
+    if (*name == '\0')
+        name = gethostname(host, sizeof host - 1) == 0 ? host : "node";
+    utf8_copy_text(n->name, sizeof n->name, name, strlen(name));
 }
 
 static enum err open_key(struct node *n, struct errmsg *em)
@@ -180,6 +182,8 @@ enum err node_open(const struct config *config, struct node **out,
         e = node_report_open(n);
     if (e == ERR_OK && config->p2p_enabled)
         e = node_p2p_open(n, em);
+    if (e == ERR_OK)
+        e = node_level_open(n);
     if (e != ERR_OK) {
         node_close(n);
         return e;
@@ -194,6 +198,7 @@ void node_close(struct node *n)
         return;
     if (n->transfers != NULL)
         transfers_leave(n->transfers);
+    node_level_close(n);
     node_mend_close(n);
     node_report_close(n);
     node_p2p_close(n);

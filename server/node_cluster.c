@@ -15,6 +15,7 @@
 
 #include "base/base64.h"
 #include "base/clock.h"
+#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
@@ -23,16 +24,16 @@
 #include "peers/peers.h"
 #include "server/audit.h"
 #include "server/node.h"
+#include "server/node_level.h"
 
 #define MAGIC "firn-cluster"
-#define VERSION 1u
 #define SECRET_BYTES 32
 #define JOIN_MS 10000
 #define AROUND_MS 900
 
 /* ---- the file -----------------------------------------------------------
  *
- *     firn-cluster 1
+ *     firn-cluster LEVEL   the feature level, so that an older version refuses the file
  *     name NAME
  *     secret SECRET
  *     founder ID
@@ -66,7 +67,7 @@ static enum err save(const struct node *n, const struct join_cluster *c)
     buf_init(&text, 2 * MEMBERS_MAX_BYTES);
     node_id_hex(members_founder(c->members), founder);
     e = buf_printf(&text, "%s %u\nname %s\nsecret %s\nfounder %s\n", MAGIC,
-                   VERSION, c->name, c->secret, founder);
+                   members_level(c->members), c->name, c->secret, founder);
     for (size_t i = 0; i < members_records(c->members) && e == ERR_OK; i++)
         e = put_record(&text, members_record(c->members, i));
     if (e == ERR_OK)
@@ -77,6 +78,12 @@ static enum err save(const struct node *n, const struct join_cluster *c)
     if (e != ERR_OK)
         log_error(LOG_NODE, "save %s: %s", path, err_text(e));
     return e;
+}
+
+/* Records of the former cluster may still arrive during a change of clusters. */
+static enum err save_current(const struct node *n)
+{
+    return n->cluster.is_superseded ? ERR_OK : save(n, n->cluster.now);
 }
 
 static void free_cluster(struct join_cluster *c)
@@ -133,7 +140,7 @@ static enum err take_line(struct join_cluster *c, char *line)
     if (strcmp(line, "founder") == 0 && *c->secret != '\0')
         return take_founder(c, value);
     if (strcmp(line, "name") == 0 && strlen(value) <= CLUSTER_NAME_MAX)
-        snprintf(c->name, sizeof c->name, "%s", value);
+        utf8_copy_text(c->name, sizeof c->name, value, strlen(value));
     else if (strcmp(line, "secret") == 0 && strlen(value) <= CLUSTER_SECRET_MAX)
         snprintf(c->secret, sizeof c->secret, "%s", value);
     else
@@ -151,7 +158,7 @@ static enum err read_file(FILE *f, struct join_cluster *c)
 
     if (len < 0 || sscanf(line, MAGIC " %u", &version) != 1)
         e = ERR_CORRUPT;
-    else if (version > VERSION)
+    else if (version > FEATURE_LEVEL_MAX)
         e = ERR_NEWER;
     while (e == ERR_OK && (len = getline(&line, &cap, f)) > 0) {
         if (line[len - 1] != '\n') {
@@ -312,7 +319,7 @@ static void on_members_changed(void *arg)
     struct node *n = arg;
 
     members_forget_codes(n->cluster.now->members, clock_wall_ms());
-    (void)!save(n, n->cluster.now);
+    (void)!save_current(n);
     if (!members_has(n->cluster.now->members, &n->key.id))
         log_warn(LOG_NODE, "this node was removed from the cluster %s",
                  n->cluster.now->name);
@@ -324,6 +331,7 @@ void node_cluster_configure(struct node *n, struct peers_config *cfg)
 {
     cfg->cluster_secret = node_cluster_secret(n);
     cfg->members = n->cluster.now != NULL ? n->cluster.now->members : NULL;
+    cfg->level_limit = node_level_limit(n);
     cfg->members_changed = on_members_changed;
     cfg->members_arg = n;
 }
@@ -352,7 +360,7 @@ static void on_added(const struct node_id *id, size_t first, void *arg)
                                     .name = hex,
                                     .action = "joinCluster",
                                     .target = m != NULL ? m->name : NULL});
-    (void)!save(n, n->cluster.now);
+    (void)!save_current(n);
     peers_members_changed(n->peers, first);
 }
 
@@ -425,6 +433,7 @@ static void on_documents(enum err e, const struct errmsg *em, void *arg)
         log_error(LOG_NODE, "documents of the cluster: %s: %s", err_text(e),
                   em->text);
     n->cluster.now = x->next;
+    n->cluster.is_superseded = false;
     if (n->peers != NULL)
         peers_set_cluster(n->peers, node_cluster_secret(n),
                           x->next != NULL ? x->next->members : NULL);
@@ -457,6 +466,7 @@ static void start_change(struct cluster_change *x)
         end_change(x, e, &(struct errmsg){0});
         return;
     }
+    n->cluster.is_superseded = true;
     docs_change_cluster(
         n->docs, x->next != NULL ? x->next->secret : n->config->cluster_secret,
         x->takes_along, on_documents, x);
@@ -521,7 +531,7 @@ static enum err found_cluster(const struct node *n, const char *name,
     enum err e;
 
     join_short_name(n->name, short_name);
-    snprintf(c->name, sizeof c->name, "%.*s", CLUSTER_NAME_MAX, name);
+    utf8_copy_text(c->name, sizeof c->name, name, strlen(name));
     rng_bytes(secret, sizeof secret);
     base64_format(secret, sizeof secret, c->secret);
     explicit_bzero(secret, sizeof secret);
@@ -530,6 +540,9 @@ static enum err found_cluster(const struct node *n, const char *name,
     if (e == ERR_OK)
         e = members_add(c->members, &n->key, &n->key.id, NULL, short_name,
                         clock_wall_ms());
+    if (e == ERR_OK && node_level_limit(n) > FEATURE_LEVEL_BASE)
+        e = members_raise_level(c->members, &n->key, node_level_limit(n),
+                                clock_wall_ms());
     return e;
 }
 
@@ -602,11 +615,27 @@ void cluster_join(struct node *n, const char *code, cluster_done_fn *done,
     explicit_bzero(&c, sizeof c);
 }
 
+static enum err remove_member(struct node *n, const struct node_id *id,
+                              struct errmsg *em)
+{
+    enum err e =
+        members_remove(n->cluster.now->members, &n->key, id, clock_wall_ms());
+
+    if (e != ERR_CONFLICT)
+        return e;
+    err_set(em,
+            "The node has admitted more than %d of the current members, which "
+            "would be removed with it. Remove some of them first.",
+            MEMBERS_MAX);
+    return ERR_ACCESS;
+}
+
 void cluster_leave(struct node *n, cluster_done_fn *done, void *arg)
 {
     struct cluster_change *x = new_change(n, done, arg);
-    struct members *m;
+    struct errmsg em = {0};
     size_t first;
+    enum err e;
 
     if (x == NULL)
         return;
@@ -614,9 +643,14 @@ void cluster_leave(struct node *n, cluster_done_fn *done, void *arg)
         end_change(x, ERR_NOT_FOUND, &(struct errmsg){0});
         return;
     }
-    m = n->cluster.now->members;
-    first = members_records(m);
-    if (members_remove(m, &n->key, &n->key.id, clock_wall_ms()) == ERR_OK)
+    first = members_records(n->cluster.now->members);
+    e = remove_member(n, &n->key.id, &em);
+    /* A node that was removed, or whose list is full, leaves without a record. */
+    if (em.text[0] != '\0') {
+        end_change(x, e, &em);
+        return;
+    }
+    if (e == ERR_OK)
         peers_members_changed(n->peers, first);
     start_change(x);
 }
@@ -644,11 +678,12 @@ static enum err check_cluster(const struct node *n, struct errmsg *em)
 /* After a change by this node. */
 static enum err spread(struct node *n, size_t first)
 {
-    enum err e = save(n, n->cluster.now);
+    enum err e = save_current(n);
 
     if (n->peers != NULL)
         peers_members_changed(n->peers, first);
     node_access_check(n);
+    tell_raft(n, false);
     return e;
 }
 
@@ -763,9 +798,18 @@ enum err cluster_remove(struct node *n, const struct node_id *id,
     if (e != ERR_OK)
         return e;
     first = members_records(n->cluster.now->members);
-    e = members_remove(n->cluster.now->members, &n->key, id, clock_wall_ms());
+    e = remove_member(n, id, em);
     if (e != ERR_OK)
         return e;
     *withdrawn = is_in_cluster(n) ? withdraw_codes(n) : 0;
     return spread(n, first);
+}
+
+enum err cluster_raise_level(struct node *n, uint32_t level)
+{
+    struct members *m = n->cluster.now->members;
+    size_t first = members_records(m);
+    enum err e = members_raise_level(m, &n->key, level, clock_wall_ms());
+
+    return e == ERR_OK ? spread(n, first) : e;
 }

@@ -14,6 +14,7 @@
 #include "peers/join.h"
 
 struct node;
+struct timer;
 
 /* ---- members (node_cluster.c) ----------------------------------------------*/
 
@@ -23,7 +24,9 @@ struct node;
 struct node_cluster {
     struct join_cluster *now; /* NULL: none with a list */
     struct join *join;
-    bool is_changing; /* cluster_new(), _join() or _leave() runs */
+    bool is_changing;          /* cluster_new(), _join() or _leave() runs */
+    bool is_superseded;        /* the file already describes the next cluster */
+    struct timer *level_timer; /* node_level.c */
     /* Of node_is_there(): ids of connected nodes, and when that was read. */
     struct map around;
     uint64_t around_ms;
@@ -66,7 +69,8 @@ void cluster_new(struct node *n, const char *name, cluster_done_fn *done,
 void cluster_join(struct node *n, const char *code, cluster_done_fn *done,
                   void *arg);
 
-/* Leave: the others are told, and this node belongs to no cluster. ERR_NOT_FOUND */
+/* Leave: the others are told, and this node belongs to no cluster.
+ * ERR_NOT_FOUND; ERR_ACCESS as of cluster_remove() */
 void cluster_leave(struct node *n, cluster_done_fn *done, void *arg);
 
 /* A code with which others come in. ERR_NOT_FOUND: there is no cluster with a list;
@@ -79,9 +83,12 @@ ERR_RESULT enum err cluster_invite(struct node *n, uint64_t expires_ms,
 ERR_RESULT enum err cluster_withdraw(struct node *n, const struct node_id *code,
                                      struct errmsg *em);
 /* Codes that the removed node may know are withdrawn; *withdrawn counts them.
- * ERR_NOT_FOUND: it is no member */
+ * ERR_NOT_FOUND: it is no member; ERR_ACCESS: others would be removed with it */
 ERR_RESULT enum err cluster_remove(struct node *n, const struct node_id *id,
                                    size_t *withdrawn, struct errmsg *em);
+/* For node_level.c, which has checked that all members support `level`. Errors as of
+ * members_raise_level(), and those of saving the list. */
+ERR_RESULT enum err cluster_raise_level(struct node *n, uint32_t level);
 
 /* ---- who may read (node_access.c) ------------------------------------------*/
 

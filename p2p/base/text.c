@@ -78,6 +78,25 @@ bool utf8_is_text(const void *s, size_t len)
     return true;
 }
 
+void utf8_copy_text(char *out, size_t size, const void *s, size_t len)
+{
+    const uint8_t *p = s;
+    size_t used = 0;
+
+    for (size_t at = 0; at < len;) {
+        size_t n = utf8_len(p + at, len - at);
+        bool is_text = n > 0 && !utf8_is_control(p + at, n);
+        size_t copied = is_text ? n : 1;
+
+        if (used + copied >= size)
+            break;
+        memcpy(out + used, is_text ? (const char *)p + at : " ", copied);
+        used += copied;
+        at += n > 0 ? n : 1;
+    }
+    out[used] = '\0';
+}
+
 /* One row of the table that compares all beginnings of both words is kept. */
 unsigned word_distance(const char *a, const char *b)
 {

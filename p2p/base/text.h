@@ -16,6 +16,11 @@ size_t utf8_len(const void *s, size_t left);
 /* Is all of it UTF-8 without such characters? True for no bytes at all. */
 bool utf8_is_text(const void *s, size_t len);
 
+/* Copy `len` bytes so that utf8_is_text() accepts the result: a control
+ * character or a malformed byte becomes a space. The copy is cut between two
+ * characters to fit into `size` bytes, at least 1, with its NUL. */
+void utf8_copy_text(char *out, size_t size, const void *s, size_t len);
+
 /* How unlike two words are, to guess what was meant by one that nobody knows.
  *
  * Thread: any; no state. */

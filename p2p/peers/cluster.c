@@ -166,6 +166,13 @@ void peers_set_cluster(struct peers *p, const char *secret,
     LIST_FOREACH (it, tmp, &p->links) {
         struct link *l = LIST_ENTRY(it, struct link, node);
 
+        /* An applicant asked for the former cluster, and there may be no list
+         * to judge it by. One that is being told of its removal times out. */
+        if (l->is_applicant) {
+            if (!l->has_sent_all && !l->is_over)
+                link_close(l, NODE_CLOSE_FOREIGN, "the cluster has changed");
+            continue;
+        }
         l->has_sent_all = false;
         if (l->is_node && l->is_up && !l->is_over)
             cluster_greet(l);

@@ -222,10 +222,10 @@ enum err core_new(const struct core_config *cfg, struct core **out)
         c->random = 1;
     c->own[RECORD_ADDRESSES].due_ms = UINT64_MAX;
     c->own[RECORD_LINKS].due_ms = UINT64_MAX;
-    core_set_name(c->name, cfg->name, strnlen(cfg->name, NODE_NAME_MAX));
-    core_set_name(c->agent, cfg->agent, strnlen(cfg->agent, NODE_NAME_MAX));
+    core_set_name(c->name, cfg->name, strlen(cfg->name));
+    core_set_name(c->agent, cfg->agent, strlen(cfg->agent));
     if (cfg->site != NULL)
-        core_set_name(c->site, cfg->site, strnlen(cfg->site, NODE_NAME_MAX));
+        core_set_name(c->site, cfg->site, strlen(cfg->site));
     c->links_body = calloc(1, sizeof *c->links_body);
     c->relays_body = calloc(1, sizeof *c->relays_body);
     if (c->links_body != NULL && c->relays_body != NULL)

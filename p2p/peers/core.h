@@ -26,6 +26,7 @@ struct core_config {
     const char *name;      /* ours; borrowed, as the next */
     const char *agent;     /* "firn/0.1.0" */
     const char *site;      /* where we stand; borrowed. NULL: not told */
+    uint32_t level_limit;  /* published: the highest feature level allowed */
     struct hash cluster;   /* cluster_key(secret, "member", "") */
     bool is_open;          /* there is no secret */
     const struct members

@@ -204,7 +204,7 @@ void core_save_unsaved(struct core *c);
 /* Once a minute: halve reputations, forget old peers. */
 void core_sweep(struct core *c);
 
-/* Copy a name; one that is too long ends between two characters. */
+/* Copy a name as utf8_copy_text() does, so that messages can carry it. */
 void core_set_name(char out[static NODE_NAME_MAX + 1], const char *text,
                    size_t len);
 /* The events of these names. */

@@ -18,6 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/feature_level.h"
 #include "peers/core_int.h"
 
 /* Offers are collected for this time, which grows with the number of nodes. */
@@ -690,6 +691,8 @@ static void gather_links(struct core *c, struct record_links *b)
     b->bytes = c->told_bytes = c->bytes;
     b->has_room = true;
     b->room = c->room;
+    b->level = FEATURE_LEVEL_MAX;
+    b->level_limit = c->cfg.level_limit;
     memcpy(b->site, c->site, sizeof b->site);
     b->len = 0;
     for (size_t i = 0; i < c->table_len; i++) {

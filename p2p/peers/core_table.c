@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "peers/core_int.h"
 
 #define REPUTATION_HALF_MS 3600000
@@ -200,13 +201,7 @@ void core_sweep(struct core *c)
 void core_set_name(char out[static NODE_NAME_MAX + 1], const char *text,
                    size_t len)
 {
-    if (len > NODE_NAME_MAX)
-        len = NODE_NAME_MAX;
-    /* Not in the middle of a character. */
-    while (len > 0 && ((unsigned char)text[len] & 0xc0) == 0x80)
-        len--;
-    memcpy(out, text, len);
-    out[len] = '\0';
+    utf8_copy_text(out, NODE_NAME_MAX + 1, text, len);
 }
 
 static void take_row(struct core_peer *cp, const struct peer *row)
@@ -214,8 +209,8 @@ static void take_row(struct core_peer *cp, const struct peer *row)
     struct peer *p = &cp->p;
 
     p->kind = row->kind;
-    core_set_name(p->name, row->name, strnlen(row->name, NODE_NAME_MAX));
-    core_set_name(p->agent, row->agent, strnlen(row->agent, NODE_NAME_MAX));
+    core_set_name(p->name, row->name, strlen(row->name));
+    core_set_name(p->agent, row->agent, strlen(row->agent));
     memcpy(p->relay, row->relay, sizeof p->relay);
     p->relay[sizeof p->relay - 1] = '\0';
     assert(row->addrs_len <= PEER_MAX_ADDRS);
@@ -270,9 +265,9 @@ static void take_names(struct core_peer *cp, const struct core_event *e)
     if (cp->p.conn != 0)
         return;
     if (e->name != NULL && e->name[0] != '\0')
-        core_set_name(cp->p.name, e->name, strnlen(e->name, NODE_NAME_MAX));
+        core_set_name(cp->p.name, e->name, strlen(e->name));
     if (e->agent != NULL && e->agent[0] != '\0')
-        core_set_name(cp->p.agent, e->agent, strnlen(e->agent, NODE_NAME_MAX));
+        core_set_name(cp->p.agent, e->agent, strlen(e->agent));
 }
 
 /* The peer was just seen, so it need not wait. */

@@ -7,6 +7,7 @@
 
 #include "base/base64.h"
 #include "base/clock.h"
+#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/text.h"
@@ -34,9 +35,7 @@ void join_cluster_id(const char *secret, struct hash *out)
 
 void join_short_name(const char *name, char out[static NODE_NAME_MAX + 1])
 {
-    core_set_name(out, name, strnlen(name, NODE_NAME_MAX));
-    if (!utf8_is_text(out, strlen(out)))
-        out[0] = '\0';
+    core_set_name(out, name, strlen(name));
 }
 
 /* ---- codes --------------------------------------------------------------*/
@@ -157,6 +156,7 @@ struct join_request {
     struct node_id code;
     uint8_t sig[KEY_SIG_LEN];
     char name[NODE_NAME_MAX + 1];
+    uint64_t level; /* the highest feature level that the node supports */
 };
 
 static bool read_request(const struct guest *g, struct join_request *out)
@@ -165,10 +165,12 @@ static bool read_request(const struct guest *g, struct join_request *out)
     struct cursor c;
 
     cursor_init(&c, g->request.ptr, g->request.len);
+    out->level = FEATURE_LEVEL_BASE;
     return cursor_bytes(&c, id, sizeof id) &&
            node_id_from_bytes(id, &out->code) == ERR_OK &&
            cursor_bytes(&c, out->sig, sizeof out->sig) &&
-           field_name(&c, out->name);
+           field_name(&c, out->name) &&
+           (cursor_left(&c) == 0 || cursor_varint(&c, &out->level));
 }
 
 static void send_bytes(struct stream *s, const uint8_t *bytes, size_t len)
@@ -290,6 +292,9 @@ static void answer_guest(struct guest *g, struct stream *s)
         return;
     }
     why = fault_of_code(g->join, c, id, &r.code);
+    if (why == NULL && r.level < members_level(c->members))
+        why = "the cluster uses features that the joining node's version of "
+              "Firn lacks; upgrade that node, then join again";
     if (why != NULL)
         refuse(g, s, why);
     else
@@ -524,6 +529,7 @@ static enum err ask(struct join_attempt *a)
     field_put_bytes(&w, key.id.b, NODE_ID_LEN);
     field_put_bytes(&w, sig, sizeof sig);
     field_put_text(&w, a->name, strlen(a->name));
+    field_put_varint(&w, FEATURE_LEVEL_MAX);
     key_wipe(&key);
     e = field_end(&w);
     if (e == ERR_OK)

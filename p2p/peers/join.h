@@ -56,8 +56,7 @@ struct join_cluster {
     struct members *members; /* owned */
 };
 
-/* The name of a node as a record can have it: cut at the end of a character, "" if it is
- * not printable text. */
+/* The name of a node as a record can have it: see utf8_copy_text(). */
 void join_short_name(const char *name, char out[static NODE_NAME_MAX + 1]);
 
 /* The hash that names a cluster in its members' signatures. */

@@ -416,6 +416,7 @@ static struct core_config core_config_of(const struct peers *p)
                                 .name = cfg->name,
                                 .agent = cfg->agent,
                                 .site = cfg->site,
+                                .level_limit = cfg->level_limit,
                                 .is_open = *cfg->cluster_secret == '\0',
                                 .members = cfg->members,
                                 .session = p->clones.session,

@@ -35,6 +35,7 @@ struct peers_config {
     const char *name;           /* ours */
     const char *agent;          /* "firn/0.1.0" */
     const char *site;           /* where this machine stands. NULL: not told */
+    uint32_t level_limit;       /* the highest feature level that it allows */
     const char *cluster_secret; /* "": none; borrowed, as the next, until
                                    peers_set_cluster() */
     struct members

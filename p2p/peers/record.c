@@ -247,6 +247,10 @@ enum err record_write_links(struct buf *b, const struct record_links *l)
         field_put_varint(&w, l->room);
         field_put_text(&w, l->site, strlen(l->site));
     }
+    if (l->has_room && l->level > 0) {
+        field_put_varint(&w, l->level);
+        field_put_varint(&w, l->level_limit);
+    }
     return field_end(&w);
 }
 
@@ -270,7 +274,7 @@ static bool read_link(struct cursor *c, struct record_link *l)
 static bool read_links(struct cursor *c, const struct record *r,
                        struct record_links *out)
 {
-    uint64_t interval_s, count;
+    uint64_t interval_s, count, level, limit;
 
     if (!read_names(c, out->name, out->agent) ||
         !cursor_varint(c, &out->uptime_s) || !cursor_varint(c, &out->blobs) ||
@@ -290,6 +294,11 @@ static bool read_links(struct cursor *c, const struct record *r,
         out->room = 0;
         out->site[0] = '\0';
     }
+    if (!out->has_room || !field_number(c, UINT32_MAX, &level) ||
+        !field_number(c, level, &limit))
+        level = limit = 0;
+    out->level = (uint32_t)level;
+    out->level_limit = (uint32_t)limit;
     return true;
 }
 

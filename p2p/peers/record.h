@@ -111,6 +111,9 @@ struct record_links {
     uint64_t room; /* bytes that it can still take */
     char site[NODE_NAME_MAX +
               1]; /* where it stands, by its labels; "": not told */
+    /* The highest feature level that the origin supports, and the highest that
+     * it allows, which is not above it. 0: not reported. They need `has_room`. */
+    uint32_t level, level_limit;
 };
 
 /* Append a body, or nothing on failure. Arguments must keep to the limits:

@@ -261,8 +261,8 @@ void strangers_greet(struct link *l)
         link_begin(l);
         return;
     }
-    core_set_name(name, p->cfg.name, strnlen(p->cfg.name, NODE_NAME_MAX));
-    core_set_name(agent, p->cfg.agent, strnlen(p->cfg.agent, NODE_NAME_MAX));
+    core_set_name(name, p->cfg.name, strlen(p->cfg.name));
+    core_set_name(agent, p->cfg.agent, strlen(p->cfg.agent));
     h.name = (struct node_text){name, strlen(name)};
     h.agent = (struct node_text){agent, strlen(agent)};
     h.observed = l->remote;

@@ -5,9 +5,11 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "documents/documents.h"
 #include "server/api/http_json.h"
 #include "server/api/http_reply.h"
+#include "server/api/node.h"
 #include "server/api/routes.h"
 #include "server/cluster/node_kv.h"
 
@@ -159,6 +161,7 @@ struct cluster_view_job {
     struct node_id founder;
     struct member_view *members;
     size_t members_len;
+    json_t *feature_level;
     struct members_code *codes;
     size_t codes_len;
     struct consensus_info keys;
@@ -249,6 +252,7 @@ static void view_run(void *arg)
     enum err e = view_keys(view);
 
     view->state = node_cluster_state(n);
+    view->feature_level = json_feature_level(n);
     if (e == ERR_OK)
         e = n->cluster.now != NULL ? view_list(n, view)
                                    : view_connected(n, view);
@@ -260,6 +264,7 @@ static void view_release(void *arg)
     struct cluster_view_job *view = arg;
 
     free(view->members);
+    json_decref(view->feature_level);
     free(view->codes);
     free(view->voters);
 }
@@ -361,11 +366,11 @@ static void view_answered(struct call *c)
 
     reply_json(
         c, 200,
-        json_pack("{s:s, s:o, s:o, s:o, s:o}", "state", v->state, "name",
+        json_pack("{s:s, s:o, s:o, s:o, s:o, s:O}", "state", v->state, "name",
                   json_text(v->name), "founder",
                   v->has_founder ? json_node_id(&v->founder) : json_null(),
                   "members", json_list(v->members, v->members_len, json_member),
-                  "keys", json_keys(v)));
+                  "keys", json_keys(v), "feature_level", v->feature_level));
 }
 
 void handle_cluster(struct call *c)
@@ -441,8 +446,10 @@ void handle_cluster_new(struct call *c)
         return;
     name = json_in_text(&in, "name");
     if (name != NULL && (*name == '\0' || strlen(name) > CLUSTER_NAME_MAX ||
-                         strpbrk(name, "\r\n") != NULL))
-        json_in_refuse(&in, "name", "1 to %d bytes in one line are expected",
+                         !utf8_is_text(name, strlen(name))))
+        json_in_refuse(&in, "name",
+                       "the name must have 1 to %d bytes, and no tabs or other "
+                       "control characters",
                        CLUSTER_NAME_MAX);
     snprintf(job->name, sizeof job->name, "%s", name != NULL ? name : "firn");
     if (json_in_end(&in))

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/feature_level.h"
 #include "crypto/ticket.h"
 #include "server/api/events.h"
 #include "server/api/http_json.h"
@@ -15,6 +16,7 @@
 #include "server/api/kv.h"
 #include "server/api/routes.h"
 #include "server/cluster/node_kv.h"
+#include "server/node_level.h"
 #include "server/node_limits.h"
 
 #define OBSERVED_MAX 16
@@ -34,6 +36,7 @@ struct node_job {
     uint64_t connected, known; /* peers */
     const char *cluster;       /* node_cluster_state() */
     char cluster_name[CLUSTER_NAME_MAX + 1];
+    json_t *feature_level;
     bool has_clone; /* another node has the key of this one: */
     struct addr clone;
 };
@@ -64,6 +67,42 @@ static void count_peers(const struct node *n, struct node_job *job)
     job->has_clone = peers_clone(n->peers, &job->clone);
 }
 
+json_t *json_feature_level(const struct node *n)
+{
+    static const char *const reasons[] = {[LEVEL_OFFLINE] = "offline",
+                                          [LEVEL_SETTING] = "setting",
+                                          [LEVEL_OLDER_VERSION] =
+                                              "older_version",
+                                          [LEVEL_UNSUPPORTED] = "unsupported"};
+    const struct cluster_member *one;
+    json_t *held_back_by;
+    size_t it = 0;
+
+    if (n->cluster.now == NULL || !node_is_member(n, &n->key.id))
+        return json_null();
+    held_back_by = json_array();
+    while ((one = members_next(n->cluster.now->members, &it)) != NULL) {
+        enum level_obstacle why = node_level_obstacle(n, &one->id);
+
+        if (why != LEVEL_NO_OBSTACLE)
+            held_back_by =
+                json_push(held_back_by, json_pack("{s:o, s:o, s:s}", "id",
+                                                  json_node_id(&one->id),
+                                                  "name", json_text(one->name),
+                                                  "reason", reasons[why]));
+    }
+    return json_pack("{s:i, s:i, s:o}", "current",
+                     (int)members_level(n->cluster.now->members), "supported",
+                     FEATURE_LEVEL_MAX, "held_back_by", held_back_by);
+}
+
+static void node_release(void *arg)
+{
+    struct node_job *job = arg;
+
+    json_decref(job->feature_level);
+}
+
 static void node_run(void *arg)
 {
     struct node_job *job = arg;
@@ -72,6 +111,7 @@ static void node_run(void *arg)
 
     job->bound_len = node_p2p_bound(n, job->bound, QUIC_MAX_SOCKETS);
     job->cluster = node_cluster_state(n);
+    job->feature_level = json_feature_level(n);
     if (n->cluster.now != NULL)
         memcpy(job->cluster_name, n->cluster.now->name,
                sizeof job->cluster_name);
@@ -250,15 +290,17 @@ static json_t *network_info(const struct call *c, const struct node_job *job)
     size_t http_len = api_bound(c->api, http, CONFIG_MAX_ADDRS);
 
     return json_pack(
-        "{s:{s:s, s:o}, s:o, s:o, s:o, s:o, s:s, s:{s:o, s:o}, s:o, s:o, s:o, "
+        "{s:{s:s, s:o, s:O}, s:o, s:o, s:o, s:o, s:s, s:{s:o, s:o}, s:o, s:o, "
+        "s:o, "
         "s:o, s:b, s:o, s:o, s:o}",
         "cluster", "state", job->cluster, "name", json_text(job->cluster_name),
-        "addresses", json_addresses(job->node.addrs, job->node.len),
-        "observed_addresses", json_addresses(job->observed, job->observed_len),
-        "clones", json_addresses(&job->clone, job->has_clone), "p2p",
-        p2p_info(job), "p2p_state", p2p_state_name(job->p2p), "peers",
-        "connected", json_u64(job->connected), "known", json_u64(job->known),
-        "http", http_len > 0 ? json_address(&http[0]) : json_string(""),
+        "feature_level", job->feature_level, "addresses",
+        json_addresses(job->node.addrs, job->node.len), "observed_addresses",
+        json_addresses(job->observed, job->observed_len), "clones",
+        json_addresses(&job->clone, job->has_clone), "p2p", p2p_info(job),
+        "p2p_state", p2p_state_name(job->p2p), "peers", "connected",
+        json_u64(job->connected), "known", json_u64(job->known), "http",
+        http_len > 0 ? json_address(&http[0]) : json_string(""),
         "http_listening", json_addresses(http, http_len), "http_socket",
         json_text(api_socket(c->api)), "http_certificate",
         http_certificate(c->api), "http_protected",
@@ -285,7 +327,7 @@ static void node_answered(struct call *c)
 
 void handle_node(struct call *c)
 {
-    if (call_job(c, sizeof(struct node_job), node_run, NULL))
+    if (call_job(c, sizeof(struct node_job), node_run, node_release))
         call_run(c, SUBJECT_NODE, node_answered);
 }
 

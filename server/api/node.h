@@ -2,6 +2,8 @@
  * /diag/services. */
 #pragma once
 
+#include <jansson.h>
+
 #include "cluster/consensus.h"
 #include "documents/documents.h"
 #include "images/boots.h"
@@ -51,3 +53,7 @@ struct stats_job {
     size_t top_len;
 };
 job_fn stats_run, stats_release;
+
+/* [loop] The schema FeatureLevel, for this node and for its cluster. NULL: out of
+ * memory. */
+json_t *json_feature_level(const struct node *n);
