@@ -77,8 +77,9 @@ foreach(file ${files})
   if(name STREQUAL browser-dist)
     set(isolated)
   endif()
+  # tests/skips reads TAP, which later versions of Node.js do not print by default.
   add_test(NAME node/${name}
-    COMMAND ${isolated} ${NODE_PROGRAM} --test ${file}
+    COMMAND ${isolated} ${NODE_PROGRAM} --test --test-reporter=tap ${file}
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/node)
   set(halves 2)
   set(cost 20)

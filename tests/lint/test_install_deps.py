@@ -98,6 +98,6 @@ class Backports(unittest.TestCase):
 
 if __name__ == "__main__":
     if shutil.which("apt-get") is None or not NAME:
-        print("no apt here: skipped")
+        print("ok - all tests # SKIP apt is not installed")
         sys.exit(77)
     unittest.main()

@@ -1,7 +1,7 @@
 // firn's commands about other nodes, with prepared answers. The tests mesh,
 // discovery and api_peers use real nodes.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 
 import { code, firn, lines, program, start } from './lib/cli.mjs';
@@ -379,14 +379,11 @@ test('topology --dot: Graphviz, whatever a node calls itself', async (t) => {
   assert.equal(got.links.length, 2);
   assert.match(got.links[0], /label = "0\.42 ms"/);
   assert.doesNotMatch(got.links[1], /label/);
-  let dot;
-  try {
-    dot = execFileSync('dot', ['-Tplain'], { input: out }).toString();
-  } catch (e) {
-    if (e.code !== 'ENOENT') throw e; // it is there on machines with Graphviz
-    return;
-  }
-  assert.equal(dot.match(/^node /gm).length, names.length);
+  const skip = spawnSync('dot', ['-V']).status !== 0 && 'Graphviz is not installed';
+  await t.test('Graphviz reads the graph', { skip }, () => {
+    const dot = execFileSync('dot', ['-Tplain'], { input: out }).toString();
+    assert.equal(dot.match(/^node /gm).length, names.length);
+  });
 });
 
 test('providers: who has it, or 4', async (t) => {
