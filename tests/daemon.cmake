@@ -58,6 +58,12 @@ if(QEMU_PROGRAM AND APT_PROGRAM)
 endif()
 list(APPEND programs GUEST=${PROJECT_BINARY_DIR}/guest)
 
+add_test(NAME node/released-programs
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released/build ${PROJECT_BINARY_DIR}/released)
+set_tests_properties(node/released-programs PROPERTIES
+  FIXTURES_SETUP released LABELS daemon PROCESSORS 4 TIMEOUT 900)
+list(APPEND programs RELEASED=${PROJECT_BINARY_DIR}/released)
+
 # In halves of a processor (CMakeLists.txt). Those whose assertions are about speed
 # have the machine for themselves; those that mostly wait run beside others, and
 # begin first, as they take longest.
@@ -96,3 +102,5 @@ foreach(file ${files})
 endforeach()
 set_tests_properties(node/vm node/examples PROPERTIES
   FIXTURES_REQUIRED "node_packages;guest")
+set_tests_properties(node/released node/released_mixed PROPERTIES
+  FIXTURES_REQUIRED "node_packages;released")

@@ -1,19 +1,24 @@
 // Interfaces of released versions still work for programs: REST, commands with their
-// output and exit codes, settings. tests/released/VERSION/offer.json lists them.
-// RECORD=VERSION writes it, with the programs of that version in $FIRND and $FIRN.
+// output and exit codes, settings, metrics and firn.h. tests/released/VERSION lists them.
+// RECORD=VERSION writes its offer.json, with the programs of that version in $FIRND and $FIRN.
 
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { before, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 
 import { commandProblems, interfaceProblems, outputProblems, settingProblems }
   from './lib/compat.mjs';
 import { Firnd } from './lib/firnd.mjs';
+import { cli } from './lib/kv.mjs';
 import { commands, outputs, refusedSettings, settings } from './lib/offer.mjs';
+import { releasedFile, versionsWith } from './lib/released.mjs';
 import { Scope, tempDir } from './lib/scope.mjs';
+import { until } from './lib/wait.mjs';
 
-const RELEASED = new URL('../released/', import.meta.url);
-const file = (version) => new URL(`${version}/offer.json`, RELEASED);
+const file = (version) => releasedFile(version, 'offer.json');
 
 async function offerOfToday() {
   const scope = new Scope();
@@ -41,8 +46,7 @@ before(async () => {
 
 const none = (problems) => assert.equal(problems.join('\n'), '');
 
-for (const version of readdirSync(RELEASED, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory()).map((entry) => entry.name)) {
+for (const version of versionsWith('offer.json')) {
   const was = () => JSON.parse(readFileSync(file(version), 'utf8'));
 
   test(`requests and answers of ${version}`, () =>
@@ -54,5 +58,58 @@ for (const version of readdirSync(RELEASED, { withFileTypes: true })
   test(`settings of ${version}`, async () => {
     none(settingProblems(was().settings, today.settings));
     none(await refusedSettings(was().settings));
+  });
+}
+
+for (const version of versionsWith('metrics.txt')) {
+  test(`metrics of ${version}`, async (t) => {
+    const [node, other] = await Promise.all([1, 2].map(() =>
+      Firnd.start(t, { cluster: '', args: ['--store.quota=1GiB'] })));
+    await cli(other, 'cluster', 'join', await cli(node, 'cluster', 'new'));
+    await until('the nodes are connected', () => node.isConnectedTo(other.id));
+    const text = String((await node.call('GET', '/metrics')).body);
+    none(readFileSync(releasedFile(version, 'metrics.txt'), 'utf8').trim().split('\n')
+      .filter((name) => !text.includes(`# TYPE ${name} `)));
+  });
+}
+
+const HEADER = fileURLToPath(new URL('../../lib/firn.h', import.meta.url));
+const withoutComments = (header) =>
+  readFileSync(header, 'utf8').replace(/\/\*.*?\*\//gs, '');
+
+/** The functions and callback types of a header, each on one line. */
+const prototypes = (header) =>
+  withoutComments(header).match(/^(FIRN_API|typedef) [^;]*;/gm)
+    .map((text) => text.replace(/\s+/g, ' ').replaceAll('( ', '('));
+
+/** C expressions for the constants of a header, and for the layout of its structs. */
+function layoutExpressions(header) {
+  const text = withoutComments(header);
+  const constants = text.match(/\bFIRN_(?!API\b)[A-Z_]+/g);
+  const structs = [...text.matchAll(/^(struct \w+) \{(.*?)\};/gms)];
+  return [...new Set(constants), ...structs.flatMap(([, type, body]) => [
+    `sizeof(${type})`,
+    ...[...body.matchAll(/(\w+)(?:\[\w+\])?;/g)].map(([, field]) => field)
+      .filter((field) => field !== 'reserved').flatMap((field) =>
+        [`offsetof(${type}, ${field})`, `sizeof(((${type} *)0)->${field})`]),
+  ])];
+}
+
+function evaluate(expressions, header, dir) {
+  const lines = expressions.map((e) => `printf("${e} = %ld\\n", (long)(${e}));`);
+  execFileSync('cc', ['-include', header, '-o', join(dir, 'print'), '-xc', '-'],
+    { input: `#include <stdio.h>\nint main(void) {\n${lines.join('\n')}\n}\n` });
+  return execFileSync(join(dir, 'print'), { encoding: 'utf8' });
+}
+
+for (const version of versionsWith('firn.h')) {
+  test(`firn.h of ${version}`, (t) => {
+    const released = releasedFile(version, 'firn.h');
+    const current = prototypes(HEADER);
+    none(prototypes(released).filter((text) => !current.includes(text)));
+    const expressions = layoutExpressions(released);
+    assert.ok(expressions.includes('offsetof(struct firn_error, text)'));
+    const dir = tempDir(t);
+    assert.equal(evaluate(expressions, HEADER, dir), evaluate(expressions, released, dir));
   });
 }

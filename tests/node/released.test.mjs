@@ -9,21 +9,20 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { Firnd, startInVain } from './lib/firnd.mjs';
+import { releasedFile, releasedPrograms, versionsWith } from './lib/released.mjs';
 import { scoped, tempDir } from './lib/scope.mjs';
 import { SmallDisk } from './lib/small_disk.mjs';
 
-const RELEASED = new URL('../released/', import.meta.url);
-const VERSIONS = readdirSync(RELEASED, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory()).map((entry) => entry.name);
+const VERSIONS = versionsWith('stopped.tar.gz');
 // The pid of the process that opened it last.
 const NOTES = ['lock'];
 
 const sha256 = (bytes) => createHash('sha256').update(bytes).digest('hex');
 const contents = (version) =>
-  JSON.parse(readFileSync(new URL(`${version}/data.json`, RELEASED), 'utf8'));
+  JSON.parse(readFileSync(releasedFile(version, 'data.json'), 'utf8'));
 
 function unpack(t, version, end, dir = tempDir(t)) {
-  const archive = new URL(`${version}/${end}.tar.gz`, RELEASED).pathname;
+  const archive = releasedFile(version, `${end}.tar.gz`);
   execFileSync('tar', ['xzf', archive, '-C', dir]);
   return join(dir, 'data');
 }
@@ -204,3 +203,23 @@ for (const end of ['stopped', 'killed']) {
       assert.deepEqual(picture(node.dir), before);
     });
 }
+
+const oldest = releasedPrograms('d74d092');
+
+test('the first start converts data of d74d092, which that version then refuses',
+  { skip: oldest.skip }, async (t) => {
+    const dir = unpack(t, 'd74d092', 'stopped');
+    // SQLite's user_version.
+    const layout = () => readFileSync(join(dir, 'firn.db')).readUInt32BE(60);
+    await (await Firnd.start(t, { dir, cluster: '', program: oldest.firnd })).stop();
+    assert.equal(layout(), 4);
+    await (await Firnd.start(t, { dir, cluster: '' })).stop();
+    assert.equal(layout(), 6);
+
+    const { code, text } = await startInVain(dir, oldest.firnd);
+    assert.notEqual(code, 0);
+    assert.match(text, /layout 6/);
+    const node = await Firnd.start(t, { dir, cluster: '' });
+    await blobsAreThere(node, contents('d74d092').blobs);
+    await node.stop();
+  });

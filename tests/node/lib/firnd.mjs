@@ -38,8 +38,8 @@ export class HttpError extends Error {
 
 /** Start a node that is to refuse `dir`: { code, text }, what it ended with and
  * said. */
-export async function startInVain(dir) {
-  const child = guard(spawn(process.env.FIRND, [`--data_dir=${dir}`,
+export async function startInVain(dir, program = process.env.FIRND) {
+  const child = guard(spawn(program, [`--data_dir=${dir}`,
     '--http.listen=127.0.0.1:0', '--p2p.listen=127.0.0.1:0'],
   { env: withoutSettings(process.env), stdio: ['ignore', 'ignore', 'pipe'] }));
   const ended = once(child, 'exit');
