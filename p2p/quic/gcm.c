@@ -24,7 +24,10 @@ struct gcm_key {
 };
 
 /* The library's manager only selects the functions. It has 200 KB of queues for other
- * algorithms, so it is not kept. */
+ * algorithms, so it is not kept.
+ *
+ * The library trusts CPUID alone. The compiler's test also requires that the kernel has
+ * enabled the registers (XSAVE); without that, the instructions raise SIGILL. */
 struct gcm *gcm_new(void)
 {
     IMB_MGR *m = alloc_mb_mgr(0);
@@ -32,8 +35,12 @@ struct gcm *gcm_new(void)
 
     if (m == NULL)
         return NULL;
-    if ((m->features & IMB_CPUFLAGS_AVX2) == IMB_CPUFLAGS_AVX2) {
-        init_mb_mgr_auto(m, NULL);
+    if ((m->features & IMB_CPUFLAGS_AVX2) == IMB_CPUFLAGS_AVX2 &&
+        __builtin_cpu_supports("avx2")) {
+        if (__builtin_cpu_supports("avx512f"))
+            init_mb_mgr_auto(m, NULL);
+        else
+            init_mb_mgr_avx2(m);
         if (imb_get_errno(m) == 0)
             g = malloc(sizeof *g);
     }

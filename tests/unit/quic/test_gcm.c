@@ -145,3 +145,22 @@ TEST(gcm, keys_of_other_lengths_are_left_to_gnutls)
     CHECK(gcm_key_new(NULL, key, 16) == NULL);
     gcm_free(g);
 }
+
+#ifdef FIRN_IPSEC_MB
+/* What __builtin_cpu_supports() reads: vendor, type, subtype, features. The
+ * runtimes of GCC and Clang share this layout. */
+extern volatile unsigned cpu_model[4] __asm__("__cpu_model");
+#define CPU_MODEL_AVX2 (1u << 10)
+
+/* As without XSAVE: CPUID names AVX2, and the kernel has not enabled it. */
+TEST(gcm, avx2_that_the_kernel_has_not_enabled_is_not_used)
+{
+    unsigned features = cpu_model[3];
+    struct gcm *g;
+
+    cpu_model[3] = features & ~CPU_MODEL_AVX2;
+    g = gcm_new();
+    cpu_model[3] = features;
+    CHECK(g == NULL);
+}
+#endif
