@@ -47,6 +47,8 @@ spec:
         runAsUser: 8421
         runAsGroup: 8421
         fsGroup: 8421
+        # Otherwise each mount gives the group access to every file, keys included.
+        fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: firn

@@ -87,8 +87,14 @@ static void choose_name(struct node *n)
 
 static enum err open_key(struct node *n, struct errmsg *em)
 {
-    char path[PATH_MAX + 8];
+    static const char *const secrets[] = {"http.key", "tokens", "users",
+                                          "cluster",  "access", "settings"};
+    char path[PATH_MAX + 16];
 
+    for (size_t i = 0; i < sizeof secrets / sizeof *secrets; i++) {
+        snprintf(path, sizeof path, "%s/%s", n->data_dir, secrets[i]);
+        secret_file_restrict(path);
+    }
     snprintf(path, sizeof path, "%s/key", n->data_dir);
     return key_load_or_create(path, &n->key, em);
 }

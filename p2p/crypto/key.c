@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/log.h"
 #include "base/rng.h"
 #include "crypto/key.h"
 
@@ -73,6 +74,32 @@ void key_to_pkcs8(const struct key *k, uint8_t out[static KEY_PKCS8_LEN])
 #define HEX_LEN ((size_t)2 * KEY_SEED_LEN)
 #define PATH_SIZE 4096
 
+/* True: only the owner has access now. */
+static bool restrict_mode(int fd, const struct stat *st, const char *path)
+{
+    if ((st->st_mode & 077) == 0)
+        return true;
+    if (st->st_uid != geteuid() || fchmod(fd, 0600) != 0)
+        return false;
+    log_warn(
+        LOG_CRYPTO,
+        "%s was accessible to other users (mode %04o); its mode is now 0600",
+        path, (unsigned)(st->st_mode & 07777));
+    return true;
+}
+
+void secret_file_restrict(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+    struct stat st;
+
+    if (fd < 0)
+        return;
+    if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode))
+        (void)restrict_mode(fd, &st, path);
+    close(fd);
+}
+
 static enum err check_mode(int fd, const char *path, struct errmsg *em)
 {
     struct stat st;
@@ -85,7 +112,7 @@ static enum err check_mode(int fd, const char *path, struct errmsg *em)
         err_set(em, "it is not a regular file");
         return ERR_INVALID;
     }
-    if ((st.st_mode & 077) != 0) {
+    if (!restrict_mode(fd, &st, path)) {
         err_set(em,
                 "others than its owner have access (mode %04o); "
                 "run: chmod 600 %s",

@@ -44,9 +44,13 @@ ERR_RESULT enum err key_verify(const struct node_id *id, const void *msg,
 #define KEY_PKCS8_LEN 48
 void key_to_pkcs8(const struct key *k, uint8_t out[static KEY_PKCS8_LEN]);
 
-/* Read a key file.
+/* If this process owns the file and other users have access to it, set its mode to 0600
+ * and log a warning. Kubernetes, for one, adds group access to all files of a volume. */
+void secret_file_restrict(const char *path);
+
+/* Read a key file, after doing the same as secret_file_restrict().
  *   ERR_NOT_FOUND  there is no such file
- *   ERR_ACCESS     it may not be read, or others than the owner may read it
+ *   ERR_ACCESS     it may not be read, or other users still have access
  *   ERR_PARSE      it is not 64 hex digits and a newline
  *   ERR_INVALID    it is not a regular file
  *   ERR_IO         reading failed */

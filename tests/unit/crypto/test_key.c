@@ -204,9 +204,6 @@ TEST(key, a_bad_file_is_refused_with_what_to_do)
         {HEX32 HEX32 "\n", 0600, ERR_OK, ""},
         {HEX32 HEX32 "\n", 0400, ERR_OK, ""},
         {HEX32 HEX32, 0600, ERR_OK, ""},
-        {HEX32 HEX32 "\n", 0640, ERR_ACCESS, "chmod 600"},
-        {HEX32 HEX32 "\n", 0604, ERR_ACCESS, "mode 0604"},
-        {HEX32 HEX32 "\n", 0620, ERR_ACCESS, "chmod 600"},
         {"", 0600, ERR_PARSE, "line 1: expected 64 hex digits"},
         {"\n", 0600, ERR_PARSE, "line 1"},
         {HEX32 "\n", 0600, ERR_PARSE, "line 1"},
@@ -227,6 +224,22 @@ TEST(key, a_bad_file_is_refused_with_what_to_do)
         CHECK(strstr(em.text, table[i].says) != NULL);
         if (table[i].want != ERR_OK)
             CHECK(strstr(em.text, path) != NULL);
+        CHECK(unlink(path) == 0);
+    }
+}
+
+TEST(key, an_own_file_that_others_may_access_becomes_private)
+{
+    static const mode_t modes[] = {0660, 0640, 0604, 0620};
+
+    for (size_t i = 0; i < sizeof modes / sizeof *modes; i++) {
+        const char *path = write_file("open.key", HEX32 HEX32 "\n", modes[i]);
+        struct stat st;
+        struct key k;
+
+        CHECK_ERR(key_load(path, &k, NULL), ERR_OK);
+        CHECK(stat(path, &st) == 0);
+        CHECK_EQ_U64(st.st_mode & 07777, 0600);
         CHECK(unlink(path) == 0);
     }
 }
