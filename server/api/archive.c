@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "base/buf.h"
-#include "base/text.h"
 #include "server/api/blob_reader.h"
 #include "server/api/http_job.h"
 #include "server/api/http_server.h"
+#include "server/api/zip_writer.h"
 #include "store/store.h"
 
 #define PIECE_BYTES (128u << 10) /* of a file, written at once */
@@ -87,11 +87,12 @@ struct archive_reader {
     struct collection_view *view; /* own reference */
     enum archive_format format;
     time_t time;
-    locale_t text; /* UTF-8: libarchive asks what names are */
+    struct zip_writer zip;
+    locale_t text; /* for tar, as the next two; libarchive needs UTF-8 */
     struct archive *archive;
     struct archive_entry *entry;
 
-    struct buf out;  /* what libarchive wrote */
+    struct buf out;  /* what was written */
     size_t out_at;   /* what of it was handed out */
     bool is_dropped; /* nobody reads the rest */
 
@@ -129,25 +130,27 @@ static void archive_reader_free(void *cls)
     archive_write_free(r->archive);
     if (r->text != (locale_t)0)
         freelocale(r->text);
+    zip_clear(&r->zip);
     buf_clear(&r->out);
     free(r);
 }
 
+/* Compression would cost more time than the network in most cases, and large files
+ * mostly are compressed. */
 static bool open_archive(struct archive_reader *r)
 {
-    struct archive *a = r->archive = archive_write_new();
+    struct archive *a;
 
+    if (r->format == ARCHIVE_ZIP) {
+        zip_init(&r->zip, &r->out);
+        return true;
+    }
+    a = r->archive = archive_write_new();
     r->entry = archive_entry_new();
     r->text = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
     if (a == NULL || r->entry == NULL || r->text == (locale_t)0)
         return false;
-    /* Compression would cost more time than the network in most cases, and
-     * large files mostly are compressed. */
-    if (r->format == ARCHIVE_TAR)
-        archive_write_set_format_pax_restricted(a);
-    else if (archive_write_set_format_zip(a) != ARCHIVE_OK ||
-             archive_write_zip_set_compression_store(a) != ARCHIVE_OK)
-        return false;
+    archive_write_set_format_pax_restricted(a);
     archive_write_set_bytes_per_block(a, 0);
     return archive_write_open(a, r, NULL, on_written, NULL) == ARCHIVE_OK;
 }
@@ -186,10 +189,11 @@ static bool write_header(struct archive_reader *r,
 {
     static const unsigned types[] = {AE_IFREG, AE_IFDIR, AE_IFLNK};
     char path[MANIFEST_PATH_MAX + 1], target[MANIFEST_PATH_MAX + 1];
-    bool is_text = utf8_is_text(e->path.ptr, e->path.len);
     locale_t before;
     int result;
 
+    if (r->format == ARCHIVE_ZIP)
+        return zip_begin(&r->zip, e, size, r->time) == ERR_OK;
     archive_entry_clear(r->entry);
     copy_text(&e->path, path);
     archive_entry_copy_pathname(r->entry, path);
@@ -201,13 +205,32 @@ static bool write_header(struct archive_reader *r,
         copy_text(&e->target, target);
         archive_entry_copy_symlink(r->entry, target);
     }
-    /* A zip file says of each name whether it is UTF-8. */
-    before = uselocale(is_text || r->format == ARCHIVE_TAR ? r->text
-                                                           : LC_GLOBAL_LOCALE);
+    before = uselocale(r->text);
     result = archive_write_header(r->archive, r->entry);
     uselocale(before);
     /* ARCHIVE_WARN: the name is no text, and was written as it is. */
     return result == ARCHIVE_OK || result == ARCHIVE_WARN;
+}
+
+static bool write_data(struct archive_reader *r, size_t len)
+{
+    if (r->format == ARCHIVE_ZIP)
+        return zip_write(&r->zip, r->piece, len) == ERR_OK;
+    return archive_write_data(r->archive, r->piece, len) == (la_ssize_t)len;
+}
+
+static bool finish_entry(struct archive_reader *r)
+{
+    if (r->format == ARCHIVE_ZIP)
+        return zip_end(&r->zip) == ERR_OK;
+    return archive_write_finish_entry(r->archive) == ARCHIVE_OK;
+}
+
+static bool finish_archive(struct archive_reader *r)
+{
+    if (r->format == ARCHIVE_ZIP)
+        return zip_finish(&r->zip) == ERR_OK;
+    return archive_write_close(r->archive) == ARCHIVE_OK;
 }
 
 /* A step writes something, or passes over an entry. */
@@ -231,7 +254,8 @@ static enum archive_step write_other(struct archive_reader *r)
         return STEP_ON;
     }
     e = &list->entries[r->next++];
-    if (e->kind != kind || is_left_out(r, e) || write_header(r, e, 0))
+    if (e->kind != kind || is_left_out(r, e) ||
+        (write_header(r, e, 0) && finish_entry(r)))
         return STEP_ON;
     return STEP_FAILED;
 }
@@ -301,15 +325,13 @@ static enum archive_step write_piece(struct archive_reader *r)
     if (left == 0) {
         blob_unref(r->blob);
         r->blob = NULL;
-        return archive_write_finish_entry(r->archive) == ARCHIVE_OK
-                   ? STEP_ON
-                   : STEP_FAILED;
+        return finish_entry(r) ? STEP_ON : STEP_FAILED;
     }
     if (blob_check_ahead(r->blob, r->at, r->at + len, size, &r->checked_to) !=
         ERR_OK)
         return STEP_FAILED;
     got = blob_copy_out(r->blob, r->at, r->piece, len);
-    if (got < 0 || archive_write_data(r->archive, r->piece, (size_t)got) != got)
+    if (got < 0 || !write_data(r, (size_t)got))
         return STEP_FAILED;
     r->at += (uint64_t)got;
     return STEP_ON;
@@ -340,8 +362,7 @@ static enum archive_step write_more(struct archive_reader *r)
         return write_other(r);
     case PART_END:
         r->part = PART_OVER;
-        return archive_write_close(r->archive) == ARCHIVE_OK ? STEP_ON
-                                                             : STEP_FAILED;
+        return finish_archive(r) ? STEP_ON : STEP_FAILED;
     case PART_OVER:
         break;
     }
