@@ -1,10 +1,12 @@
 #include "images/image_format.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #define SECTOR 512
 #define DESCRIPTOR_MAX                                                         \
@@ -14,6 +16,7 @@ struct image_file {
     image_read_fn *read;
     void *arg;
     uint64_t size;
+    uint64_t table_bytes; /* read by table_next() so far */
     struct errmsg *em;
 };
 
@@ -57,19 +60,49 @@ static uint64_t get_le(const uint8_t *at, size_t len)
     return v;
 }
 
+static uint64_t min_u64(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static uint64_t divide_up(uint64_t a, uint64_t b)
+{
+    return a / b + (a % b != 0);
+}
+
+static bool begins_with(const void *bytes, const char *text)
+{
+    return strncmp(bytes, text, strlen(text)) == 0;
+}
+
 static enum err refuse(const struct image_file *f, const char *why)
 {
     err_set(f->em, "%s", why);
     return ERR_INVALID;
 }
 
+static enum err refuse_damaged(const struct image_file *f)
+{
+    return refuse(f, "the file is cut short or damaged; copy or download it "
+                     "again");
+}
+
+/* The file must extend over these bytes. */
+static enum err check_range(const struct image_file *f, uint64_t at,
+                            uint64_t len)
+{
+    if (at > f->size || len > f->size - at)
+        return refuse(f, "the file is cut short; copy or download it again");
+    return ERR_OK;
+}
+
 /* The file must have these bytes. */
 static enum err need(const struct image_file *f, uint64_t at, void *out,
                      size_t len)
 {
-    if (at > f->size || len > f->size - at)
-        return refuse(f, "the file is cut short");
-    return f->read(f->arg, at, out, len);
+    enum err e = check_range(f, at, len);
+
+    return e == ERR_OK ? f->read(f->arg, at, out, len) : e;
 }
 
 /* Zeros stand for what is beyond the end. */
@@ -84,62 +117,155 @@ static enum err peek(const struct image_file *f, uint64_t at, void *out,
     return f->read(f->arg, at, out, len);
 }
 
+/* The text that begins at `at`, up to a NUL, `max` bytes or the end of the file. The
+ * caller frees it, also after an error. */
+static enum err peek_text(const struct image_file *f, uint64_t at, size_t max,
+                          char **out)
+{
+    *out = calloc(1, max + 1);
+    return *out != NULL ? peek(f, at, *out, max) : ERR_NOMEM;
+}
+
+/* A cursor over an allocation table. */
+struct image_table {
+    uint64_t at, left; /* bytes that were not read yet */
+    size_t entry_size; /* a power of two */
+    size_t pos, len;   /* in `bytes` */
+    uint8_t bytes[4096];
+};
+
+static void table_start(struct image_table *t, uint64_t at, uint64_t entries,
+                        size_t entry_size)
+{
+    t->at = at;
+    t->left = entries * entry_size;
+    t->entry_size = entry_size;
+    t->pos = t->len = 0;
+}
+
+/* The next entry; there must be one. The tables of a sound file do not overlap, so
+ * together they are smaller than the file. That bounds the work for a crafted one. */
+static enum err table_next(struct image_file *f, struct image_table *t,
+                           const uint8_t **out)
+{
+    if (t->pos == t->len) {
+        size_t len = (size_t)min_u64(t->left, sizeof t->bytes);
+        enum err e = need(f, t->at, t->bytes, len);
+
+        assert(len >= t->entry_size);
+        if (e != ERR_OK)
+            return e;
+        f->table_bytes += len;
+        if (f->table_bytes > f->size)
+            return refuse_damaged(f);
+        t->at += len;
+        t->left -= len;
+        t->pos = 0;
+        t->len = len;
+    }
+    *out = t->bytes + t->pos;
+    t->pos += t->entry_size;
+    return ERR_OK;
+}
+
+/* A disk whose data are stored in blocks of one size. */
+struct block_layout {
+    uint64_t disk_bytes, block_bytes;
+};
+
+static uint64_t count_blocks(struct block_layout b)
+{
+    return divide_up(b.disk_bytes, b.block_bytes);
+}
+
+/* Block number `index` of the disk is stored at `at`. The last one may be short. */
+static enum err check_block(const struct image_file *f, struct block_layout b,
+                            uint64_t index, uint64_t at)
+{
+    if (index >= count_blocks(b))
+        return ERR_OK;
+    return check_range(
+        f, at, min_u64(b.block_bytes, b.disk_bytes - index * b.block_bytes));
+}
+
 /* ---- qcow2 ------------------------------------------------------------------*/
 
 #define QCOW2_CORRUPT 2       /* incompatible features */
 #define QCOW2_EXTERNAL_DATA 4 /* as well, and the next */
 #define QCOW2_LARGE_ENTRIES 16
+#define QCOW2_ZERO 1 /* in an entry of a table, as the next two */
+#define QCOW2_OFFSET UINT64_C(0x00fffffffffffe00)
 #define QCOW2_COMPRESSED (UINT64_C(1) << 62)
-/* Tables of clusters that are read: those of 512 GB with the usual clusters. */
-#define QCOW2_MAX_TABLES 1024
+#define QCOW2_SUBCLUSTERS 32
 
-/* Where this entry of a table says that its cluster begins. */
-static uint64_t cluster_at(uint64_t entry, unsigned bits)
+struct qcow2_layout {
+    struct block_layout clusters;
+    unsigned bits;     /* of an offset within a cluster */
+    size_t entry_size; /* in a second-level table: 16 with subclusters, or 8 */
+};
+
+static enum err check_cluster(const struct image_file *f,
+                              const struct qcow2_layout *q, uint64_t index,
+                              const uint8_t *entry)
 {
-    return entry & QCOW2_COMPRESSED
-               ? entry & ((UINT64_C(1) << (62 - (bits - 8))) - 1)
-               : entry & UINT64_C(0x00fffffffffffe00);
+    uint64_t word = get_be(entry, 8), at = word & QCOW2_OFFSET;
+
+    if (word & QCOW2_COMPRESSED) {
+        /* The length counts sectors, of which the last one may be partial. */
+        unsigned shift = 62 - (q->bits - 8);
+        uint64_t more = (word & (QCOW2_COMPRESSED - 1)) >> shift;
+
+        at = word & ((UINT64_C(1) << shift) - 1);
+        return check_range(f, more > 0 ? (at / SECTOR + more) * SECTOR : at, 1);
+    }
+    if (at == 0 || (word & QCOW2_ZERO))
+        return ERR_OK;
+    if (q->entry_size == 16) {
+        struct block_layout sub = {q->clusters.disk_bytes,
+                                   q->clusters.block_bytes / QCOW2_SUBCLUSTERS};
+        uint32_t allocated = (uint32_t)get_be(entry + 12, 4);
+        unsigned last = 0;
+
+        if (allocated == 0)
+            return ERR_OK;
+        while ((allocated >>= 1) != 0)
+            last++;
+        return check_block(f, sub, index * QCOW2_SUBCLUSTERS + last,
+                           at + last * sub.block_bytes);
+    }
+    return check_block(f, q->clusters, index, at);
 }
 
-/* Does a table name clusters beyond the end of the file, as after a download that broke
- * off? */
-static enum err check_clusters(const struct image_file *f, uint64_t at,
-                               unsigned bits, size_t entry_size)
-{
-    size_t len = (size_t)1 << bits;
-    uint8_t *table = malloc(len);
-    enum err e = table != NULL ? need(f, at, table, len) : ERR_NOMEM;
-
-    for (size_t i = 0; i < len && e == ERR_OK; i += entry_size)
-        if (cluster_at(get_be(table + i, 8), bits) >= f->size)
-            e = refuse(f, "the file is cut short");
-    free(table);
-    return e;
-}
-
-static enum err check_tables(const struct image_file *f, const uint8_t *h,
-                             size_t entry_size)
+static enum err check_clusters(struct image_file *f, const uint8_t *h,
+                               size_t entry_size)
 {
     unsigned bits = (unsigned)get_be(h + 20, 4);
-    uint64_t l1 = get_be(h + 40, 8), len = get_be(h + 36, 4), read = 0;
-    uint8_t entry[8];
+    struct qcow2_layout q = {
+        {get_be(h + 24, 8), UINT64_C(1) << bits}, bits, entry_size};
+    uint64_t tables = get_be(h + 36, 4);
+    uint64_t per_table = q.clusters.block_bytes / entry_size;
+    struct image_table l1, l2;
     enum err e = ERR_OK;
 
-    /* From the end: what was written last is missing first. */
-    while (len-- > 0 && read < QCOW2_MAX_TABLES && e == ERR_OK) {
-        uint64_t at;
+    table_start(&l1, get_be(h + 40, 8), tables, 8);
+    for (uint64_t i = 0; i < tables && e == ERR_OK; i++) {
+        const uint8_t *entry;
 
-        e = need(f, l1 + len * 8, entry, sizeof entry);
-        at = get_be(entry, 8) & UINT64_C(0x00fffffffffffe00);
-        if (e != ERR_OK || at == 0)
+        e = table_next(f, &l1, &entry);
+        if (e != ERR_OK || (get_be(entry, 8) & QCOW2_OFFSET) == 0)
             continue;
-        e = check_clusters(f, at, bits, entry_size);
-        read++;
+        table_start(&l2, get_be(entry, 8) & QCOW2_OFFSET, per_table,
+                    entry_size);
+        for (uint64_t k = 0; k < per_table && e == ERR_OK; k++) {
+            e = table_next(f, &l2, &entry);
+            if (e == ERR_OK)
+                e = check_cluster(f, &q, i * per_table + k, entry);
+        }
     }
     return e;
 }
 
-static enum err read_qcow2(const struct image_file *f, uint64_t *virtual_size)
+static enum err read_qcow2(struct image_file *f, uint64_t *virtual_size)
 {
     uint8_t h[104];
     uint64_t version, features, bits, l1_end;
@@ -159,10 +285,10 @@ static enum err read_qcow2(const struct image_file *f, uint64_t *virtual_size)
     l1_end = get_be(h + 40, 8);
     if (bits < 9 || bits > 21 || l1_end > f->size ||
         get_be(h + 36, 4) * 8 > f->size - l1_end)
-        return refuse(f, "the file is cut short or damaged");
+        return refuse_damaged(f);
     *virtual_size = get_be(h + 24, 8);
     if (version == 2)
-        return check_tables(f, h, 8);
+        return check_clusters(f, h, 8);
     e = need(f, 72, h + 72, sizeof h - 72);
     if (e != ERR_OK)
         return e;
@@ -172,10 +298,19 @@ static enum err read_qcow2(const struct image_file *f, uint64_t *virtual_size)
                          "both: qemu-img convert -O qcow2 OLD NEW");
     if (features & QCOW2_CORRUPT)
         return refuse(f, "it is marked as damaged; try qemu-img check -r all");
-    return check_tables(f, h, features & QCOW2_LARGE_ENTRIES ? 16 : 8);
+    return check_clusters(f, h, features & QCOW2_LARGE_ENTRIES ? 16 : 8);
 }
 
 /* ---- VMDK -------------------------------------------------------------------*/
+
+#define VMDK_COMPRESSED (UINT32_C(1) << 16) /* a flag of the header */
+#define VMDK_TABLES_AT_END UINT64_MAX
+#define VMDK_MARKER 12 /* bytes before a compressed grain: sector, length */
+#define VMDK_FOOTER_MARKER 3
+/* qemu searches these bytes after the header for a parent, wherever the header says that
+ * the descriptor is. */
+#define VMDK_USUAL_DESCRIPTOR (20 * (size_t)SECTOR)
+#define VMDK_TEXT_MAX (1u << 20) /* what qemu reads of a descriptor file */
 
 static const char vmdk_others[] =
     "it names other files, which other machines do not have; make one file of "
@@ -204,60 +339,168 @@ static void find_value(const char *text, const char *name, char *out,
     }
 }
 
-/* Lines like `RW 4192256 SPARSE "disk.vmdk"`. */
-static size_t count_extents(const char *text)
+/* Is there exactly one line like `RW 4192256 SPARSE "disk.vmdk"`? It means the file
+ * itself; an extent of any other type is another file or a device. */
+static bool has_own_extent_only(const char *text)
 {
-    static const char *const access[] = {"RW ", "RDONLY ", "NOACCESS "};
-    size_t n = 0;
+    size_t extents = 0, sparse = 0;
 
     for (const char *line = text; *line != '\0';) {
-        for (size_t i = 0; i < sizeof access / sizeof *access; i++)
-            n += strncmp(line, access[i], strlen(access[i])) == 0;
+        char copy[80], access[16], type[16];
+
+        line += strspn(line, " \t\v\f\r\n");
+        snprintf(copy, sizeof copy, "%.*s", (int)strcspn(line, "\r\n"), line);
         line += strcspn(line, "\r\n");
-        line += strspn(line, "\r\n");
+        *access = *type = '\0';
+        (void)sscanf(copy, "%15s %*s %15s", access, type);
+        if (strcasecmp(access, "RW") != 0 &&
+            strcasecmp(access, "RDONLY") != 0 &&
+            strcasecmp(access, "NOACCESS") != 0)
+            continue;
+        extents++;
+        sparse += strcmp(type, "SPARSE") == 0;
     }
-    return n;
+    return extents == 1 && sparse == 1;
 }
 
-static enum err check_descriptor(const struct image_file *f, const char *text)
+/* qemu follows the hint whatever parentCID says, and even in a comment. */
+static bool names_parent(const char *text)
+{
+    return strcasestr(text, "parentFileNameHint") != NULL;
+}
+
+static bool is_self_contained(const char *text)
 {
     char type[40], parent[16];
 
     find_value(text, "createType", type, sizeof type);
     find_value(text, "parentCID", parent, sizeof parent);
-    if ((strcmp(type, "monolithicSparse") != 0 &&
-         strcmp(type, "streamOptimized") != 0) ||
-        (parent[0] != '\0' && strcmp(parent, "ffffffff") != 0) ||
-        count_extents(text) != 1)
-        return refuse(f, vmdk_others);
-    return ERR_OK;
+    return (strcmp(type, "monolithicSparse") == 0 ||
+            strcmp(type, "streamOptimized") == 0) &&
+           (parent[0] == '\0' || strcasecmp(parent, "ffffffff") == 0) &&
+           !names_parent(text) && has_own_extent_only(text);
 }
 
-static enum err read_vmdk(const struct image_file *f, uint64_t *virtual_size)
+static enum err check_descriptor(const struct image_file *f, const uint8_t *h)
 {
-    uint8_t h[SECTOR];
-    uint64_t sectors, at, len;
-    char *text;
-    enum err e = need(f, 0, h, sizeof h);
+    uint64_t at = get_le(h + 28, 8), len = get_le(h + 36, 8);
+    char *text = NULL, *usual = NULL;
+    enum err e;
+
+    if (at == 0 || len == 0 || get_le(h + 12, 8) == 0)
+        return refuse(f, "it is one of several files of a disk; make one file "
+                         "of all: qemu-img convert -O vmdk OLD NEW");
+    if (at > f->size / SECTOR || len > DESCRIPTOR_MAX / SECTOR)
+        return refuse_damaged(f);
+    e = check_range(f, at * SECTOR, len * SECTOR);
+    if (e == ERR_OK)
+        e = peek_text(f, at * SECTOR, len * SECTOR, &text);
+    if (e == ERR_OK)
+        e = peek_text(f, SECTOR, VMDK_USUAL_DESCRIPTOR, &usual);
+    if (e == ERR_OK && (!is_self_contained(text) || names_parent(usual)))
+        e = refuse(f, vmdk_others);
+    free(text);
+    free(usual);
+    return e;
+}
+
+/* A file that was written as a stream ends with three sectors: a marker, the final
+ * header, and zeros. That header replaces `h`. */
+static enum err read_footer(const struct image_file *f,
+                            uint8_t h[static SECTOR])
+{
+    uint8_t end[3][SECTOR];
+    enum err e =
+        need(f, f->size - min_u64(f->size, sizeof end), end, sizeof end);
 
     if (e != ERR_OK)
         return e;
-    sectors = get_le(h + 12, 8);
-    at = get_le(h + 28, 8);
-    len = get_le(h + 36, 8);
-    if (at == 0 || len == 0 || sectors == 0)
-        return refuse(f, "it is one of several files of a disk; make one file "
-                         "of all: qemu-img convert -O vmdk OLD NEW");
-    if (at > f->size / SECTOR || len > DESCRIPTOR_MAX / SECTOR ||
-        sectors > INT64_MAX / SECTOR)
-        return refuse(f, "the file is cut short or damaged");
-    *virtual_size = sectors * SECTOR;
-    text = calloc(1, len * SECTOR + 1);
-    if (text == NULL)
-        return ERR_NOMEM;
-    e = need(f, at * SECTOR, text, len * SECTOR);
+    if (get_le(end[0] + 12, 4) != VMDK_FOOTER_MARKER ||
+        !begins_with(end[1], "KDMV") || get_le(end[2] + 8, 8) != 0)
+        return refuse_damaged(f);
+    memcpy(h, end[1], SECTOR);
+    return check_descriptor(f, h);
+}
+
+static enum err check_compressed_grain(const struct image_file *f, uint64_t at)
+{
+    uint8_t marker[VMDK_MARKER];
+    enum err e = need(f, at, marker, sizeof marker);
+
+    return e == ERR_OK
+               ? check_range(f, at + sizeof marker, get_le(marker + 8, 4))
+               : e;
+}
+
+/* Grains do not overlap, so only the one that begins last can be incomplete. */
+static enum err check_grains(struct image_file *f, const uint8_t *h)
+{
+    uint64_t sectors = get_le(h + 12, 8), grain = get_le(h + 20, 8);
+    uint64_t per_table = get_le(h + 44, 4), directory_at = get_le(h + 56, 8);
+    uint64_t tables, last_sector = 0, last_index = 0;
+    struct block_layout grains = {sectors * SECTOR, grain * SECTOR};
+    struct image_table directory, table;
+    enum err e = ERR_OK;
+
+    if (sectors > INT64_MAX / SECTOR || grain == 0 || grain > UINT32_MAX ||
+        per_table == 0 || directory_at > f->size / SECTOR)
+        return refuse_damaged(f);
+    tables = divide_up(count_blocks(grains), per_table);
+    table_start(&directory, directory_at * SECTOR, tables, 4);
+    for (uint64_t i = 0; i < tables && e == ERR_OK; i++) {
+        const uint8_t *entry;
+
+        e = table_next(f, &directory, &entry);
+        /* In both tables 0 means unallocated, and 1 means zeros. */
+        if (e != ERR_OK || get_le(entry, 4) <= 1)
+            continue;
+        table_start(&table, get_le(entry, 4) * SECTOR, per_table, 4);
+        for (uint64_t k = 0; k < per_table && e == ERR_OK; k++) {
+            e = table_next(f, &table, &entry);
+            if (e == ERR_OK && get_le(entry, 4) > last_sector) {
+                last_sector = get_le(entry, 4);
+                last_index = i * per_table + k;
+            }
+        }
+    }
+    if (e != ERR_OK || last_sector <= 1)
+        return e;
+    return get_le(h + 8, 4) & VMDK_COMPRESSED
+               ? check_compressed_grain(f, last_sector * SECTOR)
+               : check_block(f, grains, last_index, last_sector * SECTOR);
+}
+
+static enum err read_vmdk(struct image_file *f, uint64_t *virtual_size)
+{
+    uint8_t h[SECTOR];
+    enum err e = need(f, 0, h, sizeof h);
+
     if (e == ERR_OK)
-        e = check_descriptor(f, text);
+        e = check_descriptor(f, h);
+    if (e == ERR_OK && get_le(h + 56, 8) == VMDK_TABLES_AT_END)
+        e = read_footer(f, h);
+    if (e == ERR_OK)
+        e = check_grains(f, h);
+    if (e == ERR_OK)
+        *virtual_size = get_le(h + 12, 8) * SECTOR;
+    return e;
+}
+
+/* A descriptor in a file of its own. Its title is only a comment: qemu recognizes it by
+ * a line with the version, and needs a createType. */
+static enum err check_not_descriptor(const struct image_file *f,
+                                     const char *head)
+{
+    char *text;
+    enum err e;
+
+    if (begins_with(head, "# Disk DescriptorFile"))
+        return refuse(f, vmdk_others);
+    if (!begins_with(head, "version=") && strstr(head, "\nversion=") == NULL)
+        return ERR_OK;
+    e = peek_text(f, 0, VMDK_TEXT_MAX, &text);
+    if (e == ERR_OK && strstr(text, "createType") != NULL)
+        e = refuse(f, vmdk_others);
     free(text);
     return e;
 }
@@ -268,8 +511,18 @@ static enum err read_vmdk(const struct image_file *f, uint64_t *virtual_size)
 #define VHDX_ENTRY 32
 #define VHDX_MAX_ENTRIES 32
 #define VHDX_HAS_PARENT 2
+#define VHDX_MIB (UINT64_C(1) << 20) /* the unit of offsets and of blocks */
+#define VHDX_STATE 7                 /* bits of an entry of the block table */
+#define VHDX_PRESENT 6               /* this state and the next have data */
+#define VHDX_BITMAP_SECTORS (UINT64_C(1) << 23)
 
 /* GUIDs as they are in the file. */
+static const uint8_t vhdx_blocks[16] = {0x66, 0x77, 0xc2, 0x2d, 0x23, 0xf6,
+                                        0x00, 0x42, 0x9d, 0x64, 0x11, 0x5e,
+                                        0x9b, 0xfd, 0x4a, 0x08};
+static const uint8_t vhdx_sector_size[16] = {0x1d, 0xbf, 0x41, 0x81, 0x6f, 0xa9,
+                                             0x09, 0x47, 0xba, 0x47, 0xf2, 0x33,
+                                             0xa8, 0xfa, 0xab, 0x5f};
 static const uint8_t vhdx_metadata[16] = {0x06, 0xa2, 0x7c, 0x8b, 0x90, 0x47,
                                           0x9a, 0x4b, 0xb8, 0xfe, 0x57, 0x5f,
                                           0x05, 0x0f, 0x88, 0x6e};
@@ -305,65 +558,185 @@ static enum err find_vhdx(const struct image_file *f, uint64_t at,
                      "missing");
 }
 
-static enum err read_vhdx(const struct image_file *f, uint64_t *virtual_size)
+/* Where a region of the file is. */
+static enum err find_region(const struct image_file *f, const uint8_t *guid,
+                            uint64_t *at)
 {
-    uint8_t region[VHDX_ENTRY], item[VHDX_ENTRY], value[8];
-    uint64_t at = 0;
-    enum err e = find_vhdx(f, VHDX_REGIONS, 8, 16, vhdx_metadata, region);
+    uint8_t region[VHDX_ENTRY];
+    enum err e = find_vhdx(f, VHDX_REGIONS, 8, 16, guid, region);
 
-    if (e == ERR_OK) {
-        at = get_le(region + 16, 8);
-        e = find_vhdx(f, at, 10, 32, vhdx_parameters, item);
-    }
+    if (e != ERR_OK)
+        return e;
+    *at = get_le(region + 16, 8);
+    return check_range(f, *at, get_le(region + 24, 4));
+}
+
+/* An item of `len` bytes, at most 8, from the metadata region at `at`. */
+static enum err read_item(const struct image_file *f, uint64_t at,
+                          const uint8_t *guid, size_t len, uint64_t *out)
+{
+    uint8_t item[VHDX_ENTRY], value[8];
+    enum err e = find_vhdx(f, at, 10, 32, guid, item);
+
     if (e == ERR_OK)
-        e = need(f, at + get_le(item + 16, 4), value, sizeof value);
-    if (e == ERR_OK && (get_le(value + 4, 4) & VHDX_HAS_PARENT) != 0)
+        e = need(f, at + get_le(item + 16, 4), value, len);
+    if (e == ERR_OK)
+        *out = get_le(value, len);
+    return e;
+}
+
+/* After each chunk of blocks the table has an entry for a sector bitmap, which only
+ * files with a parent use. */
+static enum err check_vhdx_blocks(struct image_file *f,
+                                  struct block_layout blocks, uint64_t sector)
+{
+    uint64_t at, count, per_chunk;
+    struct image_table table;
+    const uint8_t *entry;
+    enum err e = find_region(f, vhdx_blocks, &at);
+
+    if (e != ERR_OK)
+        return e;
+    if ((sector != SECTOR && sector != 4096) || blocks.block_bytes < VHDX_MIB)
+        return refuse_damaged(f);
+    count = count_blocks(blocks);
+    per_chunk = VHDX_BITMAP_SECTORS * sector / blocks.block_bytes;
+    table_start(&table, at, count + count / per_chunk, 8);
+    for (uint64_t i = 0; i < count && e == ERR_OK; i++) {
+        if (i > 0 && i % per_chunk == 0)
+            e = table_next(f, &table, &entry);
+        if (e == ERR_OK)
+            e = table_next(f, &table, &entry);
+        if (e == ERR_OK && (*entry & VHDX_STATE) >= VHDX_PRESENT)
+            e = check_block(f, blocks, i, get_le(entry, 8) & ~(VHDX_MIB - 1));
+    }
+    return e;
+}
+
+static enum err read_vhdx(struct image_file *f, uint64_t *virtual_size)
+{
+    uint64_t at, parameters, sector;
+    enum err e = find_region(f, vhdx_metadata, &at);
+
+    if (e == ERR_OK)
+        e = read_item(f, at, vhdx_parameters, 8, &parameters);
+    if (e != ERR_OK)
+        return e;
+    if ((parameters >> 32) & VHDX_HAS_PARENT)
         return refuse(f, "it has a parent, which other machines do not have; "
                          "make one file of both: qemu-img convert -O vhdx OLD "
                          "NEW");
+    e = read_item(f, at, vhdx_disk_size, 8, virtual_size);
     if (e == ERR_OK)
-        e = find_vhdx(f, at, 10, 32, vhdx_disk_size, item);
-    if (e == ERR_OK)
-        e = need(f, at + get_le(item + 16, 4), value, sizeof value);
-    if (e == ERR_OK)
-        *virtual_size = get_le(value, 8);
-    return e;
+        e = read_item(f, at, vhdx_sector_size, 4, &sector);
+    if (e != ERR_OK)
+        return e;
+    return check_vhdx_blocks(
+        f, (struct block_layout){*virtual_size, parameters & UINT32_MAX},
+        sector);
+}
+
+/* ---- ISO 9660 -----------------------------------------------------------------*/
+
+#define ISO_AT 32768
+#define ISO_DESCRIPTOR 2048
+#define ISO_MAX_DESCRIPTORS 32
+#define ISO_PRIMARY 1
+
+/* Leaves *format alone if the file has no volume descriptor. The file may be longer than
+ * its volume: installation media append partitions. */
+static enum err read_iso(const struct image_file *f, enum image_format *format)
+{
+    for (uint64_t i = 0; i < ISO_MAX_DESCRIPTORS; i++) {
+        uint64_t at = ISO_AT + i * ISO_DESCRIPTOR;
+        uint8_t d[132];
+        enum err e = peek(f, at, d, sizeof d);
+
+        if (e != ERR_OK)
+            return e;
+        if (!begins_with(d + 1, "CD001"))
+            return i > 0 ? check_range(f, at, 0) : ERR_OK;
+        *format = IMAGE_ISO;
+        if (d[0] == ISO_PRIMARY)
+            return check_range(f, 0, get_le(d + 80, 4) * get_le(d + 128, 2));
+    }
+    return ERR_OK;
 }
 
 /* ---- which it is --------------------------------------------------------------*/
 
-#define ISO_AT 32768
+struct image_magic {
+    size_t at, len;
+    const char *bytes, *name;
+};
 
-static bool begins_with(const uint8_t *bytes, const char *text)
+#define MAGIC(at, bytes, name) {at, sizeof(bytes) - 1, bytes, name}
+
+/* A VM would read the headers of these formats as its disk. */
+static const struct image_magic unsupported[] = {
+    MAGIC(64, "\x7f\x10\xda\xbe", "VDI"),
+    MAGIC(0, "conectix", "VHD"),
+    MAGIC(0, "QED\0", "QED"),
+    MAGIC(0, "WithoutFreeSpace", "Parallels"),
+    MAGIC(0, "WithouFreSpacExt", "Parallels"),
+    MAGIC(0, "Bochs Virtual HD Image", "Bochs"),
+    {0}};
+
+static const struct image_magic archives[] = {
+    MAGIC(257, "ustar", "tar"),           MAGIC(0, "PK\3\4", "zip"),
+    MAGIC(0, "7z\xbc\xaf\x27\x1c", "7z"), MAGIC(0, "\x1f\x8b\x08", "gzip"),
+    MAGIC(4, "1AY&SY", "bzip2"),          MAGIC(0, "\3757zXZ\0", "xz"),
+    MAGIC(0, "\x28\xb5\x2f\xfd", "zstd"), {0}};
+
+/* The name of the first match, or NULL. */
+static const char *match_magic(const struct image_magic *m, const char *head)
 {
-    return memcmp(bytes, text, strlen(text)) == 0;
+    while (m->name != NULL && memcmp(head + m->at, m->bytes, m->len) != 0)
+        m++;
+    return m->name;
 }
 
-static enum err read_other(const struct image_file *f, const uint8_t *head,
+/* An OVA is a tar file whose first entry is an OVF descriptor. */
+static const char *find_archive(const char *head)
+{
+    const char *name = match_magic(archives, head);
+    size_t len = strlen(head);
+
+    if (name != NULL && strcmp(name, "tar") == 0 && len > 4 &&
+        strcasecmp(head + len - 4, ".ovf") == 0)
+        return "ova";
+    return name;
+}
+
+static enum err refuse_unsupported(const struct image_file *f, const char *name)
+{
+    err_set(f->em,
+            "the format %s is not supported; convert it: qemu-img convert -O "
+            "qcow2 OLD NEW",
+            name);
+    return ERR_INVALID;
+}
+
+static enum err read_other(const struct image_file *f, const char *head,
                            struct image_format_facts *out)
 {
-    static const char convert[] =
-        "this format is not supported; convert it: qemu-img convert -O qcow2 "
-        "OLD NEW";
-    uint8_t volume[6], footer[SECTOR];
+    const char *name = match_magic(unsupported, head);
+    uint8_t footer[SECTOR];
     enum err e;
 
-    if (begins_with(head, "<<< ") && get_le(head + 64, 4) == 0xbeda107f)
-        return refuse(f, convert); /* VDI */
-    if (begins_with(head, "conectix"))
-        return refuse(f, convert); /* VHD */
-    if (memcmp(head, "QED", 4) == 0)
-        return refuse(f, convert);
-    if (begins_with(head, "# Disk DescriptorFile") || begins_with(head, "COWD"))
+    if (name != NULL)
+        return refuse_unsupported(f, name);
+    if (begins_with(head, "COWD"))
         return refuse(f, vmdk_others);
-    if (f->size > sizeof footer) {
-        e = need(f, f->size - sizeof footer, footer, sizeof footer);
-        if (e != ERR_OK || begins_with(footer, "conectix"))
-            return e != ERR_OK ? e : refuse(f, convert); /* VHD of fixed size */
-    }
-    e = peek(f, ISO_AT, volume, sizeof volume);
-    if (e == ERR_OK && memcmp(volume + 1, "CD001", 5) == 0)
-        out->format = IMAGE_ISO;
+    out->archive = find_archive(head);
+    e = check_not_descriptor(f, head);
+    if (e == ERR_OK)
+        e = read_iso(f, &out->format);
+    if (e != ERR_OK || f->size <= sizeof footer)
+        return e;
+    e = need(f, f->size - sizeof footer, footer, sizeof footer);
+    if (e == ERR_OK && begins_with(footer, "conectix"))
+        return refuse_unsupported(f, "VHD"); /* of fixed size */
     return e;
 }
 
@@ -371,8 +744,8 @@ enum err image_format_read(image_read_fn *read, void *arg, uint64_t size,
                            struct image_format_facts *out, struct errmsg *em)
 {
     struct image_file f = {.read = read, .arg = arg, .size = size, .em = em};
-    uint8_t head[128];
-    enum err e = peek(&f, 0, head, sizeof head);
+    char head[IMAGE_MAGIC_BYTES + 1] = "";
+    enum err e = peek(&f, 0, head, IMAGE_MAGIC_BYTES);
 
     *out =
         (struct image_format_facts){.format = IMAGE_RAW, .virtual_size = size};

@@ -1,7 +1,8 @@
 /* The format of a disk image, read from its bytes.
  *
  * Formats that name other files are refused: whoever starts the image would read those
- * files of the machine, and they would be missing on every other one.
+ * files of the machine, and they would be missing on every other one. Truncated files are
+ * refused too, because qemu reads zeros where their data are missing.
  *
  * Thread: any; no state. */
 #pragma once
@@ -34,14 +35,20 @@ enum image_format image_format_parse(const char *text);
 struct image_format_facts {
     enum image_format format;
     uint64_t virtual_size; /* bytes of the disk that a guest sees */
+    /* A raw file that must be unpacked before a VM can start from it: "ova", "tar",
+     * "zip", "7z", "gzip", "bzip2", "xz" or "zstd". NULL: it is no archive. */
+    const char *archive;
 };
+
+/* These first bytes of a file identify every format but ISO 9660. */
+#define IMAGE_MAGIC_BYTES 512
 
 /* Exactly `len` bytes from `at` on, which lie within the file. Any error ends the reading
  * of the format and is its result. */
 typedef enum err image_read_fn(void *arg, uint64_t at, void *out, size_t len);
 
-/* Read a few small pieces of a file of `size` bytes. Everything that is no other format is
- * raw.
+/* Read the headers and allocation tables of a file of `size` bytes. Everything that is no
+ * other format is raw. The work is at most proportional to `size`.
  *   ERR_INVALID  it cannot be used alone, or is damaged; `em` has the reason */
 ERR_RESULT enum err image_format_read(image_read_fn *read, void *arg,
                                       uint64_t size,

@@ -275,6 +275,8 @@ static bool read_file(struct call *c, struct blob *b, enum image_format said,
     json_put(facts, "size", json_u64(size));
     json_put(facts, "format", json_string(image_format_text(f.format)));
     json_put(facts, "virtual_size", json_u64(f.virtual_size));
+    if (f.archive != NULL)
+        json_put(facts, "archive", json_string(f.archive));
     json_put(facts, "added", json_string(now));
     json_put(facts, "node", json_node_id(&c->ops->node->key.id));
     return true;
@@ -354,6 +356,30 @@ static void file_release(void *arg)
     blob_unref(file->blob);
 }
 
+/* `curl -d JSON` labels its body as a form, and so does `curl --data-binary @FILE`.
+ * Only the content shows which of them the client meant. */
+static bool is_json_sent_as_form(const struct call *c, struct blob *b)
+{
+    static const char form[] = "application/x-www-form-urlencoded";
+    const char *type = call_header(c, "Content-Type");
+    uint64_t size = blob_size(b, NULL);
+    json_t *doc = NULL;
+    bool is_request;
+    char *text;
+
+    if (type == NULL || strncasecmp(type, form, strlen(form)) != 0 ||
+        size == 0 || size > c->config->http_max_json_bytes)
+        return false;
+    text = malloc(size);
+    if (text != NULL && read_bytes(b, 0, text, size) == ERR_OK)
+        doc = json_loadb(text, size, 0, NULL);
+    is_request = json_object_get(doc, "hash") != NULL ||
+                 json_object_get(doc, "version") != NULL;
+    json_decref(doc);
+    free(text);
+    return is_request;
+}
+
 static void file_answered(struct call *c)
 {
     struct image_file_job *file = c->job;
@@ -366,7 +392,11 @@ static void file_answered(struct call *c)
         return;
     }
     b = take_blob(file);
-    if (image_read_format(c, &said) && (facts = facts_of_query(c)) != NULL)
+    if (is_json_sent_as_form(c, b))
+        reply_problem(c, PROBLEM_UNSUPPORTED_MEDIA_TYPE,
+                      "The body is a JSON request, but it was sent as a form. "
+                      "Send it with Content-Type: application/json.");
+    else if (image_read_format(c, &said) && (facts = facts_of_query(c)) != NULL)
         put_blob(c, b, said, facts);
     blob_unref(b);
 }
@@ -482,8 +512,9 @@ static void look_at_begin(struct call *c, const char *bytes, size_t len)
 
     if (e == ERR_INVALID)
         reply_problem(c, PROBLEM_IMAGE_REFUSED, "%s", em.text);
-    else if (image_read_format(c, &said) && said != IMAGE_FORMAT_COUNT &&
-             said != f.format && (e == ERR_OK || said != IMAGE_ISO))
+    else if (len >= IMAGE_MAGIC_BYTES && image_read_format(c, &said) &&
+             said != IMAGE_FORMAT_COUNT && said != f.format &&
+             (e == ERR_OK || said != IMAGE_ISO))
         refuse_format(c, said, f.format);
 }
 

@@ -1,6 +1,6 @@
 /* links: firn_images */
 /* A file that somebody calls a disk image. Its format is read within the file, and a reason
- * comes with every refusal. */
+ * comes with every refusal. The work is bounded by the size of the file. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,21 +11,23 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 struct image_input {
     const uint8_t *bytes;
     size_t len;
+    size_t budget; /* bytes that may still be read */
 };
 
 static enum err read_input(void *arg, uint64_t at, void *out, size_t len)
 {
-    const struct image_input *in = arg;
+    struct image_input *in = arg;
 
-    if (at > in->len || len > in->len - at)
+    if (at > in->len || len > in->len - at || len > in->budget)
         abort();
+    in->budget -= len;
     memcpy(out, in->bytes + at, len);
     return ERR_OK;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
-    struct image_input in = {bytes, len};
+    struct image_input in = {bytes, len, 8 * len};
     struct image_format_facts f;
     struct errmsg em = {0};
     enum err e = image_format_read(read_input, &in, len, &f, &em);
