@@ -281,8 +281,8 @@ const struct cmd cmd_table[] = {
      "\n"
      "  firn images add debian:12.4 debian.qcow2\n"
      "  firn images promote debian:12.4 stable\n"
-     "  firn images get debian:stable             # on any machine\n"
-     "  firn images url debian:stable             # for qemu\n"
+     "  firn images get debian:stable                # on any machine\n"
+     "  firn images overlay debian:stable vm.qcow2   # a disk for a VM\n"
      "\n"
      "Without a version NAME is the newest one, as is NAME:latest. Unfinished\n"
      "versions like 2.0-rc1 count only when there are no others.",

@@ -115,6 +115,7 @@ cmd_fn cmd_images_prefetch;
 cmd_fn cmd_images_unpin;
 cmd_fn cmd_images_get;
 cmd_fn cmd_images_ls;
+cmd_fn cmd_images_overlay;
 cmd_fn cmd_images_promote;
 cmd_fn cmd_images_rm;
 cmd_fn cmd_images_url;

@@ -411,7 +411,7 @@ static enum err put_hash(struct cli *c, const struct opts *o,
 static bool is_packed(const char *file)
 {
     static const char *const ends[] = {".xz",  ".gz",  ".zst", ".bz2",
-                                       ".zip", ".tar", ".7z"};
+                                       ".zip", ".tar", ".7z",  ".tgz"};
 
     for (size_t i = 0; i < sizeof ends / sizeof *ends; i++)
         if (ends_with(file, ends[i]))
@@ -419,12 +419,32 @@ static bool is_packed(const char *file)
     return false;
 }
 
+void image_warn_if_archive(const struct cli *c, const json_t *image,
+                           const char *file)
+{
+    const char *archive = api_str(image, "archive");
+    const char *what =
+        *file != '\0' && strcmp(file, "-") != 0 ? file : "the image";
+
+    if (strcmp(archive, "ova") == 0 || ends_with(file, ".ova"))
+        cli_note(c,
+                 "Warning: %s is an OVA archive, from which no VM can start. "
+                 "Extract it with `tar xf`, and add the VMDK file.",
+                 what);
+    else if (*archive != '\0' || is_packed(file))
+        cli_note(
+            c,
+            "Warning: %s is compressed or an archive, from which no VM can "
+            "start. To use it as a disk, unpack it first.",
+            what);
+}
+
 static enum err print_added(const struct cli *c, const struct image_wish *w,
                             const json_t *image)
 {
     uint64_t size = api_u64(image, "size", 0);
     uint64_t disk = api_u64(image, "virtual_size", size);
-    char text[HUMAN_SIZE], disk_text[HUMAN_SIZE];
+    char text[HUMAN_SIZE], disk_text[HUMAN_SIZE], readers[200];
 
     if (c->json)
         return cli_print_json(image);
@@ -433,8 +453,14 @@ static enum err print_added(const struct cli *c, const struct image_wish *w,
     human_size(disk, disk_text);
     cli_note(c, "%s, %s%s%s", api_str(image, "format"), text,
              disk != size ? ", a disk of " : "", disk != size ? disk_text : "");
-    if (is_packed(w->file))
-        cli_note(c, "%s is compressed: no machine can start from it.", w->file);
+    image_warn_if_archive(c, image, w->file);
+    if (image_readers(image, api_str(image, "hash"), true, readers,
+                      sizeof readers))
+        cli_note(
+            c,
+            "Warning: other content of this version was read in the last "
+            "day on %s. Existing overlays and addresses keep that content.",
+            readers);
     return ERR_OK;
 }
 

@@ -177,6 +177,30 @@ enum err image_find(struct cli *c, struct image_ref *ref, json_t **out,
     return e;
 }
 
+/* ---- who reads it ---------------------------------------------------------------*/
+
+bool image_readers(const json_t *image, const char *hash, bool is_other,
+                   char *out, size_t size)
+{
+    const json_t *readers = json_object_get(image, "readers"), *reader;
+    size_t i;
+
+    *out = '\0';
+    json_array_foreach(readers, i, reader)
+    {
+        const char *name = api_str(reader, "name");
+        size_t len = strlen(out);
+
+        if (hash != NULL &&
+            (strcmp(api_str(reader, "hash"), hash) == 0) == is_other)
+            continue;
+        snprintf(out + len, size - len, "%s%.*s", len > 0 ? ", " : "",
+                 *name != '\0' ? 64 : 10,
+                 *name != '\0' ? name : api_str(reader, "node"));
+    }
+    return *out != '\0';
+}
+
 /* ---- as a source for `firn get` -------------------------------------------------*/
 
 struct older_version {

@@ -1,5 +1,5 @@
-/* firn images: all commands but `add`, which is in image_add.c. image_find.c has what
- * they share. */
+/* firn images: the commands that have no file image_*.c of their own. image_find.c has
+ * what they share. */
 #include "cli/images.h"
 
 #include <ctype.h>
@@ -303,24 +303,36 @@ static enum err remove_ref(struct cli *c, const struct opts *o,
 {
     struct image_side side = {.digits = opts_value(o, "hash")};
     json_t *image = NULL;
+    char readers[200] = "";
     struct path p;
     enum err e = image_ref_check(ref->version, em);
 
     if (e == ERR_OK)
         e = image_find(c, ref, &image, em);
-    json_decref(image);
     if (e == ERR_OK && *ref->version == '\0') {
         err_set(em, "which version? `firn images ls %s` lists them", ref->name);
         e = ERR_INVALID;
     }
     if (e == ERR_OK && side.digits != NULL)
         e = find_side(c, ref, &side, em);
+    /* Removing a channel takes nothing from a VM. */
+    if (e == ERR_OK && strcmp(api_str(image, "version"), ref->version) == 0)
+        (void)image_readers(image, side.digits != NULL ? side.hash : NULL,
+                            false, readers, sizeof readers);
+    json_decref(image);
     if (e != ERR_OK)
         return e;
     image_path(&p, ref->name, ref->version, "");
     path_query(&p, "hash", side.digits != NULL ? side.hash : NULL);
     e = api_call(c, "DELETE", path_text(&p), NULL, NULL, em);
     path_clear(&p);
+    if (e == ERR_OK && *readers != '\0')
+        cli_note(
+            c,
+            "Warning: %s:%s may be in use: a VM or another program read it "
+            "in the last day on %s.\nThe version is removed. Its disk stays "
+            "readable until a day after the latest read.",
+            ref->name, ref->version, readers);
     return e;
 }
 
@@ -431,11 +443,12 @@ static bool find_loopback(const json_t *node, char *out, size_t size)
     return *out != '\0';
 }
 
-/* The address of the node for programs that know only HTTP. The one in use is best, as
- * it works; but not a Unix socket, nor TLS where plain HTTP is possible. */
-static enum err find_base(struct cli *c, char *out, size_t size,
-                          struct errmsg *em)
+/* The address in use is best, as it works; but not a Unix socket, nor TLS where plain
+ * HTTP is possible. */
+enum err image_base_url(struct cli *c, char out[static IMAGE_BASE_SIZE],
+                        struct errmsg *em)
 {
+    const size_t size = IMAGE_BASE_SIZE;
     const char *base = http_base(c->http);
     bool is_socket = strncmp(base, "unix:", 5) == 0;
     json_t *node = NULL;
@@ -459,28 +472,42 @@ static enum err find_base(struct cli *c, char *out, size_t size,
     return e;
 }
 
+void image_disk_url(struct path *p, const char *base, const json_t *image)
+{
+    path_start(p, base);
+    /* A node that does not report readers is older than the parameter `hash`. */
+    if (json_object_get(image, "readers") == NULL) {
+        path_fixed(p, "/api/v1/blobs/");
+        path_segment(p, api_str(image, "hash"));
+        path_query(p, "fetch", "peers");
+        path_query(p, "timeout", "600");
+        return;
+    }
+    path_fixed(p, IMAGES_PATH);
+    path_segment(p, api_str(image, "name"));
+    path_fixed(p, "/");
+    path_segment(p, api_str(image, "version"));
+    path_fixed(p, "/disk");
+    path_query(p, "hash", api_str(image, "hash"));
+}
+
 static enum err print_url(struct cli *c, const json_t *image, struct errmsg *em)
 {
     const char *name = api_str(image, "name");
     const char *version = api_str(image, "version");
-    char base[1024];
+    char base[IMAGE_BASE_SIZE];
     struct path p;
     json_t *v;
-    enum err e = find_base(c, base, sizeof base, em);
+    enum err e = image_base_url(c, base, em);
 
     if (e != ERR_OK)
         return e;
-    path_start(&p, base);
-    path_fixed(&p, IMAGES_PATH);
-    path_segment(&p, name);
-    path_fixed(&p, "/");
-    path_segment(&p, version);
-    path_fixed(&p, "/disk");
+    image_disk_url(&p, base, image);
     if (path_text(&p) == NULL) {
         e = ERR_NOMEM;
     } else if (c->json) {
-        v = json_pack("{s:s, s:s, s:s}", "name", name, "version", version,
-                      "url", path_text(&p));
+        v = json_pack("{s:s, s:s, s:s, s:s}", "name", name, "version", version,
+                      "hash", api_str(image, "hash"), "url", path_text(&p));
         e = v != NULL ? cli_print_json(v) : ERR_NOMEM;
         json_decref(v);
     } else {
@@ -543,6 +570,12 @@ static const struct opt get_options[] = {
     {0},
 };
 
+static const struct opt overlay_options[] = {
+    {"token", 0, "TOKEN", OPT_NOTHING,
+     "the VM's token, if the node needs a login"},
+    {0},
+};
+
 static const struct opt rm_options[] = {
     {"hash", 0, "HASH", OPT_NOTHING,
      "of a conflict, only the content with this hash"},
@@ -596,12 +629,24 @@ const struct cmd images_table[] = {
      get_options, 1, 2, OPT_IMAGES, false, false, cmd_images_get},
     {"images url", "NAME[:VERSION]", "print the address of the disk",
      "Print the address from which qemu and other programs read the disk. The\n"
-     "node fetches what it lacks while they read. A channel is replaced by "
-     "the\n"
-     "version that it stands for now, so the disk never changes.\n"
+     "node fetches what it lacks while they read. The address contains the\n"
+     "hash of the content, so it never serves other bytes. For the disk of a "
+     "VM,\n"
+     "use `firn images overlay`.\n"
      "\n"
      "  qemu-img info \"$(firn images url debian:stable)\"",
      NULL, 1, 2, OPT_IMAGES, false, false, cmd_images_url},
+    {"images overlay", "NAME[:VERSION] FILE", "create the disk of a VM",
+     "Create FILE, a qcow2 disk that stores what a VM writes and reads the "
+     "rest\n"
+     "from the image. The node fetches what it lacks while the VM reads; a "
+     "read\n"
+     "waits up to 10 minutes for other nodes. FILE refers to the content by "
+     "its\n"
+     "hash. An existing file is not replaced.\n"
+     "\n"
+     "  firn images overlay debian:12.4 vm.qcow2",
+     overlay_options, 2, 3, OPT_IMAGES, false, false, cmd_images_overlay},
     {"images promote", "NAME:VERSION CHANNEL", "let a channel name a version",
      "Let CHANNEL, a word like stable, stand for this version from now on. It\n"
      "can be used wherever a version can.\n"
@@ -641,7 +686,9 @@ const struct cmd images_table[] = {
     {"images rm", "NAME:VERSION...", "delete versions or channels",
      "Delete each version, on all machines of the cluster, with the channels\n"
      "that stand for it; or a channel alone. Nodes delete the files when they\n"
-     "need the room.",
+     "need the room. If a VM has read the version in the last day, the "
+     "command\n"
+     "prints a warning, and the disk stays until a day after the latest read.",
      rm_options, 1, CMD_MANY, OPT_IMAGES, false, false, cmd_images_rm},
     {0},
 };

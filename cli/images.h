@@ -48,6 +48,28 @@ ERR_RESULT enum err image_find(struct cli *c, struct image_ref *ref,
 void image_nearest(struct cli *c, const char *name,
                    char out[static IMAGE_REF_SIZE]);
 
+/* The URL of the node for programs that know only HTTP, such as qemu.
+ *   ERR_REFUSED  the node listens only on a Unix socket; or as api_call() */
+#define IMAGE_BASE_SIZE 1024
+ERR_RESULT enum err image_base_url(struct cli *c,
+                                   char out[static IMAGE_BASE_SIZE],
+                                   struct errmsg *em);
+
+/* The address of the disk of an image from image_find(), for the caller to clear. It
+ * contains the hash, so it never serves other bytes. */
+void image_disk_url(struct path *p, const char *base, const json_t *image);
+
+/* Prints a warning if the node has found that the image is an archive, or if the name
+ * of its `file` says so. `file` may be "". */
+void image_warn_if_archive(const struct cli *c, const json_t *image,
+                           const char *file);
+
+/* The names of the nodes that have read this version in the last day, joined by commas
+ * and cut at `size`. `hash` (or NULL) selects the readers of that content, or with
+ * `is_other` those of any other content. False: there are none. */
+bool image_readers(const json_t *image, const char *hash, bool is_other,
+                   char *out, size_t size);
+
 /* As image_find(), for `firn get`: a file like "debian-12.4.qcow2". */
 ERR_RESULT enum err image_source(struct cli *c, struct image_ref *ref,
                                  struct get_source *out, struct errmsg *em);

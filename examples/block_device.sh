@@ -4,8 +4,8 @@
 #
 #   block_device.sh ADDRESS SOCKET
 #
-# ADDRESS is that of vm.sh. Clients connect to the file SOCKET. As root, this makes it
-# /dev/nbd0:
+# ADDRESS is what `firn images url` prints. Clients connect to the file SOCKET. As root,
+# this makes it /dev/nbd0:
 #
 #   modprobe nbd && nbd-client -unix SOCKET /dev/nbd0
 set -eu

@@ -2,15 +2,18 @@
 # Print the definition of a virtual machine for libvirt, which starts from a disk
 # image that this host need not have; see vm.sh.
 #
-#   vm_libvirt.sh ADDRESS FORMAT OVERLAY >vm.xml
+#   firn images overlay debian:12.4 "$PWD/vm.qcow2"
+#   vm_libvirt.sh "$(firn images url debian:12.4)" qcow2 "$PWD/vm.qcow2" >vm.xml
 #   virsh create vm.xml
 #
-# The arguments are those of vm.sh. OVERLAY must exist: qemu-img makes it as vm.sh
-# does.
+# The arguments are the address of the image, its format as `firn images ls` shows it,
+# and the overlay. The address must have the hash that the overlay was created with:
+# `qemu-img info` shows it.
 set -eu
 address=$1
 format=$2
 overlay=$3
+[ "$format" != iso ] || format=raw # qemu has no format "iso"
 
 rest=${address#*://}
 host=${rest%%/*}

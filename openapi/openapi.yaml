@@ -1208,7 +1208,10 @@ paths:
 
         The format is read from the file. Files that cannot be used alone are refused with
         `422` (`image_refused`): a qcow2 with a backing file or with data in another file, a
-        VMDK or VHDX that names others.
+        VMDK or VHDX that names others, and a truncated qcow2, VMDK, VHDX or ISO file.
+
+        JSON needs `Content-Type: application/json`. A body that is sent as a form (`curl -d`)
+        and is a JSON object with `hash` or `version` is refused with `415`.
 
         The node that adds an image keeps the file as long as the image exists.
       parameters:
@@ -1289,7 +1292,7 @@ paths:
       summary: Delete a version or a channel
       description: |
         Files of a deleted version become by-products, which nodes delete when they need
-        room.
+        room. A content that has `readers` stays until a day after its latest read.
       parameters:
         - name: hash
           in: query
@@ -1313,9 +1316,19 @@ paths:
         As `GET /blobs/{hash}?fetch=peers`: what is not here is fetched from peers while it is
         read. A machine can start from this address before the image has arrived.
 
-        Channels and `latest` are refused with `409` (`image_changes`), so that a running
-        machine never changes its disk.
+        An address with `hash` serves that content or fails, and its response is `immutable`.
+        An address without `hash` that was read on this node in the last day serves the same
+        bytes as before or fails, even if the version was deleted, added again or lost a
+        conflict. Its response is `no-cache`, and `ETag` has the hash.
+
+        Without `hash`, channels and `latest` are refused with `409` (`image_changes`).
       parameters:
+        - name: hash
+          in: query
+          description: >-
+            The content to serve. It must belong to an image, or have been read under this name
+            and version in the last day.
+          schema: {$ref: "#/components/schemas/Hash"}
         - name: timeout
           in: query
           description: >-
@@ -5116,6 +5129,27 @@ components:
           type: array
           items: {$ref: "#/components/schemas/ImageWord"}
           description: Those that stand for this version.
+        archive:
+          type: string
+          description: >-
+            The file must be unpacked before a VM can start from it: `ova`, `tar`, `zip`, `7z`,
+            `gzip`, `bzip2`, `xz` or `zstd`. Absent for other files.
+        readers:
+          type: array
+          description: >-
+            The nodes on which the disk of this version was read in the last day. Absent in
+            lists.
+          items:
+            type: object
+            required: [node, name, hash, read]
+            properties:
+              node: {type: string, description: Id of the node.}
+              name: {type: [string, "null"]}
+              hash: {$ref: "#/components/schemas/Hash"}
+              read:
+                type: string
+                format: date-time
+                description: The latest read was at this time or up to an hour later.
         state:
           type: string
           enum: [complete, partial, absent]

@@ -17,6 +17,7 @@
 #include "cluster/engine.h"
 #include "images/boots.h"
 #include "images/copies.h"
+#include "images/leases.h"
 #include "server/access.h"
 #include "server/api/http_job.h"
 #include "server/api/http_server.h"
@@ -71,6 +72,7 @@ struct program {
     struct catalogue *images;
     struct copies *copies;
     struct boots *boots;
+    struct leases *leases;
     struct node_kv *kv;
     struct node_settings *settings;
     struct node_channels *channels;
@@ -503,6 +505,8 @@ static void on_images_changed(void *arg)
 {
     struct program *p = arg;
 
+    if (p->leases != NULL)
+        leases_reconcile(p->leases);
     if (p->copies != NULL)
         copies_look(p->copies);
 }
@@ -562,6 +566,14 @@ static enum err open_images(struct program *p)
     copies.labels = p->labels;
     if (e == ERR_OK)
         e = copies_new(&copies, &p->copies);
+    if (e == ERR_OK)
+        e = leases_new(&(struct leases_config){.loop = p->node->loop,
+                                               .workers = p->node->workers,
+                                               .store = p->node->store,
+                                               .catalogue = p->images,
+                                               .data_dir = p->node->data_dir,
+                                               .self = p->node->key.id},
+                       &p->leases);
     return e == ERR_OK ? boots_new(&boots, &p->boots) : e;
 }
 
@@ -593,6 +605,7 @@ static enum err start(struct program *p, struct errmsg *em)
         p->ops->images = p->images;
         p->ops->copies = p->copies;
         p->ops->boots = p->boots;
+        p->ops->leases = p->leases;
         p->ops->kv = p->kv;
         p->ops->settings = p->settings;
         p->ops->channels = p->channels;
@@ -615,6 +628,8 @@ static void stop(struct program *p)
     node_channels_free(p->channels);
     node_settings_free(p->settings);
     node_kv_free(p->kv);
+    leases_free(p->leases);
+    p->leases = NULL; /* the catalogue may still report changes */
     boots_free(p->boots);
     copies_free(p->copies);
     catalogue_free(p->images);

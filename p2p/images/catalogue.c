@@ -654,6 +654,19 @@ bool catalogue_has_copy(const struct catalogue *c, const struct image *im,
     return r != NULL && hash_equal(&r->image.hash, &im->hash);
 }
 
+const struct image *catalogue_content(struct catalogue *c, const char *name,
+                                      const char *version,
+                                      const struct hash *hash)
+{
+    char key[CATALOGUE_KEY_MAX + 1], text[HASH_TEXT_SIZE];
+    const struct catalogue_record *r;
+
+    hash_format(hash, text);
+    snprintf(key, sizeof key, IMAGE_KEY "%s/%s/%s/", name, version, text);
+    r = find_key(c, key);
+    return r != NULL ? &r->image : NULL;
+}
+
 const struct ranges *catalogue_boot(const struct catalogue *c,
                                     const struct hash *image)
 {

@@ -86,6 +86,11 @@ size_t catalogue_after(struct catalogue *c, const char *name,
 const struct image *catalogue_find(struct catalogue *c, const char *name,
                                    const char *word, bool *is_fixed);
 
+/* The version with exactly this content, on either side of a conflict. NULL: there is none. */
+const struct image *catalogue_content(struct catalogue *c, const char *name,
+                                      const char *version,
+                                      const struct hash *hash);
+
 /* Other versions of this image, those before it first and the closest ones before others.
  * A new version often shares most of its bytes with them. At most `max`; returns how many. */
 #define IMAGE_OTHERS 8

@@ -76,6 +76,11 @@ static bool parse_copy_key(const char **at, struct catalogue_record *r)
     return parse_wish_key(at, r) && take_node(at, &r->node);
 }
 
+static bool parse_lease_key(const char **at, struct catalogue_record *r)
+{
+    return parse_image_key(at, r) && take_node(at, &r->node);
+}
+
 static bool parse_boot_key(const char **at, struct catalogue_record *r)
 {
     char hash[HASH_TEXT_SIZE];
@@ -92,6 +97,7 @@ static const struct {
                   [ENTRY_NODE] = {NODE_KEY, parse_node_key},
                   [ENTRY_WISH] = {WISH_KEY, parse_wish_key},
                   [ENTRY_COPY] = {COPY_KEY, parse_copy_key},
+                  [ENTRY_LEASE] = {LEASE_KEY, parse_lease_key},
                   [ENTRY_BOOT] = {BOOT_KEY, parse_boot_key}};
 
 void entry_parse_key(struct catalogue_record *r)
@@ -207,6 +213,14 @@ static bool parse_copy(struct catalogue_record *r, json_t *facts)
     return hash != NULL && hash_parse(hash, &r->image.hash) == ERR_OK;
 }
 
+static bool parse_lease(struct catalogue_record *r, json_t *facts)
+{
+    json_int_t read_ms = json_integer_value(json_object_get(facts, "read_ms"));
+
+    r->read_ms = (uint64_t)read_ms;
+    return read_ms > 0;
+}
+
 /* Groups that are skipped, groups that are read, and so on. */
 static bool parse_boot(struct catalogue_record *r, json_t *facts)
 {
@@ -233,7 +247,8 @@ bool entry_parse_value(struct catalogue_record *r, const struct slice *value)
     static bool (*const parse[])(struct catalogue_record *r, json_t *facts) = {
         [ENTRY_IMAGE] = parse_image, [ENTRY_CHANNEL] = parse_channel,
         [ENTRY_NODE] = parse_node,   [ENTRY_WISH] = parse_wish,
-        [ENTRY_COPY] = parse_copy,   [ENTRY_BOOT] = parse_boot};
+        [ENTRY_COPY] = parse_copy,   [ENTRY_BOOT] = parse_boot,
+        [ENTRY_LEASE] = parse_lease};
     json_t *facts = value->len > 0 && value->len <= IMAGE_JSON_MAX
                         ? json_loadb((const char *)value->ptr, value->len,
                                      JSON_REJECT_DUPLICATES, NULL)

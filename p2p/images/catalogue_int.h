@@ -21,15 +21,17 @@
 #define WISH_KEY "replicas/"
 #define COPY_KEY "copy/"
 #define BOOT_KEY "boot/"
+#define LEASE_KEY "lease/"
 
 enum entry_kind {
     ENTRY_OTHER,
     ENTRY_IMAGE,
     ENTRY_CHANNEL,
-    ENTRY_NODE, /* a machine that can have copies */
-    ENTRY_WISH, /* how many copies of a version are wanted, and where */
-    ENTRY_COPY, /* a node keeps a copy */
-    ENTRY_BOOT  /* what a machine reads of an image while it boots */
+    ENTRY_NODE,  /* a machine that can have copies */
+    ENTRY_WISH,  /* how many copies of a version are wanted, and where */
+    ENTRY_COPY,  /* a node keeps a copy */
+    ENTRY_LEASE, /* a node has served this content to a VM: leases.h */
+    ENTRY_BOOT   /* what a machine reads of an image while it boots */
 };
 
 /* An entry of the document. */
@@ -42,13 +44,14 @@ struct catalogue_record {
     struct image image;
     char *json, *description; /* those of `image` */
     char *labels; /* of an image or a node, or those that a node must have */
-    struct node_id node; /* NODE, COPY */
+    struct node_id node; /* NODE, COPY, LEASE */
     uint8_t weight;      /* NODE: see placement.h, as the next two */
     size_t replicas;     /* WISH */
     char spread[IMAGE_WORD_SIZE];
     bool is_full;       /* NODE: it has no room for more */
     char day[11];       /* NODE: "2026-12-24", when it last said so */
     struct ranges boot; /* BOOT */
+    uint64_t read_ms;   /* LEASE: wall clock */
     char channel[IMAGE_NAME_SIZE]; /* CHANNEL: image.version is what it means */
 };
 

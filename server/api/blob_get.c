@@ -289,15 +289,23 @@ void reply_attachment(struct call *c, const char *name)
     buf_clear(&out);
 }
 
+/* Only an address that contains the hash always means the same bytes. */
+static const char *cache_control(const struct call *c, bool is_complete)
+{
+    if (!is_complete)
+        return "no-store";
+    if (c->is_disk && uri_param(&c->uri, "hash") == NULL)
+        return "no-cache";
+    return "public, max-age=31536000, immutable";
+}
+
 static void add_headers(struct call *c, const struct blob *b, const char *etag)
 {
     const char *name = uri_param(&c->uri, "download");
     bool is_complete = blob_is_complete(b);
 
     reply_byte_headers(c, etag, is_complete);
-    reply_header(c, "Cache-Control",
-                 is_complete ? "public, max-age=31536000, immutable"
-                             : "no-store");
+    reply_header(c, "Cache-Control", cache_control(c, is_complete));
     if (name != NULL && *name != '\0')
         reply_attachment(c, name);
 }

@@ -33,6 +33,7 @@ struct boots;
 struct catalogue;
 struct copies;
 struct diag;
+struct leases;
 struct node_kv;
 struct node_settings;
 struct node_channels;
@@ -97,6 +98,7 @@ struct ops {
         *images; /* borrowed, and set before the first job, as the next */
     struct copies *copies;
     struct boots *boots;
+    struct leases *leases;
     struct node_kv *kv;
     struct node_settings *settings;
     struct node_channels *channels;

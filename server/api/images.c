@@ -5,6 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "images/leases.h"
+#include "peers/peers.h"
 #include "server/api/blobs.h"
 #include "server/api/http_json.h"
 #include "server/api/http_reply.h"
@@ -60,6 +62,37 @@ static enum err add_image(struct buf *out, struct catalogue *c,
     return e == ERR_OK ? buf_printf(out, "]") : e;
 }
 
+static json_t *json_reader(const struct node *n, const struct lease_reader *r)
+{
+    const struct peer *peer =
+        n->peers != NULL ? peers_get(n->peers, &r->node) : NULL;
+    const char *name = node_id_equal(&r->node, &n->key.id) ? n->name
+                       : peer != NULL                      ? peer->name
+                                                           : "";
+
+    return json_pack("{s:o, s:o, s:o, s:o}", "node", json_node_id(&r->node),
+                     "name", json_text(name), "hash", json_hash(&r->hash),
+                     "read", json_time(r->read_ms));
+}
+
+static enum err add_readers(struct buf *out, const struct http_job *job,
+                            const struct image *im)
+{
+    json_t *readers = json_array();
+    struct lease_reader r;
+    size_t it = 0;
+    char *text;
+    enum err e;
+
+    while (leases_next_reader(job->ops->leases, im->name, im->version, &it, &r))
+        readers = json_push(readers, json_reader(job->node, &r));
+    text = json_dumps(readers, JSON_COMPACT);
+    e = text != NULL ? buf_printf(out, ",\"readers\":%s", text) : ERR_NOMEM;
+    free(text);
+    json_decref(readers);
+    return e;
+}
+
 static enum err add_presence(struct buf *out, const struct store_presence *p)
 {
     return buf_printf(out, ",\"state\":\"%s\"}",
@@ -88,6 +121,8 @@ static void get_synced(enum err e, void *arg)
     }
     get->image = *im;
     e = add_image(&get->text, c, im);
+    if (e == ERR_OK)
+        e = add_readers(&get->text, &get->job, im);
     if (e == ERR_OK)
         store_look_up(get->job.node->store, &get->image.hash, 1, &get->here,
                       job_done, get);

@@ -161,7 +161,7 @@ ROUTE("PATCH", V1 "/images/{name}/{version}", "patchImage", "", BODY_JSON,
 ROUTE("DELETE", V1 "/images/{name}/{version}", "deleteImage", "hash", BODY_NONE,
       SCOPE_IMAGES_WRITE, handle_image_delete)
 ROUTE("GET", V1 "/images/{name}/{version}/disk", "getImageDisk",
-      "download timeout", BODY_NONE, SCOPE_IMAGES_READ, handle_image_disk)
+      "hash download timeout", BODY_NONE, SCOPE_IMAGES_READ, handle_image_disk)
 ROUTE("GET", V1 "/images/{name}/{version}/placement", "getImagePlacement", "",
       BODY_NONE, SCOPE_IMAGES_READ, handle_placement_get)
 ROUTE("PUT", V1 "/images/{name}/{version}/placement", "putImagePlacement", "",

@@ -117,7 +117,8 @@ test('a list for people, for scripts, and of some', async () => {
 });
 
 test('a channel stands for a version until it is moved', async () => {
-  const url = (version) => `${here.url('')}/api/v1/images/alpine/${version}/disk\n`;
+  const { hash } = await here.api('GET', '/images/alpine/3.9'); // and of 3.10
+  const url = (version) => `${here.url('')}/api/v1/images/alpine/${version}/disk?hash=${hash}\n`;
   await done('promote', 'alpine:3.9', 'stable');
   assert.equal(await done('url', 'alpine:stable'), url('3.9'));
   assert.equal(await done('url', 'Alpine'), url('3.10'));

@@ -8,6 +8,7 @@ import { Contract } from './lib/contract.mjs';
 import { pattern } from './lib/content.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { Scope } from './lib/scope.mjs';
+import { until } from './lib/wait.mjs';
 
 const IMAGES = '/api/v1/images';
 const IMAGE = `${IMAGES}/debian/12.4`;
@@ -72,6 +73,16 @@ test('images: add, list, get, change, delete', async () => {
   await refused(404, 'image_not_found', 'deleteImage', `${IMAGES}/debian/12.5`);
 });
 
+test('images: JSON that is sent as a form does not become a disk', async () => {
+  const form = (body) => ({ body, headers: { 'content-type': 'application/x-www-form-urlencoded' } });
+  for (const body of [`{"hash":"${NOWHERE}"}`, ' {"version": "12.4"}\n']) {
+    await refused(415, 'unsupported_media_type', 'putImage', `${IMAGES}/debian/13`, form(body));
+  }
+  assert.equal((await expect(200, 'getImage', `${IMAGES}/debian/latest`)).body.version, '12.4');
+  const files = [form(pattern(40_000)), form('{"name":"x"}'), form('{"hash"'), bytes('{"version":"1"}')];
+  for (const [i, file] of files.entries()) await expect(201, 'putImage', `${IMAGES}/file/${i}`, file);
+});
+
 test('images: the disk, and where copies are', async () => {
   await expect(200, 'getImageDisk', `${IMAGE}/disk`);
   await expect(206, 'getImageDisk', `${IMAGE}/disk`, { headers: { range: 'bytes=0-9' } });
@@ -80,6 +91,12 @@ test('images: the disk, and where copies are', async () => {
   await refused(409, 'image_changes', 'getImageDisk', `${IMAGES}/debian/latest/disk`);
   await refused(404, 'image_not_found', 'getImageDisk', `${IMAGES}/debian/3/disk`);
   await refused(400, 'invalid_request', 'getImageDisk', `${IMAGE}/disk?timeout=x`);
+  const { body: { hash } } = await expect(200, 'getImage', IMAGE);
+  await expect(200, 'getImageDisk', `${IMAGE}/disk?hash=${hash}`);
+  await refused(404, 'image_not_found', 'getImageDisk', `${IMAGE}/disk?hash=${NOWHERE}`);
+  await refused(400, 'invalid_hash', 'getImageDisk', `${IMAGE}/disk?hash=x`);
+  await until('the node is a reader', async () =>
+    (await expect(200, 'getImage', IMAGE)).body.readers[0]?.node === node.id);
 
   const placement = `${IMAGE}/placement`;
   const none = await expect(200, 'getImagePlacement', placement);

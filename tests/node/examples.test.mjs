@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -101,6 +101,18 @@ test('vm.sh starts a machine whose disk is on another node',
     await io('write -P 0x41 1M 4k');
     assert.doesNotMatch(await io('read -P 0x41 1M 4k'), /failed/);
   });
+
+test('vm.sh starts a VM from an image by its name', { skip: guestMissing() }, async (t) => {
+  const size = 4 << 20;
+  const node = await Firnd.start(t);
+  const dir = tempDir(t);
+  const disk = writeRandom(join(dir, 'disk'), size);
+  await run(process.env.FIRN, ['images', 'add', 'vm:1', disk], at(node));
+  const reads = scatter({ size, bytes: 500_000, piece: 65536, readers: 1 });
+  const guest = Guest.start(t, { reads, command: ['env', `FIRN_URL=${node.url('')}`,
+    `PATH=${dirname(process.env.FIRN)}:${process.env.PATH}`, example('vm.sh'), 'vm:1', join(dir, 'overlay')] });
+  assert.deepEqual((await guest.ended).sums, expected(disk, reads));
+});
 
 test('vm_libvirt.sh prints what libvirt accepts', async (t) => {
   const address = 'http://127.0.0.1:8420/api/v1/blobs/ab?fetch=peers&timeout=600';

@@ -52,7 +52,8 @@ import { machinePath } from '../lib/machine.js';
  * @property {(options?: Query) => string} diag
  * @property {() => Path<never, Rest.Bandwidth>} bandwidth
  * @property {(filter?: Query) => Path<Page<Rest.Image>>} images
- * @property {(name: string, version: string) => Path<Rest.Image, null>} image
+ * @property {(name: string, version: string, options?: Query) => Path<Rest.Image, null>} image
+ * @property {(name: string, version: string, hash: string) => string} imageDisk
  * @property {(name: string, version: string) => Path<Rest.Placement, Rest.Placement | null>} placement
  * @property {(options?: Query) => Path<never, { hash: string }>} collections
  * @property {(hash: string, options?: Query) => string} collection
@@ -146,7 +147,8 @@ export const routes = /** @type {Routes} */ ({
   diag: (options = {}) => `${base}/diag${query(options)}`,
   bandwidth: () => `${base}/diag/bandwidth-test`,
   images: (filter = {}) => `${base}/images${query(filter)}`,
-  image: (name, version) => `${base}/images/${part(name)}/${part(version)}`,
+  image: (name, version, options = {}) => `${base}/images/${part(name)}/${part(version)}${query(options)}`,
+  imageDisk: (name, version, hash) => `${base}/images/${part(name)}/${part(version)}/disk${query({ hash })}`,
   placement: (name, version) => `${base}/images/${part(name)}/${part(version)}/placement`,
   collections: (options = {}) => `${base}/collections${query(options)}`,
   collection: (hash, options = {}) =>

@@ -115,13 +115,19 @@ async function setChannel(im) {
 
 /** @param {Rest.Image} im */
 async function deleteVersion(im) {
+  const readers = await call('GET', routes.image(im.name, im.version)).then(
+    (it) => (it.readers ?? []).filter((reader) => reader.hash === im.hash), () => []);
   const form = await ask({
     title: `Delete ${im.name} ${im.version}?`, confirm: 'Delete', danger: true,
     body: html`<p>It disappears from the list of all machines. They delete the file when they need
-      room.</p>`,
+      room.</p>
+      ${readers.length > 0 && html`<p><strong>This version may be in use.</strong> A VM or another
+        program read it in the last day on ${
+          readers.map((it) => visible(it.name ?? '') || shortHash(it.node)).join(', ')}. Its disk
+        stays readable until a day after the latest read.</p>`}`,
   });
   if (form) await attempt('Deleting', async () => {
-    await call('DELETE', routes.image(im.name, im.version));
+    await call('DELETE', routes.image(im.name, im.version, { hash: im.conflict ? im.hash : null }));
     say(`${im.name} ${im.version} is deleted`);
   });
 }
@@ -133,7 +139,7 @@ const actionsOf = (im) => [
   { label: 'Channel…', run: () => setChannel(im) },
   {
     label: 'Copy the address of the disk',
-    run: () => copy(new URL(`${routes.image(im.name, im.version)}/disk`, location.href).href,
+    run: () => copy(new URL(routes.imageDisk(im.name, im.version, im.hash), location.href).href,
       'Address'),
   },
   { label: 'Delete…', danger: true, run: () => deleteVersion(im) },

@@ -1,0 +1,562 @@
+/* The node's own leases are in memory and in the file "disk-leases", one a line:
+ *
+ *     NAME VERSION HASH ADDRESS READ_MS    ADDRESS is "hash" or "name"
+ *
+ * Everything else is derived from them and from the catalogue by one idempotent
+ * pass, which runs after each change and every RECONCILE_MS:
+ *
+ *     drop expired leases -> save the file
+ *     -> publish the leases as entries lease/NAME/VERSION/HASH/NODE/
+ *     -> tag the leased contents that the catalogue lacks, and untag others */
+#include "images/leases.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/workers.h"
+#include "images/catalogue_int.h"
+#include "store/store.h"
+
+/* The time of a lease advances in steps of RENEW_MS, so that reads seldom cause
+ * writes. A lease lasts that much longer instead. */
+#define RENEW_MS (UINT64_C(3600) * 1000)
+#define RECONCILE_MS 60000
+#define QUIET_MS 1000
+#define TAGS_MAX 256 /* checked in one pass */
+#define FILE_HEADER "firn disk leases 1\n"
+#define LINE_SIZE 400
+
+struct lease {
+    struct disk_address address; /* with `hash` in any case */
+    uint64_t read_ms;            /* wall clock */
+    uint64_t change;             /* the value of leases.changes that made it */
+    uint64_t quiet_ms; /* loop clock: it is not published again before */
+    bool has_warned;
+};
+
+/* A read that waits until its lease is saved. */
+struct lease_waiter {
+    struct list list;
+    uint64_t change;
+    catalogue_done_fn *done;
+    void *arg;
+};
+
+struct leases {
+    struct leases_config cfg;
+    char path[PATH_MAX + 16];
+    struct map own; /* address_id() -> struct lease */
+
+    uint64_t changes;    /* of `own`, since the start */
+    uint64_t saving;     /* of these, the ones in `text` */
+    uint64_t attempted;  /* of these, the ones whose save has ended */
+    struct list waiters; /* struct lease_waiter */
+    struct work save;
+    struct buf text;   /* belongs to the worker while it saves, as the next */
+    enum err save_err; /* of the latest save */
+
+    struct timer *timer;
+    struct defer defer;
+    size_t calls;      /* of the running pass, to the catalogue and the store */
+    bool is_due;       /* another pass follows the running one */
+    bool is_sweep_due; /* the next pass deletes expired entries */
+    bool is_closing;
+};
+
+/* A clock that is far ahead must not make a lease permanent. */
+static bool is_current(uint64_t read_ms)
+{
+    uint64_t now = clock_wall_ms();
+
+    return read_ms < now + LEASE_MS && now < read_ms + LEASE_MS + RENEW_MS;
+}
+
+static void address_id(const struct disk_address *a, struct hash *out)
+{
+    char text[LINE_SIZE], hash[HASH_TEXT_SIZE] = "";
+    int len;
+
+    if (a->has_hash)
+        hash_format(&a->hash, hash);
+    len = snprintf(text, sizeof text, "%s/%s/%s", a->name, a->version, hash);
+    hash_bytes(text, (size_t)len, out);
+}
+
+static struct lease *find_lease(const struct leases *l,
+                                const struct disk_address *a)
+{
+    struct hash id;
+
+    address_id(a, &id);
+    return map_get(&l->own, &id);
+}
+
+/* NULL: out of memory. */
+static struct lease *add_lease(struct leases *l, const struct disk_address *a,
+                               uint64_t read_ms)
+{
+    struct lease *lease = malloc(sizeof *lease);
+    struct hash id;
+
+    address_id(a, &id);
+    if (lease == NULL || map_set(&l->own, &id, lease) != ERR_OK) {
+        free(lease);
+        return NULL;
+    }
+    *lease = (struct lease){.address = *a, .read_ms = read_ms};
+    return lease;
+}
+
+static void drop_lease(struct leases *l, const struct lease *lease)
+{
+    struct hash id;
+
+    address_id(&lease->address, &id);
+    free(map_remove(&l->own, &id));
+    l->changes++;
+}
+
+/* ---- the file ------------------------------------------------------------ */
+
+static bool parse_line(char *line, struct disk_address *a, uint64_t *read_ms)
+{
+    char *words[5], *end;
+
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if ((words[i] = strsep(&line, " \n")) == NULL)
+            return false;
+    snprintf(a->name, sizeof a->name, "%s", words[0]);
+    snprintf(a->version, sizeof a->version, "%s", words[1]);
+    a->has_hash = strcmp(words[3], "hash") == 0;
+    *read_ms = strtoull(words[4], &end, 10);
+    return image_name_is_valid(words[0]) && image_name_is_valid(words[1]) &&
+           hash_parse(words[2], &a->hash) == ERR_OK && *end == '\0';
+}
+
+static enum err load_leases(struct leases *l)
+{
+    FILE *f = fopen(l->path, "re");
+    char line[LINE_SIZE];
+    enum err e = ERR_OK;
+
+    if (f == NULL)
+        return errno == ENOENT ? ERR_OK : err_from_errno(errno);
+    while (e != ERR_NOMEM && fgets(line, sizeof line, f) != NULL) {
+        struct disk_address a;
+        uint64_t read_ms;
+
+        if (strcmp(line, FILE_HEADER) == 0)
+            continue;
+        if (!parse_line(line, &a, &read_ms))
+            e = ERR_CORRUPT;
+        else if (find_lease(l, &a) == NULL && add_lease(l, &a, read_ms) == NULL)
+            e = ERR_NOMEM;
+    }
+    if (ferror(f))
+        e = ERR_IO;
+    fclose(f);
+    return e;
+}
+
+static enum err format_leases(const struct leases *l, struct buf *out)
+{
+    const struct lease *lease;
+    size_t it = 0;
+    enum err e = buf_printf(out, FILE_HEADER);
+
+    while (e == ERR_OK && (lease = map_next(&l->own, &it, NULL)) != NULL) {
+        const struct disk_address *a = &lease->address;
+        char hash[HASH_TEXT_SIZE];
+
+        hash_format(&a->hash, hash);
+        e = buf_printf(out, "%s %s %s %s %" PRIu64 "\n", a->name, a->version,
+                       hash, a->has_hash ? "hash" : "name", lease->read_ms);
+    }
+    return e;
+}
+
+/* On a worker: a flush can take seconds while the node fetches a disk. */
+static void write_file(struct work *w)
+{
+    struct leases *l = LIST_ENTRY(w, struct leases, save);
+
+    if (l->save_err == ERR_OK)
+        l->save_err = buf_save(&l->text, l->path);
+}
+
+static void start_save(struct leases *l)
+{
+    if (l->saving != l->attempted || l->saving == l->changes)
+        return;
+    l->saving = l->changes;
+    l->save_err = format_leases(l, &l->text);
+    workers_submit(l->cfg.workers, &l->save);
+}
+
+static void finish_save(struct work *w)
+{
+    struct leases *l = LIST_ENTRY(w, struct leases, save);
+
+    if (l->save_err != ERR_OK)
+        log_warn(LOG_IMAGES, "save %s: %s", l->path, err_text(l->save_err));
+    buf_clear(&l->text);
+    l->attempted = l->saving;
+    LIST_FOREACH (it, tmp, &l->waiters) {
+        struct lease_waiter *waiter = LIST_ENTRY(it, struct lease_waiter, list);
+
+        if (waiter->change > l->attempted)
+            continue;
+        list_remove(it);
+        waiter->done(ERR_OK, waiter->arg);
+        free(waiter);
+    }
+    start_save(l);
+}
+
+/* ---- the leases of the cluster ------------------------------------------- */
+
+static const struct catalogue_record *next_entry(const struct leases *l,
+                                                 size_t *it)
+{
+    const struct catalogue_record *r;
+
+    do
+        r = map_next(&l->cfg.catalogue->by_key, it, NULL);
+    while (r != NULL && (r->kind != ENTRY_LEASE || !r->is_read));
+    return r;
+}
+
+bool leases_next_reader(const struct leases *l, const char *name,
+                        const char *version, size_t *it,
+                        struct lease_reader *out)
+{
+    const struct catalogue_record *r;
+
+    while ((r = next_entry(l, it)) != NULL) {
+        if (is_current(r->read_ms) && strcmp(r->image.name, name) == 0 &&
+            strcmp(r->image.version, version) == 0) {
+            *out = (struct lease_reader){r->node, r->image.hash, r->read_ms};
+            return true;
+        }
+    }
+    return false;
+}
+
+static void end_call(enum err e, void *arg)
+{
+    struct leases *l = arg;
+
+    (void)e; /* the next pass tries again */
+    if (--l->calls == 0 && l->is_due)
+        leases_reconcile(l);
+}
+
+static void write_entry(struct leases *l, const char *key, const char *json)
+{
+    l->calls++;
+    catalogue_write(l->cfg.catalogue, key, json, end_call, l);
+}
+
+/* The addresses with and without hash share an entry, which has the later time. Each
+ * write causes another pass, so one that has no effect must not be repeated at once. */
+static void publish_lease(struct leases *l, struct lease *lease)
+{
+    const struct disk_address *a = &lease->address;
+    const struct catalogue_record *r;
+    char key[CATALOGUE_KEY_MAX + 1], json[48];
+    char hash[HASH_TEXT_SIZE], self[NODE_ID_HEX_SIZE];
+    uint64_t now = loop_now_ms(l->cfg.loop);
+    struct hash id;
+
+    if (now < lease->quiet_ms)
+        return;
+    hash_format(&a->hash, hash);
+    node_id_hex(&l->cfg.self, self);
+    snprintf(key, sizeof key, LEASE_KEY "%s/%s/%s/%s/", a->name, a->version,
+             hash, self);
+    hash_bytes(key, strlen(key), &id);
+    r = map_get(&l->cfg.catalogue->by_key, &id);
+    if (r != NULL && r->is_read && is_current(r->read_ms) &&
+        r->read_ms >= lease->read_ms)
+        return;
+    snprintf(json, sizeof json, "{\"read_ms\":%" PRIu64 "}", lease->read_ms);
+    lease->quiet_ms = now + QUIET_MS;
+    write_entry(l, key, json);
+}
+
+static void publish_leases(struct leases *l)
+{
+    const struct catalogue_record *r;
+    struct lease *lease;
+    size_t it = 0;
+
+    /* Deletions come first, because a lease may have the key of an expired one. */
+    while (l->is_sweep_due && (r = next_entry(l, &it)) != NULL)
+        if (node_id_equal(&r->node, &l->cfg.self) && !is_current(r->read_ms))
+            write_entry(l, r->key, NULL);
+    l->is_sweep_due = false;
+    for (it = 0; (lease = map_next(&l->own, &it, NULL)) != NULL;)
+        if (is_current(lease->read_ms))
+            publish_lease(l, lease);
+}
+
+/* ---- protecting removed contents ----------------------------------------- */
+
+/* The set of leased contents that the catalogue lacks. Its values mean nothing. */
+static enum err find_removed(struct leases *l, struct map *out)
+{
+    const struct catalogue_record *r;
+    size_t it = 0;
+    enum err e = ERR_OK;
+
+    while (e == ERR_OK && (r = next_entry(l, &it)) != NULL)
+        if (is_current(r->read_ms) &&
+            catalogue_content(l->cfg.catalogue, r->image.name, r->image.version,
+                              &r->image.hash) == NULL)
+            e = map_set(out, &r->image.hash, l);
+    return e;
+}
+
+/* The store refuses this if the node lacks a part of the content. */
+static void tag_content(struct leases *l, const struct hash *hash)
+{
+    struct store_tag tag = {.hash = *hash};
+    char text[HASH_TEXT_SIZE];
+
+    hash_format(hash, text);
+    snprintf(tag.name, sizeof tag.name, LEASE_TAG "%s", text);
+    l->calls++;
+    store_tag_hold(l->cfg.store, &tag, end_call, l);
+}
+
+static void update_tags(enum err e, const struct store_tag *tags, size_t len,
+                        bool more, void *arg)
+{
+    struct leases *l = arg;
+    struct map untagged;
+    const void *hash;
+    size_t it = 0;
+
+    map_init(&untagged, HASH_SIZE, SIZE_MAX);
+    if (e == ERR_OK)
+        e = find_removed(l, &untagged);
+    for (size_t i = 0; i < len && e == ERR_OK; i++)
+        if (strncmp(tags[i].name, LEASE_TAG, strlen(LEASE_TAG)) == 0 &&
+            map_remove(&untagged, &tags[i].hash) == NULL)
+            store_tag_delete(l->cfg.store, tags[i].name, NULL, NULL);
+    while (map_next(&untagged, &it, &hash) != NULL)
+        tag_content(l, hash);
+    map_clear(&untagged);
+    end_call(e, l);
+}
+
+/* ---- the pass ------------------------------------------------------------ */
+
+static void continue_pass(enum err e, void *arg)
+{
+    struct leases *l = arg;
+
+    if (e != ERR_OK) {
+        end_call(e, l);
+        return;
+    }
+    store_tag_list(l->cfg.store, LEASE_TAG, TAGS_MAX, update_tags, l);
+    publish_leases(l);
+}
+
+static void start_pass(struct defer *d)
+{
+    struct leases *l = LIST_ENTRY(d, struct leases, defer);
+
+    l->is_due = l->calls > 0;
+    if (l->is_due)
+        return;
+    l->calls++;
+    catalogue_sync(l->cfg.catalogue, continue_pass, l);
+}
+
+void leases_reconcile(struct leases *l)
+{
+    if (!l->is_closing)
+        loop_defer(l->cfg.loop, &l->defer);
+}
+
+static void expire_leases(struct timer *t, void *arg)
+{
+    struct leases *l = arg;
+    const struct lease *lease;
+    size_t it = 0;
+
+    /* A lease from the future is kept: the clock may not be set yet. */
+    while ((lease = map_next(&l->own, &it, NULL)) != NULL)
+        if (!is_current(lease->read_ms) && lease->read_ms < clock_wall_ms())
+            drop_lease(l, lease);
+    if (l->saving == l->attempted && l->save_err != ERR_OK)
+        l->changes++;
+    start_save(l);
+    l->is_sweep_due = true;
+    leases_reconcile(l);
+}
+
+/* ---- reads --------------------------------------------------------------- */
+
+static enum err resolve_name(struct leases *l, struct disk_address *a)
+{
+    bool is_version;
+    const struct image *im =
+        catalogue_find(l->cfg.catalogue, a->name, a->version, &is_version);
+
+    if (im == NULL)
+        return ERR_NOT_FOUND;
+    a->hash = im->hash;
+    return is_version ? ERR_OK : ERR_CONFLICT;
+}
+
+/* A client that may read images must not read every file whose hash it knows.
+ * If only another version has the content, `a` becomes the address of that one,
+ * so that clients cannot make leases for arbitrary names. */
+static enum err resolve_hash(struct leases *l, struct disk_address *a)
+{
+    struct catalogue *c = l->cfg.catalogue;
+    struct lease_reader reader;
+    const struct image *im;
+    size_t it = 0;
+
+    if (catalogue_content(c, a->name, a->version, &a->hash) != NULL)
+        return ERR_OK;
+    while (leases_next_reader(l, a->name, a->version, &it, &reader))
+        if (hash_equal(&reader.hash, &a->hash))
+            return ERR_OK;
+    for (it = 0; (im = catalogue_next(c, &it)) != NULL;) {
+        if (hash_equal(&im->hash, &a->hash)) {
+            memcpy(a->name, im->name, sizeof a->name);
+            memcpy(a->version, im->version, sizeof a->version);
+            return ERR_OK;
+        }
+    }
+    return ERR_NOT_FOUND;
+}
+
+static enum err start_lease(struct leases *l, struct disk_address *a,
+                            struct lease **out)
+{
+    enum err e = a->has_hash ? resolve_hash(l, a) : resolve_name(l, a);
+
+    if (e != ERR_OK)
+        return e;
+    *out = find_lease(l, a);
+    if (*out != NULL)
+        return ERR_OK;
+    *out = add_lease(l, a, 0);
+    if (*out == NULL)
+        return ERR_NOMEM;
+    (*out)->change = l->changes + 1;
+    return ERR_OK;
+}
+
+static void warn_if_replaced(struct leases *l, struct lease *lease)
+{
+    const struct disk_address *a = &lease->address;
+    const struct image *im =
+        catalogue_version(l->cfg.catalogue, a->name, a->version);
+
+    if (a->has_hash || lease->has_warned || im == NULL ||
+        hash_equal(&im->hash, &a->hash))
+        return;
+    lease->has_warned = true;
+    log_warn(
+        LOG_IMAGES,
+        "%s:%s has new content, but its address without hash still serves "
+        "the earlier content, which was read in the last day; `firn images "
+        "url` prints the new address",
+        a->name, a->version);
+}
+
+enum err leases_acquire(struct leases *l, struct disk_address *a,
+                        catalogue_done_fn *done, void *arg)
+{
+    uint64_t now = clock_wall_ms();
+    struct lease *lease = find_lease(l, a);
+    struct lease_waiter *waiter;
+    enum err e;
+
+    if (lease != NULL && !is_current(lease->read_ms) && lease->read_ms < now) {
+        drop_lease(l, lease);
+        lease = NULL;
+    }
+    if (lease == NULL && (e = start_lease(l, a, &lease)) != ERR_OK)
+        return e;
+    a->hash = lease->address.hash;
+    warn_if_replaced(l, lease);
+    if (now >= lease->read_ms + RENEW_MS || !is_current(lease->read_ms)) {
+        lease->read_ms = now;
+        l->changes++;
+        start_save(l);
+        leases_reconcile(l);
+    }
+    if (lease->change <= l->attempted) {
+        done(ERR_OK, arg);
+        return ERR_OK;
+    }
+    waiter = malloc(sizeof *waiter);
+    if (waiter == NULL)
+        return ERR_NOMEM;
+    *waiter = (struct lease_waiter){
+        .change = lease->change, .done = done, .arg = arg};
+    list_push_back(&l->waiters, &waiter->list);
+    return ERR_OK;
+}
+
+/* ---- opening, closing ---------------------------------------------------- */
+
+enum err leases_new(const struct leases_config *cfg, struct leases **out)
+{
+    struct leases *l = calloc(1, sizeof *l);
+    enum err e;
+
+    if (l == NULL)
+        return ERR_NOMEM;
+    l->cfg = *cfg;
+    snprintf(l->path, sizeof l->path, "%s/disk-leases", cfg->data_dir);
+    map_init(&l->own, HASH_SIZE, SIZE_MAX);
+    list_init(&l->waiters);
+    buf_init(&l->text, SIZE_MAX);
+    l->save = (struct work){.run = write_file, .done = finish_save};
+    l->defer.fn = start_pass;
+    e = timer_new(cfg->loop, expire_leases, l, &l->timer);
+    if (e == ERR_OK)
+        e = load_leases(l);
+    if (e == ERR_NOMEM) {
+        leases_free(l);
+        return e;
+    }
+    if (e != ERR_OK)
+        log_warn(LOG_IMAGES, "read %s: %s; some leases are lost", l->path,
+                 err_text(e));
+    timer_start_repeat(l->timer, RECONCILE_MS);
+    *out = l;
+    return ERR_OK;
+}
+
+void leases_free(struct leases *l)
+{
+    struct lease *lease;
+    size_t it = 0;
+
+    if (l == NULL)
+        return;
+    l->is_closing = true;
+    timer_free(l->timer);
+    loop_defer_cancel(&l->defer);
+    while (l->calls > 0 || l->saving != l->attempted)
+        loop_run_once(l->cfg.loop, 100);
+    while ((lease = map_next(&l->own, &it, NULL)) != NULL)
+        free(lease);
+    map_clear(&l->own);
+    free(l);
+}
