@@ -37,6 +37,7 @@ _firn()
         images\ ls) kind=images; options=" --os --arch --label --format --url --node --json --quiet --help " ;;
         images\ get) kind=images; options=" --output --force --keep --detach --peer --priority --max-rate --timeout --url --node --json --quiet --help " ;;
         images\ url) kind=images; options=" --url --node --json --quiet --help " ;;
+        images\ overlay) kind=images; options=" --token --url --node --json --quiet --help " ;;
         images\ promote) kind=images; options=" --url --node --json --quiet --help " ;;
         images\ copies) kind=images; options=" --where --spread --url --node --json --quiet --help " ;;
         images\ prefetch) kind=images; options=" --on --all --priority --deadline --url --node --json --quiet --help " ;;
@@ -148,6 +149,7 @@ _firn()
         images\ get:--priority) kind=nothing ;;
         images\ get:--max-rate) kind=nothing ;;
         images\ get:--timeout) kind=nothing ;;
+        images\ overlay:--token) kind=nothing ;;
         images\ copies:--where) kind=nothing ;;
         images\ copies:--spread) kind=nothing ;;
         images\ prefetch:--on) kind=nodes ;;
