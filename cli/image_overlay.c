@@ -45,8 +45,9 @@ struct overlay {
 
 /* ---- the backing file ---------------------------------------------------- */
 
-/* Sends a request with the credentials that qemu will have. They are not this client's,
- * which may allow much more than reading images. */
+/* Opens the disk with the credentials that qemu will have. They are not this client's,
+ * which may allow much more than reading images. The request counts as a read, so the
+ * disk stays for a day even if the VM is not started yet. Its source may be offline. */
 static enum err check_access(struct cli *c, struct overlay *v,
                              const json_t *image, struct errmsg *em)
 {
@@ -65,9 +66,9 @@ static enum err check_access(struct cli *c, struct overlay *v,
              v->token != NULL ? v->token : "");
     snprintf(login->pin, sizeof login->pin, "%s",
              v->is_loopback ? LOGIN_ANY_PIN : http_login(c->http)->pin);
-    image_path(&p, api_str(image, "name"), api_str(image, "version"), "");
+    image_disk_url(&p, "", image, "0.1");
     e = http_send(h,
-                  &(struct http_request){.method = "GET",
+                  &(struct http_request){.method = "HEAD",
                                          .path = path_text(&p),
                                          .stall_s = API_STALL_S},
                   &reply, em);
@@ -265,7 +266,7 @@ enum err cmd_images_overlay(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = check_access(c, &v, image, em);
     if (e == ERR_OK) {
-        image_disk_url(&v.url, v.base, image);
+        image_disk_url(&v.url, v.base, image, NULL);
         e = make_backing(&v, em);
         if (e == ERR_OK)
             e = write_overlay(&v, em);

@@ -472,7 +472,8 @@ enum err image_base_url(struct cli *c, char out[static IMAGE_BASE_SIZE],
     return e;
 }
 
-void image_disk_url(struct path *p, const char *base, const json_t *image)
+void image_disk_url(struct path *p, const char *base, const json_t *image,
+                    const char *timeout)
 {
     path_start(p, base);
     /* A node that does not report readers is older than the parameter `hash`. */
@@ -480,7 +481,7 @@ void image_disk_url(struct path *p, const char *base, const json_t *image)
         path_fixed(p, "/api/v1/blobs/");
         path_segment(p, api_str(image, "hash"));
         path_query(p, "fetch", "peers");
-        path_query(p, "timeout", "600");
+        path_query(p, "timeout", timeout != NULL ? timeout : "600");
         return;
     }
     path_fixed(p, IMAGES_PATH);
@@ -489,6 +490,7 @@ void image_disk_url(struct path *p, const char *base, const json_t *image)
     path_segment(p, api_str(image, "version"));
     path_fixed(p, "/disk");
     path_query(p, "hash", api_str(image, "hash"));
+    path_query(p, "timeout", timeout);
 }
 
 static enum err print_url(struct cli *c, const json_t *image, struct errmsg *em)
@@ -502,7 +504,7 @@ static enum err print_url(struct cli *c, const json_t *image, struct errmsg *em)
 
     if (e != ERR_OK)
         return e;
-    image_disk_url(&p, base, image);
+    image_disk_url(&p, base, image, NULL);
     if (path_text(&p) == NULL) {
         e = ERR_NOMEM;
     } else if (c->json) {

@@ -56,8 +56,10 @@ ERR_RESULT enum err image_base_url(struct cli *c,
                                    struct errmsg *em);
 
 /* The address of the disk of an image from image_find(), for the caller to clear. It
- * contains the hash, so it never serves other bytes. */
-void image_disk_url(struct path *p, const char *base, const json_t *image);
+ * contains the hash, so it never serves other bytes. A read waits `timeout` seconds for
+ * peers; NULL: 600. */
+void image_disk_url(struct path *p, const char *base, const json_t *image,
+                    const char *timeout);
 
 /* Prints a warning if the node has found that the image is an archive, or if the name
  * of its `file` says so. `file` may be "". */

@@ -179,6 +179,17 @@ test('qemu reads every format through an overlay, and writes only to the overlay
     assert.match(await qemuImg(cwd, 'info', 'large.overlay'), /virtual size: 9 TiB/);
   });
 
+test('an overlay can be made while the source is offline, and counts as a read', async (t) => {
+  const [a, b] = await startPair(t);
+  await a.connect(b.peer);
+  await add(a, 'base/1', OLD);
+  await until('b knows the image', async () => (await b.call('GET', `${API}/base/1`)).status === 200);
+  await a.stop();
+  const made = await images(b, ['overlay', 'base:1', join(tempDir(t), 'vm.qcow2')]);
+  assert.equal(made.code, code.ok, made.err);
+  await until('b is a reader', async () => (await b.api('GET', '/images/base/1')).readers.length > 0);
+});
+
 test('an overlay does not replace a file', async (t) => {
   const node = await Firnd.start(t);
   const file = join(tempDir(t), 'vm.qcow2');
