@@ -67,7 +67,8 @@ test('an accessible key of another user is refused and left unchanged', async (t
   try {
     chownSync(key, process.getuid() + 1, process.getgid());
   } catch {
-    return t.skip('needs root');
+    t.skip('needs root');
+    return;
   }
   assert.match((await startInVain(node.dir)).text, /chmod 600/);
   assert.equal(statSync(key).mode & 0o777, 0o660);
