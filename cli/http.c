@@ -623,7 +623,7 @@ static const struct hint {
      "a version or a channel of this image is called so"},
     {"image_refused", ""},
     {"tag_reserved",
-     "Only the node changes tags of the form image:NAME:VERSION. "
+     "Only the node changes the tags image:NAME:VERSION and image-lease:HASH. "
      "`firn images rm` deletes an image."},
     {"last_replica", "`firn images rm` deletes the image."},
     {"transfer_not_found", "`firn transfers` lists the transfers."},

@@ -229,6 +229,7 @@ struct prefetch {
     struct cli *c;
     const json_t *body;
     size_t started, failed;
+    enum err err; /* of the first failure */
 };
 
 /* `machine` NULL: the node of the URL, which does not forward calls to itself. */
@@ -244,7 +245,8 @@ static void prefetch_on(struct prefetch *f, const char *machine,
             term_line(stdout, name);
         return;
     }
-    f->failed++;
+    if (f->failed++ == 0)
+        f->err = e;
     cli_complain_about("prefetch on", name, e, &em);
 }
 
@@ -330,7 +332,7 @@ enum err cmd_images_prefetch(struct cli *c, const struct opts *o,
     if (e == ERR_OK && f.failed > 0) {
         err_set(em, "The transfer did not start on %zu of %zu nodes.", f.failed,
                 f.failed + f.started);
-        e = ERR_UNREACHABLE;
+        e = f.err;
     }
     json_decref(body);
     json_decref(image);

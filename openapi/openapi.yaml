@@ -1089,9 +1089,9 @@ paths:
       tags: [tags]
       summary: Set a tag
       description: |
-        The blob does not have to be on this node yet. Tags of the form `image:NAME:VERSION`
-        keep replicas of images; every operation that sets a tag refuses them with
-        `tag_reserved`.
+        The blob does not have to be on this node yet. The tags `image:NAME:VERSION` and
+        `image-lease:HASH` belong to images; every operation that sets a tag refuses them
+        with `tag_reserved`.
       requestBody:
         required: true
         content:
@@ -1113,7 +1113,9 @@ paths:
       security: [{token: ["blobs:write"]}]
       tags: [tags]
       summary: Remove a tag; the blob stays
-      description: The tag of a replica is refused with `tag_reserved` while its image exists.
+      description: |
+        The tag of a lease is refused with `tag_reserved`, and so is the tag of a replica
+        while its image exists.
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "404": {$ref: "#/components/responses/Problem"}

@@ -132,7 +132,7 @@ bool check_p2p(struct call *c);
 /* A tag's name: 1 to 255 bytes. `pointer` says where it was. */
 bool check_tag(struct call *c, const char *pointer, const char *name);
 
-/* The same for a tag that the client wants to set: those of replicas are refused. In
+/* The same for a tag that the client wants to set: those of images are refused. In
  * tags.c. */
 bool check_new_tag(struct call *c, const char *pointer, const char *name);
 

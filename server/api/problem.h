@@ -77,8 +77,8 @@
       "Name the version, so that a running machine never changes its disk.")   \
     X(TAG_RESERVED, "tag_reserved", 409, false,                                \
       "This tag belongs to an image",                                          \
-      "Tags of the form image:NAME:VERSION keep replicas, and only the node "  \
-      "changes them. Choose another name, or delete the image.")               \
+      "Only the node changes the tags image:NAME:VERSION and "                 \
+      "image-lease:HASH.")                                                     \
     X(LAST_REPLICA, "last_replica", 409, false,                                \
       "This blob is the last replica of an image",                             \
       "Delete the image instead.")                                             \

@@ -1,11 +1,12 @@
-/* Tags: names that keep blobs. Clients can read the tags of replicas (images/copies.h) but
- * not set them. They can delete one only if its image is not in the catalogue, as after the
- * node has left a cluster. */
+/* Tags: names that keep blobs. Clients can read the tags of replicas (images/copies.h) and of
+ * leases (images/leases.h) but not change them. The exception: they can delete the tag of a
+ * replica whose image is not in the catalogue, as after the node has left a cluster. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "images/copies.h"
+#include "images/leases.h"
 #include "server/api/http_json.h"
 #include "server/api/http_reply.h"
 #include "server/api/routes.h"
@@ -124,10 +125,11 @@ bool check_new_tag(struct call *c, const char *pointer, const char *name)
 {
     if (!check_tag(c, pointer, name))
         return false;
-    if (!is_replica_tag(name))
+    if (!is_replica_tag(name) &&
+        strncmp(name, LEASE_TAG, strlen(LEASE_TAG)) != 0)
         return true;
-    reply_problem(c, PROBLEM_TAG_RESERVED,
-                  "The tag %s is reserved for the replica of an image.", name);
+    reply_problem(c, PROBLEM_TAG_RESERVED, "The tag %s is reserved for images.",
+                  name);
     return false;
 }
 
@@ -206,9 +208,10 @@ static void delete_answered(struct call *c)
 
 void handle_tag_delete(struct call *c)
 {
-    job_fn *run = is_replica_tag(c->args[0]) ? delete_replica_run : delete_run;
+    bool is_replica = is_replica_tag(c->args[0]);
 
-    if (make_job(c, run) != NULL)
+    if (make_job(c, is_replica ? delete_replica_run : delete_run) != NULL &&
+        (is_replica || check_new_tag(c, "?name", c->args[0])))
         call_run_any(c, delete_answered);
 }
 

@@ -338,6 +338,13 @@ test('the first line says that all is well, or the worst first', () => {
     at('nas.lan', { ...open, http_listening: ['127.0.0.1:80'] })], [1, 0, 0, 0, 0, 0]);
 });
 
+test('the first line names an image with too few replicas, and leads to the images', () => {
+  const troubles = (line) => troublesOf({ ...well, parts: parseReadyz(line) });
+  assert.deepEqual(troubles('[+]images ok'), []);
+  assert.deepEqual(troubles('[!]images degraded: x:1 has 1 of 2 replicas')
+    .map(({ text, href }) => [text, href]), [['The image x:1 has 1 of 2 replicas.', '#/images']]);
+});
+
 test('what happened is told once, the latest first', () => {
   const hash = (n) => String(n).repeat(64);
   const told = happenings({

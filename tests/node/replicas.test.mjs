@@ -3,8 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { rmSync } from 'node:fs';
 import { describe, test } from 'node:test';
 
 import { code, firn } from './lib/cli.mjs';
@@ -140,7 +139,7 @@ describe('replicas', TOGETHER, () => {
     const [a] = await startNodes(t, 'a');
     const image = await addImage(a, 'x:1');
     const { hash } = await a.addBytes(randomBytes(100));
-    for (const tag of ['image:x:1', 'image:x:2']) {
+    for (const tag of ['image:x:1', 'image:x:2', `image-lease:${hash}`]) {
       for (const [method, path, options] of [
         ['PUT', `/tags/${tag}`, { json: { hash } }],
         ['POST', `/blobs?tag=${tag}`, { body: Buffer.from('other') }],
@@ -162,6 +161,12 @@ describe('replicas', TOGETHER, () => {
 
     await succeed(a, ['tag', 'image:holiday', image.hash]);
     await succeed(a, ['untag', 'image:holiday']);
+
+    const lease = `image-lease:${image.hash}`;
+    await a.api('GET', '/images/x/1/disk');
+    await succeed(a, ['images', 'rm', 'x:1']);
+    await until('the lease has a tag', async () => (await tagsOnDisk(a)).includes(lease));
+    assert.equal((await a.call('DELETE', `/api/v1/tags/${lease}`)).body.code, 'tag_reserved');
   });
 
   test('a shortage shows in the command, status, doctor and metrics', async (t) => {
@@ -216,6 +221,9 @@ describe('replicas', TOGETHER, () => {
     const prefetch = async (...args) =>
       (await succeed(b, ['images', 'prefetch', ...args], { env })).out.trim().split('\n').sort();
 
+    const anonymous = await run(b, ['images', 'prefetch', 'x:1', '--on', 'c']);
+    assert.equal(anonymous.code, code.failed);
+    assert.match(anonymous.err, /firn login/);
     assert.deepEqual(await prefetch('x:1', '--all'), ['a', 'b', 'c']);
     await until('all have it', () => nodes.every((node) => hasFile(node, first)));
     assert.deepEqual(
@@ -251,12 +259,11 @@ describe('replicas', TOGETHER, () => {
       await until('the other node has reported its state', async () =>
         (await succeed(a, ['status', '--all', '-q'])).out.includes(b.id));
       await succeed(a, ['images', 'promote', 'x:1', 'stable']);
-      await succeed(a, ['config', 'set', 'store.scrub_interval=48h']);
-      const hasSetting = () => readFileSync(join(b.dir, 'settings'), 'utf8').includes('48h');
+      await succeed(a, ['config', 'set', 'store.scrub_interval=48h', '--all']);
       await until('the setting has arrived', () => /store.scrub_interval is 48h/.test(b.log));
 
       await succeed(b, ['cluster', 'leave']);
-      await until('the setting has ended', () => !hasSetting());
+      await until('the setting has ended', () => /store.scrub_interval is 720h/.test(b.log));
       assert.equal((await b.call('GET', '/api/v1/images/x/stable')).status, 404);
       assert.ok(await hasReplica(b, kept));
       await succeed(b, ['untag', 'image:y:1']);
