@@ -5,47 +5,32 @@
  * sent, which is earlier: so the command has ended before anybody else gets the lock. A
  * machine that was suspended counts that time too.
  *
- * The command gets SIGKILL when this program is killed. Programs that must be sure compare
- * FIRN_LOCK_REVISION, which rises with each holder. */
-#include <errno.h>
+ * A supervisor process (kv_supervisor.h) enforces these times, also when this program is
+ * killed. Programs that must be sure compare FIRN_LOCK_REVISION, which rises with each
+ * holder. */
 #include <inttypes.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "cli/commands.h"
 #include "cli/kv.h"
+#include "cli/kv_supervisor.h"
 #include "cli/opts.h"
 
 #define TTL_S 15
 #define CALL_MS 2000
-#define POLL_NS 20000000L
+#define POLL_MS 20
 
 struct kv_lock {
     struct cli *c;
     char key[600];
     uint64_t revision;
     uint64_t ttl_ms;
-    uint64_t
-        sure_ms; /* when the last renewal that worked was sent: boot_ms() */
-    pid_t pid;
-    bool has_terminal;
+    uint64_t sure_ms; /* when the last successful renewal was sent */
+    struct supervisor supervisor;
 };
-
-/* Goes on while the machine is suspended. */
-static uint64_t boot_ms(void)
-{
-    struct timespec t;
-
-    clock_gettime(CLOCK_BOOTTIME, &t);
-    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / CLOCK_NS_PER_MS;
-}
 
 /* ---- getting it ---------------------------------------------------------*/
 
@@ -75,9 +60,9 @@ static enum err try_lock(struct kv_lock *l, const char *holder,
                            .is_new = true};
 
     snprintf(ttl, sizeof ttl, "%" PRIu64, l->ttl_ms / 1000);
-    l->sure_ms = boot_ms();
+    l->sure_ms = supervisor_now_ms();
     e = kv_change(l->c, &call, &l->revision, em);
-    if (e != ERR_OK || boot_ms() < l->sure_ms + l->ttl_ms / 2)
+    if (e != ERR_OK || supervisor_now_ms() < l->sure_ms + l->ttl_ms / 2)
         return e;
     give_back(l);
     l->revision = 0;
@@ -87,7 +72,7 @@ static enum err try_lock(struct kv_lock *l, const char *holder,
 static enum err wait_for_change(struct kv_lock *l, uint64_t *since,
                                 uint64_t until_ms, struct errmsg *em)
 {
-    uint64_t now = boot_ms(), left = (until_ms - now) / 1000 + 1;
+    uint64_t now = supervisor_now_ms(), left = (until_ms - now) / 1000 + 1;
     json_t *doc = NULL;
     enum err e;
 
@@ -124,64 +109,36 @@ static enum err get_lock(struct kv_lock *l, uint64_t until_ms,
 
 /* ---- the command --------------------------------------------------------*/
 
-static _Noreturn void become_command(const struct kv_lock *l,
-                                     const struct opts *o)
+static struct supervisor_deadlines lease_deadlines(const struct kv_lock *l)
 {
-    size_t len = opts_args(o) - 1;
-    char **argv = calloc(len + 1, sizeof *argv), number[24];
-    sigset_t none;
-
-    /* If this program is killed, nobody renews the lock. */
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    setpgid(0, 0);
-    if (l->has_terminal)
-        tcsetpgrp(STDIN_FILENO, getpid());
-    signal(SIGTTOU, SIG_DFL);
-    signal(SIGINT, SIG_DFL);
-    signal(SIGTERM, SIG_DFL);
-    signal(SIGHUP, SIG_DFL);
-    signal(SIGPIPE, SIG_DFL);
-    sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
-    snprintf(number, sizeof number, "%" PRIu64, l->revision);
-    setenv("FIRN_LOCK_REVISION", number, 1);
-    for (size_t i = 0; i < len && argv != NULL; i++)
-        argv[i] = (char *)(uintptr_t)opts_arg(o, i + 1);
-    if (argv != NULL && argv[0] != NULL)
-        execvp(argv[0], argv);
-    fprintf(stderr, "firn: %s: %s\n", opts_arg(o, 1), strerror(errno));
-    _exit(errno == ENOENT ? 127 : 126);
+    return (struct supervisor_deadlines){
+        .term_ms = l->sure_ms + l->ttl_ms * 6 / 10,
+        .kill_ms = l->sure_ms + l->ttl_ms * 8 / 10};
 }
 
 static enum err start_command(struct kv_lock *l, const struct opts *o,
                               struct errmsg *em)
 {
-    l->has_terminal = isatty(STDIN_FILENO) != 0;
-    /* A program in the background may not take the terminal back otherwise. */
-    signal(SIGTTOU, SIG_IGN);
-    fflush(NULL);
-    l->pid = fork();
-    if (l->pid == 0)
-        become_command(l, o);
-    if (l->pid < 0) {
-        err_set(em, "start %s: %s", opts_arg(o, 1), strerror(errno));
-        return err_from_errno(errno);
-    }
-    setpgid(l->pid, l->pid);
-    return ERR_OK;
-}
+    size_t len = opts_args(o) - 1;
+    char **argv = calloc(len + 1, sizeof *argv), number[24];
+    enum err e = ERR_NOMEM;
 
-/* Its group, so that what it has started ends as well. */
-static void signal_command(const struct kv_lock *l, int signum)
-{
-    if (kill(-l->pid, signum) != 0)
-        kill(l->pid, signum);
+    snprintf(number, sizeof number, "%" PRIu64, l->revision);
+    if (argv != NULL && setenv("FIRN_LOCK_REVISION", number, 1) == 0) {
+        for (size_t i = 0; i < len; i++)
+            argv[i] = (char *)(uintptr_t)opts_arg(o, i + 1);
+        e = supervisor_start(&l->supervisor, argv, lease_deadlines(l));
+    }
+    free(argv);
+    if (e != ERR_OK)
+        err_set(em, "start %s: %s", opts_arg(o, 1), err_text(e));
+    return e;
 }
 
 /* False: the lock is lost, or may be. */
 static bool renew_lock(struct kv_lock *l, uint64_t end_ms)
 {
-    uint64_t sent = boot_ms(),
+    uint64_t sent = supervisor_now_ms(),
              left = end_ms - sent < CALL_MS ? end_ms - sent : CALL_MS;
     struct kv_call call = {.method = "POST",
                            .key = l->key,
@@ -196,39 +153,37 @@ static bool renew_lock(struct kv_lock *l, uint64_t end_ms)
     return e != ERR_CONFLICT && e != ERR_NOT_FOUND;
 }
 
-/* The exit status of the command, as waitpid() has it. */
+/* Renew the lease until the command has ended. Returns its exit code. */
 static int run_command(struct kv_lock *l)
 {
-    const struct timespec pause = {.tv_nsec = POLL_NS};
-    uint64_t tried_ms = boot_ms();
+    uint64_t tried_ms = supervisor_now_ms();
     bool is_ending = false, is_lost = false;
-    int status;
+    int code;
 
-    while (waitpid(l->pid, &status, WNOHANG) == 0) {
-        uint64_t now = boot_ms(), term_ms = l->sure_ms + l->ttl_ms * 6 / 10,
-                 kill_ms = l->sure_ms + l->ttl_ms * 8 / 10;
+    while (!supervisor_wait(&l->supervisor, POLL_MS, &code)) {
+        uint64_t now = supervisor_now_ms(),
+                 term_ms = lease_deadlines(l).term_ms;
+        struct supervisor_deadlines next;
 
-        if (now >= kill_ms || (is_lost && is_ending)) {
-            signal_command(l, SIGKILL);
-            (void)waitpid(l->pid, &status, 0);
-            return status;
-        }
-        if ((now >= term_ms || interrupt_seen() || is_lost) && !is_ending) {
-            if (!interrupt_seen())
-                cli_note(l->c,
-                         "the lock cannot be renewed: ending the command");
-            signal_command(l, SIGTERM);
-            is_ending = true;
-        } else if (now - tried_ms >= l->ttl_ms / 5 && now < term_ms) {
+        if (!is_lost && now < term_ms && now - tried_ms >= l->ttl_ms / 5) {
             tried_ms = now;
             is_lost = !renew_lock(l, term_ms);
-        } else {
-            nanosleep(&pause, NULL);
+        } else if (is_ending || !interrupt_seen()) {
+            continue;
         }
+        is_ending = interrupt_seen();
+        next = lease_deadlines(l);
+        if (is_ending || is_lost)
+            next.term_ms = 0;
+        if (is_lost)
+            next.kill_ms = 0;
+        supervisor_set_deadlines(&l->supervisor, next);
     }
-    /* Processes that the command left behind end too: the lock is given back. */
-    (void)kill(-l->pid, SIGKILL);
-    return status;
+    if (!is_ending &&
+        (is_lost || supervisor_now_ms() >= lease_deadlines(l).term_ms))
+        cli_note(l->c, "The command was ended because the lock could not be "
+                       "renewed.");
+    return code;
 }
 
 static void give_back(struct kv_lock *l)
@@ -259,7 +214,7 @@ enum err cmd_kv_lock(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     uint64_t ttl_s = TTL_S, timeout_s = UINT64_MAX / 4000;
     struct kv_lock l = {.c = c};
-    int status;
+    int code;
     enum err e;
 
     if (!read_time(o, "ttl", &ttl_s, em) ||
@@ -271,7 +226,7 @@ enum err cmd_kv_lock(struct cli *c, const struct opts *o, struct errmsg *em)
         err_set(em, "the name is too long");
         return ERR_INVALID;
     }
-    e = get_lock(&l, boot_ms() + timeout_s * 1000, em);
+    e = get_lock(&l, supervisor_now_ms() + timeout_s * 1000, em);
     if (e == ERR_OK)
         e = start_command(&l, o, em);
     if (e != ERR_OK) {
@@ -279,10 +234,8 @@ enum err cmd_kv_lock(struct cli *c, const struct opts *o, struct errmsg *em)
             give_back(&l);
         return cli_result(e, em, "kv lock %s", opts_arg(o, 0));
     }
-    status = run_command(&l);
-    if (l.has_terminal)
-        tcsetpgrp(STDIN_FILENO, getpgrp());
+    code = run_command(&l);
     give_back(&l);
     http_free(c->http);
-    exit(WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
+    exit(code);
 }
