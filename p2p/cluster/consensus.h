@@ -69,9 +69,13 @@ void consensus_free(struct consensus *c); /* may be NULL */
 void consensus_accept(struct conn *conn, void *arg);
 
 /* The node belongs to this cluster; NULL: to none. `is_new`: it has made it just now, so
- * nobody else has keys. */
+ * nobody else has keys. The Raft data of a former cluster is moved aside. */
 void consensus_enter(struct consensus *c, const struct hash *cluster,
                      bool is_new);
+
+/* The feature level of the cluster (base/feature_level.h). Set it before consensus_enter(), and
+ * whenever it changes. */
+void consensus_set_level(struct consensus *c, uint32_t level);
 
 /* Before a member leaves or is removed: its vote goes to another one, if it is needed.
  * `done` runs once, after some seconds at the latest.
@@ -81,7 +85,10 @@ typedef void consensus_left_fn(enum err e, void *arg);
 void consensus_leave(struct consensus *c, const struct node_id *id,
                      consensus_left_fn *done, void *arg);
 
-/* The majority of voters is gone for good: go on with what this member has. */
+/* The majority of voters is gone for good: go on with what this member has.
+ *   ERR_NOT_FOUND  this node is in no cluster
+ *   ERR_EXISTS     the cluster has a leader
+ *   ERR_IO         Raft cannot run on this node */
 ERR_RESULT enum err consensus_recover(struct consensus *c, struct errmsg *em);
 
 /* ---- state ----------------------------------------------------------------*/
@@ -103,8 +110,17 @@ struct consensus_beats {
     double sum_s;
 };
 
+#define CONSENSUS_WHY_SIZE 256
+/* Explains ERR_NO_SPACE. */
+#define CONSENSUS_NO_SPACE                                                     \
+    "keys cannot be written, because too many voters have a full disk; free "  \
+    "some space in their data_dir"
+
 struct consensus_info {
     enum consensus_state state;
+    /* What a write would meet now: ERR_OK, ERR_UNREACHABLE, ERR_NO_SPACE or ERR_NOT_FOUND. A
+     * node whose process has failed forwards writes, so this may be ERR_OK there too. */
+    enum err write;
     const char *why; /* "" or a sentence without its full stop; borrowed */
     bool has_leader;
     struct node_id leader;

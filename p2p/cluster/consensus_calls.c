@@ -170,8 +170,16 @@ static void finish_wait(struct consensus_wait *w, enum err e,
 /* Nobody has carried it out in time. */
 static void give_up(struct consensus_wait *w)
 {
-    finish_wait(w, w->was_sent ? ERR_TIMEOUT : ERR_UNREACHABLE,
-                &(struct engine_result){0}, (struct slice){0});
+    enum err e = ERR_UNREACHABLE;
+
+    /* A request that is still unanswered may yet be carried out. */
+    if (w->was_sent || (w->kind == RAFT_ASK_WRITE &&
+                        (w->call.number != 0 || links_ask_was_sent(w->ask))))
+        e = ERR_TIMEOUT;
+    else if (w->kind == RAFT_ASK_WRITE &&
+             consensus_predict_write(w->c) == ERR_NO_SPACE)
+        e = ERR_NO_SPACE;
+    finish_wait(w, e, &(struct engine_result){0}, (struct slice){0});
 }
 
 static void try_later(struct consensus *c)
@@ -188,7 +196,7 @@ static void take_result(struct consensus_wait *w, const struct engine_result *r,
         finish_wait(w, ERR_OK, r, entries);
         break;
     case ENGINE_NO_SPACE:
-        finish_wait(w, ERR_NO_SPACE, r, entries);
+        finish_wait(w, w->was_sent ? ERR_TIMEOUT : ERR_NO_SPACE, r, entries);
         break;
     case ENGINE_LOST:
         w->was_sent = w->kind == RAFT_ASK_WRITE;
@@ -247,7 +255,9 @@ static void try_wait(struct consensus_wait *w)
     }
     if (w->call.number != 0 || w->ask != NULL)
         return;
-    if (w->is_local || (c->frames != NULL && c->state.is_leader))
+    /* A node whose process cannot run has no keys of its own to read. */
+    if ((w->is_local && c->failure == ENGINE_DONE) ||
+        (c->frames != NULL && c->state.is_leader))
         e = call_process(c, &w->call, w->kind, content, !w->is_local);
     else if (leader != NULL && !node_id_equal(leader, &c->cfg.self)) {
         w->asked = *leader;
@@ -377,7 +387,8 @@ static void send_answer(struct consensus *c, struct stream *s,
 {
     struct buf out;
 
-    a->epoch = c->seat.id != 0 ? c->seat.epoch : 0;
+    /* With epoch 0 from a node that is about to begin the log, another would begin one too. */
+    a->epoch = c->seat.id != 0 ? c->seat.epoch : c->begins ? 1 : 0;
     a->id = c->seat.id;
     a->has_leader = c->frames != NULL && c->state.has_leader;
     a->leader = a->has_leader ? c->state.leader : c->cfg.self;
@@ -465,6 +476,13 @@ static bool read_leaving(struct consensus *c, struct cursor *in,
     return true;
 }
 
+static void read_flags(struct cursor *in, struct member_said *m)
+{
+    if (!cursor_u8(in, &m->flags))
+        m->flags = 0;
+    m->flags_ms = clock_mono_ms();
+}
+
 void calls_asked(struct consensus *c, struct stream *s,
                  const struct node_id *from, struct slice request)
 {
@@ -473,7 +491,7 @@ void calls_asked(struct consensus *c, struct stream *s,
     struct node_id left;
     struct cursor in;
     uint64_t id;
-    uint8_t kind;
+    uint8_t kind, flags;
 
     cursor_init(&in, request.ptr, request.len);
     if (m == NULL || !cursor_u8(&in, &kind)) {
@@ -490,6 +508,7 @@ void calls_asked(struct consensus *c, struct stream *s,
         if (cursor_u64le(&in, &id))
             m->id = id;
         m->is_leaving = false;
+        read_flags(&in, m);
         break;
     case RAFT_ASK_LEAVE:
         if (!read_leaving(c, &in, &left)) {
@@ -499,6 +518,8 @@ void calls_asked(struct consensus *c, struct stream *s,
         a.result.has_more = consensus_has_server(c, &left);
         break;
     case RAFT_ASK_LEADER:
+        if (cursor_u64le(&in, &id))
+            read_flags(&in, m);
         break;
     default:
         stream_reset(s, 0);
@@ -506,6 +527,9 @@ void calls_asked(struct consensus *c, struct stream *s,
     }
     if (c->frames == NULL || !c->state.is_leader)
         a.status = ENGINE_NOT_LEADER;
+    flags = consensus_response_flags(c, m);
+    a.entries = (struct slice){&flags, sizeof flags};
+    a.result.revision = c->state.revision;
     send_answer(c, s, &a);
     consensus_look(c);
 }

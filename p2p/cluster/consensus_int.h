@@ -31,6 +31,16 @@ struct engine_call {
                  struct slice entries);
 };
 
+/* A member's condition. The byte follows the requests LEADER and JOIN and their responses, where
+ * nodes of feature level 1 ignore it. Numbers are part of the protocol. */
+enum raft_flag {
+    RAFT_FLAG_FAILED = 1, /* its Raft process cannot run */
+    RAFT_FLAG_UNFIT = 2,  /* it wants to give its vote away */
+    RAFT_FLAG_FULL = 4,   /* it leads, and refuses writes for lack of space */
+    RAFT_FLAG_CAN_BEGIN = 8, /* its process runs, and it knows of no log */
+    RAFT_FLAG_BEGIN = 16     /* in a response: begin the log in my place */
+};
+
 /* What another member said when it was asked for the leader. */
 struct member_said {
     struct node_id node;
@@ -43,6 +53,13 @@ struct member_said {
     struct raft_ask *ask;
     uint64_t asked_ms;
     bool is_leaving;
+    uint64_t revision;  /* of its keys */
+    uint8_t flags;      /* enum raft_flag */
+    uint64_t flags_ms;  /* when they were received */
+    uint8_t sent_flags; /* this member's, in the last request */
+    bool has_appointed; /* its last response had RAFT_FLAG_BEGIN */
+    uint64_t
+        message_ms; /* its last Raft message, or since when one is expected */
 };
 
 struct consensus {
@@ -54,11 +71,23 @@ struct consensus {
     bool is_closing, is_looking;
     struct raft_seat seat;
     bool had_seat; /* there is a file "member" */
-    bool begins;   /* the node has just made its cluster */
-    char why[160];
+    bool begins;   /* the node has just made its cluster, and has no id yet */
+    bool
+        has_former_data; /* the directory must be moved aside before it is used */
+    bool has_heir;       /* `heir` was appointed to begin the log */
+    struct node_id heir;
+    uint32_t level;
+    char why[CONSENSUS_WHY_SIZE]; /* it has no id in Raft */
 
     struct frames *frames; /* NULL: the process does not run */
-    pid_t pid;             /* 0: none */
+    struct frames
+        *ending;      /* to the process of a former cluster, until it ends */
+    pid_t pid;        /* 0: none */
+    bool has_started; /* the process has reported its state */
+    char exit_reason[CONSENSUS_WHY_SIZE]; /* its FRAME_FAILURE */
+    enum engine_exit failure; /* why it cannot run; ENGINE_DONE: it can */
+    char failure_reason[CONSENSUS_WHY_SIZE];
+    uint64_t polled_revision; /* the leader's, while the process cannot run */
     struct backoff restart;
     uint64_t restart_ms;
     uint64_t run;        /* random: tells starts of the process apart */
@@ -105,6 +134,11 @@ struct member_said *consensus_said(struct consensus *c,
                                    const struct node_id *id);
 /* Does Raft have this member in its list? */
 bool consensus_has_server(const struct consensus *c, const struct node_id *id);
+/* The flags for a response to `peer`. This may appoint `peer` to begin the log. */
+uint8_t consensus_response_flags(struct consensus *c,
+                                 const struct member_said *peer);
+/* consensus_info.write */
+enum err consensus_predict_write(const struct consensus *c);
 
 /* ---- the directory of this member (seat.c) --------------------------------*/
 
@@ -113,8 +147,11 @@ ERR_RESULT enum err seat_save(const struct consensus *c);
 bool seat_load(struct consensus *c, const struct hash *cluster);
 /* For a new id. `is_first`: it goes on with the keys that it has. */
 void seat_prepare_dir(const struct consensus *c, bool is_first);
-/* Of another cluster, or of none. */
-void seat_clear_dir(const struct consensus *c);
+/* Is there a log, or a file with keys? */
+bool seat_has_data(const struct consensus *c);
+/* Move the files of a former cluster, if any, into the subdirectory "former.1". The process must
+ * not run. Errors: those of mkdir() and rename(); another call continues the work. */
+ERR_RESULT enum err seat_move_aside(const struct consensus *c);
 
 /* ---- calls of this node, and of others (consensus_calls.c) ----------------*/
 
@@ -164,6 +201,8 @@ ERR_RESULT enum err links_ask(struct consensus *c, const struct node_id *to,
                               void *arg, struct raft_ask **out);
 /* `answered` will not run. */
 void links_ask_cancel(struct raft_ask *a);
+/* May the request have reached the member? `a` may be NULL. */
+bool links_ask_was_sent(const struct raft_ask *a);
 /* Close all. */
 void links_close(struct consensus *c);
 void links_tick(struct consensus *c);

@@ -6,6 +6,7 @@
 #include <raft.h>
 #include <raft/uv.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,6 +25,8 @@
 #define SEGMENT_BYTES (4u << 20) /* files of the log; three are always there */
 #define UNSENT_MAX (64u << 20) /* then messages are dropped, as by a network */
 #define QUIET_MS 1000
+#define LEADER_SILENT_MS (3 * QUIET_MS)
+#define DISK_RETRY_MS 500
 #define LOCK_TRIES 50
 #define LOCK_PAUSE_US 100000
 
@@ -32,7 +35,7 @@ struct slice engine_bytes(const void *at, size_t len)
     return (struct slice){at, len};
 }
 
-static struct engine *engine_of(struct raft_io *io)
+struct engine *engine_of(struct raft_io *io)
 {
     return ((struct raft *)io->data)->data;
 }
@@ -68,6 +71,23 @@ static void send_state(struct engine *en, const struct engine_state *s)
     free(servers);
 }
 
+/* libraft forgets a leader only in an election, and a member without a vote begins none. */
+static bool is_leader_alive(const struct engine *en, raft_id leader)
+{
+    return leader == en->raft.id ||
+           loop_now_ms(en->loop) - en->leader_seen_ms < LEADER_SILENT_MS;
+}
+
+/* A log without snapshots grows for ever. It is kept only while the cluster needs its vote. */
+static bool has_lost_vote(struct raft *r)
+{
+    for (unsigned i = 0; i < r->configuration.n; i++)
+        if (r->configuration.servers[i].id == r->id &&
+            r->configuration.servers[i].role == RAFT_VOTER)
+            return false;
+    return r->configuration_uncommitted_index == 0;
+}
+
 void engine_look(struct engine *en)
 {
     struct raft *r = &en->raft;
@@ -77,17 +97,21 @@ void engine_look(struct engine *en)
 
     if (!en->is_started)
         return;
+    if (s.lacks_snapshots && has_lost_vote(r))
+        engine_fail(en, ENGINE_INCAPABLE, ENGINE_NO_SNAPSHOTS);
     raft_leader(r, &leader, &address);
     s.term = r->current_term;
     s.is_whole = en->old == NULL;
     s.is_leader = raft_state(r) == RAFT_LEADER && leader == r->id;
-    s.has_leader = leader != 0 && node_id_reread(address, &s.leader);
+    s.has_leader = leader != 0 && is_leader_alive(en, leader) &&
+                   node_id_reread(address, &s.leader);
+    s.is_full = s.is_leader && en->is_full;
     s.changes = r->configuration_committed_index +
                 (r->configuration_uncommitted_index << 32);
     if (s.is_leader && !en->told.is_leader)
         engine_lead(en);
     if (s.term == en->told.term && s.is_whole == en->told.is_whole &&
-        s.is_leader == en->told.is_leader &&
+        s.is_leader == en->told.is_leader && s.is_full == en->told.is_full &&
         s.has_leader == en->told.has_leader && s.changes == en->told.changes &&
         (!s.has_leader || node_id_equal(&s.leader, &en->told.leader)))
         return;
@@ -99,11 +123,23 @@ void engine_look(struct engine *en)
 void engine_send(struct engine *en, enum frame_type type, struct slice head,
                  struct slice content)
 {
-    if (frames_send(en->frames, type, head, content) == ERR_OK)
-        return;
     /* The node would wait for ever. It starts another process. */
-    log_error(LOG_CLUSTER, "the process of Raft is out of memory");
-    engine_end(en, ENGINE_FAILED);
+    if (frames_send(en->frames, type, head, content) != ERR_OK)
+        engine_fail(en, ENGINE_FAILED, ENGINE_NO_MEMORY);
+}
+
+void engine_fail(struct engine *en, enum engine_exit code, const char *fmt, ...)
+{
+    char text[ERRMSG_MAX];
+    va_list args;
+
+    va_start(args, fmt);
+    vsnprintf(text, sizeof text, fmt, args);
+    va_end(args);
+    (void)!frames_send(en->frames, FRAME_FAILURE,
+                       engine_bytes(text, strlen(text)), (struct slice){0});
+    (void)frames_flush(en->frames);
+    _exit((int)code);
 }
 
 static void on_log(enum log_level level, const char *subject,
@@ -161,6 +197,8 @@ static int on_send(struct raft_io *io, struct raft_io_send *req,
     /* libraft sends a snapshot again and again while the first is on its way. */
     if (is_snapshot && map_get(&en->snapshots, &to.id) != NULL)
         return RAFT_BUSY;
+    if (is_snapshot && !engine_may_send_snapshot(en, &m->install_snapshot.data))
+        return RAFT_CORRUPT;
     en->message.len = 0;
     if (!is_needless(en, m) && frames_unsent(en->frames) < UNSENT_MAX &&
         node_id_reread(m->server_address, &to.node) &&
@@ -189,13 +227,19 @@ static void on_receive(struct engine *en, struct slice content)
     /* libraft crashes when a snapshot comes while it makes one itself. The leader sends
      * it again. */
     if (m.type == RAFT_INSTALL_SNAPSHOT &&
-        (en->raft.legacy.snapshot_taking || en->raft.legacy.snapshot_install)) {
+        (en->raft.legacy.snapshot_taking || en->raft.legacy.snapshot_install ||
+         !engine_may_store_snapshot(en, &m.install_snapshot.data,
+                                    &from.node))) {
         raft_clear_message(&m);
         return;
     }
     node_id_hex(&from.node, address);
     m.server_id = from.id;
     m.server_address = address;
+    if (m.type == RAFT_APPEND_ENTRIES_RESULT)
+        engine_note_capacity(en, &m);
+    if (m.type == RAFT_APPEND_ENTRIES || m.type == RAFT_INSTALL_SNAPSHOT)
+        en->leader_seen_ms = loop_now_ms(en->loop);
     en->receive(&en->io, &m);
     engine_look(en);
 }
@@ -262,40 +306,6 @@ static int on_apply(struct raft_fsm *fsm, const struct raft_buffer *buf,
     return 0;
 }
 
-/* Its index comes first: libraft does not tell it when a snapshot is restored. */
-static int on_snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs,
-                       unsigned *len)
-{
-    struct engine *en = fsm->data;
-    struct buf out;
-
-    buf_init(&out, RAFT_MESSAGE_MAX);
-    *bufs = raft_malloc(sizeof **bufs);
-    if (*bufs == NULL || engine_save(en, &out) != ERR_OK) {
-        buf_clear(&out);
-        raft_free(*bufs);
-        return RAFT_NOMEM;
-    }
-    **bufs = (struct raft_buffer){.base = out.ptr, .len = out.len};
-    *len = 1;
-    return 0;
-}
-
-static int on_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
-{
-    struct engine *en = fsm->data;
-    enum err e = engine_restore(en, engine_bytes(buf->base, buf->len));
-
-    if (e == ERR_NOMEM)
-        return RAFT_NOMEM;
-    if (e != ERR_OK) {
-        log_error(LOG_CLUSTER, "a snapshot cannot be read: %s", err_text(e));
-        return RAFT_CORRUPT;
-    }
-    raft_free(buf->base);
-    return 0;
-}
-
 /* ---- start ----------------------------------------------------------------*/
 
 static enum err lock_dir(struct engine *en)
@@ -340,16 +350,14 @@ static int start_raft(struct engine *en)
                                                .listen = transport_listen,
                                                .connect = transport_connect,
                                                .close = transport_close};
-    en->fsm = (struct raft_fsm){.version = 1,
-                                .data = en,
-                                .apply = on_apply,
-                                .snapshot = on_snapshot,
-                                .restore = on_restore};
+    en->fsm = (struct raft_fsm){.version = 1, .data = en, .apply = on_apply};
     node_id_hex(&en->cfg.node, address);
     rc = raft_uv_init(&en->io, loop_uv(en->loop), en->cfg.dir, &en->transport);
     if (rc != 0)
         return rc;
     raft_uv_set_segment_size(&en->io, SEGMENT_BYTES);
+    raft_uv_set_disk_retry(&en->io, DISK_RETRY_MS);
+    engine_guard_snapshots(en);
     en->start = en->io.start;
     en->io.start = on_start;
     en->io.send = on_send;
@@ -360,11 +368,10 @@ static int start_raft(struct engine *en)
     raft_set_election_timeout(r, (unsigned)en->cfg.election_ms);
     raft_set_heartbeat_timeout(r, (unsigned)en->cfg.heartbeat_ms);
     raft_set_install_snapshot_timeout(r, SNAPSHOT_MS);
-    raft_set_snapshot_threshold(r, LOG_ENTRIES);
-    raft_set_snapshot_trailing(r, LOG_ENTRIES);
+    engine_limit_log(en, LOG_ENTRIES);
     raft_set_max_inflight_entries(r, RAFT_MAX_ENTRIES / 4);
     raft_set_pre_vote(r, true);
-    /* A full disk is noticed by what waits for it. */
+    /* libraft's limit would also refuse reads; see engine_check_space(). */
     raft_set_capacity_threshold(r, 0);
     if (en->cfg.is_first)
         rc = begin_log(en, address);
@@ -387,26 +394,19 @@ static void on_open(struct engine *en, struct slice content)
     e = lock_dir(en);
     if (e == ERR_OK)
         e = engine_load(en);
-    if (e != ERR_OK) {
-        log_error(LOG_CLUSTER, "open %s: %s", en->cfg.dir, err_text(e));
-        engine_end(en, e == ERR_BUSY ? ENGINE_LOCKED : ENGINE_FAILED);
-        return;
-    }
+    if (e != ERR_OK)
+        engine_fail(en, e == ERR_NO_SPACE ? ENGINE_DISK_FULL : ENGINE_FAILED,
+                    "Raft cannot open %s: %s", en->cfg.dir, err_text(e));
+    engine_probe_disk(en);
     rc = start_raft(en);
-    if (rc != 0) {
-        log_error(LOG_CLUSTER, "start Raft in %s: %s: %s", en->cfg.dir,
-                  raft_strerror(rc), en->raft.errmsg);
-        engine_end(en, rc == RAFT_CORRUPT ? ENGINE_LOST_LOG : ENGINE_FAILED);
-        return;
-    }
-    if (!has_whole_log(en)) {
-        log_error(LOG_CLUSTER,
-                  "the log of Raft ends at %llu, but the node had carried out "
-                  "%" PRIu64 " entries: it begins again with a new id",
-                  raft_last_index(&en->raft), en->applied);
-        engine_end(en, ENGINE_LOST_LOG);
-        return;
-    }
+    if (rc != 0)
+        engine_fail_start(en, rc);
+    if (!has_whole_log(en))
+        engine_fail(en, ENGINE_LOST_LOG,
+                    "its Raft log is damaged: the log ends at entry %llu, but "
+                    "%" PRIu64 " entries were applied",
+                    raft_last_index(&en->raft), en->applied);
+    en->had_space_ms = loop_now_ms(en->loop);
     en->is_started = true;
     en->told.last_index = raft_last_index(&en->raft);
     en->told.changes = UINT64_MAX;
@@ -480,7 +480,7 @@ static void on_member(struct engine *en, uint64_t number, struct slice content)
 
 /* ---- end ------------------------------------------------------------------*/
 
-void engine_end(struct engine *en, enum engine_exit code)
+static void engine_end(struct engine *en, enum engine_exit code)
 {
     if (en->is_ending)
         return;
@@ -528,6 +528,8 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
         engine_read(en, number, rest);
     else if (type == FRAME_MEMBER)
         on_member(en, number, rest);
+    else if (type == FRAME_LEVEL)
+        memcpy(&en->cfg.level, content.ptr, sizeof en->cfg.level);
     else if (type == FRAME_CLOSE)
         on_close(en);
 }

@@ -39,12 +39,14 @@
     X(5, READ)    /* number, struct engine_read */                             \
     X(6, MEMBER)  /* number, struct engine_member */                           \
     X(7, CLOSE)   /* save all and end */                                       \
+    X(8, LEVEL)   /* uint32_t: the cluster's feature level has risen */        \
     /* from the process */                                                     \
-    X(20, SEND)   /* id, node, message */                                      \
-    X(21, RESULT) /* number, enum engine_status, and what belongs to it */     \
-    X(22, STATE)  /* struct engine_state */                                    \
-    X(23, CHANGE) /* one change of a key */                                    \
-    X(24, LOG)    /* level, text */
+    X(20, SEND)    /* id, node, message */                                     \
+    X(21, RESULT)  /* number, enum engine_status, and what belongs to it */    \
+    X(22, STATE)   /* struct engine_state */                                   \
+    X(23, CHANGE)  /* one change of a key */                                   \
+    X(24, LOG)     /* level, text */                                           \
+    X(25, FAILURE) /* why the process ends, as text: the last frame */
 
 enum frame_type {
 #define FRAME_ENUM(number, name) FRAME_##name = (number),
@@ -61,6 +63,7 @@ struct engine_open {
      * engine_state.is_whole was true. */
     bool is_first;
     uint64_t election_ms, heartbeat_ms;
+    uint32_t level; /* base/feature_level.h */
 };
 
 /* FRAME_STATE: whenever something in it has changed. `servers` follow. */
@@ -70,7 +73,9 @@ struct engine_state {
     uint64_t revision;   /* of the keys */
     bool is_whole;       /* no keys of another log are missing */
     bool is_leader;
-    bool has_leader;
+    bool has_leader;      /* and it has sent something lately */
+    bool is_full;         /* of a leader: writes get ENGINE_NO_SPACE */
+    bool lacks_snapshots; /* the process runs only until it has no vote */
     struct node_id leader;
     uint64_t changes; /* of the list of servers; it is the same while this is */
     size_t servers_len;
@@ -138,9 +143,17 @@ enum engine_exit {
     ENGINE_FAILED = 1,
     ENGINE_LOST_LOG =
         3, /* the log has no end, or none at all: begin with a new id */
-    ENGINE_LOCKED = 4 /* another process has the directory */
+    ENGINE_DISK_FULL = 5,
+    ENGINE_UNSUPPORTED =
+        6,               /* the system lacks something, perhaps temporarily */
+    ENGINE_INCAPABLE = 7 /* another start would end in the same way */
 };
 enum engine_exit engine_run(int fd);
+
+/* Explains engine_state.lacks_snapshots. */
+#define ENGINE_NO_SNAPSHOTS                                                    \
+    "Raft cannot write snapshots, because the file system of data_dir lacks "  \
+    "O_TMPFILE or /proc is not mounted; move data_dir to ext4, XFS or Btrfs"
 
 /* `PROGRAM ENGINE_FLAG DESCRIPTOR` is to call it. */
 #define ENGINE_FLAG "--raft-process"

@@ -1,4 +1,4 @@
-/* Inside of engine.h: for engine.c and engine_keys.c.
+/* Inside of engine.h: for the files engine*.c.
  *
  * Thread: the loop of the process. */
 #pragma once
@@ -17,6 +17,14 @@ struct loop;
 struct timer;
 
 #define ENGINE_TIMER_MS 100
+#define ENGINE_NO_MEMORY "the Raft process is out of memory"
+
+/* The preallocated part of a server's log that is still unused, as the server reported it. */
+struct engine_capacity {
+    uint64_t id;
+    unsigned kib;
+    uint64_t received_ms;
+};
 
 struct engine {
     struct engine_open cfg;
@@ -35,6 +43,11 @@ struct engine {
     /* Functions of libraft whose place others have taken. */
     int (*start)(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick,
                  raft_io_recv_cb receive);
+    int (*load)(struct raft_io *io, raft_term *term, raft_id *voted_for,
+                struct raft_snapshot **snapshot, raft_index *begin,
+                struct raft_entry **entries, size_t *len);
+    int (*snapshot_get)(struct raft_io *io, struct raft_io_snapshot_get *req,
+                        raft_io_snapshot_get_cb done);
     raft_io_tick_cb tick;
     raft_io_recv_cb receive;
     struct buf message;   /* being sent */
@@ -44,6 +57,16 @@ struct engine {
     uint64_t change_number;
     bool is_changing;
     struct raft_transfer transfer;
+    uint64_t leader_seen_ms; /* its last message */
+
+    unsigned log_max;          /* entries between two snapshots */
+    bool wants_snapshot;       /* the one on disk is damaged or has no hash */
+    bool is_snapshot_replaced; /* the one being loaded is not needed */
+
+    /* By place in the list of servers. */
+    struct engine_capacity capacities[RAFT_MAX_SERVERS];
+    uint64_t had_space_ms; /* when a majority last had space */
+    bool is_full;
 
     struct kv *kv;
     uint64_t applied;  /* index of the last entry in `kv` */
@@ -71,6 +94,7 @@ struct engine {
     bool is_dumping;
 };
 
+struct engine *engine_of(struct raft_io *io);
 struct slice engine_bytes(const void *at, size_t len);
 void engine_send(struct engine *en, enum frame_type type, struct slice head,
                  struct slice content);
@@ -78,7 +102,36 @@ void engine_reply(struct engine *en, uint64_t number,
                   enum engine_status status);
 /* Has something changed that the node has to know? */
 void engine_look(struct engine *en);
-void engine_end(struct engine *en, enum engine_exit code);
+/* Report the reason to the node and exit at once, so that libraft acknowledges and applies
+ * nothing more. */
+_Noreturn void engine_fail(struct engine *en, enum engine_exit code,
+                           const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* ---- the disk (engine_disk.c) ---------------------------------------------*/
+
+/* Before libraft starts. May call engine_fail(). */
+void engine_probe_disk(struct engine *en);
+/* engine_fail() for an error code of libraft's start. */
+_Noreturn void engine_fail_start(struct engine *en, int rc);
+/* `m` is the result of an AppendEntries. */
+void engine_note_capacity(struct engine *en, const struct raft_message *m);
+/* Can most voters store a write? ENGINE_BUSY: not at this moment. Updates `is_full`. */
+enum engine_status engine_check_space(struct engine *en);
+
+/* ---- snapshots (engine_snapshots.c) ---------------------------------------*/
+
+/* Set the snapshot functions of `fsm` and `io`, before raft_init(). */
+void engine_guard_snapshots(struct engine *en);
+/* Take a snapshot after so many entries, and keep as many behind it. */
+void engine_limit_log(struct engine *en, unsigned entries);
+/* False: a new snapshot will replace this one. */
+bool engine_may_send_snapshot(struct engine *en,
+                              const struct raft_buffer *data);
+/* False: it must be dropped. */
+bool engine_may_store_snapshot(const struct engine *en,
+                               const struct raft_buffer *data,
+                               const struct node_id *sender);
 
 /* ---- keys (engine_keys.c) -------------------------------------------------*/
 
@@ -86,6 +139,8 @@ void engine_end(struct engine *en, enum engine_exit code);
 void engine_apply(struct engine *en, uint64_t index, struct slice command);
 void engine_write(struct engine *en, uint64_t number, struct slice command);
 void engine_read(struct engine *en, uint64_t number, struct slice content);
+/* Append an entry without a command, unless one is waiting to be committed. */
+void engine_barrier(struct engine *en);
 /* This member leads now. */
 void engine_lead(struct engine *en);
 void engine_on_timer(struct timer *t, void *arg);

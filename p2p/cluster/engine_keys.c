@@ -1,11 +1,13 @@
 /* The keys in the process of Raft: writes, reads, keys with a time to live, and the file
  * "state". */
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "cluster/engine_int.h"
@@ -76,11 +78,8 @@ static void add_lease(struct engine *en, const struct kv_entry *e)
 {
     struct engine_lease *l = calloc(1, sizeof *l + e->key.len);
 
-    if (l == NULL || map_set(&en->by_revision, &e->revision, l) != ERR_OK) {
-        free(l);
-        engine_end(en, ENGINE_FAILED);
-        return;
-    }
+    if (l == NULL || map_set(&en->by_revision, &e->revision, l) != ERR_OK)
+        engine_fail(en, ENGINE_FAILED, ENGINE_NO_MEMORY);
     l->revision = e->revision;
     l->since_ms = clock_mono_ms();
     l->ttl_ms = e->ttl_ms;
@@ -162,11 +161,21 @@ static enum engine_status append(struct engine *en, uint64_t number,
 
 void engine_write(struct engine *en, uint64_t number, struct slice command)
 {
+    struct engine_result invalid = {.number = number,
+                                    .write.status = KV_INVALID};
     enum engine_status status = ENGINE_NOT_LEADER;
+    struct kv_command c;
 
+    /* In the log it would stop every member: see engine_apply(). */
+    if (kv_read_command(command.ptr, command.len, &c) != ERR_OK) {
+        reply(en, &invalid, (struct slice){0});
+        return;
+    }
     if (en->old != NULL)
         status = ENGINE_BUSY;
     else if (en->is_started && raft_state(&en->raft) == RAFT_LEADER)
+        status = engine_check_space(en);
+    if (status == ENGINE_OK)
         status = append(en, number, command);
     if (status != ENGINE_OK)
         engine_reply(en, number, status);
@@ -233,8 +242,7 @@ static void limit_log(struct engine *en, size_t len)
     max = max > LOG_ENTRIES_MAX   ? LOG_ENTRIES_MAX
           : max < LOG_ENTRIES_MIN ? LOG_ENTRIES_MIN
                                   : max;
-    raft_set_snapshot_threshold(&en->raft, (unsigned)max);
-    raft_set_snapshot_trailing(&en->raft, (unsigned)max);
+    engine_limit_log(en, (unsigned)max);
     en->log_bytes /= 2;
     en->log_entries /= 2;
 }
@@ -270,23 +278,28 @@ void engine_apply(struct engine *en, uint64_t index, struct slice command)
 {
     struct engine_write *w = map_get(&en->writes, &index);
     struct kv_result result;
-    struct kv_command c;
+    struct kv_command c = {0};
 
     limit_log(en, command.len);
     /* The file "state" or a snapshot has it already. */
     if (index <= en->applied)
         return;
+    /* A leader of the base level appends whatever a member sends, and its peers skip what they
+     * cannot read. A later leader checks, so the command comes from a newer version, and
+     * skipping it would leave this member with other keys than the rest. */
+    if (kv_read_command(command.ptr, command.len, &c) != ERR_OK &&
+        en->cfg.level > FEATURE_LEVEL_BASE)
+        engine_fail(en, ENGINE_INCAPABLE,
+                    "entry %" PRIu64 " of the Raft log has a command that this "
+                    "version of Firn does not know; upgrade this node",
+                    index);
     if (kv_apply(en->kv, command.ptr, command.len, on_changed, en, &result) !=
-        ERR_OK) {
-        log_error(LOG_CLUSTER, "no memory for the keys of the cluster");
-        engine_end(en, ENGINE_FAILED);
-        return;
-    }
+        ERR_OK)
+        engine_fail(en, ENGINE_FAILED, ENGINE_NO_MEMORY);
     en->applied = index;
     if (w != NULL)
         w->result = result;
-    if (result.status != KV_DONE ||
-        kv_read_command(command.ptr, command.len, &c) != ERR_OK)
+    if (result.status != KV_DONE)
         return;
     if (c.kind == KV_RENEW)
         renew_lease(en, c.key);
@@ -401,6 +414,12 @@ static void start_barrier(struct engine *en)
         on_barrier(&en->barrier, RAFT_NOTLEADER);
 }
 
+void engine_barrier(struct engine *en)
+{
+    if (!en->has_barrier)
+        start_barrier(en);
+}
+
 void engine_read(struct engine *en, uint64_t number, struct slice content)
 {
     struct engine_wait *w;
@@ -425,14 +444,13 @@ void engine_read(struct engine *en, uint64_t number, struct slice content)
     memcpy(w->content, content.ptr, content.len);
     list_push_back(&en->reads, &w->node);
     en->reads_len++;
-    if (!en->has_barrier)
-        start_barrier(en);
+    engine_barrier(en);
 }
 
 /* ---- the whole state ------------------------------------------------------
  *
- * A snapshot of libraft is the index of the last entry, and what kv_save() makes. The file
- * "state" has a hash before it, because nothing else would tell that it is damaged. */
+ * The index of the last command, and what kv_save() makes. A snapshot has a hash after these
+ * bytes (snapshot.h); the file "state" has one before them. */
 
 enum err engine_save(const struct engine *en, struct buf *out)
 {
@@ -619,6 +637,10 @@ void engine_on_timer(struct timer *t, void *arg)
         return;
     if (raft_state(&en->raft) == RAFT_LEADER)
         end_leases(en, now);
+    (void)engine_check_space(en);
+    /* libraft takes a snapshot only after a new entry. */
+    if (en->wants_snapshot && !en->raft.legacy.snapshot_taking)
+        engine_barrier(en);
     if (now - en->dumped_ms >= DUMP_PAUSE_MS && prepare_dump(en)) {
         en->is_dumping = true;
         en->dump.run = write_dump;

@@ -514,7 +514,7 @@ static enum err read_state(struct kv *kv, struct cursor *in)
         e = restore_item(kv, in);
     for (uint64_t i = 0; i < v[2] && e == ERR_OK; i++)
         e = restore_session(kv, in);
-    return e;
+    return e == ERR_OK && cursor_left(in) > 0 ? ERR_CORRUPT : e;
 }
 
 static void clear(struct kv *kv)

@@ -137,6 +137,11 @@ void links_ask_cancel(struct raft_ask *a)
     free(a);
 }
 
+bool links_ask_was_sent(const struct raft_ask *a)
+{
+    return a != NULL && a->stream != NULL;
+}
+
 static void fail_asks(struct raft_link *l, enum err e)
 {
     LIST_FOREACH (it, tmp, &l->asks)
@@ -263,11 +268,14 @@ static void deliver(struct raft_in *in, struct slice message)
 {
     struct consensus *c = in->c;
     struct raft_link *l = get_link(c, conn_peer(in->conn));
+    struct member_said *m = map_get(&c->said, conn_peer(in->conn));
     uint8_t head[sizeof(uint64_t) + NODE_ID_LEN];
 
     if (l == NULL || c->frames == NULL || !in->is_for_us ||
         frames_unsent(c->frames) > RAFT_MESSAGE_MAX)
         return;
+    if (m != NULL)
+        m->message_ms = loop_now_ms(c->cfg.loop);
     note_confirmed(l, message);
     note_answered(l, message);
     memcpy(head, &in->from, sizeof in->from);

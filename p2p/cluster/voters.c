@@ -46,7 +46,8 @@ static bool is_fit(const struct voters *v, const struct engine_server *s)
 {
     const struct voter_view *m = find_member(v, &s->node);
 
-    return m != NULL && !m->is_leaving && m->gone_ms < v->cfg->replace_after_ms;
+    return m != NULL && !m->is_leaving && !m->is_unfit &&
+           m->gone_ms < v->cfg->replace_after_ms;
 }
 
 /* An odd number that the cluster can fill. */
@@ -172,7 +173,7 @@ static const struct engine_server *worst_voter(const struct voters *v)
         if (s->role != ENGINE_VOTES || is_self(v, s) || m == NULL ||
             !can_spare(v, s))
             continue;
-        ms = m->is_leaving ? UINT64_MAX : m->gone_ms;
+        ms = m->is_leaving || m->is_unfit ? UINT64_MAX : m->gone_ms;
         if (worst == NULL || ms > worst_ms) {
             worst = s;
             worst_ms = ms;
@@ -217,6 +218,8 @@ static bool balance_voters(const struct voters *v, struct engine_member *out)
         return set_role(s, ENGINE_VOTES, out);
     if (is_leaving(v, v->self))
         return hand_over(v, out);
+    if (find_member(v, v->self)->is_unfit && hand_over(v, out))
+        return true;
     s = len > wanted && fit >= wanted ? worst_voter(v) : NULL;
     return s != NULL && set_role(s, ENGINE_FOLLOWS, out);
 }

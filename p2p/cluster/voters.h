@@ -21,9 +21,10 @@
 struct voter_view {
     struct node_id node;
     uint64_t id;      /* in Raft, as it says; 0: it has not said */
-    uint64_t gone_ms; /* 0: it is connected */
+    uint64_t gone_ms; /* 0: it is connected, and its Raft process responds */
     uint32_t site;    /* equal for machines at one site; 0: unknown */
     bool is_leaving;
+    bool is_unfit; /* it takes part, but votes only while no other member can */
 };
 
 struct voters_config {

@@ -166,7 +166,7 @@ struct cluster_view_job {
     size_t codes_len;
     struct consensus_info keys;
     struct engine_server *voters; /* of them; the rest follows */
-    char why[160];
+    char why[CONSENSUS_WHY_SIZE];
 };
 
 static bool is_connected(const struct node *n, const struct node_id *id)

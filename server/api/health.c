@@ -488,7 +488,7 @@ static void report_keys(struct health_report *r, const struct stats_job *s)
 {
     const char *why = s->keys_missing.text;
 
-    if (s->keys.state == CONSENSUS_READY)
+    if (s->keys.write == ERR_OK && why[0] == '\0')
         report_add(r, "keys", NULL);
     else if (s->keys.state != CONSENSUS_NONE)
         report_degraded(r, "keys",

@@ -47,6 +47,10 @@ void kv_describe_missing(const struct ops *ops, struct errmsg *em)
     struct consensus_info info;
 
     consensus_get_info(c, &info);
+    if (info.write == ERR_NO_SPACE && info.has_leader) {
+        err_set(em, CONSENSUS_NO_SPACE);
+        return;
+    }
     if (info.state == CONSENSUS_WAITING || info.state == CONSENSUS_FAILED) {
         err_set(em, "%s", info.why);
         return;
@@ -122,6 +126,9 @@ void reply_kv_err(struct call *c, const struct http_job *job)
         break;
     case ERR_TIMEOUT:
         reply_problem(c, PROBLEM_KV_UNKNOWN, "%s", job->em.text);
+        break;
+    case ERR_NO_SPACE:
+        reply_problem(c, PROBLEM_NO_SPACE, CONSENSUS_NO_SPACE);
         break;
     case ERR_LIMIT:
         reply_problem(c, PROBLEM_TOO_BUSY, "%s",

@@ -637,7 +637,7 @@ static void metrics_keys(struct metrics *m, const struct stats_job *s)
         return;
     metrics_family(m, "firn_keys_ready", "gauge",
                    "1 when keys of the cluster can be written, else 0.");
-    metrics_add(m, " %d", s->keys.state == CONSENSUS_READY);
+    metrics_add(m, " %d", s->keys.write == ERR_OK);
     metrics_gauge(m, "firn_keys_revision", "Last change of a key that is here.",
                   s->keys.revision);
     metrics_gauge(m, "firn_raft_leader", "1 when this node leads, else 0.",

@@ -202,8 +202,9 @@ void stats_run(void *arg)
     copies_get_stats(ops->copies, &stats->copies);
     boots_get_stats(ops->boots, &stats->boots);
     consensus_get_info(node_kv_consensus(ops->kv), &stats->keys);
-    if (stats->keys.state != CONSENSUS_NONE &&
-        stats->keys.state != CONSENSUS_READY)
+    if (stats->keys.write == ERR_OK)
+        err_set(&stats->keys_missing, "%s", stats->keys.why);
+    else if (stats->keys.state != CONSENSUS_NONE)
         kv_describe_missing(ops, &stats->keys_missing);
     stats->leads = stats->keys.has_leader &&
                    node_id_equal(&stats->keys.leader, &n->key.id);

@@ -12,7 +12,8 @@
 struct kv_follow {
     struct kv_follow_config cfg;
     struct kv_watcher watcher;
-    uint64_t seen; /* the last revision that was looked at */
+    uint64_t seen;   /* the last revision that was looked at */
+    uint64_t resets; /* node_kv_resets() at that time */
     bool is_reading;
     bool is_stale;  /* a key has changed since reading began */
     bool is_closed; /* the end of the read frees it */
@@ -81,6 +82,8 @@ static void on_change(struct kv_watcher *w)
     bool concerns_us; /* also when nobody knows what has changed */
     const struct kv_change *c = node_kv_after(f->cfg.kv, f->seen, &concerns_us);
 
+    concerns_us |= f->resets != node_kv_resets(f->cfg.kv);
+    f->resets = node_kv_resets(f->cfg.kv);
     for (; c != NULL && !concerns_us; c = node_kv_next(f->cfg.kv, c))
         concerns_us =
             c->key_len >= len && memcmp(c->bytes, f->cfg.prefix, len) == 0;

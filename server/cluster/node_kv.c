@@ -15,6 +15,7 @@ struct node_kv {
     size_t changes_len, bytes;
     uint64_t lost;     /* revision of the newest change that is not here */
     uint64_t revision; /* of the last change */
+    uint64_t resets;
     struct list watchers;
 };
 
@@ -70,6 +71,7 @@ static void on_changed(const struct engine_change *x, struct slice key,
         while (kv->changes_len > 0)
             drop_change(kv);
         kv->lost = x->revision;
+        kv->resets++;
     } else {
         keep_change(kv, x, key, value);
     }
@@ -108,6 +110,11 @@ const struct kv_change *node_kv_after(const struct node_kv *kv,
 uint64_t node_kv_revision(const struct node_kv *kv)
 {
     return kv->revision;
+}
+
+uint64_t node_kv_resets(const struct node_kv *kv)
+{
+    return kv->resets;
 }
 
 void node_kv_watch(struct node_kv *kv, struct kv_watcher *w)
@@ -180,6 +187,7 @@ static void on_cluster(bool is_new, void *arg)
         return;
     }
     join_cluster_id(n->cluster.now->secret, &id);
+    consensus_set_level(kv->consensus, members_level(n->cluster.now->members));
     consensus_enter(kv->consensus, &id, is_new);
 }
 

@@ -48,6 +48,9 @@ const struct kv_change *node_kv_after(const struct node_kv *kv,
 const struct kv_change *node_kv_next(const struct node_kv *kv,
                                      const struct kv_change *c);
 uint64_t node_kv_revision(const struct node_kv *kv); /* of the last change */
+/* How often all keys were replaced, as by a snapshot. The revision may have fallen: it is 0
+ * after the node has left its cluster. */
+uint64_t node_kv_resets(const struct node_kv *kv);
 
 /* Lives in the caller's struct; `fn` runs after each change. */
 struct kv_watcher {

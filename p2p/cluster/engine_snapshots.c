@@ -1,0 +1,221 @@
+/* Snapshots in the Raft process. Each is checked (snapshot.h) wherever it changes hands:
+ *
+ *     loaded at start   if it is damaged, the file "state" and the log replace it; if they do
+ *                       not reach it, the member joins again and the others send the keys
+ *     to be sent        if it is damaged or has no hash, the leader takes a new one from memory
+ *     received          if it is damaged, it is dropped before libraft stores it */
+#include <stdlib.h>
+
+#include "base/feature_level.h"
+#include "base/log.h"
+#include "cluster/engine_int.h"
+#include "cluster/snapshot.h"
+
+static struct slice slice_of_buffer(const struct raft_buffer *b)
+{
+    return engine_bytes(b->base, b->len);
+}
+
+/* ---- taking and restoring -------------------------------------------------*/
+
+static void set_wants_snapshot(struct engine *en, bool wants_snapshot)
+{
+    en->wants_snapshot = wants_snapshot;
+    engine_limit_log(en, en->log_max);
+}
+
+void engine_limit_log(struct engine *en, unsigned entries)
+{
+    en->log_max = entries;
+    raft_set_snapshot_threshold(&en->raft, en->wants_snapshot ? 1 : entries);
+    raft_set_snapshot_trailing(&en->raft, entries);
+}
+
+static int take_snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs,
+                         unsigned *len)
+{
+    struct engine *en = fsm->data;
+    struct buf out;
+
+    /* After a start the file "state" may be ahead of libraft, which tries again. */
+    if (en->applied > raft_last_applied(&en->raft))
+        return RAFT_BUSY;
+    buf_init(&out, RAFT_MESSAGE_MAX);
+    *bufs = raft_malloc(sizeof **bufs);
+    if (*bufs == NULL || engine_save(en, &out) != ERR_OK ||
+        snapshot_add_hash(&out) != ERR_OK) {
+        buf_clear(&out);
+        raft_free(*bufs);
+        return RAFT_NOMEM;
+    }
+    **bufs = (struct raft_buffer){.base = out.ptr, .len = out.len};
+    *len = 1;
+    set_wants_snapshot(en, false);
+    return 0;
+}
+
+/* libraft would ignore an error and apply later commands to the wrong keys. */
+static int restore_snapshot(struct raft_fsm *fsm, struct raft_buffer *buf)
+{
+    struct engine *en = fsm->data;
+    struct slice bytes = slice_of_buffer(buf);
+    enum err e = ERR_OK;
+
+    if (!en->is_snapshot_replaced)
+        e = engine_restore(en, snapshot_content(bytes));
+    if (e == ERR_NEWER)
+        engine_fail(en, ENGINE_INCAPABLE,
+                    "a Raft snapshot was written by a newer version of Firn; "
+                    "upgrade this node");
+    if (e != ERR_OK)
+        engine_fail(en, e == ERR_NOMEM ? ENGINE_FAILED : ENGINE_LOST_LOG,
+                    "a Raft snapshot cannot be read: %s", err_text(e));
+    en->is_snapshot_replaced = false;
+    if (!snapshot_has_hash(bytes))
+        set_wants_snapshot(en, true);
+    raft_free(buf->base);
+    return 0;
+}
+
+/* ---- loading --------------------------------------------------------------*/
+
+/* Bring the keys of the file "state" up to the snapshot by applying the log, whose first entry
+ * has the index `begin`. False: the log lacks some of the entries. */
+static bool replay_log(struct engine *en, const struct raft_snapshot *snapshot,
+                       raft_index begin, const struct raft_entry *entries,
+                       size_t len)
+{
+    if (en->applied >= snapshot->index)
+        return true;
+    /* If the last entry matches, so do all before it: Raft's log matching property. */
+    if (en->applied + 1 < begin || snapshot->index >= begin + len ||
+        entries[snapshot->index - begin].term != snapshot->term)
+        return false;
+    for (raft_index i = en->applied + 1; i <= snapshot->index; i++)
+        if (entries[i - begin].type == RAFT_COMMAND)
+            engine_apply(en, i, slice_of_buffer(&entries[i - begin].buf));
+    return true;
+}
+
+static int load_log(struct raft_io *io, raft_term *term, raft_id *voted_for,
+                    struct raft_snapshot **snapshot, raft_index *begin,
+                    struct raft_entry **entries, size_t *len)
+{
+    struct engine *en = engine_of(io);
+    int rc = en->load(io, term, voted_for, snapshot, begin, entries, len);
+    struct slice bytes;
+    enum err e;
+
+    if (rc != 0 || *snapshot == NULL)
+        return rc;
+    bytes = slice_of_buffer(&(*snapshot)->bufs[0]);
+    e = snapshot_check(bytes);
+    if (e == ERR_NOMEM)
+        return RAFT_NOMEM;
+    if (e == ERR_OK && snapshot_has_hash(bytes))
+        return 0;
+    /* The log has checksums, so it is also preferred to a snapshot without a hash. */
+    en->is_snapshot_replaced =
+        replay_log(en, *snapshot, *begin, *entries, *len);
+    if (e != ERR_OK && !en->is_snapshot_replaced)
+        engine_fail(en, ENGINE_LOST_LOG, "its Raft snapshot is damaged");
+    if (e != ERR_OK)
+        log_warn(LOG_CLUSTER,
+                 "the Raft snapshot in %s is damaged; this node rebuilds it "
+                 "from its saved keys and its log",
+                 en->cfg.dir);
+    set_wants_snapshot(en, true);
+    return 0;
+}
+
+/* ---- sending and receiving ------------------------------------------------*/
+
+struct engine_snapshot_read {
+    struct raft_io_snapshot_get req;
+    struct raft_io_snapshot_get *caller;
+    raft_io_snapshot_get_cb done;
+    struct engine *en;
+};
+
+/* After a failed read libraft frees uninitialized pointers. It is given an empty snapshot
+ * instead, which engine_may_send_snapshot() then finds damaged. */
+static void on_snapshot_read(struct raft_io_snapshot_get *req,
+                             struct raft_snapshot *snapshot, int status)
+{
+    struct engine_snapshot_read *read = req->data;
+
+    if (status != 0) {
+        *snapshot = (struct raft_snapshot){
+            .index = raft_last_index(&read->en->raft),
+            .bufs = raft_calloc(1, sizeof *snapshot->bufs),
+            .n_bufs = 1};
+        if (snapshot->bufs == NULL)
+            engine_fail(read->en, ENGINE_FAILED, ENGINE_NO_MEMORY);
+    }
+    read->done(read->caller, snapshot, 0);
+    free(read);
+}
+
+static int read_snapshot_file(struct raft_io *io,
+                              struct raft_io_snapshot_get *req,
+                              raft_io_snapshot_get_cb done)
+{
+    struct engine *en = engine_of(io);
+    struct engine_snapshot_read *read = malloc(sizeof *read);
+    int rc;
+
+    if (read == NULL)
+        return RAFT_NOMEM;
+    *read = (struct engine_snapshot_read){
+        .req.data = read, .caller = req, .done = done, .en = en};
+    rc = en->snapshot_get(io, &read->req, on_snapshot_read);
+    if (rc != 0)
+        free(read);
+    return rc;
+}
+
+bool engine_may_send_snapshot(struct engine *en, const struct raft_buffer *data)
+{
+    struct slice bytes = slice_of_buffer(data);
+    enum err e = snapshot_check(bytes);
+
+    if (e == ERR_OK && snapshot_has_hash(bytes))
+        return true;
+    if (e == ERR_CORRUPT)
+        log_warn(LOG_CLUSTER,
+                 "the Raft snapshot in %s is damaged; this node takes a new "
+                 "one and sends that instead",
+                 en->cfg.dir);
+    set_wants_snapshot(en, true);
+    return false;
+}
+
+bool engine_may_store_snapshot(const struct engine *en,
+                               const struct raft_buffer *data,
+                               const struct node_id *sender)
+{
+    struct slice bytes = slice_of_buffer(data);
+    char id[NODE_ID_SHORT_SIZE];
+    enum err e = ERR_CORRUPT;
+
+    if (snapshot_has_hash(bytes) || en->cfg.level < FEATURE_LEVEL_SNAPSHOT_HASH)
+        e = snapshot_check(bytes);
+    if (e == ERR_CORRUPT) {
+        node_id_short(sender, id);
+        log_warn(LOG_CLUSTER,
+                 "node %s sent a damaged Raft snapshot; this node discards it "
+                 "and waits for another",
+                 id);
+    }
+    return e == ERR_OK;
+}
+
+void engine_guard_snapshots(struct engine *en)
+{
+    en->fsm.snapshot = take_snapshot;
+    en->fsm.restore = restore_snapshot;
+    en->load = en->io.load;
+    en->io.load = load_log;
+    en->snapshot_get = en->io.snapshot_get;
+    en->io.snapshot_get = read_snapshot_file;
+}
