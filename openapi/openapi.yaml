@@ -4047,8 +4047,9 @@ components:
           enum: [none, waiting, no_leader, ready, failed]
           description: |
             `none`: there is no list of members. `waiting`: for other members; `error` says why.
-            `no_leader`: most voters are missing, or they elect. `failed`: Raft cannot run here.
-        error: {type: [string, "null"]}
+            `no_leader`: most voters are missing, or they elect. `failed`: Raft cannot run here;
+            calls are forwarded to the leader.
+        error: {type: [string, "null"], description: "Why Raft waits or has failed, or what else is wrong, such as full disks."}
         leader: {type: [string, "null"], description: Node through which changes go.}
         voters: {type: array, items: {type: string}}
         term: {type: integer, description: Number of the election.}

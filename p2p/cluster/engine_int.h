@@ -151,4 +151,5 @@ ERR_RESULT enum err engine_save(const struct engine *en, struct buf *out);
 ERR_RESULT enum err engine_restore(struct engine *en, struct slice bytes);
 /* The file "state"; no file is none. A damaged one is ignored. */
 ERR_RESULT enum err engine_load(struct engine *en);
-void engine_dump(struct engine *en); /* now */
+/* Write it a last time, after the loop has stopped. Turns the loop while writes are pending. */
+void engine_dump(struct engine *en);

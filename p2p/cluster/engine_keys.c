@@ -20,6 +20,8 @@
 #define LOG_ENTRIES_MIN 64
 #define LOG_BYTES_MAX (64u << 20)
 #define DUMP_PAUSE_MS 5000
+#define LAST_DUMP_MS                                                           \
+    4000 /* the wait for pending disk writes before the last one */
 #define READ_BYTES (1u << 20)
 #define EXPIRE_AGAIN_MS 2000
 
@@ -578,13 +580,17 @@ static void on_dumped(struct work *w)
     buf_clear(&en->dump_bytes);
 }
 
+/* Entries that only the others have on disk may still be lost here. */
+static bool is_disk_behind(const struct engine *en)
+{
+    return en->is_dumping || en->raft.last_stored < en->applied;
+}
+
 static bool prepare_dump(struct engine *en)
 {
     static const uint8_t room[HASH_SIZE];
 
-    /* Entries that only the others have on disk may still be lost here. */
-    if (en->applied == en->dumped || en->old != NULL || en->is_dumping ||
-        en->raft.last_stored < en->applied)
+    if (en->applied == en->dumped || en->old != NULL || is_disk_behind(en))
         return false;
     buf_init(&en->dump_bytes, RAFT_MESSAGE_MAX + (1u << 20));
     if (buf_add(&en->dump_bytes, room, sizeof room) != ERR_OK ||
@@ -599,6 +605,10 @@ static bool prepare_dump(struct engine *en)
 
 void engine_dump(struct engine *en)
 {
+    uint64_t until_ms = clock_mono_ms() + LAST_DUMP_MS;
+
+    while (is_disk_behind(en) && clock_mono_ms() < until_ms)
+        loop_run_once(en->loop, ENGINE_TIMER_MS);
     if (prepare_dump(en))
         write_dump(&en->dump);
 }

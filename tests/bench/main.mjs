@@ -12,7 +12,7 @@ import { compareGets } from './get.mjs';
 import { compareSmallGets } from './gets.mjs';
 import { compareHashes } from './hash.mjs';
 import { placeImages } from './images.mjs';
-import { compareKeys } from './kv.mjs';
+import { checkKeyLimits, compareKeys } from './kv.mjs';
 import { machine } from './machine.mjs';
 import { compareSmall } from './small.mjs';
 import { compareSources } from './sources.mjs';
@@ -40,6 +40,7 @@ const PARTS = {
   gets: compareSmallGets,
   page: measurePage,
   kv: compareKeys,
+  'kv-limits': checkKeyLimits,
 };
 
 // Network namespaces need root.

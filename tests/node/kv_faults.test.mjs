@@ -46,5 +46,5 @@ test(`${rounds} faults on ${count} nodes`, { skip: netnsMissing({ nft: true }) }
     options: { args: [`--cluster.voters=${count}`] } });
   const { history, happened } = await sufferFaults(t, nodes, hosts, { rounds, seed, clock });
   t.diagnostic(`${history.calls} calls, ${history.writes} writes; ${JSON.stringify(happened)}`);
-  assert.ok(history.writes > rounds, 'clients have written');
+  assert.equal(history.fault(), undefined);
 });

@@ -6,14 +6,14 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import http, { createServer } from 'node:http';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { firn } from './lib/cli.mjs';
-import { callKey, random, startCluster } from './lib/kv.mjs';
+import { random, startCluster } from './lib/kv.mjs';
 import { Netns, netnsMissing } from './lib/netns.mjs';
 import { tempDir } from './lib/scope.mjs';
 import { until } from './lib/wait.mjs';
@@ -52,24 +52,27 @@ test(`two machines share a lock while their link goes ${flaps} times`,
       await sleep(50 + 1200 * rnd());
       await hosts[1].setLink(link.name, 'up');
     }
-    isOver = true;
-    await Promise.all(clients);
+    try {
+      await until('both machines have had the lock', () =>
+        seen[0].done > flaps / 4 && seen[1].done > flaps / 20);
+    } finally {
+      isOver = true;
+      await Promise.all(clients);
+    }
     t.diagnostic(JSON.stringify(seen));
     assert.equal(seen[0].both + seen[1].both, 0, 'never both');
-    assert.ok(seen[0].done > flaps / 4, 'the first one gets the lock');
-    assert.ok(flaps < 50 || seen[1].done > flaps / 20, 'so does the second one');
   });
 
-/** An HTTP server before a node, whose first answer to a PUT takes `ms`. */
-async function delayFirstPut(t, node, ms) {
-  let isFirst = true;
+/** An HTTP server before a node. It holds its first response to a PUT until `release()`. `puts`
+ * has the status of each PUT. */
+async function holdFirstPut(t, node) {
+  const proxy = { puts: [] };
+  const released = new Promise((resolve) => { proxy.release = resolve; });
   const server = createServer((request, answer) => {
-    const isLate = isFirst && request.method === 'PUT';
-    isFirst &&= !isLate;
     const { url, method } = request;
     const headers = { ...request.headers, host: node.http };
     request.pipe(http.request(node.url(url), { method, headers }, async (seen) => {
-      if (isLate) await sleep(ms);
+      if (method === 'PUT' && proxy.puts.push(seen.statusCode) === 1) await released;
       answer.writeHead(seen.statusCode, seen.headers);
       seen.pipe(answer);
     }));
@@ -77,19 +80,24 @@ async function delayFirstPut(t, node, ms) {
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   t.after(() => server.close());
-  return `http://127.0.0.1:${server.address().port}`;
+  proxy.url = `http://127.0.0.1:${server.address().port}`;
+  return proxy;
 }
 
 test('an answer that comes after the time of the lock gives no lock', async (t) => {
   const [node] = await startCluster(t, 1);
-  const late = await delayFirstPut(t, node, 1500);
-  const file = join(tempDir(t), 'log');
-  const lock = (url, ttl, line) => firn(['kv', 'lock', ttl, 'job', '--', 'sh', '-c', line], { url });
-  const first = lock(late, '--ttl=1s', `echo late >> ${file}`);
-  await until('the key is there', async () =>
-    (await callKey(node, 'GET', 'locks/job')).status === 200);
-  const second = lock(node.url(''), '--ttl=10s',
-    `echo begin >> ${file}; sleep 1; echo end >> ${file}`);
+  const proxy = await holdFirstPut(t, node);
+  const cwd = tempDir(t);
+  const lock = (url, ttl, line) =>
+    firn(['kv', 'lock', ttl, 'job', '--', 'sh', '-c', line], { url, cwd });
+  const first = lock(proxy.url, '--ttl=4s', 'echo late >> log');
+  await until('the key is written', () => proxy.puts.length > 0);
+  const second = lock(node.url(''), '--ttl=60s',
+    'echo begin >> log; until [ -e go ]; do sleep 0.05; done; echo end >> log');
+  await until('the second command runs', () => existsSync(join(cwd, 'log')));
+  proxy.release();
+  await until('the first client finds the lock taken', () => proxy.puts.includes(412));
+  writeFileSync(join(cwd, 'go'), '');
   assert.deepEqual([(await first).code, (await second).code], [0, 0]);
-  assert.equal(readFileSync(file, 'utf8'), 'begin\nend\nlate\n');
+  assert.equal(readFileSync(join(cwd, 'log'), 'utf8'), 'begin\nend\nlate\n');
 });

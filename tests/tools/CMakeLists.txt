@@ -8,6 +8,8 @@ add_library(ahead_clock MODULE ahead_clock.c)
 target_compile_options(ahead_clock PRIVATE -fno-sanitize=all)
 target_link_options(ahead_clock PRIVATE -fno-sanitize=all)
 
+add_executable(refuse refuse.c)
+
 add_executable(discover discover.c)
 target_link_libraries(discover PRIVATE firn_discovery PkgConfig::jansson)
 

@@ -1,12 +1,17 @@
 // A cluster of real nodes with keys that all agree on, faults for it, and the proof that
 // its history is that of one store.
 
+import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { firn } from './cli.mjs';
+import { writeRandom } from './content.mjs';
 import { Firnd } from './firnd.mjs';
+import { Netns } from './netns.mjs';
+import { tempDir } from './scope.mjs';
 import { until } from './wait.mjs';
 
 const API = '/api/v1/cluster';
@@ -29,6 +34,15 @@ export async function callKey(node, method, key, { body, headers, query, ms = 15
 }
 
 export const keysOf = async (node) => (await node.api('GET', '/cluster')).keys;
+
+/** The value of a key in the node's own copy, as soon as it has one. */
+export async function untilLocal(node, key) {
+  const { value } = await until(`the node has the key "${key}"`, async () => {
+    const seen = await callKey(node, 'GET', key, { query: '?consistency=local' });
+    return seen.status === 200 && seen;
+  });
+  return value;
+}
 
 export async function cli(node, ...args) {
   const done = await firn([...args, '-q'], { url: node.url('') });
@@ -103,6 +117,63 @@ export async function heartbeats(leader, work) {
   const after = await count();
   const [inTime, all] = after.map((n, i) => n - before[i]);
   return { all, late: all - inTime };
+}
+
+/** Kill the leader, and restart it once the others have written. Gives the milliseconds that
+ * this write took. */
+export async function killLeader(nodes, value) {
+  const leader = await leaderOf(nodes);
+  const others = nodes.filter((n) => n !== leader);
+  await callKey(others[0], 'PUT', 'k', { body: `before ${value}` });
+  await leader.kill9();
+  const began = performance.now();
+  const seen = await callKey(others[0], 'PUT', 'k', { body: value });
+  const ms = performance.now() - began;
+  assert.equal(seen.status, 200, seen.value);
+  assert.equal((await callKey(others[1], 'GET', 'k')).value, value);
+  await leader.restart({ samePort: true });
+  await until('the former leader has the latest value', async () =>
+    (await callKey(leader, 'GET', 'k', { query: '?consistency=local' })).value === value);
+  return ms;
+}
+
+// ---- full links ---------------------------------------------------------------
+
+const FILE_BYTES = 50_000_000;
+const LINK = { rate: 100, delay: 0.5, buffer: 32 }; // packets: 4 ms when it is full
+
+/** A cluster of three machines at one router, each with a slow link of its own. */
+export async function startOnSlowLinks(t) {
+  const router = await Netns.create(t, 'router');
+  await router.run('sh', ['-c', 'echo 1 > /proc/sys/net/ipv4/ip_forward']);
+  const hosts = [];
+  for (let i = 0; i < 3; i++) {
+    const host = await Netns.create(t, `host${i}`);
+    await Netns.wan(router, host, { subnet: i + 1, ...LINK });
+    await host.ip('route', 'add', 'default', 'via', `10.77.${i + 1}.1`);
+    hosts.push(host);
+  }
+  return startCluster(t, 3, { hosts });
+}
+
+/** Each node fetches one file after the other from the next node, for at least `seconds`.
+ * Gives the bytes moved. */
+export async function fillLinks(t, nodes, seconds) {
+  const end = performance.now() + seconds * 1000;
+  const dir = tempDir(t);
+  let moved = 0;
+  await Promise.all(nodes.map(async (node, i) => {
+    const from = nodes[(i + 1) % nodes.length];
+    do {
+      const file = writeRandom(join(dir, String(i)), FILE_BYTES);
+      const { hash } = await from.addFile(file);
+      rmSync(file);
+      const { bytes_done: bytes } = await node.fetch({ hash, peers: [from.id], keep: 'cache' });
+      moved += bytes;
+      for (const one of [node, from]) await one.call('DELETE', `/api/v1/blobs/${hash}?force=true`);
+    } while (performance.now() < end);
+  }));
+  return moved;
 }
 
 // ---- histories ----------------------------------------------------------------
@@ -304,7 +375,9 @@ export async function sufferFaults(t, nodes, hosts, { rounds, seed, clients = 4,
     const fault = crash?.[0] ?? history.fault();
     if (fault) throw new Error(`seed ${seed}, after round ${i} (${name}): ${fault}`);
   }
-  isOver = true;
+  await until('clients have written', () => history.writes > rounds).finally(() => {
+    isOver = true;
+  });
   await Promise.all(all);
   await until('all is well again', async () =>
     (await callKey(nodes[0], 'PUT', 'end', { body: 'x' }).catch(() => ({}))).status === 200);

@@ -173,3 +173,24 @@ TEST(voters, a_server_that_began_anew_takes_the_place_of_the_old_one)
     for (size_t i = 0; i < servers_len; i++)
         CHECK(servers[i].id != 'b');
 }
+
+TEST(voters, an_unfit_member_votes_only_while_no_other_can)
+{
+    begin("a");
+    member('a')->is_unfit = true;
+    CHECK_STR(settle(), "A");
+
+    begin("ab");
+    member('a')->is_unfit = true;
+    CHECK_STR(settle(), "B");
+
+    begin("abcd");
+    settle();
+    member('a')->is_unfit = true;
+    CHECK_STR(settle(), "Bcd");
+
+    begin("abc");
+    settle();
+    member('a')->is_unfit = member('b')->is_unfit = true;
+    CHECK_STR(settle(), "C");
+}

@@ -1,0 +1,239 @@
+/* The Raft process, with this test as its node and as the leader. */
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/feature_level.h"
+#include "cluster/engine.h"
+#include "cluster/raft_message.h"
+#include "cluster/snapshot.h"
+#include "test.h"
+
+#define LEADER_ID 2
+#define UNKNOWN_KIND 200
+
+static int process_fd;
+static pid_t process;
+static struct node_id node;
+static char frame[4096]; /* the content of the last frame received */
+
+static void send_frame(enum frame_type type, const void *head, size_t head_len,
+                       const struct buf *rest)
+{
+    struct buf b;
+
+    buf_init(&b, SIZE_MAX);
+    for (unsigned shift = 0; shift < 32; shift += 8)
+        CHECK_OK(buf_add_u8(&b, (uint8_t)((head_len + rest->len) >> shift)));
+    CHECK_OK(buf_add_u8(&b, (uint8_t)type));
+    CHECK_OK(buf_add(&b, head, head_len));
+    CHECK_OK(buf_add(&b, rest->ptr, rest->len));
+    CHECK(send(process_fd, b.ptr, b.len, MSG_NOSIGNAL) == (ssize_t)b.len);
+    buf_clear(&b);
+}
+
+/* The type of the next frame, other than a message, a state or a line of the log. */
+static enum frame_type receive_frame(void)
+{
+    uint8_t head[5];
+    size_t len;
+
+    do {
+        CHECK(recv(process_fd, head, sizeof head, MSG_WAITALL) == sizeof head);
+        len = head[0] | (size_t)head[1] << 8;
+        CHECK(len < sizeof frame);
+        CHECK(recv(process_fd, frame, len, MSG_WAITALL) == (ssize_t)len);
+        frame[len] = '\0';
+    } while (head[4] == FRAME_SEND || head[4] == FRAME_STATE ||
+             head[4] == FRAME_LOG);
+    return (enum frame_type)head[4];
+}
+
+static void start_process(uint32_t level)
+{
+    struct engine_open open = {
+        .id = 1, .election_ms = 500, .heartbeat_ms = 100, .level = level};
+    int pair[2];
+
+    CHECK_OK(node_id_parse(
+        "5866666666666666666666666666666666666666666666666666666666666666",
+        &node, NULL));
+    open.node = node;
+    snprintf(open.dir, sizeof open.dir, "%s", test_dir());
+    CHECK(socketpair(AF_UNIX, SOCK_STREAM, 0, pair) == 0);
+    process = fork();
+    if (process == 0) {
+        close(pair[0]);
+        _exit((int)engine_run(pair[1]));
+    }
+    close(pair[1]);
+    process_fd = pair[0];
+    send_frame(FRAME_OPEN, &open, sizeof open, &(struct buf){0});
+}
+
+static int end_process(void)
+{
+    int status;
+
+    close(process_fd);
+    CHECK(waitpid(process, &status, 0) == process && WIFEXITED(status));
+    return WEXITSTATUS(status);
+}
+
+static void send_message(const struct raft_message *m)
+{
+    struct {
+        uint64_t id;
+        struct node_id node;
+    } from = {LEADER_ID, node};
+    struct buf b;
+
+    buf_init(&b, SIZE_MAX);
+    CHECK_OK(raft_put_message(&b, m));
+    send_frame(FRAME_RECEIVE, &from, sizeof from, &b);
+    buf_clear(&b);
+}
+
+static void make_servers(struct raft_configuration *out)
+{
+    char address[NODE_ID_HEX_SIZE];
+
+    node_id_hex(&node, address);
+    raft_configuration_init(out);
+    CHECK(raft_configuration_add(out, LEADER_ID, address, RAFT_VOTER) == 0);
+}
+
+static void make_command(uint8_t kind, struct buf *out)
+{
+    buf_init(out, KV_COMMAND_MAX);
+    CHECK_OK(kv_put_command(
+        out, &(struct kv_command){.kind = KV_PUT,
+                                  .key = {(const uint8_t *)"k", 1}}));
+    out->ptr[0] = kind;
+}
+
+/* The committed log: the list of servers, an unknown command, a write. */
+static void send_unknown_command(void)
+{
+    struct raft_entry entries[3] = {{.term = 1, .type = RAFT_CHANGE}};
+    struct raft_configuration servers;
+    struct buf commands[2];
+
+    make_servers(&servers);
+    CHECK(raft_configuration_encode(&servers, &entries[0].buf) == 0);
+    for (size_t i = 0; i < 2; i++) {
+        make_command(i == 0 ? UNKNOWN_KIND : KV_PUT, &commands[i]);
+        entries[i + 1] =
+            (struct raft_entry){.term = 1,
+                                .type = RAFT_COMMAND,
+                                .buf = {commands[i].ptr, commands[i].len}};
+    }
+    send_message(&(struct raft_message){.type = RAFT_APPEND_ENTRIES,
+                                        .append_entries = {.term = 1,
+                                                           .leader_commit = 3,
+                                                           .entries = entries,
+                                                           .n_entries = 3}});
+    raft_free(entries[0].buf.base);
+    raft_configuration_close(&servers);
+    buf_clear(&commands[0]);
+    buf_clear(&commands[1]);
+}
+
+TEST(engine, it_stops_at_an_unknown_command)
+{
+    uint32_t level = FEATURE_LEVEL_SNAPSHOT_HASH;
+
+    start_process(FEATURE_LEVEL_BASE);
+    send_frame(FRAME_LEVEL, &level, sizeof level, &(struct buf){0});
+    send_unknown_command();
+    CHECK_EQ_U64(receive_frame(), FRAME_FAILURE);
+    CHECK(strstr(frame, "entry 2 ") != NULL &&
+          strstr(frame, "upgrade") != NULL);
+    CHECK_EQ_U64(end_process(), ENGINE_INCAPABLE);
+}
+
+TEST(engine, at_the_base_level_it_skips_an_unknown_command_like_its_peers)
+{
+    start_process(FEATURE_LEVEL_BASE);
+    send_unknown_command();
+    CHECK_EQ_U64(receive_frame(), FRAME_CHANGE);
+    (void)end_process();
+}
+
+TEST(engine, it_refuses_to_append_an_unknown_command)
+{
+    struct engine_result result;
+    struct buf command;
+    uint64_t number = 1;
+
+    start_process(FEATURE_LEVEL_MAX);
+    make_command(UNKNOWN_KIND, &command);
+    send_frame(FRAME_WRITE, &number, sizeof number, &command);
+    buf_clear(&command);
+    CHECK_EQ_U64(receive_frame(), FRAME_RESULT);
+    memcpy(&result, frame, sizeof result);
+    CHECK_EQ_U64(result.write.status, KV_INVALID);
+    (void)end_process();
+}
+
+enum snapshot_form { SOUND, DAMAGED, WITHOUT_HASH };
+
+/* A snapshot at the index `revision`, whose keys have that revision. */
+static void send_snapshot(uint64_t revision, enum snapshot_form form)
+{
+    struct raft_message m = {.type = RAFT_INSTALL_SNAPSHOT,
+                             .install_snapshot = {.term = 1,
+                                                  .last_index = revision,
+                                                  .last_term = 1,
+                                                  .conf_index = 1}};
+    struct kv_result result;
+    struct buf b;
+    struct kv *kv;
+
+    buf_init(&b, SIZE_MAX);
+    CHECK_OK(kv_put_command(
+        &b, &(struct kv_command){.kind = KV_BEGIN, .revision = revision}));
+    CHECK_OK(kv_new(&kv));
+    CHECK_OK(kv_apply(kv, b.ptr, b.len, NULL, NULL, &result));
+    b.len = 0;
+    CHECK_OK(buf_add_u64le(&b, revision));
+    CHECK_OK(kv_save(kv, &b));
+    if (form != WITHOUT_HASH)
+        CHECK_OK(snapshot_add_hash(&b));
+    b.ptr[0] ^= form == DAMAGED;
+    m.install_snapshot.data = (struct raft_buffer){b.ptr, b.len};
+    make_servers(&m.install_snapshot.conf);
+    send_message(&m);
+    raft_configuration_close(&m.install_snapshot.conf);
+    kv_free(kv);
+    buf_clear(&b);
+}
+
+static uint64_t restored_revision(void)
+{
+    struct engine_change change;
+
+    CHECK_EQ_U64(receive_frame(), FRAME_CHANGE);
+    memcpy(&change, frame, sizeof change);
+    (void)end_process();
+    return change.revision;
+}
+
+TEST(engine, it_stores_only_a_snapshot_whose_hash_is_right)
+{
+    start_process(FEATURE_LEVEL_SNAPSHOT_HASH);
+    send_snapshot(30, DAMAGED);
+    send_snapshot(20, WITHOUT_HASH);
+    send_snapshot(10, SOUND);
+    CHECK_EQ_U64(restored_revision(), 10);
+}
+
+TEST(engine, at_the_base_level_it_stores_a_snapshot_without_a_hash)
+{
+    start_process(FEATURE_LEVEL_BASE);
+    send_snapshot(30, DAMAGED);
+    send_snapshot(20, WITHOUT_HASH);
+    CHECK_EQ_U64(restored_revision(), 20);
+}
