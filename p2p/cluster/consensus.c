@@ -88,7 +88,7 @@ static void set_failure(struct consensus *c, enum engine_exit failure,
     if (c->failure == ENGINE_DONE)
         c->polled_revision = 0;
     if (c->failure == ENGINE_DONE || strcmp(c->failure_reason, reason) != 0)
-        log_error(LOG_CLUSTER, "this node gives up its vote: %s", reason);
+        log_error(LOG_CLUSTER, "this node takes no part in Raft: %s", reason);
     c->failure = failure;
     snprintf(c->failure_reason, sizeof c->failure_reason, "%s", reason);
     delay_restart(c);
@@ -659,7 +659,8 @@ static void on_said(enum err e, const struct raft_answer *a, void *arg)
     s->heard_ms = clock_mono_ms();
     s->leader = a->leader;
     s->has_leader = a->has_leader;
-    s->has_us = a->result.has_more;
+    /* Only the response to LEAVE says whether the leaving member is still listed. */
+    s->has_us = s->asked_kind != RAFT_ASK_LEAVE || a->result.has_more;
     s->revision = a->result.revision;
     s->flags = a->entries.len > 0 ? a->entries.ptr[0] : 0;
     s->flags_ms = s->heard_ms;
@@ -698,6 +699,7 @@ static void ask_member(struct consensus *c, struct member_said *s,
             s->sent_flags | (can_begin(c) ? RAFT_FLAG_CAN_BEGIN : 0);
     }
     s->asked_ms = now;
+    s->asked_kind = (uint8_t)kind;
     (void)!links_ask(c, &s->node, kind, content, ASK_MS, on_said, s, &s->ask);
 }
 

@@ -52,6 +52,7 @@ struct member_said {
     uint64_t gone_ms; /* since when it is not connected; 0: it is */
     struct raft_ask *ask;
     uint64_t asked_ms;
+    uint8_t asked_kind; /* enum raft_ask_kind */
     bool is_leaving;
     uint64_t revision;  /* of its keys */
     uint8_t flags;      /* enum raft_flag */
