@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { firn } from './lib/cli.mjs';
-import { callKey, cli, keysOf, leaderOf, raftProcess, startCluster } from './lib/kv.mjs';
+import { callKey, cli, keysOf, raftProcess, startCluster } from './lib/kv.mjs';
 import { tempDir } from './lib/scope.mjs';
 import { sseEvents } from './lib/sse.mjs';
 import { Firnd } from './lib/firnd.mjs';
