@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
@@ -74,18 +75,22 @@ static void accept_raft(struct conn *c, void *arg)
 
 static enum err open_endpoint(struct node *n, struct errmsg *em)
 {
-    struct quic_protocol protocols[7 + NODE_DOCS_PROTOCOLS] = {
-        transfers_protocol(n->transfers),
-        transfers_trees_protocol(n->transfers),
-        peers_protocol(n->peers),
-        join_protocol(n->cluster.join),
-        relay_protocol(n->relays.relay),
-        {.alpn = "/firn/http/1", .accept = accept_call, .arg = n},
-        {.alpn = "/firn/raft/1", .accept = accept_raft, .arg = n}};
+    static const char *const raft_alpns[] = FEATURE_LEVEL_RAFT_ALPNS;
+    struct quic_protocol
+        protocols[6 + NODE_DOCS_PROTOCOLS + FEATURE_LEVEL_MAX] = {
+            transfers_protocol(n->transfers),
+            transfers_trees_protocol(n->transfers),
+            peers_protocol(n->peers),
+            join_protocol(n->cluster.join),
+            relay_protocol(n->relays.relay),
+            {.alpn = "/firn/http/1", .accept = accept_call, .arg = n}};
     struct quic_config cfg = n->config->quic;
     enum err e;
 
-    node_docs_protocols(n, protocols + 7);
+    node_docs_protocols(n, protocols + 6);
+    for (size_t i = 0; i < FEATURE_LEVEL_MAX; i++)
+        protocols[6 + NODE_DOCS_PROTOCOLS + i] = (struct quic_protocol){
+            .alpn = raft_alpns[i], .accept = accept_raft, .arg = n};
     cfg.listen = n->config->p2p_listen.at;
     cfg.listen_len = n->config->p2p_listen.len;
     if (n->p2p.listen_len > 0) {

@@ -6,15 +6,19 @@
  * a node uses it only when members_level() has reached that level.
  * server/node_level.h describes when the level rises; it never falls.
  *
- * To add a level, append it here and to the table in docs/operation.md. A level
+ * To add a level, append it to both lists here and to docs/operation.md. A level
  * does not change once it has been released. */
 #pragma once
 
 enum feature_level {
     /* The release 6f22737, which does not report a level. */
     FEATURE_LEVEL_BASE = 1,
-    /* Raft snapshots contain a hash; the member list has LEVEL records. */
+    /* Raft snapshots must have a hash; the member list has LEVEL records. */
     FEATURE_LEVEL_SNAPSHOT_HASH,
 
     FEATURE_LEVEL_MAX = FEATURE_LEVEL_SNAPSHOT_HASH
 };
+
+/* The ALPN of Raft at each level, from FEATURE_LEVEL_BASE on. It keeps a member
+ * that does not support the cluster's level away from the log. */
+#define FEATURE_LEVEL_RAFT_ALPNS {"/firn/raft/1", "/firn/raft/2"}

@@ -974,11 +974,14 @@ void consensus_enter(struct consensus *c, const struct hash *cluster,
 
 void consensus_set_level(struct consensus *c, uint32_t level)
 {
-    if (level != c->level && c->frames != NULL)
+    if (level == c->level)
+        return;
+    c->level = level;
+    links_close_outdated(c);
+    if (c->frames != NULL)
         (void)!frames_send(c->frames, FRAME_LEVEL,
                            (struct slice){(uint8_t *)&level, sizeof level},
                            (struct slice){0});
-    c->level = level;
 }
 
 /* Is a majority there without this member? */
@@ -1110,6 +1113,7 @@ enum err consensus_new(const struct consensus_config *cfg,
     c->cfg = *cfg;
     c->session = (rng_u64() >> 1) + 1;
     c->next_write = 1;
+    c->level = FEATURE_LEVEL_BASE;
     list_init(&c->waits);
     list_init(&c->asked);
     map_init(&c->calls, sizeof(uint64_t), SIZE_MAX);

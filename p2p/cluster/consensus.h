@@ -29,8 +29,6 @@ struct conn;
 struct consensus;
 struct loop;
 
-#define RAFT_ALPN "/firn/raft/1"
-
 /* The members of the node's cluster, itself included. */
 struct consensus_members {
     /* By id. *it = 0 first; NULL at the end. */
@@ -65,7 +63,7 @@ ERR_RESULT enum err consensus_new(const struct consensus_config *cfg,
 void consensus_close(struct consensus *c);
 void consensus_free(struct consensus *c); /* may be NULL */
 
-/* A member has connected with RAFT_ALPN; `arg` is the struct consensus. */
+/* A member has connected with one of FEATURE_LEVEL_RAFT_ALPNS; `arg` is the struct consensus. */
 void consensus_accept(struct conn *conn, void *arg);
 
 /* The node belongs to this cluster; NULL: to none. `is_new`: it has made it just now, so

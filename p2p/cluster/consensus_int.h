@@ -205,5 +205,7 @@ void links_ask_cancel(struct raft_ask *a);
 /* May the request have reached the member? `a` may be NULL. */
 bool links_ask_was_sent(const struct raft_ask *a);
 /* Close all. */
+/* Close the connections of lower feature levels than c->level. */
+void links_close_outdated(struct consensus *c);
 void links_close(struct consensus *c);
 void links_tick(struct consensus *c);

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
@@ -40,8 +41,13 @@ enum raft_close {
     RAFT_CLOSE_OLD =
         2, /* the cluster went on without the majority of the sender */
     RAFT_CLOSE_FORGOT = 3, /* the sender has confirmed more than it has */
-    RAFT_CLOSE_PROTO = 4
+    RAFT_CLOSE_PROTO = 4,
+    RAFT_CLOSE_LEVEL = 5 /* its ALPN is below the cluster's feature level */
 };
+
+static const char *const alpns[] = FEATURE_LEVEL_RAFT_ALPNS;
+_Static_assert(sizeof alpns / sizeof *alpns == FEATURE_LEVEL_MAX,
+               "one ALPN for each level");
 
 struct raft_link {
     struct node_id node;
@@ -458,6 +464,32 @@ static const struct conn_ops conn_ops = {
 
 static void send_asks(struct raft_link *l);
 
+/* The feature level that the ALPN stands for; 0: another protocol. */
+static uint32_t level_of(const struct conn *conn)
+{
+    for (uint32_t i = 0; i < FEATURE_LEVEL_MAX; i++)
+        if (strcmp(conn_alpn(conn), alpns[i]) == 0)
+            return FEATURE_LEVEL_BASE + i;
+    return 0;
+}
+
+/* A peer that supports the level dials again when its member list has it. */
+static void close_if_outdated(struct conn *conn, void *arg)
+{
+    const struct consensus *c = arg;
+
+    if (level_of(conn) > 0 && level_of(conn) < c->level)
+        conn_close(conn, RAFT_CLOSE_LEVEL, "the feature level is higher");
+}
+
+void links_close_outdated(struct consensus *c)
+{
+    struct quic *q = c->cfg.members.quic(c->cfg.members.arg);
+
+    if (q != NULL)
+        quic_each_conn(q, close_if_outdated, c);
+}
+
 static void use_conn(struct raft_link *l, struct conn *conn)
 {
     leave_conn(l);
@@ -478,6 +510,10 @@ void consensus_accept(struct conn *conn, void *arg)
         conn_close(conn, RAFT_CLOSE_FOREIGN, "not a member");
         return;
     }
+    if (level_of(conn) < c->level) {
+        close_if_outdated(conn, c);
+        return;
+    }
     conn_set_ops(conn, &conn_ops, c);
     if (l->conn == NULL || !conn_is_open(l->conn))
         use_conn(l, conn_ref(conn));
@@ -489,7 +525,10 @@ static void on_dialled(struct conn *conn, enum err e, const struct errmsg *em,
     struct raft_link *l = arg;
 
     l->dial = NULL;
-    if (e == ERR_OK) {
+    if (e == ERR_OK && level_of(conn) < l->c->level) {
+        close_if_outdated(conn, l->c);
+        conn_unref(conn);
+    } else if (e == ERR_OK) {
         conn_set_ops(conn, &conn_ops, l->c);
         use_conn(l, conn);
         return;
@@ -519,8 +558,9 @@ static bool has_conn(struct raft_link *l)
         return false;
     node_addr_init(&at, &l->node);
     m->find(&at, m->arg);
-    if (quic_dial(m->quic(m->arg), &l->node, at.addrs, at.len, RAFT_ALPN,
-                  DIAL_MS, on_dialled, l, &l->dial) != ERR_OK)
+    if (quic_dial(m->quic(m->arg), &l->node, at.addrs, at.len,
+                  alpns[l->c->level - FEATURE_LEVEL_BASE], DIAL_MS, on_dialled,
+                  l, &l->dial) != ERR_OK)
         l->dial_ms = now + DIAL_AGAIN_MAX_MS;
     return false;
 }
@@ -766,7 +806,7 @@ void links_tick(struct consensus *c)
 
 static void detach_conn(struct conn *conn, void *arg)
 {
-    if (strcmp(conn_alpn(conn), RAFT_ALPN) != 0)
+    if (level_of(conn) == 0)
         return;
     conn_set_ops(conn, NULL, NULL);
     conn_close(conn, RAFT_CLOSE_END, "");
