@@ -176,8 +176,12 @@ static enum err take_exempt(const struct opts *o, json_t *patch,
 
     if (text == NULL)
         return ERR_OK;
+    if (strcmp(text, "default") == 0)
+        return json_object_set_new(patch, "exempt_local", json_null()) == 0
+                   ? ERR_OK
+                   : ERR_NOMEM;
     if (strcmp(text, "yes") != 0 && strcmp(text, "no") != 0) {
-        err_set(em, "--exempt-local is yes or no");
+        err_set(em, "--exempt-local must be yes, no or default");
         return ERR_INVALID;
     }
     return json_object_set_new(patch, "exempt_local",

@@ -22,10 +22,12 @@
 /* ---- the state as text --------------------------------------------------*/
 
 static enum err put_pair(struct buf *out, const char *name,
-                         const uint64_t v[LIMIT_DIRS])
+                         const uint64_t v[LIMIT_DIRS],
+                         const bool inherited[LIMIT_DIRS])
 {
-    return buf_printf(out, "%s %" PRIu64 " %" PRIu64 "\n", name, v[LIMIT_UP],
-                      v[LIMIT_DOWN]);
+    return buf_printf(out, "%s %s%" PRIu64 " %s%" PRIu64 "\n", name,
+                      inherited[LIMIT_UP] ? "+" : "", v[LIMIT_UP],
+                      inherited[LIMIT_DOWN] ? "+" : "", v[LIMIT_DOWN]);
 }
 
 static enum err put_entry(struct buf *out, const struct schedule_entry *e)
@@ -41,12 +43,13 @@ enum err limits_format(const struct saved_limits *s, struct buf *out)
     enum err e = buf_printf(out, "%s %u\n", MAGIC, VERSION);
 
     if (e == ERR_OK)
-        e = put_pair(out, "total", l->total);
+        e = put_pair(out, "total", l->total, s->inherited.total);
     if (e == ERR_OK)
-        e = put_pair(out, "per_peer", l->per_peer);
+        e = put_pair(out, "per_peer", l->per_peer, s->inherited.per_peer);
     for (int p = 0; p < PRIORITIES && e == ERR_OK; p++)
-        e = put_pair(out, priority_name((enum priority)p), l->per_priority[p]);
-    if (e == ERR_OK)
+        e = put_pair(out, priority_name((enum priority)p), l->per_priority[p],
+                     s->inherited.per_priority[p]);
+    if (e == ERR_OK && !s->inherited.is_local_exempt)
         e = buf_printf(out, "exempt_local %d\n", l->is_local_exempt);
     for (size_t i = 0; i < s->schedule.len && e == ERR_OK; i++)
         e = put_entry(out, &s->schedule.at[i]);
@@ -63,6 +66,21 @@ static bool read_pair(const char *text, uint64_t v[LIMIT_DIRS])
                &rest) != 2)
         return false;
     return v[LIMIT_UP] <= BUCKET_MAX_RATE && v[LIMIT_DOWN] <= BUCKET_MAX_RATE;
+}
+
+static bool read_limits(const char *text, uint64_t v[LIMIT_DIRS],
+                        bool inherited[LIMIT_DIRS])
+{
+    uint64_t saved[LIMIT_DIRS];
+
+    if (!read_pair(text, saved))
+        return false;
+    inherited[LIMIT_UP] = text[0] == '+';
+    inherited[LIMIT_DOWN] = strstr(text, " +") != NULL;
+    for (int d = 0; d < LIMIT_DIRS; d++)
+        if (!inherited[d])
+            v[d] = saved[d];
+    return true;
 }
 
 static bool read_entry(const char *text, struct schedule *s)
@@ -89,17 +107,19 @@ static bool read_line(const char *name, const char *rest,
     enum priority p;
 
     if (strcmp(name, "total") == 0)
-        return read_pair(rest, out->limits.total);
+        return read_limits(rest, out->limits.total, out->inherited.total);
     if (strcmp(name, "per_peer") == 0)
-        return read_pair(rest, out->limits.per_peer);
+        return read_limits(rest, out->limits.per_peer, out->inherited.per_peer);
     if (priority_parse(name, &p))
-        return read_pair(rest, out->limits.per_priority[p]);
+        return read_limits(rest, out->limits.per_priority[p],
+                           out->inherited.per_priority[p]);
     if (strcmp(name, "schedule") == 0)
         return read_entry(rest, &out->schedule);
     if (strcmp(name, "exempt_local") != 0 ||
         (strcmp(rest, "0") != 0 && strcmp(rest, "1") != 0))
         return false;
     out->limits.is_local_exempt = *rest == '1';
+    out->inherited.is_local_exempt = false;
     return true;
 }
 
@@ -118,11 +138,22 @@ static enum err read_head(const char *line, struct errmsg *em)
     return ERR_NEWER;
 }
 
+static void inherit_all(struct limits_inherited *out)
+{
+    for (int d = 0; d < LIMIT_DIRS; d++) {
+        out->total[d] = out->per_peer[d] = true;
+        for (int p = 0; p < PRIORITIES; p++)
+            out->per_priority[p][d] = true;
+    }
+    out->is_local_exempt = true;
+}
+
 enum err limits_parse(const char *text, struct saved_limits *out,
                       struct errmsg *em)
 {
     struct saved_limits s = {.limits = out->limits};
 
+    inherit_all(&s.inherited);
     if (*text == '\0')
         return read_head(text, em);
     for (unsigned n = 1; *text != '\0'; n++) {
@@ -184,38 +215,68 @@ void node_limits_get(const struct node *n, struct saved_limits *out)
     const struct limits *l = transfers_limits(n->transfers);
 
     limits_get(l, &out->limits);
+    out->inherited = n->limits.inherited;
     out->schedule = *limits_schedule(l);
 }
 
-void node_limits_show(const struct limits_config *l, char *where,
+void node_limits_show(const struct saved_limits *s, char *where,
                       struct config *c)
 {
-    const struct config initial = *c;
+    const struct {
+        const char *name;
+        bool is_inherited;
+    } settings[] = {
+        {"limits.upload", s->inherited.total[LIMIT_UP]},
+        {"limits.download", s->inherited.total[LIMIT_DOWN]},
+        {"limits.per_peer_upload", s->inherited.per_peer[LIMIT_UP]},
+        {"limits.per_peer_download", s->inherited.per_peer[LIMIT_DOWN]},
+        {"limits.exempt_local", s->inherited.is_local_exempt},
+    };
 
-    c->limits = *l;
-    for (size_t i = 0; i < config_settings_len; i++) {
-        const struct setting *s = &config_settings[i];
+    c->limits = s->limits;
+    for (size_t i = 0; i < sizeof settings / sizeof *settings; i++) {
+        size_t at = config_find(settings[i].name);
 
-        if (memcmp((const char *)&initial + s->offset,
-                   (const char *)c + s->offset, s->size) != 0)
-            c->origin[i] = (struct config_origin){CONFIG_FILE, where};
+        assert(at < config_settings_len);
+        if (!settings[i].is_inherited)
+            c->origin[at] = (struct config_origin){CONFIG_FILE, where};
     }
 }
 
-void node_limits_use(struct node *n, const struct saved_limits *s)
+static void inherit_pair(uint64_t v[LIMIT_DIRS],
+                         const bool inherited[LIMIT_DIRS],
+                         const uint64_t settings[LIMIT_DIRS])
 {
-    struct limits *l = transfers_limits(n->transfers);
+    for (int d = 0; d < LIMIT_DIRS; d++)
+        if (inherited[d])
+            v[d] = settings[d];
+}
 
-    limits_set(l, &s->limits);
+static void apply_limits(struct node *n, const struct saved_limits *s)
+{
+    const struct limits_config *settings = &n->limits.settings;
+    struct limits *l = transfers_limits(n->transfers);
+    struct limits_config now = s->limits;
+
+    inherit_pair(now.total, s->inherited.total, settings->total);
+    inherit_pair(now.per_peer, s->inherited.per_peer, settings->per_peer);
+    for (int p = 0; p < PRIORITIES; p++)
+        inherit_pair(now.per_priority[p], s->inherited.per_priority[p],
+                     settings->per_priority[p]);
+    if (s->inherited.is_local_exempt)
+        now.is_local_exempt = settings->is_local_exempt;
+    n->limits.inherited = s->inherited;
+    limits_set(l, &now);
     limits_set_schedule(l, &s->schedule);
 }
 
-bool node_limits_are_saved(const struct node *n)
+void node_limits_configure(struct node *n, const struct limits_config *settings)
 {
-    char path[PATH_MAX + 16];
+    struct saved_limits s;
 
-    path_of(n, path);
-    return access(path, F_OK) == 0;
+    node_limits_get(n, &s);
+    n->limits.settings = *settings;
+    apply_limits(n, &s);
 }
 
 /* ---- saving them --------------------------------------------------------*/
@@ -283,7 +344,7 @@ static void save(struct node *n)
 void node_limits_set(struct node *n, const struct saved_limits *s,
                      struct limits_wish *w)
 {
-    node_limits_use(n, s);
+    apply_limits(n, s);
     list_push_back(&n->limits.wishes, &w->node);
     save(n);
 }
@@ -302,12 +363,13 @@ enum err node_limits_open(struct node *n, struct errmsg *em)
     n->limits.work.run = on_write;
     n->limits.work.done = on_written;
     path_of(n, path);
-    s.limits = n->config->limits;
+    n->limits.settings = n->config->limits;
+    inherit_all(&s.inherited);
     e = limits_read(path, &s, em);
     if (e == ERR_NOT_FOUND)
         e = ERR_OK;
     if (e == ERR_OK) {
-        node_limits_use(n, &s);
+        apply_limits(n, &s);
         return ERR_OK;
     }
     if (em->text[0] == '\0')

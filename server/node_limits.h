@@ -10,18 +10,30 @@
  * kept in `limits` in data_dir so that it holds after the next start.
  *
  *     firn-limits 1
- *     total 0 10485760
- *     per_peer 0 0
- *     low 0 0                  (and each other priority)
+ *     total +0 10485760
+ *     per_peer +0 +0
+ *     low +0 +0                (and each other priority)
  *     exempt_local 1
  *     schedule 31 480 1080 1048576 0
  *
  * Numbers are bytes per second up and down; of a schedule days, minutes, and
- * the same.
+ * the same. A limit with a plus sign or without a line is inherited: it follows
+ * the settings. Versions without inheritance read "+0" as a number, so they
+ * still start with the limits that were in force.
  *
  * Thread: any; no state. */
+
+/* For each field of struct limits_config: does it follow the settings? */
+struct limits_inherited {
+    bool total[LIMIT_DIRS];
+    bool per_peer[LIMIT_DIRS];
+    bool per_priority[PRIORITIES][LIMIT_DIRS];
+    bool is_local_exempt;
+};
+
 struct saved_limits {
     struct limits_config limits;
+    struct limits_inherited inherited;
     struct schedule schedule;
 };
 
@@ -29,7 +41,7 @@ struct saved_limits {
 ERR_RESULT enum err limits_format(const struct saved_limits *s,
                                   struct buf *out);
 
-/* Lines that are missing leave `out` as it is.
+/* Inherited limits keep the value that they have in `out`.
  *   ERR_PARSE  `em` says where
  *   ERR_NEWER  made by a later version */
 ERR_RESULT enum err limits_parse(const char *text, struct saved_limits *out,
@@ -41,8 +53,8 @@ ERR_RESULT enum err limits_read(const char *path, struct saved_limits *out,
                                 struct errmsg *em);
 
 /* The ceilings on speed of a node: where they come from, and how they are
- * kept. The settings are what a node starts with; what was set at run time is
- * saved and wins from then on.
+ * kept. Each limit follows the settings of the node and of the cluster, unless it
+ * was set at run time; then it is saved and takes precedence until it is reset.
  *
  * Thread: the loop. */
 struct config;
@@ -55,6 +67,8 @@ struct limits_wish {
 };
 
 struct node_limits {
+    struct limits_config settings; /* the values to inherit */
+    struct limits_inherited inherited;
     struct list wishes; /* to be saved next */
     struct list saving; /* by what is being written */
     struct work work;   /* writes; busy while `saving` is not empty */
@@ -70,17 +84,17 @@ void node_limits_close(struct node *n);
 /* What is in force, schedule apart. */
 void node_limits_get(const struct node *n, struct saved_limits *out);
 
-/* The ceilings of `l` in place of those of the settings, with `where` as the
- * origin of each that differs; borrowed. [any] */
-void node_limits_show(const struct limits_config *l, char *where,
+/* Puts the limits that are not inherited into `c`, with `where` (borrowed) as
+ * their origin. [any] */
+void node_limits_show(const struct saved_limits *s, char *where,
                       struct config *c);
 
-/* Has somebody changed them while the node ran? Then the settings do not count. */
-bool node_limits_are_saved(const struct node *n);
-/* In force until the node stops. */
-void node_limits_use(struct node *n, const struct saved_limits *s);
+/* The settings have changed; inherited limits follow at once. */
+void node_limits_configure(struct node *n,
+                           const struct limits_config *settings);
 
-/* In force at once; `done` runs from the loop when it is saved, or cannot be,
+/* The values of inherited limits in `s` are ignored.
+ * In force at once; `done` runs from the loop when it is saved, or cannot be,
  * and then it holds until the node stops. */
 void node_limits_set(struct node *n, const struct saved_limits *s,
                      struct limits_wish *w);

@@ -56,6 +56,9 @@ static enum err write_tag(const struct saved_limits *s,
 
     buf_init(&text, 1 << 20);
     e = limits_format(s, &text);
+    /* The text lacks this value while it is inherited. */
+    if (e == ERR_OK)
+        e = buf_add_u8(&text, s->limits.is_local_exempt);
     if (e == ERR_OK) {
         hash_bytes(text.ptr, text.len, &h);
         snprintf(out, ETAG_MAX, "\"%02x%02x%02x%02x%02x%02x%02x%02x\"", h.b[0],
@@ -74,28 +77,29 @@ static enum err read_state(struct limits_job *l)
     return write_tag(&l->state, l->tag);
 }
 
-static void patch_one(const struct patch_u64 *p, uint64_t initial, uint64_t *v)
+static void patch_one(const struct patch_u64 *p, uint64_t *v,
+                      bool *is_inherited)
 {
+    if (p->kind != PATCH_KEEP)
+        *is_inherited = p->kind == PATCH_RESET;
     if (p->kind == PATCH_SET)
         *v = p->value;
-    else if (p->kind == PATCH_RESET)
-        *v = initial;
 }
 
-static void apply_patch(const struct limits_patch *p,
-                        const struct limits_config *initial,
-                        struct limits_config *l)
+static void apply_patch(const struct limits_patch *p, struct saved_limits *s)
 {
+    struct limits_config *l = &s->limits;
+    struct limits_inherited *inherited = &s->inherited;
     uint64_t exempt = l->is_local_exempt;
 
     for (int d = 0; d < LIMIT_DIRS; d++) {
-        patch_one(&p->total[d], initial->total[d], &l->total[d]);
-        patch_one(&p->per_peer[d], initial->per_peer[d], &l->per_peer[d]);
+        patch_one(&p->total[d], &l->total[d], &inherited->total[d]);
+        patch_one(&p->per_peer[d], &l->per_peer[d], &inherited->per_peer[d]);
         for (int i = 0; i < PRIORITIES; i++)
-            patch_one(&p->per_priority[i][d], initial->per_priority[i][d],
-                      &l->per_priority[i][d]);
+            patch_one(&p->per_priority[i][d], &l->per_priority[i][d],
+                      &inherited->per_priority[i][d]);
     }
-    patch_one(&p->is_local_exempt, initial->is_local_exempt, &exempt);
+    patch_one(&p->is_local_exempt, &exempt, &inherited->is_local_exempt);
     l->is_local_exempt = exempt != 0;
 }
 
@@ -119,7 +123,7 @@ static void change_state(struct limits_job *l)
     struct saved_limits next = l->state;
 
     if (l->verb == LIMITS_PATCH)
-        apply_patch(&l->patch, &n->config->limits, &next.limits);
+        apply_patch(&l->patch, &next);
     else
         next.schedule = l->schedule;
     l->wish.done = on_saved;

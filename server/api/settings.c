@@ -101,7 +101,7 @@ static void config_run(void *arg)
 
     snprintf(where, sizeof where, "%s/limits", n->data_dir);
     node_limits_get(n, &limits);
-    node_limits_show(&limits.limits, where, &now);
+    node_limits_show(&limits, where, &now);
     job->items = json_array();
     for (size_t i = 0; i < config_settings_len; i++)
         job->items = json_push(

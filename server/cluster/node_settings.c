@@ -43,18 +43,6 @@ struct node_settings {
 
 /* ---- into the modules ---------------------------------------------------*/
 
-/* What PATCH /limits has set is stronger. */
-static void limit_speed(struct node *n, const struct config *now)
-{
-    struct saved_limits s;
-
-    if (node_limits_are_saved(n))
-        return;
-    node_limits_get(n, &s);
-    s.limits = now->limits;
-    node_limits_use(n, &s);
-}
-
 static void put_into_force(struct node_settings *s)
 {
     struct node *n = s->cfg.node;
@@ -68,7 +56,7 @@ static void put_into_force(struct node_settings *s)
                    now->store.policy);
     copies_set_grace(s->cfg.copies, now->images_grace_ms);
     boots_set_ahead(s->cfg.boots, now->images_prefetch);
-    limit_speed(n, now);
+    node_limits_configure(n, &now->limits);
 }
 
 static bool is_same(const struct shared_setting *a,

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 
 import { code, firn } from './lib/cli.mjs';
 import { Firnd } from './lib/firnd.mjs';
+import { until } from './lib/wait.mjs';
 
 test('ceilings are shown, set, taken back', async (t) => {
   const node = await Firnd.start(t, { args: ['--limits.download=3MB'] });
@@ -32,6 +33,38 @@ test('ceilings are shown, set, taken back', async (t) => {
   assert.match(text, /^low\t0\t500000$/m);
   assert.match(text, /^22:00-06:00 mon,sun\t1\t0$/m);
   assert.equal((await run('--upload=0', '-q')).out, '');
+});
+
+test('a limit follows the cluster unless it was set on the node', async (t) => {
+  const node = await Firnd.start(t, { cluster: '' });
+  const run = async (...args) => {
+    const done = await firn(args, { url: node.url('') });
+    assert.equal(done.code, code.ok, done.err);
+    return done.out;
+  };
+  const limits = async (...args) => {
+    const l = JSON.parse(await run('limits', '--json', ...args));
+    return [l.upload_bytes_per_s, l.download_bytes_per_s, l.per_peer.upload_bytes_per_s, l.exempt_local];
+  };
+  const reaches = (expected) =>
+    until(`the limits are ${expected}`, async () => `${await limits()}` === `${expected}`);
+  await run('cluster', 'new');
+  await until('keys can be written', async () => (await node.api('GET', '/cluster')).keys.state === 'ready');
+
+  await run('schedule', '01:00-02:00', '--upload=5MB/s');
+  await limits('--upload=none', '--exempt-local=no');
+  await run('config', 'set', 'limits.upload=1MB', 'limits.exempt_local=true', 'limits.download=2MB');
+  await reaches([0, 2e6, 0, false]);
+  assert.deepEqual(await limits('--upload=default', '--exempt-local=default', '--peer-upload=7MB/s'),
+    [1e6, 2e6, 7e6, true]);
+
+  await node.kill9();
+  await node.restart();
+  await reaches([1e6, 2e6, 7e6, true]);
+  await until('keys can be written', async () => (await node.api('GET', '/cluster')).keys.state === 'ready');
+  await run('config', 'set', 'limits.per_peer_upload=4MB', 'limits.upload=3MB');
+  await reaches([3e6, 2e6, 7e6, true]);
+  assert.deepEqual(await limits('--peer-upload=default'), [3e6, 2e6, 4e6, true]);
 });
 
 test('what makes no sense is refused, and nothing is done', async (t) => {

@@ -56,6 +56,17 @@ TEST(limits_file, lines_that_are_missing_change_nothing)
     CHECK_EQ_U64(got.limits.per_priority[PRIORITY_LOW][LIMIT_DOWN], 2);
 }
 
+TEST(limits_file, inherited_limits_keep_the_values_of_the_settings)
+{
+    struct saved_limits got = {.limits.total = {7, 8}};
+
+    CHECK_OK(limits_parse("firn-limits 1\ntotal +1 0\n", &got, NULL));
+    CHECK_EQ_U64(got.limits.total[LIMIT_UP], 7);
+    CHECK_EQ_U64(got.limits.total[LIMIT_DOWN], 0);
+    CHECK(got.inherited.total[LIMIT_UP] && !got.inherited.total[LIMIT_DOWN]);
+    CHECK(got.inherited.per_peer[LIMIT_UP] && got.inherited.is_local_exempt);
+}
+
 TEST(limits_file, damage_is_told_and_changes_nothing)
 {
     static const char *const bad[] = {

@@ -101,8 +101,8 @@ async function resetLimits() {
   const sure = await ask({
     title: 'Back to the settings?',
     confirm: 'Go back',
-    body: html`<p>All limits get the values of the settings of firnd again. The
-      schedule stays.</p>`,
+    body: html`<p>All limits follow the settings of this node and of the cluster
+      again. The schedule stays.</p>`,
   });
   if (!sure) return false;
   try {
