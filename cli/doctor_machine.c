@@ -382,11 +382,8 @@ void doctor_avahi(struct doctor *d)
     if (connect(fd, (const struct sockaddr *)&at, sizeof at) == 0)
         doctor_say(d, DOCTOR_OK, "mdns", NULL, "avahi-daemon is running");
     else
-        doctor_say(d, DOCTOR_WARN, "mdns",
-                   "Install and start it (`apt install avahi-daemon`), or "
-                   "connect peers with `firn connect`.",
-                   "avahi-daemon is not running; it is needed to discover "
-                   "nodes on this network");
+        doctor_say(d, DOCTOR_OK, "mdns", NULL,
+                   "avahi-daemon is not running; it is optional");
     close(fd);
 }
 

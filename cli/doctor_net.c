@@ -235,6 +235,10 @@ static void say_source(struct doctor *d, const json_t *v)
     if (strcmp(state, "failed") == 0)
         doctor_say(d, DOCTOR_WARN, name, source_hint(name), "failed: %s",
                    error);
+    else if (strcmp(state, "off") == 0 && strcmp(name, "mdns") == 0 &&
+             json_is_true(json_object_get(v, "enabled")))
+        doctor_say(d, DOCTOR_OK, name, NULL,
+                   "off until avahi-daemon runs; it is optional");
     else if (strcmp(state, "off") == 0)
         doctor_say(d, DOCTOR_OK, name, NULL,
                    json_is_true(json_object_get(v, "enabled"))

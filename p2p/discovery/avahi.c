@@ -25,6 +25,7 @@
  * reason. */
 #define LOOK_EVERY_MS 2000
 #define HANGS_MS 3000
+#define DAEMON_PATH "/usr/sbin/avahi-daemon"
 
 struct avahi_source {
     struct source_host *host;
@@ -32,18 +33,38 @@ struct avahi_source {
     struct avahi_link *link;            /* NULL: no thread */
     struct timer *timer;
     bool has_hung;
+    bool has_run;     /* the daemon has answered at some time */
+    bool is_lost;     /* its end has been reported */
     size_t addrs_len; /* what we announce, for a thread that starts later */
     struct addr addrs[NODE_ADDR_MAX];
 };
+
+/* Avahi is optional. Its absence is a fault only if the daemon has run and is still
+ * installed, and then one fault, however often the thread looks for it. */
+static void on_absent(struct avahi_source *s, const struct avahi_news *n)
+{
+    if (!s->has_run || access(DAEMON_PATH, F_OK) != 0) {
+        s->has_run = false;
+        source_unavailable(s->host, "avahi-daemon");
+    } else if (!s->is_lost) {
+        s->is_lost = true;
+        source_failed(s->host, n->why, "%s", n->text);
+    }
+}
 
 static void on_news(struct avahi_source *s, const struct avahi_news *n)
 {
     for (unsigned i = 0; i < n->runs; i++)
         source_ran(s->host);
-    if (n->state == DISCOVERY_RUNNING)
+    if (n->state == DISCOVERY_RUNNING) {
+        s->has_run = true;
+        s->is_lost = false;
         source_running(s->host);
-    if (n->state == DISCOVERY_FAILED)
+    } else if (n->state == DISCOVERY_FAILED && n->is_absent) {
+        on_absent(s, n);
+    } else if (n->state == DISCOVERY_FAILED) {
         source_failed(s->host, n->why, "%s", n->text);
+    }
     if (n->has_announced)
         source_announced(s->host, n->is_announced);
     for (size_t f = 0; f < DISCOVERY_FAULT_COUNT; f++) {

@@ -48,6 +48,7 @@ struct avahi_news {
     enum discovery_state state; /* RUNNING, FAILED; OFF: as it was */
     enum discovery_fault why;   /* FAILED */
     char text[256];             /* FAILED: why, and what to do */
+    bool is_absent;             /* FAILED: there is no daemon, or no bus */
     bool has_announced;         /* the next one counts */
     bool is_announced;
     unsigned runs;

@@ -44,8 +44,15 @@ static void avahi_half_failed(struct avahi_half *h, enum discovery_fault f,
 {
     h->news.state = DISCOVERY_FAILED;
     h->news.why = f;
+    h->news.is_absent = false;
     snprintf(h->news.text, sizeof h->news.text, "%s", text);
     h->has_news = true;
+}
+
+static void avahi_half_absent(struct avahi_half *h, const char *text)
+{
+    avahi_half_failed(h, DISCOVERY_FAULT_NO_DAEMON, text);
+    h->news.is_absent = true;
 }
 
 void avahi_half_fault(struct avahi_half *h, enum discovery_fault f,
@@ -139,7 +146,7 @@ static void on_failure(struct avahi_half *h, int error)
 
     h->is_broken = true;
     if (error == AVAHI_ERR_DISCONNECTED) {
-        avahi_half_failed(h, DISCOVERY_FAULT_NO_DAEMON, no_daemon);
+        avahi_half_absent(h, no_daemon);
         return;
     }
     snprintf(text, sizeof text,
@@ -202,7 +209,10 @@ static void no_client(struct avahi_half *h, int error, uint64_t now_ms)
              "no system bus to reach avahi-daemon by (%s); install and start "
              "dbus and avahi-daemon, or set discovery.mdns.enabled=false",
              avahi_strerror(error));
-    avahi_half_failed(h, DISCOVERY_FAULT_NO_DAEMON, text);
+    if (error == AVAHI_ERR_ACCESS_DENIED)
+        avahi_half_failed(h, DISCOVERY_FAULT_NO_DAEMON, text);
+    else
+        avahi_half_absent(h, text);
     reopen_later(h, now_ms);
 }
 
@@ -230,7 +240,7 @@ static void open_client(struct avahi_half *h, uint64_t now_ms)
         avahi_half_failed(h, DISCOVERY_FAULT_TIMEOUT, hangs);
         h->is_broken = true;
     } else if (!h->is_connected) {
-        avahi_half_failed(h, DISCOVERY_FAULT_NO_DAEMON, no_daemon);
+        avahi_half_absent(h, no_daemon);
         h->reopen_ms = now_ms + WAIT_FOR_DAEMON_MS;
     }
 }

@@ -331,6 +331,16 @@ void source_running(struct source_host *h)
     set_state(h, DISCOVERY_RUNNING);
 }
 
+void source_unavailable(struct source_host *h, const char *service)
+{
+    if (h->status.state == DISCOVERY_OFF)
+        return;
+    h->status.error[0] = '\0';
+    log_info(LOG_DISCOVERY, "%s: off until %s runs (optional)",
+             discovery_kind_name(h->kind), service);
+    set_state(h, DISCOVERY_OFF);
+}
+
 /* Said again and again by a source that tries again and again; logged once. */
 static void set_error(struct source_host *h, const char *fmt, va_list args)
 {

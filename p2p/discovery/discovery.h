@@ -20,7 +20,7 @@
  * can be switched off, and when it fails the others and the node go on: it
  * says so in its status, tries again by itself, and counts.
  *
- *     OFF      switched off, or not started
+ *     OFF      switched off, not started, or waiting for an optional service
  *     STARTING no word from the system yet
  *     RUNNING
  *     FAILED   `error` says why and what to do; it tries again
@@ -214,6 +214,9 @@ void source_lost(struct source_host *h, const struct node_id *id);
 void source_lost_all(struct source_host *h);
 
 void source_running(struct source_host *h);
+/* OFF, because the optional `service` is absent. That is no fault: nothing is
+ * counted, and the source calls source_running() when the service appears. */
+void source_unavailable(struct source_host *h, const char *service);
 /* FAILED, counted. `fmt` says why and what to do. */
 void source_failed(struct source_host *h, enum discovery_fault f,
                    const char *fmt, ...) __attribute__((format(printf, 3, 4)));

@@ -264,14 +264,22 @@ test('what is counted and dated is so', async (t) => {
   assert.ok(nodes.every((n) => n.free > 0 && n.site === null));
 });
 
+/** A node whose source `lan` fails, because its port is taken. */
+async function withFailingSource(t) {
+  const socket = createSocket('udp6');
+  await new Promise((resolve) => { socket.bind(0, resolve); });
+  t.after(() => socket.close());
+  return Firnd.start(t,
+    { discovery: ['lan'], args: [`--discovery.lan.port=${socket.address().port}`] });
+}
+
 test('a source of discovery that fails is work that failed', async (t) => {
-  const node = await Firnd.start(t, { discovery: ['mdns'],
-    env: { DBUS_SYSTEM_BUS_ADDRESS: 'unix:path=/nowhere' } });
-  const mdns = await until('it has failed', async () =>
+  const node = await withFailingSource(t);
+  const lan = await until('it has failed', async () =>
     (await node.api('GET', '/diag/tasks')).items.find((task) =>
-      task.name === 'discovery.mdns' && task.errors > 0));
-  assert.ok(mdns.last_run && mdns.last_error_at && mdns.last_error);
-  assert.ok(mdns.runs >= mdns.errors);
+      task.name === 'discovery.lan' && task.errors > 0 && task.last_error_at));
+  assert.ok(lan.last_run && lan.last_error);
+  assert.ok(lan.runs >= lan.errors);
 });
 
 test('a gap in the events is told', async (t) => {
@@ -366,26 +374,25 @@ test('sources of discovery: what they see, and why they do not', async (t) => {
   assert.match(metrics,
     /^firn_discovered_peers_total\{method="static"\} 1$/m);
 
-  // Without a bus the node runs, and reports the missing bus everywhere.
-  const c = await Firnd.start(t, { discovery: ['mdns'],
-    env: { DBUS_SYSTEM_BUS_ADDRESS: `unix:path=${a.dir}/no-bus` } });
-  const mdns = await until('it has failed', async () => {
+  // With a source that fails the node runs, and reports the failure everywhere.
+  const c = await withFailingSource(t);
+  const lan = await until('it has failed', async () => {
     const all = (await c.api('GET', '/discovery')).sources;
-    const one = all.find((s) => s.name === 'mdns');
+    const one = all.find((s) => s.name === 'lan');
     return one.state === 'failed' && one;
   });
-  assert.ok(mdns.error.length > 10);
-  assert.ok(mdns.faults.no_daemon > 0);
+  assert.ok(lan.error.length > 10);
+  assert.ok(lan.faults.socket > 0);
   const ready = await c.call('GET', '/readyz?verbose');
   assert.equal(ready.status, 200);
-  assert.match(String(ready.body), /^\[!\]mdns degraded: ./m);
+  assert.match(String(ready.body), /^\[!\]lan degraded: ./m);
   assert.match(String((await c.call('GET', '/metrics')).body),
-    /^firn_discovery_failures_total\{method="mdns",reason="no_daemon"\} [1-9]/m);
+    /^firn_discovery_failures_total\{method="lan",reason="socket"\} [1-9]/m);
   const { items } = await until('the error is noted', async () => {
     const errors = await c.api('GET', '/diag/errors');
     return errors.total > 0 && errors;
   });
-  assert.equal(items[0].task, 'discovery.mdns');
+  assert.equal(items[0].task, 'discovery.lan');
   const boot = (await poll(c, 'wait=0')).next.replace(/-.*/, '-0');
   const { events } = await poll(c,
     `since=${boot}&types=discovery,task_error&wait=20`);

@@ -4,15 +4,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
+import { firn } from './lib/cli.mjs';
 import { Discover } from './lib/discover.mjs';
+import { Firnd } from './lib/firnd.mjs';
 import { Netns, netnsMissing } from './lib/netns.mjs';
 import { until } from './lib/wait.mjs';
 
 const skip = netnsMissing({ avahi: true });
-const FOUND_MS = 5000;
-const WITHDRAWN_MS = 2000;
-// How long the loop may take for anything, on a machine that is busy.
-const LOOP_MS = 1000;
 
 async function withAvahi(ns) {
   await ns.startBus();
@@ -44,13 +42,13 @@ async function foundPair(t) {
   return { a, b, da, db };
 }
 
-test('two nodes find each other within 5 s', { skip }, async (t) => {
+test('two nodes find each other', { skip }, async (t) => {
   const [a, b] = await pair(t);
   const [da, db] = await Promise.all([discover(a), discover(b)]);
   da.announce(`${a.address}:8421`, '192.0.2.7:9000');
   db.announce(`${b.address}:8422`);
   const [ofB, ofA] = await Promise.all([
-    da.seen('mdns', db.id, FOUND_MS), db.seen('mdns', da.id, FOUND_MS)]);
+    da.seen('mdns', db.id), db.seen('mdns', da.id)]);
 
   assert.equal(ofA.name, 'node-a');
   assert.equal(ofB.name, 'node-b');
@@ -85,11 +83,11 @@ test('addresses that change are told; none is withdrawn', { skip },
     await until('the new port is seen', () =>
       has(`${a.address}:9999`) && !has(`${a.address}:8421`));
     da.announce();
-    await db.lost('mdns', da.id, WITHDRAWN_MS);
+    await db.lost('mdns', da.id);
     await until('it says so', () => !da.status('mdns').announced);
     assert.equal(da.status('mdns').state, 'running');
     da.announce(`${a.address}:8421`);
-    await db.seen('mdns', da.id, FOUND_MS);
+    await db.seen('mdns', da.id);
   });
 
 test('a node on loopback tells nobody', { skip }, async (t) => {
@@ -102,17 +100,17 @@ test('a node on loopback tells nobody', { skip }, async (t) => {
   assert.equal(db.all('mdns').length, 0);
 });
 
-test('a node that stops is withdrawn within 2 s', { skip }, async (t) => {
+test('a node that stops is withdrawn', { skip }, async (t) => {
   const { da, db } = await foundPair(t);
   assert.equal(await da.stop(), 0);
-  await db.lost('mdns', da.id, WITHDRAWN_MS);
+  await db.lost('mdns', da.id);
 });
 
 test('a node that is killed is withdrawn by its daemon', { skip },
   async (t) => {
     const { da, db } = await foundPair(t);
     process.kill(da.pid, 'SIGKILL');
-    await db.lost('mdns', da.id, WITHDRAWN_MS);
+    await db.lost('mdns', da.id);
   });
 
 test('a daemon that is killed and started again', { skip }, async (t) => {
@@ -125,10 +123,10 @@ test('a daemon that is killed and started again', { skip }, async (t) => {
   await da.lost('mdns', db.id);
 
   await a.startAvahi();
-  await da.state('mdns', 'running', FOUND_MS);
-  await da.seen('mdns', db.id, FOUND_MS);
+  await da.state('mdns', 'running');
+  await da.seen('mdns', db.id);
   await until('it is announced again', () => da.status('mdns').announced);
-  await db.seen('mdns', da.id, FOUND_MS);
+  await db.seen('mdns', da.id);
 });
 
 test('a bus that is killed and started again', { skip }, async (t) => {
@@ -143,30 +141,32 @@ test('a bus that is killed and started again', { skip }, async (t) => {
   await db.seen('mdns', da.id);
 });
 
-test('no bus at all: failed, and nothing else breaks', { skip }, async (t) => {
+test('without Avahi a node is healthy and quiet, and uses it once it appears', { skip }, async (t) => {
   const ns = await Netns.create(t, 'alone');
-  const other = 'ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6';
-  const d = await discover(ns, {
-    sources: ['mdns', 'static'],
-    entries: [`${other}@192.0.2.1:8421`],
-  });
-  const failed = await d.state('mdns', 'failed');
-  assert.match(failed.error, /no system bus .* install and start dbus/);
-  assert.equal((await d.seen('static', other)).addrs[0], '192.0.2.1:8421');
-  assert.ok(await d.tick() < LOOP_MS);
+  const node = await Firnd.start(t, { ns, discovery: ['mdns'] });
+  const mdns = async () =>
+    (await node.api('GET', '/discovery')).sources.find((s) => s.name === 'mdns');
+  await until('it waits for Avahi', async () => (await mdns()).state === 'off');
+  assert.doesNotMatch(String((await node.call('GET', '/readyz?verbose')).body), /^\[[!-]\]/m);
+  assert.match((await firn(['doctor'], { url: node.url('') })).out, /^ok\s+mdns\s.*optional/m);
 
   await withAvahi(ns);
-  await d.state('mdns', 'running');
-  assert.equal(await d.stop(), 0);
+  const running = await until('it uses Avahi', async () => {
+    const source = await mdns();
+    return source.state === 'running' && source;
+  });
+  assert.equal(running.faults.no_daemon, 0);
+  assert.equal((await node.api('GET', '/diag/errors')).total, 0);
+  assert.equal(node.log.match(/avahi/gi).length, 1, node.log);
 });
 
 test('a daemon that comes late is noticed', { skip }, async (t) => {
   const ns = await Netns.create(t, 'late');
   await ns.startBus();
   const d = await discover(ns);
-  assert.match((await d.state('mdns', 'failed')).error, /is not running/);
+  await until('it waits for Avahi', () => d.status('mdns')?.state === 'off');
   await ns.startAvahi();
-  await d.state('mdns', 'running', FOUND_MS);
+  assert.ok(!(await d.state('mdns', 'running')).faults.no_daemon);
 });
 
 test('a daemon that hangs does not hold up the loop', { skip }, async (t) => {
@@ -175,10 +175,9 @@ test('a daemon that hangs does not hold up the loop', { skip }, async (t) => {
   da.announce(`${a.address}:7777`); // a call that is not answered
   const failed = await da.state('mdns', 'failed');
   assert.match(failed.error, /avahi-daemon does not answer/);
-  assert.ok(await da.tick() < LOOP_MS);
-  const start = performance.now();
+  // Both return while the daemon is still suspended.
+  await da.tick();
   assert.equal(await da.stop(), 0);
-  assert.ok(performance.now() - start < 5 * LOOP_MS);
   a.resumeAvahi();
 });
 

@@ -13,7 +13,7 @@ static void without_bus(void)
     setenv("DBUS_SYSTEM_BUS_ADDRESS", path, 1);
 }
 
-TEST(avahi, without_a_bus_it_fails_and_says_what_to_do)
+TEST(avahi, without_a_bus_it_is_off_and_counts_no_fault)
 {
     struct addr addr;
     struct watch w;
@@ -25,13 +25,10 @@ TEST(avahi, without_a_bus_it_fails_and_says_what_to_do)
     CHECK_EQ_U64(watch_status(&w).state, DISCOVERY_STARTING);
     CHECK_OK(addr_parse("192.0.2.1:8421", &addr, NULL));
     discovery_announce(w.d, &addr, 1);
-    WATCH_UNTIL(&w, watch_status(&w).state == DISCOVERY_FAILED);
-    CHECK(strstr(watch_status(&w).error, "install and start dbus") != NULL);
-    CHECK(strstr(watch_status(&w).error, "discovery.mdns.enabled=false") !=
-          NULL);
+    WATCH_UNTIL(&w, watch_status(&w).state == DISCOVERY_OFF);
+    CHECK(watch_status(&w).error[0] == '\0');
     CHECK(!watch_status(&w).is_announced);
-    /* And again, by itself. */
-    WATCH_UNTIL(&w, watch_status(&w).faults[DISCOVERY_FAULT_NO_DAEMON] > 1);
+    CHECK_EQ_U64(watch_status(&w).faults[DISCOVERY_FAULT_NO_DAEMON], 0);
     CHECK_EQ_U64(w.seen, 0);
     watch_close(&w);
 }

@@ -40,7 +40,9 @@ function Source({ source: s }) {
         <span class="spring"></span>
         <span class=${`state ${sourceTones[s.state] ?? ''}`}>${sourceStates[s.state] ?? s.state}</span>
       </div>
-      ${s.enabled ? html`<p class="facts-line">
+      ${s.enabled && s.name === 'mdns' && s.state === 'off'
+        ? html`<p class="facts-line">optional; used while avahi-daemon and p2p are running</p>`
+        : s.enabled ? html`<p class="facts-line">
         ${s.announced && 'announces this node · '}found ${count(s.discovered, 'node')} ·
         ${' '}ran ${count(s.runs, 'time')}${faults.length > 0 && ` · ${faults.join(', ')}`}</p>`
         : html`<p class="facts-line">${idleText[s.name] ??
