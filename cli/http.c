@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/proxy_env.h"
 #include "cli/cli.h"
 #include "cli/files.h"
 #include "cli/http.h"
@@ -38,6 +39,9 @@ struct http {
     bool is_for_output;
     bool is_worker; /* of a thread beside main */
     struct http_login login;
+    struct proxy_evidence proxy;
+    bool
+        has_connected; /* a request has succeeded, so a proxy is not at fault */
 
     /* of the request being sent */
     const struct http_request *rq;
@@ -67,6 +71,17 @@ static bool find_here(struct http *h, CURLU *u, const char *host)
     return addr_parse(text, &h->here, NULL) == ERR_OK;
 }
 
+static uint16_t port_of_url(CURLU *u)
+{
+    char *text = NULL;
+    uint16_t port = 0;
+
+    if (curl_url_get(u, CURLUPART_PORT, &text, CURLU_DEFAULT_PORT) == CURLUE_OK)
+        port = (uint16_t)strtoul(text, NULL, 10);
+    curl_free(text);
+    return port;
+}
+
 static enum err check_url(struct http *h, const char *base, struct errmsg *em)
 {
     CURLU *u;
@@ -86,6 +101,8 @@ static enum err check_url(struct http *h, const char *base, struct errmsg *em)
         curl_url_get(u, CURLUPART_HOST, &host, 0) == CURLUE_OK &&
         (strcmp(scheme, "http") == 0 || strcmp(scheme, "https") == 0)) {
         h->is_loopback = host_is_loopback(host) && find_here(h, u, host);
+        h->proxy.is_https = strcmp(scheme, "https") == 0;
+        h->proxy.url_port = port_of_url(u);
         e = ERR_OK;
     } else {
         err_set(em,
@@ -289,6 +306,15 @@ static int on_tick(void *arg, curl_off_t dl_total, curl_off_t dl_now,
     return h->cb_err == ERR_OK ? 0 : 1;
 }
 
+static curl_socket_t on_open_socket(void *arg, curlsocktype purpose,
+                                    struct curl_sockaddr *to)
+{
+    struct http *h = arg;
+
+    (void)!addr_from_sockaddr(&to->addr, &h->proxy.dialled);
+    return socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+}
+
 /* ---- a request ---- */
 
 static enum err set_url(struct http *h, const char *path)
@@ -384,6 +410,42 @@ static enum err set_headers(struct http *h, struct curl_slist **list)
     return ERR_OK;
 }
 
+/* NULL: unset or empty. */
+static const char *get_variable(const char *name)
+{
+    const char *value = getenv(name);
+
+    return value != NULL && *value != '\0' ? value : NULL;
+}
+
+/* The program curl reads these variables, but libcurl does not. */
+static const char *authorities_file(void)
+{
+    const char *file = get_variable("SSL_CERT_FILE");
+
+    return file != NULL ? file : get_variable("CURL_CA_BUNDLE");
+}
+
+static void set_trust(struct http *h)
+{
+    const char *file = authorities_file(), *dir = get_variable("SSL_CERT_DIR");
+
+    if (file != NULL) {
+        curl_easy_setopt(h->curl, CURLOPT_CAINFO, file);
+        curl_easy_setopt(h->curl, CURLOPT_PROXY_CAINFO, file);
+    }
+    if (dir != NULL) {
+        curl_easy_setopt(h->curl, CURLOPT_CAPATH, dir);
+        curl_easy_setopt(h->curl, CURLOPT_PROXY_CAPATH, dir);
+    }
+    if (h->login.pin[0] == '\0')
+        return;
+    if (strcmp(h->login.pin, LOGIN_ANY_PIN) != 0)
+        curl_easy_setopt(h->curl, CURLOPT_PINNEDPUBLICKEY, h->login.pin);
+    curl_easy_setopt(h->curl, CURLOPT_SSL_VERIFYPEER, 0L);
+    curl_easy_setopt(h->curl, CURLOPT_SSL_VERIFYHOST, 0L);
+}
+
 static void set_limits(struct http *h)
 {
     curl_easy_setopt(h->curl, CURLOPT_PROTOCOLS_STR, "http,https");
@@ -395,12 +457,8 @@ static void set_limits(struct http *h)
         curl_easy_setopt(h->curl, CURLOPT_PROXY, "");
     if (h->socket != NULL)
         curl_easy_setopt(h->curl, CURLOPT_UNIX_SOCKET_PATH, h->socket);
-    if (h->login.pin[0] != '\0') {
-        if (strcmp(h->login.pin, LOGIN_ANY_PIN) != 0)
-            curl_easy_setopt(h->curl, CURLOPT_PINNEDPUBLICKEY, h->login.pin);
-        curl_easy_setopt(h->curl, CURLOPT_SSL_VERIFYPEER, 0L);
-        curl_easy_setopt(h->curl, CURLOPT_SSL_VERIFYHOST, 0L);
-    }
+    curl_easy_setopt(h->curl, CURLOPT_OPENSOCKETFUNCTION, on_open_socket);
+    curl_easy_setopt(h->curl, CURLOPT_OPENSOCKETDATA, h);
     /* libcurl would change the handler of SIGPIPE for all threads. */
     if (h->is_worker)
         curl_easy_setopt(h->curl, CURLOPT_NOSIGNAL, 1L);
@@ -442,8 +500,48 @@ static enum err say_callback(const struct http *h, struct errmsg *em)
     return h->cb_err;
 }
 
+/* Did the request fail at a proxy of the environment? Over plain HTTP there is no
+ * CONNECT; the proxy sends a page of its own in place of the node's JSON. */
+static bool explain_proxy(struct http *h, CURLcode rc, struct errmsg *em)
+{
+    struct proxy_evidence proxy = h->proxy;
+    long status = h->reply->status;
+    char text[200];
+
+    if (h->is_loopback)
+        return false;
+    proxy.is_unresolved = rc == CURLE_COULDNT_RESOLVE_PROXY;
+    proxy.error = curl_easy_strerror(rc);
+    curl_easy_getinfo(h->curl, CURLINFO_HTTP_CONNECTCODE, &proxy.status);
+    if (rc == CURLE_OK) {
+        bool is_from_proxy =
+            !proxy.is_https && proxy_env_used(&proxy) != NULL &&
+            strstr(h->reply->type, "json") == NULL &&
+            (status == 403 || status == 407 || status == 502 || status == 504 ||
+             (status == 503 && strcmp(h->reply->type, "text/html") == 0));
+
+        if (!is_from_proxy)
+            return false;
+        proxy.status = status;
+    } else if (proxy.status == 0 && !proxy.is_unresolved &&
+               rc != CURLE_COULDNT_CONNECT && rc != CURLE_PROXY &&
+               (!proxy.is_https || h->has_connected)) {
+        return false;
+    }
+    if (!proxy_env_explain(&proxy, text, sizeof text))
+        return false;
+    err_set(em,
+            "cannot connect to %s: %s; check the proxy, or list the node in "
+            "no_proxy",
+            h->base, text);
+    return true;
+}
+
 static enum err translate(struct http *h, CURLcode rc, struct errmsg *em)
 {
+    if (explain_proxy(h, rc, em))
+        return ERR_UNREACHABLE;
+    h->has_connected |= rc == CURLE_OK;
     switch (rc) {
     case CURLE_OK:
         return ERR_OK;
@@ -465,8 +563,19 @@ static enum err translate(struct http *h, CURLcode rc, struct errmsg *em)
         err_set(em, "the node at %s closed the connection too early", h->base);
         return ERR_RESET;
     case CURLE_SSL_PINNEDPUBKEYNOTMATCH:
-        err_set(em, "another node than that of the token is at %s", h->base);
+        err_set(em,
+                "another node than that of the token is at %s, or the node has "
+                "a new certificate that does not verify for this address; name "
+                "its issuer in SSL_CERT_FILE, or run `firn login %s`",
+                h->base, h->base);
         return ERR_AUTH;
+    case CURLE_SSL_CACERT_BADFILE:
+        err_set(em,
+                "cannot read the trusted certificates in %s; check "
+                "SSL_CERT_FILE",
+                authorities_file() != NULL ? authorities_file()
+                                           : "the store of the system");
+        return ERR_IO;
     case CURLE_PEER_FAILED_VERIFICATION:
         err_set(em, "the certificate of %s is not known; run `firn login %s`",
                 h->base, h->base);
@@ -528,6 +637,25 @@ static void try_socket(struct http *h)
     h->socket = base + strlen(SOCKET_PREFIX);
 }
 
+/* The key of the node is not the pinned one, as after http.tls_cert was set or
+ * renewed. A certificate that verifies for the host name is as good. The handshake
+ * failed before the request was sent, so the body is still unread. */
+static CURLcode retry_verified(struct http *h)
+{
+    CURLcode rc;
+
+    curl_easy_setopt(h->curl, CURLOPT_PINNEDPUBLICKEY, NULL);
+    curl_easy_setopt(h->curl, CURLOPT_SSL_VERIFYPEER, 1L);
+    curl_easy_setopt(h->curl, CURLOPT_SSL_VERIFYHOST, 2L);
+    curl_easy_setopt(h->curl, CURLOPT_SSL_SESSIONID_CACHE, 0L);
+    rc = curl_easy_perform(h->curl);
+    if (rc == CURLE_PEER_FAILED_VERIFICATION)
+        return CURLE_SSL_PINNEDPUBKEYNOTMATCH;
+    if (rc == CURLE_OK)
+        h->login.pin[0] = '\0';
+    return rc;
+}
+
 enum err http_send(struct http *h, const struct http_request *rq,
                    struct http_reply *out, struct errmsg *em)
 {
@@ -553,7 +681,10 @@ enum err http_send(struct http *h, const struct http_request *rq,
     if (e != ERR_OK)
         return e;
     set_limits(h);
+    set_trust(h);
     rc = curl_easy_perform(h->curl);
+    if (rc == CURLE_SSL_PINNEDPUBKEYNOTMATCH)
+        rc = retry_verified(h);
     note_reply(h);
     curl_slist_free_all(headers);
     return h->cb_err != ERR_OK ? say_callback(h, em) : translate(h, rc, em);

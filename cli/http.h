@@ -57,8 +57,8 @@ struct http_reply {
 /* How this program shows a node who it is, and the node shows it. */
 struct http_login {
     char token[200]; /* "": none */
-    char pin[64];    /* of the node's certificate, as libcurl wants it; "": an
-                        authority must have signed it */
+    char pin[64];    /* of the node's certificate, as libcurl wants it; one
+                        that an authority has signed is accepted as well */
 };
 
 /* In `pin`: any certificate will do. */

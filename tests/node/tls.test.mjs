@@ -23,10 +23,11 @@ async function open(t, scope, args = []) {
 }
 
 /** A new certificate and its key in one file. */
-function certify(dir, name, days = 90) {
+function certify(dir, name, days = 90, ip = HOST) {
   const path = join(dir, `${name}.pem`);
   execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt',
     'ec_paramgen_curve:P-256', '-nodes', '-subj', `/CN=${name}`, '-days', days,
+    '-addext', `subjectAltName=IP:${ip}`,
     '-keyout', `${path}.key`, '-out', `${path}.crt`], { stdio: 'pipe' });
   writeFileSync(path, readFileSync(`${path}.crt`) + readFileSync(`${path}.key`));
   return path;
@@ -70,6 +71,30 @@ test('a new certificate is used without a restart, a broken one is told', { skip
   replace(certify(dir, 'third'));
   await until('the next one is used', async () => await nameSeen() === 'third');
   assert.equal((await node.node()).http_certificate.problem, null);
+});
+
+test('an earlier token works with a new certificate if, and only if, that verifies', { skip }, async (t) => {
+  const dir = tempDir(t);
+  const [right, foreign] = [certify(dir, 'right'), certify(dir, 'foreign', 90, '192.0.2.99')];
+  const { node, token } = await open(t, 'operator', [`--http.tls_cert=${right}`]);
+  assert.match(token, /\./, 'the token pins the first certificate');
+  const add = (env) => firn(['add', '-q', '-'], { url: `https://${HOST}:8420`, input: 'content',
+    env: { HOME: dir, FIRN_TOKEN: token, no_proxy: '*', SSL_CERT_FILE: '', CURL_CA_BUNDLE: '', ...env } });
+
+  for (const file of ['', `${foreign}.crt`]) {
+    assert.match((await add({ SSL_CERT_FILE: file })).err, /does not verify.*SSL_CERT_FILE/);
+  }
+  assert.match((await add({ SSL_CERT_FILE: join(dir, 'absent') })).err, /cannot read .*absent/);
+  for (const FIRN_TOKEN of [token, token.split('.')[0]]) {
+    const done = await add({ SSL_CERT_FILE: `${right}.crt`, FIRN_TOKEN });
+    assert.equal(done.code, 0, done.err);
+    assert.equal(done.out.trim(), (await node.addBytes(Buffer.from('content'))).hash);
+  }
+
+  copyFileSync(foreign, `${right}.new`);
+  renameSync(`${right}.new`, right);
+  await until('the certificate of another address is used', async () => await nameSeen() === 'foreign');
+  assert.match((await add({ SSL_CERT_FILE: `${foreign}.crt` })).err, /does not verify/);
 });
 
 /** The settings of Prometheus that the page shows. */
