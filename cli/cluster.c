@@ -1,5 +1,6 @@
 /* Clusters: which nodes belong together, and who may read what is on this one. */
 #include <inttypes.h>
+#include <netdb.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -11,6 +12,7 @@
 #define CLUSTER_PATH "/api/v1/cluster"
 #define CODES_PATH CLUSTER_PATH "/invitations"
 #define ACCESS_PATH "/api/v1/access"
+#define MAX_ADDRESSES 3 /* in an invitation */
 
 /* ---- codes --------------------------------------------------------------*/
 
@@ -45,19 +47,109 @@ static enum err read_time(const struct opts *o, uint64_t *seconds,
     }
 }
 
-static enum err invite(struct cli *c, const struct opts *o, struct errmsg *em)
+/* Resolves "HOST" or "HOST:PORT" to one address, IPv4 if the name has one. */
+static enum err resolve_address(const char *text, struct addr *out,
+                                struct errmsg *em)
 {
-    bool is_reusable = opts_has(o, "reusable");
+    const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM,
+                                   .ai_flags = AI_NUMERICSERV};
+    const char *colon = strchr(text, ':');
+    char host[NI_MAXHOST];
+    struct addrinfo *all, *best;
+    enum err e;
+    int rc;
+
+    snprintf(host, sizeof host, "%.*s", (int)strcspn(text, ":"), text);
+    rc = getaddrinfo(host, colon != NULL ? colon + 1 : NULL, &hints, &all);
+    if (rc != 0) {
+        err_set(em, "cannot resolve \"%.100s\": %s", text, gai_strerror(rc));
+        return ERR_INVALID;
+    }
+    best = all;
+    for (struct addrinfo *i = all; i != NULL; i = i->ai_next)
+        if (i->ai_family == AF_INET && best->ai_family != AF_INET)
+            best = i;
+    e = addr_from_sockaddr(best->ai_addr, out);
+    freeaddrinfo(all);
+    /* Debian maps the machine's own name to 127.0.1.1. */
+    if (e == ERR_OK && addr_is_loopback(out) &&
+        strcmp(host, "localhost") != 0) {
+        err_set(
+            em,
+            "\"%.100s\" resolves to a loopback address, which other machines "
+            "cannot reach; give the IP address",
+            host);
+        return ERR_INVALID;
+    }
+    return e;
+}
+
+static bool is_host_name(const char *text)
+{
+    const char *port = text + strcspn(text, ":");
+    unsigned number;
+    char rest;
+
+    if (text[0] == '[' || text + strspn(text, "0123456789.") == port)
+        return false;
+    return *port == '\0' || (sscanf(port, ":%6u%c", &number, &rest) == 1 &&
+                             number > 0 && number <= UINT16_MAX);
+}
+
+/* Puts the values of --address into a request. Without any the field is left out,
+ * because older nodes refuse it. */
+static enum err add_addresses(const struct opts *o, json_t *body,
+                              struct errmsg *em)
+{
+    const char *text;
+    enum err e;
+
+    if (!opts_has(o, "address"))
+        return ERR_OK;
+    if (opts_nth(o, "address", MAX_ADDRESSES) != NULL) {
+        err_set(em, "--address can be given at most %d times", MAX_ADDRESSES);
+        return ERR_INVALID;
+    }
+    if (json_object_set_new(body, "addresses", json_array()) != 0)
+        return ERR_NOMEM;
+    for (size_t i = 0; (text = opts_nth(o, "address", i)) != NULL; i++) {
+        char ip[ADDR_TEXT_SIZE];
+        struct addr a;
+
+        e = is_host_name(text) ? resolve_address(text, &a, em)
+                               : addr_parse_dialable(text, &a, em);
+        if (e != ERR_OK) {
+            err_wrap(em, "--address");
+            return ERR_INVALID;
+        }
+        addr_format(&a, ip);
+        if (addr_port(&a) == 0)
+            *strrchr(ip, ':') = '\0';
+        if (json_array_append_new(json_object_get(body, "addresses"),
+                                  json_string(ip)) != 0)
+            return ERR_NOMEM;
+    }
+    return ERR_OK;
+}
+
+/* The request for an invitation. The caller frees *out, also after an error. */
+static enum err read_invitation(const struct opts *o, json_t **out,
+                                struct errmsg *em)
+{
     uint64_t seconds = 3600;
-    json_t *body, *code = NULL;
     enum err e = read_time(o, &seconds, em);
 
-    if (e != ERR_OK)
-        return e;
-    body = json_pack("{s:I, s:b}", "expires_s", (json_int_t)seconds, "reusable",
-                     (int)is_reusable);
-    e = api_call(c, "POST", CODES_PATH, body, &code, em);
-    json_decref(body);
+    *out = json_pack("{s:I, s:b}", "expires_s", (json_int_t)seconds, "reusable",
+                     (int)opts_has(o, "reusable"));
+    return e == ERR_OK ? add_addresses(o, *out, em) : e;
+}
+
+static enum err invite(struct cli *c, const json_t *body, struct errmsg *em)
+{
+    bool is_reusable = json_is_true(json_object_get(body, "reusable"));
+    json_t *code = NULL;
+    enum err e = api_call(c, "POST", CODES_PATH, body, &code, em);
+
     if (e == ERR_OK && c->json) {
         e = cli_print_json(code);
     } else if (e == ERR_OK) {
@@ -76,19 +168,29 @@ static enum err invite(struct cli *c, const struct opts *o, struct errmsg *em)
 enum err cmd_cluster_invite(struct cli *c, const struct opts *o,
                             struct errmsg *em)
 {
-    return invite(c, o, em);
+    json_t *invitation;
+    enum err e = read_invitation(o, &invitation, em);
+
+    if (e == ERR_OK)
+        e = invite(c, invitation, em);
+    json_decref(invitation);
+    return e;
 }
 
 enum err cmd_cluster_new(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    json_t *body = json_object();
-    enum err e;
+    json_t *body = json_object(), *invitation;
+    enum err e = read_invitation(o, &invitation, em);
 
     if (opts_arg(o, 0) != NULL)
         json_object_set_new(body, "name", json_string(opts_arg(o, 0)));
-    e = api_call(c, "POST", CLUSTER_PATH, body, NULL, em);
+    if (e == ERR_OK)
+        e = api_call(c, "POST", CLUSTER_PATH, body, NULL, em);
+    if (e == ERR_OK)
+        e = invite(c, invitation, em);
+    json_decref(invitation);
     json_decref(body);
-    return e == ERR_OK ? invite(c, o, em) : e;
+    return e;
 }
 
 static enum err print_codes(const json_t *items)
@@ -147,16 +249,57 @@ enum err cmd_cluster_withdraw(struct cli *c, const struct opts *o,
 
 /* ---- members ------------------------------------------------------------*/
 
+/* NULL if the request fails; the result only selects a message. */
+static json_t *get_cluster(struct cli *c)
+{
+    json_t *cluster = NULL;
+
+    if (api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, NULL) != ERR_OK)
+        return NULL;
+    return cluster;
+}
+
+static void report_join(struct cli *c, bool was_member)
+{
+    json_t *cluster = get_cluster(c);
+    const json_t *members = json_object_get(cluster, "members"), *m;
+    size_t i, connected = 0, len = json_array_size(members);
+    const char *name = api_str(cluster, "name");
+
+    json_array_foreach(members, i, m)
+    {
+        connected += json_is_true(json_object_get(m, "connected"));
+    }
+    if (cluster == NULL)
+        cli_note(c, "Joined the cluster.");
+    else if (!was_member)
+        cli_note(c, "Joined the cluster %s (%zu nodes).", name, len);
+    else if (connected == 0 && len > 1)
+        cli_note(c,
+                 "This node is already a member of %s, but no other member "
+                 "answers. Name the address of one with --address.",
+                 name);
+    else
+        cli_note(c,
+                 "This node is already a member of %s, and is connected to %zu "
+                 "of its other nodes.",
+                 name, connected);
+    json_decref(cluster);
+}
+
 enum err cmd_cluster_join(struct cli *c, const struct opts *o,
                           struct errmsg *em)
 {
     json_t *body = json_pack("{s:s}", "code", opts_arg(o, 0));
-    enum err e = api_call_slow(c, "POST", CLUSTER_PATH "/join", body, NULL, em);
+    enum err e = add_addresses(o, body, em);
+    json_t *before = e == ERR_OK ? get_cluster(c) : NULL;
 
-    json_decref(body);
     if (e == ERR_OK)
-        cli_note(c, "This machine belongs to the cluster. firn cluster ls "
-                    "shows the others.");
+        e = api_call_slow(c, "POST", CLUSTER_PATH "/join", body, NULL, em);
+    if (e == ERR_OK)
+        report_join(c, strcmp(api_str(before, "state"), "member") == 0);
+    json_decref(before);
+    json_decref(body);
     return e;
 }
 
@@ -421,6 +564,14 @@ static const struct opt code_options[] = {
     {"reusable", 'r', NULL, OPT_NOTHING,
      "for any number of machines, at every member"},
     {"expires", 0, "TIME", OPT_NOTHING, "the code works for this time (1h)"},
+    {"address", 0, "HOST[:PORT]", OPT_NOTHING,
+     "put this address into the code; up to three"},
+    {0},
+};
+
+static const struct opt join_options[] = {
+    {"address", 0, "HOST[:PORT]", OPT_NOTHING,
+     "dial this instead of the code's addresses"},
     {0},
 };
 
@@ -437,8 +588,10 @@ const struct cmd cluster_table[] = {
      code_options, 0, 1, OPT_NOTHING, false, false, cmd_cluster_new},
     {"cluster join", "CODE", "enter a cluster with a code",
      "Enter the cluster of the code, which firn cluster new or invite has\n"
-     "printed there.",
-     NULL, 1, 1, OPT_NOTHING, false, false, cmd_cluster_join},
+     "printed there. A node that is already a member reconnects to the "
+     "addresses\n"
+     "of the code.",
+     join_options, 1, 1, OPT_NOTHING, false, false, cmd_cluster_join},
     {"cluster invite", "", "print the command that brings in another machine",
      "Make a code and print the command that brings another machine in. The "
      "code\n"

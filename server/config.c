@@ -853,13 +853,31 @@ static enum err check_labels(const struct config_texts *t, struct errmsg *em)
     return ERR_OK;
 }
 
+static enum err check_advertise(const struct config_texts *t, struct errmsg *em)
+{
+    enum err e = ERR_OK;
+    struct addr a;
+
+    if (t->len > QUIC_MAX_ADVERTISED) {
+        err_set(em, "at most %d addresses are allowed", QUIC_MAX_ADVERTISED);
+        e = ERR_INVALID;
+    }
+    for (size_t i = 0; i < t->len && e == ERR_OK; i++)
+        e = addr_parse_dialable(t->at[i], &a, em);
+    if (e == ERR_OK)
+        return ERR_OK;
+    err_wrap(em, "p2p.advertise");
+    return ERR_INVALID;
+}
+
 enum err config_check(const struct config *c, struct errmsg *em)
 {
     enum err e = check_exposure(c, em);
 
     if (e == ERR_OK)
         e = check_labels(&c->node_labels, em);
-
+    if (e == ERR_OK)
+        e = check_advertise(&c->p2p_advertise, em);
     if (e == ERR_OK)
         e = check_order("p2p.stream_window", c->quic.stream_window,
                         "p2p.max_stream_window", c->quic.max_stream_window, em);

@@ -96,6 +96,7 @@ struct config {
 
     bool p2p_enabled;
     struct config_addrs p2p_listen;
+    struct config_texts p2p_advertise; /* as addr_parse_dialable() reads them */
 
     /* The settings of a module, as it takes them. The node adds the rest, such as
      * the loop, when it opens the module. */

@@ -136,6 +136,10 @@ const struct setting config_settings[] = {
          "blobs and tags are served over HTTP only"),
     ADDRS("p2p.listen", p2p_listen, "0.0.0.0:8421,[::]:8421", 1,
           "UDP addresses for other nodes; port 0: the system chooses a port"),
+    TEXTS(
+        "p2p.advertise", p2p_advertise, "",
+        "up to 8 addresses, as IP or IP:PORT, that come first in invitations, "
+        "tickets and node records, such as the public address behind 1:1 NAT"),
     BOOL("p2p.port_mapping", p2p_port_mapping, "false",
          "ask the router by UPnP for a port that leads to this node"),
     CHOICE("p2p.congestion", quic.cc, "cubic", "cubic|bbr",

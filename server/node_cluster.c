@@ -28,6 +28,7 @@
 #define VERSION 1u
 #define SECRET_BYTES 32
 #define JOIN_MS 10000
+#define RECONNECT_MS 4000
 #define AROUND_MS 900
 
 /* ---- the file -----------------------------------------------------------
@@ -561,7 +562,16 @@ static void on_joined(enum err e, const struct join_cluster *c,
                       void *arg)
 {
     struct cluster_change *x = arg;
+    struct errmsg unanswered;
 
+    if (e == ERR_TIMEOUT || e == ERR_UNREACHABLE) {
+        err_set(
+            &unanswered,
+            "No member answers at the addresses of the invitation. If a "
+            "member has another one, name it with --address. Attempts: %.350s",
+            em->text[0] != '\0' ? em->text : err_text(e));
+        em = &unanswered;
+    }
     if (e == ERR_OK) {
         x->next = calloc(1, sizeof *x->next);
         e = x->next == NULL ? ERR_NOMEM : ERR_OK;
@@ -577,7 +587,114 @@ static void on_joined(enum err e, const struct join_cluster *c,
     start_change(x);
 }
 
-void cluster_join(struct node *n, const char *code, cluster_done_fn *done,
+static void on_reconnected(enum err e, const struct errmsg *em, void *arg)
+{
+    if (e != ERR_OK)
+        log_warn(LOG_NODE, "cannot reconnect to the cluster: %s",
+                 em->text[0] != '\0' ? em->text : err_text(e));
+    end_change(arg, ERR_OK, &(struct errmsg){0});
+}
+
+/* The answering member may have joined while this node was offline. */
+static void merge_members(struct node *n, const struct members *from)
+{
+    struct members *m = n->cluster.now->members;
+    size_t first = members_records(m), added;
+    enum err e = ERR_OK;
+    struct buf all;
+
+    buf_init(&all, 2 * MEMBERS_MAX_BYTES);
+    for (size_t i = 0; i < members_records(from) && e == ERR_OK; i++) {
+        struct slice r = members_record(from, i);
+
+        e = buf_add_varint(&all, r.len);
+        if (e == ERR_OK)
+            e = buf_add(&all, r.ptr, r.len);
+    }
+    if (e == ERR_OK)
+        e = members_read(m, all.ptr, all.len, &added);
+    if (e != ERR_OK)
+        log_warn(LOG_NODE, "merge the member list: %s", err_text(e));
+    buf_clear(&all);
+    if (members_records(m) > first) {
+        peers_members_changed(n->peers, first);
+        on_members_changed(n);
+    }
+}
+
+/* A member needs no admission, so the addresses of a used or expired code serve
+ * as well. It remains a member even if nobody answers. */
+static void on_member_answered(enum err e, const struct join_cluster *c,
+                               const struct node_addr *from,
+                               const struct errmsg *em, void *arg)
+{
+    struct cluster_change *x = arg;
+    struct node *n = x->node;
+    /* The founder may have made another cluster since. */
+    bool is_other = c != NULL && strcmp(c->secret, n->cluster.now->secret) != 0;
+    const struct peer *peer;
+
+    if (c != NULL && !is_other)
+        merge_members(n, c->members);
+    if (c != NULL)
+        members_free(c->members);
+    if (is_other) {
+        refuse_second(x);
+        return;
+    }
+    if (from == NULL || !node_is_member(n, &from->id)) {
+        on_reconnected(e, em, x);
+        return;
+    }
+    peer = peers_get(n->peers, &from->id);
+    if (peer != NULL && peer->state == PEER_CONNECTED)
+        on_reconnected(ERR_OK, em, x);
+    else
+        peers_add(n->peers, from, PEER_SOURCE_MANUAL, RECONNECT_MS,
+                  on_reconnected, x);
+}
+
+static void use_chosen_addrs(struct join_code *c,
+                             const struct join_addrs *chosen,
+                             uint16_t default_port)
+{
+    for (size_t i = 0; i < chosen->len; i++) {
+        c->addrs[i] = chosen->at[i];
+        if (addr_port(&c->addrs[i]) == 0)
+            addr_set_port(&c->addrs[i], default_port);
+    }
+    c->addrs_len = chosen->len;
+}
+
+/* Machines share the addresses of their container bridges, so an address of the
+ * code may lead to this node. */
+static void choose_join_addrs(const struct node *n, struct join_code *c,
+                              const struct join_addrs *chosen)
+{
+    size_t len = 0;
+
+    if (chosen->len > 0)
+        use_chosen_addrs(c, chosen, addr_port(&c->addrs[0]));
+    for (size_t i = 0; i < c->addrs_len; i++)
+        if (!quic_is_own_address(n->quic, &c->addrs[i]))
+            c->addrs[len++] = c->addrs[i];
+    c->addrs_len = len;
+}
+
+static void reconnect_member(struct cluster_change *x,
+                             const struct join_code *c)
+{
+    struct node *n = x->node;
+
+    if (c->addrs_len == 0)
+        on_reconnected(ERR_OK, NULL, x);
+    else
+        join_start(n->cluster.join, n->quic, c, n->name, RECONNECT_MS,
+                   on_member_answered, x);
+}
+
+void cluster_join(struct node *n, const char *code,
+                  const struct join_addrs *chosen, cluster_done_fn *done,
                   void *arg)
 {
     struct cluster_change *x = new_change(n, done, arg);
@@ -588,12 +705,14 @@ void cluster_join(struct node *n, const char *code, cluster_done_fn *done,
     if (x == NULL)
         return;
     e = join_code_parse(code, &c, &em);
+    if (e == ERR_OK)
+        choose_join_addrs(n, &c, chosen);
     if (e != ERR_OK)
         end_change(x, e, &em);
     else if (is_in_cluster(n) &&
              node_id_equal(&c.founder,
                            members_founder(n->cluster.now->members)))
-        end_change(x, ERR_OK, &em);
+        reconnect_member(x, &c);
     else if (is_in_cluster(n))
         refuse_second(x);
     else
@@ -661,23 +780,6 @@ static void add_addr(struct join_code *c, const struct addr *a)
         c->addrs[c->addrs_len++] = *a;
 }
 
-/* Addresses that other machines can reach come first, IPv4 before IPv6. */
-static unsigned rank_of(const struct addr *a)
-{
-    return 2 * addr_is_loopback(a) + addr_is_v6(a);
-}
-
-static void add_own_addrs(const struct node *n, struct join_code *c, size_t max)
-{
-    struct addr own[NODE_ADDR_MAX];
-    size_t len = node_p2p_addresses(n, own, NODE_ADDR_MAX);
-
-    for (unsigned rank = 0; rank < 4; rank++)
-        for (size_t i = 0; i < len && c->addrs_len < max; i++)
-            if (rank_of(&own[i]) == rank)
-                add_addr(c, &own[i]);
-}
-
 /* A reusable code also works while this node is away. */
 static void add_others(const struct node *n, struct join_code *c)
 {
@@ -685,11 +787,34 @@ static void add_others(const struct node *n, struct join_code *c)
     size_t it = 0;
 
     while ((peer = peers_next(n->peers, &it)) != NULL)
-        if (peer->is_member && peer->state == PEER_CONNECTED)
+        if (peer->is_member && peer->state == PEER_CONNECTED &&
+            quic_detour_id(&peer->remote) == NULL)
             add_addr(c, &peer->remote);
 }
 
+static void choose_invite_addrs(const struct node *n, struct join_code *c,
+                                const struct join_addrs *chosen,
+                                bool is_reusable)
+{
+    struct addr own[JOIN_ADDRS], outward[JOIN_ADDRS];
+    size_t len = quic_addresses(n->quic, own, JOIN_ADDRS);
+
+    if (chosen->len > 0 && quic_bound(n->quic, own, 1) == 1) {
+        use_chosen_addrs(c, chosen, addr_port(&own[0]));
+        return;
+    }
+    if (is_reusable && len > 0) {
+        add_addr(c, &own[0]);
+        if (quic_outward_addresses(n->quic, outward, JOIN_ADDRS) > 1)
+            add_addr(c, &outward[1]);
+        add_others(n, c);
+    }
+    for (size_t i = 0; i < len; i++)
+        add_addr(c, &own[i]);
+}
+
 enum err cluster_invite(struct node *n, uint64_t expires_ms, bool is_reusable,
+                        const struct join_addrs *chosen,
                         char out[static JOIN_CODE_SIZE], struct errmsg *em)
 {
     struct join_code c = {0};
@@ -705,10 +830,7 @@ enum err cluster_invite(struct node *n, uint64_t expires_ms, bool is_reusable,
         return e;
     c.founder = *members_founder(n->cluster.now->members);
     rng_bytes(c.seed, sizeof c.seed);
-    add_own_addrs(n, &c, is_reusable ? 1 : JOIN_ADDRS);
-    if (is_reusable)
-        add_others(n, &c);
-    add_own_addrs(n, &c, JOIN_ADDRS);
+    choose_invite_addrs(n, &c, chosen, is_reusable);
     join_code_key(&c, &key);
     members_forget_codes(n->cluster.now->members, clock_wall_ms());
     first = members_records(n->cluster.now->members);

@@ -61,18 +61,23 @@ typedef void cluster_done_fn(enum err e, const struct errmsg *em, void *arg);
 void cluster_new(struct node *n, const char *name, cluster_done_fn *done,
                  void *arg);
 
-/* Enter the cluster of a code. With a code of its own cluster a member stays as it is.
- * Errors as of cluster_new() and join_start(). */
-void cluster_join(struct node *n, const char *code, cluster_done_fn *done,
+/* Enter the cluster of a code. `chosen` addresses replace those of the code; their default
+ * port is that of the code's first address. With a code of its own cluster a member only
+ * reconnects, and succeeds even if nobody answers. Errors as of cluster_new() and
+ * join_start(). */
+void cluster_join(struct node *n, const char *code,
+                  const struct join_addrs *chosen, cluster_done_fn *done,
                   void *arg);
 
 /* Leave: the others are told, and this node belongs to no cluster. ERR_NOT_FOUND */
 void cluster_leave(struct node *n, cluster_done_fn *done, void *arg);
 
-/* A code with which others come in. ERR_NOT_FOUND: there is no cluster with a list;
+/* A code with which others come in. It holds the `chosen` addresses, or else the best ones
+ * of this node. ERR_NOT_FOUND: there is no cluster with a list;
  * ERR_ACCESS: this node was removed; ERR_CLOSED: p2p is off */
 ERR_RESULT enum err cluster_invite(struct node *n, uint64_t expires_ms,
                                    bool is_reusable,
+                                   const struct join_addrs *chosen,
                                    char out[static JOIN_CODE_SIZE],
                                    struct errmsg *em);
 /* By the code's id. ERR_NOT_FOUND */

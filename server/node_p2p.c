@@ -72,6 +72,16 @@ static void accept_raft(struct conn *c, void *arg)
         n->raft.accept(c, n->raft.arg);
 }
 
+/* config_check() has accepted the setting. */
+static void set_advertised(const struct config_texts *t,
+                           struct quic_config *cfg)
+{
+    for (size_t i = 0; i < t->len && i < QUIC_MAX_ADVERTISED; i++)
+        if (addr_parse_dialable(t->at[i], &cfg->advertise[cfg->advertise_len],
+                                NULL) == ERR_OK)
+            cfg->advertise_len++;
+}
+
 static enum err open_endpoint(struct node *n, struct errmsg *em)
 {
     struct quic_protocol protocols[7 + NODE_DOCS_PROTOCOLS] = {
@@ -92,6 +102,7 @@ static enum err open_endpoint(struct node *n, struct errmsg *em)
         cfg.listen = n->p2p.listen;
         cfg.listen_len = n->p2p.listen_len;
     }
+    set_advertised(&n->config->p2p_advertise, &cfg);
     cfg.loop = n->loop;
     cfg.key = &n->key;
     cfg.protocols = protocols;
@@ -124,6 +135,7 @@ static enum err try_start(struct node *n, struct errmsg *em)
     if (e != ERR_OK)
         return e;
     note_listen(n);
+    quic_set_mapped(n->quic, &n->p2p.mapped);
     if (*quic_unbound(n->quic) != '\0')
         log_warn(LOG_NODE, "p2p.listen: not bound: %s", quic_unbound(n->quic));
     relay_attach(n->relays.relay, n->quic);
@@ -367,11 +379,14 @@ size_t node_p2p_bound(const struct node *n, struct addr *out, size_t max)
 
 size_t node_p2p_addresses(const struct node *n, struct addr *out, size_t max)
 {
-    size_t len = n->quic != NULL ? quic_addresses(n->quic, out, max) : 0;
+    return n->quic != NULL ? quic_addresses(n->quic, out, max) : 0;
+}
 
-    if (len > 0 && len < max && addr_port(&n->p2p.mapped) != 0)
-        out[len++] = n->p2p.mapped;
-    return len;
+void node_p2p_set_mapped(struct node *n, const struct addr *mapped)
+{
+    n->p2p.mapped = *mapped;
+    if (n->quic != NULL)
+        quic_set_mapped(n->quic, mapped);
 }
 
 enum err node_p2p_own(const struct node *n, struct node_addr *out)

@@ -90,6 +90,9 @@ const char *node_p2p_not_bound(const struct node *n);
 size_t node_p2p_bound(const struct node *n, struct addr *out, size_t max);
 size_t node_p2p_addresses(const struct node *n, struct addr *out, size_t max);
 
+/* As quic_set_mapped(); it also holds for later endpoints. */
+void node_p2p_set_mapped(struct node *n, const struct addr *mapped);
+
 /* The id of this node with these addresses: what to tell others. ERR_LIMIT */
 ERR_RESULT enum err node_p2p_own(const struct node *n, struct node_addr *out);
 

@@ -110,6 +110,49 @@ enum err addr_parse(const char *text, struct addr *out, struct errmsg *em)
     return ERR_OK;
 }
 
+static bool is_unicast(const struct addr *a)
+{
+    if (addr_is_wildcard(a))
+        return false;
+    if (addr_is_v6(a))
+        return !IN6_IS_ADDR_MULTICAST(&a->in6.sin6_addr) &&
+               a->in6.sin6_scope_id == 0;
+    return !IN_MULTICAST(ntohl(a->in.sin_addr.s_addr)) &&
+           a->in.sin_addr.s_addr != htonl(INADDR_BROADCAST);
+}
+
+static bool parse_without_port(const char *text, struct addr *out)
+{
+    bool needs_brackets = text[0] != '[' && strchr(text, ':') != NULL;
+    char full[2 * ADDR_TEXT_SIZE];
+
+    snprintf(full, sizeof full, needs_brackets ? "[%.100s]:0" : "%.100s:0",
+             text);
+    return addr_parse(full, out, NULL) == ERR_OK;
+}
+
+enum err addr_parse_dialable(const char *text, struct addr *out,
+                             struct errmsg *em)
+{
+    const char *wrong = NULL;
+    struct addr a;
+
+    if (!parse_without_port(text, &a)) {
+        if (addr_parse(text, &a, NULL) != ERR_OK)
+            wrong = "must be IP or IP:PORT, as in 192.0.2.7:8421";
+        else if (addr_port(&a) == 0)
+            wrong = "has port 0, which cannot be reached";
+    }
+    if (wrong == NULL && !is_unicast(&a))
+        wrong = "is not an address that other nodes can dial";
+    if (wrong != NULL) {
+        err_set(em, "\"%.100s\" %s", text, wrong);
+        return ERR_PARSE;
+    }
+    *out = a;
+    return ERR_OK;
+}
+
 static void format_zone(uint32_t scope, char out[static IF_NAMESIZE + 1])
 {
     char name[IF_NAMESIZE];

@@ -29,6 +29,12 @@ struct addr {
  *   ERR_PARSE  not an address with a port; `em` says what is wrong */
 ERR_RESULT enum err addr_parse(const char *text, struct addr *out,
                                struct errmsg *em);
+/* An address that another node may dial: as addr_parse(), but the port may be
+ * left out ("192.0.2.7", "2001:db8::1", "[2001:db8::1]"), and is 0 then.
+ *   ERR_PARSE  not an IP address, or one that names no single machine (wildcard,
+ *              multicast, broadcast, with a zone), or port 0; `em` says which */
+ERR_RESULT enum err addr_parse_dialable(const char *text, struct addr *out,
+                                        struct errmsg *em);
 void addr_format(const struct addr *a, char out[static ADDR_TEXT_SIZE]);
 
 /* From the kernel's form; other families than IPv4 and IPv6: ERR_INVALID.

@@ -98,6 +98,25 @@ void node_addr_format(const struct node_addr *na, size_t at,
              NODE_ADDR_TEXT_SIZE - NODE_ID_HEX_SIZE + 1, "@%s", addr);
 }
 
+bool node_addr_explain_relay(const struct node_addr *na, enum err e,
+                             struct errmsg *em)
+{
+    char url[48];
+    size_t len = 0;
+
+    if (na->relay[0] == '\0' || (e != ERR_UNREACHABLE && e != ERR_TIMEOUT))
+        return false;
+    /* The URL is untrusted; a valid one is printable ASCII. */
+    for (const char *c = na->relay; *c != '\0' && len < sizeof url - 1; c++)
+        url[len++] = *c > ' ' && *c <= '~' ? *c : '?';
+    url[len] = '\0';
+    err_set(em, "%s the iroh relay %s, and Firn does not use iroh relays",
+            na->len == 0 ? "it has no direct address; it needs"
+                         : "no direct address answers; it is offline or needs",
+            url);
+    return true;
+}
+
 /* Every element of a list takes at least one byte, so a list ends, whatever
  * count it claims, when the bytes do. */
 /* Variants of a transport address in iroh 1.x. */

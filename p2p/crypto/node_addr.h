@@ -43,6 +43,12 @@ ERR_RESULT enum err node_addr_parse(const char *text, struct node_addr *out,
 void node_addr_format(const struct node_addr *na, size_t at,
                       char out[static NODE_ADDR_TEXT_SIZE]);
 
+/* Explains a dial that failed with `e`, if the cause may be that the node is only
+ * reachable through its iroh relay. False: there is nothing to explain, and `em`
+ * is unchanged. */
+bool node_addr_explain_relay(const struct node_addr *na, enum err e,
+                             struct errmsg *em);
+
 /* Where a node may be found, as tickets of iroh have it: what follows the
  * node's id. docs/protocol.md, "Tickets", has the bytes.
  *

@@ -173,6 +173,16 @@ static void configure(struct sync_run *run, struct session_config *cfg)
 
 /* ---- dialling ----------------------------------------------------------*/
 
+static void fail_dial(struct sync_run *run, enum err e, const char *text)
+{
+    const struct node_addr *hint = run->partner->hint;
+    struct errmsg relay;
+
+    if (hint != NULL && node_addr_explain_relay(hint, e, &relay))
+        text = relay.text;
+    fail_run(run, e, text);
+}
+
 static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
                        void *arg)
 {
@@ -188,7 +198,7 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
         em = NULL;
     }
     if (e != ERR_OK)
-        fail_run(run, e, em != NULL ? em->text : NULL);
+        fail_dial(run, e, em != NULL ? em->text : NULL);
 }
 
 static enum err dial_peer(struct sync_run *run)
@@ -225,7 +235,7 @@ void partner_dial(struct partner *p)
     begin_run(run, p);
     e = d->quic != NULL ? dial_peer(run) : ERR_CLOSED;
     if (e != ERR_OK)
-        fail_run(run, e, e == ERR_UNREACHABLE ? "no address is known" : NULL);
+        fail_dial(run, e, e == ERR_UNREACHABLE ? "no address is known" : NULL);
 }
 
 static bool is_run_silent(const struct sync_run *run)

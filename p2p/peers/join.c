@@ -363,6 +363,15 @@ struct quic_protocol join_protocol(struct join *j)
 
 /* ---- the joiner ---------------------------------------------------------*/
 
+/* How long the other addresses of a code get after a refusal. */
+#define OTHER_ADDRESSES_MS 2000
+
+struct join_refusal {
+    enum err err; /* ERR_OK: there was none */
+    struct errmsg em;
+    struct node_addr from;
+};
+
 struct join_attempt {
     struct join *join;
     struct join_code code;
@@ -371,35 +380,79 @@ struct join_attempt {
     struct buf answer;
     struct timer *timer;
     bool is_over;
+    struct quic *quic;
+    struct join_refusal refusal; /* at an address that was dialled before */
     join_done_fn *done;
     void *arg;
 };
 
 static const struct conn_ops joiner_ops = {0};
 
+static void start_attempt(struct join *j, struct quic *q,
+                          const struct join_code *code, const char *name,
+                          uint64_t timeout_ms,
+                          const struct join_refusal *refusal,
+                          join_done_fn *done, void *arg);
+
+static void get_answering_node(const struct join_attempt *a,
+                               struct node_addr *out)
+{
+    struct addr remote;
+
+    node_addr_init(out, conn_peer(a->conn));
+    conn_remote(a->conn, &remote);
+    if (quic_detour_id(&remote) == NULL)
+        (void)!node_addr_add(out, &remote); /* there is room for one */
+    for (size_t i = 0; i < a->code.addrs_len && quic_detour_id(&remote) != NULL;
+         i++)
+        (void)!node_addr_add(out, &a->code.addrs[i]);
+}
+
+/* A private address of the code may belong to an unrelated node in the joiner's
+ * network, which answers first and refuses. False: no other address is left. */
+static bool dial_other_addresses(struct join_attempt *a)
+{
+    struct addr remote;
+    size_t len = 0;
+
+    conn_remote(a->conn, &remote);
+    for (size_t i = 0; i < a->code.addrs_len; i++)
+        if (!addr_equal(&a->code.addrs[i], &remote))
+            a->code.addrs[len++] = a->code.addrs[i];
+    if (len == 0 || len == a->code.addrs_len)
+        return false;
+    a->code.addrs_len = len;
+    start_attempt(a->join, a->quic, &a->code, a->name, OTHER_ADDRESSES_MS,
+                  &a->refusal, a->done, a->arg);
+    return true;
+}
+
 /* The attempt is freed at the end of its stream, or here without one. */
 static void finish(struct join_attempt *a, enum err e,
                    const struct join_cluster *c, const struct errmsg *em)
 {
+    struct join_refusal *r = &a->refusal;
     struct node_addr from;
-    struct addr remote;
 
     if (a->is_over)
         return;
     a->is_over = true;
     timer_stop(a->timer);
-    if (c == NULL) {
-        a->done(e, NULL, NULL, em, a->arg);
+    if (c != NULL) {
+        get_answering_node(a, &from);
+        a->done(e, c, &from, em, a->arg);
         return;
     }
-    node_addr_init(&from, conn_peer(a->conn));
-    conn_remote(a->conn, &remote);
-    if (quic_detour_id(&remote) == NULL)
-        (void)!node_addr_add(&from, &remote); /* there is room for one */
-    for (size_t i = 0; i < a->code.addrs_len && quic_detour_id(&remote) != NULL;
-         i++)
-        (void)!node_addr_add(&from, &a->code.addrs[i]);
-    a->done(e, c, &from, em, a->arg);
+    if (a->conn != NULL && (e == ERR_ACCESS || e == ERR_AUTH)) {
+        *r = (struct join_refusal){.err = e, .em = *em};
+        get_answering_node(a, &r->from);
+        if (dial_other_addresses(a))
+            return;
+    }
+    if (r->err != ERR_OK)
+        a->done(r->err, NULL, &r->from, &r->em, a->arg);
+    else
+        a->done(e, NULL, NULL, em, a->arg);
 }
 
 static void free_attempt(struct join_attempt *a)
@@ -561,9 +614,11 @@ static void on_timeout(struct timer *t, void *arg)
         conn_close(a->conn, 0, "");
 }
 
-void join_start(struct join *j, struct quic *q, const struct join_code *code,
-                const char *name, uint64_t timeout_ms, join_done_fn *done,
-                void *arg)
+static void start_attempt(struct join *j, struct quic *q,
+                          const struct join_code *code, const char *name,
+                          uint64_t timeout_ms,
+                          const struct join_refusal *refusal,
+                          join_done_fn *done, void *arg)
 {
     struct join_attempt *a = calloc(1, sizeof *a);
     enum err e = a == NULL ? ERR_NOMEM : ERR_OK;
@@ -572,7 +627,9 @@ void join_start(struct join *j, struct quic *q, const struct join_code *code,
         e = timer_new(j->cfg.loop, on_timeout, a, &a->timer);
     if (e == ERR_OK) {
         a->join = j;
+        a->quic = q;
         a->code = *code;
+        a->refusal = *refusal;
         a->done = done;
         a->arg = arg;
         join_short_name(name, a->name);
@@ -587,4 +644,12 @@ void join_start(struct join *j, struct quic *q, const struct join_code *code,
     done(e, NULL, NULL, &(struct errmsg){0}, arg);
     if (a != NULL)
         free_attempt(a);
+}
+
+void join_start(struct join *j, struct quic *q, const struct join_code *code,
+                const char *name, uint64_t timeout_ms, join_done_fn *done,
+                void *arg)
+{
+    start_attempt(j, q, code, name, timeout_ms, &(struct join_refusal){0}, done,
+                  arg);
 }

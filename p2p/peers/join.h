@@ -30,6 +30,12 @@
 #define JOIN_ADDRS 3
 #define JOIN_CODE_SIZE 256 /* text with the NUL */
 
+/* Addresses that a user has chosen for a code. Port 0: the default port. */
+struct join_addrs {
+    struct addr at[JOIN_ADDRS];
+    size_t len; /* 0: none were chosen */
+};
+
 struct join_code {
     struct node_id founder; /* of the cluster */
     uint8_t seed[JOIN_SEED_LEN];
@@ -83,8 +89,8 @@ void join_free(struct join *j);
 struct quic_protocol join_protocol(struct join *j);
 
 /* Ask the members at the addresses of a code to be let in. `done` runs once, perhaps
- * inside the call. On ERR_OK it owns cluster->members, and `from` is the member that answered; else
- * both are NULL and `em` says why.
+ * inside the call. On ERR_OK it owns cluster->members, and `from` is the member that answered.
+ * Otherwise `cluster` is NULL, `em` says why, and `from` is the node that refused, or NULL.
  *   ERR_ACCESS       a member refuses
  *   ERR_AUTH         whoever answered is no member
  *   ERR_TIMEOUT, ERR_UNREACHABLE, ERR_CLOSED, ERR_PROTO, ERR_NOMEM */

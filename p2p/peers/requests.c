@@ -64,7 +64,7 @@ static void end_add(struct add *a, enum err e, const char *text)
         return;
     a->is_over = true;
     a->err = e;
-    if (e != ERR_OK)
+    if (e != ERR_OK && !node_addr_explain_relay(&a->addr, e, &a->em))
         err_set(&a->em, "%s",
                 text != NULL && text[0] != '\0' ? text : err_text(e));
     timer_stop(a->timer);

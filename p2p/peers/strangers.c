@@ -116,17 +116,6 @@ void strangers_clear(struct peers *p)
 
 /* ---- dialling -----------------------------------------------------------*/
 
-static bool is_ours(const struct peers *p, const struct addr *a)
-{
-    struct addr own[RECORD_MAX_ADDRS];
-    size_t len = quic_addresses(p->quic, own, RECORD_MAX_ADDRS);
-
-    for (size_t i = 0; i < len; i++)
-        if (addr_equal(&own[i], a))
-            return true;
-    return false;
-}
-
 /* A connected peer may have left its other addresses to somebody else, and one
  * that does not answer all of them. */
 static bool is_at(const struct peer *peer, const struct addr *a)
@@ -147,7 +136,7 @@ static bool is_known(const struct peers *p, const struct addr *a)
     while ((peer = core_next_peer(p->core, &it)) != NULL)
         if (is_at(peer, a))
             return true;
-    return is_ours(p, a);
+    return quic_is_own_address(p->quic, a);
 }
 
 static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,

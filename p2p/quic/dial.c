@@ -9,6 +9,8 @@
 #include "quic/disco.h"
 #include "quic/endpoint_int.h"
 
+#define NO_CONNECTION "no connection"
+
 /* The inside of dialling: attempts, and those who wait for their outcome. */
 enum candidate_state {
     CANDIDATE_WAITING,
@@ -230,7 +232,8 @@ static void explain(const struct conn *c, const struct conn_end *end, char *out,
     else if (end->err == ERR_TIMEOUT)
         snprintf(out, size, "no answer");
     else if (end->err == ERR_UNREACHABLE)
-        snprintf(out, size, "no connection");
+        snprintf(out, size, "%s",
+                 end->reason[0] != '\0' ? end->reason : NO_CONNECTION);
     else if (!end->is_app && end->code == (NGTCP2_CRYPTO_ERROR | 120))
         snprintf(out, size, "does not speak %s", c->alpn);
     else
@@ -403,6 +406,9 @@ void dial_close_all(struct quic *q)
  *   300 ms   pings again, then after twice as long each time
  *  refused   QUIC to all others at once; 250 ms later it is over
  *
+ * Without the peer's id there are no pings, and QUIC starts to all addresses at
+ * once.
+ *
  * The first handshake that completes wins; the others are closed. When all
  * addresses have failed, or the caller's time is over, the message says for
  * each address what happened. */
@@ -434,30 +440,46 @@ static void attempt_free(struct attempt *a)
     free(a);
 }
 
+static void describe_candidate(const struct candidate *k, bool is_first,
+                               struct errmsg *em)
+{
+    const char *why = k->state == CANDIDATE_FAILED   ? k->why
+                      : k->state == CANDIDATE_TRYING ? "no answer"
+                      : k->state == CANDIDATE_WON    ? "connected"
+                                                     : "not tried";
+    size_t at = strlen(em->text);
+    char addr[ADDR_TEXT_SIZE];
+
+    describe_address(&k->addr, addr);
+    snprintf(em->text + at, sizeof(em->text) - at, "%s %s: %s",
+             is_first ? ":" : ";", addr, why);
+}
+
+/* Is it an HTTPS path that failed for a known reason, such as a proxy? */
+static bool has_local_cause(const struct candidate *k)
+{
+    return k->state == CANDIDATE_FAILED && k->err == ERR_UNREACHABLE &&
+           quic_detour_kind(&k->addr) == QUIC_BY_HTTPS &&
+           strcmp(k->why, NO_CONNECTION) != 0;
+}
+
+/* A local cause comes first, because users of the message truncate it. */
 static void attempt_describe(const struct attempt *a, struct errmsg *em)
 {
     char peer[NODE_ID_SHORT_SIZE];
-    char addr[ADDR_TEXT_SIZE];
-    size_t at;
+    size_t described = 0;
 
     node_id_short(&a->peer, peer);
     if (a->is_blind)
         snprintf(peer, sizeof peer, "any");
-    err_set(em, "dial %s (%s)", peer, a->alpn);
-    for (size_t i = 0; i < a->len; i++) {
-        const struct candidate *k = &a->candidates[i];
-        const char *why = k->state == CANDIDATE_FAILED   ? k->why
-                          : k->state == CANDIDATE_TRYING ? "no answer"
-                          : k->state == CANDIDATE_WON    ? "connected"
-                                                         : "not tried";
-
-        describe_address(&k->addr, addr);
-        at = strlen(em->text);
-        snprintf(em->text + at, sizeof(em->text) - at, "%s %s: %s",
-                 i == 0 ? ":" : ";", addr, why);
-    }
-    if (a->len == 0)
-        err_set(em, "dial %s (%s): no address is known", peer, a->alpn);
+    err_set(em, "dial %s (%s)%s", peer, a->alpn,
+            a->len == 0 ? ": no address is known" : "");
+    for (size_t i = 0; i < a->len; i++)
+        if (has_local_cause(&a->candidates[i]))
+            describe_candidate(&a->candidates[i], described++ == 0, em);
+    for (size_t i = 0; i < a->len; i++)
+        if (!has_local_cause(&a->candidates[i]))
+            describe_candidate(&a->candidates[i], described++ == 0, em);
 }
 
 static enum err attempt_verdict(const struct attempt *a)
@@ -584,7 +606,7 @@ static void start_next(struct attempt *a, uint64_t now_ms)
         return;
     while ((k = next_waiting(a)) != NULL) {
         start(a, k);
-        if (k->state != CANDIDATE_TRYING)
+        if (k->state != CANDIDATE_TRYING || a->is_blind)
             continue;
         a->start_at_ms = now_ms + NEXT_ADDRESS_MS;
         return;

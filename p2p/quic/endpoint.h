@@ -111,11 +111,17 @@ struct quic_watch {
 
 enum quic_cc { QUIC_CC_CUBIC, QUIC_CC_BBR };
 
+#define QUIC_MAX_ADVERTISED 8
+
 struct quic_config {
     struct loop *loop;         /* borrowed; must outlive the endpoint */
     const struct key *key;     /* borrowed; must outlive the endpoint */
     const struct addr *listen; /* sockets to bind; port 0 picks one */
     size_t listen_len;         /* 1..QUIC_MAX_SOCKETS */
+    /* Addresses that lead here although no interface has them, as behind 1:1
+     * NAT. Port 0: the port of the socket. */
+    struct addr advertise[QUIC_MAX_ADVERTISED];
+    size_t advertise_len;
     const struct quic_protocol *protocols;
     size_t protocols_len;
     enum quic_cc cc;
@@ -167,8 +173,10 @@ void quic_set_detour(struct quic *q, const struct quic_detour *d);
 void quic_detour_received(struct quic *q, const struct addr *from,
                           const uint8_t *datagram, size_t len);
 
-/* Dials by this address have failed. Not from within a callback, as above. */
-void quic_detour_lost(struct quic *q, const struct addr *detour);
+/* Dials by this address have failed. `why` is copied into their error message; "":
+ * the cause is unknown. Not from within a callback, as above. */
+void quic_detour_lost(struct quic *q, const struct addr *detour,
+                      const char *why);
 
 /* To find a way without a detour: each side tells the other its addresses by a detour, and
  * both ping all of them at once, which lets the answers through their NATs. */
@@ -218,7 +226,7 @@ ERR_RESULT enum err quic_dial(struct quic *q, const struct node_id *peer,
 /* The same for protocols where a connection serves one purpose and ends with
  * it: always a new connection, which no other dial is ever given.
  *
- * `peer` NULL: whoever answers first. The handshake proves its id, which
+ * `peer` NULL: whoever answers first; all addresses are tried at once. The handshake proves its id, which
  * conn_peer() tells; the user checks whether it is welcome. */
 ERR_RESULT enum err quic_dial_fresh(struct quic *q, const struct node_id *peer,
                                     const struct addr *addrs, size_t addrs_len,
@@ -236,10 +244,20 @@ size_t quic_bound(const struct quic *q, struct addr *out, size_t max);
  * in use by someone else; ..."; "" when all are. Borrowed. */
 const char *quic_unbound(const struct quic *q);
 
-/* Addresses to tell others: wildcards replaced by the addresses of all
- * interfaces that are up (loopback only when bound to loopback or when there
- * is nothing else); never a wildcard. */
+/* The addresses to publish, best first: the advertised ones, the mapped one, and
+ * those of the sockets. A wildcard stands for the addresses of all interfaces
+ * that are up, with bridges of containers and VMs last, and for loopback only
+ * when there is nothing else. Returns at most QUIC_MAX_OWN_ADDRS, so that every
+ * released version dials all of them. */
+#define QUIC_MAX_OWN_ADDRS 14
 size_t quic_addresses(const struct quic *q, struct addr *out, size_t max);
+/* The same without those that probably no other machine reaches. */
+size_t quic_outward_addresses(const struct quic *q, struct addr *out,
+                              size_t max);
+/* Does this address, published or not, lead to this endpoint? */
+bool quic_is_own_address(const struct quic *q, const struct addr *a);
+/* A router forwards this address to the endpoint. Port 0: none does. */
+void quic_set_mapped(struct quic *q, const struct addr *mapped);
 
 /* Walk all established connections, in no order. */
 void quic_each_conn(struct quic *q, void (*fn)(struct conn *c, void *arg),

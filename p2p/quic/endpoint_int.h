@@ -5,6 +5,7 @@
 #include "base/list.h"
 #include "base/loop.h"
 #include "base/map.h"
+#include "crypto/node_addr.h"
 #include "quic/disco.h"
 #include "quic/endpoint.h"
 #include "quic/expiry.h"
@@ -42,6 +43,7 @@ struct quic {
     struct gcm *gcm; /* NULL: GnuTLS protects all packets */
     struct udp *sockets[QUIC_MAX_SOCKETS];
     size_t sockets_len;
+    struct addr mapped; /* quic_set_mapped() */
     char unbound[QUIC_MAX_SOCKETS * (ADDR_TEXT_SIZE + 48)];
     struct udp_alarm *alarm;
     struct expiry_heap expiries;
@@ -175,8 +177,9 @@ void quic_crash(struct quic *q, quic_closed_fn *done, void *arg);
 /* Longest life of an ended connection's last words. */
 #define QUIC_LINGER_MAX_NS (3 * UINT64_C(1000000000))
 
-/* Addresses tried by one dial, and dials that wait at the same time. */
-#define QUIC_MAX_DIAL_ADDRS 16
+/* Addresses tried by one dial (all of a ticket, and the relayed paths), and dials
+ * that wait at the same time. */
+#define QUIC_MAX_DIAL_ADDRS (NODE_ADDR_MAX + QUIC_WAYS_MAX)
 #define QUIC_MAX_DIALS 4096
 
 /* Answers to strangers, per second: stateless resets, version negotiation,

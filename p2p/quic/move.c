@@ -1,4 +1,6 @@
 /* Connections that change their path: from a detour to an address that answers, and back. */
+#include <stdio.h>
+
 #include "base/clock.h"
 #include "quic/conn_int.h"
 #include "quic/endpoint_int.h"
@@ -83,11 +85,13 @@ static struct conn *find_dialling(struct quic *q, const struct addr *remote)
 }
 
 /* The end of one may begin others, so they are looked for again, and not for ever. */
-void quic_detour_lost(struct quic *q, const struct addr *detour)
+void quic_detour_lost(struct quic *q, const struct addr *detour,
+                      const char *why)
 {
-    static const struct conn_end end = {.err = ERR_UNREACHABLE};
+    struct conn_end end = {.err = ERR_UNREACHABLE};
     struct conn *c;
 
+    snprintf(end.reason, sizeof end.reason, "%s", why);
     for (size_t i = 0; i < QUIC_MAX_DIALS; i++)
         if ((c = find_dialling(q, detour)) != NULL)
             conn_drop(c, &end);

@@ -4,6 +4,7 @@
  *
  * A way that this node has asked for can be opened again, past other nodes. QUIC notices at
  * the other end that datagrams come from another address, and follows. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -280,7 +281,7 @@ static void on_work(struct defer *d)
         return;
     }
     if (has_failed)
-        quic_detour_lost(w->r->q, &w->addr);
+        quic_detour_lost(w->r->q, &w->addr, w->tunnel_error);
     else if (w->state == WAY_IDLE && w->is_ours)
         open_way(w);
 }
@@ -587,10 +588,13 @@ static enum err set_tunnel(struct way *w, int fd)
 }
 
 void relay_tunnel_opened(struct relay *r,
-                         const uint8_t id[static QUIC_DETOUR_ID], int fd)
+                         const uint8_t id[static QUIC_DETOUR_ID], int fd,
+                         const char *why)
 {
     struct way *w = map_get(&r->ways, id);
 
+    if (w != NULL)
+        snprintf(w->tunnel_error, sizeof w->tunnel_error, "%s", why);
     if (w == NULL || w->state != WAY_DIALLING) {
         if (fd >= 0)
             close(fd);

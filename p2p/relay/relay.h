@@ -74,9 +74,11 @@ void relay_attach(struct relay *r, struct quic *q);
 void relay_find(const struct relay *r, struct node_addr *node);
 
 /* A socket whose other end a thread serves by HTTPS, with frames of base/frames.h: each has a
- * datagram. The relay owns `fd` from now on; -1: there is none. */
+ * datagram. The relay owns `fd` from now on; -1: there is none, and `why` (copied) is
+ * the cause, or "" if that is unknown. */
 void relay_tunnel_opened(struct relay *r,
-                         const uint8_t id[static QUIC_DETOUR_ID], int fd);
+                         const uint8_t id[static QUIC_DETOUR_ID], int fd,
+                         const char *why);
 /* The same of a node that has come. */
 void relay_tunnel_accept(struct relay *r, int fd);
 

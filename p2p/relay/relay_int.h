@@ -58,8 +58,9 @@ struct way {
     struct stream *s;
     struct addr at[TUNNEL_ADDRS]; /* of the peer, where HTTPS is tried */
     size_t at_len;
-    struct frames *tunnel; /* instead of a stream, by HTTPS */
-    struct node_id hop;    /* the first node */
+    struct frames *tunnel;  /* instead of a stream, by HTTPS */
+    char tunnel_error[100]; /* why it did not open; "": unknown */
+    struct node_id hop;     /* the first node */
     struct node_id refused[TRIES];
     size_t refused_len;
     struct node_id hops[RELAY_MAX_HOPS];

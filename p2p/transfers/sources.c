@@ -353,8 +353,11 @@ static void fail_dial(struct fetch *f, size_t source, enum err e,
                       const struct errmsg *em)
 {
     struct source *s = f->cfg.sources->at[source];
+    struct errmsg relay;
     char what[200];
 
+    if (node_addr_explain_relay(&s->node, e, &relay))
+        em = &relay;
     if (e == ERR_AUTH)
         snprintf(what, sizeof what, "answered as another node: %.150s",
                  dial_error(f, e, em));

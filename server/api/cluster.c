@@ -23,7 +23,8 @@ struct cluster_job {
     char code[JOIN_CODE_SIZE]; /* of join; of invite a result */
     uint64_t expires_ms;
     bool is_reusable;
-    struct node_id id; /* of a member, or of a code */
+    struct join_addrs addrs; /* of join and invite */
+    struct node_id id;       /* of a member, or of a code */
     /* ---- */
     size_t withdrawn;
     json_t *documents; /* names of those that the removed node has had */
@@ -81,7 +82,7 @@ static void join_run(void *arg)
 {
     struct cluster_job *job = arg;
 
-    cluster_join(job->job.node, job->code, on_changed, job);
+    cluster_join(job->job.node, job->code, &job->addrs, on_changed, job);
 }
 
 /* Its vote goes to another member first. If that does not work in time, the node leaves
@@ -107,7 +108,7 @@ static void invite_run(void *arg)
 
     job_finish(&job->job,
                cluster_invite(job->job.node, job->expires_ms, job->is_reusable,
-                              job->code, &job->job.em));
+                              &job->addrs, job->code, &job->job.em));
 }
 
 static void withdraw_run(void *arg)
@@ -449,6 +450,27 @@ void handle_cluster_new(struct call *c)
         call_run_any(c, changed_answered);
 }
 
+static void read_addresses(struct json_in *in, struct join_addrs *out)
+{
+    const json_t *list = json_in_array(in, "addresses");
+
+    if (json_array_size(list) > JOIN_ADDRS)
+        json_in_refuse(in, "addresses", "at most %d addresses are allowed",
+                       JOIN_ADDRS);
+    for (size_t i = 0; i < json_array_size(list) && !in->failed; i++) {
+        const char *text = json_string_value(json_array_get(list, i));
+        struct errmsg em = {.text = "each address must be a string"};
+
+        if (text == NULL ||
+            addr_parse_dialable(text, &out->at[i], &em) != ERR_OK)
+            json_in_refuse(in, "addresses", "%s", em.text);
+        else if (quic_detour_id(&out->at[i]) != NULL)
+            json_in_refuse(in, "addresses", "%s is a reserved address", text);
+        else
+            out->len++;
+    }
+}
+
 void handle_cluster_join(struct call *c)
 {
     struct cluster_job *job = new_job(c, join_run);
@@ -463,6 +485,7 @@ void handle_cluster_join(struct call *c)
                        "a code of firn cluster invite is expected");
     else
         snprintf(job->code, sizeof job->code, "%s", code);
+    read_addresses(&in, &job->addrs);
     if (json_in_end(&in))
         call_run_any(c, changed_answered);
 }
@@ -536,6 +559,7 @@ void handle_invitation_add(struct call *c)
     reusable = json_in_any(&in, "reusable");
     if (reusable != NULL && !json_is_boolean(reusable))
         json_in_refuse(&in, "reusable", "true or false is expected");
+    read_addresses(&in, &job->addrs);
     job->is_reusable = json_is_true(reusable);
     job->expires_ms = clock_wall_ms() + seconds * 1000;
     if (json_in_end(&in))

@@ -505,7 +505,8 @@ static void read_add(struct json_in *in, struct peer_add_job *out)
     const struct config *cfg = in->call->config;
     const char *address = json_in_text(in, "address");
     const char *ticket = json_in_text(in, "ticket");
-    double timeout_s = (double)cfg->peers.dial_ms / 1000;
+    /* The dial ends first, because its error names the cause. */
+    double timeout_s = (double)cfg->peers.dial_ms / 1000 + 0.25;
 
     json_in_number(in, "timeout_s", TIMEOUT_MIN_S, TIMEOUT_MAX_S, &timeout_s);
     if (in->failed)

@@ -13,6 +13,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/proxy_env.h"
 
 #define CONNECT_MS 4000
 #define ANSWER_MS 4000
@@ -243,9 +244,52 @@ static int on_progress(void *arg, curl_off_t down_all, curl_off_t down,
     return atomic_load(&((struct tunnel_io *)arg)->must_end);
 }
 
+static curl_socket_t on_open_socket(void *arg, curlsocktype purpose,
+                                    struct curl_sockaddr *to)
+{
+    struct proxy_evidence *proxy = arg;
+
+    (void)!addr_from_sockaddr(&to->addr, &proxy->dialled);
+    return socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+}
+
+static uint16_t port_of_url(const char *url)
+{
+    CURLU *u = curl_url();
+    char *text = NULL;
+    uint16_t port = 0;
+
+    if (u != NULL && curl_url_set(u, CURLUPART_URL, url, 0) == CURLUE_OK &&
+        curl_url_get(u, CURLUPART_PORT, &text, CURLU_DEFAULT_PORT) == CURLUE_OK)
+        port = (uint16_t)strtoul(text, NULL, 10);
+    curl_free(text);
+    curl_url_cleanup(u);
+    return port;
+}
+
+/* Connects, and records the cause if a proxy fails. */
+static bool perform_connect(struct tunnel_io *t, const char *url, CURL *curl)
+{
+    struct proxy_evidence proxy = {.is_https = true,
+                                   .url_port = port_of_url(url)};
+    CURLcode rc;
+
+    curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, on_open_socket);
+    curl_easy_setopt(curl, CURLOPT_OPENSOCKETDATA, &proxy);
+    rc = curl_easy_perform(curl);
+    if (rc == CURLE_OK || rc == CURLE_ABORTED_BY_CALLBACK)
+        return rc == CURLE_OK;
+    proxy.is_unresolved = rc == CURLE_COULDNT_RESOLVE_PROXY;
+    proxy.error = curl_easy_strerror(rc);
+    curl_easy_getinfo(curl, CURLINFO_HTTP_CONNECTCODE, &proxy.status);
+    (void)proxy_env_explain(&proxy, t->proxy_error, sizeof t->proxy_error);
+    return false;
+}
+
 /* A proxy of the environment (https_proxy) is used. */
 static bool connect_to(struct tunnel_io *t, const char *url, struct https *s)
 {
+    const char *authorities = getenv("SSL_CERT_FILE");
     curl_socket_t fd = CURL_SOCKET_BAD;
 
     s->curl = curl_easy_init();
@@ -263,7 +307,9 @@ static bool connect_to(struct tunnel_io *t, const char *url, struct https *s)
     curl_easy_setopt(s->curl, CURLOPT_NOPROGRESS, 0L);
     curl_easy_setopt(s->curl, CURLOPT_XFERINFOFUNCTION, on_progress);
     curl_easy_setopt(s->curl, CURLOPT_XFERINFODATA, t);
-    if (curl_easy_perform(s->curl) == CURLE_OK &&
+    if (authorities != NULL && *authorities != '\0')
+        curl_easy_setopt(s->curl, CURLOPT_PROXY_CAINFO, authorities);
+    if (perform_connect(t, url, s->curl) &&
         curl_easy_getinfo(s->curl, CURLINFO_ACTIVESOCKET, &fd) == CURLE_OK) {
         s->fd = fd;
         if (ask(s, url))

@@ -17,9 +17,10 @@ struct tunnel_io {
     size_t urls_len;
     int accepted; /* TCP; -1: this node connects */
     gnutls_certificate_credentials_t
-        identity;         /* borrowed; of an accepted one */
-    int socket;           /* for the bytes */
-    atomic_bool must_end; /* set by the loop */
+        identity;          /* borrowed; of an accepted one */
+    int socket;            /* for the bytes */
+    atomic_bool must_end;  /* set by the loop */
+    char proxy_error[160]; /* set before `opened`; "": no proxy has failed */
 };
 
 /* `opened` is told once whether there is a connection, before any byte passes. Returns at the

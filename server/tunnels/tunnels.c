@@ -24,7 +24,8 @@
 #define ACCEPTED_MAX 256     /* by others */
 #define ACCEPTED_FROM_MAX 32 /* from one address */
 #define BACKLOG 128
-#define DEAD_MS 20000 /* nothing that was sent is acknowledged */
+#define PROXY_WARNING_MS 600000 /* between two in the log */
+#define DEAD_MS 20000           /* nothing that was sent is acknowledged */
 
 struct tcp_listener {
     int fd;
@@ -38,6 +39,7 @@ struct tunnels {
     struct list all;
     size_t opened_len, accepted_len;
     bool is_listening;
+    uint64_t warn_at_ms; /* the next warning about a proxy, at the earliest */
     struct tcp_listener listeners[2 * CONFIG_MAX_ADDRS];
     size_t listeners_len;
     gnutls_certificate_credentials_t identity;
@@ -130,15 +132,30 @@ static bool start(struct tunnel *t)
     return true;
 }
 
+static void warn_of_proxy(struct tunnels *ts, const char *error)
+{
+    uint64_t now_ms = loop_now_ms(ts->node->loop);
+
+    if (*error == '\0' || now_ms < ts->warn_at_ms)
+        return;
+    ts->warn_at_ms = now_ms + PROXY_WARNING_MS;
+    log_warn(LOG_NODE,
+             "cannot connect to a node by HTTPS: %s; check the proxy, or list "
+             "the node in no_proxy",
+             error);
+}
+
 static void on_opened(struct mail *m, void *arg)
 {
     struct tunnel *t = LIST_ENTRY(m, struct tunnel, opened);
     struct relay *r = t->all->node->relays.relay;
+    const char *error = t->is_open ? "" : t->io.proxy_error;
 
+    warn_of_proxy(t->all, error);
     if (!t->is_open)
         close(t->relay);
     if (!is_accepted(t))
-        relay_tunnel_opened(r, t->id, t->is_open ? t->relay : -1);
+        relay_tunnel_opened(r, t->id, t->is_open ? t->relay : -1, error);
     else if (t->is_open)
         relay_tunnel_accept(r, t->relay);
     take_mail(t);
@@ -189,11 +206,19 @@ static bool open_tunnel(const uint8_t *id, const struct addr *addrs, size_t len,
 {
     struct tunnels *ts = arg;
     struct tunnel *t = ts->opened_len < OPENED_MAX ? new_tunnel(ts, -1) : NULL;
+    const struct quic *q = ts->node->quic;
+    struct addr remote[TUNNEL_URLS] = {0};
+    size_t remote_len = 0;
 
     if (t == NULL)
         return false;
     memcpy(t->id, id, sizeof t->id);
-    list_urls(ts->node, addrs, len, &t->io);
+    /* Machines share the addresses of their container bridges. Such an address leads
+     * to this node's own listener, and would end the search. */
+    for (size_t i = 0; i < len && remote_len < TUNNEL_URLS; i++)
+        if (q == NULL || !quic_is_own_address(q, &addrs[i]))
+            remote[remote_len++] = addrs[i];
+    list_urls(ts->node, remote, remote_len, &t->io);
     if (!start(t))
         return false;
     ts->opened_len++;

@@ -1,0 +1,263 @@
+/* The addresses at which other nodes may reach the endpoint, best first.
+ *
+ * A server has many addresses, and most of them often belong to bridges of
+ * containers and VMs, which no other machine reaches. An invitation holds three
+ * addresses, and a peer keeps eight of one source, so the order decides whether
+ * the node can be reached at all. See rank_address(). */
+#include <ifaddrs.h>
+#include <linux/ethtool.h>
+#include <linux/sockios.h>
+#include <net/if.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include "quic/endpoint_int.h"
+
+/* Bridges are listed only up to this total. Peers keep no more addresses of one
+ * source, and choose without knowing the ranks. */
+#define FILL_MAX 8
+
+/* The bits of a rank; the lower rank is the better one. */
+enum {
+    RANK_PRIVATE = 1 << 0, /* neither public nor of a VPN */
+    RANK_BRIDGE = 1 << 1,  /* of any bridge; it may lead to the LAN */
+    RANK_IPV6 = 1 << 2,
+    RANK_ALIAS = 1 << 3,    /* its interface has another one of this family */
+    RANK_INTERNAL = 1 << 4, /* of containers or VMs, or without a carrier */
+    RANK_LOOPBACK = 1 << 5
+};
+
+struct ranked_addr {
+    struct addr addr;
+    unsigned rank;
+    size_t position; /* in the list of the system; breaks ties */
+};
+
+struct ranked_list {
+    struct ranked_addr *at;
+    size_t len;
+};
+
+/* ---- ranks ----------------------------------------------------------------*/
+
+static bool has_any_prefix(const char *name, const char *const *prefixes)
+{
+    for (; *prefixes != NULL; prefixes++)
+        if (strncmp(name, *prefixes, strlen(*prefixes)) == 0)
+            return true;
+    return false;
+}
+
+static bool is_internal(const struct ifaddrs *i)
+{
+    static const char *const prefixes[] = {
+        "docker", "br-",     "virbr",   "podman", "cni",   "lxcbr",
+        "lxdbr",  "incusbr", "vboxnet", "vmnet",  "kube-", "flannel",
+        "cali",   "cilium_", "tunl",    "weave",  NULL};
+
+    return (i->ifa_flags & IFF_RUNNING) == 0 ||
+           has_any_prefix(i->ifa_name, prefixes);
+}
+
+static bool is_vpn(const struct ifaddrs *i)
+{
+    static const char *const prefixes[] = {"wg", "tun", "tailscale", "zt",
+                                           NULL};
+
+    return (i->ifa_flags & IFF_POINTOPOINT) != 0 ||
+           has_any_prefix(i->ifa_name, prefixes);
+}
+
+/* Queries the driver, because /sys may show another network namespace. */
+static bool is_bridge(int fd, const struct ifaddrs *i)
+{
+    struct ethtool_drvinfo info = {.cmd = ETHTOOL_GDRVINFO};
+    struct ifreq request = {.ifr_data = (void *)&info};
+
+    snprintf(request.ifr_name, sizeof request.ifr_name, "%s", i->ifa_name);
+    return ioctl(fd, SIOCETHTOOL, &request) == 0 &&
+           strcmp(info.driver, "bridge") == 0;
+}
+
+/* The address of an entry, if the interface is up and others can use it. A
+ * link-local IPv6 address means nothing without our scope. */
+static bool read_interface(const struct ifaddrs *i, struct addr *out)
+{
+    return i->ifa_addr != NULL && (i->ifa_flags & IFF_UP) != 0 &&
+           addr_from_sockaddr(i->ifa_addr, out) == ERR_OK &&
+           !(addr_is_v6(out) && IN6_IS_ADDR_LINKLOCAL(&out->in6.sin6_addr));
+}
+
+/* An IPv4 alias may have a label, as in "eth0:1". */
+static bool is_alias(const struct ifaddrs *all, const struct ifaddrs *i)
+{
+    struct addr a;
+
+    for (; all != i; all = all->ifa_next)
+        if (strcmp(all->ifa_name, i->ifa_name) == 0 &&
+            read_interface(all, &a) && a.sa.sa_family == i->ifa_addr->sa_family)
+            return true;
+    return strchr(i->ifa_name, ':') != NULL;
+}
+
+static unsigned rank_address(int fd, const struct ifaddrs *all,
+                             const struct ifaddrs *i, const struct addr *a)
+{
+    return (addr_is_local(a) && !is_vpn(i) ? RANK_PRIVATE : 0u) |
+           (is_bridge(fd, i) ? RANK_BRIDGE : 0u) |
+           (addr_is_v6(a) ? RANK_IPV6 : 0u) |
+           (is_alias(all, i) ? RANK_ALIAS : 0u) |
+           (is_internal(i) ? RANK_INTERNAL : 0u) |
+           (addr_is_loopback(a) ? RANK_LOOPBACK : 0u);
+}
+
+static int compare_ranks(const void *a, const void *b)
+{
+    const struct ranked_addr *x = a, *y = b;
+
+    if (x->rank != y->rank)
+        return x->rank < y->rank ? -1 : 1;
+    return (x->position > y->position) - (x->position < y->position);
+}
+
+/* ---- the addresses of the sockets -----------------------------------------*/
+
+static void push_ranked(struct ranked_list *list, const struct addr *a,
+                        unsigned rank)
+{
+    list->at[list->len] = (struct ranked_addr){*a, rank, list->len};
+    list->len++;
+}
+
+static void push_interfaces(struct ranked_list *list, const struct ifaddrs *all,
+                            const struct addr *wildcard)
+{
+    int fd = socket(wildcard->sa.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+    for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
+        struct addr a;
+
+        if (!read_interface(i, &a) || addr_is_v6(&a) != addr_is_v6(wildcard))
+            continue;
+        addr_set_port(&a, addr_port(wildcard));
+        push_ranked(list, &a, rank_address(fd, all, i, &a));
+    }
+    if (fd >= 0)
+        close(fd);
+}
+
+/* All of them, sorted by rank; none if memory runs out. The caller frees `at`. */
+static struct ranked_list list_bound(const struct quic *q)
+{
+    struct ranked_list list = {0};
+    struct ifaddrs *all = NULL;
+    size_t per_socket = 1;
+
+    if (getifaddrs(&all) != 0)
+        all = NULL;
+    for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next)
+        per_socket++;
+    list.at = calloc(per_socket * QUIC_MAX_SOCKETS, sizeof *list.at);
+    for (size_t i = 0; i < q->sockets_len && list.at != NULL; i++) {
+        const struct addr *a = udp_bound(q->sockets[i]);
+
+        if (addr_is_wildcard(a))
+            push_interfaces(&list, all, a);
+        else
+            push_ranked(&list, a, addr_is_loopback(a) ? RANK_INTERNAL : 0);
+    }
+    if (all != NULL)
+        freeifaddrs(all);
+    if (list.len > 1)
+        qsort(list.at, list.len, sizeof *list.at, compare_ranks);
+    return list;
+}
+
+/* ---- the addresses for others ---------------------------------------------*/
+
+static size_t add_unique(struct addr *out, size_t len, const struct addr *a)
+{
+    for (size_t i = 0; i < len; i++)
+        if (addr_equal(&out[i], a))
+            return len;
+    out[len] = *a;
+    return len + 1;
+}
+
+/* The advertised addresses, then the mapped one. */
+static size_t list_external(const struct quic *q, struct addr *out, size_t max)
+{
+    size_t len = 0;
+
+    for (size_t i = 0; i < q->cfg.advertise_len && len < max; i++) {
+        struct addr a = q->cfg.advertise[i];
+        const struct udp *u = quic_socket_for(q, &a);
+
+        /* A translator may lead from IPv6 to IPv4. */
+        if (addr_port(&a) == 0)
+            addr_set_port(&a,
+                          addr_port(udp_bound(u != NULL ? u : q->sockets[0])));
+        len = add_unique(out, len, &a);
+    }
+    if (addr_port(&q->mapped) != 0 && len < max)
+        len = add_unique(out, len, &q->mapped);
+    return len;
+}
+
+static size_t list_addresses(const struct quic *q, bool with_internal,
+                             struct addr *out, size_t max)
+{
+    struct ranked_list bound = list_bound(q);
+    size_t len;
+
+    if (max > QUIC_MAX_OWN_ADDRS)
+        max = QUIC_MAX_OWN_ADDRS;
+    len = list_external(q, out, max);
+    for (size_t i = 0; i < bound.len && len < max; i++) {
+        unsigned rank = bound.at[i].rank;
+
+        if ((rank & RANK_LOOPBACK) != 0 &&
+            (bound.at[0].rank & RANK_LOOPBACK) == 0)
+            break;
+        if (rank >= RANK_INTERNAL && !with_internal)
+            break;
+        if ((rank & (RANK_BRIDGE | RANK_INTERNAL)) == 0 || len < FILL_MAX)
+            len = add_unique(out, len, &bound.at[i].addr);
+    }
+    free(bound.at);
+    return len;
+}
+
+size_t quic_addresses(const struct quic *q, struct addr *out, size_t max)
+{
+    return list_addresses(q, true, out, max);
+}
+
+size_t quic_outward_addresses(const struct quic *q, struct addr *out,
+                              size_t max)
+{
+    return list_addresses(q, false, out, max);
+}
+
+bool quic_is_own_address(const struct quic *q, const struct addr *a)
+{
+    struct addr external[QUIC_MAX_ADVERTISED + 1];
+    size_t len = list_external(q, external, QUIC_MAX_ADVERTISED + 1);
+    struct ranked_list bound = list_bound(q);
+    bool is_own = false;
+
+    for (size_t i = 0; i < len; i++)
+        is_own |= addr_equal(&external[i], a);
+    for (size_t i = 0; i < bound.len; i++)
+        is_own |= addr_equal(&bound.at[i].addr, a);
+    free(bound.at);
+    return is_own;
+}
+
+void quic_set_mapped(struct quic *q, const struct addr *mapped)
+{
+    q->mapped = *mapped;
+}
