@@ -4,10 +4,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #define TTL_S 120
 #define TIMEOUT_S 3
 #define KEY_FILE_MAX 4096
+
+/* RFC 8945: the allowed clock difference, and the error field of a TSIG record. */
+#define TSIG_FUDGE_S 300
+#define TSIG_ERROR_FIELD 5
+enum { TSIG_BADSIG = 16, TSIG_BADKEY = 17, TSIG_BADTIME = 18 };
 
 /* ---- the key ------------------------------------------------------------------*/
 
@@ -80,37 +86,76 @@ static ldns_resolver *make_resolver(const struct dns_update *u)
     return r;
 }
 
-/* Only then: some servers do not answer questions that are signed. */
-static void use_key(ldns_resolver *r, const struct dns_key *key)
+static enum err sign_update(ldns_pkt *rq, const struct dns_key *key,
+                            struct errmsg *em)
 {
     char algorithm[sizeof key->algorithm + 1];
+    ldns_status status;
 
-    snprintf(algorithm, sizeof algorithm, "%s.", key->algorithm);
-    ldns_resolver_set_tsig_keyname(r, key->name);
-    ldns_resolver_set_tsig_algorithm(r, algorithm);
-    ldns_resolver_set_tsig_keydata(r, key->secret);
+    snprintf(algorithm, sizeof algorithm, "%s%s", key->algorithm,
+             key->algorithm[strlen(key->algorithm) - 1] == '.' ? "" : ".");
+    /* Key files use the short name of this one. */
+    if (strcasecmp(algorithm, "hmac-md5.") == 0)
+        snprintf(algorithm, sizeof algorithm, "hmac-md5.sig-alg.reg.int.");
+    status = ldns_pkt_tsig_sign(rq, key->name, key->secret, TSIG_FUDGE_S,
+                                algorithm, NULL);
+    if (status == LDNS_STATUS_OK)
+        return ERR_OK;
+    if (status == LDNS_STATUS_CRYPTO_UNKNOWN_ALGO)
+        err_set(em,
+                "the ldns library does not support the algorithm %s of the "
+                "TSIG key in discovery.dns.update_key; use hmac-sha256 or "
+                "hmac-sha512",
+                key->algorithm);
+    else
+        err_set(em,
+                "the TSIG key in discovery.dns.update_key cannot be used (%s); "
+                "create one with `tsig-keygen`",
+                ldns_get_errorstr_by_id(status));
+    return ERR_INVALID;
 }
 
-/* The zone of a domain: the owner of the SOA record that comes with any answer. NULL: the
- * server has none. */
-static ldns_rdf *find_zone(const ldns_resolver *r, const char *domain)
+static enum err explain_silence(const struct dns_update *u, struct errmsg *em)
 {
-    ldns_rdf *name = ldns_dname_new_frm_str(domain), *zone = NULL;
-    ldns_pkt *answer = name != NULL
-                           ? ldns_resolver_query(r, name, LDNS_RR_TYPE_SOA,
-                                                 LDNS_RR_CLASS_IN, 0)
-                           : NULL;
-    ldns_rr_list *soa =
-        answer != NULL ? ldns_pkt_rr_list_by_type(answer, LDNS_RR_TYPE_SOA,
-                                                  LDNS_SECTION_ANY_NOQUESTION)
-                       : NULL;
+    char server[ADDR_TEXT_SIZE];
 
-    if (soa != NULL && ldns_rr_list_rr_count(soa) > 0)
-        zone = ldns_rdf_clone(ldns_rr_owner(ldns_rr_list_rr(soa, 0)));
+    addr_format(&u->server, server);
+    err_set(em,
+            "the DNS server %s does not answer for %s; check "
+            "discovery.dns.update_server",
+            server, u->domain);
+    return ERR_TIMEOUT;
+}
+
+/* The zone of a domain is the owner of the SOA record that comes with any answer. The
+ * query is not signed, because some servers ignore signed ones. */
+static enum err find_zone(const ldns_resolver *r, const struct dns_update *u,
+                          ldns_rdf **out, struct errmsg *em)
+{
+    ldns_rdf *name = ldns_dname_new_frm_str(u->domain);
+    ldns_pkt *answer;
+    ldns_rr_list *soa;
+
+    if (name == NULL) {
+        err_set(em, "\"%.100s\" is not a domain name", u->domain);
+        return ERR_INVALID;
+    }
+    answer =
+        ldns_resolver_query(r, name, LDNS_RR_TYPE_SOA, LDNS_RR_CLASS_IN, 0);
+    ldns_rdf_deep_free(name);
+    if (answer == NULL)
+        return explain_silence(u, em);
+    soa = ldns_pkt_rr_list_by_type(answer, LDNS_RR_TYPE_SOA,
+                                   LDNS_SECTION_ANY_NOQUESTION);
+    *out = ldns_rr_list_rr_count(soa) > 0
+               ? ldns_rdf_clone(ldns_rr_owner(ldns_rr_list_rr(soa, 0)))
+               : NULL;
     ldns_rr_list_deep_free(soa);
     ldns_pkt_free(answer);
-    ldns_rdf_deep_free(name);
-    return zone;
+    if (*out != NULL)
+        return ERR_OK;
+    err_set(em, "the DNS server has no zone for %s", u->domain);
+    return ERR_REFUSED;
 }
 
 /* `text` NULL: all records of the name go. */
@@ -156,55 +201,103 @@ static ldns_rr_list *make_records(const struct dns_update *u)
     return NULL;
 }
 
-static enum err read_answer(const ldns_pkt *answer, const char *domain,
-                            struct errmsg *em)
+/* Why the server rejects the signature; NULL: it does not. */
+static const char *tsig_error_text(const ldns_pkt *answer)
+{
+    const ldns_rr *tsig = ldns_pkt_tsig(answer);
+    const ldns_rdf *error =
+        tsig != NULL ? ldns_rr_rdf(tsig, TSIG_ERROR_FIELD) : NULL;
+
+    if (error == NULL || ldns_rdf_size(error) != sizeof(uint16_t))
+        return NULL;
+    switch (ldns_rdf2native_int16(error)) {
+    case TSIG_BADSIG:
+        return "the secret in discovery.dns.update_key is wrong (BADSIG)";
+    case TSIG_BADKEY:
+        return "it has no key with that name and algorithm, or does not allow "
+               "the key to update the zone (BADKEY)";
+    case TSIG_BADTIME:
+        return "the clocks of this node and the server differ by more than "
+               "five minutes (BADTIME)";
+    default:
+        return NULL;
+    }
+}
+
+static enum err read_answer(const ldns_pkt *answer, bool is_authentic,
+                            const struct dns_update *u, struct errmsg *em)
 {
     ldns_pkt_rcode code = ldns_pkt_get_rcode(answer);
+    const char *tsig_error = u->key != NULL ? tsig_error_text(answer) : NULL;
     char *text;
 
-    if (code == LDNS_RCODE_NOERROR)
+    if (code == LDNS_RCODE_NOERROR && is_authentic)
         return ERR_OK;
+    if (tsig_error != NULL || code == LDNS_RCODE_NOERROR) {
+        err_set(em, "the DNS server rejects the TSIG key \"%s\" for %s: %s",
+                u->key->name, u->domain,
+                tsig_error != NULL ? tsig_error
+                                   : "its response is not signed with it");
+        return ERR_REFUSED;
+    }
     text = ldns_pkt_rcode2str(code);
-    err_set(em, "the DNS server does not take the addresses for %s: %s", domain,
-            text != NULL ? text : "");
+    err_set(em, "the DNS server refuses the update of %s (%s); %s", u->domain,
+            text != NULL ? text : "",
+            u->key != NULL
+                ? "check that it allows the TSIG key to update the zone"
+                : "it may need a key in discovery.dns.update_key");
     free(text);
     return ERR_REFUSED;
+}
+
+/* Unlike ldns_resolver_send_pkt(), ldns_send() returns a response whose signature is
+ * wrong or missing, as that of a rejected key is. */
+static enum err exchange_update(ldns_resolver *r, const ldns_pkt *rq,
+                                const struct dns_update *u, struct errmsg *em)
+{
+    ldns_pkt *answer = NULL;
+    ldns_status status;
+    enum err e;
+
+    /* The resolver verifies the response with this key. */
+    if (u->key != NULL) {
+        ldns_resolver_set_tsig_keyname(r, u->key->name);
+        ldns_resolver_set_tsig_keydata(r, u->key->secret);
+    }
+    status = ldns_send(&answer, r, rq);
+    e = answer == NULL
+            ? explain_silence(u, em)
+            : read_answer(answer, u->key == NULL || status == LDNS_STATUS_OK, u,
+                          em);
+
+    ldns_pkt_free(answer);
+    return e;
 }
 
 static enum err send_to(ldns_resolver *r, const struct dns_update *u,
                         struct errmsg *em)
 {
-    ldns_rdf *zone = find_zone(r, u->domain);
-    ldns_pkt *rq = NULL, *answer = NULL;
-    ldns_rr_list *records = make_records(u);
-    enum err e = ERR_TIMEOUT;
+    ldns_rdf *zone = NULL;
+    ldns_rr_list *records;
+    ldns_pkt *rq = NULL;
+    enum err e = find_zone(r, u, &zone, em);
 
-    if (records == NULL)
-        return ERR_NOMEM;
-    if (zone == NULL) {
-        err_set(em, "the DNS server does not say to which zone %s belongs",
-                u->domain);
-        ldns_rr_list_deep_free(records);
-        return ERR_REFUSED;
-    }
-    if (u->key != NULL)
-        use_key(r, u->key);
-    rq = ldns_update_pkt_new(zone, LDNS_RR_CLASS_IN, NULL, records, NULL);
+    if (e != ERR_OK)
+        return e;
+    records = make_records(u);
+    if (records != NULL)
+        rq = ldns_update_pkt_new(zone, LDNS_RR_CLASS_IN, NULL, records, NULL);
+    ldns_rr_list_deep_free(records);
     if (rq == NULL) {
         ldns_rdf_deep_free(zone);
-        e = ERR_NOMEM;
-    } else {
-        ldns_pkt_set_random_id(rq);
-        if (ldns_update_pkt_tsig_add(rq, r) != LDNS_STATUS_OK ||
-            ldns_resolver_send_pkt(&answer, r, rq) != LDNS_STATUS_OK)
-            err_set(em, "the DNS server does not answer an update of %s",
-                    u->domain);
-        else
-            e = read_answer(answer, u->domain, em);
+        return ERR_NOMEM;
     }
-    ldns_pkt_free(answer);
+    ldns_pkt_set_random_id(rq);
+    if (u->key != NULL)
+        e = sign_update(rq, u->key, em);
+    if (e == ERR_OK)
+        e = exchange_update(r, rq, u, em);
     ldns_pkt_free(rq);
-    ldns_rr_list_deep_free(records);
     return e;
 }
 

@@ -3,13 +3,28 @@
  * Thread: any. */
 #pragma once
 
+#include <stdbool.h>
+
 #include "base/addr.h"
 #include "base/err.h"
 
-#define PORT_MAP_S                                                             \
-    3600 /* it ends after so long, unless it is asked for again */
+/* Lease of a mapping, in seconds. */
+#define PORT_MAP_S 3600
 
-/* Blocks for some seconds. `own`: an address of p2p.listen. ERR_NOT_FOUND: no router answers;
- * ERR_REFUSED */
-ERR_RESULT enum err port_map(const struct addr *own, struct addr *out,
+struct port_mapping {
+    struct addr external; /* port 0: there is no mapping */
+    bool is_permanent;    /* the router has no leases; see port_unmap() */
+    char control_url[512], service[128]; /* of the router */
+};
+
+/* Creates or renews a mapping to `own`, an address of p2p.listen. Blocks for some
+ * seconds. `out` is written only on success; otherwise `em` names the cause.
+ *   ERR_NOT_FOUND    no router answers
+ *   ERR_UNREACHABLE  the router has no public address
+ *   ERR_REFUSED      the router refuses */
+ERR_RESULT enum err port_map(const struct addr *own, struct port_mapping *out,
                              struct errmsg *em);
+
+/* Deletes a permanent mapping, which would otherwise outlive the node; a leased
+ * one expires. Blocks for some seconds at most. */
+void port_unmap(const struct port_mapping *m);

@@ -24,10 +24,12 @@ struct reach {
     struct dns_key key;
     uint64_t done_ms, at_ms; /* the last time; when to do it anyway */
     struct node_addr told;   /* what the DNS has */
+    struct errmsg port_warning, dns_warning; /* logged last; "": none */
     /* For the thread while `is_busy`: */
     bool is_busy;
     struct work work;
-    struct addr own, mapped; /* of the port; family 0: none */
+    struct addr own, mapped;     /* of the port; family 0: none */
+    struct port_mapping mapping; /* the latest one that the router granted */
     struct node_addr now;
     enum err port_result, dns_result;
     struct errmsg port_em, dns_em;
@@ -52,7 +54,9 @@ static void run(struct work *w)
     memset(&r->mapped, 0, sizeof r->mapped);
     r->port_result = r->dns_result = ERR_OK;
     if (c->p2p_port_mapping && addr_port(&r->own) != 0)
-        r->port_result = port_map(&r->own, &r->mapped, &r->port_em);
+        r->port_result = port_map(&r->own, &r->mapping, &r->port_em);
+    if (r->port_result == ERR_OK)
+        r->mapped = r->mapping.external;
     if (r->port_result == ERR_OK && addr_port(&r->mapped) != 0)
         (void)!node_addr_add(&r->now, &r->mapped);
     u.addrs = r->now.addrs;
@@ -94,14 +98,23 @@ static bool is_same(const struct node_addr *a, const struct node_addr *b)
     return is_equal;
 }
 
+/* A failure repeats at each retry; it is logged when its cause changes. */
+static void warn_once(const char *setting, enum err e, const struct errmsg *em,
+                      struct errmsg *last)
+{
+    const char *text = e == ERR_NOMEM ? err_text(e) : em->text;
+
+    if (e != ERR_OK && strcmp(text, last->text) != 0)
+        log_warn(LOG_NODE, "%s: %s", setting, text);
+    err_set(last, "%s", e != ERR_OK ? text : "");
+}
+
 static void tell_port(const struct reach *r)
 {
     const struct addr *before = &r->node->p2p.mapped;
     char text[ADDR_TEXT_SIZE];
 
-    if (r->port_result != ERR_OK) {
-        log_warn(LOG_NODE, "p2p.port_mapping: %s", r->port_em.text);
-    } else if (addr_port(&r->mapped) != 0 && !addr_equal(before, &r->mapped)) {
+    if (addr_port(&r->mapped) != 0 && !addr_equal(before, &r->mapped)) {
         addr_format(&r->mapped, text);
         log_info(LOG_NODE, "the router leads %s to this node", text);
     }
@@ -114,10 +127,12 @@ static void on_done(struct work *w)
 
     r->is_busy = false;
     tell_port(r);
-    r->node->p2p.mapped = r->mapped;
-    if (r->dns_result != ERR_OK)
-        log_warn(LOG_NODE, "discovery.dns.publish: %s", r->dns_em.text);
-    else if (wants_dns(r) && !is_same(&r->told, &r->now))
+    node_p2p_set_mapped(r->node, &r->mapped);
+    warn_once("p2p.port_mapping", r->port_result, &r->port_em,
+              &r->port_warning);
+    warn_once("discovery.dns.publish", r->dns_result, &r->dns_em,
+              &r->dns_warning);
+    if (r->dns_result == ERR_OK && wants_dns(r) && !is_same(&r->told, &r->now))
         log_info(LOG_NODE, "the DNS has %zu addresses of this node",
                  r->now.len);
     if (r->dns_result == ERR_OK)
@@ -172,6 +187,7 @@ enum err reach_new(struct node *n, struct reach **out, struct errmsg *em)
         return e;
     }
     timer_start_repeat(r->timer, LOOK_MS);
+    on_look(r->timer, r);
     *out = r;
     return ERR_OK;
 }
@@ -182,6 +198,7 @@ void reach_free(struct reach *r)
         return;
     timer_free(r->timer);
     workers_free(r->workers);
+    port_unmap(&r->mapping);
     explicit_bzero(&r->key, sizeof r->key);
     free(r);
 }

@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 
 import { Firnd } from './lib/firnd.mjs';
 import { Netns, netnsMissing } from './lib/netns.mjs';
@@ -15,7 +16,11 @@ import { until } from './lib/wait.mjs';
 const skip = netnsMissing({ nft: true });
 const DNS_PORT = 5300;
 
-/** knotd with the zone cluster.test, which takes updates that are signed with the key. */
+const warningOf = (node, setting) => until(`the log has a warning about ${setting}`, () =>
+  node.log.split('\n').slice(0, -1).find((line) => line.includes(`${setting}: `)));
+
+/** knotd with the zone cluster.test, which takes updates that are signed with the key.
+ * Returns a function that writes a file with this key, or a variant of it. */
 async function startDns(t, ns) {
   const dir = tempDir(t);
   const secret = randomBytes(32).toString('base64');
@@ -45,25 +50,31 @@ zone:
   let log = '';
   for (const from of [server.stdout, server.stderr]) from.on('data', (d) => { log += d; });
   await until('the DNS server runs', () => log.includes('server started'));
-  const keyFile = (name, text) => {
-    const path = join(dir, name);
-    writeFileSync(path, `key "nodes" {\n\talgorithm hmac-sha256;\n\tsecret "${text}";\n};\n`);
+  return ({ name = 'nodes', algorithm = 'hmac-sha256', text = secret } = {}) => {
+    const path = join(tempDir(t), 'key');
+    writeFileSync(path, `key "${name}" {\n\talgorithm ${algorithm};\n\tsecret "${text}";\n};\n`);
     return path;
   };
-  return { key: keyFile('key', secret), wrongKey: keyFile('wrong', randomBytes(32).toString('base64')) };
 }
 
 test('a node is found by its id, because it has told the DNS where it is', { skip }, async (t) => {
   const [a, b] = await Netns.pair(t);
-  const { key, wrongKey } = await startDns(t, b);
+  const keyFile = await startDns(t, b);
   const publish = (file) => ['--discovery.dns.publish=cluster.test',
     `--discovery.dns.update_server=${b.address}:${DNS_PORT}`,
     `--discovery.dns.update_key=${file}`];
 
-  const refused = await Firnd.start(t, { ns: a, args: publish(wrongKey) });
-  await until('the wrong key is told', () => /discovery\.dns\.publish: .* cluster\.test/.test(refused.log));
+  for (const [variant, cause] of [
+    [{ text: randomBytes(32).toString('base64') }, /rejects the TSIG key "nodes".*secret.*is wrong/],
+    [{ name: 'other' }, /rejects the TSIG key "other".*no key with that name/],
+    [{ algorithm: 'hmac-sha3' }, /ldns library does not support the algorithm hmac-sha3/],
+    [{ text: '*' }, /TSIG key in discovery\.dns\.update_key cannot be used/],
+  ]) {
+    const refused = await Firnd.start(t, { ns: a, args: publish(keyFile(variant)) });
+    assert.match(await warningOf(refused, 'discovery.dns.publish'), cause);
+  }
 
-  const node = await Firnd.start(t, { ns: a, args: publish(key) });
+  const node = await Firnd.start(t, { ns: a, args: publish(keyFile()) });
   await until('the DNS has it', () => /the DNS has \d+ addresses/.test(node.log));
   const other = await Firnd.start(t, { ns: b, args: ['--discovery.dns.enabled=true',
     '--discovery.dns.domains=cluster.test', `--discovery.dns.servers=${b.address}:${DNS_PORT}`] });
@@ -127,4 +138,35 @@ test('a router gives a port that leads to the node', { skip }, async (t) => {
   const far = await Firnd.start(t, { ns: world });
   await far.api('POST', '/peers', { json: { address: `${node.id}@${at}` } });
   assert.ok(await far.isConnectedTo(node.id));
+});
+
+/** A node with p2p.port_mapping behind lib/fake_router.mjs, and the router's output. */
+async function behindFakeRouter(t, external) {
+  const [router, host] = await Netns.pair(t);
+  await host.ip('route', 'add', 'default', 'via', router.address);
+  const program = fileURLToPath(new URL('lib/fake_router.mjs', import.meta.url));
+  let output = '';
+  router.spawn(process.execPath, [program, router.address, external],
+    { stdio: ['ignore', 'pipe', 'inherit'] }).stdout.on('data', (d) => { output += d; });
+  await until('the router runs', () => output.includes('ready'));
+  const node = await Firnd.start(t, { ns: host, args: ['--p2p.port_mapping=true'] });
+  return { node, requests: () => output.split('\n').slice(1, -1) };
+}
+
+test('a permanent lease is requested after error 725, and deleted at the end', { skip }, async (t) => {
+  const { node, requests } = await behindFakeRouter(t, '11.0.0.1');
+  await until('the router leads to it', () => node.log.includes('the router leads 11.0.0.1:'));
+  await node.stop();
+  await until('the mapping is deleted', () => requests().includes('delete'));
+  assert.deepEqual(requests(), ['add 3600', 'add 0', 'delete']);
+});
+
+test('a router behind a second NAT is named as the cause', { skip }, async (t) => {
+  await Promise.all(['192.168.0.2', '100.64.0.2', ''].map(async (external) => {
+    const { node, requests } = await behindFakeRouter(t, external);
+    const warning = await warningOf(node, 'p2p.port_mapping');
+    assert.match(warning, /behind a second NAT/);
+    assert.ok(warning.includes(external), warning);
+    assert.deepEqual(requests(), []);
+  }));
 });
