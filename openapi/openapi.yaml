@@ -2000,10 +2000,10 @@ paths:
       tags: [limits]
       summary: Change speed limits
       description: |
-        A merge patch (RFC 7396): limits that are not named stay, `null` restores the
-        value of the settings. The change applies at once, also to bytes that are
-        already waiting. It is saved before the request is answered, and takes
-        precedence over the settings after a restart.
+        A merge patch (RFC 7396): limits that are not named stay, and after `null` a limit
+        follows the settings of the node and the cluster again. The change applies at once, also to bytes that are
+        already waiting. It is saved before the request is answered. Only the limits
+        that were set here take precedence over the settings, also after a restart.
 
         If several transfers wait for one limit, those with the highest priority
         always go first; transfers of equal priority take turns. Messages between
@@ -3018,6 +3018,9 @@ paths:
       summary: Enter a cluster with a code
       description: |
         A member answers `403` with the reason when the code does not let this node in.
+
+        A node that is already a member of that cluster reconnects to the addresses of the code,
+        even if the code is used or expired, and answers `204` whether or not a member is reached.
       requestBody:
         required: true
         content:
@@ -4096,6 +4099,11 @@ components:
       required: [code]
       properties:
         code: {type: string, description: As `firn cluster invite` printed it.}
+        addresses:
+          type: array
+          maxItems: 3
+          items: {type: string}
+          description: "`IP` or `IP:PORT`, dialled instead of the addresses in the code. The default port is that of the code's first address."
     Invitation:
       type: object
       required: [id, made_by, created, expires, reusable, used_by]
@@ -4112,6 +4120,11 @@ components:
       properties:
         expires_s: {type: integer, minimum: 1, maximum: 31536000, default: 3600}
         reusable: {type: boolean, default: false}
+        addresses:
+          type: array
+          maxItems: 3
+          items: {type: string}
+          description: "`IP` or `IP:PORT`, put into the code instead of the node's best addresses. The default port is that of `p2p.listen`."
     Access:
       type: object
       required: [peers, tickets]
@@ -4599,7 +4612,7 @@ components:
     DiscoveryState:
       type: string
       enum: ["off", starting, running, failed]
-      description: "`failed`: `error` contains the reason and a solution; the source retries."
+      description: "`failed`: `error` contains the reason and a solution; the source retries. `mdns` is `off`, although enabled, until avahi-daemon runs."
     DiscoverySource:
       type: object
       required: [name, enabled, state, since, error, announced, runs, discovered, faults, sightings]
