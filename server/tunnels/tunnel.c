@@ -17,6 +17,7 @@
 
 #define CONNECT_MS 4000
 #define ANSWER_MS 4000
+#define POLL_MS 200 /* between checks of `must_end` */
 #define PIECE 65536
 #define PIECES 16 /* in one direction, then it is the turn of the other one */
 #define HEAD_MAX 4096
@@ -27,6 +28,7 @@
 
 struct https {
     CURL *curl;
+    CURLM *multi;             /* holds the connection of `curl` */
     gnutls_session_t session; /* NULL: by `curl` */
     int fd;
 };
@@ -238,11 +240,12 @@ static bool answer(const struct https *s)
 
 /* ---- connecting ---------------------------------------------------------------*/
 
-static int on_progress(void *arg, curl_off_t down_all, curl_off_t down,
-                       curl_off_t up_all, curl_off_t up)
-{
-    return atomic_load(&((struct tunnel_io *)arg)->must_end);
-}
+/* One URL that is being connected to. */
+struct tunnel_dial {
+    const char *url;
+    CURL *curl; /* NULL: it has ended, or could not start */
+    struct proxy_evidence proxy;
+};
 
 static curl_socket_t on_open_socket(void *arg, curlsocktype purpose,
                                     struct curl_sockaddr *to)
@@ -267,57 +270,106 @@ static uint16_t port_of_url(const char *url)
     return port;
 }
 
-/* Connects, and records the cause if a proxy fails. */
-static bool perform_connect(struct tunnel_io *t, const char *url, CURL *curl)
-{
-    struct proxy_evidence proxy = {.is_https = true,
-                                   .url_port = port_of_url(url)};
-    CURLcode rc;
-
-    curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, on_open_socket);
-    curl_easy_setopt(curl, CURLOPT_OPENSOCKETDATA, &proxy);
-    rc = curl_easy_perform(curl);
-    if (rc == CURLE_OK || rc == CURLE_ABORTED_BY_CALLBACK)
-        return rc == CURLE_OK;
-    proxy.is_unresolved = rc == CURLE_COULDNT_RESOLVE_PROXY;
-    proxy.error = curl_easy_strerror(rc);
-    curl_easy_getinfo(curl, CURLINFO_HTTP_CONNECTCODE, &proxy.status);
-    (void)proxy_env_explain(&proxy, t->proxy_error, sizeof t->proxy_error);
-    return false;
-}
-
 /* A proxy of the environment (https_proxy) is used. */
-static bool connect_to(struct tunnel_io *t, const char *url, struct https *s)
+static void start_dial(CURLM *multi, const char *url, struct tunnel_dial *d)
 {
     const char *authorities = getenv("SSL_CERT_FILE");
+    CURL *curl = curl_easy_init();
+
+    *d = (struct tunnel_dial){
+        .url = url, .proxy = {.is_https = true, .url_port = port_of_url(url)}};
+    if (curl == NULL)
+        return;
+    curl_easy_setopt(curl, CURLOPT_URL, url);
+    curl_easy_setopt(curl, CURLOPT_CONNECT_ONLY, 1L);
+    curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
+    curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
+    curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
+    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, 1L);
+    curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, on_open_socket);
+    curl_easy_setopt(curl, CURLOPT_OPENSOCKETDATA, &d->proxy);
+    if (authorities != NULL && *authorities != '\0')
+        curl_easy_setopt(curl, CURLOPT_PROXY_CAINFO, authorities);
+    if (curl_multi_add_handle(multi, curl) == CURLM_OK)
+        d->curl = curl;
+    else
+        curl_easy_cleanup(curl);
+}
+
+static void close_curl(CURLM *multi, CURL **curl)
+{
+    if (*curl == NULL)
+        return;
+    curl_multi_remove_handle(multi, *curl);
+    curl_easy_cleanup(*curl);
+    *curl = NULL;
+}
+
+/* If the dial has connected and a node accepts the upgrade, the connection moves to
+ * `s`. Otherwise it is closed, and the failure of a proxy is recorded. */
+static void finish_dial(struct tunnel_io *t, struct tunnel_dial *d, CURLcode rc,
+                        struct https *s)
+{
     curl_socket_t fd = CURL_SOCKET_BAD;
 
-    s->curl = curl_easy_init();
-    if (s->curl == NULL)
-        return false;
-    curl_easy_setopt(s->curl, CURLOPT_URL, url);
-    curl_easy_setopt(s->curl, CURLOPT_CONNECT_ONLY, 1L);
-    curl_easy_setopt(s->curl, CURLOPT_HTTP_VERSION,
-                     (long)CURL_HTTP_VERSION_1_1);
-    curl_easy_setopt(s->curl, CURLOPT_SSL_VERIFYPEER, 0L);
-    curl_easy_setopt(s->curl, CURLOPT_SSL_VERIFYHOST, 0L);
-    curl_easy_setopt(s->curl, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
-    curl_easy_setopt(s->curl, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(s->curl, CURLOPT_TCP_KEEPALIVE, 1L);
-    curl_easy_setopt(s->curl, CURLOPT_NOPROGRESS, 0L);
-    curl_easy_setopt(s->curl, CURLOPT_XFERINFOFUNCTION, on_progress);
-    curl_easy_setopt(s->curl, CURLOPT_XFERINFODATA, t);
-    if (authorities != NULL && *authorities != '\0')
-        curl_easy_setopt(s->curl, CURLOPT_PROXY_CAINFO, authorities);
-    if (perform_connect(t, url, s->curl) &&
-        curl_easy_getinfo(s->curl, CURLINFO_ACTIVESOCKET, &fd) == CURLE_OK) {
-        s->fd = fd;
-        if (ask(s, url))
-            return true;
+    if (rc != CURLE_OK) {
+        d->proxy.is_unresolved = rc == CURLE_COULDNT_RESOLVE_PROXY;
+        d->proxy.error = curl_easy_strerror(rc);
+        curl_easy_getinfo(d->curl, CURLINFO_HTTP_CONNECTCODE, &d->proxy.status);
+        (void)proxy_env_explain(&d->proxy, t->proxy_error,
+                                sizeof t->proxy_error);
+    } else {
+        curl_easy_getinfo(d->curl, CURLINFO_ACTIVESOCKET, &fd);
     }
-    curl_easy_cleanup(s->curl);
-    s->curl = NULL;
-    return false;
+    s->curl = d->curl;
+    s->fd = fd;
+    d->curl = NULL;
+    if (fd == CURL_SOCKET_BAD || !ask(s, d->url))
+        close_curl(s->multi, &s->curl);
+}
+
+/* Dials the URLs [begin, end) in parallel; the first node that answers wins. */
+static bool connect_to_any(struct tunnel_io *t, size_t begin, size_t end,
+                           struct https *s)
+{
+    struct tunnel_dial dials[TUNNEL_URLS];
+    int running = 1, queued;
+    const CURLMsg *m;
+
+    for (size_t i = begin; i < end; i++)
+        start_dial(s->multi, t->urls[i], &dials[i]);
+    while (running > 0 && s->curl == NULL && !atomic_load(&t->must_end) &&
+           curl_multi_perform(s->multi, &running) == CURLM_OK) {
+        while (s->curl == NULL &&
+               (m = curl_multi_info_read(s->multi, &queued)) != NULL) {
+            size_t i = begin;
+
+            while (i < end && dials[i].curl != m->easy_handle)
+                i++;
+            if (i < end)
+                finish_dial(t, &dials[i], m->data.result, s);
+        }
+        if (running > 0 && s->curl == NULL)
+            curl_multi_poll(s->multi, NULL, 0, POLL_MS, NULL);
+    }
+    for (size_t i = begin; i < end; i++)
+        close_curl(s->multi, &dials[i].curl);
+    return s->curl != NULL;
+}
+
+static bool connect_to_node(struct tunnel_io *t, struct https *s)
+{
+    bool is_open;
+
+    s->multi = curl_multi_init();
+    if (s->multi == NULL)
+        return false;
+    is_open = connect_to_any(t, 0, t->direct_len, s);
+    for (size_t i = t->direct_len; i < t->urls_len && !is_open; i++)
+        is_open = connect_to_any(t, i, i + 1, s);
+    return is_open;
 }
 
 static bool shake_hands(const struct https *s)
@@ -352,14 +404,14 @@ void tunnel_run(struct tunnel_io *t, void (*opened)(bool is_open, void *arg),
                 void *arg)
 {
     struct https s = {.fd = -1};
-    bool is_open = t->accepted >= 0 && take(t, &s);
+    bool is_open = t->accepted >= 0 ? take(t, &s) : connect_to_node(t, &s);
 
-    for (size_t i = 0; i < t->urls_len && !is_open; i++)
-        is_open = !atomic_load(&t->must_end) && connect_to(t, t->urls[i], &s);
     opened(is_open, arg);
     if (is_open)
         pass_all(&s, t->socket);
-    curl_easy_cleanup(s.curl);
+    close_curl(s.multi, &s.curl);
+    if (s.multi != NULL)
+        curl_multi_cleanup(s.multi);
     if (s.session != NULL)
         gnutls_deinit(s.session);
 }

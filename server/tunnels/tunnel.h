@@ -13,9 +13,10 @@
 #define TUNNEL_URL_SIZE 300
 
 struct tunnel_io {
-    char urls[TUNNEL_URLS][TUNNEL_URL_SIZE]; /* "https://…", tried in turn */
+    char urls[TUNNEL_URLS][TUNNEL_URL_SIZE]; /* "https://…" */
     size_t urls_len;
-    int accepted; /* TCP; -1: this node connects */
+    size_t direct_len; /* the first ones, tried at once; the rest in turn */
+    int accepted;      /* TCP; -1: this node connects */
     gnutls_certificate_credentials_t
         identity;          /* borrowed; of an accepted one */
     int socket;            /* for the bytes */

@@ -188,6 +188,7 @@ static void list_urls(const struct node *n, const struct addr *addrs,
         snprintf(url, sizeof url, "https://%s", text);
         add_url(io, url);
     }
+    io->direct_len = io->urls_len;
     for (size_t i = 0; i < given->len; i++)
         add_url(io, given->at[i]);
 }

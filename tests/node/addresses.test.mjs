@@ -79,6 +79,20 @@ test('40 bridges do not displace the one address that leads to a server', { skip
       .sightings.some((s) => s.id === a.id && s.addresses.includes(usable)));
 });
 
+test('without UDP, silent addresses do not delay the one that HTTPS reaches', { skip }, async (t) => {
+  const [server, laptop] = await Netns.pair(t);
+  await laptop.ip('route', 'add', 'default', 'via', server.address);
+  await server.run('nft', [`add table ip filter;
+    add chain ip filter in { type filter hook input priority 0; };
+    add rule ip filter in udp dport ${PORT} drop;
+    add rule ip filter in ip daddr 10.1.0.0/16 drop`]);
+  await Promise.all(Array.from({ length: 7 }, (_, i) => addBridge(server, `br-${i}`, `10.1.${i}.1`)));
+  // Tried in turn, the seven bridges would take longer than this timeout.
+  const [a, b] = await Promise.all([startIn(t, server),
+    startIn(t, laptop, '--transfers.connect_timeout=25s', '--transfers.max_attempts=1')]);
+  await fetchByTicket(b, a);
+});
+
 test('a VPN is in every invitation, however late it came up', { skip }, async (t) => {
   const [server, other] = await Netns.pair(t);
   for (const subnet of [1, 2]) await Netns.cable(server, other, { subnet });
