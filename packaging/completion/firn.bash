@@ -87,9 +87,9 @@ _firn()
         config\ set) kind=nothing; options=" --all --label --url --node --json --quiet --help " ;;
         config\ rm) kind=nothing; options=" --all --label --url --node --json --quiet --help " ;;
         cluster) kind=cluster-commands; options=" --url --node --json --quiet --help " ;;
-        cluster\ new) kind=nothing; options=" --reusable --expires --url --node --json --quiet --help " ;;
-        cluster\ join) kind=nothing; options=" --url --node --json --quiet --help " ;;
-        cluster\ invite) kind=nothing; options=" --reusable --expires --url --node --json --quiet --help " ;;
+        cluster\ new) kind=nothing; options=" --reusable --expires --address --url --node --json --quiet --help " ;;
+        cluster\ join) kind=nothing; options=" --address --url --node --json --quiet --help " ;;
+        cluster\ invite) kind=nothing; options=" --reusable --expires --address --url --node --json --quiet --help " ;;
         cluster\ ls) kind=nothing; options=" --url --node --json --quiet --help " ;;
         cluster\ remove) kind=nothing; options=" --url --node --json --quiet --help " ;;
         cluster\ codes) kind=nothing; options=" --url --node --json --quiet --help " ;;
@@ -192,7 +192,10 @@ _firn()
         config\ set:--label) kind=nothing ;;
         config\ rm:--label) kind=nothing ;;
         cluster\ new:--expires) kind=nothing ;;
+        cluster\ new:--address) kind=nothing ;;
+        cluster\ join:--address) kind=nothing ;;
         cluster\ invite:--expires) kind=nothing ;;
+        cluster\ invite:--address) kind=nothing ;;
         access:--withdraw) kind=nothing ;;
         login:--user|login:-u) kind=nothing ;;
         login:--fingerprint) kind=nothing ;;

@@ -10,9 +10,9 @@ declare namespace Rest {
   type KeyChanges = { "items": (KeyChange)[]; "next": number; "lost": boolean };
   type Member = { "id": string; "name": string | null; "since": string | null; "added_by": string | null; "connected": boolean; "self": boolean };
   type ClusterNew = { "name"?: string };
-  type ClusterJoin = { "code": string };
+  type ClusterJoin = { "code": string; "addresses"?: (string)[] };
   type Invitation = { "id": string; "made_by": string; "created": string; "expires": string; "reusable": boolean; "used_by": string | null };
-  type InvitationAdd = { "expires_s"?: number; "reusable"?: boolean };
+  type InvitationAdd = { "expires_s"?: number; "reusable"?: boolean; "addresses"?: (string)[] };
   type Access = { "peers": AccessPeers; "tickets": ({ "kind": "blob" | "sequence" | "document"; "id": string; "created": string; "expires": string })[] };
   type AccessPeers = "members" | "anyone" | (string)[];
   type AccessSet = { "peers": AccessPeers | null };
