@@ -48,7 +48,7 @@ enum err limits_format(const struct saved_limits *s, struct buf *out)
         e = put_pair(out, "per_peer", l->per_peer, s->inherited.per_peer);
     for (int p = 0; p < PRIORITIES && e == ERR_OK; p++)
         e = put_pair(out, priority_name((enum priority)p), l->per_priority[p],
-                     s->inherited.per_priority[p]);
+                     (const bool[LIMIT_DIRS]){false});
     if (e == ERR_OK && !s->inherited.is_local_exempt)
         e = buf_printf(out, "exempt_local %d\n", l->is_local_exempt);
     for (size_t i = 0; i < s->schedule.len && e == ERR_OK; i++)
@@ -111,8 +111,7 @@ static bool read_line(const char *name, const char *rest,
     if (strcmp(name, "per_peer") == 0)
         return read_limits(rest, out->limits.per_peer, out->inherited.per_peer);
     if (priority_parse(name, &p))
-        return read_limits(rest, out->limits.per_priority[p],
-                           out->inherited.per_priority[p]);
+        return read_pair(rest, out->limits.per_priority[p]);
     if (strcmp(name, "schedule") == 0)
         return read_entry(rest, &out->schedule);
     if (strcmp(name, "exempt_local") != 0 ||
@@ -140,11 +139,8 @@ static enum err read_head(const char *line, struct errmsg *em)
 
 static void inherit_all(struct limits_inherited *out)
 {
-    for (int d = 0; d < LIMIT_DIRS; d++) {
+    for (int d = 0; d < LIMIT_DIRS; d++)
         out->total[d] = out->per_peer[d] = true;
-        for (int p = 0; p < PRIORITIES; p++)
-            out->per_priority[p][d] = true;
-    }
     out->is_local_exempt = true;
 }
 
@@ -260,9 +256,6 @@ static void apply_limits(struct node *n, const struct saved_limits *s)
 
     inherit_pair(now.total, s->inherited.total, settings->total);
     inherit_pair(now.per_peer, s->inherited.per_peer, settings->per_peer);
-    for (int p = 0; p < PRIORITIES; p++)
-        inherit_pair(now.per_priority[p], s->inherited.per_priority[p],
-                     settings->per_priority[p]);
     if (s->inherited.is_local_exempt)
         now.is_local_exempt = settings->is_local_exempt;
     n->limits.inherited = s->inherited;

@@ -12,7 +12,7 @@
  *     firn-limits 1
  *     total +0 10485760
  *     per_peer +0 +0
- *     low +0 +0                (and each other priority)
+ *     low 0 0                  (and each other priority)
  *     exempt_local 1
  *     schedule 31 480 1080 1048576 0
  *
@@ -23,11 +23,11 @@
  *
  * Thread: any; no state. */
 
-/* For each field of struct limits_config: does it follow the settings? */
+/* Does this field of struct limits_config follow the settings? The limits of
+ * priorities have no settings. */
 struct limits_inherited {
     bool total[LIMIT_DIRS];
     bool per_peer[LIMIT_DIRS];
-    bool per_priority[PRIORITIES][LIMIT_DIRS];
     bool is_local_exempt;
 };
 

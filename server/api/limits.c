@@ -17,7 +17,7 @@ enum patch_kind { PATCH_KEEP, PATCH_SET, PATCH_RESET };
 
 struct patch_u64 {
     enum patch_kind kind;
-    uint64_t value;
+    uint64_t value; /* 0 unless PATCH_SET */
 };
 
 struct limits_patch {
@@ -96,8 +96,8 @@ static void apply_patch(const struct limits_patch *p, struct saved_limits *s)
         patch_one(&p->total[d], &l->total[d], &inherited->total[d]);
         patch_one(&p->per_peer[d], &l->per_peer[d], &inherited->per_peer[d]);
         for (int i = 0; i < PRIORITIES; i++)
-            patch_one(&p->per_priority[i][d], &l->per_priority[i][d],
-                      &inherited->per_priority[i][d]);
+            if (p->per_priority[i][d].kind != PATCH_KEEP)
+                l->per_priority[i][d] = p->per_priority[i][d].value;
     }
     patch_one(&p->is_local_exempt, &exempt, &inherited->is_local_exempt);
     l->is_local_exempt = exempt != 0;
