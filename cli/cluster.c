@@ -66,7 +66,7 @@ static enum err resolve_address(const char *text, struct addr *out,
         return ERR_INVALID;
     }
     best = all;
-    for (struct addrinfo *i = all; i != NULL; i = i->ai_next)
+    for (struct addrinfo *i = all->ai_next; i != NULL; i = i->ai_next)
         if (i->ai_family == AF_INET && best->ai_family != AF_INET)
             best = i;
     e = addr_from_sockaddr(best->ai_addr, out);

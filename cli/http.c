@@ -756,6 +756,7 @@ static const struct hint {
     {"transfer_not_found", "`firn transfers` lists the transfers."},
     /* No hint: the message is enough, and the node's hints name parts of a request. */
     {"invalid_request", ""},
+    {"cluster_refused", "`firn cluster invite` on a member makes a new code."},
     {"invalid_hash",
      "A hash has 64 hexadecimal digits; `firn ls` lists those of the blobs, "
      "`firn tags` those of the tags."},

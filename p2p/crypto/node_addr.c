@@ -108,7 +108,7 @@ bool node_addr_explain_relay(const struct node_addr *na, enum err e,
         return false;
     /* The URL is untrusted; a valid one is printable ASCII. */
     for (const char *c = na->relay; *c != '\0' && len < sizeof url - 1; c++)
-        url[len++] = *c > ' ' && *c <= '~' ? *c : '?';
+        url[len++] = (char)(*c > ' ' && *c <= '~' ? *c : '?');
     url[len] = '\0';
     err_set(em, "%s the iroh relay %s, and Firn does not use iroh relays",
             na->len == 0 ? "it has no direct address; it needs"

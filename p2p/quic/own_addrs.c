@@ -171,7 +171,7 @@ static struct ranked_list list_bound(const struct quic *q)
     }
     if (all != NULL)
         freeifaddrs(all);
-    if (list.len > 1)
+    if (list.at != NULL)
         qsort(list.at, list.len, sizeof *list.at, compare_ranks);
     return list;
 }
