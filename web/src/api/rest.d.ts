@@ -1,6 +1,7 @@
 // Written by types.mjs from openapi.yaml.
 declare namespace Rest {
-  type Cluster = { "state": "none" | "secret" | "member" | "removed"; "name": string | null; "founder": string | null; "members": (Member)[]; "keys": ClusterKeys };
+  type Cluster = { "state": "none" | "secret" | "member" | "removed"; "name": string | null; "founder": string | null; "members": (Member)[]; "keys": ClusterKeys; "feature_level": FeatureLevel };
+  type FeatureLevel = { "current": number; "supported": number; "held_back_by": ({ "id": string; "name": string | null; "reason": "offline" | "setting" | "older_version" | "unsupported" })[] } | null;
   type ClusterKeys = { "state": "none" | "waiting" | "no_leader" | "ready" | "failed"; "error": string | null; "leader": string | null; "voters": (string)[]; "term": number; "revision": number };
   type Key = { "key": string; "value": string | null; "value_b64"?: string; "revision": number; "created": number; "ttl_s": number | null };
   type KeyList = { "items": (Key)[]; "next": string | null; "revision": number };
@@ -43,7 +44,7 @@ declare namespace Rest {
   type EventId = string;
   type Next = string | null;
   type Address = string;
-  type Node = { "id": NodeId; "name": string; "version": string; "state": "running" | "stopping"; "addresses": (Address)[]; "observed_addresses": (Address)[]; "clones"?: (Address)[]; "p2p": { "enabled": boolean; "state": P2pState; "error": string | null; "listening": (Address)[]; "not_bound": (string)[] }; "p2p_state": P2pState; "peers": { "connected": number; "known": number }; "http": Address; "http_listening": (Address)[]; "cluster"?: { "state": "none" | "secret" | "member" | "removed"; "name": string | null }; "http_socket"?: string | null; "http_certificate"?: { "expires": Time; "problem": string | null } | null; "http_protected"?: boolean; "http_not_bound": (string)[]; "data_dir": string; "uptime_s": number; "started": Time; "ticket": string; "endpoint_ticket": string };
+  type Node = { "id": NodeId; "name": string; "version": string; "state": "running" | "stopping"; "addresses": (Address)[]; "observed_addresses": (Address)[]; "clones"?: (Address)[]; "p2p": { "enabled": boolean; "state": P2pState; "error": string | null; "listening": (Address)[]; "not_bound": (string)[] }; "p2p_state": P2pState; "peers": { "connected": number; "known": number }; "http": Address; "http_listening": (Address)[]; "cluster"?: { "state": "none" | "secret" | "member" | "removed"; "name": string | null; "feature_level"?: FeatureLevel }; "http_socket"?: string | null; "http_certificate"?: { "expires": Time; "problem": string | null } | null; "http_protected"?: boolean; "http_not_bound": (string)[]; "data_dir": string; "uptime_s": number; "started": Time; "ticket": string; "endpoint_ticket": string };
   type P2pState = "running" | "stopped" | "failed" | "disabled";
   type PeerState = "disconnected" | "connecting" | "connected" | "disconnecting" | "failed";
   type PeerKind = "unknown" | "firn" | "iroh";
@@ -107,7 +108,7 @@ declare namespace Rest {
   type Placement = { "replicas": number | string | null; "where": Record<string, string> | null; "spread": string | null; "items": ({ "node": string; "name": string | null; "labels": Record<string, string>; "state": "kept" | "wanted" | "surplus" | "none"; "connected": boolean; "full": boolean; "reason": string })[] };
   type ImageFacts = { "os"?: string | null; "arch"?: string | null; "description"?: string | null; "labels"?: Record<string, string | null> | null };
   type ImagePut = { "hash"?: Hash; "version"?: ImageWord; "os"?: string | null; "arch"?: string | null; "description"?: string | null; "labels"?: Record<string, string | null> | null };
-  type Image = { "name": ImageWord; "version": ImageWord; "hash": Hash; "size": number; "format": ImageFormat; "virtual_size": number; "os"?: string; "arch"?: string; "description"?: string; "labels"?: Record<string, string>; "added": string; "node": string; "conflict": boolean; "channels": (ImageWord)[]; "state": "complete" | "partial" | "absent" };
+  type Image = { "name": ImageWord; "version": ImageWord; "hash": Hash; "size": number; "format": ImageFormat; "virtual_size": number; "os"?: string; "arch"?: string; "description"?: string; "labels"?: Record<string, string>; "added": string; "node": string; "conflict": boolean; "channels": (ImageWord)[]; "archive"?: string; "readers"?: ({ "node": string; "name": string | null; "hash": Hash; "read": string })[]; "state": "complete" | "partial" | "absent" };
   type Tag = { "name": TagName; "hash": Hash; "format": Format };
   type TagWrite = { "hash": Hash; "format"?: Format };
   type TransferStart = { "ticket"?: string; "hash"?: Hash; "peers"?: (string)[]; "format"?: Format; "tag"?: TagName; "keep"?: "collection" | "cache"; "priority"?: Priority; "max_bps"?: number; "deadline_s"?: number; "ranges"?: ((number)[])[]; "base"?: Hash };
