@@ -27,6 +27,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
