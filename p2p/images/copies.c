@@ -66,13 +66,15 @@ struct copies {
     struct timer *timer;
     struct defer defer;
     struct store_watcher watcher;
-    struct node_id doc; /* of the catalogue, as of the last look */
-    struct map own;     /* the hash of "NAME/VERSION" -> struct own_copy */
-    struct map seen;    /* node id -> struct node_sighting */
-    size_t position;    /* in the catalogue: the next to be looked at */
-    bool is_due;        /* all are to be looked at */
-    bool has_tags;      /* those of earlier runs were read */
+    struct node_id
+        doc;         /* of the catalogue, as of the last look; zero at first */
+    struct map own;  /* the hash of "NAME/VERSION" -> struct own_copy */
+    struct map seen; /* node id -> struct node_sighting */
+    size_t position; /* in the catalogue: the next to be looked at */
+    bool is_due;     /* all are to be looked at */
+    bool has_tags;   /* those of earlier runs were read */
     bool has_majority;
+    bool has_changed_cluster; /* since the start */
     bool is_waiting;   /* something happens with time alone: look again soon */
     uint64_t outlook;  /* sum of which nodes are there, as of the last look */
     uint64_t quiet_ms; /* no entries are written before */
@@ -366,10 +368,13 @@ static bool is_told(const struct own_copy *o)
                               &o->copies->cfg.self);
 }
 
-/* Images of a former cluster are not listed either, but they keep their replicas. */
+/* Images of a former cluster are not listed either, but they keep their replicas. The entry
+ * of a replica shows that its image was listed before this start. It shows nothing after a
+ * join, when it may arrive before the entry of its image. */
 static bool is_deleted(const struct own_copy *o)
 {
-    return !is_listed(o) && (o->was_listed || is_told(o));
+    return !is_listed(o) &&
+           (o->was_listed || (is_told(o) && !o->copies->has_changed_cluster));
 }
 
 /* The version has other content from now on, and its tag will move there. The image of a
@@ -903,7 +908,8 @@ static void look_at_image(struct copies *k, const struct image *im)
         o->surplus_ms = 0;
 }
 
-/* Bring the tag and the entry of a replica in line with its state. */
+/* Bring the tag and the entry of a replica in line with its state. Unless the replica is
+ * settled another look follows, which may take other content of the same version. */
 static void look_at_replica(struct copies *k, struct own_copy *o)
 {
     bool is_kept = o->state == OWN_KEPT, is_idle = o->state == OWN_NONE;
@@ -915,7 +921,6 @@ static void look_at_replica(struct copies *k, struct own_copy *o)
                        : o->state != OWN_BUSY && is_told(o)) {
         tell_copy(o, is_kept);
     } else if (is_idle && !is_needed && !o->is_telling && !o->is_probing) {
-        /* Another content of this version may have waited for its turn. */
         drop_own(k, o);
     } else if (o->surplus_ms == 0 && !o->is_telling &&
                (is_kept || (is_idle && o->has_tag && !is_listed(o)))) {
@@ -966,6 +971,7 @@ static void note_cluster(struct copies *k)
 
     if (node_id_equal(&k->doc, &k->cfg.catalogue->doc))
         return;
+    k->has_changed_cluster = !node_id_equal(&k->doc, &(struct node_id){0});
     k->doc = k->cfg.catalogue->doc;
     k->quiet_ms = 0;
     for (size_t it = 0; (s = map_next(&k->seen, &it, NULL)) != NULL;)

@@ -184,10 +184,6 @@ static void on_cluster(bool is_new, void *arg)
 
     if (n->cluster.now == NULL || !node_is_member(n, &n->key.id)) {
         consensus_enter(kv->consensus, NULL, false);
-        /* The channels and settings of the former cluster end with its keys. */
-        if (kv->revision != 0)
-            on_changed(&(struct engine_change){.is_reset = true},
-                       (struct slice){0}, (struct slice){0}, kv);
         return;
     }
     join_cluster_id(n->cluster.now->secret, &id);

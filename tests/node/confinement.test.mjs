@@ -36,8 +36,9 @@ test('the unit allows every system call that the daemon names',
     const used = [...names(imported, / U (\w+)/g).filter((call) => sources.includes(`${call}(`)),
       ...names(sources, /\bSYS_(\w+)/g)];
     assert.ok(used.includes('fsync'), 'the imports were read');
-    // Only root's backups change owners. The other two are system calls only on Alpha and SPARC.
-    const harmless = /chown|^gethostname$|^getpagesize$/;
+    // Only root's backups change owners. The next two are system calls only on Alpha and SPARC.
+    // What syscall() calls is among the SYS_ names.
+    const harmless = /chown|^gethostname$|^getpagesize$|^syscall$/;
     assert.deepEqual(used.filter((call) => blocked.has(call) && !harmless.test(call)), []);
   });
 
