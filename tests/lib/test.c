@@ -12,6 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/clock.h"
+
 #define SHOWN_BYTES 64
 
 static struct test *first;
@@ -88,6 +90,24 @@ void test_check_err(const char *file, int line, const char *expr, enum err got,
     if (got != want)
         test_fail(file, line, "%s: got %s, want %s", expr, err_name(got),
                   err_name(want));
+}
+
+void test_record(const char *name, double value)
+{
+    const char *path = getenv("SPEED_FIGURES");
+    FILE *f;
+
+    if (path == NULL)
+        return;
+    f = fopen(path, "a");
+    CHECK(f != NULL);
+    fprintf(f, "%s\t%f\n", name, value);
+    CHECK(fclose(f) == 0);
+}
+
+void test_record_since(const char *name, uint64_t begin_ms)
+{
+    test_record(name, (double)(clock_mono_ms() - begin_ms));
 }
 
 static int remove_one(const char *path, const struct stat *st, int type,

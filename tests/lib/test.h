@@ -60,6 +60,14 @@ void test_check_err(const char *file, int line, const char *expr, enum err got,
     test_check_err(__FILE__, __LINE__, #got, (got), (want))
 #define CHECK_OK(got) CHECK_ERR(got, ERR_OK)
 
+/* Record a time or a rate. Tests never check one, because it depends on the
+ * load of the machine: tests/bench/speed applies the limit that
+ * tests/bench/speed_limits.mjs has for `name`. */
+void test_record(const char *name, double value);
+
+/* Record the milliseconds since `begin_ms`, a value of clock_mono_ms(). */
+void test_record_since(const char *name, uint64_t begin_ms);
+
 /* A directory for this test, empty at first, the same for every call within
  * the test, removed when the test program ends. */
 const char *test_dir(void);

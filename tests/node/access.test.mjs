@@ -104,12 +104,12 @@ test('each route needs the scope that openapi.yaml says', { skip }, async (t) =>
 
 test('an expired and a deleted token are refused at once', { skip }, async (t) => {
   const { node, tokens } = await open(t, 'viewer');
-  const { token: short } = await node.api('POST', '/tokens',
-    { json: { name: 'short', scopes: ['viewer'], expires_s: 1 } });
+  const expiring = async (seconds) => (await node.api('POST', '/tokens',
+    { json: { name: `for ${seconds} s`, scopes: ['viewer'], expires_s: seconds } })).token;
+  const [short, long] = [await expiring(1), await expiring(3600)];
   const status = async (token) => (await call('GET', '/api/v1/node', { token })).status;
-  assert.equal(await status(short), 200);
-  while (await status(short) === 200);
-  assert.equal(await status(short), 401);
+  await until('the token has expired', async () => await status(short) === 401);
+  assert.equal(await status(long), 200);
   assert.equal(await status(tokens.viewer), 200);
   await node.api('DELETE', `/tokens/${encodeURIComponent('for viewer')}`);
   assert.equal(await status(tokens.viewer), 401);

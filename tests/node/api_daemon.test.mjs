@@ -16,6 +16,7 @@ import { Firnd } from './lib/firnd.mjs';
 import { peakBytes, residentBytes, resetPeak } from './lib/proc.mjs';
 import { Raw } from './lib/raw.mjs';
 import { guard, tempDir } from './lib/scope.mjs';
+import { timed } from './lib/speed.mjs';
 import { until } from './lib/wait.mjs';
 
 const BIG = Number(process.env.FIRN_BIG_BYTES ?? 1 << 30);
@@ -232,15 +233,16 @@ test('a second signal ends the node at once', async (t) => {
   process.kill(node.pid, 'SIGTERM');
   await until('the node stops', () => node.log.includes('stop: '));
   // One that follows at once counts as the same request (server/main.c).
-  await until('it is gone', () => {
+  await timed('exit on a second signal, ms', () => until('it is gone', () => {
     if (node.isRunning) process.kill(node.pid, 'SIGTERM');
     return !node.isRunning;
-  }, 3000);
+  }));
 });
 
 test('stopping in the middle of a transfer keeps what came', async (t) => {
-  const SIZE = 300_000_000;
-  const [a, b] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
+  const SIZE = 100_000_000;
+  const [a, b] = await Promise.all([
+    Firnd.start(t, { args: ['--limits.upload=20MB'] }), Firnd.start(t)]);
   const path = writeRandom(join(tempDir(t), 'content'), SIZE);
   const { hash } = await a.addFile(path);
   const ticket = await a.ticket(hash);
@@ -249,6 +251,7 @@ test('stopping in the middle of a transfer keeps what came', async (t) => {
     if (data.bytes_done > 30_000_000) break;
   }
   assert.equal(await b.stop(), 0);
+  await a.api('PATCH', '/limits', { json: { upload_bytes_per_s: 0 } });
   await b.restart();
   const held = (await b.status(hash)).held_bytes;
   assert.ok(held >= 30_000_000, `${held} bytes are held`);
@@ -324,7 +327,7 @@ test('metrics pass promtool and move', async (t) => {
   assert.ok(value('process_open_fds') > 5);
   const age = Date.now() / 1000 - value('process_start_time_seconds');
   // The kernel gives its own start time in whole seconds.
-  assert.ok(age > -1 && age < 60, `started ${age} s ago`);
+  assert.ok(age > -1 && age < process.uptime() + 2, `started ${age} s ago`);
 });
 
 test('a name that cannot be looked up leaves a node that says so',

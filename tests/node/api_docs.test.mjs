@@ -10,6 +10,7 @@ import { pattern } from './lib/content.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { Scope } from './lib/scope.mjs';
 import { sseEvents } from './lib/sse.mjs';
+import { untilValueStored } from './lib/stored.mjs';
 import { until } from './lib/wait.mjs';
 
 const API = '/api/v1';
@@ -341,14 +342,13 @@ test('written on one node, read on another', async (t) => {
   const { ticket } = await node.api('POST', '/docs/both/share',
     { json: { mode: 'write' } });
   await other.api('POST', '/docs/join', { json: { ticket, name: 'both' } });
-  await until('the old entry is there', async () =>
-    (await other.call('HEAD', `${doc}/entries/before`)).status === 200);
+  await untilValueStored(other, 'both', 'before', large);
   assert.deepEqual((await other.call('GET', `${doc}/entries/before`)).body,
     large);
 
   await other.call('PUT', `${doc}/entries/back`, { body: 'from there' });
-  await until('the new entry is here', async () =>
-    await text(node, `${doc}/entries/back`) === 'from there');
+  await untilValueStored(node, 'both', 'back', 'from there');
+  assert.equal(await text(node, `${doc}/entries/back`), 'from there');
   const { items } = await node.api('GET', '/docs/both/sync');
   assert.equal(items[0].peer, other.id);
   const [mine, theirs] = await Promise.all([node, other].map((n) =>

@@ -8,6 +8,7 @@ import { pattern } from './lib/content.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { Raw, answers, exchange } from './lib/raw.mjs';
 import { Scope } from './lib/scope.mjs';
+import { timed } from './lib/speed.mjs';
 import { until } from './lib/wait.mjs';
 
 const scope = new Scope();
@@ -231,7 +232,7 @@ test('what is no HTTP ends the connection', async () => {
     'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', '\r\n\r\n\r\n\x00\x00']) {
     const raw = await Raw.open(node.http);
     await raw.send(junk);
-    const text = await raw.rest(6000);
+    const text = await timed('malformed request is closed, ms', () => raw.rest());
     assert.ok(text === '' || /^HTTP\/1\.[01] (400|404|405|408|505)/.test(text),
       text.slice(0, 100));
   }
@@ -289,7 +290,8 @@ test('chunked uploads, and chunks that are none', async () => {
     const raw = await Raw.open(node.http);
     await raw.send(`POST /api/v1/blobs HTTP/1.1\r\n${host()}` +
       `Transfer-Encoding: chunked\r\n\r\n${bad}`);
-    assert.match(await raw.rest(6000), /^HTTP\/1\.1 4\d\d|^$/);
+    assert.match(await timed('malformed request is closed, ms', () => raw.rest()),
+      /^HTTP\/1\.1 4\d\d|^$/);
   }
 });
 
@@ -328,13 +330,12 @@ test('slow clients lose their connection, others do not notice', async () => {
   }, 300);
   try {
     for (let i = 0; i < 20; i++) {
-      const begin = performance.now();
-      const { status } = await ask(
-        `GET /livez HTTP/1.1\r\n${host()}${END}`);
+      const { status } = await timed('request beside 50 slow clients, ms',
+        () => ask(`GET /livez HTTP/1.1\r\n${host()}${END}`));
       assert.equal(status, 200);
-      assert.ok(performance.now() - begin < 1000);
     }
-    const ends = await Promise.all(loris.map((raw) => raw.rest(8000)));
+    const ends = await timed('stalled client is closed, ms',
+      () => Promise.all(loris.map((raw) => raw.rest())));
     for (const text of ends) assert.match(text, /^HTTP\/1\.1 408/);
   } finally {
     clearInterval(timer);
@@ -350,7 +351,7 @@ test('an upload that stops coming leaves nothing', async () => {
   const raw = await Raw.open(node.http);
   await raw.send(`PUT /api/v1/blobs HTTP/1.1\r\n${host()}` +
     `Content-Length: 100000\r\n\r\n${'x'.repeat(50_000)}`);
-  await raw.rest(8000);
+  await timed('stalled client is closed, ms', () => raw.rest());
   assert.equal(await get('/api/v1/blobs'), listed);
   await until('no add is open', async () =>
     /firn_store_adds 0\n/.test(await get('/metrics')));

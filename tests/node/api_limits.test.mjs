@@ -9,6 +9,7 @@ import { test } from 'node:test';
 import { pattern } from './lib/content.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { tempDir } from './lib/scope.mjs';
+import { record } from './lib/speed.mjs';
 import { until } from './lib/wait.mjs';
 
 const RATE = 4_000_000;
@@ -41,10 +42,10 @@ async function fetchOne(node, other, seed) {
   return (performance.now() - begin) / 1000;
 }
 
-// A limit lets a tenth of a second pass at once; a busy machine may be slower.
+// A limit lets a tenth of a second pass at once.
 function assertTook(seconds) {
   assert.ok(seconds > 0.9 * (SIZE / RATE - 0.1), `took ${seconds} s`);
-  assert.ok(seconds < 5 * (SIZE / RATE), `took ${seconds} s`);
+  record('limited transfer / ideal time', seconds / (SIZE / RATE));
 }
 
 test('what is set holds: either end, the node or a peer', async (t) => {
@@ -62,8 +63,9 @@ test('what is set holds: either end, the node or a peer', async (t) => {
   assert.ok(
     await counter(b, 'firn_rate_limited_bytes_total{direction="in"}') >= SIZE);
 
-  await patch(b, { exempt_local: true });
-  assert.ok(await fetchOne(b, a, 3) < 0.9 * (SIZE / RATE));
+  // Without the exemption this transfer would take hours.
+  await patch(b, { exempt_local: true, per_peer: { download_bytes_per_s: 1000 } });
+  record('exempt transfer / time under the limit', await fetchOne(b, a, 3) / (SIZE / RATE));
 });
 
 test('a change counts for bytes that wait', async (t) => {

@@ -12,6 +12,7 @@ import { pattern, writeRandom } from './lib/content.mjs';
 import { startEvil } from './lib/evil.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { tempDir } from './lib/scope.mjs';
+import { untilStored } from './lib/stored.mjs';
 import { until } from './lib/wait.mjs';
 
 const SIZE = 1_000_003; // of what evil_provider has
@@ -207,22 +208,23 @@ test('a transfer from a silent peer waits at once when p2p stops',
     assert.ok((await node.getBytes(hash)).equals(pattern(SIZE)));
   });
 
-/** A node that is fetching 400 MB from another one. */
+/** A node that is fetching 100 MB from another one, slowly until `unlimit()`. */
 async function largeTransfer(t) {
-  const BIG = 400_000_000;
+  const BIG = 100_000_000;
   const [receiver, sender] = await Promise.all([
     Firnd.start(t), Firnd.start(t),
   ]);
   const path = writeRandom(join(tempDir(t), 'content'), BIG);
   const { hash } = await sender.addFile(path);
   const ticket = await sender.ticket(hash);
-  const { id } = await receiver.startTransfer({ ticket });
+  const { id } = await receiver.startTransfer({ ticket, max_bps: 15_000_000 });
   await moved(receiver, id, 20_000_000);
-  return { receiver, sender, hash, ticket, id, size: BIG };
+  const unlimit = () => receiver.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });
+  return { receiver, sender, hash, ticket, id, size: BIG, unlimit };
 }
 
 test('a large transfer goes on when the receiver is back', async (t) => {
-  const { receiver, hash, id, size } = await largeTransfer(t);
+  const { receiver, hash, id, size, unlimit } = await largeTransfer(t);
   const before = await counters(receiver);
   await stop(receiver);
   assertNoneFell(before, await counters(receiver));
@@ -231,7 +233,9 @@ test('a large transfer goes on when the receiver is back', async (t) => {
   const { held_bytes: held } = await receiver.status(hash);
   assert.ok(held >= 20_000_000);
 
+  await unlimit();
   await start(receiver);
+  await untilStored(receiver, hash);
   assertNoneFell(before, await counters(receiver));
   const done = await receiver.ended(id, 60_000);
   assert.equal(done.state, 'completed', JSON.stringify(done));
@@ -243,7 +247,7 @@ test('a large transfer goes on when the receiver is back', async (t) => {
 
 test('a large transfer while the sender stops goes on afterwards',
   async (t) => {
-    const { receiver, sender, hash, id, size } = await largeTransfer(t);
+    const { receiver, sender, hash, id, size, unlimit } = await largeTransfer(t);
     const before = await counters(sender);
     await stop(sender);
     assertNoneFell(before, await counters(sender));
@@ -251,7 +255,9 @@ test('a large transfer while the sender stops goes on afterwards',
       (await receiver.transfer(id)).sources[0].state !== 'active');
     assert.equal((await receiver.transfer(id)).state, 'running');
 
+    await unlimit();
     await start(sender);
+    await untilStored(receiver, hash);
     assertNoneFell(before, await counters(sender));
     const done = await receiver.ended(id, 60_000);
     assert.equal(done.state, 'completed', JSON.stringify(done));

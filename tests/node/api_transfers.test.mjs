@@ -108,14 +108,14 @@ test('a transfer by hash from the one peer of many that has it', async (t) => {
 });
 
 test('a cancelled transfer keeps what it brought', async (t) => {
-  const BIG = 400_000_000;
+  const BIG = 100_000_000;
   const [node, sender] = await Promise.all([
     Firnd.start(t), Firnd.start(t),
   ]);
   const path = writeRandom(join(tempDir(t), 'content'), BIG);
   const big = await sender.addFile(path);
   const { id } = await node.startTransfer(
-    { ticket: await sender.ticket(big.hash) });
+    { ticket: await sender.ticket(big.hash), max_bps: 15_000_000 });
   for await (const { data } of node.transferEvents(id)) {
     if (data.bytes_done > 20_000_000) break;
   }

@@ -9,6 +9,7 @@ import { pattern, writeRandom } from './lib/content.mjs';
 import { policy } from './lib/fake_node.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { tempDir } from './lib/scope.mjs';
+import { timed } from './lib/speed.mjs';
 import { until } from './lib/wait.mjs';
 
 const evil = '<img src=x onerror=alert(1)>';
@@ -121,7 +122,9 @@ test('the page of a real node', { skip: missing }, async (t) => {
   });
 
   await t.test('follows a transfer to its end', async () => {
-    const { hash } = await b.addFile(writeRandom(join(dir, 'big'), 4e8));
+    const { hash } = await b.addFile(writeRandom(join(dir, 'big'), 4e7));
+    const limit = (rate) => b.api('PATCH', '/limits', { json: { upload_bytes_per_s: rate } });
+    await limit(1e6);
     await page.evaluate(() => {
       window.seen = [];
       new MutationObserver(() => {
@@ -135,7 +138,9 @@ test('the page of a real node', { skip: missing }, async (t) => {
     await page.click('button:text-is("Fetch")');
     const one = page.locator(`.transfer[data-hash="${hash}"]`);
     await one.waitFor();
-    await page.locator('.happened', { hasText: 'from b arrived, 381 MiB' }).waitFor({ timeout: 60_000 });
+    await until('the bar moves', () => page.evaluate(() => window.seen.some((v) => v > 0)));
+    await limit(0);
+    await page.locator('.happened', { hasText: 'from b arrived, 38 MiB' }).waitFor();
     const seen = await page.evaluate(() => window.seen);
     assert.ok(seen.some((v) => v > 0 && v < 100), `bar: ${seen}`);
     assert.ok(seen.every((v, i) => i === 0 || v >= seen[i - 1]), `bar: ${seen}`);
@@ -229,6 +234,6 @@ test('the page of a real node', { skip: missing }, async (t) => {
     await mark.waitFor({ state: 'detached' });
     await until('its state is known again', async () => await state.innerText() === 'Running');
     await a.kill9();
-    await mark.waitFor({ timeout: 3000 });
+    await timed('killed node is marked, ms', () => mark.waitFor());
   });
 });

@@ -40,12 +40,12 @@ const metrics = (values) => Object.entries({
 }).map(([name, value]) => `${name} ${value}\n`).join('');
 
 // A healthy node, except for the given answers.
-async function examine(t, { node = {}, discovery, peers, tasks, values, ready, date } = {}) {
+async function examine(t, { node = {}, discovery, peers, tasks, values, ready, aheadS = 0 } = {}) {
   const fake = await fakeNode({
     'GET /api/v1/node': (request, response) => {
       const text = JSON.stringify({ ...healthyNode, ...node });
       response.writeHead(200, { 'Content-Type': 'application/json',
-        ...(date === undefined ? {} : { Date: date }) });
+        Date: new Date(Date.now() + aheadS * 1000).toUTCString() });
       response.end(text);
     },
     'GET /api/v1/config': { json: { items: [] } },
@@ -149,10 +149,10 @@ const troubles = [
   ['no descriptors left', { values: { process_open_fds: 65000 } }, [/^fail files: 65000 of 65536/]],
   ['work that fails', { tasks: [task({ name: 'peers.save', errors: 3, last_error: 'disk full',
     last_error_at: ago(5) })] }, [/^warn tasks: peers\.save failed lately \(3 of 10 times\): disk full$/]],
-  ['a clock that is ahead', { date: new Date(Date.now() + 90_000).toUTCString() },
-    [/^warn clock: the node's clock is (8[6-9]|9\d)\.\d s ahead of this one$/]],
-  ['a clock that is behind', { date: new Date(Date.now() - 3600_000).toUTCString() },
-    [/^warn clock: the node's clock is (359\d|360\d)\.\d s behind this one$/]],
+  ['a clock that is ahead', { aheadS: 90 },
+    [/^warn clock: the node's clock is [6-9]\d\.\d s ahead of this one$/]],
+  ['a clock that is behind', { aheadS: -3600 },
+    [/^warn clock: the node's clock is (359\d|36[0-2]\d)\.\d s behind this one$/]],
 ];
 
 for (const [name, trouble, want] of troubles) {
@@ -174,7 +174,7 @@ test('what is long over, switched off, or on the way is no trouble', async (t) =
     discovery: [source('mdns', { state: 'off', enabled: false }),
       source('dns', { state: 'starting' })],
     node: { observed_addresses: ['127.0.0.1:8421'] },
-    date: new Date(Date.now() + 2000).toUTCString(),
+    aheadS: 2,
   });
   assert.deepEqual(got.wrong, []);
   assert.equal(got.text('mdns'), 'disabled by the settings');

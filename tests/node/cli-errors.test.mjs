@@ -384,12 +384,10 @@ test('many files are sent at once, and told in the order given', async (t) => {
 test('a bar is drawn on a terminal and nowhere else', async (t) => {
   const fake = await node(t, {
     'POST /api/v1/transfers': accepts({}),
-    [events]: async (q, response) => {
+    [events]: (q, response) => {
       const stream = eventStream(response);
-      for (let i = 1; i <= 5; i++) {
-        stream.send('progress', transfer({ bytes_done: i * 190 }), `e-${i}`);
-        await new Promise((resolve) => setTimeout(resolve, 120));
-      }
+      // The first state is always drawn; later ones only if 100 ms have passed.
+      stream.send('progress', transfer({ bytes_done: 570 }), 'e-1');
       stream.send('completed', done, 'e-9');
     },
   });

@@ -13,10 +13,9 @@ import { collectionNames, hashSequence } from './lib/content.mjs';
 import { eventStream, fakeNode } from './lib/fake_node.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { tempDir } from './lib/scope.mjs';
-import { until, within } from './lib/wait.mjs';
+import { STEP_MS, until, within } from './lib/wait.mjs';
 
 const hash = 'ab'.repeat(32);
-const STEP_MS = 10_000;
 
 test('a command that waits for the node ends when its reader has left',
   async (t) => {

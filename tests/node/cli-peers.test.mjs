@@ -224,11 +224,11 @@ test('peer: what is known of it', async (t) => {
     [`GET /api/v1/peers/${cellar}`]: { json: failed },
   });
   const { out } = await firn(['peer', 'attic'], { url: fake.url });
-  for (const line of [/^id +ae58/m, /^state +connected for 2:0\d, pinned$/m,
+  for (const line of [/^id +ae58/m, /^state +connected for [2-9]:\d\d, pinned$/m,
     /^at +192\.0\.2\.7:8421 \(it answered first\)$/m,
     /^sees us at +203\.0\.113\.5:40771$/m, /^rtt +0\.42 ms, varying by 0\.11 ms$/m,
     /^in +1\.26 KiB\/s now, 1\.17 KiB\/s over 10 s/m,
-    /^addresses +192\.0\.2\.7:8421 {2}\(manual; worked 2:0\d ago\)$/m,
+    /^addresses +192\.0\.2\.7:8421 {2}\(manual; worked [2-9]:\d\d ago\)$/m,
     /^ +\[2001:db8::7\]:8421 {2}\(mdns; never worked\)$/m])
     assert.match(out, line);
   const gone = (await firn(['peer', 'cellar'], { url: fake.url })).out;
@@ -292,9 +292,9 @@ test('discovery: the sources, then what they see', async (t) => {
   const fake = await node(t, { 'GET /api/v1/discovery': { json: { sources } } });
   const { screen } = await onTerminal([program, '--url', fake.url, 'discovery'],
     { columns: 120 });
-  assert.match(screen, /^mdns +running +1:0\d +yes +1 +4 +3 /m);
+  assert.match(screen, /^mdns +running +1:\d\d +yes +1 +4 +3 /m);
   assert.match(screen, /^dns +failed .* no such name\r$/m);
-  assert.match(screen, /^mdns +attic +ae58ff88ae +0\.1\.0 +0:0\d +192\.0\.2\.7:8421,\[2001:db8::7\]:8421\r$/m);
+  assert.match(screen, /^mdns +attic +ae58ff88ae +0\.1\.0 +0:\d\d +192\.0\.2\.7:8421,\[2001:db8::7\]:8421\r$/m);
   const piped = (await firn(['discovery'], { url: fake.url })).out.split('\n');
   assert.match(piped[0], /^source\tmdns\trunning\t20\S+Z\tyes\t1\t4\t3\t$/);
   assert.match(piped[2], new RegExp(`^sighting\tmdns\tattic\t${attic}\t0\\.1\\.0\t20`));

@@ -9,6 +9,7 @@ import { pattern, sha256, writeRandom } from './lib/content.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { residentBytes } from './lib/proc.mjs';
 import { tempDir } from './lib/scope.mjs';
+import { record } from './lib/speed.mjs';
 import { onTerminal } from './lib/terminal.mjs';
 import { until } from './lib/wait.mjs';
 
@@ -152,12 +153,12 @@ test('the client with real nodes', async (t) => {
     assert.match(event.data.hash, /^[0-9a-f]{64}$/);
   });
 
-  await t.test('nobody has it: said soon, with who did what', async () => {
+  await t.test('nobody has it: said, with who did what', async () => {
     const before = performance.now();
     const got = await firn(['get', zeros, '--peer', a.peer, '-o', join(dir, 'n')],
       { url: b.url('') });
     assert.equal(got.code, code.notFound, got.err);
-    assert.ok(performance.now() - before < 5000);
+    record('get of a missing blob, ms', performance.now() - before);
     assert.ok(!readdirSync(dir).includes('n'));
   });
 

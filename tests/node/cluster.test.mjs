@@ -10,6 +10,8 @@ import { firn } from './lib/cli.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { Netns, netnsMissing } from './lib/netns.mjs';
 import { tempDir } from './lib/scope.mjs';
+import { timed } from './lib/speed.mjs';
+import { untilValueStored } from './lib/stored.mjs';
 import { until } from './lib/wait.mjs';
 
 const cli = async (node, ...args) => {
@@ -41,6 +43,8 @@ const get = async (node, key) => {
   return status === 200 ? String(body) : undefined;
 };
 
+const untilHas = (node, key, text) => untilValueStored(node, 'metadata', key, text);
+
 /** How a transfer of `hash` from `source` to `node` ends. */
 const fetchFrom = async (node, source, hash) => {
   const { id } = await node.startTransfer({ hash, peers: [source.peer], deadline_s: 3 });
@@ -57,28 +61,30 @@ test('three lines make a cluster of three machines; a fourth one sees nothing',
     const [a, b, c, stranger] = nodes;
     const inside = [a, b, c];
     await put(a, 'before', 'written before');
-    await until('all four share it', async () => await get(stranger, 'before') !== undefined);
+    await untilHas(stranger, 'before', 'written before');
     const { hash } = await a.addBytes(Buffer.from('for members'));
 
     const code = await cli(a, 'cluster', 'new', 'office', '--reusable');
     await cli(b, 'cluster', 'join', code);
     await cli(c, 'cluster', 'join', code);
-    const began = performance.now();
-    await until('all three are connected', () => areTogether(inside));
-    await put(c, 'after', 'written after');
-    await until('the document is shared', async () =>
-      await get(a, 'after') === 'written after' && await get(b, 'after') !== undefined);
-    const took = performance.now() - began;
-    t.diagnostic(`connected and sharing after ${took.toFixed(0)} ms`);
-    assert.ok(took < 3000, `${took} ms`);
+    await timed('join until a document is shared, ms', async () => {
+      await put(c, 'after', 'written after');
+      for (const node of [a, b]) await untilHas(node, 'after', 'written after');
+      await until('all three are connected', () => areTogether(inside));
+    });
     for (const node of inside) {
-      await until('old entries were taken along', async () =>
-        await get(node, 'before') === 'written before');
+      await untilHas(node, 'before', 'written before');
+      assert.equal(await get(node, 'before'), 'written before');
+      assert.equal(await get(node, 'after'), 'written after');
     }
 
     assert.equal(await get(stranger, 'after'), undefined);
-    await until('the fourth one is alone', async () =>
-      (await stranger.api('GET', '/peers?state=connected')).items.length === 0);
+    // Its documents still dial their former neighbours for gossip, which anybody may do.
+    // Such a connection counts as `connected` until it has been unused for 30 s.
+    await until('the fourth one has lost its membership', async () => {
+      const { items } = await stranger.api('GET', '/peers');
+      return items.every((p) => !p.member) && items.some((p) => /no member/.test(p.last_error));
+    });
     for (const node of inside) {
       assert.equal(await node.peerNamed(stranger.id), undefined);
       await until('it is not in the graph', async () =>
@@ -111,10 +117,9 @@ test('a code belongs to the first machine that uses it, which may repeat it', as
   await cli(a, 'cluster', 'withdraw', id);
   assert.match((await firn(['cluster', 'join', withdrawn], { url: d.url('') })).err, /withdrawn/);
   const short = await cli(a, 'cluster', 'invite', '--expires', '1s');
-  const says = async () => (await firn(['cluster', 'join', short], { url: d.url('') }));
-  const late = new Promise((done) => { setTimeout(done, 1100); });
-  await late;
-  assert.match((await says()).err, /expired/);
+  const expiry = Date.now() + 1100;
+  await until('the invitation has expired', () => Date.now() > expiry);
+  assert.match((await firn(['cluster', 'join', short], { url: d.url('') })).err, /expired/);
   assert.match((await firn(['cluster', 'join', 'joinabc'], { url: d.url('') })).err,
     /not all of it/);
 });
@@ -126,20 +131,18 @@ test('who is removed is out everywhere, also with a new key', async (t) => {
   await cli(c, 'cluster', 'join', code);
   await until('all are together', () => areTogether([a, b, c]));
   await put(a, 'x', 'one');
-  await until('it arrives', async () => await get(c, 'x') === 'one');
+  await untilHas(c, 'x', 'one');
   const { hash } = await a.addBytes(Buffer.from('secret plans'));
 
-  const began = performance.now();
-  await cli(b, 'cluster', 'remove', c.id.slice(0, 10));
-  await until('nobody is connected to it', async () =>
-    !await a.isConnectedTo(c.id) && !await b.isConnectedTo(c.id));
-  const took = performance.now() - began;
-  t.diagnostic(`out after ${took.toFixed(0)} ms`);
-  assert.ok(took < 5000, `${took} ms`);
+  await timed('removal until disconnected, ms', async () => {
+    await cli(b, 'cluster', 'remove', c.id.slice(0, 10));
+    await until('nobody is connected to it', async () =>
+      !await a.isConnectedTo(c.id) && !await b.isConnectedTo(c.id));
+  });
   await until('it knows', async () => (await c.api('GET', '/cluster')).state === 'removed');
 
   await put(a, 'x', 'two');
-  await until('the others have it', async () => await get(b, 'x') === 'two');
+  await untilHas(b, 'x', 'two');
   assert.notEqual(await fetchFrom(c, a, hash), 'completed');
   assert.equal(await get(c, 'x'), 'one');
   assert.match((await firn(['cluster', 'join', code], { url: c.url('') })).err, /withdrawn/);
@@ -155,8 +158,9 @@ test('who is removed is out everywhere, also with a new key', async (t) => {
   // Only a later invitation brings it back.
   await cli(c, 'cluster', 'leave');
   await cli(c, 'cluster', 'join', await cli(a, 'cluster', 'invite'));
+  await untilHas(c, 'x', 'two');
+  assert.equal(await get(c, 'x'), 'two');
   await until('it is back', () => areTogether([a, b, c]));
-  await until('it hears what it missed', async () => await get(c, 'x') === 'two');
 });
 
 test('removed on both sides of a partition: both are out when it heals', async (t) => {

@@ -12,8 +12,11 @@ import { sha256, writeRandom } from './lib/content.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { BULK_MS } from './lib/iroh.mjs';
 import { removeDir, tempDir } from './lib/scope.mjs';
+import { untilStored } from './lib/stored.mjs';
 
-const SIZE = 200_000_000;
+const SIZE = 64_000_000;
+// A transfer takes a second, so that a node can be killed in the middle of it.
+const LIMITED = [`--limits.upload=${SIZE}`];
 const TIMES = 10; // for each of the two nodes
 const QUICK = ['--transfers.stall_timeout=2s', '--transfers.connect_timeout=2s'];
 
@@ -36,7 +39,7 @@ async function held(firnd, hash) {
  * the number of bytes that the receiver reported last. */
 async function runForAWhile(receiver, ticket) {
   const { id } = await receiver.startTransfer({ ticket });
-  const goal = Math.random() * SIZE;
+  const goal = Math.random() * 0.75 * SIZE;
   for (;;) {
     const { bytes_done: done, state } = await receiver.transfer(id);
     if (done >= goal || !['queued', 'running'].includes(state)) return done;
@@ -89,6 +92,7 @@ async function assertWhole(receiver, hash, t) {
 
 /** The same without a new request: the transfer continues automatically. */
 async function finishByItself(receiver, hash, reported, t) {
+  await untilStored(receiver, hash, BULK_MS);
   await assertHeldIsTrue(receiver, hash);
   const [{ id }] = (await receiver.api('GET', '/transfers')).items;
   const { state } = await receiver.ended(id, BULK_MS);
@@ -106,7 +110,7 @@ function files(firnd) {
 }
 
 test(`a receiver is killed ${TIMES} times`, { timeout: 300_000 }, async (t) => {
-  const provider = await Firnd.start(t);
+  const provider = await Firnd.start(t, { args: LIMITED });
   const { hash } = await provider.addFile(file);
   const ticket = await provider.ticket(hash);
 
@@ -131,7 +135,7 @@ test(`a receiver is killed ${TIMES} times`, { timeout: 300_000 }, async (t) => {
 });
 
 test(`a provider is killed ${TIMES} times`, { timeout: 300_000 }, async (t) => {
-  const provider = await Firnd.start(t);
+  const provider = await Firnd.start(t, { args: LIMITED });
   const { hash } = await provider.addFile(file);
 
   const midway = [];

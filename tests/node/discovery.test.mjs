@@ -9,9 +9,9 @@ import { Firnd } from './lib/firnd.mjs';
 import { Iroh035, Iroh1 } from './lib/iroh.mjs';
 import { LanPeer } from './lib/iroh_mdns.mjs';
 import { Netns, netnsMissing } from './lib/netns.mjs';
+import { timed } from './lib/speed.mjs';
 import { until } from './lib/wait.mjs';
 
-const FOUND_MS = 5_000;
 const SERVICE = '_firn._udp';
 
 async function startNode(t, ns, name) {
@@ -27,15 +27,15 @@ async function browse(ns) {
   return new Set([...stdout.matchAll(/"id=([0-9a-f]{64})"/g)].map((m) => m[1]));
 }
 
-const untilMet = (a, b, ms) => until('each is connected to the other',
-  async () => await a.isConnectedTo(b.id) && await b.isConnectedTo(a.id), ms);
+const untilMet = (a, b) => until('each is connected to the other',
+  async () => await a.isConnectedTo(b.id) && await b.isConnectedTo(a.id));
 
 test('two nodes on one network find each other with nothing configured',
   { skip: netnsMissing({ avahi: true }), timeout: 180_000 }, async (t) => {
     const [na, nb] = await Netns.pair(t);
     const a = await startNode(t, na, 'a');
     const b = await startNode(t, nb, 'b');
-    await untilMet(a, b, FOUND_MS);
+    await timed('connected through Avahi, ms', () => untilMet(a, b));
     for (const [node, other] of [[a, b], [b, a]]) {
       await until('it is known by its entry', async () =>
         (await node.peerNamed(other.id)).addresses
@@ -68,7 +68,7 @@ test('two nodes on one network find each other with nothing configured',
         const { sightings } = sources.find((s) => s.name === 'mdns');
         return sightings.some((s) => s.id === b.id) &&
           (await browse(na)).has(b.id);
-      }, 30_000);
+      });
       await untilMet(a, b);
     });
 

@@ -1,4 +1,4 @@
-// Two nodes whose clocks are two seconds apart: a write that follows a read of
+// Two nodes whose clocks are a minute apart: a write that follows a read of
 // the other one's value replaces it.
 
 import assert from 'node:assert/strict';
@@ -8,7 +8,7 @@ import { FirnDoc } from './lib/docs.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { until } from './lib/wait.mjs';
 
-const AHEAD_S = 2;
+const AHEAD_S = 60; // longer than any step of the test may take
 
 /** A node whose clock is ahead, by tests/tools/ahead_clock.c. */
 function startAhead(t) {

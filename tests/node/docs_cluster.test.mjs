@@ -9,11 +9,11 @@ import { arrives, FirnDoc, untilSame } from './lib/docs.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { Netns, netnsMissing } from './lib/netns.mjs';
 import { Scope } from './lib/scope.mjs';
+import { isBenchmark, record } from './lib/speed.mjs';
+import { storedEntries, untilValuesStored } from './lib/stored.mjs';
 import { until } from './lib/wait.mjs';
 
-const LIVE_MS = 1_000; // what an operator is promised
-const HEALED_MS = 10_000;
-const PUTS = Number(process.env.FIRN_DOC_PUTS ?? 200);
+const PUTS = Number(process.env.FIRN_DOC_PUTS ?? (isBenchmark ? 200 : 50));
 const APART_S = Number(process.env.FIRN_DOC_APART ?? 0); // and longer
 const ROUNDS = 100; // of writing, meanwhile
 const CLUSTER = { cluster: 'a secret of these tests' };
@@ -62,7 +62,7 @@ test('what is put on one node is read on the others a moment later',
     const [median, p99] = [0.5, 0.99].map((q) => quantile(took, q));
     t.diagnostic(`${PUTS} puts, on both others: median ${median.toFixed(1)} ms, ` +
       `p99 ${p99.toFixed(1)} ms, at most ${Math.max(...took).toFixed(1)} ms`);
-    assert.ok(median < LIVE_MS, `median ${median} ms`);
+    record('put until read on two nodes, median, ms', median);
   });
 
 test('values of any size arrive, byte for byte', async () => {
@@ -88,12 +88,12 @@ test('a node that was away during 10,000 puts has them soon after',
     const start = performance.now();
     const seconds = () => ((performance.now() - start) / 1000).toFixed(1);
     await until('all entries are there',
-      async () => (await docs[2].info()).entries === count);
+      async () => (await storedEntries(c, 'away')).length === count);
     t.diagnostic(`entries after ${seconds()} s`);
-    await until('all values are there',
-      async () => (await docs[2].info()).missing === 0);
+    await untilValuesStored(c, 'away');
     t.diagnostic(`values after ${seconds()} s`);
     assert.equal(await untilSame(docs), count);
+    assert.equal((await docs[2].info()).missing, 0);
     for (const i of [0, 4_999, 9_999]) await arrives(docs[2], `${i}.`, value(i));
   });
 
@@ -106,6 +106,7 @@ test('only what the policy wants is brought, and the rest when asked for',
     await from.put('large/2', 'not wanted either');
     await from.put('small/1', 'wanted');
     await arrives(to, 'small/1', 'wanted');
+    await untilSame([from, to]);
     const state = async (key) => (await c.call('HEAD',
       `${to.path}/entries/${key}`)).headers.get('x-firn-state');
     assert.equal(await state('large/1'), 'partial');
@@ -119,6 +120,11 @@ test('only what the policy wants is brought, and the rest when asked for',
 test('every node of a cluster reads the state of every other', async () => {
   for (const node of [a, b, c]) {
     const doc = new FirnDoc(node, 'node-state');
+    await until('all three states are stored', async () => {
+      const keys = (await storedEntries(node, 'node-state')).map((e) => e.key).join();
+      return [a, b, c].every(({ id }) => keys.includes(id));
+    });
+    await untilValuesStored(node, 'node-state');
     for (const { id } of [a, b, c]) {
       const state = await until(`the state of ${id} is there`, async () => {
         const { items } = await node.api('GET', '/docs/node-state/entries');
@@ -210,7 +216,8 @@ test('three nodes write while none reaches another, and are soon the same',
       () => performance.now() - cut > APART_S * 1000, APART_S * 1000 + 1000);
     await Promise.all(lan.map((ns) => nft(ns, 'delete table inet cut')));
     const healed = performance.now();
-    const count = await untilSame(docs, HEALED_MS);
+    const count = await untilSame(docs);
+    record('equal after a partition, ms', performance.now() - healed);
     t.diagnostic(`${count} entries the same ${
       ((performance.now() - healed) / 1000).toFixed(1)} s after`);
     assert.equal(count, 3 * (ROUNDS + 1));

@@ -10,6 +10,7 @@ import { promisify } from 'node:util';
 import { FirnDoc, untilSame } from './lib/docs.mjs';
 import { Firnd, HttpError } from './lib/firnd.mjs';
 import { Ledger } from './lib/ledger.mjs';
+import { untilValuesStored } from './lib/stored.mjs';
 import { until } from './lib/wait.mjs';
 
 const KILLS = Number(process.env.FIRN_KILLS ?? 10);
@@ -76,8 +77,8 @@ test(`a node is killed ${KILLS} times while it is written to`, { timeout },
 /** Waits until both nodes have all entries, and then deletes the document. */
 async function finish(docs, count) {
   assert.equal(await untilSame(docs), count);
-  await until('all values are there',
-    async () => (await docs[1].info()).missing === 0);
+  await untilValuesStored(docs[1].node, docs[1].name);
+  assert.equal((await docs[1].info()).missing, 0);
   await Promise.all(docs.map((doc) =>
     doc.node.api('DELETE', `/docs/${doc.name}`)));
 }

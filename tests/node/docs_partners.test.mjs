@@ -4,11 +4,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { pattern } from './lib/content.mjs';
-import { FirnDoc } from './lib/docs.mjs';
+import { arrives, FirnDoc, untilSame } from './lib/docs.mjs';
 import { Firnd } from './lib/firnd.mjs';
+import { timed } from './lib/speed.mjs';
 import { until } from './lib/wait.mjs';
-
-const SOON_MS = 3_500; // a dial in vain takes 5 s, a silent answer 10 s
 
 /** Three nodes that are connected and share a document, each with all. */
 async function three(t, name) {
@@ -27,11 +26,6 @@ async function three(t, name) {
   return docs;
 }
 
-async function timed(what) {
-  const begin = performance.now();
-  return { result: await what(), ms: performance.now() - begin };
-}
-
 /** Resumes a frozen node in any case: it could not be stopped otherwise. */
 async function whileFrozen(node, what) {
   node.freeze(true);
@@ -46,9 +40,8 @@ test('a sync with all does not wait for one that hangs', async (t) => {
   const [doc, living, hung] = await three(t, 'sync');
   await living.put('k', 'v');
   await whileFrozen(hung.node, async () => {
-    const { result, ms } = await timed(() =>
+    const result = await timed('sync beside a frozen peer, ms', () =>
       doc.node.api('POST', '/docs/sync/sync'));
-    assert.ok(ms < SOON_MS, `it took ${ms} ms`);
     const of = (other) => result.items.find((p) => p.peer === other.node.id);
     assert.equal(of(living).error, null);
     assert.equal(of(hung).syncing, true);
@@ -72,44 +65,38 @@ for (const size of [5_000, 100_000]) {
       for (const [j, key] of keys.entries()) {
         const value = pattern(size + 2 * i + j);
         await hung.put(key, value);
-        await until('all others have it', async () =>
-          (await others[1 - i].get(key))?.equals(value) &&
-          (await doc.entries([hung.author])).some((e) => `${e.key}` === key));
+        await arrives(others[1 - i], key, value);
+        await untilSame([hung, doc]);
       }
       await whileFrozen(hung.node, async () => {
-        const asked = await timed(() => doc.node.call('GET',
-          `${doc.path}/entries/${encodeURIComponent(keys[0])}?timeout=20`));
-        assert.deepEqual(asked.result.body, pattern(size + 2 * i));
-        assert.ok(asked.ms < SOON_MS, `asked for, it took ${asked.ms} ms`);
-        const brought = await timed(async () => {
+        const asked = await timed('requested value beside a frozen peer, ms', () =>
+          doc.node.call('GET', `${doc.path}/entries/${encodeURIComponent(keys[0])}?timeout=20`));
+        assert.deepEqual(asked.body, pattern(size + 2 * i));
+        await timed('background fetch beside a frozen peer, ms', async () => {
           await policy('everything');
-          await until('it is brought', () => doc.get(keys[1]));
+          await arrives(doc, keys[1], pattern(size + 2 * i + 1));
         });
-        assert.ok(brought.ms < SOON_MS, `by itself, ${brought.ms} ms`);
-        t.diagnostic(`${Math.round(asked.ms)} and ${Math.round(brought.ms)} ms`);
       });
     }
   });
 }
 
-test('a value comes soon after one of those that hang goes on', async (t) => {
+test('a value comes after one of those that hang goes on', async (t) => {
   const [doc, ...others] = await three(t, 'turns');
   await doc.node.api('PUT', '/docs/turns/policy', { json: { fetch: 'nothing' } });
   // Which of them is asked last is not known, so each goes on once.
   for (const [i, hung] of others.entries()) {
     const [key, value] = [`turn ${i}`, pattern(5_000 + i)];
     await hung.put(key, value);
-    await until('all others have it', async () =>
-      (await others[1 - i].get(key))?.equals(value) &&
-      (await doc.entries([hung.author])).some((e) => `${e.key}` === key));
+    await arrives(others[1 - i], key, value);
+    await untilSame([hung, doc]);
     const get = (seconds) => doc.node.call('GET',
       `${doc.path}/entries/${encodeURIComponent(key)}?timeout=${seconds}`);
     await whileFrozen(hung.node, async () => {
       const before = await whileFrozen(others[1 - i].node, () => get(2));
       assert.equal(before.status, 504);
-      const { result, ms } = await timed(() => get(20));
+      const result = await timed('value after a peer resumes, ms', () => get(20));
       assert.deepEqual(result.body, value);
-      assert.ok(ms < SOON_MS, `it took ${ms} ms`);
     });
   }
 });
@@ -121,9 +108,7 @@ test('a value that only a slow node has comes from there', async (t) => {
   }
   const value = pattern(5_000);
   await holder.put('k', value);
-  await until('the entry is on both', async () => (await Promise.all(
-    [doc, lacks].map((d) => d.entries([holder.author])))).every((e) =>
-    e.length === 1));
+  await untilSame([holder, doc, lacks]);
   const refusals = () => lacks.node.metric(
     'firn_blob_requests_total{source="peer",result="not_found"}');
   const before = await refusals();

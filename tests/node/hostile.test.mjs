@@ -11,6 +11,7 @@ import { blobVectors, pattern, recorded } from './lib/content.mjs';
 import { startEvil } from './lib/evil.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { Iroh035, Iroh1 } from './lib/iroh.mjs';
+import { record } from './lib/speed.mjs';
 
 const SIZE = 65537; // four whole groups and a byte
 const HASH = blobVectors().blobs.find((b) => b.size === SIZE).hash_hex;
@@ -126,7 +127,7 @@ test('a server gives up its connection id as it completes the handshake',
     await assertUnharmed(t, firnd);
   });
 
-test('a peer that is not there is named within five seconds', async (t) => {
+test('a peer that is not there is named', async (t) => {
   const silent = createSocket('udp4').bind(0, '127.0.0.1');
   t.after(() => silent.close());
   await once(silent, 'listening');
@@ -136,7 +137,7 @@ test('a peer that is not there is named within five seconds', async (t) => {
   const start = performance.now();
   const peers = [`${someone.id}@127.0.0.1:${silent.address().port}`];
   const transfer = await failed(firnd, peers);
-  assert.ok(performance.now() - start < 6000);
+  record('failure with an absent peer, ms', performance.now() - start);
   assert.match(transfer.error.detail, new RegExp(someone.id.slice(0, 10)));
 });
 
@@ -148,7 +149,7 @@ test('another node at that address is not taken for the peer', async (t) => {
   assert.deepEqual(await evil.seen(), []);
 });
 
-test('a hash that no peer has is a clear error within 5 s', async (t) => {
+test('a hash that no peer has is a clear error', async (t) => {
   const [firnd, other, old, young] = await Promise.all([
     Firnd.start(t), Firnd.start(t), Iroh035.start(t), Iroh1.start(t),
   ]);
@@ -160,7 +161,7 @@ test('a hash that no peer has is a clear error within 5 s', async (t) => {
 
   const start = performance.now();
   const transfer = await failed(firnd, peers);
-  assert.ok(performance.now() - start < 5000);
+  record('failure with a missing blob, ms', performance.now() - start);
   assert.equal(transfer.error.code, 'not_found');
   assert.equal(transfer.sources.length, 3);
   for (const source of transfer.sources) {

@@ -54,7 +54,7 @@ test('iroh 0.35 reaches a node with several addresses', async (t) => {
   // Which address iroh prefers, and when it changes to it, differs each time.
   for (let i = 0; i < 4; i++) {
     const iroh = await Iroh035.start(t);
-    await iroh.download(await firnd.ticket(hash), 15_000);
+    await iroh.download(await firnd.ticket(hash));
   }
 });
 

@@ -8,10 +8,10 @@ import { test } from 'node:test';
 import { Discover } from './lib/discover.mjs';
 import { RemoteLanPeer } from './lib/iroh_mdns.mjs';
 import { Netns, netnsMissing } from './lib/netns.mjs';
+import { timed } from './lib/speed.mjs';
 import { until } from './lib/wait.mjs';
 
 const skip = netnsMissing();
-const FOUND_MS = 5000;
 // Any Ed25519 public key will do: discovery does not check the owner.
 const STOCK_ID =
   'd75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a';
@@ -23,14 +23,16 @@ function discover(ns, sources = ['lan']) {
     { seed: seeds, name: `node-${ns.label}`, sources });
 }
 
-test('two nodes find each other within 5 s', { skip }, async (t) => {
+const announced = (wait) => timed('announcement is seen, ms', wait);
+
+test('two nodes find each other', { skip }, async (t) => {
   const [a, b] = await Netns.pair(t);
   const [da, db] = await Promise.all([discover(a), discover(b)]);
 
   da.announce(`${a.address}:8421`);
   db.announce(`${b.address}:8422`, '[2001:db8::2]:8423');
-  const [ofB, ofA] = await Promise.all([
-    da.seen('lan', db.id, FOUND_MS), db.seen('lan', da.id, FOUND_MS)]);
+  const [ofB, ofA] = await announced(() =>
+    Promise.all([da.seen('lan', db.id), db.seen('lan', da.id)]));
   assert.deepEqual(ofA.addrs, [`${a.address}:8421`]);
   assert.deepEqual(ofB.addrs, [`${b.address}:8422`, '[2001:db8::2]:8423']);
   assert.equal(ofA.name, 'node-a');
@@ -40,8 +42,8 @@ test('two nodes find each other within 5 s', { skip }, async (t) => {
 
   // New addresses are announced at once, not only on a query.
   db.announce(`${b.address}:9000`);
-  await until('the new address is seen', () =>
-    da.node('lan', db.id).addrs.join() === `${b.address}:9000`, FOUND_MS);
+  await announced(() => until('the new address is seen', () =>
+    da.node('lan', db.id).addrs.join() === `${b.address}:9000`));
 });
 
 for (const generation of ['1.x', '0.35']) {
@@ -54,24 +56,22 @@ for (const generation of ['1.x', '0.35']) {
         addresses: [`${b.address}:4433`, '[2001:db8::7]:4434'],
         relay: 'https://relay.example/', userData: 'a stock node' });
 
-      const seen = await ours.seen('lan', STOCK_ID, FOUND_MS);
+      const seen = await announced(() => ours.seen('lan', STOCK_ID));
       assert.deepEqual(seen.addrs,
         [`${b.address}:4433`, '[2001:db8::7]:4434']);
       assert.equal(seen.name, 'a stock node');
       assert.equal(seen.relay,
         generation === '1.x' ? 'https://relay.example/' : '');
 
-      const heard = await until('ours is heard', () => stock.heard(ours.id),
-        FOUND_MS);
+      const heard = await announced(() => until('ours is heard', () => stock.heard(ours.id)));
       assert.deepEqual(heard.addresses,
         [`${a.address}:8421`, `${a.address}:8422`]);
       assert.ok(heard.ttls.every((ttl) => ttl === 0));
       assert.deepEqual(stock.errors, []);
 
       stock.announce([`${b.address}:5555`]);
-      await until('the new address is seen', () =>
-        ours.node('lan', STOCK_ID).addrs.join() === `${b.address}:5555`,
-      FOUND_MS);
+      await announced(() => until('the new address is seen', () =>
+        ours.node('lan', STOCK_ID).addrs.join() === `${b.address}:5555`));
     });
 }
 
@@ -82,7 +82,7 @@ test('a node that stands alone asks by itself', { skip }, async (t) => {
   await RemoteLanPeer.start(b, { id: STOCK_ID, queryEveryMs: 0,
     addresses: [`${b.address}:4433`] });
 
-  await ours.seen('lan', STOCK_ID, 35_000);
+  await ours.seen('lan', STOCK_ID);
 });
 
 test('a cable that is plugged in later leads to the others', { skip },

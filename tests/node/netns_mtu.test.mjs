@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { pattern } from './lib/content.mjs';
-import { FirnDoc } from './lib/docs.mjs';
+import { arrives, FirnDoc } from './lib/docs.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { Netns, netnsMissing } from './lib/netns.mjs';
 import { until } from './lib/wait.mjs';
@@ -46,8 +46,7 @@ async function checkFall(t, shrink) {
   const doc = await FirnDoc.create(sender, 'shared');
   const theirs = await FirnDoc.join(receiver, await doc.share('write'), 'it');
   await doc.put('before', 'small');
-  await until('the document is shared',
-    async () => await theirs.get('before') !== undefined);
+  await arrives(theirs, 'before', 'small');
 
   const { id } = await receiver.startTransfer({ hash, peers });
   await until('a part has come', async () =>
@@ -62,7 +61,6 @@ async function checkFall(t, shrink) {
   assert.equal(first.state, 'completed', JSON.stringify(first));
   assert.equal(second.bytes_done, 100_000);
   assert.ok((await receiver.getBytes(hash)).equals(pattern(SIZE)));
-  await until('the new entries are there',
-    async () => (await theirs.get('49'))?.toString() === 'v49' &&
-      (await theirs.get('after'))?.equals(value));
+  await arrives(theirs, '49', 'v49');
+  await arrives(theirs, 'after', value);
 }

@@ -8,10 +8,11 @@ import { writeRandom } from './lib/content.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { Netns, netnsMissing } from './lib/netns.mjs';
 import { tempDir } from './lib/scope.mjs';
+import { isBenchmark, record } from './lib/speed.mjs';
 
 const MB = 1e6;
 
-/** Seconds that a new node needs for the content of another one, which it lists as its only
+/** Milliseconds that a new node needs for the content of another one, which it lists as its only
  * source, however many connections it has to it. */
 async function fetchTime(t, link, bytes) {
   const a = await Netns.create(t, 'a');
@@ -24,25 +25,21 @@ async function fetchTime(t, link, bytes) {
   const ticket = await provider.ticket(hash);
   const start = performance.now();
   const { sources } = await receiver.fetch({ ticket }, 60_000);
-  const seconds = (performance.now() - start) / 1000;
+  const ms = performance.now() - start;
   assert.deepEqual(sources.map((s) => [s.state, s.bytes]), [['done', bytes]]);
-  return seconds;
+  return ms;
 }
 
 const skip = netnsMissing();
 
-// 60 MB need 1.9 s at this rate, and the start of a connection a second and a half.
-// When requests are too short for the path, they take more than 10 s.
-test('a path of 200 ms is filled', { skip }, async (t) => {
-  const seconds = await fetchTime(t, { delay: 100, rate: 250, buffer: 4000 },
-    60 * MB);
-  assert.ok(seconds < 8, `${seconds.toFixed(1)} s`);
+test('a blob crosses a path of 200 ms', { skip }, async (t) => {
+  record('60 MB over 200 ms, ms',
+    await fetchTime(t, { delay: 100, rate: 250, buffer: 4000 }, (isBenchmark ? 60 : 20) * MB));
 });
 
-// With CUBIC, which takes each loss for a full path, they take 45 s.
-test('a path that loses one packet in a hundred is filled', { skip }, async (t) => {
-  const seconds = await fetchTime(t, { delay: 25, rate: 250, loss: 1 }, 20 * MB);
-  assert.ok(seconds < 12, `${seconds.toFixed(1)} s`);
+test('a blob crosses a path that loses one packet in a hundred', { skip }, async (t) => {
+  record('20 MB with 1 % loss, ms',
+    await fetchTime(t, { delay: 25, rate: 250, loss: 1 }, 20 * MB));
 });
 
 test('jitter, loss and late packets harm no transfer', { skip }, async (t) => {

@@ -12,6 +12,7 @@ import { Firnd } from './lib/firnd.mjs';
 import { cli } from './lib/kv.mjs';
 import { Netns, netnsMissing } from './lib/netns.mjs';
 import { tempDir } from './lib/scope.mjs';
+import { isBenchmark, record, timed } from './lib/speed.mjs';
 import { until } from './lib/wait.mjs';
 
 test('three machines in a row: the ends share files and messages through the middle',
@@ -72,7 +73,8 @@ test('what is passed for others keeps to the limits, and comes after the own blo
     };
     const [own, passed] = await Promise.all([fetchFrom(b), fetchFrom(c)]);
     t.diagnostic(`its own after ${own.toFixed(1)} s, the other after ${passed.toFixed(1)} s`);
-    assert.ok(own < 1.4 * size / limit, `${own}`);
+    record('own blob beside relayed data / ideal time', own / (size / limit));
+    assert.ok(own < passed, `its own after ${own} s, the other after ${passed} s`);
     // What fits into the windows passes at once.
     assert.ok(passed > 1.5 * size / limit, `${passed}`);
   });
@@ -149,14 +151,14 @@ test('a machine that no UDP reaches has all by HTTPS', { skip: netnsMissing({ nf
     await join(nodes, 'b', [['c', 'b'], ['a', 'b']]);
     await until('a and b are connected', async () => await a.isConnectedTo(b.id));
     assert.equal((await pathOf(a, b)).kind, 'https');
-    const size = 40_000_000;
+    const size = isBenchmark ? 40_000_000 : 10_000_000;
     const { hash } = await b.addFile(writeRandom(`${tempDir(t)}/file`, size));
     const began = performance.now();
     const { id } = await a.startTransfer({ hash, peers: [b.id] });
     assert.equal((await a.ended(id)).state, 'completed');
     const speed = size * 8 / 1000 / (performance.now() - began);
     t.diagnostic(`${speed.toFixed(0)} of 100 Mbit/s`);
-    assert.ok(speed > 70);
+    record('HTTPS over a path of 100 Mbit/s, Mbit/s', speed);
     await until('a and c are connected', async () => await a.isConnectedTo(c.id));
     assert.equal((await pathOf(a, c)).kind, 'relay');
   });
@@ -191,16 +193,14 @@ test('three clusters share a document, although no UDP reaches one of them',
     await write('at last', [first, second]);
   });
 
-test('where nothing leads, a dial ends at once', { skip: netnsMissing() }, async (t) => {
+test('where nothing leads, a dial fails with the reason', { skip: netnsMissing() }, async (t) => {
   const [ns] = await Netns.pair(t);
   const node = await Firnd.start(t, { ns });
-  const began = performance.now();
-  const { status, body } = await node.call('POST', '/api/v1/peers',
-    { json: { address: `${'ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6'
-    }@192.0.2.7:8421`, timeout_s: 20 } });
+  const address = 'ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6@192.0.2.7:8421';
+  const { status, body } = await timed('dial without a route fails, ms', () =>
+    node.call('POST', '/api/v1/peers', { json: { address, timeout_s: 20 } }));
   assert.equal(status, 504);
   assert.match(body.detail, /192\.0\.2\.7:8421: no route to the peer; by HTTPS: no connection$/);
-  assert.ok(performance.now() - began < 5000);
 });
 
 /** Two machines behind routers of their own, which hide them, and one that both reach.
@@ -272,7 +272,12 @@ test('a transfer goes on while the way becomes a direct one, and fetches nothing
     const before = (await pathOf(a, c)).kind;
     const { id } = await a.startTransfer({ hash, peers: [c.id], max_bps: 25_000_000 });
     await until('some has come', async () => (await a.transfer(id)).bytes_done > 10_000_000);
+    // Slow until the path has changed, so that the transfer cannot end before.
+    const setRate = (rate) => a.api('PATCH', `/transfers/${id}`, { json: { max_bps: rate } });
+    await setRate(1_000_000);
     await world.run('nft', ['delete table ip cut']);
+    await until('the path is direct', async () => (await pathOf(a, c))?.kind === 'ipv4');
+    await setRate(0);
     const end = await a.ended(id);
     t.diagnostic(`${before}, then ${(await pathOf(a, c)).kind}; ${end.bytes_fetched} bytes`);
     assert.deepEqual([end.state, end.attempts], ['completed', 1]);
@@ -293,8 +298,8 @@ for (const [mine, theirs, isDirect] of [
     t.diagnostic(`connected after ${(performance.now() - began).toFixed(0)} ms, by ${
       (await pathOf(a, c)).kind}`);
     if (isDirect) {
-      await until('the path is direct', async () =>
-        (await pathOf(a, c))?.kind === 'ipv4' && (await pathOf(c, a))?.kind === 'ipv4', 5000);
+      await timed('direct path through NATs, ms', () => until('the path is direct', async () =>
+        (await pathOf(a, c))?.kind === 'ipv4' && (await pathOf(c, a))?.kind === 'ipv4'));
       t.diagnostic(`direct after ${(performance.now() - began).toFixed(0)} ms`);
     }
     const { hash } = await c.addBytes(Buffer.from(`${mine} ${theirs}`));

@@ -1,12 +1,13 @@
 // Settings that the machines of a cluster share.
 
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { firn } from './lib/cli.mjs';
-import { joinCluster, startCluster } from './lib/kv.mjs';
+import { Firnd } from './lib/firnd.mjs';
+import { cli, joinCluster, startCluster } from './lib/kv.mjs';
 import { until } from './lib/wait.mjs';
 
 const run = async (node, ...args) => firn(['config', ...args], { url: node.url('') });
@@ -24,6 +25,27 @@ async function setting(node, name) {
 const holds = (nodes, name, text) => until(`${name} is ${text}`, async () => {
   const seen = await Promise.all(nodes.map((node) => setting(node, name)));
   return seen.every((item) => item.text === text);
+});
+
+/** Waits until a node has logged this so many times. Unlike a request, reading the log
+ * cannot make the node act. */
+const untilLogged = (node, text, times = 1) =>
+  until(`the log has "${text}"`, () => node.log.split(text).length > times);
+
+const untilSaved = (node, line) => until(`"${line}" is saved`, () => {
+  const file = join(node.dir, 'settings');
+  return existsSync(file) && readFileSync(file, 'utf8').includes(line);
+});
+
+test('a node that joins applies the shared settings without a request', async (t) => {
+  const [a] = await startCluster(t, 1);
+  await set(a, '--all', 'images.grace=5m');
+  const b = await Firnd.start(t, { cluster: '', discovery: ['exchange'] });
+  await cli(b, 'cluster', 'join', await cli(a, 'cluster', 'invite'));
+  await untilLogged(b, 'images.grace is 5m');
+  await set(a, '--all', 'images.grace=6m');
+  await untilLogged(b, 'images.grace is 6m');
+  assert.equal((await setting(b, 'images.grace')).text, '6m');
 });
 
 test('one line changes a setting on all machines, on some, or on one', async (t) => {
@@ -81,11 +103,10 @@ test('shared settings hold after a restart, also without the others', async (t) 
   const [a, b, c] = await startCluster(t, 3);
   const said = await set(a, '--all', 'workers.threads=3', 'log.level=warn');
   assert.match(said, /workers.threads changes when firnd starts again/);
+  for (const node of [b, c]) await untilSaved(node, 'workers.threads 3');
   await holds([a, b, c], 'log.level', 'warn');
   assert.deepEqual([(await setting(c, 'workers.threads')).text,
     (await setting(c, 'workers.threads')).next], ['0', '3']);
-  await until('it is on disk', () =>
-    readFileSync(join(c.dir, 'settings'), 'utf8').includes('workers.threads 3'));
   await a.stop();
   await b.stop();
   await c.stop();
@@ -98,12 +119,14 @@ test('a machine that loses all others after a change goes back, until they are t
   async (t) => {
     const [a, b] = await startCluster(t, 2);
     await set(a, '--all', 'peers.dead_after=40s', 'peers.ping_interval=20s');
+    await untilLogged(b, 'peers.dead_after is 40s');
     await holds([a, b], 'peers.dead_after', '40s');
     assert.equal((await a.api('GET', '/config')).trouble, null);
     await b.stop();
+    await untilLogged(a, 'went back to the old ones');
     await holds([a], 'peers.dead_after', '12s');
     assert.match((await a.api('GET', '/config')).trouble, /lost all other members/);
     await b.restart({ samePort: true });
-    await until('the new ones hold again', async () =>
-      (await setting(a, 'peers.dead_after')).text === '40s', 40_000);
+    await untilLogged(a, 'peers.dead_after is 40s', 2);
+    assert.equal((await setting(a, 'peers.dead_after')).text, '40s');
   });

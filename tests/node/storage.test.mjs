@@ -9,6 +9,7 @@ import { pattern } from './lib/content.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { Scope, scoped } from './lib/scope.mjs';
 import { SmallDisk } from './lib/small_disk.mjs';
+import { untilDeleted, untilStored } from './lib/stored.mjs';
 import { until } from './lib/wait.mjs';
 
 const scope = new Scope();
@@ -38,8 +39,11 @@ const fetchAll = async (keep) => {
   const end = await node.ended(transfer.id);
   assert.equal(end.state, 'completed', JSON.stringify(end));
 };
-const gone = (hashes, at = node) => until('they are deleted', async () =>
-  !(await Promise.all(hashes.map((hash) => isHeld(at, hash)))).includes(true));
+
+async function gone(hashes, at = node) {
+  await untilDeleted(at, hashes);
+  for (const hash of hashes) assert.ok(!await isHeld(at, hash));
+}
 
 test('files that a transfer keeps as a collection are deleted with it', async () => {
   for (const keep of ['collection', 'cache']) {
@@ -82,6 +86,7 @@ test('a transfer remembers over a restart what to keep', async () => {
   await node.restart();
   assert.equal((await node.transfer(id)).keep, 'cache');
   await source.restart({ samePort: true });
+  for (const hash of files) await untilStored(node, hash);
   assert.equal((await node.ended(id)).state, 'completed');
   assert.deepEqual(await listed(node), [all]);
   await node.remove(all);

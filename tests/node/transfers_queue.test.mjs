@@ -8,6 +8,7 @@ import { firn } from './lib/cli.mjs';
 import { pattern } from './lib/content.mjs';
 import { startEvil } from './lib/evil.mjs';
 import { Firnd } from './lib/firnd.mjs';
+import { untilStored } from './lib/stored.mjs';
 import { until } from './lib/wait.mjs';
 
 const SIZE = 40_000_000;
@@ -117,7 +118,8 @@ for (const way of ['stop', 'kill9']) {
     const { bytes_done: before } = await node.transfer(id);
     await node[way]();
     await node.restart();
-    const done = await node.ended(id, 30_000);
+    for (const { hash } of [large, small]) await untilStored(node, hash);
+    const done = await node.ended(id);
     assert.equal(done.state, 'completed', JSON.stringify(done.error));
     assert.equal(done.bytes_done, SIZE);
     assert.ok(await received(node) <= SIZE - before + 5000,

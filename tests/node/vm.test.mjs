@@ -15,6 +15,8 @@ import { Firnd } from './lib/firnd.mjs';
 import { expected, Guest, guestMissing, scatter } from './lib/guest.mjs';
 import { Netns, netnsMissing } from './lib/netns.mjs';
 import { tempDir } from './lib/scope.mjs';
+import { isBenchmark, record } from './lib/speed.mjs';
+import { storedEntries, untilValuesStored } from './lib/stored.mjs';
 import { until } from './lib/wait.mjs';
 
 const MB = 1e6;
@@ -47,47 +49,50 @@ async function site(t, disk) {
   return { provider, host, hash, boot };
 }
 
-/** A disk, what guests read of it, and how long one takes with the file itself. */
-async function bootedHere(t) {
+/** A disk, and what guests read of it. */
+function makeDisk(t) {
   const disk = writeRandom(join(tempDir(t), 'disk'), SIZE);
-  const reads = scatter({ size: SIZE, bytes: BYTES, piece: 256 << 10,
-    readers: 4 });
-  const local = await Guest.start(t,
-    { reads, disk: `file=${disk},format=raw,readonly=on` }).ended;
-  assert.deepEqual(local.sums, expected(disk, reads));
-  return { disk, reads, local };
+  const reads = scatter({ size: SIZE, bytes: isBenchmark ? BYTES : BYTES / 4,
+    piece: 256 << 10, readers: 4 });
+  return { disk, reads };
 }
 
-/** Boot on the host that has nothing of the disk. `share`: the most that reading may
- * take, as a share of what the link needs for the same bytes. */
-async function bootThere(t, { host, hash, boot }, { reads, local }, share) {
+/** Boots on the host that has nothing of the disk. A benchmark compares the times with
+ * those of the link, and of a guest that has the file itself. */
+async function bootThere(t, { host, hash, boot }, { disk, reads }, label) {
   const remote = await boot(reads).ended;
-  assert.deepEqual(remote.sums, local.sums);
-  const link = reads.bytes * 8 / (RATE * MB);
+  assert.deepEqual(remote.sums, expected(disk, reads));
+  if (!isBenchmark) return;
   const { held_bytes: held } = await host.status(hash);
+  const local = await Guest.start(t,
+    { reads, disk: `file=${disk},format=raw,readonly=on` }).ended;
+  const link = reads.bytes * 8 / (RATE * MB);
   const s = (n) => n.toFixed(1);
   t.diagnostic(`local: ${s(local.seconds)} s, reading ${s(local.reading)} s; ` +
     `over the link: ${s(remote.seconds)} s, reading ${s(remote.reading)} s, ` +
     `of which the link needs ${s(link)} s; ${s(reads.bytes / MB)} MB read, ` +
     `${s(held / MB)} MB fetched`);
-  assert.ok(remote.reading < share * link, `${s(remote.reading)} s`);
+  record(`${label}: reading / time of the link`, remote.reading / link);
   // Its kernel starts meanwhile, in a time that depends on what else runs here.
-  assert.ok(remote.seconds < 1.3 * link + 2 * local.seconds, `${s(remote.seconds)} s`);
+  record('boot / (1.3 times the link + 2 local boots)',
+    remote.seconds / (1.3 * link + 2 * local.seconds));
 }
 
-test('the first guest reads as fast as the link is', { skip }, async (t) => {
-  const here = await bootedHere(t);
-  await bootThere(t, await site(t, here.disk), here, 1.1);
+test('the first guest reads its disk over a slow link', { skip }, async (t) => {
+  const here = makeDisk(t);
+  await bootThere(t, await site(t, here.disk), here, 'first guest');
 });
 
-test('the next guest has its disk before it reads', { skip }, async (t) => {
-  const here = await bootedHere(t);
+test('the next guest boots with the boot profile of the first', { skip }, async (t) => {
+  const here = makeDisk(t);
   const there = await site(t, here.disk);
   const { provider, host, boot } = there;
-  assert.deepEqual((await boot(here.reads, provider).ended).sums, here.local.sums);
-  await until('the host knows what machines read', async () =>
-    (await host.api('GET', '/docs/image-catalogue/entries?prefix=boot/')).items[0]?.held);
-  await bootThere(t, there, here, 1);
+  assert.deepEqual((await boot(here.reads, provider).ended).sums,
+    expected(here.disk, here.reads));
+  await until('the host has the boot profile', async () =>
+    (await storedEntries(host, 'image-catalogue')).some(({ key }) => `${key}`.startsWith('boot/')));
+  await untilValuesStored(host, 'image-catalogue');
+  await bootThere(t, there, here, 'next guest');
 });
 
 test('a guest goes on when its source is back', { skip }, async (t) => {

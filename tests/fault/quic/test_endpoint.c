@@ -12,6 +12,7 @@
 #include "quic/endpoint.h"
 #include "quic/stream.h"
 #include "test.h"
+#include "until.h"
 
 #define ALPN "/firn/fault/1"
 #define BYTES 200000
@@ -95,9 +96,9 @@ static void on_dialled(struct conn *c, enum err status, const struct errmsg *em,
         conn_set_ops(c, &conn_ops_, l);
 }
 
-static bool run_until(struct life *l, const bool *flag, uint64_t ms)
+static bool run_until(struct life *l, const bool *flag)
 {
-    uint64_t end = clock_mono_ms() + ms;
+    uint64_t end = clock_mono_ms() + UNTIL_MS;
 
     while (!*flag && clock_mono_ms() < end)
         loop_run_once(l->loop, 10);
@@ -130,7 +131,7 @@ static void exchange(struct life *l)
 {
     struct stream *s;
     bool enough = false;
-    uint64_t end = clock_mono_ms() + 2000;
+    uint64_t end = clock_mono_ms() + UNTIL_MS;
 
     if (conn_open_stream(l->c, &stream_ops_, l, &s) != ERR_OK)
         return;
@@ -152,7 +153,7 @@ static void live(struct life *l, const struct key *b)
     if (quic_dial(l->a, &b->id, &l->b_addr, 1, ALPN, 3000, on_dialled, l,
                   NULL) != ERR_OK)
         return;
-    CHECK(run_until(l, &l->dialled, 10000));
+    CHECK(run_until(l, &l->dialled));
     CHECK((l->status == ERR_OK) == (l->c != NULL));
     if (l->c != NULL)
         exchange(l);
@@ -163,7 +164,7 @@ static void close_one(struct life *l, struct quic *q, bool *gone)
     if (q == NULL)
         return;
     quic_close(q, on_gone, gone);
-    CHECK(run_until(l, gone, 5000));
+    CHECK(run_until(l, gone));
 }
 
 static void whole_life(void *arg)

@@ -7,9 +7,11 @@ import { pipeline } from 'node:stream/promises';
 
 const VECTORS = new URL('../../vectors/', import.meta.url);
 
+const PERIOD = Uint8Array.from({ length: 251 }, (_, i) => i);
+
 /** BLAKE3's own test pattern. */
 export function pattern(size) {
-  return Buffer.from(Uint8Array.from({ length: size }, (_, i) => i % 251));
+  return Buffer.alloc(size, PERIOD);
 }
 
 /** A file of random bytes. */

@@ -13,6 +13,7 @@ import { isDeepStrictEqual } from 'node:util';
 
 import { HttpError } from './firnd.mjs';
 import { BULK_MS } from './iroh.mjs';
+import { storedEntries, untilValueStored } from './stored.mjs';
 import { until } from './wait.mjs';
 
 const API = '/api/v1';
@@ -195,23 +196,34 @@ export class IrohDoc {
 }
 
 /** One text per entry, in order: to be compared. */
-async function texts(doc, authors) {
-  return (await doc.entries(authors)).map((e) =>
-    [e.author, e.key.toString('hex'), e.hash, e.size, e.timestamp].join(' '))
-    .sort();
+const texts = (entries) => entries.map((e) =>
+  [e.author, e.key.toString('hex'), e.hash, e.size, e.timestamp].join(' ')).sort();
+
+/** Entries without their timestamps, and without a request to a Firn node. */
+async function observedEntries(doc, authors) {
+  const all = doc instanceof FirnDoc ? await storedEntries(doc.node, doc.name)
+    : await doc.entries(authors);
+  return all.filter((e) => authors.includes(e.author))
+    .map((e) => ({ ...e, timestamp: undefined }));
 }
 
-/** Waits until all have the very same entries; gives how many those are. */
+/** Waits until all have the very same entries; gives how many those are. A Firn node
+ * gets no request before it has stored them. */
 export async function untilSame(docs, ms) {
   const authors = [...new Set(docs.map((doc) => doc.author))];
+  await untilEqual(docs, (doc) => observedEntries(doc, authors), ms);
+  return untilEqual(docs, (doc) => doc.entries(authors), ms);
+}
+
+async function untilEqual(docs, entriesOf, ms) {
   let all;
   try {
     await until('all have the same entries', async () => {
-      all = await Promise.all(docs.map((doc) => texts(doc, authors)));
+      all = (await Promise.all(docs.map(entriesOf))).map(texts);
       return all.every((t) => isDeepStrictEqual(t, all[0]));
     }, ms);
   } catch (e) {
-    throw new Error(`${e.message}\n${differences(all)}`);
+    throw all ? new Error(`${e.message}\n${differences(all)}`) : e;
   }
   return all[0].length;
 }
@@ -227,10 +239,12 @@ function differences(all) {
   }).join('\n');
 }
 
-/** Waits until the value is there, byte for byte; gives the milliseconds. */
+/** Waits until the value is there, byte for byte; gives the milliseconds. A Firn node
+ * gets no request before it has stored the value. */
 export async function arrives(doc, key, value, ms) {
   const start = performance.now();
   const bytes = Buffer.from(value);
+  if (doc instanceof FirnDoc) await untilValueStored(doc.node, doc.name, key, bytes, ms);
   await until(`${key} is there`,
     async () => (await doc.get(key))?.equals(bytes), ms);
   return performance.now() - start;

@@ -271,7 +271,7 @@ TEST(evil, a_node_that_is_not_there_is_unreachable)
     CHECK_EQ_U64(info->state, TRANSFER_FAILED);
     CHECK(info->err == ERR_TIMEOUT || info->err == ERR_UNREACHABLE);
     CHECK(strstr(info->error, "cannot connect") != NULL);
-    CHECK(clock_mono_ms() - begin < 5000);
+    test_record_since("failure with an absent peer, ms", begin);
     free(info);
     info = fetch(true);
     CHECK_EQ_U64(info->state, TRANSFER_COMPLETED);

@@ -1,5 +1,5 @@
-/* Real nodes under ceilings: how long something takes at least is exact, how
- * long at most is generous, for the machine may be busy. */
+/* Real nodes under ceilings: a transfer takes at least the time that its limit
+ * demands. */
 #include "limits/limits.h"
 #include "nodes.h"
 #include "transfers/transfer_int.h"
@@ -9,7 +9,6 @@
 #define SIZE 6000000
 /* What was saved up goes at once, and a piece; hashes and headers count. */
 #define LEAST_MS ((SIZE - RATE / 10 - (SIZE / 50)) * 1000 / RATE)
-#define MOST_MS (8 * LEAST_MS)
 
 static struct world world;
 static struct node a, b;
@@ -76,8 +75,12 @@ static uint64_t time_fetch(unsigned seed)
 
 static void check_time(uint64_t took_ms)
 {
-    if (took_ms < LEAST_MS || took_ms > MOST_MS)
-        CHECK_EQ_U64(took_ms, LEAST_MS);
+    const uint64_t least_ms = LEAST_MS;
+
+    if (took_ms < least_ms)
+        CHECK_EQ_U64(took_ms, least_ms);
+    test_record("limited transfer / least time",
+                (double)took_ms / (double)least_ms);
 }
 
 TEST(limited, a_ceiling_holds_wherever_it_is_set)
