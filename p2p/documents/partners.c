@@ -28,8 +28,9 @@
 
 static bool is_idle(const struct partner *p)
 {
-    return p->out == NULL && p->in == NULL && !p->is_neighbor &&
-           !list_is_linked(&p->node) && list_is_empty(&p->waits);
+    return p->out == NULL && p->in == NULL && p->ending == NULL &&
+           !p->is_neighbor && !list_is_linked(&p->node) &&
+           list_is_empty(&p->waits);
 }
 
 static void forget_partner(struct partners *ps, struct partner *p)
@@ -88,7 +89,7 @@ void partners_clear(struct partners *ps)
     size_t it = 0;
 
     while ((p = map_next(&ps->by_id, &it, NULL)) != NULL) {
-        assert(p->out == NULL && p->in == NULL);
+        assert(p->out == NULL && p->in == NULL && p->ending == NULL);
         free(p->hint);
         free(p);
     }

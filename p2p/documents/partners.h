@@ -103,12 +103,13 @@ void partners_turn(struct docs *d);
 struct partner {
     struct doc *doc;
     struct node_id id;
-    struct node_addr *hint; /* addresses; NULL: only what other modules know */
-    struct list node;       /* in docs.waiting */
-    struct sync_run *out;   /* our dial, and the sync that follows */
-    struct sync_run *in;    /* the sync that the peer began */
-    bool again;             /* sync once more after the running one */
-    bool may_have_news;     /* the same, unless there is a pause */
+    struct node_addr *hint;  /* addresses; NULL: only what other modules know */
+    struct list node;        /* in docs.waiting */
+    struct sync_run *out;    /* our dial, and the sync that follows */
+    struct sync_run *in;     /* the sync that the peer began */
+    struct sync_run *ending; /* the previous `in`, until it has ended */
+    bool again;              /* sync once more after the running one */
+    bool may_have_news;      /* the same, unless there is a pause */
     bool is_neighbor;
     struct backoff backoff;
     uint64_t retry_ms;    /* loop's time; 0: not planned */

@@ -751,6 +751,11 @@ void session_cancel(struct session *s)
     session_fail(s, ERR_CANCELLED, "cancelled");
 }
 
+bool session_is_ending(const struct session *s)
+{
+    return s->turn == TURN_NOBODY;
+}
+
 bool session_is_silent(const struct session *s)
 {
     return s->conn != NULL &&

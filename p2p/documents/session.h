@@ -127,6 +127,10 @@ void session_cancel(struct session *s);
  * runs with ERR_CLOSED, and the next attempt of the peer succeeds. */
 void session_doubt(struct session *s);
 
+/* Has this node sent all that it will? The peer may then take the sync as
+ * finished, while this node still stores entries or waits for the stream. */
+bool session_is_ending(const struct session *s);
+
 /* Has nothing come from the peer for a second, not even an answer to a ping? */
 bool session_is_silent(const struct session *s);
 

@@ -34,7 +34,10 @@ static void end_run(struct sync_run *run, const struct session_result *r)
 
     if (p != NULL) {
         doc = p->doc;
-        *(run->is_out ? &p->out : &p->in) = NULL;
+        if (run == p->ending)
+            p->ending = NULL;
+        else
+            *(run->is_out ? &p->out : &p->in) = NULL;
         d->syncing--;
         partner_ended(p, r);
         doc_drop(doc);
@@ -56,12 +59,20 @@ static void fail_run(struct sync_run *run, enum err e, const char *text)
 
 /* ---- sessions ----------------------------------------------------------*/
 
-/* If both nodes dial, the sync that the lower id began continues. */
+static bool is_run_ending(const struct sync_run *run)
+{
+    return run->session != NULL && session_is_ending(run->session);
+}
+
+/* If both nodes dial, the sync that the lower id began continues. A sync that
+ * the peer may have finished is no reason to refuse the next one: stock iroh
+ * would wait for the end of the former for ever, and never dial again. */
 static bool may_accept(const struct docs *d, const struct partner *p)
 {
-    if (p->in != NULL)
+    if (p->in != NULL && (p->ending != NULL || !is_run_ending(p->in)))
         return false;
-    return p->out == NULL || node_id_compare(&d->cfg.self, &p->id) > 0;
+    return p->out == NULL || is_run_ending(p->out) ||
+           node_id_compare(&d->cfg.self, &p->id) > 0;
 }
 
 static void begin_run(struct sync_run *run, struct partner *p)
@@ -106,6 +117,8 @@ static enum sync_refusal on_asked(struct session *s,
         doubt_run(p->out);
         return SYNC_ALREADY;
     }
+    if (p->in != NULL)
+        p->ending = p->in;
     list_remove(&p->node);
     begin_run(run, p);
     *number = doc->row.number;
@@ -258,6 +271,7 @@ void partner_cancel(struct partner *p)
 {
     cancel_run(p->out);
     cancel_run(p->in);
+    cancel_run(p->ending);
 }
 
 void partners_accept(struct docs *d, struct conn *c)
