@@ -56,13 +56,23 @@ test('a file of another node is found by its name, and fetched from there', asyn
 });
 
 test('a file keeps its name when it is fetched by its hash', async () => {
-  const hash = await add(cellar, 'bytes under a name', 'name=Grüße%202026.odt');
-  const { id } = await here.startTransfer({ hash, peers: [cellar.peer] });
+  const hash = await add(cellar, Buffer.alloc(4_000_000), 'name=Grüße%202026.odt');
+  // A transfer does not wait for the name, so a fast one may end without it.
+  const { id } = await here.startTransfer({ hash, peers: [cellar.peer], max_bps: 50_000 });
+  await until('the transfer has the name', async () => (await here.transfer(id)).name);
+  await here.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });
   assert.equal((await here.ended(id)).name, 'Grüße 2026.odt');
   await until('the file has the name too', async () =>
     (await here.status(hash)).names[0] === 'Grüße 2026.odt');
   const { items } = await cellar.api('GET', '/transfers?direction=upload');
   assert.equal(items.find((u) => u.hash === hash).name, 'Grüße 2026.odt');
+});
+
+test('a file gets its name also if the transfer ends first', async () => {
+  const hash = await add(cellar, 'bytes under a name', 'name=small.txt');
+  await here.fetch({ hash, peers: [cellar.peer] });
+  await until('the file has the name', async () =>
+    (await here.status(hash)).names[0] === 'small.txt');
 });
 
 test('a collection is found as one', async () => {
