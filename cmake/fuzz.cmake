@@ -23,7 +23,7 @@ function(firn_fuzz file)
     add_test(NAME fuzz/${name} COMMAND ${target} ${corpus})
   endif()
   set_tests_properties(fuzz/${name} PROPERTIES
-    LABELS fuzz TIMEOUT 300 PROCESSORS 2)
+    LABELS fuzz TIMEOUT 300 PROCESSORS 4)
 endfunction()
 
 file(GLOB fuzz_files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/fuzz/fuzz_*.c)

@@ -1,5 +1,5 @@
-# PROCESSORS counts halves, since some tests mostly wait: run them with
-# ctest -j <twice the number of processors>, as scripts/test does.
+# PROCESSORS counts quarters, since many tests mostly wait: run them with
+# ctest -j <four times the number of processors>, as scripts/test does.
 #
 # One executable per file: tests/unit/<folder>/test_<file>.c becomes the CTest
 # test "unit/<folder>/<file>", linked with firn_<folder>; likewise tests/sim and
@@ -22,6 +22,9 @@ set(also_threaded unit/crypto/verifier)
 set(long_computing sim/peers/many sim/transfers/swarm_many sim/gossip/swarm
   sim/gossip/idle
   unit/transfers/swarm unit/transfers/sequence unit/store/crash)
+
+# Folders whose tests mostly wait for timers and for the loopback network.
+set(networked documents lib peers quic relay transfers)
 
 # What tests/lib/fault.c can make fail, in our code alone: calls from inside
 # shared libraries are not seen by the linker.
@@ -71,10 +74,15 @@ function(firn_test kind folder file)
     set(options TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/unit/lib/tsan.txt)
   endif()
   add_test(NAME ${name} COMMAND ${isolated} $<TARGET_FILE:${target}>)
+  set(quarters 4)
+  if(folder IN_LIST networked AND NOT kind STREQUAL "sim"
+      AND NOT name IN_LIST long_computing)
+    set(quarters 2)
+  endif()
   # As for the daemon (daemon.cmake): a thread that is cancelled, as the log's may
   # be, ends with a false report of the address sanitizer otherwise.
   set_tests_properties(${name} PROPERTIES
-    TIMEOUT 300 LABELS "${labels}" PROCESSORS 2
+    TIMEOUT 300 LABELS "${labels}" PROCESSORS ${quarters}
     ENVIRONMENT "ASAN_OPTIONS=use_sigaltstack=0;${options}")
   # Long ones first, or one processor has nothing to do at the end.
   if(name IN_LIST long_computing OR kind STREQUAL "fault")

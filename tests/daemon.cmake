@@ -58,16 +58,17 @@ if(QEMU_PROGRAM AND APT_PROGRAM)
 endif()
 list(APPEND programs GUEST=${PROJECT_BINARY_DIR}/guest)
 
-# In halves of a processor (CMakeLists.txt). Those whose assertions are about speed
-# have the machine for themselves; those that mostly wait run beside others, and
-# begin first, as they take longest.
-set(alone api_daemon api_limits discovery docs_cluster docs_interop netns_lan
-  netns_wan seven_steps swarm vm)
-set(waiting api_http api_p2p api_peers api_transfers browser browser-docs
-  browser-errors browser-network browser-peers browser-transfers cli-errors
-  cli-images docs_partners examples gossip hostile images kv_locks login mesh
-  netns_avahi nodes pull_through reach relay_hostile settings
-  sources tls transfers_queue)
+# A test counts as two quarters of a processor (CMakeLists.txt), unless it is in one of
+# these lists. No test needs the machine for itself, as none asserts speed.
+set(computing api_daemon api_docs base browser-dist browser-keyboard cli
+  cli-collections collections docs_crash library sizes vm)
+set(waiting access api_http api_limits api_p2p api_peers api_transfers
+  cli-errors cli-images cluster diag discovery docs_partners examples gossip
+  hostile images kv_locks login mesh netns_avahi netns_lan netns_mtu netns_wan
+  nodes prometheus pull_through reach relay_hostile settings sources tls
+  transfers_queue)
+# These begin first, or they would run alone at the end.
+set(longest crash mesh relay vm)
 
 file(GLOB files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/node/*.test.mjs)
 foreach(file ${files})
@@ -81,18 +82,21 @@ foreach(file ${files})
   add_test(NAME node/${name}
     COMMAND ${isolated} ${NODE_PROGRAM} --test --test-reporter=tap ${file}
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/node)
-  set(halves 2)
+  set(quarters 2)
   set(cost 20)
-  if(name IN_LIST alone)
-    set(halves 4)
-    set(cost 1)
+  if(name IN_LIST computing)
+    set(quarters 4)
+    set(cost 30)
   elseif(name IN_LIST waiting)
-    set(halves 1)
+    set(quarters 1)
     set(cost 40)
+  endif()
+  if(name IN_LIST longest)
+    set(cost 60)
   endif()
   set_tests_properties(node/${name} PROPERTIES
     ENVIRONMENT "${programs}" FIXTURES_REQUIRED node_packages
-    LABELS daemon PROCESSORS ${halves} COST ${cost} TIMEOUT 300)
+    LABELS daemon PROCESSORS ${quarters} COST ${cost} TIMEOUT 600)
 endforeach()
 set_tests_properties(node/vm node/examples PROPERTIES
   FIXTURES_REQUIRED "node_packages;guest")

@@ -140,7 +140,7 @@ test('the page of a real node', { skip: missing }, async (t) => {
     await one.waitFor();
     await until('the bar moves', () => page.evaluate(() => window.seen.some((v) => v > 0)));
     await limit(0);
-    await page.locator('.happened', { hasText: 'from b arrived, 38 MiB' }).waitFor();
+    await page.locator('.happened', { hasText: 'from b arrived, 38.1 MiB' }).waitFor();
     const seen = await page.evaluate(() => window.seen);
     assert.ok(seen.some((v) => v > 0 && v < 100), `bar: ${seen}`);
     assert.ok(seen.every((v, i) => i === 0 || v >= seen[i - 1]), `bar: ${seen}`);
