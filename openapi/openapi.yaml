@@ -1208,7 +1208,10 @@ paths:
 
         The format is read from the file. Files that cannot be used alone are refused with
         `422` (`image_refused`): a qcow2 with a backing file or with data in another file, a
-        VMDK or VHDX that names others.
+        VMDK or VHDX that names others, and a truncated qcow2, VMDK, VHDX or ISO file.
+
+        JSON needs `Content-Type: application/json`. A body that is sent as a form (`curl -d`)
+        and is a JSON object with `hash` or `version` is refused with `415`.
 
         The node that adds an image keeps the file as long as the image exists.
       parameters:
@@ -1289,7 +1292,7 @@ paths:
       summary: Delete a version or a channel
       description: |
         Files of a deleted version become by-products, which nodes delete when they need
-        room.
+        room. A content that has `readers` stays until a day after its latest read.
       parameters:
         - name: hash
           in: query
@@ -1313,9 +1316,19 @@ paths:
         As `GET /blobs/{hash}?fetch=peers`: what is not here is fetched from peers while it is
         read. A machine can start from this address before the image has arrived.
 
-        Channels and `latest` are refused with `409` (`image_changes`), so that a running
-        machine never changes its disk.
+        An address with `hash` serves that content or fails, and its response is `immutable`.
+        An address without `hash` that was read on this node in the last day serves the same
+        bytes as before or fails, even if the version was deleted, added again or lost a
+        conflict. Its response is `no-cache`, and `ETag` has the hash.
+
+        Without `hash`, channels and `latest` are refused with `409` (`image_changes`).
       parameters:
+        - name: hash
+          in: query
+          description: >-
+            The content to serve. It must belong to an image, or have been read under this name
+            and version in the last day.
+          schema: {$ref: "#/components/schemas/Hash"}
         - name: timeout
           in: query
           description: >-
@@ -2000,10 +2013,10 @@ paths:
       tags: [limits]
       summary: Change speed limits
       description: |
-        A merge patch (RFC 7396): limits that are not named stay, `null` restores the
-        value of the settings. The change applies at once, also to bytes that are
-        already waiting. It is saved before the request is answered, and takes
-        precedence over the settings after a restart.
+        A merge patch (RFC 7396): limits that are not named stay, and after `null` a limit
+        follows the settings of the node and the cluster again. The change applies at once, also to bytes that are
+        already waiting. It is saved before the request is answered. Only the limits
+        that were set here take precedence over the settings, also after a restart.
 
         If several transfers wait for one limit, those with the highest priority
         always go first; transfers of equal priority take turns. Messages between
@@ -3018,6 +3031,9 @@ paths:
       summary: Enter a cluster with a code
       description: |
         A member answers `403` with the reason when the code does not let this node in.
+
+        A node that is already a member of that cluster reconnects to the addresses of the code,
+        even if the code is used or expired, and answers `204` whether or not a member is reached.
       requestBody:
         required: true
         content:
@@ -4000,7 +4016,7 @@ components:
   schemas:
     Cluster:
       type: object
-      required: [state, name, founder, members, keys]
+      required: [state, name, founder, members, keys, feature_level]
       properties:
         state:
           type: string
@@ -4012,6 +4028,31 @@ components:
         founder: {type: [string, "null"], description: Node that made it.}
         members: {type: array, items: {$ref: "#/components/schemas/Member"}}
         keys: {$ref: "#/components/schemas/ClusterKeys"}
+        feature_level: {$ref: "#/components/schemas/FeatureLevel"}
+    FeatureLevel:
+      description: |
+        The cluster uses new stored and wire formats only when every member supports them.
+        `null`: this node is not on a member list.
+      type: [object, "null"]
+      required: [current, supported, held_back_by]
+      properties:
+        current: {type: integer, minimum: 1, description: The level of the cluster. It never falls.}
+        supported: {type: integer, minimum: 1, description: The highest level that this node supports.}
+        held_back_by:
+          type: array
+          description: The members that keep the cluster below `supported`, or do not support `current`.
+          items:
+            type: object
+            required: [id, name, reason]
+            properties:
+              id: {type: string}
+              name: {type: [string, "null"]}
+              reason:
+                type: string
+                enum: [offline, setting, older_version, unsupported]
+                description: |
+                  `offline`: its version is unknown. `setting`: its `cluster.max_feature_level`.
+                  `unsupported`: its version does not support `current`, so it has no keys.
     ClusterKeys:
       description: The keys that all members agree on, and who votes on their changes.
       type: object
@@ -4022,8 +4063,9 @@ components:
           enum: [none, waiting, no_leader, ready, failed]
           description: |
             `none`: there is no list of members. `waiting`: for other members; `error` says why.
-            `no_leader`: most voters are missing, or they elect. `failed`: Raft cannot run here.
-        error: {type: [string, "null"]}
+            `no_leader`: most voters are missing, or they elect. `failed`: Raft cannot run here;
+            calls are forwarded to the leader.
+        error: {type: [string, "null"], description: "Why Raft waits or has failed, or what else is wrong, such as full disks."}
         leader: {type: [string, "null"], description: Node through which changes go.}
         voters: {type: array, items: {type: string}}
         term: {type: integer, description: Number of the election.}
@@ -4096,6 +4138,11 @@ components:
       required: [code]
       properties:
         code: {type: string, description: As `firn cluster invite` printed it.}
+        addresses:
+          type: array
+          maxItems: 3
+          items: {type: string}
+          description: "`IP` or `IP:PORT`, dialled instead of the addresses in the code. The default port is that of the code's first address."
     Invitation:
       type: object
       required: [id, made_by, created, expires, reusable, used_by]
@@ -4112,6 +4159,11 @@ components:
       properties:
         expires_s: {type: integer, minimum: 1, maximum: 31536000, default: 3600}
         reusable: {type: boolean, default: false}
+        addresses:
+          type: array
+          maxItems: 3
+          items: {type: string}
+          description: "`IP` or `IP:PORT`, put into the code instead of the node's best addresses. The default port is that of `p2p.listen`."
     Access:
       type: object
       required: [peers, tickets]
@@ -4378,6 +4430,7 @@ components:
           properties:
             state: {type: string, enum: [none, secret, member, removed]}
             name: {type: [string, "null"]}
+            feature_level: {$ref: "#/components/schemas/FeatureLevel"}
         http_socket: {type: [string, "null"], description: Path of the Unix socket that serves this interface.}
         http_certificate:
           type: [object, "null"]
@@ -4599,7 +4652,7 @@ components:
     DiscoveryState:
       type: string
       enum: ["off", starting, running, failed]
-      description: "`failed`: `error` contains the reason and a solution; the source retries."
+      description: "`failed`: `error` contains the reason and a solution; the source retries. `mdns` is `off`, although enabled, until avahi-daemon runs."
     DiscoverySource:
       type: object
       required: [name, enabled, state, since, error, announced, runs, discovered, faults, sightings]
@@ -5116,6 +5169,27 @@ components:
           type: array
           items: {$ref: "#/components/schemas/ImageWord"}
           description: Those that stand for this version.
+        archive:
+          type: string
+          description: >-
+            The file must be unpacked before a VM can start from it: `ova`, `tar`, `zip`, `7z`,
+            `gzip`, `bzip2`, `xz` or `zstd`. Absent for other files.
+        readers:
+          type: array
+          description: >-
+            The nodes on which the disk of this version was read in the last day. Absent in
+            lists.
+          items:
+            type: object
+            required: [node, name, hash, read]
+            properties:
+              node: {type: string, description: Id of the node.}
+              name: {type: [string, "null"]}
+              hash: {$ref: "#/components/schemas/Hash"}
+              read:
+                type: string
+                format: date-time
+                description: The latest read was at this time or up to an hour later.
         state:
           type: string
           enum: [complete, partial, absent]

@@ -96,6 +96,7 @@ struct config {
 
     bool p2p_enabled;
     struct config_addrs p2p_listen;
+    struct config_texts p2p_advertise; /* as addr_parse_dialable() reads them */
 
     /* The settings of a module, as it takes them. The node adds the rest, such as
      * the loop, when it opens the module. */
@@ -128,6 +129,7 @@ struct config {
     uint64_t docs_report_interval_ms;
     uint64_t images_grace_ms;
     uint64_t cluster_voters, cluster_replace_after_ms;
+    uint64_t cluster_max_feature_level; /* 0: no limit */
     bool images_prefetch;
 
     uint64_t blobs_max_size;

@@ -15,6 +15,7 @@
 
 #include "base/base64.h"
 #include "base/clock.h"
+#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
@@ -23,16 +24,17 @@
 #include "peers/peers.h"
 #include "server/audit.h"
 #include "server/node.h"
+#include "server/node_level.h"
 
 #define MAGIC "firn-cluster"
-#define VERSION 1u
 #define SECRET_BYTES 32
 #define JOIN_MS 10000
+#define RECONNECT_MS 4000
 #define AROUND_MS 900
 
 /* ---- the file -----------------------------------------------------------
  *
- *     firn-cluster 1
+ *     firn-cluster LEVEL   the feature level, so that an older version refuses the file
  *     name NAME
  *     secret SECRET
  *     founder ID
@@ -66,7 +68,7 @@ static enum err save(const struct node *n, const struct join_cluster *c)
     buf_init(&text, 2 * MEMBERS_MAX_BYTES);
     node_id_hex(members_founder(c->members), founder);
     e = buf_printf(&text, "%s %u\nname %s\nsecret %s\nfounder %s\n", MAGIC,
-                   VERSION, c->name, c->secret, founder);
+                   members_level(c->members), c->name, c->secret, founder);
     for (size_t i = 0; i < members_records(c->members) && e == ERR_OK; i++)
         e = put_record(&text, members_record(c->members, i));
     if (e == ERR_OK)
@@ -77,6 +79,12 @@ static enum err save(const struct node *n, const struct join_cluster *c)
     if (e != ERR_OK)
         log_error(LOG_NODE, "save %s: %s", path, err_text(e));
     return e;
+}
+
+/* Records of the former cluster may still arrive during a change of clusters. */
+static enum err save_current(const struct node *n)
+{
+    return n->cluster.is_superseded ? ERR_OK : save(n, n->cluster.now);
 }
 
 static void free_cluster(struct join_cluster *c)
@@ -133,7 +141,7 @@ static enum err take_line(struct join_cluster *c, char *line)
     if (strcmp(line, "founder") == 0 && *c->secret != '\0')
         return take_founder(c, value);
     if (strcmp(line, "name") == 0 && strlen(value) <= CLUSTER_NAME_MAX)
-        snprintf(c->name, sizeof c->name, "%s", value);
+        utf8_copy_text(c->name, sizeof c->name, value, strlen(value));
     else if (strcmp(line, "secret") == 0 && strlen(value) <= CLUSTER_SECRET_MAX)
         snprintf(c->secret, sizeof c->secret, "%s", value);
     else
@@ -151,7 +159,7 @@ static enum err read_file(FILE *f, struct join_cluster *c)
 
     if (len < 0 || sscanf(line, MAGIC " %u", &version) != 1)
         e = ERR_CORRUPT;
-    else if (version > VERSION)
+    else if (version > FEATURE_LEVEL_MAX)
         e = ERR_NEWER;
     while (e == ERR_OK && (len = getline(&line, &cap, f)) > 0) {
         if (line[len - 1] != '\n') {
@@ -312,7 +320,7 @@ static void on_members_changed(void *arg)
     struct node *n = arg;
 
     members_forget_codes(n->cluster.now->members, clock_wall_ms());
-    (void)!save(n, n->cluster.now);
+    (void)!save_current(n);
     if (!members_has(n->cluster.now->members, &n->key.id))
         log_warn(LOG_NODE, "this node was removed from the cluster %s",
                  n->cluster.now->name);
@@ -324,6 +332,7 @@ void node_cluster_configure(struct node *n, struct peers_config *cfg)
 {
     cfg->cluster_secret = node_cluster_secret(n);
     cfg->members = n->cluster.now != NULL ? n->cluster.now->members : NULL;
+    cfg->level_limit = node_level_limit(n);
     cfg->members_changed = on_members_changed;
     cfg->members_arg = n;
 }
@@ -352,7 +361,7 @@ static void on_added(const struct node_id *id, size_t first, void *arg)
                                     .name = hex,
                                     .action = "joinCluster",
                                     .target = m != NULL ? m->name : NULL});
-    (void)!save(n, n->cluster.now);
+    (void)!save_current(n);
     peers_members_changed(n->peers, first);
 }
 
@@ -425,6 +434,7 @@ static void on_documents(enum err e, const struct errmsg *em, void *arg)
         log_error(LOG_NODE, "documents of the cluster: %s: %s", err_text(e),
                   em->text);
     n->cluster.now = x->next;
+    n->cluster.is_superseded = false;
     if (n->peers != NULL)
         peers_set_cluster(n->peers, node_cluster_secret(n),
                           x->next != NULL ? x->next->members : NULL);
@@ -457,6 +467,7 @@ static void start_change(struct cluster_change *x)
         end_change(x, e, &(struct errmsg){0});
         return;
     }
+    n->cluster.is_superseded = true;
     docs_change_cluster(
         n->docs, x->next != NULL ? x->next->secret : n->config->cluster_secret,
         x->takes_along, on_documents, x);
@@ -521,7 +532,7 @@ static enum err found_cluster(const struct node *n, const char *name,
     enum err e;
 
     join_short_name(n->name, short_name);
-    snprintf(c->name, sizeof c->name, "%.*s", CLUSTER_NAME_MAX, name);
+    utf8_copy_text(c->name, sizeof c->name, name, strlen(name));
     rng_bytes(secret, sizeof secret);
     base64_format(secret, sizeof secret, c->secret);
     explicit_bzero(secret, sizeof secret);
@@ -530,6 +541,9 @@ static enum err found_cluster(const struct node *n, const char *name,
     if (e == ERR_OK)
         e = members_add(c->members, &n->key, &n->key.id, NULL, short_name,
                         clock_wall_ms());
+    if (e == ERR_OK && node_level_limit(n) > FEATURE_LEVEL_BASE)
+        e = members_raise_level(c->members, &n->key, node_level_limit(n),
+                                clock_wall_ms());
     return e;
 }
 
@@ -561,7 +575,16 @@ static void on_joined(enum err e, const struct join_cluster *c,
                       void *arg)
 {
     struct cluster_change *x = arg;
+    struct errmsg unanswered;
 
+    if (e == ERR_TIMEOUT || e == ERR_UNREACHABLE) {
+        err_set(
+            &unanswered,
+            "No member answers at the addresses of the invitation. If a "
+            "member has another one, name it with --address. Attempts: %.350s",
+            em->text[0] != '\0' ? em->text : err_text(e));
+        em = &unanswered;
+    }
     if (e == ERR_OK) {
         x->next = calloc(1, sizeof *x->next);
         e = x->next == NULL ? ERR_NOMEM : ERR_OK;
@@ -577,7 +600,114 @@ static void on_joined(enum err e, const struct join_cluster *c,
     start_change(x);
 }
 
-void cluster_join(struct node *n, const char *code, cluster_done_fn *done,
+static void on_reconnected(enum err e, const struct errmsg *em, void *arg)
+{
+    if (e != ERR_OK)
+        log_warn(LOG_NODE, "cannot reconnect to the cluster: %s",
+                 em->text[0] != '\0' ? em->text : err_text(e));
+    end_change(arg, ERR_OK, &(struct errmsg){0});
+}
+
+/* The answering member may have joined while this node was offline. */
+static void merge_members(struct node *n, const struct members *from)
+{
+    struct members *m = n->cluster.now->members;
+    size_t first = members_records(m), added;
+    enum err e = ERR_OK;
+    struct buf all;
+
+    buf_init(&all, 2 * MEMBERS_MAX_BYTES);
+    for (size_t i = 0; i < members_records(from) && e == ERR_OK; i++) {
+        struct slice r = members_record(from, i);
+
+        e = buf_add_varint(&all, r.len);
+        if (e == ERR_OK)
+            e = buf_add(&all, r.ptr, r.len);
+    }
+    if (e == ERR_OK)
+        e = members_read(m, all.ptr, all.len, &added);
+    if (e != ERR_OK)
+        log_warn(LOG_NODE, "merge the member list: %s", err_text(e));
+    buf_clear(&all);
+    if (members_records(m) > first) {
+        peers_members_changed(n->peers, first);
+        on_members_changed(n);
+    }
+}
+
+/* A member needs no admission, so the addresses of a used or expired code serve
+ * as well. It remains a member even if nobody answers. */
+static void on_member_answered(enum err e, const struct join_cluster *c,
+                               const struct node_addr *from,
+                               const struct errmsg *em, void *arg)
+{
+    struct cluster_change *x = arg;
+    struct node *n = x->node;
+    /* The founder may have made another cluster since. */
+    bool is_other = c != NULL && strcmp(c->secret, n->cluster.now->secret) != 0;
+    const struct peer *peer;
+
+    if (c != NULL && !is_other)
+        merge_members(n, c->members);
+    if (c != NULL)
+        members_free(c->members);
+    if (is_other) {
+        refuse_second(x);
+        return;
+    }
+    if (from == NULL || !node_is_member(n, &from->id)) {
+        on_reconnected(e, em, x);
+        return;
+    }
+    peer = peers_get(n->peers, &from->id);
+    if (peer != NULL && peer->state == PEER_CONNECTED)
+        on_reconnected(ERR_OK, em, x);
+    else
+        peers_add(n->peers, from, PEER_SOURCE_MANUAL, RECONNECT_MS,
+                  on_reconnected, x);
+}
+
+static void use_chosen_addrs(struct join_code *c,
+                             const struct join_addrs *chosen,
+                             uint16_t default_port)
+{
+    for (size_t i = 0; i < chosen->len; i++) {
+        c->addrs[i] = chosen->at[i];
+        if (addr_port(&c->addrs[i]) == 0)
+            addr_set_port(&c->addrs[i], default_port);
+    }
+    c->addrs_len = chosen->len;
+}
+
+/* Machines share the addresses of their container bridges, so an address of the
+ * code may lead to this node. */
+static void choose_join_addrs(const struct node *n, struct join_code *c,
+                              const struct join_addrs *chosen)
+{
+    size_t len = 0;
+
+    if (chosen->len > 0)
+        use_chosen_addrs(c, chosen, addr_port(&c->addrs[0]));
+    for (size_t i = 0; i < c->addrs_len; i++)
+        if (!quic_is_own_address(n->quic, &c->addrs[i]))
+            c->addrs[len++] = c->addrs[i];
+    c->addrs_len = len;
+}
+
+static void reconnect_member(struct cluster_change *x,
+                             const struct join_code *c)
+{
+    struct node *n = x->node;
+
+    if (c->addrs_len == 0)
+        on_reconnected(ERR_OK, NULL, x);
+    else
+        join_start(n->cluster.join, n->quic, c, n->name, RECONNECT_MS,
+                   on_member_answered, x);
+}
+
+void cluster_join(struct node *n, const char *code,
+                  const struct join_addrs *chosen, cluster_done_fn *done,
                   void *arg)
 {
     struct cluster_change *x = new_change(n, done, arg);
@@ -588,12 +718,14 @@ void cluster_join(struct node *n, const char *code, cluster_done_fn *done,
     if (x == NULL)
         return;
     e = join_code_parse(code, &c, &em);
+    if (e == ERR_OK)
+        choose_join_addrs(n, &c, chosen);
     if (e != ERR_OK)
         end_change(x, e, &em);
     else if (is_in_cluster(n) &&
              node_id_equal(&c.founder,
                            members_founder(n->cluster.now->members)))
-        end_change(x, ERR_OK, &em);
+        reconnect_member(x, &c);
     else if (is_in_cluster(n))
         refuse_second(x);
     else
@@ -602,11 +734,27 @@ void cluster_join(struct node *n, const char *code, cluster_done_fn *done,
     explicit_bzero(&c, sizeof c);
 }
 
+static enum err remove_member(struct node *n, const struct node_id *id,
+                              struct errmsg *em)
+{
+    enum err e =
+        members_remove(n->cluster.now->members, &n->key, id, clock_wall_ms());
+
+    if (e != ERR_CONFLICT)
+        return e;
+    err_set(em,
+            "The node has admitted more than %d of the current members, which "
+            "would be removed with it. Remove some of them first.",
+            MEMBERS_MAX);
+    return ERR_ACCESS;
+}
+
 void cluster_leave(struct node *n, cluster_done_fn *done, void *arg)
 {
     struct cluster_change *x = new_change(n, done, arg);
-    struct members *m;
+    struct errmsg em = {0};
     size_t first;
+    enum err e;
 
     if (x == NULL)
         return;
@@ -614,9 +762,14 @@ void cluster_leave(struct node *n, cluster_done_fn *done, void *arg)
         end_change(x, ERR_NOT_FOUND, &(struct errmsg){0});
         return;
     }
-    m = n->cluster.now->members;
-    first = members_records(m);
-    if (members_remove(m, &n->key, &n->key.id, clock_wall_ms()) == ERR_OK)
+    first = members_records(n->cluster.now->members);
+    e = remove_member(n, &n->key.id, &em);
+    /* A node that was removed, or whose list is full, leaves without a record. */
+    if (em.text[0] != '\0') {
+        end_change(x, e, &em);
+        return;
+    }
+    if (e == ERR_OK)
         peers_members_changed(n->peers, first);
     start_change(x);
 }
@@ -644,11 +797,12 @@ static enum err check_cluster(const struct node *n, struct errmsg *em)
 /* After a change by this node. */
 static enum err spread(struct node *n, size_t first)
 {
-    enum err e = save(n, n->cluster.now);
+    enum err e = save_current(n);
 
     if (n->peers != NULL)
         peers_members_changed(n->peers, first);
     node_access_check(n);
+    tell_raft(n, false);
     return e;
 }
 
@@ -661,23 +815,6 @@ static void add_addr(struct join_code *c, const struct addr *a)
         c->addrs[c->addrs_len++] = *a;
 }
 
-/* Addresses that other machines can reach come first, IPv4 before IPv6. */
-static unsigned rank_of(const struct addr *a)
-{
-    return 2 * addr_is_loopback(a) + addr_is_v6(a);
-}
-
-static void add_own_addrs(const struct node *n, struct join_code *c, size_t max)
-{
-    struct addr own[NODE_ADDR_MAX];
-    size_t len = node_p2p_addresses(n, own, NODE_ADDR_MAX);
-
-    for (unsigned rank = 0; rank < 4; rank++)
-        for (size_t i = 0; i < len && c->addrs_len < max; i++)
-            if (rank_of(&own[i]) == rank)
-                add_addr(c, &own[i]);
-}
-
 /* A reusable code also works while this node is away. */
 static void add_others(const struct node *n, struct join_code *c)
 {
@@ -685,11 +822,34 @@ static void add_others(const struct node *n, struct join_code *c)
     size_t it = 0;
 
     while ((peer = peers_next(n->peers, &it)) != NULL)
-        if (peer->is_member && peer->state == PEER_CONNECTED)
+        if (peer->is_member && peer->state == PEER_CONNECTED &&
+            quic_detour_id(&peer->remote) == NULL)
             add_addr(c, &peer->remote);
 }
 
+static void choose_invite_addrs(const struct node *n, struct join_code *c,
+                                const struct join_addrs *chosen,
+                                bool is_reusable)
+{
+    struct addr own[JOIN_ADDRS], outward[JOIN_ADDRS];
+    size_t len = quic_addresses(n->quic, own, JOIN_ADDRS);
+
+    if (chosen->len > 0 && quic_bound(n->quic, own, 1) == 1) {
+        use_chosen_addrs(c, chosen, addr_port(&own[0]));
+        return;
+    }
+    if (is_reusable && len > 0) {
+        add_addr(c, &own[0]);
+        if (quic_outward_addresses(n->quic, outward, JOIN_ADDRS) > 1)
+            add_addr(c, &outward[1]);
+        add_others(n, c);
+    }
+    for (size_t i = 0; i < len; i++)
+        add_addr(c, &own[i]);
+}
+
 enum err cluster_invite(struct node *n, uint64_t expires_ms, bool is_reusable,
+                        const struct join_addrs *chosen,
                         char out[static JOIN_CODE_SIZE], struct errmsg *em)
 {
     struct join_code c = {0};
@@ -705,10 +865,7 @@ enum err cluster_invite(struct node *n, uint64_t expires_ms, bool is_reusable,
         return e;
     c.founder = *members_founder(n->cluster.now->members);
     rng_bytes(c.seed, sizeof c.seed);
-    add_own_addrs(n, &c, is_reusable ? 1 : JOIN_ADDRS);
-    if (is_reusable)
-        add_others(n, &c);
-    add_own_addrs(n, &c, JOIN_ADDRS);
+    choose_invite_addrs(n, &c, chosen, is_reusable);
     join_code_key(&c, &key);
     members_forget_codes(n->cluster.now->members, clock_wall_ms());
     first = members_records(n->cluster.now->members);
@@ -763,9 +920,18 @@ enum err cluster_remove(struct node *n, const struct node_id *id,
     if (e != ERR_OK)
         return e;
     first = members_records(n->cluster.now->members);
-    e = members_remove(n->cluster.now->members, &n->key, id, clock_wall_ms());
+    e = remove_member(n, id, em);
     if (e != ERR_OK)
         return e;
     *withdrawn = is_in_cluster(n) ? withdraw_codes(n) : 0;
     return spread(n, first);
+}
+
+enum err cluster_raise_level(struct node *n, uint32_t level)
+{
+    struct members *m = n->cluster.now->members;
+    size_t first = members_records(m);
+    enum err e = members_raise_level(m, &n->key, level, clock_wall_ms());
+
+    return e == ERR_OK ? spread(n, first) : e;
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
@@ -72,26 +73,41 @@ static void accept_raft(struct conn *c, void *arg)
         n->raft.accept(c, n->raft.arg);
 }
 
+/* config_check() has accepted the setting. */
+static void set_advertised(const struct config_texts *t,
+                           struct quic_config *cfg)
+{
+    for (size_t i = 0; i < t->len && i < QUIC_MAX_ADVERTISED; i++)
+        if (addr_parse_dialable(t->at[i], &cfg->advertise[cfg->advertise_len],
+                                NULL) == ERR_OK)
+            cfg->advertise_len++;
+}
+
 static enum err open_endpoint(struct node *n, struct errmsg *em)
 {
-    struct quic_protocol protocols[7 + NODE_DOCS_PROTOCOLS] = {
-        transfers_protocol(n->transfers),
-        transfers_trees_protocol(n->transfers),
-        peers_protocol(n->peers),
-        join_protocol(n->cluster.join),
-        relay_protocol(n->relays.relay),
-        {.alpn = "/firn/http/1", .accept = accept_call, .arg = n},
-        {.alpn = "/firn/raft/1", .accept = accept_raft, .arg = n}};
+    static const char *const raft_alpns[] = FEATURE_LEVEL_RAFT_ALPNS;
+    struct quic_protocol
+        protocols[6 + NODE_DOCS_PROTOCOLS + FEATURE_LEVEL_MAX] = {
+            transfers_protocol(n->transfers),
+            transfers_trees_protocol(n->transfers),
+            peers_protocol(n->peers),
+            join_protocol(n->cluster.join),
+            relay_protocol(n->relays.relay),
+            {.alpn = "/firn/http/1", .accept = accept_call, .arg = n}};
     struct quic_config cfg = n->config->quic;
     enum err e;
 
-    node_docs_protocols(n, protocols + 7);
+    node_docs_protocols(n, protocols + 6);
+    for (size_t i = 0; i < FEATURE_LEVEL_MAX; i++)
+        protocols[6 + NODE_DOCS_PROTOCOLS + i] = (struct quic_protocol){
+            .alpn = raft_alpns[i], .accept = accept_raft, .arg = n};
     cfg.listen = n->config->p2p_listen.at;
     cfg.listen_len = n->config->p2p_listen.len;
     if (n->p2p.listen_len > 0) {
         cfg.listen = n->p2p.listen;
         cfg.listen_len = n->p2p.listen_len;
     }
+    set_advertised(&n->config->p2p_advertise, &cfg);
     cfg.loop = n->loop;
     cfg.key = &n->key;
     cfg.protocols = protocols;
@@ -124,6 +140,7 @@ static enum err try_start(struct node *n, struct errmsg *em)
     if (e != ERR_OK)
         return e;
     note_listen(n);
+    quic_set_mapped(n->quic, &n->p2p.mapped);
     if (*quic_unbound(n->quic) != '\0')
         log_warn(LOG_NODE, "p2p.listen: not bound: %s", quic_unbound(n->quic));
     relay_attach(n->relays.relay, n->quic);
@@ -367,11 +384,14 @@ size_t node_p2p_bound(const struct node *n, struct addr *out, size_t max)
 
 size_t node_p2p_addresses(const struct node *n, struct addr *out, size_t max)
 {
-    size_t len = n->quic != NULL ? quic_addresses(n->quic, out, max) : 0;
+    return n->quic != NULL ? quic_addresses(n->quic, out, max) : 0;
+}
 
-    if (len > 0 && len < max && addr_port(&n->p2p.mapped) != 0)
-        out[len++] = n->p2p.mapped;
-    return len;
+void node_p2p_set_mapped(struct node *n, const struct addr *mapped)
+{
+    n->p2p.mapped = *mapped;
+    if (n->quic != NULL)
+        quic_set_mapped(n->quic, mapped);
 }
 
 enum err node_p2p_own(const struct node *n, struct node_addr *out)

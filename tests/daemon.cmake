@@ -30,6 +30,9 @@ endif()
 if(TARGET ahead_clock)
   list(APPEND programs AHEAD_CLOCK=$<TARGET_FILE:ahead_clock>)
 endif()
+if(TARGET refuse)
+  list(APPEND programs REFUSE=$<TARGET_FILE:refuse>)
+endif()
 if(TARGET check_docs)
   list(APPEND programs CHECK_DOCS=$<TARGET_FILE:check_docs>)
 endif()
@@ -57,6 +60,12 @@ if(QEMU_PROGRAM AND APT_PROGRAM)
     FIXTURES_SETUP guest SKIP_RETURN_CODE 77 LABELS daemon TIMEOUT 300)
 endif()
 list(APPEND programs GUEST=${PROJECT_BINARY_DIR}/guest)
+
+add_test(NAME node/released-programs
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released/build ${PROJECT_BINARY_DIR}/released)
+set_tests_properties(node/released-programs PROPERTIES
+  FIXTURES_SETUP released LABELS daemon PROCESSORS 8 TIMEOUT 900)
+list(APPEND programs RELEASED=${PROJECT_BINARY_DIR}/released)
 
 # A test counts as two quarters of a processor (CMakeLists.txt), unless it is in one of
 # these lists. No test needs the machine for itself, as none asserts speed.
@@ -100,3 +109,5 @@ foreach(file ${files})
 endforeach()
 set_tests_properties(node/vm node/examples PROPERTIES
   FIXTURES_REQUIRED "node_packages;guest")
+set_tests_properties(node/released node/released_mixed PROPERTIES
+  FIXTURES_REQUIRED "node_packages;released")
