@@ -16,6 +16,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -31,6 +32,9 @@ static const char IN_THE_WAY[] =
     "a file or a link is where a folder of the path should be";
 static const char DIFFERENT[] = "something different is there";
 static const char IS_FOLDER[] = "a folder is there";
+static const char BAD_NAME[] = "the file system does not allow the name";
+static const char SAME_NAME[] =
+    "another file has a name that the file system does not tell from this one";
 
 static enum err fail_errno(struct errmsg *em, const struct slice *path)
 {
@@ -62,6 +66,39 @@ static void set_mode(int fd, unsigned mode)
         (void)!fchmod(fd, mode);
 }
 
+/* Set the time of `name` in the folder `fd`, or of `fd` itself if `name` is NULL. A
+ * refusal is ignored, as with modes. */
+static void set_time(int fd, const char *name, int flags,
+                     const struct manifest_time *mtime)
+{
+    const struct timespec times[] = {{.tv_nsec = UTIME_OMIT},
+                                     {(time_t)mtime->s, (long)mtime->ns}};
+
+    if (!mtime->is_known)
+        return;
+    if (name == NULL)
+        (void)!futimens(fd, times);
+    else
+        (void)!utimensat(fd, name, times, flags);
+}
+
+void tree_set_time(const char *path, const struct manifest_time *mtime)
+{
+    struct stat st;
+
+    if (stat(path, &st) == 0 && S_ISREG(st.st_mode))
+        set_time(AT_FDCWD, path, 0, mtime);
+}
+
+uint64_t tree_free_bytes(int fd)
+{
+    struct statvfs fs;
+
+    if (fstatvfs(fd, &fs) != 0 || fs.f_blocks == 0)
+        return UINT64_MAX;
+    return (uint64_t)(geteuid() == 0 ? fs.f_bfree : fs.f_bavail) * fs.f_frsize;
+}
+
 /* ---- entries --------------------------------------------------------------*/
 
 static bool has_size(const struct manifest_entry *entry)
@@ -90,15 +127,29 @@ static void leave_out(struct tree_writer *w, size_t i, const char *why)
     char *text = strndup((const char *)path->ptr, path->len);
 
     set_state(w, i, TREE_LEFT_OUT);
+    pthread_mutex_lock(&w->lock);
+    w->different += why == DIFFERENT && !w->config.force;
+    pthread_mutex_unlock(&w->lock);
     w->config.note(w->config.arg, text != NULL ? text : "", why);
     free(text);
 }
 
-/* After a failed call: leave the entry out when the reason is its name or what
- * stands in its place, else fail. */
+/* Does the target still exist, and may this process write to it? */
+static bool is_root_usable(const struct tree_writer *w)
+{
+    struct stat st;
+
+    return fstat(w->root, &st) == 0 && st.st_nlink > 0 &&
+           faccessat(w->root, ".", W_OK, AT_EACCESS) == 0;
+}
+
+/* After a failed call: leave the entry out when the reason concerns only this
+ * entry, and fail when it concerns all. */
 static enum err judge_errno(struct tree_writer *w, size_t i, struct errmsg *em)
 {
-    switch (errno) {
+    int errnum = errno;
+
+    switch (errnum) {
     case ENOTDIR:
     case ELOOP:
         leave_out(w, i, IN_THE_WAY);
@@ -106,17 +157,26 @@ static enum err judge_errno(struct tree_writer *w, size_t i, struct errmsg *em)
     case EISDIR:
         leave_out(w, i, IS_FOLDER);
         return ERR_OK;
-    case EEXIST:
-        leave_out(w, i, DIFFERENT);
+    case EEXIST: /* the name was free at the start: "a" beside "A" on exFAT */
+        leave_out(w, i, SAME_NAME);
         return ERR_OK;
     case ENAMETOOLONG:
     case EILSEQ:
     case EINVAL:
-        leave_out(w, i, "the file system does not allow the name");
+        leave_out(w, i, BAD_NAME);
+        return ERR_OK;
+    case ENOENT: /* FUSE and SMB drivers report a forbidden character so */
+    case EACCES:
+    case EPERM:
+        if (!is_root_usable(w))
+            break;
+        leave_out(w, i, errnum == ENOENT ? BAD_NAME : "permission denied");
         return ERR_OK;
     default:
-        return fail_errno(em, &w->config.entries[i].path);
+        break;
     }
+    errno = errnum;
+    return fail_errno(em, &w->config.entries[i].path);
 }
 
 /* ---- folders --------------------------------------------------------------*/
@@ -230,6 +290,7 @@ static enum err put_folder(struct tree_writer *w, size_t i, unsigned mode,
     if (fd < 0)
         return judge_errno(w, i, em);
     set_mode(fd, mode);
+    set_time(fd, NULL, 0, &w->config.entries[i].mtime);
     close(fd);
     return ERR_OK;
 }
@@ -259,12 +320,16 @@ static enum err compare_file(struct tree_writer *w, size_t i, int fd,
     if (e != ERR_OK)
         return e;
     if (!is_same) {
-        if (!w->config.force || !S_ISREG(st.st_mode))
+        w->replaces[i] = w->config.force && S_ISREG(st.st_mode);
+        if (w->replaces[i])
+            w->replaced += (uint64_t)st.st_size;
+        else
             leave_out(w, i, S_ISDIR(st.st_mode) ? IS_FOLDER : DIFFERENT);
         return ERR_OK;
     }
     set_state(w, i, TREE_SAME);
     set_mode(fd, entry->mode);
+    set_time(fd, NULL, 0, &entry->mtime);
     return ERR_OK;
 }
 
@@ -284,6 +349,7 @@ static enum err find_file(struct tree_writer *w, size_t i, struct errmsg *em)
         close(fd);
     } else if (errno == ELOOP || errno == EACCES || errno == ENXIO) {
         /* A link, an unreadable file, a socket. */
+        w->replaces[i] = w->config.force;
         if (!w->config.force)
             leave_out(w, i, DIFFERENT);
     } else if (errno != ENOENT) {
@@ -349,13 +415,16 @@ static bool remove_part(int folder, const char *part)
     return ok;
 }
 
-/* A new, locked file. -1 and errno, EWOULDBLOCK when another process has it. */
-static int open_part(int folder, const char *part)
+/* A new, locked file. -1 and errno, EWOULDBLOCK when another process has it, or when
+ * it exists and other threads are writing (`is_alone` is false). */
+static int open_part(int folder, const char *part, bool is_alone)
 {
     for (int i = 0; i < TRIES; i++) {
         int fd =
             openat(folder, part, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
+        if (fd < 0 && errno == EEXIST && !is_alone)
+            break;
         if (fd < 0 && (errno != EEXIST || !remove_part(folder, part)))
             return -1;
         /* Between the two calls another process may have removed it. */
@@ -400,6 +469,7 @@ static enum err fill_part(struct tree_writer *w, size_t i, int fd, void *arg,
     if (fstat(fd, &st) != 0)
         return fail_errno(em, &entry->path);
     set_mode(fd, entry->mode);
+    set_time(fd, NULL, 0, &entry->mtime);
     if (!has_size(entry) || (uint64_t)st.st_size == entry->size)
         return ERR_OK;
     err_set(em, "%.*s: %llu bytes came instead of %llu", (int)entry->path.len,
@@ -415,14 +485,15 @@ static enum err fail_busy(const char *name, struct errmsg *em)
 }
 
 static enum err write_file(struct tree_writer *w, size_t i, int folder,
-                           const char *name, void *arg, struct errmsg *em)
+                           const char *name, bool is_alone, void *arg,
+                           struct errmsg *em)
 {
     char part[MANIFEST_PART_MAX + 1];
     int fd;
     enum err e;
 
     name_part(name, part);
-    fd = open_part(folder, part);
+    fd = open_part(folder, part, is_alone);
     if (fd < 0)
         return errno == EWOULDBLOCK ? fail_busy(name, em)
                                     : judge_errno(w, i, em);
@@ -430,9 +501,14 @@ static enum err write_file(struct tree_writer *w, size_t i, int folder,
     if (!is_named(folder, part, fd)) {
         /* Without locks only this shows that there are two. */
         e = e == ERR_OK ? fail_busy(name, em) : e;
+    } else if (e == ERR_TOO_LARGE) {
+        unlinkat(folder, part, 0);
+        leave_out(w, i, "the file is too large for the file system");
+        err_set(em, "%s", "");
+        e = ERR_OK;
     } else if (e != ERR_OK) {
         unlinkat(folder, part, 0);
-    } else if (rename_part(folder, part, name, w->config.force) == 0) {
+    } else if (rename_part(folder, part, name, w->replaces[i]) == 0) {
         set_state(w, i, TREE_WRITTEN);
     } else {
         e = judge_errno(w, i, em);
@@ -457,7 +533,18 @@ enum err tree_writer_fetch(struct tree_writer *w, size_t i, void *arg,
 
     if (folder < 0)
         return judge_errno(w, i, em);
-    e = write_file(w, i, folder, name, arg, em);
+    pthread_rwlock_rdlock(&w->turn);
+    e = write_file(w, i, folder, name, false, arg, em);
+    pthread_rwlock_unlock(&w->turn);
+    /* Two entries have the same part if their long names begin alike, or differ only
+     * in case on exFAT. So an existing part may belong to another thread, and with FUSE
+     * its lock does not show that. */
+    if (e == ERR_BUSY) {
+        err_set(em, "%s", "");
+        pthread_rwlock_wrlock(&w->turn);
+        e = write_file(w, i, folder, name, true, arg, em);
+        pthread_rwlock_unlock(&w->turn);
+    }
     close(folder);
     return e;
 }
@@ -514,6 +601,7 @@ static enum err write_link(struct tree_writer *w, size_t i, int folder,
              (const char *)entry->target.ptr);
     if (is_same_link(folder, name, target, &exists)) {
         set_state(w, i, TREE_SAME);
+        set_time(folder, name, AT_SYMLINK_NOFOLLOW, &entry->mtime);
         return ERR_OK;
     }
     if (exists && !w->config.force) {
@@ -522,8 +610,13 @@ static enum err write_link(struct tree_writer *w, size_t i, int folder,
     }
     name_part(name, part);
     unlinkat(folder, part, 0);
-    if (symlinkat(target, folder, part) != 0)
-        return judge_errno(w, i, em);
+    if (symlinkat(target, folder, part) != 0) {
+        if (errno != EPERM && errno != EOPNOTSUPP && errno != ENOSYS)
+            return judge_errno(w, i, em);
+        leave_out(w, i, "the file system does not support links");
+        return ERR_OK;
+    }
+    set_time(folder, part, AT_SYMLINK_NOFOLLOW, &entry->mtime);
     if (leads_out(w, &entry->path, part)) {
         leave_out(w, i, "the link leads out of the folder");
     } else if (rename_part(folder, part, name, w->config.force) == 0) {
@@ -607,10 +700,14 @@ enum err tree_writer_open(struct tree_writer *w,
 {
     enum err e;
 
-    *w = (struct tree_writer){
-        .config = *config, .root = -1, .lock = PTHREAD_MUTEX_INITIALIZER};
-    w->states = calloc(config->len > 0 ? config->len : 1, sizeof *w->states);
-    e = w->states != NULL ? open_target(w, em) : ERR_NOMEM;
+    *w = (struct tree_writer){.config = *config,
+                              .root = -1,
+                              .lock = PTHREAD_MUTEX_INITIALIZER,
+                              .turn = PTHREAD_RWLOCK_INITIALIZER};
+    w->states = calloc(config->len + 1, sizeof *w->states);
+    w->replaces = calloc(config->len + 1, sizeof *w->replaces);
+    e = w->states != NULL && w->replaces != NULL ? open_target(w, em)
+                                                 : ERR_NOMEM;
     if (e == ERR_OK)
         e = check_entries(w);
     if (e == ERR_OK)
@@ -647,10 +744,16 @@ static enum err show_tops(struct tree_writer *w, struct errmsg *em)
 {
     enum err e = ERR_OK;
 
-    for (size_t i = 0; e == ERR_OK && i < w->config.len; i++)
-        if (w->config.entries[i].fault == NULL)
-            e = show_top(w, &w->config.entries[i].path, em);
-    if (e == ERR_OK && fsync(w->root) != 0)
+    /* A folder that cannot be renamed must not keep the others hidden. */
+    for (size_t i = 0; i < w->config.len; i++) {
+        const struct manifest_entry *entry = &w->config.entries[i];
+        enum err shown =
+            entry->fault == NULL ? show_top(w, &entry->path, em) : ERR_OK;
+
+        e = shown != ERR_OK ? shown : e;
+    }
+    /* EINVAL: the file system cannot flush a folder. */
+    if (e == ERR_OK && fsync(w->root) != 0 && errno != EINVAL)
         e = fail_target(w, em);
     return e;
 }
@@ -679,6 +782,8 @@ void tree_writer_close(struct tree_writer *w)
     if (w->root >= 0)
         close(w->root);
     free(w->states);
+    free(w->replaces);
     w->root = -1;
     w->states = NULL;
+    w->replaces = NULL;
 }

@@ -55,15 +55,20 @@ enum tree_state { TREE_WANTED, TREE_SAME, TREE_WRITTEN, TREE_LEFT_OUT };
  *
  * An entry that cannot be written is left out with a note, and the others are
  * written: one with a fault, one in whose place something different is, a link
- * that leads out of the folder. */
+ * that leads out of the folder, one whose name, kind or size the file system
+ * refuses, one in a folder that is not writable. */
 struct tree_writer {
     struct tree_config config;
     enum tree_state *states; /* of each entry */
     size_t count[4];         /* files and links in each state; of folders those
                               * that are left out */
     uint64_t wanted;         /* bytes of the files in state TREE_WANTED */
+    size_t different;        /* left out, but `force` would replace them */
     int root;                /* the target */
-    pthread_mutex_t lock;    /* for `states`, `count` and `wanted` */
+    pthread_mutex_t lock;    /* for `states` and the counters above */
+    uint64_t replaced;       /* bytes of the files that `force` replaces */
+    bool *replaces;          /* of each entry: it may replace what is there */
+    pthread_rwlock_t turn;   /* shared by threads that write a file */
 };
 
 /* Make the folders of the list and compare the files that exist. Links are
@@ -85,11 +90,19 @@ bool tree_writer_wants(const struct tree_writer *w, size_t i);
 ERR_RESULT enum err tree_writer_fetch(struct tree_writer *w, size_t i,
                                       void *arg, struct errmsg *em);
 
-/* Make the links, set the modes of the folders, flush all to the disk, give new
- * folders their names. */
+/* Make the links, set the modes and times of the folders, flush all to the disk,
+ * give new folders their names. */
 ERR_RESULT enum err tree_writer_finish(struct tree_writer *w,
                                        struct errmsg *em);
 void tree_writer_close(struct tree_writer *w);
+
+/* Set the modification time of the regular file that `path` leads to, if the time
+ * is known and the file system keeps times. Thread: any. */
+void tree_set_time(const char *path, const struct manifest_time *mtime);
+
+/* Bytes that this process can still write to the file system of `fd`; UINT64_MAX
+ * if the file system does not report them. Thread: any. */
+uint64_t tree_free_bytes(int fd);
 
 /* Is this the name of a file that is not whole yet? */
 bool tree_is_part(const char *name, size_t len);

@@ -1,8 +1,65 @@
 #include "base/manifest.h"
 
+#include <assert.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
+
+/* ---- times ----------------------------------------------------------------*/
+
+#define TIME_MIN_S INT64_C(-30610224000) /* 1000-01-01T00:00:00Z */
+#define TIME_MAX_S INT64_C(253402300799) /* 9999-12-31T23:59:59Z */
+#define NS_PER_S 1000000000u
+#define SECONDS_FORMAT "%Y-%m-%dT%H:%M:%S"
+#define SECONDS_LEN 19
+
+struct manifest_time manifest_time_make(int64_t s, uint64_t ns)
+{
+    if (s < TIME_MIN_S || s > TIME_MAX_S || ns >= NS_PER_S)
+        return (struct manifest_time){0};
+    return (struct manifest_time){s, (uint32_t)ns, true};
+}
+
+void manifest_time_format(const struct manifest_time *t,
+                          char out[static MANIFEST_TIME_SIZE])
+{
+    time_t s = (time_t)t->s;
+    struct tm tm;
+
+    assert(t->is_known);
+    strftime(out, MANIFEST_TIME_SIZE, SECONDS_FORMAT, gmtime_r(&s, &tm));
+    snprintf(out + SECONDS_LEN, MANIFEST_TIME_SIZE - SECONDS_LEN, ".%09uZ",
+             t->ns % NS_PER_S);
+}
+
+struct manifest_time manifest_time_parse(const char *text)
+{
+    struct tm tm = {0};
+    const char *at = strptime(text, SECONDS_FORMAT, &tm);
+    char again[MANIFEST_TIME_SIZE];
+    struct manifest_time t;
+    uint32_t ns = 0;
+
+    if (at == NULL || at - text != SECONDS_LEN)
+        return (struct manifest_time){0};
+    if (at[0] == '.' && at[1] != 'Z') {
+        at++;
+        for (uint32_t unit = NS_PER_S / 10;
+             unit > 0 && *at >= '0' && *at <= '9'; unit /= 10)
+            ns += (uint32_t)(*at++ - '0') * unit;
+    }
+    t = manifest_time_make(timegm(&tm), ns);
+    if (!t.is_known || strcmp(at, "Z") != 0)
+        return (struct manifest_time){0};
+    /* timegm() turns February 30 into a day of March. */
+    manifest_time_format(&t, again);
+    t.is_known = memcmp(again, text, SECONDS_LEN) == 0;
+    return t;
+}
+
+/* ---- paths ----------------------------------------------------------------*/
 
 static const char *part_fault(const uint8_t *part, size_t len)
 {

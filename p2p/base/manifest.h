@@ -8,6 +8,7 @@
  * Thread: any; no state. */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -22,6 +23,13 @@
 
 enum manifest_kind { MANIFEST_FILE, MANIFEST_FOLDER, MANIFEST_LINK };
 
+/* A modification time, in the years 1000 to 9999. All zero: none is known. */
+struct manifest_time {
+    int64_t s;   /* since 1970-01-01T00:00:00Z */
+    uint32_t ns; /* below 10^9 */
+    bool is_known;
+};
+
 struct manifest_entry {
     enum manifest_kind kind;
     unsigned mode;       /* permission bits, at most 0777; of a link 0 */
@@ -29,7 +37,20 @@ struct manifest_entry {
     struct slice path;   /* borrowed */
     struct slice target; /* of a link: what it says; borrowed */
     const char *fault;   /* why it cannot be written, or NULL; a constant */
+    struct manifest_time mtime;
 };
+
+/* The result is unknown if `s` or `ns` is out of range. */
+struct manifest_time manifest_time_make(int64_t s, uint64_t ns);
+
+/* Write a known time as RFC 3339 in UTC: "2019-07-01T12:00:00.000000000Z". */
+#define MANIFEST_TIME_SIZE 31 /* with the NUL */
+void manifest_time_format(const struct manifest_time *t,
+                          char out[static MANIFEST_TIME_SIZE]);
+
+/* Read that format, with zero to nine digits of fraction. The result is unknown
+ * for any other string. */
+struct manifest_time manifest_time_parse(const char *text);
 
 /* Why no file may have this path below a folder: "a part of the path is \"..\"".
  * NULL when one may. */

@@ -12,7 +12,13 @@
 #define TAIL "FirnTree1."
 #define TAIL_LEN 10
 
-enum record { RECORD_MODE = 1, RECORD_PATH, RECORD_FOLDER, RECORD_LINK };
+enum record {
+    RECORD_MODE = 1,
+    RECORD_PATH,
+    RECORD_FOLDER,
+    RECORD_LINK,
+    RECORD_TIME
+};
 
 /* Control characters are fine here: the name is what iroh made it. */
 static bool is_utf8(const struct slice *s)
@@ -110,6 +116,21 @@ static bool read_about_file(struct cursor *c, uint64_t kind,
     return !is_utf8(&file->path);
 }
 
+/* A time that is out of range costs only itself, not the collection. */
+static bool read_time(struct cursor *c, struct collection *out)
+{
+    uint64_t index, zigzag, ns;
+    int64_t half;
+
+    if (!cursor_varint(c, &index) || index >= out->len ||
+        !cursor_varint(c, &zigzag) || !cursor_varint(c, &ns))
+        return false;
+    half = (int64_t)(zigzag >> 1);
+    out->entries[index].mtime =
+        manifest_time_make((zigzag & 1) != 0 ? -half - 1 : half, ns);
+    return true;
+}
+
 /* There is room for the entries that count_records() found. */
 static bool read_records(struct cursor *c, struct collection *out)
 {
@@ -121,6 +142,8 @@ static bool read_records(struct cursor *c, struct collection *out)
 
         if (ok && (kind == RECORD_MODE || kind == RECORD_PATH)) {
             ok = read_about_file(&rest, kind, out);
+        } else if (ok && kind == RECORD_TIME) {
+            ok = read_time(&rest, out);
         } else if (ok && kind == RECORD_FOLDER) {
             entry.kind = MANIFEST_FOLDER;
             ok = read_mode(&rest, &entry.mode);
@@ -348,16 +371,33 @@ static enum err write_link(struct buf *b, const struct manifest_entry *link,
     return e == ERR_OK ? write_record(b, RECORD_LINK, rest) : e;
 }
 
-static enum err write_records(struct buf *b,
-                              const struct manifest_entry *entries, size_t len)
+static enum err write_time(struct buf *b, const struct manifest_time *t,
+                           size_t index, struct buf *rest)
 {
-    size_t index = 0;
+    enum err e = buf_add_varint(rest, index);
+
+    if (e == ERR_OK)
+        e = buf_add_varint(rest,
+                           (uint64_t)(t->s < 0 ? -2 * t->s - 1 : 2 * t->s));
+    if (e == ERR_OK)
+        e = buf_add_varint(rest, t->ns);
+    return e == ERR_OK ? write_record(b, RECORD_TIME, rest) : e;
+}
+
+/* `files` of the entries are files. */
+static enum err write_records(struct buf *b,
+                              const struct manifest_entry *entries, size_t len,
+                              size_t files)
+{
+    size_t next_file = 0, next_other = files;
     struct buf rest;
     enum err e = ERR_OK;
 
     buf_init(&rest, SIZE_MAX);
     for (size_t i = 0; e == ERR_OK && i < len; i++) {
         const struct manifest_entry *entry = &entries[i];
+        size_t index =
+            entry->kind == MANIFEST_FILE ? next_file++ : next_other++;
 
         if (entry->kind == MANIFEST_FOLDER) {
             e = write_folder(b, entry, &rest);
@@ -368,8 +408,9 @@ static enum err write_records(struct buf *b,
                 e = write_mode(b, entry, index, &rest);
             if (e == ERR_OK && !is_utf8(&entry->path))
                 e = write_path(b, entry, index, &rest);
-            index++;
         }
+        if (e == ERR_OK && entry->mtime.is_known)
+            e = write_time(b, &entry->mtime, index, &rest);
     }
     buf_clear(&rest);
     return e;
@@ -394,7 +435,7 @@ enum err collection_write(struct buf *b, const struct manifest_entry *entries,
     if (e == ERR_OK)
         e = write_names(b, entries, len);
     if (e == ERR_OK)
-        e = write_records(&tail, entries, len);
+        e = write_records(&tail, entries, len, files);
     /* Without records the bytes, and so the hash, are those that iroh makes. */
     if (e == ERR_OK && tail.len > 0)
         e = buf_add(b, TAIL, TAIL_LEN);

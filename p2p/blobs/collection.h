@@ -12,9 +12,12 @@
  *       2  path of a file that is not UTF-8: varint index of its name, path
  *       3  folder:          varint permission bits, path
  *       4  symbolic link:   varint length of the path, path, target
+ *       5  modification time: varint index of the entry, zigzag varint seconds
+ *          since 1970, varint nanoseconds. Folders and links are counted after the
+ *          files, and their own record comes first
  *
  * Other kinds are skipped. A file without a mode has 0644; a folder is listed
- * when it is empty or its bits are not 0755.
+ * when it is empty, has a time, or its bits are not 0755.
  *
  * Thread: any; no state. */
 #pragma once
@@ -38,7 +41,7 @@ struct collection {
 };
 
 /* `children` is the number of hashes in the sequence, the metadata's included;
- * a collection has one name less. Allocates 80 bytes for each name, folder and
+ * a collection has one name less. Allocates 96 bytes for each name, folder and
  * link, however short they are.
  *   ERR_PARSE  not the metadata of a collection with so many children, a name
  *              that is not UTF-8, or damaged records

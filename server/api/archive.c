@@ -195,7 +195,8 @@ static bool write_header(struct archive_reader *r,
     archive_entry_copy_pathname(r->entry, path);
     archive_entry_set_filetype(r->entry, types[e->kind]);
     archive_entry_set_perm(r->entry, e->kind == MANIFEST_LINK ? 0777 : e->mode);
-    archive_entry_set_mtime(r->entry, r->time, 0);
+    archive_entry_set_mtime(r->entry, e->mtime.is_known ? e->mtime.s : r->time,
+                            e->mtime.ns);
     archive_entry_set_size(r->entry, (la_int64_t)size);
     if (e->kind == MANIFEST_LINK) {
         copy_text(&e->target, target);

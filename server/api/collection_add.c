@@ -239,6 +239,7 @@ static json_t *read_value(struct body_reader *r, json_error_t *error)
 /* The texts of an entry's fields, NULL when absent. */
 struct entry_fields {
     const char *path, *path_b64, *kind, *hash, *mode, *target, *target_b64;
+    const char *mtime;
 };
 
 static const char **find_field(struct entry_fields *f, const char *name)
@@ -247,13 +248,10 @@ static const char **find_field(struct entry_fields *f, const char *name)
         const char *name;
         const char **value;
     } all[] = {
-        {"path", &f->path},
-        {"hash", &f->hash},
-        {"mode", &f->mode},
-        {"kind", &f->kind},
-        {"target", &f->target},
-        {"path_b64", &f->path_b64},
-        {"target_b64", &f->target_b64},
+        {"path", &f->path},         {"hash", &f->hash},
+        {"mode", &f->mode},         {"kind", &f->kind},
+        {"mtime", &f->mtime},       {"target", &f->target},
+        {"path_b64", &f->path_b64}, {"target_b64", &f->target_b64},
     };
 
     for (size_t i = 0; i < sizeof all / sizeof *all; i++)
@@ -372,6 +370,18 @@ static bool read_mode(struct body_reader *r, const struct entry_fields *f,
     return true;
 }
 
+static bool read_mtime(struct body_reader *r, const struct entry_fields *f,
+                       struct manifest_entry *out)
+{
+    if (f->mtime == NULL)
+        return true;
+    out->mtime = manifest_time_parse(f->mtime);
+    return out->mtime.is_known ||
+           refuse_entry(r, "mtime",
+                        "it must be a time in UTC, such as "
+                        "\"2019-07-01T12:00:00Z\"");
+}
+
 /* ---- http: all entries -----------------------------------------------------*/
 
 /* Room for one more element of `size` bytes. */
@@ -417,7 +427,7 @@ static bool add_entry(struct body_reader *r, json_t *entry)
               sizeof *out->children) ||
         !read_fields(r, entry, &f) || !read_kind(r, &f, &e) ||
         !read_path(r, &f, &e) || !read_target(r, &f, &e) ||
-        !read_mode(r, &f, &e))
+        !read_mode(r, &f, &e) || !read_mtime(r, &f, &e))
         return false;
     if (e.kind == MANIFEST_FILE
             ? !add_child(r, f.hash)

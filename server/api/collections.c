@@ -284,7 +284,7 @@ static json_t *json_entry(const struct manifest_entry *e)
 {
     static const char *const kinds[] = {"file", "folder", "link"};
     json_t *object = json_pack("{s:s}", "kind", kinds[e->kind]);
-    char mode[8];
+    char mode[8], mtime[MANIFEST_TIME_SIZE];
 
     object = put_bytes(object, "path", "path_b64", &e->path);
     if (e->kind == MANIFEST_LINK) {
@@ -292,6 +292,10 @@ static json_t *json_entry(const struct manifest_entry *e)
     } else {
         snprintf(mode, sizeof mode, "%04o", e->mode);
         object = json_put(object, "mode", json_string(mode));
+    }
+    if (e->mtime.is_known) {
+        manifest_time_format(&e->mtime, mtime);
+        object = json_put(object, "mtime", json_string(mtime));
     }
     if (e->fault != NULL)
         object = json_put(object, "fault", json_string(e->fault));
@@ -392,12 +396,37 @@ static bool read_format(struct call *c, enum archive_format *out)
     return c->response == NULL;
 }
 
+/* The name of the one file or folder that holds all entries. The result is empty
+ * if there is no such name. */
+static struct slice find_top_name(const struct collection *list)
+{
+    struct slice top = {0};
+
+    for (size_t i = 0; i < list->len; i++) {
+        const struct slice *path = &list->entries[i].path;
+        const uint8_t *slash;
+        struct slice first = *path;
+
+        if (list->entries[i].fault != NULL)
+            continue;
+        slash = memchr(path->ptr, '/', path->len);
+        if (slash != NULL)
+            first.len = (size_t)(slash - path->ptr);
+        if (top.len > 0 && manifest_compare(&top, &first) != 0)
+            return (struct slice){0};
+        top = first;
+    }
+    return top;
+}
+
 static void reply_archive(struct call *c)
 {
     const struct open_collection *open = c->state;
     const struct store_item *item = &open->item;
     char name[STORE_NAME_MAX + 8], hash[HASH_SHORT_SIZE];
     const char *ending = uri_param(&c->uri, "format");
+    struct slice base =
+        item->names_len > 0 ? item->names[0] : find_top_name(&open->view->list);
     enum archive_format format;
 
     if (!read_format(c, &format))
@@ -408,9 +437,9 @@ static void reply_archive(struct call *c)
         return;
     }
     hash_format_short(&open->view->hash, hash);
-    if (item->names_len > 0)
-        snprintf(name, sizeof name, "%.*s.%s", (int)item->names[0].len,
-                 (const char *)item->names[0].ptr, ending);
+    if (base.len > 0)
+        snprintf(name, sizeof name, "%.*s.%s", (int)base.len,
+                 (const char *)base.ptr, ending);
     else
         snprintf(name, sizeof name, "%s.%s", hash, ending);
     reply_response(

@@ -91,3 +91,25 @@ TEST(manifest, entries_in_the_way_of_others_are_marked)
     CHECK_STR(check(LIST("f:a", "f:../a", "f:a/../b")), ".pp");
     CHECK_STR(check(LIST("l:a", "f:a/b/c", "f:a/b", "f:a/b/c")), "d.d2");
 }
+
+TEST(manifest, times_are_read_and_written_as_rfc_3339)
+{
+    static const char *const bad[] = {"",
+                                      "2019-07-01",
+                                      "2019-07-01T12:00:00",
+                                      "2019-07-01T12:00:00+02:00",
+                                      "2019-07-01T12:00:00.Z",
+                                      "2019-07-01T12:00:00.1234567890Z",
+                                      "2019-02-30T12:00:00Z",
+                                      "2019-7-1T12:00:00Z",
+                                      "0999-07-01T12:00:00Z"};
+    struct manifest_time t = manifest_time_parse("1969-12-31T23:59:59.25Z");
+    char text[MANIFEST_TIME_SIZE];
+
+    CHECK(t.is_known && t.s == -1 && t.ns == 250000000);
+    manifest_time_format(&t, text);
+    CHECK_STR(text, "1969-12-31T23:59:59.250000000Z");
+    CHECK(manifest_time_parse("2019-07-01T12:00:00Z").s == 1561982400);
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++)
+        CHECK(!manifest_time_parse(bad[i]).is_known);
+}

@@ -202,3 +202,31 @@ TEST(collection, entry_with_a_fault_is_not_written)
     CHECK_ERR(collection_write(&b, &entry, 1), ERR_INVALID);
     buf_clear(&b);
 }
+
+TEST(collection, times_of_files_folders_and_links_are_kept)
+{
+    struct manifest_entry entries[3] = {file("d", 0755), file("d/a", 0644),
+                                        file("d/b", 0644)};
+    struct collection col;
+    struct buf b;
+
+    entries[0].kind = MANIFEST_FOLDER;
+    entries[0].mtime = manifest_time_make(-1, 999999999);
+    entries[2].mtime = manifest_time_make(0, 0);
+    buf_init(&b, 1000);
+    CHECK_OK(collection_write(&b, entries, 3));
+    CHECK_OK(collection_parse(b.ptr, b.len, 3, &col));
+    CHECK(!col.entries[0].mtime.is_known);
+    CHECK(col.entries[1].mtime.is_known && col.entries[1].mtime.s == 0);
+    CHECK(col.entries[2].mtime.s == -1 && col.entries[2].mtime.ns == 999999999);
+    collection_clear(&col);
+    buf_clear(&b);
+}
+
+TEST(collection, time_of_no_entry_is_refused_and_one_out_of_range_is_ignored)
+{
+    CHECK_ERR(PARSE_TAIL("FirnTree1.\x05\x03\x01\x00\x00"), ERR_PARSE);
+    CHECK_ERR(PARSE_TAIL("FirnTree1.\x05\x02\x00\x00"), ERR_PARSE);
+    CHECK_OK(PARSE_TAIL("FirnTree1.\x05\x0c\x00"
+                        "\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01\x00"));
+}
