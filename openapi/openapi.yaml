@@ -640,6 +640,12 @@ paths:
           in: query
           description: The blob is a list of hashes, and its children belong to the ticket.
           schema: {type: boolean, default: false}
+        - name: named
+          in: query
+          description: >-
+            Include the newest file name of the blob. The receiving node stores that name,
+            and `firn get` writes the file under it. iroh and older nodes ignore the name.
+          schema: {type: boolean, default: false}
         - name: expires
           in: query
           description: "Seconds. Where only members may read (`GET /api/v1/access`), the ticket opens the blob to everybody for this time."
@@ -838,12 +844,12 @@ paths:
       description: |
         With `format` the answer is all of it as one file, which is made while it is
         sent: all files must be here. What has a `fault` is left out, and links that
-        lead out of the folder. The files have no compression, and the time at which
-        the collection came here.
+        lead out of the folder. The files have no compression. An entry without `mtime`
+        gets the time at which the collection came here.
 
         Without `format`:
         files in the order of the collection, then folders and links. Folders are
-        listed only if they are empty or have a mode other than `0755`. The names are
+        listed only if they are empty, have an `mtime`, or a mode other than `0755`. The names are
         what somebody has written: an entry with a `fault` must not be written to a disk.
       parameters:
         - {$ref: "#/components/parameters/Cursor"}
@@ -2304,7 +2310,8 @@ paths:
 
         With `peers=true`, when nothing on this node fits, the connected members of the
         cluster are asked for a tag or a file name, for up to 2 seconds. The level is then
-        `peer`, and each match names the `peers` that have the blob.
+        `peer`, and each match names the `peers` that have the blob. They are also asked
+        for the name and the format of a full hash that is absent; the level stays `hash`.
       parameters:
         - name: what
           in: query
@@ -4948,6 +4955,7 @@ components:
         kind: {$ref: "#/components/schemas/EntryKind"}
         hash: {$ref: "#/components/schemas/Hash", description: Of a file.}
         mode: {$ref: "#/components/schemas/EntryMode", description: "Of a file or folder; `0644` and `0755` if absent."}
+        mtime: {type: string, format: date-time, description: "Modification time in UTC, with at most nine digits of fraction: `2019-07-01T12:00:00Z`. It is part of the collection's hash."}
         target: {type: string, minLength: 1, maxLength: 4095, description: Where a link leads.}
         target_b64: {type: string, format: byte, description: Instead of `target`.}
     CollectionEntry:
@@ -4958,6 +4966,7 @@ components:
         path_b64: {type: string, description: "Instead of `path`, if it is not UTF-8 or has control characters: base64 in the alphabet for URLs."}
         kind: {$ref: "#/components/schemas/EntryKind"}
         mode: {$ref: "#/components/schemas/EntryMode", description: Of a file or folder.}
+        mtime: {type: string, format: date-time, description: "Modification time, if the collection has one."}
         hash: {$ref: "#/components/schemas/Hash", description: "Of a file, like the following two."}
         size: {type: [integer, "null"], minimum: 0, description: Null while it is unknown.}
         held: {type: boolean, description: The whole file is here.}

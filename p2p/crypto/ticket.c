@@ -11,8 +11,12 @@
 #include "base/text.h"
 #include "crypto/node_addr.h"
 
-/* Layout, id, relay and addresses, format, hash. */
-#define WRITE_MAX (1 + NODE_ID_LEN + NODE_ADDR_HINTS_MAX + 1 + 32)
+/* Mark, varint size, length of the name, name. */
+#define LABEL_MARK 0xf1
+#define LABEL_MAX (1 + 10 + 1 + TICKET_NAME_MAX)
+
+/* Layout, id, relay and addresses, format, hash, label. */
+#define WRITE_MAX (1 + NODE_ID_LEN + NODE_ADDR_HINTS_MAX + 1 + 32 + LABEL_MAX)
 
 _Static_assert(sizeof "endpoint" + BASE32_TEXT_LEN(WRITE_MAX) <=
                    TICKET_TEXT_SIZE,
@@ -51,6 +55,18 @@ static void put_u8(struct buf *b, uint8_t v)
     must(buf_add_u8(b, v));
 }
 
+static void put_label(struct buf *b, const struct ticket *t)
+{
+    size_t len = strnlen(t->name, TICKET_NAME_MAX);
+
+    if (len == 0)
+        return;
+    put_u8(b, LABEL_MARK);
+    must(buf_add_varint(b, t->bytes));
+    put_u8(b, (uint8_t)len);
+    must(buf_add(b, t->name, len));
+}
+
 static void put_ticket(struct buf *b, const struct ticket *t)
 {
     put_u8(b, 0); /* layout */
@@ -59,6 +75,7 @@ static void put_ticket(struct buf *b, const struct ticket *t)
     if (t->kind == TICKET_BLOB) {
         put_u8(b, t->is_hashseq);
         must(buf_add(b, t->hash.b, sizeof t->hash.b));
+        put_label(b, t);
     }
 }
 
@@ -95,6 +112,23 @@ static enum err read_id(struct cursor *c, struct node_addr *na,
     return ERR_OK;
 }
 
+/* Whatever is not a complete label with a valid name is ignored, as by iroh. */
+static void read_label(struct cursor *c, struct ticket *t)
+{
+    uint8_t mark, len;
+    uint64_t bytes;
+    struct slice name;
+
+    if (!cursor_u8(c, &mark) || mark != LABEL_MARK ||
+        !cursor_varint(c, &bytes) || !cursor_u8(c, &len) || len == 0 ||
+        !cursor_slice(c, len, &name) || memchr(name.ptr, '/', len) != NULL ||
+        memchr(name.ptr, '\0', len) != NULL)
+        return;
+    memcpy(t->name, name.ptr, len);
+    t->name[len] = '\0';
+    t->bytes = bytes;
+}
+
 static enum err read_content(struct cursor *c, struct ticket *t,
                              struct errmsg *em)
 {
@@ -110,6 +144,7 @@ static enum err read_content(struct cursor *c, struct ticket *t,
         return ERR_PARSE;
     }
     t->is_hashseq = format == 1;
+    read_label(c, t);
     return ERR_OK;
 }
 

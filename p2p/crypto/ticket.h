@@ -10,11 +10,15 @@
  * the record and does not insist on the order of addresses. Letters may be
  * capitals, and white space and line breaks may stand anywhere.
  *
+ * Firn uses the ignored bytes of a blob ticket for a label: the name and the
+ * size of the content. Neither is verified.
+ *
  * Thread: any; no state. */
 #pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "base/err.h"
 #include "crypto/hash.h"
@@ -22,14 +26,20 @@
 
 enum ticket_kind { TICKET_BLOB, TICKET_NODE, TICKET_ENDPOINT };
 
+#define TICKET_NAME_MAX 255 /* bytes */
+
 struct ticket {
     enum ticket_kind kind;
     struct node_addr node;
     struct hash hash; /* TICKET_BLOB only */
     bool is_hashseq;  /* TICKET_BLOB only: the blob is a list of hashes */
+
+    /* The label, TICKET_BLOB only. */
+    char name[TICKET_NAME_MAX + 1]; /* any bytes but "/"; "": no label */
+    uint64_t bytes;                 /* of all files together; 0: unknown */
 };
 
-#define TICKET_TEXT_SIZE 2560 /* longest text written, with the NUL */
+#define TICKET_TEXT_SIZE 3072 /* longest text written, with the NUL */
 #define TICKET_PARSE_MAX 8192 /* longest text read, without white space */
 
 /* "blob", "node", "endpoint". */

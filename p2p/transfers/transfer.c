@@ -60,12 +60,57 @@ static void on_tagged(enum err e, void *arg)
         fail_for_good(t, e, "set the tag");
 }
 
-/* All is held: set the tag, then end. */
+/* Outlives the transfer, like its `put`. */
+struct name_put {
+    struct tag_put put;
+    struct store_naming naming;
+    char name[STORE_NAME_MAX + 1];
+};
+
+static void complete_transfer(struct transfer *t);
+
+/* Without its name the blob is still complete, so an error is ignored. */
+static void on_name_stored(enum err e, void *arg)
+{
+    struct name_put *n = arg;
+    struct transfer *t = n->put.transfer;
+
+    (void)e;
+    free(n);
+    if (t == NULL)
+        return;
+    t->tagging = NULL;
+    t->is_name_due = false;
+    complete_transfer(t);
+}
+
+/* A client that sees the end of the transfer must find the name in the store. */
+static void store_given_name(struct transfer *t)
+{
+    struct name_put *n = calloc(1, sizeof *n);
+
+    if (n == NULL) {
+        fail_for_good(t, ERR_NOMEM, "store the name");
+        return;
+    }
+    memcpy(n->name, t->name, sizeof n->name);
+    n->naming = (struct store_naming){
+        t->hash, {(const uint8_t *)n->name, strlen(n->name)}};
+    n->put.transfer = t;
+    t->tagging = &n->put;
+    store_add_names(t->transfers->cfg.store, &n->naming, 1, on_name_stored, n);
+}
+
+/* All is held: store the name, set the tag, then end. */
 static void complete_transfer(struct transfer *t)
 {
     struct store_tag tag = {.hash = t->hash, .is_sequence = t->is_sequence};
     struct tag_put *put;
 
+    if (t->is_name_due) {
+        store_given_name(t);
+        return;
+    }
     if (t->tag[0] == '\0') {
         transfer_end(t, TRANSFER_COMPLETED, ERR_OK, NULL);
         return;

@@ -104,6 +104,7 @@ struct transfer {
     bool is_sequence;
     char tag[STORE_TAG_MAX + 1];
     char name[STORE_NAME_MAX + 1]; /* of the file; "": not known */
+    bool is_name_due;              /* of the request, and not stored yet */
     struct naming *naming;         /* looks for the name */
     enum transfer_keep keep;
     struct sources sources;

@@ -399,6 +399,10 @@ static enum err fill_transfer(struct transfer *t,
         return ERR_INVALID;
     if (rq->tag != NULL)
         memcpy(t->tag, rq->tag, strlen(rq->tag));
+    t->is_name_due =
+        rq->name != NULL && store_name_is_valid(rq->name, strlen(rq->name));
+    if (t->is_name_due)
+        memcpy(t->name, rq->name, strlen(rq->name));
     e = fill_sources(t, rq);
     return e == ERR_OK ? fill_first(t, rq) : e;
 }

@@ -57,7 +57,8 @@ struct blob_delete_job {
 struct blob_ticket_job {
     struct http_job job;
     uint64_t expires_ms;  /* from now on */
-    struct ticket ticket; /* `node` is a result */
+    bool is_named;        /* the ticket gets a label */
+    struct ticket ticket; /* `node` and the label are results */
 };
 
 struct resolve_job {
@@ -213,11 +214,23 @@ static void delete_run(void *arg)
     store_delete(del->job.node->store, &del->hash, del->force, job_done, del);
 }
 
+/* The row of a collection does not have the size of its files. */
+static void label_ticket(struct ticket *t, const struct store_item *item)
+{
+    if (item->names_len == 0)
+        return;
+    snprintf(t->name, sizeof t->name, "%.*s", (int)item->names[0].len,
+             (const char *)item->names[0].ptr);
+    t->bytes = t->is_hashseq ? 0 : item->size;
+}
+
 static void ticket_row(enum err e, const struct store_item *items, size_t len,
                        bool more, void *arg)
 {
     struct blob_ticket_job *t = arg;
 
+    if (e == ERR_OK && job_is_open(&t->job) && t->is_named)
+        label_ticket(&t->ticket, items);
     if (e == ERR_OK && job_is_open(&t->job))
         e = node_p2p_own(t->job.node, &t->ticket.node);
     if (e == ERR_OK)
@@ -263,6 +276,13 @@ static bool can_ask_peers(const struct resolve_job *r)
            store_name_is_valid(r->what, strlen(r->what));
 }
 
+/* Only members can say whether an absent blob is a collection. */
+static bool is_absent_hash(const struct resolve_job *r)
+{
+    return r->len == 1 && r->level == STORE_LEVEL_HASH &&
+           !r->matches[0].is_here;
+}
+
 static void resolved(enum err e, enum store_level level,
                      const struct store_match *matches, size_t len, void *arg)
 {
@@ -277,7 +297,7 @@ static void resolved(enum err e, enum store_level level,
         if (e != ERR_OK)
             break;
     }
-    if (e == ERR_OK && r->len == 0 && can_ask_peers(r))
+    if (e == ERR_OK && (r->len == 0 || is_absent_hash(r)) && can_ask_peers(r))
         peers_find_name(r->job.node->peers, r->what, RESOLVE_PEERS_MS,
                         peers_answered, r);
     else
@@ -480,7 +500,8 @@ void handle_blob_ticket(struct call *c)
     const char *format = uri_param(&c->uri, "format");
 
     if (t == NULL || !read_hash(c, c->args[0], &t->ticket.hash) ||
-        !read_flag(c, "sequence", &t->ticket.is_hashseq))
+        !read_flag(c, "sequence", &t->ticket.is_hashseq) ||
+        !read_flag(c, "named", &t->is_named))
         return;
     t->expires_ms = ACCESS_TICKET_MS;
     if (!read_seconds(c, "expires", 1, ACCESS_TICKET_MAX_S, &t->expires_ms))
@@ -546,7 +567,16 @@ static void resolve_answered(struct call *c)
     };
     const struct resolve_job *r = c->job;
 
-    if (r->found_len > 0) {
+    /* A member may answer with any hash, also when it was asked for one. */
+    for (size_t i = 0; r->len > 0 && i < r->found_len; i++) {
+        if (!hash_equal(&r->found[i].hash, &r->matches[0].item.hash))
+            continue;
+        reply_json(c, 200,
+                   json_pack("{s:s, s:s, s:[o]}", "what", r->what, "level",
+                             "hash", "matches", json_found(&r->found[i])));
+        return;
+    }
+    if (r->len == 0 && r->found_len > 0) {
         reply_json(c, 200,
                    json_pack("{s:s, s:s, s:o}", "what", r->what, "level",
                              "peer", "matches",

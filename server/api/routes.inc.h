@@ -47,7 +47,7 @@ ROUTE("GET", V1 "/blobs/{hash}/status", "getBlobStatus", "", BODY_NONE,
 ROUTE("POST", V1 "/blobs/{hash}/verify", "verifyBlob", "", BODY_NONE,
       SCOPE_BLOBS_WRITE, handle_blob_verify)
 ROUTE("GET", V1 "/blobs/{hash}/ticket", "getBlobTicket",
-      "format sequence expires", BODY_NONE, SCOPE_BLOBS_READ,
+      "format sequence expires named", BODY_NONE, SCOPE_BLOBS_READ,
       handle_blob_ticket)
 
 ROUTE("GET", V1 "/blobs/{hash}/providers", "getBlobProviders", "timeout",

@@ -35,11 +35,12 @@ struct transfer_copy {
 /* ERR_UNREACHABLE: not all of it is here, and p2p is off. */
 struct transfer_start_job {
     struct http_job job;
-    struct transfer_request request; /* points into the next four */
+    struct transfer_request request; /* points into the next five */
     struct node_addr *sources;       /* owned by the job */
     struct range first[RANGES_MAX];
     struct hash base;
     char tag[STORE_TAG_MAX + 1];
+    char name[TICKET_NAME_MAX + 1];
     uint64_t deadline_ms; /* from now; 0: none */
     /* ---- */
     struct transfer_copy *transfer;
@@ -393,6 +394,7 @@ static void read_ticket(struct json_in *in, const char *text,
     }
     out->request.hash = t.hash;
     out->request.is_sequence = t.is_hashseq;
+    out->request.name = memcpy(out->name, t.name, sizeof out->name);
     out->sources[out->request.sources_len++] = t.node;
 }
 

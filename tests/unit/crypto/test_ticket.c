@@ -439,3 +439,39 @@ TEST(ticket, the_largest_ticket_fits)
         CHECK_STR(back.node.relay, t.node.relay);
     }
 }
+
+static struct ticket parse_labelled(const char *label_hex)
+{
+    char hex[200];
+    struct ticket t;
+
+    snprintf(hex, sizeof hex, "000000" HASH "%s", label_hex);
+    CHECK_OK(ticket_parse_any(make("blob", hex), &t, NULL));
+    return t;
+}
+
+TEST(ticket, label_has_name_and_size)
+{
+    struct ticket t = parse_labelled("f1ac0203612e62");
+    char text[TICKET_TEXT_SIZE];
+
+    CHECK_STR(t.name, "a.b");
+    CHECK_EQ_U64(t.bytes, 300);
+    memset(t.name, 'x', TICKET_NAME_MAX);
+    t.bytes = UINT64_MAX;
+    ticket_format(&t, text);
+    check_round_trip(text);
+}
+
+TEST(ticket, label_that_is_cut_short_or_has_no_file_name_is_ignored)
+{
+    static const char *const labels[] = {
+        "f1", "f10103612e", "f10100", "f101022f61", "f101020061", "f2010161"};
+
+    for (size_t i = 0; i < sizeof labels / sizeof *labels; i++) {
+        struct ticket t = parse_labelled(labels[i]);
+
+        CHECK_STR(t.name, "");
+        CHECK_EQ_U64(t.bytes, 0);
+    }
+}
