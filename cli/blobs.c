@@ -1,9 +1,12 @@
 /* firn add, ls, rm, verify, ticket and providers. */
+#include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "cli/cli.h"
 #include "cli/collections.h"
@@ -71,18 +74,41 @@ static enum err add_file(struct cli *c, const char *name, const char *tag,
     return e;
 }
 
+enum add_method { ADD_BLOB, ADD_COLLECTION, ADD_EXCLUDED, ADD_UNREADABLE };
+
+/* How an argument is stored. For ADD_UNREADABLE errno has the reason. */
+static enum add_method choose_method(const struct opts *o, const char *name)
+{
+    struct stat st;
+
+    if (strcmp(name, "-") == 0 || stat(name, &st) != 0)
+        return ADD_BLOB;
+    if (tree_is_excluded(o, name, strlen(name), S_ISDIR(st.st_mode)))
+        return ADD_EXCLUDED;
+    if (opts_has(o, "skip-unreadable") &&
+        faccessat(AT_FDCWD, name, R_OK, AT_EACCESS) != 0)
+        return ADD_UNREADABLE;
+    /* A blob has no place for a time. */
+    return S_ISDIR(st.st_mode) || (S_ISREG(st.st_mode) && opts_has(o, "times"))
+               ? ADD_COLLECTION
+               : ADD_BLOB;
+}
+
 static enum err add_one(struct cli *c, const struct opts *o, const char *name)
 {
-    const char *tag = opts_value(o, "tag");
+    enum add_method method = choose_method(o, name);
     struct errmsg em = {0};
     json_t *v = NULL;
-    struct stat st;
     enum err e;
 
-    if (stat(name, &st) == 0 && S_ISDIR(st.st_mode))
-        e = collection_add(c, &name, 1, tag, &v, &em);
+    if (method == ADD_UNREADABLE)
+        cli_note(c, "not added: %s: %s", name, strerror(errno));
+    if (method == ADD_UNREADABLE || method == ADD_EXCLUDED)
+        return ERR_OK;
+    if (method == ADD_COLLECTION)
+        e = collection_add(c, o, &name, 1, &v, &em);
     else
-        e = add_file(c, name, tag, NULL, &v, &em);
+        e = add_file(c, name, opts_value(o, "tag"), NULL, &v, &em);
     if (e == ERR_OK)
         e = print_added(c, name, v);
     if (e != ERR_OK)
@@ -229,7 +255,8 @@ static size_t count_files(const struct opts *o, size_t first, uint64_t *bytes)
     for (; i < opts_args(o) && strcmp(opts_arg(o, i), "-") != 0; i++) {
         struct stat st = {0};
 
-        if (stat(opts_arg(o, i), &st) == 0 && !S_ISREG(st.st_mode))
+        if ((stat(opts_arg(o, i), &st) == 0 && !S_ISREG(st.st_mode)) ||
+            choose_method(o, opts_arg(o, i)) != ADD_BLOB)
             break;
         *bytes += (uint64_t)st.st_size;
     }
@@ -508,6 +535,10 @@ static enum err ask_ticket(struct cli *c, const struct opts *o, json_t **out,
     path_query(&p, "sequence", is_sequence ? "true" : NULL);
     e = api_call(c, "GET", path_text(&p), NULL, out, em);
     path_clear(&p);
+    /* Scripts rely on `firn get` writing no file for the ticket that they get. */
+    if (e == ERR_OK &&
+        (opts_has(o, "named") || (term_is_tty(stdout) && !c->json)))
+        label_ticket(*out, what.name, 0);
     return e;
 }
 

@@ -24,6 +24,7 @@
 #include "cli/opts.h"
 #include "cli/pool.h"
 #include "cli/table.h"
+#include "crypto/ticket.h"
 #include "crypto/tree.h"
 
 enum {
@@ -39,8 +40,10 @@ struct file_sender {
     const struct tree_list *list;
     size_t *files;                  /* entries that are files, in order */
     char (*hashes)[HASH_TEXT_SIZE]; /* of each entry */
-    atomic_size_t found;            /* hashed, and on the node already */
-    atomic_size_t vain;             /* hashed, and not there */
+    enum err *failures;             /* of each entry: why it was not readable */
+    bool skips_unreadable;
+    atomic_size_t found; /* hashed, and on the node already */
+    atomic_size_t vain;  /* hashed, and not there */
 };
 
 /* ---- one file -------------------------------------------------------------*/
@@ -48,12 +51,22 @@ struct file_sender {
 struct file_reader {
     struct infile file;
     struct pool_worker *worker;
+    bool is_unreadable; /* the file failed, not the node */
 };
+
+static enum err read_file(struct file_reader *r, void *out, size_t cap,
+                          size_t *len_out)
+{
+    enum err e = infile_read(&r->file, out, cap, len_out);
+
+    r->is_unreadable |= e != ERR_OK && e != ERR_CANCELLED;
+    return e;
+}
 
 static enum err read_piece(void *arg, void *out, size_t cap, size_t *len_out)
 {
     struct file_reader *r = arg;
-    enum err e = infile_read(&r->file, out, cap, len_out);
+    enum err e = read_file(r, out, cap, len_out);
 
     if (e == ERR_OK)
         atomic_fetch_add(r->worker->done, *len_out);
@@ -74,7 +87,7 @@ static enum err hash_file(struct file_reader *r,
     while (e == ERR_OK && len > 0) {
         e = atomic_load(r->worker->stop) || interrupt_seen()
                 ? ERR_CANCELLED
-                : infile_read(&r->file, piece, PIECE_SIZE, &len);
+                : read_file(r, piece, PIECE_SIZE, &len);
         if (e == ERR_OK && len > 0)
             e = hasher_feed(&h, piece, len);
     }
@@ -142,6 +155,7 @@ static enum err send_file(struct pool_worker *w, void *arg, size_t i,
     bool found = false;
     enum err e = infile_open(&r.file, source, em);
 
+    r.is_unreadable = e != ERR_OK;
     if (e == ERR_OK)
         e = find_file(s, &r, entry, &found, em);
     if (e == ERR_OK && found)
@@ -149,6 +163,16 @@ static enum err send_file(struct pool_worker *w, void *arg, size_t i,
     else if (e == ERR_OK)
         e = put_file(s, &r, entry, em);
     infile_close(&r.file);
+    s->failures[entry] = r.is_unreadable ? e : ERR_OK;
+    if (r.is_unreadable && s->skips_unreadable) {
+        err_set(em, "%s", "");
+        return ERR_OK;
+    }
+    if (r.is_unreadable)
+        err_set(em,
+                "%s\nTo continue without it, add --skip-unreadable or "
+                "--exclude PATTERN.",
+                em->text);
     return cli_result(e, em, "%s", source);
 }
 
@@ -189,7 +213,7 @@ static bool set_bytes(json_t *v, const char *key, const struct slice *bytes)
 
 static json_t *entry_json(const struct manifest_entry *entry, const char *hash)
 {
-    char mode[8];
+    char mode[8], mtime[MANIFEST_TIME_SIZE];
     json_t *v = json_object();
     bool ok = v != NULL && set_bytes(v, "path", &entry->path);
 
@@ -203,6 +227,10 @@ static json_t *entry_json(const struct manifest_entry *entry, const char *hash)
         ok = json_object_set_new(v, "kind", json_string("folder")) == 0;
     if (ok && entry->kind == MANIFEST_FILE)
         ok = json_object_set_new(v, "hash", json_string(hash)) == 0;
+    if (ok && entry->mtime.is_known) {
+        manifest_time_format(&entry->mtime, mtime);
+        ok = json_object_set_new(v, "mtime", json_string(mtime)) == 0;
+    }
     if (ok)
         return v;
     json_decref(v);
@@ -214,7 +242,8 @@ static json_t *collection_json(const struct file_sender *s)
     json_t *list = json_array();
 
     for (size_t i = 0; i < s->list->len; i++)
-        if (json_array_append_new(
+        if (s->failures[i] == ERR_OK &&
+            json_array_append_new(
                 list, entry_json(&s->list->entries[i], s->hashes[i])) != 0) {
             json_decref(list);
             return NULL;
@@ -276,17 +305,38 @@ static void note_path(void *arg, const char *path, const char *why)
     cli_note(arg, "not sent: %s: %s", path, why);
 }
 
-static enum err add_list(struct cli *c, const struct tree_list *l,
-                         const char *tag, json_t **out, struct errmsg *em)
+/* Report the files that failed while they were read, as on a damaged disk. */
+static enum err note_failures(struct cli *c, const struct file_sender *s,
+                              struct errmsg *em)
 {
-    struct file_sender s = {.list = l};
+    size_t left = 0;
+
+    for (size_t i = 0; i < s->list->len; i++) {
+        if (s->failures[i] != ERR_OK)
+            note_path(c, s->list->sources[i], err_text(s->failures[i]));
+        else
+            left++;
+    }
+    if (left > 0)
+        return ERR_OK;
+    err_set(em, "nothing is left to send");
+    return ERR_NOT_FOUND;
+}
+
+static enum err add_list(struct cli *c, const struct opts *o,
+                         const struct tree_list *l, json_t **out,
+                         struct errmsg *em)
+{
+    struct file_sender s = {.list = l,
+                            .skips_unreadable = opts_has(o, "skip-unreadable")};
     char name[256];
     size_t len = 0;
     enum err e = ERR_NOMEM;
 
     s.files = calloc(l->len, sizeof *s.files);
     s.hashes = calloc(l->len, sizeof *s.hashes);
-    if (s.files == NULL || s.hashes == NULL)
+    s.failures = calloc(l->len, sizeof *s.failures);
+    if (s.files == NULL || s.hashes == NULL || s.failures == NULL)
         goto done;
     for (size_t i = 0; i < l->len; i++)
         if (l->entries[i].kind == MANIFEST_FILE)
@@ -296,7 +346,10 @@ static enum err add_list(struct cli *c, const struct tree_list *l,
         err_set(em, "%s", "");
         e = send_files(c, &s, name, em);
         if (e == ERR_OK)
-            e = make_collection(c, &s, name, tag, out, em);
+            e = note_failures(c, &s, em);
+        if (e != ERR_OK)
+            break;
+        e = make_collection(c, &s, name, opts_value(o, "tag"), out, em);
         /* A file was deleted to make room for another one. */
         if (e != ERR_CONFLICT && e != ERR_NOT_FOUND)
             break;
@@ -304,22 +357,41 @@ static enum err add_list(struct cli *c, const struct tree_list *l,
 done:
     free(s.files);
     free(s.hashes);
+    free(s.failures);
     return e;
 }
 
-enum err collection_add(struct cli *c, const char *const *paths, size_t len,
-                        const char *tag, json_t **out, struct errmsg *em)
+enum err collection_add(struct cli *c, const struct opts *o,
+                        const char *const *paths, size_t len, json_t **out,
+                        struct errmsg *em)
 {
+    struct tree_read_config config = {.opts = o, .note = note_path, .arg = c};
     struct tree_list l = {0};
-    enum err e = tree_read(paths, len, note_path, c, &l, em);
+    enum err e = tree_read(paths, len, &config, &l, em);
 
     if (e == ERR_OK)
-        e = add_list(c, &l, tag, out, em);
+        e = add_list(c, o, &l, out, em);
     tree_list_clear(&l);
     return e;
 }
 
 /* ---- firn send ------------------------------------------------------------*/
+
+/* The client writes the label, so that it also works with older nodes. */
+void label_ticket(json_t *response, const char *name, uint64_t bytes)
+{
+    char text[TICKET_TEXT_SIZE];
+    struct ticket t;
+
+    if (strlen(name) > TICKET_NAME_MAX || strchr(name, '/') != NULL ||
+        ticket_parse(api_str(response, "ticket"), TICKET_BLOB, &t, NULL) !=
+            ERR_OK)
+        return;
+    snprintf(t.name, sizeof t.name, "%s", name);
+    t.bytes = bytes;
+    ticket_format(&t, text);
+    json_object_set_new(response, "ticket", json_string(text));
+}
 
 static enum err ask_ticket(struct cli *c, const char *hash, json_t **out,
                            struct errmsg *em)
@@ -363,12 +435,14 @@ enum err cmd_send(struct cli *c, const struct opts *o, struct errmsg *em)
     for (size_t i = 0; paths != NULL && i < opts_args(o); i++)
         paths[i] = opts_arg(o, i);
     if (paths != NULL)
-        e = collection_add(c, paths, opts_args(o), opts_value(o, "tag"),
-                           &collection, em);
+        e = collection_add(c, o, paths, opts_args(o), &collection, em);
     if (e == ERR_OK)
         e = ask_ticket(c, api_str(collection, "hash"), &ticket, em);
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
+        label_ticket(ticket, api_str(collection, "name"),
+                     api_u64(collection, "bytes", 0));
         e = print_sent(c, collection, ticket);
+    }
     json_decref(collection);
     json_decref(ticket);
     free(paths);

@@ -32,11 +32,22 @@ static const struct opt passwd_options[] = {
 
 static const struct opt add_options[] = {
     {"tag", 't', "NAME", OPT_TAGS, "give it this tag; one PATH only"},
+    {"exclude", 0, "PATTERN", OPT_FILES,
+     "leave out what matches; can be repeated"},
+    {"skip-unreadable", 0, NULL, OPT_NOTHING,
+     "leave out what cannot be read, and continue"},
+    {"times", 0, NULL, OPT_NOTHING,
+     "keep modification times; a file becomes a collection"},
     {0},
 };
 
 static const struct opt send_options[] = {
     {"tag", 't', "NAME", OPT_TAGS, "give the collection this tag"},
+    {"exclude", 0, "PATTERN", OPT_FILES,
+     "leave out what matches; can be repeated"},
+    {"skip-unreadable", 0, NULL, OPT_NOTHING,
+     "leave out what cannot be read, and continue"},
+    {"times", 0, NULL, OPT_NOTHING, "keep modification times"},
     {0},
 };
 
@@ -193,6 +204,8 @@ static const struct opt rm_options[] = {
 };
 
 static const struct opt ticket_options[] = {
+    {"named", 0, NULL, OPT_NOTHING,
+     "include the file name (default on a terminal)"},
     {"endpoint", 'e', NULL, OPT_NOTHING,
      "for iroh 1.x: the ticket of this node alone"},
     {"sequence", 's', NULL, OPT_NOTHING,
@@ -224,7 +237,8 @@ const struct cmd cmd_table[] = {
      "is raw and was written in place.\n"
      "\n"
      "In a script, when the output is not a terminal, a HASH goes to standard\n"
-     "output, and the file of a TICKET only to the node: the hash is printed.\n"
+     "output, and a TICKET without a name only to the node: the hash is "
+     "printed.\n"
      "With -o they are written to FILE. The node fetches missing parts of a\n"
      "HASH from the peers given by --peer, or from connected peers.",
      get_options, 1, 1, OPT_SOURCES, false, false, cmd_get},

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "cli/opts.h"
+#include "cli/space.h"
 #include "cli/transfers.h"
 
 /* ---- the request ----------------------------------------------------------*/
@@ -25,15 +26,34 @@ static json_t *peers_json(const struct opts *o, const json_t *more)
     return list;
 }
 
-enum err fetch_is_held(struct cli *c, const char *hash, bool *out,
-                       struct errmsg *em)
+static enum err query_status(struct cli *c, const char *hash, json_t **out,
+                             struct errmsg *em)
 {
     struct thing t = {.method = "GET",
                       .prefix = "/api/v1/blobs/",
                       .name = hash,
                       .suffix = "/status"};
+
+    return thing_call(c, &t, NULL, out, em);
+}
+
+uint64_t fetch_held_bytes(struct cli *c, const char *hash)
+{
+    struct errmsg ignored = {0};
     json_t *v = NULL;
-    enum err e = thing_call(c, &t, NULL, &v, em);
+    uint64_t held = query_status(c, hash, &v, &ignored) == ERR_OK
+                        ? api_u64(v, "held_bytes", 0)
+                        : 0;
+
+    json_decref(v);
+    return held;
+}
+
+enum err fetch_is_held(struct cli *c, const char *hash, bool *out,
+                       struct errmsg *em)
+{
+    json_t *v = NULL;
+    enum err e = query_status(c, hash, &v, em);
 
     *out = e == ERR_OK && strcmp(api_str(v, "state"), "complete") == 0;
     json_decref(v);
@@ -131,7 +151,9 @@ static enum err follow(struct cli *c, const struct opts *o,
     struct cli quiet = *c;
     struct transfer_view t;
     char label[17];
-    struct follow what = {.label = f->label != NULL ? f->label : label};
+    struct follow what = {.label = f->label != NULL ? f->label : label,
+                          .check = f->check,
+                          .arg = f->arg};
     unsigned timeout_s = 0;
     enum err e = opts_number(o, "timeout", &timeout_s, em);
 
@@ -145,8 +167,8 @@ static enum err follow(struct cli *c, const struct opts *o,
     quiet.quiet |= f->is_part;
     e = follow_transfer(&quiet, &what, last, em);
     /* A part goes on in the node: other threads must still see the signal. */
-    if (!f->is_part &&
-        (e == ERR_TIMEOUT || e == ERR_CANCELLED || e == ERR_CLOSED))
+    if (!f->is_part && (e == ERR_TIMEOUT || e == ERR_CANCELLED ||
+                        e == ERR_CLOSED || e == ERR_NO_SPACE))
         cancel_transfer(c, t.id);
     return e;
 }
@@ -168,6 +190,10 @@ enum err fetch_wait(struct cli *c, const struct opts *o,
         *transfer = last;
         transfer_read(last, &t);
     }
+    /* The node's message has only the size of its own copy. */
+    if (f->check != NULL && space_stopped(*transfer) &&
+        f->check(f->arg, *transfer, em) == ERR_NO_SPACE)
+        return ERR_NO_SPACE;
     return transfer_result(&t, em);
 }
 

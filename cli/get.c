@@ -1,6 +1,7 @@
 /* firn get: what is meant, and where it goes.
  *
- *   a collection, a name, or on a terminal   get_files.c writes files and folders
+ *   a collection, a name, a ticket with a name, or on a terminal
+ *                             get_files.c writes files and folders
  *   HASH, whole on the node   GET /blobs/{hash} to the output
  *   HASH                      the same; the node fetches missing parts from the
  *                             peers that have them while it answers
@@ -8,7 +9,7 @@
  *                             end; also for a tag, a sequence, or without output
  *
  * In a pipe a HASH without -o goes to standard output as with `cat`; the blob of
- * a TICKET stays on the node and its hash is printed. */
+ * a TICKET without a name stays on the node and its hash is printed. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +24,7 @@
 #include "cli/images.h"
 #include "cli/opts.h"
 #include "cli/progress.h"
+#include "cli/space.h"
 #include "cli/table.h"
 #include "cli/transfers.h"
 #include "cli/what.h"
@@ -30,14 +32,40 @@
 
 /* ---- the output ---- */
 
-static enum err receive(struct cli *c, struct sink *s, const char *hash,
+/* A sink that refuses the first byte if the blob does not fit. */
+struct checked_sink {
+    struct sink *sink;
+    struct space space;
+    uint64_t held; /* by the node, in bytes; UINT64_MAX: all */
+};
+
+static void checked_size(void *arg, uint64_t size)
+{
+    sink_size(((struct checked_sink *)arg)->sink, size);
+}
+
+static enum err checked_write(void *arg, const void *bytes, size_t len)
+{
+    struct checked_sink *cs = arg;
+    struct sink *s = cs->sink;
+    enum err e = ERR_OK;
+
+    if (s->done == 0 && s->size != HTTP_SIZE_UNKNOWN) {
+        struct space_need need = space_of_blob(s->size, cs->held);
+
+        e = space_check(&cs->space, &need, s->em);
+    }
+    return e == ERR_OK ? sink_write(s, bytes, len) : e;
+}
+
+static enum err receive(struct cli *c, struct checked_sink *s, const char *hash,
                         bool is_held, struct errmsg *em)
 {
     struct path p;
     struct http_reply reply;
     struct http_request rq = {.method = "GET",
-                              .write = sink_write,
-                              .on_size = sink_size,
+                              .write = checked_write,
+                              .on_size = checked_size,
                               .arg = s,
                               .accept = "*/*",
                               .stall_s = API_STALL_S};
@@ -67,9 +95,13 @@ static enum err write_into(struct cli *c, const char *hash, bool is_held,
 {
     bool has_bar = cli_shows_progress(c) &&
                    !(outfile_is_stdout(&s->out) && term_is_tty(stdout));
+    struct checked_sink cs = {.sink = s, .held = UINT64_MAX};
 
+    space_open(&cs.space, c, to);
+    if (!is_held && cs.space.free != UINT64_MAX)
+        cs.held = fetch_held_bytes(c, hash);
     sink_start(s, has_bar, to, em);
-    return sink_end(s, receive(c, s, hash, is_held, em), em);
+    return sink_end(s, receive(c, &cs, hash, is_held, em), em);
 }
 
 enum err get_write(struct cli *c, const char *hash, bool is_held,
@@ -120,8 +152,15 @@ static enum err fetch(struct cli *c, const struct opts *o,
                            .base = src->base[0] != '\0' ? src->base : NULL,
                            .label =
                                to != NULL && strcmp(to, "-") != 0 ? to : NULL};
-    enum err e = fetch_start(c, o, &f, transfer, em);
+    struct space space;
+    enum err e;
 
+    if (to != NULL && !src->is_collection) {
+        space_open(&space, c, to);
+        f.check = space_check_transfer;
+        f.arg = &space;
+    }
+    e = fetch_start(c, o, &f, transfer, em);
     if (e != ERR_OK || opts_has(o, "detach"))
         return e;
     e = fetch_wait(c, o, &f, transfer, em);
@@ -269,6 +308,9 @@ static void read_ticket(const char *word, struct get_source *out)
     hash_format(&t.hash, out->hash);
     out->is_collection = t.is_hashseq;
     out->peers = ticket_peers(&t);
+    out->has_label = t.name[0] != '\0';
+    out->bytes = t.bytes;
+    memcpy(out->name, t.name, sizeof out->name);
 }
 
 /* "debian:12.4", when nothing else has this name. */
@@ -313,6 +355,16 @@ static enum err find_named(struct cli *c, const char *word,
     return ERR_OK;
 }
 
+/* The line of `firn send` may be pasted as one argument. Its blanks are gone. */
+static const char *skip_command(const char *pasted)
+{
+    static const char command[] = "firnget";
+
+    return strncmp(pasted, command, sizeof command - 1) == 0
+               ? pasted + sizeof command - 1
+               : pasted;
+}
+
 /* `pasted` is the word without what copying adds; a name may have blanks. */
 static enum err find_source(struct cli *c, const struct opts *o,
                             const char *word, const char *pasted,
@@ -342,10 +394,14 @@ static enum err find_details(struct cli *c, struct get_source *src,
                              struct errmsg *em)
 {
     struct what what;
-    enum err e = what_ask(c, src->hash, false, &what, em);
+    enum err e = what_ask(c, src->hash, true, &what, em);
 
     if (e == ERR_OK) {
+        json_decref(what.peers);
         memcpy(src->name, what.name, sizeof src->name);
+        /* The ticket of the list alone would not fetch the files. */
+        if (what.is_collection)
+            src->ticket = NULL;
         src->is_collection |= what.is_collection;
     }
     return e == ERR_NOT_FOUND ? ERR_OK : e;
@@ -413,8 +469,10 @@ static bool wants_files(const struct cli *c, const struct opts *o,
         return false;
     if (opts_has(o, "output"))
         return src->is_image ||
+               (src->has_label && get_is_folder(opts_value(o, "output"))) ||
                (src->is_collection && !opts_has(o, "sequence"));
-    if (src->is_named || (src->is_collection && src->ticket != NULL))
+    if (src->is_named || src->has_label ||
+        (src->is_collection && src->ticket != NULL))
         return true;
     return src->hash[0] != '\0' && term_is_tty(stdout) && !c->json;
 }
@@ -452,7 +510,7 @@ enum err get_run(struct cli *c, const struct opts *o, struct get_source *src,
     if (e != ERR_OK)
         return e;
     if (wants_files(c, o, src)) {
-        if (!src->is_named && !src->is_collection)
+        if (!src->is_named && !src->has_label && !src->is_collection)
             e = find_details(c, src, em);
         return e == ERR_OK ? get_files(c, o, src, to, em) : e;
     }
@@ -477,7 +535,7 @@ enum err cmd_get(struct cli *c, const struct opts *o, struct errmsg *em)
                      : pasted_clean(pasted, pasted, strlen(pasted) + 1);
 
     if (e == ERR_OK)
-        e = find_source(c, o, word, pasted, &src, em);
+        e = find_source(c, o, word, skip_command(pasted), &src, em);
     if (e == ERR_OK)
         e = get_run(c, o, &src, em);
     json_decref(src.peers);

@@ -8,6 +8,7 @@
 
 #include "base/err.h"
 #include "cli/cli.h"
+#include "cli/transfers.h"
 #include "crypto/hash.h"
 
 struct opts;
@@ -18,6 +19,8 @@ struct get_source {
     bool is_collection;
     bool is_image;  /* is_named, and written as a file of a collection is */
     bool is_named;  /* by tag, name or first digits: it is on the node */
+    bool has_label; /* the ticket has a name, and possibly `bytes` */
+    uint64_t bytes; /* of all files, as the ticket claims; 0: unknown */
     char name[256]; /* of a single file, "" if none is known */
     json_t *peers;  /* who has it: for the hash and those in it; or NULL */
     char base[HASH_TEXT_SIZE]; /* of --base: an older version; "": none */
@@ -29,10 +32,13 @@ struct get_source {
  * --force.
  *
  * Results as fetch_run() and tree_writer_fetch(); ERR_CONFLICT when something
- * was left out: a note named it. */
+ * was left out: a note named it. ERR_NO_SPACE as space_check(). */
 ERR_RESULT enum err get_files(struct cli *c, const struct opts *o,
                               const struct get_source *src, const char *to,
                               struct errmsg *em);
+
+/* Does `path` lead to a folder? */
+bool get_is_folder(const char *path);
 
 /* What `firn get` does when it knows the source, with its options. */
 ERR_RESULT enum err get_run(struct cli *c, const struct opts *o,
@@ -68,7 +74,12 @@ struct fetch_wish {
     const char *label;   /* of the progress bar; NULL: the hash */
     bool has_no_tag;     /* whatever --tag says */
     bool is_part;        /* no tag, no progress bar */
+    follow_check_fn *check; /* an error cancels the transfer; may be NULL */
+    void *arg;
 };
+
+/* Bytes of a blob that the node holds; 0 on any error. */
+uint64_t fetch_held_bytes(struct cli *c, const char *hash);
 
 /* Does the node hold all of a blob? A blob that it does not know is not held. */
 ERR_RESULT enum err fetch_is_held(struct cli *c, const char *hash, bool *out,

@@ -3,9 +3,10 @@
  *   1. load_list: the names in the collection; first the node fetches the two
  *      small blobs that have them
  *   2. tree_writer_open: which files are there and equal?
- *   3. fetch_files: one transfer for all; or, when some files are there already,
+ *   3. check_space: with the sizes that are known; again while more become known
+ *   4. fetch_files: one transfer for all; or, when some files are there already,
  *      one for each of the others
- *   4. write_file: from the node, several at a time
+ *   5. write_file: from the node, several at a time
  *
  * The node keeps what it fetched for this as by-products: when they are needed
  * again they are there, and when room is needed they go. */
@@ -24,6 +25,7 @@
 #include "cli/get.h"
 #include "cli/opts.h"
 #include "cli/pool.h"
+#include "cli/space.h"
 #include "cli/table.h"
 #include "cli/transfers.h"
 #include "crypto/tree.h"
@@ -49,6 +51,12 @@ struct getting {
     struct tree_writer writer;
     size_t *wanted; /* entries, for the pool */
     size_t wanted_len;
+    struct space space;
+    uint64_t *sizes; /* of each entry, as far as the node knows them by now */
+    uint64_t same_bytes;  /* of the files that are in the target already */
+    uint64_t held_bytes;  /* of the wanted files, on the node at the start */
+    bool is_sized;        /* the total of the wanted files is known */
+    uint64_t relist_ms;   /* when to query `sizes` again, on clock_mono_ms() */
     json_t *transfer;     /* of all files; NULL: none was needed */
     pthread_mutex_t lock; /* for the next two */
     struct buf notes;     /* printed when no bar is drawn */
@@ -116,6 +124,7 @@ static bool read_entry(struct file_list *l, size_t i)
     entry->size = entry->kind == MANIFEST_FILE
                       ? api_u64(v, "size", TREE_SIZE_UNKNOWN)
                       : 0;
+    entry->mtime = manifest_time_parse(api_str(v, "mtime"));
     l->hashes[i] = api_str(v, "hash");
     l->is_held[i] = json_is_true(json_object_get(v, "held"));
     l->files += entry->kind == MANIFEST_FILE;
@@ -239,12 +248,12 @@ static void choose_name(const struct get_source *src, json_t *item)
     char digits[17];
 
     snprintf(digits, sizeof digits, "%.16s", src->hash);
-    json_object_set_new(
-        item, "path",
-        json_string(path.len > 0 && memchr(path.ptr, '/', path.len) == NULL &&
-                            manifest_path_fault(&path) == NULL
-                        ? src->name
-                        : digits));
+    if (memchr(path.ptr, '/', path.len) != NULL ||
+        manifest_path_fault(&path) != NULL)
+        path = (struct slice){(const uint8_t *)digits, strlen(digits)};
+    /* The name need not be UTF-8, and this item is never printed. */
+    json_object_set_new(item, "path",
+                        json_stringn_nocheck((const char *)path.ptr, path.len));
 }
 
 static enum err make_list(struct getting *g, struct errmsg *em)
@@ -305,6 +314,7 @@ static enum err compare_file(void *arg, size_t i, int fd, bool *is_same_out,
     char text[HASH_TEXT_SIZE];
     struct hasher h;
     struct hash root;
+    uint64_t size = 0;
     ssize_t n = 1;
     enum err e = piece != NULL ? ERR_OK : ERR_NOMEM;
 
@@ -315,6 +325,7 @@ static enum err compare_file(void *arg, size_t i, int fd, bool *is_same_out,
             e = ERR_CANCELLED;
         else if (n > 0)
             e = hasher_feed(&h, piece, (size_t)n);
+        size += n > 0 ? (uint64_t)n : 0;
     }
     if (e == ERR_OK)
         e = hasher_finish(&h, &root);
@@ -324,6 +335,7 @@ static enum err compare_file(void *arg, size_t i, int fd, bool *is_same_out,
     /* An unreadable file is a different one. */
     hash_format(&root, text);
     *is_same_out = n == 0 && strcmp(text, g->list.hashes[i]) == 0;
+    g->same_bytes += *is_same_out ? size : 0;
     return ERR_OK;
 }
 
@@ -406,6 +418,143 @@ static enum err write_file(struct pool_worker *w, void *arg, size_t i,
     return tree_writer_fetch(&g->writer, g->wanted[i], &job, em);
 }
 
+/* ---- free space -----------------------------------------------------------*/
+
+/* A long list is queried for at most this part of the time. */
+#define RELIST_SHARE 10
+
+/* Is this the first time that `seen` gets the hash? The node stores equal files
+ * once. Without memory no hash is new, and the sum stays a lower bound. */
+static bool is_new_hash(json_t *seen, const char *hash)
+{
+    return json_object_get(seen, hash) == NULL &&
+           json_object_set_new(seen, hash, json_true()) == 0;
+}
+
+static uint64_t less(uint64_t a, uint64_t b)
+{
+    return a > b ? a - b : 0;
+}
+
+/* `unstarted` is right only before the transfer. */
+static struct space_need sum_need(const struct getting *g)
+{
+    struct space_need need = {0};
+    json_t *seen = json_object();
+    uint64_t largest = 0;
+    bool has_twins = false; /* of unknown size */
+
+    for (size_t i = 0; i < g->wanted_len; i++) {
+        uint64_t size = g->sizes[g->wanted[i]];
+        bool is_new = is_new_hash(seen, g->list.hashes[g->wanted[i]]);
+
+        if (size == TREE_SIZE_UNKNOWN) {
+            need.is_partial = true;
+            has_twins |= !is_new;
+            continue;
+        }
+        need.files += size;
+        need.copy += is_new ? size : 0;
+        largest = size > largest ? size : largest;
+    }
+    json_decref(seen);
+    /* The ticket's total includes the files that are left out. */
+    if (need.is_partial && g->src->bytes > 0 &&
+        g->writer.count[TREE_LEFT_OUT] == 0) {
+        uint64_t rest = less(less(g->src->bytes, g->same_bytes), need.files);
+
+        need.files += rest;
+        need.unstarted = has_twins ? 0 : rest;
+        need.copy += need.unstarted;
+        need.is_partial = has_twins;
+    }
+    /* A file that is replaced frees its space, once the new one is complete. */
+    need.files = less(need.files, g->writer.replaced);
+    need.files = need.files > largest ? need.files : largest;
+    need.missing = less(need.copy, g->held_bytes);
+    /* What is copied from an older version may share its blocks. */
+    if (g->src->base[0] != '\0')
+        need.missing = need.unstarted = 0;
+    return need;
+}
+
+static enum err check_space(struct getting *g, struct errmsg *em)
+{
+    json_t *seen = json_object();
+    struct space_need need;
+
+    space_open(&g->space, g->c, g->writer.config.target);
+    for (size_t i = 0; i < g->wanted_len; i++) {
+        size_t entry = g->wanted[i];
+        const char *hash = g->list.hashes[entry];
+
+        g->sizes[entry] = g->list.entries[entry].size;
+        if (g->sizes[entry] != TREE_SIZE_UNKNOWN && is_new_hash(seen, hash))
+            g->held_bytes += g->list.is_held[entry]
+                                 ? g->sizes[entry]
+                                 : fetch_held_bytes(g->c, hash);
+    }
+    json_decref(seen);
+    need = sum_need(g);
+    g->is_sized = !need.is_partial;
+    return space_check(&g->space, &need, em);
+}
+
+struct size_walk {
+    struct getting *g;
+    size_t next;
+};
+
+static enum err keep_size(const json_t *item, void *arg)
+{
+    struct size_walk *walk = arg;
+
+    if (walk->next < walk->g->list.len)
+        walk->g->sizes[walk->next++] = api_u64(item, "size", TREE_SIZE_UNKNOWN);
+    return ERR_OK;
+}
+
+/* The main connection may be in use. After an error the sizes stay unknown. */
+static void query_sizes(struct getting *g)
+{
+    uint64_t began_ms = clock_mono_ms();
+    struct size_walk walk = {.g = g};
+    struct errmsg ignored = {0};
+    struct cli own = *g->c;
+    struct path p;
+
+    if (http_new_worker(g->c->http, &own.http, &ignored) != ERR_OK)
+        return;
+    path_start(&p, "/api/v1/collections/");
+    path_segment(&p, g->src->hash);
+    (void)!pages_walk(&own, &p, keep_size, &walk, &ignored);
+    path_clear(&p);
+    http_free(own.http);
+    g->relist_ms = began_ms + RELIST_SHARE * (clock_mono_ms() - began_ms);
+}
+
+/* A follow_check_fn. The node learns the size of a file with its first bytes. */
+static enum err recheck_space(void *arg, const json_t *transfer,
+                              struct errmsg *em)
+{
+    struct getting *g = arg;
+    struct space_need need;
+    struct transfer_view t;
+
+    if (!g->src->is_collection)
+        return space_check_transfer(&g->space, transfer, em);
+    transfer_read(transfer, &t);
+    if (!space_stopped(transfer) &&
+        (g->is_sized ||
+         (!transfer_is_over(&t) && clock_mono_ms() < g->relist_ms)))
+        return ERR_OK;
+    query_sizes(g);
+    need = sum_need(g);
+    g->is_sized = !need.is_partial;
+    need.unstarted = space_stopped(transfer) ? less(need.copy, t.done) : 0;
+    return space_check(&g->space, &need, em);
+}
+
 /* ---- fetching -------------------------------------------------------------*/
 
 /* With a tag the node is to keep it, else it need not. */
@@ -462,6 +611,8 @@ static enum err fetch_files(struct getting *g, const char *label,
                            .peers =
                                g->src->ticket == NULL ? g->src->peers : NULL,
                            .keep = choose_keep(g),
+                           .check = recheck_space,
+                           .arg = g,
                            .label = label};
     size_t missing = 0;
     json_t *of_file = NULL;
@@ -478,6 +629,8 @@ static enum err fetch_files(struct getting *g, const char *label,
         e = fetch_by_base(g, label, &of_file, em);
     if (e == ERR_OK)
         e = fetch_run(g->c, g->o, &f, &g->transfer, em);
+    if (e == ERR_OK)
+        e = recheck_space(g, g->transfer, em);
     if (e == ERR_OK && of_file != NULL) {
         json_decref(g->transfer);
         g->transfer = json_incref(of_file);
@@ -489,7 +642,8 @@ static enum err fetch_files(struct getting *g, const char *label,
 static enum err find_wanted(struct getting *g)
 {
     g->wanted = calloc(g->list.len + 1, sizeof *g->wanted);
-    if (g->wanted == NULL)
+    g->sizes = calloc(g->list.len + 1, sizeof *g->sizes);
+    if (g->wanted == NULL || g->sizes == NULL)
         return ERR_NOMEM;
     for (size_t i = 0; i < g->list.len; i++)
         if (tree_writer_wants(&g->writer, i))
@@ -623,6 +777,8 @@ static enum err print_result(const struct getting *g, const char *what)
     else if (count[TREE_SAME] > 0)
         cli_note(g->c, "%s: %zu written, %zu were here already%s", what,
                  count[TREE_WRITTEN], count[TREE_SAME], from);
+    else if (count[TREE_LEFT_OUT] > 0)
+        cli_note(g->c, "%s: %zu written%s", what, count[TREE_WRITTEN], from);
     else
         cli_note(g->c, "%s written%s", what, from);
     /* Scripts of earlier versions read this line. */
@@ -636,9 +792,9 @@ static enum err check_left_out(const struct getting *g, struct errmsg *em)
     if (g->notes_len == 0)
         return ERR_OK;
     err_set(em, "%zu of %zu were not written%s", g->notes_len, g->list.len,
-            opts_has(g->o, "force")
-                ? ""
-                : "; --force replaces files that are different");
+            g->writer.different > 0
+                ? "; --force replaces files that are different"
+                : "");
     return ERR_CONFLICT;
 }
 
@@ -664,6 +820,8 @@ static enum err write_list(struct getting *g, const char *folder,
     drop_slashes(what, label);
     e = find_wanted(g);
     if (e == ERR_OK)
+        e = check_space(g, em);
+    if (e == ERR_OK)
         e = write_files(g, label, em);
     if (e == ERR_OK)
         e = tree_writer_finish(&g->writer, em);
@@ -674,7 +832,7 @@ static enum err write_list(struct getting *g, const char *folder,
     return e == ERR_OK ? check_left_out(g, em) : e;
 }
 
-static bool is_folder(const char *path)
+bool get_is_folder(const char *path)
 {
     struct stat st;
 
@@ -686,21 +844,29 @@ static enum err write_single(struct getting *g, const char *to,
                              struct errmsg *em)
 {
     struct fetch_wish f = {.hash = g->list.hashes[0],
+                           .check = space_check_transfer,
+                           .arg = &g->space,
                            .peers = g->src->peers,
                            .keep = "cache",
                            .base =
                                g->src->base[0] != '\0' ? g->src->base : NULL,
                            .label = strcmp(to, "-") != 0 ? to : NULL};
+    struct space_need need = space_of_blob(g->src->bytes, 0);
     json_t *transfer = NULL;
     enum err e = ERR_OK;
 
-    if (!g->list.is_held[0])
+    space_open(&g->space, g->c, to);
+    need.unstarted = need.missing;
+    if (g->list.entries[0].size == TREE_SIZE_UNKNOWN && f.base == NULL)
+        e = space_check(&g->space, &need, em);
+    if (e == ERR_OK && !g->list.is_held[0])
         e = fetch_run(g->c, g->o, &f, &transfer, em);
     json_decref(transfer);
     if (e == ERR_OK)
         e = get_write(g->c, g->list.hashes[0], true, to, em);
     if (e != ERR_OK || strcmp(to, "-") == 0)
         return e;
+    tree_set_time(to, &g->list.entries[0].mtime);
     if (g->c->json)
         return get_print_held(g->c, g->src->hash);
     term_line(stdout, g->src->hash);
@@ -718,7 +884,7 @@ enum err get_files(struct cli *c, const struct opts *o,
     buf_init(&g.notes, SIZE_MAX / 2);
     e = src->is_collection ? load_list(&g, em) : make_list(&g, em);
     if (e == ERR_OK && to != NULL && g.list.len == 1 && g.list.files == 1 &&
-        !is_folder(to)) {
+        !get_is_folder(to)) {
         e = write_single(&g, to, em);
     } else if (e == ERR_OK && to != NULL && strcmp(to, "-") == 0) {
         err_set(em, "it has %zu files; write them with -o FOLDER",
@@ -731,5 +897,6 @@ enum err get_files(struct cli *c, const struct opts *o,
     clear_list(&g.list);
     buf_clear(&g.notes);
     free(g.wanted);
+    free(g.sizes);
     return e;
 }

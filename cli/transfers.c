@@ -128,8 +128,9 @@ struct transfer_watch {
     struct progress bar;
     json_t *last; /* of the last event; NULL before the first */
     bool is_over;
-    uint64_t seen_ms; /* when the node last said something */
-    uint32_t wait_ms; /* before the next attempt */
+    struct errmsg *em; /* of the request that runs */
+    uint64_t seen_ms;  /* when the node last said something */
+    uint32_t wait_ms;  /* before the next attempt */
 };
 
 /* A reader at the other end of a pipe wants the line now. */
@@ -157,6 +158,8 @@ static enum err on_event(const struct sse_event *ev, void *arg)
     w->last = v;
     w->is_over = transfer_is_over(&t);
     progress_update(&w->bar, t.done, t.size, clock_mono_ms());
+    if (w->what->check != NULL && !w->is_over)
+        return w->what->check(w->what->arg, v, w->em);
     return w->what->print_json ? print_now(v) : ERR_OK;
 }
 
@@ -194,6 +197,7 @@ static enum err listen_once(struct cli *c, struct transfer_watch *w,
     path_fixed(&p, "/events");
     rq.path = path_text(&p);
     sse_restart(&w->sse);
+    w->em = em;
     e = http_send(c->http, &rq, &reply, em);
     if (e == ERR_OK)
         e = api_problem(&reply, em);

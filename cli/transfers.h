@@ -51,11 +51,19 @@ ERR_RESULT enum err transfer_result(const struct transfer_view *t,
  * node the watching fails, the transfer does not.
  *
  * Thread: main. */
+typedef enum err follow_check_fn(void *arg, const json_t *transfer,
+                                 struct errmsg *em);
+
 struct follow {
     const char *id;
     const char *label;    /* for the progress bar */
     bool print_json;      /* print each event's transfer as a line */
     uint64_t deadline_ms; /* on clock_mono_ms(); 0: none */
+
+    /* Runs for each event but the last; may be NULL. An error ends the watching. Not together
+     * with `print_json`. */
+    follow_check_fn *check;
+    void *arg;
 };
 
 /* ERR_OK: the transfer is over (completed or not) and *last is its JSON, for

@@ -7,6 +7,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,11 +16,13 @@
 
 #include "cli/cli.h"
 #include "cli/collections.h"
+#include "cli/opts.h"
 
 struct tree_item {
     struct manifest_entry entry; /* its path is the end of `source` */
     char *source;
-    char *target; /* of a link */
+    char *target;       /* of a link */
+    bool is_unreadable; /* a folder that cannot be opened */
 };
 
 struct walk {
@@ -27,8 +30,8 @@ struct walk {
     size_t len;
     size_t cap;
     size_t unreadable;
-    tree_note_fn *note;
-    void *arg;
+    struct errmsg first; /* the first of these, and why */
+    const struct tree_read_config *config;
 };
 
 static enum err fail_errno(struct errmsg *em, const char *path)
@@ -48,12 +51,58 @@ static void clear_items(struct walk *w)
     free(w->items);
 }
 
+/* ---- exclusions -----------------------------------------------------------*/
+
+static bool glob_matches(const char *pattern, const char *path)
+{
+    return fnmatch(pattern, path, FNM_PATHNAME) == 0;
+}
+
+/* `inner` is the end of `source` from the "/" after the folder that the user named,
+ * or NULL. */
+static bool pattern_matches(const char *pattern, const char *source,
+                            const char *inner)
+{
+    if (glob_matches(pattern, source))
+        return true;
+    if (strncmp(pattern, "./", 2) == 0)
+        pattern++;
+    if (*pattern == '/')
+        return inner != NULL && glob_matches(pattern, inner);
+    for (const char *at = strchr(source, '/'); at != NULL;
+         at = strchr(at + 1, '/'))
+        if (glob_matches(pattern, at + 1))
+            return true;
+    return false;
+}
+
+bool tree_is_excluded(const struct opts *o, const char *source, size_t name_at,
+                      bool is_folder)
+{
+    const char *given;
+
+    for (size_t i = 0; (given = opts_nth(o, "exclude", i)) != NULL; i++) {
+        char pattern[MANIFEST_PATH_MAX + 1];
+        size_t len = strlen(given);
+
+        while (is_folder && len > 1 && given[len - 1] == '/')
+            len--;
+        snprintf(pattern, sizeof pattern, "%.*s", (int)len, given);
+        if (pattern_matches(pattern, source, strchr(source + name_at, '/')))
+            return true;
+    }
+    return false;
+}
+
 /* ---- one file, folder or link ---------------------------------------------*/
 
 static void note_unreadable(struct walk *w, const char *source)
 {
-    w->note(w->arg, source, strerror(errno));
-    w->unreadable++;
+    const char *why = strerror(errno);
+
+    if (w->unreadable++ == 0)
+        err_set(&w->first, "%.200s (%s)", source, why);
+    w->config->note(w->config->arg, source, why);
 }
 
 /* Takes `source`. */
@@ -78,6 +127,9 @@ static enum err add_item(struct walk *w, char *source, size_t name_at,
     *item = (struct tree_item){.source = source, .target = target};
     item->entry.path.ptr = (const uint8_t *)source + name_at;
     item->entry.path.len = strlen(source + name_at);
+    if (opts_has(w->config->opts, "times"))
+        item->entry.mtime = manifest_time_make(st->st_mtim.tv_sec,
+                                               (uint64_t)st->st_mtim.tv_nsec);
     if (target != NULL) {
         item->entry.kind = MANIFEST_LINK;
         item->entry.target.ptr = (const uint8_t *)target;
@@ -114,8 +166,13 @@ static enum err read_item(struct walk *w, char *source, size_t name_at,
     char target[MANIFEST_PATH_MAX + 1];
     char *copy = NULL;
 
+    if (tree_is_excluded(w->config->opts, source, name_at,
+                         S_ISDIR(st->st_mode))) {
+        free(source);
+        return ERR_OK;
+    }
     if (reason != NULL) {
-        w->note(w->arg, source, reason);
+        w->config->note(w->config->arg, source, reason);
         free(source);
         return ERR_OK;
     }
@@ -133,6 +190,8 @@ static enum err read_item(struct walk *w, char *source, size_t name_at,
     } else if (S_ISREG(st->st_mode) &&
                faccessat(AT_FDCWD, source, R_OK, AT_EACCESS) != 0) {
         note_unreadable(w, source);
+        free(source);
+        return ERR_OK;
     }
     return add_item(w, source, name_at, st, copy);
 }
@@ -151,6 +210,7 @@ static enum err read_folder(struct walk *w, size_t i)
 
     if (dir == NULL) {
         note_unreadable(w, folder);
+        w->items[i].is_unreadable = true;
         return ERR_OK;
     }
     for (errno = 0; e == ERR_OK && (de = readdir(dir)) != NULL; errno = 0) {
@@ -165,7 +225,10 @@ static enum err read_folder(struct walk *w, size_t i)
                    0) {
             e = read_item(w, source, name_at, &st);
         } else {
-            if (errno != ENOENT) /* removed meanwhile */
+            /* ENOENT: it was removed meanwhile. */
+            if (errno != ENOENT &&
+                !tree_is_excluded(w->config->opts, source, name_at,
+                                  de->d_type == DT_DIR))
                 note_unreadable(w, source);
             free(source);
         }
@@ -278,11 +341,38 @@ static bool is_needed(const struct tree_item *item,
 {
     const struct slice *path = &item->entry.path;
 
-    return item->entry.kind != MANIFEST_FOLDER ||
+    return item->entry.kind != MANIFEST_FOLDER || item->entry.mtime.is_known ||
            item->entry.mode != MANIFEST_FOLDER_MODE || next == NULL ||
            next->entry.path.len <= path->len ||
            next->entry.path.ptr[path->len] != '/' ||
            memcmp(next->entry.path.ptr, path->ptr, path->len) != 0;
+}
+
+static void drop_unreadable(struct walk *w)
+{
+    size_t len = 0;
+
+    for (size_t i = 0; i < w->len; i++) {
+        if (w->items[i].is_unreadable)
+            free(w->items[i].source);
+        else
+            w->items[len++] = w->items[i];
+    }
+    w->len = len;
+}
+
+static enum err fail_unreadable(const struct walk *w, struct errmsg *em)
+{
+    char more[48] = "";
+
+    if (w->unreadable > 1)
+        snprintf(more, sizeof more, " and %zu more", w->unreadable - 1);
+    err_set(em,
+            "%s%s cannot be read, so nothing was stored\n"
+            "To continue without %s, add --skip-unreadable or --exclude "
+            "PATTERN.",
+            w->first.text, more, w->unreadable > 1 ? "them" : "it");
+    return ERR_ACCESS;
 }
 
 static enum err take_items(struct walk *w, struct tree_list *out)
@@ -313,10 +403,11 @@ static enum err take_items(struct walk *w, struct tree_list *out)
     return ERR_OK;
 }
 
-enum err tree_read(const char *const *paths, size_t len, tree_note_fn *note,
-                   void *arg, struct tree_list *out, struct errmsg *em)
+enum err tree_read(const char *const *paths, size_t len,
+                   const struct tree_read_config *config, struct tree_list *out,
+                   struct errmsg *em)
 {
-    struct walk w = {.note = note, .arg = arg};
+    struct walk w = {.config = config};
     enum err e = read_roots(&w, paths, len, em);
 
     for (size_t i = 0; e == ERR_OK && i < w.len; i++) {
@@ -325,10 +416,10 @@ enum err tree_read(const char *const *paths, size_t len, tree_note_fn *note,
         else if (w.items[i].entry.kind == MANIFEST_FOLDER)
             e = read_folder(&w, i);
     }
-    if (e == ERR_OK && w.unreadable > 0) {
-        err_set(em, "files or folders that cannot be read: %zu", w.unreadable);
-        e = ERR_ACCESS;
-    }
+    drop_unreadable(&w);
+    if (e == ERR_OK && w.unreadable > 0 &&
+        !opts_has(config->opts, "skip-unreadable"))
+        e = fail_unreadable(&w, em);
     if (e == ERR_OK && w.len == 0) {
         err_set(em, "nothing is left to send");
         e = ERR_NOT_FOUND;

@@ -85,6 +85,34 @@ static enum err compare_file(void *arg, size_t i, int fd, bool *is_same,
     return e;
 }
 
+struct sizes_call {
+    struct node_call call;
+    const struct folder *folder;
+    struct store_presence *held; /* of each file */
+};
+
+static void sizes_run(struct node_call *c)
+{
+    struct sizes_call *s = (struct sizes_call *)c;
+
+    store_look_up(c->node->engine->store, s->folder->children + 1,
+                  s->folder->list.files, s->held, call_done, c);
+}
+
+static enum err find_sizes(struct folder *f)
+{
+    struct sizes_call s = {.call = {.node = f->node, .run = sizes_run},
+                           .folder = f,
+                           .held = calloc(f->list.files + 1, sizeof *s.held)};
+    enum err e = s.held != NULL ? call_run(&s.call) : ERR_NOMEM;
+
+    for (size_t i = 0; e == ERR_OK && i < f->list.files; i++)
+        f->list.entries[i].size =
+            s.held[i].is_complete ? s.held[i].size : TREE_SIZE_UNKNOWN;
+    free(s.held);
+    return e;
+}
+
 static enum err write_folder(struct folder *f, const char *path,
                              struct errmsg *em)
 {
@@ -97,13 +125,14 @@ static enum err write_folder(struct folder *f, const char *path,
                                  .note = note_left_out,
                                  .arg = f};
     struct tree_writer w;
-    enum err e;
+    enum err e = find_sizes(f);
 
-    for (size_t i = 0; i < f->list.files; i++)
-        f->list.entries[i].size = TREE_SIZE_UNKNOWN;
-    e = tree_writer_open(&w, &config, em);
+    if (e == ERR_OK)
+        e = tree_writer_open(&w, &config, em);
     if (e != ERR_OK)
         return e;
+    e = check_space(w.root, w.wanted > w.replaced ? w.wanted - w.replaced : 0,
+                    path, em);
     for (size_t i = 0; i < f->list.files && e == ERR_OK; i++)
         if (tree_writer_wants(&w, i))
             e = tree_writer_fetch(&w, i, f, em);
@@ -144,6 +173,8 @@ static enum err write_files(struct firn_node *node, struct blob *sequence,
         return e;
     e = is_single(&f.list) ? export_hash(node, &f.children[1], path, em)
                            : write_folder(&f, path, em);
+    if (e == ERR_OK && is_single(&f.list))
+        tree_set_time(path, &f.list.entries[0].mtime);
     collection_clear(&f.list);
     return e;
 }

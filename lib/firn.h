@@ -212,7 +212,8 @@ struct firn_get_options {
  *
  * A ticket of `firn send`, or of sendme of iroh, is for a collection of files. If that is a
  * single file, it is written to `path`; else `path` becomes a folder with all files, below
- * which nothing else is changed.
+ * which nothing else is changed. Modification times of `firn send --times` are kept. Free
+ * space at `path` is checked after the fetch, before anything is written.
  *
  *   FIRN_NOT_FOUND    no peer has the blob, or none is known
  *   FIRN_CONFLICT     some files of a collection cannot be written; the others are

@@ -141,6 +141,11 @@ ERR_RESULT enum err read_blob(struct blob *b, uint64_t at, void *out,
 /* All of it, in order. */
 ERR_RESULT enum err copy_blob(struct blob *b, int fd);
 
+/* Do `bytes` fit on the file system of `fd`, which is `path`? ERR_NO_SPACE: `em` names
+ * the sizes. */
+ERR_RESULT enum err check_space(int fd, uint64_t bytes, const char *path,
+                                struct errmsg *em);
+
 /* Write a blob that is here to a file, or a collection to a file or a folder. */
 ERR_RESULT enum err export_hash(struct firn_node *node, const struct hash *h,
                                 const char *path, struct errmsg *em);

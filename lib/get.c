@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/file_tree.h"
 #include "base/rng.h"
 #include "crypto/ticket.h"
 #include "lib/firn_int.h"
@@ -26,6 +27,7 @@
 struct blob_wish {
     struct transfer_request request;
     struct node_addr sources[TRANSFER_MAX_SOURCES];
+    char name[TICKET_NAME_MAX + 1];
 };
 
 static enum err read_peer(const char *text, struct node_addr *out,
@@ -76,6 +78,7 @@ static enum err read_wanted(struct blob_wish *w, const char *what,
             return e;
         w->request.hash = t.hash;
         w->request.is_sequence = t.is_hashseq;
+        w->request.name = memcpy(w->name, t.name, sizeof w->name);
         if (t.is_hashseq)
             w->request.keep = TRANSFER_KEEP_COLLECTION;
         w->sources[w->request.sources_len++] = t.node;
@@ -181,6 +184,20 @@ enum err copy_blob(struct blob *b, int fd)
     return e;
 }
 
+enum err check_space(int fd, uint64_t bytes, const char *path,
+                     struct errmsg *em)
+{
+    uint64_t free_bytes = tree_free_bytes(fd);
+
+    if (bytes <= free_bytes)
+        return ERR_OK;
+    err_set(em,
+            "%s needs %" PRIu64 " bytes in addition to the node's copy, and "
+            "its disk has %" PRIu64 " free",
+            path, bytes, free_bytes);
+    return ERR_NO_SPACE;
+}
+
 /* A device, a pipe or a link is written to; it is not replaced. */
 static bool is_special(const char *path)
 {
@@ -206,7 +223,10 @@ static enum err export_blob(struct blob *b, const char *path, struct errmsg *em)
     if (fd < 0) {
         e = err_from_errno(errno);
     } else {
-        e = copy_blob(b, fd);
+        if (!is_direct)
+            e = check_space(fd, blob_size(b, NULL), path, em);
+        if (e == ERR_OK)
+            e = copy_blob(b, fd);
         if (close(fd) != 0 && e == ERR_OK)
             e = err_from_errno(errno);
         if (e == ERR_OK && !is_direct && rename(part, path) != 0)
@@ -215,7 +235,7 @@ static enum err export_blob(struct blob *b, const char *path, struct errmsg *em)
             unlink(part);
     }
     free(part);
-    if (e != ERR_OK)
+    if (e != ERR_OK && em->text[0] == '\0')
         err_set(em, "write %s: %s", path, err_text(e));
     return e;
 }

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cli/collections.h"
+#include "cli/opts.h"
 #include "test.h"
 
 /* Each test has a folder of its own, in which it runs. */
@@ -40,12 +41,20 @@ static void note(void *arg, const char *path, const char *why)
 static enum err read_paths(const char *const *paths, struct tree_list *out,
                            struct errmsg *em)
 {
+    struct tree_read_config config = {.note = note};
+    static const struct opt none[] = {{0}};
+    struct opts *o;
     size_t len = 0;
+    enum err e;
 
     notes[0] = '\0';
     while (paths[len] != NULL)
         len++;
-    return tree_read(paths, len, note, NULL, out, em);
+    CHECK(opts_parse(NULL, none, 0, NULL, false, &o, em) == ERR_OK);
+    config.opts = o;
+    e = tree_read(paths, len, &config, out, em);
+    opts_free(o);
+    return e;
 }
 
 /* The list as text: "f644 photos/a 3\n", "l photos/l -> a\n". */
@@ -177,7 +186,9 @@ TEST(tree_read, unreadable_files_are_all_named)
     e = read_paths(PATHS("d"), &l, &em);
     CHECK(seteuid(getuid()) == 0);
     CHECK_ERR(e, ERR_ACCESS);
-    CHECK_STR(em.text, "files or folders that cannot be read: 2");
+    CHECK_STR(em.text, "d/a (Permission denied) and 1 more cannot be read, so "
+                       "nothing was stored\nTo continue without them, add "
+                       "--skip-unreadable or --exclude PATTERN.");
     CHECK(strstr(notes, "d/a: ") != NULL && strstr(notes, "d/c: ") != NULL);
     CHECK(strstr(notes, "d/b: ") == NULL);
 }
