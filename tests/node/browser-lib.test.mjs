@@ -58,6 +58,13 @@ test('what was pasted is recognised', () => {
   assert.equal(recognise('blob' + 'a2'.repeat(40)).kind, 'ticket');
   assert.equal(recognise('node' + 'a2'.repeat(40)).kind, 'node');
   assert.equal(recognise('endpoint' + 'a2'.repeat(40)).kind, 'node');
+  const ticket = 'blob' + 'a2'.repeat(40);
+  for (const text of [`firn get ${ticket}`, `$ sudo firn --node attic get -f '${ticket}' -o out`,
+    `a.pdf: 1 file, 4 MiB. To get it on another machine:\nfirn get ${ticket}\nme@attic:~$`,
+    `firn get ${ticket.replace(/.{30}/g, '$&\r\n  ')}`, ticket.replace(/.{30}/g, '$& ')])
+    assert.deepEqual(recognise(text), { kind: 'ticket', value: ticket }, text);
+  assert.equal(recognise(`firn get ${hex} -o out`).value, hex.toLowerCase());
+  assert.equal(recognise('firn get photos').kind, 'unknown');
   assert.equal(recognise('').kind, 'empty');
   assert.equal(recognise('blob1').kind, 'unknown');
   assert.equal(recognise('javascript:alert(1)').kind, 'unknown');

@@ -28,7 +28,7 @@ export async function openPage(context, url) {
   page.complaints = [];
   page.on('console', (message) => {
     if (['error', 'warning'].includes(message.type()))
-      page.complaints.push(`${message.type()}: ${message.text()}`);
+      page.complaints.push(`${message.type()}: ${message.location().url} ${message.text()}`);
   });
   page.on('pageerror', (error) => page.complaints.push(String(error)));
   page.on('dialog', (dialog) => {

@@ -55,7 +55,9 @@ import { machinePath } from '../lib/machine.js';
  * @property {(name: string, version: string) => Path<Rest.Image, null>} image
  * @property {(name: string, version: string) => Path<Rest.Placement, Rest.Placement | null>} placement
  * @property {(options?: Query) => Path<never, { hash: string }>} collections
- * @property {(hash: string, options?: Query) => string} collection
+ * @property {(hash: string, options?: Query) =>
+ *   Path<Page<Rest.CollectionEntry> & { bytes: number | null }>} collection
+ * @property {(filter: Query) => Path<{ matches: Rest.Match[] }>} resolve
  * @property {(name: string) => Path<Rest.Tag>} tag
  * @property {(filter?: Query) => Path<Page<Rest.Doc>, Rest.Doc>} docs
  * @property {() => Path<never, Rest.Doc>} docJoin
@@ -151,6 +153,7 @@ export const routes = /** @type {Routes} */ ({
   collections: (options = {}) => `${base}/collections${query(options)}`,
   collection: (hash, options = {}) =>
     `${base}/collections/${part(hash)}${query(options)}`,
+  resolve: (filter) => `${base}/resolve${query(filter)}`,
   tag: (name) => `${base}/tags/${part(name)}`,
   docs: (filter = {}) => `${base}/docs${query(filter)}`,
   docJoin: () => `${base}/docs/join`,

@@ -5,15 +5,16 @@ import { ownName, titleOf } from '../lib/names.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { blobs } from '../state/blobs.js';
+import { contentsOf, pathOf, readContents, readEntries } from '../state/collections.js';
 import { fileChanged, ticketFor } from '../state/file.js';
 import { node } from '../state/node.js';
-import { complain, say } from '../state/page.js';
+import { complain, go, idOn, say } from '../state/page.js';
 import { ask, copy } from './controls.js';
 
 /**
  * A file of a list, of an image, or the one of the drawer.
  * @typedef {{ hash: string, format: Rest.Format, held_bytes: number, names: string[],
- *   tags: string[] }} File
+ *   tags: string[], size: number | null, state: Rest.BlobState }} File
  */
 
 /** @type {(doing: string, work: () => Promise<void>) => Promise<void>} */
@@ -27,23 +28,59 @@ async function attempt(doing, work) {
   fileChanged();
 }
 
-/** @type {(file: { format: Rest.Format }) => boolean} */
-export const isFolder = (file) => file.format === 'hash_seq';
+/** @type {(file: { hash: string, format: Rest.Format }) => boolean} */
+const isSequence = (file) => file.format === 'hash_seq' || contentsOf(file) != null;
+
+/** `firn send FILE` makes a collection that is not a folder. @type {(file: File) => boolean} */
+export const isFolder = (file) => isSequence(file) && !contentsOf(file)?.only;
+
+/** @type {(file: File) => string} */
+export const nameOfFile = (file) =>
+  titleOf({ ...file, name: file.names[0] ?? contentsOf(file)?.name });
 
 /** @type {(file: File) => string} */
 export function downloadName(file) {
-  const name = file.tags[0]?.split('/').at(-1) || file.names[0] || file.hash.slice(0, 16);
-  if (isFolder(file)) return `${name}.zip`;
-  return ownName(file) ? name : `${name}.bin`;
+  const contents = contentsOf(file);
+  const name = (contents?.only && contents.name) || file.names[0] || contents?.name ||
+    file.tags[0]?.split('/').at(-1);
+  if (isFolder(file)) return `${name || file.hash.slice(0, 16)}.zip`;
+  return name || `${file.hash.slice(0, 16)}.bin`;
 }
 
 /** @type {(file: File) => string} */
 export const downloadPath = (file) => (isFolder(file)
   ? routes.collection(file.hash, { format: 'zip' })
-  : routes.blob(file.hash, { download: downloadName(file) }));
+  : routes.blob(contentsOf(file)?.only || file.hash, { download: downloadName(file) }));
+
+/** Are all of its bytes on this node, as far as is known? @type {(file: File) => boolean} */
+export const isComplete = (file) => file.state === 'complete' &&
+  (!isSequence(file) || contentsOf(file)?.bytes != null);
+
+/** @type {(href: string, name: string) => void} */
+function save(href, name) {
+  const link = document.createElement('a');
+  link.href = href;
+  link.download = name;
+  link.click();
+}
+
+/** The contents of a file that is to be downloaded. @param {File} file */
+async function readComplete(file) {
+  const contents = await readContents(file);
+  if (isComplete(file)) return contents;
+  throw Object.assign(new Error(`${nameOfFile(file)} has not arrived completely.`),
+    { hint: 'Wait for its transfer, or fetch it again.' });
+}
+
+/** @param {File} file */
+export const downloadFile = (file) => attempt('Downloading', async () => {
+  await readComplete(file);
+  save(downloadPath(file), downloadName(file));
+});
 
 /** @param {File} file */
 export const shareFile = (file) => attempt('Making the ticket', async () => {
+  await readContents(file);
   await copy(await ticketFor(file), 'Ticket');
 });
 
@@ -72,7 +109,7 @@ const plainName = (file) =>
 /** @type {(files: File[]) => unknown} */
 const listOf = (files) => html`
   <ul class="chosen-list">${files.slice(0, 8).map((file) => html`
-    <li key=${file.hash}>${titleOf(file)}</li>`)}
+    <li key=${file.hash}>${nameOfFile(file)}</li>`)}
     ${files.length > 8 && html`<li class="muted">and ${files.length - 8} more</li>`}</ul>`;
 
 /**
@@ -116,12 +153,15 @@ export async function removeTag(name) {
 
 /** As the node knows them now: a list may be some time old. @type {(files: File[]) => Promise<File[]>} */
 const readAgain = (files) => Promise.all(files.map((file) =>
-  call('GET', routes.blobStatus(file.hash)).catch(() => file)));
+  call('GET', routes.blobStatus(file.hash)).then(async (now) => {
+    if (now.format === 'hash_seq') await readContents(now);
+    return now;
+  }).catch(() => file)));
 
 /** True: they are deleted. @param {File[]} chosen */
 export async function deleteFiles(chosen) {
   const files = await readAgain(chosen);
-  const bytes = files.reduce((sum, file) => sum + file.held_bytes, 0);
+  const bytes = files.reduce((sum, file) => sum + (contentsOf(file)?.bytes ?? file.held_bytes), 0);
   const tags = files.flatMap((file) => file.tags);
   const form = await ask({
     title: files.length === 1 ? 'Delete this file?' : `Delete ${count(files.length, 'file')}?`,
@@ -134,6 +174,8 @@ export async function deleteFiles(chosen) {
         ${tags.slice(0, 8).map((t) => html` <span class="tag">${visible(t)}</span>`)}</p>`}`,
   });
   if (!form) return false;
+  // Its drawer has nothing left to read.
+  if (files.some((file) => file.hash === idOn('files'))) go('files');
   await attempt('Deleting', async () => {
     for (const file of files)
       await call('DELETE', routes.blob(file.hash, file.tags.length ? { force: 'true' } : {}));
@@ -176,12 +218,36 @@ export async function sendFiles(files, keep) {
   if (!to.length) return undefined;
   return attempt('Sending', async () => {
     for (const { id } of to)
-      for (const { hash, format } of files)
-        await call('POST', routes.transfersOf(id),
-          { hash, format, peers: [node.value?.id ?? ''], ...(keep && { keep }) });
+      for (const file of files)
+        await call('POST', routes.transfersOf(id), {
+          hash: file.hash, peers: [node.value?.id ?? ''],
+          ...(isSequence(file) && { format: 'hash_seq', keep: 'collection' }),
+          ...(keep && { keep }),
+        });
     say(`${to.map((m) => visible(m.name) || shortHash(m.id)).join(', ')} ${
       to.length === 1 ? 'fetches' : 'fetch'} ${files.length === 1 ? 'it' : 'them'} now`);
   });
+}
+
+/**
+ * The entries that a file or folder contributes to an archive.
+ * @type {(file: File) => Promise<(Rest.CollectionWrite & { path: string })[]>}
+ */
+async function entriesOf(file) {
+  if (!await readComplete(file)) return [{ path: plainName(file), hash: file.hash }];
+  return (await readEntries(file.hash)).map((entry) => {
+    const { kind, hash, mode, mtime, target, target_b64 } = entry;
+    return { path: pathOf(entry), kind, hash, mode, mtime, target, target_b64 };
+  });
+}
+
+/** "a.txt", or "a (2).txt" if that is taken. @type {(name: string, taken: Set<string>) => string} */
+function takeName(name, taken) {
+  const dot = name.lastIndexOf('.') > 0 ? name.lastIndexOf('.') : name.length;
+  let free = name;
+  for (let n = 2; taken.has(free); n++) free = `${name.slice(0, dot)} (${n})${name.slice(dot)}`;
+  taken.add(free);
+  return free;
 }
 
 /**
@@ -190,19 +256,16 @@ export async function sendFiles(files, keep) {
  * @param {File[]} files
  */
 export const downloadFiles = (files) => attempt('Making the archive', async () => {
-  const seen = new Map();
-  const entries = files.map((file) => {
-    const name = plainName(file);
-    const n = seen.get(name) ?? 0;
-    seen.set(name, n + 1);
-    const dot = name.lastIndexOf('.');
-    const path = n === 0 ? name : dot > 0
-      ? `${name.slice(0, dot)} (${n + 1})${name.slice(dot)}` : `${name} (${n + 1})`;
-    return { path: `files/${path}`, hash: file.hash };
-  });
+  const taken = new Set();
+  const entries = [];
+  for (const file of files) {
+    const tops = new Map();
+    for (const entry of await entriesOf(file)) {
+      const [top, ...rest] = entry.path.split('/');
+      if (!tops.has(top)) tops.set(top, takeName(top, taken));
+      entries.push({ ...entry, path: ['files', tops.get(top), ...rest].join('/') });
+    }
+  }
   const { hash } = await call('POST', routes.collections({ keep: 'cache' }), { entries });
-  const link = document.createElement('a');
-  link.href = routes.collection(hash, { format: 'zip' });
-  link.download = 'files.zip';
-  link.click();
+  save(routes.collection(hash, { format: 'zip' }), 'files.zip');
 });

@@ -3,16 +3,17 @@ import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { generate } from 'lean-qr/nano';
 import { ago, exact, shortHash, size, visible } from '../lib/format.js';
-import { titleOf } from '../lib/names.js';
 import { curl, routes } from '../api/routes.js';
+import { contentsOf } from '../state/collections.js';
 import { fileHolders, fileProblem, fileTicket, loadFile, shownFile, watchFile } from '../state/file.js';
 import { now } from '../state/node.js';
-import { go, hrefOf, route } from '../state/page.js';
+import { hrefOf, route } from '../state/page.js';
 import { nameOf } from '../state/peers.js';
 import { Copied, CopyButton, Fact, Icon, ProblemBox } from './controls.js';
 import { Drawer } from './drawer.js';
 import {
-  deleteFiles, downloadName, downloadPath, removeTag, sendFiles, tagFiles, verifyFile,
+  deleteFiles, downloadName, downloadPath, isComplete, nameOfFile, removeTag, sendFiles,
+  tagFiles, verifyFile,
 } from './file_actions.js';
 
 /** @typedef {{ file: Rest.BlobStatus }} FileProps */
@@ -70,23 +71,23 @@ const Tags = ({ file }) => html`
 /** @param {FileProps} props */
 function FileDetails({ file }) {
   const isWhole = file.state === 'complete';
-  const remove = async () => {
-    if (await deleteFiles([file])) go('files');
-  };
+  const contents = contentsOf(file);
+  const bytes = contents ? contents.bytes : file.size;
   return html`
-    <h2 class="file-name">${titleOf(file)}</h2>
+    <h2 class="file-name">${nameOfFile(file)}</h2>
     <div class="action-row">
-      ${isWhole && html`<a class="button small" download=${downloadName(file)}
+      ${isComplete(file) && html`<a class="button small" download=${downloadName(file)}
         href=${downloadPath(file)}>Download</a>`}
       <button type="button" class="button small" onClick=${() => sendFiles([file])}>Send to…</button>
       <button type="button" class="button small" onClick=${() => verifyFile(file)}>Verify</button>
-      <button type="button" class="button small" onClick=${remove}>Delete…</button>
-      <${CopyButton} text=${curl('GET', routes.blob(file.hash), { output: downloadName(file) })}
+      <button type="button" class="button small" onClick=${() => deleteFiles([file])}>Delete…</button>
+      <${CopyButton} text=${curl('GET', downloadPath(file), { output: downloadName(file) })}
         what="Curl command" label="curl" />
     </div>
     <dl class="facts tight">
       <${Fact} name="Hash"><${Copied} text=${file.hash} what="Hash" /></${Fact}>
-      <${Fact} name="Size"><span title=${exact(file.size)}>${size(file.size)}</span>
+      <${Fact} name="Size">${contents?.bytes === null ? 'Some files have not arrived.'
+        : html`<span title=${exact(bytes)}>${size(bytes)}</span>`}
         ${!isWhole && html` <span class="muted">${size(file.held_bytes)} are here</span>`}</${Fact}>
       <${Fact} name="Added">${ago(file.added, now.value)}</${Fact}>
       ${file.names.length > 1 && html`

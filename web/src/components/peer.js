@@ -90,9 +90,9 @@ async function disconnect(peer) {
     <p>Its addresses and measurements are deleted. Discovery may find it again, and
       it may connect again. Ban it to prevent that.</p>`))) return;
   await attemptPeer(`Disconnecting ${peerName(peer)}`, async () => {
+    if (route.value.id === peer.id) go('machines'); // its drawer has nothing left to read
     await call('DELETE', routes.peer(peer.id));
     say(`${peerName(peer)} is forgotten`);
-    if (route.value.id === peer.id) go('machines');
   });
 }
 

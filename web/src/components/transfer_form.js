@@ -67,7 +67,20 @@ function requestOf(form) {
   if (error != null) return { error };
   const body = { [found.kind]: found.value, ...wishes };
   if (found.kind === 'hash' && peers.length) body.peers = peers;
+  // Without it a collection arrives as separate blobs. A single blob is not affected.
+  if (found.kind === 'ticket') body.keep = 'collection';
   return { body };
+}
+
+/**
+ * A hash does not say whether it is that of a collection, but a member that has it does.
+ * @type {(body: Rest.TransferStart) => Promise<Rest.TransferStart>}
+ */
+async function withFormat(body) {
+  if (!body.hash) return body;
+  const { matches } = await call('GET', routes.resolve({ what: body.hash, peers: 'true' }));
+  return matches[0]?.format === 'hash_seq'
+    ? { ...body, format: 'hash_seq', keep: 'collection' } : body;
 }
 
 /**
@@ -119,7 +132,7 @@ export function TransferForm({ isBare }) {
     if (wrong != null) return setError({ message: wrong });
     setBusy(true);
     try {
-      transferChanged(await call('POST', routes.transfers(), body));
+      transferChanged(await call('POST', routes.transfers(), await withFormat(body)));
       setForm(nothing);
       setError(null);
     } catch (problem) {

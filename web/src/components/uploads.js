@@ -109,6 +109,10 @@ const UploadRow = ({ u }) => html`
     ${!isUploadOver(u) && html`
       <${Bar} percent=${isSettling(u) ? null : percent(u.done, u.size)}
         label=${`Upload of ${visible(u.name)}`} />`}
+    ${u.skipped.length > 0 && html`
+      <p class="transfer-error">Left out, because it cannot be read or its name has a control
+        character: ${u.skipped.slice(0, 3).map(visible).join(', ')}${
+          u.skipped.length > 3 && ` and ${u.skipped.length - 3} more`}</p>`}
     ${u.problem && u.state === 'failed' && html`
       <p class="transfer-error">${u.problem.message} ${u.problem.hint}</p>`}
   </li>`;

@@ -5,13 +5,28 @@ const base32 = /^[a-z2-7]{52}$/i;
 const peerPattern = /^(?:[0-9a-f]{64}|[a-z2-7]{52})(?:@\S+:\d{1,5})?$/i;
 
 /**
+ * The ticket or hash in what was pasted: alone, or in a `firn get` line with whatever was
+ * copied around it. A mail or a terminal may have wrapped it.
+ * @param {string} text
+ */
+function argumentOf(text) {
+  const line = /\bfirn\s.*?\bget\s(.*)/s.exec(text)?.[1];
+  if (line == null) return text.replace(/[\s\p{Cf}]/gu, '');
+  const words = line.split(/[\s\p{Cf}'"`]+/u);
+  const ticket = words.findIndex((word) => /^blob[a-z2-7]{20,}$/i.test(word));
+  if (ticket < 0) return words.findLast((word) => hex.test(word) || base32.test(word)) ?? line;
+  const end = words.findIndex((word, i) => i > ticket && !/^[a-z2-7]+$/i.test(word));
+  return words.slice(ticket, end < 0 ? undefined : end).join('');
+}
+
+/**
  * What the text for a transfer is. `node`: a ticket that names a node but no blob.
  * @type {(text: string) => { kind: 'hash' | 'ticket', value: string } |
  *   { kind: 'empty' | 'node' | 'unknown', value?: undefined }}
  */
 export function recognise(text) {
-  const value = text.trim();
-  if (!value) return { kind: 'empty' };
+  if (!text.trim()) return { kind: 'empty' };
+  const value = argumentOf(text);
   if (hex.test(value) || base32.test(value))
     return { kind: 'hash', value: value.toLowerCase() };
   if (/^blob[a-z2-7]{20,}$/i.test(value)) return { kind: 'ticket', value };

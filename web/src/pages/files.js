@@ -1,13 +1,14 @@
 // The files of this machine: the list, what can be done with several, and their totals.
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { ago, count, exact, percent, shortHash, size } from '../lib/format.js';
+import { ago, count, exact, percent, shortHash, size, visible } from '../lib/format.js';
 import { titleOf } from '../lib/names.js';
 import { curl, routes } from '../api/routes.js';
 import {
   blobFilter, blobs, blobSorting, chooseBlobs, chosenBlobs, holders, isFiltered, setFilter,
-  sortBlobs, watchHolders,
+  sortBlobs, watchCollections, watchHolders,
 } from '../state/blobs.js';
+import { contentsOf } from '../state/collections.js';
 import { expected, watchMachines } from '../state/machines.js';
 import { now } from '../state/node.js';
 import { hrefOf, route } from '../state/page.js';
@@ -18,7 +19,7 @@ import {
   Bar, CopyButton, Menu, Pager, ProblemBox, SortHead, withText,
 } from '../components/controls.js';
 import {
-  deleteFiles, downloadFiles, downloadName, downloadPath, isFolder, sendFiles, shareFile,
+  deleteFiles, downloadFile, downloadFiles, isFolder, nameOfFile, sendFiles, shareFile,
   tagFiles, verifyFile,
 } from '../components/file_actions.js';
 import { FileDrawer } from '../components/file_drawer.js';
@@ -41,14 +42,7 @@ export const FilesTabs = () => html`
 const actionsOf = (blob) => [
   ...(blob.state === 'complete' ? [{ label: 'Share: copy a ticket', run: () => shareFile(blob) }] : []),
   { label: 'Send to…', run: () => sendFiles([blob]) },
-  ...(blob.state !== 'complete' ? [] : [{
-    label: 'Download', run: () => {
-      const link = document.createElement('a');
-      link.href = downloadPath(blob);
-      link.download = downloadName(blob);
-      link.click();
-    },
-  }]),
+  ...(blob.state === 'complete' ? [{ label: 'Download', run: () => downloadFile(blob) }] : []),
   { label: 'Tag…', run: () => tagFiles([blob]) },
   { label: 'Verify', run: () => verifyFile(blob) },
   { label: 'Delete…', danger: true, run: () => deleteFiles([blob]) },
@@ -67,9 +61,11 @@ function Machines({ blob }) {
 
 /** @param {BlobProps} props */
 function FileSize({ blob }) {
-  if (blob.state === 'complete')
-    return isFolder(blob) ? html`<span class="muted">folder</span>`
-      : html`<span title=${exact(blob.size)}>${size(blob.size)}</span>`;
+  const contents = contentsOf(blob);
+  const total = contents ? contents.bytes : blob.size;
+  if (blob.state === 'complete' && (isFolder(blob) || total == null))
+    return html`<span class="muted">${contents?.bytes === null ? 'incomplete' : 'folder'}</span>`;
+  if (blob.state === 'complete') return html`<span title=${exact(total)}>${size(total)}</span>`;
   const bytes = arrived(blob);
   const held = percent(bytes, blob.size);
   return html`
@@ -81,7 +77,7 @@ function FileSize({ blob }) {
 /** @param {BlobProps} props */
 function FileRow({ blob }) {
   const isChosen = chosenBlobs.value.has(blob.hash);
-  const name = titleOf({ ...blob, name: nameOnItsWay(blob) });
+  const name = visible(nameOnItsWay(blob)) || nameOfFile(blob);
   const tick = () => chooseBlobs([blob], !isChosen);
   return html`
     <tr class=${`blob ${route.value.id === blob.hash ? 'selected' : ''}`} data-hash=${blob.hash}>
@@ -199,6 +195,7 @@ const Totals = () => {
 // ---- the page ---------------------------------------------------------------
 
 export function Files() {
+  useEffect(watchCollections, []);
   useEffect(watchHolders, []);
   useEffect(watchMachines, []);
   useEffect(watchPeers, []); // their names

@@ -3,6 +3,7 @@
 import { computed, effect, signal } from '@preact/signals';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
+import { readContents } from './collections.js';
 import { pager, poll } from './loading.js';
 /** @import { Signal } from '@preact/signals' */
 
@@ -75,6 +76,25 @@ const polledHolders = poll(readHolders, 30_000);
 export const watchHolders = polledHolders.watch;
 effect(() => {
   if (blobs.items.value) polledHolders.changed();
+});
+
+// ---- collections ------------------------------------------------------------
+
+const oneFileBytes = 64; // the list of a collection with one file
+
+/** The row does not say whether one file is in a folder, nor always what the name is. */
+async function readCollections() {
+  for (const { hash } of blobs.items.value ?? []) {
+    const blob = blobs.items.value?.find((it) => it.hash === hash); // or deleted meanwhile
+    if (blob?.format === 'hash_seq' && (blob.size === oneFileBytes || !blob.names.length))
+      await readContents(blob).catch(() => {}); // the row is then shown as a folder
+  }
+}
+
+const polledCollections = poll(readCollections, 30_000);
+export const watchCollections = polledCollections.watch;
+effect(() => {
+  if (blobs.items.value) polledCollections.changed();
 });
 
 // ---- the newest -------------------------------------------------------------

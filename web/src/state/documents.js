@@ -5,7 +5,7 @@ import { Problem, asProblem, call, callBytes, callVersion } from '../api/client.
 import { routes } from '../api/routes.js';
 import { isSameKey, keyBase64 } from '../lib/documents.js';
 import { pager, poll } from './loading.js';
-import { route } from './page.js';
+import { idOn, route } from './page.js';
 import { nameOf } from './peers.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Key } from '../lib/documents.js' */
@@ -102,7 +102,7 @@ export const docProblem = signal(null);
 export const docPeers = signal([]); // with the result of syncing with each
 
 async function readDoc() {
-  const { id } = route.value;
+  const id = idOn('docs');
   if (!id) return;
   try {
     const [one, sync] = await Promise.all([
@@ -149,7 +149,8 @@ export const keyPrefix = signal('');
  * @param {string} cursor
  */
 async function readKeys(cursor) {
-  const { id } = route.value;
+  const id = idOn('docs');
+  if (!id) return { items: [], next: null };
   const filter = { limit: keysPerPage, prefix: keyPrefix.value };
   let page = await call('GET', routes.docEntries(id, { ...filter, cursor }));
   while (!page.items.length && page.next != null)
@@ -174,6 +175,7 @@ export const policyProblem = signal(null);
 let policyVersion = '';
 
 export async function loadPolicy() {
+  if (!idOn('docs')) return;
   try {
     const answer = await callVersion('GET', routes.docPolicy(route.value.id));
     policyVersion = answer.version;
@@ -221,6 +223,7 @@ let valueRequest = 0;
 
 /** @param {string} timeout seconds to wait for a value that is not here yet */
 export async function loadValue(timeout = '0') {
+  if (!idOn('docs')) return;
   const mine = ++valueRequest;
   const author = shownAuthor.value;
   const path = routes.docEntry(route.value.id, chosenKey.value ?? {}, { timeout, author });
@@ -247,6 +250,7 @@ export const keyVersions = signal([]);
 
 /** @param {Partial<Rest.DocEntry>} entry */
 async function loadVersions(entry) {
+  if (!idOn('docs')) return;
   const authors = new Set([entry.author ?? '', ...(keys.items.value ?? []).map((e) => e.author),
     ...ownAuthors.value, ...nodeOfAuthor.value.keys()]);
   const prefix = entry.key ?? '';
@@ -375,7 +379,7 @@ function openStream(id, onGivenUp) {
 
 /** For useEffect. */
 export function listenToDoc() {
-  const { id } = route.value;
+  const id = idOn('docs');
   /** @type {EventSource | null} */
   let source = null;
   let timer = 0;
@@ -386,7 +390,7 @@ export function listenToDoc() {
   };
   const start = () => {
     stop();
-    if (document.hidden) return;
+    if (document.hidden || !id) return;
     source = openStream(id, () => { timer = setTimeout(start, retryMs); });
   };
   start();

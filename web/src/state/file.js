@@ -2,8 +2,9 @@
 import { signal } from '@preact/signals';
 import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
+import { contentsOf, readContents } from './collections.js';
 import { poll } from './loading.js';
-import { route } from './page.js';
+import { idOn } from './page.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
 
@@ -16,19 +17,33 @@ export const fileHolders = signal(null); // null: nobody has answered yet
 /** @type {Signal<string>} */
 export const fileTicket = signal('');
 
-/** @type {(file: { hash: string, format: Rest.Format }) => Promise<string>} */
-export const ticketFor = async ({ hash, format }) =>
-  (await call('GET', routes.blobTicket(hash, format === 'hash_seq' ? { sequence: 'true' } : {})))
-    .ticket;
+/**
+ * A ticket that carries the name of the file. Call readContents() first.
+ * @type {(file: { hash: string, format: Rest.Format, names: string[] }) => Promise<string>}
+ */
+export async function ticketFor(file) {
+  const sequence = file.format === 'hash_seq' || contentsOf(file) ? 'true' : '';
+  /** @param {string} named */
+  const request = async (named) =>
+    (await call('GET', routes.blobTicket(file.hash, { sequence, named }))).ticket;
+  if (!file.names.length) return request('');
+  try {
+    return await request('true');
+  } catch (error) {
+    if (asProblem(error).status !== 400) throw error;
+    return request(''); // an older member of the cluster
+  }
+}
 
 async function readFile() {
-  const hash = route.value.id;
+  const hash = idOn('files');
   /** Another file may be shown when an answer comes. */
-  const isShown = () => hash === route.value.id;
+  const isShown = () => hash === idOn('files');
   if (!hash) return;
   try {
     const file = await call('GET', routes.blobStatus(hash));
-    const ticket = file.state === 'complete' ? await ticketFor(file) : '';
+    if (isShown()) await readContents(file);
+    const ticket = isShown() && file.state === 'complete' ? await ticketFor(file) : '';
     if (!isShown()) return;
     shownFile.value = file;
     fileTicket.value = ticket;

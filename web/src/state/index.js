@@ -5,6 +5,7 @@ import { visible } from '../lib/format.js';
 import { blobs, blobsChanged } from './blobs.js';
 import { docsChanged } from './documents.js';
 import { connection, logEvent, lostAt, startEvents } from './events.js';
+import { fileChanged } from './file.js';
 import { wantedLogin } from './login.js';
 import { machinesChanged } from './machines.js';
 import { healthChanged, loadNode, node, nodeChanged, nodeProblem } from './node.js';
@@ -37,8 +38,14 @@ const blobEvents = new Set(['blob_added', 'blob_removed', 'blob_state', 'tag']);
 /** @type {OnEvent} */
 function onEvent(type, data, id) {
   logEvent(type, data, id);
-  if (type === 'transfer') transferChanged(data);
-  else if (blobEvents.has(type)) {
+  if (type === 'transfer') {
+    transferChanged(data);
+    // No event reports the name of a file, or the files of a collection.
+    if (data.state === 'completed') {
+      blobsChanged();
+      fileChanged();
+    }
+  } else if (blobEvents.has(type)) {
     blobsChanged();
     storageChanged();
   } else if (type === 'peer') linksChanged();

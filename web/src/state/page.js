@@ -56,12 +56,20 @@ addEventListener('hashchange', () => {
   route.value = readRoute();
 });
 
+/**
+ * The id in the address while this page is shown, else ''. Timers, events and responses
+ * outlive their page, and must not request the next page's id as their own.
+ * @type {(page: string) => string}
+ */
+export const idOn = (page) => (route.value.page.name === page ? route.value.id : '');
+
 /** @type {(page: string, id?: string) => string} */
 export const hrefOf = (page, id) => `#/${page}${id ? `/${id}` : ''}`;
 
 /** @type {(page: string, id?: string) => void} */
 export function go(page, id) {
   location.hash = hrefOf(page, id);
+  route.value = readRoute(); // "hashchange" comes later, and the caller may delete the old id
 }
 
 // ---- settings ---------------------------------------------------------------

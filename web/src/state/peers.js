@@ -4,7 +4,7 @@ import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { compare, visible } from '../lib/format.js';
 import { poll } from './loading.js';
-import { route } from './page.js';
+import { idOn, route } from './page.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
 /** @import { SortValue } from '../lib/format.js' */
@@ -64,7 +64,7 @@ export const shownPeer = signal(null); // the peer that the address names
 export const peerProblem = signal(null);
 
 async function loadPeer() {
-  const { id } = route.value;
+  const id = idOn('machines');
   if (!id) return;
   try {
     const answer = await call('GET', routes.peer(id));

@@ -19,6 +19,7 @@ import { routes } from '../api/routes.js';
  * @property {boolean} isFolder
  * @property {UploadFile[]} files none once they are stored
  * @property {string[]} emptyFolders
+ * @property {string[]} skipped paths that cannot be read or stored; the rest is uploaded
  * @property {number} count of the files
  * @property {number} size of all files together
  * @property {'waiting' | 'running' | 'done' | 'failed' | 'cancelled'} state
@@ -40,9 +41,10 @@ function changeUpload(id, values) {
     u.id === id ? { ...u, ...values } : u);
 }
 
-/** @type {(name: string, isFolder: boolean, files: UploadFile[], emptyFolders?: string[]) => Upload} */
-const newUpload = (name, isFolder, files, emptyFolders = []) => ({
-  id: nextId++, name, isFolder, files, emptyFolders, count: files.length,
+/** @type {(name: string, isFolder: boolean, files: UploadFile[], emptyFolders?: string[],
+ *   skipped?: string[]) => Upload} */
+const newUpload = (name, isFolder, files, emptyFolders = [], skipped = []) => ({
+  id: nextId++, name, isFolder, files, emptyFolders, skipped, count: files.length,
   size: files.reduce((sum, { file }) => sum + file.size, 0),
   state: 'waiting', done: 0, abort: null, problem: null, result: null,
 });
@@ -84,8 +86,9 @@ async function readFolder(entry) {
   }
 }
 
-/** @type {(entry: FileSystemEntry, files: UploadFile[], empty: string[]) => Promise<void>} */
-async function readEntry(entry, files, empty) {
+/** @type {(entry: FileSystemEntry, files: UploadFile[], empty: string[],
+ *   skipped: string[]) => Promise<void>} */
+async function readEntry(entry, files, empty, skipped) {
   const path = entry.fullPath.replace(/^\//, '');
   if (entry.isFile) {
     /** @type {File} */
@@ -96,7 +99,8 @@ async function readEntry(entry, files, empty) {
   }
   const inside = await readFolder(/** @type {FileSystemDirectoryEntry} */ (entry));
   if (!inside.length) empty.push(path);
-  for (const one of inside) await readEntry(one, files, empty);
+  for (const one of inside)
+    await readEntry(one, files, empty, skipped).catch(() => skipped.push(`${path}/${one.name}`));
 }
 
 /**
@@ -114,8 +118,10 @@ export async function addDropped(dropped) {
     const files = [];
     /** @type {string[]} */
     const empty = [];
-    await readEntry(folder, files, empty);
-    add([newUpload(folder.name, true, files, empty)]);
+    /** @type {string[]} */
+    const skipped = [];
+    await readEntry(folder, files, empty, skipped);
+    add([newUpload(folder.name, true, files, empty, skipped)]);
   }
 }
 
@@ -144,10 +150,14 @@ function byPath(a, b) {
  */
 function sendFolder(u, onProgress) {
   /** @type {{ path: string, hash?: string, kind?: string }[]} */
-  const entries = u.emptyFolders.map((path) => ({ path, kind: 'folder' }));
+  const entries = [];
+  const skipped = new Set(u.skipped);
+  /** The node refuses a collection with a control character in a path. @param {string} path */
+  const isStorable = (path) => [...path].every((c) => c >= ' ' && c !== '\x7f') || !skipped.add(path);
+  for (const path of u.emptyFolders.filter(isStorable)) entries.push({ path, kind: 'folder' });
   /** @type {Set<() => void>} */
   const running = new Set();
-  const rest = [...u.files];
+  const rest = u.files.filter(({ path }) => isStorable(path));
   let sent = 0;
 
   const abort = () => {
@@ -164,9 +174,14 @@ function sendFolder(u, onProgress) {
         onProgress(sent);
       });
       running.add(one.abort);
-      const { hash } = await one.done;
+      try {
+        entries.push({ path, hash: (await one.done).hash });
+        skipped.delete(path); // of an earlier attempt
+      } catch (error) {
+        if (asProblem(error).code !== 'unreadable') throw error;
+        skipped.add(path);
+      }
       running.delete(one.abort);
-      entries.push({ path, hash });
     }
   }
   async function sendAll() {
@@ -176,6 +191,8 @@ function sendFolder(u, onProgress) {
       abort();
       throw error;
     }
+    changeUpload(u.id, { skipped: [...skipped] });
+    if (!entries.length) throw new Error('Nothing in the folder can be stored.');
     entries.sort(byPath);
     const { hash } = await call('POST', routes.collections({ name: u.name }), { entries });
     return { hash, created: true };
