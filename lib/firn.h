@@ -213,7 +213,8 @@ struct firn_get_options {
  * A ticket of `firn send`, or of sendme of iroh, is for a collection of files. If that is a
  * single file, it is written to `path`; else `path` becomes a folder with all files, below
  * which nothing else is changed. Modification times of `firn send --times` are kept. Free
- * space at `path` is checked after the fetch, before anything is written.
+ * space at `path` is checked before anything is written; if the ticket has a size and `path`
+ * is new, also before the fetch.
  *
  *   FIRN_NOT_FOUND    no peer has the blob, or none is known
  *   FIRN_CONFLICT     some files of a collection cannot be written; the others are

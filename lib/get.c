@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,6 +29,7 @@ struct blob_wish {
     struct transfer_request request;
     struct node_addr sources[TRANSFER_MAX_SOURCES];
     char name[TICKET_NAME_MAX + 1];
+    uint64_t bytes; /* of all files, as the ticket claims; 0: unknown */
 };
 
 static enum err read_peer(const char *text, struct node_addr *out,
@@ -79,6 +81,7 @@ static enum err read_wanted(struct blob_wish *w, const char *what,
         w->request.hash = t.hash;
         w->request.is_sequence = t.is_hashseq;
         w->request.name = memcpy(w->name, t.name, sizeof w->name);
+        w->bytes = t.bytes;
         if (t.is_hashseq)
             w->request.keep = TRANSFER_KEEP_COLLECTION;
         w->sources[w->request.sources_len++] = t.node;
@@ -443,6 +446,20 @@ static enum err get_local(struct firn_node *node, const struct blob_wish *w,
     return call_run(&keep.call);
 }
 
+/* A target that exists may hold some of the files already, so it is checked later. */
+static enum err check_new_target(const char *path, uint64_t bytes,
+                                 struct errmsg *em)
+{
+    char *copy = path != NULL && access(path, F_OK) != 0 ? strdup(path) : NULL;
+    int fd = copy != NULL ? open(dirname(copy), O_PATH | O_CLOEXEC) : -1;
+    enum err e = fd >= 0 ? check_space(fd, bytes, path, em) : ERR_OK;
+
+    if (fd >= 0)
+        close(fd);
+    free(copy);
+    return e;
+}
+
 static enum err get_blob(struct firn_node *node, struct blob_wish *w,
                          const char *path,
                          const struct firn_get_options *options,
@@ -477,6 +494,8 @@ enum firn_status firn_get(struct firn_node *node, const char *what,
         options = &no_options;
     if (e == ERR_OK)
         e = read_wanted(w, what, options, &em);
+    if (e == ERR_OK)
+        e = check_new_target(path, w->bytes, &em);
     if (e == ERR_OK)
         e = get_blob(node, w, path, options, &em);
     free(w);

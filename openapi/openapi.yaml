@@ -645,6 +645,7 @@ paths:
           description: >-
             Include the newest file name of the blob. The receiving node stores that name,
             and `firn get` writes the file under it. iroh and older nodes ignore the name.
+            For a collection it implies `sequence`.
           schema: {type: boolean, default: false}
         - name: expires
           in: query

@@ -12,8 +12,10 @@
 #include "peers/core.h"
 #include "peers/peers.h"
 #include "server/api/blobs.h"
+#include "server/api/collection_open.h"
 #include "server/api/http_json.h"
 #include "server/api/http_reply.h"
+#include "server/api/http_server.h"
 #include "server/api/routes.h"
 #include "store/store.h"
 
@@ -217,6 +219,8 @@ static void delete_run(void *arg)
 /* The row of a collection does not have the size of its files. */
 static void label_ticket(struct ticket *t, const struct store_item *item)
 {
+    /* Else the list of hashes would arrive under the name of the files. */
+    t->is_hashseq |= item->is_sequence;
     if (item->names_len == 0)
         return;
     snprintf(t->name, sizeof t->name, "%.*s", (int)item->names[0].len,
@@ -488,9 +492,14 @@ void handle_blob_delete(struct call *c)
 static void ticket_answered(struct call *c)
 {
     const struct blob_ticket_job *t = c->job;
+    struct ticket ticket = t->ticket;
     char text[TICKET_TEXT_SIZE];
 
-    ticket_format(&t->ticket, text);
+    /* The size is optional, and not worth reading a million rows for. */
+    if (t->is_named && ticket.is_hashseq)
+        (void)collection_cache_bytes(api_collections(c->api), &ticket.hash,
+                                     &ticket.bytes);
+    ticket_format(&ticket, text);
     reply_json(c, 200, json_pack("{s:s}", "ticket", text));
 }
 

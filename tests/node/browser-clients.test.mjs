@@ -101,7 +101,7 @@ const adders = {
     }
     const { hash } = isFolder
       ? await curl(node, dir, `/collections${named}`, ...json({ entries })) : entries[0];
-    return (await curl(node, dir, `/blobs/${hash}/ticket?named=true&sequence=${isFolder}`)).ticket;
+    return (await curl(node, dir, `/blobs/${hash}/ticket?named=true`)).ticket;
   },
 };
 

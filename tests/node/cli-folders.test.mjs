@@ -13,9 +13,11 @@ import { test } from 'node:test';
 import { code, firn, program } from './lib/cli.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { Iroh035 } from './lib/iroh.mjs';
+import { releasedPrograms } from './lib/released.mjs';
 import { scoped, tempDir } from './lib/scope.mjs';
 
 const MiB = 1 << 20;
+const released = releasedPrograms('6f22737');
 
 /** `files`: { path: content }. */
 function makeFiles(dir, files) {
@@ -151,6 +153,18 @@ test('dates and names travel', async (t) => {
     assert.equal(await ok(b, to, 'get', await ok(a, from, 'ticket', '--named', hash)), hash);
     assert.equal(readFileSync(join(to, '1.jpg'), 'utf8'), 'one');
   });
+
+  await t.test('a released node and client read such a ticket and such a collection',
+    { skip: released.skip }, async (tt) => {
+      const old = await Firnd.start(tt, { program: released.firnd });
+      const to = tempDir(tt);
+      const ticket = await ok(a, from, 'send', '-q', '--times', 'photos');
+      execFileSync(released.firn, ['--url', old.url(''), 'get', '-q', ticket], { cwd: to });
+      execFileSync('diff', ['-r', '--no-dereference', from, to]);
+      const again = tempDir(tt);
+      await ok(b, again, 'get', await ok(old, to, 'send', '-q', 'photos'));
+      execFileSync('diff', ['-r', '--no-dereference', from, again]);
+    });
 
   await t.test('stock iroh reads such a ticket and such a collection', async (tt) => {
     const iroh = await Iroh035.start(tt);

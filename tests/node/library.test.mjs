@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { before, test } from 'node:test';
@@ -13,8 +13,10 @@ import { promisify } from 'node:util';
 
 import { sha256, writeRandom } from './lib/content.mjs';
 import { IrohDoc } from './lib/docs.mjs';
+import { Firnd } from './lib/firnd.mjs';
 import { Iroh035 } from './lib/iroh.mjs';
-import { guard, tempDir } from './lib/scope.mjs';
+import { guard, scoped, tempDir } from './lib/scope.mjs';
+import { SmallDisk } from './lib/small_disk.mjs';
 
 const run = promisify(execFile);
 const build = process.env.FIRN_BUILD;
@@ -91,6 +93,34 @@ test('a collection of stock iroh becomes a file or a folder', { skip }, async (t
   await get(files, 'folder');
   assert.equal(readFileSync(join(dir, 'folder/one.txt'), 'utf8'), 'one');
   assert.equal(readFileSync(join(dir, 'folder/dir/two.txt'), 'utf8'), 'two');
+});
+
+test('a program keeps times, and checks the free space first', { skip }, async (t) => {
+  const program = await compile(example('get_blob.c'));
+  const node = await Firnd.start(t);
+  const dir = tempDir(t);
+  const mtime = '2019-07-01T12:00:00.000Z';
+  const ticketOf = async (path, size) => {
+    const file = await node.addBytes(Buffer.alloc(size, 'x'));
+    const { hash } = await node.api('POST', '/collections',
+      { json: { entries: [{ path, hash: file.hash, mtime }] } });
+    return node.ticket(hash, { sequence: true });
+  };
+  await run(program, [await ticketOf('one', 1), 'file'], { cwd: dir, env });
+  await run(program, [await ticketOf('dir/one', 1), 'folder'], { cwd: dir, env });
+  for (const path of ['file', 'folder/dir/one'])
+    assert.equal(statSync(join(dir, path)).mtime.toISOString(), mtime);
+
+  await t.test('on a small disk', (tt) => scoped(async (scope) => {
+    const disk = SmallDisk.create(scope, 4 << 20);
+    if (!disk) return tt.skip('nothing can be mounted here');
+    const named = await node.api('PUT', '/blobs?name=large', { body: Buffer.alloc(5 << 20, 'y') });
+    for (const ticket of [await ticketOf('large', 5 << 20), await ticketOf('dir/large', 5 << 20),
+      await node.ticket(named.hash, { named: true })])
+      await assert.rejects(run(program, [ticket, join(disk.dir, ticket.slice(-8))], { cwd: dir, env }),
+        /needs 5242880 bytes in addition to the node's copy, and its disk has \d+ free/);
+    return undefined;
+  }));
 });
 
 test('stock iroh downloads from a program', { skip }, async (t) => {
