@@ -31,6 +31,7 @@ async function fake(t, routes = {}) {
     'GET /api/v1/node': { json: node },
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz },
     'GET /api/v1/blobs': list([]),
+    'GET /api/v1/resolve': { json: { matches: [] } },
     'GET /api/v1/peers': list(peers),
     'GET /api/v1/events': (q, r) => {
       const stream = eventStream(r);
@@ -107,21 +108,26 @@ const choose = async (page, n, name) => {
 
 test('transfers and limits on the page', { skip: missing }, async (t) => {
   const browser = await openBrowser(t);
-  const open = async (tt, it, name, options) => {
+  // With `now` the date of the page stands still, so that what it counts down or up does too.
+  const open = async (tt, it, name, { now, ...options } = {}) => {
     const context = await browser.newContext(options);
     tt.after(() => context.close());
+    if (now) await context.clock.setFixedTime(now);
     const page = await openPage(context, it.url);
     await goTo(page, name);
     return page;
   };
-  const openTransfers = async (tt, it) => {
-    const page = await open(tt, it, 'Transfers');
+  const openTransfers = async (tt, it, options) => {
+    const page = await open(tt, it, 'Transfers', options);
     await row(page, 9).waitFor();
     return page;
   };
 
   await t.test('transfers: each in its tab, the queue in its order', async (tt) => {
-    const page = await openTransfers(tt, await fake(tt));
+    const it = await fake(tt);
+    const now = Date.parse(it.transfers.find((x) => x.next_attempt).next_attempt) - 50_000;
+    it.transfers.find((x) => x.deadline).deadline = new Date(now + 7_200_000).toISOString();
+    const page = await openTransfers(tt, it, { now });
     assert.deepEqual(await ids(page, 'running'), [9]);
     assert.deepEqual(await ids(page, 'queued'), [8, 7, 6]);
     assert.deepEqual(await ids(page, 'paused'), [5]);
@@ -130,8 +136,8 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     for (const n of [9, 6, 5]) await unfold(page, n);
     assert.match(await row(page, 9).innerText(),
       /512 MiB of 1\.00 GiB · 25\.0 MiB\/s · 20 s left · .*at most 50 MB\/s/);
-    assert.match(await row(page, 6).innerText(), /no peer was reached[\s\S]*2 tried, again in \d+ s/);
-    assert.match(await row(page, 5).innerText(), /to be done in (2 h 0|1 h 59) min/);
+    assert.match(await row(page, 6).innerText(), /no peer was reached[\s\S]*2 tried, again in 50 s/);
+    assert.match(await row(page, 5).innerText(), /to be done in 2 h 0 min/);
     assert.equal(await row(page, 9).getByLabel('Priority of images/base').inputValue(), 'high');
     await tab(page, /Done/);
     await row(page, 4).waitFor();
@@ -303,11 +309,12 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
 
   await t.test('uploads: who takes what, those that go on first', async (tt) => {
     const it = await fake(tt);
-    const page = await openTransfers(tt, it);
+    const now = Date.parse(it.uploads[0].started) + 65_500;
+    const page = await openTransfers(tt, it, { now });
     const rows = page.locator('.upload-to');
     await rows.first().getByText(evil).waitFor();
     assert.match(await rows.first().innerText(),
-      / takes [\s\S]*30\.0 MiB · 3\.00 MiB\/s · for 1 min \d+ s/);
+      / takes [\s\S]*30\.0 MiB · 3\.00 MiB\/s · for 1 min 5 s/);
     assert.deepEqual(await rows.evaluateAll((all) => all.map((r) => r.dataset.state)),
       ['running', 'running', 'completed']);
     assert.match(await rows.last().innerText(), / took [\s\S]*30\.0 MiB · .* ago/);

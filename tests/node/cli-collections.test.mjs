@@ -255,9 +255,10 @@ test('an interrupted get continues', async (t) => {
   const args = ['get', out.trim()];
   const options = { url: b.url(''), cwd: to };
 
-  const slow = start([...args, '--max-rate', '3MB/s'], options);
+  // At this rate the transfer cannot end before the deadline of the wait.
+  const slow = start([...args, '--max-rate', '200kB/s'], options);
   await until('a part is fetched', async () =>
-    (await b.api('GET', '/transfers')).items.some((x) => x.bytes_done > 2_000_000));
+    (await b.api('GET', '/transfers')).items.some((x) => x.bytes_done > 200_000));
   slow.kill('SIGINT');
   assert.equal((await slow.done).code, code.cancelled);
   const written = () => (existsSync(join(to, 'many')) ? readdirSync(join(to, 'many')) : []);
@@ -273,7 +274,7 @@ test('an interrupted get continues', async (t) => {
   assertSame(join(from, 'many'), join(to, 'many'));
   const fetched = (await b.api('GET', '/transfers')).items
     .reduce((sum, x) => sum + x.bytes_fetched, 0);
-  assert.ok(fetched < 16_500_000, `${fetched} bytes fetched for 15,000,000`);
+  assert.ok(fetched < 15_150_000, `${fetched} bytes fetched for 15,000,000`);
 });
 
 test('an interrupted send continues', async (t) => {

@@ -3,7 +3,7 @@ import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { generate } from 'lean-qr/nano';
 import { ago, exact, shortHash, size, visible } from '../lib/format.js';
-import { curl, routes } from '../api/routes.js';
+import { curl } from '../api/routes.js';
 import { contentsOf } from '../state/collections.js';
 import { fileHolders, fileProblem, fileTicket, loadFile, shownFile, watchFile } from '../state/file.js';
 import { now } from '../state/node.js';

@@ -78,7 +78,8 @@ function requestOf(form) {
  */
 async function withFormat(body) {
   if (!body.hash) return body;
-  const { matches } = await call('GET', routes.resolve({ what: body.hash, peers: 'true' }));
+  const { matches } = await call('GET', routes.resolve({ what: body.hash, peers: 'true' }))
+    .catch(() => ({ matches: [] })); // the start of the transfer reports what is wrong
   return matches[0]?.format === 'hash_seq'
     ? { ...body, format: 'hash_seq', keep: 'collection' } : body;
 }

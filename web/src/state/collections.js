@@ -3,6 +3,7 @@
 import { signal } from '@preact/signals';
 import { call, callBytes } from '../api/client.js';
 import { routes } from '../api/routes.js';
+import { transfers } from './transfers.js';
 /** @import { Signal } from '@preact/signals' */
 
 /**
@@ -12,9 +13,11 @@ import { routes } from '../api/routes.js';
  * @property {string} only the hash of its file, if it is one file outside of any folder
  */
 
-/** @typedef {{ hash: string, size: number | null, state: Rest.BlobState }} Stored */
+/** @typedef {{ hash: string, size: number | null, state: Rest.BlobState,
+ *   format: Rest.Format }} Stored */
 
 const hashBytes = 32;
+const smallBytes = 16384;
 const namesMark = 'CollectionV0.';
 
 /** By hash. @type {Signal<Map<string, Contents>>} */
@@ -28,8 +31,11 @@ export const contentsOf = (blob) => known.value.get(blob.hash);
  * `hash_seq` before the names have arrived. None of these requests fails for other blobs.
  * @param {Stored} blob
  */
-async function isCollection({ hash, size, state }) {
+async function isCollection({ hash, size, state, format }) {
   if (state !== 'complete' || !size || size % hashBytes !== 0) return false;
+  // Every disk image has such a size.
+  if (format === 'raw' && size > smallBytes &&
+    !transfers.peek()?.some((t) => t.hash === hash && t.format === 'hash_seq')) return false;
   const { bytes } = await callBytes(routes.blob(hash), hashBytes);
   const first = [...bytes].map((byte) => byte.toString(16).padStart(2, '0')).join('');
   const [names] = (await call('GET', routes.resolve({ what: first }))).matches;
