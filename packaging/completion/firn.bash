@@ -21,15 +21,15 @@ _firn()
         esac
     done
     case $cmd in
-        send) kind=files; options=" --tag --url --node --json --quiet --help " ;;
+        send) kind=files; options=" --tag --exclude --skip-unreadable --times --url --node --json --quiet --help " ;;
         get) kind=sources; options=" --output --peer --base --tag --sequence --timeout --priority --max-rate --deadline --detach --force --keep --url --node --json --quiet --help " ;;
-        add) kind=files; options=" --tag --url --node --json --quiet --help " ;;
+        add) kind=files; options=" --tag --exclude --skip-unreadable --times --url --node --json --quiet --help " ;;
         ls) kind=nothing; options=" --state --tag --url --node --json --quiet --help " ;;
         rm) kind=things; options=" --force --url --node --json --quiet --help " ;;
         tag) kind=things; options=" --url --node --json --quiet --help " ;;
         tags) kind=nothing; options=" --url --node --json --quiet --help " ;;
         untag) kind=tags; options=" --url --node --json --quiet --help " ;;
-        ticket) kind=things; options=" --endpoint --sequence --url --node --json --quiet --help " ;;
+        ticket) kind=things; options=" --named --endpoint --sequence --url --node --json --quiet --help " ;;
         verify) kind=things; options=" --url --node --json --quiet --help " ;;
         providers) kind=things; options=" --timeout --url --node --json --quiet --help " ;;
         images) kind=images-commands; options=" --url --node --json --quiet --help " ;;
@@ -123,6 +123,7 @@ _firn()
     esac
     case $cmd:$prev in
         send:--tag|send:-t) kind=tags ;;
+        send:--exclude) kind=files ;;
         get:--output|get:-o) kind=files ;;
         get:--peer|get:-p) kind=nothing ;;
         get:--base|get:-b) kind=things ;;
@@ -132,6 +133,7 @@ _firn()
         get:--max-rate) kind=nothing ;;
         get:--deadline) kind=nothing ;;
         add:--tag|add:-t) kind=tags ;;
+        add:--exclude) kind=files ;;
         ls:--state|ls:-s) kind=nothing ;;
         ls:--tag|ls:-t) kind=tags ;;
         providers:--timeout) kind=nothing ;;

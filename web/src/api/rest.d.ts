@@ -1,6 +1,7 @@
 // Written by types.mjs from openapi.yaml.
 declare namespace Rest {
-  type Cluster = { "state": "none" | "secret" | "member" | "removed"; "name": string | null; "founder": string | null; "members": (Member)[]; "keys": ClusterKeys };
+  type Cluster = { "state": "none" | "secret" | "member" | "removed"; "name": string | null; "founder": string | null; "members": (Member)[]; "keys": ClusterKeys; "feature_level": FeatureLevel };
+  type FeatureLevel = { "current": number; "supported": number; "held_back_by": ({ "id": string; "name": string | null; "reason": "offline" | "setting" | "older_version" | "unsupported" })[] } | null;
   type ClusterKeys = { "state": "none" | "waiting" | "no_leader" | "ready" | "failed"; "error": string | null; "leader": string | null; "voters": (string)[]; "term": number; "revision": number };
   type Key = { "key": string; "value": string | null; "value_b64"?: string; "revision": number; "created": number; "ttl_s": number | null };
   type KeyList = { "items": (Key)[]; "next": string | null; "revision": number };
@@ -43,7 +44,7 @@ declare namespace Rest {
   type EventId = string;
   type Next = string | null;
   type Address = string;
-  type Node = { "id": NodeId; "name": string; "version": string; "state": "running" | "stopping"; "addresses": (Address)[]; "observed_addresses": (Address)[]; "clones"?: (Address)[]; "p2p": { "enabled": boolean; "state": P2pState; "error": string | null; "listening": (Address)[]; "not_bound": (string)[] }; "p2p_state": P2pState; "peers": { "connected": number; "known": number }; "http": Address; "http_listening": (Address)[]; "cluster"?: { "state": "none" | "secret" | "member" | "removed"; "name": string | null }; "http_socket"?: string | null; "http_certificate"?: { "expires": Time; "problem": string | null } | null; "http_protected"?: boolean; "http_not_bound": (string)[]; "data_dir": string; "uptime_s": number; "started": Time; "ticket": string; "endpoint_ticket": string };
+  type Node = { "id": NodeId; "name": string; "version": string; "state": "running" | "stopping"; "addresses": (Address)[]; "observed_addresses": (Address)[]; "clones"?: (Address)[]; "p2p": { "enabled": boolean; "state": P2pState; "error": string | null; "listening": (Address)[]; "not_bound": (string)[] }; "p2p_state": P2pState; "peers": { "connected": number; "known": number }; "http": Address; "http_listening": (Address)[]; "cluster"?: { "state": "none" | "secret" | "member" | "removed"; "name": string | null; "feature_level"?: FeatureLevel }; "http_socket"?: string | null; "http_certificate"?: { "expires": Time; "problem": string | null } | null; "http_protected"?: boolean; "http_not_bound": (string)[]; "data_dir": string; "uptime_s": number; "started": Time; "ticket": string; "endpoint_ticket": string };
   type P2pState = "running" | "stopped" | "failed" | "disabled";
   type PeerState = "disconnected" | "connecting" | "connected" | "disconnecting" | "failed";
   type PeerKind = "unknown" | "firn" | "iroh";
@@ -95,8 +96,8 @@ declare namespace Rest {
   type Collection = { "hash": Hash; "names": FileNames; "tags": (TagName)[]; "files": number; "bytes": number | null; "added": Time };
   type EntryKind = "file" | "folder" | "link";
   type EntryMode = string;
-  type CollectionWrite = { "path"?: string; "path_b64"?: string; "kind"?: EntryKind; "hash"?: Hash; "mode"?: EntryMode; "target"?: string; "target_b64"?: string };
-  type CollectionEntry = { "path"?: string; "path_b64"?: string; "kind": EntryKind; "mode"?: EntryMode; "hash"?: Hash; "size"?: number | null; "held"?: boolean; "target"?: string; "target_b64"?: string; "fault"?: string };
+  type CollectionWrite = { "path"?: string; "path_b64"?: string; "kind"?: EntryKind; "hash"?: Hash; "mode"?: EntryMode; "mtime"?: string; "target"?: string; "target_b64"?: string };
+  type CollectionEntry = { "path"?: string; "path_b64"?: string; "kind": EntryKind; "mode"?: EntryMode; "mtime"?: string; "hash"?: Hash; "size"?: number | null; "held"?: boolean; "target"?: string; "target_b64"?: string; "fault"?: string };
   type FileNames = (string)[];
   type BlobStatus = { "hash": Hash; "format": Format; "size": number | null; "state": BlobState; "held_bytes": Bytes; "tags": (TagName)[]; "names": FileNames; "added": Time; "held": ({ "begin": Bytes; "end": Bytes })[] };
   type Verified = { "hash": Hash; "ok": boolean; "checked_bytes": Bytes; "bad_bytes": Bytes; "missing_bytes"?: Bytes };
