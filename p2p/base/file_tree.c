@@ -34,7 +34,7 @@ static const char DIFFERENT[] = "something different is there";
 static const char IS_FOLDER[] = "a folder is there";
 static const char BAD_NAME[] = "the file system does not allow the name";
 static const char SAME_NAME[] =
-    "another file has a name that the file system does not tell from this one";
+    "another file has taken the name; the file system may ignore case";
 
 static enum err fail_errno(struct errmsg *em, const struct slice *path)
 {

@@ -80,6 +80,23 @@ void transfer_find_name(struct transfer *t)
     store_stat(n->store, &t->hash, on_row, n);
 }
 
+void transfer_save_name(struct transfer *t)
+{
+    struct naming *n;
+
+    /* Without a first byte the blob may have no row yet. */
+    if (!t->is_name_due || t->is_name_saved || t->shown == 0)
+        return;
+    n = calloc(1, sizeof *n);
+    if (n == NULL)
+        return;
+    t->is_name_saved = true;
+    n->store = t->transfers->cfg.store;
+    n->blob.hash = t->hash;
+    memcpy(n->name, t->name, sizeof n->name);
+    store_name(n);
+}
+
 void transfer_end_naming(struct transfer *t, bool is_here)
 {
     struct naming *n = t->naming;

@@ -77,7 +77,7 @@ struct transfer_request {
     size_t sources_len; /* at most TRANSFER_MAX_SOURCES; others are found while
                            it runs, where transfers_peers can find any */
     const char *tag;    /* set on completion; may be NULL; copied */
-    const char *name;   /* file name, stored on completion; may be NULL; ignored
+    const char *name;   /* file name, stored with the blob; may be NULL; ignored
                            unless store_name_is_valid(); copied */
     enum transfer_keep keep;
     bool has_priority; /* false: normal */

@@ -168,6 +168,7 @@ void transfer_refresh(struct transfer *t)
 void transfer_sample(struct transfer *t)
 {
     transfer_refresh(t);
+    transfer_save_name(t);
     if (t->samples_len == TRANSFER_RATE_SAMPLES) {
         memmove(t->samples, t->samples + 1,
                 sizeof t->samples[0] * (TRANSFER_RATE_SAMPLES - 1));

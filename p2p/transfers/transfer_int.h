@@ -104,8 +104,9 @@ struct transfer {
     bool is_sequence;
     char tag[STORE_TAG_MAX + 1];
     char name[STORE_NAME_MAX + 1]; /* of the file; "": not known */
-    bool is_name_due;              /* of the request, and not stored yet */
-    struct naming *naming;         /* looks for the name */
+    bool is_name_due;      /* of the request; the end waits for its commit */
+    bool is_name_saved;    /* by transfer_save_name() */
+    struct naming *naming; /* looks for the name */
     enum transfer_keep keep;
     struct sources sources;
     struct ranges first; /* bytes wanted before all others */
@@ -181,6 +182,9 @@ void transfer_free(struct transfer *t);
 
 /* Look for the name of the file, once (naming.c). */
 void transfer_find_name(struct transfer *t);
+/* Give the partial blob the name of the request, so that it outlives a restart or a
+ * failure: the row of a transfer has no name. */
+void transfer_save_name(struct transfer *t);
 /* The transfer ends; `is_here`: the blob has come, and gets the name. */
 void transfer_end_naming(struct transfer *t, bool is_here);
 

@@ -15,6 +15,7 @@ import { Firnd } from './lib/firnd.mjs';
 import { Iroh035 } from './lib/iroh.mjs';
 import { releasedPrograms } from './lib/released.mjs';
 import { scoped, tempDir } from './lib/scope.mjs';
+import { until } from './lib/wait.mjs';
 
 const MiB = 1 << 20;
 const released = releasedPrograms('6f22737');
@@ -154,6 +155,19 @@ test('dates and names travel', async (t) => {
     assert.equal(readFileSync(join(to, '1.jpg'), 'utf8'), 'one');
   });
 
+  await t.test('the name of a ticket outlives a kill during its transfer', async (tt) => {
+    const node = await Firnd.start(tt);
+    const { hash } = await a.api('PUT', '/blobs?name=film.mkv', { body: randomBytes(12 * MiB) });
+    const { id } = await node.startTransfer(
+      { ticket: await a.ticket(hash, { named: true }), max_bps: 200_000 });
+    await until('the part has the name', async () => (await node.blobs()).items[0]?.names.length);
+    await node.kill9();
+    await node.restart();
+    await node.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });
+    assert.equal((await node.ended(id)).state, 'completed');
+    assert.deepEqual((await node.status(hash)).names, ['film.mkv']);
+  });
+
   await t.test('a released node and client read such a ticket and such a collection',
     { skip: released.skip }, async (tt) => {
       const old = await Firnd.start(tt, { program: released.firnd });
@@ -216,7 +230,7 @@ test('one entry does not decide for the others', async (t) => {
     assert.equal(got.code, code.failed);
     assert.match(got.err, /not written: p\/12:30.txt: the file system does not allow the name/);
     assert.match(got.err, /not written: p\/link: the file system does not support links/);
-    assert.match(got.err, /not written: p\/[Cc]ase: another file has a name/);
+    assert.match(got.err, /not written: p\/[Cc]ase: another file has taken the name/);
     return assert.deepEqual(listed(stick).map((path) => path.toLowerCase()).sort(),
       ['p', 'p/case', 'p/z', 'p/z/good']);
   }));
