@@ -853,6 +853,23 @@ static enum err check_labels(const struct config_texts *t, struct errmsg *em)
     return ERR_OK;
 }
 
+static enum err check_advertise(const struct config_texts *t, struct errmsg *em)
+{
+    enum err e = ERR_OK;
+    struct addr a;
+
+    if (t->len > QUIC_MAX_ADVERTISED) {
+        err_set(em, "at most %d addresses are allowed", QUIC_MAX_ADVERTISED);
+        e = ERR_INVALID;
+    }
+    for (size_t i = 0; i < t->len && e == ERR_OK; i++)
+        e = addr_parse_dialable(t->at[i], &a, em);
+    if (e == ERR_OK)
+        return ERR_OK;
+    err_wrap(em, "p2p.advertise");
+    return ERR_INVALID;
+}
+
 static enum err check_node_name(const char *name, struct errmsg *em)
 {
     if (utf8_is_text(name, strlen(name)))
@@ -868,6 +885,8 @@ enum err config_check(const struct config *c, struct errmsg *em)
 
     if (e == ERR_OK)
         e = check_labels(&c->node_labels, em);
+    if (e == ERR_OK)
+        e = check_advertise(&c->p2p_advertise, em);
     if (e == ERR_OK)
         e = check_node_name(c->node_name, em);
     if (e == ERR_OK)

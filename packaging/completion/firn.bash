@@ -37,6 +37,7 @@ _firn()
         images\ ls) kind=images; options=" --os --arch --label --format --url --node --json --quiet --help " ;;
         images\ get) kind=images; options=" --output --force --keep --detach --peer --priority --max-rate --timeout --url --node --json --quiet --help " ;;
         images\ url) kind=images; options=" --url --node --json --quiet --help " ;;
+        images\ overlay) kind=images; options=" --token --url --node --json --quiet --help " ;;
         images\ promote) kind=images; options=" --url --node --json --quiet --help " ;;
         images\ copies) kind=images; options=" --where --spread --url --node --json --quiet --help " ;;
         images\ prefetch) kind=images; options=" --on --all --priority --deadline --url --node --json --quiet --help " ;;
@@ -87,9 +88,9 @@ _firn()
         config\ set) kind=nothing; options=" --all --label --url --node --json --quiet --help " ;;
         config\ rm) kind=nothing; options=" --all --label --url --node --json --quiet --help " ;;
         cluster) kind=cluster-commands; options=" --url --node --json --quiet --help " ;;
-        cluster\ new) kind=nothing; options=" --reusable --expires --url --node --json --quiet --help " ;;
-        cluster\ join) kind=nothing; options=" --url --node --json --quiet --help " ;;
-        cluster\ invite) kind=nothing; options=" --reusable --expires --url --node --json --quiet --help " ;;
+        cluster\ new) kind=nothing; options=" --reusable --expires --address --url --node --json --quiet --help " ;;
+        cluster\ join) kind=nothing; options=" --address --url --node --json --quiet --help " ;;
+        cluster\ invite) kind=nothing; options=" --reusable --expires --address --url --node --json --quiet --help " ;;
         cluster\ ls) kind=nothing; options=" --url --node --json --quiet --help " ;;
         cluster\ remove) kind=nothing; options=" --url --node --json --quiet --help " ;;
         cluster\ codes) kind=nothing; options=" --url --node --json --quiet --help " ;;
@@ -150,6 +151,7 @@ _firn()
         images\ get:--priority) kind=nothing ;;
         images\ get:--max-rate) kind=nothing ;;
         images\ get:--timeout) kind=nothing ;;
+        images\ overlay:--token) kind=nothing ;;
         images\ copies:--where) kind=nothing ;;
         images\ copies:--spread) kind=nothing ;;
         images\ prefetch:--on) kind=nodes ;;
@@ -194,7 +196,10 @@ _firn()
         config\ set:--label) kind=nothing ;;
         config\ rm:--label) kind=nothing ;;
         cluster\ new:--expires) kind=nothing ;;
+        cluster\ new:--address) kind=nothing ;;
+        cluster\ join:--address) kind=nothing ;;
         cluster\ invite:--expires) kind=nothing ;;
+        cluster\ invite:--address) kind=nothing ;;
         access:--withdraw) kind=nothing ;;
         login:--user|login:-u) kind=nothing ;;
         login:--fingerprint) kind=nothing ;;

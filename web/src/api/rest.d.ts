@@ -11,9 +11,9 @@ declare namespace Rest {
   type KeyChanges = { "items": (KeyChange)[]; "next": number; "lost": boolean };
   type Member = { "id": string; "name": string | null; "since": string | null; "added_by": string | null; "connected": boolean; "self": boolean };
   type ClusterNew = { "name"?: string };
-  type ClusterJoin = { "code": string };
+  type ClusterJoin = { "code": string; "addresses"?: (string)[] };
   type Invitation = { "id": string; "made_by": string; "created": string; "expires": string; "reusable": boolean; "used_by": string | null };
-  type InvitationAdd = { "expires_s"?: number; "reusable"?: boolean };
+  type InvitationAdd = { "expires_s"?: number; "reusable"?: boolean; "addresses"?: (string)[] };
   type Access = { "peers": AccessPeers; "tickets": ({ "kind": "blob" | "sequence" | "document"; "id": string; "created": string; "expires": string })[] };
   type AccessPeers = "members" | "anyone" | (string)[];
   type AccessSet = { "peers": AccessPeers | null };
@@ -108,7 +108,7 @@ declare namespace Rest {
   type Placement = { "replicas": number | string | null; "where": Record<string, string> | null; "spread": string | null; "items": ({ "node": string; "name": string | null; "labels": Record<string, string>; "state": "kept" | "wanted" | "surplus" | "none"; "connected": boolean; "full": boolean; "reason": string })[] };
   type ImageFacts = { "os"?: string | null; "arch"?: string | null; "description"?: string | null; "labels"?: Record<string, string | null> | null };
   type ImagePut = { "hash"?: Hash; "version"?: ImageWord; "os"?: string | null; "arch"?: string | null; "description"?: string | null; "labels"?: Record<string, string | null> | null };
-  type Image = { "name": ImageWord; "version": ImageWord; "hash": Hash; "size": number; "format": ImageFormat; "virtual_size": number; "os"?: string; "arch"?: string; "description"?: string; "labels"?: Record<string, string>; "added": string; "node": string; "conflict": boolean; "channels": (ImageWord)[]; "state": "complete" | "partial" | "absent" };
+  type Image = { "name": ImageWord; "version": ImageWord; "hash": Hash; "size": number; "format": ImageFormat; "virtual_size": number; "os"?: string; "arch"?: string; "description"?: string; "labels"?: Record<string, string>; "added": string; "node": string; "conflict": boolean; "channels": (ImageWord)[]; "archive"?: string; "readers"?: ({ "node": string; "name": string | null; "hash": Hash; "read": string })[]; "state": "complete" | "partial" | "absent" };
   type Tag = { "name": TagName; "hash": Hash; "format": Format };
   type TagWrite = { "hash": Hash; "format"?: Format };
   type TransferStart = { "ticket"?: string; "hash"?: Hash; "peers"?: (string)[]; "format"?: Format; "tag"?: TagName; "keep"?: "collection" | "cache"; "priority"?: Priority; "max_bps"?: number; "deadline_s"?: number; "ranges"?: ((number)[])[]; "base"?: Hash };
