@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/file_tree.h"
 #include "base/rng.h"
 #include "crypto/ticket.h"
 #include "lib/firn_int.h"
@@ -26,6 +28,8 @@
 struct blob_wish {
     struct transfer_request request;
     struct node_addr sources[TRANSFER_MAX_SOURCES];
+    char name[TICKET_NAME_MAX + 1];
+    uint64_t bytes; /* of all files, as the ticket claims; 0: unknown */
 };
 
 static enum err read_peer(const char *text, struct node_addr *out,
@@ -76,6 +80,8 @@ static enum err read_wanted(struct blob_wish *w, const char *what,
             return e;
         w->request.hash = t.hash;
         w->request.is_sequence = t.is_hashseq;
+        w->request.name = memcpy(w->name, t.name, sizeof w->name);
+        w->bytes = t.bytes;
         if (t.is_hashseq)
             w->request.keep = TRANSFER_KEEP_COLLECTION;
         w->sources[w->request.sources_len++] = t.node;
@@ -181,6 +187,20 @@ enum err copy_blob(struct blob *b, int fd)
     return e;
 }
 
+enum err check_space(int fd, uint64_t bytes, const char *path,
+                     struct errmsg *em)
+{
+    uint64_t free_bytes = tree_free_bytes(fd);
+
+    if (bytes <= free_bytes)
+        return ERR_OK;
+    err_set(em,
+            "%s needs %" PRIu64 " bytes in addition to the node's copy, and "
+            "its disk has %" PRIu64 " free",
+            path, bytes, free_bytes);
+    return ERR_NO_SPACE;
+}
+
 /* A device, a pipe or a link is written to; it is not replaced. */
 static bool is_special(const char *path)
 {
@@ -206,7 +226,10 @@ static enum err export_blob(struct blob *b, const char *path, struct errmsg *em)
     if (fd < 0) {
         e = err_from_errno(errno);
     } else {
-        e = copy_blob(b, fd);
+        if (!is_direct)
+            e = check_space(fd, blob_size(b, NULL), path, em);
+        if (e == ERR_OK)
+            e = copy_blob(b, fd);
         if (close(fd) != 0 && e == ERR_OK)
             e = err_from_errno(errno);
         if (e == ERR_OK && !is_direct && rename(part, path) != 0)
@@ -215,7 +238,7 @@ static enum err export_blob(struct blob *b, const char *path, struct errmsg *em)
             unlink(part);
     }
     free(part);
-    if (e != ERR_OK)
+    if (e != ERR_OK && em->text[0] == '\0')
         err_set(em, "write %s: %s", path, err_text(e));
     return e;
 }
@@ -423,6 +446,20 @@ static enum err get_local(struct firn_node *node, const struct blob_wish *w,
     return call_run(&keep.call);
 }
 
+/* A target that exists may hold some of the files already, so it is checked later. */
+static enum err check_new_target(const char *path, uint64_t bytes,
+                                 struct errmsg *em)
+{
+    char *copy = path != NULL && access(path, F_OK) != 0 ? strdup(path) : NULL;
+    int fd = copy != NULL ? open(dirname(copy), O_PATH | O_CLOEXEC) : -1;
+    enum err e = fd >= 0 ? check_space(fd, bytes, path, em) : ERR_OK;
+
+    if (fd >= 0)
+        close(fd);
+    free(copy);
+    return e;
+}
+
 static enum err get_blob(struct firn_node *node, struct blob_wish *w,
                          const char *path,
                          const struct firn_get_options *options,
@@ -457,6 +494,8 @@ enum firn_status firn_get(struct firn_node *node, const char *what,
         options = &no_options;
     if (e == ERR_OK)
         e = read_wanted(w, what, options, &em);
+    if (e == ERR_OK)
+        e = check_new_target(path, w->bytes, &em);
     if (e == ERR_OK)
         e = get_blob(node, w, path, options, &em);
     free(w);

@@ -96,8 +96,8 @@ declare namespace Rest {
   type Collection = { "hash": Hash; "names": FileNames; "tags": (TagName)[]; "files": number; "bytes": number | null; "added": Time };
   type EntryKind = "file" | "folder" | "link";
   type EntryMode = string;
-  type CollectionWrite = { "path"?: string; "path_b64"?: string; "kind"?: EntryKind; "hash"?: Hash; "mode"?: EntryMode; "target"?: string; "target_b64"?: string };
-  type CollectionEntry = { "path"?: string; "path_b64"?: string; "kind": EntryKind; "mode"?: EntryMode; "hash"?: Hash; "size"?: number | null; "held"?: boolean; "target"?: string; "target_b64"?: string; "fault"?: string };
+  type CollectionWrite = { "path"?: string; "path_b64"?: string; "kind"?: EntryKind; "hash"?: Hash; "mode"?: EntryMode; "mtime"?: string; "target"?: string; "target_b64"?: string };
+  type CollectionEntry = { "path"?: string; "path_b64"?: string; "kind": EntryKind; "mode"?: EntryMode; "mtime"?: string; "hash"?: Hash; "size"?: number | null; "held"?: boolean; "target"?: string; "target_b64"?: string; "fault"?: string };
   type FileNames = (string)[];
   type BlobStatus = { "hash": Hash; "format": Format; "size": number | null; "state": BlobState; "held_bytes": Bytes; "tags": (TagName)[]; "names": FileNames; "added": Time; "held": ({ "begin": Bytes; "end": Bytes })[] };
   type Verified = { "hash": Hash; "ok": boolean; "checked_bytes": Bytes; "bad_bytes": Bytes; "missing_bytes"?: Bytes };
