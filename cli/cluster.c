@@ -9,6 +9,7 @@
 #include "cli/table.h"
 
 #define CLUSTER_PATH "/api/v1/cluster"
+#define EXPIRES_MAX_S (365 * 86400) /* the limit of the node */
 #define CODES_PATH CLUSTER_PATH "/invitations"
 #define ACCESS_PATH "/api/v1/access"
 
@@ -38,9 +39,11 @@ static enum err read_time(const struct opts *o, uint64_t *seconds,
         *seconds *= 60;
         /* fall through */
     case 's':
-        return ERR_OK;
+        if (*seconds <= EXPIRES_MAX_S)
+            return ERR_OK;
+        /* fall through */
     default:
-        err_set(em, "--expires takes a time like 30m, 1h or 7d");
+        err_set(em, "--expires takes a time like 30m, 1h or 7d, at most 365d");
         return ERR_INVALID;
     }
 }
@@ -81,9 +84,14 @@ enum err cmd_cluster_invite(struct cli *c, const struct opts *o,
 
 enum err cmd_cluster_new(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    json_t *body = json_object();
-    enum err e;
+    uint64_t seconds;
+    json_t *body;
+    /* A wrong command line must not leave a cluster behind. */
+    enum err e = read_time(o, &seconds, em);
 
+    if (e != ERR_OK)
+        return e;
+    body = json_object();
     if (opts_arg(o, 0) != NULL)
         json_object_set_new(body, "name", json_string(opts_arg(o, 0)));
     e = api_call(c, "POST", CLUSTER_PATH, body, NULL, em);

@@ -12,17 +12,28 @@
 
 /* ---- firn config ls -----------------------------------------------------*/
 
-static bool is_asked(const struct opts *o, const json_t *setting)
+static bool is_named(const struct opts *o, const json_t *setting)
 {
     const char *name = api_str(setting, "name");
 
     for (size_t i = 0; i < opts_args(o); i++)
         if (strncmp(name, opts_arg(o, i), strlen(opts_arg(o, i))) == 0)
             return true;
-    return opts_args(o) == 0 &&
-           (opts_has(o, "defaults") ||
-            strcmp(api_str(setting, "source"), "default") != 0 ||
-            json_is_string(json_object_get(setting, "next")));
+    return opts_args(o) == 0;
+}
+
+static void drop_unnamed(const struct opts *o, json_t *items)
+{
+    for (size_t i = json_array_size(items); i-- > 0;)
+        if (!is_named(o, json_array_get(items, i)))
+            json_array_remove(items, i);
+}
+
+static bool is_asked(const struct opts *o, const json_t *setting)
+{
+    return opts_args(o) > 0 || opts_has(o, "defaults") ||
+           strcmp(api_str(setting, "source"), "default") != 0 ||
+           json_is_string(json_object_get(setting, "next"));
 }
 
 static void put_setting(struct table *t, const json_t *setting)
@@ -68,7 +79,9 @@ static enum err print_settings(struct cli *c, const struct opts *o,
         else if (is_asked(o, item))
             put_setting(&t, item);
     }
-    if (table_rows(&t) == 0)
+    if (table_rows(&t) == 0 && opts_args(o) > 0)
+        cli_note(c, "no %ssetting has that name", is_shared ? "shared " : "");
+    else if (table_rows(&t) == 0)
         cli_note(c, is_shared ? "the machines of the cluster share no settings"
                               : "all settings have their defaults; --defaults "
                                 "lists them");
@@ -87,6 +100,7 @@ static enum err cmd_config_ls(struct cli *c, const struct opts *o,
 
     if (e != ERR_OK)
         return e;
+    drop_unnamed(o, json_object_get(v, "items"));
     e = c->json ? cli_print_items(json_object_get(v, "items"))
                 : print_settings(c, o, json_object_get(v, "items"), is_shared);
     if (*api_str(v, "trouble") != '\0')

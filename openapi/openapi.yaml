@@ -3406,7 +3406,7 @@ paths:
             Only lines with a larger id. An id is the time in milliseconds since 1970, or a
             little more, so a time works as well.
           schema: {type: string, pattern: "^[0-9]{1,18}$"}
-        - {name: name, in: query, description: "Only this token, user or peer.", schema: {type: string}}
+        - {name: name, in: query, description: "Only this token, user or peer. A user includes the tokens named USER@MACHINE.", schema: {type: string}}
         - {name: address, in: query, description: Only this client address., schema: {type: string}}
         - {name: action, in: query, description: Only this `operationId`., schema: {type: string}}
         - {name: target, in: query, description: Only targets with this text in them., schema: {type: string}}

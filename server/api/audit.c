@@ -141,13 +141,23 @@ static bool is_text(const json_t *line, const char *member, const char *want)
     return want == NULL || (text != NULL && strcmp(text, want) == 0);
 }
 
+/* The token of `firn login` is named USER@MACHINE; its lines are the user's too. */
+static bool has_name(const json_t *line, const char *want)
+{
+    const char *name = json_string_value(json_object_get(line, "name"));
+    size_t len = want != NULL ? strlen(want) : 0;
+
+    return want == NULL || (name != NULL && strncmp(name, want, len) == 0 &&
+                            (name[len] == '\0' || name[len] == '@'));
+}
+
 static bool is_wanted(const struct audit_list *list, const json_t *line)
 {
     const char *target = json_string_value(json_object_get(line, "target"));
     json_int_t status = json_integer_value(json_object_get(line, "status"));
     bool is_refused = status == 401 || status == 403 || status == 429;
 
-    return is_text(line, "name", list->name) &&
+    return has_name(line, list->name) &&
            is_text(line, "address", list->address) &&
            is_text(line, "action", list->action) &&
            (list->target == NULL ||

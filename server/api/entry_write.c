@@ -190,12 +190,11 @@ bool read_doc_bytes(struct call *c, const char *name, bool is_base64,
 bool read_author(struct call *c, bool *has, struct node_id *out)
 {
     const char *text = uri_param(&c->uri, "author");
-    struct errmsg em = {0};
 
     *has = text != NULL;
-    if (text == NULL || node_id_parse(text, out, &em) == ERR_OK)
+    if (text == NULL || node_id_parse(text, out, NULL) == ERR_OK)
         return true;
-    reply_invalid(c, "?author", "%s", em.text);
+    reply_invalid(c, "?author", "the author must be a complete author id");
     return false;
 }
 
