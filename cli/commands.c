@@ -522,6 +522,7 @@ const struct cmd cmd_table[] = {
      "With --node NAME every command works on another machine, through the\n"
      "node that it would use otherwise:\n"
      "\n"
+     "  export FIRN_TOKEN=$(firn token new -q me)\n"
      "  firn --node atlas ls\n"
      "  firn --node atlas get disk.qcow2 -o disk.qcow2\n"
      "\n"

@@ -422,7 +422,9 @@ const struct cmd docs_table[] = {
      "that events may be missing, for example after a restart of the node:\n"
      "read the keys again.\n"
      "\n"
-     "  firn docs watch -q notes | while read -r key; do ...; done",
+     "  firn docs watch -q notes | while read -r key; do    # until Ctrl-C\n"
+     "    echo \"$key has changed\"\n"
+     "  done",
      watch_options, 1, 2, OPT_DOC_KEYS, false, false, cmd_docs_watch},
     {"docs share", "DOC", "print a ticket for a document",
      "Print the ticket with which another node joins the document, by `firn\n"
@@ -450,7 +452,7 @@ const struct cmd docs_table[] = {
      "it fetches: everything or nothing, with exceptions. A value that is\n"
      "read is always fetched. With DOC alone the policy is printed.\n"
      "\n"
-     "  firn docs policy images nothing --except thumbnails/",
+     "  firn docs policy notes nothing --except thumbnails/",
      policy_options, 1, 2, OPT_DOCS, false, false, cmd_docs_policy},
     {"docs export", "DOC [PREFIX]", "write a document as lines of JSON",
      "Write each key and its value as a line, {\"key\":...,\"value\":...}, or\n"
