@@ -4,7 +4,7 @@
  * SEARCH_LATER_MS later when sources were given (a small blob is there by
  * then), and then every SEARCH_EVERY_MS. Announcements are heard as well. A
  * source is used as soon as it is known, so a peer that does not answer delays
- * only the failure of a transfer without sources, by SEARCH_TIMEOUT_MS at most.
+ * only the failure of a transfer without sources, by SEARCH_TIMEOUT_MS a round.
  *
  * A peer with a bad reputation becomes a reserve (scheduler.h). Sources that
  * the request names are used whatever their reputation. */
@@ -38,7 +38,9 @@ struct search {
     struct node_id heard[HEARD_MAX]; /* announced, and not yet added */
     size_t heard_len;
     struct defer wake;
-    bool is_done; /* the first round */
+    uint64_t asked_ms; /* start of the last round, on the loop's clock */
+    bool is_repeated;  /* the first round; see was_cut_short() */
+    bool is_done;      /* the first round */
 };
 
 /* ---- sources that are found ---------------------------------------------*/
@@ -100,6 +102,18 @@ static void on_found(const struct node_addr *node, enum peer_has what, void *to)
         add_source(s, node, what != PEER_HAS_MAYBE);
 }
 
+/* A round that ends before its timeout without the answer of a connected peer
+ * has missed that peer: its connection was made or replaced meanwhile. */
+static bool was_cut_short(const struct search *s)
+{
+    uint64_t now_ms = loop_now_ms(s->transfer->transfers->cfg.loop);
+
+    for (size_t i = 0; i < s->no_len; i++)
+        if (s->no[i]->what == PEER_HAS_NOT_ANSWERED)
+            return now_ms - s->asked_ms + SEARCH_LATER_MS < SEARCH_TIMEOUT_MS;
+    return false;
+}
+
 static void on_done(void *to)
 {
     struct search_inquiry *q = to;
@@ -111,6 +125,11 @@ static void on_done(void *to)
     s->inquiry = NULL;
     if (s->is_done)
         return;
+    if (!s->is_repeated && was_cut_short(s)) {
+        s->is_repeated = true;
+        timer_start(s->timer, SEARCH_LATER_MS);
+        return;
+    }
     s->is_done = true;
     if (s->transfer->base_copy != NULL)
         base_copy_searched(s->transfer->base_copy);
@@ -136,6 +155,7 @@ static void on_timer(struct timer *timer, void *arg)
     if (q == NULL)
         return;
     clear_answers(s);
+    s->asked_ms = loop_now_ms(s->transfer->transfers->cfg.loop);
     q->search = s;
     s->inquiry = q;
     to.to = q;

@@ -296,7 +296,7 @@ static struct known known[4];
 static size_t known_len;
 static struct holders_inquiry inquiry;
 static struct defer answer;
-static unsigned asked;
+static unsigned asked, answered;
 static struct {
     unsigned parts, wholes;
 } announced;
@@ -306,6 +306,7 @@ static void on_answer(struct defer *d)
     (void)d;
     for (size_t i = 0; i < known_len; i++)
         inquiry.found(&known[i].at, known[i].has, inquiry.to);
+    answered++;
     inquiry.done(inquiry.to);
 }
 
@@ -361,7 +362,7 @@ static void open_known(void)
 {
     known_len = 0;
     distrusted = NULL;
-    asked = 0;
+    asked = answered = 0;
     announced.parts = announced.wholes = 0;
     open_good(GOOD);
     transfers_set_peers(node.transfers, &peers);
@@ -478,6 +479,23 @@ TEST(swarm, where_nobody_has_it_each_is_named_with_what_it_said)
     CHECK(strstr(info->error, "says that it does not have it") != NULL);
     CHECK(strstr(info->error, "did not answer") != NULL);
     CHECK(strstr(info->error, ": does not have it") != NULL);
+    free(info);
+    close_good(GOOD);
+}
+
+TEST(swarm, a_peer_that_the_first_query_missed_is_asked_again)
+{
+    struct transfer_info *info;
+    uint64_t id;
+
+    open_known();
+    knows(&good[0], PEER_HAS_NONE);
+    knows(&good[1], PEER_HAS_NOT_ANSWERED);
+    id = node_start(&node, &hash, false, NULL, 0);
+    RUN_UNTIL(world.loop, answered == 1);
+    known[1].has = PEER_HAS_ALL;
+    info = node_wait(&node, id);
+    check_whole(info);
     free(info);
     close_good(GOOD);
 }
