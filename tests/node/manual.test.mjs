@@ -109,9 +109,12 @@ class Reader {
   async completeCluster(invitation) {
     await cli(this.cedar, 'cluster', 'join', invitation);
     await cli(this.atlas, 'cluster', 'join', await cli(this.birch, 'cluster', 'invite'));
-    await until('three connected nodes vote', async () =>
-      (await Promise.all([this.atlas, this.birch, this.cedar].map(keysOf)))
-        .every(({ state, voters }) => state === 'ready' && voters.length === 3));
+    const nodes = [this.atlas, this.birch, this.cedar];
+    for (const [i, node] of nodes.entries())
+      await until('three connected nodes vote', async () => {
+        const { state, voters } = await keysOf(node);
+        return state === 'ready' && voters.length === 3 && node.isConnectedTo(nodes.at(i - 1).id);
+      });
   }
 
   /** The command with real values, and with its absolute paths below this.root. */
