@@ -8,7 +8,7 @@ import { test } from 'node:test';
 
 import { code, firn } from './lib/cli.mjs';
 import { pattern } from './lib/content.mjs';
-import { fileOf, flipBit, hasFile, sql, stateOf } from './lib/data_dir.mjs';
+import { fileOf, flipBit, hasFile, sql, stateOf } from './lib/stored.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { until } from './lib/wait.mjs';
 

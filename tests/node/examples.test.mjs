@@ -124,7 +124,7 @@ test('vm_libvirt.sh prints what libvirt accepts', async (t) => {
   writeFileSync(file, stdout);
   await run('virt-xml-validate', [file, 'domain']).catch((e) => {
     if (e.code !== 'ENOENT') throw e;
-    t.diagnostic('not installed: virt-xml-validate');
+    t.skip('virt-xml-validate is not installed');
   });
 });
 

@@ -5,7 +5,7 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { test } from 'node:test';
 
 import { pattern } from './lib/content.mjs';
-import { hasReplica, holdersOf, sql } from './lib/data_dir.mjs';
+import { hasReplica, holdersOf, sql } from './lib/stored.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { until } from './lib/wait.mjs';
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { pattern } from './lib/content.mjs';
-import { hasReplica, holdersOf, sql } from './lib/data_dir.mjs';
+import { hasReplica, holdersOf, sql } from './lib/stored.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { netnsMissing, Netns } from './lib/netns.mjs';
 import { until } from './lib/wait.mjs';

@@ -8,7 +8,7 @@ import { describe, test } from 'node:test';
 
 import { code, firn } from './lib/cli.mjs';
 import { fileOf, flipBit, hasFile, hasReplica, holdersOf, sql, stateOf }
-  from './lib/data_dir.mjs';
+  from './lib/stored.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { until } from './lib/wait.mjs';
 
