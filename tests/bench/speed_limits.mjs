@@ -35,6 +35,9 @@ export const LIMITS = {
     'join until a document is shared, ms': ['<', 3000],
     'removal until disconnected, ms': ['<', 5000],
   },
+  'node/collections': {
+    'collection of 100,000 files, CPU s': ['<', 5],
+  },
   'node/contract': {
     'bandwidth test on loopback, bytes/s': ['>', 1e6],
   },
@@ -74,6 +77,12 @@ export const LIMITS = {
     'loss of a path with 2 %': ['<', 0.1],
     'loss of a direct path': ['<', 0.004],
     'lead of the direct path in score': ['>', 0.2],
+  },
+  'node/netns_avahi': {
+    'node or daemon is found, ms': ['<', 5000],
+    'node is withdrawn, ms': ['<', 2000],
+    'turn of the loop beside a hanging daemon, ms': ['<', 1000],
+    'stop beside a hanging daemon, ms': ['<', 5000],
   },
   'node/netns_lan': {
     'announcement is seen, ms': ['<', 5000],

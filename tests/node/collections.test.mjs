@@ -14,7 +14,9 @@ import { writeRandom } from './lib/content.mjs';
 import { Contract } from './lib/contract.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { Iroh035 } from './lib/iroh.mjs';
+import { cpuSeconds } from './lib/proc.mjs';
 import { Scope, tempDir } from './lib/scope.mjs';
+import { record } from './lib/speed.mjs';
 import { until } from './lib/wait.mjs';
 
 const API = '/api/v1';
@@ -388,8 +390,10 @@ test(`${MANY} files at once`, async () => {
       hash: hashes[i % 1000], mode: '0644' });
   }
   const body = JSON.stringify({ entries });
+  const begun = cpuSeconds(node.pid);
   const made = await node.api('POST', '/collections',
     { body, headers: { 'content-type': 'application/json' } });
+  record('collection of 100,000 files, CPU s', cpuSeconds(node.pid) - begun);
   assert.equal(made.files, MANY);
 
   let next;

@@ -8,9 +8,12 @@ import { firn } from './lib/cli.mjs';
 import { Discover } from './lib/discover.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { Netns, netnsMissing } from './lib/netns.mjs';
+import { record, timed } from './lib/speed.mjs';
 import { until } from './lib/wait.mjs';
 
 const skip = netnsMissing({ avahi: true });
+const FOUND = 'node or daemon is found, ms';
+const WITHDRAWN = 'node is withdrawn, ms';
 
 async function withAvahi(ns) {
   await ns.startBus();
@@ -47,8 +50,8 @@ test('two nodes find each other', { skip }, async (t) => {
   const [da, db] = await Promise.all([discover(a), discover(b)]);
   da.announce(`${a.address}:8421`, '192.0.2.7:9000');
   db.announce(`${b.address}:8422`);
-  const [ofB, ofA] = await Promise.all([
-    da.seen('mdns', db.id), db.seen('mdns', da.id)]);
+  const [ofB, ofA] = await timed(FOUND, () => Promise.all([
+    da.seen('mdns', db.id), db.seen('mdns', da.id)]));
 
   assert.equal(ofA.name, 'node-a');
   assert.equal(ofB.name, 'node-b');
@@ -83,11 +86,11 @@ test('addresses that change are told; none is withdrawn', { skip },
     await until('the new port is seen', () =>
       has(`${a.address}:9999`) && !has(`${a.address}:8421`));
     da.announce();
-    await db.lost('mdns', da.id);
+    await timed(WITHDRAWN, () => db.lost('mdns', da.id));
     await until('it says so', () => !da.status('mdns').announced);
     assert.equal(da.status('mdns').state, 'running');
     da.announce(`${a.address}:8421`);
-    await db.seen('mdns', da.id);
+    await timed(FOUND, () => db.seen('mdns', da.id));
   });
 
 test('a node on loopback tells nobody', { skip }, async (t) => {
@@ -103,14 +106,14 @@ test('a node on loopback tells nobody', { skip }, async (t) => {
 test('a node that stops is withdrawn', { skip }, async (t) => {
   const { da, db } = await foundPair(t);
   assert.equal(await da.stop(), 0);
-  await db.lost('mdns', da.id);
+  await timed(WITHDRAWN, () => db.lost('mdns', da.id));
 });
 
 test('a node that is killed is withdrawn by its daemon', { skip },
   async (t) => {
     const { da, db } = await foundPair(t);
     process.kill(da.pid, 'SIGKILL');
-    await db.lost('mdns', da.id);
+    await timed(WITHDRAWN, () => db.lost('mdns', da.id));
   });
 
 test('a daemon that is killed and started again', { skip }, async (t) => {
@@ -123,10 +126,10 @@ test('a daemon that is killed and started again', { skip }, async (t) => {
   await da.lost('mdns', db.id);
 
   await a.startAvahi();
-  await da.state('mdns', 'running');
-  await da.seen('mdns', db.id);
+  await timed(FOUND, () => da.state('mdns', 'running'));
+  await timed(FOUND, () => da.seen('mdns', db.id));
   await until('it is announced again', () => da.status('mdns').announced);
-  await db.seen('mdns', da.id);
+  await timed(FOUND, () => db.seen('mdns', da.id));
 });
 
 test('a bus that is killed and started again', { skip }, async (t) => {
@@ -166,7 +169,7 @@ test('a daemon that comes late is noticed', { skip }, async (t) => {
   const d = await discover(ns);
   await until('it waits for Avahi', () => d.status('mdns')?.state === 'off');
   await ns.startAvahi();
-  assert.ok(!(await d.state('mdns', 'running')).faults.no_daemon);
+  assert.ok(!(await timed(FOUND, () => d.state('mdns', 'running'))).faults.no_daemon);
 });
 
 test('a daemon that hangs does not hold up the loop', { skip }, async (t) => {
@@ -176,8 +179,8 @@ test('a daemon that hangs does not hold up the loop', { skip }, async (t) => {
   const failed = await da.state('mdns', 'failed');
   assert.match(failed.error, /avahi-daemon does not answer/);
   // Both return while the daemon is still suspended.
-  await da.tick();
-  assert.equal(await da.stop(), 0);
+  record('turn of the loop beside a hanging daemon, ms', await da.tick());
+  assert.equal(await timed('stop beside a hanging daemon, ms', () => da.stop()), 0);
   a.resumeAvahi();
 });
 
