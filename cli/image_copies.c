@@ -30,14 +30,42 @@ static enum err find_image(struct cli *c, const struct opts *o,
 
 /* ---- firn images copies ---------------------------------------------------------*/
 
-static const char *say_copy(const json_t *place)
+static bool is_online(const json_t *place)
+{
+    return json_is_true(json_object_get(place, "connected"));
+}
+
+/* Does a node that is online have a replica? */
+static bool has_source(const json_t *placement)
+{
+    const json_t *place;
+    size_t i;
+
+    json_array_foreach(json_object_get(placement, "items"), i, place)
+    {
+        const char *state = api_str(place, "state");
+
+        if (is_online(place) &&
+            (strcmp(state, "kept") == 0 || strcmp(state, "surplus") == 0))
+            return true;
+    }
+    return false;
+}
+
+static const char *say_copy(const json_t *place, const json_t *placement)
 {
     const char *state = api_str(place, "state");
 
-    return strcmp(state, "kept") == 0      ? "yes"
-           : strcmp(state, "wanted") == 0  ? "coming"
-           : strcmp(state, "surplus") == 0 ? "too many"
-                                           : "no";
+    if (strcmp(state, "none") == 0)
+        return "no";
+    if (!is_online(place))
+        return "offline";
+    if (strcmp(state, "wanted") == 0)
+        return has_source(placement) ? "coming" : "missing";
+    /* No replica is one too many while the policy is not met. */
+    return strcmp(state, "kept") == 0 || *api_str(placement, "warning") != '\0'
+               ? "yes"
+               : "too many";
 }
 
 static enum err print_places(struct cli *c, const json_t *placement)
@@ -63,7 +91,7 @@ static enum err print_places(struct cli *c, const json_t *placement)
             continue;
         }
         table_cell(&t, *name != '\0' ? name : api_str(place, "node"));
-        table_cell(&t, say_copy(place));
+        table_cell(&t, say_copy(place, placement));
         table_cell(&t, api_str(place, "reason"));
     }
     e = table_print(&t);
@@ -79,8 +107,7 @@ static bool are_replicas_coming(const json_t *placement)
 
     json_array_foreach(json_object_get(placement, "items"), i, place)
     {
-        if (strcmp(api_str(place, "state"), "none") != 0 &&
-            !json_is_true(json_object_get(place, "connected")))
+        if (strcmp(api_str(place, "state"), "none") != 0 && !is_online(place))
             return false;
     }
     return json_is_true(json_object_get(placement, "satisfiable"));

@@ -5114,7 +5114,7 @@ components:
       properties:
         replicas:
           type: [integer, string, "null"]
-          description: "`null`: nothing was said; the image stays where it was added."
+          description: "`null`: there is no policy; one replica stays, where the image was added if possible."
         where: {type: [object, "null"], additionalProperties: {type: string}}
         spread: {type: [string, "null"]}
         wanted: {type: integer, description: "`replicas` as a number; 1 without a policy."}
@@ -5144,9 +5144,9 @@ components:
                   |---|---|
                   | `kept` | it has a copy, and keeps it |
                   | `wanted` | it will have one |
-                  | `surplus` | it has one, and lets it go when others have theirs |
+                  | `surplus` | it has one, and lets it go when others have theirs; also a holder without the labels of `where` |
                   | `none` | it may have one when others are gone |
-              connected: {type: boolean}
+              connected: {type: boolean, description: "`false`: the node is offline, and `state` is the last one known."}
               full: {type: boolean, description: It has no room for more.}
               reason: {type: string, description: The same in words.}
     ImageFacts:

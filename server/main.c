@@ -524,6 +524,13 @@ static bool is_member(const struct node_id *id, void *arg)
     return n->cluster.now == NULL || node_is_member(n, id);
 }
 
+static size_t count_members(void *arg)
+{
+    const struct node *n = ((struct program *)arg)->node;
+
+    return n->cluster.now != NULL ? members_len(n->cluster.now->members) : 0;
+}
+
 static enum err join_labels(struct program *p)
 {
     const struct config_texts *t = &p->config.node_labels;
@@ -549,10 +556,12 @@ static enum err open_images(struct program *p)
     struct copies_config copies = {.loop = p->node->loop,
                                    .store = p->node->store,
                                    .transfers = p->node->transfers,
+                                   .peers = p->node->peers,
                                    .self = p->node->key.id,
                                    .grace_ms = p->config.images_grace_ms,
                                    .is_there = is_there,
                                    .is_member = is_member,
+                                   .count_members = count_members,
                                    .arg = p};
     struct boots_config boots = {.loop = p->node->loop,
                                  .fetches_ahead = p->config.images_prefetch,

@@ -155,6 +155,7 @@ static bool parse_image(struct catalogue_record *r, json_t *facts)
     const json_t *size = json_object_get(facts, "size");
     const char *format = json_string_value(json_object_get(facts, "format"));
     const char *added = json_string_value(json_object_get(facts, "added"));
+    const char *node = json_string_value(json_object_get(facts, "node"));
 
     if (!json_is_integer(size) || json_integer_value(size) < 0 ||
         format == NULL || image_format_parse(format) == IMAGE_FORMAT_COUNT)
@@ -162,6 +163,8 @@ static bool parse_image(struct catalogue_record *r, json_t *facts)
     im->size = (uint64_t)json_integer_value(size);
     im->format = image_format_parse(format);
     snprintf(im->added, sizeof im->added, "%s", added != NULL ? added : "");
+    if (node == NULL || node_id_parse(node, &r->node, NULL) != ERR_OK)
+        r->node = (struct node_id){0};
     copy_word(facts, "os", im->os);
     copy_word(facts, "arch", im->arch);
     return copy_texts(r, facts);

@@ -45,7 +45,7 @@ struct catalogue_record {
     struct image image;
     char *json, *description; /* those of `image` */
     char *labels; /* of an image or a node, or those that a node must have */
-    struct node_id node; /* NODE, COPY, LEASE */
+    struct node_id node; /* NODE, COPY, LEASE; IMAGE: added it, or zero */
     uint8_t weight;      /* NODE: see placement.h, as the next two */
     size_t replicas;     /* WISH */
     char spread[IMAGE_WORD_SIZE];

@@ -11,6 +11,7 @@
 #include "images/boots.h"
 #include "images/catalogue_int.h"
 #include "images/labels.h"
+#include "peers/peers.h"
 #include "store/store.h"
 #include "transfers/transfer.h"
 
@@ -46,6 +47,7 @@ struct own_copy {
     bool has_tag;      /* with state NONE: the replica is damaged */
     bool is_wanted;    /* the node is to fetch it if need be */
     bool is_probing;   /* KEPT: the store checks its files */
+    bool is_leaving;   /* other nodes are asked to confirm their replicas */
     uint64_t transfer; /* FETCHING */
     struct backoff backoff;
     uint64_t retry_ms;       /* NONE: not before */
@@ -70,9 +72,10 @@ struct copies {
         doc;         /* of the catalogue, as of the last look; zero at first */
     struct map own;  /* the hash of "NAME/VERSION" -> struct own_copy */
     struct map seen; /* node id -> struct node_sighting */
-    size_t position; /* in the catalogue: the next to be looked at */
-    bool is_due;     /* all are to be looked at */
-    bool has_tags;   /* those of earlier runs were read */
+    struct list removals; /* struct removal */
+    size_t position;      /* in the catalogue: the next to be looked at */
+    bool is_due;          /* all are to be looked at */
+    bool has_tags;        /* those of earlier runs were read */
     bool has_majority;
     bool has_changed_cluster; /* since the start */
     bool is_waiting;   /* something happens with time alone: look again soon */
@@ -206,7 +209,7 @@ static bool is_gone(const struct copies *k, const struct node_id *id)
 /* Changes with the nodes that count, that are there, and that are gone. */
 static uint64_t outlook_of(const struct copies *k)
 {
-    uint64_t sum = k->has_majority;
+    uint64_t sum = k->has_majority + 2 * k->cfg.count_members(k->cfg.arg);
 
     for (size_t i = 0; i < k->nodes_len; i++) {
         const struct node_id *id = &k->nodes[i].id;
@@ -388,7 +391,7 @@ static void change_content(struct own_copy *o, const struct hash *hash)
     o->hash = *hash;
     o->state = OWN_NONE;
     o->has_tag = o->was_listed = false;
-    o->retry_ms = 0;
+    o->retry_ms = o->surplus_ms = 0;
 }
 
 bool copies_parse_tag(const char *tag, char name[static IMAGE_NAME_SIZE],
@@ -604,6 +607,167 @@ static void release(struct own_copy *o)
     store_tag_delete(k->cfg.store, tag.name, on_released, o);
 }
 
+/* ---- the last replica stays ---------------------------------------------------------
+ *
+ * The catalogue may be out of date, so a node that wants to give up a replica first stops
+ * offering it, and then asks the members for its tag. Of nodes that do so at the same time,
+ * the last one to begin gets no confirmation from the others. */
+
+/* A forced deletion of a blob, which may be the replica of several versions. */
+struct removal {
+    struct list node;
+    struct copies *copies;
+    struct hash hash;
+    size_t pending; /* versions that are not decided yet */
+    enum err err;
+    char last_of[COPIES_REF_SIZE];
+    copies_deleted_fn *done;
+    void *arg;
+};
+
+typedef void confirmed_fn(bool is_confirmed, const char *ref, void *arg);
+
+/* A query for another replica of one version. */
+struct confirmation {
+    struct copies *copies;
+    struct store_tag tag;
+    confirmed_fn *done;
+    void *arg;
+};
+
+static bool offers_tag(const char *tag, void *arg)
+{
+    struct copies *k = arg;
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    const struct own_copy *o;
+
+    if (!copies_parse_tag(tag, name, version))
+        return true;
+    o = find_own(k, name, version);
+    if (o == NULL || o->state != OWN_KEPT || o->is_leaving)
+        return false;
+    LIST_FOREACH (it, tmp, &k->removals) {
+        if (hash_equal(&LIST_ENTRY(it, struct removal, node)->hash, &o->hash))
+            return false;
+    }
+    return true;
+}
+
+static void on_found(const struct peers_match *at, size_t len, void *arg)
+{
+    struct confirmation *c = arg;
+    bool is_confirmed = false;
+
+    for (size_t i = 0; i < len; i++)
+        is_confirmed |= hash_equal(&at[i].hash, &c->tag.hash);
+    c->done(is_back(c->copies) && is_confirmed, c->tag.name + strlen(TAG),
+            c->arg);
+    free(c);
+}
+
+/* `done` may run inside the call. */
+static void confirm_other_replica(const struct own_copy *o, confirmed_fn *done,
+                                  void *arg)
+{
+    struct copies *k = o->copies;
+    struct confirmation *c = malloc(sizeof *c);
+
+    if (c == NULL) {
+        done(false, "", arg);
+        return;
+    }
+    *c = (struct confirmation){.copies = k, .done = done, .arg = arg};
+    make_tag(o, &c->tag);
+    k->alive++;
+    if (k->cfg.peers != NULL)
+        peers_find_name(k->cfg.peers, c->tag.name, COPIES_CONFIRM_MS, on_found,
+                        c);
+    else
+        on_found(NULL, 0, c);
+}
+
+/* `surplus_ms` is 0 if the replica has become wanted meanwhile. */
+static void on_surplus_confirmed(bool is_confirmed, const char *ref, void *arg)
+{
+    struct own_copy *o = arg;
+
+    o->is_leaving = false;
+    if (is_confirmed && o->state == OWN_KEPT && o->surplus_ms != 0)
+        release(o);
+    else
+        o->surplus_ms = 0; /* the next attempt follows another grace time */
+    o->copies->is_waiting = true;
+}
+
+static void end_removal(enum err e, void *arg)
+{
+    struct removal *r = arg;
+
+    r->copies->alive--;
+    list_remove(&r->node);
+    r->done(e, r->last_of, r->arg);
+    free(r);
+}
+
+static void on_removal_confirmed(bool is_confirmed, const char *ref, void *arg)
+{
+    struct removal *r = arg;
+
+    if (!is_confirmed) {
+        r->err = ERR_CONFLICT;
+        snprintf(r->last_of, sizeof r->last_of, "%s", ref);
+    }
+    if (--r->pending > 0)
+        return;
+    if (r->err == ERR_OK)
+        store_delete(r->copies->cfg.store, &r->hash, true, end_removal, r);
+    else
+        end_removal(r->err, r);
+}
+
+static const struct own_copy *next_replica(const struct copies *k,
+                                           const struct hash *hash, size_t *it)
+{
+    const struct own_copy *o;
+
+    while ((o = map_next(&k->own, it, NULL)) != NULL)
+        if (o->has_tag && hash_equal(&o->hash, hash) && is_listed(o))
+            break;
+    return o;
+}
+
+bool copies_find_replica(const struct copies *k, const struct hash *hash,
+                         char ref[static COPIES_REF_SIZE])
+{
+    const struct own_copy *o = next_replica(k, hash, &(size_t){0});
+
+    if (o != NULL)
+        snprintf(ref, COPIES_REF_SIZE, "%s:%s", o->name, o->version);
+    return o != NULL;
+}
+
+void copies_delete_blob(struct copies *k, const struct hash *hash,
+                        copies_deleted_fn *done, void *arg)
+{
+    struct removal *r = k->has_tags ? malloc(sizeof *r) : NULL;
+    const struct own_copy *o;
+
+    if (r == NULL) {
+        done(k->has_tags ? ERR_NOMEM : ERR_BUSY, "", arg);
+        return;
+    }
+    /* This function holds one count, so that the removal outlives the loop. */
+    *r = (struct removal){
+        .copies = k, .hash = *hash, .pending = 1, .done = done, .arg = arg};
+    list_push_back(&k->removals, &r->node);
+    k->alive++;
+    for (size_t it = 0; (o = next_replica(k, hash, &it)) != NULL;) {
+        r->pending++;
+        confirm_other_replica(o, on_removal_confirmed, r);
+    }
+    on_removal_confirmed(true, "", r);
+}
+
 /* ---- replicas follow the store ------------------------------------------------------*/
 
 static void lose_replica(struct own_copy *o)
@@ -739,7 +903,9 @@ static enum copies_state state_of(const struct copies *k,
 struct image_survey {
     struct copies_count count;
     enum copies_state own;
-    bool is_placed; /* all chosen nodes are online and have their replicas */
+    /* All chosen nodes are online and have their replicas. Without a policy: the keeper is
+     * another node, and online. */
+    bool is_placed;
 };
 
 static bool is_new_image(const struct copies *k, const struct image *im)
@@ -748,6 +914,36 @@ static bool is_new_image(const struct copies *k, const struct image *im)
         LIST_ENTRY(im, const struct catalogue_record, image);
 
     return loop_now_ms(k->cfg.loop) - r->known_ms < NEW_IMAGE_MS;
+}
+
+static bool is_origin(const struct image *im, const struct node_id *id)
+{
+    return node_id_equal(
+        &LIST_ENTRY(im, const struct catalogue_record, image)->node, id);
+}
+
+/* The holder that keeps its replica when there is no policy: the node that added the image,
+ * or else the one with the lowest id. NULL: all holders are gone. */
+static const struct node_id *find_keeper(const struct copies *k,
+                                         const struct image *im)
+{
+    const struct node_id *keeper = NULL;
+
+    for (size_t i = 0; i < k->nodes_len; i++) {
+        const struct node_id *id = &k->nodes[i].id;
+
+        if ((keeper == NULL || is_origin(im, id)) &&
+            catalogue_has_copy(k->cfg.catalogue, im, id) && !is_gone(k, id))
+            keeper = id;
+    }
+    return keeper;
+}
+
+static bool is_excluded_holder(const struct copies *k, const struct image *im,
+                               size_t node, const struct placement_wish *wish)
+{
+    return !labels_have(k->nodes[node].labels, wish->where) &&
+           catalogue_has_copy(k->cfg.catalogue, im, &k->nodes[node].id);
 }
 
 /* Without a policy one replica is enough, even on a node that is offline. */
@@ -777,10 +973,15 @@ static struct image_survey survey_image(struct copies *k,
     struct copies_count *count = &s.count;
     struct placement_wish wish;
     size_t len, chosen = 0, kept = 0, remaining = 0;
+    size_t members = k->cfg.count_members(k->cfg.arg);
 
     count->has_policy = copies_get_wish(k, im, &wish);
     if (!count->has_policy) {
+        const struct node_id *keeper = find_keeper(k, im);
+
         survey_without_policy(k, im, count);
+        s.is_placed =
+            keeper != NULL && !is_self(k, keeper) && is_there(k, keeper);
         return s;
     }
     len = placement_order(k->nodes, k->nodes_len, &wish, &im->hash, k->order);
@@ -798,6 +999,9 @@ static struct image_survey survey_image(struct copies *k,
     count->wanted = wish.replicas != PLACEMENT_ALL ? wish.replicas
                     : remaining > 0                ? remaining
                                                    : 1;
+    for (size_t i = 0; i < k->nodes_len; i++)
+        count->excluded += is_excluded_holder(k, im, i, &wish);
+    count->unreported = members > k->nodes_len ? members - k->nodes_len : 0;
     count->possible = chosen;
     count->has_no_match = len == 0 && wish.where[0] != '\0';
     count->is_short = count->online < count->wanted;
@@ -808,7 +1012,7 @@ static struct image_survey survey_image(struct copies *k,
 void copies_describe(const struct image *im, const struct copies_count *count,
                      char out[static COPIES_TEXT_SIZE])
 {
-    char cause[80] = "";
+    char cause[80] = "", excluded[80] = "", unreported[112] = "";
 
     if (count->has_no_match)
         snprintf(cause, sizeof cause, ", and no node has the required labels");
@@ -817,10 +1021,21 @@ void copies_describe(const struct image *im, const struct copies_count *count,
     else if (count->possible < count->wanted)
         snprintf(cause, sizeof cause, ", and only %zu node%s can hold one",
                  count->possible, count->possible == 1 ? "" : "s");
+    if (count->excluded > 0)
+        snprintf(excluded, sizeof excluded,
+                 "; %zu node%s without the labels still %s the image",
+                 count->excluded, count->excluded == 1 ? "" : "s",
+                 count->excluded == 1 ? "holds" : "hold");
+    if (count->unreported > 0 && count->possible < count->wanted)
+        snprintf(unreported, sizeof unreported,
+                 "; %zu %s not reported yet (an older version of Firn "
+                 "reports after a restart)",
+                 count->unreported,
+                 count->unreported == 1 ? "node has" : "nodes have");
     if (count->has_policy)
-        snprintf(out, COPIES_TEXT_SIZE, "%s:%s has %zu of %zu replica%s%s",
+        snprintf(out, COPIES_TEXT_SIZE, "%s:%s has %zu of %zu replica%s%s%s%s",
                  im->name, im->version, count->online, count->wanted,
-                 count->wanted == 1 ? "" : "s", cause);
+                 count->wanted == 1 ? "" : "s", cause, excluded, unreported);
     else
         snprintf(out, COPIES_TEXT_SIZE, "%s:%s has no replica", im->name,
                  im->version);
@@ -857,12 +1072,14 @@ static void let_go(struct copies *k, struct own_copy *o, bool is_enough)
 {
     uint64_t now = loop_now_ms(k->cfg.loop);
 
-    if (!is_enough || !k->has_majority)
+    if (!is_enough || !k->has_majority) {
         o->surplus_ms = 0;
-    else if (o->surplus_ms == 0)
+    } else if (o->surplus_ms == 0) {
         o->surplus_ms = now;
-    else if (now - o->surplus_ms >= k->cfg.grace_ms)
-        release(o);
+    } else if (now - o->surplus_ms >= k->cfg.grace_ms && !o->is_leaving) {
+        o->is_leaving = true;
+        confirm_other_replica(o, on_surplus_confirmed, o);
+    }
 }
 
 /* Can the node's record of a version be used for the content of `im`? In a conflict the node
@@ -902,7 +1119,7 @@ static void look_at_image(struct copies *k, const struct image *im)
         fetch_or_keep(k, o);
     else if (is_unconfirmed)
         hold(o);
-    else if (o->state == OWN_KEPT && s.count.has_policy)
+    else if (o->state == OWN_KEPT)
         let_go(k, o, s.is_placed);
     else
         o->surplus_ms = 0;
@@ -920,7 +1137,8 @@ static void look_at_replica(struct copies *k, struct own_copy *o)
     } else if (is_kept ? is_listed(o) && !is_told(o)
                        : o->state != OWN_BUSY && is_told(o)) {
         tell_copy(o, is_kept);
-    } else if (is_idle && !is_needed && !o->is_telling && !o->is_probing) {
+    } else if (is_idle && !is_needed && !o->is_telling && !o->is_probing &&
+               !o->is_leaving) {
         drop_own(k, o);
     } else if (o->surplus_ms == 0 && !o->is_telling &&
                (is_kept || (is_idle && o->has_tag && !is_listed(o)))) {
@@ -1125,29 +1343,23 @@ bool copies_needs_tag(const struct copies *k, const char *tag)
     return !k->has_tags || (o != NULL && is_listed(o));
 }
 
-const struct image *copies_find_last(struct copies *k, const struct hash *hash)
+static struct copies_place make_place(const struct copies *k,
+                                      const struct image *im, size_t node,
+                                      enum copies_state state)
 {
-    const struct image *im, *found = NULL;
-    size_t it = 0;
+    const struct node_id *id = &k->nodes[node].id;
+    const struct own_copy *o =
+        is_self(k, id) ? find_own(k, im->name, im->version) : NULL;
+    bool is_damaged = o != NULL && hash_equal(&o->hash, &im->hash) &&
+                      o->has_tag && o->is_wanted && o->state != OWN_KEPT;
 
-    look_at_nodes(k);
-    while ((im = catalogue_next(k->cfg.catalogue, &it)) != NULL) {
-        const struct own_copy *o;
-
-        if (!hash_equal(&im->hash, hash))
-            continue;
-        o = find_own(k, im->name, im->version);
-        if (o != NULL && o->has_tag && hash_equal(&o->hash, hash))
-            found = im;
-        for (size_t i = 0; i < k->nodes_len; i++) {
-            const struct node_id *id = &k->nodes[i].id;
-
-            if (!is_self(k, id) && is_there(k, id) &&
-                catalogue_has_copy(k->cfg.catalogue, im, id))
-                return NULL;
-        }
-    }
-    return found;
+    return (struct copies_place){.node = *id,
+                                 .labels = k->nodes[node].labels,
+                                 .state = is_damaged ? COPY_WANTED : state,
+                                 .is_there = is_there(k, id),
+                                 .is_full = k->records[node]->is_full,
+                                 .is_origin = is_origin(im, id),
+                                 .is_damaged = is_damaged};
 }
 
 size_t copies_places(struct copies *k, const struct image *im,
@@ -1155,25 +1367,28 @@ size_t copies_places(struct copies *k, const struct image *im,
 {
     struct placement_wish wish = {0, "", ""};
     bool has_wish = copies_get_wish(k, im, &wish);
-    size_t len, n = 0, chosen = 0, kept = 0;
+    size_t matching, len, chosen = 0, kept = 0;
+    const struct node_id *keeper;
 
     look_at_nodes(k);
-    len = placement_order(k->nodes, k->nodes_len, &wish, &im->hash, k->order);
-    for (size_t i = 0; i < len; i++) {
+    keeper = find_keeper(k, im);
+    len = matching =
+        placement_order(k->nodes, k->nodes_len, &wish, &im->hash, k->order);
+    for (size_t i = 0; i < k->nodes_len; i++)
+        if (is_excluded_holder(k, im, i, &wish))
+            k->order[len++] = i;
+    for (size_t i = 0; i < len && i < max; i++) {
         size_t at = k->order[i];
-        struct copies_place p = {.node = k->nodes[at].id,
-                                 .labels = k->nodes[at].labels,
-                                 .is_there = is_there(k, &k->nodes[at].id),
-                                 .is_full = k->records[at]->is_full};
+        enum copies_state state = state_of(
+            k, im, at, i < matching ? wish.replicas : 0, &chosen, &kept);
 
-        p.state = state_of(k, im, at, wish.replicas, &chosen, &kept);
-        if (!has_wish && p.state == COPY_SURPLUS)
-            p.state = COPY_KEPT;
-        if (n < max)
-            out[n] = p;
-        n++;
+        if (!has_wish && state == COPY_SURPLUS &&
+            (keeper == NULL || keeper == &k->nodes[at].id))
+            state = COPY_KEPT;
+        out[i] = make_place(k, im, at, state);
+        out[i].is_excluded = i >= matching;
     }
-    return n;
+    return len;
 }
 
 /* ---- opening, closing ------------------------------------------------------------------------*/
@@ -1227,6 +1442,7 @@ enum err copies_new(const struct copies_config *cfg, struct copies **out)
     if (k == NULL)
         return ERR_NOMEM;
     k->cfg = *cfg;
+    list_init(&k->removals);
     map_init(&k->own, HASH_SIZE, SIZE_MAX);
     map_init(&k->seen, NODE_ID_LEN, SIZE_MAX);
     e = timer_new(cfg->loop, on_time, k, &k->timer);
@@ -1237,6 +1453,8 @@ enum err copies_new(const struct copies_config *cfg, struct copies **out)
     timer_start_repeat(k->timer, LOOK_MS);
     k->watcher = (struct store_watcher){.fn = on_store_change, .arg = k};
     store_watch(cfg->store, &k->watcher);
+    if (cfg->peers != NULL)
+        peers_filter_tags(cfg->peers, offers_tag, k);
     read_tags(k, "image"); /* "image:" comes after it */
     *out = k;
     return ERR_OK;
@@ -1258,6 +1476,8 @@ void copies_free(struct copies *k)
     timer_free(k->timer);
     while (k->alive > 0)
         loop_run_once(k->cfg.loop, 100);
+    if (k->cfg.peers != NULL)
+        peers_filter_tags(k->cfg.peers, NULL, NULL);
     loop_defer_cancel(&k->defer);
     for (size_t it = 0; (at = map_next(&k->own, &it, NULL)) != NULL;)
         free(at);

@@ -4,7 +4,9 @@
  *     copies are wanted           the nodes that placement.h chooses fetch and keep it
  *     a copy is not wanted here   it becomes a by-product, as soon as enough nodes that
  *                                 were chosen before this one say that they keep theirs
- *     the image is deleted        the same, at once
+ *                                 and one node confirms it when it is asked
+ *     there is no policy          one holder keeps its replica, the others are surplus
+ *     the image is deleted        the replica becomes a by-product at once
  *     the blob is damaged, or     the node no longer counts as a holder until it has
  *     its file is removed         fetched the blob again
  *     the node changes clusters   it keeps the replicas of the former one
@@ -28,6 +30,7 @@
 
 struct copies;
 struct loop;
+struct peers;
 struct store;
 struct transfers;
 
@@ -36,6 +39,7 @@ struct copies_config {
     struct catalogue *catalogue;
     struct store *store;
     struct transfers *transfers;
+    struct peers *peers; /* NULL: the node has no network */
     struct node_id self;
     uint64_t grace_ms;  /* a node that is gone for so long is replaced */
     const char *labels; /* of this node: "KEY=VALUE\n" for each */
@@ -43,6 +47,8 @@ struct copies_config {
     bool (*is_there)(const struct node_id *node, void *arg);
     /* Does it belong to the cluster? */
     bool (*is_member)(const struct node_id *node, void *arg);
+    /* Including this node; 0: there is no list of members. */
+    size_t (*count_members)(void *arg);
     void *arg;
 };
 
@@ -62,7 +68,7 @@ void copies_look(struct copies *k);
 void copies_keep(struct copies *k, const char *name, const char *version,
                  const struct hash *hash, catalogue_done_fn *done, void *arg);
 
-/* So many copies are wanted from now on; NULL: as many as there are. Errors of
+/* So many copies are wanted from now on; NULL removes the policy. Errors of
  * catalogue_write(). */
 void copies_wish(struct copies *k, const char *name, const char *version,
                  const struct placement_wish *wish, catalogue_done_fn *done,
@@ -83,14 +89,19 @@ struct copies_place {
     const char *labels; /* borrowed until the loop turns */
     enum copies_state state;
     bool is_there;
-    bool is_full; /* it has no room, and is passed over */
+    bool is_full;     /* it has no room, and is passed over */
+    bool is_origin;   /* the image was added there */
+    bool is_excluded; /* it lacks the labels of the policy */
+    bool is_damaged;  /* its replica is; known of this node only */
 };
 
 /* The replicas of one version. With a policy, only nodes with its labels count. */
 struct copies_count {
-    size_t wanted;   /* 1 without a policy */
-    size_t online;   /* replicas on nodes that are online */
-    size_t possible; /* nodes that can hold one; at most `wanted` */
+    size_t wanted;     /* 1 without a policy */
+    size_t online;     /* replicas on nodes that are online */
+    size_t possible;   /* nodes that can hold one; at most `wanted` */
+    size_t excluded;   /* replicas on nodes without the labels */
+    size_t unreported; /* members that have no entry in the catalogue */
     bool has_policy;
     bool has_no_match; /* no node has the labels of the policy */
     bool is_short; /* too few are online; without a policy: no node has one */
@@ -100,7 +111,7 @@ void copies_count(struct copies *k, const struct image *im,
 
 /* For a count that `is_short`: "debian:12 has 2 of 3 replicas", with the cause if the policy
  * cannot be met. Any thread. */
-#define COPIES_TEXT_SIZE (2 * IMAGE_NAME_SIZE + 160)
+#define COPIES_TEXT_SIZE (2 * IMAGE_NAME_SIZE + 320)
 void copies_describe(const struct image *im, const struct copies_count *count,
                      char out[static COPIES_TEXT_SIZE]);
 
@@ -113,9 +124,21 @@ struct copies_shortage {
     size_t worst_online;
 };
 
-/* A version of which this blob is a replica, if no other node that is online has one; else
- * NULL. Borrowed until the loop turns. */
-const struct image *copies_find_last(struct copies *k, const struct hash *hash);
+/* Is this blob the replica of a version on this node? Then `ref` gets "NAME:VERSION". */
+#define COPIES_REF_SIZE (2 * IMAGE_NAME_SIZE)
+bool copies_find_replica(const struct copies *k, const struct hash *hash,
+                         char ref[static COPIES_REF_SIZE]);
+
+/* Delete a blob with its tags, as store_delete() does, unless it is the last replica of a
+ * version. Other nodes have COPIES_CONFIRM_MS to confirm theirs. `done` may run inside the
+ * call.
+ *   ERR_CONFLICT  no node has confirmed a replica of the version `last_of` ("NAME:VERSION";
+ *                 borrowed for the call, and "" with other results)
+ *   ERR_BUSY      the node is still starting */
+#define COPIES_CONFIRM_MS 3000
+typedef void copies_deleted_fn(enum err e, const char *last_of, void *arg);
+void copies_delete_blob(struct copies *k, const struct hash *hash,
+                        copies_deleted_fn *done, void *arg);
 
 /* Is this the tag "image:NAME:VERSION", by which a node keeps a replica? Only this module
  * may set such tags. Any thread. */
@@ -132,7 +155,7 @@ struct copies_stats {
 };
 void copies_get_stats(const struct copies *k, struct copies_stats *out);
 
-/* All nodes that may have copies, the first choice first; those that keep one without a
- * wish too. Returns how many there are; at most `max` are filled in. */
+/* All nodes that may have copies, the first choice first; then those that have one without
+ * the labels of the policy. Returns how many there are; at most `max` are filled in. */
 size_t copies_places(struct copies *k, const struct image *im,
                      struct copies_place *out, size_t max);

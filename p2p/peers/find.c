@@ -127,6 +127,9 @@ struct find_answer {
     struct list node;    /* find.answers; unlinked when cancelled */
     struct peers *peers; /* NULL: cancelled */
     uint64_t conn, request;
+    char name[NODE_FILE_NAME_MAX + 1];
+    struct node_match tagged; /* while the store checks its files */
+    char file_name[NODE_FILE_NAME_MAX];
 };
 
 static void send_answer(const struct find_answer *an,
@@ -164,6 +167,28 @@ static size_t read_matches(const struct store_match *from, size_t from_len,
     return len;
 }
 
+static void end_answer(struct find_answer *an, const struct node_match *matches,
+                       size_t len)
+{
+    if (an->peers != NULL) {
+        send_answer(an, matches, len);
+        list_remove(&an->node);
+        an->peers->find.answers_len--;
+    }
+    free(an);
+}
+
+static void on_probed(enum err e, void *arg)
+{
+    struct find_answer *an = arg;
+    const struct peers *p = an->peers;
+    bool is_offered =
+        e == ERR_OK && p != NULL &&
+        (p->find.offers == NULL || p->find.offers(an->name, p->find.arg));
+
+    end_answer(an, &an->tagged, is_offered ? 1 : 0);
+}
+
 static void on_resolved(enum err e, enum store_level level,
                         const struct store_match *matches, size_t len,
                         void *arg)
@@ -173,18 +198,27 @@ static void on_resolved(enum err e, enum store_level level,
     bool is_known = level == STORE_LEVEL_HASH || level == STORE_LEVEL_TAG ||
                     level == STORE_LEVEL_NAME;
 
-    if (an->peers != NULL) {
-        len = e == ERR_OK && is_known ? read_matches(matches, len, out) : 0;
-        send_answer(an, out, len);
-        list_remove(&an->node);
-        an->peers->find.answers_len--;
+    len = e == ERR_OK && is_known ? read_matches(matches, len, out) : 0;
+    if (an->peers == NULL || len == 0 || level != STORE_LEVEL_TAG) {
+        end_answer(an, out, len);
+        return;
     }
-    free(an);
+    /* The member may delete its own copy because of this response. */
+    an->tagged = out[0];
+    if (out[0].name.len > 0)
+        an->tagged.name.ptr =
+            memcpy(an->file_name, out[0].name.ptr, out[0].name.len);
+    store_probe(an->peers->cfg.store, &an->tagged.hash, on_probed, an);
+}
+
+void peers_filter_tags(struct peers *p, peers_offers_fn *offers, void *arg)
+{
+    p->find.offers = offers;
+    p->find.arg = arg;
 }
 
 void find_asked(struct peers *p, const struct core_action *a)
 {
-    char name[NODE_FILE_NAME_MAX + 1] = "";
     struct find_answer *an;
 
     if (p->find.answers_len >= FIND_MAX_ANSWERS)
@@ -197,8 +231,8 @@ void find_asked(struct peers *p, const struct core_action *a)
     list_push_back(&p->find.answers, &an->node);
     p->find.answers_len++;
     if (a->file_name.len > 0)
-        memcpy(name, a->file_name.ptr, a->file_name.len);
-    store_resolve(p->cfg.store, name, on_resolved, an);
+        memcpy(an->name, a->file_name.ptr, a->file_name.len);
+    store_resolve(p->cfg.store, an->name, on_resolved, an);
 }
 
 void find_close(struct peers *p)

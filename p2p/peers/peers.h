@@ -199,6 +199,11 @@ typedef void peers_matches_fn(const struct peers_match *at, size_t len,
 void peers_find_name(struct peers *p, const char *name, uint64_t timeout_ms,
                      peers_matches_fn *done, void *arg);
 
+/* A member that asks for a tag gets its blob only if `offers` returns true at the moment of
+ * the response. There is one such function; NULL removes it. */
+typedef bool peers_offers_fn(const char *tag, void *arg);
+void peers_filter_tags(struct peers *p, peers_offers_fn *offers, void *arg);
+
 /* Change a peer's reputation. Unknown ids are ignored. */
 void peers_deed(struct peers *p, const struct node_id *id, enum peer_deed d);
 

@@ -116,6 +116,8 @@ struct have {
 struct find {
     struct list answers; /* to questions of peers */
     size_t answers_len;
+    peers_offers_fn *offers; /* NULL: all tags are offered */
+    void *arg;
 };
 
 /* ---- peers.c ------------------------------------------------------------*/

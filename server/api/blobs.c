@@ -56,7 +56,7 @@ struct blob_delete_job {
     struct hash hash;
     bool force;
     /* ---- */
-    char last_of[2 * IMAGE_NAME_SIZE]; /* the image that needs it; "": none */
+    char image[COPIES_REF_SIZE]; /* that needs it; "": none */
 };
 
 struct blob_ticket_job {
@@ -212,20 +212,34 @@ static void verify_run(void *arg)
     store_verify(verify->job.node->store, &verify->hash, verify_done, verify);
 }
 
-/* A replica may be deleted if the node can fetch it again. */
+static void on_force_deleted(enum err e, const char *last_of, void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    if (job_is_open(&del->job))
+        snprintf(del->image, sizeof del->image, "%s", last_of);
+    job_finish(&del->job, e);
+}
+
+/* An error of the catalogue, as on a full disk, must not prevent a deletion. */
 static void delete_unless_last(enum err e, void *arg)
 {
     struct blob_delete_job *del = arg;
-    const struct image *im =
-        e == ERR_OK ? copies_find_last(del->job.ops->copies, &del->hash) : NULL;
 
-    if (im != NULL && job_is_open(&del->job))
-        snprintf(del->last_of, sizeof del->last_of, "%s:%s", im->name,
-                 im->version);
-    if (im != NULL || e == ERR_CLOSED)
-        job_finish(&del->job, im != NULL ? ERR_CONFLICT : e);
+    if (e == ERR_CLOSED || !job_is_open(&del->job))
+        job_finish(&del->job, ERR_CLOSED);
     else
-        store_delete(del->job.node->store, &del->hash, true, job_done, del);
+        copies_delete_blob(del->job.ops->copies, &del->hash, on_force_deleted,
+                           del);
+}
+
+static void on_deleted(enum err e, void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    if (e == ERR_CONFLICT && job_is_open(&del->job))
+        copies_find_replica(del->job.ops->copies, &del->hash, del->image);
+    job_finish(&del->job, e);
 }
 
 static void delete_run(void *arg)
@@ -235,7 +249,7 @@ static void delete_run(void *arg)
     if (del->force)
         catalogue_sync(del->job.ops->images, delete_unless_last, del);
     else
-        store_delete(del->job.node->store, &del->hash, false, job_done, del);
+        store_delete(del->job.node->store, &del->hash, false, on_deleted, del);
 }
 
 /* The row of a collection does not have the size of its files. */
@@ -508,11 +522,17 @@ static void delete_answered(struct call *c)
 
     if (del->job.err == ERR_OK)
         reply_no_content(c);
-    else if (del->job.err == ERR_CONFLICT && del->last_of[0] != '\0')
+    else if (del->image[0] != '\0' && del->force)
         reply_problem(c, PROBLEM_LAST_REPLICA,
-                      "This file is the image %s, and no other node that is "
-                      "online has a replica.",
-                      del->last_of);
+                      "This file is the image %s, and no other node has "
+                      "confirmed that it keeps a replica.",
+                      del->image);
+    else if (del->image[0] != '\0')
+        reply_problem(c, PROBLEM_BLOB_TAGGED,
+                      "This file is a replica of the image %s. It can be "
+                      "deleted only by force, and only if another node has a "
+                      "replica.",
+                      del->image);
     else
         reply_err(c, del->job.err, SUBJECT_BLOB, &del->job.em);
 }
@@ -521,9 +541,12 @@ void handle_blob_delete(struct call *c)
 {
     struct blob_delete_job *del = call_job(c, sizeof *del, delete_run, NULL);
 
-    if (del != NULL && read_hash(c, c->args[0], &del->hash) &&
-        read_flag(c, "force", &del->force))
-        call_run_any(c, delete_answered);
+    if (del == NULL || !read_hash(c, c->args[0], &del->hash) ||
+        !read_flag(c, "force", &del->force))
+        return;
+    if (del->force && del->job.timeout_ms != 0)
+        del->job.timeout_ms += COPIES_CONFIRM_MS;
+    call_run_any(c, delete_answered);
 }
 
 static void ticket_answered(struct call *c)

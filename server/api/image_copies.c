@@ -40,29 +40,58 @@ static const char *name_of(const struct node *n, const struct node_id *id)
     return peer != NULL ? peer->name : "";
 }
 
-/* Why a node has this part in it. */
-static const char *reason_of(const struct copies_place *p, bool has_wish)
+static bool is_holder(const struct copies_place *p)
 {
-    if (!has_wish)
-        return p->state == COPY_KEPT ? "the image was added here"
-                                     : "no copies are wanted";
-    if (p->state == COPY_KEPT)
-        return "it is one of the first choices, and has a copy";
-    if (p->state == COPY_SURPLUS)
-        return "enough others are before it; it lets its copy go when they "
-               "have theirs";
-    if (p->state == COPY_WANTED)
-        return p->is_there
-                   ? "it is one of the first choices, and fetches a copy"
-                   : "it is one of the first choices; it is replaced "
-                     "if it does not come back";
+    return p->state == COPY_KEPT || p->state == COPY_SURPLUS;
+}
+
+static const char *reason_of_holder(const struct copies_place *p, bool has_wish)
+{
     if (!p->is_there)
-        return "it is gone";
+        return "it is offline; it had a replica when it was last seen";
+    if (p->is_excluded)
+        return "it lacks the labels, but keeps its replica until the chosen "
+               "nodes have theirs";
+    if (has_wish)
+        return p->state == COPY_KEPT
+                   ? "it is one of the first choices, and has a copy"
+                   : "enough others are before it; it lets its copy go when "
+                     "they have theirs";
+    if (p->state == COPY_SURPLUS)
+        return "without a policy one replica is enough; this one becomes a "
+               "cached file";
+    return p->is_origin
+               ? "the image was added here"
+               : "it keeps the one replica that stays without a policy";
+}
+
+/* Why a node has this part in it. `has_source`: a node that is online has a replica. */
+static const char *reason_of(const struct copies_place *p, bool has_wish,
+                             bool has_source)
+{
+    if (is_holder(p))
+        return reason_of_holder(p, has_wish);
+    if (p->is_damaged)
+        return has_source ? "its replica is damaged, and it fetches it again"
+                          : "its replica is damaged, and no node that is "
+                            "online has another";
+    if (!p->is_there)
+        return p->state == COPY_WANTED
+                   ? "it is offline, and is replaced if it does not come back"
+                   : "it is offline";
+    if (p->state == COPY_WANTED)
+        return has_source
+                   ? "it is one of the first choices, and fetches a copy"
+                   : "it is chosen, but no node that is online has a replica";
+    if (!has_wish)
+        return p->is_origin && !has_source
+                   ? "it added the image, but has no intact replica"
+                   : "no policy asks for a replica here";
     return p->is_full ? "it has no room" : "enough others are before it";
 }
 
 static json_t *json_place(const struct node *n, const struct copies_place *p,
-                          bool has_wish)
+                          bool has_wish, bool has_source)
 {
     static const char *const states[] = {[COPY_KEPT] = "kept",
                                          [COPY_WANTED] = "wanted",
@@ -74,7 +103,7 @@ static json_t *json_place(const struct node *n, const struct copies_place *p,
                      json_text(name_of(n, &p->node)), "labels",
                      labels_to_json(p->labels), "state", states[p->state],
                      "connected", (int)p->is_there, "full", (int)p->is_full,
-                     "reason", reason_of(p, has_wish));
+                     "reason", reason_of(p, has_wish, has_source));
 }
 
 static enum err read_places(struct placement_job *p, const struct image *im)
@@ -82,6 +111,7 @@ static enum err read_places(struct placement_job *p, const struct image *im)
     struct copies *k = p->image.job.ops->copies;
     struct copies_place *at = calloc(PLACES_MAX, sizeof *at);
     struct placement_wish wish;
+    bool has_source = false;
     size_t len;
 
     if (at == NULL)
@@ -97,10 +127,12 @@ static enum err read_places(struct placement_job *p, const struct image *im)
     if (p->count.is_short)
         copies_describe(im, &p->count, p->warning);
     len = copies_places(k, im, at, PLACES_MAX);
+    for (size_t i = 0; i < len && i < PLACES_MAX; i++)
+        has_source |= is_holder(&at[i]) && at[i].is_there;
     p->items = json_array();
     for (size_t i = 0; i < len && i < PLACES_MAX; i++)
-        p->items = json_push(
-            p->items, json_place(p->image.job.node, &at[i], p->has_wish));
+        p->items = json_push(p->items, json_place(p->image.job.node, &at[i],
+                                                  p->has_wish, has_source));
     free(at);
     return p->items != NULL ? ERR_OK : ERR_NOMEM;
 }

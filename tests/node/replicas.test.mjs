@@ -10,7 +10,10 @@ import { code, firn } from './lib/cli.mjs';
 import { fileOf, flipBit, hasFile, hasReplica, holdersOf, sql, stateOf }
   from './lib/stored.mjs';
 import { Firnd } from './lib/firnd.mjs';
+import { releasedPrograms } from './lib/released.mjs';
 import { until } from './lib/wait.mjs';
+
+const old = releasedPrograms('6f22737');
 
 const run = (node, args, options) => firn(args, { url: node.url(''), ...options });
 
@@ -56,6 +59,7 @@ const placement = (node, { ref }) =>
   node.api('GET', `/images/${ref.replace(':', '/')}/placement`);
 const counts = (node, image, online) => until(`${online} replicas are counted`,
   async () => (await placement(node, image)).online === online);
+const table = async (node, { ref }) => (await succeed(node, ['images', 'copies', ref])).out;
 const tagsOnDisk = async (node) => (await sql(node, 'SELECT name FROM tags')).flat();
 
 // The tests mostly wait for timers of the nodes.
@@ -94,6 +98,82 @@ describe('replicas', TOGETHER, () => {
     await a.remove(image.hash, { force: true });
     await allHave([a, b], image);
   });
+
+  test('simultaneous forced deletions leave a replica', async (t) => {
+    const nodes = await startCluster(t, 'ab');
+    const images = await Promise.all([1, 2, 3, 4].map((n) => replicate(nodes, `x:${n}`)));
+    for (const image of images) {
+      for (const node of nodes) await counts(node, image, 2);
+      const statuses = await Promise.all(nodes.map(async (node) =>
+        (await node.call('DELETE', `/api/v1/blobs/${image.hash}?force=true`)).status));
+      assert.ok(statuses.includes(409), `${statuses}`);
+      assert.ok(nodes.some((node) => hasFile(node, image)));
+    }
+    for (const image of images) await allHave(nodes, image);
+  });
+
+  test('a holder that has lost its file or was killed does not permit a deletion', async (t) => {
+    const [a, b] = await startCluster(t, 'ab');
+    const [x, y] = await Promise.all(['x:1', 'y:1'].map((ref) => replicate([a, b], ref)));
+    const assertStays = async (image) => {
+      assert.match((await run(a, ['rm', '--force', image.hash])).err, /no other node has confirmed/);
+      assert.ok(await hasReplica(a, image));
+    };
+    await counts(a, x, 2);
+    await counts(a, y, 2);
+    await a.api('PATCH', '/limits', { json: { upload_bytes_per_s: 16_384 } });
+    rmSync(fileOf(b, x.hash));
+    await assertStays(x);
+    await b.kill9();
+    await assertStays(y);
+  });
+
+  test('without a policy one replica stays, and holders without the labels are listed',
+    async (t) => {
+      const nodes = await startCluster(t, 'abc', ['--images.grace=1s']);
+      const [a, b, c] = nodes;
+      const image = await replicate([b, a, c], 'x:1');
+      await counts(a, image, 3);
+      const { out, err } =
+        await succeed(a, ['images', 'copies', 'x:1', '2', '--where', 'site=nowhere']);
+      assert.equal(out.match(/^[abc]\tyes\tit lacks the labels/gm).length, 3);
+      assert.match(err, /0 of 2 replicas.*3 nodes without the labels still hold the image/);
+
+      await succeed(a, ['images', 'copies', 'x:1', 'none']);
+      await until('one replica is left', async () => (await holdersOf(nodes, image)).length === 1);
+      await counts(a, image, 1);
+      assert.ok(await hasReplica(b, image));
+      assert.deepEqual((await table(a, image)).match(/.*added here/g),
+        ['b\tyes\tthe image was added here']);
+    });
+
+  test('an offline holder is shown as offline, and is no source', async (t) => {
+    const [a, b] = await startCluster(t, 'ab');
+    const image = await addImage(b, 'x:1');
+    await until('the other node knows the replica', async () =>
+      (await placement(a, image).catch(() => ({}))).online === 1);
+    await b.stop();
+    await counts(a, image, 0);
+    assert.match(await table(a, image), /^b\toffline\tit is offline/m);
+    await succeed(a, ['images', 'copies', 'x:1', 'all']);
+    assert.match(await table(a, image), /^a\tmissing\t.*no node that is online has a replica/m);
+  });
+
+  test('a released node is named as unreported, and confirms a replica', { skip: old.skip },
+    async (t) => {
+      const [a] = await startNodes(t, 'a');
+      const [founder, b] = await Promise.all([1, 2].map(() =>
+        Firnd.start(t, { cluster: '', discovery: ['exchange'], program: old.firnd })));
+      await formCluster([founder, b, a]);
+      const image = await addImage(a, 'x:1');
+      await succeed(a, ['images', 'copies', 'x:1', '3']);
+      await until('status names the cause', async () =>
+        /can hold one; \d nodes? ha(s|ve) not reported yet/.test((await run(a, ['status'])).out));
+      await b.stop();
+      await b.restart({ samePort: true });
+      await allHave([a, b], image);
+      await succeed(a, ['rm', '--force', image.hash]);
+    });
 
   test('a replica that was lost while its node was down is fetched again', async (t) => {
     const [a, b] = await startCluster(t, 'ab');
@@ -153,6 +233,7 @@ describe('replicas', TOGETHER, () => {
     const untag = await run(a, ['untag', 'image:x:1']);
     assert.equal(untag.code, code.failed);
     assert.match(untag.err, /keeps the replica of an image.*firn images rm/s);
+    assert.match((await run(a, ['rm', 'image:x:1'])).err, /is a replica of the image x:1/);
     const rm = await run(a, ['rm', '--force', image.hash]);
     assert.equal(rm.code, code.failed);
     assert.match(rm.err, /is the image x:1, and no other node/);
@@ -205,6 +286,7 @@ describe('replicas', TOGETHER, () => {
     await until('the node has noticed', async () => await stateOf(a, image.hash) === 'partial');
     await until('status says so',
       async () => (await succeed(a, ['status'])).out.includes('x:1 has no replica'));
+    assert.match(await table(a, image), /^a\tmissing\tits replica is damaged/m);
     await succeed(a, ['images', 'add', 'x:1', '-'], { input: image.bytes });
     await allHave([a], image);
     await counts(a, image, 1);
@@ -248,6 +330,21 @@ describe('replicas', TOGETHER, () => {
     await allHave([b], clashing);
     assert.ok(await hasReplica(b, own));
   });
+
+  test('a founder that has left another cluster adds its replicas again from their tags',
+    async (t) => {
+      const [a, b] = await startNodes(t, 'ab');
+      const own = await addImage(b, 'own:1');
+      await formCluster([a, b]);
+      const image = await replicate([a, b], 'x:1');
+      await succeed(b, ['cluster', 'leave']);
+      await formCluster([b]);
+      const names = async () => (await b.api('GET', '/images')).items.map(({ name }) => name);
+      assert.deepEqual(await names(), ['own']);
+      await succeed(b, ['images', 'add', 'x:1', 'image:x:1']);
+      assert.deepEqual(await names(), ['own', 'x']);
+      assert.ok(await hasReplica(b, image) && await hasReplica(b, own));
+    });
 
   test('a node that leaves drops the channels and settings, and takes replicas when it returns',
     async (t) => {

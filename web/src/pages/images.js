@@ -149,7 +149,7 @@ const actionsOf = (im) => [
 
 /** @type {Record<Rest.Placement['items'][number]['state'], [string, string]>} mark and words */
 const marks = {
-  kept: ['●', 'has a copy'], wanted: ['◐', 'will have one'],
+  kept: ['●', 'has a copy'], wanted: ['◐', 'is chosen for one'],
   surplus: ['○', 'has one more than needed'], none: ['', 'has none'],
 };
 
@@ -174,7 +174,7 @@ function Matrix({ versions }) {
           <th scope="col"><span class="offscreen">Actions</span></th></tr></thead>
         <tbody>${versions.map((im) => {
           const of = placements.value.get(keyOf(im));
-          const kept = (of?.items ?? []).filter((it) => it.state === 'kept').length;
+          const kept = (of?.items ?? []).filter((it) => it.connected && /kept|surplus/.test(it.state)).length;
           return html`
             <tr key=${im.hash + im.version}>
               <th scope="row"><a href=${hrefOf('files', im.hash)}>${im.version}</a>
@@ -182,12 +182,13 @@ function Matrix({ versions }) {
                 ${im.conflict && html` <span class="state bad" title="Two machines added this version with different content">conflict</span>`}
                 <span class="sub muted">${ago(im.added, now.value)}</span></th>
               <td class="num" title=${exact(im.size)}>${size(im.size)}</td>
-              <td class="num">${kept}${of?.replicas != null && ` of ${of.replicas}`}</td>
+              <td class="num">${kept}${of?.replicas != null && ` of ${of.wanted}`}</td>
               ${columns.map(([id, name]) => {
                 const it = of?.items.find((one) => one.node === id);
-                const [mark, words] = marks[it?.state ?? 'none'];
-                return html`<td key=${id} class="matrix-cell" title=${`${name} ${words}${
-                  it?.full ? '; it is full' : ''}`}><span aria-hidden="true">${mark}</span>
+                const [mark, words] = it && it.state !== 'none' && !it.connected ? ['×', 'is offline']
+                  : marks[it?.state ?? 'none'];
+                return html`<td key=${id} class="matrix-cell" title=${`${name}: ${it?.reason ?? words}`}>
+                  <span aria-hidden="true">${mark}</span>
                   <span class="offscreen">${words}</span></td>`;
               })}
               <td class="cell-menu"><${Menu} label=${`More for ${keyOf(im)}`} items=${actionsOf(im)} /></td>
@@ -206,7 +207,7 @@ function ImageOf({ name, versions, isFirst }) {
       <button type="button" class="fold-button" aria-expanded=${String(isOpen)}
         onClick=${() => setOpen(!isOpen)}>
         <${Icon} name=${isOpen ? 'down' : 'right'} /><strong class="cut">${name}</strong>
-        <span class="muted">${count(versions.length, 'version')}, ${last.version} is the last${
+        <span class="muted">${count(versions.length, 'version')}, latest: ${last.version}${
           last.os && ` · ${last.os}`}${last.arch && ` ${last.arch}`} · ${last.format}</span></button>
       ${last.description && html`<p class="muted">${visible(last.description)}</p>`}
       ${isOpen && html`<${Matrix} versions=${[...versions].reverse()} />`}
