@@ -793,7 +793,7 @@ placeholder="stable" autofocus /></div>`});t&&await ei("Changing the channel",()
 room.</p>
 ${t.length>0&&i`<p><strong>This version may be in use.</strong> A VM or another
 program read it in the last day on ${t.map(o=>_(o.name??"")||A(o.node)).join(", ")}. Its disk
-stays readable until a day after the latest read.</p>`}`})&&await ei("Deleting",async()=>{await y("DELETE",h.image(e.name,e.version,{hash:e.conflict?e.hash:null})),H(`${e.name} ${e.version} is deleted`)})}var p$=e=>[{label:"Copies…",run:()=>c$(e)},{label:"Prefetch on…",run:()=>Ut([{...e,format:"raw",names:[On(e)]}],"cache")},{label:"Channel…",run:()=>u$(e)},{label:"Copy the address of the disk",run:()=>ue(new URL(h.imageDisk(e.name,e.version,e.hash),location.href).href,"Address")},{label:"Delete…",danger:!0,run:()=>d$(e)}],f$={kept:["●","has a copy"],wanted:["◐","will have one"],surplus:["○","has one more than needed"],none:["","has none"]};function m$({versions:e}){S(()=>{wd(e)},[Zs.value]);let t=new Map;for(let o of e)for(let a of Mo.value.get(On(o))?.items??[])t.set(a.node,_(a.name)||A(a.node));let n=[...t].sort((o,a)=>o[1]<a[1]?-1:1);return i`
+stays readable until a day after the latest read.</p>`}`})&&await ei("Deleting",async()=>{await y("DELETE",h.image(e.name,e.version,{hash:e.conflict?e.hash:null})),H(`${e.name} ${e.version} is deleted`)})}var p$=e=>[{label:"Copies…",run:()=>c$(e)},{label:"Prefetch on…",run:()=>Ut([{...e,format:"raw",names:[On(e)]}],"cache")},{label:"Channel…",run:()=>u$(e)},{label:"Copy the address of the disk",run:()=>ue(new URL(h.imageDisk(e.name,e.version,e.hash),location.href).href,"Address")},{label:"Delete…",danger:!0,run:()=>d$(e)}],f$={kept:["●","has a copy"],wanted:["◐","is chosen for one"],surplus:["○","has one more than needed"],none:["","has none"]};function m$({versions:e}){S(()=>{wd(e)},[Zs.value]);let t=new Map;for(let o of e)for(let a of Mo.value.get(On(o))?.items??[])t.set(a.node,_(a.name)||A(a.node));let n=[...t].sort((o,a)=>o[1]<a[1]?-1:1);return i`
 <div class="matrix-box" tabindex="0" role="region" aria-label="Copies on each machine">
 <table class="table matrix">
 <thead><tr><th scope="col">Version</th><th scope="col" class="num">Size</th>
@@ -801,15 +801,16 @@ stays readable until a day after the latest read.</p>`}`})&&await ei("Deleting",
 ${n.map(([o,a])=>i`<th scope="col" key=${o} class="matrix-name">
 <a href=${B("machines",o)}>${a}</a></th>`)}
 <th scope="col"><span class="offscreen">Actions</span></th></tr></thead>
-<tbody>${e.map(o=>{let a=Mo.value.get(On(o)),r=(a?.items??[]).filter(s=>s.state==="kept").length;return i`
+<tbody>${e.map(o=>{let a=Mo.value.get(On(o)),r=(a?.items??[]).filter(s=>s.connected&&/kept|surplus/.test(s.state)).length;return i`
 <tr key=${o.hash+o.version}>
 <th scope="row"><a href=${B("files",o.hash)}>${o.version}</a>
 ${o.channels.map(s=>i` <span class="state busy">${s}</span>`)}
 ${o.conflict&&i` <span class="state bad" title="Two machines added this version with different content">conflict</span>`}
 <span class="sub muted">${re(o.added,J.value)}</span></th>
 <td class="num" title=${U(o.size)}>${P(o.size)}</td>
-<td class="num">${r}${a?.replicas!=null&&` of ${a.replicas}`}</td>
-${n.map(([s,l])=>{let c=a?.items.find(m=>m.node===s),[d,u]=f$[c?.state??"none"];return i`<td key=${s} class="matrix-cell" title=${`${l} ${u}${c?.full?"; it is full":""}`}><span aria-hidden="true">${d}</span>
+<td class="num">${r}${a?.replicas!=null&&` of ${a.wanted}`}</td>
+${n.map(([s,l])=>{let c=a?.items.find(m=>m.node===s),[d,u]=c&&c.state!=="none"&&!c.connected?["×","is offline"]:f$[c?.state??"none"];return i`<td key=${s} class="matrix-cell" title=${`${l}: ${c?.reason??u}`}>
+<span aria-hidden="true">${d}</span>
 <span class="offscreen">${u}</span></td>`})}
 <td class="cell-menu"><${Pe} label=${`More for ${On(o)}`} items=${p$(o)} /></td>
 </tr>`})}</tbody>
@@ -819,7 +820,7 @@ ${n.map(([s,l])=>{let c=a?.items.find(m=>m.node===s),[d,u]=f$[c?.state??"none"];
 <button type="button" class="fold-button" aria-expanded=${String(o)}
 onClick=${()=>a(!o)}>
 <${se} name=${o?"down":"right"} /><strong class="cut">${e}</strong>
-<span class="muted">${Z(t.length,"version")}, ${r.version} is the last${r.os&&` · ${r.os}`}${r.arch&&` ${r.arch}`} · ${r.format}</span></button>
+<span class="muted">${Z(t.length,"version")}, latest: ${r.version}${r.os&&` · ${r.os}`}${r.arch&&` ${r.arch}`} · ${r.format}</span></button>
 ${r.description&&i`<p class="muted">${_(r.description)}</p>`}
 ${o&&i`<${m$} versions=${[...t].reverse()} />`}
 </li>`}var bd=0,g$=R(e=>{clearTimeout(bd),Ka.value=e.trim(),bd=setTimeout(Ja.now,300)});function $$(){let e=Zs.value;if(Va.value&&!e)return i`<${F} problem=${Va.value} doing="Reading the images:"
