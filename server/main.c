@@ -531,6 +531,33 @@ static size_t count_members(void *arg)
     return n->cluster.now != NULL ? members_len(n->cluster.now->members) : 0;
 }
 
+static void on_tag_found(const struct peers_match *at, size_t len, void *arg)
+{
+    struct hash found[NODE_MATCHES_MAX];
+
+    for (size_t i = 0; i < len; i++)
+        found[i] = at[i].hash;
+    copies_end_query(arg, found, len);
+}
+
+static void find_tag(const char *tag, struct copies_query *q, void *arg)
+{
+    struct peers *peers = ((struct program *)arg)->node->peers;
+
+    if (peers != NULL)
+        peers_find_name(peers, tag, COPIES_CONFIRM_MS, on_tag_found, q);
+    else
+        copies_end_query(q, NULL, 0);
+}
+
+/* A node that stops confirms no replica. */
+static bool offers_tag(const char *tag, void *arg)
+{
+    const struct copies *k = ((struct program *)arg)->copies;
+
+    return k != NULL && copies_offers_tag(k, tag);
+}
+
 static enum err join_labels(struct program *p)
 {
     const struct config_texts *t = &p->config.node_labels;
@@ -556,12 +583,12 @@ static enum err open_images(struct program *p)
     struct copies_config copies = {.loop = p->node->loop,
                                    .store = p->node->store,
                                    .transfers = p->node->transfers,
-                                   .peers = p->node->peers,
                                    .self = p->node->key.id,
                                    .grace_ms = p->config.images_grace_ms,
                                    .is_there = is_there,
                                    .is_member = is_member,
                                    .count_members = count_members,
+                                   .find_tag = find_tag,
                                    .arg = p};
     struct boots_config boots = {.loop = p->node->loop,
                                  .fetches_ahead = p->config.images_prefetch,
@@ -575,6 +602,8 @@ static enum err open_images(struct program *p)
     copies.labels = p->labels;
     if (e == ERR_OK)
         e = copies_new(&copies, &p->copies);
+    if (p->node->peers != NULL)
+        peers_filter_tags(p->node->peers, offers_tag, p);
     if (e == ERR_OK)
         e = leases_new(&(struct leases_config){.loop = p->node->loop,
                                                .workers = p->node->workers,
@@ -641,6 +670,7 @@ static void stop(struct program *p)
     p->leases = NULL; /* the catalogue may still report changes */
     boots_free(p->boots);
     copies_free(p->copies);
+    p->copies = NULL; /* members may still ask for tags */
     catalogue_free(p->images);
     free(p->labels);
     ops_free(p->ops);

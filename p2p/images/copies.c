@@ -11,7 +11,6 @@
 #include "images/boots.h"
 #include "images/catalogue_int.h"
 #include "images/labels.h"
-#include "peers/peers.h"
 #include "store/store.h"
 #include "transfers/transfer.h"
 
@@ -628,16 +627,15 @@ struct removal {
 typedef void confirmed_fn(bool is_confirmed, const char *ref, void *arg);
 
 /* A query for another replica of one version. */
-struct confirmation {
+struct copies_query {
     struct copies *copies;
     struct store_tag tag;
     confirmed_fn *done;
     void *arg;
 };
 
-static bool offers_tag(const char *tag, void *arg)
+bool copies_offers_tag(const struct copies *k, const char *tag)
 {
-    struct copies *k = arg;
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
     const struct own_copy *o;
 
@@ -653,16 +651,16 @@ static bool offers_tag(const char *tag, void *arg)
     return true;
 }
 
-static void on_found(const struct peers_match *at, size_t len, void *arg)
+void copies_end_query(struct copies_query *q, const struct hash *found,
+                      size_t len)
 {
-    struct confirmation *c = arg;
     bool is_confirmed = false;
 
     for (size_t i = 0; i < len; i++)
-        is_confirmed |= hash_equal(&at[i].hash, &c->tag.hash);
-    c->done(is_back(c->copies) && is_confirmed, c->tag.name + strlen(TAG),
-            c->arg);
-    free(c);
+        is_confirmed |= hash_equal(&found[i], &q->tag.hash);
+    q->done(is_back(q->copies) && is_confirmed, q->tag.name + strlen(TAG),
+            q->arg);
+    free(q);
 }
 
 /* `done` may run inside the call. */
@@ -670,20 +668,16 @@ static void confirm_other_replica(const struct own_copy *o, confirmed_fn *done,
                                   void *arg)
 {
     struct copies *k = o->copies;
-    struct confirmation *c = malloc(sizeof *c);
+    struct copies_query *q = malloc(sizeof *q);
 
-    if (c == NULL) {
+    if (q == NULL) {
         done(false, "", arg);
         return;
     }
-    *c = (struct confirmation){.copies = k, .done = done, .arg = arg};
-    make_tag(o, &c->tag);
+    *q = (struct copies_query){.copies = k, .done = done, .arg = arg};
+    make_tag(o, &q->tag);
     k->alive++;
-    if (k->cfg.peers != NULL)
-        peers_find_name(k->cfg.peers, c->tag.name, COPIES_CONFIRM_MS, on_found,
-                        c);
-    else
-        on_found(NULL, 0, c);
+    k->cfg.find_tag(q->tag.name, q, k->cfg.arg);
 }
 
 /* `surplus_ms` is 0 if the replica has become wanted meanwhile. */
@@ -1453,8 +1447,6 @@ enum err copies_new(const struct copies_config *cfg, struct copies **out)
     timer_start_repeat(k->timer, LOOK_MS);
     k->watcher = (struct store_watcher){.fn = on_store_change, .arg = k};
     store_watch(cfg->store, &k->watcher);
-    if (cfg->peers != NULL)
-        peers_filter_tags(cfg->peers, offers_tag, k);
     read_tags(k, "image"); /* "image:" comes after it */
     *out = k;
     return ERR_OK;
@@ -1476,8 +1468,6 @@ void copies_free(struct copies *k)
     timer_free(k->timer);
     while (k->alive > 0)
         loop_run_once(k->cfg.loop, 100);
-    if (k->cfg.peers != NULL)
-        peers_filter_tags(k->cfg.peers, NULL, NULL);
     loop_defer_cancel(&k->defer);
     for (size_t it = 0; (at = map_next(&k->own, &it, NULL)) != NULL;)
         free(at);

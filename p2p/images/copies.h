@@ -29,8 +29,8 @@
 #include "images/placement.h"
 
 struct copies;
+struct copies_query;
 struct loop;
-struct peers;
 struct store;
 struct transfers;
 
@@ -39,7 +39,6 @@ struct copies_config {
     struct catalogue *catalogue;
     struct store *store;
     struct transfers *transfers;
-    struct peers *peers; /* NULL: the node has no network */
     struct node_id self;
     uint64_t grace_ms;  /* a node that is gone for so long is replaced */
     const char *labels; /* of this node: "KEY=VALUE\n" for each */
@@ -47,6 +46,9 @@ struct copies_config {
     bool (*is_there)(const struct node_id *node, void *arg);
     /* Does it belong to the cluster? */
     bool (*is_member)(const struct node_id *node, void *arg);
+    /* Ask the connected members which blobs they have under this tag, and call
+     * copies_end_query() once, within COPIES_CONFIRM_MS. */
+    void (*find_tag)(const char *tag, struct copies_query *q, void *arg);
     /* Including this node; 0: there is no list of members. */
     size_t (*count_members)(void *arg);
     void *arg;
@@ -139,6 +141,13 @@ bool copies_find_replica(const struct copies *k, const struct hash *hash,
 typedef void copies_deleted_fn(enum err e, const char *last_of, void *arg);
 void copies_delete_blob(struct copies *k, const struct hash *hash,
                         copies_deleted_fn *done, void *arg);
+
+/* The result of copies_config.find_tag(); frees `q`. */
+void copies_end_query(struct copies_query *q, const struct hash *found,
+                      size_t len);
+/* May a member that asks for this tag be told of it? False for a replica that is damaged or
+ * about to be given up. */
+bool copies_offers_tag(const struct copies *k, const char *tag);
 
 /* Is this the tag "image:NAME:VERSION", by which a node keeps a replica? Only this module
  * may set such tags. Any thread. */
