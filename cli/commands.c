@@ -296,7 +296,7 @@ const struct cmd cmd_table[] = {
      "  firn images add debian:12.4 debian.qcow2\n"
      "  firn images promote debian:12.4 stable\n"
      "  firn images get debian:stable                # on any machine\n"
-     "  firn images overlay debian:stable vm.qcow2   # a disk for a VM\n"
+     "  firn images overlay debian:stable web.qcow2  # a disk for a VM\n"
      "\n"
      "Without a version NAME is the newest one, as is NAME:latest. Unfinished\n"
      "versions like 2.0-rc1 count only when there are no others.",

@@ -493,6 +493,27 @@ void image_disk_url(struct path *p, const char *base, const json_t *image,
     path_query(p, "timeout", timeout);
 }
 
+/* The client may have a token although the node needs none: the owner of a node
+ * always has one. So the node is asked without it. */
+static bool needs_login(const struct cli *c, const char *base)
+{
+    struct cli anonymous = {0};
+    json_t *session = NULL;
+    bool is_open = false;
+
+    if (http_login(c->http)->token[0] == '\0')
+        return false;
+    if (http_new(base, &anonymous.http, NULL) != ERR_OK)
+        return true;
+    http_login(anonymous.http)->token[0] = '\0';
+    if (api_call(&anonymous, "GET", "/api/v1/session", NULL, &session, NULL) ==
+        ERR_OK)
+        is_open = strcmp(api_str(session, "kind"), "local") == 0;
+    json_decref(session);
+    http_free(anonymous.http);
+    return !is_open;
+}
+
 static enum err print_url(struct cli *c, const json_t *image, struct errmsg *em)
 {
     const char *name = api_str(image, "name");
@@ -516,7 +537,7 @@ static enum err print_url(struct cli *c, const json_t *image, struct errmsg *em)
         term_line(stdout, path_text(&p));
     }
     path_clear(&p);
-    if (e == ERR_OK && http_login(c->http)->token[0] != '\0')
+    if (e == ERR_OK && needs_login(c, base))
         cli_note(c, "This node wants a login: write NAME:TOKEN@ after \"//\". "
                     "Make a token with\nfirn token new NAME --scope "
                     "images:read");
@@ -674,6 +695,7 @@ const struct cmd images_table[] = {
      "nodes\n"
      "delete it when they need the room. --all and --on need a login.\n"
      "\n"
+     "  export FIRN_TOKEN=$(firn token new -q me)\n"
      "  firn images prefetch debian:12.4 --all",
      prefetch_options, 1, 1, OPT_IMAGES, false, false, cmd_images_prefetch},
     {"images pin", "NAME:VERSION", "keep a copy on this machine",

@@ -288,7 +288,7 @@ static void answer_guest(struct guest *g, struct stream *s)
         return;
     }
     if (c == NULL || !members_has(c->members, &cfg->key->id)) {
-        refuse(g, s, "this node belongs to no cluster");
+        refuse(g, s, "the node at that address belongs to no cluster");
         return;
     }
     why = fault_of_code(g->join, c, id, &r.code);

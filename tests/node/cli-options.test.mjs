@@ -1,7 +1,7 @@
 // The effect of options of the client that belong to no larger scenario, on real nodes.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 
@@ -61,6 +61,19 @@ describe('on one node', () => {
       assert.deepEqual(readFileSync(join(cwd, 'copy', name)), readFileSync(join(cwd, name)));
   });
 
+  test('send --exclude and --skip-unreadable leave entries out', async () => {
+    mkdirSync(join(cwd, 'folder'));
+    for (const name of ['keep', 'drop.tmp']) file(`folder/${name}`);
+    // Not even root can read the first page of this file.
+    const unreadable = '/proc/self/mem';
+    await fails(node, ['send', 'folder', unreadable], code.failed, /--skip-unreadable/);
+    await out(node, ['send', 'folder', unreadable, '--skip-unreadable', '--exclude', '*.tmp',
+      '--tag', 'some']);
+    const { hash } = (await objects(node, ['tags'])).find(({ name }) => name === 'some');
+    assert.deepEqual((await node.api('GET', `/collections/${hash}`)).items.map(({ path }) => path),
+      ['folder/keep']);
+  });
+
   test('limits --peer-download sets one direction', async () => {
     await out(node, ['limits', '--peer-download', '2MB/s']);
     assert.deepEqual((await node.api('GET', '/limits')).per_peer,
@@ -82,6 +95,16 @@ describe('on one node', () => {
     assert.equal((await listed(['images', 'ls', '--format', 'raw'])).length, 3);
     assert.deepEqual(await listed(['images', 'ls', '--format', 'qcow2']), []);
     await fails(node, ['images', 'ls', '--format', 'floppy'], code.usage, /qcow2/);
+  });
+
+  test('images url mentions a login only if the node needs one', async (t) => {
+    const own = await Firnd.start(t);
+    const asOwner = { input: 'a long password\n', env: { HOME: cwd, FIRN_DATA_DIR: own.dir } };
+    await out(own, ['images', 'add', 'base:1', file('base')]);
+    const open = await run(own, ['images', 'url', 'base:1'], asOwner);
+    assert.deepEqual([open.code, open.err], [code.ok, '']);
+    await out(own, ['passwd'], asOwner);
+    assert.match((await run(own, ['images', 'url', 'base:1'], asOwner)).err, /login/);
   });
 
   test('docs --author writes, reads and deletes the entries of one author', async () => {
@@ -268,6 +291,12 @@ describe('in a cluster', () => {
       await fails(atlas, ['cluster', 'new', '--expires', time], code.usage, /--expires/);
     await assertEndsAfter(2 * 3600, async () =>
       (await objects(atlas, ['cluster', 'new', '--expires', '2h']))[0].expires);
+  });
+
+  test('cluster invite --address replaces the addresses of the invitation', async () => {
+    const invitation = await out(atlas, ['cluster', 'invite', '-q', '--address', cedar.p2p[0]]);
+    await fails(birch, ['cluster', 'join', invitation], code.failed,
+      /the node at that address belongs to no cluster/);
   });
 
   test('cluster invite --reusable admits several nodes', async () => {
