@@ -251,6 +251,11 @@ enum err cmd_images_overlay(struct cli *c, const struct opts *o,
     enum err e = image_ref_read(opts_arg(o, 0),
                                 last > 1 ? opts_arg(o, 1) : NULL, &ref, em);
 
+    if (e == ERR_OK && strcmp(v.file, "-") == 0) {
+        err_set(em, "An overlay must be a file; it cannot be written to "
+                    "standard output.");
+        e = ERR_INVALID;
+    }
     if (e == ERR_OK && token != NULL) {
         /* `firn token new` may append the pin of the certificate. */
         snprintf(login.token, sizeof login.token, "%.*s",

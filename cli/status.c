@@ -212,13 +212,14 @@ static void print_feature_level(const json_t *level)
 {
     static const struct {
         const char *reason, *level, *text;
-    } texts[] = {{"older_version", "supported",
-                  "is held back by an older version of Firn on"},
-                 {"setting", "supported",
-                  "is held back by cluster.max_feature_level on"},
-                 {"offline", "supported", "is held back by offline members:"},
-                 {"unsupported", "current",
-                  "is in use; keys are unavailable until you upgrade"}};
+    } texts[] = {
+        {"older_version", "supported",
+         "is held back by an older version of Firn on"},
+        {"setting", "supported",
+         "is held back by cluster.max_feature_level on"},
+        {"offline", "supported", "is held back by offline members:"},
+        {"unsupported", "current",
+         "is in use; these members have no keys until they are upgraded:"}};
     const json_t *member;
     size_t i;
 

@@ -60,6 +60,11 @@ void kv_describe_missing(const struct ops *ops, struct errmsg *em)
         const struct engine_server *s = &info.servers[i];
         const struct peer *p =
             n->peers != NULL ? peers_get(n->peers, &s->node) : NULL;
+        const struct cluster_member *m =
+            n->cluster.now != NULL
+                ? members_get(n->cluster.now->members, &s->node)
+                : NULL;
+        const char *name = p != NULL ? p->name : "";
         char id[NODE_ID_SHORT_SIZE];
         size_t len = strlen(em->text);
 
@@ -68,7 +73,7 @@ void kv_describe_missing(const struct ops *ops, struct errmsg *em)
             continue;
         node_id_short(&s->node, id);
         snprintf(em->text + len, sizeof em->text - len, "; missing: %s %s", id,
-                 p != NULL ? p->name : "");
+                 *name == '\0' && m != NULL ? m->name : name);
     }
 }
 

@@ -159,8 +159,8 @@
       "GET /api/v1/cluster/kv lists all.")                                     \
     X(KV_NO_MAJORITY, "kv_no_majority", 503, true,                             \
       "Most voters of the cluster are missing",                                \
-      "Nothing was written. Start the machines that `detail` names; if they "  \
-      "are lost for good, `firn cluster recover` goes on without them.")       \
+      "Nothing was written. Start the missing nodes. If they are lost "        \
+      "permanently, `firn cluster recover` continues without them.")           \
     X(KV_UNKNOWN, "kv_unknown", 504, false,                                    \
       "Nobody confirmed the change in time",                                   \
       "It may have been made, or not: read the key again.")                    \

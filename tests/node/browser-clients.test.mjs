@@ -140,7 +140,9 @@ test('files and folders cross the clients', { skip: missing }, async (t) => {
     for (const [fetcher, fetch] of Object.entries(fetchers))
       for (const isFolder of [false, true])
         await t.test(`a ${isFolder ? 'folder' : 'file'} from ${adder} to ${fetcher}`, async (tt) => {
-          const thing = makeThing(tt, `${adder} & ${fetcher}${isFolder ? '' : '.pdf'}`, isFolder);
+          // No name is a part of another, because rows are found by their text.
+          const name = `${adder} & ${fetcher}${isFolder ? ' folder' : '.pdf'}`;
+          const thing = makeThing(tt, name, isFolder);
           const dir = tempDir(tt);
           await fetch(to, await add(from, thing), dir, thing);
           assert.deepEqual(filesIn(dir), filesIn(thing.dir));

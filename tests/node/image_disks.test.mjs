@@ -199,6 +199,7 @@ test('an overlay does not replace a file', async (t) => {
   assert.equal(got.code, code.failed);
   assert.match(got.err, /already exists/);
   assert.equal(readFileSync(file, 'utf8'), 'what a VM wrote');
+  assert.equal((await images(node, ['overlay', 'base:1', '-'])).code, code.usage);
 });
 
 test('on a node with a password, an overlay needs a token of its own', { skip: noQemu }, async (t) => {

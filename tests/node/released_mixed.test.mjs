@@ -125,7 +125,7 @@ describe('feature level', { concurrency: true }, () => {
         cpSync(backup, cedar.dir, { recursive: true });
         cedar = await replace(t, cedar, 'cedar', { program: old.firnd });
         await until('status names it', async () =>
-          /level 2 is in use; keys are unavailable until you upgrade cedar\n/
+          /these members have no keys until they are upgraded: cedar\n/
             .test(await status(birch)));
         await checkAgreement([atlas, birch], 'without cedar');
         assert.notEqual((await keysOf(cedar)).state, 'ready');
