@@ -103,6 +103,8 @@ static enum err add_one(struct cli *c, const struct opts *o, const char *name)
 
     if (method == ADD_UNREADABLE)
         cli_note(c, "not added: %s: %s", name, strerror(errno));
+    if (method == ADD_EXCLUDED)
+        cli_note(c, "not added: %s: it matches --exclude", name);
     if (method == ADD_UNREADABLE || method == ADD_EXCLUDED)
         return ERR_OK;
     if (method == ADD_COLLECTION)

@@ -575,7 +575,7 @@ static const struct opt code_options[] = {
 
 static const struct opt join_options[] = {
     {"address", 0, "HOST[:PORT]", OPT_NOTHING,
-     "dial this instead of the code's addresses"},
+     "dial this instead; PORT defaults to the code's"},
     {0},
 };
 

@@ -302,7 +302,22 @@ static void choose_name(const struct tree_list *l, char *out, size_t cap)
 
 static void note_path(void *arg, const char *path, const char *why)
 {
-    cli_note(arg, "not sent: %s: %s", path, why);
+    char shown[ERRMSG_MAX];
+
+    term_clean(path, shown, sizeof shown);
+    cli_note(arg, "not sent: %s: %s", shown, why);
+}
+
+static void note_unsafe_links(const struct cli *c, const struct tree_list *l)
+{
+    for (size_t i = 0; i < l->len; i++) {
+        const char *fault = l->entries[i].kind == MANIFEST_LINK
+                                ? manifest_link_fault(&l->entries[i])
+                                : NULL;
+
+        if (fault != NULL)
+            cli_note(c, "receivers may leave out %s: %s", l->sources[i], fault);
+    }
 }
 
 /* Report the files that failed while they were read, as on a damaged disk. */
@@ -369,8 +384,10 @@ enum err collection_add(struct cli *c, const struct opts *o,
     struct tree_list l = {0};
     enum err e = tree_read(paths, len, &config, &l, em);
 
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
+        note_unsafe_links(c, &l);
         e = add_list(c, o, &l, out, em);
+    }
     tree_list_clear(&l);
     return e;
 }

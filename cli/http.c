@@ -577,7 +577,9 @@ static enum err translate(struct http *h, CURLcode rc, struct errmsg *em)
                                            : "the store of the system");
         return ERR_IO;
     case CURLE_PEER_FAILED_VERIFICATION:
-        err_set(em, "the certificate of %s is not known; run `firn login %s`",
+        err_set(em,
+                "the certificate of %s is not known; run `firn login %s`, or "
+                "name its authority in SSL_CERT_FILE",
                 h->base, h->base);
         return ERR_AUTH;
     case CURLE_WEIRD_SERVER_REPLY:

@@ -306,7 +306,7 @@ static enum err pin_node(struct cli *c, const struct opts *o,
     if (*pin == '\0' || login_pin(pin, login->pin) != ERR_OK) {
         err_set(em,
                 "no authority vouches for the certificate of %s, and it is "
-                "not the node's own",
+                "not the node's own; name the authority in SSL_CERT_FILE",
                 http_base(c->http));
         return ERR_AUTH;
     }

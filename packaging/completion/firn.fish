@@ -264,7 +264,7 @@ complete -c firn -n '__firn_in cluster new' -l reusable -s r -d 'for any number 
 complete -c firn -n '__firn_in cluster new' -l expires -x -d 'the code works for this time (1h)'
 complete -c firn -n '__firn_in cluster new' -l address -x -d 'put this address into the code; up to three'
 complete -c firn -n '__firn_at cluster ' -a join -d 'enter a cluster with a code'
-complete -c firn -n '__firn_in cluster join' -l address -x -d 'dial this instead of the code\'s addresses'
+complete -c firn -n '__firn_in cluster join' -l address -x -d 'dial this instead; PORT defaults to the code\'s'
 complete -c firn -n '__firn_at cluster ' -a invite -d 'print the command that brings in another machine'
 complete -c firn -n '__firn_in cluster invite' -l reusable -s r -d 'for any number of machines, at every member'
 complete -c firn -n '__firn_in cluster invite' -l expires -x -d 'the code works for this time (1h)'

@@ -77,9 +77,17 @@ static void open_files_release(void *arg)
 
 /* ---- http: the archive ----------------------------------------------------*/
 
-/* Links come after the files, so that none is written through a link, and folders
- * last, since their modes may forbid writing. */
-enum archive_part { PART_FILES, PART_LINKS, PART_FOLDERS, PART_END, PART_OVER };
+/* Links come after the files, so that none is written through a link. In tar, folders
+ * come last, since their modes may forbid writing. In zip they come first, because
+ * unzip sets the mode and time only of a folder that its own entry has created. */
+enum archive_part {
+    PART_ZIP_FOLDERS,
+    PART_FILES,
+    PART_LINKS,
+    PART_TAR_FOLDERS,
+    PART_END,
+    PART_OVER
+};
 
 struct archive_reader {
     struct api *api;
@@ -241,7 +249,9 @@ enum archive_step { STEP_ON, STEP_WAIT, STEP_OVER, STEP_FAILED };
 static void next_part(struct archive_reader *r)
 {
     r->part++;
-    r->next = r->view->list.files;
+    if (r->part == PART_TAR_FOLDERS && r->format == ARCHIVE_ZIP)
+        r->part++;
+    r->next = r->part == PART_FILES ? 0 : r->view->list.files;
 }
 
 static enum archive_step write_other(struct archive_reader *r)
@@ -359,8 +369,9 @@ static enum archive_step write_more(struct archive_reader *r)
     switch (r->part) {
     case PART_FILES:
         return write_files(r);
+    case PART_ZIP_FOLDERS:
     case PART_LINKS:
-    case PART_FOLDERS:
+    case PART_TAR_FOLDERS:
         return write_other(r);
     case PART_END:
         r->part = PART_OVER;
@@ -425,6 +436,8 @@ struct MHD_Response *archive_response(struct api *api,
     r->conn = conn;
     r->view = collection_view_ref(v);
     r->format = format;
+    r->part = format == ARCHIVE_ZIP ? PART_ZIP_FOLDERS : PART_FILES;
+    r->next = format == ARCHIVE_ZIP ? v->list.files : 0;
     r->time = (time_t)(wall_ms / 1000);
     buf_init(&r->out, SIZE_MAX);
     if (open_archive(r))

@@ -153,7 +153,8 @@ static void put_name_and_time(struct zip_writer *z, struct buf *to)
         put_bytes(z, to, "/", 1);
     put_number(z, to, 2, EXTRA_TIME);
     put_number(z, to, 2, EXTRA_TIME_BYTES - 4);
-    put_number(z, to, 1, 1); /* only the time of modification follows */
+    /* Bit 0: the time of modification follows. It must fit into 32 bits. */
+    put_number(z, to, 1, z->time >= INT32_MIN && z->time <= UINT32_MAX);
     put_number(z, to, 4, (uint32_t)z->time);
 }
 

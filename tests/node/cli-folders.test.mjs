@@ -98,6 +98,16 @@ test('what is sent of a folder', async (t) => {
     assert.deepEqual(await pathsOf(hash), ['notes']);
   });
 
+  await t.test('what will not arrive is noted, one line each', async (tt) => {
+    const cwd = makeFiles(tempDir(tt), { 'odd/kept': 'text', 'odd/new\nline': 'text' });
+    symlinkSync('../../out', join(cwd, 'odd/up'));
+    const run = async (...args) => (await firn(args, { url: node.url(''), cwd })).err;
+    const notes = await run('send', 'odd');
+    assert.match(notes, /^not sent: odd\/new\\x0aline: /im);
+    assert.match(notes, /^receivers may leave out odd\/up: the link leads out/m);
+    assert.match(await run('add', 'odd', '--exclude', 'odd'), /not added: odd: it matches/);
+  });
+
   await t.test('--exclude takes names, ends of paths, and paths from the top', async (tt) => {
     const all = ['p/a.tmp', 'p/build/x', 'p/keep', 'p/src/b.tmp', 'p/src/build', 'p/src/keep'];
     const cwd = makeFiles(tempDir(tt), Object.fromEntries(all.map((path) => [path, path])));

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, statSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { gzipSync, inflateRawSync } from 'node:zlib';
@@ -61,4 +61,18 @@ test('a reader of streams gets every entry of a zip file', async (t) => {
   assert.deepEqual([String(entries['d/link']), entries['d/empty/'].length], ['ü1', 0]);
   writeFileSync(join(cwd, 'd.zip'), body);
   execFileSync('unzip', ['-tq', 'd.zip'], { cwd });
+});
+
+test('unzip restores the modes and times of folders that contain files', async (t) => {
+  const node = await Firnd.start(t);
+  const cwd = tempDir(t);
+  mkdirSync(join(cwd, 'd/private'), { recursive: true, mode: 0o700 });
+  writeFileSync(join(cwd, 'd/private/file'), 'text');
+  utimesSync(join(cwd, 'd/private'), 1e9, 1e9);
+  const added = await firn(['add', '--times', 'd', '-q'], { url: node.url(''), cwd });
+  const { body } = await node.call('GET', `/api/v1/collections/${added.out.trim()}?format=zip`);
+  writeFileSync(join(cwd, 'd.zip'), body);
+  execFileSync('unzip', ['-q', 'd.zip', '-d', 'out'], { cwd });
+  const { mode, mtimeMs } = statSync(join(cwd, 'out/d/private'));
+  assert.deepEqual([mode & 0o777, mtimeMs], [0o700, 1e12]);
 });
