@@ -5114,7 +5114,7 @@ components:
       properties:
         replicas:
           type: [integer, string, "null"]
-          description: "`null`: there is no policy; one replica stays, where the image was added if possible."
+          description: "`null`: there is no policy; the existing replicas stay."
         where: {type: [object, "null"], additionalProperties: {type: string}}
         spread: {type: [string, "null"]}
         wanted: {type: integer, description: "`replicas` as a number; 1 without a policy."}

@@ -897,9 +897,7 @@ static enum copies_state state_of(const struct copies *k,
 struct image_survey {
     struct copies_count count;
     enum copies_state own;
-    /* All chosen nodes are online and have their replicas. Without a policy: the keeper is
-     * another node, and online. */
-    bool is_placed;
+    bool is_placed; /* all chosen nodes are online and have their replicas */
 };
 
 static bool is_new_image(const struct copies *k, const struct image *im)
@@ -914,23 +912,6 @@ static bool is_origin(const struct image *im, const struct node_id *id)
 {
     return node_id_equal(
         &LIST_ENTRY(im, const struct catalogue_record, image)->node, id);
-}
-
-/* The holder that keeps its replica when there is no policy: the node that added the image,
- * or else the one with the lowest id. NULL: all holders are gone. */
-static const struct node_id *find_keeper(const struct copies *k,
-                                         const struct image *im)
-{
-    const struct node_id *keeper = NULL;
-
-    for (size_t i = 0; i < k->nodes_len; i++) {
-        const struct node_id *id = &k->nodes[i].id;
-
-        if ((keeper == NULL || is_origin(im, id)) &&
-            catalogue_has_copy(k->cfg.catalogue, im, id) && !is_gone(k, id))
-            keeper = id;
-    }
-    return keeper;
 }
 
 static bool is_excluded_holder(const struct copies *k, const struct image *im,
@@ -971,11 +952,7 @@ static struct image_survey survey_image(struct copies *k,
 
     count->has_policy = copies_get_wish(k, im, &wish);
     if (!count->has_policy) {
-        const struct node_id *keeper = find_keeper(k, im);
-
         survey_without_policy(k, im, count);
-        s.is_placed =
-            keeper != NULL && !is_self(k, keeper) && is_there(k, keeper);
         return s;
     }
     len = placement_order(k->nodes, k->nodes_len, &wish, &im->hash, k->order);
@@ -1113,7 +1090,7 @@ static void look_at_image(struct copies *k, const struct image *im)
         fetch_or_keep(k, o);
     else if (is_unconfirmed)
         hold(o);
-    else if (o->state == OWN_KEPT)
+    else if (o->state == OWN_KEPT && s.count.has_policy)
         let_go(k, o, s.is_placed);
     else
         o->surplus_ms = 0;
@@ -1362,10 +1339,8 @@ size_t copies_places(struct copies *k, const struct image *im,
     struct placement_wish wish = {0, "", ""};
     bool has_wish = copies_get_wish(k, im, &wish);
     size_t matching, len, chosen = 0, kept = 0;
-    const struct node_id *keeper;
 
     look_at_nodes(k);
-    keeper = find_keeper(k, im);
     len = matching =
         placement_order(k->nodes, k->nodes_len, &wish, &im->hash, k->order);
     for (size_t i = 0; i < k->nodes_len; i++)
@@ -1376,8 +1351,7 @@ size_t copies_places(struct copies *k, const struct image *im,
         enum copies_state state = state_of(
             k, im, at, i < matching ? wish.replicas : 0, &chosen, &kept);
 
-        if (!has_wish && state == COPY_SURPLUS &&
-            (keeper == NULL || keeper == &k->nodes[at].id))
+        if (!has_wish && state == COPY_SURPLUS)
             state = COPY_KEPT;
         out[i] = make_place(k, im, at, state);
         out[i].is_excluded = i >= matching;

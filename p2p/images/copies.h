@@ -5,7 +5,7 @@
  *     a copy is not wanted here   it becomes a by-product, as soon as enough nodes that
  *                                 were chosen before this one say that they keep theirs
  *                                 and one node confirms it when it is asked
- *     there is no policy          one holder keeps its replica, the others are surplus
+ *     there is no policy          every holder keeps its replica
  *     the image is deleted        the replica becomes a by-product at once
  *     the blob is damaged, or     the node no longer counts as a holder until it has
  *     its file is removed         fetched the blob again

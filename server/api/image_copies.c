@@ -57,12 +57,8 @@ static const char *reason_of_holder(const struct copies_place *p, bool has_wish)
                    ? "it is one of the first choices, and has a copy"
                    : "enough others are before it; it lets its copy go when "
                      "they have theirs";
-    if (p->state == COPY_SURPLUS)
-        return "without a policy one replica is enough; this one becomes a "
-               "cached file";
-    return p->is_origin
-               ? "the image was added here"
-               : "it keeps the one replica that stays without a policy";
+    return p->is_origin ? "the image was added here"
+                        : "without a policy, existing replicas stay";
 }
 
 /* Why a node has this part in it. `has_source`: a node that is online has a replica. */

@@ -128,7 +128,7 @@ describe('replicas', TOGETHER, () => {
     await assertStays(y);
   });
 
-  test('without a policy one replica stays, and holders without the labels are listed',
+  test('without a policy the replicas stay, and holders without the labels are listed',
     async (t) => {
       const nodes = await startCluster(t, 'abc', ['--images.grace=1s']);
       const [a, b, c] = nodes;
@@ -140,11 +140,12 @@ describe('replicas', TOGETHER, () => {
       assert.match(err, /0 of 2 replicas.*3 nodes without the labels still hold the image/);
 
       await succeed(a, ['images', 'copies', 'x:1', 'none']);
+      assert.deepEqual((await table(a, image)).match(/^[abc]\t.*/gm).sort(), [
+        'a\tyes\twithout a policy, existing replicas stay',
+        'b\tyes\tthe image was added here',
+        'c\tyes\twithout a policy, existing replicas stay']);
+      await succeed(a, ['images', 'copies', 'x:1', '1']);
       await until('one replica is left', async () => (await holdersOf(nodes, image)).length === 1);
-      await counts(a, image, 1);
-      assert.ok(await hasReplica(b, image));
-      assert.deepEqual((await table(a, image)).match(/.*added here/g),
-        ['b\tyes\tthe image was added here']);
     });
 
   test('an offline holder is shown as offline, and is no source', async (t) => {
