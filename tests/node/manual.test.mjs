@@ -113,7 +113,7 @@ class Reader {
     for (const [i, node] of nodes.entries())
       await until('three connected nodes vote', async () => {
         const { state, voters } = await keysOf(node);
-        return state === 'ready' && voters.length === 3 && node.isConnectedTo(nodes.at(i - 1).id);
+        return state === 'ready' && voters.length === 3 && node.isLinkedTo(nodes.at(i - 1).id);
       });
   }
 

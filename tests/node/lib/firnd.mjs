@@ -178,6 +178,12 @@ export class Firnd {
     return (await this.peerNamed(id))?.state === 'connected';
   }
 
+  /** Stricter: a connection of any protocol counts as connected, but queries for names
+   * and hashes need the node protocol, in which a peer proves its membership. */
+  async isLinkedTo(id) {
+    return (await this.peerNamed(id))?.member === true;
+  }
+
   topology() {
     return this.api('GET', '/topology');
   }
