@@ -103,11 +103,14 @@ foreach(file ${files})
   if(name IN_LIST longest)
     set(cost 60)
   endif()
+  set(fixtures node_packages)
+  file(STRINGS ${file} uses_released REGEX "releasedPrograms\\(")
+  if(uses_released)
+    list(APPEND fixtures released)
+  endif()
   set_tests_properties(node/${name} PROPERTIES
-    ENVIRONMENT "${programs}" FIXTURES_REQUIRED node_packages
+    ENVIRONMENT "${programs}" FIXTURES_REQUIRED "${fixtures}"
     LABELS daemon PROCESSORS ${quarters} COST ${cost} TIMEOUT 600)
 endforeach()
 set_tests_properties(node/vm node/examples PROPERTIES
   FIXTURES_REQUIRED "node_packages;guest")
-set_tests_properties(node/released node/released_mixed PROPERTIES
-  FIXTURES_REQUIRED "node_packages;released")
