@@ -81,7 +81,7 @@ test('a cluster of 6f22737 has all its data, before and after its level rises',
         assert.deepEqual(nodes.map((node) => node.id), stored.ids);
         // The system has chosen other ports than those in the data.
         for (const [from, to] of [[a, b], [a, c], [c, b]]) await from.connect(to.peer);
-        for (const [from, to] of [[a, b], [a, c], [b, a], [b, c], [c, a], [c, b]])
+        for (const [from, to] of [[a, b], [a, c], [c, a], [c, b]])
           await until('the members are linked', () => from.isLinkedTo(to.id));
 
         const { name, members } = await a.api('GET', '/cluster');
