@@ -286,6 +286,25 @@ static bool is_listed(const struct node_access *a, const struct node_id *id)
     return false;
 }
 
+struct acl_peer node_acl_peer(const struct node *n, const struct node_id *id)
+{
+    struct acl_peer peer = {.cluster = ACL_CLUSTER_NONE,
+                            .rule = node_access_rule(n),
+                            .standing = ACL_NON_MEMBER,
+                            .is_listed = is_listed(&n->access, id)};
+
+    if (node_has_cluster(n))
+        peer.cluster =
+            n->cluster.now != NULL ? ACL_CLUSTER_LIST : ACL_CLUSTER_SECRET;
+    if (node_is_member(n, id))
+        peer.standing =
+            peer.cluster == ACL_CLUSTER_NONE ? ACL_NEIGHBOUR : ACL_MEMBER;
+    else if (n->cluster.now != NULL &&
+             members_was_removed(n->cluster.now->members, id))
+        peer.standing = ACL_REMOVED;
+    return peer;
+}
+
 static bool is_trusted(const struct node_id *peer, void *arg)
 {
     const struct node *n = arg;

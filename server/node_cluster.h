@@ -12,6 +12,7 @@
 #include "crypto/hash.h"
 #include "crypto/id.h"
 #include "peers/join.h"
+#include "server/acl.h"
 
 struct node;
 struct timer;
@@ -97,13 +98,6 @@ ERR_RESULT enum err cluster_raise_level(struct node *n, uint32_t level);
 
 /* ---- who may read (node_access.c) ------------------------------------------*/
 
-enum access_rule {
-    ACCESS_DEFAULT, /* MEMBERS with a list of members, else ANYONE */
-    ACCESS_ANYONE,  /* who knows a hash, or the id of a document */
-    ACCESS_MEMBERS,
-    ACCESS_LIST /* these nodes */
-};
-
 #define ACCESS_MAX_NODES 1000
 #define ACCESS_REFUSED 64
 #define ACCESS_MAX_TICKETS 10000
@@ -141,6 +135,9 @@ void node_access_close(struct node *n);
 
 /* The rule that is in force, never DEFAULT. */
 enum access_rule node_access_rule(const struct node *n);
+
+/* The facts about a peer that acl_check() needs. They hold until the loop continues. */
+struct acl_peer node_acl_peer(const struct node *n, const struct node_id *id);
 
 /* Takes effect at once, also on open connections, and is saved. `nodes` is copied.
  * ERR_LIMIT, ERR_NOMEM, ERR_IO, ERR_NO_SPACE */

@@ -1,0 +1,90 @@
+/* The access rule: may this peer or API caller perform this action on this object?
+ *
+ * acl_check() is the only place that decides. Protocols and routes collect the facts, call
+ * it, and report its verdict in their own terms. docs/security.md shows the rule as a table.
+ *
+ * Thread: any. The function is pure. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "server/access.h"
+
+/* The cluster that this node belongs to. */
+enum acl_cluster {
+    ACL_CLUSTER_NONE,
+    ACL_CLUSTER_SECRET, /* of the setting cluster.secret */
+    ACL_CLUSTER_LIST    /* with a member list */
+};
+
+/* The peers that may read blobs and documents without a ticket: access.peers. */
+enum access_rule {
+    ACCESS_DEFAULT, /* MEMBERS with a member list, otherwise ANYONE */
+    ACCESS_ANYONE,  /* any peer that knows the hash or the document id */
+    ACCESS_MEMBERS,
+    ACCESS_LIST /* the listed nodes */
+};
+
+enum acl_standing {
+    ACL_NON_MEMBER,
+    ACL_NEIGHBOUR, /* linked to this node, and neither of them has a cluster */
+    ACL_MEMBER,
+    ACL_REMOVED
+};
+
+/* Another node, as this node knows it now. */
+struct acl_peer {
+    enum acl_cluster cluster;
+    enum access_rule rule; /* never ACCESS_DEFAULT */
+    enum acl_standing standing;
+    bool is_listed; /* ACCESS_LIST names it */
+};
+
+/* A peer (`peer` alone), a direct API caller (`is_caller` alone), or a caller whose request
+ * a peer has forwarded (both). */
+struct acl_who {
+    const struct acl_peer *peer;
+    bool is_caller;
+    unsigned
+        scopes; /* enum scope; if forwarded, already limited by access.calls */
+};
+
+enum acl_action {
+    ACL_READ,
+    ACL_WRITE,   /* add, change or delete */
+    ACL_SHARE,   /* open the object to everybody who has its ticket */
+    ACL_GET_KEY, /* obtain the secret key of a document or an author */
+    ACL_JOIN,    /* present an invitation; the object is ACL_CLUSTER */
+    ACL_CALL     /* enter a route; the object is ACL_ROUTE */
+};
+
+enum acl_kind {
+    ACL_BLOB,
+    ACL_IMAGE, /* a catalogue entry or a replica */
+    ACL_DOCUMENT,
+    ACL_SYSTEM_DOCUMENT, /* maintained by the nodes, such as the image catalogue */
+    ACL_CLUSTER, /* graph, names, announcements, relays, Raft, forwarded calls */
+    ACL_ROUTE
+};
+
+struct acl_object {
+    enum acl_kind kind;
+    bool has_ticket;    /* an unexpired ticket of this node opens it */
+    enum scope scope;   /* ACL_ROUTE: the scope that the route requires */
+    bool is_local_only; /* ACL_ROUTE: it cannot be forwarded */
+};
+
+enum acl_verdict {
+    ACL_ALLOWED,
+    ACL_DENIED_REMOVED,    /* the peer was removed from the cluster */
+    ACL_DENIED_NON_MEMBER, /* only members may do this */
+    ACL_DENIED_RULE, /* access.peers excludes the peer, and no ticket applies */
+    ACL_DENIED_SCOPE,    /* the caller lacks acl_scope() */
+    ACL_DENIED_FORWARDED /* only a direct caller may do this */
+};
+
+enum acl_verdict acl_check(const struct acl_who *who, enum acl_action action,
+                           const struct acl_object *object);
+
+/* The scope that a caller needs for the action, for error messages. SCOPE_NONE: none. */
+enum scope acl_scope(enum acl_action action, const struct acl_object *object);

@@ -1,0 +1,135 @@
+#include "server/acl.h"
+
+#include "test.h"
+
+#define LEN(array) (sizeof(array) / sizeof *(array))
+
+/* A row of a table is a string with one letter for each request, in this order. */
+static const struct {
+    enum acl_action action;
+    struct acl_object object;
+} requests[] = {
+    {ACL_READ, {.kind = ACL_BLOB}},
+    {ACL_READ, {.kind = ACL_BLOB, .has_ticket = true}},
+    {ACL_WRITE, {.kind = ACL_BLOB}},
+    {ACL_SHARE, {.kind = ACL_BLOB}},
+
+    {ACL_READ, {.kind = ACL_DOCUMENT}},
+    {ACL_READ, {.kind = ACL_DOCUMENT, .has_ticket = true}},
+    {ACL_WRITE, {.kind = ACL_DOCUMENT}},
+    {ACL_GET_KEY, {.kind = ACL_DOCUMENT}},
+
+    {ACL_READ, {.kind = ACL_SYSTEM_DOCUMENT, .has_ticket = true}},
+    {ACL_WRITE, {.kind = ACL_SYSTEM_DOCUMENT, .has_ticket = true}},
+    {ACL_READ, {.kind = ACL_IMAGE}},
+    {ACL_WRITE, {.kind = ACL_IMAGE}},
+
+    {ACL_READ, {.kind = ACL_CLUSTER}},
+    {ACL_JOIN, {.kind = ACL_CLUSTER}},
+    {ACL_CALL, {.kind = ACL_ROUTE, .scope = SCOPE_NODE_WRITE}},
+    {ACL_CALL,
+     {.kind = ACL_ROUTE, .scope = SCOPE_NODE_WRITE, .is_local_only = true}},
+};
+
+/* "+": allowed. Denied: "x" removed, "n" non-member, "r" rule, "s" scope, "f" forwarded. */
+static void check_row(const struct acl_who *who, const char *expected)
+{
+    static const char letters[] = {
+        [ACL_ALLOWED] = '+',           [ACL_DENIED_REMOVED] = 'x',
+        [ACL_DENIED_NON_MEMBER] = 'n', [ACL_DENIED_RULE] = 'r',
+        [ACL_DENIED_SCOPE] = 's',      [ACL_DENIED_FORWARDED] = 'f'};
+    char row[2 * LEN(requests)] = "";
+    size_t len = 0;
+
+    for (size_t i = 0; i < LEN(requests); i++) {
+        if (i > 0 && i % 4 == 0)
+            row[len++] = ' ';
+        row[len++] =
+            letters[acl_check(who, requests[i].action, &requests[i].object)];
+    }
+    CHECK_STR(row, expected);
+}
+
+/* clang-format off */
+static const struct {
+    struct acl_peer peer;
+    const char *expected;
+} peers[] = {
+    /*                                                             blob doc  sys  cluster */
+    {{ACL_CLUSTER_NONE,   ACCESS_ANYONE,  ACL_NEIGHBOUR,  false}, "++++ ++++ +++n ++++"},
+    {{ACL_CLUSTER_NONE,   ACCESS_ANYONE,  ACL_NON_MEMBER, false}, "++++ ++++ +++n n+nn"},
+    {{ACL_CLUSTER_NONE,   ACCESS_MEMBERS, ACL_NEIGHBOUR,  false}, "++++ ++++ +++n ++++"},
+    {{ACL_CLUSTER_NONE,   ACCESS_MEMBERS, ACL_NON_MEMBER, false}, "r+rr r+rr ++rn n+nn"},
+    {{ACL_CLUSTER_NONE,   ACCESS_LIST,    ACL_NEIGHBOUR,  false}, "r+rr r+rr ++rn ++++"},
+    {{ACL_CLUSTER_NONE,   ACCESS_LIST,    ACL_NON_MEMBER, true},  "++++ ++++ +++n n+nn"},
+    {{ACL_CLUSTER_SECRET, ACCESS_ANYONE,  ACL_MEMBER,     false}, "++++ ++++ ++++ ++++"},
+    {{ACL_CLUSTER_SECRET, ACCESS_ANYONE,  ACL_NON_MEMBER, false}, "++++ ++++ +n+n n+nn"},
+    {{ACL_CLUSTER_SECRET, ACCESS_MEMBERS, ACL_MEMBER,     false}, "++++ ++++ ++++ ++++"},
+    {{ACL_CLUSTER_SECRET, ACCESS_MEMBERS, ACL_NON_MEMBER, false}, "r+rr r+rr +nrn n+nn"},
+    {{ACL_CLUSTER_SECRET, ACCESS_LIST,    ACL_MEMBER,     false}, "r+rr r+rr ++rr ++++"},
+    {{ACL_CLUSTER_SECRET, ACCESS_LIST,    ACL_NON_MEMBER, true},  "++++ ++++ +n+n n+nn"},
+    {{ACL_CLUSTER_LIST,   ACCESS_MEMBERS, ACL_MEMBER,     false}, "++++ ++++ ++++ ++++"},
+    {{ACL_CLUSTER_LIST,   ACCESS_MEMBERS, ACL_NON_MEMBER, false}, "r+rr r+rr +nrn n+nn"},
+    {{ACL_CLUSTER_LIST,   ACCESS_MEMBERS, ACL_REMOVED,    false}, "xxxx xxxx xxxx xxxx"},
+    {{ACL_CLUSTER_LIST,   ACCESS_ANYONE,  ACL_MEMBER,     false}, "++++ ++++ ++++ ++++"},
+    {{ACL_CLUSTER_LIST,   ACCESS_ANYONE,  ACL_NON_MEMBER, false}, "++++ ++++ +n+n n+nn"},
+    {{ACL_CLUSTER_LIST,   ACCESS_ANYONE,  ACL_REMOVED,    false}, "xxxx xxxx xxxx xxxx"},
+    {{ACL_CLUSTER_LIST,   ACCESS_LIST,    ACL_MEMBER,     false}, "r+rr r+rr ++rr ++++"},
+    {{ACL_CLUSTER_LIST,   ACCESS_LIST,    ACL_MEMBER,     true},  "++++ ++++ ++++ ++++"},
+    {{ACL_CLUSTER_LIST,   ACCESS_LIST,    ACL_NON_MEMBER, true},  "++++ ++++ +n+n n+nn"},
+    {{ACL_CLUSTER_LIST,   ACCESS_LIST,    ACL_REMOVED,    true},  "xxxx xxxx xxxx xxxx"},
+};
+
+static const struct {
+    const char *scope;
+    const char *direct, *forwarded;
+} callers[] = {
+    {"admin",        "++++ ++++ ++++ ++++", "++++ +++f +f++ +f+f"},
+    {"operator",     "++++ ++++ +s++ +s++", "++++ +++f +f++ +f+f"},
+    {"viewer",       "++ss ++ss +s+s +sss", "++ss ++sf +f+s +fsf"},
+    {"metrics:read", "ssss ssss ssss ssss", "ssss sssf sfss sfsf"},
+    {"node:read",    "ssss ssss ssss +sss", "ssss sssf sfss +fsf"},
+    {"node:write",   "ssss ssss ssss ss++", "ssss sssf sfss sf+f"},
+    {"blobs:read",   "++ss ssss ssss ssss", "++ss sssf sfss sfsf"},
+    {"blobs:write",  "ss++ ssss ssss ssss", "ss++ sssf sfss sfsf"},
+    {"docs:read",    "ssss ++ss +sss ssss", "ssss ++sf +fss sfsf"},
+    {"docs:write",   "ssss ss++ ssss ssss", "ssss ss+f sfss sfsf"},
+    {"images:read",  "ssss ssss ss+s ssss", "ssss sssf sf+s sfsf"},
+    {"images:write", "ssss ssss sss+ ssss", "ssss sssf sfs+ sfsf"},
+};
+/* clang-format on */
+
+TEST(acl, peers_in_every_mode)
+{
+    for (size_t i = 0; i < LEN(peers); i++)
+        check_row(&(struct acl_who){.peer = &peers[i].peer}, peers[i].expected);
+}
+
+TEST(acl, callers_with_every_role_and_scope)
+{
+    const struct acl_peer member = {ACL_CLUSTER_LIST, ACCESS_MEMBERS,
+                                    ACL_MEMBER, false};
+
+    for (size_t i = 0; i < LEN(callers); i++) {
+        struct acl_who who = {.is_caller = true,
+                              .scopes = scope_parse(callers[i].scope)};
+
+        check_row(&who, callers[i].direct);
+        who.peer = &member;
+        check_row(&who, callers[i].forwarded);
+    }
+}
+
+TEST(acl, a_forwarded_caller_never_exceeds_its_peer)
+{
+    for (size_t i = 0; i < LEN(peers); i++) {
+        const struct acl_who alone = {.peer = &peers[i].peer};
+        const struct acl_who caller = {&peers[i].peer, true, SCOPE_ALL};
+
+        for (size_t k = 0; k < LEN(requests); k++)
+            CHECK(acl_check(&alone, requests[k].action, &requests[k].object) ==
+                      ACL_ALLOWED ||
+                  acl_check(&caller, requests[k].action, &requests[k].object) !=
+                      ACL_ALLOWED);
+    }
+}
