@@ -28,10 +28,18 @@ static enum acl_verdict check_peer(const struct acl_peer *peer,
                                    enum acl_action action,
                                    const struct acl_object *object)
 {
-    if (peer->standing == ACL_REMOVED)
+    if (peer->standing == ACL_REMOVED &&
+        !(action == ACL_JOIN && object->is_newer_than_removal))
         return ACL_DENIED_REMOVED;
-    if (action == ACL_JOIN)
+    if (action == ACL_JOIN ||
+        (action == ACL_LINK && peer->cluster != ACL_CLUSTER_LIST))
         return ACL_ALLOWED;
+    if (object->is_beyond_lan && !is_inside(peer))
+        return ACL_DENIED_NON_MEMBER;
+    /* With a secret, blobs are open by default. A short value could be guessed by its hash. */
+    if (object->is_value && peer->cluster == ACL_CLUSTER_SECRET &&
+        peer->rule == ACCESS_ANYONE && !is_inside(peer) && !object->has_ticket)
+        return ACL_DENIED_NON_MEMBER;
     if (object->kind == ACL_CLUSTER || object->kind == ACL_ROUTE)
         return is_inside(peer) ? ACL_ALLOWED : ACL_DENIED_NON_MEMBER;
     if (object->kind == ACL_SYSTEM_DOCUMENT && action != ACL_READ &&

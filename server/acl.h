@@ -55,6 +55,7 @@ enum acl_action {
     ACL_SHARE,   /* open the object to everybody who has its ticket */
     ACL_GET_KEY, /* obtain the secret key of a document or an author */
     ACL_JOIN,    /* present an invitation; the object is ACL_CLUSTER */
+    ACL_LINK,    /* exchange the graph of nodes; the object is ACL_CLUSTER */
     ACL_CALL     /* enter a route; the object is ACL_ROUTE */
 };
 
@@ -63,7 +64,7 @@ enum acl_kind {
     ACL_IMAGE, /* a catalogue entry or a replica */
     ACL_DOCUMENT,
     ACL_SYSTEM_DOCUMENT, /* maintained by the nodes, such as the image catalogue */
-    ACL_CLUSTER, /* graph, names, announcements, relays, Raft, forwarded calls */
+    ACL_CLUSTER, /* names, announcements, relays, Raft, forwarded calls */
     ACL_ROUTE
 };
 
@@ -72,6 +73,11 @@ struct acl_object {
     bool has_ticket;    /* an unexpired ticket of this node opens it */
     enum scope scope;   /* ACL_ROUTE: the scope that the route requires */
     bool is_local_only; /* ACL_ROUTE: it cannot be forwarded */
+    bool is_value;      /* ACL_BLOB: an entry of a document refers to it */
+    /* Every node without a cluster has this document, and the peer is not on the local
+     * network. */
+    bool is_beyond_lan;
+    bool is_newer_than_removal; /* ACL_JOIN: the invitation */
 };
 
 enum acl_verdict {

@@ -267,8 +267,9 @@ enum err node_docs_open(struct node *n, struct errmsg *em)
     cfg.find_arg = n;
     cfg.keys_dir = keys;
     cfg.cluster_secret = node_cluster_secret(n);
-    cfg.may_read = node_may_read_doc;
-    cfg.may_read_arg = n;
+    cfg.may_access = node_may_access_doc;
+    cfg.values_indexed = node_access_resume;
+    cfg.access_arg = n;
     cfg.shared = shared;
     cfg.shared_len = n->config->is_alone ? 0 : sizeof shared / sizeof *shared;
     e = docs_new(&cfg, &n->docs, em);

@@ -1,5 +1,5 @@
-/* Who may read the blobs and documents of this node, and the tickets that open some of
- * them to everybody.
+/* The access of peers to this node: the rule and the tickets, and the facts with which the
+ * peer protocols call acl_check().
  *
  * Requests of iroh's protocols carry nothing but a hash or the id of a document, so a
  * ticket opens what it names to all who know that, until it ends. */
@@ -10,15 +10,20 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/feature_level.h"
 #include "base/list.h"
 #include "base/log.h"
+#include "base/loop.h"
 #include "base/workers.h"
+#include "documents/documents.h"
 #include "peers/peers.h"
+#include "relay/relay.h"
 #include "server/audit.h"
 #include "server/node.h"
 #include "server/node_cluster.h"
 #include "store/blob.h"
 #include "store/store.h"
+#include "transfers/transfers.h"
 
 #define MAGIC "firn-access"
 #define VERSION 1u
@@ -29,6 +34,9 @@
 
 /* A peer that asks for the same again is told of once in this time. */
 #define REFUSED_MS 60000
+
+/* Tickets expire by the wall clock, which can be set while the timer runs. */
+#define EXPIRY_POLL_MS 10000
 
 /* ---- the file -----------------------------------------------------------
  *
@@ -134,6 +142,34 @@ static void drop_expired(struct node_access *a)
             drop_ticket(a, &a->tickets[i]);
 }
 
+static void schedule_expiry(struct node_access *a)
+{
+    uint64_t now_ms = clock_wall_ms(), next_ms = now_ms + EXPIRY_POLL_MS;
+
+    for (size_t i = 0; i < a->tickets_len; i++)
+        if (a->tickets[i].expires_ms < next_ms)
+            next_ms = a->tickets[i].expires_ms;
+    if (a->tickets_len > 0)
+        timer_start(a->expiry, next_ms > now_ms ? next_ms - now_ms : 0);
+}
+
+static void expire_tickets(struct node *n)
+{
+    size_t before = n->access.tickets_len;
+
+    drop_expired(&n->access);
+    if (n->access.tickets_len < before)
+        node_access_check(n);
+}
+
+static void on_expiry(struct timer *t, void *arg)
+{
+    struct node *n = arg;
+
+    expire_tickets(n);
+    schedule_expiry(&n->access);
+}
+
 /* The blobs that a sequence lists: copied on the loop, sorted on a worker, since there can
  * be a million. */
 struct ticket_reading {
@@ -215,11 +251,13 @@ enum err node_access_add_ticket(struct node *n, const struct access_ticket *t)
 {
     struct node_access *a = &n->access;
     struct access_ticket *old;
+    bool is_open = node_access_rule(n) == ACCESS_ANYONE;
     enum err e = ERR_OK;
 
-    if (node_access_rule(n) == ACCESS_ANYONE)
+    /* With cluster.secret a blob needs its ticket if it is also the value of a document. */
+    if (is_open && (t->is_doc || *n->config->cluster_secret == '\0'))
         return ERR_OK;
-    drop_expired(a);
+    expire_tickets(n);
     old = find_ticket(a, &t->id);
     if (old == NULL) {
         e = put_ticket(a, t);
@@ -228,10 +266,12 @@ enum err node_access_add_ticket(struct node *n, const struct access_ticket *t)
         if (old->expires_ms < t->expires_ms)
             old->expires_ms = t->expires_ms;
     }
-    if (e != ERR_OK)
-        return e;
-    read_children(n, find_ticket(a, &t->id));
-    return save(n);
+    if (e == ERR_OK) {
+        read_children(n, find_ticket(a, &t->id));
+        schedule_expiry(a);
+        e = save(n);
+    }
+    return is_open ? ERR_OK : e;
 }
 
 enum err node_access_withdraw(struct node *n, const struct hash *id)
@@ -251,7 +291,9 @@ static bool is_child(const struct access_ticket *t, const struct hash *id)
                                           sizeof *id, by_hash) != NULL;
 }
 
-static bool has_ticket(struct node *n, const struct hash *id, bool is_doc)
+/* The ticket of a plain blob does not open the hashes that its bytes may contain. */
+static bool has_blob_ticket(struct node *n, const struct hash *h,
+                            bool with_children)
 {
     const struct node_access *a = &n->access;
     uint64_t now_ms = clock_wall_ms();
@@ -259,14 +301,31 @@ static bool has_ticket(struct node *n, const struct hash *id, bool is_doc)
     for (size_t i = 0; i < a->tickets_len; i++) {
         struct access_ticket *t = &a->tickets[i];
 
-        if (t->is_doc != is_doc || t->expires_ms <= now_ms)
+        if (t->is_doc || t->expires_ms <= now_ms)
             continue;
-        if (hash_equal(&t->id, id) || is_child(t, id))
+        if (with_children ? t->is_sequence && hash_equal(&t->id, h)
+                          : hash_equal(&t->id, h) || is_child(t, h))
             return true;
         /* For the next request: its sequence was not here before. */
         read_children(n, t);
     }
     return false;
+}
+
+static struct hash hash_of_doc(const struct node_id *doc)
+{
+    struct hash id;
+
+    memcpy(id.b, doc->b, sizeof id.b);
+    return id;
+}
+
+static bool has_doc_ticket(const struct node *n, const struct node_id *doc)
+{
+    struct hash id = hash_of_doc(doc);
+    const struct access_ticket *t = find_ticket(&n->access, &id);
+
+    return t != NULL && t->is_doc && t->expires_ms > clock_wall_ms();
 }
 
 /* ---- the rule -----------------------------------------------------------*/
@@ -305,19 +364,14 @@ struct acl_peer node_acl_peer(const struct node *n, const struct node_id *id)
     return peer;
 }
 
-static bool is_trusted(const struct node_id *peer, void *arg)
+static bool is_allowed(const struct acl_peer *peer, enum acl_action action,
+                       struct acl_object object)
 {
-    const struct node *n = arg;
-
-    switch (node_access_rule(n)) {
-    case ACCESS_MEMBERS:
-        return node_is_member(n, peer);
-    case ACCESS_LIST:
-        return is_listed(&n->access, peer);
-    default:
-        return true;
-    }
+    return acl_check(&(struct acl_who){.peer = peer}, action, &object) ==
+           ACL_ALLOWED;
 }
+
+/* ---- the audit ----------------------------------------------------------*/
 
 static bool was_told(struct node_access *a, const struct node_id *peer,
                      const struct hash *id)
@@ -356,45 +410,192 @@ static void tell_refused(struct node *n, const struct node_id *peer,
         n->watch.refused(peer, id, is_doc, n->watch.arg);
 }
 
+/* ---- blobs --------------------------------------------------------------*/
+
+/* Add what the documents say about a blob. ERR_AGAIN: they are still being read.
+ *
+ * Where anyone may sync, a peer has shown its ticket by naming the document. Elsewhere a
+ * ticket does not open the values of guests, because a guest could write an entry with the
+ * hash of any blob. */
+static enum err describe_value(struct node *n, const struct node_id *peer,
+                               const struct hash *h, struct acl_object *blob)
+{
+    bool is_open = node_access_rule(n) == ACCESS_ANYONE, is_pending = false;
+    struct doc *doc;
+
+    for (size_t it = 0;
+         !blob->has_ticket && (doc = docs_next(n->docs, &it)) != NULL;) {
+        enum doc_value value;
+
+        if (!is_open && !has_doc_ticket(n, doc_get_id(doc)))
+            continue;
+        value = doc_find_value(doc, h);
+        is_pending |= value == DOC_VALUE_PENDING;
+        if (value == DOC_VALUE_PENDING || value == DOC_VALUE_NONE)
+            continue;
+        blob->is_value = true;
+        blob->has_ticket =
+            is_open ? value != DOC_VALUE_UNKNOWN && doc_has_peer(doc, peer)
+                    : value == DOC_VALUE_OF_MEMBER;
+    }
+    return is_pending && !blob->has_ticket ? ERR_AGAIN : ERR_OK;
+}
+
+/* The facts are collected in the order of their cost, and only while they can change the
+ * verdict. ERR_ACCESS, ERR_AGAIN */
+static enum err check_blob(struct node *n, const struct node_id *id,
+                           const struct hash *h, bool with_children)
+{
+    const struct acl_peer peer = node_acl_peer(n, id);
+    const struct acl_object closed = {.kind = ACL_BLOB, .is_value = true};
+    const struct acl_object ticketed = {.kind = ACL_BLOB, .has_ticket = true};
+    struct acl_object blob = {.kind = ACL_BLOB};
+    enum err e;
+
+    if (is_allowed(&peer, ACL_READ, closed))
+        return ERR_OK;
+    if (!is_allowed(&peer, ACL_READ, ticketed))
+        return ERR_ACCESS;
+    if (has_blob_ticket(n, h, with_children))
+        return ERR_OK;
+    e = describe_value(n, id, h, &blob);
+    if (e != ERR_OK)
+        return e;
+    /* A value is never opened as a list of other blobs. */
+    blob.has_ticket &= !with_children;
+    return is_allowed(&peer, ACL_READ, blob) ? ERR_OK : ERR_ACCESS;
+}
+
 enum err node_may_read_blob(const struct node_id *peer, const struct hash *h,
-                            void *arg)
+                            bool with_children, void *arg)
 {
     struct node *n = arg;
+    enum err e = check_blob(n, peer, h, with_children);
 
-    if (is_trusted(peer, n) || has_ticket(n, h, false))
-        return ERR_OK;
+    if (e != ERR_ACCESS)
+        return e;
     tell_refused(n, peer, h, false);
     return node_is_member(n, peer) ? ERR_ACCESS : ERR_NOT_FOUND;
 }
 
-bool node_may_read_doc(const struct node_id *doc, const struct node_id *peer,
-                       void *arg)
+enum err node_may_see_blob(const struct node_id *peer, const struct hash *h,
+                           void *arg)
+{
+    return check_blob(arg, peer, h, false);
+}
+
+/* ---- documents ----------------------------------------------------------*/
+
+/* With cluster.secret a peer proves its membership on a link. If there are more nodes than
+ * links, most members never do; the signature of their entries then stands for the proof,
+ * because the key of a system document derives from the secret. */
+static bool has_unlinked_members(const struct node *n)
+{
+    size_t it = 0, count = 0;
+
+    while (count <= n->config->peers.max_links && n->peers != NULL &&
+           peers_next(n->peers, &it) != NULL)
+        count++;
+    return count > n->config->peers.max_links;
+}
+
+bool node_may_access_doc(const struct doc_access *a, void *arg)
 {
     struct node *n = arg;
-    struct hash id;
+    struct acl_peer peer = node_acl_peer(n, a->peer);
+    struct hash id = hash_of_doc(a->doc);
+    struct acl_object doc = {
+        .kind = a->is_shared ? ACL_SYSTEM_DOCUMENT : ACL_DOCUMENT,
+        .is_beyond_lan = a->is_beyond_lan,
+        /* A writer has been admitted as a reader on the same connection. */
+        .has_ticket = a->is_write || a->is_chosen || has_doc_ticket(n, a->doc)};
 
-    memcpy(id.b, doc->b, sizeof id.b);
-    if (is_trusted(peer, n) || has_ticket(n, &id, true))
+    if (a->is_write) {
+        if (peer.cluster == ACL_CLUSTER_SECRET && has_unlinked_members(n))
+            peer.standing = ACL_MEMBER;
+        return is_allowed(&peer, ACL_WRITE, doc);
+    }
+    if (is_allowed(&peer, ACL_READ, doc))
         return true;
-    tell_refused(n, peer, &id, true);
+    tell_refused(n, a->peer, &id, true);
     return false;
 }
 
-/* Who was not trusted before either has a ticket, and stays if it is still open. */
-static bool may_stay(const struct node_id *id, void *arg)
+/* ---- the cluster --------------------------------------------------------*/
+
+static bool may_in_cluster(const struct node *n, const struct node_id *id,
+                           enum acl_action action)
+{
+    struct acl_peer peer = node_acl_peer(n, id);
+
+    return is_allowed(&peer, action, (struct acl_object){.kind = ACL_CLUSTER});
+}
+
+bool node_may_use_cluster(const struct node *n, const struct node_id *peer)
+{
+    return may_in_cluster(n, peer, ACL_READ);
+}
+
+bool node_may_see(const struct node_id *peer, enum peer_right right, void *arg)
+{
+    return may_in_cluster(arg, peer,
+                          right == PEER_SEES_GRAPH ? ACL_LINK : ACL_READ);
+}
+
+bool node_may_join(const struct node_id *peer, uint64_t made_ms, void *arg)
 {
     const struct node *n = arg;
+    struct acl_peer facts = node_acl_peer(n, peer);
+    uint64_t removed_ms = members_removed_ms(n->cluster.now->members, peer);
 
-    return is_trusted(id, arg) ||
-           (n->access.tickets_len > 0 &&
-            (n->cluster.now == NULL ||
-             !members_was_removed(n->cluster.now->members, id)));
+    return is_allowed(
+        &facts, ACL_JOIN,
+        (struct acl_object){.kind = ACL_CLUSTER,
+                            .is_newer_than_removal = made_ms > removed_ms});
+}
+
+/* ---- changes ------------------------------------------------------------*/
+
+static bool is_cluster_protocol(const char *alpn)
+{
+    static const char *const raft[] = FEATURE_LEVEL_RAFT_ALPNS;
+
+    for (size_t i = 0; i < FEATURE_LEVEL_MAX; i++)
+        if (strcmp(alpn, raft[i]) == 0)
+            return true;
+    return strcmp(alpn, RELAY_ALPN) == 0 || strcmp(alpn, NODE_CALLS_ALPN) == 0;
+}
+
+/* Blobs and documents check each request themselves, so their connections are closed here
+ * only if not even a ticket would admit the peer. */
+static bool may_stay(const struct node_id *id, const char *alpn, void *arg)
+{
+    struct acl_peer peer = node_acl_peer(arg, id);
+
+    if (is_cluster_protocol(alpn))
+        return node_may_use_cluster(arg, id);
+    return is_allowed(
+        &peer, ACL_READ,
+        (struct acl_object){.kind = ACL_BLOB, .has_ticket = true});
+}
+
+void node_access_resume(void *arg)
+{
+    struct node *n = arg;
+
+    if (n->quic == NULL)
+        return;
+    transfers_check_access(n->transfers);
+    peers_resume_answers(n->peers);
 }
 
 void node_access_check(struct node *n)
 {
-    if (n->peers != NULL)
-        peers_check_conns(n->peers, may_stay, n);
+    if (n->quic == NULL)
+        return;
+    peers_check_conns(n->peers, may_stay, n);
+    docs_check_access(n->docs);
+    node_access_resume(n);
 }
 
 enum err node_access_set(struct node *n, enum access_rule rule,
@@ -414,8 +615,7 @@ enum err node_access_set(struct node *n, enum access_rule rule,
     a->rule = rule;
     a->nodes = copy;
     a->nodes_len = len;
-    if (n->peers != NULL)
-        peers_check_conns(n->peers, is_trusted, n);
+    node_access_check(n);
     return save(n);
 }
 
@@ -509,9 +709,11 @@ static enum err read_setting(struct node *n, struct errmsg *em)
 enum err node_access_open(struct node *n, struct errmsg *em)
 {
     char path[PATH_MAX + 16];
-    enum err e = ERR_OK;
+    enum err e = timer_new(n->loop, on_expiry, n, &n->access.expiry);
     FILE *f;
 
+    if (e != ERR_OK)
+        return e;
     path_of(n, path);
     f = fopen(path, "re");
     if (f != NULL) {
@@ -525,6 +727,7 @@ enum err node_access_open(struct node *n, struct errmsg *em)
         return e;
     }
     drop_expired(&n->access);
+    schedule_expiry(&n->access);
     for (size_t i = 0; i < n->access.tickets_len; i++)
         read_children(n, &n->access.tickets[i]);
     return n->access.rule == ACCESS_DEFAULT ? read_setting(n, em) : ERR_OK;
@@ -536,6 +739,7 @@ void node_access_close(struct node *n)
 
     while (a->tickets_len > 0)
         drop_ticket(a, &a->tickets[a->tickets_len - 1]);
+    timer_free(a->expiry);
     free(a->tickets);
     free(a->nodes);
     *a = (struct node_access){0};

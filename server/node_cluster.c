@@ -370,6 +370,7 @@ enum err node_cluster_open(struct node *n, struct errmsg *em)
     struct join_config cfg = {.loop = n->loop,
                               .key = &n->key,
                               .cluster = get_cluster,
+                              .may_join = node_may_join,
                               .added = on_added,
                               .arg = n};
     enum err e = join_new(&cfg, &n->cluster.join);

@@ -11,9 +11,11 @@
 #include "base/map.h"
 #include "crypto/hash.h"
 #include "crypto/id.h"
+#include "peers/core.h"
 #include "peers/join.h"
 #include "server/acl.h"
 
+struct doc_access;
 struct node;
 struct timer;
 
@@ -121,6 +123,7 @@ struct node_access {
     size_t nodes_len;
     struct access_ticket *tickets;
     size_t tickets_len;
+    struct timer *expiry; /* of the next ticket */
     struct { /* the last ones, so that each is told once in a while */
         struct node_id peer;
         struct hash id;
@@ -144,17 +147,31 @@ struct acl_peer node_acl_peer(const struct node *n, const struct node_id *id);
 ERR_RESULT enum err node_access_set(struct node *n, enum access_rule rule,
                                     const struct node_id *nodes, size_t len);
 
-/* A ticket is made. Where anyone may read, nothing is noted. Errors as above. */
+/* A ticket is made. Where anyone may read its object, nothing is noted. Errors as above. */
 ERR_RESULT enum err node_access_add_ticket(struct node *n,
                                            const struct access_ticket *t);
 /* ERR_NOT_FOUND */
 ERR_RESULT enum err node_access_withdraw(struct node *n, const struct hash *id);
 
-/* For transfers_peers.may_read and docs_config.may_read; `arg` is the node. */
-enum err node_may_read_blob(const struct node_id *peer, const struct hash *h,
-                            void *arg);
-bool node_may_read_doc(const struct node_id *doc, const struct node_id *peer,
-                       void *arg);
+/* The decisions of the peer protocols; each comes from acl_check(). `arg` is the node. */
 
-/* Members have changed: connections of those who are none any more are closed. */
+/* transfers_peers.may_read. A refusal is audited. */
+enum err node_may_read_blob(const struct node_id *peer, const struct hash *h,
+                            bool with_children, void *arg);
+/* peers_config.may_see_blob and .may */
+enum err node_may_see_blob(const struct node_id *peer, const struct hash *h,
+                           void *arg);
+bool node_may_see(const struct node_id *peer, enum peer_right right, void *arg);
+/* docs_config.may_access. A refused read is audited. */
+bool node_may_access_doc(const struct doc_access *a, void *arg);
+/* join_config.may_join */
+bool node_may_join(const struct node_id *peer, uint64_t made_ms, void *arg);
+/* Relays, Raft and forwarded calls. */
+bool node_may_use_cluster(const struct node *n, const struct node_id *peer);
+
+/* docs_config.values_indexed: decide the requests that had to wait. */
+void node_access_resume(void *arg);
+
+/* The members, the rule or the tickets have changed: close the connections that are no
+ * longer allowed. */
 void node_access_check(struct node *n);

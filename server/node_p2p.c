@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
+#include "quic/conn.h"
 #include "relay/relay.h"
 #include "server/node.h"
 #include "server/node_p2p.h"
@@ -14,6 +15,8 @@
 
 #define RETRY_FIRST_MS 1000
 #define RETRY_MAX_MS 30000
+
+#define RAFT_NOT_A_MEMBER 1 /* a close code of the Raft protocol */
 
 const char *p2p_state_name(enum p2p_state s)
 {
@@ -69,7 +72,9 @@ static void accept_raft(struct conn *c, void *arg)
 {
     const struct node *n = arg;
 
-    if (n->raft.accept != NULL)
+    if (!node_may_use_cluster(n, conn_peer(c)))
+        conn_close(c, RAFT_NOT_A_MEMBER, "not a member");
+    else if (n->raft.accept != NULL)
         n->raft.accept(c, n->raft.arg);
 }
 
@@ -93,7 +98,7 @@ static enum err open_endpoint(struct node *n, struct errmsg *em)
             peers_protocol(n->peers),
             join_protocol(n->cluster.join),
             relay_protocol(n->relays.relay),
-            {.alpn = "/firn/http/1", .accept = accept_call, .arg = n}};
+            {.alpn = NODE_CALLS_ALPN, .accept = accept_call, .arg = n}};
     struct quic_config cfg = n->config->quic;
     enum err e;
 
@@ -534,6 +539,9 @@ enum err node_peers_open(struct node *n, struct errmsg *em)
     cfg.adopt_arg = n;
     cfg.holds = node_sources_heard;
     cfg.holds_arg = n;
+    cfg.may = node_may_see;
+    cfg.may_see_blob = node_may_see_blob;
+    cfg.may_arg = n;
     e = peers_new(&cfg, &n->peers);
     if (e == ERR_OK)
         e = timer_new(n->loop, on_look, n, &n->around.watch);

@@ -134,7 +134,7 @@ static size_t own_addresses(struct addr *out, size_t max, void *arg)
 
 static bool is_member(const struct node_id *peer, void *arg)
 {
-    return node_is_member(arg, peer);
+    return node_may_use_cluster(arg, peer);
 }
 
 static bool has_tunnel(const struct addr *addrs, size_t len, void *arg)

@@ -552,10 +552,44 @@ static enum err check_access(const struct answer *a)
     enum err e = ERR_OK;
 
     if (r->kind == REQUEST_GET || r->kind == REQUEST_OBSERVE)
-        return p->may_read(peer, &r->hash, p->may_read_arg);
+        return p->may_read(peer, &r->hash,
+                           r->kind == REQUEST_GET &&
+                               !range_seq_is_root_only(&r->seq),
+                           p->may_read_arg);
     for (size_t i = 0; i < r->hashes_len && e == ERR_OK; i++)
-        e = p->may_read(peer, &r->hashes[i], p->may_read_arg);
+        e = p->may_read(peer, &r->hashes[i], false, p->may_read_arg);
     return e;
+}
+
+static void admit_request(struct answer *a)
+{
+    enum err access = check_access(a);
+
+    a->state = ANSWER_UNDECIDED;
+    if (access == ERR_AGAIN)
+        return;
+    stats(a)->requests_refused += access != ERR_OK;
+    if (access == ERR_OK)
+        provider_enter(a->provider, a);
+    else if (access == ERR_NOT_FOUND)
+        finish_answer(a, access);
+    else
+        answer_refuse(a, ANSWER_REFUSED);
+}
+
+void answer_check_access(struct answer *a)
+{
+    enum err access;
+
+    if (a->state == ANSWER_UNDECIDED) {
+        admit_request(a);
+        return;
+    }
+    if (a->state != ANSWER_WAITING && a->state != ANSWER_RUNNING)
+        return;
+    access = check_access(a);
+    if (access != ERR_OK && access != ERR_AGAIN)
+        conn_close(a->conn->conn, 0, "access has changed");
 }
 
 static void on_request(struct answer *a)
@@ -564,16 +598,8 @@ static void on_request(struct answer *a)
 
     buf_clear(&a->bytes);
     if (e == ERR_OK) {
-        enum err access = check_access(a);
-
         stats(a)->requests_rx++;
-        stats(a)->requests_refused += access != ERR_OK;
-        if (access == ERR_OK)
-            provider_enter(a->provider, a);
-        else if (access == ERR_NOT_FOUND)
-            finish_answer(a, access);
-        else
-            answer_refuse(a, ANSWER_REFUSED);
+        admit_request(a);
         return;
     }
     stats(a)->requests_bad++;

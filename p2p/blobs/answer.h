@@ -2,6 +2,7 @@
  * is answered.
  *
  *     READING --FIN, parsed--> WAITING --place free--> RUNNING --> ENDING
+ *     READING --access is not decided yet--> UNDECIDED --allowed--> WAITING
  *     READING --damaged, too long, too slow, Push--> ENDING
  *     any --stream closed--> gone
  *
@@ -38,6 +39,7 @@ enum {
 
 enum answer_state {
     ANSWER_READING,
+    ANSWER_UNDECIDED,
     ANSWER_WAITING,
     ANSWER_RUNNING,
     ANSWER_ENDING
@@ -68,6 +70,9 @@ ERR_RESULT enum err answer_new(struct provider *p, struct provider_conn *pc,
 
 /* It has a place: answer. */
 void answer_run(struct answer *a);
+
+/* See provider_check_access(). */
+void answer_check_access(struct answer *a);
 
 /* End it with a reset. */
 void answer_refuse(struct answer *a, uint64_t code);

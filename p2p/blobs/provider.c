@@ -124,6 +124,14 @@ void provider_watch(struct provider *p, struct answer *a)
         timer_start_repeat(p->tick, OBSERVE_TICK_MS);
 }
 
+void provider_check_access(struct provider *p)
+{
+    LIST_FOREACH (it, tmp, &p->waiting)
+        answer_check_access(LIST_ENTRY(it, struct answer, node));
+    LIST_FOREACH (it, tmp, &p->answers)
+        answer_check_access(LIST_ENTRY(it, struct answer, node));
+}
+
 static void on_tick(struct timer *t, void *arg)
 {
     struct provider *p = arg;

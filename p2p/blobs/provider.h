@@ -57,10 +57,13 @@ struct provider_config {
     struct limits *limits;
     struct uploads *uploads;
     size_t *works; /* counts work items that workers have */
-    /* May this peer read the blob? ERR_NOT_FOUND: it hears that the blob is not here;
-     * ERR_ACCESS: it is told that it may not. Must not call back. */
+    /* May this peer read the blob, and `with_children` also the blobs that it lists? Must
+     * not call back.
+     *   ERR_NOT_FOUND  the response says that the blob is not local
+     *   ERR_ACCESS     the response is a refusal
+     *   ERR_AGAIN      the request waits for provider_check_access() */
     enum err (*may_read)(const struct node_id *peer, const struct hash *h,
-                         void *arg);
+                         bool with_children, void *arg);
     void *may_read_arg;
     size_t max_serving;
     size_t max_serving_per_peer;
@@ -73,6 +76,10 @@ ERR_RESULT enum err provider_new(const struct provider_config *cfg,
 /* From now on; what is answered already goes on. */
 void provider_set_limits(struct provider *p, size_t max_serving,
                          size_t max_serving_per_peer);
+
+/* Call `may_read` again for every open request. A connection is closed if a response on it
+ * is no longer allowed. */
+void provider_check_access(struct provider *p);
 
 /* All connections must be gone. May be NULL. */
 void provider_free(struct provider *p);

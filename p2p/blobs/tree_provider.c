@@ -37,8 +37,9 @@ struct tree_answer {
     struct tree_request request;
     struct blob *blob; /* own reference */
     struct work work;
-    bool is_busy; /* the store or a worker has it */
-    enum err err; /* of the worker */
+    bool is_undecided; /* provider_config.may_read has returned ERR_AGAIN */
+    bool is_busy;      /* the store or a worker has it */
+    enum err err;      /* of the worker */
 };
 
 /* ---- the end ------------------------------------------------------------*/
@@ -57,6 +58,7 @@ static void free_if_over(struct tree_answer *a)
 
 static void refuse(struct tree_answer *a, uint64_t code)
 {
+    a->is_undecided = false;
     if (a->stream == NULL)
         return;
     stream_stop(a->stream, 0);
@@ -203,8 +205,6 @@ static void run_answer(struct tree_answer *a)
 {
     struct tree_provider *p = a->provider;
 
-    list_push_back(&p->running, &a->node);
-    p->running_len++;
     buf_clear(&a->bytes);
     buf_init(&a->bytes, TREE_ANSWER_MAX);
     timer_start(a->timer, ANSWER_STALL_MS);
@@ -213,29 +213,52 @@ static void run_answer(struct tree_answer *a)
     store_get(p->cfg.store, &a->request.hash, on_blob, a);
 }
 
-static void on_request(struct tree_answer *a)
+static void admit_request(struct tree_answer *a)
 {
     const struct provider_config *cfg = &a->provider->cfg;
-    enum err e = tree_request_read(a->bytes.ptr, a->bytes.len, &a->request);
+    enum err e =
+        cfg->may_read(&a->peer, &a->request.hash, false, cfg->may_read_arg);
 
-    if (e != ERR_OK) {
-        cfg->stats->requests_bad++;
+    a->is_undecided = e == ERR_AGAIN;
+    if (a->is_undecided)
+        return;
+    cfg->stats->requests_refused += e != ERR_OK;
+    if (e == ERR_OK)
+        run_answer(a);
+    else if (e == ERR_NOT_FOUND)
+        stream_finish(a->stream);
+    else
+        refuse(a, ANSWER_REFUSED);
+}
+
+void tree_provider_resume(struct tree_provider *p)
+{
+    LIST_FOREACH (it, tmp, &p->running) {
+        struct tree_answer *a = LIST_ENTRY(it, struct tree_answer, node);
+
+        if (a->is_undecided)
+            admit_request(a);
+    }
+}
+
+static void on_request(struct tree_answer *a)
+{
+    struct tree_provider *p = a->provider;
+
+    if (tree_request_read(a->bytes.ptr, a->bytes.len, &a->request) != ERR_OK) {
+        p->cfg.stats->requests_bad++;
         refuse(a, ANSWER_REFUSED);
         return;
     }
-    cfg->stats->requests_rx++;
-    e = cfg->may_read(&a->peer, &a->request.hash, cfg->may_read_arg);
-    cfg->stats->requests_refused += e != ERR_OK;
-    if (e == ERR_NOT_FOUND) {
-        stream_finish(a->stream);
-    } else if (e != ERR_OK) {
-        refuse(a, ANSWER_REFUSED);
-    } else if (has_room(a)) {
-        run_answer(a);
-    } else {
-        cfg->stats->requests_limited++;
+    p->cfg.stats->requests_rx++;
+    if (!has_room(a)) {
+        p->cfg.stats->requests_limited++;
         refuse(a, ANSWER_LIMIT);
+        return;
     }
+    list_push_back(&p->running, &a->node);
+    p->running_len++;
+    admit_request(a);
 }
 
 static void on_data(struct stream *s, const uint8_t *bytes, size_t len,

@@ -20,3 +20,6 @@ void tree_provider_free(struct tree_provider *p);
 
 /* Answer the requests on this connection, dialled or accepted. */
 void tree_provider_serve(struct tree_provider *p, struct conn *c);
+
+/* Continue the requests for which `may_read` has returned ERR_AGAIN. */
+void tree_provider_resume(struct tree_provider *p);

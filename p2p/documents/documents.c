@@ -134,6 +134,7 @@ struct doc *doc_new(struct docs *d, const struct doc_row *row)
     intake_init(&doc->intake);
     partners_init(&doc->partners);
     contents_init(&doc->contents);
+    value_index_init(&doc->values);
     d->alive++;
     return doc;
 }
@@ -149,6 +150,7 @@ void doc_drop(struct doc *doc)
         return;
     doc->docs->stats.contents_missing -= doc->contents.by_hash.len;
     contents_clear(&doc->contents);
+    value_index_drop(&doc->values);
     partners_clear(&doc->partners);
     writer_clear(&doc->writer);
     live_clear(&doc->live);
@@ -174,7 +176,7 @@ static void add_known(struct doc *doc)
         node_addr_init(&at, &doc->known[i].id);
         parse_addrs(doc->known[i].addrs, &at);
         live_add_peer(doc, &at);
-        partners_sync_at(doc, &at);
+        partners_sync_at(doc, &at, partner_row_is_origin(&doc->known[i]));
     }
 }
 
@@ -313,8 +315,10 @@ static void on_round_time(struct timer *t, void *arg)
     struct docs *d = arg;
 
     (void)t;
-    for (size_t i = 0; i < d->len; i++)
+    for (size_t i = 0; i < d->len; i++) {
         partners_round(d->at[i]);
+        value_index_drop(&d->at[i]->values);
+    }
 }
 
 /* ---- the clock ---------------------------------------------------------*/
@@ -481,6 +485,7 @@ enum err docs_new(const struct docs_config *cfg, struct docs **out,
     members_find_public(d);
     map_init(&d->by_id, sizeof(struct node_id), SIZE_MAX);
     map_init(&d->members, sizeof(struct node_id), 4096);
+    map_init(&d->member_authors, sizeof(struct node_id), VALUES_MAX_AUTHORS);
     list_init(&d->waiting);
     list_init(&d->listeners);
     entry_proofs_init(&d->proofs);
@@ -525,6 +530,7 @@ void docs_free(struct docs *d)
         loop_run_once(d->cfg.loop, 100);
     assert(d->syncing == 0 && list_is_empty(&d->waiting));
     members_clear(d);
+    map_clear(&d->member_authors);
     keyring_close(&d->keys);
     entry_proofs_clear(&d->proofs);
     map_clear(&d->by_id);
@@ -605,6 +611,11 @@ enum err docs_author_seed(const struct docs *d, const struct node_id *id,
 }
 
 /* ---- information and policy --------------------------------------------*/
+
+const struct node_id *doc_get_id(const struct doc *doc)
+{
+    return &doc->row.id;
+}
 
 void doc_get_info(const struct doc *doc, struct doc_info *out)
 {

@@ -49,6 +49,17 @@ struct docs_shared {
     bool gives_way;
 };
 
+/* A peer is about to read a document whose id it knows, or to write it. */
+struct doc_access {
+    const struct node_id *doc, *peer;
+    bool is_write;
+    bool is_shared; /* the document is one of the cluster's */
+    /* Every node without a cluster has the document, and the peer's address is public. */
+    bool is_beyond_lan;
+    /* This node has dialled the peer, because a ticket or a caller of doc_sync() named it. */
+    bool is_chosen;
+};
+
 struct docs_config {
     struct loop *loop; /* all borrowed; must outlive the module */
     struct workers *workers;
@@ -64,11 +75,11 @@ struct docs_config {
     const char *cluster_secret; /* "": the cluster of nodes without a secret */
     const struct docs_shared *shared; /* borrowed, and must outlive */
     size_t shared_len;                /* at most DOCS_MAX_SHARED */
-    /* May this peer read the document, whose id it knows? Must not call back. NULL: each
-     * peer may. */
-    bool (*may_read)(const struct node_id *doc, const struct node_id *peer,
-                     void *arg);
-    void *may_read_arg;
+    /* Is the access allowed? Must not call back. NULL: always. */
+    bool (*may_access)(const struct doc_access *a, void *arg);
+    /* doc_find_value() can now give a result that it had to delay. May be NULL. */
+    void (*values_indexed)(void *arg);
+    void *access_arg;
     /* Wall clock in microseconds since 1970. NULL: the system's. */
     uint64_t (*now_us)(void *arg);
     void *now_arg;
@@ -110,6 +121,10 @@ void docs_change_cluster(struct docs *d, const char *secret, bool takes_along,
 /* Is docs_change_cluster() running? The cluster's documents may then be missing, or hold
  * only a part of the entries that are taken along. */
 bool docs_is_changing(const struct docs *d);
+
+/* Call `may_access` again for running syncs and gossip neighbours, and close the connections
+ * that are no longer allowed. */
+void docs_check_access(struct docs *d);
 
 /* ---- documents ---------------------------------------------------------*/
 
@@ -166,6 +181,8 @@ struct doc_info {
     uint64_t contents_missing; /* wanted, and not here yet */
 };
 void doc_get_info(const struct doc *doc, struct doc_info *out);
+/* Borrowed. */
+const struct node_id *doc_get_id(const struct doc *doc);
 
 /* Number of entries, and the sum of their hashes. */
 typedef void doc_sum_fn(enum err e, const struct doc_sum *sum, void *arg);
@@ -177,6 +194,18 @@ const struct policy *doc_policy(const struct doc *doc);
 void doc_set_policy(struct doc *doc, const struct policy *p,
                     store_done_fn *done, void *arg);
 
+enum doc_value {
+    DOC_VALUE_PENDING, /* call again after docs_config.values_indexed */
+    DOC_VALUE_UNKNOWN, /* the entries could not be read */
+    DOC_VALUE_NONE,
+    /* An entry refers to the blob. Any writer can name any hash, so this does not prove
+     * that the author ever had the blob. */
+    DOC_VALUE_OF_GUEST,
+    DOC_VALUE_OF_MEMBER /* the author belongs to this node or to a member */
+};
+/* Is this blob a value of the document? A replaced value may count for five more minutes. */
+enum doc_value doc_find_value(struct doc *doc, const struct hash *h);
+
 /* ---- syncing -----------------------------------------------------------*/
 
 /* Sync with this peer now, or with all known peers (NULL). `done` runs when all
@@ -187,6 +216,10 @@ void doc_set_policy(struct doc *doc, const struct policy *p,
 typedef void doc_sync_fn(enum err e, const struct errmsg *em, void *arg);
 void doc_sync(struct doc *doc, const struct node_addr *peer, doc_sync_fn *done,
               void *arg);
+
+/* Has the peer synced the document or joined its topic since this node started, or is it
+ * known to have the document? */
+bool doc_has_peer(const struct doc *doc, const struct node_id *peer);
 
 /* Totals of the syncs with one peer since the start. */
 struct doc_sync_peer {

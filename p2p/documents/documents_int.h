@@ -22,6 +22,7 @@
 #include "documents/live.h"
 #include "documents/partners.h"
 #include "documents/renew.h"
+#include "documents/value_index.h"
 #include "documents/write.h"
 
 struct doc {
@@ -42,6 +43,7 @@ struct doc {
     struct partners partners;
     struct contents contents;
     struct resync resync;
+    struct value_index values;
 };
 
 struct docs {
@@ -53,6 +55,8 @@ struct docs {
     size_t len, cap;
     struct map by_id;
     struct map members; /* node id -> struct node_addr: connected now */
+    struct map
+        member_authors; /* value_index.c: authors in the cluster's documents */
     /* The cluster's documents of nodes without a secret. Their ids are known to
      * everybody, also when this node belongs to another cluster now. */
     struct node_id public_ids[DOCS_MAX_SHARED];
@@ -161,9 +165,10 @@ void members_find_public(struct docs *d);
 /* All connected members have this document. */
 void members_add_to(struct doc *doc);
 
-/* May this peer at this address have the document? The documents of nodes without a
- * secret are for the local network only. */
-bool members_may_share(const struct doc *doc, const struct node_id *peer,
-                       const struct addr *remote);
+/* Ask docs_config.may_access. `remote` is NULL if the address was checked before. For
+ * `is_chosen` see struct doc_access. */
+bool members_may_read(const struct doc *doc, const struct node_id *peer,
+                      const struct addr *remote, bool is_chosen);
+bool members_may_write(const struct doc *doc, const struct node_id *peer);
 
 void members_clear(struct docs *d);

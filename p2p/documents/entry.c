@@ -107,6 +107,7 @@ const char *entry_fault_text(enum entry_fault f)
         [ENTRY_FUTURE] = "it is from the future",
         [ENTRY_MALFORMED] = "its size and its hash contradict each other",
         [ENTRY_LONG] = "its key is too long",
+        [ENTRY_DENIED] = "the peer may not write this document",
     };
 
     return texts[f];

@@ -45,6 +45,7 @@ enum entry_fault {
     ENTRY_FUTURE,    /* its time is too far ahead of our clock */
     ENTRY_MALFORMED, /* size zero without the hash of no bytes, or reverse */
     ENTRY_LONG,      /* its key is longer than DOC_KEY_MAX */
+    ENTRY_DENIED,    /* the peer that sent it may not write the document */
     ENTRY_FAULTS
 };
 

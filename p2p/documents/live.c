@@ -250,10 +250,16 @@ static void on_neighbor(struct gossip_topic *t, const struct node_id *peer,
 static bool is_welcome(const struct node_id *peer, const struct addr *remote,
                        void *arg)
 {
-    return members_may_share(arg, peer, remote);
+    return members_may_read(arg, peer, remote, false);
+}
+
+static bool may_publish(const struct node_id *peer, void *arg)
+{
+    return members_may_write(arg, peer);
 }
 
 static const struct gossip_ops topic_ops = {.is_welcome = is_welcome,
+                                            .may_publish = may_publish,
                                             .is_good = on_check,
                                             .received = on_received,
                                             .neighbor = on_neighbor};
@@ -288,6 +294,12 @@ void live_open(struct doc *doc)
     if (e != ERR_OK)
         log_warn(LOG_DOCS, "document %s is not shared live: %s", doc->row.name,
                  err_text(e));
+}
+
+void live_check_access(struct doc *doc)
+{
+    if (doc->live.topic != NULL)
+        gossip_check_neighbors(doc->live.topic);
 }
 
 void live_close(struct doc *doc)
@@ -475,6 +487,7 @@ static void finish_item(struct doc *doc, const struct intake_item *it)
     partners_lag(doc, &it->from, d->stats.lag_us);
     partners_changed(doc, 1);
     resync_entry(doc, &it->entry);
+    value_index_add(doc, &it->entry);
     docs_notify(d, &e);
     if (it->content.len > 0) {
         contents_came(doc, &it->entry.hash, true);

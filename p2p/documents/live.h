@@ -53,6 +53,9 @@ void live_clear(struct live *l);
 void live_open(struct doc *doc);
 void live_close(struct doc *doc);
 
+/* Disconnect the neighbours that may no longer read the document. */
+void live_check_access(struct doc *doc);
+
 /* One more node that has the document. */
 void live_add_peer(struct doc *doc, const struct node_addr *peer);
 

@@ -51,7 +51,7 @@ static void add_nodes(const struct making *m, struct doc *doc)
         if (node_id_equal(&m->nodes[i].id, &m->docs->cfg.self))
             continue;
         live_add_peer(doc, &m->nodes[i]);
-        partners_sync_at(doc, &m->nodes[i]);
+        partners_sync_at(doc, &m->nodes[i], true);
     }
 }
 

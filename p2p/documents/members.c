@@ -30,16 +30,50 @@ static bool is_public(const struct docs *d, const struct node_id *doc)
     return false;
 }
 
-bool members_may_share(const struct doc *doc, const struct node_id *peer,
-                       const struct addr *remote)
+static bool may_access(const struct doc *doc, struct doc_access a)
 {
-    const struct docs *d = doc->docs;
+    const struct docs_config *cfg = &doc->docs->cfg;
 
-    if (d->cfg.may_read != NULL &&
-        !d->cfg.may_read(&doc->row.id, peer, d->cfg.may_read_arg))
-        return false;
-    return !is_public(d, &doc->row.id) || addr_is_local(remote) ||
-           map_get(&d->members, peer) != NULL;
+    a.doc = &doc->row.id;
+    a.is_shared = doc->shared != NULL;
+    return cfg->may_access == NULL || cfg->may_access(&a, cfg->access_arg);
+}
+
+bool members_may_read(const struct doc *doc, const struct node_id *peer,
+                      const struct addr *remote, bool is_chosen)
+{
+    bool is_beyond_lan = remote != NULL && !addr_is_local(remote) &&
+                         is_public(doc->docs, &doc->row.id);
+
+    return may_access(doc, (struct doc_access){.peer = peer,
+                                               .is_beyond_lan = is_beyond_lan,
+                                               .is_chosen = is_chosen});
+}
+
+bool members_may_write(const struct doc *doc, const struct node_id *peer)
+{
+    struct partner *p = map_get(&doc->partners.by_id, peer);
+    /* A peer that got this far may read, so only the cluster's documents need the check. */
+    bool is_allowed =
+        doc->shared == NULL ||
+        may_access(doc, (struct doc_access){.peer = peer, .is_write = true});
+
+    if (!is_allowed && p != NULL)
+        p->was_denied = true;
+    return is_allowed;
+}
+
+void docs_check_access(struct docs *d)
+{
+    for (size_t i = 0; i < d->len; i++) {
+        struct doc *doc = d->at[i];
+        struct partner *p;
+        size_t it = 0;
+
+        live_check_access(doc);
+        while ((p = map_next(&doc->partners.by_id, &it, NULL)) != NULL)
+            partner_check_access(p);
+    }
 }
 
 void members_clear(struct docs *d)
@@ -56,10 +90,18 @@ void members_clear(struct docs *d)
  * they would retry it within a minute. */
 static void add_to_docs(struct docs *d, const struct node_addr *peer)
 {
-    for (size_t i = 0; i < d->len; i++)
-        if (d->at[i]->shared != NULL ||
-            map_get(&d->at[i]->partners.by_id, &peer->id) != NULL)
-            live_add_peer(d->at[i], peer);
+    for (size_t i = 0; i < d->len; i++) {
+        struct doc *doc = d->at[i];
+        struct partner *p = map_get(&doc->partners.by_id, &peer->id);
+
+        if (doc->shared != NULL || p != NULL)
+            live_add_peer(doc, peer);
+        /* Its entries arrived before its proof of membership. */
+        if (p != NULL && p->was_denied) {
+            p->was_denied = false;
+            partners_sync(doc, &peer->id);
+        }
+    }
 }
 
 void docs_member(struct docs *d, const struct node_addr *peer, bool is_there)
@@ -175,6 +217,7 @@ static void end_change(struct docs_change *x, enum err e)
                  x->left);
     x->docs->alive--;
     x->docs->is_changing = false;
+    value_index_forget_authors(x->docs);
     notify_cluster_changed(x->docs);
     x->done(e, &x->em, x->arg);
     buf_clear(&x->keys);

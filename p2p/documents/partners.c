@@ -173,12 +173,14 @@ static void set_hint(struct partner *p, const struct node_addr *node)
         *p->hint = *node;
 }
 
-void partners_sync_at(struct doc *doc, const struct node_addr *node)
+void partners_sync_at(struct doc *doc, const struct node_addr *node,
+                      bool is_origin)
 {
     struct partner *p = doc->is_gone ? NULL : partner_get(doc, &node->id);
 
     if (p == NULL)
         return;
+    p->is_origin |= is_origin;
     set_hint(p, node);
     request_sync(p);
 }
@@ -186,6 +188,10 @@ void partners_sync_at(struct doc *doc, const struct node_addr *node)
 /* ---- nodes that had the document, in the store -------------------------*/
 
 #define KNOWN_FOR_MS (UINT64_C(3600) * 1000) /* a row is saved once an hour */
+
+/* The first word of doc_peer.addrs, unless the node is an origin. Rows of earlier versions
+ * lack it, so the documents that those versions joined continue to sync. */
+#define GUEST_MARK "guest"
 
 struct peer_save {
     struct doc *doc;
@@ -216,7 +222,7 @@ static void on_saved(enum err e, void *arg)
 static void format_addrs(const struct node_addr *at, struct doc_peer *out)
 {
     char text[ADDR_TEXT_SIZE];
-    size_t len = 0;
+    size_t len = strlen(out->addrs);
 
     for (size_t i = 0; i < at->len; i++) {
         addr_format(&at->addrs[i], text);
@@ -241,13 +247,21 @@ static void note_known(struct doc *doc, const struct doc_peer *peer)
     doc->known[0] = *peer;
 }
 
-static bool is_known(const struct doc *doc, const struct node_id *id,
-                     uint64_t now)
+static bool is_saved(const struct partner *p, uint64_t now)
 {
-    for (size_t i = 0; i < doc->known_len; i++)
-        if (node_id_equal(&doc->known[i].id, id))
-            return now < doc->known[i].used_ms + KNOWN_FOR_MS;
+    for (size_t i = 0; i < p->doc->known_len; i++) {
+        const struct doc_peer *known = &p->doc->known[i];
+
+        if (node_id_equal(&known->id, &p->id))
+            return now < known->used_ms + KNOWN_FOR_MS &&
+                   partner_row_is_origin(known) == p->is_origin;
+    }
     return false;
+}
+
+bool partner_row_is_origin(const struct doc_peer *row)
+{
+    return strncmp(row->addrs, GUEST_MARK, strlen(GUEST_MARK)) != 0;
 }
 
 static void save_partner(struct partner *p)
@@ -257,7 +271,7 @@ static void save_partner(struct partner *p)
     struct peer_save *s;
 
     doc->row.synced_ms = clock_wall_ms();
-    if (is_known(doc, &p->id, doc->row.synced_ms))
+    if (is_saved(p, doc->row.synced_ms))
         return;
     s = calloc(1, sizeof *s);
     if (s == NULL)
@@ -270,6 +284,8 @@ static void save_partner(struct partner *p)
     s->doc = doc;
     s->number = doc->row.number;
     s->peer = (struct doc_peer){.id = p->id, .used_ms = doc->row.synced_ms};
+    if (!p->is_origin)
+        memcpy(s->peer.addrs, GUEST_MARK, sizeof GUEST_MARK);
     format_addrs(&at, &s->peer);
     note_known(doc, &s->peer);
     doc_hold(doc);
@@ -404,6 +420,7 @@ void partner_ended(struct partner *p, const struct session_result *r)
         plan_retry(p);
     notify_finished(p);
     sync_wait_ended(&p->waits, r->err, r->error);
+    p->is_requested &= !list_is_empty(&p->later);
     if (p->out != NULL || p->in != NULL)
         return;
     if (p->again || !list_is_empty(&p->later)) {
@@ -539,6 +556,11 @@ size_t partners_list(const struct doc *doc, struct node_addr *out, size_t max)
     return len;
 }
 
+bool doc_has_peer(const struct doc *doc, const struct node_id *peer)
+{
+    return map_get(&doc->partners.by_id, peer) != NULL;
+}
+
 size_t doc_sync_peers(const struct doc *doc, struct doc_sync_peer *out,
                       size_t max)
 {
@@ -585,6 +607,7 @@ void doc_sync(struct doc *doc, const struct node_addr *peer, doc_sync_fn *done,
     if (peer != NULL) {
         p = partner_get(doc, &peer->id);
         if (p != NULL) {
+            p->is_requested = true;
             set_hint(p, peer);
             wait_for_sync(p, w);
         }

@@ -54,8 +54,12 @@ void partners_clear(struct partners *ps);
 
 /* Sync with this node: now, or after the running sync with it. */
 void partners_sync(struct doc *doc, const struct node_id *id);
-/* The same, with addresses of the node. */
-void partners_sync_at(struct doc *doc, const struct node_addr *node);
+/* The same, with addresses of the node. `is_origin`: see struct partner. */
+void partners_sync_at(struct doc *doc, const struct node_addr *node,
+                      bool is_origin);
+
+/* Was the node an origin when this row was saved? */
+bool partner_row_is_origin(const struct doc_peer *row);
 
 /* This node may have news, so sync with it. While such syncs bring nothing and
  * nothing changes here, the pauses between them grow. So neither a faulty peer
@@ -111,6 +115,9 @@ struct partner {
     bool again;              /* sync once more after the running one */
     bool may_have_news;      /* the same, unless there is a pause */
     bool is_neighbor;
+    bool is_origin;    /* named by a ticket with which this node has joined */
+    bool is_requested; /* named by a caller of doc_sync() that still waits */
+    bool was_denied;   /* its entries were refused: members_may_write() */
     struct backoff backoff;
     uint64_t retry_ms;    /* loop's time; 0: not planned */
     uint64_t begun_at;    /* partners.changes when the last sync began */
@@ -132,6 +139,9 @@ void partner_dial(struct partner *p);
 void partner_ended(struct partner *p, const struct session_result *r);
 /* End what runs; partner_ended() follows. */
 void partner_cancel(struct partner *p);
+
+/* End the running syncs if the peer may no longer read the document. */
+void partner_check_access(struct partner *p);
 
 /* A sync runs, and the peer has not answered for a second. */
 bool partner_is_silent(const struct partner *p);

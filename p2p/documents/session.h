@@ -86,6 +86,8 @@ struct session_ops {
     /* May entries here that are too far in the future give way to older ones?
      * NULL: no. */
     bool (*yields)(void *arg);
+    /* May the entries that the peer has just sent be stored? NULL: yes. */
+    bool (*may_store)(void *arg);
 };
 
 struct session_config {

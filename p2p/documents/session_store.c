@@ -381,6 +381,9 @@ void session_submit(struct session *s, bool must)
         p->state = PARCEL_CHECKED;
         return;
     }
+    if (ops->may_store != NULL && !ops->may_store(s->cfg.arg))
+        for (size_t i = 0; i < p->batch.len; i++)
+            p->batch.parts[i].fault = ENTRY_DENIED;
     p->state = PARCEL_CHECKING;
     p->rules = (struct entry_rules){.doc = s->doc_id,
                                     .now_us = now_us(s),

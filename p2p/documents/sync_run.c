@@ -21,6 +21,7 @@ struct sync_run {
     struct dial *dial;
     struct session *session;
     bool is_out;
+    bool is_chosen;    /* see struct doc_access */
     uint64_t begun_ms; /* loop's time */
 };
 
@@ -107,7 +108,7 @@ static enum sync_refusal on_asked(struct session *s,
 
     session_remote(s, &remote);
     if (doc == NULL || doc->live.topic == NULL ||
-        !members_may_share(doc, session_peer(s), &remote))
+        !members_may_read(doc, session_peer(s), &remote, false))
         return SYNC_NOT_FOUND;
     p = partner_get(doc, session_peer(s));
     if (p == NULL)
@@ -141,6 +142,7 @@ static void on_stored(struct session *s, const struct doc_entry *entries,
     partners_changed(doc, len);
     for (size_t i = 0; i < len; i++) {
         e.entry = &entries[i];
+        value_index_add(doc, &entries[i]);
         docs_notify(run->docs, &e);
         contents_entry(doc, &entries[i], &puts[i], peer, status[i]);
         resync_entry(doc, &entries[i]);
@@ -164,11 +166,19 @@ static bool on_yields(void *arg)
     return writer_is_renewed(((const struct sync_run *)arg)->partner->doc);
 }
 
+static bool on_may_store(void *arg)
+{
+    const struct partner *p = ((const struct sync_run *)arg)->partner;
+
+    return members_may_write(p->doc, &p->id);
+}
+
 static const struct session_ops run_ops = {.asked = on_asked,
                                            .stored = on_stored,
                                            .ended = on_ended,
                                            .now_us = on_clock,
-                                           .yields = on_yields};
+                                           .yields = on_yields,
+                                           .may_store = on_may_store};
 
 static void configure(struct sync_run *run, struct session_config *cfg)
 {
@@ -202,9 +212,18 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
     struct sync_run *run = arg;
     const struct doc *doc = run->partner->doc;
     struct session_config cfg;
+    struct addr remote;
 
     run->dial = NULL;
     if (e == ERR_OK) {
+        /* A sync gives the peer our entries, whichever side has dialled. */
+        conn_remote(c, &remote);
+        if (!members_may_read(doc, conn_peer(c), &remote, run->is_chosen)) {
+            conn_close(c, 0, "");
+            conn_unref(c);
+            fail_run(run, ERR_ACCESS, "the peer may not read this document");
+            return;
+        }
         configure(run, &cfg);
         e = session_dial(&cfg, c, doc->row.number, &doc->row.id, &run->session);
         conn_unref(c);
@@ -245,6 +264,7 @@ void partner_dial(struct partner *p)
     }
     run->docs = d;
     run->is_out = true;
+    run->is_chosen = p->is_origin || p->is_requested;
     begin_run(run, p);
     e = d->quic != NULL ? dial_peer(run) : ERR_CLOSED;
     if (e != ERR_OK)
@@ -282,6 +302,20 @@ void partner_cancel(struct partner *p)
     cancel_run(p->out);
     cancel_run(p->in);
     cancel_run(p->ending);
+}
+
+static void check_run_access(struct sync_run *run)
+{
+    if (run != NULL && run->session != NULL &&
+        !members_may_read(run->partner->doc, &run->partner->id, NULL,
+                          run->is_chosen))
+        session_cancel(run->session);
+}
+
+void partner_check_access(struct partner *p)
+{
+    check_run_access(p->out);
+    check_run_access(p->in);
 }
 
 void partners_accept(struct docs *d, struct conn *c)

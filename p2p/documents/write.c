@@ -158,6 +158,7 @@ static void send_written(struct doc *doc, const struct write_step *s)
         live_put(doc, &s->entries[i], written_bytes(&s->writes[i]));
         partners_changed(doc, 1);
         resync_entry(doc, &s->entries[i]);
+        value_index_add(doc, &s->entries[i]);
         docs_notify(doc->docs, &e);
     }
     if (s->has_led)

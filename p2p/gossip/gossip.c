@@ -298,6 +298,10 @@ enum err topic_receive(struct gossip_topic *t, const struct node_id *from,
 
     if (err != ERR_OK)
         return err;
+    /* The core must not see the message, or it would take a member's copy for a duplicate. */
+    if ((m.kind == MSG_GOSSIP || m.kind == MSG_IHAVE) &&
+        t->ops->may_publish != NULL && !t->ops->may_publish(from, t->arg))
+        return ERR_OK;
     if (m.kind == MSG_GOSSIP)
         weigh_content(t, &e);
     topic_step(t, &e);

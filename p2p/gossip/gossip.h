@@ -79,6 +79,9 @@ struct gossip_ops {
      * ignored. Must not call gossip functions. NULL: all peers may. */
     bool (*is_welcome)(const struct node_id *peer, const struct addr *remote,
                        void *arg);
+    /* May this peer publish messages, or forward those of others? If not, it only
+     * receives. Must not call gossip functions. NULL: all peers may. */
+    bool (*may_publish)(const struct node_id *peer, void *arg);
     /* Is this a valid message of the topic? If not, it is neither delivered nor
      * passed on, and the neighbour is dismissed. Must not call gossip
      * functions. NULL: all are valid. */
@@ -117,6 +120,10 @@ ERR_RESULT enum err gossip_add_peer(struct gossip_topic *t,
  *   ERR_NOMEM */
 ERR_RESULT enum err gossip_send(struct gossip_topic *t, enum gossip_scope scope,
                                 const void *bytes, size_t len);
+
+/* Disconnect the neighbours for which `is_welcome` has become false. Other topics of such a
+ * peer connect again. */
+void gossip_check_neighbors(struct gossip_topic *t);
 
 /* Say goodbye to the neighbours and free `t`. No callback runs afterwards. May
  * be NULL. */

@@ -192,6 +192,25 @@ static bool is_welcome(const struct gossip_topic *t,
     return t->ops->is_welcome(&gc->c->id, &remote, t->arg);
 }
 
+void gossip_check_neighbors(struct gossip_topic *t)
+{
+    struct node_id at[VIEWS_ACTIVE];
+    size_t len = gossip_neighbors(t, at, VIEWS_ACTIVE);
+
+    for (size_t i = 0; i < len; i++) {
+        struct contact *c = map_get(&t->g->contacts, &at[i]);
+
+        if (c == NULL)
+            continue;
+        LIST_FOREACH (it, tmp, &c->conns) {
+            struct gossip_conn *gc = LIST_ENTRY(it, struct gossip_conn, node);
+
+            if (!gc->is_over && !is_welcome(t, gc))
+                fail_conn(gc, "access has changed");
+        }
+    }
+}
+
 static void take_frame(struct gossip_stream *gs, const struct slice *frame)
 {
     struct gossip *g = gs->gc->c->g;

@@ -179,14 +179,13 @@ void peers_set_cluster(struct peers *p, const char *secret,
     }
 }
 
-void peers_check_conns(struct peers *p,
-                       bool (*may_stay)(const struct node_id *id, void *arg),
-                       void *arg)
+void peers_check_conns(struct peers *p, peers_may_stay_fn *may_stay, void *arg)
 {
     LIST_FOREACH (it, tmp, &p->links) {
         struct link *l = LIST_ENTRY(it, struct link, node);
 
-        if (!l->is_node && !l->is_self && !l->is_over && !may_stay(&l->id, arg))
+        if (!l->is_node && !l->is_self && !l->is_over &&
+            !may_stay(&l->id, conn_alpn(l->conn), arg))
             conn_close(l->conn, 0, "access has changed");
     }
 }

@@ -21,6 +21,17 @@
 
 struct core;
 
+/* What a connected peer can learn from the node protocol. */
+enum peer_right {
+    PEER_SEES_GRAPH,
+    PEER_SEES_ANNOUNCEMENTS,
+    PEER_SEES_NAMES /* in our queries, and in responses to its own */
+};
+
+/* Must have no side effects. It may read the table of peers. */
+typedef bool peer_may_fn(const struct node_id *peer, enum peer_right right,
+                         void *arg);
+
 struct core_config {
     const struct key *key; /* borrowed */
     const char *name;      /* ours; borrowed, as the next */
@@ -43,6 +54,8 @@ struct core_config {
                               cluster; grows with its size */
     bool is_exchange_on;  /* pass on and use address records */
     bool is_reconnect_on; /* dial automatically; else once for CORE_WANT */
+    peer_may_fn *may;     /* NULL: names for members, the rest for all peers */
+    void *may_arg;
 };
 
 enum core_event_kind {

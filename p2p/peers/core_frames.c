@@ -19,6 +19,14 @@
 
 /* ---- limits -------------------------------------------------------------*/
 
+bool core_may(const struct core *c, const struct core_conn *conn,
+              enum peer_right right)
+{
+    if (c->cfg.may == NULL)
+        return right != PEER_SEES_NAMES || conn->peer->p.is_member;
+    return c->cfg.may(&conn->peer->p.id, right, c->cfg.may_arg);
+}
+
 static bool take_token(struct core *c, struct core_peer *cp)
 {
     const uint64_t full = (uint64_t)NODE_FRAMES_BURST * TOKEN;
@@ -254,7 +262,7 @@ static void send_announce(struct core *c, const struct node_have *haves,
         const struct core_conn *conn = LIST_ENTRY(it, struct core_conn, node);
         size_t begin = core_begin(c);
 
-        if (has_blobs(conn))
+        if (has_blobs(conn) && core_may(c, conn, PEER_SEES_ANNOUNCEMENTS))
             core_send(c, conn, begin, NODE_MSG_ANNOUNCE,
                       node_write_announce(&c->out->bytes, haves, len));
     }
@@ -318,7 +326,7 @@ static enum err read_find(struct core *c, struct core_conn *conn,
 
     if (e != ERR_OK)
         return e;
-    if (!conn->peer->p.is_member) {
+    if (!core_may(c, conn, PEER_SEES_NAMES)) {
         core_send(c, conn, begin, NODE_MSG_FOUND,
                   node_write_found(&c->out->bytes, request, NULL, 0));
         return ERR_OK;
@@ -359,7 +367,7 @@ void core_on_find(struct core *c, const struct core_event *e)
         size_t begin = core_begin(c);
 
         if ((conn->capabilities & NODE_CAP_FIND) != 0 &&
-            conn->peer->p.is_member)
+            core_may(c, conn, PEER_SEES_NAMES))
             core_send(
                 c, conn, begin, NODE_MSG_FIND,
                 node_write_find(&c->out->bytes, e->request, &e->file_name));

@@ -347,3 +347,7 @@ void core_offer_all(struct core *c, struct core_conn *conn);
 /* Repeat requests for records that were not answered; or forget all. */
 void core_expire_asks(struct core *c);
 void core_drop_asks(struct core *c);
+
+/* Ask core_config.may about the peer of this connection. */
+bool core_may(const struct core *c, const struct core_conn *conn,
+              enum peer_right right);

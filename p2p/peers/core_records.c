@@ -490,7 +490,7 @@ enum err core_read_ask(struct core *c, struct core_conn *conn,
     size_t len;
     enum err e = node_read_ask(f, keys, &len);
 
-    if (e != ERR_OK)
+    if (e != ERR_OK || !core_may(c, conn, PEER_SEES_GRAPH))
         return e;
     for (size_t i = 0; i < len; i++) {
         const struct records_entry *r = records_get(c->records, &keys[i]);

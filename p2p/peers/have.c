@@ -113,14 +113,49 @@ static void send_answer(struct have_answer *an)
     buf_clear(&frame);
 }
 
+/* A blob that the peer may not read is reported as absent. False: not decided yet. */
+static bool hide_closed_blobs(struct have_answer *an)
+{
+    const struct peers_config *cfg = &an->peers->cfg;
+    const struct link *l = link_find(an->peers, an->conn);
+
+    if (l == NULL || cfg->may_see_blob == NULL)
+        return true;
+    for (size_t i = 0; i < an->len; i++) {
+        struct node_have *have = &an->at[i].have;
+        enum err e = have->state == NODE_HAVE_NOT
+                         ? ERR_OK
+                         : cfg->may_see_blob(&l->id, &have->hash, cfg->may_arg);
+
+        if (e == ERR_AGAIN)
+            return false;
+        if (e != ERR_OK)
+            *have =
+                (struct node_have){.hash = have->hash, .state = NODE_HAVE_NOT};
+    }
+    return true;
+}
+
 static void end_answer(struct have_answer *an)
 {
     if (an->peers != NULL) {
+        if (!hide_closed_blobs(an))
+            return;
         send_answer(an);
         list_remove(&an->node);
         an->peers->have.answers_len--;
     }
     free(an);
+}
+
+void peers_resume_answers(struct peers *p)
+{
+    LIST_FOREACH (it, tmp, &p->have.answers) {
+        struct have_answer *an = LIST_ENTRY(it, struct have_answer, node);
+
+        if (an->left == 0)
+            end_answer(an);
+    }
 }
 
 static void read_item(const struct store_item *item, struct node_have *out)
@@ -240,8 +275,12 @@ enum err have_init(struct peers *p)
 void have_close(struct peers *p)
 {
     LIST_FOREACH (it, tmp, &p->have.answers) {
-        LIST_ENTRY(it, struct have_answer, node)->peers = NULL;
+        struct have_answer *an = LIST_ENTRY(it, struct have_answer, node);
+
+        an->peers = NULL;
         list_remove(it);
+        if (an->left == 0)
+            free(an);
     }
     p->have.answers_len = 0;
 }

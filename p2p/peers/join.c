@@ -213,11 +213,11 @@ static const char *fault_of_code(const struct join *j,
         return "the code has expired, or the clocks differ: make another one "
                "with firn cluster "
                "invite";
+    if (!j->cfg.may_join(guest, code.made_ms, j->cfg.arg))
+        return "this node was removed after the code was made: make another "
+               "one with firn cluster invite";
     if (code.is_reusable)
-        return members_was_removed(c->members, guest) &&
-                       code.made_ms <= members_removed_ms(c->members, guest)
-                   ? "this node was removed after the code was made"
-                   : NULL;
+        return NULL;
     if (!node_id_equal(&code.by, &j->cfg.key->id))
         return "the code works only at the node that made it";
     if (code.is_used && (!node_id_equal(&code.used_by, guest) ||

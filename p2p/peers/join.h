@@ -77,6 +77,8 @@ struct join_config {
     const struct key *key; /* of this node */
     /* The cluster that this node belongs to; borrowed. NULL: none with a list. */
     const struct join_cluster *(*cluster)(void *arg);
+    /* May this node join with a valid invitation made at `made_ms` (wall clock)? */
+    bool (*may_join)(const struct node_id *id, uint64_t made_ms, void *arg);
     /* A node was let in: records from number `first` on are new. */
     void (*added)(const struct node_id *id, size_t first, void *arg);
     void *arg;

@@ -419,6 +419,8 @@ static struct core_config core_config_of(const struct peers *p)
                                 .level_limit = cfg->level_limit,
                                 .is_open = *cfg->cluster_secret == '\0',
                                 .members = cfg->members,
+                                .may = cfg->may,
+                                .may_arg = cfg->may_arg,
                                 .session = p->clones.session,
                                 .max_links = cfg->max_links,
                                 .dead_ms = cfg->dead_ms,

@@ -58,6 +58,13 @@ struct peers_config {
     void (*holds)(const struct node_id *peer, const struct node_have *haves,
                   size_t len, void *arg);
     void *holds_arg;
+    peer_may_fn *may; /* as in core_config */
+    /* May the peer learn that this node has the blob? ERR_AGAIN delays the response until
+     * peers_resume_answers(). Must not call peers functions that change anything. NULL:
+     * every peer may. */
+    enum err (*may_see_blob)(const struct node_id *peer, const struct hash *h,
+                             void *arg);
+    void *may_arg;
     size_t max_links;        /* 32 */
     uint64_t ping_ms;        /* 4000: a silent connection is pinged */
     uint64_t dead_ms;        /* 12000 */
@@ -114,9 +121,12 @@ void peers_set_cluster(struct peers *p, const char *secret,
 void peers_members_changed(struct peers *p, size_t first);
 
 /* Close the connections of other protocols on which `may_stay` is false. */
-void peers_check_conns(struct peers *p,
-                       bool (*may_stay)(const struct node_id *id, void *arg),
-                       void *arg);
+typedef bool peers_may_stay_fn(const struct node_id *id, const char *alpn,
+                               void *arg);
+void peers_check_conns(struct peers *p, peers_may_stay_fn *may_stay, void *arg);
+
+/* Continue the responses that peers_config.may_see_blob has delayed. */
+void peers_resume_answers(struct peers *p);
 
 /* ---- requests -----------------------------------------------------------*/
 

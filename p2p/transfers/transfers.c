@@ -630,13 +630,19 @@ static void clear_table(struct transfers *ts)
 }
 
 static enum err may_read(const struct node_id *peer, const struct hash *h,
-                         void *arg)
+                         bool with_children, void *arg)
 {
     const struct transfers *ts = arg;
 
     return ts->peers.may_read != NULL
-               ? ts->peers.may_read(peer, h, ts->peers.arg)
+               ? ts->peers.may_read(peer, h, with_children, ts->peers.arg)
                : ERR_OK;
+}
+
+void transfers_check_access(struct transfers *ts)
+{
+    provider_check_access(ts->provider);
+    tree_provider_resume(ts->trees);
 }
 
 void transfers_configure(struct transfers *ts,

@@ -113,7 +113,7 @@ struct transfers_peers {
     bool (*is_trusted)(const struct node_id *peer, void *arg);
     /* As provider_config.may_read. */
     enum err (*may_read)(const struct node_id *peer, const struct hash *h,
-                         void *arg);
+                         bool with_children, void *arg);
     /* This node can now serve a part of this blob, with a proven size, or all
      * of it. */
     void (*holding)(const struct hash *h, uint64_t size, bool is_whole,
@@ -122,6 +122,8 @@ struct transfers_peers {
 };
 void transfers_set_peers(struct transfers *ts,
                          const struct transfers_peers *peers);
+/* The results of `may_read` may have changed: see provider_check_access(). */
+void transfers_check_access(struct transfers *ts);
 
 /* A peer announced that it has some of this blob: a running transfer of it gets
  * another source. */

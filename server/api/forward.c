@@ -88,7 +88,7 @@ bool forward_is_member(const struct node *n, const struct node_id *id)
 {
     const struct peer *p = n->peers != NULL ? peers_get(n->peers, id) : NULL;
 
-    return node_has_cluster(n) && node_is_member(n, id) &&
+    return node_has_cluster(n) && node_may_use_cluster(n, id) &&
            node_is_member(n, &n->key.id) && (p == NULL || !p->is_banned);
 }
 

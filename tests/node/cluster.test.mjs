@@ -256,7 +256,7 @@ test('the rule decides for each node, blob and document', async (t) => {
   for (const node of Object.values(nodes)) await node.api('POST', '/docs/join', { json: { ticket } });
 
   const rules = [
-    ['members', ['member']], ['anyone', ['member', 'other', 'removed']], [other.id, ['other']],
+    ['members', ['member']], ['anyone', ['member', 'other']], [other.id, ['other']],
   ];
   for (const [rule, allowed] of rules) {
     await cli(a, 'access', rule);
@@ -290,7 +290,7 @@ test('the rule decides for each node, blob and document', async (t) => {
       await node.call('DELETE', `/api/v1/blobs/${hash}?force=true`);
     }
     await a.ticket(hash);
-    assert.deepEqual(await readers(), Object.keys(nodes), `ticket, ${rule}`);
+    assert.deepEqual(await readers(), ['member', 'other'], `ticket, ${rule}`);
   }
 });
 

@@ -133,3 +133,37 @@ TEST(acl, a_forwarded_caller_never_exceeds_its_peer)
                       ACL_ALLOWED);
     }
 }
+
+TEST(acl, facts_that_only_peer_protocols_supply)
+{
+    /* clang-format off */
+    static const struct {
+        enum acl_cluster cluster;
+        enum acl_standing standing;
+        enum acl_action action;
+        struct acl_object object;
+        enum acl_verdict expected;
+    } rows[] = {
+        {ACL_CLUSTER_LIST,   ACL_REMOVED,    ACL_JOIN, {.kind = ACL_CLUSTER, .is_newer_than_removal = true}, ACL_ALLOWED},
+        {ACL_CLUSTER_LIST,   ACL_REMOVED,    ACL_LINK, {.kind = ACL_CLUSTER}, ACL_DENIED_REMOVED},
+        {ACL_CLUSTER_LIST,   ACL_NON_MEMBER, ACL_LINK, {.kind = ACL_CLUSTER}, ACL_DENIED_NON_MEMBER},
+        {ACL_CLUSTER_LIST,   ACL_MEMBER,     ACL_LINK, {.kind = ACL_CLUSTER}, ACL_ALLOWED},
+        {ACL_CLUSTER_SECRET, ACL_NON_MEMBER, ACL_LINK, {.kind = ACL_CLUSTER}, ACL_ALLOWED},
+        {ACL_CLUSTER_SECRET, ACL_NON_MEMBER, ACL_READ, {.kind = ACL_BLOB, .is_value = true}, ACL_DENIED_NON_MEMBER},
+        {ACL_CLUSTER_SECRET, ACL_NON_MEMBER, ACL_READ, {.kind = ACL_BLOB, .is_value = true, .has_ticket = true}, ACL_ALLOWED},
+        {ACL_CLUSTER_SECRET, ACL_MEMBER,     ACL_READ, {.kind = ACL_BLOB, .is_value = true}, ACL_ALLOWED},
+        {ACL_CLUSTER_NONE,   ACL_NON_MEMBER, ACL_READ, {.kind = ACL_BLOB, .is_value = true}, ACL_ALLOWED},
+        {ACL_CLUSTER_NONE,   ACL_NON_MEMBER, ACL_READ, {.kind = ACL_SYSTEM_DOCUMENT, .is_beyond_lan = true}, ACL_DENIED_NON_MEMBER},
+        {ACL_CLUSTER_NONE,   ACL_NEIGHBOUR,  ACL_READ, {.kind = ACL_SYSTEM_DOCUMENT, .is_beyond_lan = true}, ACL_ALLOWED},
+    };
+    /* clang-format on */
+
+    for (size_t i = 0; i < LEN(rows); i++) {
+        const struct acl_peer peer = {.cluster = rows[i].cluster,
+                                      .rule = ACCESS_ANYONE,
+                                      .standing = rows[i].standing};
+
+        CHECK(acl_check(&(struct acl_who){.peer = &peer}, rows[i].action,
+                        &rows[i].object) == rows[i].expected);
+    }
+}

@@ -301,7 +301,7 @@ TEST(base, a_partial_source_gives_the_part_of_the_tree_that_it_has)
 }
 
 static enum err refuse(const struct node_id *peer, const struct hash *h,
-                       void *arg)
+                       bool with_children, void *arg)
 {
     return *(enum err *)arg;
 }
