@@ -221,7 +221,7 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
         if (!members_may_read(doc, conn_peer(c), &remote, run->is_chosen)) {
             conn_close(c, 0, "");
             conn_unref(c);
-            fail_run(run, ERR_ACCESS, "the peer may not read this document");
+            fail_run(run, ERR_REFUSED, "the peer may not read this document");
             return;
         }
         configure(run, &cfg);
@@ -264,7 +264,9 @@ void partner_dial(struct partner *p)
     }
     run->docs = d;
     run->is_out = true;
-    run->is_chosen = p->is_origin || p->is_requested;
+    /* The cluster's documents need no ticket, so they have no origin. */
+    run->is_chosen =
+        p->is_requested || (p->is_origin && p->doc->shared == NULL);
     begin_run(run, p);
     e = d->quic != NULL ? dial_peer(run) : ERR_CLOSED;
     if (e != ERR_OK)

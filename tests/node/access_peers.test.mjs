@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
-import { test } from 'node:test';
+import { describe, test } from 'node:test';
 
 import { firn } from './lib/cli.mjs';
 import { Firnd } from './lib/firnd.mjs';
@@ -270,38 +270,54 @@ test('a guest does not open a blob by writing an entry with its hash', async (t)
 
 // ---- open connections ---------------------------------------------------------------
 
-for (const ending of ['revocation', 'expiry', 'another rule']) {
-  test(`${ending} ends a live document and a running download`, async (t) => {
-    const [[host], guest] =
-      await Promise.all([startCluster(t, 0, ['--limits.upload=64KiB']), start(t)]);
-    const seconds = ending === 'expiry' ? 4 : 3600;
-    const [doc, hash] = [await newDoc(host), await addBlob(host, randomBytes(8 << 20))];
-    await host.ticket(await addBlob(host)); // unrelated, and it stays open
-    if (ending === 'another rule') await cli(host, 'access', 'anyone');
-    const neighbours = async () => (await guest.api('GET', `/docs/${doc}`)).peers;
+const openBoth = (host, doc, hash, seconds) => Promise.all(
+  [share(host, doc, { expires_s: seconds }), host.ticket(hash, { expires: seconds })]);
 
-    await joinDoc(guest, await share(host, doc, { expires_s: seconds }));
-    await host.ticket(hash, { expires: seconds });
-    const { id } = await guest.startTransfer({ hash, peers: [host.peer] });
-    await until('the download runs', async () => (await guest.transfer(id)).bytes_done > 0);
-    await until('the guest is a neighbour', async () => await neighbours() > 0);
+/** Each ends the access of a guest that the rule admits at first. */
+const ENDINGS = {
+  async revocation(host, doc, hash) {
+    await openBoth(host, doc, hash, 3600);
+    await cli(host, 'access', 'members');
+    await Promise.all([revoke(host, doc), revoke(host, hash)]);
+  },
+  async expiry(host, doc, hash) {
+    await openBoth(host, doc, hash, 2);
+    await cli(host, 'access', 'members');
+  },
+  'another rule': (host) => cli(host, 'access', 'members'),
+};
 
-    if (ending === 'revocation') await Promise.all([revoke(host, doc), revoke(host, hash)]);
-    if (ending === 'another rule') await cli(host, 'access', 'members');
-    assert.equal((await guest.ended(id)).state, 'failed');
-    await until('the guest is disconnected', async () => await neighbours() === 0);
-    assert.equal(await arrives(doc, guest, host, guest), false);
+describe('open connections', { concurrency: true }, () => {
+  for (const [ending, endAccess] of Object.entries(ENDINGS)) {
+    test(`${ending} ends a live document and a running download`, async (t) => {
+      const [[host], guest] =
+        await Promise.all([startCluster(t, 0, ['--limits.upload=64KiB']), start(t)]);
+      const [doc, hash] = [await newDoc(host), await addBlob(host, randomBytes(8 << 20))];
+      const neighbours = async () => (await guest.api('GET', `/docs/${doc}`)).peers;
+      await host.ticket(await addBlob(host)); // unrelated, and it stays open
+      await cli(host, 'access', guest.id);
+      await joinDoc(guest, await share(host, doc));
+      await revoke(host, doc);
+      const { id } = await guest.startTransfer({ hash, peers: [host.peer] });
+      await until('the download runs', async () => (await guest.transfer(id)).bytes_done > 0);
+      await until('the guest is a neighbour', async () => await neighbours() > 0);
 
-    // The host remembers the guest, and dials it.
-    await put(host, doc);
-    await sync(host, doc);
-    await host.stop();
-    await host.restart({ samePort: true });
-    await sync(host, doc);
-    assert.equal((await storedEntries(guest, doc)).length, 1);
-    assert.equal((await storedEntries(host, doc)).length, 1);
-  });
-}
+      await endAccess(host, doc, hash);
+      assert.equal((await guest.ended(id)).state, 'failed');
+      await until('the guest is disconnected', async () => await neighbours() === 0);
+      assert.equal(await arrives(doc, guest, host, guest), false);
+
+      // The host remembers the guest, and dials it.
+      await put(host, doc);
+      await sync(host, doc);
+      await host.stop();
+      await host.restart({ samePort: true });
+      await sync(host, doc);
+      assert.equal((await storedEntries(guest, doc)).length, 1);
+      assert.equal((await storedEntries(host, doc)).length, 1);
+    });
+  }
+});
 
 test('a member of one cluster syncs a document of another, also after a restart', async (t) => {
   const [[host], [guest]] = await Promise.all([startCluster(t, 0), startCluster(t, 0)]);
