@@ -351,7 +351,9 @@ static enum err find_named(struct cli *c, const char *word,
              what.peers != NULL ? word : what.name);
     out->is_collection = what.is_collection;
     out->is_named = true;
+    out->is_foreign = what.is_foreign;
     out->peers = what.peers;
+    what_note_senders(c, word, &what);
     return ERR_OK;
 }
 
@@ -398,7 +400,9 @@ static enum err find_details(struct cli *c, struct get_source *src,
 
     if (e == ERR_OK) {
         json_decref(what.peers);
-        memcpy(src->name, what.name, sizeof src->name);
+        /* The hash fixes the content, but a non-member could choose any name. */
+        if (!what.is_foreign)
+            memcpy(src->name, what.name, sizeof src->name);
         /* The ticket of the list alone would not fetch the files. */
         if (what.is_collection)
             src->ticket = NULL;

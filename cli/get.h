@@ -17,19 +17,20 @@ struct get_source {
     const char *ticket; /* or NULL */
     char hash[HASH_TEXT_SIZE];
     bool is_collection;
-    bool is_image;  /* is_named, and written as a file of a collection is */
-    bool is_named;  /* by tag, name or first digits: it is on the node */
-    bool has_label; /* the ticket has a name, and possibly `bytes` */
-    uint64_t bytes; /* of all files, as the ticket claims; 0: unknown */
-    char name[256]; /* of a single file, "" if none is known */
-    json_t *peers;  /* who has it: for the hash and those in it; or NULL */
+    bool is_image;   /* is_named, and written as a file of a collection is */
+    bool is_named;   /* by tag, name or first digits: it is on the node */
+    bool is_foreign; /* is_named, but a non-member has chosen the content */
+    bool has_label;  /* the ticket has a name, and possibly `bytes` */
+    uint64_t bytes;  /* of all files, as the ticket claims; 0: unknown */
+    char name[256];  /* of a single file, "" if none is known */
+    json_t *peers;   /* who has it: for the hash and those in it; or NULL */
     char base[HASH_TEXT_SIZE]; /* of --base: an older version; "": none */
 };
 
 /* Write files and folders into this folder; with `to` a single file gets this
  * name ("-": standard output), and several go into this folder. What is there and
  * equal is neither fetched nor written, and what is different stays without
- * --force.
+ * --force. Without `to`, a foreign source writes nothing but ./NAME.
  *
  * Results as fetch_run() and tree_writer_fetch(); ERR_CONFLICT when something
  * was left out: a note named it. ERR_NO_SPACE as space_check(). */

@@ -242,18 +242,16 @@ static enum err load_list(struct getting *g, struct errmsg *em)
 /* ---- a single file without a list -----------------------------------------*/
 
 /* A name that came with the blob may say anything. */
-static void choose_name(const struct get_source *src, json_t *item)
+static void choose_name(const struct get_source *src,
+                        char out[static MANIFEST_PART_MAX + 1])
 {
     struct slice path = {(const uint8_t *)src->name, strlen(src->name)};
-    char digits[17];
 
-    snprintf(digits, sizeof digits, "%.16s", src->hash);
     if (memchr(path.ptr, '/', path.len) != NULL ||
         manifest_path_fault(&path) != NULL)
-        path = (struct slice){(const uint8_t *)digits, strlen(digits)};
-    /* The name need not be UTF-8, and this item is never printed. */
-    json_object_set_new(item, "path",
-                        json_stringn_nocheck((const char *)path.ptr, path.len));
+        snprintf(out, MANIFEST_PART_MAX + 1, "%.16s", src->hash);
+    else
+        snprintf(out, MANIFEST_PART_MAX + 1, "%s", src->name);
 }
 
 static enum err make_list(struct getting *g, struct errmsg *em)
@@ -263,6 +261,7 @@ static enum err make_list(struct getting *g, struct errmsg *em)
                       .name = g->src->hash,
                       .suffix = "/status"};
     json_t *status = NULL, *item = json_object();
+    char name[MANIFEST_PART_MAX + 1];
     enum err e = thing_call(g->c, &t, NULL, &status, em);
 
     if (e != ERR_OK && e != ERR_NOT_FOUND) {
@@ -270,7 +269,9 @@ static enum err make_list(struct getting *g, struct errmsg *em)
         return e;
     }
     err_set(em, "%s", "");
-    choose_name(g->src, item);
+    choose_name(g->src, name);
+    /* The name need not be UTF-8, and this item is never printed. */
+    json_object_set_new(item, "path", json_string_nocheck(name));
     json_object_set_new(item, "hash", json_string(g->src->hash));
     json_object_set(item, "size", json_object_get(status, "size"));
     json_object_set_new(
@@ -800,10 +801,47 @@ static enum err check_left_out(const struct getting *g, struct errmsg *em)
 
 /* ---- all of it ------------------------------------------------------------*/
 
-static enum err write_list(struct getting *g, const char *folder,
-                           struct errmsg *em)
+/* Is every entry the file or folder `name`, or inside it? A link of that name could lead
+ * to any file beside it. */
+static bool is_only_top(const struct file_list *l, const char *name)
 {
-    struct tree_config config = {.target = folder,
+    size_t len = strlen(name);
+
+    for (size_t i = 0; i < l->len; i++) {
+        const struct manifest_entry *entry = &l->entries[i];
+
+        if ((size_t)first_part(&entry->path) != len ||
+            memcmp(entry->path.ptr, name, len) != 0 ||
+            (entry->kind == MANIFEST_LINK && entry->path.len == len))
+            return false;
+    }
+    return true;
+}
+
+/* A non-member chooses neither the names in the current directory nor who may write to
+ * the files. `name` becomes the target, if one is needed. */
+static void confine_foreign(const struct getting *g, const char *to,
+                            char name[static MANIFEST_PART_MAX + 1],
+                            struct tree_config *config)
+{
+    config->mode_mask = umask(0);
+    umask(config->mode_mask);
+    config->keeps_times = true;
+    if (to != NULL)
+        return;
+    choose_name(g->src, name);
+    config->confines_links = is_only_top(&g->list, name);
+    if (config->confines_links)
+        return;
+    config->target = name;
+    cli_note(g->c, "%s is a collection; its files go into ./%s/.", g->src->name,
+             name);
+}
+
+/* `to` NULL: the current directory. */
+static enum err write_list(struct getting *g, const char *to, struct errmsg *em)
+{
+    struct tree_config config = {.target = to != NULL ? to : ".",
                                  .entries = g->list.entries,
                                  .len = g->list.len,
                                  .force = opts_has(g->o, "force"),
@@ -812,8 +850,12 @@ static enum err write_list(struct getting *g, const char *folder,
                                  .note = note_path,
                                  .arg = g};
     char what[TOPS * (MANIFEST_PART_MAX + 40)], label[sizeof what];
-    enum err e = tree_writer_open(&g->writer, &config, em);
+    char name[MANIFEST_PART_MAX + 1];
+    enum err e;
 
+    if (g->src->is_foreign)
+        confine_foreign(g, to, name, &config);
+    e = tree_writer_open(&g->writer, &config, em);
     if (e != ERR_OK)
         return e;
     describe(&g->list, what, sizeof what);
@@ -891,7 +933,7 @@ enum err get_files(struct cli *c, const struct opts *o,
                 g.list.files);
         e = ERR_INVALID;
     } else if (e == ERR_OK) {
-        e = write_list(&g, to != NULL ? to : ".", em);
+        e = write_list(&g, to, em);
     }
     json_decref(g.transfer);
     clear_list(&g.list);

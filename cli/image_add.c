@@ -342,6 +342,8 @@ static enum err find_blob(struct cli *c, struct image_wish *w,
         err_set(em, "%s is a folder; an image is one file", w->file);
         e = ERR_INVALID;
     }
+    if (e == ERR_OK)
+        what_note_senders(c, w->file, &w->what);
     return e;
 }
 

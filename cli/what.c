@@ -79,6 +79,25 @@ static void list_machines(const json_t *peers, const json_t *names,
     }
 }
 
+void what_note_senders(struct cli *c, const char *word, const struct what *what)
+{
+    json_t *names;
+    struct buf senders;
+
+    if (!what->is_foreign)
+        return;
+    names = peer_names(c);
+    buf_init(&senders, SIZE_MAX / 2);
+    list_machines(what->peers, names, &senders);
+    if (buf_add_u8(&senders, 0) == ERR_OK)
+        cli_note(c,
+                 "%s comes from %s on the local network, not from a member of "
+                 "a cluster.",
+                 word, (const char *)senders.ptr);
+    buf_clear(&senders);
+    json_decref(names);
+}
+
 /* List matches on other machines, with whole hashes: this node cannot find a blob of
  * another machine by its first digits. */
 static enum err refuse_found(struct cli *c, const json_t *matches,
@@ -175,6 +194,7 @@ static enum err choose_match(struct cli *c, const json_t *answer,
     *out = (struct what){
         .is_collection = is_collection(v),
         .peers = json_incref(json_object_get(v, "peers")),
+        .is_foreign = json_is_false(json_object_get(answer, "from_members")),
     };
     snprintf(out->hash, sizeof out->hash, "%s", api_str(v, "hash"));
     snprintf(out->name, sizeof out->name, "%s", find_name(v));

@@ -14,8 +14,9 @@
 struct what {
     char hash[HASH_TEXT_SIZE];
     bool is_collection;
-    char name[256]; /* file name, "" if none is known; not cleaned */
-    json_t *peers;  /* who has it when it is not on this node, or NULL */
+    char name[256];  /* file name, "" if none is known; not cleaned */
+    json_t *peers;   /* who has it when it is not on this node, or NULL */
+    bool is_foreign; /* `peers` are not members of a cluster of this node */
 };
 
 /* Find the hash that `word` names. Of a whole hash nothing else is found out.
@@ -29,6 +30,10 @@ ERR_RESULT enum err what_find(struct cli *c, const char *word, struct what *out,
  * set, for the caller to drop. */
 ERR_RESULT enum err what_ask(struct cli *c, const char *word, bool ask_peers,
                              struct what *out, struct errmsg *em);
+
+/* If `what` is foreign, name its senders on standard error. */
+void what_note_senders(struct cli *c, const char *word,
+                       const struct what *what);
 
 /* As what_find(), and whether it is a collection. Of a whole hash that is not here, or
  * with a node that cannot say it, it is none. */

@@ -2356,6 +2356,7 @@ paths:
                 properties:
                   what: {type: string}
                   level: {type: [string, "null"], enum: [hash, tag, name, prefix, peer, null]}
+                  from_members: {type: boolean, description: "Only with matches from other nodes. False: this node has no cluster, so any node on the local network may have chosen the names and the content."}
                   matches: {type: array, maxItems: 20, items: {$ref: "#/components/schemas/Match"}}
               example:
                 what: disk.qcow2

@@ -198,9 +198,13 @@ void node_sources_name(const struct hash *h,
                        void *arg)
 {
     const struct node *n = arg;
-    struct name_inquiry *q = calloc(1, sizeof *q);
+    struct name_inquiry *q = NULL;
     char text[HASH_TEXT_SIZE];
 
+    /* A stored name resolves as if a user of this node had chosen it, so none is taken
+     * from a non-member. */
+    if (node_has_cluster(n))
+        q = calloc(1, sizeof *q);
     if (q == NULL) {
         tell(NULL, to);
         return;

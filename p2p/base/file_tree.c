@@ -233,13 +233,13 @@ static int open_below(int folder, const char *name)
 }
 
 /* The usual mode whatever the umask is: others are in the list. */
-static int make_below(int folder, const char *name)
+static int make_below(const struct tree_writer *w, int folder, const char *name)
 {
     bool is_new = mkdirat(folder, name, 0700) == 0;
     int fd = is_new || errno == EEXIST ? open_below(folder, name) : -1;
 
     if (fd >= 0 && is_new)
-        set_mode(fd, MANIFEST_FOLDER_MODE);
+        set_mode(fd, MANIFEST_FOLDER_MODE & ~w->config.mode_mask);
     return fd;
 }
 
@@ -260,7 +260,7 @@ static int open_folder(const struct tree_writer *w, const struct slice *path,
             next_part(path, &at, name);
         next = open_below(fd, name);
         if (next < 0 && errno == ENOENT && make)
-            next = make_below(fd, name);
+            next = make_below(w, fd, name);
         errnum = errno;
         close(fd);
         errno = errnum;
@@ -281,6 +281,23 @@ static int open_parent(const struct tree_writer *w, const struct slice *path,
     return open_folder(w, &parent, make);
 }
 
+/* Must run before any folder is made, since a folder is also made for its content. A
+ * folder below a part is new: an interrupted run has left it. */
+static enum err find_folder(struct tree_writer *w, size_t i, struct errmsg *em)
+{
+    const struct slice *path = &w->config.entries[i].path;
+    char top[MANIFEST_PART_MAX + 1];
+    int fd = -1;
+
+    next_part(path, &(size_t){0}, top);
+    if (!w->config.force && is_there(w->root, top))
+        fd = open_folder(w, path, false);
+    w->replaces[i] = fd < 0;
+    if (fd >= 0)
+        close(fd);
+    return ERR_OK;
+}
+
 /* Make the folder if it is not there. */
 static enum err put_folder(struct tree_writer *w, size_t i, unsigned mode,
                            struct errmsg *em)
@@ -289,8 +306,10 @@ static enum err put_folder(struct tree_writer *w, size_t i, unsigned mode,
 
     if (fd < 0)
         return judge_errno(w, i, em);
-    set_mode(fd, mode);
-    set_time(fd, NULL, 0, &w->config.entries[i].mtime);
+    if (w->replaces[i])
+        set_mode(fd, mode & ~w->config.mode_mask);
+    if (w->replaces[i] || !w->config.keeps_times)
+        set_time(fd, NULL, 0, &w->config.entries[i].mtime);
     close(fd);
     return ERR_OK;
 }
@@ -328,8 +347,10 @@ static enum err compare_file(struct tree_writer *w, size_t i, int fd,
         return ERR_OK;
     }
     set_state(w, i, TREE_SAME);
-    set_mode(fd, entry->mode);
-    set_time(fd, NULL, 0, &entry->mtime);
+    if (w->config.force)
+        set_mode(fd, entry->mode & ~w->config.mode_mask);
+    if (w->config.force || !w->config.keeps_times)
+        set_time(fd, NULL, 0, &entry->mtime);
     return ERR_OK;
 }
 
@@ -468,7 +489,7 @@ static enum err fill_part(struct tree_writer *w, size_t i, int fd, void *arg,
         return e;
     if (fstat(fd, &st) != 0)
         return fail_errno(em, &entry->path);
-    set_mode(fd, entry->mode);
+    set_mode(fd, entry->mode & ~w->config.mode_mask);
     set_time(fd, NULL, 0, &entry->mtime);
     if (!has_size(entry) || (uint64_t)st.st_size == entry->size)
         return ERR_OK;
@@ -601,7 +622,8 @@ static enum err write_link(struct tree_writer *w, size_t i, int folder,
              (const char *)entry->target.ptr);
     if (is_same_link(folder, name, target, &exists)) {
         set_state(w, i, TREE_SAME);
-        set_time(folder, name, AT_SYMLINK_NOFOLLOW, &entry->mtime);
+        if (w->config.force || !w->config.keeps_times)
+            set_time(folder, name, AT_SYMLINK_NOFOLLOW, &entry->mtime);
         return ERR_OK;
     }
     if (exists && !w->config.force) {
@@ -632,10 +654,23 @@ static enum err write_link(struct tree_writer *w, size_t i, int folder,
     return ERR_OK;
 }
 
+static const char *find_link_fault(const struct tree_writer *w,
+                                   const struct manifest_entry *entry)
+{
+    const uint8_t *slash = memchr(entry->path.ptr, '/', entry->path.len);
+    struct manifest_entry link = *entry;
+
+    if (w->config.confines_links && slash != NULL) {
+        link.path.ptr = slash + 1;
+        link.path.len -= (size_t)(link.path.ptr - entry->path.ptr);
+    }
+    return manifest_link_fault(&link);
+}
+
 static enum err make_link(struct tree_writer *w, size_t i, struct errmsg *em)
 {
     const struct manifest_entry *entry = &w->config.entries[i];
-    const char *fault = manifest_link_fault(entry);
+    const char *fault = find_link_fault(w, entry);
     char name[MANIFEST_PART_MAX + 1] = "";
     int folder;
     enum err e;
@@ -710,6 +745,8 @@ enum err tree_writer_open(struct tree_writer *w,
                                                  : ERR_NOMEM;
     if (e == ERR_OK)
         e = check_entries(w);
+    if (e == ERR_OK)
+        e = for_each(w, MANIFEST_FOLDER, find_folder, em);
     if (e == ERR_OK)
         e = for_each(w, MANIFEST_FOLDER, make_folder, em);
     if (e == ERR_OK)

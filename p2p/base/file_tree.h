@@ -30,7 +30,14 @@ struct tree_config {
     const char *target; /* folder; made when only its last part is missing */
     struct manifest_entry *entries; /* borrowed; their faults are set */
     size_t len;
-    bool force; /* replace files and links that are different */
+    /* Replace files and links that are different, and set the modes of files and
+     * folders that exist. */
+    bool force;
+    /* For a list of an untrusted sender: */
+    unsigned
+        mode_mask;    /* permission bits that no entry gets, as with umask(2) */
+    bool keeps_times; /* what exists keeps its time without `force` */
+    bool confines_links; /* a link may not leave the top folder that holds it */
     tree_fetch_fn *fetch;
     tree_compare_fn *compare;
     tree_note_fn *note;
@@ -67,7 +74,8 @@ struct tree_writer {
     int root;                /* the target */
     pthread_mutex_t lock;    /* for `states` and the counters above */
     uint64_t replaced;       /* bytes of the files that `force` replaces */
-    bool *replaces;          /* of each entry: it may replace what is there */
+    bool *replaces;          /* of each entry: it may replace what is there;
+                              * of a folder: its mode may be set */
     pthread_rwlock_t turn;   /* shared by threads that write a file */
 };
 

@@ -76,6 +76,7 @@ struct resolve_job {
     size_t len;
     struct peers_match *found; /* on other nodes; NULL: not asked */
     size_t found_len;
+    bool has_cluster; /* only members were asked */
 };
 
 /* ---- on the loop: list --------------------------------------------------*/
@@ -299,6 +300,7 @@ static void peers_answered(const struct peers_match *at, size_t len, void *arg)
     enum err e = ERR_OK;
 
     if (job_is_open(&r->job) && len > 0) {
+        r->has_cluster = node_has_cluster(r->job.node);
         r->found = calloc(len, sizeof *r->found);
         if (r->found != NULL) {
             memcpy(r->found, at, len * sizeof *at);
@@ -641,14 +643,16 @@ static void resolve_answered(struct call *c)
         if (!hash_equal(&r->found[i].hash, &r->matches[0].item.hash))
             continue;
         reply_json(c, 200,
-                   json_pack("{s:s, s:s, s:[o]}", "what", r->what, "level",
-                             "hash", "matches", json_found(&r->found[i])));
+                   json_pack("{s:s, s:s, s:b, s:[o]}", "what", r->what, "level",
+                             "hash", "from_members", (int)r->has_cluster,
+                             "matches", json_found(&r->found[i])));
         return;
     }
     if (r->len == 0 && r->found_len > 0) {
         reply_json(c, 200,
-                   json_pack("{s:s, s:s, s:o}", "what", r->what, "level",
-                             "peer", "matches",
+                   json_pack("{s:s, s:s, s:b, s:o}", "what", r->what, "level",
+                             "peer", "from_members", (int)r->has_cluster,
+                             "matches",
                              json_list(r->found, r->found_len, json_found)));
         return;
     }

@@ -209,12 +209,18 @@ TEST(file_tree, list_becomes_files_folders_and_links)
     CHECK_EQ_U64(count_files("in"), 3);
     CHECK_EQ_U64(count_files("in/p"), 4);
 
-    /* All is there: nothing is fetched, but modes are mended. */
+    /* All is there: nothing is fetched, and modes change only with force. */
     CHECK(chmod("in/p/run", 0600) == 0);
+    CHECK(chmod("in/p/empty", 0700) == 0);
     w = write_all(&s, false);
     CHECK_EQ_U64(s.fetched, 0);
     CHECK_EQ_U64(w.count[TREE_SAME], 6);
+    CHECK_EQ_U64(mode_of("in/p/run"), 0600);
+    CHECK_EQ_U64(mode_of("in/p/empty"), 0700);
+    write_all(&s, true);
+    CHECK_EQ_U64(s.fetched, 0);
     CHECK_EQ_U64(mode_of("in/p/run"), 0755);
+    CHECK_EQ_U64(mode_of("in/p/empty"), 0755);
     CHECK_EQ_U64(mode_of("in/p/closed"), 0555);
 }
 
