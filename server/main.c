@@ -524,6 +524,11 @@ static bool is_member(const struct node_id *id, void *arg)
     return n->cluster.now == NULL || node_is_member(n, id);
 }
 
+static bool trusts_writers(void *arg)
+{
+    return node_trusts_image_writers(((struct program *)arg)->node);
+}
+
 static size_t count_members(void *arg)
 {
     const struct node *n = ((struct program *)arg)->node;
@@ -579,6 +584,7 @@ static enum err open_images(struct program *p)
                                    .docs = p->node->docs,
                                    .document = NODE_DOC_IMAGES,
                                    .changed = on_images_changed,
+                                   .trusts_writers = trusts_writers,
                                    .arg = p};
     struct copies_config copies = {.loop = p->node->loop,
                                    .store = p->node->store,

@@ -19,6 +19,7 @@
 #include "crypto/key.h"
 #include "documents/documents.h"
 #include "gossip/gossip.h"
+#include "server/acl.h"
 #include "server/audit.h"
 #include "server/node_level.h"
 #include "store/store.h"
@@ -228,10 +229,32 @@ void node_close(struct node *n)
 _Static_assert(NODE_DOCS_PROTOCOLS == GOSSIP_PROTOCOLS + 1,
                "those of gossip, and that of syncs");
 
-static const struct docs_shared shared[] = {{NODE_DOC_METADATA, false},
-                                            {NODE_DOC_STATE, false},
-                                            {NODE_DOC_CONFIG, false},
-                                            {NODE_DOC_IMAGES, true}};
+/* The entry of a replica without that of its image would read as a deletion. The node
+ * reports its replicas again. */
+static const struct docs_shared shared[] = {
+    {.name = NODE_DOC_METADATA},
+    {.name = NODE_DOC_STATE},
+    {.name = NODE_DOC_CONFIG},
+    {.name = NODE_DOC_IMAGES, .gives_way = true, .guarded_except = "copy/"}};
+
+bool node_trusts_image_writers(const struct node *n)
+{
+    /* Only members can write the catalogue of a cluster. */
+    struct acl_peer writer = {
+        .cluster = !node_has_cluster(n)     ? ACL_CLUSTER_NONE
+                   : n->cluster.now != NULL ? ACL_CLUSTER_LIST
+                                            : ACL_CLUSTER_SECRET,
+        .rule = ACCESS_ANYONE,
+        .standing = node_has_cluster(n) ? ACL_MEMBER : ACL_NEIGHBOUR};
+
+    return acl_check(&(struct acl_who){.peer = &writer}, ACL_WRITE,
+                     &(struct acl_object){.kind = ACL_IMAGE}) == ACL_ALLOWED;
+}
+
+static bool trusts_writers(void *arg)
+{
+    return node_trusts_image_writers(arg);
+}
 
 static enum err open_gossip(struct node *n)
 {
@@ -269,6 +292,7 @@ enum err node_docs_open(struct node *n, struct errmsg *em)
     cfg.cluster_secret = node_cluster_secret(n);
     cfg.may_read = node_may_read_doc;
     cfg.may_read_arg = n;
+    cfg.trusts_writers = trusts_writers;
     cfg.shared = shared;
     cfg.shared_len = n->config->is_alone ? 0 : sizeof shared / sizeof *shared;
     e = docs_new(&cfg, &n->docs, em);

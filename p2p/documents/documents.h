@@ -47,6 +47,10 @@ struct docs_shared {
      * find it by docs_shared(). Else that one is renamed, since it may be from the time of
      * another cluster secret. */
     bool gives_way;
+    /* Not NULL: the entries are commands to the nodes, so docs_change_cluster() takes none
+     * along that an untrusted writer has made, and of this node's own entries none whose
+     * key has this prefix. */
+    const char *guarded_except;
 };
 
 struct docs_config {
@@ -69,6 +73,9 @@ struct docs_config {
     bool (*may_read)(const struct node_id *doc, const struct node_id *peer,
                      void *arg);
     void *may_read_arg;
+    /* Are the other writers of the present shared documents trusted? Called with
+     * `may_read_arg`. NULL: they are. */
+    bool (*trusts_writers)(void *arg);
     /* Wall clock in microseconds since 1970. NULL: the system's. */
     uint64_t (*now_us)(void *arg);
     void *now_arg;

@@ -121,6 +121,7 @@ struct docs_change {
     struct docs *docs;
     const char *secret;
     bool takes_along;
+    bool trusts_writers;   /* of the former documents */
     size_t next;           /* of cfg.shared */
     struct doc *from, *to; /* held; NULL: none */
     struct doc_write *writes;
@@ -211,6 +212,21 @@ static void on_written(enum err e, void *arg)
         go_on(x, e);
 }
 
+/* Are only this node's entries of the present document taken along? */
+static bool takes_only_own(const struct docs_change *x)
+{
+    return !x->trusts_writers &&
+           x->docs->cfg.shared[x->next].guarded_except != NULL;
+}
+
+static bool stays_behind(const struct docs_change *x, struct slice key)
+{
+    const char *prefix = x->docs->cfg.shared[x->next].guarded_except;
+
+    return takes_only_own(x) && key.len >= strlen(prefix) &&
+           memcmp(key.ptr, prefix, strlen(prefix)) == 0;
+}
+
 /* The keys of a page are borrowed, so they are copied, and found again when `keys` does
  * not move any more. */
 static enum err take_page(struct docs_change *x, const struct doc_page *page)
@@ -222,6 +238,8 @@ static enum err take_page(struct docs_change *x, const struct doc_page *page)
     for (size_t i = 0; i < page->len && e == ERR_OK; i++) {
         const struct doc_item *item = &page->items[i];
 
+        if (stays_behind(x, item->key))
+            continue;
         if (!item->is_here) {
             x->left++;
             continue;
@@ -264,7 +282,10 @@ static void copy_page(struct docs_change *x)
     struct doc_find f = {.after = {x->after.ptr, x->after.len},
                          .has_after = x->after.len > 0,
                          .limit = PAGE};
+    struct node_id author;
 
+    docs_default_author(x->docs, &author);
+    f.author = takes_only_own(x) ? &author : NULL;
     doc_find(x->from, &f, on_page, x);
 }
 
@@ -395,6 +416,8 @@ void docs_change_cluster(struct docs *d, const char *secret, bool takes_along,
     x->docs = d;
     x->secret = secret;
     x->takes_along = takes_along;
+    x->trusts_writers = !takes_along || d->cfg.trusts_writers == NULL ||
+                        d->cfg.trusts_writers(d->cfg.may_read_arg);
     x->done = done;
     x->arg = arg;
     buf_init(&x->keys, PAGE * DOC_WRITE_KEY_MAX);

@@ -2,7 +2,10 @@
  *
  *     opened, or another document  ->  all entries, page by page
  *     an entry has changed         ->  its key is queued, and read again
- *     many have changed            ->  all entries */
+ *     many have changed            ->  all entries
+ *
+ * A guarded catalogue makes each of these reads twice: for the entries of this node, and
+ * then for the newest ones of all authors. */
 #include "images/catalogue_int.h"
 
 #include <stdio.h>
@@ -61,9 +64,15 @@ static enum err add_record(struct catalogue *c, const struct hash *id,
     return ERR_OK;
 }
 
+static bool can_be_guarded(enum entry_kind kind)
+{
+    return kind != ENTRY_WISH && kind != ENTRY_BOOT;
+}
+
 /* An entry as it is now. */
 static enum err take_item(struct catalogue *c, const struct doc_item *item)
 {
+    bool is_own = node_id_equal(&item->author, &c->author);
     struct catalogue_record *r;
     struct hash id;
     enum err e = ERR_OK;
@@ -77,7 +86,16 @@ static enum err take_item(struct catalogue *c, const struct doc_item *item)
         e = add_record(c, &id, item->key, &r);
     if (e != ERR_OK)
         return e;
+    if (c->reads_own && !can_be_guarded(r->kind))
+        return ERR_OK;
+    if (c->is_whole && r->is_guarded && r->seen == c->reading)
+        return ERR_OK;
     r->seen = c->reading;
+    r->is_own = is_own;
+    if (r->is_guarded != (c->is_guarded && is_own && can_be_guarded(r->kind))) {
+        r->is_guarded = !r->is_guarded;
+        c->is_sorted = false;
+    }
     if (r->kind == ENTRY_OTHER ||
         (r->is_read && hash_equal(&r->value, &item->hash)))
         return ERR_OK;
@@ -92,12 +110,15 @@ static enum err take_item(struct catalogue *c, const struct doc_item *item)
 
 static int compare_images(const void *a, const void *b)
 {
-    const struct image *x = &(*(struct catalogue_record *const *)a)->image;
-    const struct image *y = &(*(struct catalogue_record *const *)b)->image;
+    const struct catalogue_record *ra = *(struct catalogue_record *const *)a;
+    const struct catalogue_record *rb = *(struct catalogue_record *const *)b;
+    const struct image *x = &ra->image, *y = &rb->image;
     int order = strcmp(x->name, y->name);
 
     if (order == 0)
         order = image_version_compare(x->version, y->version);
+    if (order == 0)
+        order = rb->is_guarded - ra->is_guarded;
     if (order == 0)
         order = strcmp(x->added, y->added);
     return order != 0 ? order : memcmp(x->hash.b, y->hash.b, HASH_SIZE);
@@ -291,7 +312,8 @@ static void on_page(enum err e, const struct doc_page *page, void *arg)
     c->after.len = 0;
     if (e == ERR_OK && page->more)
         e = buf_add(&c->after, page->next.ptr, page->next.len);
-    if (e == ERR_OK && page->more) {
+    if (e == ERR_OK && (page->more || c->reads_own)) {
+        c->reads_own = c->reads_own && page->more;
         read_next(c);
         return;
     }
@@ -313,16 +335,26 @@ static void read_page(struct catalogue *c, struct doc *doc)
         c->reading++;
         c->asked = c->changes;
         clear_queue(c);
+        c->is_guarded =
+            c->cfg.trusts_writers != NULL && !c->cfg.trusts_writers(c->cfg.arg);
+        c->reads_own = c->is_guarded;
     }
+    f.author = c->reads_own ? &c->author : NULL;
     c->is_reading = true;
     c->alive++;
     doc_find(doc, &f, on_page, c);
 }
 
+static void find_changed_key(struct catalogue *c, struct doc *doc,
+                             struct changed_key *k);
+
 static void on_key(enum err e, const struct doc_page *page, void *arg)
 {
     struct catalogue *c = arg;
     struct changed_key *k = c->key;
+    struct doc *doc = docs_shared(c->cfg.docs, c->cfg.document);
+    bool is_found =
+        e == ERR_OK && page->len > 0 && page->items[0].key.len == k->len;
     struct catalogue_record *r;
     struct hash id;
 
@@ -331,14 +363,18 @@ static void on_key(enum err e, const struct doc_page *page, void *arg)
         free(k);
         return;
     }
-    if (e == ERR_OK && page->len > 0 && page->items[0].key.len == k->len) {
+    if (is_found)
         e = take_item(c, &page->items[0]);
-    } else if (e == ERR_OK) {
-        key_hash(k->key, k->len, &id);
-        r = map_get(&c->by_key, &id);
-        if (r != NULL)
-            drop_record(c, r);
+    key_hash(k->key, k->len, &id);
+    r = map_get(&c->by_key, &id);
+    if (e == ERR_OK && c->reads_own && doc != NULL &&
+        !(is_found && r != NULL && r->is_guarded)) {
+        c->reads_own = false;
+        find_changed_key(c, doc, k);
+        return;
     }
+    if (e == ERR_OK && !is_found && r != NULL)
+        drop_record(c, r);
     free(k);
     if (list_is_empty(&c->queue) || e != ERR_OK)
         end_reading(c, e);
@@ -348,18 +384,27 @@ static void on_key(enum err e, const struct doc_page *page, void *arg)
 
 /* Keys end with "/", so that none begins with another one: the first one that begins with
  * this key is this key. */
-static void read_key(struct catalogue *c, struct doc *doc)
+static void find_changed_key(struct catalogue *c, struct doc *doc,
+                             struct changed_key *k)
 {
-    struct changed_key *k =
-        LIST_ENTRY(list_pop_front(&c->queue), struct changed_key, list);
-    struct doc_find f = {
-        .prefix = {k->key, k->len}, .limit = 1, .has_values = true};
+    struct doc_find f = {.prefix = {k->key, k->len},
+                         .author = c->reads_own ? &c->author : NULL,
+                         .limit = 1,
+                         .has_values = true};
 
     c->key = k;
-    c->queue_len--;
     c->is_reading = true;
     c->alive++;
     doc_find(doc, &f, on_key, c);
+}
+
+static void read_key(struct catalogue *c, struct doc *doc)
+{
+    c->queue_len--;
+    c->reads_own = c->is_guarded;
+    find_changed_key(
+        c, doc,
+        LIST_ENTRY(list_pop_front(&c->queue), struct changed_key, list));
 }
 
 /* The document, and whether it is another one than before: then all is read anew. */
@@ -460,12 +505,15 @@ static void on_doc(const struct doc_event *e, void *arg)
     }
 }
 
-/* Events of the new document are ignored until find_document() has seen it. */
+/* Events of the new document are ignored until find_document() has seen it. If it was read
+ * during the change, trusts_writers() has answered for the former cluster. */
 static void on_cluster_changed(void *arg)
 {
     struct catalogue *c = arg;
 
     (void)find_document(c);
+    c->changes++;
+    c->is_due = true;
     wake(c);
     tell_changed(c);
 }
@@ -650,14 +698,27 @@ static const struct catalogue_record *find_key(const struct catalogue *c,
     return r != NULL && r->is_read ? r : NULL;
 }
 
-bool catalogue_has_entry(const struct catalogue *c, const struct image *im)
+static const struct catalogue_record *find_image(const struct catalogue *c,
+                                                 const struct image *im)
 {
     char key[CATALOGUE_KEY_MAX + 1], hash[HASH_TEXT_SIZE];
 
     hash_format(&im->hash, hash);
     snprintf(key, sizeof key, IMAGE_KEY "%s/%s/%s/", im->name, im->version,
              hash);
-    return find_record(c, key) != NULL;
+    return find_record(c, key);
+}
+
+bool catalogue_has_entry(const struct catalogue *c, const struct image *im)
+{
+    return find_image(c, im) != NULL;
+}
+
+bool catalogue_guards(const struct catalogue *c, const struct image *im)
+{
+    const struct catalogue_record *r = c->is_guarded ? find_image(c, im) : NULL;
+
+    return r != NULL && r->is_guarded;
 }
 
 bool catalogue_has_hash(struct catalogue *c, const struct hash *hash)
@@ -680,8 +741,9 @@ const struct catalogue_record *catalogue_wish(const struct catalogue *c,
     return find_key(c, key);
 }
 
-bool catalogue_has_copy(const struct catalogue *c, const struct image *im,
-                        const struct node_id *node)
+const struct catalogue_record *catalogue_copy(const struct catalogue *c,
+                                              const struct image *im,
+                                              const struct node_id *node)
 {
     char key[CATALOGUE_KEY_MAX + 1], id[NODE_ID_HEX_SIZE];
     const struct catalogue_record *r;
@@ -689,7 +751,13 @@ bool catalogue_has_copy(const struct catalogue *c, const struct image *im,
     node_id_hex(node, id);
     snprintf(key, sizeof key, COPY_KEY "%s/%s/%s/", im->name, im->version, id);
     r = find_key(c, key);
-    return r != NULL && hash_equal(&r->image.hash, &im->hash);
+    return r != NULL && hash_equal(&r->image.hash, &im->hash) ? r : NULL;
+}
+
+bool catalogue_has_copy(const struct catalogue *c, const struct image *im,
+                        const struct node_id *node)
+{
+    return catalogue_copy(c, im, node) != NULL;
 }
 
 const struct image *catalogue_content(struct catalogue *c, const char *name,
@@ -733,6 +801,7 @@ enum err catalogue_new(const struct catalogue_config *cfg,
         return e;
     }
     c->cfg = *cfg;
+    docs_default_author(cfg->docs, &c->author);
     c->pause_ms = PAUSE_MIN_MS;
     map_init(&c->by_key, HASH_SIZE, SIZE_MAX);
     map_init(&c->agreed, HASH_SIZE, SIZE_MAX);

@@ -10,6 +10,11 @@
  * The hash is a part of the key: two nodes that make the same version of different content
  * at once make two entries, which is shown as a conflict. The one added first counts.
  *
+ * Without a cluster every node on the local network can write to the document. The catalogue
+ * is then "guarded": an entry that this node has written counts even if another node has
+ * replaced or deleted it, and it wins a conflict. The document keeps the entries of each
+ * author, so this needs no state of its own. Policies and boot profiles are not guarded.
+ *
  * This module keeps all of them in memory, in order. When the node founds, joins or leaves
  * a cluster, the module reads the document of the new cluster.
  *
@@ -56,6 +61,9 @@ struct catalogue_config {
     const char *document; /* see docs_shared() */
     /* Something has changed. Must not call functions that change images. May be NULL. */
     void (*changed)(void *arg);
+    /* May the other writers of the document change this node's images? Called whenever the
+     * whole document is read, as after a change of cluster. NULL: they may. */
+    bool (*trusts_writers)(void *arg);
     void *arg;
 };
 

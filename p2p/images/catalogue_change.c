@@ -79,13 +79,15 @@ static void on_written(enum err e, void *arg)
 /* Room for `len` writes. ERR_NOMEM */
 static enum err make_writes(struct catalogue_change *x, size_t len)
 {
-    x->writes = calloc(len, sizeof *x->writes);
-    x->keys = calloc(len, sizeof *x->keys);
+    size_t cap = x->c->is_guarded ? 2 * len : len; /* see add_write() */
+
+    x->writes = calloc(cap, sizeof *x->writes);
+    x->keys = calloc(cap, sizeof *x->keys);
     return x->writes != NULL && x->keys != NULL ? ERR_OK : ERR_NOMEM;
 }
 
-static void add_write(struct catalogue_change *x, const char *key,
-                      const char *value)
+static void append_write(struct catalogue_change *x, const char *key,
+                         const char *value)
 {
     struct doc_write *w = &x->writes[x->len];
 
@@ -95,6 +97,16 @@ static void add_write(struct catalogue_change *x, const char *key,
     if (value != NULL)
         w->bytes = (struct slice){(const uint8_t *)value, strlen(value)};
     x->len++;
+}
+
+/* doc_write() skips the deletion of a key that another author has deleted, and the guarded
+ * entry would stay. So the key first gets a value that means nothing. */
+static void add_write(struct catalogue_change *x, const char *key,
+                      const char *value)
+{
+    if (value == NULL && x->c->is_guarded)
+        append_write(x, key, "null");
+    append_write(x, key, value);
 }
 
 /* Members of `patch` replace those of `to`, and remove them where they are null. */

@@ -200,7 +200,10 @@ static bool parse_node(struct catalogue_record *r, json_t *facts)
 static bool parse_wish(struct catalogue_record *r, json_t *facts)
 {
     const json_t *replicas = json_object_get(facts, "replicas");
+    const char *hash = json_string_value(json_object_get(facts, "hash"));
 
+    if (hash == NULL || hash_parse(hash, &r->image.hash) != ERR_OK)
+        r->image.hash = (struct hash){0};
     copy_word(facts, "spread", r->spread);
     r->replicas = json_is_integer(replicas) && json_integer_value(replicas) > 0
                       ? (size_t)json_integer_value(replicas)
@@ -213,6 +216,7 @@ static bool parse_copy(struct catalogue_record *r, json_t *facts)
 {
     const char *hash = json_string_value(json_object_get(facts, "hash"));
 
+    r->is_inherited = json_is_true(json_object_get(facts, "inherited"));
     return hash != NULL && hash_parse(hash, &r->image.hash) == ERR_OK;
 }
 

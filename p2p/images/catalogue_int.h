@@ -39,10 +39,13 @@ struct catalogue_record {
     enum entry_kind kind;
     char key[CATALOGUE_KEY_MAX + 1];
     struct hash value;
-    bool is_read;      /* its value was here */
-    unsigned seen;     /* in which reading of all */
-    uint64_t known_ms; /* when its key was first read; the loop's clock */
-    struct image image;
+    bool is_read;       /* its value was here */
+    bool is_own;        /* this node has written it */
+    unsigned seen;      /* in which reading of all */
+    uint64_t known_ms;  /* when its key was first read; the loop's clock */
+    bool is_guarded;    /* own, and entries of other authors do not count */
+    bool is_inherited;  /* COPY: the replica is from a former cluster */
+    struct image image; /* WISH: `hash` is the content meant, or zero */
     char *json, *description; /* those of `image` */
     char *labels; /* of an image or a node, or those that a node must have */
     struct node_id node; /* NODE, COPY, LEASE; IMAGE: added it, or zero */
@@ -74,9 +77,11 @@ struct catalogue {
     struct docs_listener listener;
     struct node_id doc; /* that was read */
     bool has_doc;
-    struct map by_key; /* the hash of a key -> struct catalogue_record */
-    struct map agreed; /* the same, of channels: see catalogue_agree() */
-    unsigned agreeing; /* how often so far */
+    bool is_guarded;       /* see catalogue.h; as of the last reading of all */
+    struct node_id author; /* of this node's entries */
+    struct map by_key;     /* the hash of a key -> struct catalogue_record */
+    struct map agreed;     /* the same, of channels: see catalogue_agree() */
+    unsigned agreeing;     /* how often so far */
     struct catalogue_record **images; /* in order */
     size_t images_len, images_cap;
     struct catalogue_record **channels;
@@ -92,6 +97,7 @@ struct catalogue {
     bool is_reading;         /* a page or a key is on its way */
     bool is_stale;           /* it is of a former document */
     bool is_whole;           /* all is being read, page by page */
+    bool reads_own;          /* guarded: own entries are read before all */
     unsigned reading;        /* how often so far */
     struct buf after;
     uint64_t changes; /* so far */
@@ -133,13 +139,19 @@ catalogue_channel(struct catalogue *c, const char *name, const char *channel);
 /* Is there an entry with this name, version and hash? Unlike catalogue_version() this also
  * finds an entry whose value has not arrived yet, as after an edit on another node. */
 bool catalogue_has_entry(const struct catalogue *c, const struct image *im);
+/* Was this version added or edited here, in a catalogue that is guarded? */
+bool catalogue_guards(const struct catalogue *c, const struct image *im);
 /* Is this blob the content of any version? Linear in the number of versions. */
 bool catalogue_has_hash(struct catalogue *c, const struct hash *hash);
 
 /* How many copies of an image are wanted. NULL: nothing was said. */
 const struct catalogue_record *catalogue_wish(const struct catalogue *c,
                                               const struct image *im);
-/* Does a node say that it keeps a copy? */
+/* The entry in which a node says that it keeps a copy. NULL: there is none. */
+const struct catalogue_record *catalogue_copy(const struct catalogue *c,
+                                              const struct image *im,
+                                              const struct node_id *node);
+/* Is there such an entry? */
 bool catalogue_has_copy(const struct catalogue *c, const struct image *im,
                         const struct node_id *node);
 

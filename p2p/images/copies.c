@@ -47,7 +47,13 @@ struct own_copy {
     bool is_wanted;    /* the node is to fetch it if need be */
     bool is_probing;   /* KEPT: the store checks its files */
     bool is_leaving;   /* other nodes are asked to confirm their replicas */
-    uint64_t transfer; /* FETCHING */
+    bool is_inherited; /* guarded: the replica is older than its listing */
+    bool is_admitted;  /* it is being fetched or tagged */
+    bool is_refused;   /* a guest for which there was no space */
+    bool is_measured;  /* `size` is that of the store, not of the catalogue */
+    uint64_t size;     /* bytes */
+    struct store_presence presence; /* of a look-up that is running */
+    uint64_t transfer;              /* FETCHING */
     struct backoff backoff;
     uint64_t retry_ms;       /* NONE: not before */
     uint64_t surplus_ms;     /* KEPT: since when it is not wanted; 0: it is */
@@ -361,13 +367,53 @@ static bool is_listed(const struct own_copy *o)
     return catalogue_has_entry(o->copies->cfg.catalogue, &im);
 }
 
-/* Does the catalogue say that this node keeps the replica? */
-static bool is_told(const struct own_copy *o)
+/* The entry that says that this node keeps a replica. NULL: there is none, or a non-member
+ * has written it. */
+static const struct catalogue_record *find_report(const struct copies *k,
+                                                  const struct image *im)
+{
+    const struct catalogue *c = k->cfg.catalogue;
+    const struct catalogue_record *r = catalogue_copy(c, im, &k->cfg.self);
+
+    return r != NULL && (r->is_own || !c->is_guarded) ? r : NULL;
+}
+
+static const struct catalogue_record *find_entry(const struct own_copy *o)
 {
     struct image im = image_of(o);
 
-    return catalogue_has_copy(o->copies->cfg.catalogue, &im,
-                              &o->copies->cfg.self);
+    return find_report(o->copies, &im);
+}
+
+static bool is_told(const struct own_copy *o)
+{
+    return find_entry(o) != NULL;
+}
+
+static bool is_added_here(const struct own_copy *o)
+{
+    struct image im = image_of(o);
+
+    return catalogue_guards(o->copies->cfg.catalogue, &im);
+}
+
+/* Is the replica out of the reach of non-members? */
+static bool is_guarded(const struct own_copy *o)
+{
+    return o->is_inherited || is_added_here(o);
+}
+
+/* The image is in the catalogue. A non-member could list the replica of a former cluster
+ * only to delete it, so the entry of such a replica has a mark that outlasts a restart. */
+static void note_listed(struct own_copy *o)
+{
+    if (!o->was_listed && o->copies->cfg.catalogue->is_guarded) {
+        const struct catalogue_record *r = find_entry(o);
+
+        o->is_inherited = o->has_tag && (r == NULL || r->is_inherited);
+    }
+    o->is_inherited = o->is_inherited && !is_added_here(o);
+    o->was_listed = true;
 }
 
 /* Images of a former cluster are not listed either, but they keep their replicas. The entry
@@ -375,8 +421,14 @@ static bool is_told(const struct own_copy *o)
  * join, when it may arrive before the entry of its image. */
 static bool is_deleted(const struct own_copy *o)
 {
-    return !is_listed(o) &&
-           (o->was_listed || (is_told(o) && !o->copies->has_changed_cluster));
+    const struct catalogue_record *r;
+
+    if (is_listed(o))
+        return false;
+    if (o->was_listed)
+        return !o->is_inherited;
+    r = find_entry(o);
+    return r != NULL && !r->is_inherited && !o->copies->has_changed_cluster;
 }
 
 /* The version has other content from now on, and its tag will move there. The image of a
@@ -389,8 +441,9 @@ static void change_content(struct own_copy *o, const struct hash *hash)
         store_keep(o->copies->cfg.store, &o->hash);
     o->hash = *hash;
     o->state = OWN_NONE;
-    o->has_tag = o->was_listed = false;
-    o->retry_ms = o->surplus_ms = 0;
+    o->has_tag = o->was_listed = o->is_inherited = false;
+    o->is_admitted = o->is_refused = o->is_measured = false;
+    o->retry_ms = o->surplus_ms = o->size = 0;
 }
 
 bool copies_parse_tag(const char *tag, char name[static IMAGE_NAME_SIZE],
@@ -428,14 +481,15 @@ static void tell_copy(struct own_copy *o, bool is_kept)
 {
     struct copies *k = o->copies;
     char key[CATALOGUE_KEY_MAX + 1], id[NODE_ID_HEX_SIZE];
-    char hash[HASH_TEXT_SIZE], json[HASH_TEXT_SIZE + 16];
+    char hash[HASH_TEXT_SIZE], json[HASH_TEXT_SIZE + 40];
 
     if (o->is_telling || !may_tell(k))
         return;
     node_id_hex(&k->cfg.self, id);
     hash_format(&o->hash, hash);
     snprintf(key, sizeof key, COPY_KEY "%s/%s/%s/", o->name, o->version, id);
-    snprintf(json, sizeof json, "{\"hash\":\"%s\"}", hash);
+    snprintf(json, sizeof json, "{\"hash\":\"%s\"%s}", hash,
+             o->is_inherited ? ",\"inherited\":true" : "");
     o->is_telling = true;
     k->alive++;
     catalogue_write(k->cfg.catalogue, key, is_kept ? json : NULL, on_entry, o);
@@ -448,6 +502,73 @@ static void answer_keep(struct own_copy *o, enum err e)
     o->done = NULL;
     if (done != NULL)
         done(e, o->arg);
+}
+
+/* Does the node have or want this replica only at the request of a non-member? */
+static bool is_guest(const struct own_copy *o)
+{
+    const struct catalogue *c = o->copies->cfg.catalogue;
+    const struct catalogue_record *wish;
+    struct image im;
+
+    if (!c->is_guarded || is_guarded(o) || !(o->was_listed || is_told(o)))
+        return false;
+    im = image_of(o);
+    wish = catalogue_wish(c, &im);
+    /* Policies of earlier versions do not name the content. */
+    return wish == NULL || !wish->is_own ||
+           !(hash_equal(&wish->image.hash, &o->hash) ||
+             hash_equal(&wish->image.hash, &(struct hash){0}));
+}
+
+/* Guests may have half of the space that they use and that is still available. So the node's
+ * own files always find as much space as the guests have taken. */
+static bool has_space_for_guest(const struct own_copy *o)
+{
+    struct copies *k = o->copies;
+    const struct own_copy *other;
+    uint64_t kept = 0, coming = 0, half;
+
+    for (size_t it = 0; (other = map_next(&k->own, &it, NULL)) != NULL;) {
+        if (other == o || !(other->has_tag || other->is_admitted) ||
+            !is_guest(other))
+            continue;
+        if (other->has_tag && !other->is_measured)
+            return false;
+        *(other->has_tag ? &kept : &coming) += other->size;
+    }
+    half = (store_room(k->cfg.store) + kept) / 2;
+    return o->size <= half && kept + coming <= half - o->size;
+}
+
+/* May the node take the replica, of `size` bytes? One that it has may be repaired. */
+static bool admit_replica(struct own_copy *o)
+{
+    bool was_refused = o->is_refused;
+
+    o->is_admitted =
+        o->has_tag || o->done != NULL || !is_guest(o) || has_space_for_guest(o);
+    o->is_refused = !o->is_admitted;
+    if (o->is_refused && !was_refused)
+        log_warn(
+            LOG_BLOBS,
+            "image %s:%s: this node takes no replica, because replicas for "
+            "non-members may use only half of its space",
+            o->name, o->version);
+    return o->is_admitted;
+}
+
+/* The writer of an entry may state any size, so the store's size counts once it is known. */
+static void note_size(struct own_copy *o)
+{
+    const struct image *im = catalogue_content(o->copies->cfg.catalogue,
+                                               o->name, o->version, &o->hash);
+
+    o->is_measured = o->presence.is_complete || o->has_tag;
+    if (o->presence.is_complete || o->presence.size > o->size)
+        o->size = o->presence.size;
+    if (!o->is_measured && im != NULL && im->size > o->size)
+        o->size = im->size;
 }
 
 static void start_fetch(struct own_copy *o);
@@ -463,6 +584,7 @@ static void on_held(enum err e, void *arg)
     }
     o->state = e == ERR_OK ? OWN_KEPT : OWN_NONE;
     o->surplus_ms = 0;
+    o->is_admitted = false;
     k->is_waiting = true;
     if (e == ERR_OK) {
         o->has_tag = true;
@@ -483,8 +605,24 @@ static void on_hold_probed(enum err e, void *arg)
     struct store_tag tag;
 
     make_tag(o, &tag);
-    if (e == ERR_OK && !o->copies->is_closing)
+    if (e == ERR_OK && !o->is_measured)
+        on_held(ERR_BUSY, o); /* it was completed after the look-up */
+    else if (e == ERR_OK && !o->copies->is_closing)
         store_tag_hold(o->copies->cfg.store, &tag, on_held, o);
+    else
+        on_held(e, o);
+}
+
+static void on_hold_measured(enum err e, void *arg)
+{
+    struct own_copy *o = arg;
+
+    if (e == ERR_OK && !o->copies->is_closing) {
+        note_size(o);
+        e = admit_replica(o) ? ERR_OK : ERR_NO_SPACE;
+    }
+    if (e == ERR_OK && !o->copies->is_closing)
+        store_probe(o->copies->cfg.store, &o->hash, on_hold_probed, o);
     else
         on_held(e, o);
 }
@@ -496,7 +634,7 @@ static void hold(struct own_copy *o)
 
     o->state = OWN_BUSY;
     k->alive++;
-    store_probe(k->cfg.store, &o->hash, on_hold_probed, o);
+    store_look_up(k->cfg.store, &o->hash, 1, &o->presence, on_hold_measured, o);
 }
 
 static void on_started(uint64_t id, void *arg)
@@ -533,6 +671,7 @@ static void on_bases(enum err e, void *arg)
             o->state = OWN_FETCHING;
             k->fetching++;
         } else {
+            o->is_admitted = false;
             try_later(o);
         }
     }
@@ -554,6 +693,7 @@ static void start_fetch(struct own_copy *o)
     b->own = o;
     b->len = catalogue_others(k->cfg.catalogue, im, b->hashes, IMAGE_OTHERS);
     o->state = OWN_BUSY;
+    o->is_admitted = true;
     k->fetching++;
     k->alive++;
     store_look_up(k->cfg.store, b->hashes, b->len, b->here, on_bases, b);
@@ -567,12 +707,18 @@ static void look_at_fetch(struct own_copy *o)
                      ? transfer_get(k->cfg.transfers, o->transfer, info)
                      : ERR_NOMEM;
 
+    if (e == ERR_OK && info->size_known && info->size > o->size) {
+        o->size = info->size;
+        if (!admit_replica(o))
+            (void)!transfer_cancel(k->cfg.transfers, o->transfer);
+    }
     if (e == ERR_NOMEM || (e == ERR_OK && info->state < TRANSFER_COMPLETED)) {
         free(info);
         return;
     }
     k->fetching--;
     o->state = OWN_NONE;
+    o->is_admitted = false;
     if (e == ERR_OK && info->state == TRANSFER_COMPLETED) {
         hold(o);
     } else {
@@ -580,6 +726,16 @@ static void look_at_fetch(struct own_copy *o)
         try_later(o);
     }
     free(info);
+}
+
+/* The space for guests may have grown. */
+static void retry_refused(struct copies *k)
+{
+    struct own_copy *o;
+
+    for (size_t it = 0; (o = map_next(&k->own, &it, NULL)) != NULL;)
+        if (o->is_refused)
+            o->retry_ms = 0;
 }
 
 static void on_released(enum err e, void *arg)
@@ -590,8 +746,10 @@ static void on_released(enum err e, void *arg)
         return;
     o->state = e == ERR_OK || e == ERR_NOT_FOUND ? OWN_NONE : OWN_KEPT;
     o->has_tag = o->state == OWN_KEPT;
-    if (o->state == OWN_NONE)
+    if (o->state == OWN_NONE) {
         tell_copy(o, false);
+        retry_refused(o->copies);
+    }
 }
 
 static void release(struct own_copy *o)
@@ -1034,6 +1192,10 @@ static void fetch_or_keep(struct copies *k, struct own_copy *o)
     uint64_t now = loop_now_ms(k->cfg.loop);
 
     o->surplus_ms = 0;
+    if (o->is_refused && !is_guest(o)) {
+        o->is_refused = false;
+        o->retry_ms = 0;
+    }
     if (o->state == OWN_NONE && now >= o->retry_ms && k->fetching < FETCHES)
         hold(o);
 }
@@ -1068,8 +1230,7 @@ static void look_at_image(struct copies *k, const struct image *im)
     bool is_chosen = s.own == COPY_KEPT || s.own == COPY_WANTED;
     bool is_known = o != NULL && hash_equal(&o->hash, &im->hash);
     /* The tag may be gone, or the entry may be from an earlier time in this cluster. */
-    bool is_unconfirmed =
-        !is_known && catalogue_has_copy(k->cfg.catalogue, im, &k->cfg.self);
+    bool is_unconfirmed = !is_known && find_report(k, im) != NULL;
 
     if (im == catalogue_version(k->cfg.catalogue, im->name, im->version))
         count_shortage(k, im, &s.count);
@@ -1083,14 +1244,14 @@ static void look_at_image(struct copies *k, const struct image *im)
             return;
         change_content(o, &im->hash);
     }
-    o->was_listed = true;
+    note_listed(o);
     /* A damaged replica is repaired even if it is surplus: it may be the last one. */
     o->is_wanted = is_chosen || (o->has_tag && o->state != OWN_KEPT);
     if (o->is_wanted)
         fetch_or_keep(k, o);
     else if (is_unconfirmed)
         hold(o);
-    else if (o->state == OWN_KEPT && s.count.has_policy)
+    else if (o->state == OWN_KEPT && s.count.has_policy && !is_guarded(o))
         let_go(k, o, s.is_placed);
     else
         o->surplus_ms = 0;
@@ -1126,6 +1287,9 @@ static void look_at_own(struct copies *k)
     while ((o = map_next(&k->own, &it, NULL)) != NULL) {
         if (o->state == OWN_FETCHING)
             look_at_fetch(o);
+        /* The entry of the image may lack its value. */
+        if (k->cfg.catalogue->is_guarded && is_listed(o))
+            note_listed(o);
         look_at_replica(k, o);
     }
 }
@@ -1166,7 +1330,7 @@ static void note_cluster(struct copies *k)
     for (size_t it = 0; (s = map_next(&k->seen, &it, NULL)) != NULL;)
         s->there_ms = loop_now_ms(k->cfg.loop);
     for (size_t it = 0; (o = map_next(&k->own, &it, NULL)) != NULL;) {
-        o->was_listed = o->is_wanted = false;
+        o->was_listed = o->is_wanted = o->is_inherited = false;
         o->surplus_ms = o->retry_ms = 0;
     }
 }
@@ -1264,18 +1428,19 @@ void copies_keep(struct copies *k, const char *name, const char *version,
     hold(o);
 }
 
-void copies_wish(struct copies *k, const char *name, const char *version,
+void copies_wish(struct copies *k, const struct image *im,
                  const struct placement_wish *wish, catalogue_done_fn *done,
                  void *arg)
 {
-    char key[CATALOGUE_KEY_MAX + 1];
+    char key[CATALOGUE_KEY_MAX + 1], hash[HASH_TEXT_SIZE];
 
-    snprintf(key, sizeof key, WISH_KEY "%s/%s/", name, version);
+    snprintf(key, sizeof key, WISH_KEY "%s/%s/", im->name, im->version);
+    hash_format(&im->hash, hash);
     if (wish == NULL)
         catalogue_write(k->cfg.catalogue, key, NULL, done, arg);
     else
         write_facts(k, key,
-                    json_pack("{s:o, s:s, s:o}", "replicas",
+                    json_pack("{s:s, s:o, s:s, s:o}", "hash", hash, "replicas",
                               wish->replicas == PLACEMENT_ALL
                                   ? json_string("all")
                                   : json_integer((json_int_t)wish->replicas),
@@ -1321,16 +1486,25 @@ static struct copies_place make_place(const struct copies *k,
     const struct node_id *id = &k->nodes[node].id;
     const struct own_copy *o =
         is_self(k, id) ? find_own(k, im->name, im->version) : NULL;
-    bool is_damaged = o != NULL && hash_equal(&o->hash, &im->hash) &&
-                      o->has_tag && o->is_wanted && o->state != OWN_KEPT;
+    bool is_known = o != NULL && hash_equal(&o->hash, &im->hash);
+    bool is_damaged =
+        is_known && o->has_tag && o->is_wanted && o->state != OWN_KEPT;
+    bool stays = is_known && state == COPY_SURPLUS && is_guarded(o);
+    bool is_refused = is_known && state == COPY_WANTED && o->is_refused;
 
+    if (stays)
+        state = COPY_KEPT;
+    else if (is_refused)
+        state = COPY_NONE;
     return (struct copies_place){.node = *id,
                                  .labels = k->nodes[node].labels,
                                  .state = is_damaged ? COPY_WANTED : state,
                                  .is_there = is_there(k, id),
                                  .is_full = k->records[node]->is_full,
                                  .is_origin = is_origin(im, id),
-                                 .is_damaged = is_damaged};
+                                 .is_damaged = is_damaged,
+                                 .is_guarded = stays,
+                                 .is_refused = is_refused};
 }
 
 size_t copies_places(struct copies *k, const struct image *im,
@@ -1363,6 +1537,40 @@ size_t copies_places(struct copies *k, const struct image *im,
 
 static void read_tags(struct copies *k, const char *after);
 
+/* The look-up of the size of a replica from an earlier run. */
+struct size_query {
+    struct copies *copies;
+    struct store_tag tag;
+    struct store_presence presence;
+};
+
+static void on_size(enum err e, void *arg)
+{
+    struct size_query *q = arg;
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    struct own_copy *o = NULL;
+
+    if (is_back(q->copies) && e == ERR_OK &&
+        copies_parse_tag(q->tag.name, name, version))
+        o = find_own(q->copies, name, version);
+    if (o != NULL && hash_equal(&o->hash, &q->tag.hash)) {
+        o->size = q->presence.size;
+        o->is_measured = true;
+    }
+    free(q);
+}
+
+static void measure_replica(struct copies *k, const struct store_tag *tag)
+{
+    struct size_query *q = malloc(sizeof *q);
+
+    if (q == NULL)
+        return;
+    *q = (struct size_query){.copies = k, .tag = *tag};
+    k->alive++;
+    store_look_up(k->cfg.store, &q->tag.hash, 1, &q->presence, on_size, q);
+}
+
 /* Those of earlier runs. */
 static void on_tags(enum err e, const struct store_tag *tags, size_t len,
                     bool more, void *arg)
@@ -1384,6 +1592,7 @@ static void on_tags(enum err e, const struct store_tag *tags, size_t len,
             continue;
         o->state = OWN_KEPT;
         o->has_tag = true;
+        measure_replica(k, &tags[i]);
         probe_replica(o);
     }
     if (e == ERR_OK && !is_over && len > 0) {

@@ -11,6 +11,13 @@
  *     its file is removed         fetched the blob again
  *     the node changes clusters   it keeps the replicas of the former one
  *
+ * While the catalogue is guarded (catalogue.h), non-members write it. Then:
+ *
+ *   - The node never gives up the replica of an image that was added here, or one from a
+ *     former cluster.
+ *   - A replica that only another node has requested is a "guest". The node takes a new
+ *     guest only if all guests then use at most half of the space that it could give them.
+ *
  * Each node decides for itself, from the catalogue and from which nodes are there. A node
  * that was gone for the grace time is replaced. A node that sees half of the others or fewer
  * changes nothing, since it may be the one that is cut off.
@@ -72,7 +79,7 @@ void copies_keep(struct copies *k, const char *name, const char *version,
 
 /* So many copies are wanted from now on; NULL removes the policy. Errors of
  * catalogue_write(). */
-void copies_wish(struct copies *k, const char *name, const char *version,
+void copies_wish(struct copies *k, const struct image *im,
                  const struct placement_wish *wish, catalogue_done_fn *done,
                  void *arg);
 /* False: nothing was said. Borrowed until the loop turns. */
@@ -95,6 +102,8 @@ struct copies_place {
     bool is_origin;   /* the image was added there */
     bool is_excluded; /* it lacks the labels of the policy */
     bool is_damaged;  /* its replica is; known of this node only */
+    bool is_guarded;  /* its replica is never surplus; likewise */
+    bool is_refused;  /* it has no space for this guest; likewise */
 };
 
 /* The replicas of one version. With a policy, only nodes with its labels count. */

@@ -307,7 +307,8 @@ static void publish_leases(struct leases *l)
 
 /* ---- protecting removed contents ----------------------------------------- */
 
-/* The set of leased contents that the catalogue lacks. Its values mean nothing. */
+/* The set of leased contents that the catalogue lacks. Its values mean nothing. The leases
+ * of non-members do not count, or they could fill the store with removed images. */
 static enum err find_removed(struct leases *l, struct map *out)
 {
     const struct catalogue_record *r;
@@ -316,6 +317,7 @@ static enum err find_removed(struct leases *l, struct map *out)
 
     while (e == ERR_OK && (r = next_entry(l, &it)) != NULL)
         if (is_current(r->read_ms) &&
+            (r->is_own || !l->cfg.catalogue->is_guarded) &&
             catalogue_content(l->cfg.catalogue, r->image.name, r->image.version,
                               &r->image.hash) == NULL)
             e = map_set(out, &r->image.hash, l);

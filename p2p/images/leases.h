@@ -9,6 +9,7 @@
  *   - The catalogue names the node as a reader of that content.
  *   - If the content is no longer in the catalogue, every node that has all of
  *     it protects it with the tag LEASE_TAG HASH. The reader may lack parts.
+ *     Without a cluster only the reader does.
  *
  * Thread: the loop. */
 #pragma once

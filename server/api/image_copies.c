@@ -49,6 +49,9 @@ static const char *reason_of_holder(const struct copies_place *p, bool has_wish)
 {
     if (!p->is_there)
         return "it is offline; it had a replica when it was last seen";
+    if (p->is_guarded && has_wish)
+        return "without a cluster, it keeps its own replica whatever the "
+               "policy says";
     if (p->is_excluded)
         return "it lacks the labels, but keeps its replica until the chosen "
                "nodes have theirs";
@@ -67,6 +70,8 @@ static const char *reason_of(const struct copies_place *p, bool has_wish,
 {
     if (is_holder(p))
         return reason_of_holder(p, has_wish);
+    if (p->is_refused)
+        return "replicas for non-members may take only half of its space";
     if (p->is_damaged)
         return has_source ? "its replica is damaged, and it fetches it again"
                           : "its replica is damaged, and no node that is "
@@ -171,8 +176,8 @@ static void put_synced(enum err e, void *arg)
     if (im == NULL)
         job_finish(&job->job, e != ERR_OK ? e : ERR_NOT_FOUND);
     else
-        copies_wish(job->job.ops->copies, im->name, im->version,
-                    p->is_delete ? NULL : &wish, job_done, p);
+        copies_wish(job->job.ops->copies, im, p->is_delete ? NULL : &wish,
+                    job_done, p);
 }
 
 static void put_run(void *arg)

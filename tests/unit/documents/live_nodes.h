@@ -129,8 +129,8 @@ static UNUSED void live_node_listen(struct live_node *n)
 
 static UNUSED void live_node_open_docs(struct live_node *n)
 {
-    static const struct docs_shared shared[] = {{"metadata", false},
-                                                {"catalogue", true}};
+    static const struct docs_shared shared[] = {
+        {.name = "metadata"}, {.name = "catalogue", .gives_way = true}};
     struct gossip_config gc;
     struct docs_config dc;
     struct errmsg em = {0};
