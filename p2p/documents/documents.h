@@ -47,6 +47,10 @@ struct docs_shared {
      * find it by docs_shared(). Else that one is renamed, since it may be from the time of
      * another cluster secret. */
     bool gives_way;
+    /* Not NULL: the entries are commands to the nodes, so docs_change_cluster() takes none
+     * along that an untrusted writer has made, and of this node's own entries none whose
+     * key has this prefix. */
+    const char *guarded_except;
 };
 
 /* A peer is about to read a document whose id it knows, or to write it. */
@@ -80,6 +84,9 @@ struct docs_config {
     /* doc_find_value() can now give a result that it had to delay. May be NULL. */
     void (*values_indexed)(void *arg);
     void *access_arg;
+    /* Are the other writers of the present shared documents trusted? Called with
+     * `access_arg`. NULL: they are. */
+    bool (*trusts_writers)(void *arg);
     /* Wall clock in microseconds since 1970. NULL: the system's. */
     uint64_t (*now_us)(void *arg);
     void *now_arg;
