@@ -28,7 +28,7 @@ void value_index_drop(struct value_index *v)
 /* ---- authors -----------------------------------------------------------*/
 
 /* Only members write the cluster's documents, and each of them writes node-state. So the
- * authors in these documents are those of members. */
+ * authors in these documents are those of members. Without a cluster there are none. */
 
 static void drop_all_indexes(struct docs *d)
 {
@@ -43,10 +43,11 @@ void value_index_forget_authors(struct docs *d)
     drop_all_indexes(d);
 }
 
-/* False: it was known, or there is no space for it. */
+/* False: nothing has changed. */
 static bool add_member_author(struct docs *d, const struct node_id *author)
 {
-    return map_get(&d->member_authors, author) == NULL &&
+    return *d->cfg.cluster_secret != '\0' &&
+           map_get(&d->member_authors, author) == NULL &&
            map_set(&d->member_authors, author, d) == ERR_OK;
 }
 
