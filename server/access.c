@@ -477,8 +477,7 @@ static unsigned use(struct access *a, struct entry *e)
     return e->token.scopes;
 }
 
-/* False: there is none. */
-static bool hash_given(const char *authorization, struct hash *out)
+bool access_token_id(const char *authorization, struct hash *out)
 {
     char text[256];
     size_t len;
@@ -499,7 +498,7 @@ unsigned access_check(struct access *a, const char *authorization,
     unsigned scopes;
 
     name[0] = '\0';
-    if (!hash_given(authorization, &h))
+    if (!access_token_id(authorization, &h))
         return 0;
     pthread_mutex_lock(&a->lock);
     found = find_hash(a, &h);
@@ -510,14 +509,14 @@ unsigned access_check(struct access *a, const char *authorization,
     return scopes;
 }
 
-bool access_is_valid(struct access *a, const char *name)
+bool access_is_valid(struct access *a, const struct hash *id)
 {
-    bool is_valid;
-    size_t i;
+    bool is_valid = false;
 
     pthread_mutex_lock(&a->lock);
-    i = find_name(a, name);
-    is_valid = i < a->len && !has_expired(&a->at[i].token);
+    for (size_t i = 0; i < a->len && !is_valid; i++)
+        is_valid =
+            hash_equal(&a->at[i].hash, id) && !has_expired(&a->at[i].token);
     pthread_mutex_unlock(&a->lock);
     return is_valid;
 }
@@ -558,7 +557,7 @@ bool access_is_owner(struct access *a, const char *authorization)
     struct hash h;
     bool is_owner;
 
-    if (!hash_given(authorization, &h))
+    if (!access_token_id(authorization, &h))
         return false;
     pthread_mutex_lock(&a->lock);
     is_owner = hash_equal_secret(&h, &a->owner);

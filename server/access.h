@@ -63,6 +63,7 @@ struct access_token {
 struct access;
 struct addr;
 struct attempts;
+struct hash;
 struct users;
 
 /* Was a token ever made for the node with this directory? Also when all are deleted, so
@@ -106,8 +107,12 @@ struct access_token *access_list(struct access *a, size_t *len);
 unsigned access_check(struct access *a, const char *authorization,
                       char name[static ACCESS_NAME_SIZE]);
 
-/* Is there a valid token of this name? */
-bool access_is_valid(struct access *a, const char *name);
+/* The identity of the token in an Authorization header. Unlike its name, no later token has
+ * it. False: `authorization` is NULL or too long. */
+bool access_token_id(const char *authorization, struct hash *out);
+
+/* Does this token still exist, and has it not expired? */
+bool access_is_valid(struct access *a, const struct hash *id);
 
 /* ---- the owner of the node ------------------------------------------------*/
 

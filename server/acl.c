@@ -58,7 +58,10 @@ enum scope acl_scope(enum acl_action action, const struct acl_object *object)
     case ACL_DOCUMENT:
         return is_read ? SCOPE_DOCS_READ : SCOPE_DOCS_WRITE;
     case ACL_SYSTEM_DOCUMENT:
+    case ACL_AUTHOR:
         return is_read ? SCOPE_DOCS_READ : SCOPE_ADMIN;
+    case ACL_BAN:
+        return is_read ? SCOPE_NODE_READ : SCOPE_NODE_WRITE;
     case ACL_CLUSTER:
         return is_read ? SCOPE_NODE_READ : SCOPE_ADMIN;
     default:
@@ -73,7 +76,7 @@ static bool can_be_forwarded(enum acl_action action,
                              const struct acl_object *object)
 {
     return action != ACL_GET_KEY && !object->is_local_only &&
-           acl_scope(action, object) != SCOPE_ADMIN;
+           object->kind != ACL_BAN && acl_scope(action, object) != SCOPE_ADMIN;
 }
 
 enum acl_verdict acl_check(const struct acl_who *who, enum acl_action action,

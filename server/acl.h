@@ -63,6 +63,8 @@ enum acl_kind {
     ACL_IMAGE, /* a catalogue entry or a replica */
     ACL_DOCUMENT,
     ACL_SYSTEM_DOCUMENT, /* maintained by the nodes, such as the image catalogue */
+    ACL_AUTHOR,          /* the key pair that signs entries */
+    ACL_BAN,             /* of a peer */
     ACL_CLUSTER, /* graph, names, announcements, relays, Raft, forwarded calls */
     ACL_ROUTE
 };

@@ -146,7 +146,9 @@ void handle_author_get(struct call *c)
 
     if (get == NULL || !read_flag(c, "secret", &get->has_secret))
         return;
-    if (get->has_secret && (c->caller.scopes & SCOPE_ADMIN) == 0) {
+    if (get->has_secret &&
+        caller_decide(&c->caller, ACL_GET_KEY, ACL_AUTHOR).verdict !=
+            ACL_ALLOWED) {
         reply_problem(c, PROBLEM_SCOPE_MISSING, "secrets need the scope admin");
         return;
     }

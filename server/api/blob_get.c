@@ -295,8 +295,9 @@ static const char *cache_control(const struct call *c, bool is_complete)
     if (!is_complete)
         return "no-store";
     if (c->is_disk && uri_param(&c->uri, "hash") == NULL)
-        return "no-cache";
-    return "public, max-age=31536000, immutable";
+        return call_has_login(c) ? "private, no-cache" : "no-cache";
+    return call_has_login(c) ? "private, max-age=31536000, immutable"
+                             : "public, max-age=31536000, immutable";
 }
 
 static void add_headers(struct call *c, const struct blob *b, const char *etag)

@@ -342,7 +342,7 @@ ssize_t blob_break_off(struct MHD_Connection *conn, const struct hash *h,
     char hash[HASH_SHORT_SIZE];
 
     hash_format_short(h, hash);
-    log_warn(LOG_HTTP, "get %s: broken off: %s", hash, why);
+    log_warn(LOG_BLOBS, "get %s: broken off: %s", hash, why);
     if (info != NULL)
         shutdown(info->connect_fd, SHUT_RDWR);
     return MHD_CONTENT_READER_END_WITH_ERROR;

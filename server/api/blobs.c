@@ -233,6 +233,22 @@ static void delete_unless_last(enum err e, void *arg)
                            del);
 }
 
+/* Force deletes the tags of a blob, including those that belong to images. */
+static void delete_if_allowed(enum err e, const struct store_item *items,
+                              size_t len, bool more, void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    for (size_t i = 0; e == ERR_OK && i < items->tags_len; i++)
+        if (is_image_tag(items->tags[i]) &&
+            !job_may(&del->job, ACL_WRITE, ACL_IMAGE))
+            e = ERR_ACCESS;
+    if (e == ERR_OK)
+        catalogue_sync(del->job.ops->images, delete_unless_last, del);
+    else
+        job_finish(&del->job, e);
+}
+
 static void on_deleted(enum err e, void *arg)
 {
     struct blob_delete_job *del = arg;
@@ -247,7 +263,7 @@ static void delete_run(void *arg)
     struct blob_delete_job *del = arg;
 
     if (del->force)
-        catalogue_sync(del->job.ops->images, delete_unless_last, del);
+        store_stat(del->job.node->store, &del->hash, delete_if_allowed, del);
     else
         store_delete(del->job.node->store, &del->hash, false, on_deleted, del);
 }

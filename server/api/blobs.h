@@ -98,3 +98,6 @@ void upload_reply_failed(struct call *c, enum err e);
 
 /* job_finish() with the result of store_add_finish(), and the cause of an error. Loop. */
 void upload_finish_job(struct http_job *job, enum err e);
+
+/* [any] Is this the tag of a replica or of a lease? In tags.c. */
+bool is_image_tag(const char *tag);

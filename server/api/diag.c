@@ -184,7 +184,7 @@ static const char *part_fault(const struct call *c,
         return err_text(ERR_NOMEM);
     if (part->needs_loop && ops_loop_age_ms(c->ops) > STALLED_MS)
         return "the event loop does not answer";
-    if (route->scope != SCOPE_NONE && (c->caller.scopes & route->scope) == 0)
+    if (caller_decide_route(&c->caller, route).verdict != ACL_ALLOWED)
         return "this login may not read it";
     return NULL;
 }

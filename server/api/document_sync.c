@@ -62,7 +62,7 @@ static void synced(enum err e, const struct errmsg *em, void *arg)
 
     if (job_is_open(&s->job)) {
         /* It may have been deleted meanwhile. */
-        doc = doc_ref_find(s->job.node, &s->ref);
+        doc = doc_ref_find(&s->job, &s->ref, ACL_CALL);
         if (e != ERR_OK && em != NULL)
             s->job.em = *em;
         if (e == ERR_OK)
@@ -85,7 +85,7 @@ static void sync_run(void *arg)
 {
     struct doc_sync_job *s = arg;
     const struct node *n = s->job.node;
-    struct doc *doc = doc_ref_find(n, &s->ref);
+    struct doc *doc = doc_ref_find(&s->job, &s->ref, ACL_CALL);
 
     if (doc == NULL) {
         job_finish(&s->job, ERR_NOT_FOUND);
@@ -118,7 +118,8 @@ static void version_of(const struct policy *p, struct hash *out)
 static void policy_run(void *arg)
 {
     struct doc_policy_job *p = arg;
-    struct doc *doc = doc_ref_find(p->job.node, &p->ref);
+    struct doc *doc =
+        doc_ref_find(&p->job, &p->ref, p->sets ? ACL_WRITE : ACL_CALL);
     struct hash now;
 
     if (doc == NULL) {

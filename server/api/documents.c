@@ -77,13 +77,31 @@ void doc_ref_init(struct doc_ref *ref, const char *text)
         snprintf(ref->text, sizeof ref->text, "%s", text);
 }
 
-struct doc *doc_ref_find(const struct node *n, struct doc_ref *ref)
+/* The nodes maintain two documents themselves. The entries of the catalogue are the images,
+ * and a direct write would bypass the checks of their content. */
+static bool may_use(struct http_job *job, const struct doc *doc,
+                    enum acl_action action)
+{
+    const struct docs *docs = job->node->docs;
+
+    if (action == ACL_CALL)
+        return true;
+    if (doc == docs_shared(docs, NODE_DOC_IMAGES))
+        return job_may(job, action, ACL_SYSTEM_DOCUMENT) &&
+               job_may(job, action, ACL_IMAGE);
+    if (doc == docs_shared(docs, NODE_DOC_STATE))
+        return job_may(job, action, ACL_SYSTEM_DOCUMENT);
+    return job_may(job, action, ACL_DOCUMENT);
+}
+
+struct doc *doc_ref_find(struct http_job *job, struct doc_ref *ref,
+                         enum acl_action action)
 {
     struct doc *doc =
-        ref->text[0] != '\0' ? docs_find(n->docs, ref->text) : NULL;
+        ref->text[0] != '\0' ? docs_find(job->node->docs, ref->text) : NULL;
 
-    ref->is_known = doc != NULL;
-    return doc;
+    ref->is_known = doc != NULL && may_use(job, doc, action);
+    return ref->is_known ? doc : NULL;
 }
 
 /* ---- on the loop: list --------------------------------------------------*/
@@ -234,7 +252,7 @@ static void get_summed(enum err e, const struct doc_sum *sum, void *arg)
 static void get_run(void *arg)
 {
     struct doc_job *get = arg;
-    struct doc *doc = doc_ref_find(get->job.node, &get->ref);
+    struct doc *doc = doc_ref_find(&get->job, &get->ref, ACL_CALL);
 
     if (doc == NULL) {
         job_finish(&get->job, ERR_NOT_FOUND);
@@ -247,7 +265,7 @@ static void get_run(void *arg)
 static void delete_run(void *arg)
 {
     struct doc_job *del = arg;
-    struct doc *doc = doc_ref_find(del->job.node, &del->ref);
+    struct doc *doc = doc_ref_find(&del->job, &del->ref, ACL_CALL);
 
     if (doc == NULL)
         job_finish(&del->job, ERR_NOT_FOUND);
@@ -315,7 +333,8 @@ static enum err open_doc(struct node *n, const struct doc *doc,
 static void share_run(void *arg)
 {
     struct doc_share_job *share = arg;
-    struct doc *doc = doc_ref_find(share->job.node, &share->ref);
+    struct doc *doc = doc_ref_find(&share->job, &share->ref,
+                                   share->may_write ? ACL_GET_KEY : ACL_SHARE);
     enum err e = doc == NULL ? ERR_NOT_FOUND
                              : doc_share(doc, share->may_write, share->layout,
                                          &share->ticket);

@@ -30,8 +30,10 @@ struct doc_ref {
 
 /* Longer texts name no document. */
 void doc_ref_init(struct doc_ref *ref, const char *text);
-/* [loop] NULL: there is none. */
-struct doc *doc_ref_find(const struct node *n, struct doc_ref *ref);
+/* [loop] NULL: there is none, or job_may() has refused the action on its entries. ACL_CALL:
+ * the job does not touch entries, so the check of its route suffices. */
+struct doc *doc_ref_find(struct http_job *job, struct doc_ref *ref,
+                         enum acl_action action);
 
 /* New references, NULL when memory ran out. */
 

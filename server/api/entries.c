@@ -130,7 +130,7 @@ static void found(enum err e, const struct doc_page *page, void *arg)
 static void find_run(void *arg)
 {
     struct doc_find_job *f = arg;
-    struct doc *doc = doc_ref_find(f->job.node, &f->ref);
+    struct doc *doc = doc_ref_find(&f->job, &f->ref, ACL_READ);
 
     if (doc == NULL) {
         job_finish(&f->job, ERR_NOT_FOUND);
@@ -194,7 +194,7 @@ static void value_found(enum err e, const struct doc_page *page, void *arg)
 static void value_run(void *arg)
 {
     struct doc_value_job *v = arg;
-    struct doc *doc = doc_ref_find(v->job.node, &v->ref);
+    struct doc *doc = doc_ref_find(&v->job, &v->ref, ACL_READ);
 
     if (doc == NULL)
         job_finish(&v->job, ERR_NOT_FOUND);
@@ -235,7 +235,7 @@ static void fetched(enum err e, void *arg)
 static void fetch_run(void *arg)
 {
     struct doc_fetch_job *f = arg;
-    struct doc *doc = doc_ref_find(f->job.node, &f->ref);
+    struct doc *doc = doc_ref_find(&f->job, &f->ref, ACL_READ);
 
     if (doc == NULL)
         job_finish(&f->job, ERR_NOT_FOUND);
@@ -357,7 +357,8 @@ static void add_headers(struct call *c, const struct doc_item *it)
     gmtime_r(&s, &tm);
     strftime(date, sizeof date, "%a, %d %b %Y %H:%M:%S GMT", &tm);
     reply_byte_headers(c, etag, it->is_here);
-    reply_header(c, "Cache-Control", "no-cache");
+    reply_header(c, "Cache-Control",
+                 call_has_login(c) ? "private, no-cache" : "no-cache");
     reply_header(c, "Last-Modified", date);
     reply_header(c, "X-Firn-Author", author);
 }

@@ -49,6 +49,7 @@ struct line_batch {
 struct lines {
     /* Of the http half alone. */
     const char *doc;
+    const struct caller *caller;
     bool has_author;
     struct node_id author;
     struct buf begun; /* of a line whose end has not come */
@@ -68,6 +69,7 @@ struct lines {
     enum err err; /* the first that went wrong with a whole batch */
     enum subject subject;
     struct errmsg em;
+    struct decision denied;
 };
 
 /* ---- one line -----------------------------------------------------------*/
@@ -455,6 +457,7 @@ static void note_results(struct lines *l, const struct line_batch *b)
         return;
     l->err = w->job.err;
     l->em = w->job.em;
+    l->denied = w->job.denied;
     l->subject = l->err == ERR_NOT_FOUND && w->ref.is_known ? SUBJECT_AUTHOR
                                                             : SUBJECT_DOC;
 }
@@ -503,6 +506,7 @@ static enum err begin_batch(struct lines *l, size_t bytes)
     if (b->job->writes == NULL || b->job->bytes == NULL)
         return ERR_NOMEM;
     doc_ref_init(&b->job->ref, l->doc);
+    b->job->job.caller = *l->caller;
     b->job->has_author = l->has_author;
     b->job->author = l->author;
     return ERR_OK;
@@ -648,8 +652,13 @@ static bool has_failed(struct lines *l)
 static void reply_report(struct call *c, const struct lines *l)
 {
     const struct line_report *r = &l->report;
-    json_t *report = line_report_json(r, l->number);
+    json_t *report;
 
+    if (l->denied.verdict != ACL_ALLOWED) {
+        reply_denied(c, l->denied);
+        return;
+    }
+    report = line_report_json(r, l->number);
     if (l->err != ERR_OK)
         reply_problem_with(
             c, problem_from_err(l->err, l->subject), report, "%.255s: %s",
@@ -723,6 +732,7 @@ void handle_doc_lines(struct call *c)
     l->api = c->api;
     l->conn = c->conn;
     l->doc = c->args[0];
+    l->caller = &c->caller;
     l->holders = 1;
     pthread_mutex_init(&l->lock, NULL);
     buf_init(&l->begun, LINE_MAX_BYTES);

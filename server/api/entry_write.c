@@ -60,7 +60,7 @@ static enum err may_write(const struct doc_write_job *w, const struct doc *doc)
 static void write_all(struct doc_write_job *w)
 {
     struct node *n = w->job.node;
-    struct doc *doc = doc_ref_find(n, &w->ref);
+    struct doc *doc = doc_ref_find(&w->job, &w->ref, ACL_WRITE);
     enum err e = may_write(w, doc);
 
     if (!w->has_author)

@@ -8,6 +8,7 @@
 
 #include "base/map.h"
 #include "server/api/event_feed.h"
+#include "server/api/health.h"
 #include "server/api/http_json.h"
 #include "server/api/http_reply.h"
 #include "server/api/http_sse.h"
@@ -21,6 +22,7 @@ struct event {
     struct list node;
     uint64_t number;
     enum event_type type;
+    enum acl_kind about;       /* the kind of object that it reveals */
     uint64_t transfer;         /* TRANSFER: its id */
     enum transfer_state state; /* TRANSFER */
     char *json;
@@ -219,7 +221,8 @@ static bool wants(const struct event_sink *sink, const struct event *e)
 {
     if (sink->one_transfer)
         return e->type == EVENT_TRANSFER && e->transfer == sink->transfer;
-    if (sink->one_doc || sink->source != NULL)
+    if (sink->one_doc || sink->source != NULL ||
+        (sink->hidden & (1u << e->about)) != 0)
         return false;
     return sink->types == 0 || (sink->types & (1u << e->type)) != 0;
 }
@@ -247,6 +250,30 @@ static void forget(struct events *ev, struct event *e)
     free(e);
 }
 
+static enum acl_kind kind_of(const struct event_facts *facts)
+{
+    switch (facts->type) {
+    case EVENT_BLOB_ADDED:
+    case EVENT_BLOB_STATE:
+    case EVENT_BLOB_REMOVED:
+    case EVENT_TAG:
+    case EVENT_TRANSFER:
+        return ACL_BLOB;
+    case EVENT_DOC:
+        return ACL_DOCUMENT;
+    case EVENT_ACCESS:
+        return strcmp(facts->name, "blob") == 0 ? ACL_BLOB : ACL_DOCUMENT;
+    case EVENT_TASK_ERROR:
+        return diag_task_kind(facts->name);
+    case EVENT_PEER:
+    case EVENT_DISCOVERY:
+    case EVENT_P2P:
+    case EVENT_TYPE_COUNT:
+        break;
+    }
+    return ACL_CLUSTER;
+}
+
 static struct event *event_new(struct events *ev,
                                const struct event_facts *facts)
 {
@@ -260,6 +287,7 @@ static struct event *event_new(struct events *ev,
         return NULL;
     }
     e->type = facts->type;
+    e->about = kind_of(facts);
     if (facts->type == EVENT_TRANSFER) {
         e->transfer = facts->transfer->id;
         e->state = facts->transfer->state;
@@ -384,7 +412,7 @@ static enum err subscribe_transfer(struct events *ev, struct event_sink *sink,
 static enum err subscribe_doc(struct events *ev, struct event_sink *sink,
                               const struct event_since *since)
 {
-    const struct doc *doc = doc_ref_find(ev->ops->node, &sink->doc);
+    const struct doc *doc = docs_find(ev->ops->node->docs, sink->doc.text);
     struct doc_info info;
 
     if (doc == NULL)
@@ -419,6 +447,14 @@ enum err events_subscribe(struct events *ev, struct event_sink *sink,
     else if (list_is_linked(&sink->node))
         sink->source->join(sink, since);
     return ERR_OK;
+}
+
+static enum err subscribe_caller(struct http_job *job, struct event_sink *sink,
+                                 const struct event_since *since)
+{
+    if (sink->one_doc && doc_ref_find(job, &sink->doc, ACL_READ) == NULL)
+        return ERR_NOT_FOUND;
+    return events_subscribe(job->ops->events, sink, since);
 }
 
 void events_push(struct events *ev, struct event_sink *sink, const char *frame,
@@ -574,7 +610,7 @@ void event_poll_run(void *arg)
     p->soon.fn = on_soon;
     buf_init(&p->events, p->max_bytes);
     if (e == ERR_OK)
-        e = events_subscribe(p->job.ops->events, &p->sink, &p->since);
+        e = subscribe_caller(&p->job, &p->sink, &p->since);
     if (e != ERR_OK)
         finish_poll(p, e);
     else if (p->wait_ms == 0)
@@ -681,8 +717,8 @@ static void listen_run(void *arg)
 {
     struct listen_job *listen = arg;
 
-    job_finish(&listen->job, events_subscribe(listen->job.ops->events,
-                                              listen->sink, &listen->since));
+    job_finish(&listen->job,
+               subscribe_caller(&listen->job, listen->sink, &listen->since));
 }
 
 /* For a call that ends before its stream has begun. */
@@ -793,6 +829,10 @@ void handle_events(struct call *c)
 {
     struct event_sink what = {0};
 
+    if (!caller_may_read(&c->caller, ACL_BLOB))
+        what.hidden |= 1u << ACL_BLOB;
+    if (!caller_may_read(&c->caller, ACL_DOCUMENT))
+        what.hidden |= 1u << ACL_DOCUMENT;
     if (read_types(c, &what.types))
         send_events(c, &what);
 }

@@ -112,6 +112,7 @@ struct event_sink {
     struct list node; /* private */
     struct mail mail; /* private */
     unsigned types;   /* bit for each event_type; 0: all */
+    unsigned hidden;  /* bit for each acl_kind that the client may not read */
     bool one_transfer;
     uint64_t transfer; /* its id */
     bool one_doc;

@@ -40,8 +40,6 @@ struct forward {
     struct forwards *home;
     struct MHD_Connection *conn;
     int client_fd;
-    const struct addr *listen; /* where the client came in */
-    struct caller caller;
     char to[256];
 
     pthread_mutex_t lock; /* for all up to `matches_len` */
@@ -509,8 +507,6 @@ static void on_sweep(struct timer *t, void *arg)
             continue;
         if (!has_client(f))
             end_call(f, FORWARD_CLOSED, "the client has gone");
-        else if (!caller_is_valid(fs->api, f->listen, &f->caller))
-            end_call(f, FORWARD_REFUSED, "the login has ended");
         else if (f->link != NULL && conn_heard_ms(f->link) + SILENT_MS < now)
             end_call(f, FORWARD_UNREACHABLE, "contact was lost");
         else if (f->asked_ms != 0 && !f->has_reply &&
@@ -577,8 +573,6 @@ enum err forward_new(struct forwards *fs, const struct call *c, const char *to,
     f->client_fd =
         MHD_get_connection_info(c->conn, MHD_CONNECTION_INFO_CONNECTION_FD)
             ->connect_fd;
-    f->listen = c->listen;
-    f->caller = c->caller;
     buf_init(&f->up, SIZE_MAX);
     buf_init(&f->head,
              fs->node->config->quic.max_stream_window + FORWARD_HEAD_MAX);

@@ -74,7 +74,7 @@ void reply_forward_end(struct call *c, const char *to, enum forward_end end,
                        const char *why, const struct node_id *at, size_t len);
 
 /* [http] A call of c's client to the node `to`, a name or an id. All is copied. It starts at
- * once, and ends with the client's login.
+ * once, and ends with the client's connection.
  *   ERR_INVALID, ERR_TOO_LARGE  the request cannot be sent
  *   ERR_NOMEM */
 ERR_RESULT enum err forward_new(struct forwards *fs, const struct call *c,
@@ -126,5 +126,5 @@ void forward_server_stop(struct forward_server *s);
 /* [loop] May be NULL. */
 void forward_server_free(struct forward_server *s);
 
-/* [http] As call_is_allowed(), for a call that another member sent. */
-bool forward_call_is_allowed(struct call *c);
+/* [http] Fill in c->caller of a call that another member sent. */
+void forward_find_caller(struct call *c);

@@ -9,6 +9,7 @@
  *
  * Who calls stands in header fields of that request. Nobody else can write them, since
  * only this file reaches that daemon. */
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -32,6 +33,8 @@
 #define CALLER_NAME "X-Firn-Caller-Name"
 #define CALLER_SCOPES "X-Firn-Caller-Scopes"
 #define CALLER_NODE "X-Firn-Caller-Node"
+#define CALLER_PEER                                                            \
+    "X-Firn-Caller-Peer" /* struct acl_peer, a digit for each member */
 
 #define SWEEP_MS 1000
 #define PIECE STREAM_COPY_MAX
@@ -65,7 +68,8 @@ struct served {
     struct forward_server *home;
     struct stream *stream;
     struct node_id from;
-    int fd; /* -1: the head is not complete */
+    struct acl_peer peer; /* `from`, when the head was complete */
+    int fd;               /* -1: the head is not complete */
     struct poller *poller;
     struct buf in;   /* the head; then HTTP for the socket */
     size_t in_sent;  /* of `in` */
@@ -375,7 +379,8 @@ static enum err put_header(struct buf *out, const char *name, struct slice s)
 }
 
 static enum err put_request(struct buf *out, const struct forward_request *r,
-                            const struct node_id *from)
+                            const struct node_id *from,
+                            const struct acl_peer *peer)
 {
     char id[NODE_ID_HEX_SIZE];
     enum err e;
@@ -386,6 +391,10 @@ static enum err put_request(struct buf *out, const struct forward_request *r,
                    "Connection: close\r\n" CALLER_NODE ": %s\r\n",
                    (int)r->method.len, (const char *)r->method.ptr,
                    (int)r->target.len, (const char *)r->target.ptr, id);
+    if (e == ERR_OK)
+        e = buf_printf(out, CALLER_PEER ": %d%d%d%d\r\n", (int)peer->cluster,
+                       (int)peer->rule, (int)peer->standing,
+                       (int)peer->is_listed);
     if (e == ERR_OK)
         e = put_header(out, CALLER_NAME, r->caller);
     if (e == ERR_OK)
@@ -491,7 +500,8 @@ static void open_call(struct served *c, const struct forward_request *r,
                          4 * FORWARD_HEAD_MAX);
     c->unread = 0;
     stream_consume(c->stream, used);
-    e = fits ? put_request(&c->in, r, &c->from) : ERR_PROTO;
+    c->peer = node_acl_peer(c->home->node, &c->from);
+    e = fits ? put_request(&c->in, r, &c->from, &c->peer) : ERR_PROTO;
     if (e == ERR_OK)
         e = connect_call(c);
     if (e != ERR_OK)
@@ -639,37 +649,31 @@ static void on_accept(struct conn *c, void *arg)
     conn_set_ops(c, &served_conn_ops, sc);
 }
 
-/* Who is removed from the cluster loses also the calls that run. */
+static bool may_read_blobs(const struct acl_peer *peer)
+{
+    return acl_check(&(struct acl_who){.peer = peer}, ACL_READ,
+                     &(struct acl_object){.kind = ACL_BLOB}) == ACL_ALLOWED;
+}
+
+/* A node loses its running calls when it is removed from the cluster, or when access.peers
+ * no longer admits it. */
 static void on_sweep(struct timer *t, void *arg)
 {
     struct forward_server *s = arg;
 
     LIST_FOREACH (it, tmp, &s->calls) {
         struct served *c = LIST_ENTRY(it, struct served, node);
+        struct acl_peer now = node_acl_peer(s->node, &c->from);
 
         if (!forward_is_member(s->node, &c->from))
             refuse_call(c, FORWARD_NO_MEMBER);
+        else if (c->fd >= 0 && may_read_blobs(&c->peer) &&
+                 !may_read_blobs(&now))
+            refuse_call(c, FORWARD_BROKEN);
     }
 }
 
-/* ---- what such a call may do ----------------------------------------------------*/
-
-/* Whoever breaks into one machine must not get the others for ever. So logins and
- * secrets are changed on the machine itself. NULL: it may be done from elsewhere. */
-static const char *why_only_here(const struct route *r)
-{
-    if (r->scope == SCOPE_ADMIN)
-        return "tokens, passwords, access and settings";
-    if (r->scope == SCOPE_NONE && strcmp(r->method, "GET") != 0)
-        return "logging in";
-    if (r->handle == handle_p2p_stop)
-        return "stopping p2p, by which this call came,";
-    if (r->handle == handle_node_call)
-        return "a call to another node";
-    if (r->handle == handle_dashboard || r->handle == handle_asset)
-        return "the page of a node";
-    return NULL;
-}
+/* ---- the caller -----------------------------------------------------------------*/
 
 static unsigned read_scopes(const char *words)
 {
@@ -690,14 +694,21 @@ static unsigned read_scopes(const char *words)
     return scopes;
 }
 
-bool forward_call_is_allowed(struct call *c)
+void forward_find_caller(struct call *c)
 {
     struct caller *who = &c->caller;
     const char *name = call_header(c, CALLER_NAME);
     const char *node = call_header(c, CALLER_NODE);
-    const char *only_here = why_only_here(c->route);
+    const char *peer = call_header(c, CALLER_PEER);
 
-    *who = (struct caller){.kind = CALLER_MEMBER};
+    assert(peer != NULL && strlen(peer) == 4); /* put_request() wrote it */
+    *who = (struct caller){
+        .kind = CALLER_MEMBER,
+        .peer = {.cluster = (enum acl_cluster)(peer[0] - '0'),
+                 .rule = (enum access_rule)(peer[1] - '0'),
+                 .standing = (enum acl_standing)(peer[2] - '0'),
+                 .is_listed = peer[3] == '1'},
+    };
     snprintf(who->name, sizeof who->name, "%s", name != NULL ? name : "");
     snprintf(who->node, sizeof who->node, "%s", node != NULL ? node : "");
     /* Never that of an admin: some handlers give secrets to it. */
@@ -705,17 +716,6 @@ bool forward_call_is_allowed(struct call *c)
         read_scopes(call_header(c, CALLER_SCOPES)) &
         scope_parse(c->config->access_calls == CALLS_VIEWER ? "viewer"
                                                             : "operator");
-    if (only_here != NULL)
-        reply_problem(c, PROBLEM_ONLY_HERE,
-                      "%s is not possible through another node", only_here);
-    else if (c->route->scope != SCOPE_NONE &&
-             (who->scopes & c->route->scope) == 0)
-        reply_problem(c, PROBLEM_SCOPE_MISSING, "it needs the scope %s",
-                      scope_text(c->route->scope));
-    else
-        return true;
-    atomic_fetch_add(&api_stats(c->api)->refused, 1);
-    return false;
 }
 
 /* ---- life -----------------------------------------------------------------------*/

@@ -14,6 +14,7 @@
 #include "server/api/http_json.h"
 #include "server/api/http_reply.h"
 #include "server/api/http_server.h"
+#include "server/api/login.h"
 #include "server/api/node.h"
 #include "server/api/routes.h"
 #include "transfers/transfers.h"
@@ -86,6 +87,14 @@ void diag_note(struct diag *d, const char *task, const char *text)
                                        .name = e->task,
                                        .text = e->text,
                                    });
+}
+
+enum acl_kind diag_task_kind(const char *task)
+{
+    if (strcmp(task, told_names[DIAG_TRANSFERS]) == 0)
+        return ACL_BLOB;
+    return strcmp(task, told_names[DIAG_DOC_SYNCS]) == 0 ? ACL_DOCUMENT
+                                                         : ACL_CLUSTER;
 }
 
 void diag_told(struct diag *d, enum diag_told task, const char *text)
@@ -501,7 +510,9 @@ static void report_images(struct health_report *r, const struct copies_stats *s)
     uint64_t count = s->shortage.underreplicated;
     char why[COPIES_TEXT_SIZE + 64];
 
-    if (count > 1) {
+    if (count > 0 && !caller_may_read(&r->call->caller, ACL_IMAGE)) {
+        report_degraded(r, "images", "some versions have too few replicas");
+    } else if (count > 1) {
         snprintf(why, sizeof why, "%s (%" PRIu64 " versions have too few)",
                  s->shortage.worst, count);
         report_degraded(r, "images", why);
@@ -561,6 +572,7 @@ void handle_readyz(struct call *c)
 
     if (!check_params(c))
         return;
+    call_find_caller(c); /* the names of images need a login */
     stats = call_job(c, sizeof *stats, stats_run, stats_release);
     if (stats == NULL)
         return;
@@ -569,6 +581,14 @@ void handle_readyz(struct call *c)
 }
 
 /* ---- http: tasks, errors, services --------------------------------------*/
+
+/* The text of an error can contain a hash or the name of a document. */
+static void hide_error(const struct call *c, const char *task, char *text,
+                       size_t size)
+{
+    if (*text != '\0' && !caller_may_read(&c->caller, diag_task_kind(task)))
+        snprintf(text, size, "This login may not read the details.");
+}
 
 static json_t *task(const struct diag_task *t)
 {
@@ -583,8 +603,13 @@ static json_t *task(const struct diag_task *t)
 
 static void tasks_answered(struct call *c)
 {
-    const struct tasks_job *tasks = c->job;
+    struct tasks_job *tasks = c->job;
 
+    for (size_t i = 0; i < tasks->len; i++) {
+        struct diag_task *t = &tasks->items[i];
+
+        hide_error(c, t->name, t->state.last_error, sizeof t->state.last_error);
+    }
     reply_items(c, json_list(tasks->items, tasks->len, task));
 }
 
@@ -602,8 +627,13 @@ static json_t *error(const struct diag_error *e)
 
 static void errors_answered(struct call *c)
 {
-    const struct errors_job *errors = c->job;
+    struct errors_job *errors = c->job;
 
+    for (size_t i = 0; i < errors->len; i++) {
+        struct diag_error *e = &errors->items[i];
+
+        hide_error(c, e->task, e->text, sizeof e->text);
+    }
     reply_json(c, 200,
                json_pack("{s:o, s:o}", "total", json_u64(errors->total),
                          "items",

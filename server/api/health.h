@@ -49,3 +49,6 @@ size_t diag_tasks(struct diag *d, struct diag_task *out);
 /* The newest first; at most DIAG_MAX_ERRORS. Returns how many. */
 size_t diag_errors(const struct diag *d, struct diag_error *out);
 uint64_t diag_total(const struct diag *d); /* noted in all */
+
+/* [any] The kind of object that the errors of a task can name. */
+enum acl_kind diag_task_kind(const char *task);

@@ -31,6 +31,11 @@ const char *call_header(const struct call *c, const char *name)
     return MHD_lookup_connection_value(c->conn, MHD_HEADER_KIND, name);
 }
 
+bool call_has_login(const struct call *c)
+{
+    return c->caller.kind != CALLER_HERE && c->caller.kind != CALLER_NOBODY;
+}
+
 /* ---- running a job ------------------------------------------------------*/
 
 void *call_job(struct call *c, size_t size, job_fn *run, job_fn *release)
@@ -42,6 +47,7 @@ void *call_job(struct call *c, size_t size, job_fn *run, job_fn *release)
         return NULL;
     }
     job->timeout_ms = c->config->http_request_timeout_ms;
+    job->caller = c->caller;
     c->job = job;
     return job;
 }
@@ -539,6 +545,8 @@ static void begin(struct call *c, const char *method, const char *version)
     if (c->response == NULL && c->route != NULL &&
         c->route->body == BODY_STREAM)
         api_call_takes_body(c->api, c->conn, true);
+    if (c->response == NULL && c->caller.kind != CALLER_NOBODY)
+        api_watch_login(c->conn, c->listen, &c->caller);
 }
 
 /* ---- an answer to a client that is still sending ------------------------
@@ -691,8 +699,25 @@ static bool may_stay(const struct call *c)
                c->config->http_max_idle_connections;
 }
 
+static bool is_change(const struct call *c)
+{
+    return c->route != NULL && strcmp(c->route->method, "GET") != 0;
+}
+
+/* Only an admin, a login and a logout can end logins. */
+static bool may_have_ended_logins(const struct call *c)
+{
+    return is_change(c) && c->status < 300 &&
+           (c->route->scope == SCOPE_ADMIN || c->route->scope == SCOPE_NONE);
+}
+
 static enum MHD_Result answer(struct call *c)
 {
+    if (may_have_ended_logins(c))
+        api_check_logins(c->api);
+    if (c->response != NULL && call_has_login(c) &&
+        MHD_get_response_header(c->response, "Cache-Control") == NULL)
+        reply_header(c, "Cache-Control", "private");
     call_audit(c);
     add_cors(c);
     if (!may_stay(c) || is_qemu(c))
@@ -782,6 +807,10 @@ static enum MHD_Result take_body(struct call *c, const char *data, size_t *len)
 
 static void handle(struct call *c)
 {
+    /* A change that has arrived completely takes effect, so its client gets the response,
+     * also if the change ends the client's own login. */
+    if (is_change(c))
+        api_watch_login(c->conn, NULL, NULL);
     if (c->route->body == BODY_STREAM) {
         api_call_takes_body(c->api, c->conn, false);
         c->end(c);

@@ -25,6 +25,7 @@
 #include "base/err.h"
 #include "crypto/id.h"
 #include "server/access.h"
+#include "server/api/caller.h"
 #include "server/api/http_job.h"
 #include "server/api/http_uri.h"
 #include "server/api/problem.h"
@@ -52,22 +53,6 @@ typedef size_t call_take_fn(struct call *c, const char *bytes, size_t len);
 #define CALL_LOG "request %s: "
 #define CALL_LOG_SCAN "request %31[0-9a-f-]:"
 #define CALL_MAX_PATH_ARGS 2
-
-/* Who calls, and what he may do. */
-struct caller {
-    enum {
-        CALLER_HERE,  /* whoever reaches an address that needs no login */
-        CALLER_OWNER, /* may read the data directory, or open the Unix socket */
-        CALLER_TOKEN, /* `name` is that of the token */
-        CALLER_SESSION, /* a browser; `name` is that of the user */
-        CALLER_MEMBER, /* he has a login at another node of the cluster, `name` there */
-        CALLER_NOBODY /* no valid login */
-    } kind;
-    char name[ACCESS_NAME_SIZE]; /* "": HERE, OWNER, NOBODY */
-    char node[NODE_ID_HEX_SIZE]; /* MEMBER: the id of that node */
-    unsigned scopes;             /* enum scope */
-    char session[SESSION_ID_SIZE];
-};
 
 struct call {
     struct api *api;
@@ -129,12 +114,16 @@ const char *call_header(const struct call *c, const char *name);
  * the route. False: replied. See tokens.c. */
 bool call_is_allowed(struct call *c);
 
+/* Did the caller present a login? Then no shared cache may keep the response. */
+bool call_has_login(const struct call *c);
+
 /* Write the call and its status to the audit if it changes something or is refused. To be
  * called before the answer is sent, and at the end of a call that got none; again it does
  * nothing. See audit.c. */
 void call_audit(struct call *c);
 
-/* Has this caller not been logged out since? For answers that last. */
+/* Is the login of this caller still valid? forward_serve.c watches forwarded callers.
+ * [any thread] */
 bool caller_is_valid(struct api *api, const struct addr *listen,
                      const struct caller *who);
 

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/list.h"
 #include "base/log.h"
+#include "server/api/http_call.h"
 
 #define WARN_AGAIN_MS 60000
 
@@ -22,11 +23,13 @@ struct client {
     struct clients *home;
     struct addr from; /* without the port */
     int fd;
-    bool has_target;        /* the first line of a request was read */
-    uint64_t waiting_since; /* ms; 0 while a call runs */
-    bool takes_body;        /* more of an upload is to come */
-    bool is_surplus;        /* there was no room for it */
-    bool is_ending;         /* shut down by this node, and no longer counted */
+    bool has_target;           /* the first line of a request was read */
+    uint64_t waiting_since;    /* ms; 0 while a call runs */
+    bool takes_body;           /* more of an upload is to come */
+    const struct addr *listen; /* not NULL: the call ends with the login */
+    struct caller caller;      /* of that call */
+    bool is_surplus;           /* there was no room for it */
+    bool is_ending; /* shut down by this node, and no longer counted */
 };
 
 struct clients {
@@ -246,6 +249,18 @@ void client_takes_body(struct client *p, bool takes)
     pthread_mutex_unlock(&p->home->lock);
 }
 
+void client_watch_login(struct client *p, const struct addr *listen,
+                        const struct caller *who)
+{
+    if (p == NULL)
+        return;
+    pthread_mutex_lock(&p->home->lock);
+    p->listen = who != NULL ? listen : NULL;
+    if (who != NULL)
+        p->caller = *who;
+    pthread_mutex_unlock(&p->home->lock);
+}
+
 void client_waits(struct client *p)
 {
     if (p == NULL)
@@ -254,6 +269,7 @@ void client_waits(struct client *p)
     p->waiting_since = p->is_ending ? 0 : clock_mono_ms();
     p->has_target = false;
     p->takes_body = false;
+    p->listen = NULL;
     pthread_mutex_unlock(&p->home->lock);
 }
 
@@ -302,6 +318,19 @@ void clients_sweep(struct clients *cs)
         if (p->waiting_since != 0 && p->waiting_since + limit < now)
             give_up(p);
         else if (p->takes_body && has_gone(p))
+            end_client(p);
+    }
+    pthread_mutex_unlock(&cs->lock);
+}
+
+void clients_check_logins(struct clients *cs)
+{
+    pthread_mutex_lock(&cs->lock);
+    LIST_FOREACH (it, tmp, &cs->all) {
+        struct client *p = LIST_ENTRY(it, struct client, node);
+
+        if (p->listen != NULL && !p->is_ending &&
+            !caller_is_valid(cs->api, p->listen, &p->caller))
             end_client(p);
     }
     pthread_mutex_unlock(&cs->lock);

@@ -40,3 +40,8 @@ void client_waits(struct client *p);
 /* Close those that take too long to send a request, and uploads of clients that
  * have gone. To be called every second or so. */
 void clients_sweep(struct clients *cs);
+
+/* See api_watch_login() and api_check_logins(). */
+void client_watch_login(struct client *p, const struct addr *listen,
+                        const struct caller *who);
+void clients_check_logins(struct clients *cs);

@@ -45,6 +45,15 @@ bool job_is_open(const struct http_job *job)
     return !job->is_answered;
 }
 
+bool job_may(struct http_job *job, enum acl_action action, enum acl_kind kind)
+{
+    struct decision d = caller_decide(&job->caller, action, kind);
+
+    if (d.verdict != ACL_ALLOWED && job_is_open(job))
+        job->denied = d;
+    return d.verdict == ACL_ALLOWED;
+}
+
 static void answer_job(struct http_job *job, enum err e)
 {
     if (job->is_answered)

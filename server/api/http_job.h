@@ -27,6 +27,7 @@
 #include "base/err.h"
 #include "base/list.h"
 #include "base/mailbox.h"
+#include "server/api/caller.h"
 #include "server/node.h"
 
 struct boots;
@@ -52,16 +53,18 @@ struct http_job {
     atomic_int refs;
     bool is_answered;
 
-    struct ops *ops;     /* valid from `run` on, as the next */
-    struct node *node;   /* whose modules to call */
-    job_fn *run;         /* loop: do it */
-    job_fn *release;     /* frees what the job holds; may be NULL */
-    job_fn *done;        /* loop: it is answered; set before posting */
-    void *owner;         /* of `done` */
-    uint64_t timeout_ms; /* 0: as long as it takes */
+    struct ops *ops;      /* valid from `run` on, as the next */
+    struct node *node;    /* whose modules to call */
+    job_fn *run;          /* loop: do it */
+    job_fn *release;      /* frees what the job holds; may be NULL */
+    job_fn *done;         /* loop: it is answered; set before posting */
+    void *owner;          /* of `done` */
+    uint64_t timeout_ms;  /* 0: as long as it takes */
+    struct caller caller; /* for job_may() */
 
-    enum err err;     /* the answer */
-    struct errmsg em; /* more about it, or "" */
+    struct decision denied; /* of job_may() */
+    enum err err;           /* the answer */
+    struct errmsg em;       /* more about it, or "" */
 };
 
 /* A zeroed struct of `size` bytes that begins with a struct http_job, owned by
@@ -73,6 +76,10 @@ void job_unref(struct http_job *job);
 
 /* [loop] Is the job not answered yet? */
 bool job_is_open(const struct http_job *job);
+
+/* [loop] May the caller of the job do this? If not, finish the job with any error:
+ * reply_err() reports the refusal in its place. */
+bool job_may(struct http_job *job, enum acl_action action, enum acl_kind kind);
 
 /* [loop] The modules are done with the job. Answers it if that has not happened,
  * and releases the loop's share: the caller must not touch it afterwards. */

@@ -155,9 +155,12 @@ void reply_invalid(struct call *c, const char *pointer, const char *fmt, ...)
 void reply_err(struct call *c, enum err e, enum subject s,
                const struct errmsg *em)
 {
+    const struct http_job *job = c->job;
     enum problem p = problem_from_err(e, s);
 
-    if (em != NULL && em->text[0] != '\0')
+    if (job != NULL && job->denied.verdict != ACL_ALLOWED)
+        reply_denied(c, job->denied);
+    else if (em != NULL && em->text[0] != '\0')
         reply_problem(c, p, "%s", em->text);
     else if (c->args[0] != NULL)
         reply_problem(c, p, "%.255s: %s", c->args[0], err_text(e));

@@ -240,6 +240,18 @@ void api_call_takes_body(struct api *api, struct MHD_Connection *conn,
     client_takes_body(client_of(conn), takes);
 }
 
+void api_watch_login(struct MHD_Connection *conn, const struct addr *listen,
+                     const struct caller *who)
+{
+    client_watch_login(client_of(conn), listen, who);
+}
+
+void api_check_logins(struct api *api)
+{
+    for (size_t i = 0; i < api->listeners_len; i++)
+        clients_check_logins(api->listeners[i].clients);
+}
+
 void api_call_ends(struct api *api, struct MHD_Connection *conn)
 {
     client_waits(client_of(conn));
@@ -279,6 +291,7 @@ static void on_sweep(struct timer *t, void *arg)
 
     for (size_t i = 0; i < api->listeners_len; i++)
         clients_sweep(api->listeners[i].clients);
+    api_check_logins(api);
     collection_cache_sweep(api->collections);
 }
 

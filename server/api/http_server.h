@@ -122,6 +122,14 @@ void api_call_ends(struct api *api, struct MHD_Connection *conn);
 void api_call_takes_body(struct api *api, struct MHD_Connection *conn,
                          bool takes);
 
+/* [http] Until the call ends, its connection is closed if the login of `who` (copied) ends.
+ * `who` NULL: stop watching. */
+void api_watch_login(struct MHD_Connection *conn, const struct addr *listen,
+                     const struct caller *who);
+/* [any] Close those connections now. This also happens every second, because logins
+ * expire. */
+void api_check_logins(struct api *api);
+
 /* [http] Of which a connection is. NULL: there was no memory to remember it. */
 struct api *api_of_connection(struct MHD_Connection *conn);
 /* [any] The certificate; NULL: none was needed yet. */

@@ -8,21 +8,16 @@
 #include <unistd.h>
 
 #include "base/buf.h"
-#include "base/clock.h"
 #include "server/api/http_call.h"
 #include "server/api/http_server.h"
 
 #define BLOCK_BYTES 2048 /* a piece for HTTP/1.0; others get what there is */
-#define CHECK_MS 1000
 #define SMALL_BYTES 4096 /* less touches no further page */
 
 struct sse {
     struct event_sink sink;
     struct api *api;
     struct MHD_Connection *conn;
-    const struct addr *listen;
-    struct caller caller;
-    uint64_t checked_ms; /* when he was known to be logged in */
     pthread_mutex_t lock;
     struct buf backlog;
     size_t sent;      /* of the backlog */
@@ -65,24 +60,10 @@ static void wake(struct sse *s)
     api_resume(s->api, s->conn);
 }
 
-/* Looked up once a second at most: there may be thousands of events. */
-static bool is_logged_in(struct sse *s)
-{
-    uint64_t now = clock_mono_ms();
-
-    if (now - s->checked_ms < CHECK_MS)
-        return true;
-    s->checked_ms = now;
-    return caller_is_valid(s->api, s->listen, &s->caller);
-}
-
 static bool on_push(struct event_sink *sink, const char *frame, size_t len)
 {
     struct sse *s = sse_of(sink);
     bool fits;
-
-    if (!is_logged_in(s))
-        return false;
 
     pthread_mutex_lock(&s->lock);
     s->joined = true;
@@ -178,8 +159,6 @@ enum err sse_new(const struct call *c, size_t max_backlog,
     }
     s->api = c->api;
     s->conn = c->conn;
-    s->listen = c->listen;
-    s->caller = c->caller;
     s->sink = *what;
     s->sink.push = on_push;
     s->sink.end = on_end;

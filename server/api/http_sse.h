@@ -22,7 +22,7 @@
 struct call;
 struct sse;
 
-/* [http] For the connection of a call, as long as its caller is logged in; `what` has the
+/* [http] For the connection of a call; `what` has the
  * events that the client wants, and its `source_arg` is taken over. The caller subscribes
  * the sink. */
 ERR_RESULT enum err sse_new(const struct call *c, size_t max_backlog,

@@ -327,11 +327,40 @@ static void file_opened(enum err e, struct blob *b, void *arg)
     job_finish(&file->up.job, e);
 }
 
+static bool is_image(struct catalogue *c, const struct hash *hash)
+{
+    const struct image *im;
+    size_t it = 0;
+
+    while ((im = catalogue_next(c, &it)) != NULL)
+        if (hash_equal(&im->hash, hash))
+            return true;
+    return false;
+}
+
+/* An image makes its blob readable, so the caller must be able to read that content
+ * already: as a blob, or as another image. */
+static void open_if_allowed(enum err e, void *arg)
+{
+    struct image_file_job *file = arg;
+    struct http_job *job = &file->up.job;
+
+    if (e == ERR_OK &&
+        !(caller_may_read(&job->caller, ACL_IMAGE) &&
+          is_image(job->ops->images, &file->hash)) &&
+        !job_may(job, ACL_READ, ACL_BLOB))
+        e = ERR_ACCESS;
+    if (e == ERR_OK)
+        store_get(job->node->store, &file->hash, file_opened, file);
+    else
+        job_finish(job, e);
+}
+
 static void file_run(void *arg)
 {
     struct image_file_job *file = arg;
 
-    store_get(file->up.job.node->store, &file->hash, file_opened, file);
+    catalogue_sync(file->up.job.ops->images, open_if_allowed, file);
 }
 
 static void file_added(struct upload_job *u)

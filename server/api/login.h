@@ -17,8 +17,8 @@ void call_find_caller(struct call *c);
 /* The same, but an address that needs no login is none. */
 void call_find_login(struct call *c);
 
-/* False: a page of another site may have sent it, as it has a session's cookie alone. */
-bool call_is_by_page(const struct call *c);
+/* May c->caller call the route? False: replied. */
+bool call_check_route(struct call *c);
 
 /* enum scope, as a list of texts. */
 json_t *json_scopes(unsigned scopes);

@@ -17,6 +17,7 @@
 struct log_filter {
     enum log_level level; /* and all above it */
     int subject;          /* enum log_subject; -1: any */
+    struct caller reader;
 };
 
 /* Finished by the first line that passes, or at `until_ms` of the loop. */
@@ -28,10 +29,34 @@ struct log_wait {
     uint64_t until_ms;
 };
 
+/* Lines name blobs, documents and images, and those of a request quote its path. */
+static bool may_read(const struct caller *who, const struct log_entry *e)
+{
+    char id[CALL_ID_SIZE];
+
+    switch (e->subject) {
+    case LOG_STORE:
+    case LOG_BLOBS:
+        return caller_may_read(who, ACL_BLOB);
+    case LOG_DOCS:
+        return caller_may_read(who, ACL_DOCUMENT);
+    case LOG_IMAGES:
+        return caller_may_read(who, ACL_IMAGE);
+    case LOG_HTTP:
+        return sscanf(e->text, CALL_LOG_SCAN, id) != 1 ||
+               (caller_may_read(who, ACL_BLOB) &&
+                caller_may_read(who, ACL_DOCUMENT) &&
+                caller_may_read(who, ACL_IMAGE));
+    default:
+        return true;
+    }
+}
+
 static bool passes(const struct log_filter *f, const struct log_entry *e)
 {
     return e->level >= f->level &&
-           (f->subject < 0 || e->subject == (enum log_subject)f->subject);
+           (f->subject < 0 || e->subject == (enum log_subject)f->subject) &&
+           may_read(&f->reader, e);
 }
 
 /* The next line after `*since` that passes. `*since` becomes its number, or that of the
@@ -154,7 +179,8 @@ static bool read_filter(struct call *c, struct log_filter *out)
         levels[i] = log_level_name((enum log_level)i);
     if (!read_enum(c, "level", levels, LOG_OFF, &level))
         return false;
-    *out = (struct log_filter){.level = (enum log_level)level, .subject = -1};
+    *out = (struct log_filter){
+        .level = (enum log_level)level, .subject = -1, .reader = c->caller};
     for (int i = 0; i < LOG_SUBJECT_COUNT && subject != NULL; i++)
         if (strcmp(subject, log_subject_name((enum log_subject)i)) == 0)
             out->subject = i;

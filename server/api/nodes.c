@@ -94,17 +94,12 @@ static bool has_login(struct call *c)
     if (who->kind != CALLER_HERE && who->kind != CALLER_OWNER)
         return true;
     call_find_login(c);
-    if (who->scopes == 0)
-        reply_problem(c, PROBLEM_LOGIN_ENDS_HERE, "%s: %s", c->args[0],
-                      has_token ? "the token is not valid, or no longer"
-                                : "the request has no login");
-    else if ((who->scopes & c->route->scope) == 0)
-        reply_problem(c, PROBLEM_SCOPE_MISSING, "it needs the scope %s",
-                      scope_text(c->route->scope));
-    else if (!call_is_by_page(c))
-        reply_problem(c, PROBLEM_PAGE_HEADER_MISSING,
-                      "the request has a cookie alone");
-    return c->response == NULL;
+    if (who->kind != CALLER_NOBODY)
+        return call_check_route(c);
+    reply_problem(c, PROBLEM_LOGIN_ENDS_HERE, "%s: %s", c->args[0],
+                  has_token ? "the token is not valid, or no longer"
+                            : "the request has no login");
+    return false;
 }
 
 static void write_scopes(unsigned scopes, char *out, size_t size)

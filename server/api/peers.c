@@ -191,6 +191,15 @@ static void ping_run(void *arg)
                    ping_done, ping);
 }
 
+/* Deleting a banned peer lifts its ban. */
+static bool changes_ban(const struct peer_change_job *change,
+                        const struct node_id *id)
+{
+    const struct peer *p = peers_get(change->job.node->peers, id);
+
+    return change->change != peers_remove || (p != NULL && p->is_banned);
+}
+
 static void change_run(void *arg)
 {
     struct peer_change_job *change = arg;
@@ -198,6 +207,9 @@ static void change_run(void *arg)
     struct node_id id;
     enum err e = resolve(peers, &change->ref, &id);
 
+    if (e == ERR_OK && changes_ban(change, &id) &&
+        !job_may(&change->job, ACL_WRITE, ACL_BAN))
+        e = ERR_ACCESS;
     if (e == ERR_OK)
         e = change->change(peers, &id);
     job_finish(&change->job, e);

@@ -7,6 +7,7 @@
 
 #include "images/copies.h"
 #include "images/leases.h"
+#include "server/api/blobs.h"
 #include "server/api/http_json.h"
 #include "server/api/http_reply.h"
 #include "server/api/routes.h"
@@ -77,7 +78,10 @@ static void delete_replica_run(void *arg)
 {
     struct tag_job *del = arg;
 
-    catalogue_sync(del->job.ops->images, delete_if_unlisted, del);
+    if (job_may(&del->job, ACL_WRITE, ACL_IMAGE))
+        catalogue_sync(del->job.ops->images, delete_if_unlisted, del);
+    else
+        job_finish(&del->job, ERR_ACCESS);
 }
 
 static void list_done(enum err e, const struct store_tag *tags, size_t len,
@@ -121,12 +125,17 @@ static bool is_replica_tag(const char *tag)
     return copies_parse_tag(tag, name, version);
 }
 
+bool is_image_tag(const char *tag)
+{
+    return is_replica_tag(tag) ||
+           strncmp(tag, LEASE_TAG, strlen(LEASE_TAG)) == 0;
+}
+
 bool check_new_tag(struct call *c, const char *pointer, const char *name)
 {
     if (!check_tag(c, pointer, name))
         return false;
-    if (!is_replica_tag(name) &&
-        strncmp(name, LEASE_TAG, strlen(LEASE_TAG)) != 0)
+    if (!is_image_tag(name))
         return true;
     reply_problem(c, PROBLEM_TAG_RESERVED, "The tag %s is reserved for images.",
                   name);

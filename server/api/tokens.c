@@ -76,7 +76,7 @@ bool caller_is_valid(struct api *api, const struct addr *listen,
     case CALLER_HERE:
         return needs_no_login(api, listen);
     case CALLER_TOKEN:
-        return access_is_valid(access, who->name);
+        return access_is_valid(access, &who->token);
     case CALLER_SESSION:
         return session_find(access_users(access), who->session,
                             api_config(api)->http_session_timeout_ms, false,
@@ -110,7 +110,9 @@ void call_find_login(struct call *c)
 
     *who = (struct caller){.kind = CALLER_TOKEN};
     who->scopes = access_check(api_access(c->api), given, who->name);
-    if (who->scopes == 0 && !find_session_caller(c))
+    if (who->scopes != 0)
+        (void)access_token_id(given, &who->token);
+    else if (!find_session_caller(c))
         who->kind = CALLER_NOBODY;
 }
 
@@ -121,7 +123,7 @@ void call_find_caller(struct call *c)
     struct caller *who = &c->caller;
 
     if (c->is_forwarded)
-        return; /* forward_call_is_allowed() has done it */
+        return; /* forward_find_caller() has done it */
     *who = (struct caller){.kind = CALLER_HERE, .scopes = SCOPE_ALL};
     /* The mode of the Unix socket says who may open it. */
     if (c->is_by_socket || (given != NULL && access_is_owner(access, given))) {
@@ -187,35 +189,41 @@ static void refuse_nobody(struct call *c)
     add_challenge(c);
 }
 
-bool call_is_by_page(const struct call *c)
+/* False: a page of another site may have sent it, as it has a session's cookie alone. */
+static bool call_is_by_page(const struct call *c)
 {
     return c->caller.kind != CALLER_SESSION ||
            strcmp(c->route->method, "GET") == 0 ||
            call_header(c, PAGE_HEADER) != NULL;
 }
 
-bool call_is_allowed(struct call *c)
+bool call_check_route(struct call *c)
 {
-    unsigned scope = c->route->scope;
+    struct decision d = caller_decide_route(&c->caller, c->route);
 
-    if (c->is_forwarded)
-        return forward_call_is_allowed(c);
-    c->caller = (struct caller){.kind = CALLER_NOBODY};
-    if (scope == SCOPE_NONE)
+    if (d.verdict == ACL_ALLOWED && call_is_by_page(c))
         return true;
-    call_find_caller(c);
-    if ((c->caller.scopes & scope) != 0 && call_is_by_page(c))
-        return true;
+    if (d.verdict != ACL_ALLOWED && c->caller.kind != CALLER_NOBODY) {
+        reply_denied(c, d);
+        return false;
+    }
     atomic_fetch_add(&api_stats(c->api)->refused, 1);
-    if (c->caller.scopes == 0)
+    if (c->caller.kind == CALLER_NOBODY)
         refuse_nobody(c);
-    else if ((c->caller.scopes & scope) == 0)
-        reply_problem(c, PROBLEM_SCOPE_MISSING, "it needs the scope %s",
-                      scope_text(scope));
     else
         reply_problem(c, PROBLEM_PAGE_HEADER_MISSING,
                       "the request has a cookie alone");
     return false;
+}
+
+bool call_is_allowed(struct call *c)
+{
+    c->caller = (struct caller){.kind = CALLER_NOBODY};
+    if (c->is_forwarded)
+        forward_find_caller(c);
+    else if (c->route->scope != SCOPE_NONE)
+        call_find_caller(c);
+    return call_check_route(c);
 }
 
 /* ---- routes -------------------------------------------------------------*/

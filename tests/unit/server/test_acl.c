@@ -120,6 +120,26 @@ TEST(acl, callers_with_every_role_and_scope)
     }
 }
 
+TEST(acl, bans_and_the_keys_of_authors_need_a_direct_caller)
+{
+    const struct acl_peer member = {ACL_CLUSTER_LIST, ACCESS_MEMBERS,
+                                    ACL_MEMBER, false};
+    const struct acl_object ban = {.kind = ACL_BAN},
+                            author = {.kind = ACL_AUTHOR};
+    struct acl_who who = {.is_caller = true, .scopes = SCOPE_NODE_WRITE};
+
+    CHECK(acl_check(&who, ACL_WRITE, &ban) == ACL_ALLOWED);
+    who.scopes = scope_parse("viewer");
+    CHECK(acl_check(&who, ACL_WRITE, &ban) == ACL_DENIED_SCOPE);
+    who.scopes = scope_parse("operator");
+    CHECK(acl_check(&who, ACL_GET_KEY, &author) == ACL_DENIED_SCOPE);
+    who.scopes = SCOPE_ALL;
+    CHECK(acl_check(&who, ACL_GET_KEY, &author) == ACL_ALLOWED);
+    who.peer = &member;
+    CHECK(acl_check(&who, ACL_WRITE, &ban) == ACL_DENIED_FORWARDED);
+    CHECK(acl_check(&who, ACL_GET_KEY, &author) == ACL_DENIED_FORWARDED);
+}
+
 TEST(acl, a_forwarded_caller_never_exceeds_its_peer)
 {
     for (size_t i = 0; i < LEN(peers); i++) {

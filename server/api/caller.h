@@ -1,0 +1,53 @@
+/* The caller of a request, and what it may do.
+ *
+ * The functions here collect the facts for acl_check(), which decides. A route is checked
+ * before its handler runs. A handler that can reach an object of another kind than that of
+ * its route checks that object as well.
+ *
+ * Thread: any, unless a function says otherwise. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "crypto/hash.h"
+#include "crypto/id.h"
+#include "server/access.h"
+#include "server/acl.h"
+#include "server/users.h"
+
+struct call;
+struct route;
+
+struct caller {
+    enum {
+        CALLER_HERE,  /* whoever reaches an address that needs no login */
+        CALLER_OWNER, /* may read the data directory, or open the Unix socket */
+        CALLER_TOKEN, /* `name` is that of the token */
+        CALLER_SESSION, /* a browser; `name` is that of the user */
+        CALLER_MEMBER,  /* logged in at another node, as `name` */
+        CALLER_NOBODY   /* no valid login */
+    } kind;
+    char name[ACCESS_NAME_SIZE];   /* "": HERE, OWNER, NOBODY */
+    unsigned scopes;               /* enum scope */
+    struct hash token;             /* TOKEN: see access_token_id() */
+    char session[SESSION_ID_SIZE]; /* SESSION */
+    char node[NODE_ID_HEX_SIZE];   /* MEMBER: the id of the forwarding node */
+    struct acl_peer peer;          /* MEMBER: that node, when the call began */
+};
+
+/* A verdict of acl_check(). A zeroed one allows. */
+struct decision {
+    enum acl_verdict verdict;
+    enum scope scope; /* that the action requires */
+};
+
+struct decision caller_decide(const struct caller *who, enum acl_action action,
+                              enum acl_kind kind);
+struct decision caller_decide_route(const struct caller *who,
+                                    const struct route *r);
+
+/* For lists and streams, which omit what their caller may not read. */
+bool caller_may_read(const struct caller *who, enum acl_kind kind);
+
+/* [http] Reply with status 403. `d` must be a refusal. */
+void reply_denied(struct call *c, struct decision d);
