@@ -298,6 +298,10 @@ paths:
       tags: [events]
       summary: All changes, as server-sent events or by long poll
       description: |
+        Events about blobs, tags and transfers are sent only to a caller with `blobs:read`,
+        and events about documents only to one with `docs:read`. The node closes the connection
+        when the login ends.
+
         Event types and their data (JSON):
 
         | type | data |
@@ -578,7 +582,8 @@ paths:
           in: query
           description: Also delete a blob that has tags, with its tags, or that an
             entry of a document refers to. The replica of an image is refused with
-            `last_replica` unless another node that is online has one.
+            `last_replica` unless another node that is online has one, and deleting it also
+            needs the scope `images:write`.
           schema: {type: boolean, default: false}
       responses:
         "204": {$ref: "#/components/responses/Done"}
@@ -1212,7 +1217,8 @@ paths:
 
         * the file (`curl -T disk.qcow2 .../images/debian/12.4`); what is said of it is in
           the query
-        * `{"hash"}` and what is said of it, for a blob that is complete on this node
+        * `{"hash"}` and what is said of it, for a blob that is complete on this node. This also
+          needs `blobs:read`, or `images:read` if the blob is already an image
         * `{"version"}`: this channel stands for that version from now on
 
         The content of a version never changes: other bytes are refused with `409`
@@ -2709,6 +2715,9 @@ paths:
         The node keeps its last 2,000 lines in memory, at most 1 MiB. Lines below `log.level` are
         not written, and so not kept.
 
+        Lines of the subjects `store` and `blobs` need `blobs:read`, of `docs` `docs:read`, and of
+        `images` `images:read`. Lines about a request need all three. The node omits the others.
+
         Any member of a cluster has those of the others: `/api/v1/nodes/NODE/api/v1/logs`.
 
         Without `since` these are the last `limit` lines, with it the first `limit` lines after
@@ -3511,7 +3520,10 @@ paths:
         everywhere.
 
         * The request needs a login, also at a loopback address (`login_ends_here`).
-        * Tokens and other secrets of a node are only changed there (`only_here`).
+        * Tokens, bans and other access of a node are only changed there, and only there is a
+          document shared for writing (`only_here`).
+        * A node whose `access.peers` does not admit this node refuses operations on blobs,
+          documents and images (`only_here`).
         * Content other than JSON, events and plain text comes as
           `application/octet-stream`, to be saved.
         * If several nodes have the name, `nodes` of the error has their ids
