@@ -41,8 +41,11 @@ struct decision {
     enum scope scope; /* that the action requires */
 };
 
+/* May the caller perform the action on objects of this kind? */
 struct decision caller_decide(const struct caller *who, enum acl_action action,
                               enum acl_kind kind);
+
+/* May it enter the route, and use the kind of object that the route serves? */
 struct decision caller_decide_route(const struct caller *who,
                                     const struct route *r);
 
