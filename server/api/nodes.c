@@ -197,8 +197,10 @@ static bool is_data(const struct forward_reply *r)
                                         "text/plain",
                                         "multipart/byteranges",
                                         NULL};
+    struct slice type = r->fields.at[FORWARD_CONTENT_TYPE];
 
-    return is_one_of(r->fields.at[FORWARD_CONTENT_TYPE], types);
+    /* A browser takes the last type of a list: "text/plain;,text/html". */
+    return is_one_of(type, types) && memchr(type.ptr, ',', type.len) == NULL;
 }
 
 static void add_type(struct call *c, const struct forward_reply *r)
@@ -267,7 +269,7 @@ struct forward_body {
     struct api *api;
     struct MHD_Connection *conn;
     struct forward *call;
-    bool waits, is_stopping;
+    bool has_size, waits, is_stopping;
 };
 
 static bool suspend_body(void *arg)
@@ -302,7 +304,8 @@ static ssize_t read_body(void *cls, uint64_t pos, char *out, size_t max)
 
         if (len > 0)
             return (ssize_t)len;
-        if (end == FORWARD_DONE)
+        /* With a size, this function runs only while bytes are missing. */
+        if (end == FORWARD_DONE && !b->has_size)
             return MHD_CONTENT_READER_END_OF_STREAM;
         if (end != FORWARD_RUNNING)
             return break_off(b);
@@ -332,7 +335,8 @@ static void reply_body(struct call *c, struct forward *f,
     bool has_size = r->size != FORWARD_SIZE_UNKNOWN;
 
     if (b != NULL) {
-        *b = (struct forward_body){.api = c->api, .conn = c->conn, .call = f};
+        *b = (struct forward_body){
+            .api = c->api, .conn = c->conn, .call = f, .has_size = has_size};
         response = MHD_create_response_from_callback(
             has_size ? r->size : MHD_SIZE_UNKNOWN,
             has_size ? BLOCK_BYTES : STREAM_BLOCK_BYTES, read_body, b,
