@@ -104,6 +104,9 @@ static enum err put_entry(struct buf *out, const struct entry *e)
         if ((t->scopes & 1u << i) != 0)
             len += (size_t)snprintf(scopes + len, sizeof scopes - len, "%s%s",
                                     len > 0 ? "," : "", texts[i]);
+    /* The field must not be empty if all its scopes were of a later version. */
+    if (len == 0)
+        len = (size_t)snprintf(scopes, sizeof scopes, "none");
     if (t->is_login)
         snprintf(scopes + len, sizeof scopes - len, ",%s", LOGIN);
     return buf_printf(out, "%s %s %" PRIu64 " %" PRIu64 " %" PRIu64 " %s\n",

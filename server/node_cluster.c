@@ -142,7 +142,8 @@ static enum err take_line(struct join_cluster *c, char *line)
         return take_founder(c, value);
     if (strcmp(line, "name") == 0 && strlen(value) <= CLUSTER_NAME_MAX)
         utf8_copy_text(c->name, sizeof c->name, value, strlen(value));
-    else if (strcmp(line, "secret") == 0 && strlen(value) <= CLUSTER_SECRET_MAX)
+    else if (strcmp(line, "secret") == 0 && c->members == NULL &&
+             strlen(value) <= CLUSTER_SECRET_MAX)
         snprintf(c->secret, sizeof c->secret, "%s", value);
     else
         return ERR_CORRUPT;
