@@ -94,7 +94,8 @@ static enum err find_step(struct db *db, void *arg)
     struct page *p = arg;
     struct doc_query q = {
         .prefix = {p->text.ptr, p->prefix_len},
-        .after = {p->text.ptr + p->prefix_len, p->text.len - p->prefix_len},
+        .after = {p->text.len > 0 ? p->text.ptr + p->prefix_len : NULL,
+                  p->text.len - p->prefix_len},
         .has_after = p->has_after,
         .author = p->has_author ? &p->author : NULL,
         .since = p->since,

@@ -520,7 +520,7 @@ static bool parse_body(struct call *c, struct collection_body *out)
         .call = c,
         .out = out,
         .at = (char *)c->body.ptr,
-        .end = (char *)c->body.ptr + c->body.len,
+        .end = c->body.ptr != NULL ? (char *)c->body.ptr + c->body.len : NULL,
         .free = (char *)c->body.ptr,
     };
 
