@@ -4,6 +4,20 @@
 #
 # FIRN_FUZZ=ON (clang) makes libFuzzer programs; otherwise standalone.c runs
 # the corpus and a fixed number of mutations of it, the same in every build.
+
+# The functions that a file, or a *.inc.h that it includes, names in MOCK().
+function(firn_fuzz_mocks target file)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
+  file(STRINGS ${file} lines REGEX "^(MOCK|#include \"[a-z_]+[.]inc[.]h)")
+  foreach(line IN LISTS lines)
+    if(line MATCHES "^MOCK[(]([a-z0-9_]+)[)]")
+      target_link_options(${target} PRIVATE -Wl,--wrap=${CMAKE_MATCH_1})
+    elseif(line MATCHES "^#include \"(.*)\"")
+      firn_fuzz_mocks(${target} ${PROJECT_SOURCE_DIR}/tests/fuzz/${CMAKE_MATCH_1})
+    endif()
+  endforeach()
+endfunction()
+
 function(firn_fuzz file)
   get_filename_component(target ${file} NAME_WE)
   string(REGEX REPLACE "^fuzz_" "" name ${target})
@@ -15,6 +29,7 @@ function(firn_fuzz file)
   endif()
   add_executable(${target} ${file})
   target_link_libraries(${target} PRIVATE ${libs})
+  firn_fuzz_mocks(${target} ${file})
   if(FIRN_FUZZ)
     target_link_options(${target} PRIVATE -fsanitize=fuzzer)
     add_test(NAME fuzz/${name} COMMAND ${target} -runs=0 ${corpus})

@@ -1,0 +1,173 @@
+/* links: firn_cluster */
+/* The streams of a Raft connection: heads with their messages, and calls. The Raft process
+ * gets only complete messages that are addressed to it, under the sender's proven id, and
+ * every call gets one outcome.
+ *
+ * Input: the flags below, the size of a piece (0: all), then the bytes. */
+#include "base/feature_level.h"
+#include "cluster/consensus_int.h"
+#include "cluster/raft_message.h"
+#include "mock_quic.inc.h"
+
+enum { IS_CALL = 1, IS_LEADER = 2, IS_SENT_TWICE = 4, IS_NON_MEMBER = 8 };
+enum { STREAM_MESSAGES = 1, STREAM_SNAPSHOT = 2 };
+
+#define OWN_ID 7 /* in Raft */
+#define OWN_EPOCH 2
+
+static uint8_t flags;
+static struct slice input;
+static struct cursor expected; /* the messages after the head */
+static unsigned calls;         /* that the process got */
+
+/* Set `expected`. False: the process may get nothing from this stream. */
+static bool skip_head(void)
+{
+    uint64_t epoch, to, unused;
+    uint8_t kind;
+
+    cursor_init(&expected, input.ptr, input.len);
+    return cursor_u8(&expected, &kind) &&
+           (kind == STREAM_MESSAGES || kind == STREAM_SNAPSHOT) &&
+           cursor_varint(&expected, &epoch) && epoch >= OWN_EPOCH &&
+           cursor_u64le(&expected, &unused) && cursor_u64le(&expected, &to) &&
+           to == OWN_ID && cursor_u64le(&expected, &unused) &&
+           cursor_varint(&expected, &unused) &&
+           cursor_varint(&expected, &unused);
+}
+
+static void check_message(struct slice head, struct slice message)
+{
+    uint64_t len = cursor_left(&expected);
+    struct slice next = {0};
+    struct raft_message m;
+
+    REQUIRE(fuzz_equal(fuzz_after(head, sizeof(uint64_t)),
+                       (struct slice){fuzz_key(FUZZ_PEER)->id.b, NODE_ID_LEN}));
+    REQUIRE(input.ptr[0] == STREAM_SNAPSHOT || cursor_varint(&expected, &len));
+    REQUIRE(cursor_slice(&expected, (size_t)len, &next));
+    REQUIRE(fuzz_equal(message, next));
+    if (raft_read_message(message.ptr, message.len, &m) == ERR_OK)
+        raft_clear_message(&m);
+}
+
+/* The process trusts the lengths in this frame. */
+static void check_read(struct slice content)
+{
+    struct engine_read r;
+
+    REQUIRE(content.len >= sizeof r);
+    memcpy(&r, content.ptr, sizeof r);
+    REQUIRE(r.is_strong && r.key_len <= KV_KEY_MAX &&
+            r.after_len <= KV_KEY_MAX);
+    REQUIRE(content.len == sizeof r + r.key_len + r.after_len);
+}
+
+MOCK(frames_send);
+enum err __wrap_frames_send(struct frames *f, uint8_t type, struct slice head,
+                            struct slice content)
+{
+    if ((flags & IS_CALL) == 0) {
+        REQUIRE(type == FRAME_RECEIVE);
+        check_message(head, content);
+        return ERR_OK;
+    }
+    REQUIRE((flags & IS_LEADER) != 0);
+    if (type == FRAME_READ)
+        check_read(content);
+    else
+        REQUIRE(type == FRAME_WRITE &&
+                fuzz_equal(content, fuzz_after(input, 1)));
+    calls++;
+    return ERR_OK;
+}
+
+MOCK(frames_unsent);
+size_t __wrap_frames_unsent(const struct frames *f)
+{
+    return 0;
+}
+
+/* These two would start and stop the process. */
+MOCK(consensus_look);
+void __wrap_consensus_look(struct consensus *c)
+{
+}
+
+MOCK(consensus_retire);
+void __wrap_consensus_retire(struct consensus *c, uint64_t epoch,
+                             const char *why)
+{
+    REQUIRE(epoch > OWN_EPOCH);
+}
+
+static const struct node_id *next_member(size_t *it, void *arg)
+{
+    if (++*it > ((flags & IS_NON_MEMBER) != 0 ? FUZZ_SELF : FUZZ_PEER))
+        return NULL;
+    return &fuzz_key((enum fuzz_role)(*it))->id;
+}
+
+static struct quic *no_endpoint(void *arg)
+{
+    return NULL;
+}
+
+static void check_outcome(const struct mock_stream *s)
+{
+    struct raft_answer a;
+
+    REQUIRE(calls + s->is_finished + s->is_reset == 1);
+    if (s->is_finished)
+        REQUIRE(raft_read_answer(fuzz_bytes(&s->sent), &a) == ERR_OK &&
+                a.id == OWN_ID && a.epoch == OWN_EPOCH);
+}
+
+static void run_stream(struct consensus *c, size_t piece)
+{
+    static const char *const alpns[] = FEATURE_LEVEL_RAFT_ALPNS;
+    struct mock_stream *s = mock_connect(
+        (struct quic_protocol){
+            .alpn = alpns[0], .accept = consensus_accept, .arg = c},
+        (flags & IS_CALL) == 0);
+
+    REQUIRE((s == NULL) == ((flags & IS_NON_MEMBER) != 0));
+    if (s == NULL)
+        return;
+    calls = 0;
+    expected.failed = !skip_head();
+    mock_deliver(s, input, piece, true);
+    if ((flags & IS_CALL) != 0)
+        check_outcome(s);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
+{
+    const struct consensus_config cfg = {
+        .loop = fuzz_loop(),
+        .self = fuzz_key(FUZZ_SELF)->id,
+        .dir = fuzz_dir(),
+        .members = {.next = next_member, .quic = no_endpoint}};
+    struct consensus *c;
+
+    if (len < 2)
+        return 0;
+    flags = data[0];
+    input = (struct slice){data + 2, len - 2};
+    REQUIRE_OK(consensus_new(&cfg, &c));
+    c->is_in = true;
+    c->seat = (struct raft_seat){.epoch = OWN_EPOCH, .id = OWN_ID};
+    c->frames = (struct frames *)&mock;
+    c->state.is_leader = c->state.has_leader = (flags & IS_LEADER) != 0;
+    c->state.leader = cfg.self;
+    run_stream(c, data[1]);
+    if ((flags & IS_SENT_TWICE) != 0)
+        run_stream(c, data[1]);
+    mock_quic_close();
+    REQUIRE(list_is_empty(&c->asked) && c->calls.len == 0);
+    links_close(c);
+    mock_quic_reset();
+    consensus_free(c);
+    loop_run_once(fuzz_loop(), 0);
+    return 0;
+}
