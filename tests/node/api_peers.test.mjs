@@ -174,8 +174,16 @@ test('lists: filters, orders, pages', async (t) => {
   assert.deepEqual(await names('kind=iroh'), []);
   assert.equal((await names('state=connected,closed')).length, 4);
 
+  // A peer whose measurement changes between two pages can pass the cursor, so the pages
+  // count only if the measurements were the same before and after them.
+  const measurements = async () => JSON.stringify(
+    (await hub.api('GET', '/peers?sort=id')).items.map((p) => [p.rtt_ms, p.score, p.rx_bps, p.tx_bps]));
   for (const sort of ['id', 'score', 'rtt', 'goodput', 'since', 'name']) {
-    const some = await pages(hub, `sort=${sort}`, 1);
+    const some = await until('pages without a new measurement', async () => {
+      const before = await measurements();
+      const all = await pages(hub, `sort=${sort}`, 1);
+      return await measurements() === before && all;
+    });
     assert.equal(new Set(some.map((p) => p.id)).size, 4, sort);
   }
   const byId = await pages(hub, 'sort=id', 3);
