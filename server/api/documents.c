@@ -77,8 +77,8 @@ void doc_ref_init(struct doc_ref *ref, const char *text)
         snprintf(ref->text, sizeof ref->text, "%s", text);
 }
 
-/* The nodes maintain two documents themselves. The entries of the catalogue are the images,
- * and a direct write would bypass the checks of their content. */
+/* The entries of the catalogue are the images, and a direct write would bypass the checks of
+ * their content. */
 static bool may_use(struct http_job *job, const struct doc *doc,
                     enum acl_action action)
 {
@@ -89,8 +89,6 @@ static bool may_use(struct http_job *job, const struct doc *doc,
     if (doc == docs_shared(docs, NODE_DOC_IMAGES))
         return job_may(job, action, ACL_SYSTEM_DOCUMENT) &&
                job_may(job, action, ACL_IMAGE);
-    if (doc == docs_shared(docs, NODE_DOC_STATE))
-        return job_may(job, action, ACL_SYSTEM_DOCUMENT);
     return job_may(job, action, ACL_DOCUMENT);
 }
 
