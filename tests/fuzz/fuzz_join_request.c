@@ -20,6 +20,11 @@ static const struct join_cluster *get_cluster(void *arg)
     return &cluster;
 }
 
+static bool may_join(const struct node_id *id, uint64_t made_ms, void *arg)
+{
+    return true;
+}
+
 static void on_added(const struct node_id *id, size_t first, void *arg)
 {
     REQUIRE(!was_added && node_id_equal(id, &fuzz_key(FUZZ_PEER)->id));
@@ -68,6 +73,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     const struct join_config cfg = {.loop = fuzz_loop(),
                                     .key = fuzz_key(FUZZ_SELF),
                                     .cluster = get_cluster,
+                                    .may_join = may_join,
                                     .added = on_added};
     struct mock_stream *s;
     struct slice request;
