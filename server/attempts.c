@@ -68,6 +68,7 @@ uint64_t attempts_try(struct attempts *a, const char *subject,
         if (now_ms - t->last_ms >= FORGET_MS)
             t->failures = 0;
         t->failures++;
+        t->prior_ms = t->last_ms;
         t->last_ms = now_ms;
         t->until_ms = now_ms + delay_after(t->failures, rule);
     }
@@ -87,7 +88,24 @@ bool attempts_has(struct attempts *a, const char *subject)
     return has;
 }
 
-void attempts_forgive(struct attempts *a, const char *subject)
+uint64_t attempts_wait_ms(struct attempts *a, const char *subject,
+                          uint64_t now_ms)
+{
+    const struct guess *t;
+    uint64_t wait;
+    struct hash h;
+
+    hash_bytes(subject, strlen(subject), &h);
+    pthread_mutex_lock(&a->lock);
+    t = find_guess(a, &h);
+    wait = t != NULL && now_ms < t->until_ms ? t->until_ms - now_ms : 0;
+    pthread_mutex_unlock(&a->lock);
+    return wait;
+}
+
+/* Returns the number of attempts that were removed. */
+static uint32_t remove_attempts(struct attempts *a, const char *subject,
+                                uint32_t count)
 {
     struct guess *t;
     struct hash h;
@@ -95,7 +113,27 @@ void attempts_forgive(struct attempts *a, const char *subject)
     hash_bytes(subject, strlen(subject), &h);
     pthread_mutex_lock(&a->lock);
     t = find_guess(a, &h);
-    if (t != NULL)
+    if (t == NULL) {
+        count = 0;
+    } else if (count >= t->failures) {
+        count = t->failures;
         *t = a->at[--a->len];
+    } else if (count > 0) {
+        t->failures -= count;
+        /* Otherwise regular logins would keep old failures from expiring. */
+        t->last_ms = t->prior_ms;
+        t->until_ms = 0;
+    }
     pthread_mutex_unlock(&a->lock);
+    return count;
+}
+
+uint32_t attempts_forgive(struct attempts *a, const char *subject)
+{
+    return remove_attempts(a, subject, UINT32_MAX);
+}
+
+void attempts_refund(struct attempts *a, const char *subject, uint32_t count)
+{
+    remove_attempts(a, subject, count);
 }

@@ -23,6 +23,7 @@ struct attempts {
         struct hash subject;
         uint32_t failures; /* in a row */
         uint64_t last_ms;  /* of the last one */
+        uint64_t prior_ms; /* of the one before it, for attempts_refund() */
         uint64_t until_ms; /* none before */
     } at[ATTEMPTS_MAX];
     size_t len;
@@ -41,5 +42,13 @@ void attempts_clear(struct attempts *a);
 /* Milliseconds until the subject may try again; 0: now, and then this one counts. */
 uint64_t attempts_try(struct attempts *a, const char *subject,
                       const struct attempts_rule *rule, uint64_t now_ms);
+/* The same result, but nothing is counted. */
+uint64_t attempts_wait_ms(struct attempts *a, const char *subject,
+                          uint64_t now_ms);
 bool attempts_has(struct attempts *a, const char *subject);
-void attempts_forgive(struct attempts *a, const char *subject);
+
+/* Forget the subject. Returns the number of attempts that it had. */
+uint32_t attempts_forgive(struct attempts *a, const char *subject);
+/* Take back `count` attempts, among them the latest one with its delay. The other
+ * attempts still count. */
+void attempts_refund(struct attempts *a, const char *subject, uint32_t count);

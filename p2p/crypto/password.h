@@ -3,8 +3,6 @@
  * Thread: any. Both take some 50 ms and 32 MiB of memory: not for the loop. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/err.h"
 
 #define PASSWORD_HASH_SIZE                                                     \
@@ -16,5 +14,7 @@
 ERR_RESULT enum err password_hash(const char *password,
                                   char out[static PASSWORD_HASH_SIZE]);
 
-/* Is it the password of this hash? False also when memory runs out. */
-bool password_matches(const char *password, const char *hash);
+/* ERR_OK: it is the password of this hash.
+ *   ERR_AUTH   it is not, or the hash is malformed
+ *   ERR_NOMEM, ERR_INTERNAL  it could not be checked */
+ERR_RESULT enum err password_check(const char *password, const char *hash);

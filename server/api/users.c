@@ -35,7 +35,7 @@ struct password_job {
     char new_password[PASSWORD_MAX + 1]; /* "": none */
     char machine[LABEL_MAX + 1];         /* that gets a token; "": a browser */
     /* ---- */
-    bool is_right;
+    enum err result; /* ERR_AUTH: the password is wrong */
 };
 
 /* ---- on a worker --------------------------------------------------------*/
@@ -43,13 +43,11 @@ struct password_job {
 static void compare_password(struct work *w)
 {
     struct password_job *p = LIST_ENTRY(w, struct password_job, work);
-    bool is_right = !p->is_checked || password_matches(p->password, p->hash);
 
+    p->result = p->is_checked ? password_check(p->password, p->hash) : ERR_OK;
     /* A new hash replaces the old one: it is what sessions are made with. */
-    if (is_right && p->new_password[0] != '\0' &&
-        password_hash(p->new_password, p->hash) != ERR_OK)
-        is_right = false;
-    p->is_right = is_right;
+    if (p->result == ERR_OK && p->new_password[0] != '\0')
+        p->result = password_hash(p->new_password, p->hash);
 }
 
 static void password_compared(struct work *w)
@@ -88,24 +86,31 @@ static struct password_job *new_password_job(struct call *c)
         return NULL;
     }
     p = call_job(c, sizeof *p, password_run, password_release);
-    if (p == NULL)
+    if (p == NULL) {
         users_end_check(users);
-    else
-        p->users = users;
+        return NULL;
+    }
+    p->users = users;
+    p->result = ERR_AUTH;
     return p;
 }
 
 /* ---- how often ----------------------------------------------------------*/
 
-static const struct attempts_rule rule_address = {.free = 5, .max_ms = 900000};
+#define FREE_PER_LOGIN 5    /* wrong passwords of one user from one address */
+#define FREE_PER_ADDRESS 10 /* of all user names from one address */
+#define DELAY_MAX_MS 900000
 /* A proxy that does not tell its clients apart is one address for all of them. */
-static const struct attempts_rule rule_here = {.free = 5, .max_ms = 30000};
+#define LOOPBACK_DELAY_MAX_MS 30000
+
 static const struct attempts_rule rule_user = {.free = 20, .max_ms = 60000};
 static const struct attempts_rule rule_none = {.free = UINT32_MAX};
 
 struct subjects {
+    char login[120]; /* this user from this address */
     char address[80], user[80];
     char place[120]; /* where this user has logged in before */
+    bool is_loopback;
 };
 
 /* An IPv6 client has as many addresses as it likes in its network. */
@@ -122,38 +127,68 @@ static void name_subjects(const struct call *c, const char *user,
         addr_format(&a, text);
         snprintf(client, sizeof client, "%.45s", text);
     }
-    snprintf(out->address, sizeof out->address, "password %s", client);
+    snprintf(out->login, sizeof out->login, "login %s %s", user, client);
+    snprintf(out->address, sizeof out->address, "address %s", client);
     snprintf(out->user, sizeof out->user, "user %s", user);
     snprintf(out->place, sizeof out->place, "place %s %s", user, client);
+    out->is_loopback =
+        strncmp(client, "127.", 4) == 0 || strncmp(client, "[::]", 4) == 0;
 }
 
-/* Strangers cannot keep a user out of the places where he has logged in before. */
+/* Counts the attempt and returns 0, or returns the milliseconds to wait. Failures from
+ * other addresses do not delay a user at the address of an earlier login. */
 static uint64_t try_password(struct call *c, const char *user)
 {
     struct attempts *a = access_attempts(api_access(c->api));
-    uint64_t now = clock_mono_ms(), wait;
+    uint64_t now = clock_mono_ms(), wait = 0, max_ms;
     struct subjects s;
-    bool is_here;
 
     name_subjects(c, user, &s);
-    is_here = strncmp(s.address, "password 127.", 13) == 0 ||
-              strncmp(s.address, "password [::]", 13) == 0;
-    wait =
-        attempts_try(a, s.address, is_here ? &rule_here : &rule_address, now);
-    if (wait == 0 && !attempts_has(a, s.place))
-        wait = attempts_try(a, s.user, &rule_user, now);
+    max_ms = s.is_loopback ? LOOPBACK_DELAY_MAX_MS : DELAY_MAX_MS;
+
+    const struct {
+        const char *subject;
+        struct attempts_rule rule;
+    } counts[] = {{s.address, {FREE_PER_ADDRESS, max_ms}},
+                  {s.login, {FREE_PER_LOGIN, max_ms}},
+                  {s.user, rule_user}};
+    size_t len = attempts_has(a, s.place) ? 2 : 3;
+
+    /* An attempt that one count delays must not raise the others. */
+    for (size_t i = 0; i < len; i++) {
+        uint64_t one = attempts_wait_ms(a, counts[i].subject, now);
+
+        wait = one > wait ? one : wait;
+    }
+    for (size_t i = 0; i < len && wait == 0; i++)
+        wait = attempts_try(a, counts[i].subject, &counts[i].rule, now);
     return wait;
 }
 
+/* A login excuses only the failures of its own user. Otherwise any user could reset
+ * the delay between guesses at the passwords of others. */
 static void forgive_attempts(struct call *c, const char *user)
 {
     struct attempts *a = access_attempts(api_access(c->api));
     struct subjects s;
 
     name_subjects(c, user, &s);
-    attempts_forgive(a, s.address);
+    attempts_refund(a, s.address, attempts_forgive(a, s.login));
     attempts_forgive(a, s.user);
     (void)attempts_try(a, s.place, &rule_none, clock_mono_ms());
+}
+
+/* A password that the node could not check is no failure. */
+static void refund_attempt(struct call *c, const char *user)
+{
+    struct attempts *a = access_attempts(api_access(c->api));
+    struct subjects s;
+
+    name_subjects(c, user, &s);
+    attempts_refund(a, s.address, 1);
+    attempts_refund(a, s.login, 1);
+    if (!attempts_has(a, s.place))
+        attempts_refund(a, s.user, 1);
 }
 
 /* ---- the cookie ---------------------------------------------------------*/
@@ -321,9 +356,14 @@ static void login_finished(struct call *c)
     enum err e = ERR_OK;
 
     call_client(c, client);
-    if (!p->is_right) {
+    if (p->result == ERR_AUTH) {
         log_warn(LOG_HTTP, "login from %s: wrong name or password", client);
         reply_problem(c, PROBLEM_LOGIN_FAILED, "for the user %s", p->name);
+        return;
+    }
+    if (p->result != ERR_OK) {
+        refund_attempt(c, p->name);
+        reply_err(c, p->result, SUBJECT_NODE, NULL);
         return;
     }
     forgive_attempts(c, p->name);
@@ -456,7 +496,7 @@ static bool may_set_passwords(struct call *c)
 static void user_set(struct call *c)
 {
     const struct password_job *p = c->job;
-    enum err e = p->is_right ? save_password(c, p) : ERR_NOMEM;
+    enum err e = p->result == ERR_OK ? save_password(c, p) : p->result;
 
     if (e == ERR_INVALID)
         reply_invalid(

@@ -58,3 +58,24 @@ TEST(attempts, the_quietest_makes_room)
     CHECK(attempts_has(&all, name));
     attempts_clear(&all);
 }
+
+TEST(attempts, a_refund_leaves_the_other_failures_and_their_age)
+{
+    const uint64_t start = 1000, minute = 60000;
+
+    attempts_init(&all);
+    for (int i = 0; i < 3; i++)
+        CHECK_EQ_U64(attempts_try(&all, "a", &rule, start), 0);
+    CHECK_EQ_U64(attempts_try(&all, "a", &rule, start + 50 * minute), 0);
+    CHECK_EQ_U64(attempts_wait_ms(&all, "a", start + 50 * minute), 1000);
+    attempts_refund(&all, "a", 1);
+    CHECK_EQ_U64(attempts_wait_ms(&all, "a", start + 50 * minute), 0);
+
+    CHECK_EQ_U64(attempts_try(&all, "a", &rule, start + 50 * minute), 0);
+    CHECK_EQ_U64(attempts_wait_ms(&all, "a", start + 50 * minute), 1000);
+    attempts_refund(&all, "a", 1);
+
+    CHECK_EQ_U64(attempts_try(&all, "a", &rule, start + 60 * minute), 0);
+    CHECK_EQ_U64(attempts_forgive(&all, "a"), 1);
+    attempts_clear(&all);
+}

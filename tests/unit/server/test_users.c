@@ -33,11 +33,11 @@ TEST(users, a_user_is_there_after_a_restart)
     u = open_users();
     CHECK(users_any(u) && users_find(u, "anna", &user, found));
     CHECK_STR(user.role, "viewer");
-    CHECK(password_matches("correct horse", found));
-    CHECK(!password_matches("correct horses", found));
+    CHECK_OK(password_check("correct horse", found));
+    CHECK_ERR(password_check("correct horses", found), ERR_AUTH);
     /* Also for a name that nobody has there is something to compare. */
     CHECK(!users_find(u, "bert", &user, found));
-    CHECK(!password_matches("", found));
+    CHECK_ERR(password_check("", found), ERR_AUTH);
     CHECK_OK(users_remove(u, "anna"));
     CHECK_ERR(users_remove(u, "anna"), ERR_NOT_FOUND);
     CHECK(!users_any(u));
