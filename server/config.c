@@ -756,6 +756,7 @@ enum err config_read_env(struct config *c, const char *const *env,
 
         if (strncmp(*env, ENV_PREFIX, strlen(ENV_PREFIX)) != 0 ||
             strncmp(*env, "FIRN_URL=", 9) == 0 ||
+            strncmp(*env, "FIRN_TOKEN_FILE=", 16) == 0 ||
             strncmp(*env, "FIRN_TOKEN=", 11) == 0 || (*env)[len] == '\0')
             continue;
         snprintf(var, sizeof var, "%.*s", (int)len, *env);
@@ -804,6 +805,44 @@ enum err config_read_flag(struct config *c, const char *flag, struct errmsg *em)
 }
 
 /* ---- rules between settings ---------------------------------------------*/
+
+/* "${NAME}" of shells and Compose, or "$(NAME)" of Kubernetes. */
+static bool has_variable(const char *text)
+{
+    for (const char *p = text; (p = strchr(p, '$')) != NULL; p++)
+        if ((p[1] == '{' || p[1] == '(') &&
+            (isalpha((unsigned char)p[2]) || p[2] == '_') &&
+            strchr(p, p[1] == '{' ? '}' : ')') != NULL)
+            return true;
+    return false;
+}
+
+static bool is_unexpanded(const struct setting *s, const void *field)
+{
+    const struct config_texts *list = field;
+
+    if (s->type == SETTING_TEXT)
+        return has_variable(*(char *const *)field);
+    for (size_t i = 0; s->type == SETTING_TEXTS && i < list->len; i++)
+        if (has_variable(list->at[i]))
+            return true;
+    return false;
+}
+
+void config_warn_unexpanded(const struct config *c, struct config_warnings *w)
+{
+    for (size_t i = 0; i < config_settings_len; i++) {
+        const struct setting *s = &config_settings[i];
+        const char *where = c->origin[i].where;
+
+        if (w->len < CONFIG_MAX_WARNINGS &&
+            is_unexpanded(s, (const char *)c + s->offset))
+            err_set(&w->at[w->len++],
+                    "%s: %s looks like an unexpanded ${VARIABLE}; firnd uses "
+                    "the value as it is written",
+                    where != NULL ? where : "settings", s->name);
+    }
+}
 
 static enum err check_order(const char *low_name, uint64_t low,
                             const char *high_name, uint64_t high,

@@ -226,6 +226,9 @@ ERR_RESULT enum err config_read_env(struct config *c, const char *const *env,
 ERR_RESULT enum err config_read_flag(struct config *c, const char *flag,
                                      struct errmsg *em);
 
+/* Add a warning for each value that contains "${NAME}" or "$(NAME)". */
+void config_warn_unexpanded(const struct config *c, struct config_warnings *w);
+
 /* What holds between settings, checked when all are read. */
 ERR_RESULT enum err config_check(const struct config *c, struct errmsg *em);
 

@@ -97,6 +97,22 @@ static bool has_nul(const yaml_event_t *ev)
     return strlen(text_of(ev)) != ev->data.scalar.length;
 }
 
+/* As in YAML's core schema: quotes or a tag make "null" a string. */
+static bool is_null(const yaml_event_t *ev)
+{
+    static const char *const words[] = {"", "~", "null", "Null", "NULL"};
+    const char *tag = (const char *)ev->data.scalar.tag;
+
+    if (tag != NULL)
+        return strcmp(tag, YAML_NULL_TAG) == 0;
+    if (ev->data.scalar.style != YAML_PLAIN_SCALAR_STYLE)
+        return false;
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (strcmp(text_of(ev), words[i]) == 0)
+            return true;
+    return false;
+}
+
 static enum err set(struct yaml_reader *r, const char *name, const char *text,
                     size_t line)
 {
@@ -115,6 +131,37 @@ static enum err set(struct yaml_reader *r, const char *name, const char *text,
     else
         r->seen[at] = true;
     return e;
+}
+
+static bool is_group(const char *name)
+{
+    size_t len = strlen(name);
+
+    for (size_t i = 0; i < config_settings_len; i++) {
+        const char *full = config_settings[i].name;
+
+        if (strncmp(full, name, len) == 0 && full[len] == '.')
+            return true;
+    }
+    return false;
+}
+
+/* Null leaves a setting or a group unset. A template writes null for a variable that
+ * it lacks, so a null secret is an error: the node would run unprotected. */
+static enum err read_null(struct yaml_reader *r, const char *name,
+                          const yaml_event_t *ev)
+{
+    size_t at = config_find(name), line = ev->start_mark.line + 1;
+
+    if (at == config_settings_len) /* set() reports an unknown name */
+        return is_group(name) ? ERR_OK : set(r, name, "", line);
+    if (!config_settings[at].is_secret)
+        return ERR_OK;
+    err_set(r->em,
+            "%s:%zu: %s is null; give it a value, or write \"\" to run without "
+            "a secret",
+            r->file, line, name);
+    return ERR_INVALID;
 }
 
 static enum err read_list(struct yaml_reader *r, const char *name, size_t line)
@@ -137,6 +184,8 @@ static enum err read_list(struct yaml_reader *r, const char *name, size_t line)
         }
         if (ev.type != YAML_SCALAR_EVENT || has_nul(&ev))
             e = refuse(r, &ev, "a list takes plain values only");
+        else if (is_null(&ev))
+            e = read_null(r, name, &ev);
         else
             e = buf_printf(&joined, "%s%s", joined.len > 0 ? "," : "",
                            text_of(&ev));
@@ -150,24 +199,6 @@ static enum err read_list(struct yaml_reader *r, const char *name, size_t line)
 
 static enum err read_map(struct yaml_reader *r, const char *prefix, int depth);
 
-/* "http:" with nothing below it, as when all of its settings are commented
- * out. */
-static bool is_empty_group(const char *name, const yaml_event_t *ev)
-{
-    size_t len = strlen(name);
-
-    if (ev->data.scalar.length > 0 ||
-        ev->data.scalar.style != YAML_PLAIN_SCALAR_STYLE)
-        return false;
-    for (size_t i = 0; i < config_settings_len; i++) {
-        const char *full = config_settings[i].name;
-
-        if (strncmp(full, name, len) == 0 && full[len] == '.')
-            return true;
-    }
-    return false;
-}
-
 /* What follows a name. */
 static enum err read_value(struct yaml_reader *r, const char *name, int depth)
 {
@@ -180,7 +211,9 @@ static enum err read_value(struct yaml_reader *r, const char *name, int depth)
     case YAML_SCALAR_EVENT:
         if (has_nul(&ev))
             e = refuse(r, &ev, "a value has a zero byte");
-        else if (!is_empty_group(name, &ev))
+        else if (is_null(&ev))
+            e = read_null(r, name, &ev);
+        else
             e = set(r, name, text_of(&ev), ev.start_mark.line + 1);
         break;
     case YAML_SEQUENCE_START_EVENT:
@@ -253,7 +286,8 @@ static enum err read_stream(struct yaml_reader *r)
             e = read_map(r, "", 0);
         else if (type == YAML_SEQUENCE_START_EVENT ||
                  type == YAML_ALIAS_EVENT ||
-                 (type == YAML_SCALAR_EVENT && *text_of(&ev) != '\0'))
+                 (type == YAML_SCALAR_EVENT && *text_of(&ev) != '\0' &&
+                  !is_null(&ev)))
             e = refuse(r, &ev, "settings are written as 'name: value'");
         yaml_event_delete(&ev);
         if (type == YAML_STREAM_END_EVENT)

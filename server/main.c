@@ -214,6 +214,7 @@ static enum err read_settings(struct config *c, struct options *o, int argc,
     if (e == ERR_OK)
         e = read_shared(c, dir, warnings);
     if (e == ERR_OK) {
+        config_warn_unexpanded(c, warnings);
         c->has_tokens = access_has_tokens(dir) || users_exist(dir);
         e = config_check(c, em);
     }

@@ -135,3 +135,38 @@ TEST(config_yaml, what_an_editor_does_is_named_or_harmless)
     check_refused("htp:\n", "f.yaml:1: unknown setting 'htp'; firnd "
                             "--help-settings lists them");
 }
+
+TEST(config_yaml, a_null_secret_is_refused)
+{
+    static const char *const files[] = {
+        "cluster.secret: null\n",   "cluster.secret: ~\n",
+        "cluster.secret:\n",        "cluster: {secret: NULL}\n",
+        "cluster.secret: [null]\n", "cluster.secret: !!null ''\n"};
+    struct config c;
+
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++)
+        check_refused(files[i], "f.yaml:1: cluster.secret is null; give it a "
+                                "value, or write \"\" to run without a secret");
+    CHECK_OK(read_text(&c, "cluster.secret: ''\n"));
+    CHECK_STR(c.cluster_secret, "");
+    config_clear(&c);
+    CHECK_OK(read_text(&c, "cluster.secret: 'null'\n"));
+    CHECK_STR(c.cluster_secret, "null");
+    config_clear(&c);
+}
+
+TEST(config_yaml, null_leaves_other_settings_unset)
+{
+    struct config c;
+
+    CHECK_OK(read_text(&c, "node.name: null\nhttp.threads: ~\nlog: null\n"
+                           "p2p.listen:\nnode.labels: [a=b, null]\n"));
+    CHECK_STR(c.node_name, "");
+    CHECK(c.origin[config_find("http.threads")].source == CONFIG_DEFAULT);
+    CHECK(c.origin[config_find("p2p.listen")].source == CONFIG_DEFAULT);
+    CHECK_EQ_U64(c.node_labels.len, 1);
+    config_clear(&c);
+    check_refused("http.thread: null\n", "f.yaml:1: unknown setting "
+                                         "'http.thread'; did you mean "
+                                         "'http.threads'?");
+}
