@@ -559,6 +559,21 @@ enum quic_detour_kind quic_detour_kind(const struct addr *a)
                                            : QUIC_BY_NODES;
 }
 
+bool quic_has_connection_at(const struct quic *q, const struct addr *remote)
+{
+    LIST_FOREACH (it, tmp, &q->conns) {
+        const struct conn *c = LIST_ENTRY(it, struct conn, node);
+        struct addr at;
+
+        if (!conn_is_open(c))
+            continue;
+        conn_remote(c, &at);
+        if (addr_equal(&at, remote))
+            return true;
+    }
+    return false;
+}
+
 void quic_set_detour(struct quic *q, const struct quic_detour *d)
 {
     q->detour = *d;

@@ -173,6 +173,9 @@ void quic_set_detour(struct quic *q, const struct quic_detour *d);
 void quic_detour_received(struct quic *q, const struct addr *from,
                           const uint8_t *datagram, size_t len);
 
+/* Does an established connection use this address at present? */
+bool quic_has_connection_at(const struct quic *q, const struct addr *remote);
+
 /* Dials by this address have failed. `why` is copied into their error message; "":
  * the cause is unknown. Not from within a callback, as above. */
 void quic_detour_lost(struct quic *q, const struct addr *detour,

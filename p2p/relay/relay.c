@@ -603,17 +603,28 @@ void relay_tunnel_opened(struct relay *r,
     }
 }
 
-void relay_tunnel_accept(struct relay *r, int fd)
+static const struct node_id unknown; /* a peer whose id is not known yet */
+
+void relay_tunnel_accept(struct relay *r, int fd,
+                         uint8_t id[static QUIC_DETOUR_ID])
 {
-    static const struct node_id unknown;
-    uint8_t id[QUIC_DETOUR_ID];
     struct way *w;
 
-    rng_bytes(id, sizeof id);
+    rng_bytes(id, QUIC_DETOUR_ID);
     if (r->q == NULL || new_way(r, id, QUIC_BY_HTTPS, &unknown, &w) != ERR_OK)
         close(fd);
     else if (set_tunnel(w, fd) != ERR_OK)
         free_way(w);
+}
+
+bool relay_tunnel_is_proven(const struct relay *r,
+                            const uint8_t id[static QUIC_DETOUR_ID])
+{
+    const struct way *w = map_get(&r->ways, id);
+
+    return w != NULL && r->q != NULL &&
+           (!node_id_equal(&w->peer, &unknown) ||
+            quic_has_connection_at(r->q, &w->addr));
 }
 
 static void on_met(const struct node_id *peer, const struct addr *from,
@@ -740,7 +751,6 @@ static struct way *find_tunnel(struct relay *r, const struct node_id *peer,
                                const struct addr *addrs, size_t len,
                                bool is_direct)
 {
-    static const struct node_id unknown;
     const struct relay_config *cfg = &r->cfg;
     uint8_t id[QUIC_DETOUR_ID];
     struct way *w;

@@ -79,8 +79,13 @@ void relay_find(const struct relay *r, struct node_addr *node);
 void relay_tunnel_opened(struct relay *r,
                          const uint8_t id[static QUIC_DETOUR_ID], int fd,
                          const char *why);
-/* The same of a node that has come. */
-void relay_tunnel_accept(struct relay *r, int fd);
+/* The same of a node that has come. `id` receives the id of the tunnel. */
+void relay_tunnel_accept(struct relay *r, int fd,
+                         uint8_t id[static QUIC_DETOUR_ID]);
+/* Has a peer proved its key in this accepted tunnel? A connection that was established
+ * elsewhere and has moved into the tunnel is a proof too. */
+bool relay_tunnel_is_proven(const struct relay *r,
+                            const uint8_t id[static QUIC_DETOUR_ID]);
 
 /* The nodes on the way to the other end of a connection, the nearest first. Returns how
  * many; 0: `remote` is no such address, or the way is not known. */

@@ -795,6 +795,8 @@ static enum MHD_Result proceed(struct call *c)
 {
     if (c->is_answered_raw)
         return MHD_NO;
+    if (c->caller.scopes == 0)
+        api_call_owes_body(c->api, c->conn, false);
     if (c->is_waiting)
         take_answer(c);
     /* An answer to a piece of the body is no reply yet. */
@@ -848,6 +850,8 @@ enum MHD_Result call_on_request(void *cls, struct MHD_Connection *conn,
         return MHD_NO;
     if (!c->has_begun) {
         begin(c, method, version);
+        if (c->caller.scopes == 0)
+            api_call_owes_body(c->api, c->conn, true);
         return c->response != NULL ? answer_early(c) : MHD_YES;
     }
     return *len > 0 ? take_body(c, data, len) : proceed(c);

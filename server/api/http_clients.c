@@ -246,6 +246,15 @@ void client_takes_body(struct client *p, bool takes)
     pthread_mutex_unlock(&p->home->lock);
 }
 
+void client_owes_body(struct client *p)
+{
+    if (p == NULL)
+        return;
+    pthread_mutex_lock(&p->home->lock);
+    p->waiting_since = p->is_ending ? 0 : clock_mono_ms();
+    pthread_mutex_unlock(&p->home->lock);
+}
+
 void client_waits(struct client *p)
 {
     if (p == NULL)

@@ -37,6 +37,10 @@ bool client_has_headers(struct client *p);
 void client_takes_body(struct client *p, bool takes);
 void client_waits(struct client *p);
 
+/* A client without a login counts as idle until its body is complete, which the next
+ * client_has_headers() reports. Otherwise one byte a minute would hold a connection. */
+void client_owes_body(struct client *p);
+
 /* Close those that take too long to send a request, and uploads of clients that
  * have gone. To be called every second or so. */
 void clients_sweep(struct clients *cs);

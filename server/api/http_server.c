@@ -240,6 +240,14 @@ void api_call_takes_body(struct api *api, struct MHD_Connection *conn,
     client_takes_body(client_of(conn), takes);
 }
 
+void api_call_owes_body(struct api *api, struct MHD_Connection *conn, bool owes)
+{
+    if (owes)
+        client_owes_body(client_of(conn));
+    else
+        (void)client_has_headers(client_of(conn));
+}
+
 void api_call_ends(struct api *api, struct MHD_Connection *conn)
 {
     client_waits(client_of(conn));
@@ -543,6 +551,8 @@ void api_stop(struct api *api, api_stopped_fn *stopped, void *arg)
 
 /* ---- starting -----------------------------------------------------------*/
 
+#define ACCEPT_PAUSE_NS 250000000
+
 static void on_log(void *cls, const char *fmt, va_list args)
     __attribute__((format(printf, 2, 0)));
 
@@ -555,6 +565,11 @@ static void on_log(void *cls, const char *fmt, va_list args)
     while (len > 0 && (size_t)len < sizeof line && line[len - 1] == '\n')
         line[--len] = '\0';
     log_debug(LOG_HTTP, "libmicrohttpd: %s", line);
+    /* Without descriptors, a thread that has no connections repeats accept() at once.
+     * This message is the only callback in that loop, and no client waits for the
+     * thread. */
+    if (strstr(fmt, "resource limit at FIRST connection") != NULL)
+        nanosleep(&(struct timespec){.tv_nsec = ACCEPT_PAUSE_NS}, NULL);
 }
 
 /* Targets are decoded in http_uri.c, strictly; here they stay as they are. */

@@ -115,6 +115,9 @@ bool api_is_stopping(const struct api *api);
  * many connections for it. */
 uint64_t api_call_begins(struct api *api, struct MHD_Connection *conn);
 bool api_call_has_headers(struct api *api, struct MHD_Connection *conn);
+/* The body of a call without a login is outstanding, or has arrived. */
+void api_call_owes_body(struct api *api, struct MHD_Connection *conn,
+                        bool owes);
 void api_call_ends(struct api *api, struct MHD_Connection *conn);
 
 /* [http] An upload begins, or all of it has come. In between it is watched

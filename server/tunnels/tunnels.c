@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -23,9 +24,13 @@
 #define OPENED_MAX 64        /* by this node */
 #define ACCEPTED_MAX 256     /* by others */
 #define ACCEPTED_FROM_MAX 32 /* from one address */
+#define ENDING_MAX 64        /* evicted, but their threads have not ended yet */
 #define BACKLOG 128
-#define PROXY_WARNING_MS 600000 /* between two in the log */
-#define DEAD_MS 20000           /* nothing that was sent is acknowledged */
+#define ACCEPTS_PER_TURN 16 /* of the loop, at each listener */
+#define PROOF_MS 10000      /* for a client to prove its key */
+#define TICK_MS 250
+#define WARNING_MS 600000 /* between two of one kind in the log */
+#define DEAD_MS 20000     /* nothing that was sent is acknowledged */
 
 struct tcp_listener {
     int fd;
@@ -38,8 +43,13 @@ struct tunnels {
     struct mailbox *ended;  /* the same, by `ended` */
     struct list all;
     size_t opened_len, accepted_len;
+    size_t unproven_max;
+    struct timer
+        *tick; /* ends unproven tunnels, and a pause of the listeners */
     bool is_listening;
-    uint64_t warn_at_ms; /* the next warning about a proxy, at the earliest */
+    uint64_t
+        warn_pause_at_ms; /* the next warning about a pause, at the earliest */
+    uint64_t warn_at_ms;  /* the next warning about a proxy, at the earliest */
     struct tcp_listener listeners[2 * CONFIG_MAX_ADDRS];
     size_t listeners_len;
     gnutls_certificate_credentials_t identity;
@@ -49,11 +59,15 @@ struct tunnel {
     struct list node;
     struct tunnels *all;
     struct tunnel_io io;
-    uint8_t id[QUIC_DETOUR_ID]; /* of the relay's way, if this node connects */
+    uint8_t id[QUIC_DETOUR_ID]; /* in the relay */
     int relay;                  /* the relay's end of the socket pair */
     pthread_t thread;
     struct addr from; /* if it was accepted; the port is 0 */
+    uint64_t accepted_ms;
     bool is_open, is_joined;
+    bool is_in_relay; /* accepted, and `id` is set */
+    bool is_proven;   /* accepted, and its client has proved a key */
+    bool is_ending;   /* its sockets are shut down */
     struct mail opened, ended;
     unsigned mails; /* that were delivered */
 };
@@ -132,13 +146,23 @@ static bool start(struct tunnel *t)
     return true;
 }
 
+/* A thread that passes bytes ends with its sockets; one that connects polls `must_end`. */
+static void end_tunnel(struct tunnel *t)
+{
+    t->is_ending = true;
+    atomic_store(&t->io.must_end, true);
+    shutdown(t->io.socket, SHUT_RDWR);
+    if (is_accepted(t))
+        shutdown(t->io.accepted, SHUT_RDWR);
+}
+
 static void warn_of_proxy(struct tunnels *ts, const char *error)
 {
     uint64_t now_ms = loop_now_ms(ts->node->loop);
 
     if (*error == '\0' || now_ms < ts->warn_at_ms)
         return;
-    ts->warn_at_ms = now_ms + PROXY_WARNING_MS;
+    ts->warn_at_ms = now_ms + WARNING_MS;
     log_warn(LOG_NODE,
              "cannot connect to a node by HTTPS: %s; check the proxy, or list "
              "the node in no_proxy",
@@ -154,10 +178,12 @@ static void on_opened(struct mail *m, void *arg)
     warn_of_proxy(t->all, error);
     if (!t->is_open)
         close(t->relay);
-    if (!is_accepted(t))
+    if (!is_accepted(t)) {
         relay_tunnel_opened(r, t->id, t->is_open ? t->relay : -1, error);
-    else if (t->is_open)
-        relay_tunnel_accept(r, t->relay);
+    } else if (t->is_open) {
+        relay_tunnel_accept(r, t->relay, t->id);
+        t->is_in_relay = true;
+    }
     take_mail(t);
 }
 
@@ -228,36 +254,163 @@ static bool open_tunnel(const uint8_t *id, const struct addr *addrs, size_t len,
 
 /* ---- listening ----------------------------------------------------------------*/
 
-static size_t count_from(const struct tunnels *ts, const struct addr *from)
+/* Is it an accepted tunnel whose client has not proved a key so far? */
+static bool awaits_proof(struct tunnel *t)
 {
-    size_t n = 0;
+    if (!is_accepted(t) || t->is_ending)
+        return false;
+    if (!t->is_proven && t->is_in_relay)
+        t->is_proven =
+            relay_tunnel_is_proven(t->all->node->relays.relay, t->id);
+    return !t->is_proven;
+}
+
+struct tunnel_census {
+    size_t len, unproven;
+    struct tunnel *oldest_unproven; /* NULL: there is none */
+};
+
+/* The accepted tunnels from one address, or all if `from` is NULL. */
+static struct tunnel_census count_accepted(struct tunnels *ts,
+                                           const struct addr *from)
+{
+    struct tunnel_census n = {0};
 
     LIST_FOREACH (it, tmp, &ts->all) {
-        const struct tunnel *t = LIST_ENTRY(it, struct tunnel, node);
+        struct tunnel *t = LIST_ENTRY(it, struct tunnel, node);
 
-        n += is_accepted(t) && addr_equal(&t->from, from);
+        if (!is_accepted(t) || t->is_ending ||
+            (from != NULL && !addr_equal(&t->from, from)))
+            continue;
+        n.len++;
+        if (awaits_proof(t) && n.unproven++ == 0)
+            n.oldest_unproven = t;
     }
     return n;
+}
+
+static bool evict_unproven(const struct tunnel_census *n)
+{
+    if (n->oldest_unproven != NULL)
+        end_tunnel(n->oldest_unproven);
+    return n->oldest_unproven != NULL;
+}
+
+/* At a limit, a new client replaces the oldest one that has not proved a key. False:
+ * there is no such client. */
+static bool free_slot(struct tunnels *ts, const struct addr *from)
+{
+    struct tunnel_census n = count_accepted(ts, from);
+
+    if (n.len >= ACCEPTED_FROM_MAX)
+        return evict_unproven(&n);
+    n = count_accepted(ts, NULL);
+    return (n.len < ACCEPTED_MAX && n.unproven < ts->unproven_max) ||
+           evict_unproven(&n);
+}
+
+static void want_clients(struct tunnels *ts, bool is_wanted)
+{
+    for (size_t i = 0; i < ts->listeners_len; i++)
+        poller_want(ts->listeners[i].poller, is_wanted, false);
+}
+
+static void start_tick(struct tunnels *ts)
+{
+    if (!timer_is_active(ts->tick))
+        timer_start(ts->tick, TICK_MS);
+}
+
+static void on_tick(struct timer *timer, void *arg)
+{
+    struct tunnels *ts = arg;
+    uint64_t now_ms = loop_now_ms(ts->node->loop);
+
+    want_clients(ts, true);
+    LIST_FOREACH (it, tmp, &ts->all) {
+        struct tunnel *t = LIST_ENTRY(it, struct tunnel, node);
+
+        if (!awaits_proof(t))
+            continue;
+        if (now_ms - t->accepted_ms >= PROOF_MS)
+            end_tunnel(t);
+        else
+            start_tick(ts);
+    }
+}
+
+/* Until the next tick. A waiting client keeps a listener readable, so the loop would
+ * spin otherwise. */
+static void pause_listeners(struct tunnels *ts)
+{
+    want_clients(ts, false);
+    start_tick(ts);
+}
+
+static void on_exhausted(struct tunnels *ts, int error)
+{
+    struct tunnel_census n = count_accepted(ts, NULL);
+    uint64_t now_ms = loop_now_ms(ts->node->loop);
+
+    evict_unproven(&n);
+    pause_listeners(ts);
+    if (now_ms < ts->warn_pause_at_ms)
+        return;
+    ts->warn_pause_at_ms = now_ms + WARNING_MS;
+    log_warn(LOG_NODE,
+             "cannot accept TCP connections of other nodes: %s; check the "
+             "limits on open files (ulimit -n) and memory",
+             strerror(error));
 }
 
 static void take_one(struct tunnels *ts, int fd, const struct addr *from)
 {
     static const int on = 1, dead_ms = DEAD_MS;
-    struct tunnel *t = ts->accepted_len < ACCEPTED_MAX &&
-                               count_from(ts, from) < ACCEPTED_FROM_MAX
-                           ? new_tunnel(ts, fd)
-                           : NULL;
+    struct tunnel *t = free_slot(ts, from) ? new_tunnel(ts, fd) : NULL;
 
-    if (t != NULL)
+    if (t != NULL) {
         t->from = *from;
+        t->accepted_ms = loop_now_ms(ts->node->loop);
+    }
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
     (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead_ms,
                      sizeof dead_ms);
-    if (t == NULL || !start(t))
+    if (t == NULL || !start(t)) {
         close(fd);
-    else
-        ts->accepted_len++;
+        return;
+    }
+    ts->accepted_len++;
+    start_tick(ts);
+}
+
+/* False: no client waits, or none can be accepted now. */
+static bool accept_client(struct tunnels *ts, int listener)
+{
+    struct sockaddr_storage at;
+    socklen_t len = sizeof at;
+    struct addr from;
+    int fd;
+
+    if (ts->accepted_len >= ACCEPTED_MAX + ENDING_MAX) {
+        pause_listeners(ts);
+        return false;
+    }
+    fd = accept4(listener, (struct sockaddr *)&at, &len,
+                 SOCK_CLOEXEC | SOCK_NONBLOCK);
+    if (fd < 0) {
+        if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS ||
+            errno == ENOMEM)
+            on_exhausted(ts, errno);
+        return false;
+    }
+    if (addr_from_sockaddr((struct sockaddr *)&at, &from) == ERR_OK) {
+        addr_set_port(&from, 0);
+        take_one(ts, fd, &from);
+    } else {
+        close(fd);
+    }
+    return true;
 }
 
 static void on_client(struct poller *p, void *arg)
@@ -265,21 +418,11 @@ static void on_client(struct poller *p, void *arg)
     struct tunnels *ts = arg;
 
     for (size_t i = 0; i < ts->listeners_len; i++) {
-        struct sockaddr_storage at;
-        socklen_t len = sizeof at;
-        struct addr from;
-        int fd;
+        const struct tcp_listener *l = &ts->listeners[i];
 
-        while ((fd = accept4(ts->listeners[i].fd, (struct sockaddr *)&at, &len,
-                             SOCK_CLOEXEC | SOCK_NONBLOCK)) >= 0) {
-            len = sizeof at;
-            if (addr_from_sockaddr((struct sockaddr *)&at, &from) != ERR_OK) {
-                close(fd);
-                continue;
-            }
-            addr_set_port(&from, 0);
-            take_one(ts, fd, &from);
-        }
+        for (int n = 0; l->poller == p && n < ACCEPTS_PER_TURN; n++)
+            if (!accept_client(ts, l->fd))
+                break;
     }
 }
 
@@ -361,6 +504,18 @@ static void on_changed(void *arg)
 
 /* ---- life ---------------------------------------------------------------------*/
 
+/* A tunnel has three descriptors. Clients without a key get less than a fifth of all
+ * descriptors, because the store and the API need them too. */
+static size_t max_unproven(void)
+{
+    struct rlimit files;
+
+    if (getrlimit(RLIMIT_NOFILE, &files) != 0 ||
+        files.rlim_cur / 16 >= ACCEPTED_MAX)
+        return ACCEPTED_MAX;
+    return files.rlim_cur / 16;
+}
+
 enum err tunnels_new(struct node *n, struct tunnels **out)
 {
     struct tunnels *ts = calloc(1, sizeof *ts);
@@ -369,10 +524,13 @@ enum err tunnels_new(struct node *n, struct tunnels **out)
     if (ts == NULL)
         return ERR_NOMEM;
     ts->node = n;
+    ts->unproven_max = max_unproven();
     list_init(&ts->all);
     e = mailbox_new_loop(n->loop, on_opened, ts, &ts->opened);
     if (e == ERR_OK)
         e = mailbox_new_loop(n->loop, on_ended, ts, &ts->ended);
+    if (e == ERR_OK)
+        e = timer_new(n->loop, on_tick, ts, &ts->tick);
     if (e != ERR_OK) {
         tunnels_free(ts);
         return e;
@@ -386,7 +544,6 @@ enum err tunnels_new(struct node *n, struct tunnels **out)
     return ERR_OK;
 }
 
-/* Threads that pass bytes end with their sockets; those that connect look at `must_end`. */
 void tunnels_free(struct tunnels *ts)
 {
     if (ts == NULL)
@@ -396,10 +553,7 @@ void tunnels_free(struct tunnels *ts)
     LIST_FOREACH (it, tmp, &ts->all) {
         struct tunnel *t = LIST_ENTRY(it, struct tunnel, node);
 
-        atomic_store(&t->io.must_end, true);
-        shutdown(t->io.socket, SHUT_RDWR);
-        if (is_accepted(t))
-            shutdown(t->io.accepted, SHUT_RDWR);
+        end_tunnel(t);
         pthread_join(t->thread, NULL);
         t->is_joined = true;
     }
@@ -407,6 +561,7 @@ void tunnels_free(struct tunnels *ts)
         mailbox_drain(ts->opened);
     if (ts->ended != NULL)
         mailbox_drain(ts->ended);
+    timer_free(ts->tick);
     mailbox_free(ts->opened);
     mailbox_free(ts->ended);
     if (ts->identity != NULL)

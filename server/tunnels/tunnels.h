@@ -4,7 +4,8 @@
  *
  * A node takes them at the TCP port of the same number as that of p2p.listen. What they carry
  * are the datagrams of QUIC, by which both prove who they are: so the certificate is checked
- * by nobody, and whoever may send a datagram may do this.
+ * by nobody, and whoever may send a datagram may do this. A client that has not proved a key
+ * is disconnected after 10 s, or earlier when a new client needs its slot.
  *
  * Thread: the loop. */
 #pragma once
