@@ -16,6 +16,7 @@
 #include "base/err.h"
 #include "base/log.h"
 #include "base/log_ring.h"
+#include "base/redact.h"
 
 /* One event as one line: text for people, or a JSON object.
  *
@@ -177,6 +178,7 @@ void log_line(enum log_level level, enum log_subject subject, const char *fmt,
         va_start(ap, fmt);
         vsnprintf(message, sizeof message, fmt, ap);
         va_end(ap);
+        redact(message, sizeof message);
         write_message(level, subject, message, true);
     }
     errno = saved_errno;

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "base/redact.h"
 #include "server/api/http_json.h"
 #include "server/api/http_reply.h"
 #include "server/api/routes.h"
@@ -62,6 +63,7 @@ static void show_target(const struct call *c, bool has_params,
         len++;
     }
     out[len] = '\0';
+    redact(out, TARGET_SIZE);
 }
 
 /* For `by`; NULL: not recognised. */

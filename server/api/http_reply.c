@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/redact.h"
 #include "server/api/http_json.h"
 #include "server/api/http_reply.h"
 #include "server/api/http_uri.h"
@@ -275,6 +276,7 @@ char *problem_document(enum problem p, const char *detail, const char *pointer,
     json_t *doc;
 
     clean(detail, clean_detail, sizeof clean_detail);
+    redact(clean_detail, sizeof clean_detail);
     clean(pointer != NULL ? pointer : "", clean_pointer, sizeof clean_pointer);
     doc = json_pack("{s:o, s:s, s:i, s:s, s:s, s:s, s:o, s:s, s:b}", "type",
                     json_sprintf("urn:firn:problem:%s", k->code), "title",

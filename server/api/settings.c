@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/redact.h"
 #include "server/api/http_json.h"
 #include "server/api/http_reply.h"
 #include "server/api/kv.h"
@@ -27,12 +28,28 @@ struct config_job {
     char trouble[ERRMSG_MAX];
 };
 
+/* A URL in a setting may contain a password. */
+static json_t *json_redacted(const char *text)
+{
+    size_t size = 2 * strlen(text) + 1;
+    char *copy = malloc(size);
+    json_t *out;
+
+    if (copy == NULL)
+        return NULL;
+    snprintf(copy, size, "%s", text);
+    redact(copy, size);
+    out = json_string(copy);
+    free(copy);
+    return out;
+}
+
 static json_t *text_list(const struct config_texts *t)
 {
     json_t *out = json_array();
 
     for (size_t i = 0; i < t->len; i++)
-        out = json_push(out, json_string(t->at[i]));
+        out = json_push(out, json_redacted(t->at[i]));
     return out;
 }
 
@@ -57,7 +74,7 @@ static json_t *setting_value(const struct setting *s, const void *field,
     case SETTING_TEXTS:
         return text_list(field);
     default:
-        return json_string(text);
+        return json_redacted(text);
     }
 }
 
@@ -78,13 +95,13 @@ static json_t *setting(const struct config *c, size_t at, const char *next)
     if (config_format(c, at, &text) == ERR_OK &&
         buf_add_u8(&text, '\0') == ERR_OK)
         out =
-            json_pack("{s:s, s:s, s:o, s:s, s:s, s:s, s:s?, s:s?, s:s}", "name",
+            json_pack("{s:s, s:s, s:o, s:o, s:s, s:s, s:s?, s:s?, s:s}", "name",
                       s->name, "type", setting_type_name(s->type), "value",
                       setting_value(s, (const char *)c + s->offset,
                                     (const char *)text.ptr),
-                      "text", (const char *)text.ptr, "default", s->initial,
-                      "source", sources[o->source], "where", o->where, "next",
-                      next, "help", s->help);
+                      "text", json_redacted((const char *)text.ptr), "default",
+                      s->initial, "source", sources[o->source], "where",
+                      o->where, "next", next, "help", s->help);
     buf_clear(&text);
     return out;
 }

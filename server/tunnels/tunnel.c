@@ -210,14 +210,17 @@ static bool write_head(const struct https *s, const char *text)
 static bool ask(const struct https *s, const char *url)
 {
     char host[TUNNEL_URL_SIZE], text[TUNNEL_URL_SIZE + 200], head[HEAD_MAX];
+    const char *at;
 
     snprintf(host, sizeof host, "%s", url + strlen("https://"));
-    host[strcspn(host, "/")] = '\0';
+    host[strcspn(host, "/?#")] = '\0';
+    /* The certificate is not checked, so a password in the URL must not be sent. */
+    at = strrchr(host, '@');
     snprintf(text, sizeof text,
              "GET " PATH " HTTP/1.1\r\nHost: %s\r\nConnection: Upgrade\r\n"
              "Upgrade: " PROTOCOL "\r\nUser-Agent: firn/" FIRN_VERSION
              "\r\n\r\n",
-             host);
+             at != NULL ? at + 1 : host);
     return write_head(s, text) && read_head(s, head) &&
            strncmp(head, "HTTP/1.1 101", 12) == 0;
 }

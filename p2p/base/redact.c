@@ -1,0 +1,125 @@
+#include "base/redact.h"
+
+#include <ctype.h>
+#include <stdbool.h>
+#include <string.h>
+#include <strings.h>
+
+#define MASK "***"
+#define MASK_LEN (sizeof MASK - 1)
+
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define BASE32 LETTERS "234567"
+#define BASE64 LETTERS "0123456789-_"
+#define END_OF_URL " \t\r\n\"<>"
+
+/* A credential inside a string: `len` bytes after `skip`. `len` 0: there is none. */
+struct credential {
+    size_t skip, len;
+};
+
+static struct credential match_userinfo(const char *p)
+{
+    const char *at;
+
+    if (strncmp(p, "://", 3) != 0)
+        return (struct credential){0};
+    p += 3;
+    at = memrchr(p, '@', strcspn(p, "/?#" END_OF_URL));
+    return (struct credential){3, at != NULL ? (size_t)(at - p) : 0};
+}
+
+static bool ends_with(const char *name, size_t len, const char *end)
+{
+    return len >= strlen(end) &&
+           strncasecmp(name + len - strlen(end), end, strlen(end)) == 0;
+}
+
+static struct credential match_parameter(const char *p)
+{
+    static const char *const names[] = {"token",  "password", "secret",
+                                        "ticket", "code",     "api_key"};
+    size_t name_len, len;
+    const char *value;
+
+    if (*p != '?' && *p != '&')
+        return (struct credential){0};
+    name_len = strspn(p + 1, BASE64);
+    if (p[1 + name_len] != '=')
+        return (struct credential){0};
+    value = p + name_len + 2;
+    len = strcspn(value, "&" END_OF_URL);
+    /* "?secret=true" requests a secret, and the audit log must show that. */
+    if (strncmp(value, "true", 4) == 0 &&
+        (len == 4 || (len == 5 && value[4] == ':')))
+        return (struct credential){0};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (ends_with(p + 1, name_len, names[i]))
+            return (struct credential){name_len + 2, len};
+    return (struct credential){0};
+}
+
+static bool begins_word(const char *text, const char *p)
+{
+    return p == text || !isalnum((unsigned char)p[-1]) ||
+           (p - text >= 3 && p[-3] == '%');
+}
+
+/* The lengths are those of a key of 32 bytes. A node id in base32 has 52 characters,
+ * so one that begins with "doc" is too short to match. */
+static struct credential match_word(const char *p)
+{
+    static const struct {
+        const char *prefix, *alphabet;
+        size_t min_len;
+    } kinds[] = {
+        {"firn_", BASE64, 43}, {"join", BASE32, 52}, {"doc", BASE32, 52}};
+
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        size_t skip = strlen(kinds[i].prefix), len;
+
+        if (strncasecmp(p, kinds[i].prefix, skip) != 0)
+            continue;
+        len = strspn(p + skip, kinds[i].alphabet);
+        if (len >= kinds[i].min_len)
+            return (struct credential){skip, len};
+    }
+    return (struct credential){0};
+}
+
+/* Replaces `len` bytes at `p`, which has `room` bytes up to the end of the buffer.
+ * Returns the position after the mask. */
+static char *put_mask(char *p, size_t len, size_t room)
+{
+    size_t rest;
+
+    if (room <= MASK_LEN) {
+        *p = '\0';
+        return p;
+    }
+    rest = strnlen(p + len, room - MASK_LEN - 1);
+    memmove(p + MASK_LEN, p + len, rest);
+    p[MASK_LEN + rest] = '\0';
+    memset(p, MASK[0], MASK_LEN);
+    return p + MASK_LEN;
+}
+
+void redact(char *text, size_t size)
+{
+    char *p = text;
+
+    while (*p != '\0') {
+        struct credential c = match_userinfo(p);
+
+        if (c.len == 0)
+            c = match_parameter(p);
+        if (c.len == 0 && begins_word(text, p))
+            c = match_word(p);
+        if (c.len == 0) {
+            p++;
+            continue;
+        }
+        p += c.skip;
+        p = put_mask(p, c.len, size - (size_t)(p - text));
+    }
+}

@@ -1,0 +1,17 @@
+/* Removes credentials from a string that goes into a log, a report or an error message.
+ *
+ * These parts are replaced by "***":
+ *
+ *     https://USER:PASSWORD@host    the user information of a URL
+ *     ?access_token=VALUE           a query parameter that is named like a credential
+ *     firn_VALUE                    a token
+ *     joinVALUE, docVALUE           the code of an invitation, the ticket of a document
+ *
+ * Thread: any; no state. */
+#pragma once
+
+#include <stddef.h>
+
+/* Changes `text` in place. `size` is that of its buffer; a result that does not fit
+ * loses its end. A result is at most twice as long as the string. */
+void redact(char *text, size_t size);
