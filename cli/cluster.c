@@ -7,6 +7,7 @@
 #include "cli/cli.h"
 #include "cli/commands.h"
 #include "cli/opts.h"
+#include "cli/secret.h"
 #include "cli/table.h"
 
 #define CLUSTER_PATH "/api/v1/cluster"
@@ -291,11 +292,39 @@ static void report_join(struct cli *c, bool was_member)
     json_decref(cluster);
 }
 
+/* The input may also be the complete command that `firn cluster invite` prints. */
+static enum err read_code(const struct opts *o, json_t **body,
+                          struct errmsg *em)
+{
+    static const char command[] =
+        "firnclusterjoin"; /* white space is removed */
+    const char *file = opts_value(o, "code-file"), *arg = opts_arg(o, 0);
+    char code[SECRET_SIZE];
+    size_t skip;
+    enum err e;
+
+    if ((file != NULL) == (arg != NULL)) {
+        err_set(em, "Give either CODE or --code-file. `firn cluster invite` on "
+                    "a member prints a code.");
+        return ERR_INVALID;
+    }
+    e = file != NULL ? secret_from_file(file, "code", code, em)
+                     : secret_from_arg(arg, "code", code, em);
+    if (e != ERR_OK)
+        return e;
+    skip = strncmp(code, command, strlen(command)) == 0 ? strlen(command) : 0;
+    *body = json_pack("{s:s}", "code", code + skip);
+    if (*body != NULL)
+        return add_addresses(o, *body, em);
+    err_set(em, "The code is not text. Copy it again.");
+    return ERR_INVALID;
+}
+
 enum err cmd_cluster_join(struct cli *c, const struct opts *o,
                           struct errmsg *em)
 {
-    json_t *body = json_pack("{s:s}", "code", opts_arg(o, 0));
-    enum err e = add_addresses(o, body, em);
+    json_t *body = NULL;
+    enum err e = read_code(o, &body, em);
     json_t *before = e == ERR_OK ? get_cluster(c) : NULL;
 
     if (e == ERR_OK)
@@ -576,6 +605,7 @@ static const struct opt code_options[] = {
 static const struct opt join_options[] = {
     {"address", 0, "HOST[:PORT]", OPT_NOTHING,
      "dial this instead; PORT defaults to the code's"},
+    {"code-file", 0, "FILE", OPT_FILES, "read the code from FILE"},
     {0},
 };
 
@@ -590,12 +620,16 @@ const struct cmd cluster_table[] = {
      "another\n"
      "one in. What was in the shared documents is taken along.",
      code_options, 0, 1, OPT_NOTHING, false, false, cmd_cluster_new},
-    {"cluster join", "CODE", "enter a cluster with a code",
+    {"cluster join", "[CODE]", "enter a cluster with a code",
      "Enter the cluster of the code, which firn cluster new or invite has\n"
      "printed there. A node that is already a member reconnects to the "
      "addresses\n"
-     "of the code.",
-     join_options, 1, 1, OPT_NOTHING, false, false, cmd_cluster_join},
+     "of the code.\n"
+     "\n"
+     "Other users of this machine can see arguments. With - for CODE, the "
+     "code\n"
+     "is read from standard input.",
+     join_options, 0, 1, OPT_NOTHING, false, false, cmd_cluster_join},
     {"cluster invite", "", "print the command that brings in another machine",
      "Make a code and print the command that brings another machine in. The "
      "code\n"

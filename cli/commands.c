@@ -518,6 +518,8 @@ const struct cmd cmd_table[] = {
      "  export FIRN_URL=https://HOST:8420 FIRN_TOKEN=...    # on the laptop\n"
      "  firn status\n"
      "\n"
+     "FIRN_TOKEN_FILE names a file that contains the token instead.\n"
+     "\n"
      "In a browser it is the password, with any user name. Scopes:\n"
      "\n"
      "  viewer        may read everything\n"

@@ -12,6 +12,7 @@
 #include "cli/export.h"
 #include "cli/opts.h"
 #include "cli/peers.h"
+#include "cli/secret.h"
 #include "cli/table.h"
 
 /* ---- requests ---- */
@@ -435,7 +436,8 @@ const struct cmd docs_table[] = {
     {"docs join", "TICKET [NAME]", "join a document of another node",
      "Join a document with a ticket of Firn or iroh, wait until its entries\n"
      "have arrived, and print its id and name. If no node that has it is\n"
-     "online, the entries arrive later without another command.",
+     "online, the entries arrive later without another command. With - for\n"
+     "TICKET, the ticket is read from standard input.",
      join_options, 1, 2, OPT_NOTHING, false, false, cmd_docs_join},
     {"docs sync", "DOC [PEER|ID@IP:PORT]", "sync with other nodes now",
      "Sync with one peer, or with all peers that are known to have the\n"
@@ -699,12 +701,14 @@ static void wait_for_entries(struct cli *c, const char *id)
 enum err cmd_docs_join(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     json_t *doc = NULL;
-    enum err e =
-        post_document(c, "/api/v1/docs/join",
-                      json_pack("{s:s, s:s*}", "ticket", opts_arg(o, 0), "name",
-                                opts_arg(o, 1)),
-                      &doc, em);
+    char ticket[SECRET_SIZE];
+    enum err e = secret_from_arg(opts_arg(o, 0), "ticket", ticket, em);
 
+    if (e == ERR_OK)
+        e = post_document(
+            c, "/api/v1/docs/join",
+            json_pack("{s:s, s:s*}", "ticket", ticket, "name", opts_arg(o, 1)),
+            &doc, em);
     if (e == ERR_OK && !opts_has(o, "detach"))
         wait_for_entries(c, api_str(doc, "id"));
     if (e == ERR_OK)

@@ -16,6 +16,7 @@
 
 #include "base/clock.h"
 #include "base/proxy_env.h"
+#include "base/redact.h"
 #include "cli/cli.h"
 #include "cli/files.h"
 #include "cli/http.h"
@@ -34,8 +35,9 @@ struct http {
     const char *socket; /* in `base`: path of the Unix socket; NULL: none */
     char *node;         /* path of another node behind `base`; NULL: none */
     bool may_change;
-    bool is_loopback; /* then no proxy is asked */
-    struct addr here; /* where that is */
+    bool is_loopback;              /* then no proxy is asked */
+    struct addr here;              /* where that is */
+    struct curl_slist *connect_to; /* `here` for libcurl; NULL: not loopback */
     bool is_for_output;
     bool is_worker; /* of a thread beside main */
     struct http_login login;
@@ -59,18 +61,6 @@ static bool host_is_loopback(const char *host)
            strcmp(host, "[::1]") == 0;
 }
 
-/* The address of a loopback host; false when it is none after all. */
-static bool find_here(struct http *h, CURLU *u, const char *host)
-{
-    char *port = NULL, text[ADDR_TEXT_SIZE] = "";
-    const char *ip = strcmp(host, "localhost") == 0 ? "127.0.0.1" : host;
-
-    if (curl_url_get(u, CURLUPART_PORT, &port, CURLU_DEFAULT_PORT) == CURLUE_OK)
-        snprintf(text, sizeof text, "%s:%s", ip, port);
-    curl_free(port);
-    return addr_parse(text, &h->here, NULL) == ERR_OK;
-}
-
 static uint16_t port_of_url(CURLU *u)
 {
     char *text = NULL;
@@ -80,6 +70,57 @@ static uint16_t port_of_url(CURLU *u)
         port = (uint16_t)strtoul(text, NULL, 10);
     curl_free(text);
     return port;
+}
+
+static bool refuses_connections(const struct addr *a)
+{
+    const struct timeval timeout = {.tv_sec = 1};
+    int fd = socket(a->sa.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    bool refuses;
+
+    if (fd < 0)
+        return true;
+    (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+    refuses = connect(fd, &a->sa, addr_len(a)) != 0 && errno != EINPROGRESS;
+    close(fd);
+    return refuses;
+}
+
+static bool parse_here(const char *ip, uint16_t port, struct addr *out)
+{
+    char text[ADDR_TEXT_SIZE];
+
+    return snprintf(text, sizeof text, "%s:%u", ip, port) < (int)sizeof text &&
+           addr_parse(text, out, NULL) == ERR_OK;
+}
+
+/* The address of a loopback host; false when it is none after all. "localhost" has two
+ * addresses, at which different users may listen. One is chosen here, before the token
+ * is looked up for it. */
+static bool find_here(struct http *h, CURLU *u, const char *host)
+{
+    uint16_t port = port_of_url(u);
+    struct addr v6;
+
+    if (strcmp(host, "localhost") != 0)
+        return parse_here(host, port, &h->here);
+    if (!parse_here("127.0.0.1", port, &h->here))
+        return false;
+    if (refuses_connections(&h->here) && parse_here("[::1]", port, &v6) &&
+        !refuses_connections(&v6))
+        h->here = v6;
+    return true;
+}
+
+/* Makes libcurl connect to `here`, however it would resolve the host. */
+static enum err pin_address(struct http *h)
+{
+    char text[ADDR_TEXT_SIZE], rule[ADDR_TEXT_SIZE + 2];
+
+    addr_format(&h->here, text);
+    snprintf(rule, sizeof rule, "::%s", text);
+    h->connect_to = curl_slist_append(NULL, rule);
+    return h->connect_to != NULL ? ERR_OK : ERR_NOMEM;
 }
 
 static enum err check_url(struct http *h, const char *base, struct errmsg *em)
@@ -103,7 +144,7 @@ static enum err check_url(struct http *h, const char *base, struct errmsg *em)
         h->is_loopback = host_is_loopback(host) && find_here(h, u, host);
         h->proxy.is_https = strcmp(scheme, "https") == 0;
         h->proxy.url_port = port_of_url(u);
-        e = ERR_OK;
+        e = h->is_loopback ? pin_address(h) : ERR_OK;
     } else {
         err_set(em,
                 "\"%s\" is not the URL of a node, like http://127.0.0.1:8420",
@@ -219,6 +260,7 @@ void http_free(struct http *h)
     if (h == NULL)
         return;
     curl_easy_cleanup(h->curl);
+    curl_slist_free_all(h->connect_to);
     curl_global_cleanup();
     free(h->base);
     free(h->node);
@@ -457,6 +499,8 @@ static void set_limits(struct http *h)
         curl_easy_setopt(h->curl, CURLOPT_PROXY, "");
     if (h->socket != NULL)
         curl_easy_setopt(h->curl, CURLOPT_UNIX_SOCKET_PATH, h->socket);
+    else
+        curl_easy_setopt(h->curl, CURLOPT_CONNECT_TO, h->connect_to);
     curl_easy_setopt(h->curl, CURLOPT_OPENSOCKETFUNCTION, on_open_socket);
     curl_easy_setopt(h->curl, CURLOPT_OPENSOCKETDATA, h);
     /* libcurl would change the handler of SIGPIPE for all threads. */
@@ -689,7 +733,10 @@ enum err http_send(struct http *h, const struct http_request *rq,
         rc = retry_verified(h);
     note_reply(h);
     curl_slist_free_all(headers);
-    return h->cb_err != ERR_OK ? say_callback(h, em) : translate(h, rc, em);
+    e = h->cb_err != ERR_OK ? say_callback(h, em) : translate(h, rc, em);
+    if (e != ERR_OK && em != NULL)
+        redact(em->text, sizeof em->text); /* the URL may contain a password */
+    return e;
 }
 
 /* ---- calls with JSON ---- */

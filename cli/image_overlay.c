@@ -15,6 +15,7 @@
 #include "cli/commands.h"
 #include "cli/images.h"
 #include "cli/opts.h"
+#include "cli/secret.h"
 
 #define CLUSTER_BITS 16
 #define CLUSTER ((size_t)1 << CLUSTER_BITS)
@@ -40,6 +41,7 @@ struct overlay {
     char base[IMAGE_BASE_SIZE];
     struct path url;  /* without the token */
     bool is_loopback; /* the address is on this host */
+    struct addr here; /* that address, if `is_loopback` */
     char *backing;
 };
 
@@ -54,13 +56,12 @@ static enum err check_access(struct cli *c, struct overlay *v,
     struct http_reply reply = {0};
     struct http_login *login;
     struct http *h;
-    struct addr here;
     struct path p;
     enum err e = http_new(v->base, &h, em);
 
     if (e != ERR_OK)
         return e;
-    v->is_loopback = http_is_here(h, &here);
+    v->is_loopback = http_is_here(h, &v->here);
     login = http_login(h);
     snprintf(login->token, sizeof login->token, "%s",
              v->token != NULL ? v->token : "");
@@ -75,7 +76,7 @@ static enum err check_access(struct cli *c, struct overlay *v,
     if (e == ERR_OK && (reply.status == 401 || reply.status == 403)) {
         err_set(em,
                 "%s\nCreate one with `firn token new vm --scope images:read`, "
-                "and pass it with --token.",
+                "and pass it with --token-file.",
                 v->token == NULL
                     ? "The VM needs a token to read from this node."
                     : "This token may not read images.");
@@ -93,6 +94,7 @@ static enum err make_backing(struct overlay *v, struct errmsg *em)
 {
     const char *url = path_text(&v->url), *host;
     bool has_tls = strncmp(v->base, "https:", 6) == 0;
+    char address[ADDR_TEXT_SIZE];
     json_t *options;
     struct path p;
 
@@ -105,6 +107,12 @@ static enum err make_backing(struct overlay *v, struct errmsg *em)
         path_fixed(&p, "vm:");
         path_segment(&p, v->token);
         path_fixed(&p, "@");
+    }
+    /* qemu might send the token to the other address of "localhost". */
+    if (v->token != NULL && v->is_loopback) {
+        addr_format(&v->here, address);
+        path_fixed(&p, address);
+        host += strcspn(host, "/");
     }
     path_fixed(&p, host);
     /* No authority signs a certificate for the loopback address. */
@@ -239,13 +247,34 @@ static enum err print_overlay(struct cli *c, struct overlay *v,
     return e;
 }
 
+/* `out` stays empty if no option gives a token. */
+static enum err read_token(const struct opts *o, char out[static SECRET_SIZE],
+                           struct errmsg *em)
+{
+    const char *arg = opts_value(o, "token");
+    const char *file = opts_value(o, "token-file");
+    enum err e = ERR_OK;
+
+    if (arg != NULL && file != NULL) {
+        err_set(em, "Use either --token or --token-file.");
+        return ERR_INVALID;
+    }
+    if (arg != NULL)
+        e = secret_from_arg(arg, "token", out, em);
+    else if (file != NULL)
+        e = secret_from_file(file, "token", out, em);
+    /* `firn token new` may append the pin of the certificate. */
+    if (e == ERR_OK)
+        out[strcspn(out, ". \r\n")] = '\0';
+    return e;
+}
+
 enum err cmd_images_overlay(struct cli *c, const struct opts *o,
                             struct errmsg *em)
 {
     size_t last = opts_args(o) - 1;
     struct overlay v = {.file = opts_arg(o, last)};
-    const char *token = opts_value(o, "token");
-    struct http_login login = {0};
+    char token[SECRET_SIZE] = "";
     struct image_ref ref;
     json_t *image = NULL;
     enum err e = image_ref_read(opts_arg(o, 0),
@@ -256,12 +285,9 @@ enum err cmd_images_overlay(struct cli *c, const struct opts *o,
                     "standard output.");
         e = ERR_INVALID;
     }
-    if (e == ERR_OK && token != NULL) {
-        /* `firn token new` may append the pin of the certificate. */
-        snprintf(login.token, sizeof login.token, "%.*s",
-                 (int)strcspn(token, ". \r\n"), token);
-        v.token = login.token;
-    }
+    if (e == ERR_OK)
+        e = read_token(o, token, em);
+    v.token = *token != '\0' ? token : NULL;
     if (e == ERR_OK)
         e = image_find(c, &ref, &image, em);
     if (e == ERR_OK)

@@ -596,6 +596,8 @@ static const struct opt get_options[] = {
 static const struct opt overlay_options[] = {
     {"token", 0, "TOKEN", OPT_NOTHING,
      "the VM's token, if the node needs a login"},
+    {"token-file", 0, "FILE", OPT_FILES,
+     "read that token from FILE; -: standard input"},
     {0},
 };
 

@@ -3,6 +3,7 @@
  * Which login a request gets, the first that there is:
  *
  *     FIRN_TOKEN                 by hand, for scripts
+ *     FIRN_TOKEN_FILE            the same in a file
  *     ~/.config/firn/logins      of `firn login`: a line with URL and token for each
  *     DATA_DIR/owner             of a node on this machine, for root and its own user */
 #include <limits.h>
@@ -17,6 +18,7 @@
 #include "cli/cli.h"
 #include "cli/commands.h"
 #include "cli/opts.h"
+#include "cli/secret.h"
 #include "cli/table.h"
 
 #define SESSION_PATH "/api/v1/session"
@@ -103,7 +105,8 @@ static enum err store_login(const char *base, const char *token,
 
 /* ---- the owner of a node here -------------------------------------------*/
 
-/* Is this where the URL leads? A node that listens everywhere listens here too. */
+/* Is this where the URL leads? A wildcard covers only its own address family: the same
+ * port of the other family may belong to another user. */
 static bool is_address(const char *line, const struct addr *here)
 {
     struct addr a;
@@ -111,7 +114,8 @@ static bool is_address(const char *line, const struct addr *here)
     if (addr_parse(line, &a, NULL) != ERR_OK)
         return false;
     return addr_equal(&a, here) ||
-           (addr_is_wildcard(&a) && addr_port(&a) == addr_port(here));
+           (addr_is_wildcard(&a) && addr_is_v6(&a) == addr_is_v6(here) &&
+            addr_port(&a) == addr_port(here));
 }
 
 /* The token goes only to addresses that the node itself has written into the file. */
@@ -155,20 +159,24 @@ static bool find_owner(const struct addr *here, char out[static LINE_SIZE])
 enum err login_find(const char *base, const struct addr *here,
                     struct http_login *out, struct errmsg *em)
 {
-    const char *given = getenv("FIRN_TOKEN");
+    const char *given = getenv("FIRN_TOKEN"), *file = getenv("FIRN_TOKEN_FILE");
     bool is_private = here != NULL || strncmp(base, "https:", 6) == 0;
+    bool is_socket = strncmp(base, "unix:", 5) == 0;
+    static char from_file[SECRET_SIZE]; /* a pipe can be read only once */
     char text[LINE_SIZE] = "";
-    enum err e;
+    enum err e = ERR_OK;
 
-    if (given == NULL || *given == '\0') {
-        bool is_socket = strncmp(base, "unix:", 5) == 0;
-
-        given = text;
-        if (!find_stored(base, text) &&
-            (here == NULL || is_socket || !find_owner(here, text)))
-            *text = '\0';
+    if (given != NULL && *given != '\0')
+        return login_read(given, is_private, out, em);
+    if (file != NULL && *file != '\0') {
+        if (*from_file == '\0')
+            e = secret_from_file(file, "token", from_file, em);
+        return e == ERR_OK ? login_read(from_file, is_private, out, em) : e;
     }
-    e = login_read(given, is_private, out, em);
+    if (!find_stored(base, text) &&
+        (here == NULL || is_socket || !find_owner(here, text)))
+        *text = '\0';
+    e = login_read(text, is_private, out, em);
     explicit_bzero(text, sizeof text);
     return e;
 }

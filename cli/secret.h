@@ -1,0 +1,22 @@
+/* Tokens, codes and tickets from standard input or from a file. Other users of the host
+ * can read the arguments of a process.
+ *
+ * Thread: any. */
+#pragma once
+
+#include "base/err.h"
+
+#define SECRET_SIZE 8192
+
+/* Reads the file `path`, or standard input if `path` is "-". White space is
+ * removed. `what` names the secret in the prompt and in messages, as "token".
+ *   ERR_INVALID  the input is unreadable, empty or too long
+ *   ERR_CANCELLED */
+ERR_RESULT enum err secret_from_file(const char *path, const char *what,
+                                     char out[static SECRET_SIZE],
+                                     struct errmsg *em);
+
+/* Copies `arg`; "-" reads standard input as above. */
+ERR_RESULT enum err secret_from_arg(const char *arg, const char *what,
+                                    char out[static SECRET_SIZE],
+                                    struct errmsg *em);
