@@ -37,7 +37,7 @@ _firn()
         images\ ls) kind=images; options=" --os --arch --label --format --url --node --json --quiet --help " ;;
         images\ get) kind=images; options=" --output --force --keep --detach --peer --priority --max-rate --timeout --url --node --json --quiet --help " ;;
         images\ url) kind=images; options=" --url --node --json --quiet --help " ;;
-        images\ overlay) kind=images; options=" --token --url --node --json --quiet --help " ;;
+        images\ overlay) kind=images; options=" --token --token-file --url --node --json --quiet --help " ;;
         images\ promote) kind=images; options=" --url --node --json --quiet --help " ;;
         images\ copies) kind=images; options=" --where --spread --url --node --json --quiet --help " ;;
         images\ prefetch) kind=images; options=" --on --all --priority --deadline --url --node --json --quiet --help " ;;
@@ -89,7 +89,7 @@ _firn()
         config\ rm) kind=nothing; options=" --all --label --url --node --json --quiet --help " ;;
         cluster) kind=cluster-commands; options=" --url --node --json --quiet --help " ;;
         cluster\ new) kind=nothing; options=" --reusable --expires --address --url --node --json --quiet --help " ;;
-        cluster\ join) kind=nothing; options=" --address --url --node --json --quiet --help " ;;
+        cluster\ join) kind=nothing; options=" --address --code-file --url --node --json --quiet --help " ;;
         cluster\ invite) kind=nothing; options=" --reusable --expires --address --url --node --json --quiet --help " ;;
         cluster\ ls) kind=nothing; options=" --url --node --json --quiet --help " ;;
         cluster\ remove) kind=nothing; options=" --url --node --json --quiet --help " ;;
@@ -152,6 +152,7 @@ _firn()
         images\ get:--max-rate) kind=nothing ;;
         images\ get:--timeout) kind=nothing ;;
         images\ overlay:--token) kind=nothing ;;
+        images\ overlay:--token-file) kind=files ;;
         images\ copies:--where) kind=nothing ;;
         images\ copies:--spread) kind=nothing ;;
         images\ prefetch:--on) kind=nodes ;;
@@ -198,6 +199,7 @@ _firn()
         cluster\ new:--expires) kind=nothing ;;
         cluster\ new:--address) kind=nothing ;;
         cluster\ join:--address) kind=nothing ;;
+        cluster\ join:--code-file) kind=files ;;
         cluster\ invite:--expires) kind=nothing ;;
         cluster\ invite:--address) kind=nothing ;;
         access:--withdraw) kind=nothing ;;
