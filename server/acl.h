@@ -85,6 +85,7 @@ enum acl_verdict {
     ACL_DENIED_FORWARDED /* only a direct caller may do this */
 };
 
+/* A forwarded caller must pass both as the peer and as the caller. */
 enum acl_verdict acl_check(const struct acl_who *who, enum acl_action action,
                            const struct acl_object *object);
 
