@@ -73,7 +73,7 @@ set(computing api_daemon api_docs base browser-dist browser-keyboard cli
   cli-collections collections docs_crash library sizes vm)
 set(waiting access api_http api_limits api_p2p api_peers api_transfers
   cli-errors cli-images cluster diag discovery docs_partners examples gossip
-  hostile images kv_locks login mesh netns_avahi netns_lan netns_mtu netns_wan
+  hostile images kv_locks listeners login mesh netns_avahi netns_lan netns_mtu netns_wan
   nodes prometheus pull_through reach relay_hostile settings sources tls
   transfers_queue)
 # These begin first, or they would run alone at the end.

@@ -50,7 +50,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     cursor_init(&expected, data + 1, len - 1);
     r = open_relay();
     REQUIRE(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) == 0);
-    relay_tunnel_accept(r, pair[0]);
+    relay_tunnel_accept(r, pair[0], (uint8_t[QUIC_DETOUR_ID]){0});
     for (size_t at = 1; at < len; at += piece) {
         if (send(pair[1], data + at, len - at < piece ? len - at : piece,
                  MSG_NOSIGNAL) < 0)
