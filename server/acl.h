@@ -22,7 +22,8 @@ enum access_rule {
     ACCESS_DEFAULT, /* MEMBERS with a member list, otherwise ANYONE */
     ACCESS_ANYONE,  /* any peer that knows the hash or the document id */
     ACCESS_MEMBERS,
-    ACCESS_LIST /* the listed nodes */
+    ACCESS_LIST,  /* the listed nodes */
+    ACCESS_CLOSED /* MEMBERS in a cluster, otherwise an empty LIST */
 };
 
 enum acl_standing {
@@ -35,7 +36,7 @@ enum acl_standing {
 /* Another node, as this node knows it now. */
 struct acl_peer {
     enum acl_cluster cluster;
-    enum access_rule rule; /* never ACCESS_DEFAULT */
+    enum access_rule rule; /* never ACCESS_DEFAULT or ACCESS_CLOSED */
     enum acl_standing standing;
     bool is_listed; /* ACCESS_LIST names it */
 };

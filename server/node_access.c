@@ -34,6 +34,7 @@
  *
  *     firn-access 1
  *     peers anyone | members            none: as the setting says
+ *     peers closed | nobody             ACCESS_CLOSED; an empty list
  *     node ID                           any number of them: only these
  *     ticket blob|list|doc ID MADE EXPIRES */
 
@@ -57,6 +58,9 @@ static enum err put_nodes(const struct node_access *a, struct buf *out)
     if (a->rule == ACCESS_ANYONE || a->rule == ACCESS_MEMBERS)
         return buf_printf(out, "peers %s\n",
                           a->rule == ACCESS_ANYONE ? "anyone" : "members");
+    if (a->rule != ACCESS_DEFAULT && a->nodes_len == 0)
+        return buf_printf(out, "peers %s\n",
+                          a->rule == ACCESS_CLOSED ? "closed" : "nobody");
     for (size_t i = 0; i < a->nodes_len && e == ERR_OK; i++) {
         node_id_hex(&a->nodes[i], id);
         e = buf_printf(out, "node %s\n", id);
@@ -273,6 +277,9 @@ static bool has_ticket(struct node *n, const struct hash *id, bool is_doc)
 
 enum access_rule node_access_rule(const struct node *n)
 {
+    /* Without a cluster, MEMBERS admits the local network. */
+    if (n->access.rule == ACCESS_CLOSED)
+        return node_has_cluster(n) ? ACCESS_MEMBERS : ACCESS_LIST;
     if (n->access.rule != ACCESS_DEFAULT)
         return n->access.rule;
     return n->cluster.now != NULL ? ACCESS_MEMBERS : ACCESS_ANYONE;
@@ -468,7 +475,10 @@ static enum err read_line(struct node_access *a, char *line)
         return read_ticket(a, value);
     if (strcmp(line, "peers") != 0)
         return ERR_CORRUPT;
-    a->rule = strcmp(value, "anyone") == 0 ? ACCESS_ANYONE : ACCESS_MEMBERS;
+    a->rule = strcmp(value, "anyone") == 0   ? ACCESS_ANYONE
+              : strcmp(value, "closed") == 0 ? ACCESS_CLOSED
+              : strcmp(value, "nobody") == 0 ? ACCESS_LIST
+                                             : ACCESS_MEMBERS;
     return ERR_OK;
 }
 

@@ -133,7 +133,7 @@ struct node_access {
 ERR_RESULT enum err node_access_open(struct node *n, struct errmsg *em);
 void node_access_close(struct node *n);
 
-/* The rule that is in force, never DEFAULT. */
+/* The rule that is in force, never DEFAULT or CLOSED. */
 enum access_rule node_access_rule(const struct node *n);
 
 /* The facts about a peer that acl_check() needs. They hold until the loop continues. */
