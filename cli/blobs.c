@@ -541,6 +541,8 @@ static enum err ask_ticket(struct cli *c, const struct opts *o, json_t **out,
     if (e == ERR_OK &&
         (opts_has(o, "named") || (term_is_tty(stdout) && !c->json)))
         label_ticket(*out, what.name, 0);
+    if (e == ERR_OK)
+        cli_note_share(c, *out, what.hash);
     return e;
 }
 

@@ -49,6 +49,31 @@ void cli_note(const struct cli *c, const char *fmt, ...)
         term_line(stderr, line);
 }
 
+void cli_note_share(const struct cli *c, const json_t *response, const char *id)
+{
+    const char *readers = api_str(response, "readers");
+    const char *expires = api_str(response, "expires");
+
+    if (strcmp(readers, "anyone") == 0)
+        cli_note(c, "Anyone with the ticket can download, without a time "
+                    "limit: this node is\n"
+                    "open to all nodes. To end that, see `firn help access`.");
+    else if (strcmp(readers, "ticket") == 0 &&
+             strlen(expires) >= sizeof "2026-01-31T12:00")
+        cli_note(c,
+                 "Anyone with the ticket can download until %.10s %.5s UTC. To "
+                 "revoke it:\n"
+                 "  firn access --withdraw %s",
+                 expires, expires + 11, id);
+    else if (*readers != '\0')
+        cli_note(c,
+                 "This ticket opens nothing: only %s can download with it.\n"
+                 "Sharing with others needs the scope blobs:write.",
+                 strcmp(readers, "members") == 0
+                     ? "members of the cluster"
+                     : "the nodes in `firn access`");
+}
+
 void cli_complain(enum err e, const struct errmsg *em)
 {
     char text[ERRMSG_MAX];

@@ -34,6 +34,12 @@ ERR_RESULT enum err cli_print_items(const json_t *items);
 void cli_note(const struct cli *c, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* A note on who can download with the ticket in `response`, until when, and how to revoke the
+ * share of `id`. Older nodes report none of this, and nothing is printed. Call it before the
+ * ticket is printed: words after a pasted ticket are taken as its continuation. */
+void cli_note_share(const struct cli *c, const json_t *response,
+                    const char *id);
+
 /* "firn: <message>" on standard error, cleaned; further lines are indented. An
  * empty message is replaced by the text of `e`. */
 void cli_complain(enum err e, const struct errmsg *em);

@@ -307,10 +307,65 @@ enum err cmd_cluster_join(struct cli *c, const struct opts *o,
     return e;
 }
 
+static bool confirm(const char *question)
+{
+    char answer[8] = "";
+
+    fprintf(stderr, "%s [y/N] ", question);
+    return fgets(answer, sizeof answer, stdin) != NULL &&
+           (answer[0] == 'y' || answer[0] == 'Y');
+}
+
+/* If a request fails, the request to leave will report why. */
+static bool leaving_opens_files(struct cli *c)
+{
+    json_t *cluster = get_cluster(c), *access = NULL;
+    const char *state = api_str(cluster, "state");
+    bool opens = strcmp(state, "member") == 0 || strcmp(state, "removed") == 0;
+
+    /* Older nodes report only `peers`. */
+    if (opens && api_call(c, "GET", ACCESS_PATH, NULL, &access, NULL) == ERR_OK)
+        opens = !json_is_array(json_object_get(access, "peers")) &&
+                !json_is_false(json_object_get(access, "open_without_cluster"));
+    json_decref(access);
+    json_decref(cluster);
+    return opens;
+}
+
 enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
                            struct errmsg *em)
 {
-    return api_call(c, "DELETE", CLUSTER_PATH, NULL, NULL, em);
+    bool stays_closed = opts_has(o, "stay-closed");
+    bool opens = !stays_closed && leaving_opens_files(c);
+    bool asks = opens && !opts_has(o, "yes") && term_is_tty(stdin) &&
+                term_is_tty(stderr);
+    enum err e;
+
+    if (asks && !confirm("Without a cluster, any node on the local network can "
+                         "find and download the\n"
+                         "files of this node. `firn cluster leave "
+                         "--stay-closed` prevents that.\n"
+                         "Leave the cluster and open the files?")) {
+        err_set(em, "This node has not left the cluster.");
+        return ERR_CANCELLED;
+    }
+    e = api_call(c, "DELETE",
+                 stays_closed ? CLUSTER_PATH "?stay_closed=true" : CLUSTER_PATH,
+                 NULL, NULL, em);
+    if (e != ERR_OK)
+        return e;
+    /* Not a note: --quiet and --json must not hide it. */
+    if (opens && !asks)
+        fputs("Warning: any node on the local network can now find and "
+              "download the files of\n"
+              "this node. `firn cluster new` closes them; `firn cluster leave "
+              "--stay-closed`\n"
+              "leaves without opening them.\n",
+              stderr);
+    else
+        cli_note(c, "Left the cluster.%s",
+                 opens ? "" : " The files stay closed; see `firn access`.");
+    return ERR_OK;
 }
 
 static enum err print_members(const struct cli *c, const json_t *cluster)
@@ -463,16 +518,12 @@ static void print_lost(const json_t *cluster)
 
 static enum err ask_to_recover(const json_t *cluster, struct errmsg *em)
 {
-    char answer[8] = "";
-
     fprintf(stderr,
             "The keys go on as this machine has them (revision %" PRIu64
             "). Changes that only these\nmachines had are given up:\n",
             api_u64(json_object_get(cluster, "keys"), "revision", 0));
     print_lost(cluster);
-    fputs("Go on? [y/N] ", stderr);
-    if (fgets(answer, sizeof answer, stdin) != NULL &&
-        (answer[0] == 'y' || answer[0] == 'Y'))
+    if (confirm("Go on?"))
         return ERR_OK;
     err_set(em, "nothing was done; --yes does it without a question");
     return ERR_CANCELLED;
@@ -514,7 +565,7 @@ static enum err set_access(struct cli *c, const struct opts *o,
     return e;
 }
 
-static enum err print_access(const json_t *access)
+static enum err print_access(const struct cli *c, const json_t *access)
 {
     static const struct table_column columns[] = {
         {"TICKET FOR"}, {"EXPIRES"}, {"ID"}};
@@ -526,6 +577,9 @@ static enum err print_access(const json_t *access)
 
     if (json_is_string(peers))
         puts(json_string_value(peers));
+    else if (json_array_size(peers) == 0)
+        cli_note(c, "No other node may read without a ticket. `firn access "
+                    "anyone` opens this node.");
     json_array_foreach(peers, i, one) puts(json_string_value(one));
     if (json_array_size(tickets) == 0)
         return ERR_OK;
@@ -557,7 +611,7 @@ enum err cmd_access(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_OK && c->json)
         e = cli_print_json(access);
     else if (e == ERR_OK)
-        e = print_access(access);
+        e = print_access(c, access);
     json_decref(access);
     return e;
 }
@@ -581,6 +635,13 @@ static const struct opt join_options[] = {
 
 static const struct opt recover_options[] = {
     {"yes", 'y', NULL, OPT_NOTHING, "do it without a question"},
+    {0},
+};
+
+static const struct opt leave_options[] = {
+    {"stay-closed", 0, NULL, OPT_NOTHING,
+     "do not open the files to the local network"},
+    {"yes", 'y', NULL, OPT_NOTHING, "open them without a question"},
     {0},
 };
 
@@ -628,7 +689,12 @@ const struct cmd cluster_table[] = {
      "parts would go on, and the changes of one be given up.",
      recover_options, 0, 0, OPT_NOTHING, false, false, cmd_cluster_recover},
     {"cluster leave", "", "leave the cluster",
-     "Leave the cluster. This machine keeps its blobs and documents.", NULL, 0,
-     0, OPT_NOTHING, false, false, cmd_cluster_leave},
+     "Leave the cluster. This node keeps its files and documents. Without a\n"
+     "cluster, any node on the local network can find and download the files,\n"
+     "so the command warns, and asks first on a terminal.\n"
+     "\n"
+     "With --stay-closed no other node can download without a ticket, until\n"
+     "this node is in a cluster again or `firn access` changes the rule.",
+     leave_options, 0, 0, OPT_NOTHING, false, false, cmd_cluster_leave},
     {0},
 };

@@ -422,18 +422,17 @@ static enum err ask_ticket(struct cli *c, const char *hash, json_t **out,
 }
 
 /* The line to paste on the other machine is alone on standard output. */
-static enum err print_sent(struct cli *c, json_t *collection,
-                           const json_t *ticket)
+static enum err print_sent(struct cli *c, json_t *collection, json_t *ticket)
 {
     uint64_t files = api_u64(collection, "files", 0);
     char size[HUMAN_SIZE];
 
     if (c->json) {
-        json_object_set(collection, "ticket",
-                        json_object_get(ticket, "ticket"));
+        json_object_update(collection, ticket);
         return cli_print_json(collection);
     }
     human_size(api_u64(collection, "bytes", 0), size);
+    cli_note_share(c, ticket, api_str(collection, "hash"));
     cli_note(c, "%s: %" PRIu64 " file%s, %s. To get %s on another machine:",
              api_str(collection, "name"), files, files == 1 ? "" : "s", size,
              files == 1 ? "it" : "them");

@@ -217,7 +217,8 @@ const struct cmd cmd_table[] = {
     {"send", "PATH...", "give files and folders to another machine",
      "Store the files and folders in the node and print the command that gets\n"
      "them on another machine. The node serves them from now on, also after a\n"
-     "restart, until `firn rm` removes them.\n"
+     "restart, until `firn rm` removes them. In a cluster, non-members can\n"
+     "download them for a week, or until `firn access --withdraw` revokes it.\n"
      "\n"
      "After an interruption the same command continues: files that the node\n"
      "has are not sent to it again.",
@@ -270,7 +271,10 @@ const struct cmd cmd_table[] = {
      NULL, 1, CMD_MANY, OPT_TAGS, false, false, cmd_untag},
     {"ticket", "WHAT", "print a ticket for a file or folder",
      "Print the ticket with which another node fetches it from this one, by\n"
-     "`firn get` or with iroh 0.35.\n"
+     "`firn get` or with iroh 0.35. In a cluster this opens it to anyone who\n"
+     "has the ticket, for a week or until `firn access --withdraw` revokes "
+     "it.\n"
+     "Without the scope blobs:write the ticket opens nothing.\n"
      "\n"
      "In all commands WHAT is a tag, a file name, a hash, or the first 8 or\n"
      "more digits of a hash, tried in this order after a complete hash. When\n"
@@ -478,7 +482,9 @@ const struct cmd cmd_table[] = {
      "and the tickets that open some of them to everybody. With an argument\n"
      "change it: members of the cluster, anyone who knows a hash, or the "
      "nodes\n"
-     "with these ids. It takes effect at once.",
+     "with these ids. It takes effect at once. Without a cluster, the nodes "
+     "on\n"
+     "the local network count as members.",
      access_options, 0, CMD_MANY, OPT_NOTHING, false, false, cmd_access},
     {"login", "[URL]", "log in to a node with a password",
      "Log in to the node at URL, and store a token for it, so that later\n"

@@ -72,6 +72,21 @@ void doctor_p2p(struct doctor *d)
                    "not running: %s", api_str(p2p, "error"));
 }
 
+/* `firn access` overrides the setting, but only an admin may read its rule. */
+static bool is_open_to_anyone(struct doctor *d)
+{
+    const char *rule = doctor_setting(d, "access.peers");
+    json_t *access = NULL;
+    bool is_open;
+
+    if (api_call(d->c, "GET", "/api/v1/access", NULL, &access, NULL) == ERR_OK)
+        is_open = strcmp(api_str(access, "peers"), "anyone") == 0;
+    else
+        is_open = *rule == '\0' || strcmp(rule, "anyone") == 0;
+    json_decref(access);
+    return is_open;
+}
+
 void doctor_cluster(struct doctor *d)
 {
     const json_t *cluster = json_object_get(d->node, "cluster");
@@ -90,6 +105,11 @@ void doctor_cluster(struct doctor *d)
                    "brings this node back.",
                    "this node was removed from the cluster %s",
                    api_str(cluster, "name"));
+    else if (strcmp(state, "secret") == 0 && is_open_to_anyone(d))
+        doctor_say(d, DOCTOR_WARN, "cluster",
+                   "Set access.peers to members, or run `firn access members`.",
+                   "cluster.secret does not protect files: a non-member that "
+                   "knows a hash can download the file");
     else if (strcmp(state, "member") == 0)
         doctor_say(d, DOCTOR_OK, "cluster", NULL, "member of %s",
                    api_str(cluster, "name"));

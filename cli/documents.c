@@ -735,6 +735,7 @@ enum err cmd_docs_share(struct cli *c, const struct opts *o, struct errmsg *em)
     if (c->json) {
         e = cli_print_json(v);
     } else {
+        cli_note_share(c, v, api_str(v, "id"));
         term_line(stdout, api_str(v, "ticket"));
     }
     json_decref(v);

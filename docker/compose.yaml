@@ -19,6 +19,8 @@ x-node: &node
   stop_grace_period: 60s
   environment: &settings
     FIRN_CLUSTER_SECRET: ${FIRN_CLUSTER_SECRET:?put a secret of your own into docker/.env}
+    # The secret alone does not keep non-members from downloading files.
+    FIRN_ACCESS_PEERS: members
     # All nodes have this name, and each dials the others.
     FIRN_DISCOVERY_STATIC: firn:8421
     FIRN_DISCOVERY_LAN_ENABLED: "false"

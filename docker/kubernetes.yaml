@@ -61,6 +61,8 @@ spec:
             - name: FIRN_CLUSTER_SECRET
               valueFrom:
                 secretKeyRef: {name: firn, key: secret}
+            # The secret alone does not keep non-members from downloading files.
+            - {name: FIRN_ACCESS_PEERS, value: members}
             - {name: FIRN_DISCOVERY_STATIC, value: "firn:8421"}
             # HTTP without TLS and tokens; the policy below says who reaches it.
             - {name: FIRN_HTTP_LISTEN, value: "0.0.0.0:8420"}

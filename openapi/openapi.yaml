@@ -632,6 +632,12 @@ paths:
       security: [{token: ["blobs:read"]}]
       tags: [blobs]
       summary: Create a ticket, with which another node can fetch the blob
+      description: |
+        With the scope `blobs:write` the call opens a share and is audited: until the share
+        expires or is revoked (`DELETE /api/v1/access/tickets/{hash}`), everybody who has the
+        ticket or the hash can download the blob. With `blobs:read` alone the ticket opens
+        nothing, and `opened` is false. The same applies to `HEAD`, and to a login cookie
+        without the header `X-Firn-Page`.
       parameters:
         - name: format
           in: query
@@ -652,6 +658,10 @@ paths:
           in: query
           description: "Seconds. Where only members may read (`GET /api/v1/access`), the ticket opens the blob to everybody for this time."
           schema: {type: number, minimum: 1, maximum: 315360000, default: 604800}
+        - name: open
+          in: query
+          description: "`false`: open nothing, and report the share that exists."
+          schema: {type: boolean, default: true}
       responses:
         "200":
           description: The ticket.
@@ -660,9 +670,13 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [ticket]
-                properties: {ticket: {type: string}}
-              example: {ticket: blobadvvq...}
+                required: [ticket, opened, readers, expires]
+                properties:
+                  ticket: {type: string}
+                  opened: {$ref: "#/components/schemas/ShareOpened"}
+                  readers: {$ref: "#/components/schemas/ShareReaders"}
+                  expires: {$ref: "#/components/schemas/ShareExpires"}
+              example: {ticket: blobadvvq..., opened: true, readers: ticket, expires: "2026-11-27T10:11:12.345Z"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -1582,11 +1596,15 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [ticket, mode]
+                required: [ticket, mode, id, opened, readers, expires]
                 properties:
                   ticket: {type: string}
                   mode: {$ref: "#/components/schemas/DocCapability"}
-              example: {ticket: docaaacb..., mode: read}
+                  id: {type: string, description: "The id of the document, by which the share is revoked."}
+                  opened: {$ref: "#/components/schemas/ShareOpened"}
+                  readers: {$ref: "#/components/schemas/ShareReaders"}
+                  expires: {$ref: "#/components/schemas/ShareExpires"}
+              example: {ticket: docaaacb..., mode: read, id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, opened: true, readers: ticket, expires: "2026-11-27T10:11:12.345Z"}
         "400": {$ref: "#/components/responses/Problem"}
         "403": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
@@ -3033,8 +3051,21 @@ paths:
       security: [{token: ["admin"]}]
       tags: [cluster]
       summary: Leave the cluster
+      description: |
+        **Without `stay_closed`, any node on the local network can afterwards find the files of
+        this node by name and download them**, unless `open_without_cluster` of
+        `GET /api/v1/access` is false. The node then logs a warning.
+      parameters:
+        - name: stay_closed
+          in: query
+          description: >-
+            Admit no other node while this node has no cluster, and only members once it has one
+            again. A list of nodes in `peers`, and open shares, stay in force.
+            `PUT /api/v1/access` ends this state.
+          schema: {type: boolean, default: false}
       responses:
         "204": {$ref: "#/components/responses/Done"}
+        "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
@@ -3385,7 +3416,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Access"}
-              example: {peers: members, tickets: [{kind: blob, id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, created: "2026-11-20T10:11:12.345Z", expires: "2026-11-20T10:11:12.345Z"}]}
+              example: {peers: members, open_without_cluster: true, tickets: [{kind: blob, id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, created: "2026-11-20T10:11:12.345Z", expires: "2026-11-20T10:11:12.345Z"}]}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: setAccess
@@ -4182,9 +4213,10 @@ components:
           description: "`IP` or `IP:PORT`, put into the code instead of the node's best addresses. The default port is that of `p2p.listen`."
     Access:
       type: object
-      required: [peers, tickets]
+      required: [peers, open_without_cluster, tickets]
       properties:
         peers: {$ref: "#/components/schemas/AccessPeers"}
+        open_without_cluster: {type: boolean, description: Nodes on the local network may read while this node has no cluster.}
         tickets:
           type: array
           items:
@@ -4195,6 +4227,20 @@ components:
               id: {type: string}
               created: {type: string, format: date-time}
               expires: {type: string, format: date-time}
+    ShareOpened:
+      type: boolean
+      description: This call has opened or renewed a share. False if the caller may not share, or if anyone may read already.
+    ShareReaders:
+      type: string
+      enum: [anyone, ticket, members, listed]
+      description: |
+        Who can download with the ticket. `anyone`: every node, without a time limit, because
+        `peers` of `GET /api/v1/access` is `anyone`. `ticket`: every node, until `expires`.
+        `members`, `listed`: it has no share of its own, and `peers` applies.
+    ShareExpires:
+      type: [string, "null"]
+      format: date-time
+      description: The end of the share if `readers` is `ticket`. A later call can extend it, but not shorten it.
     AccessPeers:
       description: Members of the cluster, anyone who knows a hash or the id of a document, or the nodes with these ids.
       oneOf:

@@ -90,7 +90,8 @@ void call_audit(struct call *c)
     const struct caller *who = &c->caller;
     const struct route *r = c->route;
     bool is_refused = c->status == 401 || c->status == 403 || c->status == 429;
-    bool is_change = r != NULL && strcmp(r->method, "GET") != 0 &&
+    bool is_change = r != NULL &&
+                     (c->is_change || strcmp(r->method, "GET") != 0) &&
                      (who->scopes != 0 || c->status < 400);
     char address[CALL_CLIENT_SIZE] = "unix", target[TARGET_SIZE];
     char name[ACCESS_NAME_SIZE];

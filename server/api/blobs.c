@@ -17,7 +17,9 @@
 #include "server/api/http_json.h"
 #include "server/api/http_reply.h"
 #include "server/api/http_server.h"
+#include "server/api/login.h"
 #include "server/api/routes.h"
+#include "server/api/share.h"
 #include "store/store.h"
 
 /* How long the members of the cluster have to answer. */
@@ -63,7 +65,9 @@ struct blob_ticket_job {
     struct http_job job;
     uint64_t expires_ms;  /* from now on */
     bool is_named;        /* the ticket gets a label */
+    bool opens;           /* a share is opened */
     struct ticket ticket; /* `node` and the label are results */
+    struct share share;   /* a result */
 };
 
 struct resolve_job {
@@ -269,17 +273,21 @@ static void ticket_row(enum err e, const struct store_item *items, size_t len,
 {
     struct blob_ticket_job *t = arg;
 
-    if (e == ERR_OK && job_is_open(&t->job) && t->is_named)
+    /* A request that has timed out must not open a share afterwards. */
+    if (e == ERR_OK && !job_is_open(&t->job))
+        e = ERR_CANCELLED;
+    if (e == ERR_OK && t->is_named)
         label_ticket(&t->ticket, items);
-    if (e == ERR_OK && job_is_open(&t->job))
+    if (e == ERR_OK)
         e = node_p2p_own(t->job.node, &t->ticket.node);
     if (e == ERR_OK)
-        e = node_access_add_ticket(
-            t->job.node, &(struct access_ticket){
-                             .id = t->ticket.hash,
-                             .is_sequence = t->ticket.is_hashseq,
-                             .made_ms = clock_wall_ms(),
-                             .expires_ms = clock_wall_ms() + t->expires_ms});
+        e = share_resolve(t->job.node,
+                          &(struct access_ticket){
+                              .id = t->ticket.hash,
+                              .is_sequence = t->ticket.is_hashseq,
+                              .made_ms = clock_wall_ms(),
+                              .expires_ms = clock_wall_ms() + t->expires_ms},
+                          t->opens, &t->share);
     job_finish(&t->job, e);
 }
 
@@ -560,7 +568,21 @@ static void ticket_answered(struct call *c)
         (void)collection_cache_bytes(api_collections(c->api), &ticket.hash,
                                      &ticket.bytes);
     ticket_format(&ticket, text);
-    reply_json(c, 200, json_pack("{s:s}", "ticket", text));
+    reply_json(c, 200,
+               json_with_share(json_pack("{s:s}", "ticket", text), &t->share));
+}
+
+/* The route is a GET, so its check has required neither the write scope nor, with a cookie,
+ * the header that proves that the dashboard sent the request. */
+static bool may_share_blob(const struct call *c)
+{
+    const struct acl_who who = {.is_caller = true, .scopes = c->caller.scopes};
+
+    if (c->is_head || (c->caller.kind == CALLER_SESSION &&
+                       call_header(c, PAGE_HEADER) == NULL))
+        return false;
+    return acl_check(&who, ACL_SHARE, &(struct acl_object){.kind = ACL_BLOB}) ==
+           ACL_ALLOWED;
 }
 
 void handle_blob_ticket(struct call *c)
@@ -570,8 +592,12 @@ void handle_blob_ticket(struct call *c)
 
     if (t == NULL || !read_hash(c, c->args[0], &t->ticket.hash) ||
         !read_flag(c, "sequence", &t->ticket.is_hashseq) ||
-        !read_flag(c, "named", &t->is_named))
+        !read_flag(c, "named", &t->is_named) ||
+        !read_flag(c, "open", &t->opens))
         return;
+    t->opens =
+        (t->opens || uri_param(&c->uri, "open") == NULL) && may_share_blob(c);
+    c->is_change = t->opens;
     t->expires_ms = ACCESS_TICKET_MS;
     if (!read_seconds(c, "expires", 1, ACCESS_TICKET_MAX_S, &t->expires_ms))
         return;

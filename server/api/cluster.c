@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/log.h"
 #include "base/text.h"
 #include "documents/documents.h"
 #include "server/api/http_json.h"
@@ -25,6 +26,7 @@ struct cluster_job {
     char code[JOIN_CODE_SIZE]; /* of join; of invite a result */
     uint64_t expires_ms;
     bool is_reusable;
+    bool stays_closed;       /* of leave */
     struct join_addrs addrs; /* of join and invite */
     struct node_id id;       /* of a member, or of a code */
     /* ---- */
@@ -87,21 +89,45 @@ static void join_run(void *arg)
     cluster_join(job->job.node, job->code, &job->addrs, on_changed, job);
 }
 
+/* Would the local network be admitted if this node had no cluster? */
+static bool opens_without_cluster(const struct node *n)
+{
+    return n->access.rule != ACCESS_LIST && n->access.rule != ACCESS_CLOSED;
+}
+
+static void on_left(enum err e, const struct errmsg *em, void *arg)
+{
+    struct cluster_job *job = arg;
+
+    if (e == ERR_OK && opens_without_cluster(job->job.node))
+        log_warn(LOG_NODE, "this node has left its cluster, so any node on the "
+                           "local network can download its files");
+    on_changed(e, em, job);
+}
+
 /* Its vote goes to another member first. If that does not work in time, the node leaves
  * all the same: removing must be possible at any time. */
 static void leave_now(enum err e, void *arg)
 {
     struct cluster_job *job = arg;
 
-    cluster_leave(job->job.node, on_changed, job);
+    cluster_leave(job->job.node, on_left, job);
 }
 
 static void leave_run(void *arg)
 {
     struct cluster_job *job = arg;
+    struct node *n = job->job.node;
+    enum err e = ERR_OK;
 
-    consensus_leave(node_kv_consensus(job->job.ops->kv), &job->job.node->key.id,
-                    leave_now, job);
+    /* The rule is saved first, so that a crash in between leaves the node closed. */
+    if (job->stays_closed && n->cluster.now != NULL && opens_without_cluster(n))
+        e = node_access_set(n, ACCESS_CLOSED, NULL, 0);
+    if (e == ERR_OK)
+        consensus_leave(node_kv_consensus(job->job.ops->kv), &n->key.id,
+                        leave_now, job);
+    else
+        job_finish(&job->job, e);
 }
 
 static void invite_run(void *arg)
@@ -281,6 +307,7 @@ struct access_job {
     /* ---- */
     struct access_ticket *tickets;
     size_t tickets_len;
+    bool opens_without_cluster;
 };
 
 static void access_run(void *arg)
@@ -290,6 +317,7 @@ static void access_run(void *arg)
     const struct node_access *a = &n->access;
 
     job->rule = node_access_rule(n);
+    job->opens_without_cluster = opens_without_cluster(n);
     job->nodes = calloc(a->nodes_len + 1, sizeof *job->nodes);
     job->tickets = calloc(a->tickets_len + 1, sizeof *job->tickets);
     if (job->nodes == NULL || job->tickets == NULL) {
@@ -499,7 +527,9 @@ void handle_cluster_join(struct call *c)
 
 void handle_cluster_leave(struct call *c)
 {
-    if (new_job(c, leave_run) != NULL)
+    struct cluster_job *job = new_job(c, leave_run);
+
+    if (job != NULL && read_flag(c, "stay_closed", &job->stays_closed))
         call_run_any(c, changed_answered);
 }
 
@@ -638,7 +668,9 @@ static void access_answered(struct call *c)
 
     reply_json(
         c, 200,
-        json_pack("{s:o, s:o}", "peers", json_rule(job), "tickets",
+        json_pack("{s:o, s:b, s:o}", "peers", json_rule(job),
+                  "open_without_cluster", (int)job->opens_without_cluster,
+                  "tickets",
                   json_list(job->tickets, job->tickets_len, json_ticket)));
 }
 

@@ -14,6 +14,7 @@
 #include "server/api/http_json.h"
 #include "server/api/http_reply.h"
 #include "server/api/routes.h"
+#include "server/api/share.h"
 
 /* A document as it is shown. */
 struct doc_view {
@@ -65,7 +66,9 @@ struct doc_share_job {
     bool may_write;
     enum node_addr_layout layout;
     /* ---- */
-    char *ticket; /* owned */
+    char *ticket;   /* owned */
+    struct hash id; /* of the document */
+    struct share result;
 };
 
 /* ---- which document -----------------------------------------------------*/
@@ -299,9 +302,9 @@ static void make_release(void *arg)
 }
 
 /* Whoever knows the id of the document may read it from here until the ticket ends. */
-static enum err open_doc(struct node *n, const struct doc *doc,
-                         uint64_t seconds)
+static enum err open_doc(struct doc_share_job *share, const struct doc *doc)
 {
+    uint64_t seconds = share->expires_s;
     struct access_ticket t = {.is_doc = true, .made_ms = clock_wall_ms()};
     struct doc_info info;
 
@@ -309,7 +312,8 @@ static enum err open_doc(struct node *n, const struct doc *doc,
     memcpy(t.id.b, info.id.b, sizeof t.id.b);
     t.expires_ms =
         t.made_ms + (seconds > 0 ? seconds * 1000 : ACCESS_TICKET_MS);
-    return node_access_add_ticket(n, &t);
+    share->id = t.id;
+    return share_resolve(share->job.node, &t, true, &share->result);
 }
 
 static void share_run(void *arg)
@@ -321,7 +325,7 @@ static void share_run(void *arg)
                                          &share->ticket);
 
     if (e == ERR_OK)
-        e = open_doc(share->job.node, doc, share->expires_s);
+        e = open_doc(share, doc);
     job_finish(&share->job, e);
 }
 
@@ -758,9 +762,12 @@ static void share_answered(struct call *c)
 {
     const struct doc_share_job *share = c->job;
 
-    reply_json(c, 200,
-               json_pack("{s:s, s:s}", "ticket", share->ticket, "mode",
-                         share->may_write ? "write" : "read"));
+    reply_json(
+        c, 200,
+        json_with_share(json_pack("{s:s, s:s, s:o}", "ticket", share->ticket,
+                                  "mode", share->may_write ? "write" : "read",
+                                  "id", json_hash(&share->id)),
+                        &share->result));
 }
 
 /* False: there is no such format. */

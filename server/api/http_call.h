@@ -118,6 +118,7 @@ struct call {
     const char *text; /* the response's body, if it is text of this program */
     size_t text_len;
     unsigned status;
+    bool is_change; /* set by the handler of a GET that must be audited */
     bool is_audited;
     bool closes; /* where the request ends is not sure */
 };

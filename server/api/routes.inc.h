@@ -47,7 +47,7 @@ ROUTE("GET", V1 "/blobs/{hash}/status", "getBlobStatus", "", BODY_NONE,
 ROUTE("POST", V1 "/blobs/{hash}/verify", "verifyBlob", "", BODY_NONE,
       SCOPE_BLOBS_WRITE, handle_blob_verify)
 ROUTE("GET", V1 "/blobs/{hash}/ticket", "getBlobTicket",
-      "format sequence expires named", BODY_NONE, SCOPE_BLOBS_READ,
+      "format sequence expires named open", BODY_NONE, SCOPE_BLOBS_READ,
       handle_blob_ticket)
 
 ROUTE("GET", V1 "/blobs/{hash}/providers", "getBlobProviders", "timeout",
@@ -237,8 +237,8 @@ ROUTE("GET", V1 "/cluster", "getCluster", "", BODY_NONE, SCOPE_NODE_READ,
       handle_cluster)
 ROUTE("POST", V1 "/cluster", "newCluster", "", BODY_JSON_OPTIONAL, SCOPE_ADMIN,
       handle_cluster_new)
-ROUTE("DELETE", V1 "/cluster", "leaveCluster", "", BODY_NONE, SCOPE_ADMIN,
-      handle_cluster_leave)
+ROUTE("DELETE", V1 "/cluster", "leaveCluster", "stay_closed", BODY_NONE,
+      SCOPE_ADMIN, handle_cluster_leave)
 ROUTE("POST", V1 "/cluster/join", "joinCluster", "", BODY_JSON, SCOPE_ADMIN,
       handle_cluster_join)
 ROUTE("DELETE", V1 "/cluster/members/{id}", "removeMember", "", BODY_NONE,

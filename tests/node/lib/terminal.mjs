@@ -4,14 +4,15 @@ import { spawn } from 'node:child_process';
 
 const quote = (word) => `'${word.replaceAll("'", "'\\''")}'`;
 
-/** What `argv` writes to a terminal of `columns`; { code, screen }. */
-export function onTerminal(argv, { columns = 80, env = {}, cwd } = {}) {
+/** What `argv` writes to a terminal of `columns`, on which `input` is typed; { code, screen }. */
+export function onTerminal(argv, { columns = 80, env = {}, cwd, input } = {}) {
   const line = `stty cols ${columns}; ${argv.map(quote).join(' ')}`;
   const child = spawn('script', ['-qec', line, '/dev/null'], {
     cwd,
     env: { ...process.env, SHELL: '/bin/sh', ...env },
-    stdio: ['ignore', 'pipe', 'inherit'],
+    stdio: [input === undefined ? 'ignore' : 'pipe', 'pipe', 'inherit'],
   });
+  child.stdin?.end(input);
   let screen = '';
   child.stdout.on('data', (d) => { screen += d; });
   return new Promise((resolve, reject) => {

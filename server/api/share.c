@@ -1,0 +1,57 @@
+#include "server/api/share.h"
+
+#include "base/clock.h"
+#include "server/api/http_json.h"
+#include "server/node.h"
+
+/* The end of the share that opens all that `t` names; 0: there is none. */
+static uint64_t find_expiry(const struct node_access *a,
+                            const struct access_ticket *t)
+{
+    uint64_t now_ms = clock_wall_ms();
+
+    for (size_t i = 0; i < a->tickets_len; i++) {
+        const struct access_ticket *open = &a->tickets[i];
+
+        if (hash_equal(&open->id, &t->id) && open->is_doc == t->is_doc &&
+            (open->is_sequence || !t->is_sequence) && open->expires_ms > now_ms)
+            return open->expires_ms;
+    }
+    return 0;
+}
+
+enum err share_resolve(struct node *n, const struct access_ticket *t,
+                       bool opens, struct share *out)
+{
+    enum err e = opens ? node_access_add_ticket(n, t) : ERR_OK;
+
+    if (e != ERR_OK)
+        return e;
+    *out = (struct share){.rule = node_access_rule(n)};
+    if (out->rule != ACCESS_ANYONE) {
+        out->is_opened = opens;
+        out->expires_ms = find_expiry(&n->access, t);
+    }
+    return ERR_OK;
+}
+
+static const char *readers_of(const struct share *s)
+{
+    if (s->rule == ACCESS_ANYONE)
+        return "anyone";
+    if (s->expires_ms != 0)
+        return "ticket";
+    return s->rule == ACCESS_MEMBERS ? "members" : "listed";
+}
+
+json_t *json_with_share(json_t *response, const struct share *s)
+{
+    json_t *fields =
+        json_pack("{s:b, s:s, s:o}", "opened", (int)s->is_opened, "readers",
+                  readers_of(s), "expires", json_time(s->expires_ms));
+
+    if (json_object_update_new(response, fields) == 0)
+        return response;
+    json_decref(response);
+    return NULL;
+}
