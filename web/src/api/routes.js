@@ -2,6 +2,7 @@
 // them. Addresses are relative to the page, since a proxy may serve it below a path.
 import { keyBase64 } from '../lib/documents.js';
 import { machinePath } from '../lib/machine.js';
+/** @import { Share } from '../lib/share.js' */
 
 /** @typedef {Record<string, string | number | null | undefined>} Query */
 
@@ -38,7 +39,8 @@ import { machinePath } from '../lib/machine.js';
  * @property {(filter?: Query) => Path<Rest.EventPoll>} events
  * @property {(filter?: Query) => Path<Page<Rest.Blob>>} blobs
  * @property {(hash: string, options?: Query) => Path<never, null>} blob
- * @property {(hash: string, options?: Query) => Path<{ ticket: string }>} blobTicket
+ * @property {(hash: string, options?: Query) => Path<Share>} blobTicket
+ * @property {(id: string) => Path<never, null>} share
  * @property {(hash: string) => Path<Rest.BlobStatus>} blobStatus
  * @property {(hash: string) => Path<never, Rest.Verified>} blobVerify
  * @property {(filter: Query) => Path<{ items: { hash: string, peers: string[] }[] }>} providers
@@ -63,7 +65,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {(filter?: Query) => Path<Page<Rest.Doc>, Rest.Doc>} docs
  * @property {() => Path<never, Rest.Doc>} docJoin
  * @property {(id: string) => Path<Rest.Doc, null>} doc
- * @property {(id: string) => Path<never, { ticket: string }>} docShare
+ * @property {(id: string) => Path<never, Share>} docShare
  * @property {(id: string) => Path<DocSync>} docSync
  * @property {(id: string) => Path<Rest.DocPolicy>} docPolicy
  * @property {(id: string) => string} docEvents
@@ -136,6 +138,7 @@ export const routes = /** @type {Routes} */ ({
   blob: (hash, options = {}) => `${base}/blobs/${part(hash)}${query(options)}`,
   blobTicket: (hash, options = {}) =>
     `${base}/blobs/${part(hash)}/ticket${query(options)}`,
+  share: (id) => `${base}/access/tickets/${part(id)}`,
   blobStatus: (hash) => `${base}/blobs/${part(hash)}/status`,
   blobVerify: (hash) => `${base}/blobs/${part(hash)}/verify`,
   providers: (filter) => `${base}/providers${query(filter)}`,

@@ -76,9 +76,9 @@ async function copyText(text) {
   }
 }
 
-/** @type {(text: string, what: string) => Promise<void>} */
-export async function copy(text, what) {
-  if (await copyText(text)) say(`${what} copied`);
+/** @type {(text: string, what: string, hint?: string) => Promise<void>} */
+export async function copy(text, what, hint) {
+  if (await copyText(text)) say(`${what} copied`, hint);
   else
     complain(
       new Error('the browser does not allow it; select the text instead'),

@@ -3,11 +3,12 @@ import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { keyText } from '../lib/documents.js';
 import { ago, exact, milliseconds, numberText, shortHash, size, visible } from '../lib/format.js';
+import { shareText } from '../lib/share.js';
 import { asProblem } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
 import {
   deleteKey, docPeers, docProblem, forgetDoc, loadDoc, loadPolicy, policy,
-  policyProblem, putPolicy, putValue, shownDoc, syncNow, ticketOf,
+  policyProblem, putPolicy, putValue, shareDoc, shownDoc, syncNow,
 } from '../state/documents.js';
 import { now } from '../state/node.js';
 import { complain, go, hrefOf, route, say } from '../state/page.js';
@@ -30,7 +31,8 @@ const AboutDoc = ({ doc }) => html`
 /** @type {(doc: Rest.Doc, mode: Rest.DocCapability) => Promise<void>} */
 async function copyTicket(doc, mode) {
   try {
-    await copy(await ticketOf(doc, mode), 'Ticket');
+    const share = await shareDoc(doc, mode);
+    await copy(share.ticket, 'Ticket', shareText(share, doc.id));
   } catch (problem) {
     complain(problem, `Sharing ${docName(doc)}`);
   }

@@ -2,6 +2,7 @@
 import { html } from 'htm/preact';
 import { count, shortHash, size, visible } from '../lib/format.js';
 import { ownName, titleOf } from '../lib/names.js';
+import { shareText } from '../lib/share.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { blobs } from '../state/blobs.js';
@@ -81,7 +82,14 @@ export const downloadFile = (file) => attempt('Downloading', async () => {
 /** @param {File} file */
 export const shareFile = (file) => attempt('Making the ticket', async () => {
   await readContents(file);
-  await copy(await ticketFor(file), 'Ticket');
+  const share = await ticketFor(file);
+  await copy(share.ticket, 'Ticket', shareText(share, file.hash));
+});
+
+/** @param {File} file */
+export const revokeShare = (file) => attempt('Revoking', async () => {
+  await call('DELETE', routes.share(file.hash));
+  say('The share is revoked');
 });
 
 /** @param {File} file */

@@ -3,17 +3,19 @@ import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { generate } from 'lean-qr/nano';
 import { ago, exact, shortHash, size, visible } from '../lib/format.js';
+import { machine } from '../lib/machine.js';
+import { readersText, shareText } from '../lib/share.js';
 import { curl } from '../api/routes.js';
 import { contentsOf } from '../state/collections.js';
-import { fileHolders, fileProblem, fileTicket, loadFile, shownFile, watchFile } from '../state/file.js';
+import { fileHolders, fileProblem, fileShare, loadFile, shownFile, watchFile } from '../state/file.js';
 import { now } from '../state/node.js';
 import { hrefOf, route } from '../state/page.js';
 import { nameOf } from '../state/peers.js';
 import { Copied, CopyButton, Fact, Icon, ProblemBox } from './controls.js';
 import { Drawer } from './drawer.js';
 import {
-  deleteFiles, downloadName, downloadPath, isComplete, nameOfFile, removeTag, sendFiles,
-  tagFiles, verifyFile,
+  deleteFiles, downloadName, downloadPath, isComplete, nameOfFile, removeTag, revokeShare,
+  sendFiles, shareFile, tagFiles, verifyFile,
 } from './file_actions.js';
 
 /** @typedef {{ file: Rest.BlobStatus }} FileProps */
@@ -33,14 +35,23 @@ function QrCode({ text }) {
       aria-label="The ticket as a QR code"><path d=${path} /></svg>`;
 }
 
-const Ticket = () => fileTicket.value && html`
-  <section aria-labelledby="ticket-title">
-    <h3 id="ticket-title">Ticket</h3>
-    <p class="muted">Whoever has it can fetch the file from here: <code>firn get TICKET</code>,
-      or paste it on the page of another machine.</p>
-    <${Copied} text=${fileTicket.value} what="Ticket" />
-    <details><summary>As a QR code</summary><${QrCode} text=${fileTicket.value} /></details>
-  </section>`;
+/** @param {FileProps} props */
+function Sharing({ file }) {
+  const share = fileShare.value;
+  return html`
+    <section aria-labelledby="share-title">
+      <h3 id="share-title">Share</h3>
+      ${share?.expires || share?.readers === 'anyone' ? html`
+        <p class="muted">${machine ? shareText(share, file.hash) : readersText(share)}</p>
+        <${Copied} text=${share.ticket} what="Ticket" />
+        <details><summary>As a QR code</summary><${QrCode} text=${share.ticket} /></details>
+        ${share.expires && !machine && html`
+          <p><button type="button" class="button small" onClick=${() => revokeShare(file)}>Revoke</button></p>`}`
+      : html`
+        <p class="muted">A share lets anyone with its ticket download this file for a week.</p>
+        <p><button type="button" class="button small" onClick=${() => shareFile(file)}>Share</button></p>`}
+    </section>`;
+}
 
 const Holders = () => html`
   <section aria-labelledby="holders-title">
@@ -95,7 +106,7 @@ function FileDetails({ file }) {
     </dl>
     <${Tags} file=${file} />
     <${Holders} />
-    <${Ticket} />`;
+    ${isWhole && html`<${Sharing} file=${file} />`}`;
 }
 
 export function FileDrawer() {

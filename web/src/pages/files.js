@@ -90,7 +90,7 @@ function FileRow({ blob }) {
       <td class="num extra">${ago(blob.added, now.value)}</td>
       <td class="cell-actions">
         ${blob.state === 'complete' && html`
-          <button type="button" class="button small" title="Copy a ticket for this file"
+          <button type="button" class="button small" title="Open this file to others and copy its ticket"
             onClick=${() => shareFile(blob)}>Share</button>`}
         <${Menu} label=${`More for ${name}`} items=${actionsOf(blob)} /></td>
     </tr>`;

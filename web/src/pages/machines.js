@@ -52,8 +52,8 @@ const NodeHead = ({ of }) => html`
     <a class="button small" href=${hrefOf('node')}>More about this machine</a></div>`}`;
 
 function MachineDrawer() {
-  useEffect(watchPeer, [route.value.id]);
   const { id } = route.value;
+  useEffect(() => (id === node.value?.id ? undefined : watchPeer()), [id]);
   const of = graph.nodes.get(id);
   const isPeer = id !== node.value?.id &&
     (!of || (peers.value ?? []).some((peer) => peer.id === id));

@@ -8,6 +8,7 @@ import { pager, poll } from './loading.js';
 import { idOn, route } from './page.js';
 import { nameOf } from './peers.js';
 /** @import { Signal } from '@preact/signals' */
+/** @import { Share } from '../lib/share.js' */
 /** @import { Key } from '../lib/documents.js' */
 
 // ---- the list ---------------------------------------------------------------
@@ -54,9 +55,8 @@ export async function forgetDoc(doc) {
   loadDocs();
 }
 
-/** @type {(doc: Rest.Doc, mode: Rest.DocCapability) => Promise<string>} */
-export const ticketOf = async (doc, mode) =>
-  (await call('POST', routes.docShare(doc.id), { mode })).ticket;
+/** @type {(doc: Rest.Doc, mode: Rest.DocCapability) => Promise<Share>} */
+export const shareDoc = (doc, mode) => call('POST', routes.docShare(doc.id), { mode });
 
 // ---- authors ----------------------------------------------------------------
 

@@ -1,4 +1,4 @@
-// The file that the address names: what is known of it, who has it, and its ticket.
+// The file that the address names: what is known of it, who has it, and its share.
 import { signal } from '@preact/signals';
 import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
@@ -7,6 +7,7 @@ import { poll } from './loading.js';
 import { idOn } from './page.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
+/** @import { Share } from '../lib/share.js' */
 
 /** @type {Signal<Rest.BlobStatus | null>} */
 export const shownFile = signal(null);
@@ -14,18 +15,19 @@ export const shownFile = signal(null);
 export const fileProblem = signal(null);
 /** @type {Signal<Rest.Provider[] | null>} */
 export const fileHolders = signal(null); // null: nobody has answered yet
-/** @type {Signal<string>} */
-export const fileTicket = signal('');
+/** @type {Signal<Share | null>} */
+export const fileShare = signal(null);
 
 /**
- * A ticket that carries the name of the file. Call readContents() first.
- * @type {(file: { hash: string, format: Rest.Format, names: string[] }) => Promise<string>}
+ * A ticket that carries the name of the file. Call readContents() first. Without `open`, the
+ * node opens the file to everybody who gets the ticket.
+ * @type {(file: { hash: string, format: Rest.Format, names: string[] }, open?: 'false') =>
+ *   Promise<Share>}
  */
-export async function ticketFor(file) {
+export async function ticketFor(file, open) {
   const sequence = file.format === 'hash_seq' || contentsOf(file) ? 'true' : '';
   /** @param {string} named */
-  const request = async (named) =>
-    (await call('GET', routes.blobTicket(file.hash, { sequence, named }))).ticket;
+  const request = (named) => call('GET', routes.blobTicket(file.hash, { sequence, named, open }));
   if (!file.names.length) return request('');
   try {
     return await request('true');
@@ -43,10 +45,12 @@ async function readFile() {
   try {
     const file = await call('GET', routes.blobStatus(hash));
     if (isShown()) await readContents(file);
-    const ticket = isShown() && file.state === 'complete' ? await ticketFor(file) : '';
+    // An older member refuses `open`, and so opens nothing either.
+    const share = isShown() && file.state === 'complete'
+      ? await ticketFor(file, 'false').catch(() => null) : null;
     if (!isShown()) return;
     shownFile.value = file;
-    fileTicket.value = ticket;
+    fileShare.value = share;
     fileProblem.value = null;
   } catch (error) {
     if (isShown()) fileProblem.value = asProblem(error);
@@ -67,6 +71,6 @@ export function watchFile() {
   shownFile.value = null;
   fileProblem.value = null;
   fileHolders.value = null;
-  fileTicket.value = '';
+  fileShare.value = null;
   return polled.watch();
 }

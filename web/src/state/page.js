@@ -134,8 +134,8 @@ export function dismiss(id) {
   notices.value = notices.value.filter((notice) => notice.id !== id);
 }
 
-/** @type {(text: string) => void} */
-export const say = (text) => addNotice('info', text, '', 4000);
+/** @type {(text: string, hint?: string) => void} */
+export const say = (text, hint = '') => addNotice('info', text, hint, hint ? 20_000 : 4000);
 
 /**
  * Shows an error until it is dismissed. `doing` names what failed.

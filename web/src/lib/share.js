@@ -1,0 +1,22 @@
+// Who can download with a ticket, in words.
+
+/**
+ * A ticket as the node issues it. An older node reports nothing else.
+ * @typedef {{ ticket: string, readers?: Rest.ShareReaders, expires?: string | null }} Share
+ */
+
+/** @type {(share: Share) => string} */
+export function readersText({ readers, expires }) {
+  if (!readers) return '';
+  if (expires)
+    return `Anyone with the ticket can download until ${new Date(expires).toLocaleString('en-GB',
+      { dateStyle: 'medium', timeStyle: 'short' })}.`;
+  return readers === 'anyone'
+    ? 'Anyone with the ticket can download, without a time limit: this node is open to all nodes. ' +
+      'See “firn help access”.'
+    : 'This ticket opens nothing to non-members: your role may not share.';
+}
+
+/** The same, and how to revoke the share of `id`. @type {(share: Share, id: string) => string} */
+export const shareText = (share, id) =>
+  readersText(share) + (share.expires ? ` To revoke it: firn access --withdraw ${id}` : '');
