@@ -96,7 +96,7 @@ _firn()
         cluster\ codes) kind=nothing; options=" --url --node --json --quiet --help " ;;
         cluster\ withdraw) kind=nothing; options=" --url --node --json --quiet --help " ;;
         cluster\ recover) kind=nothing; options=" --yes --url --node --json --quiet --help " ;;
-        cluster\ leave) kind=nothing; options=" --url --node --json --quiet --help " ;;
+        cluster\ leave) kind=nothing; options=" --stay-closed --yes --url --node --json --quiet --help " ;;
         access) kind=nothing; options=" --withdraw --url --node --json --quiet --help " ;;
         login) kind=nothing; options=" --user --fingerprint --url --node --json --quiet --help " ;;
         logout) kind=nothing; options=" --url --node --json --quiet --help " ;;

@@ -14,7 +14,10 @@ declare namespace Rest {
   type ClusterJoin = { "code": string; "addresses"?: (string)[] };
   type Invitation = { "id": string; "made_by": string; "created": string; "expires": string; "reusable": boolean; "used_by": string | null };
   type InvitationAdd = { "expires_s"?: number; "reusable"?: boolean; "addresses"?: (string)[] };
-  type Access = { "peers": AccessPeers; "tickets": ({ "kind": "blob" | "sequence" | "document"; "id": string; "created": string; "expires": string })[] };
+  type Access = { "peers": AccessPeers; "open_without_cluster": boolean; "tickets": ({ "kind": "blob" | "sequence" | "document"; "id": string; "created": string; "expires": string })[] };
+  type ShareOpened = boolean;
+  type ShareReaders = "anyone" | "ticket" | "members" | "listed";
+  type ShareExpires = string | null;
   type AccessPeers = "members" | "anyone" | (string)[];
   type AccessSet = { "peers": AccessPeers | null };
   type Session = { "kind": "local" | "owner" | "token" | "session" | "member" | "nobody"; "name": string | null; "scopes": (Scope)[]; "login": "password" | "code" | null; "fingerprint": string | null };
