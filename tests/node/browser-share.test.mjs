@@ -57,14 +57,14 @@ test('the dashboard, as admin', { skip: missing }, async (t) => {
   // Event streams and polls of the log stay open; all other requests end.
   const pending = new Set();
   page.on('request', (request) => /\/events|wait=/.test(request.url()) || pending.add(request));
-  for (const event of ['requestfinished', 'requestfailed'])
-    page.on(event, (request) => pending.delete(request));
+  page.on('response', (response) => pending.delete(response.request()));
+  page.on('requestfailed', (request) => pending.delete(request));
   const settle = () => until('the page has loaded its data', async () => {
     await page.evaluate(() => new Promise((done) => {
       requestAnimationFrame(() => requestAnimationFrame(done));
     }));
     return pending.size === 0;
-  });
+  }).catch(() => assert.fail(`no response to ${[...pending].map((it) => it.url()).join(' ')}`));
 
   /** Shows `address`, waits for `selector`, and unfolds what the view has folded. */
   async function view(address, selector = 'main') {
