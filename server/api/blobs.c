@@ -80,6 +80,7 @@ struct resolve_job {
     size_t len;
     struct peers_match *found; /* on other nodes; NULL: not asked */
     size_t found_len;
+    bool has_cluster; /* only members were asked */
 };
 
 /* ---- on the loop: list --------------------------------------------------*/
@@ -237,6 +238,22 @@ static void delete_unless_last(enum err e, void *arg)
                            del);
 }
 
+/* Force deletes the tags of a blob, including those that belong to images. */
+static void delete_if_allowed(enum err e, const struct store_item *items,
+                              size_t len, bool more, void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    for (size_t i = 0; e == ERR_OK && i < items->tags_len; i++)
+        if (is_image_tag(items->tags[i]) &&
+            !job_may(&del->job, ACL_WRITE, ACL_IMAGE))
+            e = ERR_ACCESS;
+    if (e == ERR_OK)
+        catalogue_sync(del->job.ops->images, delete_unless_last, del);
+    else
+        job_finish(&del->job, e);
+}
+
 static void on_deleted(enum err e, void *arg)
 {
     struct blob_delete_job *del = arg;
@@ -251,7 +268,7 @@ static void delete_run(void *arg)
     struct blob_delete_job *del = arg;
 
     if (del->force)
-        catalogue_sync(del->job.ops->images, delete_unless_last, del);
+        store_stat(del->job.node->store, &del->hash, delete_if_allowed, del);
     else
         store_delete(del->job.node->store, &del->hash, false, on_deleted, del);
 }
@@ -307,6 +324,7 @@ static void peers_answered(const struct peers_match *at, size_t len, void *arg)
     enum err e = ERR_OK;
 
     if (job_is_open(&r->job) && len > 0) {
+        r->has_cluster = node_has_cluster(r->job.node);
         r->found = calloc(len, sizeof *r->found);
         if (r->found != NULL) {
             memcpy(r->found, at, len * sizeof *at);
@@ -667,14 +685,16 @@ static void resolve_answered(struct call *c)
         if (!hash_equal(&r->found[i].hash, &r->matches[0].item.hash))
             continue;
         reply_json(c, 200,
-                   json_pack("{s:s, s:s, s:[o]}", "what", r->what, "level",
-                             "hash", "matches", json_found(&r->found[i])));
+                   json_pack("{s:s, s:s, s:b, s:[o]}", "what", r->what, "level",
+                             "hash", "from_members", (int)r->has_cluster,
+                             "matches", json_found(&r->found[i])));
         return;
     }
     if (r->len == 0 && r->found_len > 0) {
         reply_json(c, 200,
-                   json_pack("{s:s, s:s, s:o}", "what", r->what, "level",
-                             "peer", "matches",
+                   json_pack("{s:s, s:s, s:b, s:o}", "what", r->what, "level",
+                             "peer", "from_members", (int)r->has_cluster,
+                             "matches",
                              json_list(r->found, r->found_len, json_found)));
         return;
     }
