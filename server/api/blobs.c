@@ -594,12 +594,10 @@ static void ticket_answered(struct call *c)
  * the header that proves that the dashboard sent the request. */
 static bool may_share_blob(const struct call *c)
 {
-    const struct acl_who who = {.is_caller = true, .scopes = c->caller.scopes};
-
     if (c->is_head || (c->caller.kind == CALLER_SESSION &&
                        call_header(c, PAGE_HEADER) == NULL))
         return false;
-    return acl_check(&who, ACL_SHARE, &(struct acl_object){.kind = ACL_BLOB}) ==
+    return caller_decide(&c->caller, ACL_SHARE, ACL_BLOB).verdict ==
            ACL_ALLOWED;
 }
 
