@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "base/redact.h"
 #include "server/api/http_json.h"
 #include "server/api/http_reply.h"
 #include "server/api/routes.h"
@@ -62,6 +63,7 @@ static void show_target(const struct call *c, bool has_params,
         len++;
     }
     out[len] = '\0';
+    redact(out, TARGET_SIZE);
 }
 
 /* For `by`; NULL: not recognised. */
@@ -90,7 +92,8 @@ void call_audit(struct call *c)
     const struct caller *who = &c->caller;
     const struct route *r = c->route;
     bool is_refused = c->status == 401 || c->status == 403 || c->status == 429;
-    bool is_change = r != NULL && strcmp(r->method, "GET") != 0 &&
+    bool is_change = r != NULL &&
+                     (c->is_change || strcmp(r->method, "GET") != 0) &&
                      (who->scopes != 0 || c->status < 400);
     char address[CALL_CLIENT_SIZE] = "unix", target[TARGET_SIZE];
     char name[ACCESS_NAME_SIZE];
