@@ -328,12 +328,28 @@ static void on_members_changed(void *arg)
     tell_raft(n, false);
 }
 
+/* The audit log of the node that made the removal may be out of reach, as on a stolen one. */
+static void on_member_removed(const struct node_id *id,
+                              const struct node_id *by, void *arg)
+{
+    struct node *n = arg;
+    char name[NODE_ID_HEX_SIZE], target[NODE_ID_HEX_SIZE];
+
+    node_id_hex(by, name);
+    node_id_hex(id, target);
+    audit_add(n->audit, &(struct audit_entry){.by = "peer",
+                                              .name = name,
+                                              .action = "removeMember",
+                                              .target = target});
+}
+
 void node_cluster_configure(struct node *n, struct peers_config *cfg)
 {
     cfg->cluster_secret = node_cluster_secret(n);
     cfg->members = n->cluster.now != NULL ? n->cluster.now->members : NULL;
     cfg->level_limit = node_level_limit(n);
     cfg->members_changed = on_members_changed;
+    cfg->member_removed = on_member_removed;
     cfg->members_arg = n;
 }
 

@@ -195,7 +195,13 @@ void peers_check_conns(struct peers *p,
 
 static void changed(struct peers *p, size_t first, const struct link *from)
 {
+    const struct members *m = p->cfg.members;
+    struct node_id id, by;
+
     spread(p, first, from);
+    for (size_t i = first; i < members_records(m); i++)
+        if (p->cfg.member_removed != NULL && members_removal(m, i, &id, &by))
+            p->cfg.member_removed(&id, &by, p->cfg.members_arg);
     if (p->cfg.members_changed != NULL)
         p->cfg.members_changed(p->cfg.members_arg);
 }

@@ -551,6 +551,16 @@ uint64_t members_removed_ms(const struct members *m, const struct node_id *id)
     return last;
 }
 
+bool members_removal(const struct members *m, size_t number, struct node_id *id,
+                     struct node_id *by)
+{
+    const struct member_record *r = &m->at[number];
+
+    *id = r->subject;
+    *by = r->by;
+    return r->kind == MEMBER_REMOVE && r->counts;
+}
+
 /* ---- codes --------------------------------------------------------------*/
 
 static bool is_withdrawn(const struct members *m, const struct node_id *code)

@@ -75,6 +75,10 @@ bool members_was_removed(const struct members *m, const struct node_id *id);
 /* When it was last; 0: never. */
 uint64_t members_removed_ms(const struct members *m, const struct node_id *id);
 
+/* Is the record with this number a REMOVE that counts? Then `by` has removed `id`. */
+bool members_removal(const struct members *m, size_t number, struct node_id *id,
+                     struct node_id *by);
+
 /* The code with this id, if it is neither withdrawn nor from a removed member. It may
  * have expired. */
 bool members_code(const struct members *m, const struct node_id *id,

@@ -44,6 +44,9 @@ struct peers_config {
     /* Records of other members were added to the list. Runs from the loop, and must not
      * call peers functions. May be NULL. */
     void (*members_changed)(void *arg);
+    /* Called before it, for each removal among the new records. May be NULL. */
+    void (*member_removed)(const struct node_id *id, const struct node_id *by,
+                           void *arg);
     void *members_arg;
     /* A peer has become a member of the cluster (connected, and it knows the
      * secret), or is none; may repeat. Runs from the loop. May be NULL. */
