@@ -115,6 +115,9 @@ TEXT = re.compile(r"\.(c|h|md|txt|cmake|py|sh|mjs|js|css|html|ya?ml|json|in|"
 QUOTED_PATH = re.compile(r"`((?:[\w.-]+/)*[\w.-]+/?)`")
 PLACEHOLDER = re.compile(r"(?<![A-Za-z])(?!README)[A-Z]{2,}(?![a-z])")
 
+# Tests on a page: `node/cluster` "one title", "another title".
+CITED_TESTS = re.compile(r'`((?:node|unit)/[\w/-]+)`((?:,? "[^"]+")*)')
+
 COMMENT_OR_STRING = re.compile(
     r"//[^\n]*|/\*.*?\*/|\"(?:\\.|[^\"\\\n])*\"|'(?:\\.|[^'\\\n])*'", re.S)
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*([<"])([^>"]+)[>"]', re.M)
@@ -339,6 +342,36 @@ def check_test_list(tree):
             tree.problem(page, 1, f"{name} is missing")
 
 
+def titles_of(tree, name):
+    """The literal titles of the tests in the file with this CTest name."""
+    folder, _, base = name.rpartition("/")
+    if folder == "node":
+        text = tree.texts.get(f"tests/node/{base}.test.mjs", "")
+        found = re.findall(r"""\btest\(\s*(['"])((?:\\.|.)*?)\1""", text)
+        return [title.replace("\\", "") for _, title in found]
+    text = tree.texts.get(f"tests/{folder}/test_{base}.c", "")
+    return re.findall(r"^TEST\(\w+,\s*(\w+)\)", text, re.M)
+
+
+def check_security_page(tree):
+    """Each row of a table with the column "Test" names tests that exist."""
+    page = "docs/security.md"
+    needs_test = False
+    for number, line in enumerate(tree.texts.get(page, "").split("\n"), 1):
+        if not line.startswith("|") or line.endswith("| Test |"):
+            needs_test = line.startswith("|")
+        elif needs_test and not line.startswith("|-"):
+            cited = CITED_TESTS.findall(line)
+            if not cited or not all(titles for _, titles in cited):
+                tree.problem(page, number, "a statement needs the file and "
+                             "the title of a test")
+            for name, titles in cited:
+                for title in re.findall(r'"([^"]+)"', titles):
+                    if title not in titles_of(tree, name):
+                        tree.problem(page, number,
+                                     f'{name} has no test "{title}"')
+
+
 def check_page_paths(tree):
     """What a page names exists: from the top, its own folder or p2p/. A path
     without the ending of a source file counts if its first folder exists."""
@@ -423,7 +456,7 @@ def report_longest(tree):
 
 CHECKS = [check_includes, check_cycles, check_calls, check_prototypes,
           check_headers, check_names, check_readmes,
-          check_test_list, check_page_paths, check_places]
+          check_test_list, check_security_page, check_page_paths, check_places]
 
 
 def main(argv):

@@ -180,6 +180,20 @@ class Lint(unittest.TestCase):
         self.sees(page | {"tests/node/b.test.mjs": ""},
                   "tests/node/README.md:1: b.test.mjs is missing")
 
+    def test_the_security_page_names_tests_that_exist(self):
+        def page(cell):
+            return {"docs/security.md": "| Statement | Test |\n|---|---|\n"
+                                        f"| It is safe. | {cell} |\n",
+                    "tests/node/README.md": "`a.test.mjs`\n",
+                    "tests/node/a.test.mjs": "test('it\\'s one', f);\n",
+                    "tests/unit/base/test_b.c": "TEST(b, two)\n"}
+        self.passes(page('`node/a` "it\'s one"; `unit/base/b` "two"'))
+        self.sees(page('`unit/base/b` "two", "three"'),
+                  'docs/security.md:3: unit/base/b has no test "three"')
+        self.sees(page('`node/gone` "one"'), 'node/gone has no test "one"')
+        for cell in ("", "`node/a`"):
+            self.sees(page(cell), "needs the file and the title of a test")
+
     def test_a_page_that_names_a_file_that_is_gone(self):
         for name in ("p2p/quic/gone", "quic/gone.h", "gone.c", "docs/gone.md"):
             with self.subTest(name=name):
