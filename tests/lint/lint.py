@@ -342,15 +342,19 @@ def check_test_list(tree):
             tree.problem(page, 1, f"{name} is missing")
 
 
-def titles_of(tree, name):
-    """The literal titles of the tests in the file with this CTest name."""
+def has_test(tree, name, title):
+    """`name` is the CTest name of a file. A placeholder in a title that is a
+    template matches any string."""
     folder, _, base = name.rpartition("/")
-    if folder == "node":
-        text = tree.texts.get(f"tests/node/{base}.test.mjs", "")
-        found = re.findall(r"""\btest\(\s*(['"])((?:\\.|.)*?)\1""", text)
-        return [title.replace("\\", "") for _, title in found]
-    text = tree.texts.get(f"tests/{folder}/test_{base}.c", "")
-    return re.findall(r"^TEST\(\w+,\s*(\w+)\)", text, re.M)
+    if folder != "node":
+        text = tree.texts.get(f"tests/{folder}/test_{base}.c", "")
+        return title in re.findall(r"^TEST\(\w+,\s*(\w+)\)", text, re.M)
+    text = tree.texts.get(f"tests/node/{base}.test.mjs", "")
+    for _, found in re.findall(r"""\btest\(\s*(['"`])((?:\\.|.)*?)\1""", text):
+        parts = re.split(r"\$\{.*?\}", found.replace("\\", ""))
+        if re.fullmatch(".+".join(map(re.escape, parts)), title):
+            return True
+    return False
 
 
 def check_security_page(tree):
@@ -367,7 +371,7 @@ def check_security_page(tree):
                              "the title of a test")
             for name, titles in cited:
                 for title in re.findall(r'"([^"]+)"', titles):
-                    if title not in titles_of(tree, name):
+                    if not has_test(tree, name, title):
                         tree.problem(page, number,
                                      f'{name} has no test "{title}"')
 

@@ -185,9 +185,12 @@ class Lint(unittest.TestCase):
             return {"docs/security.md": "| Statement | Test |\n|---|---|\n"
                                         f"| It is safe. | {cell} |\n",
                     "tests/node/README.md": "`a.test.mjs`\n",
-                    "tests/node/a.test.mjs": "test('it\\'s one', f);\n",
+                    "tests/node/a.test.mjs": "test('it\\'s one', f);\n"
+                                             "test(`mode ${m}`, f);\n",
                     "tests/unit/base/test_b.c": "TEST(b, two)\n"}
         self.passes(page('`node/a` "it\'s one"; `unit/base/b` "two"'))
+        self.passes(page('`node/a` "mode x"'))
+        self.sees(page('`node/a` "node x"'), 'node/a has no test "node x"')
         self.sees(page('`unit/base/b` "two", "three"'),
                   'docs/security.md:3: unit/base/b has no test "three"')
         self.sees(page('`node/gone` "one"'), 'node/gone has no test "one"')
