@@ -86,7 +86,7 @@ static enum err save(const struct node *n)
     path_of(n, path);
     buf_init(&text, FILE_MAX);
     e = buf_printf(&text, "%s %u\n", MAGIC, VERSION);
-    if (e == ERR_OK)
+    if (e == ERR_OK && !a->is_from_setting)
         e = put_nodes(a, &text);
     for (size_t i = 0; i < a->tickets_len && e == ERR_OK; i++) {
         const struct access_ticket *t = &a->tickets[i];
@@ -366,7 +366,7 @@ struct acl_peer node_acl_peer(const struct node *n, const struct node_id *id)
         peer.standing =
             peer.cluster == ACL_CLUSTER_NONE ? ACL_NEIGHBOUR : ACL_MEMBER;
     else if (n->cluster.now != NULL &&
-             members_was_removed(n->cluster.now->members, id))
+             members_was_expelled(n->cluster.now->members, id))
         peer.standing = ACL_REMOVED;
     return peer;
 }
@@ -412,6 +412,7 @@ static void tell_refused(struct node *n, const struct node_id *peer,
                                               .action = is_doc ? "readDocument"
                                                                : "readBlob",
                                               .target = what,
+                                              .status = 403,
                                               .is_refused = true});
     if (n->watch.refused != NULL)
         n->watch.refused(peer, id, is_doc, n->watch.arg);
@@ -620,6 +621,7 @@ enum err node_access_set(struct node *n, enum access_rule rule,
         memcpy(copy, nodes, len * sizeof *copy);
     free(a->nodes);
     a->rule = rule;
+    a->is_from_setting = false;
     a->nodes = copy;
     a->nodes_len = len;
     node_access_check(n);
@@ -704,6 +706,7 @@ static enum err read_setting(struct node *n, struct errmsg *em)
     const struct config_texts *t = &n->config->access_peers;
     enum err e = ERR_OK;
 
+    n->access.is_from_setting = true;
     if (t->len == 1 && strcmp(t->at[0], "anyone") == 0)
         n->access.rule = ACCESS_ANYONE;
     else if (t->len == 1 && strcmp(t->at[0], "members") == 0)

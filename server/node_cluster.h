@@ -119,6 +119,8 @@ struct access_ticket {
 
 struct node_access {
     enum access_rule rule;
+    bool
+        is_from_setting; /* then `rule` is not saved: it would override the setting */
     struct node_id *nodes; /* ACCESS_LIST */
     size_t nodes_len;
     struct access_ticket *tickets;

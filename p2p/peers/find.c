@@ -137,12 +137,21 @@ static void send_answer(const struct find_answer *an,
 {
     struct peers *p = an->peers;
     struct link *l = link_find(p, an->conn);
+    struct node_match visible[NODE_MATCHES_MAX];
+    size_t count = 0;
     struct buf frame;
 
+    if (l == NULL)
+        return;
+    for (size_t i = 0; i < len; i++)
+        if (p->cfg.may_see_blob == NULL ||
+            p->cfg.may_see_blob(&l->id, &matches[i].hash, p->cfg.may_arg) ==
+                ERR_OK)
+            visible[count++] = matches[i];
     buf_init(&frame, NODE_FRAME_MAX + 16);
     /* Without memory the peer gets no answer, and may ask again. */
-    if (l != NULL &&
-        core_answer_find(p->core, an->request, matches, len, &frame) == ERR_OK)
+    if (core_answer_find(p->core, an->request, visible, count, &frame) ==
+        ERR_OK)
         link_send(l, frame.ptr, frame.len);
     buf_clear(&frame);
 }

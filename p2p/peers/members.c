@@ -540,6 +540,24 @@ bool members_was_removed(const struct members *m, const struct node_id *id)
     return false;
 }
 
+bool members_was_expelled(const struct members *m, const struct node_id *id)
+{
+    const struct member_record *r, *last = NULL;
+
+    for (size_t it = first_about(m, id); (r = next_about(m, id, &it)) != NULL;)
+        if (r->kind == MEMBER_REMOVE && r->counts &&
+            (last == NULL || r->at_ms > last->at_ms))
+            last = r;
+    if (last == NULL || !node_id_equal(&last->by, id))
+        return members_was_removed(m, id);
+    /* Its own record must not cancel that of another member. */
+    for (size_t it = first_about(m, id); (r = next_about(m, id, &it)) != NULL;)
+        if (r->kind == MEMBER_REMOVE && r->counts && r->epoch == last->epoch &&
+            !node_id_equal(&r->by, id))
+            return members_was_removed(m, id);
+    return false;
+}
+
 uint64_t members_removed_ms(const struct members *m, const struct node_id *id)
 {
     const struct member_record *r;

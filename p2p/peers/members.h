@@ -72,6 +72,8 @@ const struct cluster_member *members_next(const struct members *m, size_t *it);
 size_t members_len(const struct members *m);
 /* Was it one once, and is it none now? */
 bool members_was_removed(const struct members *m, const struct node_id *id);
+/* As members_was_removed(), but false for a node that has only left. */
+bool members_was_expelled(const struct members *m, const struct node_id *id);
 /* When it was last; 0: never. */
 uint64_t members_removed_ms(const struct members *m, const struct node_id *id);
 

@@ -187,6 +187,15 @@ test('a removed node needs an invitation that is newer than its removal', async 
   await cli(removed, 'cluster', 'join', await cli(host, 'cluster', 'invite'));
 });
 
+test('a node that has left uses tickets and older invitations', async (t) => {
+  const [host, former] = await startCluster(t, 1);
+  const [spare, hash] = [await cli(host, 'cluster', 'invite'), await addBlob(host)];
+  await cli(former, 'cluster', 'leave');
+  await until('the host knows', async () => (await host.api('GET', '/cluster')).members.length === 1);
+  await cli(former, 'get', await cli(host, 'ticket', hash), '-o', '-');
+  await cli(former, 'cluster', 'join', spare);
+});
+
 test('with cluster.secret only members learn which blobs a node has', async (t) => {
   const { host, peers: { member, outsider } } = await startMode(t, 'cluster.secret');
   const providers = async (node, hash) =>

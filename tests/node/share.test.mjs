@@ -173,7 +173,11 @@ test('cluster leave', async (t) => {
     await node.kill9();
     await node.restart();
     assert.equal(await canNeighbourDownload(neighbour, node, hash), false);
+    await node.api('PUT', '/tags/plan', { json: { hash } });
+    const search = async () => (await neighbour.call('GET', '/api/v1/resolve?what=plan&peers=true')).status;
+    assert.equal(await search(), 404);
     await node.ticket(hash);
+    assert.equal(await search(), 200);
     assert.equal(await canDownload(neighbour, node, hash), true);
     await succeed(node, ['access', '--withdraw', hash]);
   });
@@ -217,4 +221,22 @@ test('with cluster.secret, doctor warns unless the rule of docker/ is set', asyn
   const hash = await addFile(closed);
   assert.equal(await canDownload(outsider, closed, hash), false);
   assert.equal(await canNeighbourDownload(open, closed, hash), true);
+});
+
+test('access.peers still applies after a share', async (t) => {
+  const [first, second] = await Promise.all([start(t), start(t)]);
+  const config = join(await tempDir(t), 'firn.yaml');
+  const admitOnly = (peer) => writeFileSync(config, `access:\n  peers: ["${peer.id}"]\n`);
+  admitOnly(first);
+  const node = await start(t, [`--config=${config}`]);
+  const [shared, hash] = [await addFile(node), await addFile(node)];
+  await node.ticket(shared);
+  await node.stop();
+  admitOnly(second);
+  await node.restart();
+  assert.equal(await canDownload(second, node, hash), true);
+  assert.equal(await canDownload(first, node, hash), false);
+  assert.equal(await canDownload(first, node, shared), true);
+  const { items } = await node.api('GET', '/audit?refused=true');
+  assert.deepEqual(items.map((item) => [item.name, item.target]), [[first.id, hash]]);
 });
