@@ -174,10 +174,10 @@ test('cluster leave', async (t) => {
     await node.restart();
     assert.equal(await canNeighbourDownload(neighbour, node, hash), false);
     await node.api('PUT', '/tags/plan', { json: { hash } });
-    const search = async () => (await neighbour.call('GET', '/api/v1/resolve?what=plan&peers=true')).status;
-    assert.equal(await search(), 404);
+    const search = async () => (await neighbour.api('GET', '/resolve?what=plan&peers=true')).matches.length;
+    assert.equal(await search(), 0);
     await node.ticket(hash);
-    assert.equal(await search(), 200);
+    assert.equal(await search(), 1);
     assert.equal(await canDownload(neighbour, node, hash), true);
     await succeed(node, ['access', '--withdraw', hash]);
   });
