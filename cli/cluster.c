@@ -632,8 +632,13 @@ enum err cmd_access(struct cli *c, const struct opts *o, struct errmsg *em)
     json_t *access = NULL;
     enum err e;
 
-    if (ticket != NULL)
-        return thing_call(c, &t, NULL, NULL, em);
+    if (ticket != NULL) {
+        e = thing_call(c, &t, NULL, NULL, em);
+        if (e == ERR_OK && term_is_tty(stderr))
+            cli_note(c, "The share is revoked on this node. Other nodes that "
+                        "have a copy apply their own rules.");
+        return e;
+    }
     if (opts_args(o) > 0)
         return set_access(c, o, em);
     e = api_call(c, "GET", ACCESS_PATH, NULL, &access, em);

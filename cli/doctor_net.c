@@ -106,10 +106,14 @@ void doctor_cluster(struct doctor *d)
                    "this node was removed from the cluster %s",
                    api_str(cluster, "name"));
     else if (strcmp(state, "secret") == 0 && is_open_to_anyone(d))
-        doctor_say(d, DOCTOR_WARN, "cluster",
-                   "Set access.peers to members, or run `firn access members`.",
-                   "cluster.secret does not protect files: a non-member that "
-                   "knows a hash can download the file");
+        doctor_say(
+            d, DOCTOR_WARN, "cluster",
+            strcmp(doctor_setting(d, "access.peers"), "members") == 0
+                ? "Run `firn access members`: a stored rule overrides "
+                  "access.peers."
+                : "Set access.peers to members, or run `firn access members`.",
+            "cluster.secret does not protect files: a non-member that "
+            "knows a hash can download the file");
     else if (strcmp(state, "member") == 0)
         doctor_say(d, DOCTOR_OK, "cluster", NULL, "member of %s",
                    api_str(cluster, "name"));

@@ -117,12 +117,15 @@ static void add_who(struct audit_text *t, const struct audit_entry *e)
     add_member(t, "address", e->address);
     if (e->status != 0)
         add_number(t, "status", e->status);
+    if (e->is_login)
+        add_member(t, "action", e->action);
 }
 
 static void add_what(struct audit_text *t, const struct audit_entry *e)
 {
     add_member(t, "method", e->method);
-    add_member(t, "action", e->action);
+    if (!e->is_login)
+        add_member(t, "action", e->action);
     add_member(t, "target", e->target);
     add_member(t, "request", e->request);
     add_member(t, "reason", e->reason);

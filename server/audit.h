@@ -42,6 +42,7 @@ struct audit_entry {
      * `by`, `name`, `address` and `status` only the first gets a line at once; the others
      * are counted, and now and then a line has their number. */
     bool is_refused;
+    bool is_login; /* refused logins are counted apart from other refusals */
 };
 
 /* `data_dir` belongs to this process alone; `max_bytes` is the size of both files. The

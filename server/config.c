@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "crypto/id.h"
 
 #define ENV_PREFIX "FIRN_"
 
@@ -806,9 +807,16 @@ enum err config_read_flag(struct config *c, const char *flag, struct errmsg *em)
 
 /* ---- rules between settings ---------------------------------------------*/
 
-/* "${NAME}" of shells and Compose, or "$(NAME)" of Kubernetes. */
+/* "${NAME}" of shells and Compose, "$(NAME)" of Kubernetes, or a whole value "$NAME" or
+ * "{{ name }}". */
 static bool has_variable(const char *text)
 {
+    if (text[0] == '$' && isupper((unsigned char)text[1]) &&
+        text[1 + strspn(text + 1, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_")] ==
+            '\0')
+        return true;
+    if (strncmp(text, "{{", 2) == 0 && strstr(text, "}}") != NULL)
+        return true;
     for (const char *p = text; (p = strchr(p, '$')) != NULL; p++)
         if ((p[1] == '{' || p[1] == '(') &&
             (isalpha((unsigned char)p[2]) || p[2] == '_') &&
@@ -918,6 +926,27 @@ static enum err check_node_name(const char *name, struct errmsg *em)
     return ERR_INVALID;
 }
 
+static enum err check_access_peers(const struct config_texts *peers,
+                                   struct errmsg *em)
+{
+    for (size_t i = 0; i < peers->len; i++) {
+        const char *word = peers->at[i];
+        bool is_rule =
+            strcmp(word, "anyone") == 0 || strcmp(word, "members") == 0;
+        struct node_id id;
+
+        if (is_rule ? peers->len == 1
+                    : node_id_parse(word, &id, NULL) == ERR_OK)
+            continue;
+        err_set(em,
+                "access.peers must be anyone, members, or a list of node ids; "
+                "\"%s\" is not a node id",
+                word);
+        return ERR_INVALID;
+    }
+    return ERR_OK;
+}
+
 enum err config_check(const struct config *c, struct errmsg *em)
 {
     enum err e = check_exposure(c, em);
@@ -928,6 +957,8 @@ enum err config_check(const struct config *c, struct errmsg *em)
         e = check_advertise(&c->p2p_advertise, em);
     if (e == ERR_OK)
         e = check_node_name(c->node_name, em);
+    if (e == ERR_OK)
+        e = check_access_peers(&c->access_peers, em);
     if (e == ERR_OK)
         e = check_order("p2p.stream_window", c->quic.stream_window,
                         "p2p.max_stream_window", c->quic.max_stream_window, em);

@@ -743,7 +743,14 @@ enum err node_access_open(struct node *n, struct errmsg *em)
     schedule_expiry(&n->access);
     for (size_t i = 0; i < n->access.tickets_len; i++)
         read_children(n, &n->access.tickets[i]);
-    return n->access.rule == ACCESS_DEFAULT ? read_setting(n, em) : ERR_OK;
+    if (n->access.rule == ACCESS_DEFAULT)
+        return read_setting(n, em);
+    if (n->config->access_peers.len > 0)
+        log_warn(LOG_NODE,
+                 "the setting access.peers is ignored, because a rule is "
+                 "stored in %s; `firn access` shows and changes that rule",
+                 path);
+    return ERR_OK;
 }
 
 void node_access_close(struct node *n)

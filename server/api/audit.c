@@ -118,7 +118,8 @@ void call_audit(struct call *c)
                   .target = target,
                   .request = c->id,
                   .reason = c->status == 0 ? "its client did not wait" : NULL,
-                  .is_refused = is_refused});
+                  .is_refused = is_refused,
+                  .is_login = r != NULL && r->handle == handle_login});
 }
 
 /* ---- the list -----------------------------------------------------------*/

@@ -62,3 +62,12 @@ test('a password that cannot be checked for lack of memory is not a wrong one', 
   assert.equal(await logIn('admin', PASSWORD), 200);
   assert.doesNotMatch(node.log, /wrong name or password/);
 });
+
+test('the audit log shows a wrong password that follows another refusal', async (t) => {
+  const { node, logIn } = await start(t);
+  assert.equal((await node.call('GET', '/api/v1/node')).status, 401);
+  assert.equal(await logIn('anna', 'wrong'), 401);
+  const refused = readFileSync(`${node.dir}/audit`, 'utf8').trim().split('\n')
+    .map((line) => JSON.parse(line)).filter((line) => line.status === 401);
+  assert.deepEqual(refused.map((line) => line.action), ['getNode', 'login']);
+});

@@ -145,3 +145,16 @@ test('an unexpanded variable in a setting gets a warning without the value', (t)
   assert.match(stderr, /firn.yaml:2: node.labels looks like an unexpanded/);
   assert.doesNotMatch(stderr, /HUNTER|node.name/);
 });
+
+test('--check-config reports placeholders and a wrong access.peers', (t) => {
+  const check = (flag) => spawnSync(process.env.FIRND,
+    [flag, `--data_dir=${tempDir(t)}`, '--check-config'], { env: {}, encoding: 'utf8' });
+  for (const secret of ['$SECRET', '{{ secret }}'])
+    assert.match(check(`--cluster.secret=${secret}`).stderr, /looks like an unexpanded/);
+  assert.equal(check('--cluster.secret=$Ecret').stderr, '');
+  for (const peers of ['member', 'members,anyone']) {
+    const { status, stderr } = check(`--access.peers=${peers}`);
+    assert.equal(status, 2);
+    assert.match(stderr, /"members?" is not a node id/);
+  }
+});

@@ -239,4 +239,9 @@ test('access.peers still applies after a share', async (t) => {
   assert.equal(await canDownload(first, node, shared), true);
   const { items } = await node.api('GET', '/audit?refused=true');
   assert.deepEqual(items.map((item) => [item.name, item.target]), [[first.id, hash]]);
+
+  await node.api('PUT', '/access', { json: { peers: 'anyone' } });
+  await node.stop();
+  await node.restart();
+  await until('the log names the ignored setting', () => /access.peers is ignored/.test(node.log));
 });
