@@ -142,7 +142,9 @@ test('a lie costs a group, whatever is lied about', async (t) => {
     assert.match(named.error.code, /mismatch|too_large/, lie);
     const { wasted } = await received(sink);
     assert.ok(wasted <= 16384, `${lie}: ${wasted}`);
-    // Correct bytes are kept, and not requested again.
+    // Correct bytes are kept, and not requested again. A slow transfer would add the
+    // malicious peer as a source.
+    await liar.stop();
     await sink.fetch({ hash, peers: [good.peer] });
     assert.deepEqual(await received(sink), { verified: SIZE, wasted }, lie);
     await sink.stop();

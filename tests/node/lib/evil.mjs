@@ -5,7 +5,7 @@ import { spawn } from 'node:child_process';
 import { guard } from './scope.mjs';
 import { STEP_MS, within } from './wait.mjs';
 
-/** Start one; gives { id, addr, peer, hash, size, ticket }.
+/** Start one; gives { id, addr, peer, hash, size, ticket, stop() }.
  * `mode` as "stop-after 5000". */
 export async function startEvil(scope, mode, { size } = {}) {
   if (!process.env.EVIL) throw new Error('EVIL must name the evil provider');
@@ -22,5 +22,7 @@ export async function startEvil(scope, mode, { size } = {}) {
     });
     child.once('exit', (code) => reject(new Error(`evil ended (${code})`)));
   });
-  return JSON.parse(await within(STEP_MS, 'the evil provider is up', line));
+  const stop = () => new Promise((resolve) => child.once('exit', resolve).kill('SIGTERM'));
+  const info = JSON.parse(await within(STEP_MS, 'the evil provider is up', line));
+  return { ...info, stop };
 }
