@@ -61,8 +61,8 @@ void cli_note_share(const struct cli *c, const json_t *response, const char *id)
     else if (strcmp(readers, "ticket") == 0 &&
              strlen(expires) >= sizeof "2026-01-31T12:00")
         cli_note(c,
-                 "Anyone with the ticket can download until %.10s %.5s UTC. To "
-                 "revoke it:\n"
+                 "Anyone with the ticket can download until %.10s %.5s UTC.\n"
+                 "An admin can revoke the share on the node that made it:\n"
                  "  firn access --withdraw %s",
                  expires, expires + 11, id);
     else if (*readers != '\0')

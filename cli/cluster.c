@@ -181,6 +181,19 @@ enum err cmd_cluster_invite(struct cli *c, const struct opts *o,
     return e;
 }
 
+/* `firn access anyone` outlasts a change of cluster. */
+static void warn_if_open(struct cli *c)
+{
+    json_t *access = NULL;
+
+    if (api_call(c, "GET", ACCESS_PATH, NULL, &access, NULL) == ERR_OK &&
+        strcmp(api_str(access, "peers"), "anyone") == 0)
+        fputs("Warning: non-members can still download the files of this node. "
+              "`firn access members` prevents that.\n",
+              stderr);
+    json_decref(access);
+}
+
 enum err cmd_cluster_new(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     json_t *body = json_object(), *invitation;
@@ -193,6 +206,8 @@ enum err cmd_cluster_new(struct cli *c, const struct opts *o, struct errmsg *em)
         e = api_call(c, "POST", CLUSTER_PATH, body, NULL, em);
     if (e == ERR_OK)
         e = invite(c, invitation, em);
+    if (e == ERR_OK)
+        warn_if_open(c);
     json_decref(invitation);
     json_decref(body);
     return e;
@@ -329,8 +344,10 @@ enum err cmd_cluster_join(struct cli *c, const struct opts *o,
 
     if (e == ERR_OK)
         e = api_call_slow(c, "POST", CLUSTER_PATH "/join", body, NULL, em);
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
         report_join(c, strcmp(api_str(before, "state"), "member") == 0);
+        warn_if_open(c);
+    }
     json_decref(before);
     json_decref(body);
     return e;
@@ -590,6 +607,10 @@ static enum err set_access(struct cli *c, const struct opts *o,
     }
     body = json_pack("{s:o}", "peers", peers);
     e = api_call(c, "PUT", ACCESS_PATH, body, NULL, em);
+    if (e == ERR_OK && json_is_array(peers))
+        cli_note(c, "Only these nodes can read files and documents now. "
+                    "Members that are not listed "
+                    "no longer\nsync with this node.");
     json_decref(body);
     return e;
 }

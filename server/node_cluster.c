@@ -29,6 +29,8 @@
 #define MAGIC "firn-cluster"
 #define SECRET_BYTES 32
 #define JOIN_MS 10000
+#define LEAVE_WAIT_MS 3000
+#define LEAVE_POLL_MS 20
 #define RECONNECT_MS 4000
 #define AROUND_MS 900
 
@@ -382,6 +384,19 @@ static void on_added(const struct node_id *id, size_t first, void *arg)
     peers_members_changed(n->peers, first);
 }
 
+/* No record says that a member has used an invitation, which must not admit another node. */
+static void on_member_presented(const struct node_id *id, void *arg)
+{
+    struct node *n = arg;
+    struct members_code code;
+    struct errmsg em = {0};
+
+    if (members_code(n->cluster.now->members, id, &code) && !code.is_reusable &&
+        !code.is_used && cluster_withdraw(n, id, &em) != ERR_OK)
+        log_warn(LOG_NODE,
+                 "cannot revoke an invitation that a member has used");
+}
+
 enum err node_cluster_open(struct node *n, struct errmsg *em)
 {
     struct join_config cfg = {.loop = n->loop,
@@ -389,6 +404,7 @@ enum err node_cluster_open(struct node *n, struct errmsg *em)
                               .cluster = get_cluster,
                               .may_join = node_may_join,
                               .added = on_added,
+                              .reconnected = on_member_presented,
                               .arg = n};
     enum err e = join_new(&cfg, &n->cluster.join);
 
@@ -405,15 +421,6 @@ enum err node_cluster_open(struct node *n, struct errmsg *em)
     return e;
 }
 
-void node_cluster_close(struct node *n)
-{
-    map_clear(&n->cluster.around);
-    join_free(n->cluster.join);
-    n->cluster.join = NULL;
-    free_cluster(n->cluster.now);
-    n->cluster.now = NULL;
-}
-
 /* ---- from one cluster to another ----------------------------------------*/
 
 struct cluster_change {
@@ -421,6 +428,8 @@ struct cluster_change {
     struct join_cluster *next; /* NULL: none */
     struct node_addr from;     /* a member of it; len 0: nobody */
     bool takes_along;
+    struct timer *timer; /* of a leave, as the next */
+    uint64_t deadline_ms;
     cluster_done_fn *done;
     void *arg;
 };
@@ -429,8 +438,21 @@ static void end_change(struct cluster_change *x, enum err e,
                        const struct errmsg *em)
 {
     x->node->cluster.is_changing = false;
+    timer_free(x->timer);
     x->done(e, em, x->arg);
     free(x);
+}
+
+void node_cluster_close(struct node *n)
+{
+    if (n->cluster.leaving != NULL)
+        end_change(n->cluster.leaving, ERR_CLOSED, &(struct errmsg){0});
+    n->cluster.leaving = NULL;
+    map_clear(&n->cluster.around);
+    join_free(n->cluster.join);
+    n->cluster.join = NULL;
+    free_cluster(n->cluster.now);
+    n->cluster.now = NULL;
 }
 
 static void see_member(struct node *n, const struct node_addr *at)
@@ -767,20 +789,40 @@ static enum err remove_member(struct node *n, const struct node_id *id,
     return ERR_ACCESS;
 }
 
-void cluster_leave(struct node *n, cluster_done_fn *done, void *arg)
+/* Does another member exist, but none that would receive a record now? */
+static bool is_cut_off(const struct node *n)
 {
-    struct cluster_change *x = new_change(n, done, arg);
+    const struct cluster_member *m;
+
+    for (size_t it = 0;
+         (m = members_next(n->cluster.now->members, &it)) != NULL;) {
+        const struct peer *peer = peers_get(n->peers, &m->id);
+
+        if (peer != NULL && peer->conn != 0)
+            return false;
+    }
+    return is_in_cluster(n) && members_len(n->cluster.now->members) > 1;
+}
+
+/* Right after a join or a start, no member is linked yet. */
+static void leave_when_linked(struct timer *t, void *arg)
+{
+    struct cluster_change *x = arg;
+    struct node *n = x->node;
+    size_t first = members_records(n->cluster.now->members);
     struct errmsg em = {0};
-    size_t first;
     enum err e;
 
-    if (x == NULL)
-        return;
-    if (n->cluster.now == NULL) {
-        end_change(x, ERR_NOT_FOUND, &(struct errmsg){0});
+    if (is_cut_off(n) && loop_now_ms(n->loop) < x->deadline_ms) {
+        timer_start(t, LEAVE_POLL_MS);
         return;
     }
-    first = members_records(n->cluster.now->members);
+    n->cluster.leaving = NULL;
+    if (is_cut_off(n))
+        log_warn(
+            LOG_NODE,
+            "no member is connected, so the cluster still lists this node; "
+            "run `firn cluster remove` for it on a member");
     e = remove_member(n, &n->key.id, &em);
     /* A node that was removed, or whose list is full, leaves without a record. */
     if (em.text[0] != '\0') {
@@ -790,6 +832,25 @@ void cluster_leave(struct node *n, cluster_done_fn *done, void *arg)
     if (e == ERR_OK)
         peers_members_changed(n->peers, first);
     start_change(x);
+}
+
+void cluster_leave(struct node *n, cluster_done_fn *done, void *arg)
+{
+    struct cluster_change *x = new_change(n, done, arg);
+    enum err e;
+
+    if (x == NULL)
+        return;
+    e = n->cluster.now == NULL
+            ? ERR_NOT_FOUND
+            : timer_new(n->loop, leave_when_linked, x, &x->timer);
+    if (e != ERR_OK) {
+        end_change(x, e, &(struct errmsg){0});
+        return;
+    }
+    x->deadline_ms = loop_now_ms(n->loop) + LEAVE_WAIT_MS;
+    n->cluster.leaving = x;
+    leave_when_linked(x->timer, x);
 }
 
 /* ---- codes and removals -------------------------------------------------*/

@@ -27,9 +27,10 @@ struct timer;
 struct node_cluster {
     struct join_cluster *now; /* NULL: none with a list */
     struct join *join;
-    bool is_changing;          /* cluster_new(), _join() or _leave() runs */
-    bool is_superseded;        /* the file already describes the next cluster */
-    struct timer *level_timer; /* node_level.c */
+    bool is_changing;   /* cluster_new(), _join() or _leave() runs */
+    bool is_superseded; /* the file already describes the next cluster */
+    struct cluster_change *leaving; /* waits for a link to a member */
+    struct timer *level_timer;      /* node_level.c */
     /* Of node_is_there(): ids of connected nodes, and when that was read. */
     struct map around;
     uint64_t around_ms;
@@ -75,7 +76,7 @@ void cluster_join(struct node *n, const char *code,
                   const struct join_addrs *chosen, cluster_done_fn *done,
                   void *arg);
 
-/* Leave: the others are told, and this node belongs to no cluster.
+/* Leave the cluster, and notify the members. Waits up to 3 s for a link to one of them.
  * ERR_NOT_FOUND; ERR_ACCESS as of cluster_remove() */
 void cluster_leave(struct node *n, cluster_done_fn *done, void *arg);
 

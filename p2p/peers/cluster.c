@@ -139,6 +139,10 @@ static void spread(struct peers *p, size_t first, const struct link *from)
     LIST_FOREACH (it, tmp, &p->links) {
         struct link *l = LIST_ENTRY(it, struct link, node);
 
+        /* The node has joined again, and must not use a link that is no longer read. */
+        if (l->is_applicant && l->has_sent_all && !l->is_over &&
+            !cluster_is_foreign(p, &l->id))
+            link_close(l, NODE_CLOSE_FOREIGN, "the member list has changed");
         if (!l->is_node || !l->is_up || l->is_self || l->is_over)
             continue;
         if (l != from)

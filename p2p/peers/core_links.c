@@ -512,7 +512,10 @@ void core_on_cluster(struct core *c, const struct core_cluster *to)
 
         if (!core_is_foreign(c, &cp->p.id)) {
             core_update_member(c, cp);
-            if (c->cfg.members != NULL && cp->p.state != PEER_CONNECTED)
+            /* Failures in the former cluster say nothing about this one. */
+            if (c->cfg.members != NULL && to != NULL)
+                backoff_reset(&cp->p.backoff);
+            if (c->cfg.members != NULL && cp->p.conn == 0)
                 core_dial_at(c, cp, c->now);
         } else if (cp->p.is_banned ||
                    (cp->p.is_pinned &&

@@ -270,6 +270,8 @@ static void let_in(struct guest *g, struct stream *s,
     buf_clear(&answer);
     if (e == ERR_OK)
         cfg->added(id, first, cfg->arg);
+    else if (cfg->reconnected != NULL)
+        cfg->reconnected(&r->code, cfg->arg);
 }
 
 static void answer_guest(struct guest *g, struct stream *s)

@@ -81,6 +81,8 @@ struct join_config {
     bool (*may_join)(const struct node_id *id, uint64_t made_ms, void *arg);
     /* A node was let in: records from number `first` on are new. */
     void (*added)(const struct node_id *id, size_t first, void *arg);
+    /* A member has presented the valid invitation `code`. May be NULL. */
+    void (*reconnected)(const struct node_id *code, void *arg);
     void *arg;
 };
 

@@ -738,7 +738,10 @@ static void withdraw_answered(struct call *c)
     const struct access_job *job = c->job;
 
     if (job->job.err == ERR_NOT_FOUND)
-        reply_problem(c, PROBLEM_TICKET_NOT_FOUND, "%.100s", c->args[0]);
+        reply_problem(c, PROBLEM_TICKET_NOT_FOUND,
+                      "This node has no share of %.100s. A file in a shared "
+                      "folder is revoked with that folder.",
+                      c->args[0]);
     else if (job->job.err != ERR_OK)
         reply_err(c, job->job.err, SUBJECT_NODE, &job->job.em);
     else

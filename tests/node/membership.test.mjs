@@ -59,3 +59,24 @@ test('a stored cluster name with a tab, and long names and labels, reach a new m
     await until('the name of the founder arrives', async () =>
       (await node.peerNamed(founder.id))?.name === 'é'.repeat(31));
   });
+
+test('a leave right after a join reaches the cluster', async (t) => {
+  const [founder, node] = await Promise.all([start(t), start(t)]);
+  await founder.api('POST', '/cluster', { json: {} });
+  for (let round = 0; round < 5; round++) {
+    const { code } = await founder.api('POST', '/cluster/invitations', { json: {} });
+    await node.api('POST', '/cluster/join', { json: { code } });
+    await node.api('DELETE', '/cluster');
+    await until('the founder is alone', async () =>
+      (await founder.api('GET', '/cluster')).members.length === 1);
+  }
+});
+
+test('an invitation with which a member reconnects admits no other node', async (t) => {
+  const [founder, member, other] = await Promise.all([start(t), start(t), start(t)]);
+  await founder.api('POST', '/cluster', { json: {} });
+  await cli(member, 'cluster', 'join', await cli(founder, 'cluster', 'invite'));
+  const code = await cli(founder, 'cluster', 'invite');
+  await cli(member, 'cluster', 'join', code);
+  await assert.rejects(cli(other, 'cluster', 'join', code), /withdrawn|revoked/);
+});

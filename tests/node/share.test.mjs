@@ -245,3 +245,10 @@ test('access.peers still applies after a share', async (t) => {
   await node.restart();
   await until('the log names the ignored setting', () => /access.peers is ignored/.test(node.log));
 });
+
+test('entering a cluster warns if the rule stays open', async (t) => {
+  const [founder, node] = await Promise.all([start(t, ['--access.peers=anyone']), start(t)]);
+  assert.match((await succeed(founder, ['cluster', 'new'])).err, /non-members can still/);
+  const invitation = await founder.api('POST', '/cluster/invitations');
+  assert.doesNotMatch((await succeed(node, ['cluster', 'join', invitation.code])).err, /Warning/);
+});
