@@ -34,12 +34,12 @@ firn_folder(server firn_peers firn_documents firn_relay EXCEPT main.c config_yam
 include(cmake/library.cmake)
 
 if(FIRN_PROGRAMS)
-  firn_folder(p2p/cluster firn_quic PkgConfig::raft)
+  firn_folder(p2p/raft firn_quic PkgConfig::raft)
   target_sources(firn_server PRIVATE server/config_yaml.c)
   target_link_libraries(firn_server PUBLIC PkgConfig::yaml)
   include(cmake/embed.cmake)
   firn_folder(p2p/images firn_documents PkgConfig::jansson)
-  firn_folder(server/cluster firn_server firn_cluster firn_images)
+  firn_folder(server/cluster firn_server firn_raft firn_images)
   firn_folder(server/api firn_server_cluster PkgConfig::microhttpd
     PkgConfig::jansson PkgConfig::archive)
   firn_embed(firn_server_api)

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 
 #include "base/buf.h"
-#include "cluster/kv.h"
+#include "raft/kv.h"
 #include "server/api/http_call.h"
 #include "server/api/http_job.h"
 

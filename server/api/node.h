@@ -4,12 +4,12 @@
 
 #include <jansson.h>
 
-#include "cluster/consensus.h"
 #include "documents/documents.h"
 #include "images/boots.h"
 #include "images/copies.h"
 #include "limits/limits.h"
 #include "quic/endpoint.h"
+#include "raft/consensus.h"
 #include "relay/relay.h"
 #include "server/api/health.h"
 #include "server/api/http_job.h"

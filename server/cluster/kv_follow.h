@@ -9,7 +9,7 @@
 #pragma once
 
 #include "base/err.h"
-#include "cluster/kv.h"
+#include "raft/kv.h"
 
 struct kv_follow;
 struct node_kv;

@@ -1,7 +1,7 @@
 /* Channels of images, such as "released": the machines of a cluster agree on what each
  * stands for, so that no two of them start different versions.
  *
- * They are keys of the cluster (cluster/kv.h):
+ * They are keys of the cluster (raft/kv.h):
  *
  *     firn/channels/NAME/CHANNEL = VERSION        "": it was deleted
  *

@@ -1,4 +1,4 @@
-/* The keys of the cluster: connects cluster/consensus.h with the node, and keeps the last
+/* The keys of the cluster: connects raft/consensus.h with the node, and keeps the last
  * changes for those who watch.
  *
  * Only in a cluster with a list of members: without one, nobody knows how many make a
@@ -13,7 +13,7 @@
 
 #include "base/err.h"
 #include "base/list.h"
-#include "cluster/consensus.h"
+#include "raft/consensus.h"
 
 struct node;
 struct node_kv;

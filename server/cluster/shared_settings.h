@@ -1,7 +1,7 @@
 /* Settings that machines of a cluster share: which may be shared, and which of them hold
  * for one machine.
  *
- * They are keys of the cluster (cluster/kv.h) with the value as one would write it:
+ * They are keys of the cluster (raft/kv.h) with the value as one would write it:
  *
  *     firn/settings/log.level           all machines
  *     firn/settings/log.level/rack=a    those with this label in node.labels

@@ -1,10 +1,10 @@
-/* links: firn_cluster */
+/* links: firn_raft */
 /* Commands and a saved state: any bytes have a result, the same each time. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/kv.h"
+#include "raft/kv.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

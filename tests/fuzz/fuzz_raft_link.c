@@ -1,13 +1,13 @@
-/* links: firn_cluster */
+/* links: firn_raft */
 /* The streams of a Raft connection: heads with their messages, and calls. The Raft process
  * gets only complete messages that are addressed to it, under the sender's proven id, and
  * every call gets one outcome.
  *
  * Input: the flags below, the size of a piece (0: all), then the bytes. */
 #include "base/feature_level.h"
-#include "cluster/consensus_int.h"
-#include "cluster/raft_message.h"
 #include "mock_quic.inc.h"
+#include "raft/consensus_int.h"
+#include "raft/raft_message.h"
 
 enum { IS_CALL = 1, IS_LEADER = 2, IS_SENT_TWICE = 4, IS_NON_MEMBER = 8 };
 enum { STREAM_MESSAGES = 1, STREAM_SNAPSHOT = 2 };

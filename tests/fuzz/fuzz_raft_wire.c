@@ -1,12 +1,12 @@
-/* links: firn_cluster */
+/* links: firn_raft */
 /* What another member sends: messages of Raft and answers. What is read must be written
  * and read again alike. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/consensus_int.h"
-#include "cluster/raft_message.h"
+#include "raft/consensus_int.h"
+#include "raft/raft_message.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

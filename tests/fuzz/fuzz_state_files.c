@@ -5,8 +5,8 @@
  * Input: a line with the name of the file, then its content. */
 #include "base/clock.h"
 #include "base/text.h"
-#include "cluster/consensus_int.h"
 #include "images/leases.h"
+#include "raft/consensus_int.h"
 #include "real_node.inc.h"
 #include "server/access.h"
 #include "server/audit.h"

@@ -29,13 +29,13 @@ ARROWS: dict[str, set[str]] = {
     "peers": {*LOW, "store", "quic", "discovery"},
     "documents": {*LOW, "store", "quic", "gossip", "blobs", "transfers"},
     "images": {*LOW, "store", "blobs", "transfers", "documents"},
-    "cluster": {*LOW, "quic"},
+    "raft": {*LOW, "quic"},
     "relay": {*LOW, "limits", "quic"},
     "server": P2P,
-    "server/cluster": {*P2P, "server", "images", "cluster"},
+    "server/cluster": {*P2P, "server", "images", "raft"},
     "server/tunnels": {*P2P, "server"},
     "server/reach": {*P2P, "server"},
-    "server/api": {*P2P, "server", "server/cluster", "images", "cluster"},
+    "server/api": {*P2P, "server", "server/cluster", "images", "raft"},
     "server/main": {
         *P2P,
         "server",
@@ -44,7 +44,7 @@ ARROWS: dict[str, set[str]] = {
         "server/tunnels",
         "server/reach",
         "images",
-        "cluster",
+        "raft",
     },
     "lib": {*P2P, "server"},
     "cli": {*LOW, "store"},  # store/backup.h: a directory, not a node
@@ -55,7 +55,7 @@ LONG_LINES = 1500  # of a .c file: a longer one may have a second subject
 # (how the header's name begins, files that may include it)
 FOREIGN = [
     ("uv.h", r"p2p/base/|p2p/quic/udp|p2p/discovery/"),
-    ("raft", r"p2p/cluster/"),
+    ("raft", r"p2p/raft/"),
     ("sodium", r"p2p/(crypto|quic)/"),
     ("decaf", r"p2p/crypto/"),
     ("gnutls/", r"(p2p/(crypto|quic)|server/(api|tunnels))/"),

@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 #include "base/feature_level.h"
-#include "cluster/engine.h"
-#include "cluster/raft_message.h"
-#include "cluster/snapshot.h"
+#include "raft/engine.h"
+#include "raft/raft_message.h"
+#include "raft/snapshot.h"
 #include "test.h"
 
 #define LEADER_ID 2

@@ -12,7 +12,7 @@
  * A member whose process cannot run reports that to the others (enum raft_flag), loses its vote,
  * and forwards all calls to the leader. If it was to begin the log, it appoints exactly one other
  * member to do that. */
-#include "cluster/consensus.h"
+#include "raft/consensus.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -31,7 +31,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
-#include "cluster/consensus_int.h"
+#include "raft/consensus_int.h"
 
 #define LOOK_MS 100
 #define ASK_AGAIN_MS 400

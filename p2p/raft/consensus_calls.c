@@ -11,9 +11,9 @@
 #include <string.h>
 
 #include "base/loop.h"
-#include "cluster/consensus_int.h"
 #include "quic/conn.h"
 #include "quic/stream.h"
+#include "raft/consensus_int.h"
 
 #define WAITS_MAX 4096
 #define TRY_AGAIN_MS 20

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/voters.h"
+#include "raft/voters.h"
 #include "test.h"
 
 #define MOST 8

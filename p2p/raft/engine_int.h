@@ -10,8 +10,8 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "base/workers.h"
-#include "cluster/engine.h"
-#include "cluster/raft_message.h"
+#include "raft/engine.h"
+#include "raft/raft_message.h"
 
 struct loop;
 struct timer;

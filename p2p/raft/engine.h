@@ -21,8 +21,8 @@
 #include <stdint.h>
 
 #include "base/buf.h"
-#include "cluster/kv.h"
 #include "crypto/id.h"
+#include "raft/kv.h"
 
 #define ENGINE_MAX_WRITES 1024 /* unanswered ones, as ENGINE_MAX_READS */
 #define ENGINE_MAX_READS 4096

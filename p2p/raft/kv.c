@@ -1,4 +1,4 @@
-#include "cluster/kv.h"
+#include "raft/kv.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/raft_message.h"
+#include "raft/raft_message.h"
 #include "test.h"
 
 static struct buf bytes;

@@ -1,9 +1,9 @@
-#include "cluster/snapshot.h"
+#include "raft/snapshot.h"
 
 #include <string.h>
 
-#include "cluster/kv.h"
 #include "crypto/hash.h"
+#include "raft/kv.h"
 
 /* The content ends with a varint, whose last byte is below 0x80, so it never ends with this
  * mark. If the mark is damaged, kv_restore() rejects the trailer as surplus bytes. */

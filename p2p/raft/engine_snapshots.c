@@ -8,8 +8,8 @@
 
 #include "base/feature_level.h"
 #include "base/log.h"
-#include "cluster/engine_int.h"
-#include "cluster/snapshot.h"
+#include "raft/engine_int.h"
+#include "raft/snapshot.h"
 
 static struct slice slice_of_buffer(const struct raft_buffer *b)
 {

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/loop.h"
-#include "cluster/engine_int.h"
+#include "raft/engine_int.h"
 
 /* Writes of clients leave this much of the preallocated log unused, for reads, elections and
  * changes of voters, which append entries too. */

@@ -14,8 +14,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster/engine.h"
 #include "crypto/id.h"
+#include "raft/engine.h"
 
 /* A member of the cluster, as its leader sees it. */
 struct voter_view {

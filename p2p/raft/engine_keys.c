@@ -10,9 +10,9 @@
 #include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
-#include "cluster/engine_int.h"
-#include "cluster/raft_message.h"
 #include "crypto/hash.h"
+#include "raft/engine_int.h"
+#include "raft/raft_message.h"
 
 #define ANSWER_MAX                                                             \
     (8u << 20) /* bytes of a list; the rest comes with the next one */

@@ -9,7 +9,7 @@
 #include "base/frames.h"
 #include "base/list.h"
 #include "base/map.h"
-#include "cluster/consensus.h"
+#include "raft/consensus.h"
 
 struct conn;
 struct dial;

@@ -1,4 +1,4 @@
-#include "cluster/engine.h"
+#include "raft/engine.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,8 +16,8 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/workers.h"
-#include "cluster/engine_int.h"
-#include "cluster/raft_message.h"
+#include "raft/engine_int.h"
+#include "raft/raft_message.h"
 
 #define LOG_ENTRIES 8192         /* kept for members that were away */
 #define LOG_BYTES (32u << 20)    /* the same */

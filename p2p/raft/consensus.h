@@ -17,13 +17,13 @@
 #include <stdint.h>
 
 #include "base/err.h"
-#include "cluster/engine.h"
-#include "cluster/kv.h"
-#include "cluster/voters.h"
 #include "crypto/hash.h"
 #include "crypto/id.h"
 #include "crypto/node_addr.h"
 #include "quic/endpoint.h"
+#include "raft/engine.h"
+#include "raft/kv.h"
+#include "raft/voters.h"
 
 struct conn;
 struct consensus;

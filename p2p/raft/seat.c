@@ -17,7 +17,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "cluster/consensus_int.h"
+#include "raft/consensus_int.h"
 
 #define MEMBER_FILE "member"
 #define STATE_FILE "state"

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/kv.h"
+#include "raft/kv.h"
 #include "test.h"
 
 static struct kv *kv;

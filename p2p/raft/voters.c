@@ -1,4 +1,4 @@
-#include "cluster/voters.h"
+#include "raft/voters.h"
 
 struct voters {
     const struct voters_config *cfg;

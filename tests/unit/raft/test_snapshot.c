@@ -1,6 +1,6 @@
 /* The hash of a snapshot. */
-#include "cluster/kv.h"
-#include "cluster/snapshot.h"
+#include "raft/kv.h"
+#include "raft/snapshot.h"
 #include "test.h"
 
 static struct slice slice_of(const struct buf *b)

@@ -1,4 +1,4 @@
-#include "cluster/raft_message.h"
+#include "raft/raft_message.h"
 
 #include <string.h>
 

@@ -16,10 +16,10 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
-#include "cluster/consensus_int.h"
-#include "cluster/raft_message.h"
 #include "quic/conn.h"
 #include "quic/stream.h"
+#include "raft/consensus_int.h"
+#include "raft/raft_message.h"
 
 #define DIAL_MS 1500
 #define DIAL_AGAIN_FIRST_MS 50
