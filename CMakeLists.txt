@@ -30,28 +30,28 @@ firn_folder(p2p/relay firn_quic firn_limits)
 firn_folder(p2p/documents firn_transfers firn_gossip)
 
 # The node, for firnd and libfirn.
-firn_folder(server firn_peers firn_documents firn_relay EXCEPT main.c config_yaml.c)
+firn_folder(server/config firn_peers firn_documents firn_relay EXCEPT config_yaml.c)
+firn_folder(server/auth firn_crypto)
+firn_folder(server/node firn_server_config firn_server_auth)
 include(cmake/library.cmake)
 
 if(FIRN_PROGRAMS)
   firn_folder(p2p/raft firn_quic PkgConfig::raft)
-  target_sources(firn_server PRIVATE server/config_yaml.c)
-  target_link_libraries(firn_server PUBLIC PkgConfig::yaml)
+  target_sources(firn_server_config PRIVATE server/config/config_yaml.c)
+  target_link_libraries(firn_server_config PUBLIC PkgConfig::yaml)
   include(cmake/embed.cmake)
   firn_folder(p2p/images firn_documents PkgConfig::jansson)
-  firn_folder(server/cluster firn_server firn_raft firn_images)
-  firn_folder(server/api firn_server_cluster PkgConfig::microhttpd
-    PkgConfig::jansson PkgConfig::archive)
-  firn_embed(firn_server_api)
-
-  firn_folder(server/tunnels firn_server PkgConfig::curl PkgConfig::gnutls)
-
-  firn_folder(server/reach firn_server PkgConfig::ldns PkgConfig::miniupnpc)
-
+  firn_folder(server/kv firn_server_node firn_raft firn_images)
+  firn_folder(server/nat firn_server_node PkgConfig::curl PkgConfig::gnutls PkgConfig::ldns
+    PkgConfig::miniupnpc)
+  firn_folder(server/http firn_server_kv firn_server_api PkgConfig::microhttpd
+    PkgConfig::jansson)
+  firn_embed(firn_server_http)
+  firn_folder(server/api firn_server_http PkgConfig::archive)
+  set_target_properties(firn_server_api PROPERTIES LINK_INTERFACE_MULTIPLICITY 4)
   firn_folder(cli firn_store PkgConfig::curl PkgConfig::jansson EXCEPT main.c)
 
-  firn_program(firnd server/main.c firn_server_api firn_server_tunnels
-    firn_server_reach PkgConfig::systemd)
+  firn_program(firnd server/main.c firn_server_api firn_server_nat PkgConfig::systemd)
   firn_program(firn cli/main.c firn_cli)
 endif()
 

@@ -1,6 +1,6 @@
 # firn_embed(TARGET): compile the page for browsers (web/dist, when it is
 # there) and the description of the interface into a target, as the table that
-# server/api/static_files.h declares. Each file is there compressed as well, as
+# server/http/static_files.h declares. Each file is there compressed as well, as
 # NAME.gz, for clients that take it.
 add_executable(yaml_to_json ${PROJECT_SOURCE_DIR}/openapi/yaml_to_json.c)
 target_link_libraries(yaml_to_json PRIVATE PkgConfig::yaml)
@@ -33,7 +33,7 @@ function(firn_embed target)
   endforeach()
   list(APPEND files ${compressed})
 
-  set(code "#include \"server/api/static_files.h\"\n")
+  set(code "#include \"server/http/static_files.h\"\n")
   set(table "")
   set(n 0)
   foreach(name file IN ZIP_LISTS names files)

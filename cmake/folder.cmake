@@ -1,11 +1,11 @@
 # firn_folder(p2p/base LIB...): static library firn_base from all .c in the
-# folder; what follows EXCEPT is left out. firn_folder(server/api) gives
-# firn_server_api. A folder without sources becomes an interface library.
+# folder and its subfolders, without those that follow EXCEPT. firn_folder(server/api)
+# gives firn_server_api. A folder without sources becomes an interface library.
 function(firn_folder dir)
   cmake_parse_arguments(ARG "" "" "EXCEPT" ${ARGN})
   string(REGEX REPLACE "^p2p/" "" name ${dir})
   string(REPLACE "/" "_" name firn_${name})
-  file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${dir}/*.c)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${dir}/*.c)
   foreach(skip ${ARG_EXCEPT})
     list(REMOVE_ITEM sources ${PROJECT_SOURCE_DIR}/${dir}/${skip})
   endforeach()

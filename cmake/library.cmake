@@ -10,7 +10,7 @@
 # the archives of ngtcp2 are not made for shared libraries.
 include(GNUInstallDirs)
 
-firn_folder(lib firn_server)
+firn_folder(lib firn_server_node)
 
 # The header is copied, so that a program finds nothing else beside it.
 set(header_dir ${PROJECT_BINARY_DIR}/include)
@@ -21,7 +21,8 @@ set(header_dirs $<BUILD_INTERFACE:${header_dir}>
 set(modules uv sodium decaf gnutls sqlite ngtcp2 ipsec_mb avahi cares)
 set(requires libuv libsodium gnutls sqlite3 libngtcp2 libngtcp2_crypto_gnutls avahi-client
   libcares)
-set(parts base crypto limits store quic discovery blobs peers gossip transfers documents relay server)
+set(parts base crypto limits store quic discovery blobs peers gossip transfers documents relay
+  server_config server_auth server_node)
 list(TRANSFORM parts REPLACE "(.+)" "$<TARGET_FILE:firn_\\1>")
 if(FIRN_STATIC_NGTCP2)
   list(APPEND parts ${archives})
@@ -37,7 +38,7 @@ add_custom_command(OUTPUT ${whole}
     -Wl,--whole-archive $<TARGET_FILE:firn_lib> -Wl,--no-whole-archive
     -Wl,--start-group ${parts} -Wl,--end-group
   COMMAND ${CMAKE_OBJCOPY} --wildcard --keep-global-symbol=firn_* ${whole}
-  DEPENDS firn_lib firn_server VERBATIM)
+  DEPENDS firn_lib firn_server_node VERBATIM)
 add_library(firn_static STATIC ${whole})
 set_source_files_properties(${whole} PROPERTIES EXTERNAL_OBJECT TRUE GENERATED TRUE)
 set_target_properties(firn_static PROPERTIES OUTPUT_NAME firn EXPORT_NAME static
@@ -56,7 +57,7 @@ target_link_libraries(firn_static INTERFACE -pthread -lm)
 
 if(NOT FIRN_STATIC_NGTCP2)
   add_library(firn_shared SHARED $<TARGET_OBJECTS:firn_lib>)
-  target_link_libraries(firn_shared PRIVATE firn_server)
+  target_link_libraries(firn_shared PRIVATE firn_server_node)
   target_link_options(firn_shared PRIVATE
     -Wl,--version-script=${PROJECT_SOURCE_DIR}/lib/firn.map -Wl,--as-needed)
   set_target_properties(firn_shared PROPERTIES OUTPUT_NAME firn EXPORT_NAME firn

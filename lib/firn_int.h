@@ -22,8 +22,8 @@
 #include "crypto/id.h"
 #include "documents/documents.h"
 #include "lib/firn.h"
-#include "server/config.h"
-#include "server/node.h"
+#include "server/config/config.h"
+#include "server/node/node.h"
 
 struct doc;
 struct transfer_request;

@@ -32,6 +32,8 @@ set(fault_wraps malloc calloc realloc reallocarray strdup strndup
   posix_memalign aligned_alloc)
 list(TRANSFORM fault_wraps PREPEND "-Wl,--wrap=")
 
+add_library(firn_server ALIAS firn_server_node) # for unit/server
+
 # What ThreadSanitizer needs, and no more: ninja tests_threaded
 add_custom_target(tests_threaded)
 

@@ -4,7 +4,7 @@
  * know, so a cluster of mixed versions would diverge. Each new record kind,
  * Raft command, key limit and snapshot format therefore belongs to a level, and
  * a node uses it only when members_level() has reached that level.
- * server/node_level.h describes when the level rises; it never falls.
+ * server/node/level.h describes when the level rises; it never falls.
  *
  * To add a level, append it to both lists here and to docs/operation.md. A level
  * does not change once it has been released. */

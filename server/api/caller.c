@@ -3,9 +3,9 @@
 #include <assert.h>
 #include <string.h>
 
-#include "server/api/http_reply.h"
-#include "server/api/http_server.h"
-#include "server/api/routes.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "server/http/server.h"
 
 #define KEYS_PATH "/api/v1/cluster/"
 

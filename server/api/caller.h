@@ -11,9 +11,9 @@
 
 #include "crypto/hash.h"
 #include "crypto/id.h"
-#include "server/access.h"
-#include "server/acl.h"
-#include "server/users.h"
+#include "server/auth/tokens.h"
+#include "server/auth/users.h"
+#include "server/node/acl.h"
 
 struct call;
 struct route;

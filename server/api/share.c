@@ -1,8 +1,8 @@
 #include "server/api/share.h"
 
 #include "base/clock.h"
-#include "server/api/http_json.h"
-#include "server/node.h"
+#include "server/http/json.h"
+#include "server/node/node.h"
 
 /* The end of the share that opens all that `t` names; 0: there is none. */
 static uint64_t find_expiry(const struct node_access *a,

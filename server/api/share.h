@@ -1,14 +1,14 @@
 /* Shares: what a ticket of a blob or a document opens, and how responses report it.
  *
  * A ticket is only an address and a hash. It gives access because the node records a share
- * for that hash (node_access.c), so a ticket can also be issued without one. */
+ * for that hash (access.c), so a ticket can also be issued without one. */
 #pragma once
 
 #include <jansson.h>
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "server/node_cluster.h"
+#include "server/node/membership.h"
 
 /* Who can read one blob or document from this node. */
 struct share {

@@ -1,4 +1,4 @@
-/* links: firn_server */
+/* links: firn_server_node */
 /* The value of the Authorization header. It grants the scopes of a token if and only if
  * it contains that token in one of the documented forms. */
 #include <strings.h>
@@ -6,7 +6,7 @@
 #include "base/base64.h"
 #include "crypto/hash.h"
 #include "fuzz.h"
-#include "server/access.h"
+#include "server/auth/tokens.h"
 
 #define VALID "firn_valid"
 #define EXPIRED "firn_expired"

@@ -1,11 +1,11 @@
-/* links: firn_server */
+/* links: firn_server_node */
 /* The settings file: whatever is in it, the values in force are within their
  * ranges, and a refusal says why. */
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 
-#include "server/config.h"
+#include "server/config/config.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 
-#include "server/api/entry_lines.h"
+#include "server/api/docs/entry_lines.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

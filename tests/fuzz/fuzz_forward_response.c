@@ -8,8 +8,8 @@
 
 #include "mock_quic.inc.h"
 #include "real_node.inc.h"
-#include "server/access.h"
-#include "server/api/forward_wire.h"
+#include "server/api/cluster/forward_wire.h"
+#include "server/auth/tokens.h"
 
 static struct peer member = {
     .name = "peer", .state = PEER_CONNECTED, .is_member = true};

@@ -1,12 +1,12 @@
 /* links: firn_server_api */
-/* The bytes of an HTTP connection, through libmicrohttpd and http_call.c. A request reaches
+/* The bytes of an HTTP connection, through libmicrohttpd and call.c. A request reaches
  * the access check only if every reader would agree on where its body ends. */
 #include <strings.h>
 
 #include "real_node.inc.h"
-#include "server/api/http_call.h"
-#include "server/api/http_reply.h"
-#include "server/api/routes.h"
+#include "server/http/call.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
 
 struct framing_counts {
     unsigned hosts, lengths, encodings;

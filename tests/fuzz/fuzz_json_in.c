@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "server/api/http_json.h"
+#include "server/http/json.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "server/api/http_call.h"
+#include "server/http/call.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

@@ -7,8 +7,8 @@
 #include <jansson.h>
 
 #include "real_node.inc.h"
-#include "server/api/http_call.h"
-#include "server/api/http_reply.h"
+#include "server/http/call.h"
+#include "server/http/reply.h"
 
 #define VALUE_MAX 1024
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "server/api/http_uri.h"
+#include "server/http/uri.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

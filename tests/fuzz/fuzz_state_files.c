@@ -8,10 +8,10 @@
 #include "images/leases.h"
 #include "raft/consensus_int.h"
 #include "real_node.inc.h"
-#include "server/access.h"
-#include "server/audit.h"
-#include "server/cluster/shared_settings.h"
-#include "server/users.h"
+#include "server/auth/tokens.h"
+#include "server/auth/users.h"
+#include "server/kv/shared_settings.h"
+#include "server/node/audit.h"
 
 /* No ticket may expire between two reads. */
 MOCK(clock_wall_ms);

@@ -3,7 +3,7 @@
  * the same date and second, and the two parsers agree. */
 #include "base/manifest.h"
 #include "fuzz.h"
-#include "server/api/documents.h"
+#include "server/api/docs/documents.h"
 
 #define SECONDS_LEN 19 /* "2019-07-01T12:00:00" */
 

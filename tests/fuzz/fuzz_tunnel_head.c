@@ -1,10 +1,10 @@
-/* links: firn_server_tunnels */
+/* links: firn_server_nat */
 /* The HTTP head with which anybody can open a tunnel; TLS is replaced by plain bytes.
  * Only an upgrade request opens it, and exactly the bytes after the head pass. */
 #include <sys/socket.h>
 
 #include "fuzz.h"
-#include "server/tunnels/tunnel.h"
+#include "server/nat/tunnel.h"
 
 #define INPUT_MAX 16384 /* fits into the buffer of a socket */
 #define HEAD_MAX 4095

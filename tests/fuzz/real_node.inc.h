@@ -10,8 +10,8 @@
 #include <sys/un.h>
 
 #include "fuzz.h"
-#include "server/api/http_server.h"
-#include "server/node.h"
+#include "server/http/server.h"
+#include "server/node/node.h"
 
 #define REQUEST_MAX 65536 /* fits into the buffer of a socket */
 

@@ -16,6 +16,7 @@ from fnmatch import fnmatch
 LOW = {"base", "crypto"}
 P2P = {*LOW, "limits", "store", "quic", "discovery", "blobs", "gossip",
        "transfers", "peers", "documents", "relay"}
+NODE = {*P2P, "server/config", "server/auth", "server/node"}
 ARROWS: dict[str, set[str]] = {
     "base": set(),
     "crypto": {"base"},
@@ -31,22 +32,16 @@ ARROWS: dict[str, set[str]] = {
     "images": {*LOW, "store", "blobs", "transfers", "documents"},
     "raft": {*LOW, "quic"},
     "relay": {*LOW, "limits", "quic"},
-    "server": P2P,
-    "server/cluster": {*P2P, "server", "images", "raft"},
-    "server/tunnels": {*P2P, "server"},
-    "server/reach": {*P2P, "server"},
-    "server/api": {*P2P, "server", "server/cluster", "images", "raft"},
-    "server/main": {
-        *P2P,
-        "server",
-        "server/cluster",
-        "server/api",
-        "server/tunnels",
-        "server/reach",
-        "images",
-        "raft",
-    },
-    "lib": {*P2P, "server"},
+    "server/config": P2P,
+    "server/auth": LOW,
+    "server/node": {*P2P, "server/config", "server/auth"},
+    "server/nat": NODE,
+    "server/kv": {*NODE, "images", "raft"},
+    "server/http": {*NODE, "images", "raft", "server/kv", "server/api"},
+    "server/api": {*NODE, "images", "raft", "server/kv", "server/http"},
+    "server": {*NODE, "images", "raft", "server/kv", "server/nat",
+               "server/http", "server/api"},
+    "lib": NODE,
     "cli": {*LOW, "store"},  # store/backup.h: a directory, not a node
 }
 
@@ -58,7 +53,7 @@ FOREIGN = [
     ("raft", r"p2p/raft/"),
     ("sodium", r"p2p/(crypto|quic)/"),
     ("decaf", r"p2p/crypto/"),
-    ("gnutls/", r"(p2p/(crypto|quic)|server/(api|tunnels))/"),
+    ("gnutls/", r"(p2p/(crypto|quic)|server/(http|api|nat))/"),
     ("ngtcp2/", r"p2p/quic/"),
     ("intel-ipsec-mb.h", r"p2p/quic/gcm"),
     ("sqlite3.h", r"p2p/store/"),
@@ -66,12 +61,12 @@ FOREIGN = [
     ("ares", r"p2p/discovery/"),
     ("yaml.h", r"server/config"),
     ("systemd/", r"server/[^/]*$"),
-    ("microhttpd.h", r"server/api/"),
+    ("microhttpd.h", r"server/(http|api)/"),
     ("archive", r"server/api/"),
-    ("jansson.h", r"server/api/|cli/|p2p/images/"),
-    ("ldns/", r"server/reach/"),
-    ("miniupnpc/", r"server/reach/"),
-    ("curl/", r"cli/|server/tunnels/"),
+    ("jansson.h", r"server/(http|api)/|cli/|p2p/images/"),
+    ("ldns/", r"server/nat/"),
+    ("miniupnpc/", r"server/nat/"),
+    ("curl/", r"cli/|server/nat/"),
 ]
 
 SYSTEM = re.compile(
@@ -177,12 +172,10 @@ class Tree:
 
 
 def module_of(path):
-    """p2p/base/err.h: base. server/node.c: server. tests/...: None."""
+    """p2p/base/err.h: base. server/kv/kv.c: server/kv. tests/...: None."""
     parts = path.split("/")
     if parts[0] == "p2p":
         return parts[1]
-    if path == "server/main.c":
-        return "server/main"
     if parts[0] == "server":
         return "/".join(parts[:2]) if len(parts) > 2 else "server"
     return parts[0] if parts[0] in ("cli", "lib") else None

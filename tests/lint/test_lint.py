@@ -26,10 +26,10 @@ GOOD = {
                          '#include "quic/quic_int.h"\n',
     "p2p/store/README.md": "store\n",
     "p2p/store/store.h": "#pragma once\n",
-    "server/node.h": '#pragma once\n#include "quic/quic.h"\n',
+    "server/node/node.h": '#pragma once\n#include "quic/quic.h"\n',
     "server/api/route.c": '#include <microhttpd.h>\n'
-                          '#include "server/node.h"\n',
-    "server/main.c": '#include "server/api/x.h"\n#include "server/node.h"\n',
+                          '#include "server/node/node.h"\n',
+    "server/main.c": '#include "server/api/x.h"\n#include "server/node/node.h"\n',
     "server/api/x.h": "#pragma once\n",
     "cli/cmd.h": '#pragma once\n#include "base/err.h"\n',
     "cli/cmd.c": '#include "cli/cmd.h"\n\n#include <curl/curl.h>\n',
@@ -77,7 +77,7 @@ class Lint(unittest.TestCase):
                   "p2p/quic/a.c:2: quic may not include store")
 
     def test_p2p_does_not_know_the_server(self):
-        self.sees({"p2p/quic/a.c": '#include "server/node.h"\n'},
+        self.sees({"p2p/quic/a.c": '#include "server/node/node.h"\n'},
                   "quic may not include server")
 
     def test_the_server_does_not_know_the_api(self):
@@ -121,7 +121,7 @@ class Lint(unittest.TestCase):
                              ("server/a.c", "sqlite3.h"),
                              ("server/a.c", "jansson.h"),
                              ("server/a.c", "microhttpd.h"),
-                             ("server/node.c", "yaml.h"),
+                             ("server/node/node.c", "yaml.h"),
                              ("p2p/base/a.c", "systemd/sd-daemon.h")]:
             with self.subTest(path=path, header=header):
                 self.sees({path: f"#include <{header}>\n"},
@@ -205,7 +205,7 @@ class Lint(unittest.TestCase):
 
     def test_a_page_names_files_from_the_top_its_folder_or_p2p(self):
         self.passes({"server/README.md":
-                     "`server/node.h` `node.h` `api/x.h` `quic/quic.h`"})
+                     "`server/node/node.h` `node.h` `api/x.h` `quic/quic.h`"})
 
     def test_what_is_no_path_of_the_tree_may_stand_on_a_page(self):
         self.passes({"server/README.md":

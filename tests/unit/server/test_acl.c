@@ -1,4 +1,4 @@
-#include "server/acl.h"
+#include "server/node/acl.h"
 
 #include "test.h"
 

@@ -1,4 +1,4 @@
-#include "server/audit.h"
+#include "server/node/audit.h"
 
 #include <fcntl.h>
 #include <pthread.h>

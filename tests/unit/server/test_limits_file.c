@@ -1,4 +1,4 @@
-#include "server/node_limits.h"
+#include "server/node/limits.h"
 
 #include <stdio.h>
 #include <string.h>

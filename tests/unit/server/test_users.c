@@ -1,4 +1,4 @@
-#include "server/users.h"
+#include "server/auth/users.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 
 #include "base/loop.h"
-#include "server/api/events.h"
-#include "server/api/http_job.h"
-#include "server/node.h"
+#include "server/api/status/events.h"
+#include "server/http/job.h"
+#include "server/node/node.h"
 #include "test.h"
 
 struct ops_fixture {

@@ -1,4 +1,4 @@
-#include "server/api/bandwidth.h"
+#include "server/api/network/bandwidth.h"
 
 #include "base/clock.h"
 #include "test.h"

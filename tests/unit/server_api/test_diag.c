@@ -1,5 +1,5 @@
 /* Errors of background work on a real node without peers. */
-#include "server/api/health.h"
+#include "server/api/status/health.h"
 
 #include <string.h>
 

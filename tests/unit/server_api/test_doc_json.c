@@ -1,5 +1,5 @@
-#include "server/api/documents.h"
-#include "server/api/event_feed.h"
+#include "server/api/docs/documents.h"
+#include "server/api/status/event_feed.h"
 
 #include <stdlib.h>
 #include <string.h>

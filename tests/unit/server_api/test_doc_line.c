@@ -1,4 +1,4 @@
-#include "server/api/entry_lines.h"
+#include "server/api/docs/entry_lines.h"
 
 #include <stdio.h>
 #include <string.h>

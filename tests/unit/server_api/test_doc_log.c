@@ -1,4 +1,4 @@
-#include "server/api/event_feed.h"
+#include "server/api/status/event_feed.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* Events on a real node without peers. */
-#include "server/api/events.h"
+#include "server/api/status/events.h"
 
 #include <string.h>
 

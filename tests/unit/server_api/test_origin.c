@@ -1,4 +1,4 @@
-#include "server/api/http_call.h"
+#include "server/http/call.h"
 
 #include "test.h"
 

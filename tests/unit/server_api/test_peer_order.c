@@ -1,4 +1,4 @@
-#include "server/api/peers.h"
+#include "server/api/network/peers.h"
 
 #include <stdio.h>
 #include <stdlib.h>

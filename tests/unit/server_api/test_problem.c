@@ -1,4 +1,4 @@
-#include "server/api/problem.h"
+#include "server/http/problem.h"
 
 #include <ctype.h>
 #include <jansson.h>

@@ -1,4 +1,4 @@
-#include "server/api/http_uri.h"
+#include "server/http/uri.h"
 
 #include <stdio.h>
 #include <string.h>

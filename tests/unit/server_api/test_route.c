@@ -1,12 +1,12 @@
-#include "server/api/routes.h"
+#include "server/http/routes.h"
 
 #include <ctype.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "server/api/http_server.h"
-#include "server/api/static_files.h"
+#include "server/http/server.h"
+#include "server/http/static_files.h"
 #include "test.h"
 
 static struct errmsg em;

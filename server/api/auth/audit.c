@@ -1,0 +1,219 @@
+/* The audit of HTTP: which calls get a line in it, and the list of them. */
+#include <ctype.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "base/redact.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "server/node/audit.h"
+
+/* ---- a call -------------------------------------------------------------*/
+
+#define TARGET_SIZE 1024
+
+/* The user who has opened the Unix socket. */
+static void client_user(const struct call *c, char out[static ACCESS_NAME_SIZE])
+{
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(c->conn, MHD_CONNECTION_INFO_CONNECTION_FD);
+    struct ucred cred;
+    socklen_t len = sizeof cred;
+    struct passwd room, *user = NULL;
+    char text[2048];
+
+    if (info == NULL ||
+        getsockopt(info->connect_fd, SOL_SOCKET, SO_PEERCRED, &cred, &len) != 0)
+        return;
+    if (getpwuid_r(cred.uid, &room, text, sizeof text, &user) == 0 &&
+        user != NULL)
+        snprintf(out, ACCESS_NAME_SIZE, "%s", user->pw_name);
+    else
+        snprintf(out, ACCESS_NAME_SIZE, "uid %u", (unsigned)cred.uid);
+}
+
+/* The names in it as users wrote them. Parameters of a call that was refused are left
+ * out: somebody may have put a secret there. */
+static void show_target(const struct call *c, bool has_params,
+                        char out[static TARGET_SIZE])
+{
+    const char *p = c->target;
+    size_t len = 0;
+
+    if (c->uri.authority != NULL)
+        p = strchr(strstr(p, "://") + 3, '/');
+    for (; p != NULL && *p != '\0' && len + 1 < TARGET_SIZE; p++) {
+        bool is_escape = *p == '%' && isxdigit((unsigned char)p[1]) &&
+                         isxdigit((unsigned char)p[2]) &&
+                         strncmp(p, "%00", 3) != 0;
+        char digits[3] = {0};
+
+        if (*p == '?' && !has_params)
+            break;
+        out[len] = *p;
+        if (is_escape) {
+            memcpy(digits, p + 1, 2);
+            out[len] = (char)strtoul(digits, NULL, 16);
+            p += 2;
+        }
+        len++;
+    }
+    out[len] = '\0';
+    redact(out, TARGET_SIZE);
+}
+
+/* For `by`; NULL: not recognised. */
+static const char *caller_word(const struct caller *who)
+{
+    if (who->scopes == 0)
+        return NULL;
+    switch (who->kind) {
+    case CALLER_HERE:
+    case CALLER_OWNER:
+        return "local";
+    case CALLER_TOKEN:
+        return "token";
+    case CALLER_SESSION:
+        return "user";
+    case CALLER_MEMBER:
+        return "member";
+    case CALLER_NOBODY:
+        break;
+    }
+    return NULL;
+}
+
+void call_audit(struct call *c)
+{
+    const struct caller *who = &c->caller;
+    const struct route *r = c->route;
+    bool is_refused = c->status == 401 || c->status == 403 || c->status == 429;
+    bool is_change = r != NULL &&
+                     (c->is_change || strcmp(r->method, "GET") != 0) &&
+                     (who->scopes != 0 || c->status < 400);
+    char address[CALL_CLIENT_SIZE] = "unix", target[TARGET_SIZE];
+    char name[ACCESS_NAME_SIZE];
+
+    if (c->is_audited || (!is_refused && !is_change))
+        return;
+    c->is_audited = true;
+    memcpy(name, who->name, sizeof name);
+    if (c->is_by_socket)
+        client_user(c, name);
+    else
+        call_client(c, address);
+    show_target(c, is_change, target);
+    audit_add(c->ops->node->audit,
+              &(struct audit_entry){
+                  .by = caller_word(who),
+                  .name = name,
+                  .address = who->kind == CALLER_MEMBER ? who->node : address,
+                  .status = c->status,
+                  .method = r != NULL ? r->method : NULL,
+                  .action = r != NULL ? r->id : NULL,
+                  .target = target,
+                  .request = c->id,
+                  .reason = c->status == 0 ? "its client did not wait" : NULL,
+                  .is_refused = is_refused,
+                  .is_login = r != NULL && r->handle == handle_login});
+}
+
+/* ---- the list -----------------------------------------------------------*/
+
+/* Lines that one call looks at, so that it does not hold up others for long. */
+#define LOOK_MAX 20000
+
+struct audit_list {
+    uint64_t since;
+    const char *name, *address, *action, *target; /* NULL: any */
+    bool has_refused, refused;
+    size_t limit;
+    json_t *items;
+    size_t looked;
+    uint64_t last; /* id of the last line that was looked at */
+    bool has_more;
+};
+
+static bool is_text(const json_t *line, const char *member, const char *want)
+{
+    const char *text = json_string_value(json_object_get(line, member));
+
+    return want == NULL || (text != NULL && strcmp(text, want) == 0);
+}
+
+/* The token of `firn login` is named USER@MACHINE; its lines are the user's too. */
+static bool has_name(const json_t *line, const char *want)
+{
+    const char *name = json_string_value(json_object_get(line, "name"));
+    size_t len = want != NULL ? strlen(want) : 0;
+
+    return want == NULL || (name != NULL && strncmp(name, want, len) == 0 &&
+                            (name[len] == '\0' || name[len] == '@'));
+}
+
+static bool is_wanted(const struct audit_list *list, const json_t *line)
+{
+    const char *target = json_string_value(json_object_get(line, "target"));
+    json_int_t status = json_integer_value(json_object_get(line, "status"));
+    bool is_refused = status == 401 || status == 403 || status == 429;
+
+    return has_name(line, list->name) &&
+           is_text(line, "address", list->address) &&
+           is_text(line, "action", list->action) &&
+           (list->target == NULL ||
+            (target != NULL && strstr(target, list->target) != NULL)) &&
+           (!list->has_refused || is_refused == list->refused);
+}
+
+static bool take_line(uint64_t id, const char *text, size_t len, void *arg)
+{
+    struct audit_list *list = arg;
+    json_t *line;
+
+    if (id <= list->since)
+        return false;
+    if (json_array_size(list->items) == list->limit ||
+        list->looked == LOOK_MAX) {
+        list->has_more = true;
+        return false;
+    }
+    list->looked++;
+    list->last = id;
+    line = json_loadb(text, len, 0, NULL);
+    if (line != NULL && is_wanted(list, line))
+        list->items = json_push(list->items, json_incref(line));
+    json_decref(line);
+    return list->items != NULL;
+}
+
+void handle_audit(struct call *c)
+{
+    struct audit_list list = {.name = uri_param(&c->uri, "name"),
+                              .address = uri_param(&c->uri, "address"),
+                              .action = uri_param(&c->uri, "action"),
+                              .target = uri_param(&c->uri, "target"),
+                              .has_refused =
+                                  uri_param(&c->uri, "refused") != NULL};
+    uint64_t before = 0;
+    char next[24];
+    enum err e;
+
+    if (!read_limit(c, &list.limit) ||
+        !read_line_number(c, "cursor", &before) ||
+        !read_line_number(c, "since", &list.since) ||
+        !read_flag(c, "refused", &list.refused))
+        return;
+    list.items = json_array();
+    e = audit_walk(c->ops->node->audit, before, take_line, &list);
+    if (e != ERR_OK) {
+        json_decref(list.items);
+        reply_err(c, e, SUBJECT_NODE, NULL);
+        return;
+    }
+    snprintf(next, sizeof next, "%llu", (unsigned long long)list.last);
+    reply_page(c, list.items, list.has_more ? next : NULL);
+}

@@ -1,0 +1,577 @@
+/* Users: login and logout, and the routes that manage passwords.
+ *
+ * A password is compared by the workers, since that takes long on purpose:
+ *
+ *     http: read, count the attempt -> loop -> worker: compare, hash -> loop
+ *     -> http: answer with a session, or with a token for `firn login` */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/workers.h"
+#include "server/api/auth/login.h"
+#include "server/auth/throttle.h"
+#include "server/auth/tokens.h"
+#include "server/auth/users.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "server/http/server.h"
+
+#define LABEL_MAX 30 /* of the name of a machine */
+
+struct password_job {
+    struct http_job job;
+    struct work work;
+    struct users *users; /* counts the check */
+    char name[USER_NAME_SIZE];
+    char role[12];   /* "": as it was */
+    bool is_checked; /* `password` must fit `hash` */
+    char password[PASSWORD_MAX + 1];
+    char hash[PASSWORD_HASH_SIZE];
+    char new_password[PASSWORD_MAX + 1]; /* "": none */
+    char machine[LABEL_MAX + 1];         /* that gets a token; "": a browser */
+    /* ---- */
+    enum err result; /* ERR_AUTH: the password is wrong */
+};
+
+/* ---- on a worker --------------------------------------------------------*/
+
+static void compare_password(struct work *w)
+{
+    struct password_job *p = LIST_ENTRY(w, struct password_job, work);
+
+    p->result = p->is_checked ? password_check(p->password, p->hash) : ERR_OK;
+    /* A new hash replaces the old one: it is what sessions are made with. */
+    if (p->result == ERR_OK && p->new_password[0] != '\0')
+        p->result = password_hash(p->new_password, p->hash);
+}
+
+static void password_compared(struct work *w)
+{
+    struct password_job *p = LIST_ENTRY(w, struct password_job, work);
+
+    job_finish(&p->job, ERR_OK);
+}
+
+static void password_run(void *arg)
+{
+    struct password_job *p = arg;
+
+    p->work.run = compare_password;
+    p->work.done = password_compared;
+    workers_submit(p->job.node->workers, &p->work);
+}
+
+static void password_release(void *arg)
+{
+    struct password_job *p = arg;
+
+    users_end_check(p->users);
+    explicit_bzero(p->password, sizeof p->password);
+    explicit_bzero(p->new_password, sizeof p->new_password);
+}
+
+/* NULL: replied. */
+static struct password_job *new_password_job(struct call *c)
+{
+    struct users *users = access_users(api_access(c->api));
+    struct password_job *p;
+
+    if (!users_begin_check(users)) {
+        reply_problem(c, PROBLEM_TOO_BUSY, "other passwords are being checked");
+        return NULL;
+    }
+    p = call_job(c, sizeof *p, password_run, password_release);
+    if (p == NULL) {
+        users_end_check(users);
+        return NULL;
+    }
+    p->users = users;
+    p->result = ERR_AUTH;
+    return p;
+}
+
+/* ---- how often ----------------------------------------------------------*/
+
+#define FREE_PER_LOGIN 5    /* wrong passwords of one user from one address */
+#define FREE_PER_ADDRESS 10 /* of all user names from one address */
+#define DELAY_MAX_MS 900000
+/* A proxy that does not tell its clients apart is one address for all of them. */
+#define LOOPBACK_DELAY_MAX_MS 30000
+
+static const struct attempts_rule rule_user = {.free = 20, .max_ms = 60000};
+static const struct attempts_rule rule_none = {.free = UINT32_MAX};
+
+struct subjects {
+    char login[120]; /* this user from this address */
+    char address[80], user[80];
+    char place[120]; /* where this user has logged in before */
+    bool is_loopback;
+};
+
+/* An IPv6 client has as many addresses as it likes in its network. */
+static void name_subjects(const struct call *c, const char *user,
+                          struct subjects *out)
+{
+    char client[CALL_CLIENT_SIZE], text[ADDR_TEXT_SIZE];
+    struct addr a;
+
+    call_client(c, client);
+    snprintf(text, sizeof text, "[%s]:0", client);
+    if (strchr(client, ':') != NULL && addr_parse(text, &a, NULL) == ERR_OK) {
+        memset(&a.in6.sin6_addr.s6_addr[8], 0, 8);
+        addr_format(&a, text);
+        snprintf(client, sizeof client, "%.45s", text);
+    }
+    snprintf(out->login, sizeof out->login, "login %s %s", user, client);
+    snprintf(out->address, sizeof out->address, "address %s", client);
+    snprintf(out->user, sizeof out->user, "user %s", user);
+    snprintf(out->place, sizeof out->place, "place %s %s", user, client);
+    out->is_loopback =
+        strncmp(client, "127.", 4) == 0 || strncmp(client, "[::]", 4) == 0;
+}
+
+/* Counts the attempt and returns 0, or returns the milliseconds to wait. Failures from
+ * other addresses do not delay a user at the address of an earlier login. */
+static uint64_t try_password(struct call *c, const char *user)
+{
+    struct attempts *a = access_attempts(api_access(c->api));
+    uint64_t now = clock_mono_ms(), wait = 0, max_ms;
+    struct subjects s;
+
+    name_subjects(c, user, &s);
+    max_ms = s.is_loopback ? LOOPBACK_DELAY_MAX_MS : DELAY_MAX_MS;
+
+    const struct {
+        const char *subject;
+        struct attempts_rule rule;
+    } counts[] = {{s.address, {FREE_PER_ADDRESS, max_ms}},
+                  {s.login, {FREE_PER_LOGIN, max_ms}},
+                  {s.user, rule_user}};
+    size_t len = attempts_has(a, s.place) ? 2 : 3;
+
+    /* An attempt that one count delays must not raise the others. */
+    for (size_t i = 0; i < len; i++) {
+        uint64_t one = attempts_wait_ms(a, counts[i].subject, now);
+
+        wait = one > wait ? one : wait;
+    }
+    for (size_t i = 0; i < len && wait == 0; i++)
+        wait = attempts_try(a, counts[i].subject, &counts[i].rule, now);
+    return wait;
+}
+
+/* A login excuses only the failures of its own user. Otherwise any user could reset
+ * the delay between guesses at the passwords of others. */
+static void forgive_attempts(struct call *c, const char *user)
+{
+    struct attempts *a = access_attempts(api_access(c->api));
+    struct subjects s;
+
+    name_subjects(c, user, &s);
+    attempts_refund(a, s.address, attempts_forgive(a, s.login));
+    attempts_forgive(a, s.user);
+    (void)attempts_try(a, s.place, &rule_none, clock_mono_ms());
+}
+
+/* A password that the node could not check is no failure. */
+static void refund_attempt(struct call *c, const char *user)
+{
+    struct attempts *a = access_attempts(api_access(c->api));
+    struct subjects s;
+
+    name_subjects(c, user, &s);
+    attempts_refund(a, s.address, 1);
+    attempts_refund(a, s.login, 1);
+    if (!attempts_has(a, s.place))
+        attempts_refund(a, s.user, 1);
+}
+
+/* ---- the cookie ---------------------------------------------------------*/
+
+/* Browsers keep cookies by host, whatever the port: the name tells nodes apart. */
+#define COOKIE_SIZE 40
+
+static void cookie_name(const struct call *c, bool is_secure,
+                        char out[static COOKIE_SIZE])
+{
+    char id[NODE_ID_HEX_SIZE];
+
+    node_id_hex(&c->ops->node->key.id, id);
+    snprintf(out, COOKIE_SIZE, "%sfirn-%.12s", is_secure ? "__Host-" : "", id);
+}
+
+const char *session_cookie(const struct call *c)
+{
+    char name[COOKIE_SIZE];
+    const char *value;
+
+    cookie_name(c, true, name);
+    value = MHD_lookup_connection_value(c->conn, MHD_COOKIE_KIND, name);
+    if (value != NULL || api_is_guarded(c->api, c->listen))
+        return value;
+    cookie_name(c, false, name);
+    return MHD_lookup_connection_value(c->conn, MHD_COOKIE_KIND, name);
+}
+
+/* `id` "": forget it. A page by TLS says so in Origin, also behind a proxy. */
+static void set_cookie(struct call *c, const char *id)
+{
+    bool is_secure =
+        api_is_guarded(c->api, c->listen) ||
+        (c->origin != NULL && strncasecmp(c->origin, "https:", 6) == 0);
+    char name[COOKIE_SIZE], text[200];
+
+    cookie_name(c, is_secure, name);
+    snprintf(text, sizeof text, "%s=%s; Path=/; HttpOnly; SameSite=Strict%s%s",
+             name, id, is_secure ? "; Secure" : "",
+             *id == '\0' ? "; Max-Age=0" : "");
+    reply_header(c, "Set-Cookie", text);
+}
+
+/* ---- login --------------------------------------------------------------*/
+
+static const char *login_way(const struct call *c)
+{
+    struct users *users = access_users(api_access(c->api));
+
+    return users_any(users) ? "password" : users_has_code(users) ? "code" : "";
+}
+
+static void reply_caller(struct call *c)
+{
+    static const char *const kinds[] = {
+        [CALLER_HERE] = "local",    [CALLER_OWNER] = "owner",
+        [CALLER_TOKEN] = "token",   [CALLER_SESSION] = "session",
+        [CALLER_MEMBER] = "member", [CALLER_NOBODY] = "nobody",
+    };
+    const struct caller *who = &c->caller;
+    const char *pin = "";
+
+    if (api_is_guarded(c->api, c->listen) &&
+        api_tls_pin(c->api, &pin, NULL) != ERR_OK)
+        pin = "";
+    reply_json(c, 200,
+               json_pack("{s:s, s:o, s:o, s:o, s:o}", "kind", kinds[who->kind],
+                         "name", json_text(who->name), "scopes",
+                         json_scopes(who->scopes), "login",
+                         json_text(login_way(c)), "fingerprint",
+                         json_text(pin)));
+}
+
+void handle_session_get(struct call *c)
+{
+    call_find_caller(c);
+    reply_caller(c);
+}
+
+void handle_session_end(struct call *c)
+{
+    struct access *access = api_access(c->api);
+    enum err e = ERR_OK;
+
+    call_find_caller(c);
+    if (c->caller.kind == CALLER_SESSION &&
+        call_header(c, PAGE_HEADER) == NULL) {
+        reply_problem(c, PROBLEM_PAGE_HEADER_MISSING,
+                      "the request has a cookie alone");
+        return;
+    }
+    if (c->caller.kind == CALLER_SESSION)
+        session_end(access_users(access), c->caller.session);
+    else if (c->caller.kind == CALLER_TOKEN)
+        e = access_end_logins(access, "", c->caller.name);
+    if (e != ERR_OK) {
+        reply_err(c, e, SUBJECT_NODE, NULL);
+        return;
+    }
+    reply_no_content(c);
+    set_cookie(c, "");
+}
+
+/* For `firn login`: a token that stays until it is deleted, or the password changes. */
+static void reply_token(struct call *c, const struct password_job *p,
+                        const struct user *user)
+{
+    struct access_token t = {.scopes = scope_parse(user->role),
+                             .is_login = true};
+    char secret[ACCESS_SECRET_SIZE];
+    enum err e;
+
+    snprintf(t.name, sizeof t.name, "%s@%s", user->name, p->machine);
+    e = access_add(api_access(c->api), &t, secret);
+    if (e == ERR_EXISTS)
+        reply_problem(c, PROBLEM_TOKEN_NAME_TAKEN, "%s", t.name);
+    else if (e == ERR_INVALID)
+        reply_invalid(c, "/machine", "it has control characters");
+    else if (e != ERR_OK)
+        reply_err(c, e, SUBJECT_NODE, NULL);
+    else
+        reply_json(c, 201,
+                   json_pack("{s:s, s:o, s:s}", "name", t.name, "scopes",
+                             json_scopes(t.scopes), "token", secret));
+    explicit_bzero(secret, sizeof secret);
+}
+
+static void reply_session(struct call *c, const struct password_job *p,
+                          const struct user *user)
+{
+    char id[SESSION_ID_SIZE];
+
+    if (session_new(p->users, user->name, p->hash, id) != ERR_OK) {
+        reply_problem(c, PROBLEM_LOGIN_FAILED,
+                      "the password was changed at this moment");
+        return;
+    }
+    c->caller = (struct caller){.kind = CALLER_SESSION,
+                                .scopes = scope_parse(user->role)};
+    snprintf(c->caller.name, sizeof c->caller.name, "%s", user->name);
+    reply_caller(c);
+    set_cookie(c, id);
+    explicit_bzero(id, sizeof id);
+}
+
+/* Whoever logged in by the old password is logged out. */
+static enum err save_password(struct call *c, const struct password_job *p)
+{
+    struct access *access = api_access(c->api);
+    enum err e = users_set(p->users, p->name, p->role, p->hash);
+
+    if (e == ERR_OK)
+        e = access_end_logins(access, p->name, NULL);
+    if (e == ERR_OK)
+        log_info(LOG_HTTP, "user \"%s\" has a new password", p->name);
+    return e;
+}
+
+static void login_finished(struct call *c)
+{
+    const struct password_job *p = c->job;
+    char client[CALL_CLIENT_SIZE], hash[PASSWORD_HASH_SIZE];
+    struct user user;
+    enum err e = ERR_OK;
+
+    call_client(c, client);
+    if (p->result == ERR_AUTH) {
+        log_warn(LOG_HTTP, "login from %s: wrong name or password", client);
+        reply_problem(c, PROBLEM_LOGIN_FAILED, "for the user %s", p->name);
+        return;
+    }
+    if (p->result != ERR_OK) {
+        refund_attempt(c, p->name);
+        reply_err(c, p->result, SUBJECT_NODE, NULL);
+        return;
+    }
+    forgive_attempts(c, p->name);
+    if (p->new_password[0] != '\0')
+        e = save_password(c, p);
+    if (e != ERR_OK) {
+        reply_err(c, e, SUBJECT_NODE, NULL);
+        return;
+    }
+    if (!users_find(p->users, p->name, &user, hash)) {
+        reply_problem(c, PROBLEM_LOGIN_FAILED, "the user was removed");
+        return;
+    }
+    log_info(LOG_HTTP, "login of \"%s\" from %s", user.name, client);
+    if (p->machine[0] != '\0')
+        reply_token(c, p, &user);
+    else
+        reply_session(c, p, &user);
+}
+
+/* A field into `out`, whose size is `max` + 1. */
+static void read_text(struct json_in *in, const char *name, size_t min,
+                      size_t max, char *out)
+{
+    const char *text = json_in_text(in, name);
+
+    if (text == NULL)
+        return;
+    if (strlen(text) < min || strlen(text) > max)
+        json_in_refuse(in, name, "%zu to %zu bytes are expected", min, max);
+    else
+        memcpy(out, text, strlen(text) + 1);
+}
+
+/* With the code of the log: the password is a new one. */
+static bool take_code(struct call *c, struct password_job *p, const char *code)
+{
+    if (!users_code_matches(p->users, code)) {
+        reply_problem(c, PROBLEM_LOGIN_FAILED, "the code is not valid");
+        return false;
+    }
+    memcpy(p->new_password, p->password, sizeof p->new_password);
+    snprintf(p->name, sizeof p->name, USERS_FIRST);
+    snprintf(p->role, sizeof p->role, "admin");
+    return true;
+}
+
+static bool find_user(struct call *c, struct password_job *p)
+{
+    struct user user = {0};
+
+    if (!users_any(p->users)) {
+        reply_problem(c, PROBLEM_NO_PASSWORD, "nobody has a password");
+        return false;
+    }
+    p->is_checked = true;
+    if (users_find(p->users, p->name, &user, p->hash))
+        memcpy(p->role, user.role, sizeof p->role);
+    return true;
+}
+
+static void start_login(struct call *c, const char *code)
+{
+    struct password_job *p = c->job;
+    uint64_t wait = try_password(c, p->name);
+
+    if (wait > 0)
+        reply_wait(c, wait, "passwords");
+    else if (*code != '\0' ? take_code(c, p, code) : find_user(c, p))
+        call_run(c, SUBJECT_NODE, login_finished);
+}
+
+void handle_login(struct call *c)
+{
+    struct password_job *p = new_password_job(c);
+    char code[64] = "";
+    struct json_in in;
+
+    if (p == NULL || !json_in_open(&in, c))
+        return;
+    snprintf(p->name, sizeof p->name, USERS_FIRST);
+    read_text(&in, "user", 1, sizeof p->name - 1, p->name);
+    read_text(&in, "code", 1, sizeof code - 1, code);
+    read_text(&in, "password", *code != '\0' ? PASSWORD_MIN : 0, PASSWORD_MAX,
+              p->password);
+    read_text(&in, "new_password", PASSWORD_MIN, PASSWORD_MAX, p->new_password);
+    read_text(&in, "machine", 1, LABEL_MAX, p->machine);
+    if (*code != '\0' && p->password[0] == '\0')
+        json_in_refuse(&in, "password", "a new one is expected");
+    if (json_in_end(&in))
+        start_login(c, code);
+    explicit_bzero(code, sizeof code);
+}
+
+/* ---- the routes of users ------------------------------------------------*/
+
+static json_t *json_user(const struct user *u)
+{
+    return json_pack("{s:s, s:s, s:o}", "name", u->name, "role", u->role,
+                     "changed", json_time(u->changed_ms));
+}
+
+void handle_user_list(struct call *c)
+{
+    size_t len;
+    struct user *list = users_list(access_users(api_access(c->api)), &len);
+
+    if (list == NULL)
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+    else
+        reply_items(c, json_list(list, len, json_user));
+    free(list);
+}
+
+/* Not whoever comes first, although he may do all else: he would lock out the others.
+ * The first password is for the owner alone. */
+static bool may_set_passwords(struct call *c)
+{
+    bool is_first = !users_any(access_users(api_access(c->api)));
+
+    if (c->caller.kind == CALLER_OWNER ||
+        (c->caller.kind != CALLER_HERE && !is_first))
+        return true;
+    reply_problem(c, PROBLEM_OWNER_REQUIRED, "%s",
+                  is_first ? "it is the first password"
+                           : "the request has no login");
+    return false;
+}
+
+static void user_set(struct call *c)
+{
+    const struct password_job *p = c->job;
+    enum err e = p->result == ERR_OK ? save_password(c, p) : p->result;
+
+    if (e == ERR_INVALID)
+        reply_invalid(
+            c, "?name",
+            "1 to 32 of a-z, 0-9, \".\", \"_\" and \"-\" are expected");
+    else if (e == ERR_LIMIT)
+        reply_problem(c, PROBLEM_TOO_LARGE, "a node has at most %d users",
+                      USERS_MAX);
+    else if (e != ERR_OK)
+        reply_err(c, e, SUBJECT_NODE, NULL);
+    else
+        reply_no_content(c);
+}
+
+static void read_role(struct json_in *in, struct password_job *p)
+{
+    const char *role = json_in_text(in, "role");
+
+    if (role == NULL)
+        return;
+    if (strcmp(role, "viewer") != 0 && strcmp(role, "operator") != 0 &&
+        strcmp(role, "admin") != 0)
+        json_in_refuse(in, "role", "viewer, operator or admin is expected");
+    else
+        snprintf(p->role, sizeof p->role, "%s", role);
+}
+
+void handle_user_put(struct call *c)
+{
+    struct password_job *p;
+    struct user old = {0};
+    struct json_in in;
+    bool is_known;
+
+    if (!may_set_passwords(c))
+        return;
+    p = new_password_job(c);
+    if (p == NULL || !json_in_open(&in, c))
+        return;
+    snprintf(p->name, sizeof p->name, "%s", c->args[0]);
+    is_known = strlen(c->args[0]) < sizeof p->name &&
+               users_find(p->users, p->name, &old, p->hash);
+    read_text(&in, "password", PASSWORD_MIN, PASSWORD_MAX, p->new_password);
+    read_role(&in, p);
+    if (!is_known && p->new_password[0] == '\0')
+        json_in_refuse(&in, "password", "a new user needs one");
+    if (!json_in_end(&in))
+        return;
+    if (p->role[0] == '\0')
+        snprintf(p->role, sizeof p->role, "%s",
+                 is_known                            ? old.role
+                 : strcmp(p->name, USERS_FIRST) == 0 ? "admin"
+                                                     : "viewer");
+    if (strlen(c->args[0]) >= sizeof p->name)
+        reply_invalid(c, "?name", "it is too long");
+    else
+        call_run(c, SUBJECT_NODE, user_set);
+}
+
+void handle_user_delete(struct call *c)
+{
+    struct access *access = api_access(c->api);
+    enum err e;
+
+    if (users_any(access_users(access)) && !may_set_passwords(c))
+        return;
+    e = users_remove(access_users(access), c->args[0]);
+    if (e == ERR_OK)
+        e = access_end_logins(access, c->args[0], NULL);
+    if (e == ERR_NOT_FOUND) {
+        reply_problem(c, PROBLEM_USER_NOT_FOUND, "%.100s", c->args[0]);
+    } else if (e != ERR_OK) {
+        reply_err(c, e, SUBJECT_NODE, NULL);
+    } else {
+        log_info(LOG_HTTP, "user \"%s\" was removed", c->args[0]);
+        reply_no_content(c);
+    }
+}

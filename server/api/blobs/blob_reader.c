@@ -1,0 +1,510 @@
+#include "server/api/blobs/blob_reader.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/buf.h"
+#include "base/log.h"
+#include "crypto/tree.h"
+#include "server/http/server.h"
+#include "store/store.h"
+#include "transfers/pull.h"
+
+#define BLOCK_BYTES (256u << 10) /* asked for at once */
+#define ONE_WRITE (32u << 10)    /* above it sendfile() is faster */
+#define TEXT_MAX (BYTE_RANGES_MAX * 256)
+
+/* A reading has two owners: the http half, and the pull on the loop. The loop
+ * releases it when the http half closes it, or when the module of transfers is
+ * closed; the earlier of both ends the pull. */
+struct reading {
+    atomic_int refs;
+    struct pull *pull; /* the loop's; NULL: ended */
+    struct ops *ops;
+    struct close_job *close; /* made beforehand, so that closing cannot fail */
+};
+
+struct close_job {
+    struct http_job job;
+    struct reading *reading; /* the share of the http half */
+};
+
+/* ---- on the loop: the end of a reading ----------------------------------*/
+
+static void reading_unref(struct reading *r)
+{
+    if (r == NULL || atomic_fetch_sub(&r->refs, 1) > 1)
+        return;
+    if (r->close != NULL)
+        job_unref(&r->close->job);
+    free(r);
+}
+
+/* The pull has ended, or does now. */
+static void on_gone(void *arg)
+{
+    struct reading *r = arg;
+
+    r->pull = NULL;
+    reading_unref(r);
+}
+
+static void end_pull(struct reading *r)
+{
+    if (r->pull == NULL)
+        return;
+    pull_close(r->pull);
+    on_gone(r);
+}
+
+static void close_run(void *arg)
+{
+    struct close_job *close = arg;
+
+    end_pull(close->reading);
+    job_finish(&close->job, ERR_OK);
+}
+
+static void close_release(void *arg)
+{
+    reading_unref(((struct close_job *)arg)->reading);
+}
+
+static void ignore_answer(void *job)
+{
+}
+
+void reading_close(struct reading *r)
+{
+    struct close_job *close;
+
+    if (r == NULL)
+        return;
+    close = r->close;
+    r->close = NULL;
+    close->reading = r;
+    close->job.done = ignore_answer;
+    ops_post(r->ops, &close->job);
+    job_unref(&close->job);
+}
+
+/* ---- on the loop: its beginning -----------------------------------------*/
+
+static enum err reading_new(struct blob_pull_job *job, struct reading **out)
+{
+    struct reading *r = calloc(1, sizeof *r);
+    struct pull_config cfg = {
+        .transfers = job->job.node->transfers,
+        .hash = job->hash,
+        .begin = job->begin,
+        .end = job->end,
+        .timeout_ms = job->wait_ms,
+        .base = job->has_base ? &job->base : NULL,
+        .is_patient = job->is_patient,
+        .gone = on_gone,
+        .arg = r,
+    };
+    enum err e = ERR_NOMEM;
+
+    if (r == NULL)
+        return e;
+    atomic_init(&r->refs, 1);
+    r->ops = job->job.ops;
+    r->close = job_new(sizeof *r->close, close_run, close_release);
+    if (r->close != NULL)
+        e = pull_open(&cfg, &r->pull);
+    if (e != ERR_OK) {
+        reading_unref(r);
+        return e;
+    }
+    *out = r;
+    return ERR_OK;
+}
+
+static void on_size(enum err e, const struct errmsg *em, void *arg)
+{
+    struct blob_pull_job *pull = arg;
+    struct reading *r = pull->reading;
+
+    if (e == ERR_OK && job_is_open(&pull->job)) {
+        pull->blob = blob_ref(pull_blob(r->pull));
+        atomic_fetch_add(&r->refs, 1);
+    } else {
+        if (em != NULL && job_is_open(&pull->job))
+            pull->job.em = *em;
+        pull->reading = NULL;
+        end_pull(r);
+    }
+    job_finish(&pull->job, e);
+}
+
+/* Without p2p only blobs that are here can be read. */
+static void on_local(enum err e, struct blob *b, void *arg)
+{
+    struct blob_pull_job *pull = arg;
+
+    if (e == ERR_OK && blob_is_complete(b) && job_is_open(&pull->job)) {
+        pull->blob = b;
+    } else {
+        blob_unref(b);
+        if (job_is_open(&pull->job) && (e == ERR_OK || e == ERR_NOT_FOUND)) {
+            pull->is_off = true;
+            e = ERR_UNREACHABLE;
+        }
+    }
+    job_finish(&pull->job, e);
+}
+
+void blob_pull_run(void *arg)
+{
+    struct blob_pull_job *pull = arg;
+    struct node *n = pull->job.node;
+    enum err e;
+
+    if (n->quic == NULL) {
+        store_get(n->store, &pull->hash, on_local, pull);
+        return;
+    }
+    e = reading_new(pull, &pull->reading);
+    if (e == ERR_OK)
+        pull_wait(pull->reading->pull, PULL_SIZE, on_size, pull);
+    else
+        job_finish(&pull->job, e);
+}
+
+void blob_pull_release(void *arg)
+{
+    struct blob_pull_job *pull = arg;
+
+    blob_unref(pull->blob);
+    reading_close(pull->reading);
+}
+
+/* ---- on the loop: waiting for a byte ------------------------------------*/
+
+static void on_byte(enum err e, const struct errmsg *em, void *arg)
+{
+    struct http_job *job = arg;
+
+    if (e != ERR_OK && job_is_open(job))
+        job->em = *em;
+    job_finish(job, e);
+}
+
+void blob_wait_run(void *arg)
+{
+    struct blob_wait_job *wait = arg;
+
+    if (wait->reading->pull == NULL)
+        job_finish(&wait->job, ERR_CLOSED);
+    else
+        pull_wait(wait->reading->pull, wait->at, on_byte, wait);
+}
+
+/* ---- http: a response and its pieces ------------------------------------*/
+
+/* A text, then a piece of the blob; either may be empty. */
+struct piece {
+    size_t text_begin, text_end;
+    struct byte_range range;
+};
+
+struct reader {
+    struct MHD_Connection *conn;
+    struct blob *blob;
+    struct blob_feed feed;      /* none: all is held */
+    struct blob_wait_job *wait; /* for bytes that are not held yet */
+    uint64_t checked_to;        /* of the present piece */
+    struct buf text;
+    size_t len;
+    size_t at;       /* the present piece */
+    uint64_t offset; /* within it */
+    struct piece pieces[BYTE_RANGES_MAX + 1];
+};
+
+/* Takes over the reading, also when there is no memory. */
+static struct reader *reader_new(struct MHD_Connection *conn, struct blob *b,
+                                 const struct blob_feed *feed)
+{
+    struct reader *r = calloc(1, sizeof *r);
+
+    if (r == NULL) {
+        reading_close(feed->reading);
+        return NULL;
+    }
+    r->feed = *feed;
+    r->conn = conn;
+    r->blob = blob_ref(b);
+    buf_init(&r->text, TEXT_MAX);
+    return r;
+}
+
+static void reader_free(void *cls)
+{
+    struct reader *r = cls;
+
+    if (r->wait != NULL)
+        job_unref(&r->wait->job);
+    reading_close(r->feed.reading);
+    blob_unref(r->blob);
+    buf_clear(&r->text);
+    free(r);
+}
+
+static uint64_t piece_len(const struct piece *p)
+{
+    return p->text_end - p->text_begin + (p->range.end - p->range.begin);
+}
+
+static uint64_t total_len(const struct reader *r)
+{
+    uint64_t sum = 0;
+
+    for (size_t i = 0; i < r->len; i++)
+        sum += piece_len(&r->pieces[i]);
+    return sum;
+}
+
+/* ---- http: bytes that are being fetched ---------------------------------*/
+
+/* On the loop. From the resumption on the reader belongs to its http thread. */
+static void on_held(void *arg)
+{
+    struct http_job *job = arg;
+    struct reader *r = job->owner;
+
+    api_resume(r->feed.api, r->conn);
+}
+
+/* There is nothing to hand out now (0), or never (-1). */
+static ssize_t wait_for(struct reader *r, uint64_t at)
+{
+    struct blob_wait_job *wait = job_new(sizeof *wait, blob_wait_run, NULL);
+
+    if (wait == NULL)
+        return -1;
+    wait->reading = r->feed.reading;
+    wait->at = at;
+    wait->job.owner = r;
+    wait->job.done = on_held;
+    /* The connection is suspended first: the answer may come at once. */
+    if (!api_suspend(r->feed.api, r->conn)) {
+        job_unref(&wait->job);
+        return -1;
+    }
+    r->wait = wait;
+    ops_post(api_ops(r->feed.api), &wait->job);
+    return 0;
+}
+
+static bool has_waited_well(struct reader *r)
+{
+    enum err e = ERR_OK;
+
+    if (r->wait != NULL) {
+        e = r->wait->job.err;
+        job_unref(&r->wait->job);
+        r->wait = NULL;
+    }
+    return e == ERR_OK;
+}
+
+/* ---- http: reading ------------------------------------------------------*/
+
+static ssize_t read_blob(struct reader *r, uint64_t at, char *out, size_t max)
+{
+    uint64_t limit = r->pieces[r->at].range.end;
+
+    if (r->feed.reading != NULL) {
+        max = blob_held_from(r->blob, at, max);
+        if (max == 0)
+            return wait_for(r, at);
+        limit = at + max; /* what lies ahead is not there yet */
+    }
+    if (blob_check_ahead(r->blob, at, at + max, limit, &r->checked_to) !=
+        ERR_OK)
+        return -1;
+    return blob_copy_out(r->blob, at, out, max);
+}
+
+/* libmicrohttpd (0.9.75) forgets to close the socket until something happens
+ * on it; shutting it down is something. */
+ssize_t blob_break_off(struct MHD_Connection *conn, const struct hash *h,
+                       const char *why)
+{
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(conn, MHD_CONNECTION_INFO_CONNECTION_FD);
+    char hash[HASH_SHORT_SIZE];
+
+    hash_format_short(h, hash);
+    log_warn(LOG_BLOBS, "get %s: broken off: %s", hash, why);
+    if (info != NULL)
+        shutdown(info->connect_fd, SHUT_RDWR);
+    return MHD_CONTENT_READER_END_WITH_ERROR;
+}
+
+static ssize_t break_off(const struct reader *r, const char *why)
+{
+    return blob_break_off(r->conn, blob_hash(r->blob), why);
+}
+
+static ssize_t on_read(void *cls, uint64_t pos, char *out, size_t max)
+{
+    struct reader *r = cls;
+    const struct piece *p;
+    uint64_t text_len, left;
+    ssize_t got;
+
+    if (!has_waited_well(r))
+        return break_off(r, "the peers do not bring the rest");
+    while (r->at < r->len && r->offset == piece_len(&r->pieces[r->at])) {
+        r->at++;
+        r->offset = 0;
+        r->checked_to = 0;
+    }
+    if (r->at == r->len)
+        return MHD_CONTENT_READER_END_OF_STREAM;
+
+    p = &r->pieces[r->at];
+    text_len = p->text_end - p->text_begin;
+    left = (r->offset < text_len ? text_len : piece_len(p)) - r->offset;
+    if (left > max)
+        left = max;
+    if (r->offset < text_len) {
+        memcpy(out, r->text.ptr + p->text_begin + r->offset, left);
+        got = (ssize_t)left;
+    } else {
+        got = read_blob(r, p->range.begin + (r->offset - text_len), out,
+                        (size_t)left);
+    }
+    if (got < 0)
+        return break_off(r, r->feed.reading != NULL
+                                ? "its bytes cannot be read or waited for"
+                                : "its bytes on disk are damaged");
+    r->offset += (uint64_t)got;
+    return got;
+}
+
+static struct MHD_Response *response(struct reader *r)
+{
+    uint64_t len = total_len(r);
+    size_t block = len < BLOCK_BYTES ? (size_t)len : BLOCK_BYTES;
+    struct MHD_Response *out =
+        MHD_create_response_from_callback(len, block, on_read, r, reader_free);
+
+    if (out == NULL)
+        reader_free(r);
+    return out;
+}
+
+/* The kernel takes the bytes from the file itself. */
+static struct MHD_Response *from_file(struct blob *b, struct byte_range r)
+{
+    struct MHD_Response *out;
+    int fd = fcntl(blob_fd(b), F_DUPFD_CLOEXEC, 0);
+
+    if (fd < 0)
+        return NULL;
+    out = MHD_create_response_from_fd_at_offset64(r.end - r.begin, fd, r.begin);
+    if (out == NULL)
+        close(fd);
+    return out;
+}
+
+/* Then no sendfile(), and from a file libmicrohttpd would read only 4 KiB for each
+ * record. */
+static bool is_encrypted(struct MHD_Connection *conn)
+{
+    return MHD_get_connection_info(conn, MHD_CONNECTION_INFO_GNUTLS_SESSION) !=
+           NULL;
+}
+
+static void unref_blob(void *blob)
+{
+    blob_unref(blob);
+}
+
+/* One write sends headers and bytes together. If the disk fails under the map, the
+ * write fails, and libmicrohttpd closes the connection. */
+static struct MHD_Response *from_memory(struct blob *b, struct byte_range r)
+{
+    void *bytes = (void *)(uintptr_t)(blob_data(b) + r.begin);
+    struct MHD_Response *out =
+        MHD_create_response_from_buffer_with_free_callback_cls(
+            r.end - r.begin, bytes, unref_blob, b);
+
+    if (out != NULL)
+        blob_ref(b);
+    return out;
+}
+
+struct MHD_Response *blob_response(struct MHD_Connection *conn, struct blob *b,
+                                   const struct blob_feed *feed,
+                                   struct byte_range range)
+{
+    struct reader *r;
+
+    if (feed->reading == NULL && range.begin == range.end)
+        return MHD_create_response_from_buffer(0, NULL, MHD_RESPMEM_PERSISTENT);
+    if (feed->reading == NULL && !is_encrypted(conn) &&
+        blob_is_checked(b, range.begin / TREE_GROUP, tree_groups(range.end)))
+        return blob_fd(b) >= 0 && range.end - range.begin > ONE_WRITE
+                   ? from_file(b, range)
+                   : from_memory(b, range);
+    r = reader_new(conn, b, feed);
+    if (r == NULL)
+        return NULL;
+    r->pieces[0].range = range;
+    r->len = 1;
+    return response(r);
+}
+
+static enum err add_part(struct reader *r, uint64_t size,
+                         struct byte_range range, const char *boundary)
+{
+    struct piece *p = &r->pieces[r->len];
+    enum err e;
+
+    p->text_begin = r->text.len;
+    e = buf_printf(&r->text,
+                   "\r\n--%s\r\n"
+                   "Content-Type: application/octet-stream\r\n"
+                   "Content-Range: bytes %" PRIu64 "-%" PRIu64 "/%" PRIu64
+                   "\r\n\r\n",
+                   boundary, range.begin, range.end - 1, size);
+    p->text_end = r->text.len;
+    p->range = range;
+    r->len++;
+    return e;
+}
+
+struct MHD_Response *blob_multipart(struct MHD_Connection *conn, struct blob *b,
+                                    const struct blob_feed *feed, uint64_t size,
+                                    const struct byte_ranges *ranges,
+                                    const char *boundary)
+{
+    struct reader *r = reader_new(conn, b, feed);
+    enum err e = ERR_OK;
+
+    if (r == NULL)
+        return NULL;
+    for (size_t i = 0; i < ranges->len && e == ERR_OK; i++)
+        e = add_part(r, size, ranges->at[i], boundary);
+    if (e == ERR_OK) {
+        struct piece *last = &r->pieces[r->len++];
+
+        last->text_begin = r->text.len;
+        e = buf_printf(&r->text, "\r\n--%s--\r\n", boundary);
+        last->text_end = r->text.len;
+    }
+    if (e != ERR_OK) {
+        reader_free(r);
+        return NULL;
+    }
+    return response(r);
+}

@@ -1,0 +1,727 @@
+/* Lists, state, deletion, verification and tickets of blobs, and GET /resolve.
+ * Their bytes go through blob_get.c and upload.c. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/loop.h"
+#include "base/ranges.h"
+#include "crypto/ticket.h"
+#include "crypto/tree.h"
+#include "images/copies.h"
+#include "peers/core.h"
+#include "peers/peers.h"
+#include "server/api/auth/login.h"
+#include "server/api/blobs/blobs.h"
+#include "server/api/blobs/collection_open.h"
+#include "server/api/share.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "server/http/server.h"
+#include "store/store.h"
+
+/* How long the members of the cluster have to answer. */
+#define RESOLVE_PEERS_MS 2000
+
+/* In each job the parameters stand above the line, the results below it. */
+struct blob_list_job {
+    struct http_job job;
+    struct store_query query;    /* `tag` is the next */
+    char tag[STORE_TAG_MAX + 1]; /* "": all */
+    struct store_search search; /* instead of `query`; its texts are the next */
+    char text[STORE_NAME_MAX + 1], cursor[STORE_CURSOR_SIZE];
+    /* ---- */
+    struct store_item *items; /* copies */
+    size_t len;
+    char next[STORE_CURSOR_SIZE]; /* "": this is the end */
+};
+
+struct blob_status_job {
+    struct http_job job;
+    struct hash hash;
+    /* ---- */
+    struct store_item item; /* a copy */
+    struct ranges held;     /* bytes */
+};
+
+struct blob_verify_job {
+    struct http_job job;
+    struct hash hash;
+    /* ---- */
+    struct store_verified result;
+};
+
+struct blob_delete_job {
+    struct http_job job;
+    struct hash hash;
+    bool force;
+    /* ---- */
+    char image[COPIES_REF_SIZE]; /* that needs it; "": none */
+};
+
+struct blob_ticket_job {
+    struct http_job job;
+    uint64_t expires_ms;  /* from now on */
+    bool is_named;        /* the ticket gets a label */
+    bool opens;           /* a share is opened */
+    struct ticket ticket; /* `node` and the label are results */
+    struct share share;   /* a result */
+};
+
+struct resolve_job {
+    struct http_job job;
+    char what[STORE_NAME_MAX + 1];
+    bool asks_peers;
+    /* ---- */
+    enum store_level level;
+    struct store_match matches[STORE_MATCHES_MAX]; /* items are copies */
+    size_t len;
+    struct peers_match *found; /* on other nodes; NULL: not asked */
+    size_t found_len;
+    bool has_cluster; /* only members were asked */
+};
+
+/* ---- on the loop: list --------------------------------------------------*/
+
+static void list_found(enum err e, const struct store_item *items, size_t len,
+                       const char *cursor, void *arg)
+{
+    struct blob_list_job *list = arg;
+
+    if (e == ERR_OK && job_is_open(&list->job)) {
+        list->items = calloc(len + 1, sizeof *list->items);
+        if (list->items == NULL)
+            e = ERR_NOMEM;
+        for (; e == ERR_OK && list->len < len; list->len++)
+            e = blob_item_copy(&list->items[list->len], &items[list->len]);
+        if (cursor != NULL)
+            snprintf(list->next, sizeof list->next, "%s", cursor);
+    }
+    job_finish(&list->job, e);
+}
+
+static void list_done(enum err e, const struct store_item *items, size_t len,
+                      bool more, void *arg)
+{
+    char next[HASH_TEXT_SIZE];
+
+    if (more)
+        hash_format(&items[len - 1].hash, next);
+    list_found(e, items, len, more ? next : NULL, arg);
+}
+
+static void list_run(void *arg)
+{
+    struct blob_list_job *list = arg;
+
+    list->query.tag = list->tag[0] != '\0' ? list->tag : NULL;
+    store_list(list->job.node->store, &list->query, list_done, list);
+}
+
+static void search_run(void *arg)
+{
+    struct blob_list_job *list = arg;
+
+    list->search.text = list->text;
+    list->search.cursor = list->cursor[0] != '\0' ? list->cursor : NULL;
+    store_find(list->job.node->store, &list->search, list_found, list);
+}
+
+static void list_release(void *arg)
+{
+    struct blob_list_job *list = arg;
+
+    for (size_t i = 0; i < list->len; i++)
+        blob_item_clear(&list->items[i]);
+    free(list->items);
+}
+
+/* ---- on the loop: one blob ----------------------------------------------*/
+
+/* From groups to bytes: the last group may be short. */
+static enum err held_bytes(const struct blob *b, uint64_t size,
+                           struct ranges *out)
+{
+    struct ranges groups;
+    enum err e;
+
+    ranges_init(&groups);
+    e = blob_held(b, &groups);
+    for (size_t i = 0; i < groups.len && e == ERR_OK; i++) {
+        uint64_t end = groups.at[i].end;
+
+        end = end > size / TREE_GROUP ? size : end * TREE_GROUP;
+        e = ranges_add(out, groups.at[i].begin * TREE_GROUP, end);
+    }
+    ranges_clear(&groups);
+    return e;
+}
+
+static void status_got(enum err e, struct blob *b, void *arg)
+{
+    struct blob_status_job *status = arg;
+
+    if (e == ERR_OK && job_is_open(&status->job))
+        e = held_bytes(b, blob_size(b, NULL), &status->held);
+    blob_unref(b);
+    job_finish(&status->job, e);
+}
+
+static void status_row(enum err e, const struct store_item *items, size_t len,
+                       bool more, void *arg)
+{
+    struct blob_status_job *status = arg;
+    struct http_job *job = &status->job;
+
+    if (e == ERR_OK && job_is_open(job))
+        e = blob_item_copy(&status->item, items);
+    /* A complete blob holds all its groups. */
+    if (e == ERR_OK && status->item.complete)
+        e = ranges_add(&status->held, 0, status->item.size);
+    if (e == ERR_OK && job_is_open(job) && !status->item.complete)
+        store_get(job->node->store, &status->hash, status_got, status);
+    else
+        job_finish(job, e);
+}
+
+static void status_run(void *arg)
+{
+    struct blob_status_job *status = arg;
+
+    store_stat(status->job.node->store, &status->hash, status_row, status);
+}
+
+static void status_release(void *arg)
+{
+    struct blob_status_job *status = arg;
+
+    blob_item_clear(&status->item);
+    ranges_clear(&status->held);
+}
+
+static void verify_done(enum err e, const struct store_verified *v, void *arg)
+{
+    struct blob_verify_job *verify = arg;
+
+    if (e == ERR_OK && job_is_open(&verify->job))
+        verify->result = *v;
+    job_finish(&verify->job, e);
+}
+
+static void verify_run(void *arg)
+{
+    struct blob_verify_job *verify = arg;
+
+    store_verify(verify->job.node->store, &verify->hash, verify_done, verify);
+}
+
+static void on_force_deleted(enum err e, const char *last_of, void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    if (job_is_open(&del->job))
+        snprintf(del->image, sizeof del->image, "%s", last_of);
+    job_finish(&del->job, e);
+}
+
+/* An error of the catalogue, as on a full disk, must not prevent a deletion. */
+static void delete_unless_last(enum err e, void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    if (e == ERR_CLOSED || !job_is_open(&del->job))
+        job_finish(&del->job, ERR_CLOSED);
+    else
+        copies_delete_blob(del->job.ops->copies, &del->hash, on_force_deleted,
+                           del);
+}
+
+/* Force deletes the tags of a blob, including those that belong to images. */
+static void delete_if_allowed(enum err e, const struct store_item *items,
+                              size_t len, bool more, void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    for (size_t i = 0; e == ERR_OK && i < items->tags_len; i++)
+        if (is_image_tag(items->tags[i]) &&
+            !job_may(&del->job, ACL_WRITE, ACL_IMAGE))
+            e = ERR_ACCESS;
+    if (e == ERR_OK)
+        catalogue_sync(del->job.ops->images, delete_unless_last, del);
+    else
+        job_finish(&del->job, e);
+}
+
+static void on_deleted(enum err e, void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    if (e == ERR_CONFLICT && job_is_open(&del->job))
+        copies_find_replica(del->job.ops->copies, &del->hash, del->image);
+    job_finish(&del->job, e);
+}
+
+static void delete_run(void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    if (del->force)
+        store_stat(del->job.node->store, &del->hash, delete_if_allowed, del);
+    else
+        store_delete(del->job.node->store, &del->hash, false, on_deleted, del);
+}
+
+/* The row of a collection does not have the size of its files. */
+static void label_ticket(struct ticket *t, const struct store_item *item)
+{
+    /* Else the list of hashes would arrive under the name of the files. */
+    t->is_hashseq |= item->is_sequence;
+    if (item->names_len == 0)
+        return;
+    snprintf(t->name, sizeof t->name, "%.*s", (int)item->names[0].len,
+             (const char *)item->names[0].ptr);
+    t->bytes = t->is_hashseq ? 0 : item->size;
+}
+
+static void ticket_row(enum err e, const struct store_item *items, size_t len,
+                       bool more, void *arg)
+{
+    struct blob_ticket_job *t = arg;
+
+    /* A request that has timed out must not open a share afterwards. */
+    if (e == ERR_OK && !job_is_open(&t->job))
+        e = ERR_CANCELLED;
+    if (e == ERR_OK && t->is_named)
+        label_ticket(&t->ticket, items);
+    if (e == ERR_OK)
+        e = node_p2p_own(t->job.node, &t->ticket.node);
+    if (e == ERR_OK)
+        e = share_resolve(t->job.node,
+                          &(struct access_ticket){
+                              .id = t->ticket.hash,
+                              .is_sequence = t->ticket.is_hashseq,
+                              .made_ms = clock_wall_ms(),
+                              .expires_ms = clock_wall_ms() + t->expires_ms},
+                          t->opens, &t->share);
+    job_finish(&t->job, e);
+}
+
+/* A ticket for a blob that is not here would be useless. */
+static void ticket_run(void *arg)
+{
+    struct blob_ticket_job *t = arg;
+
+    store_stat(t->job.node->store, &t->ticket.hash, ticket_row, t);
+}
+
+/* ---- on the loop: resolve --------------------------------------------------*/
+
+static void peers_answered(const struct peers_match *at, size_t len, void *arg)
+{
+    struct resolve_job *r = arg;
+    enum err e = ERR_OK;
+
+    if (job_is_open(&r->job) && len > 0) {
+        r->has_cluster = node_has_cluster(r->job.node);
+        r->found = calloc(len, sizeof *r->found);
+        if (r->found != NULL) {
+            memcpy(r->found, at, len * sizeof *at);
+            r->found_len = len;
+        } else {
+            e = ERR_NOMEM;
+        }
+    }
+    job_finish(&r->job, e);
+}
+
+static bool can_ask_peers(const struct resolve_job *r)
+{
+    return r->asks_peers && job_is_open(&r->job) && r->job.node->quic != NULL &&
+           store_name_is_valid(r->what, strlen(r->what));
+}
+
+/* Only members can say whether an absent blob is a collection. */
+static bool is_absent_hash(const struct resolve_job *r)
+{
+    return r->len == 1 && r->level == STORE_LEVEL_HASH &&
+           !r->matches[0].is_here;
+}
+
+static void resolved(enum err e, enum store_level level,
+                     const struct store_match *matches, size_t len, void *arg)
+{
+    struct resolve_job *r = arg;
+
+    if (!job_is_open(&r->job))
+        len = 0;
+    r->level = level;
+    for (; e == ERR_OK && r->len < len; r->len++) {
+        r->matches[r->len] = matches[r->len];
+        e = blob_item_copy(&r->matches[r->len].item, &matches[r->len].item);
+        if (e != ERR_OK)
+            break;
+    }
+    if (e == ERR_OK && (r->len == 0 || is_absent_hash(r)) && can_ask_peers(r))
+        peers_find_name(r->job.node->peers, r->what, RESOLVE_PEERS_MS,
+                        peers_answered, r);
+    else
+        job_finish(&r->job, e);
+}
+
+static void resolve_run(void *arg)
+{
+    struct resolve_job *r = arg;
+
+    store_resolve(r->job.node->store, r->what, resolved, r);
+}
+
+static void resolve_release(void *arg)
+{
+    struct resolve_job *r = arg;
+
+    for (size_t i = 0; i < r->len; i++)
+        blob_item_clear(&r->matches[i].item);
+    free(r->found);
+}
+
+/* ---- http: list ---------------------------------------------------------*/
+
+static void list_answered(struct call *c)
+{
+    const struct blob_list_job *list = c->job;
+
+    reply_page(c, json_list(list->items, list->len, json_blob),
+               list->next[0] != '\0' ? list->next : NULL);
+}
+
+static bool read_state(struct call *c, enum store_state *out)
+{
+    static const char *const words[] = {"complete", "partial"};
+    int word;
+
+    if (!read_enum(c, "state", words, 2, &word))
+        return false;
+    *out = uri_param(&c->uri, "state") == NULL ? STORE_ANY
+           : word == 0                         ? STORE_COMPLETE
+                                               : STORE_PARTIAL;
+    return true;
+}
+
+static void list_by_hash(struct call *c)
+{
+    struct blob_list_job *list =
+        call_job(c, sizeof *list, list_run, list_release);
+
+    if (list != NULL && read_limit(c, &list->query.limit) &&
+        read_state(c, &list->query.state) &&
+        read_hash_cursor(c, &list->query.has_after, &list->query.after) &&
+        read_tag_param(c, list->tag))
+        call_run(c, SUBJECT_NODE, list_answered);
+}
+
+static void search_answered(struct call *c)
+{
+    if (((struct http_job *)c->job)->err == ERR_INVALID)
+        reply_invalid(c, "?cursor",
+                      "it must be `next` of another page of the "
+                      "same search");
+    else if (((struct http_job *)c->job)->err != ERR_OK)
+        reply_err(c, ((struct http_job *)c->job)->err, SUBJECT_NODE, NULL);
+    else
+        list_answered(c);
+}
+
+/* A text parameter into `out`; "" when absent. */
+static bool copy_param(struct call *c, const char *name, char *out, size_t size)
+{
+    const char *text = uri_param(&c->uri, name);
+    char pointer[16];
+
+    out[0] = '\0';
+    if (text == NULL)
+        return true;
+    if (strlen(text) < size) {
+        memcpy(out, text, strlen(text) + 1);
+        return true;
+    }
+    snprintf(pointer, sizeof pointer, "?%s", name);
+    reply_invalid(c, pointer, "it is longer than %zu bytes", size - 1);
+    return false;
+}
+
+static void list_by_search(struct call *c)
+{
+    static const char *const sorts[] = {
+        [STORE_BY_HASH] = "hash",
+        [STORE_BY_NAME] = "name",
+        [STORE_BY_SIZE] = "size",
+        [STORE_BY_ADDED] = "added",
+    };
+    static const char *const orders[] = {"asc", "desc"};
+    struct blob_list_job *list =
+        call_job(c, sizeof *list, search_run, list_release);
+    int sort, order;
+
+    if (list == NULL || !read_limit(c, &list->search.limit) ||
+        !read_state(c, &list->search.state) ||
+        !copy_param(c, "q", list->text, sizeof list->text) ||
+        !copy_param(c, "cursor", list->cursor, sizeof list->cursor) ||
+        !read_enum(c, "sort", sorts, 4, &sort) ||
+        !read_enum(c, "order", orders, 2, &order))
+        return;
+    list->search.sort = (enum store_sort)sort;
+    list->search.is_descending = order == 1;
+    if (uri_param(&c->uri, "tag") != NULL)
+        reply_invalid(c, "?tag",
+                      "it finds one blob, so it cannot be used with "
+                      "q, sort or order");
+    else
+        call_run_any(c, search_answered);
+}
+
+void handle_blob_list(struct call *c)
+{
+    if (uri_param(&c->uri, "q") == NULL && uri_param(&c->uri, "sort") == NULL &&
+        uri_param(&c->uri, "order") == NULL)
+        list_by_hash(c);
+    else
+        list_by_search(c);
+}
+
+/* ---- http: one blob -----------------------------------------------------*/
+
+static json_t *json_range(const struct range *r)
+{
+    return json_pack("{s:o, s:o}", "begin", json_u64(r->begin), "end",
+                     json_u64(r->end));
+}
+
+static void status_answered(struct call *c)
+{
+    const struct blob_status_job *status = c->job;
+    const struct ranges *held = &status->held;
+
+    reply_json(c, 200,
+               json_put(json_blob(&status->item), "held",
+                        json_list(held->at, held->len, json_range)));
+}
+
+void handle_blob_status(struct call *c)
+{
+    struct blob_status_job *status =
+        call_job(c, sizeof *status, status_run, status_release);
+
+    if (status != NULL && read_hash(c, c->args[0], &status->hash))
+        call_run(c, SUBJECT_BLOB, status_answered);
+}
+
+static void verify_answered(struct call *c)
+{
+    const struct blob_verify_job *verify = c->job;
+    const struct store_verified *v = &verify->result;
+
+    reply_json(c, 200,
+               json_pack("{s:o, s:b, s:o, s:o, s:o}", "hash",
+                         json_hash(&verify->hash), "ok",
+                         (int)(v->is_whole && v->bad_bytes == 0),
+                         "checked_bytes", json_u64(v->checked_bytes),
+                         "bad_bytes", json_u64(v->bad_bytes), "missing_bytes",
+                         json_u64(v->missing_bytes)));
+}
+
+void handle_blob_verify(struct call *c)
+{
+    struct blob_verify_job *verify =
+        call_job(c, sizeof *verify, verify_run, NULL);
+
+    if (verify == NULL || !read_hash(c, c->args[0], &verify->hash))
+        return;
+    verify->job.timeout_ms = 0;
+    call_run(c, SUBJECT_BLOB, verify_answered);
+}
+
+static void delete_answered(struct call *c)
+{
+    const struct blob_delete_job *del = c->job;
+
+    if (del->job.err == ERR_OK)
+        reply_no_content(c);
+    else if (del->image[0] != '\0' && del->force)
+        reply_problem(c, PROBLEM_LAST_REPLICA,
+                      "This file is the image %s, and no other node has "
+                      "confirmed that it keeps a replica.",
+                      del->image);
+    else if (del->image[0] != '\0')
+        reply_problem(c, PROBLEM_BLOB_TAGGED,
+                      "This file is a replica of the image %s. It can be "
+                      "deleted only by force, and only if another node has a "
+                      "replica.",
+                      del->image);
+    else
+        reply_err(c, del->job.err, SUBJECT_BLOB, &del->job.em);
+}
+
+void handle_blob_delete(struct call *c)
+{
+    struct blob_delete_job *del = call_job(c, sizeof *del, delete_run, NULL);
+
+    if (del == NULL || !read_hash(c, c->args[0], &del->hash) ||
+        !read_flag(c, "force", &del->force))
+        return;
+    if (del->force && del->job.timeout_ms != 0)
+        del->job.timeout_ms += COPIES_CONFIRM_MS;
+    call_run_any(c, delete_answered);
+}
+
+static void ticket_answered(struct call *c)
+{
+    const struct blob_ticket_job *t = c->job;
+    struct ticket ticket = t->ticket;
+    char text[TICKET_TEXT_SIZE];
+
+    /* The size is optional, and not worth reading a million rows for. */
+    if (t->is_named && ticket.is_hashseq)
+        (void)collection_cache_bytes(api_collections(c->api), &ticket.hash,
+                                     &ticket.bytes);
+    ticket_format(&ticket, text);
+    reply_json(c, 200,
+               json_with_share(json_pack("{s:s}", "ticket", text), &t->share));
+}
+
+/* The route is a GET, so its check has required neither the write scope nor, with a cookie,
+ * the header that proves that the dashboard sent the request. */
+static bool may_share_blob(const struct call *c)
+{
+    if (c->is_head || (c->caller.kind == CALLER_SESSION &&
+                       call_header(c, PAGE_HEADER) == NULL))
+        return false;
+    return caller_decide(&c->caller, ACL_SHARE, ACL_BLOB).verdict ==
+           ACL_ALLOWED;
+}
+
+void handle_blob_ticket(struct call *c)
+{
+    struct blob_ticket_job *t = call_job(c, sizeof *t, ticket_run, NULL);
+    const char *format = uri_param(&c->uri, "format");
+
+    if (t == NULL || !read_hash(c, c->args[0], &t->ticket.hash) ||
+        !read_flag(c, "sequence", &t->ticket.is_hashseq) ||
+        !read_flag(c, "named", &t->is_named) ||
+        !read_flag(c, "open", &t->opens))
+        return;
+    t->opens =
+        (t->opens || uri_param(&c->uri, "open") == NULL) && may_share_blob(c);
+    c->is_change = t->opens;
+    t->expires_ms = ACCESS_TICKET_MS;
+    if (!read_seconds(c, "expires", 1, ACCESS_TICKET_MAX_S, &t->expires_ms))
+        return;
+    t->ticket.kind = TICKET_BLOB;
+    if (format != NULL && strcmp(format, "endpoint") == 0)
+        t->ticket.kind = TICKET_ENDPOINT;
+    else if (format != NULL && strcmp(format, "blob") != 0)
+        reply_invalid(c, "?format", "blob or endpoint is expected");
+    if (c->response == NULL)
+        call_run(c, SUBJECT_BLOB, ticket_answered);
+}
+
+/* ---- http: resolve ---------------------------------------------------------*/
+
+static json_t *json_match(const struct store_match *m)
+{
+    json_t *blob = json_blob(&m->item);
+
+    return m->is_here ? blob : json_put(blob, "state", json_string("absent"));
+}
+
+/* "id@address", or the id of a peer that is not connected any more. */
+static json_t *json_holders(const struct peers_match *m)
+{
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < m->peers_len; i++) {
+        char text[NODE_ADDR_TEXT_SIZE];
+        struct node_addr node;
+
+        node_addr_init(&node, &m->peers[i].id);
+        if (addr_port(&m->peers[i].at) != 0)
+            (void)!node_addr_add(&node, &m->peers[i].at);
+        node_addr_format(&node, 0, text);
+        json_array_append_new(list, json_string(text));
+    }
+    return list;
+}
+
+static json_t *json_found(const struct peers_match *m)
+{
+    struct slice name = {(const uint8_t *)m->name, strlen(m->name)};
+    struct store_item item = {.hash = m->hash,
+                              .size = m->size,
+                              .complete = true, /* there: the size is known */
+                              .names = &name,
+                              .names_len = name.len > 0,
+                              .is_sequence = m->is_sequence};
+    json_t *blob = json_blob(&item);
+
+    blob = json_put(blob, "state", json_string("absent"));
+    return json_put(blob, "peers", json_holders(m));
+}
+
+static void resolve_answered(struct call *c)
+{
+    static const char *const levels[] = {
+        [STORE_LEVEL_HASH] = "hash",
+        [STORE_LEVEL_TAG] = "tag",
+        [STORE_LEVEL_NAME] = "name",
+        [STORE_LEVEL_DIGITS] = "prefix",
+    };
+    const struct resolve_job *r = c->job;
+
+    /* A member may answer with any hash, also when it was asked for one. */
+    for (size_t i = 0; r->len > 0 && i < r->found_len; i++) {
+        if (!hash_equal(&r->found[i].hash, &r->matches[0].item.hash))
+            continue;
+        reply_json(c, 200,
+                   json_pack("{s:s, s:s, s:b, s:[o]}", "what", r->what, "level",
+                             "hash", "from_members", (int)r->has_cluster,
+                             "matches", json_found(&r->found[i])));
+        return;
+    }
+    if (r->len == 0 && r->found_len > 0) {
+        reply_json(c, 200,
+                   json_pack("{s:s, s:s, s:b, s:o}", "what", r->what, "level",
+                             "peer", "from_members", (int)r->has_cluster,
+                             "matches",
+                             json_list(r->found, r->found_len, json_found)));
+        return;
+    }
+    reply_json(
+        c, 200,
+        json_pack("{s:s, s:o, s:o}", "what", r->what, "level",
+                  r->len > 0 ? json_string(levels[r->level]) : json_null(),
+                  "matches", json_list(r->matches, r->len, json_match)));
+}
+
+/* Which blob is meant by a hash, a tag, a file name or the first digits of a hash. If
+ * nothing here fits, the members of the cluster are asked on request. */
+void handle_resolve(struct call *c)
+{
+    struct resolve_job *r =
+        call_job(c, sizeof *r, resolve_run, resolve_release);
+    const char *what = uri_param(&c->uri, "what");
+
+    if (r == NULL)
+        return;
+    if (what == NULL || *what == '\0' || strlen(what) > STORE_NAME_MAX) {
+        reply_invalid(c, "?what", "a text of 1 to %d bytes is expected",
+                      STORE_NAME_MAX);
+        return;
+    }
+    if (!read_flag(c, "peers", &r->asks_peers))
+        return;
+    memcpy(r->what, what, strlen(what) + 1);
+    if (r->asks_peers && r->job.timeout_ms != 0)
+        r->job.timeout_ms += RESOLVE_PEERS_MS;
+    call_run(c, SUBJECT_NODE, resolve_answered);
+}

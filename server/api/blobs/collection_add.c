@@ -1,0 +1,745 @@
+/* POST /collections: the body becomes the metadata; its hash and those of the files
+ * become the hash sequence, whose hash is that of the collection.
+ *
+ *   http  read the body, write both blobs up to their end
+ *   loop  are all files held? -> finish the metadata, a by-product until the
+ *         collection takes it -> finish the sequence -> register its children -> name
+ *         the files -> set the tag
+ *
+ * The body is {"entries": [...]}, up to JSON_LARGE_MAX bytes. Its entries are read one by
+ * one, because the whole as a JSON document takes ten times the memory of its text. */
+#include <assert.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/base64.h"
+#include "base/manifest.h"
+#include "blobs/blobs_limits.h"
+#include "blobs/collection.h"
+#include "crypto/hash.h"
+#include "server/api/blobs/blobs.h"
+#include "server/http/call.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "store/store.h"
+
+/* The longest path and target, all of their letters escaped, fit. */
+#define ENTRY_MAX_BYTES (64u << 10)
+#define CHILDREN_MAX (SEQUENCE_MAX_BYTES / HASH_SIZE)
+
+struct collection_body {
+    struct manifest_entry
+        *entries; /* without faults; their bytes are in c->body */
+    size_t len;
+    struct hash *children; /* the first is left free for the metadata; then the
+                              hashes of the files, in the order of `entries` */
+    size_t children_len;
+};
+
+struct collection_add_job {
+    struct http_job job;
+    struct hash *children; /* the first is the metadata */
+    struct hash *sorted;   /* the same, the files in order of hash: the database
+                              finds them faster so */
+    size_t len;
+    struct store_add *metadata, *sequence;
+    struct store_tag tag;       /* name "": none; the hash is a result */
+    struct store_naming *names; /* of name_files(), with their bytes */
+    size_t names_len;
+    /* ---- */
+    struct store_presence *held; /* of `sorted`; of the metadata nothing */
+    bool is_missing;             /* one of the files is not held */
+};
+
+static int compare_hashes(const void *a, const void *b)
+{
+    return hash_compare(a, b);
+}
+
+/* Is this file held? */
+static struct store_presence *find_held(const struct collection_add_job *add,
+                                        const struct hash *h)
+{
+    const struct hash *at =
+        bsearch(h, add->sorted + 1, add->len - 1, sizeof *h, compare_hashes);
+
+    return at != NULL ? &add->held[at - add->sorted] : NULL;
+}
+
+/* ---- on the loop ----------------------------------------------------------*/
+
+static void files_named(enum err e, void *arg)
+{
+    struct collection_add_job *add = arg;
+
+    if (e == ERR_OK && add->tag.name[0] != '\0' && job_is_open(&add->job))
+        store_tag_set(add->job.node->store, &add->tag, job_done, add);
+    else
+        job_finish(&add->job, e);
+}
+
+static void children_set(enum err e, const struct hash *missing, void *arg)
+{
+    struct collection_add_job *add = arg;
+
+    if (e == ERR_OK && missing != NULL && job_is_open(&add->job)) {
+        /* Deleted since files_found(). */
+        struct store_presence *held = find_held(add, missing);
+
+        if (held != NULL)
+            held->is_complete = false;
+        add->is_missing = held != NULL;
+        e = ERR_NOT_FOUND;
+    }
+    if (e == ERR_OK && add->names_len > 0 && job_is_open(&add->job))
+        store_add_names(add->job.node->store, add->names, add->names_len,
+                        files_named, add);
+    else
+        files_named(e, add);
+}
+
+static void sequence_added(enum err e, const struct store_added *added,
+                           void *arg)
+{
+    struct collection_add_job *add = arg;
+
+    if (e != ERR_OK || !job_is_open(&add->job)) {
+        job_finish(&add->job, e);
+        return;
+    }
+    add->tag.hash = added->hash;
+    add->tag.is_sequence = true;
+    store_set_children(add->job.node->store, &added->hash, add->sorted,
+                       add->len, children_set, add);
+}
+
+static void metadata_added(enum err e, const struct store_added *added,
+                           void *arg)
+{
+    struct collection_add_job *add = arg;
+    struct store_add *sequence = add->sequence;
+
+    if (e != ERR_OK) {
+        job_finish(&add->job, e);
+        return;
+    }
+    add->sequence = NULL;
+    store_add_finish(sequence, NULL, NULL, sequence_added, add);
+}
+
+static void files_found(enum err e, void *arg)
+{
+    struct collection_add_job *add = arg;
+    struct store_add *metadata = add->metadata;
+
+    for (size_t i = 1; e == ERR_OK && i < add->len; i++)
+        add->is_missing = add->is_missing || !add->held[i].is_complete;
+    if (e == ERR_OK && add->is_missing)
+        e = ERR_NOT_FOUND;
+    if (e != ERR_OK) {
+        job_finish(&add->job, e);
+        return;
+    }
+    add->metadata = NULL;
+    store_add_finish(metadata, &add->children[0], NULL, metadata_added, add);
+}
+
+static void add_run(void *arg)
+{
+    struct collection_add_job *add = arg;
+
+    store_look_up(add->job.node->store, add->sorted + 1, add->len - 1,
+                  add->held + 1, files_found, add);
+}
+
+static void add_release(void *arg)
+{
+    struct collection_add_job *add = arg;
+
+    store_add_abort(add->metadata);
+    store_add_abort(add->sequence);
+    free(add->children);
+    free(add->sorted);
+    free(add->held);
+    free(add->names);
+}
+
+struct body_reader {
+    struct call *call;
+    struct collection_body *out;
+    char *at, *end;
+    char *free; /* where the next path goes: over the text that was read */
+    size_t entries_cap, children_cap;
+};
+
+/* ---- http: faults of the body ----------------------------------------------*/
+
+static bool refuse_body(struct body_reader *r, const char *what)
+{
+    reply_invalid(r->call, "", "the body is not as expected: %s", what);
+    return false;
+}
+
+/* `field` of the present entry; "" for all of it. */
+static bool refuse_entry(struct body_reader *r, const char *field,
+                         const char *what)
+{
+    char pointer[128];
+
+    snprintf(pointer, sizeof pointer, "/entries/%zu%s%.80s", r->out->len,
+             *field != '\0' ? "/" : "", field);
+    reply_invalid(r->call, pointer, "%s", what);
+    return false;
+}
+
+static bool refuse_nomem(struct body_reader *r)
+{
+    reply_err(r->call, ERR_NOMEM, SUBJECT_NODE, NULL);
+    return false;
+}
+
+/* ---- http: the text of the body --------------------------------------------*/
+
+static char next_char(struct body_reader *r)
+{
+    while (r->at < r->end && strchr(" \t\r\n", *r->at) != NULL &&
+           *r->at != '\0')
+        r->at++;
+    return (char)(r->at < r->end ? *r->at : '\0');
+}
+
+static bool skip_char(struct body_reader *r, char ch)
+{
+    if (next_char(r) != ch)
+        return false;
+    r->at++;
+    return true;
+}
+
+/* The next value of any type; NULL: `error` says why. */
+static json_t *read_value(struct body_reader *r, json_error_t *error)
+{
+    size_t left = (size_t)(r->end - r->at);
+    json_t *v = json_loadb(
+        r->at, left < ENTRY_MAX_BYTES ? left : ENTRY_MAX_BYTES,
+        JSON_REJECT_DUPLICATES | JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK,
+        error);
+
+    if (v != NULL)
+        r->at += error->position;
+    return v;
+}
+
+/* ---- http: one entry -------------------------------------------------------*/
+
+/* The texts of an entry's fields, NULL when absent. */
+struct entry_fields {
+    const char *path, *path_b64, *kind, *hash, *mode, *target, *target_b64;
+    const char *mtime;
+};
+
+static const char **find_field(struct entry_fields *f, const char *name)
+{
+    const struct {
+        const char *name;
+        const char **value;
+    } all[] = {
+        {"path", &f->path},         {"hash", &f->hash},
+        {"mode", &f->mode},         {"kind", &f->kind},
+        {"mtime", &f->mtime},       {"target", &f->target},
+        {"path_b64", &f->path_b64}, {"target_b64", &f->target_b64},
+    };
+
+    for (size_t i = 0; i < sizeof all / sizeof *all; i++)
+        if (strcmp(all[i].name, name) == 0)
+            return all[i].value;
+    return NULL;
+}
+
+static bool read_fields(struct body_reader *r, json_t *entry,
+                        struct entry_fields *out)
+{
+    const char *name;
+    json_t *v;
+
+    if (!json_is_object(entry))
+        return refuse_entry(r, "", "an object is expected");
+    json_object_foreach(entry, name, v)
+    {
+        const char **field = find_field(out, name);
+
+        if (field == NULL)
+            return refuse_entry(r, name, "there is no such field");
+        if (!json_is_string(v))
+            return refuse_entry(r, name, "a text is expected");
+        *field = json_string_value(v);
+    }
+    return true;
+}
+
+/* Copy a text over the text of the body that was read already, which is always
+ * longer. */
+static bool keep_text(struct body_reader *r, const char *text,
+                      const char *base64, struct slice *out)
+{
+    uint8_t *to = (uint8_t *)r->free;
+    size_t len = 0;
+
+    if (text != NULL) {
+        len = strlen(text);
+        memcpy(to, text, len);
+    } else if (base64_parse(base64, strlen(base64), to, &len) != ERR_OK) {
+        return false;
+    }
+    r->free += len;
+    assert(r->free <= r->at);
+    *out = (struct slice){to, len};
+    return true;
+}
+
+static bool read_path(struct body_reader *r, const struct entry_fields *f,
+                      struct manifest_entry *out)
+{
+    const char *name = f->path_b64 != NULL ? "path_b64" : "path";
+    const char *fault;
+
+    if ((f->path == NULL) == (f->path_b64 == NULL))
+        return refuse_entry(r, "path", "either path or path_b64 is expected");
+    if (!keep_text(r, f->path, f->path_b64, &out->path))
+        return refuse_entry(r, name, "base64 is expected");
+    fault = manifest_path_fault(&out->path);
+    return fault == NULL || refuse_entry(r, name, fault);
+}
+
+static bool read_target(struct body_reader *r, const struct entry_fields *f,
+                        struct manifest_entry *out)
+{
+    const char *name = f->target_b64 != NULL ? "target_b64" : "target";
+
+    if (out->kind != MANIFEST_LINK)
+        return (f->target == NULL && f->target_b64 == NULL) ||
+               refuse_entry(r, name, "only a link has a target");
+    if ((f->target == NULL) == (f->target_b64 == NULL))
+        return refuse_entry(r, "target",
+                            "either target or target_b64 is expected");
+    if (!keep_text(r, f->target, f->target_b64, &out->target))
+        return refuse_entry(r, name, "base64 is expected");
+    if (out->target.len == 0 || out->target.len > MANIFEST_PATH_MAX ||
+        memchr(out->target.ptr, '\0', out->target.len) != NULL)
+        return refuse_entry(r, name,
+                            "1 to 4095 bytes, none of them zero, are "
+                            "expected");
+    return true;
+}
+
+static bool read_kind(struct body_reader *r, const struct entry_fields *f,
+                      struct manifest_entry *out)
+{
+    if (f->kind == NULL || strcmp(f->kind, "file") == 0)
+        out->kind = MANIFEST_FILE;
+    else if (strcmp(f->kind, "folder") == 0)
+        out->kind = MANIFEST_FOLDER;
+    else if (strcmp(f->kind, "link") == 0)
+        out->kind = MANIFEST_LINK;
+    else
+        return refuse_entry(r, "kind", "file, folder or link is expected");
+    return true;
+}
+
+/* Permission bits as `chmod` and `stat` write them. */
+static bool read_mode(struct body_reader *r, const struct entry_fields *f,
+                      struct manifest_entry *out)
+{
+    const char *text = f->mode;
+    size_t len = text != NULL ? strlen(text) : 0;
+
+    if (out->kind == MANIFEST_LINK)
+        return text == NULL || refuse_entry(r, "mode", "a link has no mode");
+    out->mode =
+        out->kind == MANIFEST_FILE ? MANIFEST_FILE_MODE : MANIFEST_FOLDER_MODE;
+    if (text == NULL)
+        return true;
+    if (len < 3 || len > 4 || strspn(text, "01234567") != len ||
+        (len == 4 && *text != '0'))
+        return refuse_entry(r, "mode", "octal digits as \"0644\" are expected");
+    out->mode = (unsigned)strtoul(text, NULL, 8);
+    return true;
+}
+
+static bool read_mtime(struct body_reader *r, const struct entry_fields *f,
+                       struct manifest_entry *out)
+{
+    if (f->mtime == NULL)
+        return true;
+    out->mtime = manifest_time_parse(f->mtime);
+    return out->mtime.is_known ||
+           refuse_entry(r, "mtime",
+                        "it must be a time in UTC, such as "
+                        "\"2019-07-01T12:00:00Z\"");
+}
+
+/* ---- http: all entries -----------------------------------------------------*/
+
+/* Room for one more element of `size` bytes. */
+static bool grow(struct body_reader *r, void *array, size_t len, size_t *cap,
+                 size_t size)
+{
+    void **at = array;
+    size_t more = *cap > 0 ? *cap * 2 : 64;
+    void *grown;
+
+    if (len < *cap)
+        return true;
+    grown = reallocarray(*at, more, size);
+    if (grown == NULL)
+        return refuse_nomem(r);
+    *at = grown;
+    *cap = more;
+    return true;
+}
+
+static bool add_child(struct body_reader *r, const char *hash)
+{
+    struct collection_body *out = r->out;
+
+    if (hash == NULL ||
+        hash_parse(hash, &out->children[out->children_len]) != ERR_OK)
+        return refuse_entry(r, "hash", "a hash is expected");
+    out->children_len++;
+    return true;
+}
+
+static bool add_entry(struct body_reader *r, json_t *entry)
+{
+    struct collection_body *out = r->out;
+    struct manifest_entry e = {0};
+    struct entry_fields f = {0};
+
+    if (out->children_len == CHILDREN_MAX)
+        return refuse_entry(r, "", "there are too many files");
+    if (!grow(r, &out->entries, out->len, &r->entries_cap,
+              sizeof *out->entries) ||
+        !grow(r, &out->children, out->children_len, &r->children_cap,
+              sizeof *out->children) ||
+        !read_fields(r, entry, &f) || !read_kind(r, &f, &e) ||
+        !read_path(r, &f, &e) || !read_target(r, &f, &e) ||
+        !read_mode(r, &f, &e) || !read_mtime(r, &f, &e))
+        return false;
+    if (e.kind == MANIFEST_FILE
+            ? !add_child(r, f.hash)
+            : f.hash != NULL &&
+                  !refuse_entry(r, "hash", "only a file has a hash"))
+        return false;
+    out->entries[out->len++] = e;
+    return true;
+}
+
+static bool read_entry(struct body_reader *r)
+{
+    json_error_t error;
+    json_t *entry;
+    bool ok;
+
+    next_char(r);
+    entry = read_value(r, &error);
+    if (entry == NULL)
+        return refuse_entry(r, "", error.text);
+    ok = add_entry(r, entry);
+    json_decref(entry);
+    return ok;
+}
+
+static bool read_entries(struct body_reader *r)
+{
+    bool ok = true;
+
+    if (!skip_char(r, '['))
+        return refuse_body(r, "`entries` is no list");
+    if (skip_char(r, ']'))
+        return true;
+    do {
+        ok = read_entry(r);
+    } while (ok && skip_char(r, ','));
+    if (!ok)
+        return false;
+    return skip_char(r, ']') || refuse_body(r, "the list has no end");
+}
+
+/* {"entries": [...]} */
+static bool read_object(struct body_reader *r)
+{
+    json_error_t error;
+    json_t *name;
+    bool is_known;
+
+    if (!skip_char(r, '{'))
+        return refuse_body(r, "it is no object");
+    if (next_char(r) != '"')
+        return refuse_body(r, "`entries` is missing");
+    name = read_value(r, &error);
+    is_known = name != NULL && strcmp(json_string_value(name), "entries") == 0;
+    json_decref(name);
+    if (!is_known)
+        return refuse_body(r, "its only field is `entries`");
+    if (!skip_char(r, ':'))
+        return refuse_body(r, "`entries` has no value");
+    if (!read_entries(r))
+        return false;
+    if (!skip_char(r, '}'))
+        return refuse_body(r, "its only field is `entries`");
+    return next_char(r) == '\0' && r->at == r->end
+               ? true
+               : refuse_body(r, "something follows the object");
+}
+
+/* Each path is fine by itself; are they all together? */
+static bool check_entries(struct body_reader *r)
+{
+    struct collection_body *out = r->out;
+    size_t len = out->len;
+
+    if (manifest_check(out->entries, len) != ERR_OK)
+        return refuse_nomem(r);
+    for (size_t i = 0; i < len; i++) {
+        if (out->entries[i].fault != NULL) {
+            out->len = i;
+            return refuse_entry(r, "path", out->entries[i].fault);
+        }
+    }
+    return true;
+}
+
+/* False: the fault was replied, with a pointer to it. */
+static bool parse_body(struct call *c, struct collection_body *out)
+{
+    struct body_reader r = {
+        .call = c,
+        .out = out,
+        .at = (char *)c->body.ptr,
+        .end = c->body.ptr != NULL ? (char *)c->body.ptr + c->body.len : NULL,
+        .free = (char *)c->body.ptr,
+    };
+
+    *out = (struct collection_body){.children_len = 1};
+    return grow(&r, &out->children, 0, &r.children_cap,
+                sizeof *out->children) &&
+           read_object(&r) && check_entries(&r);
+}
+
+/* ---- http: the answer -----------------------------------------------------*/
+
+/* The position in `entries` of the file that is child `child` (from 1). */
+static size_t find_entry(const struct collection_body *b, size_t child)
+{
+    size_t i = 0;
+
+    for (; i < b->len; i++)
+        if (b->entries[i].kind == MANIFEST_FILE && --child == 0)
+            break;
+    return i;
+}
+
+/* Name the first that is missing. */
+static void reply_missing(struct call *c)
+{
+    const struct collection_add_job *add = c->job;
+    const struct collection_body *body = c->state;
+    const struct slice *path;
+    size_t i = 1;
+
+    while (i + 1 < add->len && find_held(add, &add->children[i])->is_complete)
+        i++;
+    path = &body->entries[find_entry(body, i)].path;
+    reply_problem_with(c, PROBLEM_FILE_MISSING,
+                       json_pack("{s:o}", "hash", json_hash(&add->children[i])),
+                       "%.*s", (int)(path->len < 400 ? path->len : 400),
+                       (const char *)path->ptr);
+}
+
+/* As the query has it. */
+static json_t *json_own_name(const struct call *c)
+{
+    const char *name = uri_param(&c->uri, "name");
+    const char *base64 = uri_param(&c->uri, "name_b64");
+    uint8_t bytes[URI_MAX];
+    struct slice decoded = {bytes, 0};
+
+    if (base64 != NULL &&
+        base64_parse(base64, strlen(base64), bytes, &decoded.len) == ERR_OK)
+        return json_file_name(&decoded);
+    return name != NULL ? json_string(name) : json_null();
+}
+
+static void add_answered(struct call *c)
+{
+    const struct collection_add_job *add = c->job;
+    char hash[HASH_TEXT_SIZE], location[128];
+    uint64_t bytes = 0;
+
+    if (add->job.err != ERR_OK && add->is_missing) {
+        reply_missing(c);
+        return;
+    }
+    if (add->job.err != ERR_OK) {
+        reply_err(c, add->job.err, SUBJECT_NODE, &add->job.em);
+        return;
+    }
+    for (size_t i = 1; i < add->len; i++)
+        bytes += add->held[i].size;
+    hash_format(&add->tag.hash, hash);
+    snprintf(location, sizeof location, "/api/v1/collections/%s", hash);
+    reply_json(c, 201,
+               json_pack("{s:s, s:o, s:o, s:o}", "hash", hash, "name",
+                         json_own_name(c), "files", json_u64(add->len - 1),
+                         "bytes", json_u64(bytes)));
+    reply_header(c, "Location", location);
+}
+
+/* ---- http: the request ----------------------------------------------------*/
+
+static void body_free(void *state)
+{
+    struct collection_body *body = state;
+
+    free(body->entries);
+    free(body->children);
+    free(body);
+}
+
+static struct collection_body *read_body(struct call *c)
+{
+    struct collection_body *body = calloc(1, sizeof *body);
+
+    if (body == NULL) {
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+        return NULL;
+    }
+    c->state = body;
+    c->state_free = body_free;
+    return parse_body(c, body) ? body : NULL;
+}
+
+static enum err write_add(struct store *s, const void *bytes, size_t len,
+                          struct store_add **out)
+{
+    enum err e = store_add_begin(s, out);
+
+    if (e == ERR_OK)
+        e = store_add_expect(*out, len);
+    return e == ERR_OK ? store_add_write(*out, bytes, len) : e;
+}
+
+static enum err write_metadata(struct store *s,
+                               const struct collection_body *body,
+                               struct hash *hash, struct store_add **out)
+{
+    struct buf metadata;
+    enum err e;
+
+    buf_init(&metadata, COLLECTION_MAX_BYTES);
+    e = collection_write(&metadata, body->entries, body->len);
+    if (e == ERR_OK) {
+        hash_bytes(metadata.ptr, metadata.len, hash);
+        e = write_add(s, metadata.ptr, metadata.len, out);
+    }
+    if (e == ERR_OK)
+        store_add_keep(*out, STORE_KEEP_CACHE);
+    buf_clear(&metadata);
+    return e;
+}
+
+/* Take over the hashes of the files. */
+static enum err take_children(struct collection_add_job *add,
+                              struct collection_body *body)
+{
+    size_t len = add->len = body->children_len;
+
+    add->children = body->children;
+    body->children = NULL;
+    add->held = calloc(len, sizeof *add->held);
+    add->sorted = calloc(len, sizeof *add->sorted);
+    if (add->held == NULL || add->sorted == NULL)
+        return ERR_NOMEM;
+    memcpy(add->sorted + 1, add->children + 1, (len - 1) * HASH_SIZE);
+    qsort(add->sorted + 1, len - 1, HASH_SIZE, compare_hashes);
+    return ERR_OK;
+}
+
+/* Is it a file that lies in no folder? */
+static bool is_loose(const struct manifest_entry *e)
+{
+    return e->kind == MANIFEST_FILE &&
+           memchr(e->path.ptr, '/', e->path.len) == NULL;
+}
+
+/* Files that were sent together, and not in a folder, are found by their own names
+ * too. A file alone needs none: its collection has the name. */
+static enum err name_files(struct collection_add_job *add,
+                           const struct collection_body *body)
+{
+    size_t len = 0, bytes = 0, child = 0;
+    uint8_t *text;
+
+    for (size_t i = 0; i < body->len; i++) {
+        if (is_loose(&body->entries[i])) {
+            len++;
+            bytes += body->entries[i].path.len;
+        }
+    }
+    if (len == 0 || body->len == 1)
+        return ERR_OK;
+    add->names = malloc(len * sizeof *add->names + bytes);
+    if (add->names == NULL)
+        return ERR_NOMEM;
+    text = (uint8_t *)(add->names + len);
+    for (size_t i = 0; i < body->len; i++) {
+        const struct manifest_entry *e = &body->entries[i];
+
+        child += e->kind == MANIFEST_FILE;
+        if (!is_loose(e))
+            continue;
+        memcpy(text, e->path.ptr, e->path.len);
+        add->names[add->names_len++] =
+            (struct store_naming){add->children[child], {text, e->path.len}};
+        text += e->path.len;
+    }
+    return ERR_OK;
+}
+
+void handle_collection_add(struct call *c)
+{
+    struct collection_add_job *add =
+        call_job(c, sizeof *add, add_run, add_release);
+    struct store *store = c->ops->node->store;
+    struct collection_body *body;
+    enum err e;
+
+    if (add == NULL || !read_new_tag_param(c, add->tag.name))
+        return;
+    body = read_body(c);
+    if (body == NULL)
+        return;
+    add->job.timeout_ms = 0;
+    e = take_children(add, body);
+    if (e == ERR_OK)
+        e = name_files(add, body);
+    if (e == ERR_OK)
+        e = write_metadata(store, body, &add->children[0], &add->metadata);
+    if (e == ERR_OK) {
+        add->sorted[0] = add->children[0];
+        e = write_add(store, add->children, add->len * HASH_SIZE,
+                      &add->sequence);
+    }
+    if (e != ERR_OK)
+        reply_err(c, e, SUBJECT_NODE, NULL);
+    else
+        upload_take_name(c, add->sequence);
+    if (c->response == NULL)
+        upload_take_keep(c, add->sequence);
+    if (c->response == NULL)
+        call_run_any(c, add_answered);
+}

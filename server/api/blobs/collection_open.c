@@ -1,0 +1,492 @@
+#include "server/api/blobs/collection_open.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/map.h"
+#include "blobs/blobs_limits.h"
+#include "crypto/tree.h"
+#include "server/api/blobs/blobs.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/server.h"
+
+#define CACHE_VIEWS 8
+#define CACHE_BYTES ((size_t)64 << 20) /* the newest may be larger */
+#define CACHE_IDLE_MS 30000
+#define CACHE_SIZES 10000
+
+/* ---- a collection as it is read --------------------------------------------*/
+
+static void *copy_bytes(const uint8_t *bytes, size_t len)
+{
+    void *copy = malloc(len + 1);
+
+    return copy != NULL && len > 0 ? memcpy(copy, bytes, len) : copy;
+}
+
+enum err collection_view_new(const struct blob *sequence,
+                             const struct blob *metadata,
+                             struct collection_view **out)
+{
+    struct collection_view *v = calloc(1, sizeof *v);
+    size_t size = blob_size(sequence, NULL), len = blob_size(metadata, NULL);
+    enum err e = ERR_NOMEM;
+
+    if (v == NULL)
+        return e;
+    atomic_init(&v->refs, 1);
+    v->hash = *blob_hash(sequence);
+    v->children = copy_bytes(blob_data(sequence) + HASH_SIZE, size - HASH_SIZE);
+    v->metadata = copy_bytes(blob_data(metadata), len);
+    if (v->children != NULL && v->metadata != NULL)
+        e = collection_parse(v->metadata, len, size / HASH_SIZE, &v->list);
+    if (e != ERR_OK) {
+        collection_view_unref(v);
+        return e;
+    }
+    v->size = size + len + v->list.files * sizeof *v->list.names +
+              v->list.len * sizeof *v->list.entries;
+    *out = v;
+    return ERR_OK;
+}
+
+struct collection_view *collection_view_ref(struct collection_view *v)
+{
+    atomic_fetch_add(&v->refs, 1);
+    return v;
+}
+
+void collection_view_unref(struct collection_view *v)
+{
+    if (v == NULL || atomic_fetch_sub(&v->refs, 1) > 1)
+        return;
+    collection_clear(&v->list);
+    free(v->children);
+    free(v->metadata);
+    free(v);
+}
+
+/* ---- the collections that were read last -----------------------------------*/
+
+struct cached_view {
+    struct collection_view *view;
+    uint64_t used_ms;
+};
+
+/* Ordered by use, the last first. */
+struct collection_cache {
+    pthread_mutex_t lock;
+    size_t len;
+    struct cached_view at[CACHE_VIEWS];
+    struct map bytes; /* hash to the size of all files plus 1 */
+};
+
+enum err collection_cache_new(struct collection_cache **out)
+{
+    struct collection_cache *cache = calloc(1, sizeof *cache);
+
+    if (cache == NULL)
+        return ERR_NOMEM;
+    pthread_mutex_init(&cache->lock, NULL);
+    map_init(&cache->bytes, HASH_SIZE, CACHE_SIZES);
+    *out = cache;
+    return ERR_OK;
+}
+
+static void drop_last(struct collection_cache *cache)
+{
+    collection_view_unref(cache->at[--cache->len].view);
+}
+
+void collection_cache_free(struct collection_cache *cache)
+{
+    if (cache == NULL)
+        return;
+    while (cache->len > 0)
+        drop_last(cache);
+    map_clear(&cache->bytes);
+    pthread_mutex_destroy(&cache->lock);
+    free(cache);
+}
+
+/* Move to the front what is at `i`. */
+static void use_view(struct collection_cache *cache, size_t i)
+{
+    struct cached_view used = {cache->at[i].view, clock_mono_ms()};
+
+    memmove(&cache->at[1], &cache->at[0], i * sizeof *cache->at);
+    cache->at[0] = used;
+}
+
+static size_t find_view(const struct collection_cache *cache,
+                        const struct hash *hash)
+{
+    size_t i = 0;
+
+    while (i < cache->len && !hash_equal(&cache->at[i].view->hash, hash))
+        i++;
+    return i;
+}
+
+struct collection_view *collection_cache_get(struct collection_cache *cache,
+                                             const struct hash *hash)
+{
+    struct collection_view *found = NULL;
+    size_t i;
+
+    pthread_mutex_lock(&cache->lock);
+    i = find_view(cache, hash);
+    if (i < cache->len) {
+        use_view(cache, i);
+        found = collection_view_ref(cache->at[0].view);
+    }
+    pthread_mutex_unlock(&cache->lock);
+    return found;
+}
+
+static size_t cached_bytes(const struct collection_cache *cache)
+{
+    size_t sum = 0;
+
+    for (size_t i = 0; i < cache->len; i++)
+        sum += cache->at[i].view->size;
+    return sum;
+}
+
+void collection_cache_put(struct collection_cache *cache,
+                          struct collection_view *v)
+{
+    pthread_mutex_lock(&cache->lock);
+    if (find_view(cache, &v->hash) == cache->len) {
+        if (cache->len == CACHE_VIEWS)
+            drop_last(cache);
+        cache->at[cache->len].view = collection_view_ref(v);
+        use_view(cache, cache->len++);
+        while (cache->len > 1 && cached_bytes(cache) > CACHE_BYTES)
+            drop_last(cache);
+    }
+    pthread_mutex_unlock(&cache->lock);
+}
+
+bool collection_cache_bytes(struct collection_cache *cache,
+                            const struct hash *hash, uint64_t *out)
+{
+    uintptr_t value;
+
+    pthread_mutex_lock(&cache->lock);
+    value = (uintptr_t)map_get(&cache->bytes, hash);
+    pthread_mutex_unlock(&cache->lock);
+    if (value != 0)
+        *out = value - 1;
+    return value != 0;
+}
+
+void collection_cache_set_bytes(struct collection_cache *cache,
+                                const struct hash *hash, uint64_t bytes)
+{
+    pthread_mutex_lock(&cache->lock);
+    if (cache->bytes.len == CACHE_SIZES) {
+        map_clear(&cache->bytes);
+        map_init(&cache->bytes, HASH_SIZE, CACHE_SIZES);
+    }
+    /* Without memory it is found out again. */
+    (void)!map_set(&cache->bytes, hash, (void *)(uintptr_t)(bytes + 1));
+    pthread_mutex_unlock(&cache->lock);
+}
+
+void collection_cache_sweep(struct collection_cache *cache)
+{
+    uint64_t now = clock_mono_ms();
+
+    pthread_mutex_lock(&cache->lock);
+    while (cache->len > 0 &&
+           now - cache->at[cache->len - 1].used_ms > CACHE_IDLE_MS)
+        drop_last(cache);
+    pthread_mutex_unlock(&cache->lock);
+}
+
+/* ---- opening: on the loop --------------------------------------------------*/
+
+struct find_sequence_job {
+    struct http_job job;
+    struct hash hash;
+    bool is_known; /* its content is not needed */
+    /* ---- */
+    struct blob *blob;      /* own reference */
+    struct store_item item; /* a copy */
+};
+
+struct find_metadata_job {
+    struct http_job job;
+    struct blob *sequence; /* own reference, as the next */
+    struct hash hash;
+    /* ---- */
+    struct blob *blob;
+};
+
+static void sequence_got(enum err e, struct blob *b, void *arg)
+{
+    struct find_sequence_job *find = arg;
+
+    if (job_is_open(&find->job))
+        find->blob = b;
+    else
+        blob_unref(b);
+    job_finish(&find->job, e);
+}
+
+static void sequence_row(enum err e, const struct store_item *items, size_t len,
+                         bool more, void *arg)
+{
+    struct find_sequence_job *find = arg;
+
+    if (e == ERR_OK && job_is_open(&find->job))
+        e = blob_item_copy(&find->item, items);
+    if (e == ERR_OK && job_is_open(&find->job) && !find->is_known)
+        store_get(find->job.node->store, &find->hash, sequence_got, find);
+    else
+        job_finish(&find->job, e);
+}
+
+static void find_sequence_run(void *arg)
+{
+    struct find_sequence_job *find = arg;
+
+    store_stat(find->job.node->store, &find->hash, sequence_row, find);
+}
+
+static void find_sequence_release(void *arg)
+{
+    struct find_sequence_job *find = arg;
+
+    blob_unref(find->blob);
+    blob_item_clear(&find->item);
+}
+
+static void metadata_got(enum err e, struct blob *b, void *arg)
+{
+    struct find_metadata_job *find = arg;
+
+    if (job_is_open(&find->job))
+        find->blob = b;
+    else
+        blob_unref(b);
+    job_finish(&find->job, e);
+}
+
+static void find_metadata_run(void *arg)
+{
+    struct find_metadata_job *find = arg;
+
+    store_get(find->job.node->store, &find->hash, metadata_got, find);
+}
+
+static void find_metadata_release(void *arg)
+{
+    struct find_metadata_job *find = arg;
+
+    blob_unref(find->sequence);
+    blob_unref(find->blob);
+}
+
+static void held_run(void *arg)
+{
+    struct collection_held_job *held = arg;
+
+    store_look_up(held->job.node->store, held->hashes, held->len, held->at,
+                  job_done, held);
+}
+
+static void held_release(void *arg)
+{
+    struct collection_held_job *held = arg;
+
+    free(held->hashes);
+    free(held->at);
+}
+
+/* ---- opening: http ---------------------------------------------------------*/
+
+static void open_collection_free(void *state)
+{
+    struct open_collection *open = state;
+
+    collection_view_unref(open->view);
+    blob_item_clear(&open->item);
+    free(open);
+}
+
+void collection_close(struct call *c)
+{
+    open_collection_free(c->state);
+    c->state = NULL;
+    c->state_free = NULL;
+}
+
+struct collection_held_job *
+collection_held_job(struct call *c, const struct hash *hashes, size_t len)
+{
+    struct collection_held_job *held =
+        call_job(c, sizeof *held, held_run, held_release);
+
+    if (held == NULL)
+        return NULL;
+    held->job.timeout_ms = 0;
+    held->len = len;
+    held->hashes = calloc(len + 1, sizeof *held->hashes);
+    held->at = calloc(len + 1, sizeof *held->at);
+    if (held->hashes == NULL || held->at == NULL) {
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+        return NULL;
+    }
+    memcpy(held->hashes, hashes, len * HASH_SIZE);
+    return held;
+}
+
+bool collection_held_bytes(const struct collection_held_job *held,
+                           uint64_t *out)
+{
+    uint64_t sum = 0;
+
+    for (size_t i = 0; i < held->len; i++) {
+        if (!held->at[i].is_complete)
+            return false;
+        sum += held->at[i].size;
+    }
+    *out = sum;
+    return true;
+}
+
+static void add_sizes(struct call *c)
+{
+    struct open_collection *open = c->state;
+
+    open->is_sized = collection_held_bytes(c->job, &open->bytes);
+    if (open->is_sized)
+        collection_cache_set_bytes(api_collections(c->api), &open->view->hash,
+                                   open->bytes);
+    open->opened(c);
+}
+
+/* The sizes of the files are known to the store alone. */
+static void find_sizes(struct call *c)
+{
+    struct open_collection *open = c->state;
+    const struct collection_view *v = open->view;
+
+    open->is_sized =
+        collection_cache_bytes(api_collections(c->api), &v->hash, &open->bytes);
+    if (open->is_sized)
+        open->opened(c);
+    else if (collection_held_job(c, v->children, v->list.files) != NULL)
+        call_run(c, SUBJECT_NODE, add_sizes);
+}
+
+static void reply_none(struct call *c, const char *why)
+{
+    reply_problem(c, PROBLEM_COLLECTION_NOT_FOUND, "%.80s: %s", c->args[0],
+                  why);
+}
+
+/* May all of this blob be read now? Else it was replied why not. */
+static bool is_readable(struct call *c, struct blob *b, uint64_t max)
+{
+    uint64_t size = blob_size(b, NULL), groups = tree_groups(size);
+    enum err e = ERR_OK;
+
+    if (size > max) {
+        reply_none(c, "it is too large for a collection");
+        return false;
+    }
+    if (!blob_is_complete(b)) {
+        reply_problem(c, PROBLEM_BLOB_PARTIAL,
+                      "the list of its files is not complete");
+        return false;
+    }
+    if (size > 0 && !blob_is_checked(b, 0, groups))
+        e = blob_check(b, 0, groups);
+    if (e != ERR_OK)
+        reply_err(c, e, SUBJECT_BLOB, NULL);
+    return e == ERR_OK;
+}
+
+static void metadata_found(struct call *c)
+{
+    const struct find_metadata_job *find = c->job;
+    struct open_collection *open = c->state;
+    enum err e = find->job.err;
+
+    if (e == ERR_OK && !is_readable(c, find->blob, COLLECTION_MAX_BYTES))
+        return;
+    if (e == ERR_OK)
+        e = collection_view_new(find->sequence, find->blob, &open->view);
+    if (e == ERR_OK) {
+        collection_cache_put(api_collections(c->api), open->view);
+        find_sizes(c);
+    } else if (e == ERR_NOT_FOUND || e == ERR_PARSE) {
+        reply_none(c, e == ERR_PARSE ? "this blob is no collection"
+                                     : "the names of its files are not here");
+    } else {
+        reply_err(c, e, SUBJECT_BLOB, NULL);
+    }
+}
+
+static void find_metadata(struct call *c, struct blob *sequence)
+{
+    struct find_metadata_job *find =
+        call_job(c, sizeof *find, find_metadata_run, find_metadata_release);
+
+    if (find == NULL)
+        return;
+    find->sequence = blob_ref(sequence);
+    memcpy(&find->hash, blob_data(sequence), HASH_SIZE);
+    call_run_any(c, metadata_found);
+}
+
+static void sequence_found(struct call *c)
+{
+    struct find_sequence_job *find = c->job;
+    struct open_collection *open = c->state;
+    uint64_t size;
+
+    if (find->job.err == ERR_NOT_FOUND) {
+        reply_none(c, "this blob is not here");
+        return;
+    }
+    if (find->job.err != ERR_OK) {
+        reply_err(c, find->job.err, SUBJECT_BLOB, NULL);
+        return;
+    }
+    open->item = find->item;
+    find->item = (struct store_item){0};
+    if (open->view != NULL) {
+        find_sizes(c);
+    } else if (is_readable(c, find->blob, SEQUENCE_MAX_BYTES)) {
+        size = blob_size(find->blob, NULL);
+        if (size == 0 || size % HASH_SIZE != 0)
+            reply_none(c, "this blob is no collection");
+        else
+            find_metadata(c, find->blob);
+    }
+}
+
+void collection_open(struct call *c, call_fn *opened)
+{
+    struct find_sequence_job *find =
+        call_job(c, sizeof *find, find_sequence_run, find_sequence_release);
+    struct open_collection *open = calloc(1, sizeof *open);
+
+    c->state = open;
+    c->state_free = open != NULL ? open_collection_free : NULL;
+    if (open == NULL)
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+    if (find == NULL || open == NULL || !read_hash(c, c->args[0], &find->hash))
+        return;
+    open->opened = opened;
+    open->view = collection_cache_get(api_collections(c->api), &find->hash);
+    find->is_known = open->view != NULL;
+    call_run_any(c, sequence_found);
+}

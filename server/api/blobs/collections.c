@@ -1,0 +1,507 @@
+/* GET of collections.
+ *
+ * The list: the rows of a page, then the size of each collection.
+ *
+ *   store_list()  the sequences, by hash
+ *   next_size()   for each whose size is not known yet: read the sequence, look up its
+ *                 files
+ *   reply_list()
+ *
+ * One: collection_open.c reads it; then follows a page of its files, one file
+ * (blob_get.c), or all of them (archive.c). */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/base64.h"
+#include "base/clock.h"
+#include "base/text.h"
+#include "crypto/tree.h"
+#include "server/api/blobs/archive.h"
+#include "server/api/blobs/blobs.h"
+#include "server/api/blobs/collection_open.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "server/http/server.h"
+#include "store/store.h"
+
+/* A collection of 100,000 files takes some 200 ms once. Sizes that are not known after
+ * this time are left for the next request. */
+#define SIZES_NS (300 * CLOCK_NS_PER_MS)
+
+struct collection_row {
+    struct store_item item; /* a copy */
+    bool is_sized;
+    uint64_t bytes;
+};
+
+/* The state of the call. */
+struct collection_list {
+    struct collection_row *rows;
+    size_t len;
+    bool more;
+    size_t at; /* the row whose size is being found */
+};
+
+struct collection_list_job {
+    struct http_job job;
+    struct store_query query;
+    /* ---- */
+    struct collection_list *list;
+};
+
+struct sequence_job {
+    struct http_job job;
+    struct hash hash;
+    /* ---- */
+    struct blob *blob; /* own reference */
+};
+
+static void collection_list_free(void *state)
+{
+    struct collection_list *list = state;
+
+    for (size_t i = 0; list != NULL && i < list->len; i++)
+        blob_item_clear(&list->rows[i].item);
+    if (list != NULL)
+        free(list->rows);
+    free(list);
+}
+
+/* ---- the list: on the loop -------------------------------------------------*/
+
+static enum err copy_rows(struct collection_list *list,
+                          const struct store_item *items, size_t len)
+{
+    enum err e = ERR_OK;
+
+    list->rows = calloc(len + 1, sizeof *list->rows);
+    if (list->rows == NULL)
+        return ERR_NOMEM;
+    for (; list->len < len && e == ERR_OK; list->len++)
+        e = blob_item_copy(&list->rows[list->len].item, &items[list->len]);
+    return e;
+}
+
+static void rows_found(enum err e, const struct store_item *items, size_t len,
+                       bool more, void *arg)
+{
+    struct collection_list_job *job = arg;
+
+    if (e == ERR_OK && job_is_open(&job->job)) {
+        job->list = calloc(1, sizeof *job->list);
+        e = job->list != NULL ? copy_rows(job->list, items, len) : ERR_NOMEM;
+        if (e == ERR_OK)
+            job->list->more = more;
+    }
+    job_finish(&job->job, e);
+}
+
+static void collection_list_run(void *arg)
+{
+    struct collection_list_job *job = arg;
+
+    store_list(job->job.node->store, &job->query, rows_found, job);
+}
+
+static void collection_list_release(void *arg)
+{
+    collection_list_free(((struct collection_list_job *)arg)->list);
+}
+
+static void sequence_found(enum err e, struct blob *b, void *arg)
+{
+    struct sequence_job *job = arg;
+
+    if (job_is_open(&job->job))
+        job->blob = b;
+    else
+        blob_unref(b);
+    job_finish(&job->job, e);
+}
+
+static void sequence_run(void *arg)
+{
+    struct sequence_job *job = arg;
+
+    store_get(job->job.node->store, &job->hash, sequence_found, job);
+}
+
+static void sequence_release(void *arg)
+{
+    blob_unref(((struct sequence_job *)arg)->blob);
+}
+
+/* ---- the list: http --------------------------------------------------------*/
+
+/* The first hash is that of the names. */
+static uint64_t count_files(const struct store_item *item)
+{
+    return item->size >= HASH_SIZE ? item->size / HASH_SIZE - 1 : 0;
+}
+
+static json_t *json_collection(const struct collection_row *row)
+{
+    const struct store_item *item = &row->item;
+
+    return json_pack(
+        "{s:o, s:o, s:o, s:o, s:o, s:o}", "hash", json_hash(&item->hash),
+        "names", json_list(item->names, item->names_len, json_file_name),
+        "tags", json_list(item->tags, item->tags_len, json_tag_name), "files",
+        json_u64(count_files(item)), "bytes",
+        row->is_sized ? json_u64(row->bytes) : json_null(), "added",
+        json_time(item->added_ms));
+}
+
+static void reply_list(struct call *c)
+{
+    const struct collection_list *list = c->state;
+    char next[HASH_TEXT_SIZE];
+
+    if (list->more)
+        hash_format(&list->rows[list->len - 1].item.hash, next);
+    reply_page(c, json_list(list->rows, list->len, json_collection),
+               list->more ? next : NULL);
+}
+
+static void next_size(struct call *c);
+
+static void files_counted(struct call *c)
+{
+    struct collection_list *list = c->state;
+    struct collection_row *row = &list->rows[list->at++];
+
+    row->is_sized = collection_held_bytes(c->job, &row->bytes);
+    if (row->is_sized)
+        collection_cache_set_bytes(api_collections(c->api), &row->item.hash,
+                                   row->bytes);
+    next_size(c);
+}
+
+/* A sequence that cannot be read has no size; the others have. */
+static void sequence_read(struct call *c)
+{
+    const struct sequence_job *job = c->job;
+    struct collection_list *list = c->state;
+    struct blob *b = job->blob;
+    uint64_t groups = b != NULL ? tree_groups(blob_size(b, NULL)) : 0;
+
+    if (job->job.err != ERR_OK || !blob_is_complete(b) ||
+        (!blob_is_checked(b, 0, groups) &&
+         blob_check(b, 0, groups) != ERR_OK)) {
+        list->at++;
+        next_size(c);
+    } else if (collection_held_job(c, (const struct hash *)blob_data(b) + 1,
+                                   count_files(&list->rows[list->at].item)) !=
+               NULL) {
+        call_run(c, SUBJECT_NODE, files_counted);
+    }
+}
+
+static void next_size(struct call *c)
+{
+    struct collection_list *list = c->state;
+    struct collection_cache *cache = api_collections(c->api);
+    struct sequence_job *job;
+
+    for (; list->at < list->len; list->at++) {
+        struct collection_row *row = &list->rows[list->at];
+
+        row->is_sized =
+            collection_cache_bytes(cache, &row->item.hash, &row->bytes);
+        row->is_sized = row->is_sized || count_files(&row->item) == 0;
+        if (!row->is_sized && clock_mono_ns() - c->started_ns < SIZES_NS)
+            break;
+    }
+    if (list->at == list->len) {
+        reply_list(c);
+        return;
+    }
+    job = call_job(c, sizeof *job, sequence_run, sequence_release);
+    if (job == NULL)
+        return;
+    job->hash = list->rows[list->at].item.hash;
+    call_run_any(c, sequence_read);
+}
+
+static void list_answered(struct call *c)
+{
+    struct collection_list_job *job = c->job;
+
+    c->state = job->list;
+    c->state_free = collection_list_free;
+    job->list = NULL;
+    next_size(c);
+}
+
+void handle_collection_list(struct call *c)
+{
+    struct collection_list_job *job =
+        call_job(c, sizeof *job, collection_list_run, collection_list_release);
+
+    if (job == NULL || !read_limit(c, &job->query.limit) ||
+        !read_hash_cursor(c, &job->query.has_after, &job->query.after))
+        return;
+    job->query.collections = true;
+    call_run(c, SUBJECT_NODE, list_answered);
+}
+
+/* ---- one collection --------------------------------------------------------*/
+
+/* Bytes as `name`, or as base64 in `name_b64` when a JSON text cannot say them
+ * or programs in C would cut it. */
+static json_t *put_bytes(json_t *object, const char *name, const char *name_b64,
+                         const struct slice *bytes)
+{
+    char *text;
+
+    if (utf8_is_text(bytes->ptr, bytes->len))
+        return json_put(object, name,
+                        json_stringn((const char *)bytes->ptr, bytes->len));
+    text = malloc(BASE64_SIZE(bytes->len));
+    if (text != NULL)
+        base64_format(bytes->ptr, bytes->len, text);
+    object =
+        json_put(object, name_b64, text != NULL ? json_string(text) : NULL);
+    free(text);
+    return object;
+}
+
+static json_t *put_file(json_t *object, const struct hash *hash,
+                        const struct store_presence *held)
+{
+    bool is_known = held->is_complete || held->size > 0;
+
+    object = json_put(object, "hash", json_hash(hash));
+    object =
+        json_put(object, "size", is_known ? json_u64(held->size) : json_null());
+    return json_put(object, "held", json_boolean(held->is_complete));
+}
+
+static json_t *json_entry(const struct manifest_entry *e)
+{
+    static const char *const kinds[] = {"file", "folder", "link"};
+    json_t *object = json_pack("{s:s}", "kind", kinds[e->kind]);
+    char mode[8], mtime[MANIFEST_TIME_SIZE];
+
+    object = put_bytes(object, "path", "path_b64", &e->path);
+    if (e->kind == MANIFEST_LINK) {
+        object = put_bytes(object, "target", "target_b64", &e->target);
+    } else {
+        snprintf(mode, sizeof mode, "%04o", e->mode);
+        object = json_put(object, "mode", json_string(mode));
+    }
+    if (e->mtime.is_known) {
+        manifest_time_format(&e->mtime, mtime);
+        object = json_put(object, "mtime", json_string(mtime));
+    }
+    if (e->fault != NULL)
+        object = json_put(object, "fault", json_string(e->fault));
+    return object;
+}
+
+/* Entries [begin, end); of those that are files, `held` knows. */
+static json_t *json_entries(const struct collection_view *v, size_t begin,
+                            size_t end, const struct store_presence *held)
+{
+    json_t *items = json_array();
+
+    for (size_t i = begin; i < end; i++) {
+        json_t *item = json_entry(&v->list.entries[i]);
+
+        if (i < v->list.files)
+            item = put_file(item, &v->children[i], &held[i - begin]);
+        items = json_push(items, item);
+    }
+    return items;
+}
+
+struct entry_page {
+    size_t begin, end;
+};
+
+/* The cursor is the number of an entry: the list never changes. */
+static bool read_page(struct call *c, size_t len, struct entry_page *out)
+{
+    const char *cursor = uri_param(&c->uri, "cursor");
+    size_t limit;
+
+    if (!read_limit(c, &limit))
+        return false;
+    out->begin = 0;
+    if (cursor != NULL) {
+        out->begin = strtoul(cursor, NULL, 10);
+        if (strlen(cursor) > 9 || *cursor == '\0' ||
+            strspn(cursor, "0123456789") != strlen(cursor) ||
+            out->begin > len) {
+            reply_invalid(c, "?cursor", "it must be `next` of another page");
+            return false;
+        }
+    }
+    out->end = len - out->begin > limit ? out->begin + limit : len;
+    return true;
+}
+
+static void entries_answered(struct call *c)
+{
+    const struct collection_held_job *held = c->job;
+    const struct open_collection *open = c->state;
+    const struct collection_view *v = open->view;
+    struct entry_page page;
+    char next[24];
+
+    if (!read_page(c, v->list.len, &page))
+        return;
+    snprintf(next, sizeof next, "%zu", page.end);
+    reply_page_object(
+        c,
+        json_pack(
+            "{s:o, s:o, s:o, s:o, s:o}", "hash", json_hash(&v->hash), "names",
+            json_list(open->item.names, open->item.names_len, json_file_name),
+            "files", json_u64(v->list.files), "bytes",
+            open->is_sized ? json_u64(open->bytes) : json_null(), "items",
+            json_entries(v, page.begin, page.end, held->at)),
+        page.end < v->list.len ? next : NULL);
+}
+
+static void list_entries(struct call *c)
+{
+    const struct open_collection *open = c->state;
+    size_t files = open->view->list.files, end;
+    struct entry_page page;
+
+    if (!read_page(c, open->view->list.len, &page))
+        return;
+    end = page.end < files ? page.end : files;
+    if (page.begin > end)
+        page.begin = end;
+    if (collection_held_job(c, open->view->children + page.begin,
+                            end - page.begin) != NULL)
+        call_run(c, SUBJECT_NODE, entries_answered);
+}
+
+/* ---- one collection as a file ----------------------------------------------*/
+
+static bool read_format(struct call *c, enum archive_format *out)
+{
+    const char *format = uri_param(&c->uri, "format");
+
+    *out = ARCHIVE_TAR;
+    if (strcmp(format, "zip") == 0)
+        *out = ARCHIVE_ZIP;
+    else if (strcmp(format, "tar") != 0)
+        reply_invalid(c, "?format", "tar or zip is expected");
+    return c->response == NULL;
+}
+
+/* The name of the one file or folder that holds all entries. The result is empty
+ * if there is no such name. */
+static struct slice find_top_name(const struct collection *list)
+{
+    struct slice top = {0};
+
+    for (size_t i = 0; i < list->len; i++) {
+        const struct slice *path = &list->entries[i].path;
+        const uint8_t *slash;
+        struct slice first = *path;
+
+        if (list->entries[i].fault != NULL)
+            continue;
+        slash = memchr(path->ptr, '/', path->len);
+        if (slash != NULL)
+            first.len = (size_t)(slash - path->ptr);
+        if (top.len > 0 && manifest_compare(&top, &first) != 0)
+            return (struct slice){0};
+        top = first;
+    }
+    return top;
+}
+
+static void reply_archive(struct call *c)
+{
+    const struct open_collection *open = c->state;
+    const struct store_item *item = &open->item;
+    char name[STORE_NAME_MAX + 8], hash[HASH_SHORT_SIZE];
+    const char *ending = uri_param(&c->uri, "format");
+    struct slice base =
+        item->names_len > 0 ? item->names[0] : find_top_name(&open->view->list);
+    enum archive_format format;
+
+    if (!read_format(c, &format))
+        return;
+    if (!open->is_sized) {
+        reply_problem(c, PROBLEM_BLOB_PARTIAL,
+                      "some files of this collection are not here");
+        return;
+    }
+    hash_format_short(&open->view->hash, hash);
+    if (base.len > 0)
+        snprintf(name, sizeof name, "%.*s.%s", (int)base.len,
+                 (const char *)base.ptr, ending);
+    else
+        snprintf(name, sizeof name, "%s.%s", hash, ending);
+    reply_response(
+        c, 200,
+        archive_response(c->api, c->conn, open->view, format, item->added_ms));
+    reply_header(c, "Content-Type",
+                 format == ARCHIVE_TAR ? "application/x-tar"
+                                       : "application/zip");
+    reply_attachment(c, name);
+}
+
+void handle_collection_get(struct call *c)
+{
+    bool is_archive = uri_param(&c->uri, "format") != NULL;
+
+    collection_open(c, is_archive ? reply_archive : list_entries);
+}
+
+/* ---- one file of it --------------------------------------------------------*/
+
+/* Of several with this path the first counts, as everywhere. */
+static const struct hash *find_file(const struct collection_view *v,
+                                    const struct slice *path)
+{
+    for (size_t i = 0; i < v->list.files; i++) {
+        const struct slice *other = &v->list.entries[i].path;
+
+        if (other->len == path->len &&
+            memcmp(other->ptr, path->ptr, path->len) == 0)
+            return &v->children[i];
+    }
+    return NULL;
+}
+
+static void get_file(struct call *c)
+{
+    const struct open_collection *open = c->state;
+    uint8_t bytes[URI_MAX + 1];
+    struct slice path = {bytes, 0};
+    const struct hash *found;
+    const uint8_t *slash;
+    struct hash hash;
+
+    if (uri_bytes(c->args[1], bytes, &path.len) != ERR_OK) {
+        reply_problem(c, PROBLEM_BAD_REQUEST,
+                      "a percent sign without two hex digits");
+        return;
+    }
+    found = find_file(open->view, &path);
+    if (found == NULL) {
+        reply_problem(c, PROBLEM_FILE_NOT_FOUND, "%.400s", c->args[1]);
+        return;
+    }
+    hash = *found;
+    collection_close(c);
+    c->args[0] = c->args[1]; /* what errors are about */
+    bytes[path.len] = '\0';
+    slash = memrchr(bytes, '/', path.len);
+    blob_get(c, &hash, (const char *)(slash != NULL ? slash + 1 : bytes));
+}
+
+void handle_collection_file(struct call *c)
+{
+    collection_open(c, get_file);
+}

@@ -1,0 +1,160 @@
+/* Storage: what the blobs are here for, how much room is left, and deleting those that
+ * nobody needs. */
+#include <stdlib.h>
+
+#include "server/api/blobs/blobs.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "store/store.h"
+
+/* In each job the parameters stand above the line, the results below it. */
+struct storage_job {
+    struct http_job job;
+    /* ---- */
+    struct store_usage usage;
+    struct store_stats stats;
+    uint64_t free;
+};
+
+struct prune_job {
+    struct http_job job;
+    struct store_prune how;
+    /* ---- */
+    uint64_t blobs, bytes;
+    struct store_item items[STORE_PRUNED_ITEMS];
+    size_t len;
+};
+
+/* ---- on the loop --------------------------------------------------------*/
+
+static void usage_found(enum err e, const struct store_usage *u, void *arg)
+{
+    struct storage_job *s = arg;
+
+    if (e == ERR_OK && job_is_open(&s->job)) {
+        s->usage = *u;
+        s->free = store_room(s->job.node->store);
+        store_get_stats(s->job.node->store, &s->stats);
+    }
+    job_finish(&s->job, e);
+}
+
+static void storage_run(void *arg)
+{
+    struct storage_job *s = arg;
+
+    store_get_usage(s->job.node->store, usage_found, s);
+}
+
+static void pruned(enum err e, const struct store_pruned *p, void *arg)
+{
+    struct prune_job *prune = arg;
+
+    if (e == ERR_OK && job_is_open(&prune->job)) {
+        prune->blobs = p->blobs;
+        prune->bytes = p->bytes;
+        for (size_t i = 0; i < p->len && e == ERR_OK; i++) {
+            e = blob_item_copy(&prune->items[i], &p->items[i]);
+            prune->len++;
+        }
+    }
+    job_finish(&prune->job, e);
+}
+
+static void prune_run(void *arg)
+{
+    struct prune_job *prune = arg;
+
+    store_prune(prune->job.node->store, &prune->how, pruned, prune);
+}
+
+static void prune_release(void *arg)
+{
+    struct prune_job *prune = arg;
+
+    for (size_t i = 0; i < prune->len; i++)
+        blob_item_clear(&prune->items[i]);
+}
+
+/* ---- http ---------------------------------------------------------------*/
+
+static json_t *json_part(const struct store_usage_part *p)
+{
+    return json_pack("{s:o, s:o}", "blobs", json_u64(p->blobs), "bytes",
+                     json_u64(p->bytes));
+}
+
+static struct store_usage_part add_parts(const struct store_usage *u)
+{
+    return (struct store_usage_part){
+        u->kept.blobs + u->cache.blobs + u->documents.blobs +
+            u->collections.blobs + u->partial.blobs,
+        u->kept.bytes + u->cache.bytes + u->documents.bytes +
+            u->collections.bytes + u->partial.bytes,
+    };
+}
+
+static void storage_answered(struct call *c)
+{
+    const struct storage_job *s = c->job;
+    const struct store_usage *u = &s->usage;
+    struct store_usage_part all = add_parts(u);
+    json_t *by = json_pack("{s:o, s:o, s:o, s:o, s:o}", "kept",
+                           json_part(&u->kept), "cache", json_part(&u->cache),
+                           "documents", json_part(&u->documents), "collections",
+                           json_part(&u->collections), "partial",
+                           json_part(&u->partial));
+
+    reply_json(c, 200,
+               json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "used",
+                         json_u64(all.bytes), "free", json_u64(s->free),
+                         "quota", json_u64(s->stats.quota), "min_free",
+                         json_u64(s->stats.min_free), "disk",
+                         json_u64(s->stats.disk_total), "blobs",
+                         json_part(&all), "by", by));
+}
+
+void handle_storage(struct call *c)
+{
+    if (call_job(c, sizeof(struct storage_job), storage_run, NULL) != NULL)
+        call_run(c, SUBJECT_NODE, storage_answered);
+}
+
+static void prune_answered(struct call *c)
+{
+    const struct prune_job *p = c->job;
+
+    reply_json(c, 200,
+               json_pack("{s:o, s:o, s:o}", "blobs", json_u64(p->blobs),
+                         "bytes", json_u64(p->bytes), "items",
+                         json_list(p->items, p->len, json_blob)));
+}
+
+static void read_choice(struct json_in *in, const char *name, bool *out)
+{
+    const json_t *v = json_in_any(in, name);
+
+    if (v != NULL && !json_is_boolean(v))
+        json_in_refuse(in, name, "true or false is expected");
+    *out = json_is_true(v);
+}
+
+void handle_prune(struct call *c)
+{
+    struct prune_job *p = call_job(c, sizeof *p, prune_run, prune_release);
+    struct json_in in;
+
+    if (p == NULL)
+        return;
+    p->job.timeout_ms = 0;
+    if (c->body.len > 0) {
+        if (!json_in_open(&in, c))
+            return;
+        read_choice(&in, "dry_run", &p->how.is_dry_run);
+        read_choice(&in, "untagged", &p->how.is_untagged);
+        if (!json_in_end(&in))
+            return;
+    }
+    call_run(c, SUBJECT_NODE, prune_answered);
+}

@@ -1,0 +1,251 @@
+/* Tags: names that keep blobs. Clients can read the tags of replicas (images/copies.h) and of
+ * leases (images/leases.h) but not change them. The exception: they can delete the tag of a
+ * replica whose image is not in the catalogue, as after the node has left a cluster. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "images/copies.h"
+#include "images/leases.h"
+#include "server/api/blobs/blobs.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "store/store.h"
+
+/* In each job the parameters stand above the line, the results below it. */
+struct tag_job {
+    struct http_job job;
+    struct store_tag tag; /* get, delete: its name alone */
+};
+
+struct tag_list_job {
+    struct http_job job;
+    char after[STORE_TAG_MAX + 1]; /* "": from the first */
+    size_t limit;
+    /* ---- */
+    struct store_tag *tags;
+    size_t len;
+    bool more;
+};
+
+/* ---- on the loop --------------------------------------------------------*/
+
+static void get_done(enum err e, const struct store_tag *tags, size_t len,
+                     bool more, void *arg)
+{
+    struct tag_job *get = arg;
+
+    if (e == ERR_OK && job_is_open(&get->job))
+        get->tag = tags[0];
+    job_finish(&get->job, e);
+}
+
+static void get_run(void *arg)
+{
+    struct tag_job *get = arg;
+
+    store_tag_get(get->job.node->store, get->tag.name, get_done, get);
+}
+
+static void set_run(void *arg)
+{
+    struct tag_job *set = arg;
+
+    store_tag_set(set->job.node->store, &set->tag, job_done, set);
+}
+
+static void delete_run(void *arg)
+{
+    struct tag_job *del = arg;
+
+    store_tag_delete(del->job.node->store, del->tag.name, job_done, del);
+}
+
+static void delete_if_unlisted(enum err e, void *arg)
+{
+    struct tag_job *del = arg;
+
+    if (e == ERR_OK && copies_needs_tag(del->job.ops->copies, del->tag.name))
+        e = ERR_CONFLICT;
+    if (e == ERR_OK)
+        delete_run(del);
+    else
+        job_finish(&del->job, e);
+}
+
+static void delete_replica_run(void *arg)
+{
+    struct tag_job *del = arg;
+
+    if (job_may(&del->job, ACL_WRITE, ACL_IMAGE))
+        catalogue_sync(del->job.ops->images, delete_if_unlisted, del);
+    else
+        job_finish(&del->job, ERR_ACCESS);
+}
+
+static void list_done(enum err e, const struct store_tag *tags, size_t len,
+                      bool more, void *arg)
+{
+    struct tag_list_job *list = arg;
+
+    if (e == ERR_OK && len > 0 && job_is_open(&list->job)) {
+        list->tags = calloc(len, sizeof *tags);
+        if (list->tags == NULL) {
+            e = ERR_NOMEM;
+        } else {
+            memcpy(list->tags, tags, len * sizeof *tags);
+            list->len = len;
+            list->more = more;
+        }
+    }
+    job_finish(&list->job, e);
+}
+
+static void list_run(void *arg)
+{
+    struct tag_list_job *list = arg;
+
+    store_tag_list(list->job.node->store,
+                   list->after[0] != '\0' ? list->after : NULL, list->limit,
+                   list_done, list);
+}
+
+static void list_release(void *arg)
+{
+    free(((struct tag_list_job *)arg)->tags);
+}
+
+/* ---- http ---------------------------------------------------------------*/
+
+static bool is_replica_tag(const char *tag)
+{
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+
+    return copies_parse_tag(tag, name, version);
+}
+
+bool is_image_tag(const char *tag)
+{
+    return is_replica_tag(tag) ||
+           strncmp(tag, LEASE_TAG, strlen(LEASE_TAG)) == 0;
+}
+
+bool check_new_tag(struct call *c, const char *pointer, const char *name)
+{
+    if (!check_tag(c, pointer, name))
+        return false;
+    if (!is_image_tag(name))
+        return true;
+    reply_problem(c, PROBLEM_TAG_RESERVED, "The tag %s is reserved for images.",
+                  name);
+    return false;
+}
+
+bool read_new_tag_param(struct call *c, char *out)
+{
+    return read_tag_param(c, out) &&
+           (*out == '\0' || check_new_tag(c, "?tag", out));
+}
+
+static json_t *json_tag(const struct store_tag *tag)
+{
+    return json_pack("{s:s, s:o, s:s}", "name", tag->name, "hash",
+                     json_hash(&tag->hash), "format",
+                     tag->is_sequence ? "hash_seq" : "raw");
+}
+
+static void list_answered(struct call *c)
+{
+    const struct tag_list_job *list = c->job;
+
+    reply_page(c, json_list(list->tags, list->len, json_tag),
+               list->more ? list->tags[list->len - 1].name : NULL);
+}
+
+void handle_tag_list(struct call *c)
+{
+    struct tag_list_job *list =
+        call_job(c, sizeof *list, list_run, list_release);
+    const char *cursor = uri_param(&c->uri, "cursor");
+
+    if (list == NULL || !read_limit(c, &list->limit) ||
+        (cursor != NULL && !check_tag(c, "?cursor", cursor)))
+        return;
+    if (cursor != NULL)
+        snprintf(list->after, sizeof list->after, "%s", cursor);
+    call_run(c, SUBJECT_TAG, list_answered);
+}
+
+static void tag_answered(struct call *c)
+{
+    const struct tag_job *job = c->job;
+
+    reply_json(c, 200, json_tag(&job->tag));
+}
+
+/* A job about the tag that the path names. NULL: replied. */
+static struct tag_job *make_job(struct call *c, job_fn *run)
+{
+    struct tag_job *job = call_job(c, sizeof *job, run, NULL);
+
+    if (job == NULL || !check_tag(c, "?name", c->args[0]))
+        return NULL;
+    snprintf(job->tag.name, sizeof job->tag.name, "%s", c->args[0]);
+    return job;
+}
+
+void handle_tag_get(struct call *c)
+{
+    if (make_job(c, get_run) != NULL)
+        call_run(c, SUBJECT_TAG, tag_answered);
+}
+
+static void delete_answered(struct call *c)
+{
+    const struct tag_job *del = c->job;
+
+    if (del->job.err == ERR_OK)
+        reply_no_content(c);
+    else if (del->job.err == ERR_CONFLICT)
+        reply_problem(c, PROBLEM_TAG_RESERVED,
+                      "The tag %s keeps the replica of an image.",
+                      del->tag.name);
+    else
+        reply_err(c, del->job.err, SUBJECT_TAG, &del->job.em);
+}
+
+void handle_tag_delete(struct call *c)
+{
+    bool is_replica = is_replica_tag(c->args[0]);
+
+    if (make_job(c, is_replica ? delete_replica_run : delete_run) != NULL &&
+        (is_replica || check_new_tag(c, "?name", c->args[0])))
+        call_run_any(c, delete_answered);
+}
+
+static void read_tag(struct json_in *in, struct store_tag *out)
+{
+    const char *hash = json_in_text(in, "hash");
+    const char *format = json_in_text(in, "format");
+
+    if (hash == NULL || hash_parse(hash, &out->hash) != ERR_OK)
+        json_in_refuse(in, "hash", "a hash is expected");
+    if (format != NULL && strcmp(format, "raw") != 0 &&
+        strcmp(format, "hash_seq") != 0)
+        json_in_refuse(in, "format", "raw or hash_seq is expected");
+    out->is_sequence = format != NULL && strcmp(format, "hash_seq") == 0;
+}
+
+void handle_tag_put(struct call *c)
+{
+    struct tag_job *set = make_job(c, set_run);
+    struct json_in in;
+
+    if (set == NULL || !check_new_tag(c, "?name", set->tag.name) ||
+        !json_in_open(&in, c))
+        return;
+    read_tag(&in, &set->tag);
+    if (json_in_end(&in))
+        call_run(c, SUBJECT_TAG, tag_answered);
+}

@@ -1,0 +1,758 @@
+/* The cluster: its members, the codes with which others come in, and who may read what
+ * is on this node. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "documents/documents.h"
+#include "server/api/status/node.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "server/kv/kv.h"
+
+#define DAY_S UINT64_C(86400)
+#define CODE_DEFAULT_S 3600
+#define JOIN_TIMEOUT_MS 30000
+
+/* ---- on the loop: changes -----------------------------------------------*/
+
+struct cluster_job {
+    struct http_job job;
+    char name[CLUSTER_NAME_MAX + 1];
+    char code[JOIN_CODE_SIZE]; /* of join; of invite a result */
+    uint64_t expires_ms;
+    bool is_reusable;
+    bool stays_closed;       /* of leave */
+    struct join_addrs addrs; /* of join and invite */
+    struct node_id id;       /* of a member, or of a code */
+    /* ---- */
+    size_t withdrawn;
+    json_t *documents; /* names of those that the removed node has had */
+};
+
+/* Did this node ever sync it with the other one, since the start? */
+static bool has_synced(const struct doc *doc, const struct node_id *id)
+{
+    struct doc_sync_peer at[64];
+    size_t len = doc_sync_peers(doc, at, 64);
+
+    for (size_t i = 0; i < len && i < 64; i++)
+        if (node_id_equal(&at[i].id, id))
+            return true;
+    return false;
+}
+
+static json_t *list_documents(const struct node *n, const struct node_id *id)
+{
+    json_t *list = json_array();
+    const struct doc *doc;
+    size_t it = 0;
+
+    while ((doc = docs_next(n->docs, &it)) != NULL) {
+        struct doc_info info;
+        char text[NODE_ID_HEX_SIZE];
+
+        doc_get_info(doc, &info);
+        if (!info.is_shared && !has_synced(doc, id))
+            continue;
+        node_id_hex(&info.id, text);
+        list =
+            json_push(list, json_string(*info.name != '\0' ? info.name : text));
+    }
+    return list;
+}
+
+static void on_changed(enum err e, const struct errmsg *em, void *arg)
+{
+    struct cluster_job *job = arg;
+
+    if (job_is_open(&job->job))
+        job->job.em = *em;
+    job_finish(&job->job, e);
+}
+
+static void new_run(void *arg)
+{
+    struct cluster_job *job = arg;
+
+    cluster_new(job->job.node, job->name, on_changed, job);
+}
+
+static void join_run(void *arg)
+{
+    struct cluster_job *job = arg;
+
+    cluster_join(job->job.node, job->code, &job->addrs, on_changed, job);
+}
+
+/* Would the local network be admitted if this node had no cluster? */
+static bool opens_without_cluster(const struct node *n)
+{
+    return n->access.rule != ACCESS_LIST && n->access.rule != ACCESS_CLOSED;
+}
+
+static void on_left(enum err e, const struct errmsg *em, void *arg)
+{
+    struct cluster_job *job = arg;
+
+    if (e == ERR_OK && opens_without_cluster(job->job.node))
+        log_warn(LOG_NODE, "this node has left its cluster, so any node on the "
+                           "local network can download its files");
+    on_changed(e, em, job);
+}
+
+/* Its vote goes to another member first. If that does not work in time, the node leaves
+ * all the same: removing must be possible at any time. */
+static void leave_now(enum err e, void *arg)
+{
+    struct cluster_job *job = arg;
+
+    cluster_leave(job->job.node, on_left, job);
+}
+
+static void leave_run(void *arg)
+{
+    struct cluster_job *job = arg;
+    struct node *n = job->job.node;
+    enum err e = ERR_OK;
+
+    /* The rule is saved first, so that a crash in between leaves the node closed. */
+    if (job->stays_closed && n->cluster.now != NULL && opens_without_cluster(n))
+        e = node_access_set(n, ACCESS_CLOSED, NULL, 0);
+    if (e == ERR_OK)
+        consensus_leave(node_kv_consensus(job->job.ops->kv), &n->key.id,
+                        leave_now, job);
+    else
+        job_finish(&job->job, e);
+}
+
+static void invite_run(void *arg)
+{
+    struct cluster_job *job = arg;
+
+    job_finish(&job->job,
+               cluster_invite(job->job.node, job->expires_ms, job->is_reusable,
+                              &job->addrs, job->code, &job->job.em));
+}
+
+static void withdraw_run(void *arg)
+{
+    struct cluster_job *job = arg;
+
+    job_finish(&job->job,
+               cluster_withdraw(job->job.node, &job->id, &job->job.em));
+}
+
+static void remove_now(enum err e, void *arg)
+{
+    struct cluster_job *job = arg;
+
+    job->documents = list_documents(job->job.node, &job->id);
+    job_finish(&job->job, cluster_remove(job->job.node, &job->id,
+                                         &job->withdrawn, &job->job.em));
+}
+
+static void remove_run(void *arg)
+{
+    struct cluster_job *job = arg;
+
+    consensus_leave(node_kv_consensus(job->job.ops->kv), &job->id, remove_now,
+                    job);
+}
+
+static void cluster_release(void *arg)
+{
+    struct cluster_job *job = arg;
+
+    explicit_bzero(job->code, sizeof job->code);
+    json_decref(job->documents);
+}
+
+/* ---- on the loop: reading -----------------------------------------------*/
+
+struct member_view {
+    struct cluster_member member;
+    bool is_connected, is_self;
+};
+
+struct cluster_view_job {
+    struct http_job job;
+    /* ---- */
+    const char *state;
+    char name[CLUSTER_NAME_MAX + 1];
+    bool has_founder;
+    struct node_id founder;
+    struct member_view *members;
+    size_t members_len;
+    json_t *feature_level;
+    struct members_code *codes;
+    size_t codes_len;
+    struct consensus_info keys;
+    struct engine_server *voters; /* of them; the rest follows */
+    char why[CONSENSUS_WHY_SIZE];
+};
+
+static bool is_connected(const struct node *n, const struct node_id *id)
+{
+    const struct peer *p = n->peers != NULL ? peers_get(n->peers, id) : NULL;
+
+    return p != NULL && p->state == PEER_CONNECTED;
+}
+
+/* By their list. */
+static enum err view_list(const struct node *n, struct cluster_view_job *view)
+{
+    const struct members *m = n->cluster.now->members;
+    const struct cluster_member *one;
+    struct members_code code;
+    size_t it = 0, max = members_records(m) + 1;
+
+    view->members = calloc(max, sizeof *view->members);
+    view->codes = calloc(max, sizeof *view->codes);
+    if (view->members == NULL || view->codes == NULL)
+        return ERR_NOMEM;
+    while ((one = members_next(m, &it)) != NULL)
+        view->members[view->members_len++] = (struct member_view){
+            .member = *one,
+            .is_connected = is_connected(n, &one->id),
+            .is_self = node_id_equal(&one->id, &n->key.id)};
+    it = 0;
+    while (members_next_code(m, clock_wall_ms(), &it, &code))
+        view->codes[view->codes_len++] = code;
+    view->has_founder = true;
+    view->founder = *members_founder(m);
+    memcpy(view->name, n->cluster.now->name, sizeof view->name);
+    return ERR_OK;
+}
+
+/* Those that are connected and know the secret. */
+static enum err view_connected(const struct node *n,
+                               struct cluster_view_job *view)
+{
+    const struct peer *p;
+    size_t it = 0, len = 0;
+
+    if (n->peers == NULL)
+        return ERR_OK;
+    while (peers_next(n->peers, &it) != NULL)
+        len++;
+    view->members = calloc(len + 1, sizeof *view->members);
+    if (view->members == NULL)
+        return ERR_NOMEM;
+    it = 0;
+    while (node_has_cluster(n) && (p = peers_next(n->peers, &it)) != NULL) {
+        struct member_view *m = &view->members[view->members_len];
+
+        if (!p->is_member)
+            continue;
+        m->member.id = p->id;
+        m->is_connected = true;
+        memcpy(m->member.name, p->name, sizeof m->member.name);
+        view->members_len++;
+    }
+    return ERR_OK;
+}
+
+/* The keys of the cluster, and who votes on them. */
+static enum err view_keys(struct cluster_view_job *view)
+{
+    struct consensus_info *k = &view->keys;
+
+    consensus_get_info(node_kv_consensus(view->job.ops->kv), k);
+    view->voters = calloc(k->servers_len + 1, sizeof *view->voters);
+    if (view->voters == NULL)
+        return ERR_NOMEM;
+    if (k->servers_len > 0)
+        memcpy(view->voters, k->servers, k->servers_len * sizeof *view->voters);
+    snprintf(view->why, sizeof view->why, "%s", k->why);
+    return ERR_OK;
+}
+
+static void view_run(void *arg)
+{
+    struct cluster_view_job *view = arg;
+    const struct node *n = view->job.node;
+    enum err e = view_keys(view);
+
+    view->state = node_cluster_state(n);
+    view->feature_level = json_feature_level(n);
+    if (e == ERR_OK)
+        e = n->cluster.now != NULL ? view_list(n, view)
+                                   : view_connected(n, view);
+    job_finish(&view->job, e);
+}
+
+static void view_release(void *arg)
+{
+    struct cluster_view_job *view = arg;
+
+    free(view->members);
+    json_decref(view->feature_level);
+    free(view->codes);
+    free(view->voters);
+}
+
+/* ---- on the loop: access ------------------------------------------------*/
+
+struct access_job {
+    struct http_job job;
+    enum access_rule rule; /* of PUT; of GET a result, as the next */
+    struct node_id *nodes;
+    size_t nodes_len;
+    struct hash id; /* of a ticket */
+    /* ---- */
+    struct access_ticket *tickets;
+    size_t tickets_len;
+    bool opens_without_cluster;
+};
+
+static void access_run(void *arg)
+{
+    struct access_job *job = arg;
+    const struct node *n = job->job.node;
+    const struct node_access *a = &n->access;
+
+    job->rule = node_access_rule(n);
+    job->opens_without_cluster = opens_without_cluster(n);
+    job->nodes = calloc(a->nodes_len + 1, sizeof *job->nodes);
+    job->tickets = calloc(a->tickets_len + 1, sizeof *job->tickets);
+    if (job->nodes == NULL || job->tickets == NULL) {
+        job_finish(&job->job, ERR_NOMEM);
+        return;
+    }
+    if (a->nodes_len > 0)
+        memcpy(job->nodes, a->nodes, a->nodes_len * sizeof *a->nodes);
+    job->nodes_len = a->nodes_len;
+    for (size_t i = 0; i < a->tickets_len; i++)
+        if (a->tickets[i].expires_ms > clock_wall_ms())
+            job->tickets[job->tickets_len++] = a->tickets[i];
+    job_finish(&job->job, ERR_OK);
+}
+
+static void access_set_run(void *arg)
+{
+    struct access_job *job = arg;
+
+    job_finish(&job->job, node_access_set(job->job.node, job->rule, job->nodes,
+                                          job->nodes_len));
+}
+
+static void access_withdraw_run(void *arg)
+{
+    struct access_job *job = arg;
+
+    job_finish(&job->job, node_access_withdraw(job->job.node, &job->id));
+}
+
+static void access_release(void *arg)
+{
+    struct access_job *job = arg;
+
+    free(job->nodes);
+    free(job->tickets);
+}
+
+/* ---- http: the cluster --------------------------------------------------*/
+
+static json_t *json_member(const struct member_view *v)
+{
+    const struct cluster_member *m = &v->member;
+
+    return json_pack(
+        "{s:o, s:o, s:o, s:o, s:b, s:b}", "id", json_node_id(&m->id), "name",
+        json_text(m->name), "since", json_time(m->since_ms), "added_by",
+        m->epoch > 0 ? json_node_id(&m->by) : json_null(), "connected",
+        (int)v->is_connected, "self", (int)v->is_self);
+}
+
+static json_t *json_keys(const struct cluster_view_job *v)
+{
+    static const char *const states[] = {
+        [CONSENSUS_NONE] = "none",           [CONSENSUS_WAITING] = "waiting",
+        [CONSENSUS_NO_LEADER] = "no_leader", [CONSENSUS_READY] = "ready",
+        [CONSENSUS_FAILED] = "failed",
+    };
+    const struct consensus_info *k = &v->keys;
+    json_t *voters = json_array();
+
+    for (size_t i = 0; i < k->servers_len; i++)
+        if (v->voters[i].role == ENGINE_VOTES)
+            voters = json_push(voters, json_node_id(&v->voters[i].node));
+    return json_pack("{s:s, s:o, s:o, s:o, s:o, s:o}", "state",
+                     states[k->state], "error", json_text(v->why), "leader",
+                     k->has_leader ? json_node_id(&k->leader) : json_null(),
+                     "voters", voters, "term", json_u64(k->term), "revision",
+                     json_u64(k->revision));
+}
+
+static void view_answered(struct call *c)
+{
+    const struct cluster_view_job *v = c->job;
+
+    reply_json(
+        c, 200,
+        json_pack("{s:s, s:o, s:o, s:o, s:o, s:O}", "state", v->state, "name",
+                  json_text(v->name), "founder",
+                  v->has_founder ? json_node_id(&v->founder) : json_null(),
+                  "members", json_list(v->members, v->members_len, json_member),
+                  "keys", json_keys(v), "feature_level", v->feature_level));
+}
+
+void handle_cluster(struct call *c)
+{
+    if (call_job(c, sizeof(struct cluster_view_job), view_run, view_release) !=
+        NULL)
+        call_run(c, SUBJECT_NODE, view_answered);
+}
+
+static void reply_cluster_err(struct call *c, const struct http_job *job)
+{
+    const char *text =
+        job->em.text[0] != '\0' ? job->em.text : err_text(job->err);
+
+    switch (job->err) {
+    case ERR_EXISTS:
+        reply_problem(c, PROBLEM_CLUSTER_EXISTS, "%s", text);
+        break;
+    case ERR_CONFLICT:
+        reply_problem(c, PROBLEM_CLUSTER_SECRET, "%s", text);
+        break;
+    case ERR_NOT_FOUND:
+        reply_problem(c, PROBLEM_CLUSTER_NOT_FOUND, "%s", text);
+        break;
+    case ERR_ACCESS:
+    case ERR_AUTH:
+        reply_problem(c, PROBLEM_CLUSTER_REFUSED, "%s", text);
+        break;
+    case ERR_PARSE:
+        reply_invalid(c, "/code", "%s", text);
+        break;
+    case ERR_CLOSED:
+        if (job->em.text[0] != '\0') {
+            reply_problem(c, PROBLEM_P2P_STOPPED, "%s", text);
+            break;
+        }
+        /* fall through */
+    default:
+        reply_err(c, job->err, SUBJECT_PEER, &job->em);
+    }
+}
+
+static void changed_answered(struct call *c)
+{
+    const struct http_job *job = c->job;
+
+    if (job->err == ERR_OK)
+        reply_no_content(c);
+    else
+        reply_cluster_err(c, job);
+}
+
+static struct cluster_job *new_job(struct call *c, job_fn *run)
+{
+    struct cluster_job *job;
+
+    if (!check_p2p(c))
+        return NULL;
+    job = call_job(c, sizeof *job, run, cluster_release);
+    /* Documents are copied, or a node far away answers. */
+    if (job != NULL)
+        job->job.timeout_ms = JOIN_TIMEOUT_MS;
+    return job;
+}
+
+void handle_cluster_new(struct call *c)
+{
+    struct cluster_job *job = new_job(c, new_run);
+    const char *name = NULL;
+    struct json_in in;
+
+    if (job == NULL || !json_in_open(&in, c))
+        return;
+    name = json_in_text(&in, "name");
+    if (name != NULL && (*name == '\0' || strlen(name) > CLUSTER_NAME_MAX ||
+                         !utf8_is_text(name, strlen(name))))
+        json_in_refuse(&in, "name",
+                       "the name must have 1 to %d bytes, and no tabs or other "
+                       "control characters",
+                       CLUSTER_NAME_MAX);
+    snprintf(job->name, sizeof job->name, "%s", name != NULL ? name : "firn");
+    if (json_in_end(&in))
+        call_run_any(c, changed_answered);
+}
+
+static void read_addresses(struct json_in *in, struct join_addrs *out)
+{
+    const json_t *list = json_in_array(in, "addresses");
+
+    if (json_array_size(list) > JOIN_ADDRS)
+        json_in_refuse(in, "addresses", "at most %d addresses are allowed",
+                       JOIN_ADDRS);
+    for (size_t i = 0; i < json_array_size(list) && !in->failed; i++) {
+        const char *text = json_string_value(json_array_get(list, i));
+        struct errmsg em = {.text = "each address must be a string"};
+
+        if (text == NULL ||
+            addr_parse_dialable(text, &out->at[i], &em) != ERR_OK)
+            json_in_refuse(in, "addresses", "%s", em.text);
+        else if (quic_detour_id(&out->at[i]) != NULL)
+            json_in_refuse(in, "addresses", "%s is a reserved address", text);
+        else
+            out->len++;
+    }
+}
+
+void handle_cluster_join(struct call *c)
+{
+    struct cluster_job *job = new_job(c, join_run);
+    const char *code;
+    struct json_in in;
+
+    if (job == NULL || !json_in_open(&in, c))
+        return;
+    code = json_in_text(&in, "code");
+    if (code == NULL || strlen(code) >= sizeof job->code)
+        json_in_refuse(&in, "code",
+                       "a code of firn cluster invite is expected");
+    else
+        snprintf(job->code, sizeof job->code, "%s", code);
+    read_addresses(&in, &job->addrs);
+    if (json_in_end(&in))
+        call_run_any(c, changed_answered);
+}
+
+void handle_cluster_leave(struct call *c)
+{
+    struct cluster_job *job = new_job(c, leave_run);
+
+    if (job != NULL && read_flag(c, "stay_closed", &job->stays_closed))
+        call_run_any(c, changed_answered);
+}
+
+/* ---- http: codes and members --------------------------------------------*/
+
+static json_t *json_code(const struct members_code *code)
+{
+    return json_pack(
+        "{s:o, s:o, s:o, s:o, s:b, s:o}", "id", json_node_id(&code->id),
+        "made_by", json_node_id(&code->by), "created", json_time(code->made_ms),
+        "expires", json_time(code->expires_ms), "reusable",
+        (int)code->is_reusable, "used_by",
+        code->is_used ? json_node_id(&code->used_by) : json_null());
+}
+
+static void codes_answered(struct call *c)
+{
+    const struct cluster_view_job *v = c->job;
+
+    reply_items(c, json_list(v->codes, v->codes_len, json_code));
+}
+
+void handle_invitation_list(struct call *c)
+{
+    if (call_job(c, sizeof(struct cluster_view_job), view_run, view_release) !=
+        NULL)
+        call_run(c, SUBJECT_NODE, codes_answered);
+}
+
+static void invite_answered(struct call *c)
+{
+    const struct cluster_job *job = c->job;
+    struct join_code code;
+    struct key key;
+
+    if (job->job.err != ERR_OK) {
+        reply_cluster_err(c, &job->job);
+        return;
+    }
+    if (join_code_parse(job->code, &code, NULL) != ERR_OK) {
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+        return;
+    }
+    join_code_key(&code, &key);
+    reply_json(c, 201,
+               json_pack("{s:o, s:s, s:o, s:b}", "id", json_node_id(&key.id),
+                         "code", job->code, "expires",
+                         json_time(job->expires_ms), "reusable",
+                         (int)job->is_reusable));
+    key_wipe(&key);
+    explicit_bzero(&code, sizeof code);
+}
+
+void handle_invitation_add(struct call *c)
+{
+    struct cluster_job *job = new_job(c, invite_run);
+    uint64_t seconds = CODE_DEFAULT_S;
+    struct json_in in;
+    const json_t *reusable;
+
+    if (job == NULL || !json_in_open(&in, c))
+        return;
+    json_in_integer(&in, "expires_s", 1, 365 * DAY_S, &seconds);
+    reusable = json_in_any(&in, "reusable");
+    if (reusable != NULL && !json_is_boolean(reusable))
+        json_in_refuse(&in, "reusable", "true or false is expected");
+    read_addresses(&in, &job->addrs);
+    job->is_reusable = json_is_true(reusable);
+    job->expires_ms = clock_wall_ms() + seconds * 1000;
+    if (json_in_end(&in))
+        call_run_any(c, invite_answered);
+}
+
+static bool read_id(struct call *c, struct node_id *out)
+{
+    struct errmsg em = {0};
+
+    if (node_id_parse(c->args[0], out, &em) == ERR_OK)
+        return true;
+    reply_problem(c, PROBLEM_CLUSTER_NOT_FOUND, "%.100s: %s", c->args[0],
+                  em.text);
+    return false;
+}
+
+void handle_invitation_delete(struct call *c)
+{
+    struct cluster_job *job = new_job(c, withdraw_run);
+
+    if (job != NULL && read_id(c, &job->id))
+        call_run_any(c, changed_answered);
+}
+
+static void remove_answered(struct call *c)
+{
+    const struct cluster_job *job = c->job;
+
+    if (job->job.err == ERR_OK)
+        reply_json(c, 200,
+                   json_pack("{s:o, s:O?}", "withdrawn_codes",
+                             json_u64(job->withdrawn), "documents",
+                             job->documents));
+    else
+        reply_cluster_err(c, &job->job);
+}
+
+void handle_member_delete(struct call *c)
+{
+    struct cluster_job *job = new_job(c, remove_run);
+
+    if (job != NULL && read_id(c, &job->id))
+        call_run_any(c, remove_answered);
+}
+
+/* ---- http: access -------------------------------------------------------*/
+
+static json_t *json_ticket(const struct access_ticket *t)
+{
+    return json_pack("{s:s, s:o, s:o, s:o}", "kind",
+                     t->is_doc        ? "document"
+                     : t->is_sequence ? "sequence"
+                                      : "blob",
+                     "id", json_hash(&t->id), "created", json_time(t->made_ms),
+                     "expires", json_time(t->expires_ms));
+}
+
+static json_t *json_rule(const struct access_job *job)
+{
+    if (job->rule == ACCESS_LIST)
+        return json_list(job->nodes, job->nodes_len, json_node_id);
+    return json_string(job->rule == ACCESS_MEMBERS ? "members" : "anyone");
+}
+
+static void access_answered(struct call *c)
+{
+    const struct access_job *job = c->job;
+
+    reply_json(
+        c, 200,
+        json_pack("{s:o, s:b, s:o}", "peers", json_rule(job),
+                  "open_without_cluster", (int)job->opens_without_cluster,
+                  "tickets",
+                  json_list(job->tickets, job->tickets_len, json_ticket)));
+}
+
+void handle_access(struct call *c)
+{
+    if (call_job(c, sizeof(struct access_job), access_run, access_release) !=
+        NULL)
+        call_run(c, SUBJECT_NODE, access_answered);
+}
+
+static bool read_nodes(const json_t *list, struct access_job *job)
+{
+    const json_t *one;
+    size_t i;
+
+    job->rule = ACCESS_LIST;
+    job->nodes = calloc(json_array_size(list) + 1, sizeof *job->nodes);
+    if (job->nodes == NULL || json_array_size(list) > ACCESS_MAX_NODES)
+        return false;
+    json_array_foreach(list, i, one)
+    {
+        if (!json_is_string(one) ||
+            node_id_parse(json_string_value(one), &job->nodes[i], NULL) !=
+                ERR_OK)
+            return false;
+        job->nodes_len++;
+    }
+    return true;
+}
+
+static bool read_rule(const json_t *peers, struct access_job *job)
+{
+    const char *word = json_string_value(peers);
+
+    if (json_is_null(peers))
+        job->rule = ACCESS_DEFAULT;
+    else if (word != NULL && strcmp(word, "anyone") == 0)
+        job->rule = ACCESS_ANYONE;
+    else if (word != NULL && strcmp(word, "members") == 0)
+        job->rule = ACCESS_MEMBERS;
+    else
+        return json_is_array(peers) && read_nodes(peers, job);
+    return true;
+}
+
+void handle_access_set(struct call *c)
+{
+    struct access_job *job =
+        call_job(c, sizeof *job, access_set_run, access_release);
+    struct json_in in;
+
+    if (job == NULL || !json_in_open(&in, c))
+        return;
+    if (!read_rule(json_in_any(&in, "peers"), job))
+        json_in_refuse(&in, "peers",
+                       "\"anyone\", \"members\", null, or a list of at most %d "
+                       "ids is expected",
+                       ACCESS_MAX_NODES);
+    if (json_in_end(&in))
+        call_run(c, SUBJECT_NODE, reply_no_content);
+}
+
+static void withdraw_answered(struct call *c)
+{
+    const struct access_job *job = c->job;
+
+    if (job->job.err == ERR_NOT_FOUND)
+        reply_problem(c, PROBLEM_TICKET_NOT_FOUND,
+                      "This node has no share of %.100s. A file in a shared "
+                      "folder is revoked with that folder.",
+                      c->args[0]);
+    else if (job->job.err != ERR_OK)
+        reply_err(c, job->job.err, SUBJECT_NODE, &job->job.em);
+    else
+        reply_no_content(c);
+}
+
+void handle_ticket_delete(struct call *c)
+{
+    struct access_job *job =
+        call_job(c, sizeof *job, access_withdraw_run, access_release);
+
+    if (job != NULL && read_hash(c, c->args[0], &job->id))
+        call_run_any(c, withdraw_answered);
+}

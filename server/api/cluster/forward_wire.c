@@ -1,0 +1,249 @@
+#include "server/api/cluster/forward_wire.h"
+
+#include <string.h>
+#include <strings.h>
+
+#include "base/text.h"
+
+#define METHOD_MAX 16
+#define STATUS_MIN 200
+#define STATUS_MAX 599
+
+static const char *const names[FORWARD_FIELD_END] = {
+#define FORWARD_FIELD_NAME(number, name, text) [number] = text,
+    FORWARD_FIELD_LIST(FORWARD_FIELD_NAME)
+#undef FORWARD_FIELD_NAME
+};
+
+const char *forward_field_name(unsigned field)
+{
+    return field < FORWARD_FIELD_END ? names[field] : NULL;
+}
+
+unsigned forward_field_number(const char *name, size_t len)
+{
+    for (unsigned i = 1; i < FORWARD_FIELD_END; i++)
+        if (strlen(names[i]) == len && strncasecmp(names[i], name, len) == 0)
+            return i;
+    return 0;
+}
+
+/* ---- what a text may have -------------------------------------------------
+ *
+ * All of it becomes part of an HTTP/1.1 request or answer again. So nothing may end a
+ * line there, or a word where only one word is expected. */
+
+static bool is_method(struct slice s)
+{
+    for (size_t i = 0; i < s.len; i++)
+        if (s.ptr[i] < 'A' || s.ptr[i] > 'Z')
+            return false;
+    return s.len > 0 && s.len <= METHOD_MAX;
+}
+
+static bool is_target(struct slice s)
+{
+    for (size_t i = 0; i < s.len; i++)
+        if (s.ptr[i] <= ' ' || s.ptr[i] >= 0x7f)
+            return false;
+    return s.len > 0 && s.len <= FORWARD_VALUE_MAX && s.ptr[0] == '/';
+}
+
+static bool is_value(struct slice s)
+{
+    for (size_t i = 0; i < s.len; i++)
+        if ((s.ptr[i] < ' ' && s.ptr[i] != '\t') || s.ptr[i] == 0x7f)
+            return false;
+    return s.len <= FORWARD_VALUE_MAX;
+}
+
+static bool is_request(const struct forward_request *r)
+{
+    return is_method(r->method) && is_target(r->target) &&
+           is_value(r->caller) && utf8_is_text(r->caller.ptr, r->caller.len) &&
+           is_value(r->scopes);
+}
+
+static bool is_reply(const struct forward_reply *r)
+{
+    return r->status >= STATUS_MIN && r->status <= STATUS_MAX;
+}
+
+/* ---- writing --------------------------------------------------------------*/
+
+static enum err put_text(struct buf *out, struct slice s)
+{
+    enum err e = buf_add_varint(out, s.len);
+
+    return e == ERR_OK ? buf_add(out, s.ptr, s.len) : e;
+}
+
+/* The size plus one, so that 0 can stand for an unknown one. */
+static enum err put_size(struct buf *out, uint64_t size)
+{
+    return buf_add_varint(out, size + 1);
+}
+
+static enum err put_fields(struct buf *out, const struct forward_fields *f)
+{
+    enum err e = ERR_OK;
+
+    for (unsigned i = 1; i < FORWARD_FIELD_END && e == ERR_OK; i++) {
+        if (f->at[i].ptr == NULL)
+            continue;
+        if (!is_value(f->at[i]))
+            return ERR_INVALID;
+        e = buf_add_varint(out, i);
+        if (e == ERR_OK)
+            e = put_text(out, f->at[i]);
+    }
+    return e;
+}
+
+/* Takes over `head`. */
+static enum err put_head(struct buf *out, struct buf *head, enum err e)
+{
+    size_t before = out->len;
+
+    if (e == ERR_OK)
+        e = buf_add_varint(out, head->len);
+    if (e == ERR_OK)
+        e = buf_add(out, head->ptr, head->len);
+    if (e != ERR_OK)
+        out->len = before;
+    buf_clear(head);
+    return e;
+}
+
+enum err forward_write_request(struct buf *out, const struct forward_request *r)
+{
+    struct buf head;
+    enum err e;
+
+    if (!is_request(r))
+        return ERR_INVALID;
+    buf_init(&head, FORWARD_HEAD_MAX);
+    e = put_text(&head, r->method);
+    if (e == ERR_OK)
+        e = put_text(&head, r->target);
+    if (e == ERR_OK)
+        e = put_text(&head, r->caller);
+    if (e == ERR_OK)
+        e = put_text(&head, r->scopes);
+    if (e == ERR_OK)
+        e = put_size(&head, r->size);
+    if (e == ERR_OK)
+        e = put_fields(&head, &r->fields);
+    return put_head(out, &head, e);
+}
+
+enum err forward_write_reply(struct buf *out, const struct forward_reply *r)
+{
+    struct buf head;
+    enum err e;
+
+    if (!is_reply(r))
+        return ERR_INVALID;
+    buf_init(&head, FORWARD_HEAD_MAX);
+    e = buf_add_varint(&head, r->status);
+    if (e == ERR_OK)
+        e = put_size(&head, r->size);
+    if (e == ERR_OK)
+        e = put_fields(&head, &r->fields);
+    return put_head(out, &head, e);
+}
+
+/* ---- reading --------------------------------------------------------------*/
+
+static enum err read_head(const uint8_t *bytes, size_t len, struct cursor *out,
+                          size_t *used)
+{
+    struct cursor c;
+    struct slice head;
+    uint64_t size;
+
+    cursor_init(&c, bytes, len);
+    /* A length of three bytes at most is on its way, or none that can be. */
+    if (!cursor_varint(&c, &size))
+        return len < 3 ? ERR_AGAIN : ERR_PROTO;
+    if (size > FORWARD_HEAD_MAX)
+        return ERR_TOO_LARGE;
+    if (!cursor_slice(&c, (size_t)size, &head))
+        return ERR_AGAIN;
+    cursor_init(out, head.ptr, head.len);
+    *used = (size_t)(c.ptr - bytes);
+    return ERR_OK;
+}
+
+static void read_text(struct cursor *c, struct slice *out)
+{
+    uint64_t len;
+
+    if (!cursor_varint(c, &len) || len > cursor_left(c) ||
+        !cursor_slice(c, (size_t)len, out))
+        c->failed = true;
+}
+
+static void read_fields(struct cursor *c, struct forward_fields *out)
+{
+    while (!c->failed && cursor_left(c) > 0) {
+        struct slice value = {0};
+        uint64_t number = 0;
+
+        (void)cursor_varint(c, &number);
+        read_text(c, &value);
+        if (!is_value(value))
+            c->failed = true;
+        else if (!c->failed && number > 0 && number < FORWARD_FIELD_END)
+            out->at[number] = value;
+    }
+}
+
+static void read_size(struct cursor *c, uint64_t *out)
+{
+    uint64_t size = 0;
+
+    (void)cursor_varint(c, &size);
+    *out = size - 1;
+}
+
+enum err forward_read_request(const uint8_t *bytes, size_t len,
+                              struct forward_request *out, size_t *used)
+{
+    struct forward_request r = {0};
+    struct cursor c;
+    enum err e = read_head(bytes, len, &c, used);
+
+    if (e != ERR_OK)
+        return e;
+    read_text(&c, &r.method);
+    read_text(&c, &r.target);
+    read_text(&c, &r.caller);
+    read_text(&c, &r.scopes);
+    read_size(&c, &r.size);
+    read_fields(&c, &r.fields);
+    if (c.failed || !is_request(&r))
+        return ERR_PROTO;
+    *out = r;
+    return ERR_OK;
+}
+
+enum err forward_read_reply(const uint8_t *bytes, size_t len,
+                            struct forward_reply *out, size_t *used)
+{
+    struct forward_reply r = {0};
+    uint64_t status = 0;
+    struct cursor c;
+    enum err e = read_head(bytes, len, &c, used);
+
+    if (e != ERR_OK)
+        return e;
+    (void)cursor_varint(&c, &status);
+    r.status = status <= STATUS_MAX ? (unsigned)status : 0;
+    read_size(&c, &r.size);
+    read_fields(&c, &r.fields);
+    if (c.failed || !is_reply(&r))
+        return ERR_PROTO;
+    *out = r;
+    return ERR_OK;
+}

@@ -1,0 +1,462 @@
+/* Keys that are the same on all members of the cluster: writing, reading, and going on
+ * without the majority. */
+#include "server/api/cluster/kv.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/base64.h"
+#include "base/loop.h"
+#include "base/text.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "server/kv/kv.h"
+
+#define WRITE_MS 10000
+#define TTL_MAX_S ((double)KV_TTL_MAX_MS / 1000)
+
+/* ---- on the loop: keys --------------------------------------------------*/
+
+/* ERR_NOT_FOUND: the node is in no cluster with a list of members. */
+struct kv_job {
+    struct http_job job;
+    bool is_write;
+    struct kv_command command; /* of a write */
+    struct engine_read read;
+    char key[KV_KEY_MAX + 1]; /* or what keys begin with */
+    char after[KV_KEY_MAX + 1];
+    uint8_t *value;
+    size_t value_len;
+    /* ---- */
+    struct engine_result result;
+    struct buf entries;
+};
+
+static struct slice slice_of_text(const char *s)
+{
+    return (struct slice){(const uint8_t *)s, strlen(s)};
+}
+
+void kv_describe_missing(const struct ops *ops, struct errmsg *em)
+{
+    const struct consensus *c = node_kv_consensus(ops->kv);
+    const struct node *n = ops->node;
+    struct consensus_info info;
+
+    consensus_get_info(c, &info);
+    if (info.write == ERR_NO_SPACE && info.has_leader) {
+        err_set(em, CONSENSUS_NO_SPACE);
+        return;
+    }
+    if (info.state == CONSENSUS_WAITING || info.state == CONSENSUS_FAILED) {
+        err_set(em, "%s", info.why);
+        return;
+    }
+    err_set(em, "no majority of the voters is connected");
+    for (size_t i = 0; i < info.servers_len; i++) {
+        const struct engine_server *s = &info.servers[i];
+        const struct peer *p =
+            n->peers != NULL ? peers_get(n->peers, &s->node) : NULL;
+        const struct cluster_member *m =
+            n->cluster.now != NULL
+                ? members_get(n->cluster.now->members, &s->node)
+                : NULL;
+        const char *name = p != NULL ? p->name : "";
+        char id[NODE_ID_SHORT_SIZE];
+        size_t len = strlen(em->text);
+
+        if (s->role != ENGINE_VOTES || node_id_equal(&s->node, &n->key.id) ||
+            consensus_hears(c, &s->node))
+            continue;
+        node_id_short(&s->node, id);
+        snprintf(em->text + len, sizeof em->text - len, "; missing: %s %s", id,
+                 *name == '\0' && m != NULL ? m->name : name);
+    }
+}
+
+static void on_kv_done(enum err e, const struct engine_result *r,
+                       struct slice entries, void *arg)
+{
+    struct kv_job *job = arg;
+    struct ops *ops = job->job.ops;
+
+    if (job_is_open(&job->job)) {
+        job->result = *r;
+        if (e == ERR_OK)
+            e = buf_add(&job->entries, entries.ptr, entries.len);
+        if (e == ERR_UNREACHABLE || e == ERR_TIMEOUT)
+            kv_describe_missing(ops, &job->job.em);
+    }
+    job_finish(&job->job, e);
+}
+
+static void kv_run(void *arg)
+{
+    struct kv_job *job = arg;
+    struct consensus *c = node_kv_consensus(job->job.ops->kv);
+
+    buf_init(&job->entries, SIZE_MAX);
+    if (job->is_write) {
+        job->command.key = slice_of_text(job->key);
+        job->command.value = (struct slice){job->value, job->value_len};
+        consensus_write(c, &job->command, WRITE_MS, on_kv_done, job);
+    } else {
+        consensus_read(c, &job->read, slice_of_text(job->key),
+                       slice_of_text(job->after), WRITE_MS, on_kv_done, job);
+    }
+}
+
+static void kv_release(void *arg)
+{
+    struct kv_job *job = arg;
+
+    buf_clear(&job->entries);
+    free(job->value);
+}
+
+/* ---- http: errors -------------------------------------------------------*/
+
+void reply_kv_err(struct call *c, const struct http_job *job)
+{
+    switch (job->err) {
+    case ERR_NOT_FOUND:
+        reply_problem(c, PROBLEM_NO_CLUSTER,
+                      "these keys need a cluster with a list of members");
+        break;
+    case ERR_UNREACHABLE:
+        reply_problem(c, PROBLEM_KV_NO_MAJORITY, "%s", job->em.text);
+        break;
+    case ERR_TIMEOUT:
+        reply_problem(c, PROBLEM_KV_UNKNOWN, "%s", job->em.text);
+        break;
+    case ERR_NO_SPACE:
+        reply_problem(c, PROBLEM_NO_SPACE, CONSENSUS_NO_SPACE);
+        break;
+    case ERR_LIMIT:
+        reply_problem(c, PROBLEM_TOO_BUSY, "%s",
+                      "too many changes of keys at a time");
+        break;
+    default:
+        reply_err(c, job->err, SUBJECT_NODE, &job->em);
+    }
+}
+
+#define REVISION_SIZE 24
+
+static void put_revision(struct call *c, uint64_t revision)
+{
+    char etag[REVISION_SIZE];
+
+    snprintf(etag, sizeof etag, "\"%" PRIu64 "\"", revision);
+    reply_header(c, "ETag", etag);
+}
+
+/* ---- http: parameters ---------------------------------------------------*/
+
+bool read_key_text(struct call *c, const char *name, const char *text,
+                   char *out)
+{
+    size_t len = text != NULL ? strlen(text) : 0;
+
+    if (len <= KV_KEY_MAX && (len == 0 || utf8_is_text(text, len))) {
+        snprintf(out, KV_KEY_MAX + 1, "%s", text != NULL ? text : "");
+        return true;
+    }
+    reply_invalid(c, name, "a key is text of at most %d bytes", KV_KEY_MAX);
+    return false;
+}
+
+/* NULL: replied. */
+static struct kv_job *new_kv_job(struct call *c)
+{
+    struct kv_job *job = call_job(c, sizeof *job, kv_run, kv_release);
+
+    if (job == NULL)
+        return NULL;
+    job->job.timeout_ms = 2 * WRITE_MS;
+    if (!read_key_text(c, "?key", c->args[0], job->key))
+        return NULL;
+    if (job->key[0] != '\0')
+        return job;
+    reply_invalid(c, "?key", "a key is expected");
+    return NULL;
+}
+
+static bool read_strength(struct call *c, struct engine_read *out)
+{
+    static const char *const words[] = {"linearizable", "local"};
+    int word;
+
+    if (!read_enum(c, "consistency", words, 2, &word))
+        return false;
+    out->is_strong = word == 0;
+    return true;
+}
+
+static bool read_revision(const char *text, uint64_t *out)
+{
+    char *end;
+
+    if (text[0] != '"' || text[1] < '0' || text[1] > '9')
+        return false;
+    *out = strtoull(text + 1, &end, 10);
+    return strcmp(end, "\"") == 0;
+}
+
+/* If-Match and If-None-Match. */
+static bool read_kv_condition(struct call *c, struct kv_command *out)
+{
+    const char *match = call_header(c, "If-Match");
+    const char *none = call_header(c, "If-None-Match");
+
+    if (match == NULL && none == NULL)
+        return true;
+    if (match != NULL && none == NULL && strcmp(match, "*") == 0)
+        out->condition = KV_PRESENT;
+    else if (match == NULL && strcmp(none, "*") == 0)
+        out->condition = KV_ABSENT;
+    else if (match != NULL && none == NULL &&
+             read_revision(match, &out->revision))
+        out->condition = KV_REVISION;
+    else {
+        reply_invalid(c, "",
+                      "If-Match takes the ETag of a key or *, If-None-Match "
+                      "takes *");
+        return false;
+    }
+    return true;
+}
+
+/* ---- http: writing ------------------------------------------------------*/
+
+static void written(struct call *c)
+{
+    const struct kv_job *job = c->job;
+    const struct kv_result *r = &job->result.write;
+
+    if (job->job.err != ERR_OK) {
+        reply_kv_err(c, &job->job);
+        return;
+    }
+    switch (r->status) {
+    case KV_DONE:
+        if (job->command.kind == KV_DELETE) {
+            reply_no_content(c);
+            break;
+        }
+        reply_json(c, 200,
+                   json_pack("{s:s, s:o}", "key", job->key, "revision",
+                             json_u64(r->revision)));
+        put_revision(c, r->revision);
+        break;
+    case KV_FAILED:
+        reply_problem(c, PROBLEM_PRECONDITION_FAILED,
+                      r->revision == 0 ? "there is no such key"
+                                       : "its revision is %" PRIu64,
+                      r->revision);
+        if (r->revision != 0)
+            put_revision(c, r->revision);
+        break;
+    case KV_MISSING:
+        reply_problem(c, PROBLEM_KV_NOT_FOUND, "%.200s", job->key);
+        break;
+    case KV_FULL:
+        reply_problem(c, PROBLEM_KV_FULL,
+                      "at most %d keys, and %u MiB of keys and values",
+                      KV_MAX_KEYS, KV_MAX_BYTES >> 20);
+        break;
+    case KV_FORGOTTEN:
+        reply_problem(c, PROBLEM_KV_UNKNOWN, "its result was forgotten");
+        break;
+    default:
+        reply_problem(c, PROBLEM_INTERNAL, "the command is malformed");
+    }
+}
+
+static void run_write(struct call *c, struct kv_job *job, enum kv_kind kind)
+{
+    if (strncmp(job->key, KV_OWN_PREFIX, strlen(KV_OWN_PREFIX)) == 0) {
+        reply_invalid(c, "?key",
+                      "keys that begin with " KV_OWN_PREFIX
+                      " are written by the nodes themselves: see firn config");
+        return;
+    }
+    job->is_write = true;
+    job->command.kind = kind;
+    if (read_kv_condition(c, &job->command))
+        call_run_any(c, written);
+}
+
+static size_t take_value(struct call *c, const char *bytes, size_t len)
+{
+    if (c->response == NULL && buf_add(&c->body, bytes, len) != ERR_OK)
+        reply_problem(c, PROBLEM_TOO_LARGE, "a value has at most %u KiB",
+                      KV_VALUE_MAX >> 10);
+    return len;
+}
+
+static void end_value(struct call *c)
+{
+    struct kv_job *job = new_kv_job(c);
+    uint64_t ttl_ms = 0;
+
+    if (job == NULL || !read_seconds(c, "ttl", 1, TTL_MAX_S, &ttl_ms))
+        return;
+    job->command.ttl_ms = ttl_ms;
+    job->value_len = c->body.len;
+    job->value = malloc(c->body.len + 1);
+    if (job->value == NULL) {
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+        return;
+    }
+    if (c->body.len > 0)
+        memcpy(job->value, c->body.ptr, c->body.len);
+    run_write(c, job, KV_PUT);
+}
+
+void handle_kv_put(struct call *c)
+{
+    buf_init(&c->body, KV_VALUE_MAX);
+    c->take = take_value;
+    c->end = end_value;
+}
+
+void handle_kv_delete(struct call *c)
+{
+    struct kv_job *job = new_kv_job(c);
+
+    if (job != NULL)
+        run_write(c, job, KV_DELETE);
+}
+
+void handle_kv_renew(struct call *c)
+{
+    struct kv_job *job = new_kv_job(c);
+
+    if (job != NULL)
+        run_write(c, job, KV_RENEW);
+}
+
+/* ---- http: reading ------------------------------------------------------*/
+
+json_t *json_key_value(struct slice value)
+{
+    json_t *v = json_stringn((const char *)value.ptr, value.len);
+    char *b64;
+
+    if (v != NULL)
+        return json_pack("{s:o}", "value", v);
+    b64 = malloc(BASE64_SIZE(value.len));
+    if (b64 == NULL)
+        return NULL;
+    base64_format(value.ptr, value.len, b64);
+    v = json_pack("{s:n, s:s}", "value", "value_b64", b64);
+    free(b64);
+    return v;
+}
+
+static json_t *json_entry(const struct kv_entry *e)
+{
+    json_t *head = json_pack(
+        "{s:o, s:o, s:o, s:o}", "key",
+        json_stringn((const char *)e->key.ptr, e->key.len), "revision",
+        json_u64(e->revision), "created", json_u64(e->created), "ttl_s",
+        e->ttl_ms > 0 ? json_real((double)e->ttl_ms / 1000) : json_null());
+
+    return json_merge(head, json_key_value(e->value));
+}
+
+static void value_read(struct call *c)
+{
+    const struct kv_job *job = c->job;
+    struct slice entries = {job->entries.ptr, job->entries.len};
+    struct kv_entry e;
+
+    if (job->job.err != ERR_OK) {
+        reply_kv_err(c, &job->job);
+    } else if (!consensus_next_entry(&entries, &e)) {
+        reply_problem(c, PROBLEM_KV_NOT_FOUND, "%.200s", job->key);
+    } else {
+        reply_text(c, 200, "application/octet-stream",
+                   (const char *)e.value.ptr, e.value.len);
+        put_revision(c, e.revision);
+        reply_header(c, "Cache-Control", "no-store");
+    }
+}
+
+void handle_kv_get(struct call *c)
+{
+    struct kv_job *job = new_kv_job(c);
+
+    if (job != NULL && read_strength(c, &job->read))
+        call_run_any(c, value_read);
+}
+
+static void list_read(struct call *c)
+{
+    const struct kv_job *job = c->job;
+    struct slice entries = {job->entries.ptr, job->entries.len};
+    json_t *items = json_array(), *next = json_null();
+    struct kv_entry e = {0};
+
+    if (job->job.err != ERR_OK) {
+        json_decref(items);
+        json_decref(next);
+        reply_kv_err(c, &job->job);
+        return;
+    }
+    while (consensus_next_entry(&entries, &e))
+        items = json_push(items, json_entry(&e));
+    if (job->result.has_more) {
+        json_decref(next);
+        next = json_stringn((const char *)e.key.ptr, e.key.len);
+    }
+    reply_json(c, 200,
+               json_pack("{s:o, s:o, s:o}", "items", items, "next", next,
+                         "revision", json_u64(job->result.revision)));
+}
+
+void handle_kv_list(struct call *c)
+{
+    struct kv_job *job = call_job(c, sizeof *job, kv_run, kv_release);
+
+    if (job == NULL || !read_limit(c, &job->read.limit) ||
+        !read_strength(c, &job->read) ||
+        !read_key_text(c, "?prefix", uri_param(&c->uri, "prefix"), job->key) ||
+        !read_key_text(c, "?cursor", uri_param(&c->uri, "cursor"), job->after))
+        return;
+    job->job.timeout_ms = 2 * WRITE_MS;
+    job->read.is_list = true;
+    call_run_any(c, list_read);
+}
+
+/* ---- recovery -----------------------------------------------------------*/
+
+static void recover_run(void *arg)
+{
+    struct http_job *job = arg;
+
+    job_finish(job,
+               consensus_recover(node_kv_consensus(job->ops->kv), &job->em));
+}
+
+static void recovered(struct call *c)
+{
+    const struct http_job *job = c->job;
+
+    if (job->err == ERR_EXISTS)
+        reply_problem(c, PROBLEM_KV_HAS_MAJORITY, "%s", job->em.text);
+    else if (job->err != ERR_OK)
+        reply_kv_err(c, job);
+    else
+        reply_no_content(c);
+}
+
+void handle_kv_recover(struct call *c)
+{
+    if (call_job(c, sizeof(struct http_job), recover_run, NULL) != NULL)
+        call_run_any(c, recovered);
+}

@@ -1,0 +1,461 @@
+/* The members of the cluster, and calls to them: what a client of this node wants from
+ * another one.
+ *
+ *     headers      handle_node_call: checks the login, starts the call
+ *     body         take: passes it on as there is room
+ *     end of body  end: waits for the head of the answer
+ *     answer       read_body, as the other node sends it
+ *
+ * What comes back was written by another machine, and a browser would take it for ours.
+ * So only a few header fields pass, and nothing that a browser runs or shows. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/socket.h>
+
+#include "peers/peers.h"
+#include "server/api/auth/login.h"
+#include "server/api/cluster/forward.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "server/http/server.h"
+
+#define BLOCK_BYTES 65536
+#define STREAM_BLOCK_BYTES 2048 /* of a body of unknown length */
+#define EARLY_ANSWER_MAX 65536  /* to a body that is still coming */
+#define ANSWER_CSP "default-src 'none'; sandbox"
+
+/* ---- the list -----------------------------------------------------------*/
+
+struct node_list_job {
+    struct http_job job;
+    /* ---- */
+    json_t *items;
+};
+
+static json_t *json_node(const struct node_id *id, const char *name,
+                         bool is_self, bool is_connected)
+{
+    char hex[NODE_ID_HEX_SIZE];
+
+    node_id_hex(id, hex);
+    return json_pack("{s:s, s:s, s:b, s:b}", "id", hex, "name", name, "self",
+                     (int)is_self, "connected", (int)is_connected);
+}
+
+static void list_run(void *arg)
+{
+    struct node_list_job *list = arg;
+    const struct node *n = list->job.node;
+    const struct peer *p;
+    size_t it = 0;
+
+    list->items =
+        json_push(json_array(), json_node(&n->key.id, n->name, true, true));
+    while (n->peers != NULL && (p = peers_next(n->peers, &it)) != NULL)
+        if (forward_is_member(n, &p->id))
+            list->items =
+                json_push(list->items, json_node(&p->id, p->name, false,
+                                                 p->state == PEER_CONNECTED));
+    job_finish(&list->job, ERR_OK);
+}
+
+static void list_release(void *arg)
+{
+    json_decref(((struct node_list_job *)arg)->items);
+}
+
+static void list_reply(struct call *c)
+{
+    struct node_list_job *list = c->job;
+
+    reply_items(c, json_incref(list->items));
+}
+
+void handle_node_list(struct call *c)
+{
+    if (call_job(c, sizeof(struct node_list_job), list_run, list_release) !=
+        NULL)
+        call_run(c, SUBJECT_NODE, list_reply);
+}
+
+/* ---- who calls ------------------------------------------------------------*/
+
+/* Everybody on this machine may do everything here. That cannot be true for all other
+ * machines, so there it takes a login. */
+static bool has_login(struct call *c)
+{
+    struct caller *who = &c->caller;
+    bool has_token =
+        call_header(c, "Authorization") != NULL && who->kind != CALLER_OWNER;
+
+    if (who->kind != CALLER_HERE && who->kind != CALLER_OWNER)
+        return true;
+    call_find_login(c);
+    if (who->kind != CALLER_NOBODY)
+        return call_check_route(c);
+    reply_problem(c, PROBLEM_LOGIN_ENDS_HERE, "%s: %s", c->args[0],
+                  has_token ? "the token is not valid, or no longer"
+                            : "the request has no login");
+    return false;
+}
+
+static void write_scopes(unsigned scopes, char *out, size_t size)
+{
+    size_t len = 0;
+
+    out[0] = '\0';
+    for (unsigned i = 0; i < SCOPES; i++)
+        if ((scopes & 1u << i) != 0)
+            len += (size_t)snprintf(out + len, size - len, "%s%s",
+                                    len > 0 ? " " : "", scope_text(1u << i));
+}
+
+/* ---- errors -----------------------------------------------------------------*/
+
+static void reply_ambiguous(struct call *c, const char *to,
+                            const struct node_id *at, size_t len)
+{
+    json_t *list = json_list(at, len, json_node_id);
+
+    reply_problem_with(c, PROBLEM_NODE_AMBIGUOUS,
+                       json_pack("{s:o}", "nodes", list),
+                       "%zu nodes are called %.255s", len, to);
+}
+
+void reply_forward_end(struct call *c, const char *to, enum forward_end end,
+                       const char *why, const struct node_id *at, size_t len)
+{
+    static const enum problem problems[] = {
+        [FORWARD_DONE] = PROBLEM_NODE_UNREACHABLE,
+        [FORWARD_NOT_FOUND] = PROBLEM_NODE_NOT_FOUND,
+        [FORWARD_SELF] = PROBLEM_PEER_IS_SELF,
+        [FORWARD_NO_CLUSTER] = PROBLEM_NO_CLUSTER,
+        [FORWARD_UNREACHABLE] = PROBLEM_NODE_UNREACHABLE,
+        [FORWARD_REFUSED] = PROBLEM_NODE_REFUSED,
+        [FORWARD_TOO_MANY] = PROBLEM_TOO_BUSY,
+        [FORWARD_LATE] = PROBLEM_NODE_UNREACHABLE,
+        [FORWARD_CLOSED] = PROBLEM_SHUTTING_DOWN,
+    };
+
+    if (end == FORWARD_AMBIGUOUS)
+        reply_ambiguous(c, to, at, len);
+    else
+        reply_problem(c, problems[end], "%.255s: %s", to, why);
+}
+
+static void reply_end(struct call *c, struct forward *f)
+{
+    struct node_id at[FORWARD_MATCHES_MAX];
+    size_t len = forward_matches(f, at);
+    struct errmsg em;
+    enum forward_end end = forward_ended(f, &em);
+
+    reply_forward_end(c, c->args[0], end, em.text, at, len);
+}
+
+/* ---- the answer ---------------------------------------------------------------*/
+
+static bool is_one_of(struct slice s, const char *const *words)
+{
+    for (; *words != NULL; words++) {
+        size_t len = strlen(*words);
+
+        if (s.len >= len && strncasecmp((char *)s.ptr, *words, len) == 0 &&
+            (s.len == len || s.ptr[len] == ';'))
+            return true;
+    }
+    return false;
+}
+
+static void add_field(struct call *c, const struct forward_reply *r,
+                      enum forward_field field, const char *prefix)
+{
+    struct slice s = r->fields.at[field];
+    char text[FORWARD_VALUE_MAX + URI_MAX];
+
+    if (s.ptr == NULL)
+        return;
+    snprintf(text, sizeof text, "%s%.*s", prefix, (int)s.len, (char *)s.ptr);
+    reply_header(c, forward_field_name(field), text);
+}
+
+/* Data has its type; all else is bytes to be saved. */
+static bool is_data(const struct forward_reply *r)
+{
+    static const char *const types[] = {"application/json",
+                                        "application/problem+json",
+                                        "application/x-ndjson",
+                                        "text/event-stream",
+                                        "text/plain",
+                                        "multipart/byteranges",
+                                        NULL};
+    struct slice type = r->fields.at[FORWARD_CONTENT_TYPE];
+
+    /* A browser takes the last type of a list: "text/plain;,text/html". */
+    return is_one_of(type, types) && memchr(type.ptr, ',', type.len) == NULL;
+}
+
+static void add_type(struct call *c, const struct forward_reply *r)
+{
+    if (is_data(r))
+        add_field(c, r, FORWARD_CONTENT_TYPE, "");
+    else if (r->fields.at[FORWARD_CONTENT_TYPE].ptr != NULL)
+        reply_header(c, "Content-Type", "application/octet-stream");
+}
+
+static void add_disposition(struct call *c, const struct forward_reply *r)
+{
+    static const char *const saved[] = {"attachment", NULL};
+
+    if (is_one_of(r->fields.at[FORWARD_CONTENT_DISPOSITION], saved))
+        add_field(c, r, FORWARD_CONTENT_DISPOSITION, "");
+    else if (!is_data(r))
+        reply_header(c, "Content-Disposition", "attachment");
+}
+
+/* The path of the request, "/api/v1/nodes/NODE/api/v1/blobs?limit=1". */
+static const char *whole_target(const struct call *c)
+{
+    return *c->target == '/' ? c->target
+                             : strchr(strstr(c->target, "://") + 3, '/');
+}
+
+/* What follows NODE in it. */
+static const char *inner_target(const struct call *c)
+{
+    const char *p = whole_target(c);
+
+    for (int slashes = 0; slashes < 4; slashes++)
+        p = strchr(p + 1, '/');
+    return p;
+}
+
+/* All but the type. */
+static void add_fields(struct call *c, const struct forward_reply *r)
+{
+    static const enum forward_field plain[] = {
+        FORWARD_ACCEPT_RANGES, FORWARD_ALLOW,         FORWARD_CONTENT_RANGE,
+        FORWARD_ETAG,          FORWARD_LAST_MODIFIED, FORWARD_RETRY_AFTER,
+        FORWARD_FIRN_STATE,    FORWARD_FIRN_AUTHOR,   FORWARD_FIRN_HELD_BYTES};
+    struct slice location = r->fields.at[FORWARD_LOCATION];
+    struct slice link = r->fields.at[FORWARD_LINK];
+    const char *whole = whole_target(c);
+    char here[URI_MAX];
+
+    for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
+        add_field(c, r, plain[i], "");
+    add_disposition(c, r);
+    /* A path there is another one here. Links are relative to the request. */
+    snprintf(here, sizeof here, "%.*s", (int)(inner_target(c) - whole), whole);
+    if (location.len > 1 && location.ptr[0] == '/' && location.ptr[1] != '/')
+        add_field(c, r, FORWARD_LOCATION, here);
+    if (link.len > 2 && memcmp(link.ptr, "<?", 2) == 0)
+        add_field(c, r, FORWARD_LINK, "");
+    reply_header(c, "Cache-Control", "no-store");
+    reply_header(c, "X-Accel-Buffering", "no");
+    reply_header(c, "Content-Security-Policy", ANSWER_CSP);
+}
+
+/* The body of an answer; its response owns it. */
+struct forward_body {
+    struct api *api;
+    struct MHD_Connection *conn;
+    struct forward *call;
+    bool has_size, waits, is_stopping;
+};
+
+static bool suspend_body(void *arg)
+{
+    struct forward_body *b = arg;
+
+    b->waits = api_suspend(b->api, b->conn);
+    b->is_stopping = !b->waits;
+    return b->waits;
+}
+
+/* The client must see that the rest is missing. libmicrohttpd closes a connection that
+ * was just resumed only when its time is up. */
+static ssize_t break_off(struct forward_body *b)
+{
+    shutdown(MHD_get_connection_info(b->conn, MHD_CONNECTION_INFO_CONNECTION_FD)
+                 ->connect_fd,
+             SHUT_RDWR);
+    return MHD_CONTENT_READER_END_WITH_ERROR;
+}
+
+/* It returns 0 only when the connection is suspended. */
+static ssize_t read_body(void *cls, uint64_t pos, char *out, size_t max)
+{
+    struct forward_body *b = cls;
+
+    b->waits = false;
+    while (!b->waits && !b->is_stopping) {
+        /* Asked first: what comes before the end is taken before it. */
+        enum forward_end end = forward_ended(b->call, NULL);
+        size_t len = forward_take(b->call, out, max);
+
+        if (len > 0)
+            return (ssize_t)len;
+        /* With a size, this function runs only while bytes are missing. */
+        if (end == FORWARD_DONE && !b->has_size)
+            return MHD_CONTENT_READER_END_OF_STREAM;
+        if (end != FORWARD_RUNNING)
+            return break_off(b);
+        forward_wait(b->call, suspend_body, b);
+    }
+    return b->waits ? 0 : break_off(b);
+}
+
+static void free_body(void *cls)
+{
+    struct forward_body *b = cls;
+
+    forward_leave(b->call);
+    free(b);
+}
+
+static void leave(void *state)
+{
+    forward_leave(state);
+}
+
+static void reply_body(struct call *c, struct forward *f,
+                       const struct forward_reply *r)
+{
+    struct forward_body *b = calloc(1, sizeof *b);
+    struct MHD_Response *response = NULL;
+    bool has_size = r->size != FORWARD_SIZE_UNKNOWN;
+
+    if (b != NULL) {
+        *b = (struct forward_body){
+            .api = c->api, .conn = c->conn, .call = f, .has_size = has_size};
+        response = MHD_create_response_from_callback(
+            has_size ? r->size : MHD_SIZE_UNKNOWN,
+            has_size ? BLOCK_BYTES : STREAM_BLOCK_BYTES, read_body, b,
+            free_body);
+    }
+    if (response == NULL)
+        free(b);
+    else
+        c->state_free = NULL;
+    reply_response(c, r->status, response);
+    if (response == NULL)
+        return;
+    add_type(c, r);
+    add_fields(c, r);
+}
+
+/* ---- the request ----------------------------------------------------------------*/
+
+static bool suspend_call(void *arg)
+{
+    return call_wait(arg);
+}
+
+/* True: the connection waits, or the node stops, which is replied. */
+static bool waits(struct call *c, struct forward *f)
+{
+    forward_wait(f, suspend_call, c);
+    return c->is_waiting || c->response != NULL;
+}
+
+/* The other node has answered before it had all of the body: it refuses it. Such an
+ * answer is a text, and whole before it is passed on. */
+static bool reply_early(struct call *c, struct forward *f)
+{
+    enum forward_end end = forward_ended(f, NULL);
+    const struct forward_reply *r = forward_answer(f);
+    char *text;
+    size_t len;
+
+    if (end == FORWARD_RUNNING && forward_held(f) < EARLY_ANSWER_MAX)
+        return false;
+    if (r == NULL) {
+        reply_end(c, f);
+        return true;
+    }
+    text = malloc(EARLY_ANSWER_MAX);
+    len = text != NULL ? forward_take(f, text, EARLY_ANSWER_MAX) : 0;
+    reply_text(c, r->status,
+               is_data(r) ? "application/problem+json"
+                          : "application/octet-stream",
+               text, len);
+    add_fields(c, r);
+    free(text);
+    return true;
+}
+
+static size_t take(struct call *c, const char *bytes, size_t len)
+{
+    struct forward *f = c->state;
+
+    do {
+        if (reply_early(c, f) || forward_put(f, bytes, len))
+            return len;
+    } while (!waits(c, f));
+    return 0;
+}
+
+static void end(struct call *c)
+{
+    struct forward *f = c->state;
+    const struct forward_reply *r;
+
+    forward_put_end(f);
+    do {
+        enum forward_end how = forward_ended(f, NULL);
+
+        r = forward_answer(f);
+        if (r == NULL && how != FORWARD_RUNNING)
+            reply_end(c, f);
+        else if (r != NULL && r->status == 204)
+            reply_no_content(c);
+        else if (r != NULL)
+            reply_body(c, f, r);
+    } while (c->response == NULL && !waits(c, f));
+}
+
+static struct slice slice_of(const char *text)
+{
+    return (struct slice){.ptr = (const uint8_t *)text, .len = strlen(text)};
+}
+
+void handle_node_call(struct call *c)
+{
+    char scopes[200];
+    struct forward_request r = {
+        .method = slice_of(c->is_head ? "HEAD" : c->route->method),
+        .target = slice_of(inner_target(c)),
+        .size = c->is_chunked ? FORWARD_SIZE_UNKNOWN : c->body_len};
+    struct forward *f;
+    enum err e;
+
+    if (!has_login(c))
+        return;
+    write_scopes(c->caller.scopes, scopes, sizeof scopes);
+    r.caller = slice_of(c->caller.name);
+    r.scopes = slice_of(scopes);
+    for (unsigned i = 1; i < FORWARD_FIELD_END; i++) {
+        const char *value = call_header(c, forward_field_name(i));
+
+        if (value != NULL)
+            r.fields.at[i] = slice_of(value);
+    }
+    e = forward_new(api_forwards(c->api), c, c->args[0], &r, &f);
+    if (e == ERR_INVALID) {
+        reply_problem(c, PROBLEM_BAD_REQUEST,
+                      "the path or a header field cannot be sent on");
+        return;
+    }
+    if (e != ERR_OK) {
+        reply_err(c, e, SUBJECT_NODE, NULL);
+        return;
+    }
+    c->state = f;
+    c->state_free = leave;
+    c->take = take;
+    c->end = end;
+}

@@ -1,0 +1,399 @@
+/* Settings: those of this node, and those that the machines of the cluster share. */
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/redact.h"
+#include "server/api/cluster/kv.h"
+#include "server/config/config.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "server/kv/kv.h"
+#include "server/kv/settings.h"
+#include "server/kv/shared_settings.h"
+#include "server/node/limits.h"
+
+#define SETTING_TEXT_MAX 65536
+#define WRITE_MS 10000
+#define LIST_MAX 1000
+
+/* ---- GET /config ----------------------------------------------------------*/
+
+struct config_job {
+    struct http_job job;
+    /* ---- */
+    json_t *items;
+    char trouble[ERRMSG_MAX];
+};
+
+/* A URL in a setting may contain a password. */
+static json_t *json_redacted(const char *text)
+{
+    size_t size = 2 * strlen(text) + 1;
+    char *copy = malloc(size);
+    json_t *out;
+
+    if (copy == NULL)
+        return NULL;
+    snprintf(copy, size, "%s", text);
+    redact(copy, size);
+    out = json_string(copy);
+    free(copy);
+    return out;
+}
+
+static json_t *text_list(const struct config_texts *t)
+{
+    json_t *out = json_array();
+
+    for (size_t i = 0; i < t->len; i++)
+        out = json_push(out, json_redacted(t->at[i]));
+    return out;
+}
+
+static json_t *setting_value(const struct setting *s, const void *field,
+                             const char *text)
+{
+    const struct config_addrs *addrs = field;
+
+    switch (s->type) {
+    case SETTING_BOOL:
+        return json_boolean(*(const bool *)field);
+    case SETTING_INT:
+    case SETTING_SIZE:
+        return json_u64(config_number(s, field));
+    case SETTING_DURATION:
+        return json_real((double)config_number(s, field) / 1000);
+    case SETTING_ADDRS:
+        return addrs->socket[0] == '\0'
+                   ? json_addresses(addrs->at, addrs->len)
+                   : json_push(json_addresses(addrs->at, addrs->len),
+                               json_sprintf("unix:%s", addrs->socket));
+    case SETTING_TEXTS:
+        return text_list(field);
+    default:
+        return json_redacted(text);
+    }
+}
+
+/* `next`: its value from the next start on; NULL: the same. */
+static json_t *setting(const struct config *c, size_t at, const char *next)
+{
+    static const char *const sources[] = {
+        [CONFIG_DEFAULT] = "default", [CONFIG_CLUSTER] = "cluster",
+        [CONFIG_FILE] = "file",       [CONFIG_ENV] = "env",
+        [CONFIG_FLAG] = "flag",
+    };
+    const struct setting *s = &config_settings[at];
+    const struct config_origin *o = &c->origin[at];
+    json_t *out = NULL;
+    struct buf text;
+
+    buf_init(&text, SETTING_TEXT_MAX);
+    if (config_format(c, at, &text) == ERR_OK &&
+        buf_add_u8(&text, '\0') == ERR_OK)
+        out =
+            json_pack("{s:s, s:s, s:o, s:o, s:s, s:s, s:s?, s:s?, s:s}", "name",
+                      s->name, "type", setting_type_name(s->type), "value",
+                      setting_value(s, (const char *)c + s->offset,
+                                    (const char *)text.ptr),
+                      "text", json_redacted((const char *)text.ptr), "default",
+                      s->initial, "source", sources[o->source], "where",
+                      o->where, "next", next, "help", s->help);
+    buf_clear(&text);
+    return out;
+}
+
+/* Here and not in an http thread, because settings change while the node runs. */
+static void config_run(void *arg)
+{
+    struct config_job *job = arg;
+    const struct node *n = job->job.node;
+    const struct node_settings *settings = job->job.ops->settings;
+    struct config now = *node_settings_now(settings);
+    struct saved_limits limits;
+    char where[PATH_MAX + 16];
+
+    snprintf(where, sizeof where, "%s/limits", n->data_dir);
+    node_limits_get(n, &limits);
+    node_limits_show(&limits, where, &now);
+    job->items = json_array();
+    for (size_t i = 0; i < config_settings_len; i++)
+        job->items = json_push(
+            job->items, setting(&now, i, node_settings_next(settings, i)));
+    snprintf(job->trouble, sizeof job->trouble, "%s",
+             node_settings_trouble(settings));
+    job_finish(&job->job, ERR_OK);
+}
+
+static void config_release(void *arg)
+{
+    json_decref(((struct config_job *)arg)->items);
+}
+
+static void config_answered(struct call *c)
+{
+    struct config_job *job = c->job;
+    json_t *items = job->items;
+
+    job->items = NULL;
+    reply_json(c, 200,
+               json_pack("{s:o, s:o}", "items", items, "trouble",
+                         json_text(job->trouble)));
+}
+
+void handle_config(struct call *c)
+{
+    if (call_job(c, sizeof(struct config_job), config_run, config_release))
+        call_run(c, SUBJECT_NODE, config_answered);
+}
+
+/* ---- GET /cluster/settings --------------------------------------------------*/
+
+struct shared_job {
+    struct http_job job;
+    struct engine_read read;
+    /* ---- */
+    struct buf entries;
+};
+
+static void on_list(enum err e, const struct engine_result *r,
+                    struct slice entries, void *arg)
+{
+    struct shared_job *job = arg;
+
+    if (e == ERR_OK && job_is_open(&job->job))
+        e = buf_add(&job->entries, entries.ptr, entries.len);
+    else if (job_is_open(&job->job))
+        kv_describe_missing(job->job.ops, &job->job.em);
+    job_finish(&job->job, e);
+}
+
+static void shared_run(void *arg)
+{
+    struct shared_job *job = arg;
+
+    buf_init(&job->entries, SIZE_MAX);
+    job->read = (struct engine_read){.is_list = true, .limit = LIST_MAX};
+    consensus_read(
+        node_kv_consensus(job->job.ops->kv), &job->read,
+        (struct slice){(const uint8_t *)SHARED_PREFIX, strlen(SHARED_PREFIX)},
+        (struct slice){0}, WRITE_MS, on_list, job);
+}
+
+static void shared_release(void *arg)
+{
+    buf_clear(&((struct shared_job *)arg)->entries);
+}
+
+static void shared_answered(struct call *c)
+{
+    const struct shared_job *job = c->job;
+    struct slice entries = {job->entries.ptr, job->entries.len};
+    json_t *items = json_array();
+    struct kv_entry e;
+
+    while (job->job.err == ERR_OK && consensus_next_entry(&entries, &e)) {
+        char name[SHARED_LABEL_SIZE], label[SHARED_LABEL_SIZE];
+
+        shared_key_parts(e.key, name, label);
+        items = json_push(
+            items,
+            json_pack("{s:s, s:o, s:o, s:o}", "name", name, "label",
+                      json_text(label), "value",
+                      json_stringn((const char *)e.value.ptr, e.value.len),
+                      "revision", json_u64(e.revision)));
+    }
+    if (job->job.err == ERR_OK) {
+        reply_items(c, items);
+        return;
+    }
+    json_decref(items);
+    reply_kv_err(c, &job->job);
+}
+
+void handle_shared_settings(struct call *c)
+{
+    struct shared_job *job =
+        call_job(c, sizeof *job, shared_run, shared_release);
+
+    if (job == NULL)
+        return;
+    job->job.timeout_ms = 2 * WRITE_MS;
+    call_run_any(c, shared_answered);
+}
+
+/* ---- PATCH /cluster/settings ------------------------------------------------*/
+
+struct shared_change {
+    char name[SHARED_LABEL_SIZE];
+    char key[SHARED_KEY_SIZE];
+    char value[SHARED_VALUE_SIZE];
+    bool is_removed;
+};
+
+/* All are checked before the first is written. */
+struct change_job {
+    struct http_job job;
+    size_t len, done;
+    struct shared_change *at;
+};
+
+static void write_next(struct change_job *job);
+
+static void on_written(enum err e, const struct engine_result *r,
+                       struct slice entries, void *arg)
+{
+    struct change_job *job = arg;
+
+    if (e != ERR_OK && job_is_open(&job->job))
+        kv_describe_missing(job->job.ops, &job->job.em);
+    if (e == ERR_OK && r->write.status == KV_FULL)
+        e = ERR_TOO_LARGE;
+    job->done++;
+    if (e == ERR_OK && job->done < job->len && job_is_open(&job->job))
+        write_next(job);
+    else
+        job_finish(&job->job, e);
+}
+
+static void write_next(struct change_job *job)
+{
+    const struct shared_change *it = &job->at[job->done];
+    struct kv_command command = {
+        .kind = it->is_removed ? KV_DELETE : KV_PUT,
+        .key = {(const uint8_t *)it->key, strlen(it->key)},
+        .value = {(const uint8_t *)it->value, strlen(it->value)}};
+
+    consensus_write(node_kv_consensus(job->job.ops->kv), &command, WRITE_MS,
+                    on_written, job);
+}
+
+static void change_run(void *arg)
+{
+    struct change_job *job = arg;
+
+    if (job->len > 0)
+        write_next(job);
+    else
+        job_finish(&job->job, ERR_OK);
+}
+
+static void change_release(void *arg)
+{
+    free(((struct change_job *)arg)->at);
+}
+
+/* 4 and true are as good as "4" and "true". */
+static bool read_value(const json_t *v, struct shared_change *out)
+{
+    size_t size = sizeof out->value;
+    int len = 0;
+
+    if (json_is_string(v))
+        len = snprintf(out->value, size, "%s", json_string_value(v));
+    else if (json_is_integer(v))
+        len = snprintf(out->value, size, "%lld", json_integer_value(v));
+    else if (json_is_boolean(v))
+        len = snprintf(out->value, size, json_is_true(v) ? "true" : "false");
+    else
+        out->is_removed = json_is_null(v);
+    return len < (int)size && (out->is_removed || !json_is_object(v)) &&
+           !json_is_array(v) && !json_is_real(v);
+}
+
+static bool read_change(struct json_in *in, const char *name, const json_t *v,
+                        const char *label, struct shared_change *out)
+{
+    char pointer[SHARED_KEY_SIZE];
+    struct errmsg em = {0};
+    size_t at = config_find(name);
+
+    snprintf(pointer, sizeof pointer, "/values/%.200s", name);
+    if (!read_value(v, out)) {
+        json_in_refuse_at(in, pointer,
+                          "a text, a whole number, a boolean or null is "
+                          "expected");
+        return false;
+    }
+    /* What a later version has shared can still be taken back. */
+    if (shared_check(name,
+                     out->is_removed && at < config_settings_len
+                         ? config_settings[at].initial
+                         : out->value,
+                     &em) != ERR_OK) {
+        json_in_refuse_at(in, pointer, em.text);
+        return false;
+    }
+    snprintf(out->name, sizeof out->name, "%s", name);
+    shared_key(name, label, out->key);
+    return true;
+}
+
+static bool read_changes(struct json_in *in, struct change_job *job)
+{
+    json_t *values = json_in_any(in, "values"), *v;
+    const char *label = json_in_text(in, "label"), *name;
+
+    if (!json_is_object(values)) {
+        json_in_refuse(in, "values",
+                       "an object is expected: {\"log.level\": "
+                       "\"debug\"}");
+        return false;
+    }
+    if (label != NULL &&
+        (strchr(label, '=') == NULL || strlen(label) >= SHARED_LABEL_SIZE)) {
+        json_in_refuse(in, "label", "KEY=VALUE is expected, as in node.labels");
+        return false;
+    }
+    job->at = calloc(json_object_size(values) + 1, sizeof *job->at);
+    if (job->at == NULL)
+        return false;
+    json_object_foreach(values, name, v)
+    {
+        if (!read_change(in, name, v, label, &job->at[job->len++]))
+            return false;
+    }
+    return true;
+}
+
+static void change_answered(struct call *c)
+{
+    const struct change_job *job = c->job;
+    json_t *at_start = json_array();
+
+    for (size_t i = 0; i < job->len; i++) {
+        size_t at = config_find(job->at[i].name);
+
+        if (at < config_settings_len && !setting_is_live(&config_settings[at]))
+            at_start = json_push(at_start, json_string(job->at[i].name));
+    }
+    if (job->job.err == ERR_OK) {
+        reply_json(c, 200, json_pack("{s:o}", "at_start", at_start));
+        return;
+    }
+    json_decref(at_start);
+    reply_kv_err(c, &job->job);
+}
+
+void handle_shared_settings_change(struct call *c)
+{
+    struct change_job *job =
+        call_job(c, sizeof *job, change_run, change_release);
+    struct json_in in;
+    bool is_good;
+
+    if (job == NULL || !json_in_open(&in, c))
+        return;
+    is_good = read_changes(&in, job);
+    if (!json_in_end(&in))
+        return;
+    if (!is_good) {
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+        return;
+    }
+    job->job.timeout_ms = 2 * WRITE_MS;
+    call_run_any(c, change_answered);
+}

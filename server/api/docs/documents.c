@@ -1,0 +1,819 @@
+/* Documents as a whole: list, create, join, share, delete. */
+#include "server/api/docs/documents.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/base64.h"
+#include "base/clock.h"
+#include "base/text.h"
+#include "server/api/share.h"
+#include "server/api/status/event_feed.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+
+/* A document as it is shown. */
+struct doc_view {
+    struct doc_info info; /* `name` is the next */
+    char name[DOC_NAME_MAX + 1];
+    struct doc_sum sum;
+};
+
+/* In each job the parameters stand above the line, the results below it. */
+
+/* By name; documents without a name follow by id. */
+struct doc_list_job {
+    struct http_job job;
+    char after[DOC_NAME_MAX + 1]; /* name, or id if it has none; "": from the
+                                     first */
+    size_t limit;
+    struct doc_wait *waits; /* private, as the next two */
+    size_t waiting;
+    enum err failed;
+    /* ---- */
+    struct doc_view *views;
+    size_t len;
+    bool more;
+};
+
+/* Get or delete one. */
+struct doc_job {
+    struct http_job job;
+    struct doc_ref ref;
+    /* ---- */
+    struct doc_view view;
+};
+
+/* Create, or join when there is a ticket. Errors as of docs_create() and
+ * docs_join(). */
+struct doc_make_job {
+    struct http_job job;
+    char name[DOC_NAME_MAX + 1]; /* "": none */
+    char *ticket;                /* owned; NULL: create */
+    /* ---- */
+    bool is_new;
+    struct doc_view view;
+};
+
+struct doc_share_job {
+    struct http_job job;
+    uint64_t expires_s; /* 0: as usual */
+    struct doc_ref ref;
+    bool may_write;
+    enum node_addr_layout layout;
+    /* ---- */
+    char *ticket;   /* owned */
+    struct hash id; /* of the document */
+    struct share result;
+};
+
+/* ---- which document -----------------------------------------------------*/
+
+void doc_ref_init(struct doc_ref *ref, const char *text)
+{
+    *ref = (struct doc_ref){0};
+    if (strlen(text) < sizeof ref->text)
+        snprintf(ref->text, sizeof ref->text, "%s", text);
+}
+
+/* The entries of the catalogue are the images, and a direct write would bypass the checks of
+ * their content. */
+static bool may_use(struct http_job *job, const struct doc *doc,
+                    enum acl_action action)
+{
+    const struct docs *docs = job->node->docs;
+
+    if (action == ACL_CALL)
+        return true;
+    if (doc == docs_shared(docs, NODE_DOC_IMAGES))
+        return job_may(job, action, ACL_SYSTEM_DOCUMENT) &&
+               job_may(job, action, ACL_IMAGE);
+    return job_may(job, action, ACL_DOCUMENT);
+}
+
+struct doc *doc_ref_find(struct http_job *job, struct doc_ref *ref,
+                         enum acl_action action)
+{
+    struct doc *doc =
+        ref->text[0] != '\0' ? docs_find(job->node->docs, ref->text) : NULL;
+
+    ref->is_known = doc != NULL && may_use(job, doc, action);
+    return ref->is_known ? doc : NULL;
+}
+
+/* ---- on the loop: list --------------------------------------------------*/
+
+static void view_fill(struct doc_view *v, const struct doc *doc)
+{
+    doc_get_info(doc, &v->info);
+    snprintf(v->name, sizeof v->name, "%s", v->info.name);
+    v->info.name = v->name;
+}
+
+/* A document's place in the list, also of one that is gone. */
+struct doc_place {
+    struct doc *doc;
+    char name[DOC_NAME_MAX + 1]; /* or its id */
+    bool is_id;
+};
+
+static int place_compare(const void *a, const void *b)
+{
+    const struct doc_place *x = a, *y = b;
+
+    return x->is_id != y->is_id ? (int)x->is_id - (int)y->is_id
+                                : strcmp(x->name, y->name);
+}
+
+static void place_init(struct doc_place *p, struct doc *doc)
+{
+    struct doc_info info;
+
+    doc_get_info(doc, &info);
+    p->doc = doc;
+    p->is_id = info.name[0] == '\0';
+    if (p->is_id)
+        node_id_hex(&info.id, p->name);
+    else
+        snprintf(p->name, sizeof p->name, "%s", info.name);
+}
+
+/* No name has 64 hex digits. */
+static void place_parse(struct doc_place *p, const char *after)
+{
+    snprintf(p->name, sizeof p->name, "%s", after);
+    p->is_id = strlen(after) == NODE_ID_HEX_SIZE - 1 &&
+               strspn(after, "0123456789abcdef") == NODE_ID_HEX_SIZE - 1;
+}
+
+static enum err places_of(const struct docs *docs, struct doc_place **out,
+                          size_t *len)
+{
+    size_t it = 0, n = 0;
+
+    while (docs_next(docs, &it) != NULL)
+        n++;
+    *out = calloc(n + 1, sizeof **out);
+    if (*out == NULL)
+        return ERR_NOMEM;
+    it = 0;
+    for (*len = 0; *len < n; (*len)++)
+        place_init(&(*out)[*len], docs_next(docs, &it));
+    qsort(*out, n, sizeof **out, place_compare);
+    return ERR_OK;
+}
+
+/* Waits for the sum of one document. */
+struct doc_wait {
+    struct doc_list_job *list;
+    struct doc_view *view;
+};
+
+/* The last answer finishes the job. */
+static void count_answer(struct doc_list_job *list, enum err e)
+{
+    /* A document that was deleted meanwhile is shown a last time, empty. */
+    if (e != ERR_OK && e != ERR_NOT_FOUND && e != ERR_CANCELLED)
+        list->failed = e;
+    if (--list->waiting == 0)
+        job_finish(&list->job, list->failed);
+}
+
+static void list_summed(enum err e, const struct doc_sum *sum, void *arg)
+{
+    struct doc_wait *w = arg;
+
+    if (e == ERR_OK && job_is_open(&w->list->job))
+        w->view->sum = *sum;
+    count_answer(w->list, e);
+}
+
+static enum err take_page(struct doc_list_job *list,
+                          const struct doc_place *from, size_t len)
+{
+    list->more = len > list->limit;
+    len = list->more ? list->limit : len;
+    list->views = calloc(len + 1, sizeof *list->views);
+    list->waits = calloc(len + 1, sizeof *list->waits);
+    if (list->views == NULL || list->waits == NULL)
+        return ERR_NOMEM;
+    list->len = len;
+    for (size_t i = 0; i < len; i++) {
+        list->waits[i] = (struct doc_wait){list, &list->views[i]};
+        view_fill(&list->views[i], from[i].doc);
+        list->waiting++;
+        doc_get_sum(from[i].doc, list_summed, &list->waits[i]);
+    }
+    return ERR_OK;
+}
+
+static void list_run(void *arg)
+{
+    struct doc_list_job *list = arg;
+    struct doc_place *places = NULL, after = {0};
+    size_t len = 0, begin = 0;
+    enum err e = places_of(list->job.node->docs, &places, &len);
+
+    place_parse(&after, list->after);
+    while (begin < len && list->after[0] != '\0' &&
+           place_compare(&places[begin], &after) <= 0)
+        begin++;
+    /* One for this function: sums may be answered before the last is asked for,
+     * and there may be none. */
+    list->waiting = 1;
+    if (e == ERR_OK)
+        e = take_page(list, places + begin, len - begin);
+    free(places);
+    count_answer(list, e);
+}
+
+static void list_release(void *arg)
+{
+    struct doc_list_job *list = arg;
+
+    free(list->views);
+    free(list->waits);
+}
+
+/* ---- on the loop: one document ------------------------------------------*/
+
+static void get_summed(enum err e, const struct doc_sum *sum, void *arg)
+{
+    struct doc_job *get = arg;
+
+    if (e == ERR_OK && job_is_open(&get->job))
+        get->view.sum = *sum;
+    job_finish(&get->job, e);
+}
+
+static void get_run(void *arg)
+{
+    struct doc_job *get = arg;
+    struct doc *doc = doc_ref_find(&get->job, &get->ref, ACL_CALL);
+
+    if (doc == NULL) {
+        job_finish(&get->job, ERR_NOT_FOUND);
+        return;
+    }
+    view_fill(&get->view, doc);
+    doc_get_sum(doc, get_summed, get);
+}
+
+static void delete_run(void *arg)
+{
+    struct doc_job *del = arg;
+    struct doc *doc = doc_ref_find(&del->job, &del->ref, ACL_CALL);
+
+    if (doc == NULL)
+        job_finish(&del->job, ERR_NOT_FOUND);
+    else
+        docs_delete(del->job.node->docs, doc, job_done, del);
+}
+
+static void make_summed(enum err e, const struct doc_sum *sum, void *arg)
+{
+    struct doc_make_job *make = arg;
+
+    if (e == ERR_OK && job_is_open(&make->job))
+        make->view.sum = *sum;
+    job_finish(&make->job, e);
+}
+
+static void made(enum err e, struct doc *doc, bool is_new,
+                 const struct errmsg *em, void *arg)
+{
+    struct doc_make_job *make = arg;
+
+    if (e != ERR_OK) {
+        if (em != NULL && job_is_open(&make->job))
+            make->job.em = *em;
+        job_finish(&make->job, e);
+        return;
+    }
+    if (job_is_open(&make->job)) {
+        make->is_new = is_new;
+        view_fill(&make->view, doc);
+    }
+    doc_get_sum(doc, make_summed, make);
+}
+
+static void make_run(void *arg)
+{
+    struct doc_make_job *make = arg;
+    struct docs *docs = make->job.node->docs;
+
+    if (make->ticket != NULL)
+        docs_join(docs, make->ticket, make->name, made, make);
+    else
+        docs_create(docs, make->name, made, make);
+}
+
+static void make_release(void *arg)
+{
+    free(((struct doc_make_job *)arg)->ticket);
+}
+
+/* Whoever knows the id of the document may read it from here until the ticket ends. */
+static enum err open_doc(struct doc_share_job *share, const struct doc *doc)
+{
+    uint64_t seconds = share->expires_s;
+    struct access_ticket t = {.is_doc = true, .made_ms = clock_wall_ms()};
+    struct doc_info info;
+
+    doc_get_info(doc, &info);
+    memcpy(t.id.b, info.id.b, sizeof t.id.b);
+    t.expires_ms =
+        t.made_ms + (seconds > 0 ? seconds * 1000 : ACCESS_TICKET_MS);
+    share->id = t.id;
+    return share_resolve(share->job.node, &t, true, &share->result);
+}
+
+static void share_run(void *arg)
+{
+    struct doc_share_job *share = arg;
+    struct doc *doc = doc_ref_find(&share->job, &share->ref,
+                                   share->may_write ? ACL_GET_KEY : ACL_SHARE);
+    enum err e = doc == NULL ? ERR_NOT_FOUND
+                             : doc_share(doc, share->may_write, share->layout,
+                                         &share->ticket);
+
+    if (e == ERR_OK)
+        e = open_doc(share, doc);
+    job_finish(&share->job, e);
+}
+
+static void share_release(void *arg)
+{
+    free(((struct doc_share_job *)arg)->ticket);
+}
+
+/* ---- times --------------------------------------------------------------*/
+
+void doc_time_format(uint64_t us, char out[static DOC_TIME_SIZE])
+{
+    char ms[CLOCK_RFC3339_SIZE];
+
+    clock_rfc3339(us / 1000, ms);
+    snprintf(out, DOC_TIME_SIZE, "%.*s%03uZ", CLOCK_RFC3339_SIZE - 2, ms,
+             (unsigned)(us % 1000));
+}
+
+/* "dddd-dd-ddTdd:dd:dd" */
+static bool has_shape(const char *text)
+{
+    static const char shape[] = "0000-00-00T00:00:00";
+
+    for (size_t i = 0; shape[i] != '\0'; i++) {
+        bool is_digit = text[i] >= '0' && text[i] <= '9';
+
+        if (shape[i] == '0' ? !is_digit : text[i] != shape[i])
+            return false;
+    }
+    return true;
+}
+
+static bool parse_fraction(const char *text, uint64_t *us)
+{
+    uint64_t unit = 100000;
+
+    *us = 0;
+    if (*text == '.') {
+        if (*++text < '0' || *text > '9')
+            return false;
+        for (; *text >= '0' && *text <= '9'; text++, unit /= 10)
+            *us += (uint64_t)(*text - '0') * unit;
+    }
+    return strcmp(text, "Z") == 0;
+}
+
+static int number(const char *text)
+{
+    return (int)strtol(text, NULL, 10);
+}
+
+bool doc_time_parse(const char *text, uint64_t *us)
+{
+    struct tm tm, made;
+    uint64_t fraction;
+    time_t s;
+
+    if (!has_shape(text) || !parse_fraction(text + 19, &fraction))
+        return false;
+    tm = (struct tm){
+        .tm_year = number(text) - 1900,
+        .tm_mon = number(text + 5) - 1,
+        .tm_mday = number(text + 8),
+        .tm_hour = number(text + 11),
+        .tm_min = number(text + 14),
+        .tm_sec = number(text + 17),
+    };
+    made = tm;
+    s = timegm(&made);
+    /* The 30th of February is another day, and so none. */
+    if (s < 0 || made.tm_mon != tm.tm_mon || made.tm_mday != tm.tm_mday ||
+        made.tm_hour != tm.tm_hour || made.tm_min != tm.tm_min)
+        return false;
+    *us = (uint64_t)s * 1000000 + fraction;
+    return true;
+}
+
+/* ---- entries as text ----------------------------------------------------*/
+
+static bool is_plain(uint8_t c)
+{
+    return c >= 0x20 && c != '"' && c != '\\';
+}
+
+/* A text in its quotes; bytes that are no UTF-8 become question marks. */
+static enum err doc_json_text(struct buf *out, struct slice text)
+{
+    enum err e = buf_add_u8(out, '"');
+    size_t at = 0;
+
+    while (at < text.len && e == ERR_OK) {
+        size_t from = at, one = 1;
+
+        while (at < text.len && is_plain(text.ptr[at]) &&
+               (one = utf8_len(text.ptr + at, text.len - at)) > 0)
+            at += one;
+        e = buf_add(out, text.ptr + from, at - from);
+        if (at == text.len || e != ERR_OK)
+            break;
+        if (one == 0)
+            e = buf_add_u8(out, '?');
+        else if (text.ptr[at] < 0x20)
+            e = buf_printf(out, "\\u%04x", text.ptr[at]);
+        else
+            e = buf_printf(out, "\\%c", text.ptr[at]);
+        at++;
+    }
+    return e == ERR_OK ? buf_add_u8(out, '"') : e;
+}
+
+static bool is_text(struct slice key)
+{
+    size_t at = 0, one;
+
+    while (at < key.len && key.ptr[at] != '\0' &&
+           (one = utf8_len(key.ptr + at, key.len - at)) > 0)
+        at += one;
+    return at == key.len;
+}
+
+static enum err key_base64(struct buf *out, struct slice key)
+{
+    enum err e = buf_reserve(out, BASE64_SIZE(key.len));
+
+    if (e == ERR_OK)
+        out->len +=
+            base64_format(key.ptr, key.len, (char *)out->ptr + out->len);
+    return e;
+}
+
+enum err doc_json_key(struct buf *out, struct slice key)
+{
+    enum err e;
+
+    if (is_text(key)) {
+        e = buf_printf(out, "\"key\":");
+        return e == ERR_OK ? doc_json_text(out, key) : e;
+    }
+    e = buf_printf(out, "\"key_b64\":\"");
+    if (e == ERR_OK)
+        e = key_base64(out, key);
+    return e == ERR_OK ? buf_add_u8(out, '"') : e;
+}
+
+static enum err add_peer(struct buf *out, const struct doc_record *r)
+{
+    char peer[NODE_ID_HEX_SIZE];
+
+    node_id_hex(&r->peer, peer);
+    return r->has_peer ? buf_printf(out, "\"peer\":\"%s\"", peer)
+                       : buf_printf(out, "\"peer\":null");
+}
+
+static enum err add_insert(struct buf *out, const struct doc_record *r)
+{
+    char author[NODE_ID_HEX_SIZE], hash[HASH_TEXT_SIZE], time[DOC_TIME_SIZE];
+    enum err e = doc_json_key(out, r->text);
+
+    node_id_hex(&r->author, author);
+    hash_format(&r->hash, hash);
+    doc_time_format(r->timestamp, time);
+    if (e == ERR_OK)
+        e = buf_printf(out,
+                       ",\"author\":\"%s\",\"hash\":\"%s\",\"size\":%" PRIu64
+                       ",\"timestamp\":\"%s\",",
+                       author, hash, r->size, time);
+    return e == ERR_OK ? add_peer(out, r) : e;
+}
+
+static enum err add_sync(struct buf *out, const struct doc_record *r)
+{
+    enum err e = add_peer(out, r);
+
+    if (e == ERR_OK)
+        e = buf_printf(out,
+                       ",\"entries_in\":%" PRIu64 ",\"entries_out\":%" PRIu64
+                       ",\"error\":",
+                       r->entries_in, r->entries_out);
+    if (e != ERR_OK)
+        return e;
+    return r->text.len > 0 ? doc_json_text(out, r->text)
+                           : buf_printf(out, "null");
+}
+
+static enum err add_record(struct buf *out, const struct doc_record *r)
+{
+    char hash[HASH_TEXT_SIZE];
+
+    switch (r->news) {
+    case DOC_INSERT_LOCAL:
+    case DOC_INSERT_REMOTE:
+        return add_insert(out, r);
+    case DOC_CONTENT_READY:
+        hash_format(&r->hash, hash);
+        return buf_printf(out, "\"hash\":\"%s\"", hash);
+    case DOC_SYNC_FINISHED:
+        return add_sync(out, r);
+    case DOC_SYNC_STARTED:
+    case DOC_NEIGHBOR_UP:
+    case DOC_NEIGHBOR_DOWN:
+        return add_peer(out, r);
+    default:
+        return ERR_OK;
+    }
+}
+
+char *doc_json_record(const struct doc_record *r)
+{
+    struct buf text;
+    enum err e;
+
+    buf_init(&text, SIZE_MAX);
+    e = buf_add_u8(&text, '{');
+    if (e == ERR_OK)
+        e = add_record(&text, r);
+    if (e == ERR_OK)
+        e = buf_add(&text, "}", 2);
+    if (e != ERR_OK)
+        buf_clear(&text);
+    return (char *)text.ptr;
+}
+
+enum err doc_json_item(struct buf *out, const struct doc_item *it)
+{
+    char author[NODE_ID_HEX_SIZE], hash[HASH_TEXT_SIZE], time[DOC_TIME_SIZE];
+    enum err e = buf_add_u8(out, '{');
+
+    node_id_hex(&it->author, author);
+    hash_format(&it->hash, hash);
+    doc_time_format(it->timestamp, time);
+    if (e == ERR_OK)
+        e = doc_json_key(out, it->key);
+    if (e != ERR_OK)
+        return e;
+    return buf_printf(out,
+                      ",\"author\":\"%s\",\"hash\":\"%s\",\"size\":%" PRIu64
+                      ",\"timestamp\":\"%s\",\"held\":%s}",
+                      author, hash, it->size, time,
+                      it->is_here ? "true" : "false");
+}
+
+/* ---- JSON ---------------------------------------------------------------*/
+
+json_t *json_doc_key(struct slice key)
+{
+    json_t *out = NULL;
+    struct buf text;
+
+    buf_init(&text, SIZE_MAX);
+    if (buf_add_u8(&text, '{') == ERR_OK &&
+        doc_json_key(&text, key) == ERR_OK && buf_add_u8(&text, '}') == ERR_OK)
+        out = json_loadb((const char *)text.ptr, text.len, 0, NULL);
+    buf_clear(&text);
+    return out;
+}
+
+json_t *json_doc_news(const struct doc_event *e, const char *name)
+{
+    char id[NODE_ID_HEX_SIZE], peer[NODE_ID_HEX_SIZE] = "";
+    const char *error = e->sync != NULL ? e->sync->error : "";
+
+    node_id_hex(e->doc, id);
+    if (e->peer != NULL)
+        node_id_hex(e->peer, peer);
+    return json_pack(
+        "{s:s, s:s, s:s?, s:s?, s:s?}", "news", doc_news_name(e->news), "id",
+        id, "name", name != NULL && *name != '\0' ? name : NULL, "peer",
+        e->peer != NULL ? peer : NULL, "error", *error != '\0' ? error : NULL);
+}
+
+static json_t *json_doc(const struct doc_view *v)
+{
+    const struct doc_info *i = &v->info;
+    char id[NODE_ID_HEX_SIZE];
+
+    node_id_hex(&i->id, id);
+    return json_pack(
+        "{s:s, s:s?, s:s, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "id", id,
+        "name", v->name[0] != '\0' ? v->name : NULL, "capability",
+        i->may_write ? "write" : "read", "shared", (int)i->is_shared, "entries",
+        json_u64(v->sum.entries - v->sum.tombstones), "bytes",
+        json_u64(v->sum.bytes), "missing", json_u64(i->contents_missing),
+        "peers", json_u64(i->neighbors), "syncing", json_u64(i->syncing),
+        "created", json_time(i->created_ms), "last_sync",
+        json_time(i->synced_ms));
+}
+
+/* ---- http: list ---------------------------------------------------------*/
+
+static void list_answered(struct call *c)
+{
+    const struct doc_list_job *list = c->job;
+    const char *next = NULL;
+    char id[NODE_ID_HEX_SIZE];
+
+    if (list->more) {
+        const struct doc_view *last = &list->views[list->len - 1];
+
+        node_id_hex(&last->info.id, id);
+        next = last->name[0] != '\0' ? last->name : id;
+    }
+    reply_page(c, json_list(list->views, list->len, json_doc), next);
+}
+
+void handle_doc_list(struct call *c)
+{
+    struct doc_list_job *list =
+        call_job(c, sizeof *list, list_run, list_release);
+    const char *cursor = uri_param(&c->uri, "cursor");
+
+    if (list == NULL || !read_limit(c, &list->limit))
+        return;
+    if (cursor != NULL && strlen(cursor) > DOC_NAME_MAX) {
+        reply_invalid(c, "?cursor", "it must be `next` of another page");
+        return;
+    }
+    if (cursor != NULL)
+        snprintf(list->after, sizeof list->after, "%s", cursor);
+    call_run(c, SUBJECT_DOC, list_answered);
+}
+
+/* ---- http: create, join -------------------------------------------------*/
+
+static void reply_not_made(struct call *c, const struct doc_make_job *make)
+{
+    const struct errmsg *em = &make->job.em;
+    enum err e = make->job.err;
+    const char *why = em->text[0] != '\0' ? em->text : err_text(e);
+    bool is_invalid = e == ERR_PARSE || e == ERR_INVALID ||
+                      e == ERR_TOO_LARGE || e == ERR_UNSUPPORTED;
+
+    if (is_invalid && make->ticket != NULL &&
+        (e != ERR_INVALID || make->name[0] == '\0'))
+        reply_problem(c, PROBLEM_INVALID_DOC_TICKET, "%s", why);
+    else if (is_invalid)
+        reply_invalid(c, "/name", "%s", why);
+    else
+        /* ERR_ACCESS is about the folder of keys, not about the document. */
+        reply_err(c, e, e == ERR_ACCESS ? SUBJECT_NODE : SUBJECT_DOC, em);
+}
+
+static void make_answered(struct call *c)
+{
+    const struct doc_make_job *make = c->job;
+    char location[96], id[NODE_ID_HEX_SIZE];
+
+    if (make->job.err != ERR_OK) {
+        reply_not_made(c, make);
+        return;
+    }
+    node_id_hex(&make->view.info.id, id);
+    snprintf(location, sizeof location, "/api/v1/docs/%s", id);
+    reply_json(c, make->is_new ? 201 : 200, json_doc(&make->view));
+    reply_header(c, "Location", location);
+}
+
+/* The module of documents checks the name; here it only has to fit. */
+static void read_name(struct json_in *in, char out[static DOC_NAME_MAX + 1])
+{
+    const char *name = json_in_text(in, "name");
+
+    if (name == NULL)
+        return;
+    if (strlen(name) > DOC_NAME_MAX)
+        json_in_refuse(in, "name", "a name has at most %d bytes", DOC_NAME_MAX);
+    else
+        snprintf(out, DOC_NAME_MAX + 1, "%s", name);
+}
+
+static void make_doc(struct call *c, bool needs_ticket)
+{
+    struct doc_make_job *make =
+        call_job(c, sizeof *make, make_run, make_release);
+    const char *ticket;
+    struct json_in in;
+
+    if (make == NULL || !json_in_open(&in, c))
+        return;
+    ticket = needs_ticket ? json_in_text(&in, "ticket") : NULL;
+    if (needs_ticket && ticket == NULL)
+        json_in_refuse(&in, "ticket", "a ticket is expected");
+    read_name(&in, make->name);
+    make->ticket = ticket != NULL ? strdup(ticket) : NULL;
+    if (!json_in_end(&in))
+        return;
+    if (needs_ticket && make->ticket == NULL)
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+    else
+        call_run_any(c, make_answered);
+}
+
+void handle_doc_create(struct call *c)
+{
+    make_doc(c, false);
+}
+
+void handle_doc_join(struct call *c)
+{
+    make_doc(c, true);
+}
+
+/* ---- http: get, delete, share -------------------------------------------*/
+
+static void get_answered(struct call *c)
+{
+    const struct doc_job *get = c->job;
+
+    reply_json(c, 200, json_doc(&get->view));
+}
+
+void handle_doc_get(struct call *c)
+{
+    struct doc_job *get = call_job(c, sizeof *get, get_run, NULL);
+
+    if (get == NULL)
+        return;
+    doc_ref_init(&get->ref, c->args[0]);
+    call_run(c, SUBJECT_DOC, get_answered);
+}
+
+void handle_doc_delete(struct call *c)
+{
+    struct doc_job *del = call_job(c, sizeof *del, delete_run, NULL);
+
+    if (del == NULL)
+        return;
+    doc_ref_init(&del->ref, c->args[0]);
+    del->job.timeout_ms = 0; /* a large one takes long */
+    call_run(c, SUBJECT_DOC, reply_no_content);
+}
+
+static void share_answered(struct call *c)
+{
+    const struct doc_share_job *share = c->job;
+
+    reply_json(
+        c, 200,
+        json_with_share(json_pack("{s:s, s:s, s:o}", "ticket", share->ticket,
+                                  "mode", share->may_write ? "write" : "read",
+                                  "id", json_hash(&share->id)),
+                        &share->result));
+}
+
+/* False: there is no such format. */
+static bool parse_format(const char *text, enum node_addr_layout *out)
+{
+    bool is_newer = text != NULL && strcmp(text, "iroh-0.94") == 0;
+
+    *out = is_newer ? NODE_ADDR_1_X : NODE_ADDR_0_35;
+    return text == NULL || is_newer || strcmp(text, "iroh-0.35") == 0;
+}
+
+void handle_doc_share(struct call *c)
+{
+    struct doc_share_job *share =
+        call_job(c, sizeof *share, share_run, share_release);
+    struct json_in in;
+    const char *mode;
+
+    if (share == NULL || !json_in_open(&in, c))
+        return;
+    doc_ref_init(&share->ref, c->args[0]);
+    mode = json_in_text(&in, "mode");
+    share->may_write = mode != NULL && strcmp(mode, "write") == 0;
+    if (!share->may_write && (mode == NULL || strcmp(mode, "read") != 0))
+        json_in_refuse(&in, "mode", "read or write is expected");
+    json_in_integer(&in, "expires_s", 1, ACCESS_TICKET_MAX_S,
+                    &share->expires_s);
+    if (!parse_format(json_in_text(&in, "format"), &share->layout))
+        json_in_refuse(&in, "format", "iroh-0.35 or iroh-0.94 is expected");
+    if (json_in_end(&in))
+        call_run(c, SUBJECT_DOC, share_answered);
+}

@@ -1,0 +1,459 @@
+/* Reading the entries of a document: page by page, and one value.
+ *
+ *   handle_doc_value   run a job that finds the newest entry and opens its value
+ *   value_answered     the value is here, or not needed -> the answer
+ *                      else run a job that fetches it
+ *   fetch_answered     the answer */
+#include "server/api/docs/documents.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/base64.h"
+#include "server/api/blobs/blobs.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "store/blob.h"
+#include "store/store.h"
+
+#define FETCH_WAIT_MS 10000
+#define FETCH_WAIT_MAX_S 3600
+
+/* Keys of other nodes may be long; a page ends early then. */
+#define PAGE_KEY_BYTES (1u << 20)
+
+/* They may even be longer than any request target. The cursor has the beginning of
+ * such a key, and the next page continues after all keys with that beginning. */
+#define CURSOR_KEY_MAX 4096
+
+/* In each job the parameters stand above the line, the results below it.
+ * ERR_NOT_FOUND is about the document unless ref.is_known. */
+
+/* A page of entries. */
+struct doc_find_job {
+    struct http_job job;
+    struct doc_ref ref;
+    struct buf prefix, after; /* `after` counts with has_after */
+    bool has_after;
+    bool has_author;
+    struct node_id author;
+    uint64_t since; /* microseconds; 0: all */
+    size_t limit;
+    /* ---- */
+    struct doc_item *items;
+    size_t len;
+    uint8_t *keys; /* of all items */
+    struct buf next;
+    bool more;
+};
+
+/* The newest entry of a key, and its value if that is here. */
+struct doc_value_job {
+    struct http_job job;
+    struct doc_ref ref;
+    struct buf key;
+    bool has_author;
+    struct node_id author;
+    bool skips_value; /* not wanted */
+    /* ---- */
+    struct doc_item item; /* without its key */
+    struct blob *blob;    /* the job's reference; NULL: not all of it is here */
+};
+
+/* A value that is not here yet. Errors as of doc_fetch(). */
+struct doc_fetch_job {
+    struct http_job job;
+    struct doc_ref ref;
+    struct doc_item item; /* whose; without its key */
+    uint64_t wait_ms;
+    /* ---- */
+    struct blob *blob; /* the job's reference */
+};
+
+/* ---- on the loop: a page ------------------------------------------------*/
+
+static struct slice slice_of(const struct buf *b)
+{
+    return (struct slice){b->ptr, b->len};
+}
+
+/* How many of the items have room, and the bytes of their keys. */
+static size_t items_that_fit(const struct doc_page *page, size_t *bytes)
+{
+    size_t n = 0;
+
+    for (*bytes = 0; n < page->len; n++) {
+        if (n > 0 && *bytes + page->items[n].key.len > PAGE_KEY_BYTES)
+            break;
+        *bytes += page->items[n].key.len;
+    }
+    return n;
+}
+
+static enum err take_page(struct doc_find_job *f, const struct doc_page *page)
+{
+    size_t bytes, len = items_that_fit(page, &bytes);
+    struct slice next = page->next;
+    uint8_t *to;
+
+    f->items = calloc(len + 1, sizeof *f->items);
+    f->keys = to = malloc(bytes + 1);
+    if (f->items == NULL || f->keys == NULL)
+        return ERR_NOMEM;
+    for (; f->len < len; f->len++) {
+        struct doc_item *it = &f->items[f->len];
+
+        *it = page->items[f->len];
+        if (it->key.len > 0)
+            memcpy(to, it->key.ptr, it->key.len);
+        it->key.ptr = to;
+        to += it->key.len;
+    }
+    f->more = page->more || len < page->len;
+    if (len < page->len)
+        next = f->items[len - 1].key;
+    return f->more ? buf_add(&f->next, next.ptr, next.len) : ERR_OK;
+}
+
+static void found(enum err e, const struct doc_page *page, void *arg)
+{
+    struct doc_find_job *f = arg;
+
+    if (e == ERR_OK && job_is_open(&f->job))
+        e = take_page(f, page);
+    job_finish(&f->job, e);
+}
+
+static void find_run(void *arg)
+{
+    struct doc_find_job *f = arg;
+    struct doc *doc = doc_ref_find(&f->job, &f->ref, ACL_READ);
+
+    if (doc == NULL) {
+        job_finish(&f->job, ERR_NOT_FOUND);
+        return;
+    }
+    doc_find(doc,
+             &(struct doc_find){
+                 .prefix = slice_of(&f->prefix),
+                 .after = slice_of(&f->after),
+                 .has_after = f->has_after,
+                 .author = f->has_author ? &f->author : NULL,
+                 .since = f->since,
+                 .limit = f->limit,
+             },
+             found, f);
+}
+
+static void find_release(void *arg)
+{
+    struct doc_find_job *f = arg;
+
+    buf_clear(&f->prefix);
+    buf_clear(&f->after);
+    buf_clear(&f->next);
+    free(f->items);
+    free(f->keys);
+}
+
+/* ---- on the loop: one value ---------------------------------------------*/
+
+static void value_opened(enum err e, struct blob *b, void *arg)
+{
+    struct doc_value_job *v = arg;
+
+    /* Deleted since it was looked up, or not complete: as if it had not come. */
+    if (e == ERR_OK && blob_is_complete(b) && job_is_open(&v->job))
+        v->blob = b;
+    else
+        blob_unref(b);
+    job_finish(&v->job, e == ERR_NOT_FOUND ? ERR_OK : e);
+}
+
+static void value_found(enum err e, const struct doc_page *page, void *arg)
+{
+    struct doc_value_job *v = arg;
+
+    if (e == ERR_OK && page->len == 0)
+        e = ERR_NOT_FOUND;
+    if (e != ERR_OK || !job_is_open(&v->job)) {
+        job_finish(&v->job, e);
+        return;
+    }
+    v->item = page->items[0];
+    v->item.key = (struct slice){0};
+    if (v->item.is_here && !v->skips_value)
+        store_get(v->job.node->store, &v->item.hash, value_opened, v);
+    else
+        job_finish(&v->job, ERR_OK);
+}
+
+static void value_run(void *arg)
+{
+    struct doc_value_job *v = arg;
+    struct doc *doc = doc_ref_find(&v->job, &v->ref, ACL_READ);
+
+    if (doc == NULL)
+        job_finish(&v->job, ERR_NOT_FOUND);
+    else
+        doc_get(doc, slice_of(&v->key), v->has_author ? &v->author : NULL,
+                value_found, v);
+}
+
+static void value_release(void *arg)
+{
+    struct doc_value_job *v = arg;
+
+    buf_clear(&v->key);
+    blob_unref(v->blob);
+}
+
+static void fetched_opened(enum err e, struct blob *b, void *arg)
+{
+    struct doc_fetch_job *f = arg;
+
+    if (job_is_open(&f->job))
+        f->blob = b;
+    else
+        blob_unref(b);
+    job_finish(&f->job, e);
+}
+
+static void fetched(enum err e, void *arg)
+{
+    struct doc_fetch_job *f = arg;
+
+    if (e == ERR_OK && job_is_open(&f->job))
+        store_get(f->job.node->store, &f->item.hash, fetched_opened, f);
+    else
+        job_finish(&f->job, e);
+}
+
+static void fetch_run(void *arg)
+{
+    struct doc_fetch_job *f = arg;
+    struct doc *doc = doc_ref_find(&f->job, &f->ref, ACL_READ);
+
+    if (doc == NULL)
+        job_finish(&f->job, ERR_NOT_FOUND);
+    else
+        doc_fetch(doc, &f->item.hash, f->item.size, f->wait_ms, fetched, f);
+}
+
+static void fetch_release(void *arg)
+{
+    blob_unref(((struct doc_fetch_job *)arg)->blob);
+}
+
+/* ---- http: a page -------------------------------------------------------*/
+
+static enum err write_items(struct buf *out, const struct doc_find_job *f)
+{
+    enum err e = buf_printf(out, "{\"items\":[");
+
+    for (size_t i = 0; i < f->len && e == ERR_OK; i++) {
+        if (i > 0)
+            e = buf_add_u8(out, ',');
+        if (e == ERR_OK)
+            e = doc_json_item(out, &f->items[i]);
+    }
+    return e;
+}
+
+static void write_cursor(const struct buf *key,
+                         char out[static BASE64_SIZE(CURSOR_KEY_MAX)])
+{
+    uint8_t cut[CURSOR_KEY_MAX];
+
+    if (key->len <= CURSOR_KEY_MAX) {
+        base64_format(key->ptr, key->len, out);
+        return;
+    }
+    memcpy(cut, key->ptr, sizeof cut);
+    memset(cut + sizeof cut - 8, 0xff, 8);
+    base64_format(cut, sizeof cut, out);
+}
+
+static void find_answered(struct call *c)
+{
+    const struct doc_find_job *f = c->job;
+    char next[BASE64_SIZE(CURSOR_KEY_MAX)] = "";
+    struct buf text;
+    enum err e;
+
+    if (f->job.err != ERR_OK) {
+        reply_doc_err(c, &f->ref, SUBJECT_DOC);
+        return;
+    }
+    if (f->more)
+        write_cursor(&f->next, next);
+    buf_init(&text, SIZE_MAX);
+    e = write_items(&text, f);
+    if (e == ERR_OK)
+        e = f->more ? buf_printf(&text, "],\"next\":\"%s\"}\n", next)
+                    : buf_printf(&text, "],\"next\":null}\n");
+    if (e == ERR_OK)
+        reply_page_text(c, &text, f->more ? next : NULL);
+    else
+        reply_err(c, e, SUBJECT_NODE, NULL);
+    buf_clear(&text);
+}
+
+static bool read_since(struct call *c, uint64_t *out)
+{
+    const char *text = uri_param(&c->uri, "since");
+
+    if (text == NULL || doc_time_parse(text, out))
+        return true;
+    reply_invalid(c, "?since",
+                  "a time as 2026-11-20T10:11:12.345Z is expected");
+    return false;
+}
+
+static bool read_find(struct call *c, struct doc_find_job *f)
+{
+    bool is_base64;
+
+    f->has_after = uri_param(&c->uri, "cursor") != NULL;
+    return read_limit(c, &f->limit) && read_encoding(c, &is_base64) &&
+           read_doc_bytes(c, "prefix", is_base64, &f->prefix) &&
+           read_doc_bytes(c, "cursor", true, &f->after) &&
+           read_since(c, &f->since) &&
+           read_author(c, &f->has_author, &f->author);
+}
+
+void handle_doc_entries(struct call *c)
+{
+    struct doc_find_job *f = call_job(c, sizeof *f, find_run, find_release);
+
+    if (f == NULL)
+        return;
+    doc_ref_init(&f->ref, c->args[0]);
+    buf_init(&f->prefix, DOC_KEY_MAX);
+    buf_init(&f->after, DOC_KEY_MAX);
+    buf_init(&f->next, DOC_KEY_MAX);
+    if (read_find(c, f))
+        call_run_any(c, find_answered);
+}
+
+/* ---- http: one value ----------------------------------------------------*/
+
+static void etag_of(const struct doc_item *it, char out[static ENTRY_ETAG_SIZE])
+{
+    entry_etag(&(struct doc_etag){it->hash, it->timestamp}, out);
+}
+
+static void add_headers(struct call *c, const struct doc_item *it)
+{
+    char etag[ENTRY_ETAG_SIZE], author[NODE_ID_HEX_SIZE], date[40];
+    time_t s = (time_t)(it->timestamp / 1000000);
+    struct tm tm;
+
+    etag_of(it, etag);
+    node_id_hex(&it->author, author);
+    gmtime_r(&s, &tm);
+    strftime(date, sizeof date, "%a, %d %b %Y %H:%M:%S GMT", &tm);
+    reply_byte_headers(c, etag, it->is_here);
+    reply_header(c, "Cache-Control",
+                 call_has_login(c) ? "private, no-cache" : "no-cache");
+    reply_header(c, "Last-Modified", date);
+    reply_header(c, "X-Firn-Author", author);
+}
+
+static void reply_value(struct call *c, const struct doc_item *it,
+                        struct blob *b)
+{
+    char etag[ENTRY_ETAG_SIZE];
+
+    etag_of(it, etag);
+    if (reply_bytes(c, b, NULL, etag))
+        add_headers(c, it);
+}
+
+static void fetch_answered(struct call *c)
+{
+    struct doc_fetch_job *f = c->job;
+    enum err e = f->job.err;
+
+    if (e == ERR_OK) {
+        f->item.is_here = true;
+        reply_value(c, &f->item, f->blob);
+    } else if (!f->ref.is_known) {
+        reply_doc_err(c, &f->ref, SUBJECT_DOC);
+    } else if (e == ERR_TIMEOUT || e == ERR_NOT_FOUND || e == ERR_UNREACHABLE) {
+        reply_problem(c, PROBLEM_DOC_VALUE_MISSING, "%s",
+                      e == ERR_TIMEOUT     ? "nobody has brought it in time"
+                      : e == ERR_NOT_FOUND ? "no peer that is there has it"
+                                           : "nobody is there to be asked");
+    } else {
+        reply_err(c, e, SUBJECT_BLOB, &f->job.em);
+    }
+}
+
+static void fetch_value(struct call *c, const struct doc_item *it)
+{
+    struct doc_fetch_job *f;
+    uint64_t wait_ms = FETCH_WAIT_MS;
+
+    if (!read_seconds(c, "timeout", 0, FETCH_WAIT_MAX_S, &wait_ms))
+        return;
+    if (wait_ms == 0) {
+        reply_problem(c, PROBLEM_DOC_VALUE_MISSING, "it is not here");
+        return;
+    }
+    f = call_job(c, sizeof *f, fetch_run, fetch_release);
+    if (f == NULL)
+        return;
+    f->job.timeout_ms = 0;
+    doc_ref_init(&f->ref, c->args[0]);
+    f->item = *it;
+    f->wait_ms = wait_ms;
+    call_run_any(c, fetch_answered);
+}
+
+/* To HEAD no byte is sent, so none has to be here. */
+static void reply_head(struct call *c, const struct doc_item *it)
+{
+    reply_headers(c, 200, it->size);
+    reply_header(c, "Content-Type", "application/octet-stream");
+    add_headers(c, it);
+}
+
+static void value_answered(struct call *c)
+{
+    const struct doc_value_job *v = c->job;
+    char etag[ENTRY_ETAG_SIZE];
+
+    if (v->job.err != ERR_OK) {
+        reply_doc_err(c, &v->ref, SUBJECT_DOC_KEY);
+        return;
+    }
+    etag_of(&v->item, etag);
+    if (reply_not_modified(c, etag, v->item.size))
+        add_headers(c, &v->item);
+    else if (c->is_head)
+        reply_head(c, &v->item);
+    else if (v->blob != NULL)
+        reply_value(c, &v->item, v->blob);
+    else
+        fetch_value(c, &v->item);
+}
+
+void handle_doc_value(struct call *c)
+{
+    struct doc_value_job *v = call_job(c, sizeof *v, value_run, value_release);
+    uint64_t wait_ms;
+
+    if (v == NULL)
+        return;
+    doc_ref_init(&v->ref, c->args[0]);
+    buf_init(&v->key, DOC_KEY_MAX);
+    v->skips_value = c->is_head;
+    if (read_doc_key(c, &v->key) &&
+        read_author(c, &v->has_author, &v->author) &&
+        read_seconds(c, "timeout", 0, FETCH_WAIT_MAX_S, &wait_ms))
+        call_run_any(c, value_answered);
+}

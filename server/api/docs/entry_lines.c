@@ -1,0 +1,744 @@
+/* Many entries in one request, one a line.
+ *
+ *     http: take: lines of a piece -> batch -> post ----> loop: doc_write
+ *           next piece meanwhile                               |
+ *           too much under way: suspended <---- on_written ----+
+ *     http: end: waits for all of them, replies
+ *
+ * So each line is written as soon as it has come, and while one batch is signed and
+ * stored the next is read. The memory under way is bounded, also for a body of any
+ * length. Batches take effect in their order; a line that cannot be written does not
+ * stop the others. */
+#include "server/api/docs/entry_lines.h"
+
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/base64.h"
+#include "base/text.h"
+#include "server/api/blobs/blobs.h"
+#include "server/api/docs/documents.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "server/http/server.h"
+
+/* The longest key and value, all of it escaped. */
+#define LINE_MAX_BYTES (6 * (STORE_INLINE_MAX + DOC_WRITE_KEY_MAX) + 256)
+/* Shorter lines fill a batch earlier. */
+#define LINE_USUAL_BYTES 64
+
+/* Memory of the batches under way: enough to sign the next ones during a commit. */
+#define BUSY_BYTES (8u << 20)
+
+struct lines;
+
+/* Lines that are written together. */
+struct line_batch {
+    struct lines *lines; /* own share, from posting on */
+    struct doc_write_job *job;
+    size_t used, size; /* of job->bytes */
+    size_t max;        /* writes */
+    size_t cost;
+    uint64_t numbers[]; /* the line of each write */
+};
+
+struct lines {
+    /* Of the http half alone. */
+    const char *doc;
+    const struct caller *caller;
+    bool has_author;
+    struct node_id author;
+    struct buf begun; /* of a line whose end has not come */
+    bool is_too_long; /* it is; the rest is passed over */
+    uint64_t number;  /* of the last line read */
+    struct line_batch *batch;
+    bool has_posted;
+
+    struct api *api;
+    struct MHD_Connection *conn;
+    pthread_mutex_t lock;
+    int holders; /* under the lock, as all that follows */
+    size_t busy; /* bytes of memory under way */
+    bool sleeps; /* the connection is suspended until they are fewer */
+    size_t wakes_at;
+    struct line_report report;
+    enum err err; /* the first that went wrong with a whole batch */
+    enum subject subject;
+    struct errmsg em;
+    struct decision denied;
+};
+
+/* ---- one line -----------------------------------------------------------*/
+
+struct line_reader {
+    const char *at, *end;
+    uint8_t *room; /* what is free of it */
+    struct errmsg *em;
+    unsigned seen; /* fields, a bit for each */
+};
+
+enum field { KEY, KEY_B64, VALUE, VALUE_B64, DELETE, PREFIX, FIELDS };
+
+static const char *const names[FIELDS] = {
+    [KEY] = "key",       [KEY_B64] = "key_b64",
+    [VALUE] = "value",   [VALUE_B64] = "value_b64",
+    [DELETE] = "delete", [PREFIX] = "prefix",
+};
+
+static enum err wrong(struct line_reader *r, const char *what)
+{
+    err_set(r->em, "%s", what);
+    return ERR_PARSE;
+}
+
+static void skip_space(struct line_reader *r)
+{
+    while (r->at < r->end &&
+           (*r->at == ' ' || *r->at == '\t' || *r->at == '\r'))
+        r->at++;
+}
+
+/* One character that must come next; space around it is fine. */
+static bool takes(struct line_reader *r, char c)
+{
+    skip_space(r);
+    if (r->at == r->end || *r->at != c)
+        return false;
+    r->at++;
+    skip_space(r);
+    return true;
+}
+
+static bool read_hex(struct line_reader *r, uint32_t *out)
+{
+    *out = 0;
+    if (r->end - r->at < 4)
+        return false;
+    for (int i = 0; i < 4; i++) {
+        char c = *r->at++;
+        int v = c >= '0' && c <= '9'   ? c - '0'
+                : c >= 'a' && c <= 'f' ? c - 'a' + 10
+                : c >= 'A' && c <= 'F' ? c - 'A' + 10
+                                       : -1;
+
+        if (v < 0)
+            return false;
+        *out = *out << 4 | (uint32_t)v;
+    }
+    return true;
+}
+
+/* Behind "\u". What lies beyond U+FFFF is written as two halves. */
+static bool read_code(struct line_reader *r, uint32_t *out)
+{
+    uint32_t low;
+
+    if (!read_hex(r, out) || (*out >= 0xdc00 && *out <= 0xdfff))
+        return false;
+    if (*out < 0xd800 || *out > 0xdfff)
+        return true;
+    if (r->end - r->at < 2 || r->at[0] != '\\' || r->at[1] != 'u')
+        return false;
+    r->at += 2;
+    if (!read_hex(r, &low) || low < 0xdc00 || low > 0xdfff)
+        return false;
+    *out = 0x10000 + ((*out - 0xd800) << 10) + (low - 0xdc00);
+    return true;
+}
+
+static size_t write_utf8(uint32_t code, uint8_t *out)
+{
+    size_t len = code < 0x80 ? 1 : code < 0x800 ? 2 : code < 0x10000 ? 3 : 4;
+    static const uint8_t heads[] = {0, 0x00, 0xc0, 0xe0, 0xf0};
+
+    for (size_t i = len - 1; i > 0; i--, code >>= 6)
+        out[i] = (uint8_t)(0x80 | (code & 0x3f));
+    out[0] = (uint8_t)(heads[len] | code);
+    return len;
+}
+
+/* Behind a backslash. */
+static bool read_escape(struct line_reader *r, uint8_t **to)
+{
+    static const char from[] = "\"\\/bfnrt", into[] = "\"\\/\b\f\n\r\t";
+    const char *known;
+    uint32_t code;
+
+    if (r->at == r->end)
+        return false;
+    if (*r->at == 'u') {
+        r->at++;
+        if (!read_code(r, &code))
+            return false;
+        *to += write_utf8(code, *to);
+        return true;
+    }
+    known = *r->at != '\0' ? strchr(from, *r->at) : NULL;
+    if (known == NULL)
+        return false;
+    r->at++;
+    *(*to)++ = (uint8_t)into[known - from];
+    return true;
+}
+
+/* The ASCII characters that come next and stand for themselves. */
+static size_t count_plain(const struct line_reader *r)
+{
+    const char *at = r->at;
+
+    while (at < r->end && *at >= ' ' && *at <= '~' && *at != '"' && *at != '\\')
+        at++;
+    return (size_t)(at - r->at);
+}
+
+/* Into the room, which is not used up by that. */
+static enum err read_text(struct line_reader *r, struct slice *out)
+{
+    uint8_t *to = r->room;
+
+    if (r->at == r->end || *r->at != '"')
+        return wrong(r, "a text in quotes is expected");
+    r->at++;
+    while (r->at < r->end && *r->at != '"') {
+        size_t len = count_plain(r);
+
+        if (len == 0)
+            len = utf8_len(r->at, (size_t)(r->end - r->at));
+        if (len == 0 || (uint8_t)*r->at < 0x20)
+            return wrong(r, "a text is not UTF-8, or has a control character "
+                            "that is not escaped");
+        if (*r->at == '\\') {
+            r->at++;
+            if (!read_escape(r, &to))
+                return wrong(r, "a backslash with something unknown behind it");
+            continue;
+        }
+        memcpy(to, r->at, len);
+        to += len;
+        r->at += len;
+    }
+    if (r->at == r->end)
+        return wrong(r, "a text does not end");
+    r->at++;
+    *out = (struct slice){r->room, (size_t)(to - r->room)};
+    return ERR_OK;
+}
+
+static enum err read_json_flag(struct line_reader *r, bool *out)
+{
+    size_t left = (size_t)(r->end - r->at);
+
+    *out = left >= 4 && memcmp(r->at, "true", 4) == 0;
+    if (!*out && (left < 5 || memcmp(r->at, "false", 5) != 0))
+        return wrong(r, "true or false is expected");
+    r->at += *out ? 4 : 5;
+    return ERR_OK;
+}
+
+static enum err read_bytes(struct line_reader *r, bool is_base64,
+                           struct slice *out)
+{
+    enum err e = read_text(r, out);
+
+    if (e == ERR_OK && is_base64 &&
+        base64_parse((const char *)out->ptr, out->len, r->room, &out->len) !=
+            ERR_OK)
+        return wrong(r, "a text is not base64");
+    if (e == ERR_OK)
+        r->room += out->len;
+    return e;
+}
+
+static enum err read_name(struct line_reader *r, enum field *out)
+{
+    struct slice name;
+    enum err e = read_text(r, &name);
+
+    if (e != ERR_OK)
+        return e;
+    for (*out = 0; *out < FIELDS; (*out)++) {
+        if (strlen(names[*out]) == name.len &&
+            memcmp(names[*out], name.ptr, name.len) == 0)
+            break;
+    }
+    if (*out == FIELDS)
+        return wrong(r, "there is a field that is not known");
+    if ((r->seen & 1u << *out) != 0)
+        return wrong(r, "a field is there twice");
+    r->seen |= 1u << *out;
+    return ERR_OK;
+}
+
+static enum err read_field(struct line_reader *r, struct doc_line *out)
+{
+    enum field f;
+    enum err e = read_name(r, &f);
+
+    if (e != ERR_OK)
+        return e;
+    if (!takes(r, ':'))
+        return wrong(r, "a colon is missing");
+    switch (f) {
+    case KEY:
+    case KEY_B64:
+        return read_bytes(r, f == KEY_B64, &out->key);
+    case VALUE:
+    case VALUE_B64:
+        return read_bytes(r, f == VALUE_B64, &out->value);
+    case DELETE:
+        return read_json_flag(r, &out->deletes);
+    default:
+        return read_json_flag(r, &out->may_remove);
+    }
+}
+
+static enum err check_fields(struct line_reader *r, const struct doc_line *line)
+{
+    unsigned keys = r->seen & (1u << KEY | 1u << KEY_B64);
+    unsigned values = r->seen & (1u << VALUE | 1u << VALUE_B64);
+
+    if (keys == 0 || (keys & (keys - 1)) != 0)
+        return wrong(r, "key or key_b64 is expected, one of them");
+    if ((values & (values - 1)) != 0 || (values != 0) == line->deletes)
+        return wrong(r, "value, value_b64 or delete is expected, one of them");
+    return ERR_OK;
+}
+
+enum err doc_line_parse(const char *text, size_t len, uint8_t *room,
+                        size_t *used, struct doc_line *out, struct errmsg *em)
+{
+    struct line_reader r = {
+        .at = text, .end = text + len, .room = room, .em = em};
+    struct doc_line line = {0};
+    enum err e = ERR_OK;
+
+    if (!takes(&r, '{'))
+        return wrong(&r, "an object is expected");
+    do {
+        e = read_field(&r, &line);
+    } while (e == ERR_OK && takes(&r, ','));
+    if (e == ERR_OK && !takes(&r, '}'))
+        e = wrong(&r, "a comma or the end of the object is missing");
+    if (e == ERR_OK && r.at != r.end)
+        e = wrong(&r, "there is something behind the object");
+    if (e == ERR_OK)
+        e = check_fields(&r, &line);
+    if (e != ERR_OK)
+        return e;
+    *used = (size_t)(r.room - room);
+    *out = line;
+    return ERR_OK;
+}
+
+/* ---- the report ---------------------------------------------------------*/
+
+void line_report_fail(struct line_report *r, uint64_t line, enum problem p,
+                      const char *detail)
+{
+    size_t at = r->errors_len;
+
+    r->failed++;
+    while (at > 0 && r->errors[at - 1].line > line)
+        at--;
+    if (at == LINE_ERRORS_MAX)
+        return;
+    if (r->errors_len == LINE_ERRORS_MAX)
+        r->errors_len--;
+    memmove(&r->errors[at + 1], &r->errors[at],
+            (r->errors_len - at) * sizeof r->errors[0]);
+    r->errors_len++;
+    r->errors[at] = (struct line_error){.line = line, .problem = p};
+    snprintf(r->errors[at].detail, sizeof r->errors[at].detail, "%s", detail);
+}
+
+static void refused(struct line_report *r, uint64_t line,
+                    const struct doc_write *w)
+{
+    char detail[120];
+
+    switch (w->err) {
+    case ERR_CONFLICT:
+        snprintf(detail, sizeof detail,
+                 "longer keys that begin like this one: %zu%s; "
+                 "\"prefix\":true removes them",
+                 w->below_len, w->below_len == DOC_BELOW_MAX ? " or more" : "");
+        line_report_fail(r, line, PROBLEM_DOC_REMOVES_KEYS, detail);
+        break;
+    case ERR_NOT_FOUND:
+        line_report_fail(r, line, PROBLEM_DOC_KEY_NOT_FOUND,
+                         "nothing to delete");
+        break;
+    case ERR_RANGE:
+        line_report_fail(r, line, PROBLEM_INVALID_REQUEST,
+                         "the key is too long");
+        break;
+    case ERR_INVALID:
+        line_report_fail(r, line, PROBLEM_DOC_VALUE_EMPTY,
+                         "the value is empty");
+        break;
+    default:
+        line_report_fail(r, line, problem_from_err(w->err, SUBJECT_DOC),
+                         err_text(w->err));
+        break;
+    }
+}
+
+void line_report_add(struct line_report *r, const struct doc_write *writes,
+                     const uint64_t *numbers, size_t len)
+{
+    for (size_t i = 0; i < len; i++) {
+        if (writes[i].err != ERR_OK)
+            refused(r, numbers[i], &writes[i]);
+        else if (writes[i].content == DOC_NOTHING)
+            r->deleted++;
+        else
+            r->written++;
+    }
+}
+
+static json_t *json_line_error(const struct line_error *e)
+{
+    return json_pack("{s:o, s:s, s:s}", "line", json_u64(e->line), "code",
+                     problem_code(e->problem), "detail", e->detail);
+}
+
+json_t *line_report_json(const struct line_report *r, uint64_t lines)
+{
+    return json_pack("{s:o, s:o, s:o, s:o, s:o}", "lines", json_u64(lines),
+                     "written", json_u64(r->written), "deleted",
+                     json_u64(r->deleted), "failed", json_u64(r->failed),
+                     "errors",
+                     json_list(r->errors, r->errors_len, json_line_error));
+}
+
+/* ---- on the loop: a batch is written ------------------------------------*/
+
+static void lines_unref(struct lines *l)
+{
+    int left;
+
+    pthread_mutex_lock(&l->lock);
+    left = --l->holders;
+    pthread_mutex_unlock(&l->lock);
+    if (left > 0)
+        return;
+    pthread_mutex_destroy(&l->lock);
+    free(l);
+}
+
+static void batch_free(struct line_batch *b)
+{
+    if (b != NULL && b->job != NULL)
+        job_unref(&b->job->job);
+    free(b);
+}
+
+static void lines_free(void *state)
+{
+    struct lines *l = state;
+
+    buf_clear(&l->begun);
+    batch_free(l->batch);
+    lines_unref(l);
+}
+
+/* With the lock held. */
+static void note_results(struct lines *l, const struct line_batch *b)
+{
+    const struct doc_write_job *w = b->job;
+
+    if (w->is_settled)
+        line_report_add(&l->report, w->writes, b->numbers, w->len);
+    if (w->job.err == ERR_OK || l->err != ERR_OK)
+        return;
+    l->err = w->job.err;
+    l->em = w->job.em;
+    l->denied = w->job.denied;
+    l->subject = l->err == ERR_NOT_FOUND && w->ref.is_known ? SUBJECT_AUTHOR
+                                                            : SUBJECT_DOC;
+}
+
+static void on_written(void *arg)
+{
+    struct http_job *job = arg;
+    struct line_batch *b = job->owner;
+    struct lines *l = b->lines;
+
+    pthread_mutex_lock(&l->lock);
+    note_results(l, b);
+    l->busy -= b->cost;
+    if (l->sleeps && l->busy <= l->wakes_at) {
+        l->sleeps = false;
+        api_resume(l->api, l->conn);
+    }
+    pthread_mutex_unlock(&l->lock);
+    batch_free(b);
+    lines_unref(l);
+}
+
+/* ---- http: batches ------------------------------------------------------*/
+
+/* For lines of so many bytes in all, or for as many of them as it takes. */
+static enum err begin_batch(struct lines *l, size_t bytes)
+{
+    size_t max = bytes / LINE_USUAL_BYTES + 1;
+    struct line_batch *b;
+
+    if (max > DOC_WRITE_MAX)
+        max = DOC_WRITE_MAX;
+    b = calloc(1, sizeof *b + max * sizeof b->numbers[0]);
+    if (b == NULL)
+        return ERR_NOMEM;
+    l->batch = b;
+    b->max = max;
+    b->size = bytes + 2;
+    b->cost = b->size + sizeof *b + sizeof *b->job +
+              max * (sizeof b->numbers[0] + sizeof b->job->writes[0]);
+    b->job = job_new(sizeof *b->job, doc_write_run, doc_write_release);
+    if (b->job == NULL)
+        return ERR_NOMEM;
+    b->job->writes = calloc(max, sizeof b->job->writes[0]);
+    b->job->bytes = malloc(b->size);
+    if (b->job->writes == NULL || b->job->bytes == NULL)
+        return ERR_NOMEM;
+    doc_ref_init(&b->job->ref, l->doc);
+    b->job->job.caller = *l->caller;
+    b->job->has_author = l->has_author;
+    b->job->author = l->author;
+    return ERR_OK;
+}
+
+/* Without waiting for it. */
+static void post_batch(struct lines *l)
+{
+    struct line_batch *b = l->batch;
+
+    if (b == NULL)
+        return;
+    l->batch = NULL;
+    l->has_posted = true;
+    b->lines = l;
+    b->job->job.owner = b;
+    b->job->job.done = on_written;
+    pthread_mutex_lock(&l->lock);
+    l->holders++;
+    l->busy += b->cost;
+    pthread_mutex_unlock(&l->lock);
+    ops_post(api_ops(l->api), &b->job->job);
+}
+
+/* Suspend until no more than so much is under way. False: it is no more than
+ * that, or the node stops, which is replied. */
+static bool wait_for(struct call *c, struct lines *l, size_t bytes)
+{
+    pthread_mutex_lock(&l->lock);
+    l->wakes_at = bytes;
+    l->sleeps = l->busy > bytes && call_wait(c);
+    pthread_mutex_unlock(&l->lock);
+    return c->is_waiting;
+}
+
+/* ---- http: lines --------------------------------------------------------*/
+
+static void fail_line(struct lines *l, enum problem p, const char *detail)
+{
+    pthread_mutex_lock(&l->lock);
+    line_report_fail(&l->report, l->number, p, detail);
+    pthread_mutex_unlock(&l->lock);
+}
+
+static void add_write(struct lines *l, const struct doc_line *line)
+{
+    struct line_batch *b = l->batch;
+
+    b->numbers[b->job->len] = l->number;
+    b->job->writes[b->job->len++] = (struct doc_write){
+        .key = line->key,
+        .content = line->deletes ? DOC_NOTHING : DOC_BYTES,
+        .bytes = line->value,
+        .may_remove = line->may_remove,
+    };
+    if (b->job->len == b->max)
+        post_batch(l);
+}
+
+static bool is_blank(const char *text, size_t len)
+{
+    while (len > 0 && (text[len - 1] == ' ' || text[len - 1] == '\t' ||
+                       text[len - 1] == '\r'))
+        len--;
+    return len == 0;
+}
+
+/* A whole line, and how much of the piece is left with it. */
+static enum err end_line(struct lines *l, const char *text, size_t len,
+                         size_t left)
+{
+    struct errmsg em = {0};
+    struct doc_line line;
+    enum err e = ERR_OK;
+    size_t used;
+
+    l->number++;
+    if (is_blank(text, len))
+        return ERR_OK;
+    if (l->batch != NULL && l->batch->size - l->batch->used < len + 2)
+        post_batch(l);
+    if (l->batch == NULL)
+        e = begin_batch(l, len + left);
+    if (e != ERR_OK)
+        return e;
+    if (doc_line_parse(text, len, l->batch->job->bytes + l->batch->used, &used,
+                       &line, &em) != ERR_OK) {
+        fail_line(l, PROBLEM_INVALID_REQUEST, em.text);
+    } else if (line.value.len > STORE_INLINE_MAX) {
+        fail_line(
+            l, PROBLEM_TOO_LARGE,
+            "a value in a line has at most 16384 bytes; PUT it by itself");
+    } else {
+        l->batch->used += used;
+        add_write(l, &line);
+    }
+    return ERR_OK;
+}
+
+/* A part of a line: kept until the rest comes, unless it is hopeless. */
+static enum err keep_part(struct lines *l, const char *text, size_t len)
+{
+    if (l->begun.len + len > LINE_MAX_BYTES) {
+        l->is_too_long = true;
+        l->begun.len = 0;
+    }
+    return l->is_too_long ? ERR_OK : buf_add(&l->begun, text, len);
+}
+
+/* The end of a line, whose beginning may have come before. */
+static enum err end_part(struct lines *l, const char *text, size_t len,
+                         size_t left)
+{
+    enum err e = ERR_OK;
+
+    if (l->begun.len == 0 && !l->is_too_long && len <= LINE_MAX_BYTES)
+        return end_line(l, text, len, left);
+    e = keep_part(l, text, len);
+    if (e == ERR_OK && !l->is_too_long)
+        e = end_line(l, (const char *)l->begun.ptr, l->begun.len, left);
+    if (l->is_too_long) {
+        l->number++;
+        fail_line(l, PROBLEM_TOO_LARGE, "the line is too long");
+    }
+    l->is_too_long = false;
+    l->begun.len = 0;
+    return e;
+}
+
+/* ---- http: the body -----------------------------------------------------*/
+
+static bool has_failed(struct lines *l)
+{
+    bool failed;
+
+    pthread_mutex_lock(&l->lock);
+    failed = l->err != ERR_OK;
+    pthread_mutex_unlock(&l->lock);
+    return failed;
+}
+
+/* Nothing is under way any more. */
+static void reply_report(struct call *c, const struct lines *l)
+{
+    const struct line_report *r = &l->report;
+    json_t *report;
+
+    if (l->denied.verdict != ACL_ALLOWED) {
+        reply_denied(c, l->denied);
+        return;
+    }
+    report = line_report_json(r, l->number);
+    if (l->err != ERR_OK)
+        reply_problem_with(
+            c, problem_from_err(l->err, l->subject), report, "%.255s: %s",
+            l->doc, l->em.text[0] != '\0' ? l->em.text : err_text(l->err));
+    else if (r->failed > 0)
+        reply_problem_with(c, PROBLEM_DOC_LINES_FAILED, report,
+                           "%" PRIu64 " of %" PRIu64 " lines; the first is "
+                           "line %" PRIu64 ": %s",
+                           r->failed, l->number, r->errors[0].line,
+                           r->errors[0].detail);
+    else
+        reply_json(c, 200, report);
+}
+
+static size_t take(struct call *c, const char *bytes, size_t len)
+{
+    struct lines *l = c->state;
+    bool failed = has_failed(l);
+    enum err e = ERR_OK;
+
+    if (wait_for(c, l, failed ? 0 : BUSY_BYTES))
+        return 0;
+    if (failed && c->response == NULL)
+        reply_report(c, l);
+    for (size_t at = 0; at < len && e == ERR_OK && c->response == NULL;) {
+        const char *end = memchr(bytes + at, '\n', len - at);
+        size_t to = end != NULL ? (size_t)(end - bytes) : len;
+
+        e = end != NULL ? end_part(l, bytes + at, to - at, len - to)
+                        : keep_part(l, bytes + at, to - at);
+        at = to + 1;
+    }
+    post_batch(l);
+    if (e != ERR_OK)
+        reply_err(c, e, SUBJECT_NODE, NULL);
+    return len;
+}
+
+/* Runs again after each wait. */
+static void end(struct call *c)
+{
+    struct lines *l = c->state;
+    enum err e = ERR_OK;
+
+    if (l->begun.len > 0 || l->is_too_long)
+        e = end_part(l, "", 0, 0);
+    /* That there is such a document is found out by asking, for nothing if
+     * need be. */
+    if (e == ERR_OK && !l->has_posted && l->batch == NULL)
+        e = begin_batch(l, 0);
+    if (e != ERR_OK) {
+        reply_err(c, e, SUBJECT_NODE, NULL);
+        return;
+    }
+    post_batch(l);
+    if (!wait_for(c, l, 0) && c->response == NULL)
+        reply_report(c, l);
+}
+
+void handle_doc_lines(struct call *c)
+{
+    struct lines *l;
+
+    if (!upload_is_welcome(c))
+        return;
+    l = calloc(1, sizeof *l);
+    if (l == NULL) {
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+        return;
+    }
+    l->api = c->api;
+    l->conn = c->conn;
+    l->doc = c->args[0];
+    l->caller = &c->caller;
+    l->holders = 1;
+    pthread_mutex_init(&l->lock, NULL);
+    buf_init(&l->begun, LINE_MAX_BYTES);
+    c->state = l;
+    c->state_free = lines_free;
+    c->take = take;
+    c->end = end;
+    (void)read_author(c, &l->has_author, &l->author);
+}

@@ -1,0 +1,525 @@
+/* PUT and DELETE of one value.
+ *
+ *     handle_doc_put (headers) -> take ... -> end -> answered
+ *
+ * A small value travels with its entry, and both are one commit. A large one is
+ * hashed and written as it comes, as blobs are, then finished in the store and named
+ * by its entry. Before much of it is taken, a job finds out whether it may be written
+ * at all. */
+#include "server/api/docs/documents.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/base64.h"
+#include "base/clock.h"
+#include "server/api/blobs/blobs.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "store/store.h"
+
+#define ANSWER_MAX 16384 /* a key of 1024 bytes, all of them escaped */
+
+struct put {
+    struct buf key;
+    bool has_author;
+    struct node_id author;
+    struct doc_write write; /* conditions */
+    struct store_add *add;  /* NULL: it is small so far, and in c->body */
+    uint64_t size;
+};
+
+/* ---- on the loop --------------------------------------------------------*/
+
+static void written(enum err e, void *arg)
+{
+    struct doc_write_job *w = arg;
+
+    if (job_is_open(&w->job))
+        w->is_settled = true;
+    job_finish(&w->job, e);
+}
+
+static enum err may_write(const struct doc_write_job *w, const struct doc *doc)
+{
+    struct doc_info info;
+
+    if (doc == NULL)
+        return ERR_NOT_FOUND;
+    doc_get_info(doc, &info);
+    if (!info.may_write)
+        return ERR_ACCESS;
+    return w->has_author && !docs_has_author(w->job.node->docs, &w->author)
+               ? ERR_NOT_FOUND
+               : ERR_OK;
+}
+
+static void write_all(struct doc_write_job *w)
+{
+    struct node *n = w->job.node;
+    struct doc *doc = doc_ref_find(&w->job, &w->ref, ACL_WRITE);
+    enum err e = may_write(w, doc);
+
+    if (!w->has_author)
+        docs_default_author(n->docs, &w->author);
+    if (e == ERR_OK && w->len > 0) {
+        doc_write(doc, w->has_author ? &w->author : NULL, w->writes, w->len,
+                  written, w);
+        return;
+    }
+    /* A blob that was added for this entry belongs to documents alone, and is
+     * deleted. */
+    if (w->len > 0 && w->writes[0].content == DOC_HELD)
+        store_fetched(n->store, &w->writes[0].hash);
+    job_finish(&w->job, e);
+}
+
+static void added(enum err e, const struct store_added *a, void *arg)
+{
+    struct doc_write_job *w = arg;
+
+    if (e != ERR_OK) {
+        upload_finish_job(&w->job, e);
+        return;
+    }
+    w->writes[0].content = DOC_HELD;
+    w->writes[0].hash = a->hash;
+    w->writes[0].size = a->size;
+    write_all(w);
+}
+
+void doc_write_run(void *arg)
+{
+    struct doc_write_job *w = arg;
+    struct store_add *add = w->add;
+
+    w->add = NULL;
+    if (add != NULL)
+        store_add_finish(add, NULL, NULL, added, w);
+    else
+        write_all(w);
+}
+
+void doc_write_release(void *arg)
+{
+    struct doc_write_job *w = arg;
+
+    for (size_t i = 0; i < w->len; i++)
+        buf_clear(&w->writes[i].below);
+    store_add_abort(w->add);
+    free(w->writes);
+    free(w->bytes);
+}
+
+/* ---- http: keys and authors ---------------------------------------------*/
+
+bool read_encoding(struct call *c, bool *is_base64)
+{
+    const char *enc = uri_param(&c->uri, "enc");
+
+    *is_base64 = enc != NULL && strcmp(enc, "base64url") == 0;
+    if (enc == NULL || *is_base64)
+        return true;
+    reply_invalid(c, "?enc", "base64url is expected");
+    return false;
+}
+
+/* Append what `text` stands for; it only gets shorter. */
+static enum err decode(const char *text, bool is_base64, struct buf *out)
+{
+    size_t len = strlen(text), got;
+    enum err e = buf_reserve(out, len + 3);
+
+    if (e == ERR_OK)
+        e = is_base64 ? base64_parse(text, len, out->ptr + out->len, &got)
+                      : uri_bytes(text, out->ptr + out->len, &got);
+    if (e == ERR_OK)
+        out->len += got;
+    return e;
+}
+
+static bool replied_bytes(struct call *c, const char *pointer, bool is_base64,
+                          enum err e)
+{
+    if (e == ERR_OK)
+        return true;
+    if (e == ERR_PARSE)
+        reply_invalid(c, pointer, "%s",
+                      is_base64 ? "it is not base64url"
+                                : "a percent sign without two hex digits");
+    else
+        reply_err(c, e, SUBJECT_NODE, NULL);
+    return false;
+}
+
+bool read_doc_key(struct call *c, struct buf *out)
+{
+    bool is_base64;
+
+    if (!read_encoding(c, &is_base64))
+        return false;
+    /* A script with an unset variable must not name, and so delete, all. */
+    if (c->args[1][0] == '\0' && !is_base64) {
+        reply_invalid(c, "?key",
+                      "a key is expected; the empty one is named with "
+                      "?enc=base64url");
+        return false;
+    }
+    return replied_bytes(c, "?key", is_base64,
+                         decode(c->args[1], is_base64, out));
+}
+
+bool read_doc_bytes(struct call *c, const char *name, bool is_base64,
+                    struct buf *out)
+{
+    const char *text = uri_param(&c->uri, name);
+    char pointer[32];
+
+    if (text == NULL)
+        return true;
+    snprintf(pointer, sizeof pointer, "?%s", name);
+    /* Its percent signs are decoded already. */
+    return replied_bytes(c, pointer, is_base64,
+                         is_base64 ? decode(text, true, out)
+                                   : buf_add(out, text, strlen(text)));
+}
+
+bool read_author(struct call *c, bool *has, struct node_id *out)
+{
+    const char *text = uri_param(&c->uri, "author");
+
+    *has = text != NULL;
+    if (text == NULL || node_id_parse(text, out, NULL) == ERR_OK)
+        return true;
+    reply_invalid(c, "?author", "the author must be a complete author id");
+    return false;
+}
+
+/* ---- http: versions -----------------------------------------------------*/
+
+void entry_etag(const struct doc_etag *v, char out[static ENTRY_ETAG_SIZE])
+{
+    char hash[HASH_TEXT_SIZE];
+
+    hash_format(&v->hash, hash);
+    snprintf(out, ENTRY_ETAG_SIZE, "\"%" PRIu64 "-%s\"", v->timestamp, hash);
+}
+
+/* One that is not ours stands for a version that never was. */
+static void parse_etag(const char *text, struct doc_etag *out)
+{
+    struct doc_etag v = {0};
+    char *end;
+
+    *out = (struct doc_etag){0};
+    if (text[0] != '"' || text[1] < '0' || text[1] > '9')
+        return;
+    v.timestamp = strtoull(text + 1, &end, 10);
+    if (*end == '-' && strcspn(end + 1, "\"") == HASH_TEXT_SIZE - 1 &&
+        hash_parse_len(end + 1, HASH_TEXT_SIZE - 1, &v.hash) == ERR_OK)
+        *out = v;
+}
+
+/* If-Match and If-None-Match. */
+static bool read_condition(struct call *c, struct doc_write *out)
+{
+    const char *match = call_header(c, "If-Match");
+    const char *none = call_header(c, "If-None-Match");
+    const char *text = match != NULL ? match : none;
+
+    if (text == NULL)
+        return true;
+    if ((match != NULL && none != NULL) || strchr(text, ',') != NULL) {
+        reply_invalid(c, "", "one ETag is taken, in If-Match or If-None-Match");
+        return false;
+    }
+    parse_etag(text, &out->version);
+    if (strcmp(text, "*") == 0)
+        out->only_if = match != NULL ? DOC_IF_THERE : DOC_IF_ABSENT;
+    else
+        out->only_if = match != NULL ? DOC_IF_MATCH : DOC_IF_OTHER;
+    return true;
+}
+
+/* ---- http: the answer ---------------------------------------------------*/
+
+/* The document is here, and has no such key. */
+static void reply_no_key(struct call *c)
+{
+    reply_problem(c, PROBLEM_DOC_KEY_NOT_FOUND, "%.255s has no key %.1024s",
+                  c->args[0], c->args[1]);
+}
+
+void reply_doc_err(struct call *c, const struct doc_ref *ref, enum subject s)
+{
+    const struct http_job *job = c->job;
+    bool is_inside = job->err == ERR_NOT_FOUND && ref->is_known;
+
+    if (is_inside && s == SUBJECT_DOC_KEY)
+        reply_no_key(c);
+    else
+        reply_err(c, job->err, is_inside ? s : SUBJECT_DOC, &job->em);
+}
+
+static json_t *keys_below(const struct doc_write *w)
+{
+    json_t *keys = json_array();
+    struct cursor at;
+    struct slice key;
+    uint64_t len;
+
+    cursor_init(&at, w->below.ptr, w->below.len);
+    while (cursor_left(&at) > 0 && cursor_varint(&at, &len) &&
+           cursor_slice(&at, len, &key))
+        keys = json_push(keys, json_doc_key(key));
+    return keys;
+}
+
+static void reply_mismatch(struct call *c, const struct doc_write *w)
+{
+    char etag[ENTRY_ETAG_SIZE];
+
+    if (w->written.timestamp == 0) {
+        reply_problem(c, PROBLEM_PRECONDITION_FAILED, "the key has no value");
+        return;
+    }
+    entry_etag(&w->written, etag);
+    reply_problem(c, PROBLEM_PRECONDITION_FAILED, "its ETag is %s", etag);
+    reply_header(c, "ETag", etag);
+}
+
+static void reply_clock(struct call *c, const struct doc_write *w)
+{
+    char theirs[CLOCK_RFC3339_SIZE], ours[CLOCK_RFC3339_SIZE];
+
+    clock_rfc3339(w->written.timestamp / 1000, theirs);
+    clock_rfc3339(clock_wall_ms(), ours);
+    reply_problem(c, PROBLEM_DOC_CLOCK,
+                  "what this would replace was written at %s; by the clock of "
+                  "this node it is %s. Nothing was written",
+                  theirs, ours);
+}
+
+static void reply_refused(struct call *c, const struct doc_write *w)
+{
+    switch (w->err) {
+    case ERR_CONFLICT:
+        reply_problem_with(c, PROBLEM_DOC_REMOVES_KEYS,
+                           json_pack("{s:o}", "keys", keys_below(w)),
+                           "longer keys that begin like this one: %zu%s",
+                           w->below_len,
+                           w->below_len == DOC_BELOW_MAX ? " or more" : "");
+        break;
+    case ERR_MISMATCH:
+        reply_mismatch(c, w);
+        break;
+    case ERR_NOT_FOUND:
+        reply_no_key(c);
+        break;
+    case ERR_CLOCK:
+        reply_clock(c, w);
+        break;
+    case ERR_RANGE:
+        reply_invalid(c, "?key", "a key has at most %d bytes",
+                      DOC_WRITE_KEY_MAX);
+        break;
+    case ERR_INVALID:
+        reply_problem(c, PROBLEM_DOC_VALUE_EMPTY, "nothing was written");
+        break;
+    default:
+        reply_err(c, w->err, SUBJECT_NODE, NULL);
+        break;
+    }
+}
+
+static void reply_written(struct call *c, const struct doc_write_job *job)
+{
+    const struct doc_write *w = &job->writes[0];
+    char etag[ENTRY_ETAG_SIZE];
+    struct buf text;
+    enum err e;
+
+    buf_init(&text, ANSWER_MAX);
+    e = doc_json_item(&text, &(struct doc_item){
+                                 .key = w->key,
+                                 .author = job->author,
+                                 .hash = w->written.hash,
+                                 .size = w->written_size,
+                                 .timestamp = w->written.timestamp,
+                                 .is_here = true,
+                             });
+    if (e == ERR_OK)
+        e = buf_add_u8(&text, '\n');
+    if (e == ERR_OK)
+        reply_text(c, w->is_new ? 201 : 200, "application/json",
+                   (const char *)text.ptr, text.len);
+    else
+        reply_err(c, e, SUBJECT_NODE, NULL);
+    buf_clear(&text);
+    entry_etag(&w->written, etag);
+    reply_header(c, "ETag", etag);
+    reply_header(c, "Cache-Control", "no-store");
+}
+
+static void answered(struct call *c)
+{
+    const struct doc_write_job *job = c->job;
+
+    if (job->job.err != ERR_OK)
+        reply_doc_err(c, &job->ref, SUBJECT_AUTHOR);
+    else if (job->writes[0].err != ERR_OK)
+        reply_refused(c, &job->writes[0]);
+    else if (job->writes[0].content == DOC_NOTHING)
+        reply_empty(c, 204);
+    else
+        reply_written(c, job);
+}
+
+/* ---- http: the jobs -----------------------------------------------------*/
+
+static struct doc_write_job *make_job(struct call *c, const struct put *p)
+{
+    struct doc_write_job *job =
+        call_job(c, sizeof *job, doc_write_run, doc_write_release);
+
+    if (job != NULL) {
+        doc_ref_init(&job->ref, c->args[0]);
+        job->has_author = p->has_author;
+        job->author = p->author;
+    }
+    return job;
+}
+
+/* One write, with copies of the key and of the value that was gathered. It never
+ * times out, because nobody knows how long a disk takes to flush. */
+static void run_write(struct call *c, struct put *p)
+{
+    struct doc_write_job *job = make_job(c, p);
+    struct doc_write *w;
+
+    if (job == NULL)
+        return;
+    job->job.timeout_ms = 0;
+    job->writes = w = calloc(1, sizeof *w);
+    job->bytes = malloc(p->key.len + c->body.len + 1);
+    if (w == NULL || job->bytes == NULL) {
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+        return;
+    }
+    *w = p->write;
+    w->asks_new = true;
+    w->key = (struct slice){job->bytes, p->key.len};
+    w->bytes = (struct slice){job->bytes + p->key.len, c->body.len};
+    if (p->key.len > 0)
+        memcpy(job->bytes, p->key.ptr, p->key.len);
+    if (c->body.len > 0)
+        memcpy(job->bytes + p->key.len, c->body.ptr, c->body.len);
+    job->len = 1;
+    job->add = p->add;
+    p->add = NULL;
+    call_run_any(c, answered);
+}
+
+/* ---- http: the routes ---------------------------------------------------*/
+
+static void put_free(void *state)
+{
+    struct put *p = state;
+
+    store_add_abort(p->add);
+    buf_clear(&p->key);
+    free(p);
+}
+
+/* The state of the call. NULL: replied. */
+static struct put *open_put(struct call *c)
+{
+    struct put *p = calloc(1, sizeof *p);
+
+    if (p == NULL) {
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+        return NULL;
+    }
+    buf_init(&p->key, URI_MAX);
+    buf_init(&c->body, STORE_INLINE_MAX);
+    c->state = p;
+    c->state_free = put_free;
+    return read_doc_key(c, &p->key) &&
+                   read_author(c, &p->has_author, &p->author) &&
+                   read_flag(c, "prefix", &p->write.may_remove) &&
+                   read_condition(c, &p->write)
+               ? p
+               : NULL;
+}
+
+/* It may be written: take the rest as a blob. */
+static void may_answered(struct call *c)
+{
+    const struct doc_write_job *job = c->job;
+    struct put *p = c->state;
+    enum err e;
+
+    if (job->job.err != ERR_OK) {
+        reply_doc_err(c, &job->ref, SUBJECT_AUTHOR);
+        return;
+    }
+    e = store_add_begin(c->ops->node->store, &p->add);
+    if (e == ERR_OK)
+        store_add_for_docs(p->add);
+    if (e == ERR_OK && c->body.len > 0)
+        e = store_add_write(p->add, c->body.ptr, c->body.len);
+    if (e != ERR_OK)
+        reply_err(c, e, SUBJECT_NODE, NULL);
+    buf_clear(&c->body);
+}
+
+static size_t take(struct call *c, const char *bytes, size_t len)
+{
+    struct put *p = c->state;
+    enum err e;
+
+    if (!upload_fits(c, p->size + len))
+        return len;
+    if (p->add == NULL && p->size + len > STORE_INLINE_MAX) {
+        if (make_job(c, p) != NULL)
+            call_run_any(c, may_answered);
+        return 0;
+    }
+    p->size += len;
+    e = p->add != NULL ? store_add_write(p->add, bytes, len)
+                       : buf_add(&c->body, bytes, len);
+    if (e != ERR_OK)
+        upload_reply_failed(c, e);
+    return len;
+}
+
+static void end(struct call *c)
+{
+    struct put *p = c->state;
+
+    if (p->size == 0)
+        reply_problem(c, PROBLEM_DOC_VALUE_EMPTY, "the body is empty");
+    else
+        run_write(c, p);
+}
+
+void handle_doc_put(struct call *c)
+{
+    c->take = take;
+    c->end = end;
+    if (upload_is_welcome(c))
+        (void)open_put(c);
+}
+
+void handle_doc_delete_value(struct call *c)
+{
+    struct put *p = open_put(c);
+
+    if (p == NULL)
+        return;
+    p->write.content = DOC_NOTHING;
+    run_write(c, p);
+}

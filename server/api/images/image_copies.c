@@ -1,0 +1,332 @@
+/* How many copies of an image are wanted, and which nodes have them: GET, PUT and DELETE of
+ * its placement. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "images/copies.h"
+#include "images/labels.h"
+#include "server/api/images/images.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+
+#define PLACES_MAX 1000
+#define REPLICAS_MAX 1000
+
+/* In each job the parameters stand above the line, the results below it. */
+
+struct placement_job {
+    struct image_job image; /* by the path */
+    bool is_delete;
+    size_t replicas;
+    struct buf where; /* as in struct placement_wish */
+    char spread[IMAGE_WORD_SIZE];
+    /* ---- */
+    bool has_wish;
+    json_t *items;
+    struct copies_count count;
+    char warning[COPIES_TEXT_SIZE]; /* "": there are enough replicas */
+};
+
+/* ---- on the loop --------------------------------------------------------*/
+
+static const char *name_of(const struct node *n, const struct node_id *id)
+{
+    const struct peer *peer = n->peers != NULL ? peers_get(n->peers, id) : NULL;
+
+    if (node_id_equal(id, &n->key.id))
+        return n->name;
+    return peer != NULL ? peer->name : "";
+}
+
+static bool is_holder(const struct copies_place *p)
+{
+    return p->state == COPY_KEPT || p->state == COPY_SURPLUS;
+}
+
+static const char *reason_of_holder(const struct copies_place *p, bool has_wish)
+{
+    if (!p->is_there)
+        return "it is offline; it had a replica when it was last seen";
+    if (p->is_guarded && has_wish)
+        return "without a cluster, it keeps its own replica whatever the "
+               "policy says";
+    if (p->is_excluded)
+        return "it lacks the labels, but keeps its replica until the chosen "
+               "nodes have theirs";
+    if (has_wish)
+        return p->state == COPY_KEPT
+                   ? "it is one of the first choices, and has a copy"
+                   : "enough others are before it; it lets its copy go when "
+                     "they have theirs";
+    return p->is_origin ? "the image was added here"
+                        : "without a policy, existing replicas stay";
+}
+
+/* Why a node has this part in it. `has_source`: a node that is online has a replica. */
+static const char *reason_of(const struct copies_place *p, bool has_wish,
+                             bool has_source)
+{
+    if (is_holder(p))
+        return reason_of_holder(p, has_wish);
+    if (p->is_refused)
+        return "replicas for non-members may take only half of its space";
+    if (p->is_damaged)
+        return has_source ? "its replica is damaged, and it fetches it again"
+                          : "its replica is damaged, and no node that is "
+                            "online has another";
+    if (!p->is_there)
+        return p->state == COPY_WANTED
+                   ? "it is offline, and is replaced if it does not come back"
+                   : "it is offline";
+    if (p->state == COPY_WANTED)
+        return has_source
+                   ? "it is one of the first choices, and fetches a copy"
+                   : "it is chosen, but no node that is online has a replica";
+    if (!has_wish)
+        return p->is_origin && !has_source
+                   ? "it added the image, but has no intact replica"
+                   : "no policy asks for a replica here";
+    return p->is_full ? "it has no room" : "enough others are before it";
+}
+
+static json_t *json_place(const struct node *n, const struct copies_place *p,
+                          bool has_wish, bool has_source)
+{
+    static const char *const states[] = {[COPY_KEPT] = "kept",
+                                         [COPY_WANTED] = "wanted",
+                                         [COPY_SURPLUS] = "surplus",
+                                         [COPY_NONE] = "none"};
+
+    return json_pack("{s:o, s:o, s:o, s:s, s:b, s:b, s:s}", "node",
+                     json_node_id(&p->node), "name",
+                     json_text(name_of(n, &p->node)), "labels",
+                     labels_to_json(p->labels), "state", states[p->state],
+                     "connected", (int)p->is_there, "full", (int)p->is_full,
+                     "reason", reason_of(p, has_wish, has_source));
+}
+
+static enum err read_places(struct placement_job *p, const struct image *im)
+{
+    struct copies *k = p->image.job.ops->copies;
+    struct copies_place *at = calloc(PLACES_MAX, sizeof *at);
+    struct placement_wish wish;
+    bool has_source = false;
+    size_t len;
+
+    if (at == NULL)
+        return ERR_NOMEM;
+    p->has_wish = copies_get_wish(k, im, &wish);
+    if (p->has_wish) {
+        p->replicas = wish.replicas;
+        snprintf(p->spread, sizeof p->spread, "%s", wish.spread);
+        if (buf_add(&p->where, wish.where, strlen(wish.where)) != ERR_OK)
+            p->has_wish = false;
+    }
+    copies_count(k, im, &p->count);
+    if (p->count.is_short)
+        copies_describe(im, &p->count, p->warning);
+    len = copies_places(k, im, at, PLACES_MAX);
+    for (size_t i = 0; i < len && i < PLACES_MAX; i++)
+        has_source |= is_holder(&at[i]) && at[i].is_there;
+    p->items = json_array();
+    for (size_t i = 0; i < len && i < PLACES_MAX; i++)
+        p->items = json_push(p->items, json_place(p->image.job.node, &at[i],
+                                                  p->has_wish, has_source));
+    free(at);
+    return p->items != NULL ? ERR_OK : ERR_NOMEM;
+}
+
+static void get_synced(enum err e, void *arg)
+{
+    struct placement_job *p = arg;
+    struct image_job *job = &p->image;
+    const struct image *im = NULL;
+
+    if (e == ERR_OK && !job_is_open(&job->job))
+        e = ERR_CLOSED;
+    if (e == ERR_OK)
+        im = catalogue_find(job->job.ops->images, job->name, job->word,
+                            &job->is_fixed);
+    if (e == ERR_OK)
+        e = im != NULL ? read_places(p, im) : ERR_NOT_FOUND;
+    job_finish(&job->job, e);
+}
+
+static void get_run(void *arg)
+{
+    struct placement_job *p = arg;
+
+    catalogue_sync(p->image.job.ops->images, get_synced, p);
+}
+
+static void put_synced(enum err e, void *arg)
+{
+    struct placement_job *p = arg;
+    struct image_job *job = &p->image;
+    struct placement_wish wish = {.replicas = p->replicas,
+                                  .where = (const char *)p->where.ptr,
+                                  .spread = p->spread};
+    const struct image *im = NULL;
+
+    if (e == ERR_OK)
+        im = catalogue_find(job->job.ops->images, job->name, job->word,
+                            &job->is_fixed);
+    if (im == NULL)
+        job_finish(&job->job, e != ERR_OK ? e : ERR_NOT_FOUND);
+    else
+        copies_wish(job->job.ops->copies, im, p->is_delete ? NULL : &wish,
+                    job_done, p);
+}
+
+static void put_run(void *arg)
+{
+    struct placement_job *p = arg;
+
+    catalogue_sync(p->image.job.ops->images, put_synced, p);
+}
+
+static void release_job(void *arg)
+{
+    struct placement_job *p = arg;
+
+    buf_clear(&p->where);
+    json_decref(p->items);
+    image_job_release(p);
+}
+
+/* ---- http ---------------------------------------------------------------*/
+
+/* NULL: replied. */
+static struct placement_job *make_job(struct call *c, job_fn *run)
+{
+    struct placement_job *p = image_job_open(c, sizeof *p, run, release_job);
+
+    if (p != NULL)
+        buf_init(&p->where, IMAGE_JSON_MAX);
+    return p;
+}
+
+static void get_answered(struct call *c)
+{
+    struct placement_job *p = c->job;
+    json_t *items = p->items, *replicas = json_null(), *where = json_null();
+
+    if (p->image.job.err != ERR_OK) {
+        image_reply_err(c, &p->image.job);
+        return;
+    }
+    if (buf_add_u8(&p->where, '\0') != ERR_OK) {
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+        return;
+    }
+    if (p->has_wish) {
+        replicas = p->replicas == PLACEMENT_ALL ? json_string("all")
+                                                : json_u64(p->replicas);
+        where = labels_to_json((const char *)p->where.ptr);
+    }
+    p->items = NULL;
+    reply_json(c, 200,
+               json_pack("{s:o, s:o, s:o, s:o, s:o, s:b, s:o, s:o}", "replicas",
+                         replicas, "where", where, "spread",
+                         json_text(p->spread), "wanted",
+                         json_u64(p->count.wanted), "online",
+                         json_u64(p->count.online), "satisfiable",
+                         (int)(p->count.possible >= p->count.wanted), "warning",
+                         json_text(p->warning), "items", items));
+    reply_header(c, "Cache-Control", "no-store");
+}
+
+static void show(struct call *c)
+{
+    if (make_job(c, get_run) != NULL)
+        call_run_any(c, get_answered);
+}
+
+void handle_placement_get(struct call *c)
+{
+    show(c);
+}
+
+static void put_answered(struct call *c)
+{
+    const struct placement_job *p = c->job;
+
+    if (p->image.job.err != ERR_OK)
+        image_reply_err(c, &p->image.job);
+    else if (p->is_delete)
+        reply_no_content(c);
+    else
+        show(c);
+}
+
+static void read_replicas(struct json_in *in, size_t *out)
+{
+    json_t *v = json_in_any(in, "replicas");
+
+    if (json_is_string(v) && strcmp(json_string_value(v), "all") == 0)
+        *out = PLACEMENT_ALL;
+    else if (json_is_integer(v) && json_integer_value(v) >= 1 &&
+             json_integer_value(v) <= REPLICAS_MAX)
+        *out = (size_t)json_integer_value(v);
+    else
+        json_in_refuse(in, "replicas",
+                       "a number from 1 to %d, or \"all\", is "
+                       "expected",
+                       REPLICAS_MAX);
+}
+
+static void read_where(struct json_in *in, struct buf *out)
+{
+    json_t *where = json_in_any(in, "where"), *value;
+    const char *key;
+    enum err e = ERR_OK;
+
+    if (where != NULL && !json_is_null(where) && !json_is_object(where))
+        json_in_refuse(in, "where", "an object is expected");
+    json_object_foreach(where, key, value)
+    {
+        const char *text = json_string_value(value);
+
+        if (*key == '\0' || strlen(key) >= IMAGE_WORD_SIZE ||
+            strchr(key, '=') != NULL || !uri_is_text(key) || text == NULL ||
+            strlen(text) > 255 || !uri_is_text(text))
+            json_in_refuse(in, "where", "labels with texts are expected");
+        else if (e == ERR_OK)
+            e = buf_printf(out, "%s=%s\n", key, text);
+    }
+    if (e == ERR_OK)
+        e = buf_add_u8(out, '\0');
+    if (e != ERR_OK)
+        json_in_refuse(in, "where", "that is too much");
+}
+
+void handle_placement_put(struct call *c)
+{
+    struct placement_job *p = make_job(c, put_run);
+    const char *spread;
+    struct json_in in;
+
+    if (p == NULL || !json_in_open(&in, c))
+        return;
+    read_replicas(&in, &p->replicas);
+    read_where(&in, &p->where);
+    spread = json_in_text(&in, "spread");
+    if (spread != NULL && strlen(spread) >= sizeof p->spread)
+        json_in_refuse(&in, "spread", "the name of a label is expected");
+    else if (spread != NULL)
+        snprintf(p->spread, sizeof p->spread, "%s", spread);
+    if (json_in_end(&in))
+        call_run_any(c, put_answered);
+}
+
+void handle_placement_delete(struct call *c)
+{
+    struct placement_job *p = make_job(c, put_run);
+
+    if (p == NULL)
+        return;
+    p->is_delete = true;
+    call_run_any(c, put_answered);
+}

@@ -1,0 +1,576 @@
+/* Adding images, and changing what is said of them.
+ *
+ *     PUT of a file       upload.c takes it -> the blob is opened -> put_blob()
+ *     PUT of a hash       the blob is opened -> put_blob()
+ *     put_blob()          its format is read -> catalogue, and a tag that keeps it here
+ *     PUT of a version    a channel stands for it from now on
+ *     PATCH               catalogue */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/clock.h"
+#include "crypto/tree.h"
+#include "images/copies.h"
+#include "server/api/blobs/blobs.h"
+#include "server/api/images/images.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "server/kv/channels.h"
+
+#define TEXT_MAX 1000 /* bytes of a description */
+#define LABELS_MAX 32
+
+/* ---- on the loop --------------------------------------------------------*/
+
+static void put_done(enum err e, void *arg)
+{
+    struct image_job *put = arg;
+
+    if (e == ERR_OK)
+        copies_keep(put->job.ops->copies, put->name, put->word, &put->hash,
+                    job_done, put);
+    else
+        job_finish(&put->job, e);
+}
+
+static void put_synced(enum err e, void *arg)
+{
+    struct image_job *put = arg;
+    struct catalogue *c = put->job.ops->images;
+
+    if (e != ERR_OK) {
+        job_finish(&put->job, e);
+        return;
+    }
+    put->is_new =
+        catalogue_find(c, put->name, put->word, &put->is_fixed) == NULL;
+    if (put->is_channel)
+        node_channels_set(put->job.ops->channels, put->name, put->word,
+                          put->version, image_channel_set, put);
+    else
+        catalogue_put(c, put->name, put->word, &put->hash, put->json, put_done,
+                      put);
+}
+
+static void put_run(void *arg)
+{
+    struct image_job *put = arg;
+
+    catalogue_sync(put->job.ops->images, put_synced, put);
+}
+
+static void patch_run(void *arg)
+{
+    struct image_job *patch = arg;
+
+    catalogue_put(patch->job.ops->images, patch->name, patch->word, NULL,
+                  patch->json, job_done, patch);
+}
+
+/* ---- http: what is said of an image -----------------------------------------------*/
+
+static bool is_word(const char *text)
+{
+    return strlen(text) < IMAGE_WORD_SIZE && uri_is_text(text);
+}
+
+/* From a query or a JSON body: members for catalogue_put(). NULL deletes one. */
+static void put_word(json_t *facts, const char *name, const char *text)
+{
+    (void)json_object_set_new(facts, name,
+                              text != NULL && *text != '\0' ? json_string(text)
+                                                            : json_null());
+}
+
+static bool read_query_word(struct call *c, json_t *facts, const char *name,
+                            size_t max)
+{
+    const char *text = uri_param(&c->uri, name);
+    char pointer[32];
+
+    if (text == NULL)
+        return true;
+    if (strlen(text) <= max) {
+        put_word(facts, name, text);
+        return true;
+    }
+    snprintf(pointer, sizeof pointer, "?%s", name);
+    reply_invalid(c, pointer, "at most %zu bytes are expected", max);
+    return false;
+}
+
+/* "KEY=VALUE,KEY=VALUE" */
+static bool read_query_labels(struct call *c, json_t *facts)
+{
+    const char *at = uri_param(&c->uri, "labels");
+    json_t *labels;
+
+    if (at == NULL)
+        return true;
+    labels = json_object();
+    while (*at != '\0') {
+        size_t len = strcspn(at, ","), key = strcspn(at, "=,");
+        char name[IMAGE_WORD_SIZE];
+
+        if (key == 0 || key >= sizeof name || at[key] != '=' ||
+            len - key > 256 || json_object_size(labels) == LABELS_MAX) {
+            reply_invalid(c, "?labels",
+                          "KEY=VALUE is expected, with commas between them");
+            json_decref(labels);
+            return false;
+        }
+        snprintf(name, sizeof name, "%.*s", (int)key, at);
+        (void)json_object_set_new(labels, name,
+                                  json_stringn(at + key + 1, len - key - 1));
+        at += len;
+        at += *at == ',';
+    }
+    return json_object_set_new(facts, "labels", labels) == 0;
+}
+
+static json_t *facts_of_query(struct call *c)
+{
+    json_t *facts = json_object();
+
+    if (read_query_word(c, facts, "os", IMAGE_WORD_SIZE - 1) &&
+        read_query_word(c, facts, "arch", IMAGE_WORD_SIZE - 1) &&
+        read_query_word(c, facts, "description", TEXT_MAX) &&
+        read_query_labels(c, facts))
+        return facts;
+    json_decref(facts);
+    return NULL;
+}
+
+static void read_member(struct json_in *in, json_t *facts, const char *name,
+                        size_t max)
+{
+    json_t *v = json_in_any(in, name);
+
+    if (v == NULL)
+        return;
+    if (!json_is_null(v) &&
+        (!json_is_string(v) || json_string_length(v) > max ||
+         strlen(json_string_value(v)) != json_string_length(v)))
+        json_in_refuse(in, name, "a text of at most %zu bytes is expected",
+                       max);
+    else
+        put_word(facts, name, json_string_value(v));
+}
+
+static void read_labels(struct json_in *in, json_t *facts)
+{
+    json_t *labels = json_in_any(in, "labels"), *value;
+    const char *key;
+
+    if (labels == NULL)
+        return;
+    if (!json_is_null(labels) &&
+        (!json_is_object(labels) || json_object_size(labels) > LABELS_MAX)) {
+        json_in_refuse(in, "labels",
+                       "an object of at most %d members is expected",
+                       LABELS_MAX);
+        return;
+    }
+    json_object_foreach(labels, key, value)
+    {
+        if (*key == '\0' || !is_word(key) || strpbrk(key, "=,") != NULL ||
+            (!json_is_null(value) && (!json_is_string(value) ||
+                                      !uri_is_text(json_string_value(value)) ||
+                                      json_string_length(value) > 255)))
+            json_in_refuse(in, "labels",
+                           "keys without = and comma, and texts of one line, "
+                           "are expected");
+    }
+    (void)json_object_set(facts, "labels", labels);
+}
+
+static json_t *facts_of_body(struct json_in *in)
+{
+    json_t *facts = json_object();
+
+    read_member(in, facts, "os", IMAGE_WORD_SIZE - 1);
+    read_member(in, facts, "arch", IMAGE_WORD_SIZE - 1);
+    read_member(in, facts, "description", TEXT_MAX);
+    read_labels(in, facts);
+    return facts;
+}
+
+void handle_image_patch(struct call *c)
+{
+    struct image_job *patch = image_job_new(c, patch_run);
+    struct json_in in;
+    json_t *facts;
+
+    if (patch == NULL || !json_in_open(&in, c))
+        return;
+    facts = facts_of_body(&in);
+    patch->json = json_dumps(facts, JSON_COMPACT);
+    json_decref(facts);
+    if (!json_in_end(&in))
+        return;
+    if (patch->json == NULL)
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+    else
+        call_run_any(c, image_changed);
+}
+
+/* ---- http: adding a file that is here ---------------------------------------------*/
+
+/* Bytes of a blob for image_format_read(). */
+static enum err read_bytes(void *arg, uint64_t at, void *out, size_t len)
+{
+    struct blob *b = arg;
+    uint64_t end = at + len;
+    uint8_t *to = out;
+    enum err e = blob_check(b, at / TREE_GROUP,
+                            end / TREE_GROUP + (end % TREE_GROUP != 0));
+
+    while (e == ERR_OK && len > 0) {
+        ssize_t n = blob_copy_out(b, at, to, len);
+
+        if (n <= 0)
+            return ERR_IO;
+        to += n;
+        at += (uint64_t)n;
+        len -= (size_t)n;
+    }
+    return e;
+}
+
+static void refuse_format(struct call *c, enum image_format said,
+                          enum image_format is)
+{
+    reply_problem(
+        c, PROBLEM_IMAGE_REFUSED, "%s was announced, and the file is %s",
+        image_format_text(said),
+        is == IMAGE_RAW ? "of no known format" : image_format_text(is));
+}
+
+/* What the file itself says goes into the facts. False: replied. */
+static bool read_file(struct call *c, struct blob *b, enum image_format said,
+                      json_t *facts)
+{
+    char now[CLOCK_RFC3339_SIZE];
+    struct image_format_facts f;
+    struct errmsg em = {0};
+    uint64_t size = blob_size(b, NULL);
+    enum err e = image_format_read(read_bytes, b, size, &f, &em);
+
+    if (e == ERR_INVALID) {
+        reply_problem(c, PROBLEM_IMAGE_REFUSED, "%s", em.text);
+        return false;
+    }
+    if (e != ERR_OK) {
+        reply_err(c, e, SUBJECT_BLOB, &em);
+        return false;
+    }
+    if (said != IMAGE_FORMAT_COUNT && said != f.format) {
+        refuse_format(c, said, f.format);
+        return false;
+    }
+    clock_rfc3339(clock_wall_ms(), now);
+    json_put(facts, "size", json_u64(size));
+    json_put(facts, "format", json_string(image_format_text(f.format)));
+    json_put(facts, "virtual_size", json_u64(f.virtual_size));
+    if (f.archive != NULL)
+        json_put(facts, "archive", json_string(f.archive));
+    json_put(facts, "added", json_string(now));
+    json_put(facts, "node", json_node_id(&c->ops->node->key.id));
+    return true;
+}
+
+/* The last step; takes `facts`. */
+static void put_blob(struct call *c, struct blob *b, enum image_format said,
+                     json_t *facts)
+{
+    struct hash hash = *blob_hash(b);
+    struct image_job *put;
+    char *json = NULL;
+
+    if (read_file(c, b, said, facts)) {
+        json = json_dumps(facts, JSON_COMPACT);
+        if (json == NULL)
+            reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+    }
+    json_decref(facts);
+    if (json == NULL)
+        return;
+    put = image_job_new(c, put_run);
+    if (put == NULL) {
+        free(json);
+        return;
+    }
+    put->json = json;
+    put->has_hash = true;
+    put->hash = hash;
+    call_run_any(c, image_changed);
+}
+
+/* A file comes, or is here: the next step needs its blob. */
+struct image_file_job {
+    struct upload_job up; /* of a hash: its `job` alone */
+    struct hash hash;
+    struct blob *blob; /* the job's reference */
+};
+
+static void file_opened(enum err e, struct blob *b, void *arg)
+{
+    struct image_file_job *file = arg;
+
+    if (e == ERR_OK && job_is_open(&file->up.job))
+        file->blob = b;
+    else
+        blob_unref(b);
+    job_finish(&file->up.job, e);
+}
+
+static bool is_image(struct catalogue *c, const struct hash *hash)
+{
+    const struct image *im;
+    size_t it = 0;
+
+    while ((im = catalogue_next(c, &it)) != NULL)
+        if (hash_equal(&im->hash, hash))
+            return true;
+    return false;
+}
+
+/* An image makes its blob readable, so the caller must be able to read that content
+ * already: as a blob, or as another image. */
+static void open_if_allowed(enum err e, void *arg)
+{
+    struct image_file_job *file = arg;
+    struct http_job *job = &file->up.job;
+
+    if (e == ERR_OK &&
+        !(caller_may_read(&job->caller, ACL_IMAGE) &&
+          is_image(job->ops->images, &file->hash)) &&
+        !job_may(job, ACL_READ, ACL_BLOB))
+        e = ERR_ACCESS;
+    if (e == ERR_OK)
+        store_get(job->node->store, &file->hash, file_opened, file);
+    else
+        job_finish(job, e);
+}
+
+static void file_run(void *arg)
+{
+    struct image_file_job *file = arg;
+
+    catalogue_sync(file->up.job.ops->images, open_if_allowed, file);
+}
+
+static void file_added(struct upload_job *u)
+{
+    store_get(u->job.node->store, &u->added.hash, file_opened, u);
+}
+
+/* The call lives on, and its job does not. */
+static struct blob *take_blob(struct image_file_job *file)
+{
+    struct blob *b = file->blob;
+
+    file->blob = NULL;
+    return b;
+}
+
+static void file_release(void *arg)
+{
+    struct image_file_job *file = arg;
+
+    store_add_abort(file->up.add);
+    blob_unref(file->blob);
+}
+
+/* `curl -d JSON` labels its body as a form, and so does `curl --data-binary @FILE`.
+ * Only the content shows which of them the client meant. */
+static bool is_json_sent_as_form(const struct call *c, struct blob *b)
+{
+    static const char form[] = "application/x-www-form-urlencoded";
+    const char *type = call_header(c, "Content-Type");
+    uint64_t size = blob_size(b, NULL);
+    json_t *doc = NULL;
+    bool is_request;
+    char *text;
+
+    if (type == NULL || strncasecmp(type, form, strlen(form)) != 0 ||
+        size == 0 || size > c->config->http_max_json_bytes)
+        return false;
+    text = malloc(size);
+    if (text != NULL && read_bytes(b, 0, text, size) == ERR_OK)
+        doc = json_loadb(text, size, 0, NULL);
+    is_request = json_object_get(doc, "hash") != NULL ||
+                 json_object_get(doc, "version") != NULL;
+    json_decref(doc);
+    free(text);
+    return is_request;
+}
+
+static void file_answered(struct call *c)
+{
+    struct image_file_job *file = c->job;
+    enum image_format said;
+    json_t *facts;
+    struct blob *b;
+
+    if (file->up.job.err != ERR_OK) {
+        reply_err(c, file->up.job.err, SUBJECT_NODE, &file->up.job.em);
+        return;
+    }
+    b = take_blob(file);
+    if (is_json_sent_as_form(c, b))
+        reply_problem(c, PROBLEM_UNSUPPORTED_MEDIA_TYPE,
+                      "The body is a JSON request, but it was sent as a form. "
+                      "Send it with Content-Type: application/json.");
+    else if (image_read_format(c, &said) && (facts = facts_of_query(c)) != NULL)
+        put_blob(c, b, said, facts);
+    blob_unref(b);
+}
+
+/* ---- http: a hash, or a version for a channel ---------------------------------------*/
+
+static void hash_answered(struct call *c)
+{
+    struct image_file_job *file = c->job;
+    struct blob *b = file->blob;
+    enum image_format said;
+    struct json_in in;
+    json_t *facts;
+
+    if (file->up.job.err != ERR_OK) {
+        reply_err(c, file->up.job.err, SUBJECT_BLOB, &file->up.job.em);
+    } else if (!blob_is_complete(b)) {
+        reply_problem(c, PROBLEM_BLOB_PARTIAL, "all of it must be here");
+    } else if (image_read_format(c, &said) &&
+               json_in_open(&in, c)) { /* it was read before */
+        facts = facts_of_body(&in);
+        json_decref(in.root);
+        take_blob(file);
+        put_blob(c, b, said, facts);
+        blob_unref(b);
+    }
+}
+
+static void run_hash(struct call *c, const struct hash *h)
+{
+    struct image_file_job *file =
+        call_job(c, sizeof *file, file_run, file_release);
+
+    if (file == NULL)
+        return;
+    file->hash = *h;
+    call_run_any(c, hash_answered);
+}
+
+static void run_channel(struct call *c, const char *version)
+{
+    struct image_job *put = image_job_new(c, put_run);
+
+    if (put == NULL || !image_check_name(c, "/version", version))
+        return;
+    put->is_channel = true;
+    snprintf(put->version, sizeof put->version, "%s", version);
+    call_run_any(c, image_changed);
+}
+
+static void json_arrived(struct call *c)
+{
+    char version[IMAGE_NAME_SIZE + 1] = "";
+    const char *hash_text, *version_text;
+    struct hash hash = {0};
+    struct json_in in;
+    bool is_hash;
+
+    if (!json_in_open(&in, c))
+        return;
+    hash_text = json_in_text(&in, "hash");
+    version_text = json_in_text(&in, "version");
+    is_hash = hash_text != NULL;
+    if (is_hash == (version_text != NULL))
+        json_in_refuse(&in, "", "either hash or version is expected");
+    else if (is_hash && hash_parse(hash_text, &hash) != ERR_OK)
+        json_in_refuse(&in, "hash", "a hash is expected");
+    else if (is_hash)
+        json_decref(facts_of_body(&in));
+    else
+        snprintf(version, sizeof version, "%s", version_text);
+    if (!json_in_end(&in))
+        return;
+    if (is_hash)
+        run_hash(c, &hash);
+    else
+        run_channel(c, version);
+}
+
+static size_t take_json(struct call *c, const char *bytes, size_t len)
+{
+    if (buf_add(&c->body, bytes, len) != ERR_OK)
+        reply_problem(c, PROBLEM_TOO_LARGE, "http.max_json_bytes is %zu",
+                      c->body.max);
+    return len;
+}
+
+/* The first piece of a file, for image_format_read(). */
+struct image_begin {
+    const char *bytes;
+    size_t len;
+};
+
+static enum err read_begin(void *arg, uint64_t at, void *out, size_t len)
+{
+    const struct image_begin *b = arg;
+
+    if (at > b->len || len > b->len - at)
+        return ERR_BUSY; /* it is yet to come */
+    memcpy(out, b->bytes + at, len);
+    return ERR_OK;
+}
+
+/* Most files that are refused are so by their first bytes: gigabytes need not be sent. */
+static void look_at_begin(struct call *c, const char *bytes, size_t len)
+{
+    struct image_begin begin = {bytes, len};
+    struct image_format_facts f;
+    enum image_format said;
+    struct errmsg em = {0};
+    enum err e = image_format_read(
+        read_begin, &begin, c->is_chunked ? INT64_MAX : c->body_len, &f, &em);
+
+    if (e == ERR_INVALID)
+        reply_problem(c, PROBLEM_IMAGE_REFUSED, "%s", em.text);
+    else if (len >= IMAGE_MAGIC_BYTES && image_read_format(c, &said) &&
+             said != IMAGE_FORMAT_COUNT && said != f.format &&
+             (e == ERR_OK || said != IMAGE_ISO))
+        refuse_format(c, said, f.format);
+}
+
+void handle_image_put(struct call *c)
+{
+    const char *type = call_header(c, "Content-Type");
+    struct image_file_job *file;
+    enum image_format said;
+    json_t *facts;
+
+    if (!image_check_name(c, "?name", c->args[0]) ||
+        !image_check_name(c, "?version", c->args[1]))
+        return;
+    if (type != NULL && strncasecmp(type, "application/json", 16) == 0) {
+        buf_init(&c->body, c->config->http_max_json_bytes);
+        c->take = take_json;
+        c->end = json_arrived;
+        return;
+    }
+    if (!image_read_format(c, &said) || (facts = facts_of_query(c)) == NULL)
+        return;
+    json_decref(facts);
+    file = upload_begin(c, sizeof *file, file_answered);
+    if (file == NULL)
+        return;
+    file->up.begun = look_at_begin;
+    file->up.then = file_added;
+    file->up.job.release = file_release;
+    store_add_keep(file->up.add, STORE_KEEP_CACHE);
+}

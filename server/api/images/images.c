@@ -1,0 +1,513 @@
+/* Images: files with a name and a version. The list, one of them, its bytes, and its end. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "images/leases.h"
+#include "peers/peers.h"
+#include "server/api/blobs/blobs.h"
+#include "server/api/cluster/kv.h"
+#include "server/api/images/images.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "server/kv/channels.h"
+#include "store/store.h"
+
+#define PAGE_BYTES (16u << 20)
+#define CURSOR_SIZE (2 * IMAGE_NAME_SIZE)
+
+/* In each job the parameters stand above the line, the results below it. */
+
+struct image_filter {
+    char name[IMAGE_NAME_SIZE]; /* "": any, as all here */
+    char os[IMAGE_WORD_SIZE], arch[IMAGE_WORD_SIZE];
+    char label[256];          /* "KEY" or "KEY=VALUE" */
+    char *text;               /* part of the name or the description */
+    enum image_format format; /* IMAGE_FORMAT_COUNT: any */
+};
+
+struct image_list_job {
+    struct http_job job;
+    struct image_filter filter;
+    char after[CURSOR_SIZE]; /* "NAME:VERSION" */
+    size_t limit;
+    /* ---- */
+    struct buf text; /* of all items, each without what `here` says */
+    size_t *ends;    /* of each in `text` */
+    struct hash *hashes;
+    struct store_presence *here;
+    size_t len;
+    char next[CURSOR_SIZE]; /* "": no more */
+};
+
+/* ---- on the loop: how an image looks ---------------------------------------------*/
+
+/* An object without its end: what is here of it follows. */
+static enum err add_image(struct buf *out, struct catalogue *c,
+                          const struct image *im)
+{
+    const char *channel;
+    size_t it = 0, n = 0;
+    enum err e = buf_add(out, im->json, strlen(im->json) - 1);
+
+    if (e == ERR_OK)
+        e = buf_printf(out, ",\"conflict\":%s,\"channels\":[",
+                       im->is_conflict ? "true" : "false");
+    while (e == ERR_OK &&
+           (channel = catalogue_next_channel(c, &it, im)) != NULL)
+        e = buf_printf(out, "%s\"%s\"", n++ > 0 ? "," : "", channel);
+    return e == ERR_OK ? buf_printf(out, "]") : e;
+}
+
+static json_t *json_reader(const struct node *n, const struct lease_reader *r)
+{
+    const struct peer *peer =
+        n->peers != NULL ? peers_get(n->peers, &r->node) : NULL;
+    const char *name = node_id_equal(&r->node, &n->key.id) ? n->name
+                       : peer != NULL                      ? peer->name
+                                                           : "";
+
+    return json_pack("{s:o, s:o, s:o, s:o}", "node", json_node_id(&r->node),
+                     "name", json_text(name), "hash", json_hash(&r->hash),
+                     "read", json_time(r->read_ms));
+}
+
+static enum err add_readers(struct buf *out, const struct http_job *job,
+                            const struct image *im)
+{
+    json_t *readers = json_array();
+    struct lease_reader r;
+    size_t it = 0;
+    char *text;
+    enum err e;
+
+    while (leases_next_reader(job->ops->leases, im->name, im->version, &it, &r))
+        readers = json_push(readers, json_reader(job->node, &r));
+    text = json_dumps(readers, JSON_COMPACT);
+    e = text != NULL ? buf_printf(out, ",\"readers\":%s", text) : ERR_NOMEM;
+    free(text);
+    json_decref(readers);
+    return e;
+}
+
+static enum err add_presence(struct buf *out, const struct store_presence *p)
+{
+    return buf_printf(out, ",\"state\":\"%s\"}",
+                      p->is_complete ? "complete"
+                      : p->size > 0  ? "partial"
+                                     : "absent");
+}
+
+/* ---- on the loop: one image ------------------------------------------------------*/
+
+static void get_synced(enum err e, void *arg)
+{
+    struct image_job *get = arg;
+    struct catalogue *c = get->job.ops->images;
+    const struct image *im = NULL;
+
+    if (!job_is_open(&get->job)) {
+        job_finish(&get->job, ERR_CLOSED);
+        return;
+    }
+    if (e == ERR_OK)
+        im = catalogue_find(c, get->name, get->word, &get->is_fixed);
+    if (im == NULL) {
+        job_finish(&get->job, e == ERR_OK ? ERR_NOT_FOUND : e);
+        return;
+    }
+    get->image = *im;
+    e = add_image(&get->text, c, im);
+    if (e == ERR_OK)
+        e = add_readers(&get->text, &get->job, im);
+    if (e == ERR_OK)
+        store_look_up(get->job.node->store, &get->image.hash, 1, &get->here,
+                      job_done, get);
+    else
+        job_finish(&get->job, e);
+}
+
+static void get_run(void *arg)
+{
+    struct image_job *get = arg;
+
+    catalogue_sync(get->job.ops->images, get_synced, get);
+}
+
+/* ---- on the loop: the list -------------------------------------------------------*/
+
+static bool has_label(const struct image *im, const char *label)
+{
+    size_t len = strlen(label);
+    bool has_value = strchr(label, '=') != NULL;
+
+    for (const char *line = im->labels; *line != '\0';) {
+        const char *end = strchr(line, '\n');
+
+        if (strncmp(line, label, len) == 0 &&
+            line[len] == (has_value ? '\n' : '='))
+            return true;
+        line = end + 1;
+    }
+    return false;
+}
+
+static bool is_wanted(const struct image_filter *f, const struct image *im)
+{
+    return (f->name[0] == '\0' || strcmp(f->name, im->name) == 0) &&
+           (f->os[0] == '\0' || strcasecmp(f->os, im->os) == 0) &&
+           (f->arch[0] == '\0' || strcasecmp(f->arch, im->arch) == 0) &&
+           (f->format == IMAGE_FORMAT_COUNT || f->format == im->format) &&
+           (f->label[0] == '\0' || has_label(im, f->label)) &&
+           (f->text == NULL || strcasestr(im->name, f->text) != NULL ||
+            strcasestr(im->description, f->text) != NULL);
+}
+
+static enum err add_item(struct image_list_job *list, const struct image *im)
+{
+    enum err e = add_image(&list->text, list->job.ops->images, im);
+
+    list->hashes[list->len] = im->hash;
+    list->ends[list->len++] = list->text.len;
+    return e;
+}
+
+static enum err add_items(struct image_list_job *list)
+{
+    struct catalogue *c = list->job.ops->images;
+    const struct image *im, *last = NULL;
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    size_t it = 0;
+    enum err e = ERR_OK;
+
+    if (list->after[0] != '\0' && image_name_split(list->after, name, version))
+        it = catalogue_after(c, name, version);
+    while (e == ERR_OK && (im = catalogue_next(c, &it)) != NULL) {
+        if (!is_wanted(&list->filter, im))
+            continue;
+        /* Those of a conflict stay on one page, or the next would begin behind them. */
+        if (last != NULL && list->len >= list->limit &&
+            (strcmp(last->name, im->name) != 0 ||
+             strcmp(last->version, im->version) != 0)) {
+            snprintf(list->next, sizeof list->next, "%s:%s", last->name,
+                     last->version);
+            break;
+        }
+        if (list->len == 2 * list->limit)
+            break;
+        e = add_item(list, im);
+        last = im;
+    }
+    return e;
+}
+
+static void list_synced(enum err e, void *arg)
+{
+    struct image_list_job *list = arg;
+    size_t max = 2 * list->limit;
+
+    if (e == ERR_OK && !job_is_open(&list->job))
+        e = ERR_CLOSED;
+    if (e == ERR_OK) {
+        list->ends = calloc(max, sizeof *list->ends);
+        list->hashes = calloc(max, sizeof *list->hashes);
+        list->here = calloc(max, sizeof *list->here);
+        e = list->ends != NULL && list->hashes != NULL && list->here != NULL
+                ? add_items(list)
+                : ERR_NOMEM;
+    }
+    if (e == ERR_OK && list->len > 0)
+        store_look_up(list->job.node->store, list->hashes, list->len,
+                      list->here, job_done, list);
+    else
+        job_finish(&list->job, e);
+}
+
+static void list_run(void *arg)
+{
+    struct image_list_job *list = arg;
+
+    catalogue_sync(list->job.ops->images, list_synced, list);
+}
+
+static void list_release(void *arg)
+{
+    struct image_list_job *list = arg;
+
+    free(list->filter.text);
+    free(list->ends);
+    free(list->hashes);
+    free(list->here);
+    buf_clear(&list->text);
+}
+
+/* ---- on the loop: changes --------------------------------------------------------*/
+
+void image_channel_set(enum err e, void *arg)
+{
+    struct http_job *job = arg;
+
+    if ((e == ERR_UNREACHABLE || e == ERR_TIMEOUT) && job_is_open(job))
+        kv_describe_missing(job->ops, &job->em);
+    job_finish(job, e);
+}
+
+static void delete_synced(enum err e, void *arg)
+{
+    struct image_job *del = arg;
+    struct catalogue *c = del->job.ops->images;
+
+    if (e != ERR_OK) {
+        job_finish(&del->job, e);
+        return;
+    }
+    del->is_channel =
+        catalogue_find(c, del->name, del->word, &del->is_fixed) != NULL &&
+        !del->is_fixed;
+    if (del->is_channel) {
+        node_channels_set(del->job.ops->channels, del->name, del->word, NULL,
+                          image_channel_set, del);
+        return;
+    }
+    if (!del->has_hash)
+        node_channels_drop(del->job.ops->channels, del->name, del->word);
+    catalogue_delete(c, del->name, del->word, del->has_hash ? &del->hash : NULL,
+                     job_done, del);
+}
+
+static void delete_run(void *arg)
+{
+    struct image_job *del = arg;
+
+    catalogue_sync(del->job.ops->images, delete_synced, del);
+}
+
+void image_job_release(void *arg)
+{
+    struct image_job *job = arg;
+
+    free(job->json);
+    buf_clear(&job->text);
+}
+
+/* ---- http: reading ---------------------------------------------------------------*/
+
+bool image_check_name(struct call *c, const char *pointer, const char *text)
+{
+    if (image_name_is_valid(text))
+        return true;
+    reply_invalid(c, pointer, IMAGE_NAME_RULE);
+    return false;
+}
+
+/* A job about what the path names. NULL: replied. */
+void *image_job_open(struct call *c, size_t size, job_fn *run, job_fn *release)
+{
+    struct image_job *job = call_job(c, size, run, release);
+
+    if (job == NULL || !image_check_name(c, "?name", c->args[0]) ||
+        !image_check_name(c, "?version", c->args[1]))
+        return NULL;
+    buf_init(&job->text, PAGE_BYTES);
+    snprintf(job->name, sizeof job->name, "%s", c->args[0]);
+    snprintf(job->word, sizeof job->word, "%s", c->args[1]);
+    return job;
+}
+
+struct image_job *image_job_new(struct call *c, job_fn *run)
+{
+    return image_job_open(c, sizeof(struct image_job), run, image_job_release);
+}
+
+void image_reply_err(struct call *c, const struct http_job *job)
+{
+    const char *name = c->args[0], *word = c->args[1];
+
+    switch (job->err) {
+    case ERR_NOT_FOUND:
+        reply_problem(c, PROBLEM_IMAGE_NOT_FOUND, "%s has no %s", name, word);
+        break;
+    case ERR_EXISTS:
+        reply_problem(c, PROBLEM_IMAGE_EXISTS,
+                      "%s:%s is there, with other content", name, word);
+        break;
+    case ERR_CONFLICT:
+        reply_problem(c, PROBLEM_IMAGE_WORD_TAKEN, "%s:%s is there already",
+                      name, word);
+        break;
+    case ERR_TOO_LARGE:
+        reply_problem(c, PROBLEM_TOO_LARGE, "the labels take too much room");
+        break;
+    case ERR_UNREACHABLE:
+    case ERR_TIMEOUT:
+        reply_kv_err(c, job);
+        break;
+    default:
+        reply_err(c, job->err, SUBJECT_NODE, &job->em);
+        break;
+    }
+}
+
+static void get_answered(struct call *c)
+{
+    struct image_job *get = c->job;
+    enum err e;
+
+    if (get->job.err != ERR_OK) {
+        image_reply_err(c, &get->job);
+        return;
+    }
+    e = add_presence(&get->text, &get->here);
+    if (e == ERR_OK)
+        e = buf_add_u8(&get->text, '\n');
+    if (e != ERR_OK) {
+        reply_err(c, e, SUBJECT_NODE, NULL);
+        return;
+    }
+    reply_text(c, get->is_new ? 201 : 200, "application/json",
+               (const char *)get->text.ptr, get->text.len);
+    reply_header(c, "Cache-Control", "no-store");
+}
+
+/* Reply with the image as it is now. */
+static void show(struct call *c, bool is_new)
+{
+    struct image_job *get = image_job_new(c, get_run);
+
+    if (get == NULL)
+        return;
+    get->is_new = is_new;
+    call_run_any(c, get_answered);
+}
+
+void handle_image_get(struct call *c)
+{
+    show(c, false);
+}
+
+/* After a change. */
+void image_changed(struct call *c)
+{
+    const struct image_job *job = c->job;
+
+    if (job->job.err == ERR_OK)
+        show(c, job->is_new);
+    else
+        image_reply_err(c, &job->job);
+}
+
+/* ---- http: the list --------------------------------------------------------------*/
+
+static void list_answered(struct call *c)
+{
+    const struct image_list_job *list = c->job;
+    struct buf out;
+    size_t at = 0;
+    enum err e;
+
+    buf_init(&out, 2 * PAGE_BYTES);
+    e = buf_printf(&out, "{\"items\":[");
+    for (size_t i = 0; i < list->len && e == ERR_OK; i++) {
+        if (i > 0)
+            e = buf_add_u8(&out, ',');
+        if (e == ERR_OK)
+            e = buf_add(&out, list->text.ptr + at, list->ends[i] - at);
+        if (e == ERR_OK)
+            e = add_presence(&out, &list->here[i]);
+        at = list->ends[i];
+    }
+    if (e == ERR_OK)
+        e = list->next[0] != '\0'
+                ? buf_printf(&out, "],\"next\":\"%s\"}\n", list->next)
+                : buf_printf(&out, "],\"next\":null}\n");
+    if (e == ERR_OK)
+        reply_page_text(c, &out, list->next[0] != '\0' ? list->next : NULL);
+    else
+        reply_err(c, e, SUBJECT_NODE, NULL);
+    buf_clear(&out);
+}
+
+/* A parameter of limited length; false: replied. */
+static bool read_word(struct call *c, const char *name, char *out, size_t size)
+{
+    const char *text = uri_param(&c->uri, name);
+    char pointer[32];
+
+    if (text == NULL)
+        return true;
+    if (strlen(text) < size) {
+        snprintf(out, size, "%s", text);
+        return true;
+    }
+    snprintf(pointer, sizeof pointer, "?%s", name);
+    reply_invalid(c, pointer, "at most %zu bytes are expected", size - 1);
+    return false;
+}
+
+bool image_read_format(struct call *c, enum image_format *out)
+{
+    const char *text = uri_param(&c->uri, "format");
+
+    *out = text != NULL ? image_format_parse(text) : IMAGE_FORMAT_COUNT;
+    if (text == NULL || *out != IMAGE_FORMAT_COUNT)
+        return true;
+    reply_invalid(c, "?format", "raw, qcow2, vmdk, vhdx or iso is expected");
+    return false;
+}
+
+static bool read_filter(struct call *c, struct image_filter *f)
+{
+    const char *text = uri_param(&c->uri, "q");
+
+    if (!read_word(c, "name", f->name, sizeof f->name) ||
+        !read_word(c, "os", f->os, sizeof f->os) ||
+        !read_word(c, "arch", f->arch, sizeof f->arch) ||
+        !read_word(c, "label", f->label, sizeof f->label) ||
+        !image_read_format(c, &f->format))
+        return false;
+    f->text = text != NULL ? strdup(text) : NULL;
+    return true;
+}
+
+void handle_image_list(struct call *c)
+{
+    struct image_list_job *list =
+        call_job(c, sizeof *list, list_run, list_release);
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+
+    if (list == NULL)
+        return;
+    buf_init(&list->text, PAGE_BYTES);
+    if (!read_limit(c, &list->limit) || !read_filter(c, &list->filter) ||
+        !read_word(c, "cursor", list->after, sizeof list->after))
+        return;
+    if (list->after[0] != '\0' && !image_name_split(list->after, name, version))
+        reply_invalid(c, "?cursor", "`next` of a page is expected");
+    else
+        call_run(c, SUBJECT_NODE, list_answered);
+}
+
+static void delete_answered(struct call *c)
+{
+    const struct image_job *del = c->job;
+
+    if (del->job.err == ERR_OK)
+        reply_no_content(c);
+    else
+        image_reply_err(c, &del->job);
+}
+
+void handle_image_delete(struct call *c)
+{
+    struct image_job *del = image_job_new(c, delete_run);
+    const char *hash = uri_param(&c->uri, "hash");
+
+    if (del == NULL)
+        return;
+    del->has_hash = hash != NULL;
+    if (hash == NULL || read_hash(c, hash, &del->hash))
+        call_run_any(c, delete_answered);
+}

@@ -1,0 +1,498 @@
+/* Speed limits and their schedule. Both are one state, saved together, with one
+ * ETag. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "server/node/limits.h"
+#include "transfers/transfers.h"
+
+#define ETAG_MAX 19 /* with quotes and the NUL */
+
+/* A number of a patch: unchanged, this value, or the value of the settings. */
+enum patch_kind { PATCH_KEEP, PATCH_SET, PATCH_RESET };
+
+struct patch_u64 {
+    enum patch_kind kind;
+    uint64_t value; /* 0 unless PATCH_SET */
+};
+
+struct limits_patch {
+    struct patch_u64 total[LIMIT_DIRS];
+    struct patch_u64 per_peer[LIMIT_DIRS];
+    struct patch_u64 per_priority[PRIORITIES][LIMIT_DIRS];
+    struct patch_u64 is_local_exempt; /* 0, 1 */
+};
+
+enum limits_verb { LIMITS_GET, LIMITS_PATCH, LIMITS_SCHEDULE };
+
+/* ERR_CONFLICT: the state is not that of `if_match`. A new state is in force before
+ * it is saved; ERR_IO and similar errors: it is in force but not saved. */
+struct limits_job {
+    struct http_job job;
+    enum limits_verb verb;
+    struct limits_patch patch; /* PATCH */
+    struct schedule schedule;  /* SCHEDULE; checked */
+    bool has_if_match;
+    char if_match[ETAG_MAX]; /* with its quotes */
+    /* ---- */
+    struct saved_limits state;
+    uint64_t now[LIMIT_DIRS]; /* totals in force */
+    char tag[ETAG_MAX];
+    struct limits_wish wish; /* private */
+};
+
+/* ---- on the loop --------------------------------------------------------*/
+
+static enum err write_tag(const struct saved_limits *s,
+                          char out[static ETAG_MAX])
+{
+    struct buf text;
+    struct hash h;
+    enum err e;
+
+    buf_init(&text, 1 << 20);
+    e = limits_format(s, &text);
+    /* The text lacks this value while it is inherited. */
+    if (e == ERR_OK)
+        e = buf_add_u8(&text, s->limits.is_local_exempt);
+    if (e == ERR_OK) {
+        hash_bytes(text.ptr, text.len, &h);
+        snprintf(out, ETAG_MAX, "\"%02x%02x%02x%02x%02x%02x%02x%02x\"", h.b[0],
+                 h.b[1], h.b[2], h.b[3], h.b[4], h.b[5], h.b[6], h.b[7]);
+    }
+    buf_clear(&text);
+    return e;
+}
+
+static enum err read_state(struct limits_job *l)
+{
+    const struct node *n = l->job.node;
+
+    node_limits_get(n, &l->state);
+    limits_now(transfers_limits(n->transfers), l->now);
+    return write_tag(&l->state, l->tag);
+}
+
+static void patch_one(const struct patch_u64 *p, uint64_t *v,
+                      bool *is_inherited)
+{
+    if (p->kind != PATCH_KEEP)
+        *is_inherited = p->kind == PATCH_RESET;
+    if (p->kind == PATCH_SET)
+        *v = p->value;
+}
+
+static void apply_patch(const struct limits_patch *p, struct saved_limits *s)
+{
+    struct limits_config *l = &s->limits;
+    struct limits_inherited *inherited = &s->inherited;
+    uint64_t exempt = l->is_local_exempt;
+
+    for (int d = 0; d < LIMIT_DIRS; d++) {
+        patch_one(&p->total[d], &l->total[d], &inherited->total[d]);
+        patch_one(&p->per_peer[d], &l->per_peer[d], &inherited->per_peer[d]);
+        for (int i = 0; i < PRIORITIES; i++)
+            if (p->per_priority[i][d].kind != PATCH_KEEP)
+                l->per_priority[i][d] = p->per_priority[i][d].value;
+    }
+    patch_one(&p->is_local_exempt, &exempt, &inherited->is_local_exempt);
+    l->is_local_exempt = exempt != 0;
+}
+
+/* The answer is the state of this moment: another client may have changed it while
+ * this change was written. */
+static void on_saved(struct limits_wish *w, enum err e)
+{
+    struct limits_job *l = LIST_ENTRY(w, struct limits_job, wish);
+
+    if (e == ERR_OK && job_is_open(&l->job))
+        e = read_state(l);
+    else if (job_is_open(&l->job))
+        err_set(&l->job.em, "it is in force, but could not be saved: %s",
+                err_text(e));
+    job_finish(&l->job, e);
+}
+
+static void change_state(struct limits_job *l)
+{
+    struct node *n = l->job.node;
+    struct saved_limits next = l->state;
+
+    if (l->verb == LIMITS_PATCH)
+        apply_patch(&l->patch, &next);
+    else
+        next.schedule = l->schedule;
+    l->wish.done = on_saved;
+    node_limits_set(n, &next, &l->wish);
+}
+
+static void run(void *arg)
+{
+    struct limits_job *l = arg;
+    enum err e = read_state(l);
+
+    if (e == ERR_OK && l->has_if_match && strcmp(l->if_match, l->tag) != 0)
+        e = ERR_CONFLICT;
+    if (e != ERR_OK || l->verb == LIMITS_GET)
+        job_finish(&l->job, e);
+    else
+        change_state(l);
+}
+
+/* ---- http: both resources -----------------------------------------------*/
+
+static const char *const rate_names[LIMIT_DIRS] = {
+    [LIMIT_UP] = "upload_bytes_per_s",
+    [LIMIT_DOWN] = "download_bytes_per_s",
+};
+
+/* If-Match is taken from the call. NULL: replied. */
+static struct limits_job *make_job(struct call *c, enum limits_verb verb)
+{
+    struct limits_job *l = call_job(c, sizeof *l, run, NULL);
+    const char *if_match = call_header(c, "If-Match");
+
+    if (l == NULL)
+        return NULL;
+    l->verb = verb;
+    l->has_if_match =
+        verb != LIMITS_GET && if_match != NULL && strcmp(if_match, "*") != 0;
+    /* A longer one is no ETag of this node, so it matches nothing. */
+    if (l->has_if_match && strlen(if_match) < sizeof l->if_match)
+        memcpy(l->if_match, if_match, strlen(if_match));
+    return l;
+}
+
+/* Reply with the state, which `json` formats, and its ETag. */
+static void reply_state(struct call *c,
+                        json_t *(*json)(const struct limits_job *))
+{
+    const struct limits_job *l = c->job;
+
+    if (l->job.err == ERR_CONFLICT) {
+        reply_problem(c, PROBLEM_PRECONDITION_FAILED, "its ETag is %s now",
+                      l->tag);
+    } else if (l->job.err != ERR_OK) {
+        reply_err(c, l->job.err, SUBJECT_NODE, &l->job.em);
+    } else {
+        reply_json(c, 200, json(l));
+        reply_header(c, "ETag", l->tag);
+    }
+}
+
+/* An integer of bytes per second at `pointer`; false: replied. */
+static bool read_rate(struct json_in *in, const char *pointer, const json_t *v,
+                      uint64_t *out)
+{
+    json_int_t n = json_integer_value(v);
+    char what[96];
+
+    if (json_is_integer(v) && n >= 0 && n <= (json_int_t)BUCKET_MAX_RATE) {
+        *out = (uint64_t)n;
+        return true;
+    }
+    snprintf(what, sizeof what,
+             "a whole number of bytes per second from 0 to %" PRIu64
+             " is expected",
+             BUCKET_MAX_RATE);
+    json_in_refuse_at(in, pointer, what);
+    return false;
+}
+
+/* ---- http: limits -------------------------------------------------------*/
+
+static json_t *json_pair(const uint64_t v[LIMIT_DIRS])
+{
+    return json_pack("{s:I, s:I}", rate_names[LIMIT_UP],
+                     (json_int_t)v[LIMIT_UP], rate_names[LIMIT_DOWN],
+                     (json_int_t)v[LIMIT_DOWN]);
+}
+
+static json_t *json_limits(const struct limits_job *job)
+{
+    const struct limits_config *l = &job->state.limits;
+    json_t *priorities = json_object();
+
+    for (int p = 0; p < PRIORITIES; p++)
+        priorities = json_put(priorities, priority_name((enum priority)p),
+                              json_pair(l->per_priority[p]));
+    return json_merge(
+        json_pair(l->total),
+        json_pack("{s:o, s:o, s:b, s:o}", "per_peer", json_pair(l->per_peer),
+                  "per_priority", priorities, "exempt_local",
+                  (int)l->is_local_exempt, "now", json_pair(job->now)));
+}
+
+static void limits_answered(struct call *c)
+{
+    reply_state(c, json_limits);
+}
+
+void handle_limits_get(struct call *c)
+{
+    if (make_job(c, LIMITS_GET) != NULL)
+        call_run_any(c, limits_answered);
+}
+
+/* The rest reads a merge patch (RFC 7396): null stands for the value of the
+ * settings. */
+static void read_number(struct json_in *in, const char *at, const char *name,
+                        const json_t *v, struct patch_u64 *out)
+{
+    char pointer[96];
+
+    if (v == NULL)
+        return;
+    snprintf(pointer, sizeof pointer, "%s/%s", at, name);
+    if (json_is_null(v))
+        out->kind = PATCH_RESET;
+    else if (read_rate(in, pointer, v, &out->value))
+        out->kind = PATCH_SET;
+}
+
+/* An object of both directions, or null for both of them. */
+static void read_pair(struct json_in *in, const char *at, const json_t *v,
+                      struct patch_u64 out[LIMIT_DIRS])
+{
+    size_t found = 0;
+
+    if (v == NULL)
+        return;
+    if (!json_is_object(v) && !json_is_null(v)) {
+        json_in_refuse_at(in, at, "an object is expected");
+        return;
+    }
+    for (int d = 0; d < LIMIT_DIRS; d++) {
+        const json_t *n =
+            json_is_null(v) ? v : json_object_get(v, rate_names[d]);
+
+        found += n != NULL;
+        read_number(in, at, rate_names[d], n, &out[d]);
+    }
+    if (json_is_object(v) && json_object_size(v) != found)
+        json_in_refuse_at(in, at,
+                          "upload_bytes_per_s and download_bytes_per_s are "
+                          "its fields");
+}
+
+static void read_priorities(struct json_in *in, json_t *v,
+                            struct patch_u64 out[PRIORITIES][LIMIT_DIRS])
+{
+    const char *at = "/per_priority";
+    size_t found = 0;
+
+    if (v == NULL)
+        return;
+    if (!json_is_object(v) && !json_is_null(v)) {
+        json_in_refuse_at(in, at, "an object is expected");
+        return;
+    }
+    for (int p = 0; p < PRIORITIES; p++) {
+        const char *name = priority_name((enum priority)p);
+        const json_t *one = json_is_null(v) ? v : json_object_get(v, name);
+        char pointer[64];
+
+        found += one != NULL;
+        snprintf(pointer, sizeof pointer, "%s/%s", at, name);
+        read_pair(in, pointer, one, out[p]);
+    }
+    if (json_is_object(v) && json_object_size(v) != found)
+        json_in_refuse_at(in, at,
+                          "low, normal, high and critical are its "
+                          "fields");
+}
+
+static void read_exempt(struct json_in *in, const json_t *v,
+                        struct patch_u64 *out)
+{
+    if (v == NULL)
+        return;
+    if (!json_is_boolean(v) && !json_is_null(v)) {
+        json_in_refuse(in, "exempt_local", "true or false is expected");
+        return;
+    }
+    out->kind = json_is_null(v) ? PATCH_RESET : PATCH_SET;
+    out->value = json_is_true(v);
+}
+
+void handle_limits_patch(struct call *c)
+{
+    struct limits_job *l = make_job(c, LIMITS_PATCH);
+    struct limits_patch *patch;
+    struct json_in in;
+
+    if (l == NULL || !json_in_open(&in, c))
+        return;
+    patch = &l->patch;
+    for (int d = 0; d < LIMIT_DIRS; d++)
+        read_number(&in, "", rate_names[d], json_in_any(&in, rate_names[d]),
+                    &patch->total[d]);
+    read_pair(&in, "/per_peer", json_in_any(&in, "per_peer"), patch->per_peer);
+    read_priorities(&in, json_in_any(&in, "per_priority"), patch->per_priority);
+    read_exempt(&in, json_in_any(&in, "exempt_local"), &patch->is_local_exempt);
+    if (json_in_end(&in))
+        call_run_any(c, limits_answered);
+}
+
+/* ---- http: schedules ----------------------------------------------------*/
+
+static const char *const day_names[] = {"mon", "tue", "wed", "thu",
+                                        "fri", "sat", "sun"};
+
+enum { DAYS = sizeof day_names / sizeof *day_names };
+
+static json_t *json_entry(const struct schedule_entry *e)
+{
+    json_t *days = json_array();
+
+    for (unsigned i = 0; i < DAYS; i++) {
+        if ((e->days >> i & 1) != 0)
+            days = json_push(days, json_string(day_names[i]));
+    }
+    return json_merge(
+        json_pack(
+            "{s:o, s:o, s:o}", "days", days, "from",
+            json_sprintf("%02u:%02u", e->from_min / 60u, e->from_min % 60u),
+            "to", json_sprintf("%02u:%02u", e->to_min / 60u, e->to_min % 60u)),
+        json_pair(e->total));
+}
+
+static json_t *json_schedule(const struct limits_job *l)
+{
+    const struct schedule *s = &l->state.schedule;
+
+    return json_pack("{s:o}", "items", json_list(s->at, s->len, json_entry));
+}
+
+static void schedules_answered(struct call *c)
+{
+    reply_state(c, json_schedule);
+}
+
+void handle_schedules_get(struct call *c)
+{
+    if (make_job(c, LIMITS_GET) != NULL)
+        call_run_any(c, schedules_answered);
+}
+
+static unsigned day_bit(const json_t *v)
+{
+    const char *name = json_string_value(v);
+
+    for (unsigned i = 0; i < DAYS; i++) {
+        if (name != NULL && strcmp(name, day_names[i]) == 0)
+            return 1u << i;
+    }
+    return 0;
+}
+
+/* Absent: every day. 0: wrong. */
+static unsigned read_days(const json_t *v)
+{
+    unsigned days = 0;
+
+    if (v == NULL)
+        return SCHEDULE_ALL_DAYS;
+    for (size_t i = 0; i < json_array_size(v); i++) {
+        unsigned bit = day_bit(json_array_get(v, i));
+
+        if (bit == 0)
+            return 0;
+        days |= bit;
+    }
+    return days;
+}
+
+/* "HH:MM" */
+static bool read_time(const json_t *v, unsigned min, unsigned max,
+                      uint16_t *out)
+{
+    const char *t = json_string_value(v);
+    unsigned minutes;
+
+    if (t == NULL || strlen(t) != 5 || t[2] != ':' ||
+        strspn(t, "0123456789") != 2 || strspn(t + 3, "0123456789") != 2)
+        return false;
+    minutes = (unsigned)((t[0] - '0') * 10 + (t[1] - '0')) * 60;
+    minutes += (unsigned)((t[3] - '0') * 10 + (t[4] - '0'));
+    *out = (uint16_t)minutes;
+    return t[3] < '6' && minutes >= min && minutes <= max;
+}
+
+static void read_entry_rate(struct json_in *in, size_t i, const char *name,
+                            const json_t *v, uint64_t *out)
+{
+    char pointer[64];
+
+    snprintf(pointer, sizeof pointer, "/items/%zu/%s", i, name);
+    if (v != NULL)
+        (void)read_rate(in, pointer, v, out);
+}
+
+static const char *read_entry(struct json_in *in, size_t i, const json_t *v,
+                              struct schedule_entry *e)
+{
+    const json_t *up = json_object_get(v, "upload_bytes_per_s");
+    const json_t *down = json_object_get(v, "download_bytes_per_s");
+    const json_t *days = json_object_get(v, "days");
+    const size_t known =
+        2 + (size_t)(up != NULL) + (size_t)(down != NULL) + (days != NULL);
+
+    if (!json_is_object(v))
+        return "an object is expected";
+    e->days = (uint8_t)read_days(days);
+    if (e->days == 0)
+        return "`days` is a list of mon, tue, wed, thu, fri, sat, sun";
+    if (!read_time(json_object_get(v, "from"), 0, SCHEDULE_DAY_MIN - 1,
+                   &e->from_min))
+        return "`from` is a time from 00:00 to 23:59";
+    if (!read_time(json_object_get(v, "to"), 0, SCHEDULE_DAY_MIN, &e->to_min))
+        return "`to` is a time from 00:00 to 24:00";
+    /* Until midnight, that is: of this day. */
+    if (e->to_min == 0)
+        e->to_min = SCHEDULE_DAY_MIN;
+    if (json_object_size(v) != known)
+        return "it has a field that is not known";
+    read_entry_rate(in, i, "upload_bytes_per_s", up, &e->total[LIMIT_UP]);
+    read_entry_rate(in, i, "download_bytes_per_s", down, &e->total[LIMIT_DOWN]);
+    return NULL;
+}
+
+static void read_items(struct json_in *in, json_t *items, struct schedule *out)
+{
+    if (items == NULL) {
+        json_in_refuse(in, "items", "a list is expected");
+        return;
+    }
+    if (json_array_size(items) > SCHEDULE_MAX) {
+        json_in_refuse(in, "items", "at most %d entries are taken",
+                       SCHEDULE_MAX);
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(items) && !in->failed; i++) {
+        const char *wrong =
+            read_entry(in, i, json_array_get(items, i), &out->at[i]);
+        char pointer[64];
+
+        snprintf(pointer, sizeof pointer, "/items/%zu", i);
+        if (wrong != NULL)
+            json_in_refuse_at(in, pointer, wrong);
+    }
+    out->len = json_array_size(items);
+}
+
+void handle_schedules_put(struct call *c)
+{
+    struct limits_job *l = make_job(c, LIMITS_SCHEDULE);
+    struct json_in in;
+
+    if (l == NULL || !json_in_open(&in, c))
+        return;
+    read_items(&in, json_in_array(&in, "items"), &l->schedule);
+    if (json_in_end(&in))
+        call_run_any(c, schedules_answered);
+}

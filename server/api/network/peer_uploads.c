@@ -1,0 +1,155 @@
+/* What peers take from this node: GET /transfers?direction=upload. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "blobs/history.h"
+#include "server/api/blobs/blobs.h"
+#include "server/api/network/transfers.h"
+#include "server/api/status/events.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "store/store.h"
+#include "transfers/transfers.h"
+
+/* How the store calls the file of an upload. */
+struct upload_name {
+    struct upload_list_job *list;
+    char *text; /* NULL: not known */
+};
+
+/* What peers take from this node, newest first. */
+struct upload_list_job {
+    struct http_job job;
+    uint64_t before; /* older than this id; 0: from the newest */
+    size_t limit;
+    /* ---- */
+    struct upload_info *items;
+    struct upload_name *names; /* one for each */
+    size_t unnamed;            /* the store is asked */
+    size_t len;
+    bool more;
+};
+
+/* ---- on the loop --------------------------------------------------------*/
+
+static void on_name(enum err e, const struct store_item *items, size_t len,
+                    bool more, void *arg)
+{
+    struct upload_name *name = arg;
+    struct upload_list_job *list = name->list;
+
+    (void)more;
+    if (e == ERR_OK && len == 1 && items[0].names_len > 0 &&
+        job_is_open(&list->job))
+        name->text =
+            strndup((const char *)items[0].names[0].ptr, items[0].names[0].len);
+    if (--list->unnamed == 0)
+        job_finish(&list->job, ERR_OK);
+}
+
+/* The last answer ends the job. */
+static void ask_names(struct upload_list_job *list)
+{
+    size_t len = list->len;
+
+    if (len == 0) {
+        job_finish(&list->job, ERR_OK);
+        return;
+    }
+    list->unnamed = len;
+    for (size_t i = 0; i < len; i++) {
+        list->names[i].list = list;
+        store_stat(list->job.node->store, &list->items[i].hash, on_name,
+                   &list->names[i]);
+    }
+}
+
+static void uploads_run(void *arg)
+{
+    struct upload_list_job *list = arg;
+
+    list->items = calloc(list->limit + 1, sizeof *list->items);
+    list->names = calloc(list->limit + 1, sizeof *list->names);
+    if (list->items == NULL || list->names == NULL) {
+        job_finish(&list->job, ERR_NOMEM);
+        return;
+    }
+    list->len = uploads_list(transfers_uploads(list->job.node->transfers),
+                             list->before, list->items, list->limit + 1);
+    list->more = list->len > list->limit;
+    list->len -= list->more;
+    ask_names(list);
+}
+
+static void uploads_release(void *arg)
+{
+    struct upload_list_job *list = arg;
+
+    for (size_t i = 0; list->names != NULL && i < list->len; i++)
+        free(list->names[i].text);
+    free(list->names);
+    free(list->items);
+}
+
+/* ---- http ---------------------------------------------------------------*/
+
+static json_t *json_upload(const struct upload_info *u, const char *text,
+                           const char *boot)
+{
+    struct slice name = {(const uint8_t *)text,
+                         text != NULL ? strlen(text) : 0};
+
+    return json_pack("{s:o, s:s, s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:o}", "id",
+                     json_sprintf("%s-%" PRIu64, boot, u->id), "direction",
+                     "upload", "hash", json_hash(&u->hash), "name",
+                     text != NULL ? json_file_name(&name) : json_null(), "peer",
+                     json_node_id(&u->peer), "state",
+                     u->is_running ? "running" : "completed", "bytes",
+                     json_u64(u->bytes), "rate_bps", json_u64(u->rate_bps),
+                     "started", json_time(u->started_ms), "ended",
+                     json_time(u->ended_ms));
+}
+
+static void uploads_answered(struct call *c)
+{
+    const struct upload_list_job *list = c->job;
+    json_t *items = json_array();
+    char next[40];
+
+    for (size_t i = 0; i < list->len; i++)
+        items =
+            json_push(items, json_upload(&list->items[i], list->names[i].text,
+                                         c->ops->boot));
+    if (list->more)
+        snprintf(next, sizeof next, "%s-%" PRIu64, c->ops->boot,
+                 list->items[list->len - 1].id);
+    reply_page(c, items, list->more ? next : NULL);
+}
+
+static bool read_upload_cursor(struct call *c, struct upload_list_job *list)
+{
+    const char *text = uri_param(&c->uri, "cursor");
+    struct event_since at;
+
+    if (text == NULL)
+        return true;
+    if (!event_since_parse(text, c->ops->boot, &at) || at.is_foreign ||
+        at.number == 0) {
+        reply_invalid(c, "?cursor", "it must be `next` of another page");
+        return false;
+    }
+    list->before = at.number;
+    return true;
+}
+
+void handle_uploads(struct call *c)
+{
+    struct upload_list_job *list =
+        call_job(c, sizeof *list, uploads_run, uploads_release);
+
+    if (list != NULL && read_limit(c, &list->limit) &&
+        read_upload_cursor(c, list))
+        call_run(c, SUBJECT_TRANSFER, uploads_answered);
+}

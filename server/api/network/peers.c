@@ -1,0 +1,652 @@
+/* Single peers: get, add, ping, remove and ban them, and their JSON. */
+#include "server/api/network/peers.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/loop.h"
+#include "crypto/ticket.h"
+#include "peers/peers.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+
+/* The module of peers keeps the time itself; the limit of the job is the safety
+ * net. */
+#define SLACK_MS 2000
+
+#define TIMEOUT_MIN_S 0.1
+#define TIMEOUT_MAX_S 300
+#define PING_COUNT_MAX 10000
+#define PING_SIZE 32
+#define PING_TIMEOUT_S 10
+#define PREFIX_MIN 8
+
+/* An id, or its first digits. */
+struct peer_ref {
+    size_t prefix_len; /* hex digits; 0: `id` is whole */
+    char prefix[NODE_ID_HEX_SIZE];
+    struct node_id id;
+};
+
+/* In each job the parameters stand above the line, the results below it.
+ *
+ * ERR_CLOSED and `is_off`: p2p is off. If the path names the peer, ERR_NOT_FOUND: no
+ * peer has that id, ERR_CONFLICT: several begin with these digits. */
+struct peer_get_job {
+    struct http_job job;
+    struct peer_ref ref;
+    /* ---- */
+    struct peer peer;
+    uint64_t now_ms; /* of the loop, to which next_dial_ms belongs */
+    struct peers_sample samples[PEERS_MAX_SAMPLES];
+    size_t samples_len;
+    struct node_hop hops[NODE_HOPS_MAX];
+    size_t hops_len;
+};
+
+/* Errors as of peers_add(), with `em`. */
+struct peer_add_job {
+    struct http_job job;
+    struct node_addr node;
+    enum peer_source source;
+    uint64_t timeout_ms;
+    /* ---- */
+    bool is_off;
+    bool was_connected;
+    struct peer peer;
+};
+
+/* ERR_UNREACHABLE: it is not connected. ERR_TIMEOUT: some answers may have come. */
+struct peer_ping_job {
+    struct http_job job;
+    struct peer_ref ref;
+    uint32_t count;
+    size_t size;
+    uint64_t timeout_ms;
+    /* ---- */
+    bool is_off;
+    struct node_id id;
+    struct peers_pings pings; /* also with ERR_TIMEOUT */
+};
+
+/* Remove, ban or unban. ERR_INVALID: it is this node. */
+struct peer_change_job {
+    struct http_job job;
+    struct peer_ref ref;
+    enum err (*change)(struct peers *p, const struct node_id *id);
+};
+
+/* ---- on the loop --------------------------------------------------------*/
+
+static bool is_off(const struct http_job *job)
+{
+    return job->node->quic == NULL;
+}
+
+static enum err resolve(const struct peers *p, const struct peer_ref *ref,
+                        struct node_id *out)
+{
+    const struct peer *found = NULL, *one;
+    char hex[NODE_ID_HEX_SIZE];
+    size_t it = 0;
+
+    *out = ref->id;
+    if (ref->prefix_len == 0)
+        return ERR_OK;
+    while ((one = peers_next(p, &it)) != NULL) {
+        node_id_hex(&one->id, hex);
+        if (memcmp(hex, ref->prefix, ref->prefix_len) != 0)
+            continue;
+        if (found != NULL)
+            return ERR_CONFLICT;
+        found = one;
+    }
+    if (found == NULL)
+        return ERR_NOT_FOUND;
+    *out = found->id;
+    return ERR_OK;
+}
+
+static void get_run(void *arg)
+{
+    struct peer_get_job *get = arg;
+    struct node *n = get->job.node;
+    const struct peer *peer = NULL;
+    struct node_id id;
+    enum err e = resolve(n->peers, &get->ref, &id);
+
+    if (e == ERR_OK)
+        peer = peers_get(n->peers, &id);
+    if (peer != NULL) {
+        get->peer = *peer;
+        get->now_ms = loop_now_ms(n->loop);
+        get->hops_len = node_hops(n, peer, get->hops);
+        get->samples_len =
+            peers_samples(n->peers, &id, get->samples, PEERS_MAX_SAMPLES);
+    }
+    job_finish(&get->job, e == ERR_OK && peer == NULL ? ERR_NOT_FOUND : e);
+}
+
+static void add_done(enum err e, const struct errmsg *em, void *arg)
+{
+    struct peer_add_job *add = arg;
+
+    if (job_is_open(&add->job)) {
+        const struct peer *peer =
+            peers_get(add->job.node->peers, &add->node.id);
+
+        add->is_off = is_off(&add->job);
+        if (em != NULL)
+            add->job.em = *em;
+        if (e == ERR_OK && peer != NULL)
+            add->peer = *peer;
+        else if (e == ERR_OK)
+            e = ERR_CLOSED; /* removed in the same moment */
+    }
+    job_finish(&add->job, e);
+}
+
+static void add_run(void *arg)
+{
+    struct peer_add_job *add = arg;
+    struct peers *peers = add->job.node->peers;
+    const struct peer *peer = peers_get(peers, &add->node.id);
+
+    add->is_off = is_off(&add->job);
+    if (add->is_off) {
+        job_finish(&add->job, ERR_CLOSED);
+        return;
+    }
+    add->was_connected = peer != NULL && peer->state == PEER_CONNECTED;
+    peers_add(peers, &add->node, add->source, add->timeout_ms, add_done, add);
+}
+
+static void ping_done(enum err e, const struct peers_pings *r, void *arg)
+{
+    struct peer_ping_job *ping = arg;
+
+    if (job_is_open(&ping->job)) {
+        ping->is_off = is_off(&ping->job);
+        if (r != NULL)
+            ping->pings = *r;
+    }
+    job_finish(&ping->job, e);
+}
+
+static void ping_run(void *arg)
+{
+    struct peer_ping_job *ping = arg;
+    struct peers *peers = ping->job.node->peers;
+    enum err e = resolve(peers, &ping->ref, &ping->id);
+
+    ping->is_off = is_off(&ping->job);
+    if (e == ERR_OK && ping->is_off)
+        e = ERR_CLOSED;
+    if (e != ERR_OK)
+        job_finish(&ping->job, e);
+    else
+        peers_ping(peers, &ping->id, ping->count, ping->size, ping->timeout_ms,
+                   ping_done, ping);
+}
+
+/* Deleting a banned peer lifts its ban. */
+static bool changes_ban(const struct peer_change_job *change,
+                        const struct node_id *id)
+{
+    const struct peer *p = peers_get(change->job.node->peers, id);
+
+    return change->change != peers_remove || (p != NULL && p->is_banned);
+}
+
+static void change_run(void *arg)
+{
+    struct peer_change_job *change = arg;
+    struct peers *peers = change->job.node->peers;
+    struct node_id id;
+    enum err e = resolve(peers, &change->ref, &id);
+
+    if (e == ERR_OK && changes_ban(change, &id) &&
+        !job_may(&change->job, ACL_WRITE, ACL_BAN))
+        e = ERR_ACCESS;
+    if (e == ERR_OK)
+        e = change->change(peers, &id);
+    job_finish(&change->job, e);
+}
+
+static enum err ban(struct peers *p, const struct node_id *id)
+{
+    return peers_ban(p, id, true);
+}
+
+/* A peer that was never heard of has no ban to take back. */
+static enum err unban(struct peers *p, const struct node_id *id)
+{
+    return peers_get(p, id) != NULL ? peers_ban(p, id, false) : ERR_NOT_FOUND;
+}
+
+/* ---- http: a peer as JSON -----------------------------------------------*/
+
+/* Six digits are more than any of these is worth. */
+static json_t *share(double v)
+{
+    return json_real((double)(uint64_t)(v * 1e6 + 0.5) / 1e6);
+}
+
+/* "firn/0.1.0": what comes behind the name. */
+static json_t *version(const char *agent)
+{
+    const char *slash = strchr(agent, '/');
+
+    return json_text(slash != NULL ? slash + 1 : agent);
+}
+
+static json_t *peer_address(const struct peer_addr *a)
+{
+    return json_pack("{s:o, s:s, s:o}", "addr", json_address(&a->addr),
+                     "source", peer_source_name(a->source), "last_ok",
+                     json_time(a->last_ok_ms));
+}
+
+/* The rule is peer_dial_addrs() (peers/peer.h); this says how it came out. */
+static json_t *path_reason(const struct peer *p)
+{
+    if (quic_detour_id(&p->remote) != NULL)
+        return json_string("no address of it answers from here");
+    if (!p->was_dialled)
+        return json_string("the peer opened the connection from there");
+    if (p->addrs_len <= 1)
+        return json_string("it is the only address known");
+    return json_sprintf("of %zu known addresses it answered first; those that "
+                        "worked last are tried first",
+                        p->addrs_len);
+}
+
+json_t *json_peer_path(const struct peer *p)
+{
+    bool is_relayed = quic_detour_id(&p->remote) != NULL;
+
+    if (p->state != PEER_CONNECTED)
+        return json_null();
+    return json_pack("{s:s, s:o, s:o}", "kind",
+                     record_path_name(record_path_of(&p->remote)), "addr",
+                     is_relayed ? json_null() : json_address(&p->remote), "why",
+                     path_reason(p));
+}
+
+static uint64_t connected_for(const struct peer *p)
+{
+    uint64_t now = clock_wall_ms();
+
+    return now > p->since_ms ? (now - p->since_ms) / 1000 : 0;
+}
+
+/* Who it is, and its state. */
+static json_t *peer_state(const struct peer *p)
+{
+    return json_pack(
+        "{s:o, s:o, s:o, s:s, s:o, s:s, s:o, s:o, s:b, s:b, s:b, s:o, s:o, "
+        "s:o}",
+        "id", json_node_id(&p->id), "name", json_text(p->name), "agent",
+        json_text(p->agent), "kind", peer_kind_name(p->kind), "version",
+        version(p->agent), "state", peer_state_name(p->state), "since",
+        json_time(p->since_ms > 0 ? p->since_ms : p->first_seen_ms), "uptime_s",
+        p->state == PEER_CONNECTED ? json_u64(connected_for(p)) : json_null(),
+        "pinned", (int)p->is_pinned, "banned", (int)p->is_banned, "member",
+        (int)p->is_member, "addresses",
+        json_list(p->addrs, p->addrs_len, peer_address), "path",
+        json_peer_path(p), "clones",
+        json_addresses(p->clones.at,
+                       peer_has_clones(p, clock_wall_ms()) ? 2 : 0));
+}
+
+json_t *json_peer(const struct peer *p)
+{
+    const struct peer_quality *q = &p->quality;
+    bool is_up = p->state == PEER_CONNECTED;
+
+    return json_merge(
+        peer_state(p),
+        json_pack(
+            "{s:o, s:o, s:o, s:o, s:o, s:o, s:i, s:o, s:o, s:s}", "rtt_ms",
+            json_ms(is_up ? q->rtt_us : 0), "rtt_var_ms",
+            is_up && q->rtt_us > 0 ? json_real((double)q->rtt_var_us / 1000)
+                                   : json_null(),
+            "loss", is_up ? share(q->loss) : json_null(), "rx_bps",
+            json_u64(is_up ? q->rx_bps[1] : 0), "tx_bps",
+            json_u64(is_up ? q->tx_bps[1] : 0), "score", share(peer_score(p)),
+            "reputation", p->reputation, "reconnects", json_u64(p->reconnects),
+            "last_error", json_text(p->last_error), "discovered_by",
+            peer_source_name(p->discovered_by)));
+}
+
+static const char *news_name(const struct peer *p, enum core_news news)
+{
+    switch (news) {
+    case CORE_NEWS_DISCOVERED:
+        return "discovered";
+    case CORE_NEWS_STATE:
+        return "state";
+    case CORE_NEWS_BANNED:
+        return p->is_banned ? "banned" : "unbanned";
+    case CORE_NEWS_ADDRESSES:
+        return "addresses";
+    case CORE_NEWS_MEMBER:
+        return "member";
+    case CORE_NEWS_CLONES:
+        return "clones";
+    case CORE_NEWS_FORGOTTEN:
+        return "forgotten";
+    }
+    return "state";
+}
+
+json_t *json_peer_event(const struct peer *p, enum core_news news)
+{
+    return json_pack("{s:s, s:o, s:o, s:s, s:s, s:o}", "news",
+                     news_name(p, news), "id", json_node_id(&p->id), "name",
+                     json_text(p->name), "kind", peer_kind_name(p->kind),
+                     "state", peer_state_name(p->state), "reason",
+                     json_text(p->last_error));
+}
+
+/* ---- http: get ----------------------------------------------------------*/
+
+static json_t *window(const uint64_t bps[3])
+{
+    return json_pack("{s:o, s:o, s:o}", "1", json_u64(bps[0]), "10",
+                     json_u64(bps[1]), "60", json_u64(bps[2]));
+}
+
+static json_t *quality(const struct peer_quality *q)
+{
+    return json_pack("{s:o, s:o, s:o, s:o, s:o}", "cwnd", json_u64(q->cwnd),
+                     "rx_bytes", json_u64(q->rx_bytes), "tx_bytes",
+                     json_u64(q->tx_bytes), "rx_bps", window(q->rx_bps),
+                     "tx_bps", window(q->tx_bps));
+}
+
+static json_t *sample(const struct peers_sample *s)
+{
+    return json_pack("{s:o, s:o, s:o, s:o, s:o}", "at", json_time(s->wall_ms),
+                     "rtt_ms", json_ms(s->rtt_us), "loss", share(s->loss),
+                     "rx_bps", json_u64(s->rx_bps), "tx_bps",
+                     json_u64(s->tx_bps));
+}
+
+static json_t *direction(const struct peer *p)
+{
+    if (p->state != PEER_CONNECTED)
+        return json_null();
+    return json_string(p->was_dialled ? "out" : "in");
+}
+
+static json_t *next_dial(const struct peer_get_job *get)
+{
+    uint64_t at = get->peer.next_dial_ms;
+
+    if (at == 0 || get->peer.state == PEER_CONNECTED ||
+        get->peer.state == PEER_CONNECTING)
+        return json_null();
+    return json_real(at > get->now_ms ? (double)(at - get->now_ms) / 1000 : 0);
+}
+
+static json_t *json_hop(const struct node_hop *h)
+{
+    return json_pack("{s:o, s:o, s:o}", "id", json_node_id(&h->id), "name",
+                     json_text(h->name), "rtt_ms",
+                     h->rtt_us != 0 ? json_ms(h->rtt_us) : json_null());
+}
+
+static void get_answered(struct call *c)
+{
+    const struct peer_get_job *get = c->job;
+    const struct peer *p = &get->peer;
+    json_t *deeds = json_object();
+
+    for (int d = 0; d < PEER_DEED_COUNT; d++)
+        deeds = json_put(deeds, peer_deed_name((enum peer_deed)d),
+                         json_u64(p->deeds[d]));
+    reply_json(
+        c, 200,
+        json_merge(
+            json_peer(p),
+            json_pack(
+                "{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
+                "direction", direction(p), "hops",
+                json_list(get->hops, get->hops_len, json_hop), "relay",
+                json_text(p->relay), "first_seen", json_time(p->first_seen_ms),
+                "last_seen", json_time(p->last_seen_ms), "last_connected",
+                json_time(p->last_connected_ms), "observed",
+                p->has_observed ? json_address(&p->observed) : json_null(),
+                "failures", json_u64(p->failures), "next_dial_in_s",
+                next_dial(get), "deeds", deeds, "quality", quality(&p->quality),
+                "samples", json_list(get->samples, get->samples_len, sample))));
+}
+
+/* The peer that the path names. False: replied. */
+static bool read_ref(struct call *c, struct peer_ref *out)
+{
+    const char *text = c->args[0];
+    size_t len = strlen(text);
+    struct errmsg em = {0};
+
+    if (node_id_parse(text, &out->id, &em) == ERR_OK)
+        return true;
+    if (len >= PREFIX_MIN && len < NODE_ID_HEX_SIZE - 1 &&
+        strspn(text, "0123456789abcdef") == len) {
+        memcpy(out->prefix, text, len + 1);
+        out->prefix_len = len;
+        return true;
+    }
+    reply_problem(c, PROBLEM_INVALID_PEER_ID, "'%.80s': %s", text, em.text);
+    return false;
+}
+
+void handle_peer_get(struct call *c)
+{
+    struct peer_get_job *get;
+
+    if (!check_p2p(c))
+        return;
+    get = call_job(c, sizeof *get, get_run, NULL);
+    if (get != NULL && read_ref(c, &get->ref))
+        call_run(c, SUBJECT_PEER, get_answered);
+}
+
+/* ---- http: add ----------------------------------------------------------*/
+
+/* That p2p is off is another problem than that the node stops. */
+static void reply_fault(struct call *c, const struct http_job *job, bool off)
+{
+    if (off && job->err == ERR_CLOSED)
+        reply_problem(c, PROBLEM_P2P_STOPPED, "p2p is off");
+    else
+        reply_err(c, job->err, SUBJECT_PEER, &job->em);
+}
+
+static void add_answered(struct call *c)
+{
+    const struct peer_add_job *add = c->job;
+    char location[32 + NODE_ID_HEX_SIZE], id[NODE_ID_HEX_SIZE];
+
+    if (add->job.err != ERR_OK) {
+        reply_fault(c, &add->job, add->is_off);
+        return;
+    }
+    node_id_hex(&add->peer.id, id);
+    snprintf(location, sizeof location, "/api/v1/peers/%s", id);
+    reply_json(c, add->was_connected ? 200 : 201, json_peer(&add->peer));
+    reply_header(c, "Location", location);
+}
+
+static void read_ticket(struct json_in *in, const char *text,
+                        struct peer_add_job *out)
+{
+    struct errmsg em = {0};
+    struct ticket t;
+    enum err e = ticket_parse_any(text, &t, &em);
+
+    if (e != ERR_OK) {
+        in->failed = true;
+        reply_problem(in->call, PROBLEM_INVALID_TICKET, "%s",
+                      em.text[0] != '\0' ? em.text : err_text(e));
+        return;
+    }
+    out->node = t.node;
+    out->source = PEER_SOURCE_TICKET;
+}
+
+static void read_address(struct json_in *in, const char *text,
+                         struct peer_add_job *out)
+{
+    struct errmsg em = {0};
+    enum err e = node_addr_parse(text, &out->node, &em);
+
+    if (e != ERR_OK) {
+        in->failed = true;
+        reply_problem(in->call, PROBLEM_INVALID_ADDRESS, "'%.100s': %s", text,
+                      em.text[0] != '\0' ? em.text : err_text(e));
+    }
+    out->source = PEER_SOURCE_MANUAL;
+}
+
+static void read_add(struct json_in *in, struct peer_add_job *out)
+{
+    const struct config *cfg = in->call->config;
+    const char *address = json_in_text(in, "address");
+    const char *ticket = json_in_text(in, "ticket");
+    /* The dial ends first, because its error names the cause. */
+    double timeout_s = (double)cfg->peers.dial_ms / 1000 + 0.25;
+
+    json_in_number(in, "timeout_s", TIMEOUT_MIN_S, TIMEOUT_MAX_S, &timeout_s);
+    if (in->failed)
+        return;
+    if ((address != NULL) == (ticket != NULL))
+        json_in_refuse(in, "", "either `address` or `ticket` is expected");
+    else if (ticket != NULL)
+        read_ticket(in, ticket, out);
+    else
+        read_address(in, address, out);
+    out->timeout_ms = (uint64_t)(timeout_s * 1000);
+    out->job.timeout_ms = out->timeout_ms + SLACK_MS;
+}
+
+void handle_peer_add(struct call *c)
+{
+    struct peer_add_job *add;
+    struct json_in in;
+
+    if (!check_p2p(c))
+        return;
+    add = call_job(c, sizeof *add, add_run, NULL);
+    if (add == NULL || !json_in_open(&in, c))
+        return;
+    read_add(&in, add);
+    if (json_in_end(&in))
+        call_run_any(c, add_answered);
+}
+
+/* ---- http: ping ---------------------------------------------------------*/
+
+static json_t *json_ping(const struct peer_ping_job *ping)
+{
+    const struct peers_pings *r = &ping->pings;
+    const struct http_job *job = &ping->job;
+    const char *why =
+        job->em.text[0] != '\0' ? job->em.text : err_text(job->err);
+
+    return json_pack(
+        "{s:o, s:s, s:o, s:o, s:o, s:o, s:b, s:{s:f, s:f, s:f}, s:s?}", "peer",
+        json_node_id(&ping->id), "by", r->is_quic ? "quic" : "ping", "size",
+        json_u64(ping->size), "sent", json_u64(r->sent), "received",
+        json_u64(r->received), "lost",
+        json_u64(r->sent > r->received ? r->sent - r->received : 0), "in_order",
+        (int)r->is_in_order, "rtt_ms", "min", (double)r->min_us / 1000, "mean",
+        (double)r->mean_us / 1000, "max", (double)r->max_us / 1000, "error",
+        job->err == ERR_OK ? NULL : why);
+}
+
+static void ping_answered(struct call *c)
+{
+    const struct peer_ping_job *ping = c->job;
+    enum err e = ping->job.err;
+    bool has_answers = ping->pings.received > 0;
+
+    if (e == ERR_OK || (has_answers && (e == ERR_TIMEOUT || e == ERR_CLOSED)))
+        reply_json(c, 200, json_ping(ping));
+    else if (e == ERR_UNREACHABLE)
+        reply_problem(c, PROBLEM_PEER_NOT_CONNECTED, "there is no connection");
+    else if (e == ERR_CLOSED && !ping->is_off && ping->pings.sent > 0)
+        reply_problem(c, PROBLEM_PEER_NOT_CONNECTED,
+                      "the connection was lost meanwhile");
+    else
+        reply_fault(c, &ping->job, ping->is_off);
+}
+
+static bool read_ping(struct call *c, struct peer_ping_job *out)
+{
+    uint64_t count = 1, size = PING_SIZE;
+    double timeout_s = PING_TIMEOUT_S;
+    struct json_in in;
+
+    if (c->body.len > 0) {
+        if (!json_in_open(&in, c))
+            return false;
+        json_in_integer(&in, "count", 1, PING_COUNT_MAX, &count);
+        json_in_integer(&in, "size", 0, NODE_PAYLOAD_MAX, &size);
+        json_in_number(&in, "timeout_s", TIMEOUT_MIN_S, TIMEOUT_MAX_S,
+                       &timeout_s);
+        if (!json_in_end(&in))
+            return false;
+    }
+    out->count = (uint32_t)count;
+    out->size = size;
+    out->timeout_ms = (uint64_t)(timeout_s * 1000);
+    out->job.timeout_ms = out->timeout_ms + SLACK_MS;
+    return true;
+}
+
+void handle_peer_ping(struct call *c)
+{
+    struct peer_ping_job *ping;
+
+    if (!check_p2p(c))
+        return;
+    ping = call_job(c, sizeof *ping, ping_run, NULL);
+    if (ping != NULL && read_ref(c, &ping->ref) && read_ping(c, ping))
+        call_run_any(c, ping_answered);
+}
+
+/* ---- http: remove, ban, unban -------------------------------------------*/
+
+static void change_peer(struct call *c,
+                        enum err (*change)(struct peers *,
+                                           const struct node_id *))
+{
+    struct peer_change_job *job;
+
+    if (!check_p2p(c))
+        return;
+    job = call_job(c, sizeof *job, change_run, NULL);
+    if (job == NULL || !read_ref(c, &job->ref))
+        return;
+    job->change = change;
+    call_run(c, SUBJECT_PEER, reply_no_content);
+}
+
+void handle_peer_delete(struct call *c)
+{
+    change_peer(c, peers_remove);
+}
+
+void handle_peer_ban(struct call *c)
+{
+    change_peer(c, ban);
+}
+
+void handle_peer_unban(struct call *c)
+{
+    change_peer(c, unban);
+}

@@ -1,0 +1,553 @@
+#include "server/api/status/event_feed.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "server/api/network/peers.h"
+#include "server/api/network/transfers.h"
+#include "server/api/status/health.h"
+#include "server/http/json.h"
+#include "store/store.h"
+#include "transfers/transfer.h"
+
+#define LOG_BYTES (4u << 20) /* some 15,000 entries */
+
+/* ---- an event as JSON ---------------------------------------------------*/
+
+static json_t *json_hash_of(const struct event_facts *f)
+{
+    return f->hash != NULL ? json_hash(f->hash) : json_null();
+}
+
+static json_t *json_event(const struct event_facts *f, const char *tag)
+{
+    switch (f->type) {
+    case EVENT_BLOB_REMOVED:
+        return json_pack("{s:o}", "hash", json_hash_of(f));
+    case EVENT_TAG:
+        return json_pack("{s:s, s:o}", "name", f->tag, "hash", json_hash_of(f));
+    case EVENT_TRANSFER:
+        return json_transfer(f->transfer, tag);
+    case EVENT_PEER:
+        return json_peer_event(f->peer, f->news);
+    case EVENT_DISCOVERY:
+        return json_pack("{s:s, s:s, s:s?}", "source", f->name, "state",
+                         f->state, "error", f->text);
+    case EVENT_P2P:
+        return json_pack("{s:s, s:s?}", "state", f->state, "error", f->text);
+    case EVENT_DOC:
+        return json_doc_news(f->doc, f->name);
+    case EVENT_ACCESS:
+        return json_pack("{s:o, s:s, s:o}", "peer", json_node_id(f->refused),
+                         "kind", f->name, "id", json_hash_of(f));
+    case EVENT_TASK_ERROR:
+        return json_pack("{s:s, s:s}", "task", f->name, "text", f->text);
+    case EVENT_BLOB_ADDED: /* format_blob_event() */
+    case EVENT_BLOB_STATE:
+    case EVENT_TYPE_COUNT:
+        break;
+    }
+    return NULL;
+}
+
+/* Without jansson, because a collection brings tens of thousands of these in a second.
+ * No field needs escaping. */
+static char *format_blob_event(const struct event_facts *f)
+{
+    const char *quote = f->hash != NULL ? "\"" : "";
+    char hash[HASH_TEXT_SIZE] = "null", size[24] = "null", text[160];
+
+    if (f->hash != NULL)
+        hash_format(f->hash, hash);
+    if (f->is_complete || f->size > 0)
+        snprintf(size, sizeof size, "%" PRIu64, f->size);
+    snprintf(text, sizeof text,
+             "{\"hash\":%s%s%s,\"size\":%s,\"state\":\"%s\"}", quote, hash,
+             quote, size, f->is_complete ? "complete" : "partial");
+    return strdup(text);
+}
+
+char *event_json(const struct event_facts *facts, const char *transfer_tag)
+{
+    if (facts->type == EVENT_BLOB_ADDED || facts->type == EVENT_BLOB_STATE)
+        return format_blob_event(facts);
+    return json_format(json_event(facts, transfer_tag));
+}
+
+/* ---- the log of documents -----------------------------------------------*/
+
+/* Records lie one behind the other, each followed by its text:
+ *
+ *     |  newest ..| free |oldest ............| unused |
+ *                 end    begin               wrap     size
+ *
+ * One that does not fit behind the last begins at the front again. `end` never
+ * meets `begin` but when there is nothing. */
+struct doc_log {
+    uint8_t *bytes;
+    size_t size;
+    size_t begin, end; /* of what there is */
+    size_t wrap;       /* end of the part behind `begin`, when is_wrapped */
+    bool is_wrapped;
+    size_t len; /* records */
+    uint64_t number;
+};
+
+static size_t room_for(const struct doc_record *r)
+{
+    size_t align = _Alignof(struct doc_record);
+
+    return (sizeof *r + r->text.len + align - 1) / align * align;
+}
+
+static struct doc_record *at(const struct doc_log *l, size_t offset)
+{
+    return (struct doc_record *)(void *)(l->bytes + offset);
+}
+
+static void drop_oldest(struct doc_log *l)
+{
+    l->begin += room_for(at(l, l->begin));
+    l->len--;
+    if (l->is_wrapped && l->begin == l->wrap) {
+        l->begin = 0;
+        l->is_wrapped = false;
+    }
+}
+
+/* True: there is room for so many bytes at `end`. */
+static bool find_room(struct doc_log *l, size_t bytes)
+{
+    if (l->len == 0) {
+        l->begin = l->end = 0;
+        l->is_wrapped = false;
+    }
+    if (l->is_wrapped)
+        return l->begin - l->end > bytes;
+    if (l->size - l->end >= bytes)
+        return true;
+    if (l->begin <= bytes)
+        return false;
+    l->wrap = l->end;
+    l->end = 0;
+    l->is_wrapped = true;
+    return true;
+}
+
+void doc_log_add(struct doc_log *l, struct doc_record *r)
+{
+    size_t bytes = room_for(r);
+    struct doc_record *to;
+
+    r->number = ++l->number;
+    while (!find_room(l, bytes))
+        drop_oldest(l);
+    to = at(l, l->end);
+    *to = *r;
+    to->text.ptr = (uint8_t *)(to + 1);
+    if (r->text.len > 0)
+        memcpy(to + 1, r->text.ptr, r->text.len);
+    l->end += bytes;
+    l->len++;
+}
+
+uint64_t doc_log_number(const struct doc_log *l)
+{
+    return l->number;
+}
+
+uint64_t doc_log_lost(const struct doc_log *l)
+{
+    return l->number - l->len;
+}
+
+const struct doc_record *doc_log_next(const struct doc_log *l, size_t *it)
+{
+    size_t offset = *it == 0 ? l->begin : *it - 1;
+    const struct doc_record *r;
+
+    if (l->len == 0 || offset == l->end)
+        return NULL;
+    r = at(l, offset);
+    offset += room_for(r);
+    if (l->is_wrapped && offset == l->wrap)
+        offset = 0;
+    *it = offset + 1;
+    return r;
+}
+
+enum err doc_log_new(size_t bytes, struct doc_log **out)
+{
+    struct doc_log *l = calloc(1, sizeof *l);
+
+    assert(bytes > 4 * (sizeof(struct doc_record) + DOC_KEY_MAX));
+    if (l == NULL)
+        return ERR_NOMEM;
+    l->size = bytes;
+    l->bytes = malloc(bytes);
+    if (l->bytes == NULL) {
+        free(l);
+        return ERR_NOMEM;
+    }
+    *out = l;
+    return ERR_OK;
+}
+
+void doc_log_free(struct doc_log *l)
+{
+    if (l == NULL)
+        return;
+    free(l->bytes);
+    free(l);
+}
+
+/* ---- events of single documents -----------------------------------------*/
+
+/* `json` NULL: memory ran out, and no stream is better than one with a gap. */
+static void send_record(struct doc_events *de, struct event_sink *sink,
+                        const struct doc_record *r, const char *json)
+{
+    struct event_view view = {
+        .number = r->number, .type = doc_news_name(r->news), .json = json};
+
+    if (json == NULL)
+        sinks_end(de->sinks, sink);
+    else
+        sinks_send(de->sinks, sink, &view);
+    if (r->news == DOC_DELETED)
+        sinks_end(de->sinks, sink);
+}
+
+static void replay(struct doc_events *de, struct event_sink *sink,
+                   uint64_t since)
+{
+    const struct doc_record *r;
+    size_t it = 0;
+
+    while (list_is_linked(&sink->of_doc) &&
+           (r = doc_log_next(de->log, &it)) != NULL) {
+        char *json;
+
+        if (r->number <= since || !node_id_equal(&r->doc, &sink->doc_id))
+            continue;
+        json = doc_json_record(r);
+        send_record(de, sink, r, json);
+        free(json);
+    }
+}
+
+void doc_events_join(struct doc_events *de, struct event_sink *sink,
+                     const struct event_since *since)
+{
+    uint64_t newest = doc_log_number(de->log);
+
+    list_push_back(&de->listening, &sink->of_doc);
+    if (!since->is_given)
+        return;
+    if (since->is_foreign || since->number > newest ||
+        since->number < doc_log_lost(de->log))
+        sinks_reset(de->sinks, sink, newest);
+    else
+        replay(de, sink, since->number);
+}
+
+static struct doc_record record_of(const struct doc_event *e)
+{
+    struct doc_record r = {.doc = *e->doc, .news = e->news};
+
+    r.has_peer = e->peer != NULL;
+    if (e->peer != NULL)
+        r.peer = *e->peer;
+    if (e->hash != NULL)
+        r.hash = *e->hash;
+    if (e->entry != NULL) {
+        r.author = e->entry->author;
+        r.hash = e->entry->hash;
+        r.size = e->entry->size;
+        r.timestamp = e->entry->timestamp;
+        r.text = e->entry->key;
+    }
+    if (e->sync != NULL) {
+        r.entries_in = e->sync->entries_rx;
+        r.entries_out = e->sync->entries_tx;
+        r.text = (struct slice){(const uint8_t *)e->sync->error,
+                                strlen(e->sync->error)};
+    }
+    return r;
+}
+
+/* Record and send. Quick when nobody listens. */
+static void doc_events_publish(struct doc_events *de, const struct doc_event *e)
+{
+    struct doc_record r = record_of(e);
+    bool is_rendered = false;
+    char *json = NULL;
+
+    doc_log_add(de->log, &r);
+    LIST_FOREACH (it, tmp, &de->listening) {
+        struct event_sink *sink = LIST_ENTRY(it, struct event_sink, of_doc);
+
+        if (!node_id_equal(&r.doc, &sink->doc_id))
+            continue;
+        if (!is_rendered)
+            json = doc_json_record(&r);
+        is_rendered = true;
+        send_record(de, sink, &r, json);
+    }
+    free(json);
+}
+
+enum err doc_events_init(struct doc_events *de, struct sinks *sinks)
+{
+    de->sinks = sinks;
+    list_init(&de->listening);
+    return doc_log_new(LOG_BYTES, &de->log);
+}
+
+void doc_events_clear(struct doc_events *de)
+{
+    doc_log_free(de->log);
+}
+
+/* ---- the store ----------------------------------------------------------*/
+
+/* Where events come from: the listeners of store, blobs, docs, peers, the node.
+ * What the store tells is also told to the peers. */
+/* Complete, unless an open handle says that it is not. */
+static bool is_complete(struct ops *ops, const struct hash *h)
+{
+    struct blob *b = store_peek(ops->node->store, h);
+    bool complete = b == NULL || blob_is_complete(b);
+
+    blob_unref(b);
+    return complete;
+}
+
+/* The store tells of a blob that was added whole that it appeared and that it
+ * is complete; one event says both. */
+static bool is_told(struct event_feed *f, enum store_change change,
+                    const struct hash *h)
+{
+    bool told =
+        change == STORE_COMPLETED && f->is_fresh && hash_equal(&f->fresh, h);
+
+    f->is_fresh = false;
+    return told;
+}
+
+static void added(struct event_feed *f, struct event_facts *e)
+{
+    e->type = EVENT_BLOB_ADDED;
+    e->is_complete = is_complete(f->ops, e->hash);
+    f->is_fresh = e->is_complete;
+    f->fresh = *e->hash;
+}
+
+/* Peers who look for it learn that we have it, or no longer. */
+static void tell_peers(struct ops *ops, enum store_change change,
+                       const struct hash *h, uint64_t size)
+{
+    struct peers *p = ops->node->peers;
+
+    if (p == NULL)
+        return;
+    switch (change) {
+    case STORE_ADDED:
+        peers_have(p, h, size,
+                   is_complete(ops, h) ? NODE_HAVE_WHOLE : NODE_HAVE_PARTIAL);
+        break;
+    case STORE_COMPLETED:
+        peers_have(p, h, size, NODE_HAVE_WHOLE);
+        break;
+    case STORE_DAMAGED:
+        peers_have(p, h, size, NODE_HAVE_PARTIAL);
+        break;
+    case STORE_REMOVED:
+        peers_have(p, h, 0, NODE_HAVE_NOT);
+        break;
+    case STORE_TAGGED:
+    case STORE_UNTAGGED:
+        break;
+    }
+}
+
+static void on_store_change(enum store_change change, const struct hash *h,
+                            uint64_t size, const char *tag, void *arg)
+{
+    struct event_feed *f = arg;
+    struct event_facts e = {.hash = h, .size = size, .tag = tag};
+
+    tell_peers(f->ops, change, h, size);
+    if (is_told(f, change, h))
+        return;
+    switch (change) {
+    case STORE_ADDED:
+        added(f, &e);
+        break;
+    case STORE_COMPLETED:
+        e.type = EVENT_BLOB_STATE;
+        e.is_complete = true;
+        break;
+    case STORE_DAMAGED:
+        e.type = EVENT_BLOB_STATE;
+        break;
+    case STORE_REMOVED:
+        e.type = EVENT_BLOB_REMOVED;
+        break;
+    case STORE_TAGGED:
+        e.type = EVENT_TAG;
+        break;
+    case STORE_UNTAGGED:
+        e.type = EVENT_TAG;
+        e.hash = NULL;
+        break;
+    }
+    events_publish(f->ops->events, &e);
+}
+
+/* ---- the other modules --------------------------------------------------*/
+
+static void on_transfer(const struct transfer_info *info, void *arg)
+{
+    struct event_feed *f = arg;
+
+    events_publish(f->ops->events, &(struct event_facts){
+                                       .type = EVENT_TRANSFER,
+                                       .hash = &info->hash,
+                                       .transfer = info,
+                                   });
+    if (info->state == TRANSFER_FAILED)
+        diag_told(f->ops->diag, DIAG_TRANSFERS,
+                  info->error[0] != '\0' ? info->error : err_text(info->err));
+}
+
+static void on_peer(enum core_news news, const struct peer *peer, void *arg)
+{
+    struct event_feed *f = arg;
+
+    events_publish(f->ops->events, &(struct event_facts){
+                                       .type = EVENT_PEER,
+                                       .peer = peer,
+                                       .news = news,
+                                   });
+}
+
+/* A source also speaks up when it only counted something; who sends it
+ * rubbish must not fill the history. */
+static void on_discovery(enum discovery_kind k, void *arg)
+{
+    struct event_feed *f = arg;
+    struct discovery_status s;
+
+    node_discovery_status(f->ops->node, k, &s);
+    if (s.state == f->sources[k].state &&
+        strcmp(s.error, f->sources[k].error) == 0)
+        return;
+    f->sources[k].state = s.state;
+    snprintf(f->sources[k].error, sizeof f->sources[k].error, "%s", s.error);
+    events_publish(f->ops->events,
+                   &(struct event_facts){
+                       .type = EVENT_DISCOVERY,
+                       .name = discovery_kind_name(k),
+                       .state = discovery_state_name(s.state),
+                       .text = s.error[0] != '\0' ? s.error : NULL,
+                   });
+}
+
+static void on_refused(const struct node_id *peer, const struct hash *id,
+                       bool is_doc, void *arg)
+{
+    struct event_feed *f = arg;
+
+    events_publish(f->ops->events,
+                   &(struct event_facts){.type = EVENT_ACCESS,
+                                         .refused = peer,
+                                         .hash = id,
+                                         .name = is_doc ? "document" : "blob"});
+}
+
+static void on_p2p(void *arg)
+{
+    struct event_feed *f = arg;
+    const struct node *n = f->ops->node;
+    const char *error = node_p2p_error(n);
+
+    events_publish(f->ops->events,
+                   &(struct event_facts){
+                       .type = EVENT_P2P,
+                       .state = p2p_state_name(node_p2p_state(n)),
+                       .text = *error != '\0' ? error : NULL,
+                   });
+}
+
+/* What is rare enough to be told to all; entries are not. */
+static bool is_news(const struct doc_event *e)
+{
+    switch (e->news) {
+    case DOC_CREATED:
+    case DOC_DELETED:
+    case DOC_NEIGHBOR_UP:
+    case DOC_NEIGHBOR_DOWN:
+        return true;
+    case DOC_SYNC_FINISHED:
+        return e->sync->error[0] != '\0' ||
+               e->sync->last_rx + e->sync->last_tx > 0;
+    default:
+        return false;
+    }
+}
+
+static void on_doc(const struct doc_event *e, void *arg)
+{
+    struct event_feed *f = arg;
+    char id[NODE_ID_HEX_SIZE];
+    struct doc_info info = {0};
+    struct doc *doc;
+
+    doc_events_publish(f->docs, e);
+    if (e->news == DOC_SYNC_FINISHED && e->sync->error[0] != '\0')
+        diag_told(f->ops->diag, DIAG_DOC_SYNCS, e->sync->error);
+    if (!is_news(e))
+        return;
+    node_id_hex(e->doc, id);
+    doc = docs_find(f->ops->node->docs, id);
+    if (doc != NULL)
+        doc_get_info(doc, &info);
+    events_publish(
+        f->ops->events,
+        &(struct event_facts){.type = EVENT_DOC, .doc = e, .name = info.name});
+}
+
+void event_feed_start(struct event_feed *f, struct ops *ops,
+                      struct doc_events *docs)
+{
+    struct node *n = ops->node;
+
+    f->ops = ops;
+    f->docs = docs;
+    store_listen(n->store, on_store_change, f);
+    transfer_listen(n->transfers, on_transfer, f);
+    f->listener = (struct docs_listener){.fn = on_doc, .arg = f};
+    docs_listen(n->docs, &f->listener);
+    if (n->peers != NULL)
+        peers_listen(n->peers, on_peer, f);
+    n->watch = (struct node_watch){.p2p = on_p2p,
+                                   .discovery = on_discovery,
+                                   .refused = on_refused,
+                                   .arg = f};
+}
+
+void event_feed_stop(struct event_feed *f)
+{
+    struct node *n = f->ops->node;
+
+    store_listen(n->store, NULL, NULL);
+    transfer_listen(n->transfers, NULL, NULL);
+    docs_unlisten(&f->listener);
+    if (n->peers != NULL)
+        peers_listen(n->peers, NULL, NULL);
+    n->watch = (struct node_watch){0};
+}

@@ -1,0 +1,854 @@
+#include "server/api/status/events.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/map.h"
+#include "server/api/network/transfers.h"
+#include "server/api/status/event_feed.h"
+#include "server/api/status/health.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "server/http/sse.h"
+
+#define RETRY_MS 2000 /* pause before a client reconnects */
+#define WAIT_MAX_S 600
+
+struct event {
+    struct list node;
+    uint64_t number;
+    enum event_type type;
+    enum acl_kind about;       /* the kind of object that it reveals */
+    uint64_t transfer;         /* TRANSFER: its id */
+    enum transfer_state state; /* TRANSFER */
+    char *json;
+};
+
+struct events {
+    struct ops *ops;
+    struct event_feed feed;
+    struct doc_events docs;
+    struct sinks sinks;
+    struct list history; /* struct event, oldest first */
+    size_t history_len;
+    size_t history_max;
+    struct map last; /* transfer id -> its event in the history */
+    uint64_t number; /* of the newest event */
+    uint64_t lost;   /* of the newest event that fell out of the history */
+    bool closing;
+};
+
+const char *event_type_name(enum event_type t)
+{
+    static const char *const names[] = {
+#define EVENT_NAME(name, text) [EVENT_##name] = text,
+        EVENT_TYPES(EVENT_NAME)
+#undef EVENT_NAME
+    };
+
+    return names[t];
+}
+
+static bool number_parse(const char *text, uint64_t *out)
+{
+    uint64_t number = 0;
+
+    if (*text == '\0')
+        return false;
+    for (; *text != '\0'; text++) {
+        if (*text < '0' || *text > '9' ||
+            __builtin_mul_overflow(number, (uint64_t)10, &number) ||
+            __builtin_add_overflow(number, (uint64_t)(*text - '0'), &number))
+            return false;
+    }
+    *out = number;
+    return true;
+}
+
+bool event_since_parse(const char *text, const char *boot,
+                       struct event_since *out)
+{
+    *out = (struct event_since){.is_given = true};
+    if (strspn(text, "0123456789abcdef") != OPS_BOOT_SIZE - 1 ||
+        text[OPS_BOOT_SIZE - 1] != '-')
+        return false;
+    out->is_foreign = memcmp(text, boot, OPS_BOOT_SIZE - 1) != 0;
+    return number_parse(text + OPS_BOOT_SIZE, &out->number);
+}
+
+/* ---- on the loop: sinks -------------------------------------------------*/
+
+/* Forget it without telling it. */
+static void sinks_drop(struct sinks *s, struct event_sink *sink)
+{
+    if (!list_is_linked(&sink->node))
+        return;
+    list_remove(&sink->node);
+    list_remove(&sink->of_doc);
+    s->len--;
+    if (sink->source != NULL)
+        sink->source->leave(sink);
+}
+
+void sinks_end(struct sinks *s, struct event_sink *sink)
+{
+    if (!list_is_linked(&sink->node))
+        return;
+    sinks_drop(s, sink);
+    sink->end(sink);
+}
+
+static void push(struct sinks *s, struct event_sink *sink, const char *frame,
+                 size_t len)
+{
+    if (!sink->push(sink, frame, len))
+        sinks_end(s, sink);
+}
+
+/* It may end at once, when it takes nothing. */
+static void sinks_add(struct sinks *s, struct event_sink *sink)
+{
+    char hello[64];
+    int len = snprintf(hello, sizeof hello, "retry: %d\n\n", RETRY_MS);
+
+    list_push_back(&s->all, &sink->node);
+    s->len++;
+    if (sink->push != NULL)
+        push(s, sink, hello, (size_t)len);
+}
+
+static void send_frame(struct sinks *s, struct event_sink *sink,
+                       const struct event_view *e)
+{
+    char *frame;
+    int len = asprintf(&frame, "id: %s-%" PRIu64 "\nevent: %s\ndata: %s\n\n",
+                       s->ops->boot, e->number, e->type, e->json);
+
+    /* Better no stream than one with a hole. */
+    if (len < 0) {
+        sinks_end(s, sink);
+        return;
+    }
+    push(s, sink, frame, (size_t)len);
+    free(frame);
+}
+
+void sinks_send(struct sinks *s, struct event_sink *sink,
+                const struct event_view *e)
+{
+    if (sink->take == NULL)
+        send_frame(s, sink, e);
+    else if (!sink->take(sink, e))
+        sinks_end(s, sink);
+}
+
+void sinks_reset(struct sinks *s, struct event_sink *sink, uint64_t number)
+{
+    char frame[256];
+    int len = snprintf(frame, sizeof frame,
+                       "id: %s-%" PRIu64 "\nevent: reset\ndata: "
+                       "{\"reason\":\"events were lost; read the lists "
+                       "anew\"}\n\n",
+                       s->ops->boot, number);
+
+    if (sink->lost != NULL)
+        sink->lost(sink);
+    else
+        push(s, sink, frame, (size_t)len);
+}
+
+static void on_heartbeat(struct timer *t, void *arg)
+{
+    static const char beat[] = ": still here\n\n";
+    struct sinks *s = arg;
+
+    LIST_FOREACH (it, tmp, &s->all) {
+        struct event_sink *sink = LIST_ENTRY(it, struct event_sink, node);
+
+        if (sink->push != NULL)
+            push(s, sink, beat, strlen(beat));
+    }
+}
+
+static void on_leave(struct mail *m, void *arg)
+{
+    struct event_sink *sink = LIST_ENTRY(m, struct event_sink, mail);
+
+    sinks_end(arg, sink);
+    sink->left(sink);
+}
+
+void events_leave(struct events *ev, struct event_sink *sink)
+{
+    mailbox_post(ev->sinks.leaving, &sink->mail);
+}
+
+static enum err sinks_init(struct sinks *s, struct ops *ops)
+{
+    const struct node *n = ops->node;
+    enum err e;
+
+    s->ops = ops;
+    list_init(&s->all);
+    e = mailbox_new_loop(n->loop, on_leave, s, &s->leaving);
+    if (e == ERR_OK)
+        e = timer_new(n->loop, on_heartbeat, s, &s->heartbeat);
+    if (e == ERR_OK)
+        timer_start_repeat(s->heartbeat, n->config->events_heartbeat_ms);
+    return e;
+}
+
+/* ---- on the loop: which sink gets what ----------------------------------*/
+
+static bool is_final(enum transfer_state s)
+{
+    return s >= TRANSFER_COMPLETED;
+}
+
+static const char *name_for(const struct event_sink *sink,
+                            const struct event *e)
+{
+    if (!sink->one_transfer)
+        return event_type_name(e->type);
+    return is_final(e->state) ? transfer_state_name(e->state) : "progress";
+}
+
+static bool wants(const struct event_sink *sink, const struct event *e)
+{
+    if (sink->one_transfer)
+        return e->type == EVENT_TRANSFER && e->transfer == sink->transfer;
+    if (sink->one_doc || sink->source != NULL ||
+        (sink->hidden & (1u << e->about)) != 0)
+        return false;
+    return sink->types == 0 || (sink->types & (1u << e->type)) != 0;
+}
+
+static void send_event(struct events *ev, struct event_sink *sink,
+                       const struct event *e)
+{
+    sinks_send(&ev->sinks, sink,
+               &(struct event_view){.number = e->number,
+                                    .type = name_for(sink, e),
+                                    .json = e->json});
+    if (sink->one_transfer && is_final(e->state))
+        sinks_end(&ev->sinks, sink);
+}
+
+/* ---- on the loop: the history -------------------------------------------*/
+
+static void forget(struct events *ev, struct event *e)
+{
+    if (e->type == EVENT_TRANSFER && map_get(&ev->last, &e->transfer) == e)
+        map_remove(&ev->last, &e->transfer);
+    list_remove(&e->node);
+    ev->history_len--;
+    free(e->json);
+    free(e);
+}
+
+static enum acl_kind kind_of(const struct event_facts *facts)
+{
+    switch (facts->type) {
+    case EVENT_BLOB_ADDED:
+    case EVENT_BLOB_STATE:
+    case EVENT_BLOB_REMOVED:
+    case EVENT_TAG:
+    case EVENT_TRANSFER:
+        return ACL_BLOB;
+    case EVENT_DOC:
+        return ACL_DOCUMENT;
+    case EVENT_ACCESS:
+        return strcmp(facts->name, "blob") == 0 ? ACL_BLOB : ACL_DOCUMENT;
+    case EVENT_TASK_ERROR:
+        return diag_task_kind(facts->name);
+    case EVENT_PEER:
+    case EVENT_DISCOVERY:
+    case EVENT_P2P:
+    case EVENT_TYPE_COUNT:
+        break;
+    }
+    return ACL_CLUSTER;
+}
+
+static struct event *event_new(struct events *ev,
+                               const struct event_facts *facts)
+{
+    struct event *e = calloc(1, sizeof *e);
+
+    if (e == NULL)
+        return NULL;
+    e->json = event_json(facts, ops_transfer_tag(ev->ops));
+    if (e->json == NULL) {
+        free(e);
+        return NULL;
+    }
+    e->type = facts->type;
+    e->about = kind_of(facts);
+    if (facts->type == EVENT_TRANSFER) {
+        e->transfer = facts->transfer->id;
+        e->state = facts->transfer->state;
+    }
+    return e;
+}
+
+static void remember(struct events *ev, struct event *e)
+{
+    struct event *before = NULL;
+
+    if (e->type == EVENT_TRANSFER)
+        before = map_get(&ev->last, &e->transfer);
+    if (before != NULL)
+        forget(ev, before);
+    list_push_back(&ev->history, &e->node);
+    ev->history_len++;
+    /* Without the index a late listener is given a fresh picture instead. */
+    if (e->type == EVENT_TRANSFER)
+        (void)!map_set(&ev->last, &e->transfer, e);
+    while (ev->history_len > ev->history_max) {
+        struct event *oldest = LIST_ENTRY(ev->history.next, struct event, node);
+
+        ev->lost = oldest->number;
+        forget(ev, oldest);
+    }
+}
+
+void events_publish(struct events *ev, const struct event_facts *facts)
+{
+    struct event *e = event_new(ev, facts);
+
+    /* Out of memory: the number is used up and counts as lost, so that
+     * whoever comes back is told. */
+    if (e == NULL) {
+        ev->lost = ++ev->number;
+        return;
+    }
+    e->number = ++ev->number;
+    LIST_FOREACH (it, tmp, &ev->sinks.all) {
+        struct event_sink *sink = LIST_ENTRY(it, struct event_sink, node);
+
+        if (wants(sink, e))
+            send_event(ev, sink, e);
+    }
+    remember(ev, e);
+}
+
+/* ---- on the loop: subscribing -------------------------------------------*/
+
+static void replay(struct events *ev, struct event_sink *sink,
+                   const struct event_since *since)
+{
+    if (!since->is_given)
+        return;
+    if (since->is_foreign || since->number > ev->number ||
+        since->number < ev->lost) {
+        sinks_reset(&ev->sinks, sink, ev->number);
+        return;
+    }
+    LIST_FOREACH (it, tmp, &ev->history) {
+        struct event *e = LIST_ENTRY(it, struct event, node);
+
+        if (e->number > since->number && wants(sink, e) &&
+            list_is_linked(&sink->node))
+            send_event(ev, sink, e);
+    }
+}
+
+/* The event that tells how a transfer stands: from the history, else made
+ * anew. `*made` is the caller's to free. */
+static enum err transfer_event(struct events *ev, uint64_t id,
+                               struct event **out, struct event **made)
+{
+    struct transfer_info *info;
+    enum err e;
+
+    *made = NULL;
+    *out = map_get(&ev->last, &id);
+    if (*out != NULL)
+        return ERR_OK;
+    info = malloc(sizeof *info);
+    if (info == NULL)
+        return ERR_NOMEM;
+    e = transfer_get(ev->ops->node->transfers, id, info);
+    if (e == ERR_OK) {
+        *made = event_new(ev, &(struct event_facts){.type = EVENT_TRANSFER,
+                                                    .transfer = info});
+        e = *made == NULL ? ERR_NOMEM : ERR_OK;
+    }
+    free(info);
+    if (e == ERR_OK) {
+        (*made)->number = ev->number;
+        *out = *made;
+    }
+    return e;
+}
+
+static enum err subscribe_transfer(struct events *ev, struct event_sink *sink,
+                                   const struct event_since *since)
+{
+    struct event *now, *made;
+    enum err e = transfer_event(ev, sink->transfer, &now, &made);
+    bool is_known;
+
+    if (e != ERR_OK)
+        return e;
+    is_known = since->is_given && !since->is_foreign && made == NULL &&
+               since->number >= now->number;
+    if (is_known && is_final(now->state))
+        return ERR_EXISTS;
+    sinks_add(&ev->sinks, sink);
+    if (!is_known && list_is_linked(&sink->node))
+        send_event(ev, sink, now);
+    if (made != NULL) {
+        free(made->json);
+        free(made);
+    }
+    return ERR_OK;
+}
+
+static enum err subscribe_doc(struct events *ev, struct event_sink *sink,
+                              const struct event_since *since)
+{
+    const struct doc *doc = docs_find(ev->ops->node->docs, sink->doc.text);
+    struct doc_info info;
+
+    if (doc == NULL)
+        return ERR_NOT_FOUND;
+    doc_get_info(doc, &info);
+    sink->doc_id = info.id;
+    sinks_add(&ev->sinks, sink);
+    if (list_is_linked(&sink->node))
+        doc_events_join(&ev->docs, sink, since);
+    return ERR_OK;
+}
+
+enum err events_subscribe(struct events *ev, struct event_sink *sink,
+                          const struct event_since *since)
+{
+    enum err e;
+
+    if (ev->closing)
+        return ERR_CLOSED;
+    if (ev->sinks.len >= ev->ops->node->config->events_max_clients)
+        return ERR_LIMIT;
+    if (sink->one_transfer)
+        return subscribe_transfer(ev, sink, since);
+    if (sink->one_doc)
+        return subscribe_doc(ev, sink, since);
+    e = sink->source != NULL ? sink->source->check(sink) : ERR_OK;
+    if (e != ERR_OK)
+        return e;
+    sinks_add(&ev->sinks, sink);
+    if (sink->source == NULL)
+        replay(ev, sink, since);
+    else if (list_is_linked(&sink->node))
+        sink->source->join(sink, since);
+    return ERR_OK;
+}
+
+static enum err subscribe_caller(struct http_job *job, struct event_sink *sink,
+                                 const struct event_since *since)
+{
+    if (sink->one_doc && doc_ref_find(job, &sink->doc, ACL_READ) == NULL)
+        return ERR_NOT_FOUND;
+    return events_subscribe(job->ops->events, sink, since);
+}
+
+void events_push(struct events *ev, struct event_sink *sink, const char *frame,
+                 size_t len)
+{
+    push(&ev->sinks, sink, frame, len);
+}
+
+void events_end(struct events *ev, struct event_sink *sink)
+{
+    sinks_end(&ev->sinks, sink);
+}
+
+uint64_t events_number(const struct events *ev, const struct event_sink *sink)
+{
+    return sink != NULL && sink->one_doc ? doc_log_number(ev->docs.log)
+                                         : ev->number;
+}
+
+size_t events_sinks(const struct events *ev)
+{
+    return ev->sinks.len;
+}
+
+/* ---- on the loop: start and end -----------------------------------------*/
+
+enum err events_new(struct ops *ops, struct events **out)
+{
+    struct events *ev = calloc(1, sizeof *ev);
+    enum err e;
+
+    if (ev == NULL)
+        return ERR_NOMEM;
+    ev->ops = ops;
+    ev->history_max = ops->node->config->events_history;
+    list_init(&ev->history);
+    map_init(&ev->last, sizeof(uint64_t), SIZE_MAX);
+    e = sinks_init(&ev->sinks, ops);
+    if (e == ERR_OK)
+        e = doc_events_init(&ev->docs, &ev->sinks);
+    if (e != ERR_OK) {
+        events_free(ev);
+        return e;
+    }
+    event_feed_start(&ev->feed, ops, &ev->docs);
+    *out = ev;
+    return ERR_OK;
+}
+
+void events_close(struct events *ev)
+{
+    if (ev->closing)
+        return;
+    ev->closing = true;
+    event_feed_stop(&ev->feed);
+    while (!list_is_empty(&ev->sinks.all))
+        sinks_end(&ev->sinks,
+                  LIST_ENTRY(ev->sinks.all.next, struct event_sink, node));
+}
+
+void events_free(struct events *ev)
+{
+    if (ev == NULL)
+        return;
+    assert(list_is_empty(&ev->sinks.all));
+    while (!list_is_empty(&ev->history))
+        forget(ev, LIST_ENTRY(ev->history.next, struct event, node));
+    map_clear(&ev->last);
+    doc_events_clear(&ev->docs);
+    timer_free(ev->sinks.heartbeat);
+    mailbox_free(ev->sinks.leaving);
+    free(ev);
+}
+
+/* ---- on the loop: long poll ---------------------------------------------
+ *
+ * A poll is a sink that takes events until the loop comes round again, then
+ * answers: so events that happen together are in one answer. */
+
+static struct event_poll_job *poll_of(struct event_sink *sink)
+{
+    return LIST_ENTRY(sink, struct event_poll_job, sink);
+}
+
+static void answer_soon(struct event_poll_job *p)
+{
+    loop_defer(p->job.node->loop, &p->soon);
+}
+
+static void finish_poll(struct event_poll_job *p, enum err e)
+{
+    struct events *ev = p->job.ops->events;
+
+    sinks_drop(&ev->sinks, &p->sink);
+    loop_defer_cancel(&p->soon);
+    timer_free(p->timer);
+    p->timer = NULL;
+    /* The client is also past the events that it did not ask for. */
+    p->next = p->is_full ? p->last : events_number(ev, &p->sink);
+    job_finish(&p->job, e);
+}
+
+static void on_soon(struct defer *d)
+{
+    finish_poll(LIST_ENTRY(d, struct event_poll_job, soon), ERR_OK);
+}
+
+static void on_time(struct timer *t, void *arg)
+{
+    finish_poll(arg, ERR_OK);
+}
+
+static bool on_take(struct event_sink *sink, const struct event_view *e)
+{
+    struct event_poll_job *p = poll_of(sink);
+    size_t before = p->events.len;
+
+    answer_soon(p);
+    if (buf_printf(&p->events,
+                   "%s{\"id\":\"%s-%" PRIu64 "\",\"type\":\"%s\",\"data\":%s}",
+                   before > 0 ? "," : "", p->job.ops->boot, e->number, e->type,
+                   e->json) != ERR_OK) {
+        p->events.len = before;
+        p->is_full = true;
+        return false;
+    }
+    p->last = e->number;
+    return true;
+}
+
+static void on_lost(struct event_sink *sink)
+{
+    struct event_poll_job *p = poll_of(sink);
+
+    p->is_reset = true;
+    answer_soon(p);
+}
+
+/* It is full, or the node stops: what there is, is answered. */
+static void on_end(struct event_sink *sink)
+{
+    answer_soon(poll_of(sink));
+}
+
+void event_poll_run(void *arg)
+{
+    struct event_poll_job *p = arg;
+    enum err e = timer_new(p->job.node->loop, on_time, p, &p->timer);
+
+    p->sink.take = on_take;
+    p->sink.lost = on_lost;
+    p->sink.end = on_end;
+    p->soon.fn = on_soon;
+    buf_init(&p->events, p->max_bytes);
+    if (e == ERR_OK)
+        e = subscribe_caller(&p->job, &p->sink, &p->since);
+    if (e != ERR_OK)
+        finish_poll(p, e);
+    else if (p->wait_ms == 0)
+        answer_soon(p);
+    else
+        timer_start(p->timer, p->wait_ms);
+}
+
+void event_poll_release(void *arg)
+{
+    buf_clear(&((struct event_poll_job *)arg)->events);
+}
+
+/* ---- http: long poll ----------------------------------------------------*/
+
+/* The events are JSON already. */
+static void reply_events(struct call *c, const struct event_poll_job *poll)
+{
+    struct buf text;
+    enum err e;
+
+    buf_init(&text, poll->max_bytes + 256);
+    e = buf_printf(&text, "{\"events\":[");
+    if (e == ERR_OK)
+        e = buf_add(&text, poll->events.ptr, poll->events.len);
+    if (e == ERR_OK)
+        e = buf_printf(&text, "],\"next\":\"%s-%" PRIu64 "\",\"reset\":%s}\n",
+                       c->ops->boot, poll->next,
+                       poll->is_reset ? "true" : "false");
+    if (e == ERR_OK)
+        reply_text(c, 200, "application/json", (const char *)text.ptr,
+                   text.len);
+    else
+        reply_err(c, e, SUBJECT_NODE, NULL);
+    buf_clear(&text);
+    reply_header(c, "Cache-Control", "no-store");
+}
+
+/* `s` says what may not be found. */
+static void reply_not_subscribed(struct call *c, enum subject s)
+{
+    const struct http_job *job = c->job;
+
+    if (job->err == ERR_LIMIT)
+        reply_problem(c, PROBLEM_TOO_BUSY,
+                      "events.max_clients are listening already");
+    else
+        reply_err(c, job->err, s, &job->em);
+}
+
+static void poll_answered(struct call *c)
+{
+    const struct event_poll_job *poll = c->job;
+
+    if (poll->job.err == ERR_OK)
+        reply_events(c, poll);
+    else
+        reply_not_subscribed(c, SUBJECT_DOC);
+}
+
+/* Header first: it is what a browser updates by itself. */
+static bool read_since(struct call *c, bool is_number, struct event_since *out)
+{
+    const char *header = call_header(c, "Last-Event-ID");
+    const char *param = uri_param(&c->uri, "since");
+    const char *text = header != NULL && *header != '\0' ? header : param;
+
+    *out = (struct event_since){0};
+    if (text == NULL)
+        return true;
+    out->is_given = true;
+    if (is_number ? number_parse(text, &out->number)
+                  : event_since_parse(text, c->ops->boot, out))
+        return true;
+    reply_invalid(c, text == param ? "?since" : "",
+                  "an event's id is expected");
+    return false;
+}
+
+static void poll_for(struct call *c, const struct event_sink *what)
+{
+    struct event_poll_job *poll =
+        call_job(c, sizeof *poll, event_poll_run, event_poll_release);
+
+    if (poll == NULL || !read_since(c, false, &poll->since) ||
+        !read_seconds(c, "wait", 0, WAIT_MAX_S, &poll->wait_ms))
+        return;
+    poll->job.timeout_ms = 0;
+    poll->sink = *what;
+    poll->max_bytes = c->config->events_backlog;
+    call_run_any(c, poll_answered);
+}
+
+/* ---- http: streams ------------------------------------------------------*/
+
+struct listen_job {
+    struct http_job job;
+    struct event_sink *sink; /* of the stream in c->state */
+    struct event_since since;
+};
+
+/* On the loop. */
+static void listen_run(void *arg)
+{
+    struct listen_job *listen = arg;
+
+    job_finish(&listen->job,
+               subscribe_caller(&listen->job, listen->sink, &listen->since));
+}
+
+/* For a call that ends before its stream has begun. */
+static void drop_stream(void *state)
+{
+    sse_drop(state);
+}
+
+static void listen_answered(struct call *c)
+{
+    const struct listen_job *listen = c->job;
+    struct sse *s = c->state;
+    struct MHD_Response *r;
+
+    if (listen->job.err == ERR_EXISTS) {
+        reply_empty(c, 204); /* for a browser: do not reconnect */
+        return;
+    }
+    if (listen->job.err != ERR_OK && listen->sink->source != NULL) {
+        listen->sink->source->refuse(c, &listen->job);
+        return;
+    }
+    if (listen->job.err != ERR_OK) {
+        reply_not_subscribed(c, listen->sink->one_doc ? SUBJECT_DOC
+                                                      : SUBJECT_TRANSFER);
+        return;
+    }
+    r = sse_response(s);
+    reply_response(c, 200, r);
+    if (r == NULL)
+        return;
+    c->state_free = NULL;
+    reply_header(c, "Content-Type", "text/event-stream");
+    reply_header(c, "Cache-Control", "no-store");
+    reply_header(c, "X-Accel-Buffering", "no");
+}
+
+void call_listen(struct call *c, const struct event_sink *what)
+{
+    struct listen_job *listen;
+    struct sse *s;
+
+    if (sse_new(c, c->config->events_backlog, what, &s) != ERR_OK) {
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+        return;
+    }
+    c->state = s;
+    c->state_free = drop_stream;
+    listen = call_job(c, sizeof *listen, listen_run, NULL);
+    if (listen == NULL || !read_since(c, what->source != NULL, &listen->since))
+        return;
+    listen->sink = sse_sink(s);
+    listen->job.timeout_ms = 0;
+    call_run_any(c, listen_answered);
+}
+
+/* ---- http: the routes ---------------------------------------------------*/
+
+static bool add_type(const char *name, size_t len, unsigned *types)
+{
+    for (int t = 0; t < EVENT_TYPE_COUNT; t++) {
+        const char *known = event_type_name((enum event_type)t);
+
+        if (strlen(known) == len && memcmp(known, name, len) == 0) {
+            *types |= 1u << t;
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool read_types(struct call *c, unsigned *types)
+{
+    const char *p = uri_param(&c->uri, "types");
+
+    *types = 0;
+    while (p != NULL) {
+        size_t len = strcspn(p, ",");
+
+        if (!add_type(p, len, types)) {
+            reply_invalid(c, "?types", "there is no event type '%.*s'",
+                          len > 40 ? 40 : (int)len, p);
+            return false;
+        }
+        p = p[len] == ',' ? p + len + 1 : NULL;
+    }
+    return true;
+}
+
+bool call_wants_poll(const struct call *c)
+{
+    const char *accept = call_header(c, "Accept");
+
+    return uri_param(&c->uri, "wait") != NULL ||
+           (accept != NULL && strstr(accept, "application/json") != NULL &&
+            strstr(accept, "text/event-stream") == NULL);
+}
+
+static void send_events(struct call *c, const struct event_sink *what)
+{
+    if (call_wants_poll(c))
+        poll_for(c, what);
+    else
+        call_listen(c, what);
+}
+
+void handle_events(struct call *c)
+{
+    struct event_sink what = {0};
+
+    if (!caller_may_read(&c->caller, ACL_BLOB))
+        what.hidden |= 1u << ACL_BLOB;
+    if (!caller_may_read(&c->caller, ACL_DOCUMENT))
+        what.hidden |= 1u << ACL_DOCUMENT;
+    if (read_types(c, &what.types))
+        send_events(c, &what);
+}
+
+void handle_doc_events(struct call *c)
+{
+    struct event_sink what = {.one_doc = true};
+
+    doc_ref_init(&what.doc, c->args[0]);
+    send_events(c, &what);
+}
+
+void handle_transfer_events(struct call *c)
+{
+    struct event_sink what = {.one_transfer = true};
+
+    if (read_transfer_id(c, &what.transfer))
+        call_listen(c, &what);
+}

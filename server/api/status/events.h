@@ -1,0 +1,197 @@
+/* The node's events: a history of the last ones, and the clients that listen.
+ *
+ * Every event has a number, rising by one. Clients see it as "BOOT-NUMBER", so that
+ * a client that reconnects after a restart is told that it missed something. Of
+ * several events about one transfer only the last is kept, because each carries the
+ * whole state of the transfer. The number of the newest event that fell out of the
+ * history is remembered.
+ *
+ * A sink is one listening client. It gets frames ready to be sent. A sink of one
+ * transfer gets the events of that transfer under the names `progress`, `completed`,
+ * `failed`, `cancelled`, and ends with it. A sink of one document gets all that
+ * happens to it, each entry too; these events have a history and numbers of their
+ * own (event_feed.h). Others bring an event_source.
+ *
+ * Thread: the loop, but for events_leave(). */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/buf.h"
+#include "base/err.h"
+#include "base/list.h"
+#include "base/loop.h"
+#include "base/mailbox.h"
+#include "crypto/hash.h"
+#include "peers/core.h"
+#include "server/api/docs/documents.h"
+#include "server/http/job.h"
+
+struct events;
+struct transfer_info;
+
+/* X(NAME, text) */
+#define EVENT_TYPES(X)                                                         \
+    X(BLOB_ADDED, "blob_added")                                                \
+    X(BLOB_STATE, "blob_state")                                                \
+    X(BLOB_REMOVED, "blob_removed")                                            \
+    X(TAG, "tag")                                                              \
+    X(TRANSFER, "transfer")                                                    \
+    X(PEER, "peer")                                                            \
+    X(DISCOVERY, "discovery")                                                  \
+    X(P2P, "p2p")                                                              \
+    X(TASK_ERROR, "task_error")                                                \
+    X(DOC, "doc")                                                              \
+    X(ACCESS, "access")
+
+enum event_type {
+#define EVENT_ENUM(name, text) EVENT_##name,
+    EVENT_TYPES(EVENT_ENUM)
+#undef EVENT_ENUM
+        EVENT_TYPE_COUNT
+};
+
+/* "blob_added", ... */
+const char *event_type_name(enum event_type t);
+
+/* The facts of an event; borrowed. */
+struct event_facts {
+    enum event_type type;
+    const struct hash *hash;       /* NULL: none (a tag that was deleted) */
+    const struct node_id *refused; /* ACCESS: this peer may not read `hash` */
+    uint64_t size;
+    bool is_complete;
+    const char *tag;
+    const struct transfer_info *transfer;
+    const struct peer *peer;
+    enum core_news news; /* PEER */
+    const char *name;    /* DISCOVERY: the source; TASK_ERROR: the task; DOC:
+                            its name, or NULL; ACCESS: "blob" or "document" */
+    const char *state;   /* DISCOVERY, P2P */
+    const char *text;    /* what went wrong; NULL: nothing */
+    const struct doc_event *doc; /* DOC */
+};
+
+/* The last event that a client saw. */
+struct event_since {
+    bool is_given;
+    bool is_foreign; /* of another process, or in the future */
+    uint64_t number;
+};
+
+/* Read "BOOT-NUMBER". False when it is not of that form. [any thread] */
+bool event_since_parse(const char *text, const char *boot,
+                       struct event_since *out);
+
+/* One event as it is kept. */
+struct event_view {
+    uint64_t number;
+    const char *type;
+    const char *json; /* its data */
+};
+
+struct call;
+struct event_sink;
+
+/* Something else to listen to than the events of the node, with numbers of its own: the id
+ * of an event is its number alone. */
+struct event_source {
+    enum err (*check)(const struct event_sink *sink); /* may it join? */
+    /* [http] For an error of `check`. */
+    void (*refuse)(struct call *c, const struct http_job *job);
+    /* The sink listens from now on, and gets what it missed since `since`. It may end, and
+     * leave, inside of this. */
+    void (*join)(struct event_sink *sink, const struct event_since *since);
+    void (*leave)(struct event_sink *sink); /* once, also if it did not join */
+    void (*free_arg)(void *arg);            /* [any thread] */
+};
+
+struct event_sink {
+    struct list node; /* private */
+    struct mail mail; /* private */
+    unsigned types;   /* bit for each event_type; 0: all */
+    unsigned hidden;  /* bit for each acl_kind that the client may not read */
+    bool one_transfer;
+    uint64_t transfer; /* its id */
+    bool one_doc;
+    struct doc_ref doc;
+    struct node_id doc_id; /* private, as the next */
+    struct list of_doc;
+    const struct event_source *source; /* NULL: the node */
+    void *source_arg;                  /* for it; owned */
+
+    /* A frame to send. False: the client is too slow; it will be ended. NULL
+     * when the next two are given. */
+    bool (*push)(struct event_sink *sink, const char *frame, size_t len);
+    /* The event itself instead of a frame; borrowed. False: as above. */
+    bool (*take)(struct event_sink *sink, const struct event_view *e);
+    /* Instead of a `reset`. */
+    void (*lost)(struct event_sink *sink);
+    /* No more frames; called once, unless subscribing failed. */
+    void (*end)(struct event_sink *sink);
+    /* After events_leave(): the sink is forgotten here. */
+    void (*left)(struct event_sink *sink);
+};
+
+ERR_RESULT enum err events_new(struct ops *ops, struct events **out);
+/* End all sinks and stop listening to the modules. */
+void events_close(struct events *ev);
+void events_free(struct events *ev); /* may be NULL */
+
+/* Begin: missed events are pushed before this returns.
+ *   ERR_OK         subscribed; `end` will be called
+ *   ERR_NOT_FOUND  no such transfer or document
+ *   ERR_EXISTS     the client has seen the end of this transfer: nothing will
+ *                  come
+ *   ERR_LIMIT      too many clients
+ *   ERR_CLOSED     the node is stopping */
+ERR_RESULT enum err events_subscribe(struct events *ev, struct event_sink *sink,
+                                     const struct event_since *since);
+
+/* [any thread] The client is gone. Allocates nothing. `left` follows, after
+ * `end` if that is still due. */
+void events_leave(struct events *ev, struct event_sink *sink);
+
+/* The number of the newest event, for such a sink or (NULL) in all. */
+uint64_t events_number(const struct events *ev, const struct event_sink *sink);
+
+/* For an event_source: send a frame. The sink may end, and leave, inside of this. */
+void events_push(struct events *ev, struct event_sink *sink, const char *frame,
+                 size_t len);
+
+/* For an event_source: the client has to come back. */
+void events_end(struct events *ev, struct event_sink *sink);
+
+/* Record and send. */
+void events_publish(struct events *ev, const struct event_facts *facts);
+
+/* How many clients listen now. */
+size_t events_sinks(const struct events *ev);
+
+/* Long poll: the events after a number, or the next ones that come. The job keeps
+ * the time itself. ERR_LIMIT: too many clients. ERR_CLOSED. */
+struct event_poll_job {
+    struct http_job job;
+    struct event_sink sink; /* the parameters alone: which events */
+    struct event_since since;
+    uint64_t wait_ms;
+    size_t max_bytes;    /* of the answer */
+    struct timer *timer; /* private, as the next three */
+    struct defer soon;
+    bool is_full;
+    uint64_t last; /* number of the last event taken */
+    /* ---- */
+    struct buf events; /* JSON objects, separated by commas */
+    uint64_t next;     /* the number to continue after */
+    bool is_reset;
+};
+job_fn event_poll_run, event_poll_release;
+
+/* ---- http ----------------------------------------------------------------*/
+
+/* Does the client want one answer instead of a stream? */
+bool call_wants_poll(const struct call *c);
+/* Answer with a stream, from `Last-Event-ID` or `since` on. Takes `source_arg` over. */
+void call_listen(struct call *c, const struct event_sink *what);

@@ -1,0 +1,236 @@
+/* The last lines of the node's own log. They are read by the http thread, so that they
+ * can be had while the loop hangs; only a call that waits for a line is a job. */
+#include "base/log_ring.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/loop.h"
+#include "base/text.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+
+#define WAIT_MAX_S 600
+
+struct log_filter {
+    enum log_level level; /* and all above it */
+    int subject;          /* enum log_subject; -1: any */
+    struct caller reader;
+};
+
+/* Finished by the first line that passes, or at `until_ms` of the loop. */
+struct log_wait {
+    struct http_job job;
+    struct log_filter filter;
+    uint64_t since, wait_ms;
+    struct list node; /* of ops->log_waits */
+    uint64_t until_ms;
+};
+
+/* Lines name blobs, documents and images, and those of a request quote its path. */
+static bool may_read(const struct caller *who, const struct log_entry *e)
+{
+    char id[CALL_ID_SIZE];
+
+    switch (e->subject) {
+    case LOG_STORE:
+    case LOG_BLOBS:
+        return caller_may_read(who, ACL_BLOB);
+    case LOG_DOCS:
+        return caller_may_read(who, ACL_DOCUMENT);
+    case LOG_IMAGES:
+        return caller_may_read(who, ACL_IMAGE);
+    case LOG_HTTP:
+        return sscanf(e->text, CALL_LOG_SCAN, id) != 1 ||
+               (caller_may_read(who, ACL_BLOB) &&
+                caller_may_read(who, ACL_DOCUMENT) &&
+                caller_may_read(who, ACL_IMAGE));
+    default:
+        return true;
+    }
+}
+
+static bool passes(const struct log_filter *f, const struct log_entry *e)
+{
+    return e->level >= f->level &&
+           (f->subject < 0 || e->subject == (enum log_subject)f->subject) &&
+           may_read(&f->reader, e);
+}
+
+/* The next line after `*since` that passes. `*since` becomes its number, or that of the
+ * newest line when none passes. */
+static bool next_line(const struct log_filter *f, uint64_t *since,
+                      struct log_entry *out)
+{
+    while (log_ring_after(*since, out)) {
+        *since = out->number;
+        if (passes(f, out))
+            return true;
+    }
+    return false;
+}
+
+/* ---- on the loop: waiting -----------------------------------------------*/
+
+void logs_look(struct ops *ops, bool all)
+{
+    struct log_entry e;
+
+    LIST_FOREACH (it, tmp, &ops->log_waits) {
+        struct log_wait *w = LIST_ENTRY(it, struct log_wait, node);
+
+        if (!all && job_is_open(&w->job) &&
+            loop_now_ms(ops->node->loop) < w->until_ms &&
+            !next_line(&w->filter, &w->since, &e))
+            continue;
+        list_remove(&w->node);
+        job_finish(&w->job, ERR_OK);
+    }
+}
+
+static void wait_run(void *arg)
+{
+    struct log_wait *w = arg;
+
+    w->until_ms = loop_now_ms(w->job.node->loop) + w->wait_ms;
+    list_push_back(&w->job.ops->log_waits, &w->node);
+}
+
+/* ---- http ---------------------------------------------------------------*/
+
+/* Bytes that JSON cannot have become question marks. */
+static json_t *json_log_text(char *text)
+{
+    size_t left = strlen(text), len;
+
+    for (char *s = text; left > 0; s += len, left -= len) {
+        len = utf8_len(s, left);
+        if (len == 0) {
+            *s = '?';
+            len = 1;
+        }
+    }
+    return json_string(text);
+}
+
+/* The call that a line belongs to; null: none. */
+static json_t *json_request_id(const struct log_entry *e)
+{
+    char id[CALL_ID_SIZE];
+
+    if (e->subject != LOG_HTTP || sscanf(e->text, CALL_LOG_SCAN, id) != 1)
+        return json_null();
+    return json_string(id);
+}
+
+static json_t *json_log_entry(struct log_entry *e)
+{
+    json_t *request_id = json_request_id(e);
+
+    return json_pack("{s:o, s:o, s:s, s:s, s:o, s:o}", "seq",
+                     json_u64(e->number), "time", json_time(e->wall_ms),
+                     "level", log_level_name(e->level), "subject",
+                     log_subject_name(e->subject), "text",
+                     json_log_text(e->text), "request_id", request_id);
+}
+
+/* At most `limit` lines after `*since`, which becomes the number to continue after. */
+static json_t *lines_after(const struct log_filter *f, size_t limit,
+                           uint64_t *since)
+{
+    json_t *items = json_array();
+    struct log_entry e;
+
+    while (limit-- > 0 && next_line(f, since, &e))
+        items = json_push(items, json_log_entry(&e));
+    return items;
+}
+
+/* The last `limit` lines, and the number of the newest one. */
+static json_t *last_lines(const struct log_filter *f, size_t limit,
+                          uint64_t *newest)
+{
+    json_t *items = json_array();
+    struct log_entry e = {.number = UINT64_MAX};
+
+    *newest = 0;
+    while (limit > 0 && items != NULL && log_ring_before(e.number, &e)) {
+        if (*newest == 0)
+            *newest = e.number;
+        if (!passes(f, &e))
+            continue;
+        limit--;
+        if (json_array_insert_new(items, 0, json_log_entry(&e)) != 0) {
+            json_decref(items);
+            items = NULL;
+        }
+    }
+    return items;
+}
+
+static bool read_filter(struct call *c, struct log_filter *out)
+{
+    const char *levels[LOG_OFF], *subject = uri_param(&c->uri, "subject");
+    int level;
+
+    for (int i = 0; i < LOG_OFF; i++)
+        levels[i] = log_level_name((enum log_level)i);
+    if (!read_enum(c, "level", levels, LOG_OFF, &level))
+        return false;
+    *out = (struct log_filter){
+        .level = (enum log_level)level, .subject = -1, .reader = c->caller};
+    for (int i = 0; i < LOG_SUBJECT_COUNT && subject != NULL; i++)
+        if (strcmp(subject, log_subject_name((enum log_subject)i)) == 0)
+            out->subject = i;
+    if (subject == NULL || out->subject >= 0)
+        return true;
+    reply_invalid(c, "?subject", "the log has no subject '%.40s'", subject);
+    return false;
+}
+
+static void reply_lines(struct call *c, const struct log_filter *f,
+                        size_t limit, uint64_t since)
+{
+    bool is_lost = since > 0 && since < log_ring_lost();
+    json_t *items = since > 0 ? lines_after(f, limit, &since)
+                              : last_lines(f, limit, &since);
+
+    reply_json(c, 200,
+               json_pack("{s:o, s:o, s:b}", "items", items, "next",
+                         json_u64(since), "lost", (int)is_lost));
+}
+
+static void wait_for_line(struct call *c, const struct log_filter *f,
+                          uint64_t since, uint64_t wait_ms)
+{
+    struct log_wait *w = call_job(c, sizeof *w, wait_run, NULL);
+
+    if (w == NULL)
+        return;
+    w->job.timeout_ms = 0;
+    w->filter = *f;
+    w->since = since;
+    w->wait_ms = wait_ms;
+    call_run(c, SUBJECT_NODE, handle_logs);
+}
+
+void handle_logs(struct call *c)
+{
+    uint64_t since = 0, at, wait_ms = 0;
+    struct log_filter filter;
+    struct log_entry e;
+    size_t limit;
+
+    if (!read_filter(c, &filter) || !read_limit(c, &limit) ||
+        !read_line_number(c, "since", &since) ||
+        !read_seconds(c, "wait", 0, WAIT_MAX_S, &wait_ms))
+        return;
+    at = since;
+    /* The job of a call that has waited is still there. */
+    if (wait_ms == 0 || c->job != NULL || next_line(&filter, &at, &e))
+        reply_lines(c, &filter, limit, since);
+    else
+        wait_for_line(c, &filter, at, wait_ms);
+}

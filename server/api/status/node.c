@@ -1,0 +1,376 @@
+/* The node as a whole: its addresses, settings and version; stop and start p2p. */
+#include "server/api/status/node.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/feature_level.h"
+#include "crypto/ticket.h"
+#include "server/api/cluster/kv.h"
+#include "server/api/status/events.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "server/http/server.h"
+#include "server/kv/kv.h"
+#include "server/node/level.h"
+#include "server/node/limits.h"
+
+#define OBSERVED_MAX 16
+
+/* Who and where this node is. */
+struct node_job {
+    struct http_job job;
+    /* ---- */
+    struct node_addr node; /* what to tell others */
+    struct addr bound[QUIC_MAX_SOCKETS];
+    size_t bound_len;
+    enum p2p_state p2p;
+    char p2p_error[ERRMSG_MAX];
+    char not_bound[ERRMSG_MAX]; /* as quic_unbound() */
+    struct addr observed[OBSERVED_MAX];
+    size_t observed_len;
+    uint64_t connected, known; /* peers */
+    const char *cluster;       /* node_cluster_state() */
+    char cluster_name[CLUSTER_NAME_MAX + 1];
+    json_t *feature_level;
+    bool has_clone; /* another node has the key of this one: */
+    struct addr clone;
+};
+
+/* Start or stop p2p. Errors as of node_p2p_wish(), with `em`. */
+struct p2p_job {
+    struct http_job job;
+    struct p2p_wish wish;
+    /* ---- */
+    bool is_running;
+    struct addr bound[QUIC_MAX_SOCKETS];
+    size_t bound_len;
+};
+
+/* ---- on the loop: the node ----------------------------------------------*/
+
+static void count_peers(const struct node *n, struct node_job *job)
+{
+    struct peers_stats s;
+
+    if (n->peers == NULL)
+        return;
+    peers_get_stats(n->peers, &s);
+    job->connected = s.core.peers[PEER_CONNECTED];
+    for (int i = 0; i < PEER_STATES; i++)
+        job->known += s.core.peers[i];
+    job->observed_len = peers_observed(n->peers, job->observed, OBSERVED_MAX);
+    job->has_clone = peers_clone(n->peers, &job->clone);
+}
+
+json_t *json_feature_level(const struct node *n)
+{
+    static const char *const reasons[] = {[LEVEL_OFFLINE] = "offline",
+                                          [LEVEL_SETTING] = "setting",
+                                          [LEVEL_OLDER_VERSION] =
+                                              "older_version",
+                                          [LEVEL_UNSUPPORTED] = "unsupported"};
+    const struct cluster_member *one;
+    json_t *held_back_by;
+    size_t it = 0;
+
+    if (n->cluster.now == NULL || !node_is_member(n, &n->key.id))
+        return json_null();
+    held_back_by = json_array();
+    while ((one = members_next(n->cluster.now->members, &it)) != NULL) {
+        enum level_obstacle why = node_level_obstacle(n, &one->id);
+
+        if (why != LEVEL_NO_OBSTACLE)
+            held_back_by =
+                json_push(held_back_by, json_pack("{s:o, s:o, s:s}", "id",
+                                                  json_node_id(&one->id),
+                                                  "name", json_text(one->name),
+                                                  "reason", reasons[why]));
+    }
+    return json_pack("{s:i, s:i, s:o}", "current",
+                     (int)members_level(n->cluster.now->members), "supported",
+                     FEATURE_LEVEL_MAX, "held_back_by", held_back_by);
+}
+
+static void node_release(void *arg)
+{
+    struct node_job *job = arg;
+
+    json_decref(job->feature_level);
+}
+
+static void node_run(void *arg)
+{
+    struct node_job *job = arg;
+    struct node *n = job->job.node;
+    enum err e = node_p2p_own(n, &job->node);
+
+    job->bound_len = node_p2p_bound(n, job->bound, QUIC_MAX_SOCKETS);
+    job->cluster = node_cluster_state(n);
+    job->feature_level = json_feature_level(n);
+    if (n->cluster.now != NULL)
+        memcpy(job->cluster_name, n->cluster.now->name,
+               sizeof job->cluster_name);
+    job->p2p = node_p2p_state(n);
+    snprintf(job->p2p_error, sizeof job->p2p_error, "%s", node_p2p_error(n));
+    snprintf(job->not_bound, sizeof job->not_bound, "%s",
+             node_p2p_not_bound(n));
+    count_peers(n, job);
+    job_finish(&job->job, e);
+}
+
+static void on_p2p(struct p2p_wish *w, enum err e)
+{
+    struct p2p_job *job = LIST_ENTRY(w, struct p2p_job, wish);
+    const struct node *n = job->job.node;
+
+    if (job_is_open(&job->job)) {
+        job->is_running = node_p2p_state(n) == P2P_RUNNING;
+        job->bound_len = node_p2p_bound(n, job->bound, QUIC_MAX_SOCKETS);
+        job->job.em = w->em;
+    }
+    job_finish(&job->job, e);
+}
+
+static void p2p_run(void *arg)
+{
+    struct p2p_job *job = arg;
+
+    job->wish.done = on_p2p;
+    node_p2p_wish(job->job.node, &job->wish);
+}
+
+/* ---- on the loop: all counters ------------------------------------------*/
+
+static int by_traffic(const void *a, const void *b)
+{
+    const struct peer_quality *x = &((const struct peer_traffic *)a)->quality;
+    const struct peer_quality *y = &((const struct peer_traffic *)b)->quality;
+    uint64_t of_x = x->rx_bytes + x->tx_bytes;
+    uint64_t of_y = y->rx_bytes + y->tx_bytes;
+
+    return of_x == of_y ? 0 : of_x > of_y ? -1 : 1;
+}
+
+static enum err find_top(const struct node *n, struct stats_job *stats)
+{
+    size_t count = (size_t)stats->peers.core.peers[PEER_CONNECTED], it = 0;
+    const struct peer *p;
+
+    stats->top = calloc(count + 1, sizeof *stats->top);
+    if (stats->top == NULL)
+        return ERR_NOMEM;
+    while ((p = peers_next(n->peers, &it)) != NULL && stats->top_len < count) {
+        if (p->state == PEER_CONNECTED)
+            stats->top[stats->top_len++] =
+                (struct peer_traffic){.id = p->id, .quality = p->quality};
+    }
+    qsort(stats->top, stats->top_len, sizeof *stats->top, by_traffic);
+    if (stats->top_len > n->config->metrics_max_peers)
+        stats->top_len = n->config->metrics_max_peers;
+    return ERR_OK;
+}
+
+static enum err add_peers(const struct node *n, struct stats_job *stats)
+{
+    stats->has_peers = n->peers != NULL;
+    if (!stats->has_peers)
+        return ERR_OK;
+    peers_get_stats(n->peers, &stats->peers);
+    relay_get_stats(n->relays.relay, &stats->relay);
+    stats->has_clone = peers_clone(n->peers, &stats->clone);
+    for (int k = 0; k < DISCOVERY_KINDS; k++)
+        node_discovery_status(n, (enum discovery_kind)k, &stats->discovery[k]);
+    return find_top(n, stats);
+}
+
+void stats_run(void *arg)
+{
+    struct stats_job *stats = arg;
+    struct ops *ops = stats->job.ops;
+    struct node *n = ops->node;
+
+    store_get_stats(n->store, &stats->store);
+    node_p2p_get_stats(n, &stats->quic);
+    transfers_get_stats(n->transfers, &stats->blobs);
+    limits_get_stats(transfers_limits(n->transfers), &stats->limits);
+    docs_get_stats(n->docs, &stats->docs);
+    copies_get_stats(ops->copies, &stats->copies);
+    boots_get_stats(ops->boots, &stats->boots);
+    consensus_get_info(node_kv_consensus(ops->kv), &stats->keys);
+    if (stats->keys.write == ERR_OK)
+        err_set(&stats->keys_missing, "%s", stats->keys.why);
+    else if (stats->keys.state != CONSENSUS_NONE)
+        kv_describe_missing(ops, &stats->keys_missing);
+    stats->leads = stats->keys.has_leader &&
+                   node_id_equal(&stats->keys.leader, &n->key.id);
+    stats->event_clients = events_sinks(ops->events);
+    stats->events = events_number(ops->events, NULL);
+    stats->p2p = node_p2p_state(n);
+    snprintf(stats->p2p_error, sizeof stats->p2p_error, "%s",
+             node_p2p_error(n));
+    snprintf(stats->not_bound, sizeof stats->not_bound, "%s",
+             node_p2p_not_bound(n));
+    stats->errors = diag_total(ops->diag);
+    stats->tasks_len = diag_tasks(ops->diag, stats->tasks);
+    job_finish(&stats->job, add_peers(n, stats));
+}
+
+void stats_release(void *arg)
+{
+    free(((struct stats_job *)arg)->top);
+}
+
+/* ---- http: the node -----------------------------------------------------*/
+
+static json_t *ticket(const struct node_addr *node, enum ticket_kind kind)
+{
+    struct ticket t = {.kind = kind, .node = *node};
+    char text[TICKET_TEXT_SIZE];
+
+    ticket_format(&t, text);
+    return json_string(text);
+}
+
+/* "a: why; b: why" as a list. */
+static json_t *split(const char *text)
+{
+    json_t *out = json_array();
+
+    while (*text != '\0') {
+        const char *end = strstr(text, "; ");
+        size_t len = end != NULL ? (size_t)(end - text) : strlen(text);
+
+        out = json_push(out, json_stringn(text, len));
+        text += len + (end != NULL ? 2 : 0);
+    }
+    return out;
+}
+
+static json_t *p2p_info(const struct node_job *job)
+{
+    return json_pack(
+        "{s:b, s:s, s:o, s:o, s:o}", "enabled", (int)(job->p2p != P2P_DISABLED),
+        "state", p2p_state_name(job->p2p), "error", json_text(job->p2p_error),
+        "listening", json_addresses(job->bound, job->bound_len), "not_bound",
+        split(job->not_bound));
+}
+
+static json_t *http_not_bound(const struct api *api)
+{
+    json_t *out = json_array();
+    const char *why;
+
+    for (size_t i = 0; (why = api_not_bound(api, i)) != NULL; i++)
+        out = json_push(out, json_string(why));
+    return out;
+}
+
+/* null: no address needs one. */
+static json_t *http_certificate(struct api *api)
+{
+    struct http_tls *tls = api_tls(api);
+    struct errmsg problem;
+    uint64_t expires_ms;
+
+    if (tls == NULL)
+        return json_null();
+    http_tls_state(tls, &expires_ms, &problem);
+    return json_pack("{s:o, s:o}", "expires", json_time(expires_ms), "problem",
+                     json_text(problem.text));
+}
+
+/* How it can be reached, and by which peers it is. */
+static json_t *network_info(const struct call *c, const struct node_job *job)
+{
+    struct addr http[CONFIG_MAX_ADDRS];
+    size_t http_len = api_bound(c->api, http, CONFIG_MAX_ADDRS);
+
+    return json_pack(
+        "{s:{s:s, s:o, s:O}, s:o, s:o, s:o, s:o, s:s, s:{s:o, s:o}, s:o, s:o, "
+        "s:o, "
+        "s:o, s:b, s:o, s:o, s:o}",
+        "cluster", "state", job->cluster, "name", json_text(job->cluster_name),
+        "feature_level", job->feature_level, "addresses",
+        json_addresses(job->node.addrs, job->node.len), "observed_addresses",
+        json_addresses(job->observed, job->observed_len), "clones",
+        json_addresses(&job->clone, job->has_clone), "p2p", p2p_info(job),
+        "p2p_state", p2p_state_name(job->p2p), "peers", "connected",
+        json_u64(job->connected), "known", json_u64(job->known), "http",
+        http_len > 0 ? json_address(&http[0]) : json_string(""),
+        "http_listening", json_addresses(http, http_len), "http_socket",
+        json_text(api_socket(c->api)), "http_certificate",
+        http_certificate(c->api), "http_protected",
+        !c->config->http_insecure ||
+            users_any(access_users(api_access(c->api))),
+        "http_not_bound", http_not_bound(c->api), "ticket",
+        ticket(&job->node, TICKET_NODE), "endpoint_ticket",
+        ticket(&job->node, TICKET_ENDPOINT));
+}
+
+static void node_answered(struct call *c)
+{
+    const struct node *n = c->ops->node;
+    json_t *doc = json_pack(
+        "{s:o, s:s, s:s, s:s, s:s, s:o, s:o}", "id", json_node_id(&n->key.id),
+        "name", n->name, "version", FIRN_VERSION, "state",
+        ops_is_closing(c->ops) ? "stopping" : "running", "data_dir",
+        n->data_dir, "uptime_s",
+        json_u64((clock_mono_ms() - n->started_mono_ms) / 1000), "started",
+        json_time(n->started_wall_ms));
+
+    reply_json(c, 200, json_merge(doc, network_info(c, c->job)));
+}
+
+void handle_node(struct call *c)
+{
+    if (call_job(c, sizeof(struct node_job), node_run, node_release))
+        call_run(c, SUBJECT_NODE, node_answered);
+}
+
+/* ---- http: version, p2p -------------------------------------------------*/
+
+void handle_version(struct call *c)
+{
+    reply_json(c, 200,
+               json_pack("{s:s, s:s, s:[s, s], s:{s:s, s:s}}", "version",
+                         FIRN_VERSION, "api", "v1", "alpns", BLOBS_ALPN,
+                         NODE_ALPN, "libraries", "libmicrohttpd",
+                         MHD_get_version(), "jansson", jansson_version_str()));
+}
+
+static void p2p_answered(struct call *c)
+{
+    const struct p2p_job *job = c->job;
+
+    reply_json(c, 200,
+               json_pack("{s:b, s:o}", "running", (int)job->is_running, "p2p",
+                         json_addresses(job->bound, job->bound_len)));
+}
+
+static void switch_p2p(struct call *c, bool is_on)
+{
+    struct p2p_job *job;
+
+    if (!check_p2p(c))
+        return;
+    job = call_job(c, sizeof *job, p2p_run, NULL);
+    if (job == NULL)
+        return;
+    job->wish.run = is_on;
+    call_run(c, SUBJECT_P2P, p2p_answered);
+}
+
+void handle_p2p_start(struct call *c)
+{
+    switch_p2p(c, true);
+}
+
+void handle_p2p_stop(struct call *c)
+{
+    switch_p2p(c, false);
+}

@@ -1,0 +1,59 @@
+/* All counters of the node at one moment, for /metrics, /readyz and
+ * /diag/services. */
+#pragma once
+
+#include <jansson.h>
+
+#include "documents/documents.h"
+#include "images/boots.h"
+#include "images/copies.h"
+#include "limits/limits.h"
+#include "quic/endpoint.h"
+#include "raft/consensus.h"
+#include "relay/relay.h"
+#include "server/api/status/health.h"
+#include "server/http/job.h"
+#include "store/store.h"
+#include "transfers/transfers.h"
+
+/* Measurements of one peer. */
+struct peer_traffic {
+    struct node_id id;
+    struct peer_quality quality;
+};
+
+struct stats_job {
+    struct http_job job;
+    /* ---- */
+    struct store_stats store;
+    struct quic_stats quic;
+    struct blobs_stats blobs;
+    struct limits_stats limits;
+    struct relay_stats relay;
+    struct docs_stats docs;
+    struct copies_stats copies;
+    struct boots_stats boots;
+    struct consensus_info keys; /* without `servers` */
+    struct errmsg keys_missing; /* unless they can be read and written */
+    bool leads;
+    size_t event_clients;
+    uint64_t events; /* in all */
+    enum p2p_state p2p;
+    char p2p_error[ERRMSG_MAX];
+    char not_bound[ERRMSG_MAX];
+    uint64_t errors; /* of background work */
+    struct diag_task tasks[DIAG_MAX_TASKS];
+    size_t tasks_len;
+    bool has_peers; /* p2p is not disabled; else the rest is zero */
+    struct peers_stats peers;
+    bool has_clone; /* another node has the key of this one: */
+    struct addr clone;
+    struct discovery_status discovery[DISCOVERY_KINDS];
+    struct peer_traffic *top; /* connected, the most traffic first */
+    size_t top_len;
+};
+job_fn stats_run, stats_release;
+
+/* [loop] The schema FeatureLevel, for this node and for its cluster. NULL: out of
+ * memory. */
+json_t *json_feature_level(const struct node *n);

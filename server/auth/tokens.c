@@ -1,0 +1,569 @@
+#include "server/auth/tokens.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+
+#include "base/addr.h"
+#include "base/base64.h"
+#include "base/buf.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/rng.h"
+#include "base/text.h"
+#include "crypto/hash.h"
+#include "server/auth/throttle.h"
+#include "server/auth/users.h"
+
+/* The file: a line with the version, then one for each token, oldest first:
+ *
+ *     firn-tokens 1
+ *     HASH SCOPES CREATED EXPIRES USED NAME        times in ms, scopes with commas
+ *
+ * The token of a login has "login" among its scopes. */
+#define HEAD "firn-tokens 1\n"
+#define FILE_MAX (1u << 20)
+#define LOGIN "login"
+#define PREFIX "firn_"
+#define SECRET_BYTES 32
+
+/* A later use is saved with the next change, or after this time. */
+#define SAVE_USE_MS 3600000
+
+struct entry {
+    struct access_token token;
+    struct hash hash; /* of the whole text */
+};
+
+struct access {
+    char dir[PATH_MAX];
+    char path[PATH_MAX + 16];
+    struct users *users;
+    struct attempts attempts;
+    pthread_mutex_t lock; /* for all that follows */
+    struct hash owner;    /* of the owner's token */
+    struct entry *at;
+    size_t len;
+    uint64_t saved_ms;
+};
+
+/* ---- scopes -------------------------------------------------------------*/
+
+static const char *const texts[] = {
+#define SCOPE_TEXT(name, text, help) text,
+    SCOPE_LIST(SCOPE_TEXT)
+#undef SCOPE_TEXT
+};
+
+const char *scope_text(enum scope one)
+{
+    for (size_t i = 0; i < SCOPES; i++)
+        if (one == 1u << i)
+            return texts[i];
+    return "";
+}
+
+unsigned scope_parse(const char *word)
+{
+    const unsigned reads = SCOPE_METRICS_READ | SCOPE_NODE_READ |
+                           SCOPE_BLOBS_READ | SCOPE_DOCS_READ |
+                           SCOPE_IMAGES_READ;
+
+    if (strcmp(word, "viewer") == 0)
+        return reads;
+    if (strcmp(word, "operator") == 0)
+        return SCOPE_ALL & ~(unsigned)SCOPE_ADMIN;
+    if (strcmp(word, "admin") == 0)
+        return SCOPE_ALL;
+    for (size_t i = 0; i < SCOPES; i++)
+        if (strcmp(word, texts[i]) == 0)
+            return 1u << i;
+    return 0;
+}
+
+/* ---- the file -----------------------------------------------------------*/
+
+static void path_of(const char *data_dir, char out[static PATH_MAX + 16])
+{
+    snprintf(out, PATH_MAX + 16, "%s/tokens", data_dir);
+}
+
+static enum err put_entry(struct buf *out, const struct entry *e)
+{
+    const struct access_token *t = &e->token;
+    char hash[HASH_TEXT_SIZE], scopes[200] = "";
+    size_t len = 0;
+
+    hash_format(&e->hash, hash);
+    for (size_t i = 0; i < SCOPES; i++)
+        if ((t->scopes & 1u << i) != 0)
+            len += (size_t)snprintf(scopes + len, sizeof scopes - len, "%s%s",
+                                    len > 0 ? "," : "", texts[i]);
+    /* The field must not be empty if all its scopes were of a later version. */
+    if (len == 0)
+        len = (size_t)snprintf(scopes, sizeof scopes, "none");
+    if (t->is_login)
+        snprintf(scopes + len, sizeof scopes - len, ",%s", LOGIN);
+    return buf_printf(out, "%s %s %" PRIu64 " %" PRIu64 " %" PRIu64 " %s\n",
+                      hash, scopes, t->created_ms, t->expires_ms, t->used_ms,
+                      t->name);
+}
+
+/* [lock] */
+static enum err save(struct access *a)
+{
+    struct buf text;
+    enum err e;
+
+    buf_init(&text, FILE_MAX);
+    e = buf_printf(&text, HEAD);
+    for (size_t i = 0; i < a->len && e == ERR_OK; i++)
+        e = put_entry(&text, &a->at[i]);
+    if (e == ERR_OK)
+        e = buf_save(&text, a->path);
+    buf_clear(&text);
+    if (e == ERR_OK)
+        a->saved_ms = clock_mono_ms();
+    return e;
+}
+
+static void parse_scopes(char *list, struct access_token *t)
+{
+    char *rest = NULL;
+
+    t->scopes = 0;
+    t->is_login = false;
+
+    for (char *w = strtok_r(list, ",", &rest); w != NULL;
+         w = strtok_r(NULL, ",", &rest)) {
+        /* Here "admin" is the scope alone. */
+        for (size_t i = 0; i < SCOPES; i++)
+            if (strcmp(w, texts[i]) == 0)
+                t->scopes |= 1u << i;
+        t->is_login |= strcmp(w, LOGIN) == 0;
+    }
+}
+
+static bool parse_entry(char *line, struct entry *out)
+{
+    struct access_token *t = &out->token;
+    char hash[HASH_TEXT_SIZE], scopes[201];
+    int at = 0;
+
+    if (sscanf(line, "%64s %200s %" SCNu64 " %" SCNu64 " %" SCNu64 " %n", hash,
+               scopes, &t->created_ms, &t->expires_ms, &t->used_ms, &at) != 5 ||
+        at == 0 || strlen(line + at) == 0 ||
+        strlen(line + at) >= sizeof t->name)
+        return false;
+    snprintf(t->name, sizeof t->name, "%s", line + at);
+    parse_scopes(scopes, t);
+    return hash_parse(hash, &out->hash) == ERR_OK;
+}
+
+static enum err grow(struct access *a)
+{
+    struct entry *more = reallocarray(a->at, a->len + 1, sizeof *more);
+
+    if (more == NULL)
+        return ERR_NOMEM;
+    a->at = more;
+    return ERR_OK;
+}
+
+static enum err parse_file(struct access *a, FILE *f)
+{
+    char line[512];
+    enum err e = ERR_OK;
+
+    if (fgets(line, sizeof line, f) == NULL || strcmp(line, HEAD) != 0)
+        return ERR_CORRUPT;
+    while (e == ERR_OK && fgets(line, sizeof line, f) != NULL) {
+        size_t len = strlen(line);
+
+        if (len == 0 || line[len - 1] != '\n' || a->len == ACCESS_MAX_TOKENS)
+            return ERR_CORRUPT;
+        line[len - 1] = '\0';
+        e = grow(a);
+        if (e == ERR_OK && !parse_entry(line, &a->at[a->len]))
+            e = ERR_CORRUPT;
+        a->len += e == ERR_OK;
+    }
+    return e == ERR_OK && ferror(f) ? ERR_IO : e;
+}
+
+bool access_has_tokens(const char *data_dir)
+{
+    char path[PATH_MAX + 16];
+    struct stat st;
+
+    path_of(data_dir, path);
+    return stat(path, &st) == 0;
+}
+
+enum err access_open(const char *data_dir, struct access **out,
+                     struct errmsg *em)
+{
+    struct access *a = calloc(1, sizeof *a);
+    enum err e = ERR_OK;
+    FILE *f;
+
+    if (a == NULL)
+        return ERR_NOMEM;
+    pthread_mutex_init(&a->lock, NULL);
+    attempts_init(&a->attempts);
+    rng_bytes(&a->owner, sizeof a->owner); /* nobody */
+    snprintf(a->dir, sizeof a->dir, "%s", data_dir);
+    path_of(data_dir, a->path);
+    f = fopen(a->path, "re");
+    if (f != NULL) {
+        e = parse_file(a, f);
+        fclose(f);
+    } else if (access_has_tokens(data_dir)) {
+        e = ERR_ACCESS;
+    }
+    if (e != ERR_OK)
+        err_set(em, "read %s: %s", a->path, err_text(e));
+    else
+        e = users_open(data_dir, &a->users, em);
+    if (e != ERR_OK) {
+        free(a->at);
+        a->at = NULL;
+        a->len = 0;
+        access_free(a);
+        return e;
+    }
+    *out = a;
+    return ERR_OK;
+}
+
+void access_free(struct access *a)
+{
+    if (a == NULL)
+        return;
+    if (a->len > 0 && save(a) != ERR_OK)
+        log_warn(LOG_HTTP, "save %s: failed; the last uses of tokens are lost",
+                 a->path);
+    users_free(a->users);
+    attempts_clear(&a->attempts);
+    pthread_mutex_destroy(&a->lock);
+    free(a->at);
+    free(a);
+}
+
+struct users *access_users(struct access *a)
+{
+    return a->users;
+}
+
+struct attempts *access_attempts(struct access *a)
+{
+    return &a->attempts;
+}
+
+/* ---- changes ------------------------------------------------------------*/
+
+static size_t find_name(const struct access *a, const char *name)
+{
+    size_t i = 0;
+
+    while (i < a->len && strcmp(a->at[i].token.name, name) != 0)
+        i++;
+    return i;
+}
+
+static bool is_name(const char *name)
+{
+    size_t len = strlen(name);
+
+    return len > 0 && len < sizeof((struct access_token *)0)->name &&
+           name[0] != ' ' && utf8_is_text(name, len) &&
+           strpbrk(name, "\r\n\t") == NULL;
+}
+
+/* The next login from the same machine. */
+static enum err replace_entry(struct access *a, struct entry *at,
+                              const struct entry *new)
+{
+    struct entry old = *at;
+    enum err e;
+
+    if (!old.token.is_login || !new->token.is_login)
+        return ERR_EXISTS;
+    *at = *new;
+    e = save(a);
+    if (e != ERR_OK)
+        *at = old;
+    return e;
+}
+
+static enum err add_entry(struct access *a, const struct entry *new)
+{
+    size_t i = find_name(a, new->token.name);
+    enum err e;
+
+    if (i < a->len)
+        return replace_entry(a, &a->at[i], new);
+    if (a->len == ACCESS_MAX_TOKENS)
+        return ERR_LIMIT;
+    e = grow(a);
+    if (e != ERR_OK)
+        return e;
+    a->at[a->len++] = *new;
+    e = save(a);
+    a->len -= e != ERR_OK;
+    return e;
+}
+
+static void make_secret(char out[static ACCESS_SECRET_SIZE], struct hash *hash)
+{
+    uint8_t bytes[SECRET_BYTES];
+
+    rng_bytes(bytes, sizeof bytes);
+    memcpy(out, PREFIX, strlen(PREFIX));
+    base64_format(bytes, sizeof bytes, out + strlen(PREFIX));
+    explicit_bzero(bytes, sizeof bytes);
+    hash_bytes(out, strlen(out), hash);
+}
+
+enum err access_add(struct access *a, const struct access_token *t,
+                    char secret[static ACCESS_SECRET_SIZE])
+{
+    struct entry new = {.token = *t};
+    enum err e;
+
+    if (!is_name(t->name))
+        return ERR_INVALID;
+    make_secret(secret, &new.hash);
+    new.token.created_ms = clock_wall_ms();
+    new.token.used_ms = 0;
+    pthread_mutex_lock(&a->lock);
+    e = add_entry(a, &new);
+    pthread_mutex_unlock(&a->lock);
+    return e;
+}
+
+static enum err remove_entry(struct access *a, size_t i)
+{
+    struct entry gone;
+    enum err e;
+
+    if (i == a->len)
+        return ERR_NOT_FOUND;
+    gone = a->at[i];
+    memmove(&a->at[i], &a->at[i + 1], (a->len - i - 1) * sizeof gone);
+    a->len--;
+    e = save(a);
+    if (e == ERR_OK)
+        return ERR_OK;
+    memmove(&a->at[i + 1], &a->at[i], (a->len - i) * sizeof gone);
+    a->at[i] = gone;
+    a->len++;
+    return e;
+}
+
+enum err access_remove(struct access *a, const char *name)
+{
+    enum err e;
+
+    pthread_mutex_lock(&a->lock);
+    e = remove_entry(a, find_name(a, name));
+    pthread_mutex_unlock(&a->lock);
+    return e;
+}
+
+/* Is it the token of a login of this user? */
+static bool is_login_of(const struct access_token *t, const char *user)
+{
+    size_t len = strlen(user);
+
+    return t->is_login && strncmp(t->name, user, len) == 0 &&
+           t->name[len] == '@';
+}
+
+enum err access_end_logins(struct access *a, const char *user, const char *name)
+{
+    enum err e = ERR_OK;
+    size_t i = 0;
+
+    pthread_mutex_lock(&a->lock);
+    while (i < a->len && e == ERR_OK) {
+        const struct access_token *t = &a->at[i].token;
+
+        if (name != NULL ? t->is_login && strcmp(t->name, name) == 0
+                         : is_login_of(t, user))
+            e = remove_entry(a, i);
+        else
+            i++;
+    }
+    pthread_mutex_unlock(&a->lock);
+    return e;
+}
+
+struct access_token *access_list(struct access *a, size_t *len)
+{
+    struct access_token *list;
+
+    pthread_mutex_lock(&a->lock);
+    list = calloc(a->len + 1, sizeof *list);
+    *len = list != NULL ? a->len : 0;
+    for (size_t i = 0; i < *len; i++)
+        list[i] = a->at[i].token;
+    pthread_mutex_unlock(&a->lock);
+    return list;
+}
+
+/* ---- checks -------------------------------------------------------------*/
+
+/* The token in a header's value, into `room`, which has room for as much. */
+static size_t read_token(const char *value, char *room)
+{
+    size_t len = strlen(value);
+    const char *colon;
+
+    if (strncasecmp(value, "Bearer ", 7) == 0) {
+        memcpy(room, value + 7, len - 7);
+        return len - 7;
+    }
+    if (strncasecmp(value, "Basic ", 6) != 0 ||
+        base64_parse(value + 6, len - 6, (uint8_t *)room, &len) != ERR_OK)
+        return 0;
+    colon = memchr(room, ':', len);
+    if (colon == NULL)
+        return 0;
+    len -= (size_t)(colon + 1 - room);
+    memmove(room, colon + 1, len);
+    return len;
+}
+
+/* Clients may send what was shown to people: the token, a dot, and the pin of the node. */
+static size_t without_pin(const char *text, size_t len)
+{
+    const char *dot = memchr(text, '.', len);
+
+    return dot != NULL ? (size_t)(dot - text) : len;
+}
+
+/* [lock] All are compared, so that the time tells nothing. */
+static struct entry *find_hash(struct access *a, const struct hash *h)
+{
+    struct entry *found = NULL;
+
+    for (size_t i = 0; i < a->len; i++)
+        if (hash_equal_secret(&a->at[i].hash, h))
+            found = &a->at[i];
+    return found;
+}
+
+static bool has_expired(const struct access_token *t)
+{
+    return t->expires_ms != 0 && clock_wall_ms() >= t->expires_ms;
+}
+
+/* [lock] */
+static unsigned use(struct access *a, struct entry *e)
+{
+    uint64_t now = clock_wall_ms();
+
+    if (e == NULL || has_expired(&e->token))
+        return 0;
+    e->token.used_ms = now;
+    if (clock_mono_ms() - a->saved_ms > SAVE_USE_MS) {
+        /* On a full disk not each request may try it again. */
+        a->saved_ms = clock_mono_ms();
+        (void)!save(a);
+    }
+    return e->token.scopes;
+}
+
+bool access_token_id(const char *authorization, struct hash *out)
+{
+    char text[256];
+    size_t len;
+
+    if (authorization == NULL || strlen(authorization) >= sizeof text - 3)
+        return false;
+    len = read_token(authorization, text);
+    hash_bytes(text, without_pin(text, len), out);
+    explicit_bzero(text, sizeof text);
+    return true;
+}
+
+unsigned access_check(struct access *a, const char *authorization,
+                      char name[static ACCESS_NAME_SIZE])
+{
+    struct hash h;
+    struct entry *found;
+    unsigned scopes;
+
+    name[0] = '\0';
+    if (!access_token_id(authorization, &h))
+        return 0;
+    pthread_mutex_lock(&a->lock);
+    found = find_hash(a, &h);
+    scopes = use(a, found);
+    if (found != NULL)
+        memcpy(name, found->token.name, ACCESS_NAME_SIZE);
+    pthread_mutex_unlock(&a->lock);
+    return scopes;
+}
+
+bool access_is_valid(struct access *a, const struct hash *id)
+{
+    bool is_valid = false;
+
+    pthread_mutex_lock(&a->lock);
+    for (size_t i = 0; i < a->len && !is_valid; i++)
+        is_valid =
+            hash_equal(&a->at[i].hash, id) && !has_expired(&a->at[i].token);
+    pthread_mutex_unlock(&a->lock);
+    return is_valid;
+}
+
+/* ---- the owner of the node ----------------------------------------------*/
+
+enum err access_open_owner(struct access *a, const struct addr *at, size_t len,
+                           const char *pin)
+{
+    char path[PATH_MAX + 16], secret[ACCESS_SECRET_SIZE];
+    struct hash owner;
+    struct buf text;
+    enum err e;
+
+    snprintf(path, sizeof path, "%s/" ACCESS_OWNER_FILE, a->dir);
+    make_secret(secret, &owner);
+    pthread_mutex_lock(&a->lock);
+    a->owner = owner;
+    pthread_mutex_unlock(&a->lock);
+    buf_init(&text, FILE_MAX);
+    e = buf_printf(&text, ACCESS_OWNER_HEAD "%s%s%s\n", secret,
+                   *pin != '\0' ? "." : "", pin);
+    for (size_t i = 0; i < len && e == ERR_OK; i++) {
+        char addr[ADDR_TEXT_SIZE];
+
+        addr_format(&at[i], addr);
+        e = buf_printf(&text, "%s\n", addr);
+    }
+    if (e == ERR_OK)
+        e = buf_save(&text, path);
+    explicit_bzero(secret, sizeof secret);
+    buf_clear(&text);
+    return e;
+}
+
+bool access_is_owner(struct access *a, const char *authorization)
+{
+    struct hash h;
+    bool is_owner;
+
+    if (!access_token_id(authorization, &h))
+        return false;
+    pthread_mutex_lock(&a->lock);
+    is_owner = hash_equal_secret(&h, &a->owner);
+    pthread_mutex_unlock(&a->lock);
+    return is_owner;
+}

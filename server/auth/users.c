@@ -1,0 +1,442 @@
+#include "server/auth/users.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/base64.h"
+#include "base/buf.h"
+#include "base/clock.h"
+#include "base/rng.h"
+#include "crypto/hash.h"
+
+/* The file: a line with the version, then one for each user:
+ *
+ *     firn-users 1
+ *     NAME ROLE CHANGED HASH          the time in ms, the hash as text */
+#define HEAD "firn-users 1\n"
+#define FILE_MAX (64u << 10)
+
+#define CHECKS_MAX 4
+#define SESSIONS_MAX 1000
+#define SESSION_MAX_MS (UINT64_C(30) * 24 * 3600 * 1000)
+
+/* A hash that takes as long to compare as any other. */
+#define NOBODY                                                                 \
+    "$argon2id$v=19$m=32768,t=3,p=1$AAAAAAAAAAAAAAAAAAAAAA"                    \
+    "$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
+
+struct person {
+    struct user user;
+    char hash[PASSWORD_HASH_SIZE];
+};
+
+struct login_session {
+    struct hash id; /* hash of the text that the browser has */
+    char user[USER_NAME_SIZE];
+    uint64_t begun_ms, used_ms; /* monotonic */
+};
+
+struct users {
+    char path[PATH_MAX + 16];
+    atomic_bool any;
+    atomic_int checks;    /* passwords that are being compared */
+    pthread_mutex_t lock; /* for all that follows */
+    struct person at[USERS_MAX];
+    size_t len;
+    struct login_session sessions[SESSIONS_MAX];
+    size_t sessions_len;
+    char code[USERS_CODE_SIZE]; /* "": none */
+};
+
+/* ---- the file -----------------------------------------------------------*/
+
+static void path_of(const char *data_dir, char out[static PATH_MAX + 16])
+{
+    snprintf(out, PATH_MAX + 16, "%s/users", data_dir);
+}
+
+static bool is_user_name(const char *name)
+{
+    size_t len = strlen(name);
+
+    return len > 0 && len < USER_NAME_SIZE &&
+           strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789._-") == len;
+}
+
+static bool is_role(const char *role)
+{
+    return strcmp(role, "viewer") == 0 || strcmp(role, "operator") == 0 ||
+           strcmp(role, "admin") == 0;
+}
+
+/* [lock] */
+static enum err save_users(struct users *u)
+{
+    struct buf text;
+    enum err e;
+
+    buf_init(&text, FILE_MAX);
+    e = buf_printf(&text, HEAD);
+    for (size_t i = 0; i < u->len && e == ERR_OK; i++) {
+        const struct person *p = &u->at[i];
+
+        e = buf_printf(&text, "%s %s %" PRIu64 " %s\n", p->user.name,
+                       p->user.role, p->user.changed_ms, p->hash);
+    }
+    if (e == ERR_OK)
+        e = buf_save(&text, u->path);
+    buf_clear(&text);
+    return e;
+}
+
+static enum err read_users(struct users *u, FILE *f)
+{
+    char line[512];
+
+    if (fgets(line, sizeof line, f) == NULL || strcmp(line, HEAD) != 0)
+        return ERR_CORRUPT;
+    while (fgets(line, sizeof line, f) != NULL) {
+        struct person *p = &u->at[u->len];
+
+        if (u->len == USERS_MAX ||
+            sscanf(line, "%32s %11s %" SCNu64 " %127s", p->user.name,
+                   p->user.role, &p->user.changed_ms, p->hash) != 4 ||
+            !is_user_name(p->user.name) || !is_role(p->user.role))
+            return ERR_CORRUPT;
+        u->len++;
+    }
+    return ferror(f) ? ERR_IO : ERR_OK;
+}
+
+bool users_exist(const char *data_dir)
+{
+    char path[PATH_MAX + 16];
+    struct stat st;
+
+    path_of(data_dir, path);
+    return stat(path, &st) == 0;
+}
+
+enum err users_open(const char *data_dir, struct users **out, struct errmsg *em)
+{
+    struct users *u = calloc(1, sizeof *u);
+    enum err e = ERR_OK;
+    FILE *f;
+
+    if (u == NULL)
+        return ERR_NOMEM;
+    pthread_mutex_init(&u->lock, NULL);
+    path_of(data_dir, u->path);
+    f = fopen(u->path, "re");
+    if (f != NULL) {
+        e = read_users(u, f);
+        fclose(f);
+    } else if (users_exist(data_dir)) {
+        e = ERR_ACCESS;
+    }
+    if (e != ERR_OK) {
+        err_set(em, "read %s: %s", u->path, err_text(e));
+        users_free(u);
+        return e;
+    }
+    u->any = u->len > 0;
+    *out = u;
+    return ERR_OK;
+}
+
+void users_free(struct users *u)
+{
+    if (u == NULL)
+        return;
+    pthread_mutex_destroy(&u->lock);
+    explicit_bzero(u, sizeof *u);
+    free(u);
+}
+
+bool users_any(const struct users *u)
+{
+    return u->any;
+}
+
+/* ---- users --------------------------------------------------------------*/
+
+/* [lock] NULL: there is none. */
+static struct person *find_person(struct users *u, const char *name)
+{
+    for (size_t i = 0; i < u->len; i++)
+        if (strcmp(u->at[i].user.name, name) == 0)
+            return &u->at[i];
+    return NULL;
+}
+
+/* [lock] */
+static void end_sessions_of(struct users *u, const char *name)
+{
+    size_t i = 0;
+
+    while (i < u->sessions_len) {
+        if (strcmp(u->sessions[i].user, name) == 0)
+            u->sessions[i] = u->sessions[--u->sessions_len];
+        else
+            i++;
+    }
+}
+
+/* [lock] */
+static enum err set_person(struct users *u, const struct person *new)
+{
+    struct person *p = find_person(u, new->user.name);
+    struct person before;
+    bool is_new = p == NULL;
+    enum err e;
+
+    if (is_new && u->len == USERS_MAX)
+        return ERR_LIMIT;
+    if (is_new)
+        p = &u->at[u->len++];
+    before = *p;
+    *p = *new;
+    e = save_users(u);
+    if (e != ERR_OK) {
+        *p = before;
+        u->len -= is_new;
+        return e;
+    }
+    end_sessions_of(u, new->user.name);
+    explicit_bzero(u->code, sizeof u->code);
+    u->any = true;
+    return ERR_OK;
+}
+
+enum err users_set(struct users *u, const char *name, const char *role,
+                   const char *password_hash)
+{
+    struct person new = {.user.changed_ms = clock_wall_ms()};
+    enum err e;
+
+    if (!is_user_name(name) || !is_role(role))
+        return ERR_INVALID;
+    snprintf(new.user.name, sizeof new.user.name, "%s", name);
+    snprintf(new.user.role, sizeof new.user.role, "%s", role);
+    snprintf(new.hash, sizeof new.hash, "%s", password_hash);
+    pthread_mutex_lock(&u->lock);
+    e = set_person(u, &new);
+    pthread_mutex_unlock(&u->lock);
+    return e;
+}
+
+/* [lock] */
+static enum err remove_person(struct users *u, struct person *p)
+{
+    struct person gone;
+    enum err e;
+
+    if (p == NULL)
+        return ERR_NOT_FOUND;
+    gone = *p;
+    *p = u->at[--u->len];
+    e = save_users(u);
+    if (e != ERR_OK) {
+        u->at[u->len++] = *p;
+        *p = gone;
+        return e;
+    }
+    end_sessions_of(u, gone.user.name);
+    u->any = u->len > 0;
+    return ERR_OK;
+}
+
+enum err users_remove(struct users *u, const char *name)
+{
+    enum err e;
+
+    pthread_mutex_lock(&u->lock);
+    e = remove_person(u, find_person(u, name));
+    pthread_mutex_unlock(&u->lock);
+    return e;
+}
+
+bool users_find(struct users *u, const char *name, struct user *out,
+                char hash[static PASSWORD_HASH_SIZE])
+{
+    const struct person *p;
+
+    pthread_mutex_lock(&u->lock);
+    p = find_person(u, name);
+    if (p != NULL)
+        *out = p->user;
+    snprintf(hash, PASSWORD_HASH_SIZE, "%s", p != NULL ? p->hash : NOBODY);
+    pthread_mutex_unlock(&u->lock);
+    return p != NULL;
+}
+
+bool users_begin_check(struct users *u)
+{
+    if (atomic_fetch_add(&u->checks, 1) < CHECKS_MAX)
+        return true;
+    atomic_fetch_sub(&u->checks, 1);
+    return false;
+}
+
+void users_end_check(struct users *u)
+{
+    atomic_fetch_sub(&u->checks, 1);
+}
+
+static int by_name(const void *a, const void *b)
+{
+    const struct user *x = a, *y = b;
+
+    return strcmp(x->name, y->name);
+}
+
+struct user *users_list(struct users *u, size_t *len)
+{
+    struct user *list;
+
+    pthread_mutex_lock(&u->lock);
+    list = calloc(u->len + 1, sizeof *list);
+    *len = list != NULL ? u->len : 0;
+    for (size_t i = 0; i < *len; i++)
+        list[i] = u->at[i].user;
+    pthread_mutex_unlock(&u->lock);
+    if (list != NULL)
+        qsort(list, *len, sizeof *list, by_name);
+    return list;
+}
+
+/* ---- the first password -------------------------------------------------*/
+
+void users_make_code(struct users *u, char out[static USERS_CODE_SIZE])
+{
+    static const char letters[] = "abcdefghijkmnpqrstuvwxyz23456789";
+
+    pthread_mutex_lock(&u->lock);
+    for (size_t i = 0; i < USERS_CODE_SIZE - 1; i++)
+        if (i % 5 == 4)
+            u->code[i] = '-';
+        else
+            u->code[i] = letters[rng_below(strlen(letters))];
+    memcpy(out, u->code, USERS_CODE_SIZE);
+    pthread_mutex_unlock(&u->lock);
+}
+
+bool users_has_code(struct users *u)
+{
+    bool has;
+
+    pthread_mutex_lock(&u->lock);
+    has = u->code[0] != '\0';
+    pthread_mutex_unlock(&u->lock);
+    return has;
+}
+
+bool users_code_matches(struct users *u, const char *code)
+{
+    struct hash given, ours;
+    bool has;
+
+    hash_bytes(code, strlen(code), &given);
+    pthread_mutex_lock(&u->lock);
+    has = u->code[0] != '\0';
+    hash_bytes(u->code, strlen(u->code), &ours);
+    pthread_mutex_unlock(&u->lock);
+    return has && hash_equal_secret(&given, &ours);
+}
+
+/* ---- sessions -----------------------------------------------------------*/
+
+/* [lock] Room for one more. */
+static struct login_session *take_session(struct users *u)
+{
+    struct login_session *oldest = &u->sessions[0];
+
+    if (u->sessions_len < SESSIONS_MAX)
+        return &u->sessions[u->sessions_len++];
+    for (size_t i = 1; i < u->sessions_len; i++)
+        if (u->sessions[i].used_ms < oldest->used_ms)
+            oldest = &u->sessions[i];
+    return oldest;
+}
+
+enum err session_new(struct users *u, const char *name, const char *hash,
+                     char id[static SESSION_ID_SIZE])
+{
+    uint8_t bytes[32];
+    struct person *p;
+    struct login_session *s;
+    enum err e = ERR_AUTH;
+
+    rng_bytes(bytes, sizeof bytes);
+    base64_format(bytes, sizeof bytes, id);
+    explicit_bzero(bytes, sizeof bytes);
+    pthread_mutex_lock(&u->lock);
+    p = find_person(u, name);
+    if (p != NULL && strcmp(p->hash, hash) == 0) {
+        s = take_session(u);
+        hash_bytes(id, strlen(id), &s->id);
+        snprintf(s->user, sizeof s->user, "%s", name);
+        s->begun_ms = s->used_ms = clock_mono_ms();
+        e = ERR_OK;
+    }
+    pthread_mutex_unlock(&u->lock);
+    return e;
+}
+
+/* [lock] All are compared, so that the time tells nothing. */
+static struct login_session *find_session(struct users *u, const char *id)
+{
+    struct login_session *found = NULL;
+    struct hash h;
+
+    hash_bytes(id, strlen(id), &h);
+    for (size_t i = 0; i < u->sessions_len; i++)
+        if (hash_equal_secret(&u->sessions[i].id, &h))
+            found = &u->sessions[i];
+    return found;
+}
+
+/* [lock] */
+static void drop_session(struct users *u, struct login_session *s)
+{
+    *s = u->sessions[--u->sessions_len];
+}
+
+bool session_find(struct users *u, const char *id, uint64_t idle_ms,
+                  bool is_use, struct user *out)
+{
+    uint64_t now = clock_mono_ms();
+    struct login_session *s;
+
+    pthread_mutex_lock(&u->lock);
+    s = find_session(u, id);
+    if (s != NULL &&
+        (now - s->used_ms >= idle_ms || now - s->begun_ms >= SESSION_MAX_MS)) {
+        drop_session(u, s);
+        s = NULL;
+    }
+    if (s != NULL) {
+        if (is_use)
+            s->used_ms = now;
+        *out = find_person(u, s->user)->user;
+    }
+    pthread_mutex_unlock(&u->lock);
+    return s != NULL;
+}
+
+void session_end(struct users *u, const char *id)
+{
+    struct login_session *s;
+
+    pthread_mutex_lock(&u->lock);
+    s = find_session(u, id);
+    if (s != NULL)
+        drop_session(u, s);
+    pthread_mutex_unlock(&u->lock);
+}

@@ -1,0 +1,973 @@
+/* Settings: one value from text and back, then all of them from the environment and
+ * the command line. config_yaml.c reads the file. */
+#include "server/config/config.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "crypto/id.h"
+
+#define ENV_PREFIX "FIRN_"
+
+/* ---- a value from text --------------------------------------------------*/
+
+/* A unit: how it is written and how many of the smallest unit it is. */
+struct unit {
+    const char *name;
+    uint64_t factor;
+};
+
+static const struct unit size_units[] = {
+    {"TiB", UINT64_C(1) << 40},
+    {"GiB", 1u << 30},
+    {"MiB", 1u << 20},
+    {"KiB", 1u << 10},
+    {"TB", UINT64_C(1000000000000)},
+    {"GB", 1000000000},
+    {"MB", 1000000},
+    {"kB", 1000},
+    {"B", 1},
+    {"", 1},
+};
+
+static const struct unit duration_units[] = {
+    {"h", 3600000},
+    {"m", 60000},
+    {"s", 1000},
+    {"ms", 1},
+};
+
+#define COUNT(array) (sizeof(array) / sizeof *(array))
+
+/* Digits only: no sign, no space, no overflow. */
+static bool read_digits(const char **text, uint64_t *out)
+{
+    const char *p = *text;
+    uint64_t v = 0;
+
+    for (; *p >= '0' && *p <= '9'; p++) {
+        if (__builtin_mul_overflow(v, (uint64_t)10, &v) ||
+            __builtin_add_overflow(v, (uint64_t)(*p - '0'), &v))
+            return false;
+    }
+    if (p == *text)
+        return false;
+    *text = p;
+    *out = v;
+    return true;
+}
+
+static bool read_with_unit(const char *text, const struct unit *units,
+                           size_t len, uint64_t *out)
+{
+    uint64_t v;
+
+    if (!read_digits(&text, &v))
+        return false;
+    /* Zero is zero in every unit, also in none. */
+    if (v == 0 && *text == '\0') {
+        *out = 0;
+        return true;
+    }
+    for (size_t i = 0; i < len; i++) {
+        if (strcmp(text, units[i].name) == 0)
+            return !__builtin_mul_overflow(v, units[i].factor, out);
+    }
+    return false;
+}
+
+static bool read_number(const struct setting *s, const char *text,
+                        uint64_t *out)
+{
+    switch (s->type) {
+    case SETTING_SIZE:
+        return read_with_unit(text, size_units, COUNT(size_units), out);
+    case SETTING_DURATION:
+        return read_with_unit(text, duration_units, COUNT(duration_units), out);
+    default:
+        return read_digits(&text, out) && *text == '\0';
+    }
+}
+
+static enum err parse_number(const struct setting *s, const char *text,
+                             void *field)
+{
+    uint64_t v;
+
+    if (!read_number(s, text, &v) || v < s->min || v > s->max)
+        return ERR_INVALID;
+    if (s->size == sizeof(uint32_t))
+        *(uint32_t *)field = (uint32_t)v;
+    else
+        *(uint64_t *)field = v;
+    return ERR_OK;
+}
+
+uint64_t config_number(const struct setting *s, const void *field)
+{
+    return s->size == sizeof(uint32_t) ? *(const uint32_t *)field
+                                       : *(const uint64_t *)field;
+}
+
+static enum err parse_bool(const char *text, bool *field)
+{
+    if (strcmp(text, "true") == 0)
+        *field = true;
+    else if (strcmp(text, "false") == 0)
+        *field = false;
+    else
+        return ERR_INVALID;
+    return ERR_OK;
+}
+
+static enum err parse_choice(const struct setting *s, const char *text,
+                             unsigned *field)
+{
+    const char *p = s->choices;
+    size_t len = strlen(text);
+
+    for (unsigned i = 0; *p != '\0'; i++) {
+        size_t one = strcspn(p, "|");
+
+        if (one == len && memcmp(p, text, len) == 0) {
+            *field = i;
+            return ERR_OK;
+        }
+        p += one;
+        p += *p == '|';
+    }
+    return ERR_INVALID;
+}
+
+static enum err parse_text(const struct setting *s, const char *text,
+                           char **field)
+{
+    char *copy;
+
+    if (strlen(text) < s->min)
+        return ERR_INVALID;
+    copy = strdup(text);
+    if (copy == NULL)
+        return ERR_NOMEM;
+    free(*field);
+    *field = copy;
+    return ERR_OK;
+}
+
+/* The next of a comma-separated list, trimmed, in memory of its own. False
+ * at the end; *item is NULL when memory ran out. */
+static bool next_item(const char **rest, char **item)
+{
+    const char *p = *rest;
+    size_t len, end;
+
+    if (p == NULL)
+        return false;
+    len = strcspn(p, ",");
+    *rest = p[len] == ',' ? p + len + 1 : NULL;
+    end = len;
+    while (end > 0 && p[end - 1] == ' ')
+        end--;
+    while (end > 0 && *p == ' ') {
+        p++;
+        end--;
+    }
+    *item = strndup(p, end);
+    return true;
+}
+
+#define SOCKET_PREFIX "unix:"
+
+static enum err parse_socket(const char *path, struct config_addrs *out,
+                             struct errmsg *em)
+{
+    if (*path != '/' || strlen(path) >= sizeof out->socket)
+        err_set(em, "%s needs a complete path of at most %zu bytes",
+                SOCKET_PREFIX, sizeof out->socket - 1);
+    else if (out->socket[0] != '\0')
+        err_set(em, "there is one %s at most", SOCKET_PREFIX);
+    else {
+        snprintf(out->socket, sizeof out->socket, "%s", path);
+        return ERR_OK;
+    }
+    return ERR_INVALID;
+}
+
+static enum err parse_listed(const struct setting *s, const char *item,
+                             struct config_addrs *out, struct errmsg *em)
+{
+    size_t len = strlen(SOCKET_PREFIX);
+
+    if (s->takes_socket && strncmp(item, SOCKET_PREFIX, len) == 0)
+        return parse_socket(item + len, out, em);
+    if (out->len == CONFIG_MAX_ADDRS ||
+        addr_parse(item, &out->at[out->len], em) != ERR_OK)
+        return ERR_INVALID;
+    out->len++;
+    return ERR_OK;
+}
+
+static enum err parse_addrs(const struct setting *s, const char *text,
+                            struct config_addrs *field, struct errmsg *em)
+{
+    struct config_addrs out = {0};
+    const char *rest = *text == '\0' ? NULL : text;
+    char *item;
+
+    while (next_item(&rest, &item)) {
+        enum err e = item == NULL ? ERR_NOMEM : parse_listed(s, item, &out, em);
+
+        free(item);
+        if (e != ERR_OK)
+            return e;
+    }
+    if (out.len < s->min && out.socket[0] == '\0')
+        return ERR_INVALID;
+    *field = out;
+    return ERR_OK;
+}
+
+static void texts_clear(struct config_texts *t)
+{
+    for (size_t i = 0; i < t->len; i++)
+        free(t->at[i]);
+    t->len = 0;
+}
+
+static enum err parse_texts(const char *text, struct config_texts *field)
+{
+    struct config_texts out = {0};
+    const char *rest = *text == '\0' ? NULL : text;
+    char *item;
+    enum err e = ERR_OK;
+
+    while (e == ERR_OK && next_item(&rest, &item)) {
+        if (item == NULL) {
+            e = ERR_NOMEM;
+        } else if (*item == '\0' || out.len == CONFIG_MAX_TEXTS) {
+            free(item);
+            e = ERR_INVALID;
+        } else {
+            out.at[out.len++] = item;
+        }
+    }
+    if (e != ERR_OK) {
+        texts_clear(&out);
+        return e;
+    }
+    texts_clear(field);
+    *field = out;
+    return ERR_OK;
+}
+
+/* Replace the value in `field` by the one in `text`. Lists are separated by
+ * commas; an empty text is an empty list.
+ *   ERR_INVALID  not such a value, or out of range; `em` says why when there
+ *                is more to say than what is allowed
+ *   ERR_NOMEM */
+static enum err value_parse(const struct setting *s, const char *text,
+                            void *field, struct errmsg *em)
+{
+    switch (s->type) {
+    case SETTING_BOOL:
+        return parse_bool(text, field);
+    case SETTING_INT:
+    case SETTING_SIZE:
+    case SETTING_DURATION:
+        return parse_number(s, text, field);
+    case SETTING_CHOICE:
+        return parse_choice(s, text, field);
+    case SETTING_TEXT:
+        return parse_text(s, text, field);
+    case SETTING_ADDRS:
+        return parse_addrs(s, text, field, em);
+    case SETTING_TEXTS:
+        return parse_texts(text, field);
+    }
+    return ERR_INTERNAL;
+}
+
+/* Free what the field owns. */
+static void value_clear(const struct setting *s, void *field)
+{
+    if (s->type == SETTING_TEXT) {
+        free(*(char **)field);
+        *(char **)field = NULL;
+    } else if (s->type == SETTING_TEXTS) {
+        texts_clear(field);
+    }
+}
+
+/* ---- a value as text ----------------------------------------------------*/
+
+#define VALUE_TEXT_SIZE 32
+
+/* "16MiB", "30s": the shortest exact form. */
+static void format_with_unit(uint64_t v, const struct unit *units, size_t len,
+                             char out[static VALUE_TEXT_SIZE])
+{
+    for (size_t i = 0; i < len; i++) {
+        if (v >= units[i].factor && v % units[i].factor == 0) {
+            snprintf(out, VALUE_TEXT_SIZE, "%" PRIu64 "%s", v / units[i].factor,
+                     units[i].name);
+            return;
+        }
+    }
+    snprintf(out, VALUE_TEXT_SIZE, "%" PRIu64, v);
+}
+
+static void value_format_size(uint64_t bytes, char out[static VALUE_TEXT_SIZE])
+{
+    format_with_unit(bytes, size_units, 4, out);
+}
+
+static void value_format_duration(uint64_t ms, char out[static VALUE_TEXT_SIZE])
+{
+    format_with_unit(ms, duration_units, COUNT(duration_units), out);
+}
+
+static enum err format_choice(const struct setting *s, unsigned at,
+                              struct buf *out)
+{
+    const char *p = s->choices;
+
+    for (; at > 0; at--)
+        p += strcspn(p, "|") + 1;
+    return buf_add(out, p, strcspn(p, "|"));
+}
+
+static enum err format_addrs(const struct config_addrs *a, struct buf *out)
+{
+    char text[ADDR_TEXT_SIZE];
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; i < a->len && e == ERR_OK; i++) {
+        addr_format(&a->at[i], text);
+        e = buf_printf(out, "%s%s", i > 0 ? "," : "", text);
+    }
+    if (a->socket[0] != '\0' && e == ERR_OK)
+        e = buf_printf(out, "%s" SOCKET_PREFIX "%s", a->len > 0 ? "," : "",
+                       a->socket);
+    return e;
+}
+
+static enum err format_texts(const struct config_texts *t, struct buf *out)
+{
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; i < t->len && e == ERR_OK; i++)
+        e = buf_printf(out, "%s%s", i > 0 ? "," : "", t->at[i]);
+    return e;
+}
+
+static enum err value_format(const struct setting *s, const void *field,
+                             struct buf *out)
+{
+    char text[VALUE_TEXT_SIZE];
+
+    switch (s->type) {
+    case SETTING_BOOL:
+        return buf_printf(out, "%s", *(const bool *)field ? "true" : "false");
+    case SETTING_INT:
+        return buf_printf(out, "%" PRIu64, config_number(s, field));
+    case SETTING_SIZE:
+        value_format_size(config_number(s, field), text);
+        return buf_printf(out, "%s", text);
+    case SETTING_DURATION:
+        value_format_duration(config_number(s, field), text);
+        return buf_printf(out, "%s", text);
+    case SETTING_CHOICE:
+        return format_choice(s, *(const unsigned *)field, out);
+    case SETTING_TEXT:
+        return buf_printf(out, "%s", *(char *const *)field);
+    case SETTING_ADDRS:
+        return format_addrs(field, out);
+    case SETTING_TEXTS:
+        return format_texts(field, out);
+    }
+    return ERR_INTERNAL;
+}
+
+/* ---- what is allowed ----------------------------------------------------*/
+
+static void allowed_range(const struct setting *s, const char *what,
+                          void (*format)(uint64_t, char *), char *out,
+                          size_t size)
+{
+    char min[VALUE_TEXT_SIZE], max[VALUE_TEXT_SIZE];
+
+    format(s->min, min);
+    format(s->max, max);
+    if (s->max == UINT64_MAX)
+        snprintf(out, size, "%s from %s on", what, min);
+    else
+        snprintf(out, size, "%s from %s to %s", what, min, max);
+}
+
+static void format_plain(uint64_t v, char *out)
+{
+    snprintf(out, VALUE_TEXT_SIZE, "%" PRIu64, v);
+}
+
+static void allowed_choices(const struct setting *s, char *out, size_t size)
+{
+    size_t len = 0;
+
+    for (const char *p = s->choices; *p != '\0';) {
+        size_t one = strcspn(p, "|");
+        bool is_last = p[one] == '\0';
+
+        len +=
+            (size_t)snprintf(out + len, len < size ? size - len : 0, "%s%.*s",
+                             p == s->choices ? ""
+                             : is_last       ? " or "
+                                             : ", ",
+                             (int)one, p);
+        p += one + !is_last;
+    }
+}
+
+void config_allowed(const struct setting *s, char *out, size_t size)
+{
+    switch (s->type) {
+    case SETTING_BOOL:
+        snprintf(out, size, "true or false");
+        break;
+    case SETTING_INT:
+        allowed_range(s, "a number", format_plain, out, size);
+        break;
+    case SETTING_SIZE:
+        allowed_range(s, "a size (as 16MiB)", value_format_size, out, size);
+        break;
+    case SETTING_DURATION:
+        allowed_range(s, "a duration (as 1500ms, 30s, 5m, 1h)",
+                      value_format_duration, out, size);
+        break;
+    case SETTING_CHOICE:
+        allowed_choices(s, out, size);
+        break;
+    case SETTING_TEXT:
+        snprintf(out, size, s->min > 0 ? "a text, not empty" : "a text");
+        break;
+    case SETTING_ADDRS:
+        snprintf(out, size, "%s %d of ip:port%s [ip]:port%s",
+                 s->min > 0 ? "1 to" : "up to", CONFIG_MAX_ADDRS,
+                 s->takes_socket ? "," : " or",
+                 s->takes_socket ? " or unix:/PATH" : "");
+        break;
+    case SETTING_TEXTS:
+        snprintf(out, size, "up to %d texts", CONFIG_MAX_TEXTS);
+        break;
+    }
+}
+
+/* ---- names --------------------------------------------------------------*/
+
+const char *setting_type_name(enum setting_type t)
+{
+    static const char *const names[] = {
+        [SETTING_BOOL] = "bool",       [SETTING_INT] = "int",
+        [SETTING_SIZE] = "size",       [SETTING_DURATION] = "duration",
+        [SETTING_CHOICE] = "choice",   [SETTING_TEXT] = "text",
+        [SETTING_ADDRS] = "addresses", [SETTING_TEXTS] = "list",
+    };
+
+    return names[t];
+}
+
+size_t config_find(const char *name)
+{
+    size_t at = 0;
+
+    while (at < config_settings_len &&
+           strcmp(config_settings[at].name, name) != 0)
+        at++;
+    return at;
+}
+
+/* Is `name` a setting's name without its group? People forget the group. */
+static bool lacks_group(const char *full, const char *name)
+{
+    const char *dot = strchr(full, '.');
+
+    return dot != NULL && strcmp(dot + 1, name) == 0;
+}
+
+/* The name most like a wrong one, NULL when none is near. */
+static const char *config_nearest(const char *name)
+{
+    const char *nearest = NULL;
+    unsigned best = 4;
+
+    for (size_t i = 0; i < config_settings_len; i++) {
+        const char *candidate = config_settings[i].name;
+        unsigned d =
+            lacks_group(candidate, name) ? 0 : word_distance(name, candidate);
+
+        if (d < best) {
+            best = d;
+            nearest = candidate;
+        }
+    }
+    return nearest;
+}
+
+void config_env_name(const struct setting *s, char out[static CONFIG_ENV_SIZE])
+{
+    size_t len =
+        (size_t)snprintf(out, CONFIG_ENV_SIZE, ENV_PREFIX "%s", s->name);
+
+    for (size_t i = 0; i < len && i < CONFIG_ENV_SIZE; i++)
+        out[i] = (char)(out[i] == '.' ? '_' : toupper((unsigned char)out[i]));
+}
+
+/* ---- all values ---------------------------------------------------------*/
+
+static void *field_of(struct config *c, size_t at)
+{
+    return (char *)c + config_settings[at].offset;
+}
+
+/* As root the data belongs to the system, else to the user. */
+static const char *initial_of(const struct setting *s)
+{
+    if (strcmp(s->name, "data_dir") == 0 && geteuid() == 0)
+        return "/var/lib/firn";
+    return s->initial;
+}
+
+/* In the directory that systemd has made for this service. */
+static void add_default_socket(struct config_addrs *listen)
+{
+    const char *dir = getenv("RUNTIME_DIRECTORY");
+    int len;
+
+    if (dir == NULL || *dir != '/' || strpbrk(dir, ":,") != NULL)
+        return;
+    len = snprintf(listen->socket, sizeof listen->socket, "%s/firn.sock", dir);
+    if (len >= (int)sizeof listen->socket)
+        listen->socket[0] = '\0';
+}
+
+enum err config_init(struct config *c)
+{
+    memset(c, 0, sizeof *c);
+    quic_config_defaults(&c->quic);
+    peers_config_defaults(&c->peers);
+    transfers_config_defaults(&c->transfers);
+    for (size_t i = 0; i < config_settings_len; i++) {
+        const struct setting *s = &config_settings[i];
+        enum err e = value_parse(s, initial_of(s), field_of(c, i), NULL);
+
+        if (e != ERR_OK) {
+            config_clear(c);
+            return e;
+        }
+    }
+    add_default_socket(&c->http_listen);
+    return ERR_OK;
+}
+
+void config_clear(struct config *c)
+{
+    for (size_t i = 0; i < config_settings_len; i++) {
+        value_clear(&config_settings[i], field_of(c, i));
+        free(c->origin[i].where);
+        c->origin[i].where = NULL;
+    }
+}
+
+#define SHOWN_SIZE 88
+
+/* The start of a name or a value, with what nobody would see as \xNN: a file of
+ * variables with Windows line ends leaves a carriage return behind each value, a
+ * web page a no-break space behind a name. */
+static void show_text(const char *text, bool is_name,
+                      char out[static SHOWN_SIZE])
+{
+    size_t len = 0;
+
+    for (; *text != '\0' && len < SHOWN_SIZE - 8; text++) {
+        unsigned char c = (unsigned char)*text;
+
+        len += (size_t)snprintf(
+            out + len, SHOWN_SIZE - len,
+            iscntrl(c) || (is_name && c >= 0x80) ? "\\x%02X" : "%c", c);
+    }
+    out[len] = '\0';
+}
+
+static enum err refuse_name(const char *name, struct errmsg *em)
+{
+    const char *nearest = config_nearest(name);
+    char shown[SHOWN_SIZE];
+
+    show_text(name, true, shown);
+    if (nearest != NULL)
+        err_set(em, "unknown setting '%s'; did you mean '%s'?", shown, nearest);
+    else
+        err_set(em, "unknown setting '%s'; firnd --help-settings lists them",
+                shown);
+    return ERR_NOT_FOUND;
+}
+
+static void refuse_value(const struct setting *s, const char *text,
+                         struct errmsg *why, struct errmsg *em)
+{
+    char allowed[200], shown[SHOWN_SIZE];
+
+    config_allowed(s, allowed, sizeof allowed);
+    show_text(text, false, shown);
+    err_set(em, "%s: '%s' is not allowed; it takes %s%s%s", s->name, shown,
+            allowed, why->text[0] != '\0' ? ": " : "", why->text);
+}
+
+enum err config_set(struct config *c, const char *name, const char *text,
+                    enum config_source source, const char *where,
+                    struct errmsg *em)
+{
+    size_t at = config_find(name);
+    struct errmsg why = {0};
+    char *copy = NULL;
+    enum err e;
+
+    if (at == config_settings_len)
+        return refuse_name(name, em);
+    if (where != NULL && (copy = strdup(where)) == NULL)
+        return ERR_NOMEM;
+    e = value_parse(&config_settings[at], text, field_of(c, at), &why);
+    if (e != ERR_OK) {
+        if (e == ERR_INVALID)
+            refuse_value(&config_settings[at], text, &why, em);
+        free(copy);
+        return e;
+    }
+    free(c->origin[at].where);
+    c->origin[at] = (struct config_origin){source, copy};
+    return ERR_OK;
+}
+
+enum err config_format(const struct config *c, size_t at, struct buf *out)
+{
+    const struct setting *s = &config_settings[at];
+    const char *field = (const char *)c + s->offset;
+
+    /* Only texts are secret; an empty one may be told. */
+    if (s->is_secret && **(const char *const *)(const void *)field != '\0')
+        return buf_printf(out, "(hidden)");
+    return value_format(s, field, out);
+}
+
+/* ---- environment and command line ---------------------------------------*/
+
+/* The setting whose variable this is, or config_settings_len. */
+static size_t find_env(const char *var, size_t len)
+{
+    size_t at;
+
+    for (at = 0; at < config_settings_len; at++) {
+        char name[CONFIG_ENV_SIZE];
+
+        config_env_name(&config_settings[at], name);
+        if (strlen(name) == len && memcmp(name, var, len) == 0)
+            break;
+    }
+    return at;
+}
+
+/* What would be the setting's name: FIRN_HTTP_LISTN -> http.listn. */
+static void name_from_env(const char *var, size_t len, char *out, size_t size)
+{
+    size_t n = 0;
+
+    for (size_t i = strlen(ENV_PREFIX); i < len && n + 1 < size; i++)
+        out[n++] = (char)tolower((unsigned char)var[i]);
+    out[n] = '\0';
+    n = strcspn(out, "_");
+    if (out[n] == '_')
+        out[n] = '.';
+}
+
+/* May its value be the empty text? */
+static bool takes_empty(const struct setting *s)
+{
+    switch (s->type) {
+    case SETTING_TEXT:
+    case SETTING_ADDRS:
+        return s->min == 0;
+    case SETTING_TEXTS:
+        return true;
+    default:
+        return false;
+    }
+}
+
+/* A slip of the finger gets a line of its own. All others share one, the last:
+ * Kubernetes sets eight for a service called "firn" with one port. */
+static void warn_of_variable(struct config_warnings *w, const char *var,
+                             struct errmsg *unknown)
+{
+    char name[CONFIG_ENV_SIZE];
+    const char *nearest;
+
+    name_from_env(var, strlen(var), name, sizeof name);
+    nearest = config_nearest(name);
+    if (nearest == NULL) {
+        size_t len = strlen(unknown->text);
+
+        snprintf(unknown->text + len, sizeof unknown->text - len, "%s%s",
+                 len > 0 ? ", " : "", var);
+    } else if (w->len + 1 < CONFIG_MAX_WARNINGS) {
+        err_set(&w->at[w->len++],
+                "environment variable %s is ignored: unknown setting '%s'; did "
+                "you mean '%s'?",
+                var, name, nearest);
+    }
+}
+
+static enum err read_variable(struct config *c, const struct setting *s,
+                              const char *var, const char *value,
+                              struct errmsg *em)
+{
+    enum err e;
+
+    /* Compose files and unit files hand on variables that nobody has set. */
+    if (*value == '\0' && !takes_empty(s))
+        return ERR_OK;
+    e = config_set(c, s->name, value, CONFIG_ENV, var, em);
+    if (e != ERR_OK)
+        err_wrap(em, "environment variable %s", var);
+    return e;
+}
+
+enum err config_read_env(struct config *c, const char *const *env,
+                         struct config_warnings *warnings, struct errmsg *em)
+{
+    struct errmsg unknown = {0};
+    enum err e = ERR_OK;
+
+    for (; *env != NULL && e == ERR_OK; env++) {
+        char var[CONFIG_ENV_SIZE];
+        size_t len = strcspn(*env, "="), at;
+
+        if (strncmp(*env, ENV_PREFIX, strlen(ENV_PREFIX)) != 0 ||
+            strncmp(*env, "FIRN_URL=", 9) == 0 ||
+            strncmp(*env, "FIRN_TOKEN_FILE=", 16) == 0 ||
+            strncmp(*env, "FIRN_TOKEN=", 11) == 0 || (*env)[len] == '\0')
+            continue;
+        snprintf(var, sizeof var, "%.*s", (int)len, *env);
+        at = find_env(*env, len);
+        if (at < config_settings_len)
+            e = read_variable(c, &config_settings[at], var, *env + len + 1, em);
+        else
+            warn_of_variable(warnings, var, &unknown);
+    }
+    if (e == ERR_OK && unknown.text[0] != '\0')
+        err_set(&warnings->at[warnings->len++],
+                "environment variables that are no settings are ignored: %s",
+                unknown.text);
+    return e;
+}
+
+enum err config_read_flag(struct config *c, const char *flag, struct errmsg *em)
+{
+    const char *name = flag + 2, *value = strchr(flag, '=');
+    char where[80], key[80];
+    size_t at;
+    enum err e;
+
+    if (strncmp(flag, "--", 2) != 0) {
+        err_set(em, "'%.60s' is no setting; settings are --name=value", flag);
+        return ERR_INVALID;
+    }
+    snprintf(key, sizeof key, "%.*s",
+             (int)(value == NULL ? strlen(name) : (size_t)(value - name)),
+             name);
+    snprintf(where, sizeof where, "--%.70s", key);
+    /* Most programs have dashes in their flags, so --data-dir is typed too. */
+    for (char *dash = key; (dash = strchr(dash, '-')) != NULL;)
+        *dash = '_';
+    at = config_find(key);
+    if (value == NULL && at < config_settings_len &&
+        config_settings[at].type != SETTING_BOOL) {
+        err_set(em, "%s needs a value: %s=VALUE", where, where);
+        return ERR_INVALID;
+    }
+    e = config_set(c, key, value == NULL ? "true" : value + 1, CONFIG_FLAG,
+                   where, em);
+    if (e != ERR_OK)
+        err_wrap(em, "%s", where);
+    return e;
+}
+
+/* ---- rules between settings ---------------------------------------------*/
+
+/* "${NAME}" of shells and Compose, "$(NAME)" of Kubernetes, or a whole value "$NAME" or
+ * "{{ name }}". */
+static bool has_variable(const char *text)
+{
+    if (text[0] == '$' && isupper((unsigned char)text[1]) &&
+        text[1 + strspn(text + 1, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_")] ==
+            '\0')
+        return true;
+    if (strncmp(text, "{{", 2) == 0 && strstr(text, "}}") != NULL)
+        return true;
+    for (const char *p = text; (p = strchr(p, '$')) != NULL; p++)
+        if ((p[1] == '{' || p[1] == '(') &&
+            (isalpha((unsigned char)p[2]) || p[2] == '_') &&
+            strchr(p, p[1] == '{' ? '}' : ')') != NULL)
+            return true;
+    return false;
+}
+
+static bool is_unexpanded(const struct setting *s, const void *field)
+{
+    const struct config_texts *list = field;
+
+    if (s->type == SETTING_TEXT)
+        return has_variable(*(char *const *)field);
+    for (size_t i = 0; s->type == SETTING_TEXTS && i < list->len; i++)
+        if (has_variable(list->at[i]))
+            return true;
+    return false;
+}
+
+void config_warn_unexpanded(const struct config *c, struct config_warnings *w)
+{
+    for (size_t i = 0; i < config_settings_len; i++) {
+        const struct setting *s = &config_settings[i];
+        const char *where = c->origin[i].where;
+
+        if (w->len < CONFIG_MAX_WARNINGS &&
+            is_unexpanded(s, (const char *)c + s->offset))
+            err_set(&w->at[w->len++],
+                    "%s: %s looks like an unexpanded ${VARIABLE}; firnd uses "
+                    "the value as it is written",
+                    where != NULL ? where : "settings", s->name);
+    }
+}
+
+static enum err check_order(const char *low_name, uint64_t low,
+                            const char *high_name, uint64_t high,
+                            struct errmsg *em)
+{
+    if (low <= high)
+        return ERR_OK;
+    err_set(em, "%s is larger than %s", low_name, high_name);
+    return ERR_INVALID;
+}
+
+/* Others need a token or a password. Without one, only a clear word opens the port. */
+static enum err check_exposure(const struct config *c, struct errmsg *em)
+{
+    char text[ADDR_TEXT_SIZE];
+
+    for (size_t i = 0;
+         i < c->http_listen.len && !c->http_insecure && !c->has_tokens; i++) {
+        const struct addr *a = &c->http_listen.at[i];
+
+        if (addr_is_loopback(a))
+            continue;
+        addr_format(a, text);
+        err_set(em,
+                "http.listen: %s can be reached by others, and nobody can log "
+                "in there: start the node with 127.0.0.1 and run `firn passwd` "
+                "or `firn token new NAME` first, or set http.insecure=true if "
+                "all who reach it may read, add and delete everything",
+                text);
+        return ERR_INVALID;
+    }
+    return ERR_OK;
+}
+
+static enum err check_labels(const struct config_texts *t, struct errmsg *em)
+{
+    for (size_t i = 0; i < t->len; i++) {
+        size_t key = strcspn(t->at[i], "=");
+
+        if (key > 0 && key <= 64 && t->at[i][key] == '=' &&
+            strlen(t->at[i]) < 300 && utf8_is_text(t->at[i], strlen(t->at[i])))
+            continue;
+        err_set(em, "node.labels: '%.80s' is no label; KEY=VALUE is expected",
+                t->at[i]);
+        return ERR_INVALID;
+    }
+    return ERR_OK;
+}
+
+static enum err check_advertise(const struct config_texts *t, struct errmsg *em)
+{
+    enum err e = ERR_OK;
+    struct addr a;
+
+    if (t->len > QUIC_MAX_ADVERTISED) {
+        err_set(em, "at most %d addresses are allowed", QUIC_MAX_ADVERTISED);
+        e = ERR_INVALID;
+    }
+    for (size_t i = 0; i < t->len && e == ERR_OK; i++)
+        e = addr_parse_dialable(t->at[i], &a, em);
+    if (e == ERR_OK)
+        return ERR_OK;
+    err_wrap(em, "p2p.advertise");
+    return ERR_INVALID;
+}
+
+static enum err check_node_name(const char *name, struct errmsg *em)
+{
+    if (utf8_is_text(name, strlen(name)))
+        return ERR_OK;
+    err_set(em, "node.name must be UTF-8 without tabs or other control "
+                "characters");
+    return ERR_INVALID;
+}
+
+static enum err check_access_peers(const struct config_texts *peers,
+                                   struct errmsg *em)
+{
+    for (size_t i = 0; i < peers->len; i++) {
+        const char *word = peers->at[i];
+        bool is_rule =
+            strcmp(word, "anyone") == 0 || strcmp(word, "members") == 0;
+        struct node_id id;
+
+        if (is_rule ? peers->len == 1
+                    : node_id_parse(word, &id, NULL) == ERR_OK)
+            continue;
+        err_set(em,
+                "access.peers must be anyone, members, or a list of node ids; "
+                "\"%s\" is not a node id",
+                word);
+        return ERR_INVALID;
+    }
+    return ERR_OK;
+}
+
+enum err config_check(const struct config *c, struct errmsg *em)
+{
+    enum err e = check_exposure(c, em);
+
+    if (e == ERR_OK)
+        e = check_labels(&c->node_labels, em);
+    if (e == ERR_OK)
+        e = check_advertise(&c->p2p_advertise, em);
+    if (e == ERR_OK)
+        e = check_node_name(c->node_name, em);
+    if (e == ERR_OK)
+        e = check_access_peers(&c->access_peers, em);
+    if (e == ERR_OK)
+        e = check_order("p2p.stream_window", c->quic.stream_window,
+                        "p2p.max_stream_window", c->quic.max_stream_window, em);
+    if (e == ERR_OK)
+        e = check_order("p2p.connection_window", c->quic.conn_window,
+                        "p2p.max_connection_window", c->quic.max_conn_window,
+                        em);
+    if (e == ERR_OK)
+        e = check_order("peers.ping_interval", c->peers.ping_ms,
+                        "peers.dead_after", c->peers.dead_ms, em);
+    return e;
+}

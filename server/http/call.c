@@ -1,0 +1,925 @@
+#include "server/http/call.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/socket.h>
+#include <time.h>
+
+#include "base/buf.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "server/http/server.h"
+#include "server/http/uri.h"
+
+#define FRAMING_MAX_HEADERS 100
+#define FRAMING_MAX_BYTES 32768
+
+/* A body this small is read to its end and answered in the normal way. */
+#define LINGER_SMALL 65536
+#define LINGER_NS (5 * CLOCK_NS_PER_S)
+#define LINGER_BYTES (UINT64_C(256) << 20)
+#define HEAD_MAX 8192
+#define DRAIN_BYTES (1u << 20)
+
+const char *call_header(const struct call *c, const char *name)
+{
+    return MHD_lookup_connection_value(c->conn, MHD_HEADER_KIND, name);
+}
+
+bool call_has_login(const struct call *c)
+{
+    return c->caller.kind != CALLER_HERE && c->caller.kind != CALLER_NOBODY;
+}
+
+/* ---- running a job ------------------------------------------------------*/
+
+void *call_job(struct call *c, size_t size, job_fn *run, job_fn *release)
+{
+    struct http_job *job = job_new(size, run, release);
+
+    if (job == NULL) {
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+        return NULL;
+    }
+    job->timeout_ms = c->config->http_request_timeout_ms;
+    job->caller = c->caller;
+    c->job = job;
+    return job;
+}
+
+/* Suspend, and continue with `finish` when the connection is resumed. */
+static bool wait_for(struct call *c, call_fn *finish)
+{
+    if (!api_suspend(c->api, c->conn)) {
+        reply_err(c, ERR_CLOSED, SUBJECT_NODE, NULL);
+        return false;
+    }
+    c->finish = finish;
+    c->is_waiting = true;
+    return true;
+}
+
+/* On the loop. From the resumption on the call belongs to its http thread. */
+static void on_answer(void *arg)
+{
+    struct http_job *job = arg;
+    struct call *c = job->owner;
+
+    api_resume(c->api, c->conn);
+}
+
+void call_run_any(struct call *c, call_fn *finish)
+{
+    struct http_job *job = c->job;
+
+    job->owner = c;
+    job->done = on_answer;
+    /* The connection is suspended first: the answer may come at once. */
+    if (wait_for(c, finish))
+        ops_post(c->ops, job);
+}
+
+static void finish_good(struct call *c)
+{
+    const struct http_job *job = c->job;
+
+    if (job->err == ERR_OK)
+        c->finish_good(c);
+    else
+        reply_err(c, job->err, c->subject, &job->em);
+}
+
+void call_run(struct call *c, enum subject s, call_fn *finish)
+{
+    c->subject = s;
+    c->finish_good = finish;
+    call_run_any(c, finish_good);
+}
+
+static void continue_call(struct call *c)
+{
+}
+
+bool call_wait(struct call *c)
+{
+    return wait_for(c, continue_call);
+}
+
+/* ---- framing ------------------------------------------------------------
+ *
+ * Does every reader understand the headers of a request alike? If two readers saw
+ * different bodies, a request could be smuggled past a proxy inside another. */
+
+struct headers {
+    struct call *call;
+    size_t len;
+    size_t bytes;
+    unsigned hosts, lengths, encodings;
+    const char *length;
+    const char *encoding;
+    const char *bad_name; /* of a header that is not well formed */
+};
+
+static bool is_token(const char *s, size_t len)
+{
+    static const char others[] = "!#$%&'*+-.^_`|~";
+
+    for (size_t i = 0; i < len; i++) {
+        char ch = s[i];
+
+        if (!((ch >= '0' && ch <= '9') || (ch >= 'a' && ch <= 'z') ||
+              (ch >= 'A' && ch <= 'Z') ||
+              (ch != '\0' && strchr(others, ch) != NULL)))
+            return false;
+    }
+    return len > 0;
+}
+
+static bool has_control(const char *s, size_t len)
+{
+    for (size_t i = 0; i < len; i++) {
+        if (((unsigned char)s[i] < 0x20 && s[i] != '\t') || s[i] == 0x7f)
+            return true;
+    }
+    return false;
+}
+
+static enum MHD_Result on_header(void *cls, enum MHD_ValueKind kind,
+                                 const char *name, size_t name_len,
+                                 const char *value, size_t value_len)
+{
+    struct headers *h = cls;
+
+    h->len++;
+    h->bytes += name_len + value_len + 4;
+    if (value == NULL)
+        value = "";
+    if (!is_token(name, name_len) || has_control(value, value_len))
+        h->bad_name = name;
+    if (strcasecmp(name, "Host") == 0) {
+        h->hosts++;
+        h->call->host = value;
+    } else if (strcasecmp(name, "Content-Length") == 0) {
+        h->lengths++;
+        h->length = value;
+    } else if (strcasecmp(name, "Transfer-Encoding") == 0) {
+        h->encodings++;
+        h->encoding = value;
+    } else if (strcasecmp(name, "Origin") == 0) {
+        h->call->origin = value;
+    } else if (strcasecmp(name, "Expect") == 0) {
+        h->call->expects_100 = strcasecmp(value, "100-continue") == 0;
+    }
+    return MHD_YES;
+}
+
+static bool read_length(const char *text, uint64_t *out)
+{
+    uint64_t v = 0;
+
+    for (; *text != '\0'; text++) {
+        if (*text < '0' || *text > '9' ||
+            __builtin_mul_overflow(v, (uint64_t)10, &v) ||
+            __builtin_add_overflow(v, (uint64_t)(*text - '0'), &v))
+            return false;
+    }
+    *out = v;
+    return true;
+}
+
+/* What is wrong, NULL when nothing is. */
+static const char *body_fault(const struct headers *h, bool is_http_1_0)
+{
+    if (h->lengths > 1)
+        return "Content-Length is given more than once";
+    if (h->encodings > 1)
+        return "Transfer-Encoding is given more than once";
+    if (h->encodings > 0 && h->lengths > 0)
+        return "Content-Length and Transfer-Encoding are both given";
+    if (h->encodings > 0 && is_http_1_0)
+        return "HTTP/1.0 has no Transfer-Encoding";
+    if (h->encodings > 0 && strcasecmp(h->encoding, "chunked") != 0)
+        return "the only Transfer-Encoding taken is chunked";
+    if (h->lengths > 0 &&
+        (*h->length == '\0' || !read_length(h->length, &h->call->body_len)))
+        return "Content-Length is not a number";
+    return NULL;
+}
+
+static const char *fault(const struct headers *h, const char *version)
+{
+    bool is_http_1_0 = strcmp(version, "HTTP/1.0") == 0;
+
+    if (h->bad_name != NULL)
+        return "a header field is not well formed";
+    if (h->hosts > 1)
+        return "Host is given more than once";
+    if (h->hosts == 0 && !is_http_1_0)
+        return "Host is missing";
+    return body_fault(h, is_http_1_0);
+}
+
+/* Fills in host, origin, body_len, is_chunked and expects_100. False when the
+ * call was answered with a refusal; the connection then ends, because where
+ * the next request would begin is not sure. */
+static bool framing_check(struct call *c, const char *version)
+{
+    struct headers h = {.call = c};
+    const char *what;
+
+    MHD_get_connection_values_n(c->conn, MHD_HEADER_KIND, on_header, &h);
+    c->is_chunked = h.encodings > 0;
+    c->closes = true;
+    if (h.len > FRAMING_MAX_HEADERS || h.bytes > FRAMING_MAX_BYTES) {
+        reply_problem(c, PROBLEM_HEADERS_TOO_LARGE,
+                      "at most %d fields of together %d bytes are taken",
+                      FRAMING_MAX_HEADERS, FRAMING_MAX_BYTES);
+        return false;
+    }
+    what = fault(&h, version);
+    if (what != NULL) {
+        reply_problem(c, PROBLEM_BAD_REQUEST, "%s", what);
+        return false;
+    }
+    c->closes = false;
+    return true;
+}
+
+/* ---- Host and Origin ----------------------------------------------------*/
+
+/* Does `host` consist of `name`, alone or with the port? */
+static bool is_name(const char *host, const char *name, uint16_t port)
+{
+    size_t len = strlen(name);
+    char tail[8];
+
+    if (strncasecmp(host, name, len) != 0)
+        return false;
+    if (host[len] == '\0')
+        return true;
+    snprintf(tail, sizeof tail, ":%u", (unsigned)port);
+    return strcmp(host + len, tail) == 0;
+}
+
+/* A listed name without a port stands for that name with any port. */
+static bool is_listed_host(const char *host, const char *listed)
+{
+    size_t len = strlen(listed);
+    const char *end = host + len;
+
+    if (strncasecmp(host, listed, len) != 0)
+        return false;
+    if (*end == '\0')
+        return true;
+    return *end == ':' && end[1] != '\0' &&
+           strspn(end + 1, "0123456789") == strlen(end + 1);
+}
+
+static bool is_listen_address(const struct addr *listen, const char *host)
+{
+    char text[ADDR_TEXT_SIZE];
+    char *colon;
+
+    addr_format(listen, text);
+    colon = strrchr(text, ':');
+    *colon = '\0';
+    return is_name(host, text, addr_port(listen));
+}
+
+bool host_is_allowed(const struct origin_rules *r, const char *host)
+{
+    static const char *const own[] = {"localhost", "127.0.0.1", "[::1]"};
+
+    if (!addr_is_loopback(r->listen))
+        return true;
+    for (size_t i = 0; i < sizeof own / sizeof *own; i++) {
+        if (is_name(host, own[i], addr_port(r->listen)))
+            return true;
+    }
+    for (size_t i = 0; i < r->hosts->len; i++) {
+        if (is_listed_host(host, r->hosts->at[i]))
+            return true;
+    }
+    return is_listen_address(r->listen, host);
+}
+
+/* Is it in the list? Then the page may read the answer as well (CORS). */
+static bool origin_is_listed(const struct origin_rules *r, const char *origin)
+{
+    for (size_t i = 0; i < r->origins->len; i++) {
+        if (strcasecmp(origin, r->origins->at[i]) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* TLS may end in front of this node, so both schemes are ours. */
+static bool is_same_host(const char *origin, const char *host)
+{
+    if (strncasecmp(origin, "http://", 7) == 0)
+        origin += 7;
+    else if (strncasecmp(origin, "https://", 8) == 0)
+        origin += 8;
+    else
+        return false;
+    return strcasecmp(origin, host) == 0;
+}
+
+bool origin_is_allowed(const struct origin_rules *r, const char *origin,
+                       const char *host)
+{
+    if (origin == NULL)
+        return true;
+    return is_same_host(origin, host) || origin_is_listed(r, origin);
+}
+
+bool site_is_allowed(const struct origin_rules *r, const char *site,
+                     const char *origin)
+{
+    if (site == NULL || strcasecmp(site, "same-origin") == 0 ||
+        strcasecmp(site, "none") == 0)
+        return true;
+    return origin != NULL && origin_is_listed(r, origin);
+}
+
+static struct origin_rules rules_of(const struct call *c)
+{
+    return (struct origin_rules){.listen = c->listen,
+                                 .hosts = &c->config->http_allowed_hosts,
+                                 .origins = &c->config->http_allowed_origins};
+}
+
+static bool check_origin(struct call *c)
+{
+    const struct origin_rules rules = rules_of(c);
+    const char *host = c->uri.authority != NULL ? c->uri.authority : c->host;
+    const char *mode = call_header(c, "Sec-Fetch-Mode");
+    /* Following a link to the page is harmless: it only shows it. */
+    bool is_visit = c->uri.segments_len == 0 && mode != NULL &&
+                    strcmp(mode, "navigate") == 0 && c->origin == NULL;
+
+    /* HTTP/1.0 may leave Host out; no browser speaks it, nor to the Unix socket. */
+    if (host != NULL && !c->is_by_socket && !host_is_allowed(&rules, host)) {
+        reply_problem(c, PROBLEM_HOST_NOT_ALLOWED, "Host is %.100s", host);
+    } else if (!origin_is_allowed(&rules, c->origin, host ? host : "") ||
+               (!is_visit &&
+                !site_is_allowed(&rules, call_header(c, "Sec-Fetch-Site"),
+                                 c->origin))) {
+        reply_problem(c, PROBLEM_ORIGIN_NOT_ALLOWED, "Origin is %.100s",
+                      c->origin != NULL ? c->origin : "another site");
+    } else {
+        return true;
+    }
+    atomic_fetch_add(&api_stats(c->api)->refused, 1);
+    return false;
+}
+
+/* ---- headers ------------------------------------------------------------*/
+
+static bool parse_target(struct call *c)
+{
+    struct errmsg em = {0};
+    enum err e = uri_parse(c->target, &c->uri, &em);
+
+    if (e == ERR_OK)
+        return true;
+    if (e == ERR_TOO_LARGE)
+        reply_problem(c, PROBLEM_URI_TOO_LONG, "%s", em.text);
+    else if (e == ERR_NOMEM)
+        reply_err(c, e, SUBJECT_NODE, NULL);
+    else
+        reply_problem(c, PROBLEM_BAD_REQUEST, "%s", em.text);
+    return false;
+}
+
+/* What may be done here; also what a browser asks before it lets a page of
+ * an allowed origin call. */
+static void reply_options(struct call *c)
+{
+    char allow[ROUTE_ALLOW_SIZE];
+
+    route_allow(&c->uri, allow);
+    if (allow[0] == '\0') {
+        reply_problem(c, PROBLEM_ROUTE_NOT_FOUND, "%.200s", c->target);
+        return;
+    }
+    reply_empty(c, 204);
+    reply_header(c, "Allow", allow);
+    if (c->origin != NULL) {
+        reply_header(c, "Access-Control-Allow-Methods", allow);
+        reply_header(c, "Access-Control-Allow-Headers",
+                     "Content-Type, Range, Last-Event-ID, If-Match, "
+                     "If-None-Match");
+    }
+}
+
+static bool check_query(struct call *c)
+{
+    char pointer[80];
+
+    for (size_t i = 0; i < c->uri.params_len; i++) {
+        const char *name = c->uri.params[i].name;
+
+        snprintf(pointer, sizeof pointer, "?%.70s", name);
+        if (!route_takes(c->route, name)) {
+            reply_invalid(c, pointer, "there is no such query parameter");
+            return false;
+        }
+        for (size_t j = 0; j < i; j++) {
+            if (strcmp(c->uri.params[j].name, name) == 0 &&
+                strcmp(name, "exclude") != 0) {
+                reply_invalid(c, pointer, "it is given more than once");
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+static bool find_route(struct call *c, const char *method)
+{
+    char allow[ROUTE_ALLOW_SIZE];
+
+    switch (route_find(&c->uri, method, &c->route, c->args)) {
+    case ROUTE_FOUND:
+        return check_query(c);
+    case ROUTE_NO_METHOD:
+        route_allow(&c->uri, allow);
+        reply_problem(c, PROBLEM_METHOD_NOT_ALLOWED, "%.20s is not among %s",
+                      method, allow);
+        reply_header(c, "Allow", allow);
+        return false;
+    default:
+        reply_problem(c, PROBLEM_ROUTE_NOT_FOUND, "%.200s", c->target);
+        return false;
+    }
+}
+
+/* A client that sends the rest of a file, as `curl -C 1000 -T FILE` does, says
+ * so by Content-Range alone. */
+static bool check_is_whole(struct call *c)
+{
+    const char *range = call_header(c, "Content-Range");
+
+    if (range == NULL || c->route->body == BODY_NONE ||
+        content_range_is_whole(range, c->is_chunked ? NULL : &c->body_len))
+        return true;
+    reply_problem(c, PROBLEM_PARTIAL_UPLOAD, "Content-Range is %.80s", range);
+    return false;
+}
+
+static bool is_json_type(const char *type)
+{
+    size_t len = strlen("application/json");
+
+    return type != NULL && strncasecmp(type, "application/json", len) == 0 &&
+           (type[len] == '\0' || type[len] == ';' || type[len] == ' ');
+}
+
+static bool takes_json(const struct call *c)
+{
+    return c->route->body == BODY_JSON || c->route->body == BODY_JSON_LARGE ||
+           c->route->body == BODY_JSON_OPTIONAL;
+}
+
+static void reply_json_too_large(struct call *c)
+{
+    reply_problem(c, PROBLEM_TOO_LARGE, "%s is %zu",
+                  c->route->body == BODY_JSON_LARGE ? "the limit of this path"
+                                                    : "http.max_json_bytes",
+                  c->body.max);
+}
+
+static void open_json(struct call *c)
+{
+    uint64_t max = c->route->body == BODY_JSON_LARGE
+                       ? JSON_LARGE_MAX
+                       : c->config->http_max_json_bytes;
+    const char *type = call_header(c, "Content-Type");
+
+    buf_init(&c->body, max);
+    if (c->route->body == BODY_JSON_OPTIONAL && !c->is_chunked &&
+        c->body_len == 0)
+        return;
+    if (!is_json_type(type))
+        reply_problem(c, PROBLEM_UNSUPPORTED_MEDIA_TYPE,
+                      "Content-Type is %.80s",
+                      type != NULL ? type : "not given");
+    else if (c->body_len > max)
+        reply_json_too_large(c);
+}
+
+static bool check_room(struct call *c, bool has_room)
+{
+    if (has_room)
+        return true;
+    reply_problem(c, PROBLEM_TOO_BUSY,
+                  "there are too many connections, and none is idle");
+    reply_header(c, "Connection", "close");
+    return false;
+}
+
+static void begin(struct call *c, const char *method, const char *version)
+{
+    bool has_room = api_call_has_headers(c->api, c->conn);
+
+    c->has_begun = true;
+    c->is_head = strcmp(method, "HEAD") == 0;
+    if (!framing_check(c, version) || !check_room(c, has_room) ||
+        !parse_target(c) || !check_origin(c))
+        return;
+    if (strcmp(method, "OPTIONS") == 0)
+        reply_options(c);
+    else if (!find_route(c, method) || !call_is_allowed(c) ||
+             !check_is_whole(c))
+        return;
+    else if (takes_json(c))
+        open_json(c);
+    else if (c->route->body == BODY_STREAM)
+        c->route->handle(c);
+    if (c->response == NULL && c->route != NULL &&
+        c->route->body == BODY_STREAM)
+        api_call_takes_body(c->api, c->conn, true);
+    if (c->response == NULL && c->caller.kind != CALLER_NOBODY)
+        api_watch_login(c->conn, c->listen, &c->caller);
+}
+
+/* ---- an answer to a client that is still sending ------------------------
+ *
+ * libmicrohttpd can answer after the headers or after the body, not between;
+ * and when it closes a connection with unread bytes, the kernel's reset can
+ * overtake the answer. So a refusal in the middle of an upload is written to
+ * the socket at once, and the rest that the client sends is read and thrown
+ * away until the client closes, within limits. */
+
+static int socket_of(const struct call *c)
+{
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(c->conn, MHD_CONNECTION_INFO_CONNECTION_FD);
+
+    return info != NULL ? info->connect_fd : -1;
+}
+
+static enum MHD_Result add_header(void *cls, enum MHD_ValueKind kind,
+                                  const char *name, const char *value)
+{
+    return buf_printf(cls, "%s: %s\r\n", name, value) == ERR_OK ? MHD_YES
+                                                                : MHD_NO;
+}
+
+/* What libmicrohttpd would write. */
+static enum err make_head(struct call *c, struct buf *head)
+{
+    time_t now = time(NULL);
+    char date[40];
+    struct tm tm;
+    enum err e;
+
+    gmtime_r(&now, &tm);
+    strftime(date, sizeof date, "%a, %d %b %Y %H:%M:%S GMT", &tm);
+    e = buf_printf(head, "HTTP/1.1 %u %s\r\nDate: %s\r\n", c->status,
+                   MHD_get_reason_phrase_for(c->status), date);
+    if (e == ERR_OK)
+        MHD_get_response_headers(c->response, add_header, head);
+    if (e == ERR_OK)
+        e = buf_printf(head, "Content-Length: %zu\r\nConnection: close\r\n\r\n",
+                       c->text_len);
+    return e;
+}
+
+/* The call has a reply and its client sends on: answer now. By TLS this program cannot
+ * write itself: the answer follows the body. */
+static void linger_start(struct call *c)
+{
+    int fd = socket_of(c);
+    struct buf head;
+
+    call_audit(c);
+    c->linger_until_ns = clock_mono_ns() + LINGER_NS;
+    if (api_is_guarded(c->api, c->listen))
+        return;
+    c->is_answered_raw = true;
+    if (fd < 0)
+        return;
+    buf_init(&head, HEAD_MAX);
+    /* The send buffer of a connection on which nothing was sent yet takes
+     * this; if it does not, the client went away. */
+    if (make_head(c, &head) == ERR_OK) {
+        (void)!send(fd, head.ptr, head.len,
+                    MSG_DONTWAIT | MSG_NOSIGNAL | MSG_MORE);
+        if (!c->is_head)
+            (void)!send(fd, c->text, c->text_len, MSG_DONTWAIT | MSG_NOSIGNAL);
+    }
+    buf_clear(&head);
+    shutdown(fd, SHUT_WR);
+}
+
+/* What was received and not read would make the kernel send a reset. */
+static void drain(int fd)
+{
+    char piece[16384];
+    ssize_t got;
+    size_t sum = 0;
+
+    do {
+        got = recv(fd, piece, sizeof piece, MSG_DONTWAIT);
+        sum += got > 0 ? (size_t)got : 0;
+    } while (got > 0 && sum < DRAIN_BYTES);
+}
+
+/* Answer now and close without reading on, because where the request ends is
+ * not sure. */
+static void linger_close(struct call *c)
+{
+    int fd = socket_of(c);
+
+    linger_start(c);
+    if (fd >= 0)
+        drain(fd);
+}
+
+/* More of the body came. False: enough, close. */
+static bool linger_goes_on(struct call *c, size_t len)
+{
+    c->discarded += len;
+    return c->discarded <= LINGER_BYTES && clock_mono_ns() < c->linger_until_ns;
+}
+
+/* ---- answering ----------------------------------------------------------*/
+
+static void add_cors(struct call *c)
+{
+    const struct origin_rules rules = rules_of(c);
+
+    /* Also where none was sent: a cache may keep that answer for a page. */
+    if (rules.origins->len > 0)
+        reply_header(c, "Vary", "Origin");
+    if (c->origin == NULL || !origin_is_listed(&rules, c->origin))
+        return;
+    reply_header(c, "Access-Control-Allow-Origin", c->origin);
+    reply_header(c, "Access-Control-Expose-Headers",
+                 "Location, Link, ETag, X-Request-Id, X-Firn-State, "
+                 "X-Firn-Author");
+}
+
+static enum MHD_Result queue_response(struct call *c)
+{
+    struct MHD_Response *r = c->response;
+
+    enum MHD_Result ok;
+
+    c->response = NULL;
+    if (r == NULL)
+        return MHD_NO;
+    ok = MHD_queue_response(c->conn, c->status, r);
+    MHD_destroy_response(r);
+    return ok;
+}
+
+/* qemu sends no User-Agent. It must not use a connection twice: with the libcurl of an up to
+ * date Debian 12 (7.88.1-10+deb12u15) it then waits for ever for some of the answers, and
+ * so does its machine. */
+static bool is_qemu(const struct call *c)
+{
+    return call_header(c, "User-Agent") == NULL &&
+           (c->is_head || call_header(c, "Range") != NULL);
+}
+
+/* libmicrohttpd fills the buffer of a connection with zeros between requests,
+ * and so makes all of it resident: few may wait so. */
+static bool may_stay(const struct call *c)
+{
+    return !api_is_stopping(c->api) &&
+           atomic_load(&api_stats(c->api)->connections) <=
+               c->config->http_max_idle_connections;
+}
+
+static bool is_change(const struct call *c)
+{
+    return c->route != NULL && strcmp(c->route->method, "GET") != 0;
+}
+
+/* Only an admin, a login and a logout can end logins. */
+static bool may_have_ended_logins(const struct call *c)
+{
+    return is_change(c) && c->status < 300 &&
+           (c->route->scope == SCOPE_ADMIN || c->route->scope == SCOPE_NONE);
+}
+
+static enum MHD_Result answer(struct call *c)
+{
+    if (may_have_ended_logins(c))
+        api_check_logins(c->api);
+    if (c->response != NULL && call_has_login(c) &&
+        MHD_get_response_header(c->response, "Cache-Control") == NULL)
+        reply_header(c, "Cache-Control", "private");
+    call_audit(c);
+    add_cors(c);
+    if (!may_stay(c) || is_qemu(c))
+        reply_header(c, "Connection", "close");
+    return queue_response(c);
+}
+
+/* A refusal although the body is still to come. */
+static enum MHD_Result answer_early(struct call *c)
+{
+    bool has_body = c->is_chunked || c->body_len > 0;
+
+    if (c->closes && api_is_guarded(c->api, c->listen)) {
+        reply_header(c, "Connection", "close");
+        return answer(c);
+    }
+    if (c->closes) {
+        add_cors(c);
+        linger_close(c);
+        return MHD_NO;
+    }
+    /* A client that waits with its body is answered before it; that ends the
+     * connection. */
+    if (has_body && c->expects_100)
+        return answer(c);
+    c->discards = true;
+    if (!has_body)
+        return MHD_YES;
+    if (c->is_chunked || c->body_len > LINGER_SMALL) {
+        add_cors(c);
+        linger_start(c);
+    }
+    return MHD_YES;
+}
+
+/* The loop has answered. */
+static void take_answer(struct call *c)
+{
+    struct http_job *answered = c->job;
+
+    c->is_waiting = false;
+    c->finish(c);
+    /* It may have made another job. */
+    if (c->job == answered)
+        c->job = NULL;
+    job_unref(answered);
+}
+
+static void gather(struct call *c, const char *data, size_t len)
+{
+    if (takes_json(c) && buf_add(&c->body, data, len) != ERR_OK)
+        reply_json_too_large(c);
+}
+
+/* *len becomes what is left of the piece: it comes again after an answer. */
+static enum MHD_Result take_body(struct call *c, const char *data, size_t *len)
+{
+    size_t left = 0;
+
+    if (c->is_answered_raw) {
+        size_t all = *len;
+
+        *len = 0;
+        return linger_goes_on(c, all) ? MHD_YES : MHD_NO;
+    }
+    if (c->is_waiting)
+        take_answer(c);
+    if (c->discards) {
+        bool goes_on = c->linger_until_ns == 0 || linger_goes_on(c, *len);
+
+        *len = 0;
+        return goes_on ? MHD_YES : MHD_NO;
+    }
+    if (c->route->body != BODY_STREAM)
+        gather(c, data, *len);
+    else if (c->response == NULL)
+        left = *len - c->take(c, data, *len);
+    if (c->response != NULL) {
+        c->discards = true;
+        add_cors(c);
+        linger_start(c);
+        left = 0;
+    }
+    *len = left;
+    return MHD_YES;
+}
+
+static void handle(struct call *c)
+{
+    /* A change that has arrived completely takes effect, so its client gets the response,
+     * also if the change ends the client's own login. */
+    if (is_change(c))
+        api_watch_login(c->conn, NULL, NULL);
+    if (c->route->body == BODY_STREAM) {
+        api_call_takes_body(c->api, c->conn, false);
+        c->end(c);
+    } else {
+        c->route->handle(c);
+    }
+}
+
+/* The request is complete, or the loop has answered. */
+static enum MHD_Result proceed(struct call *c)
+{
+    if (c->is_answered_raw)
+        return MHD_NO;
+    if (c->caller.scopes == 0)
+        api_call_owes_body(c->api, c->conn, false);
+    if (c->is_waiting)
+        take_answer(c);
+    /* An answer to a piece of the body is no reply yet. */
+    if (c->response == NULL && !c->is_waiting)
+        handle(c);
+    if (c->is_waiting)
+        return MHD_YES;
+    return answer(c);
+}
+
+/* ---- libmicrohttpd's side -----------------------------------------------*/
+
+static bool is_by_socket(struct MHD_Connection *conn)
+{
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(conn, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
+
+    return info != NULL && info->client_addr->sa_family == AF_UNIX;
+}
+
+void *call_on_target(struct api *api, const struct addr *listen,
+                     const char *target, struct MHD_Connection *conn)
+{
+    uint64_t number = api_call_begins(api, conn);
+    struct call *c = calloc(1, sizeof *c);
+
+    if (c == NULL) {
+        api_call_ends(api, conn);
+        return NULL;
+    }
+    c->api = api;
+    c->ops = api_ops(api);
+    c->config = api_config(api);
+    c->conn = conn;
+    c->listen = listen;
+    c->is_by_socket = is_by_socket(conn);
+    c->started_ns = clock_mono_ns();
+    snprintf(c->id, sizeof c->id, "%s-%" PRIu64, c->ops->boot, number);
+    c->target = strdup(target);
+    return c;
+}
+
+enum MHD_Result call_on_request(void *cls, struct MHD_Connection *conn,
+                                const char *url, const char *method,
+                                const char *version, const char *data,
+                                size_t *len, void **context)
+{
+    struct call *c = *context;
+
+    if (c == NULL || c->target == NULL)
+        return MHD_NO;
+    if (!c->has_begun) {
+        begin(c, method, version);
+        if (c->caller.scopes == 0)
+            api_call_owes_body(c->api, c->conn, true);
+        return c->response != NULL ? answer_early(c) : MHD_YES;
+    }
+    return *len > 0 ? take_body(c, data, len) : proceed(c);
+}
+
+static void count_call(struct call *c)
+{
+    unsigned route = (unsigned)routes_len;
+    uint64_t took = clock_mono_ns() - c->started_ns;
+
+    if (c->status == 0)
+        return;
+    if (c->route != NULL)
+        route = (unsigned)(c->route - routes);
+    http_stats_count(api_stats(c->api), route, c->status, took);
+    /* Or whoever follows the log would always find a line of his own. */
+    if (c->route == NULL || c->route->handle != handle_logs)
+        log_debug(LOG_HTTP, CALL_LOG "%s: %u in %.3f ms", c->id, c->target,
+                  c->status, (double)took / 1e6);
+}
+
+void call_on_completed(void *cls, struct MHD_Connection *conn, void **context,
+                       enum MHD_RequestTerminationCode why)
+{
+    struct call *c = *context;
+
+    *context = NULL;
+    if (c == NULL)
+        return;
+    call_audit(c);
+    count_call(c);
+    if (c->state_free != NULL)
+        c->state_free(c->state);
+    job_unref(c->job);
+    if (c->response != NULL)
+        MHD_destroy_response(c->response);
+    buf_clear(&c->body);
+    uri_clear(&c->uri);
+    free(c->target);
+    api_call_ends(c->api, conn);
+    free(c);
+}

@@ -1,0 +1,511 @@
+#include "server/http/json.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "server/http/reply.h"
+#include "server/http/routes.h"
+#include "store/store.h"
+
+/* Measurements are never more exact. */
+#define DUMP_FLAGS (JSON_COMPACT | JSON_REAL_PRECISION(9))
+
+#define LIMIT_DEFAULT 100
+#define LIMIT_MAX 1000
+#define LINK_MAX 16384 /* a target in it, escaped */
+
+/* ---- in -----------------------------------------------------------------*/
+
+bool json_in_open(struct json_in *in, struct call *c)
+{
+    json_error_t error = {0};
+
+    *in = (struct json_in){.call = c};
+    /* No body means an object without fields, where the route allows that. */
+    in->root =
+        c->route != NULL && c->route->body == BODY_JSON_OPTIONAL &&
+                c->body.len == 0
+            ? json_object()
+            : json_loadb((const char *)c->body.ptr, c->body.len,
+                         JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &error);
+    if (json_is_object(in->root))
+        return true;
+    if (in->root == NULL)
+        reply_invalid(c, "", "the body is not JSON: line %d: %s", error.line,
+                      error.text);
+    else
+        reply_invalid(c, "", "the body must be an object");
+    json_decref(in->root);
+    return false;
+}
+
+/* "~" and "/" have a meaning in pointers (RFC 6901). */
+static void write_pointer(const char *name, char *out, size_t size)
+{
+    size_t len = 0;
+
+    /* The whole document's pointer is empty. */
+    if (*name != '\0')
+        out[len++] = '/';
+    for (; *name != '\0' && len + 3 < size; name++) {
+        if (*name == '~' || *name == '/') {
+            out[len++] = '~';
+            out[len++] = *name == '~' ? '0' : '1';
+        } else {
+            out[len++] = *name;
+        }
+    }
+    out[len] = '\0';
+}
+
+void json_in_refuse(struct json_in *in, const char *name, const char *fmt, ...)
+{
+    char pointer[128], detail[256];
+    va_list args;
+
+    if (in->failed)
+        return;
+    in->failed = true;
+    va_start(args, fmt);
+    vsnprintf(detail, sizeof detail, fmt, args);
+    va_end(args);
+    write_pointer(name, pointer, sizeof pointer);
+    reply_invalid(in->call, pointer, "%s", detail);
+}
+
+void json_in_refuse_at(struct json_in *in, const char *pointer,
+                       const char *what)
+{
+    if (in->failed)
+        return;
+    in->failed = true;
+    reply_invalid(in->call, pointer, "%s", what);
+}
+
+json_t *json_in_any(struct json_in *in, const char *name)
+{
+    in->asked[in->asked_len++] = name;
+    return in->failed ? NULL : json_object_get(in->root, name);
+}
+
+static json_t *find_field(struct json_in *in, const char *name)
+{
+    json_t *v = json_in_any(in, name);
+
+    return json_is_null(v) ? NULL : v;
+}
+
+const char *json_in_text(struct json_in *in, const char *name)
+{
+    json_t *v = find_field(in, name);
+
+    if (v == NULL)
+        return NULL;
+    if (!json_is_string(v)) {
+        json_in_refuse(in, name, "a text is expected");
+        return NULL;
+    }
+    if (strlen(json_string_value(v)) != json_string_length(v)) {
+        json_in_refuse(in, name, "it has a zero byte");
+        return NULL;
+    }
+    return json_string_value(v);
+}
+
+json_t *json_in_array(struct json_in *in, const char *name)
+{
+    json_t *v = find_field(in, name);
+
+    if (v != NULL && !json_is_array(v)) {
+        json_in_refuse(in, name, "a list is expected");
+        return NULL;
+    }
+    return v;
+}
+
+void json_in_number(struct json_in *in, const char *name, double min,
+                    double max, double *out)
+{
+    json_t *v = find_field(in, name);
+    double number = json_number_value(v);
+
+    if (v == NULL)
+        return;
+    if (!json_is_number(v) || !(number >= min && number <= max))
+        json_in_refuse(in, name, "a number from %g to %g is expected", min,
+                       max);
+    else
+        *out = number;
+}
+
+void json_in_integer(struct json_in *in, const char *name, uint64_t min,
+                     uint64_t max, uint64_t *out)
+{
+    json_t *v = find_field(in, name);
+    json_int_t number = json_integer_value(v);
+
+    if (v == NULL)
+        return;
+    if (!json_is_integer(v) || number < (json_int_t)min ||
+        number > (json_int_t)max)
+        json_in_refuse(in, name,
+                       "a whole number from %" PRIu64 " to %" PRIu64
+                       " is expected",
+                       min, max);
+    else
+        *out = (uint64_t)number;
+}
+
+bool json_in_end(struct json_in *in)
+{
+    const char *name;
+    json_t *v;
+
+    json_object_foreach(in->root, name, v)
+    {
+        bool is_asked = false;
+
+        for (size_t i = 0; i < in->asked_len && !is_asked; i++)
+            is_asked = strcmp(in->asked[i], name) == 0;
+        if (!is_asked)
+            json_in_refuse(in, name, "there is no such field");
+    }
+    json_decref(in->root);
+    return !in->failed;
+}
+
+/* ---- out ----------------------------------------------------------------*/
+
+json_t *json_hash(const struct hash *h)
+{
+    char text[HASH_TEXT_SIZE];
+
+    hash_format(h, text);
+    return json_string(text);
+}
+
+json_t *json_node_id(const struct node_id *id)
+{
+    char hex[NODE_ID_HEX_SIZE];
+
+    node_id_hex(id, hex);
+    return json_string(hex);
+}
+
+json_t *json_time(uint64_t wall_ms)
+{
+    char text[CLOCK_RFC3339_SIZE];
+
+    if (wall_ms == 0)
+        return json_null();
+    clock_rfc3339(wall_ms, text);
+    return json_string(text);
+}
+
+json_t *json_u64(uint64_t v)
+{
+    return json_integer(v > INT64_MAX ? INT64_MAX : (json_int_t)v);
+}
+
+json_t *json_ms(uint64_t us)
+{
+    return us > 0 ? json_real((double)us / 1000) : json_null();
+}
+
+json_t *json_text(const char *text)
+{
+    return *text != '\0' ? json_string(text) : json_null();
+}
+
+json_t *json_address(const struct addr *a)
+{
+    char text[ADDR_TEXT_SIZE];
+
+    addr_format(a, text);
+    return json_string(text);
+}
+
+json_t *json_addresses(const struct addr *addrs, size_t len)
+{
+    return json_list(addrs, len, json_address);
+}
+
+/* The result of a function of jansson that changed `v`. */
+static json_t *changed(json_t *v, int result)
+{
+    if (result == 0)
+        return v;
+    json_decref(v);
+    return NULL;
+}
+
+json_t *json_push(json_t *array, json_t *v)
+{
+    return changed(array, json_array_append_new(array, v));
+}
+
+json_t *json_put(json_t *object, const char *name, json_t *v)
+{
+    return changed(object, json_object_set_new(object, name, v));
+}
+
+json_t *json_merge(json_t *object, json_t *more)
+{
+    return changed(object, json_object_update_new(object, more));
+}
+
+char *json_format(json_t *doc)
+{
+    char *text = doc != NULL ? json_dumps(doc, DUMP_FLAGS) : NULL;
+
+    json_decref(doc);
+    return text;
+}
+
+char *json_line(json_t *doc)
+{
+    char *text = json_format(doc);
+    size_t len = text != NULL ? strlen(text) : 0;
+    char *line = text != NULL ? realloc(text, len + 2) : NULL;
+
+    if (line == NULL) {
+        free(text);
+        return NULL;
+    }
+    memcpy(line + len, "\n", 2);
+    return line;
+}
+
+/* ---- parameters ---------------------------------------------------------*/
+
+bool read_hash(struct call *c, const char *text, struct hash *out)
+{
+    if (hash_parse(text, out) == ERR_OK)
+        return true;
+    reply_problem(c, PROBLEM_INVALID_HASH, "'%.80s' is not a hash", text);
+    return false;
+}
+
+bool read_limit(struct call *c, size_t *out)
+{
+    const char *text = uri_param(&c->uri, "limit");
+    size_t v = 0;
+
+    *out = LIMIT_DEFAULT;
+    if (text == NULL)
+        return true;
+    for (const char *p = text; *p >= '0' && *p <= '9' && v <= LIMIT_MAX; p++)
+        v = v * 10 + (size_t)(*p - '0');
+    if (strspn(text, "0123456789") != strlen(text) || v < 1 || v > LIMIT_MAX) {
+        reply_invalid(c, "?limit", "a number from 1 to %d is expected",
+                      LIMIT_MAX);
+        return false;
+    }
+    *out = v;
+    return true;
+}
+
+bool read_hash_cursor(struct call *c, bool *is_given, struct hash *out)
+{
+    const char *text = uri_param(&c->uri, "cursor");
+
+    *is_given = text != NULL;
+    if (text == NULL || hash_parse(text, out) == ERR_OK)
+        return true;
+    reply_invalid(c, "?cursor", "it must be `next` of another page");
+    return false;
+}
+
+bool read_flag(struct call *c, const char *name, bool *out)
+{
+    const char *text = uri_param(&c->uri, name);
+    char pointer[32];
+
+    *out = text != NULL && strcmp(text, "true") == 0;
+    if (text == NULL || *out || strcmp(text, "false") == 0)
+        return true;
+    snprintf(pointer, sizeof pointer, "?%s", name);
+    reply_invalid(c, pointer, "true or false is expected");
+    return false;
+}
+
+bool read_line_number(struct call *c, const char *name, uint64_t *out)
+{
+    const char *text = uri_param(&c->uri, name);
+    char pointer[16];
+
+    if (text == NULL)
+        return true;
+    if (*text != '\0' && strlen(text) < 19 &&
+        strspn(text, "0123456789") == strlen(text)) {
+        *out = strtoull(text, NULL, 10);
+        return true;
+    }
+    snprintf(pointer, sizeof pointer, "?%s", name);
+    reply_invalid(c, pointer,
+                  "the number of a line, or a time in ms, is expected");
+    return false;
+}
+
+static bool parse_seconds(const char *text, double *out)
+{
+    char *end;
+
+    if (*text < '0' || *text > '9' ||
+        strspn(text, "0123456789.") != strlen(text))
+        return false;
+    *out = strtod(text, &end);
+    return *end == '\0';
+}
+
+bool read_seconds(struct call *c, const char *name, double min, double max,
+                  uint64_t *out_ms)
+{
+    const char *text = uri_param(&c->uri, name);
+    char pointer[32];
+    double s;
+
+    if (text == NULL)
+        return true;
+    if (parse_seconds(text, &s) && s >= min && s <= max) {
+        *out_ms = (uint64_t)(s * 1000);
+        return true;
+    }
+    snprintf(pointer, sizeof pointer, "?%s", name);
+    reply_invalid(c, pointer, "seconds from %g to %g are expected", min, max);
+    return false;
+}
+
+bool check_p2p(struct call *c)
+{
+    if (c->config->p2p_enabled)
+        return true;
+    reply_problem(c, PROBLEM_P2P_DISABLED, "p2p.enabled is false");
+    return false;
+}
+
+bool check_tag(struct call *c, const char *pointer, const char *name)
+{
+    if (*name != '\0' && strlen(name) <= STORE_TAG_MAX && uri_is_text(name))
+        return true;
+    reply_invalid(c, pointer,
+                  "a tag has 1 to %d bytes of UTF-8 without control "
+                  "characters",
+                  STORE_TAG_MAX);
+    return false;
+}
+
+bool read_tag_param(struct call *c, char *out)
+{
+    const char *tag = uri_param(&c->uri, "tag");
+
+    out[0] = '\0';
+    if (tag == NULL)
+        return true;
+    if (!check_tag(c, "?tag", tag))
+        return false;
+    snprintf(out, STORE_TAG_MAX + 1, "%s", tag);
+    return true;
+}
+
+/* ---- replies of lists ---------------------------------------------------*/
+
+void reply_items(struct call *c, json_t *items)
+{
+    reply_json(c, 200, json_pack("{s:o}", "items", items));
+}
+
+static enum err add_escaped(struct buf *b, const char *s)
+{
+    enum err e = ERR_OK;
+
+    for (; *s != '\0' && e == ERR_OK; s++) {
+        unsigned char ch = (unsigned char)*s;
+
+        if ((ch >= '0' && ch <= '9') || (ch >= 'a' && ch <= 'z') ||
+            (ch >= 'A' && ch <= 'Z') || ch == '-' || ch == '_' || ch == '.')
+            e = buf_add_u8(b, ch);
+        else
+            e = buf_printf(b, "%%%02X", ch);
+    }
+    return e;
+}
+
+/* The same request with another cursor. It is relative to this one, whose path
+ * a proxy may have changed. */
+static void add_link(struct call *c, const char *next)
+{
+    struct buf link;
+    enum err e;
+
+    buf_init(&link, LINK_MAX);
+    e = buf_printf(&link, "<?cursor=");
+    if (e == ERR_OK)
+        e = add_escaped(&link, next);
+    for (size_t i = 0; i < c->uri.params_len && e == ERR_OK; i++) {
+        if (strcmp(c->uri.params[i].name, "cursor") == 0)
+            continue;
+        e = buf_printf(&link, "&%s=", c->uri.params[i].name);
+        if (e == ERR_OK)
+            e = add_escaped(&link, c->uri.params[i].value);
+    }
+    if (e == ERR_OK)
+        e = buf_printf(&link, ">; rel=\"next\"");
+    if (e == ERR_OK)
+        e = buf_add_u8(&link, '\0');
+    if (e == ERR_OK)
+        reply_header(c, "Link", (const char *)link.ptr);
+    buf_clear(&link);
+}
+
+void reply_page(struct call *c, json_t *items, const char *next)
+{
+    reply_page_object(c, json_pack("{s:o}", "items", items), next);
+}
+
+void reply_page_object(struct call *c, json_t *object, const char *next)
+{
+    reply_json(c, 200,
+               json_put(object, "next",
+                        next != NULL ? json_string(next) : json_null()));
+    if (next != NULL && c->status == 200)
+        add_link(c, next);
+}
+
+void reply_page_text(struct call *c, const struct buf *text, const char *next)
+{
+    reply_text(c, 200, "application/json", (const char *)text->ptr, text->len);
+    reply_header(c, "Cache-Control", "no-store");
+    if (next != NULL && c->status == 200)
+        add_link(c, next);
+}
+
+bool read_enum(struct call *c, const char *name, const char *const *words,
+               size_t len, int *out)
+{
+    const char *text = uri_param(&c->uri, name);
+    char pointer[16], expected[64] = "";
+
+    *out = 0;
+    for (size_t i = 0; text != NULL && i < len; i++) {
+        if (strcmp(text, words[i]) == 0) {
+            *out = (int)i;
+            return true;
+        }
+        snprintf(expected + strlen(expected),
+                 sizeof expected - strlen(expected), "%s%s",
+                 i == 0         ? ""
+                 : i + 1 == len ? " or "
+                                : ", ",
+                 words[i]);
+    }
+    if (text == NULL)
+        return true;
+    snprintf(pointer, sizeof pointer, "?%s", name);
+    reply_invalid(c, pointer, "%s is expected", expected);
+    return false;
+}

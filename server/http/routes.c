@@ -1,0 +1,103 @@
+#include "server/http/routes.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define V1 "/api/v1"
+
+const struct route routes[] = {
+#define ROUTE(method, path, id, query, body, scope, handle)                    \
+    {method, path, id, query, body, scope, handle},
+#include "server/api/routes.inc.h"
+#undef ROUTE
+};
+
+const size_t routes_len = sizeof routes / sizeof *routes;
+
+static bool matches(const struct route *r, const struct uri *u,
+                    const char *args[CALL_MAX_PATH_ARGS])
+{
+    const char *p = r->path + 1;
+    size_t n = 0;
+
+    for (size_t i = 0; i < u->segments_len; i++) {
+        size_t len = strcspn(p, "/");
+        const char *s = u->segments[i];
+
+        if (len == 0)
+            return false;
+        if (*p == '{') {
+            /* An empty name names nothing. */
+            if (*s == '\0')
+                return false;
+            args[n++] = s;
+        } else if (strlen(s) != len || memcmp(s, p, len) != 0) {
+            return false;
+        }
+        p += len;
+        p += *p == '/';
+    }
+    if (*p == '\0' || u->rest == NULL)
+        return *p == '\0' && u->rest == NULL;
+    if (strncmp(p, "{+", 2) != 0)
+        return strcmp(u->rest, p) == 0; /* "disk" */
+    args[n] = u->rest;
+    return u->rest != NULL;
+}
+
+enum route_match route_find(const struct uri *u, const char *method,
+                            const struct route **out,
+                            const char *args[CALL_MAX_PATH_ARGS])
+{
+    enum route_match result = ROUTE_NO_PATH;
+
+    if (strcmp(method, "HEAD") == 0)
+        method = "GET";
+    if (u->is_asterisk)
+        return ROUTE_NO_PATH;
+    for (size_t i = 0; i < routes_len; i++) {
+        if (!matches(&routes[i], u, args))
+            continue;
+        result = ROUTE_NO_METHOD;
+        if (strcmp(routes[i].method, method) == 0) {
+            *out = &routes[i];
+            return ROUTE_FOUND;
+        }
+    }
+    return result;
+}
+
+void route_allow(const struct uri *u, char out[static ROUTE_ALLOW_SIZE])
+{
+    const char *args[CALL_MAX_PATH_ARGS];
+    size_t len = 0;
+
+    out[0] = '\0';
+    for (size_t i = 0; i < routes_len && !u->is_asterisk; i++) {
+        if (!matches(&routes[i], u, args))
+            continue;
+        len += (size_t)snprintf(
+            out + len, ROUTE_ALLOW_SIZE - len, "%s%s, ", routes[i].method,
+            strcmp(routes[i].method, "GET") == 0 ? ", HEAD" : "");
+    }
+    if (len > 0 || u->is_asterisk)
+        snprintf(out + len, ROUTE_ALLOW_SIZE - len, "OPTIONS");
+}
+
+bool route_takes(const struct route *r, const char *param)
+{
+    size_t len = strlen(param);
+    const char *p = r->query;
+
+    if (strcmp(p, "*") == 0)
+        return true;
+    while (*p != '\0') {
+        size_t one = strcspn(p, " ");
+
+        if (one == len && memcmp(p, param, len) == 0)
+            return true;
+        p += one;
+        p += *p == ' ';
+    }
+    return false;
+}

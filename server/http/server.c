@@ -1,0 +1,797 @@
+/* The threads of HTTP, and what all calls share.
+ *
+ * The states of stopping, each reached under the lock:
+ *
+ *     SERVING --api_stop--> DRAINING --no call left, or time is up-->
+ *     CLOSING (no call may suspend) --no connection suspended--> the daemons
+ *     are stopped --> STOPPED
+ *
+ * MHD_stop_daemon() must not meet a suspended connection. CLOSING makes sure of it:
+ * a call that wants to wait is refused, and ops_close() has answered those that
+ * wait. */
+#include "server/http/server.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/loop.h"
+#include "base/mailbox.h"
+#include "server/api/blobs/collection_open.h"
+#include "server/api/cluster/forward.h"
+#include "server/api/status/events.h"
+#include "server/auth/tokens.h"
+#include "server/http/call.h"
+#include "server/http/clients.h"
+
+#define SWEEP_MS 1000
+#define BACKLOG 1024
+
+enum state { SERVING, DRAINING, CLOSING, STOPPED };
+
+struct listener {
+    struct api *api;
+    struct addr addr; /* of a Unix socket: 127.0.0.1:0 */
+    struct MHD_Daemon *daemon;
+    struct clients *clients;
+    int fd;
+};
+
+struct api {
+    const struct config *config;
+    struct ops *ops;
+    struct listener listeners[CONFIG_MAX_ADDRS + 1];
+    size_t listeners_len;
+    bool has_socket; /* the last listener is the Unix socket */
+    ino_t socket_inode;
+    struct errmsg not_bound[CONFIG_MAX_ADDRS + 1];
+    size_t not_bound_len;
+    struct timer *sweep;
+    struct collection_cache *collections;
+    struct access *access;
+    struct http_tls *tls; /* of guarded listeners; NULL: none was needed yet */
+    struct forwards *forwards;
+    struct forward_server *forward_server;
+    struct http_stats stats;
+    atomic_ullong number; /* of the last call */
+
+    pthread_mutex_t lock;
+    pthread_cond_t changed;
+    _Atomic enum state state; /* changed under the lock */
+    size_t suspended;
+    size_t running; /* calls */
+
+    struct mailbox *mailbox; /* from the stopping thread to the loop */
+    struct mail drained;
+    struct mail stopped;
+    pthread_t stopper;
+    api_stopped_fn *stopped_fn;
+    void *stopped_arg;
+};
+
+/* ---- counters -----------------------------------------------------------*/
+
+static unsigned code_index(unsigned status)
+{
+    static const unsigned codes[] = HTTP_STATS_CODES;
+    unsigned i = 0;
+
+    while (i < HTTP_STATS_CODES_LEN - 1 && codes[i] != status)
+        i++;
+    return i;
+}
+
+static unsigned bucket_index(uint64_t duration_ns)
+{
+    static const double bounds[] = HTTP_STATS_BOUNDS;
+    double seconds = (double)duration_ns / 1e9;
+    unsigned i = 0;
+
+    while (i < HTTP_STATS_BUCKETS - 1 && seconds > bounds[i])
+        i++;
+    return i;
+}
+
+void http_stats_count(struct http_stats *s, unsigned route, unsigned status,
+                      uint64_t duration_ns)
+{
+    struct http_stat *at;
+
+    if (route >= HTTP_STATS_ROUTES)
+        route = HTTP_STATS_ROUTES - 1;
+    at = &s->at[route][code_index(status)];
+    atomic_fetch_add_explicit(&at->buckets[bucket_index(duration_ns)], 1,
+                              memory_order_relaxed);
+    atomic_fetch_add_explicit(&at->sum_us, duration_ns / 1000,
+                              memory_order_relaxed);
+}
+
+/* ---- calls --------------------------------------------------------------*/
+
+const struct config *api_config(const struct api *api)
+{
+    return api->config;
+}
+
+struct ops *api_ops(const struct api *api)
+{
+    return api->ops;
+}
+
+struct collection_cache *api_collections(const struct api *api)
+{
+    return api->collections;
+}
+
+struct access *api_access(const struct api *api)
+{
+    return api->access;
+}
+
+struct forwards *api_forwards(const struct api *api)
+{
+    return api->forwards;
+}
+
+bool api_is_guarded(const struct api *api, const struct addr *listen)
+{
+    return !addr_is_loopback(listen) && !api->config->http_insecure;
+}
+
+enum err api_tls_pin(struct api *api, const char **out, struct errmsg *em)
+{
+    enum err e = ERR_OK;
+
+    pthread_mutex_lock(&api->lock);
+    if (api->tls == NULL)
+        e = http_tls_open(api->config, api->ops->node->data_dir, &api->tls, em);
+    pthread_mutex_unlock(&api->lock);
+    if (e == ERR_OK)
+        *out = http_tls_pin(api->tls);
+    return e;
+}
+
+struct http_tls *api_tls(struct api *api)
+{
+    struct http_tls *t;
+
+    pthread_mutex_lock(&api->lock);
+    t = api->tls;
+    pthread_mutex_unlock(&api->lock);
+    return t;
+}
+
+struct http_stats *api_stats(struct api *api)
+{
+    return &api->stats;
+}
+
+bool api_suspend(struct api *api, struct MHD_Connection *conn)
+{
+    bool may;
+
+    pthread_mutex_lock(&api->lock);
+    may = api->state < CLOSING;
+    if (may) {
+        api->suspended++;
+        MHD_suspend_connection(conn);
+    }
+    pthread_mutex_unlock(&api->lock);
+    return may;
+}
+
+void api_resume(struct api *api, struct MHD_Connection *conn)
+{
+    pthread_mutex_lock(&api->lock);
+    MHD_resume_connection(conn);
+    api->suspended--;
+    pthread_cond_broadcast(&api->changed);
+    pthread_mutex_unlock(&api->lock);
+}
+
+bool api_is_stopping(const struct api *api)
+{
+    return api->state != SERVING;
+}
+
+static struct client *client_of(struct MHD_Connection *conn)
+{
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(conn, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
+
+    return info != NULL ? info->socket_context : NULL;
+}
+
+struct api *api_of_connection(struct MHD_Connection *conn)
+{
+    const struct client *p = client_of(conn);
+
+    return p != NULL ? client_api(p) : NULL;
+}
+
+uint64_t api_call_begins(struct api *api, struct MHD_Connection *conn)
+{
+    pthread_mutex_lock(&api->lock);
+    api->running++;
+    pthread_mutex_unlock(&api->lock);
+    client_has_target(client_of(conn));
+    atomic_fetch_add(&api->stats.calls, 1);
+    return atomic_fetch_add(&api->number, 1) + 1;
+}
+
+bool api_call_has_headers(struct api *api, struct MHD_Connection *conn)
+{
+    return client_has_headers(client_of(conn));
+}
+
+void api_call_takes_body(struct api *api, struct MHD_Connection *conn,
+                         bool takes)
+{
+    client_takes_body(client_of(conn), takes);
+}
+
+void api_watch_login(struct MHD_Connection *conn, const struct addr *listen,
+                     const struct caller *who)
+{
+    client_watch_login(client_of(conn), listen, who);
+}
+
+void api_check_logins(struct api *api)
+{
+    for (size_t i = 0; i < api->listeners_len; i++)
+        clients_check_logins(api->listeners[i].clients);
+}
+
+void api_call_owes_body(struct api *api, struct MHD_Connection *conn, bool owes)
+{
+    if (owes)
+        client_owes_body(client_of(conn));
+    else
+        (void)client_has_headers(client_of(conn));
+}
+
+void api_call_ends(struct api *api, struct MHD_Connection *conn)
+{
+    client_waits(client_of(conn));
+    pthread_mutex_lock(&api->lock);
+    api->running--;
+    pthread_cond_broadcast(&api->changed);
+    pthread_mutex_unlock(&api->lock);
+    atomic_fetch_sub(&api->stats.calls, 1);
+}
+
+/* ---- connections --------------------------------------------------------*/
+
+static void on_connection(void *cls, struct MHD_Connection *conn,
+                          void **context,
+                          enum MHD_ConnectionNotificationCode code)
+{
+    struct listener *l = cls;
+
+    if (code == MHD_CONNECTION_NOTIFY_STARTED) {
+        atomic_fetch_add(&l->api->stats.connections, 1);
+        *context = clients_add(
+            l->clients,
+            MHD_get_connection_info(conn, MHD_CONNECTION_INFO_CONNECTION_FD)
+                ->connect_fd,
+            MHD_get_connection_info(conn, MHD_CONNECTION_INFO_CLIENT_ADDRESS)
+                ->client_addr);
+    } else {
+        atomic_fetch_sub(&l->api->stats.connections, 1);
+        clients_remove(*context);
+        *context = NULL;
+    }
+}
+
+static void on_sweep(struct timer *t, void *arg)
+{
+    struct api *api = arg;
+
+    for (size_t i = 0; i < api->listeners_len; i++)
+        clients_sweep(api->listeners[i].clients);
+    api_check_logins(api);
+    collection_cache_sweep(api->collections);
+}
+
+/* ---- a listening socket -------------------------------------------------*/
+
+static enum err err_from_bind(int errnum)
+{
+    switch (errnum) {
+    case EADDRINUSE:
+        return ERR_BUSY;
+    case EADDRNOTAVAIL:
+        return ERR_INVALID;
+    default:
+        return err_from_errno(errnum);
+    }
+}
+
+static const char *advice(enum err e)
+{
+    switch (e) {
+    case ERR_BUSY:
+        return "the address is in use (is another node running? choose "
+               "another port with --http.listen, or stop it)";
+    case ERR_ACCESS:
+        return "permission denied (ports below 1024 need privileges; choose "
+               "a higher one)";
+    case ERR_INVALID:
+        return "this machine does not have that address";
+    default:
+        return err_text(e);
+    }
+}
+
+static enum err listener_set_up(int fd, const struct addr *a,
+                                struct addr *bound)
+{
+    struct sockaddr_storage name;
+    socklen_t len = sizeof name;
+    int on = 1;
+
+    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    if (addr_is_v6(a))
+        setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
+    if (bind(fd, &a->sa, addr_len(a)) != 0 || listen(fd, BACKLOG) != 0)
+        return err_from_bind(errno);
+    if (getsockname(fd, (struct sockaddr *)&name, &len) != 0)
+        return err_from_errno(errno);
+    return addr_from_sockaddr((struct sockaddr *)&name, bound);
+}
+
+/* Bind and listen; `bound` gets the address with its port. The caller closes
+ * the descriptor.
+ *   ERR_BUSY     the address is in use
+ *   ERR_ACCESS   the port may not be bound
+ *   ERR_INVALID  the address is not this machine's
+ *   ERR_LIMIT, ERR_IO */
+static enum err listener_open(const struct addr *a, int *fd_out,
+                              struct addr *bound, struct errmsg *em)
+{
+    int fd =
+        socket(a->sa.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    enum err e = fd < 0 ? err_from_errno(errno) : listener_set_up(fd, a, bound);
+    char text[ADDR_TEXT_SIZE];
+
+    if (e != ERR_OK) {
+        addr_format(a, text);
+        err_set(em, "http.listen: listen on %s: %s", text, advice(e));
+        if (fd >= 0)
+            close(fd);
+        return e;
+    }
+    *fd_out = fd;
+    return ERR_OK;
+}
+
+/* ---- the Unix socket ----------------------------------------------------*/
+
+static void name_socket(struct sockaddr_un *un, const char *path,
+                        const char *tail)
+{
+    *un = (struct sockaddr_un){.sun_family = AF_UNIX};
+    snprintf(un->sun_path, sizeof un->sun_path, "%s%s", path, tail);
+}
+
+/* May the file be replaced? A node that was killed leaves one to which nobody listens. */
+static enum err check_stale(const char *path)
+{
+    struct sockaddr_un un;
+    struct stat st;
+    int fd, why;
+
+    if (lstat(path, &st) != 0)
+        return errno == ENOENT ? ERR_OK : err_from_errno(errno);
+    if (!S_ISSOCK(st.st_mode))
+        return ERR_EXISTS;
+    fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd < 0)
+        return err_from_errno(errno);
+    name_socket(&un, path, "");
+    why = connect(fd, (struct sockaddr *)&un, sizeof un) == 0 ? 0 : errno;
+    close(fd);
+    if (why == 0 || why == EAGAIN)
+        return ERR_BUSY;
+    return why == ECONNREFUSED ? ERR_OK : err_from_errno(why);
+}
+
+/* It gets its name when its mode is right, so that nobody else can open it before. */
+static enum err bind_socket(int fd, const char *path, ino_t *inode)
+{
+    struct sockaddr_un un;
+    struct stat st;
+
+    name_socket(&un, path, ".new");
+    (void)unlink(un.sun_path);
+    if (bind(fd, (struct sockaddr *)&un, sizeof un) != 0)
+        return err_from_errno(errno);
+    if (chmod(un.sun_path, 0660) != 0 || listen(fd, BACKLOG) != 0 ||
+        stat(un.sun_path, &st) != 0 || rename(un.sun_path, path) != 0) {
+        enum err e = err_from_errno(errno);
+
+        (void)unlink(un.sun_path);
+        return e;
+    }
+    *inode = st.st_ino;
+    return ERR_OK;
+}
+
+static const char *socket_advice(enum err e)
+{
+    switch (e) {
+    case ERR_BUSY:
+        return "another program listens there";
+    case ERR_EXISTS:
+        return "there is a file that is no socket";
+    case ERR_NOT_FOUND:
+        return "its directory is missing; create it, or let systemd do that "
+               "with RuntimeDirectory=";
+    default:
+        return err_text(e);
+    }
+}
+
+/* Errors as listener_open() */
+static enum err socket_open(const char *path, int *fd_out, ino_t *inode,
+                            struct errmsg *em)
+{
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    enum err e = fd < 0 ? err_from_errno(errno) : check_stale(path);
+
+    if (e == ERR_OK)
+        e = bind_socket(fd, path, inode);
+    if (e == ERR_OK) {
+        *fd_out = fd;
+        return ERR_OK;
+    }
+    err_set(em, "http.listen: listen on unix:%s: %s", path, socket_advice(e));
+    if (fd >= 0)
+        close(fd);
+    return e;
+}
+
+/* Unless another node has made its own meanwhile. */
+static void remove_socket(const struct api *api)
+{
+    const char *path = api_socket(api);
+    struct stat st;
+
+    if (*path != '\0' && lstat(path, &st) == 0 &&
+        st.st_ino == api->socket_inode)
+        (void)unlink(path);
+}
+
+/* ---- stopping -----------------------------------------------------------*/
+
+static struct timespec deadline_in(uint64_t ms)
+{
+    struct timespec t;
+
+    clock_gettime(CLOCK_REALTIME, &t);
+    t.tv_sec += (time_t)(ms / 1000);
+    t.tv_nsec += (long)(ms % 1000) * 1000000;
+    if (t.tv_nsec >= 1000000000) {
+        t.tv_sec++;
+        t.tv_nsec -= 1000000000;
+    }
+    return t;
+}
+
+static void wait_for_calls(struct api *api)
+{
+    struct timespec until = deadline_in(api->config->http_drain_timeout_ms);
+    int late = 0;
+
+    while (api->running > 0 && late == 0)
+        late = pthread_cond_timedwait(&api->changed, &api->lock, &until);
+    if (api->running > 0)
+        log_warn(LOG_HTTP, "stop: %zu calls cut off after %llu ms",
+                 api->running,
+                 (unsigned long long)api->config->http_drain_timeout_ms);
+}
+
+static void stop_daemons(struct api *api)
+{
+    remove_socket(api);
+    for (size_t i = 0; i < api->listeners_len; i++) {
+        struct listener *l = &api->listeners[i];
+
+        if (l->daemon != NULL)
+            MHD_stop_daemon(l->daemon);
+        else
+            close(l->fd);
+        l->daemon = NULL;
+    }
+}
+
+static void *stop_thread(void *arg)
+{
+    struct api *api = arg;
+
+    pthread_mutex_lock(&api->lock);
+    wait_for_calls(api);
+    api->state = CLOSING;
+    mailbox_post(api->mailbox, &api->drained);
+    while (api->suspended > 0)
+        pthread_cond_wait(&api->changed, &api->lock);
+    pthread_mutex_unlock(&api->lock);
+    stop_daemons(api);
+    forward_server_stop(api->forward_server);
+    mailbox_post(api->mailbox, &api->stopped);
+    return NULL;
+}
+
+static void on_mail(struct mail *m, void *arg)
+{
+    struct api *api = arg;
+
+    if (m == &api->drained) {
+        ops_close(api->ops);
+        forwards_close(api->forwards);
+        return;
+    }
+    pthread_join(api->stopper, NULL);
+    api->state = STOPPED;
+    api->stopped_fn(api->stopped_arg);
+}
+
+void api_stop(struct api *api, api_stopped_fn *stopped, void *arg)
+{
+    api->stopped_fn = stopped;
+    api->stopped_arg = arg;
+    pthread_mutex_lock(&api->lock);
+    api->state = DRAINING;
+    pthread_mutex_unlock(&api->lock);
+    events_close(api->ops->events);
+    logs_look(api->ops, true);
+    forward_server_close(api->forward_server);
+    if (pthread_create(&api->stopper, NULL, stop_thread, api) != 0) {
+        log_error(LOG_HTTP, "stop: no thread for it");
+        abort();
+    }
+}
+
+/* ---- starting -----------------------------------------------------------*/
+
+#define ACCEPT_PAUSE_NS 250000000
+
+static void on_log(void *cls, const char *fmt, va_list args)
+    __attribute__((format(printf, 2, 0)));
+
+static void on_log(void *cls, const char *fmt, va_list args)
+{
+    char line[512];
+    int len = vsnprintf(line, sizeof line, fmt, args);
+
+    /* Nearly all of it is clients that went away. */
+    while (len > 0 && (size_t)len < sizeof line && line[len - 1] == '\n')
+        line[--len] = '\0';
+    log_debug(LOG_HTTP, "libmicrohttpd: %s", line);
+    /* Without descriptors, a thread that has no connections repeats accept() at once.
+     * This message is the only callback in that loop, and no client waits for the
+     * thread. */
+    if (strstr(fmt, "resource limit at FIRST connection") != NULL)
+        nanosleep(&(struct timespec){.tv_nsec = ACCEPT_PAUSE_NS}, NULL);
+}
+
+/* Targets are decoded in uri.c, strictly; here they stay as they are. */
+static size_t keep_escapes(void *cls, struct MHD_Connection *conn, char *text)
+{
+    return strlen(text);
+}
+
+static void *on_target(void *cls, const char *target,
+                       struct MHD_Connection *conn)
+{
+    struct listener *l = cls;
+
+    return call_on_target(l->api, &l->addr, target, conn);
+}
+
+/* While we stop nobody is let in any more. MHD_quiesce_daemon() would be the way,
+ * but aborts when a thread of the pool turns to the socket at that moment. */
+static enum MHD_Result on_accept(void *cls, const struct sockaddr *addr,
+                                 socklen_t len)
+{
+    struct api *api = cls;
+    bool is_serving;
+
+    pthread_mutex_lock(&api->lock);
+    is_serving = api->state == SERVING;
+    pthread_mutex_unlock(&api->lock);
+    return is_serving ? MHD_YES : MHD_NO;
+}
+
+/* libmicrohttpd refuses without a word, and gives each of its threads a part of
+ * the limit, which one can reach before the others. clients.c keeps the number
+ * below: this is for what it has closed and libmicrohttpd not yet. */
+static unsigned connections_of_library(const struct config *c)
+{
+    return (unsigned)(c->http_threads * (c->http_max_connections + 256));
+}
+
+static enum err serve(struct listener *l, struct errmsg *em)
+{
+    const struct config *c = l->api->config;
+    unsigned threads = (unsigned)c->http_threads;
+    bool is_tls = api_is_guarded(l->api, &l->addr);
+    static char priorities[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2";
+    /* Without TLS the list of options ends where these begin. */
+    struct MHD_OptionItem tls[] = {
+        {is_tls ? MHD_OPTION_HTTPS_CERT_CALLBACK : MHD_OPTION_END, 0,
+         http_tls_callback()},
+        {MHD_OPTION_HTTPS_PRIORITIES, 0, priorities},
+        {MHD_OPTION_END, 0, NULL}};
+
+    l->daemon = MHD_start_daemon(
+        MHD_USE_EPOLL_INTERNAL_THREAD | MHD_USE_ERROR_LOG |
+            MHD_ALLOW_SUSPEND_RESUME | MHD_USE_TURBO |
+            (is_tls ? MHD_USE_TLS : 0),
+        0, on_accept, l->api, call_on_request, NULL, MHD_OPTION_EXTERNAL_LOGGER,
+        on_log, NULL, MHD_OPTION_LISTEN_SOCKET, l->fd,
+        MHD_OPTION_THREAD_POOL_SIZE, threads > 1 ? threads : 0,
+        MHD_OPTION_CONNECTION_LIMIT, connections_of_library(c),
+        MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)c->http_connection_memory,
+        MHD_OPTION_CONNECTION_TIMEOUT,
+        (unsigned)((c->http_idle_timeout_ms + 999) / 1000),
+        MHD_OPTION_UNESCAPE_CALLBACK, keep_escapes, NULL,
+        MHD_OPTION_URI_LOG_CALLBACK, on_target, l, MHD_OPTION_NOTIFY_COMPLETED,
+        call_on_completed, NULL, MHD_OPTION_NOTIFY_CONNECTION, on_connection, l,
+        MHD_OPTION_ARRAY, tls, MHD_OPTION_END);
+    if (l->daemon == NULL) {
+        err_set(em, "start the http threads: not enough threads, memory or "
+                    "descriptors");
+        return ERR_LIMIT;
+    }
+    return ERR_OK;
+}
+
+/* The next listener, for the address at `i`, or the Unix socket behind the last. */
+static enum err listen_on(struct api *api, size_t i, struct errmsg *why)
+{
+    const struct config_addrs *want = &api->config->http_listen;
+    struct listener *l = &api->listeners[api->listeners_len];
+    enum err e;
+
+    l->api = api;
+    if (i < want->len)
+        return listener_open(&want->at[i], &l->fd, &l->addr, why);
+    l->addr.in = (struct sockaddr_in){
+        .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    e = socket_open(want->socket, &l->fd, &api->socket_inode, why);
+    api->has_socket = e == ERR_OK;
+    return e;
+}
+
+/* One that cannot be bound is left out, and told, as long as one can be. */
+static enum err listen_on_all(struct api *api, struct errmsg *em)
+{
+    const struct config_addrs *want = &api->config->http_listen;
+    enum err first = ERR_OK;
+
+    for (size_t i = 0; i < want->len + (want->socket[0] != '\0'); i++) {
+        struct errmsg why = {0};
+        enum err e = listen_on(api, i, &why);
+
+        if (e == ERR_OK) {
+            struct listener *l = &api->listeners[api->listeners_len++];
+
+            e = clients_new(api, &l->clients);
+            if (e != ERR_OK)
+                return e;
+            continue;
+        }
+        api->not_bound[api->not_bound_len++] = why;
+        if (first == ERR_OK) {
+            first = e;
+            *em = why;
+        }
+    }
+    if (api->listeners_len == 0)
+        return first;
+    for (size_t i = 0; i < api->not_bound_len; i++)
+        log_warn(LOG_HTTP, "%s", api->not_bound[i].text);
+    return ERR_OK;
+}
+
+static enum err set_up(struct api *api, struct errmsg *em)
+{
+    enum err e =
+        mailbox_new_loop(api->ops->node->loop, on_mail, api, &api->mailbox);
+    const char *pin;
+
+    if (e == ERR_OK)
+        e = timer_new(api->ops->node->loop, on_sweep, api, &api->sweep);
+    if (e == ERR_OK)
+        e = collection_cache_new(&api->collections);
+    if (e == ERR_OK)
+        e = forwards_new(api, api->ops->node, &api->forwards);
+    if (e == ERR_OK)
+        e = listen_on_all(api, em);
+    if (e == ERR_OK)
+        e = access_open(api->ops->node->data_dir, &api->access, em);
+    for (size_t i = 0; i < api->listeners_len && e == ERR_OK; i++)
+        if (api_is_guarded(api, &api->listeners[i].addr))
+            e = api_tls_pin(api, &pin, em);
+    /* All are bound before the first serves. */
+    for (size_t i = 0; i < api->listeners_len && e == ERR_OK; i++)
+        e = serve(&api->listeners[i], em);
+    if (e == ERR_OK)
+        e = forward_server_new(api, api->ops->node, &api->forward_server);
+    if (e == ERR_OK)
+        timer_start_repeat(api->sweep, SWEEP_MS);
+    return e;
+}
+
+enum err api_start(const struct config *config, struct ops *ops,
+                   struct api **out, struct errmsg *em)
+{
+    struct api *api = calloc(1, sizeof *api);
+    enum err e;
+
+    if (api == NULL)
+        return ERR_NOMEM;
+    api->config = config;
+    api->ops = ops;
+    pthread_mutex_init(&api->lock, NULL);
+    pthread_cond_init(&api->changed, NULL);
+    e = set_up(api, em);
+    if (e != ERR_OK) {
+        stop_daemons(api);
+        api_free(api);
+        return e;
+    }
+    *out = api;
+    return ERR_OK;
+}
+
+void api_free(struct api *api)
+{
+    if (api == NULL)
+        return;
+    assert(api->suspended == 0 && api->running == 0);
+    forward_server_free(api->forward_server);
+    forwards_free(api->forwards);
+    for (size_t i = 0; i < api->listeners_len; i++)
+        clients_free(api->listeners[i].clients);
+    timer_free(api->sweep);
+    collection_cache_free(api->collections);
+    access_free(api->access);
+    http_tls_free(api->tls);
+    mailbox_free(api->mailbox);
+    pthread_cond_destroy(&api->changed);
+    pthread_mutex_destroy(&api->lock);
+    free(api);
+}
+
+size_t api_bound(const struct api *api, struct addr *out, size_t max)
+{
+    size_t len = api->listeners_len - api->has_socket;
+
+    if (len > max)
+        len = max;
+    for (size_t i = 0; i < len; i++)
+        out[i] = api->listeners[i].addr;
+    return len;
+}
+
+const char *api_socket(const struct api *api)
+{
+    return api->has_socket ? api->config->http_listen.socket : "";
+}
+
+const char *api_not_bound(const struct api *api, size_t at)
+{
+    return at < api->not_bound_len ? api->not_bound[at].text : NULL;
+}

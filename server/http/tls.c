@@ -1,0 +1,479 @@
+#include "server/http/server.h"
+
+#include <gnutls/abstract.h>
+#include <gnutls/gnutls.h>
+#include <gnutls/x509.h>
+#include <limits.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/base64.h"
+#include "base/buf.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/rng.h"
+#include "server/config/config.h"
+
+#define YEARS 20
+#define PEM_MAX (256u * 1024)
+#define CERTS_MAX 10 /* with those of the issuers */
+#define LOOK_MS 1000
+
+/* As text. */
+struct tls_identity {
+    char *cert, *key; /* PEM */
+};
+
+/* As GnuTLS wants it. A connection may still use one that was replaced, so all stay. */
+struct tls_keys {
+    struct tls_keys *older;
+    gnutls_pcert_st certs[CERTS_MAX];
+    unsigned certs_len;
+    gnutls_privkey_t key;
+    uint64_t expires_ms;
+};
+
+/* Which version of the two files it is. */
+struct tls_files {
+    struct {
+        struct timespec changed;
+        off_t size;
+        ino_t inode;
+    } at[2];
+};
+
+struct http_tls {
+    const struct config *config;
+    char pin[44];
+    pthread_mutex_t lock; /* for all that follows */
+    struct tls_keys *keys;
+    struct tls_files files;   /* from which `keys` are */
+    struct tls_files refused; /* that were tried last, and are not in order */
+    uint64_t looked_ms;       /* monotonic */
+    uint64_t refused_ms;
+    bool is_told;
+    struct errmsg problem;
+};
+
+/* ---- files --------------------------------------------------------------*/
+
+static enum err read_file(const char *path, char **out, struct errmsg *em)
+{
+    gnutls_datum_t d = {0};
+    int rc = gnutls_load_file(path, &d);
+
+    if (rc == 0 && d.size <= PEM_MAX)
+        *out = strndup((const char *)d.data, d.size);
+    gnutls_free(d.data);
+    if (rc == 0 && d.size <= PEM_MAX)
+        return *out != NULL ? ERR_OK : ERR_NOMEM;
+    err_set(em, "%s cannot be read", path);
+    return access(path, F_OK) == 0 ? ERR_ACCESS : ERR_NOT_FOUND;
+}
+
+static enum err write_file(const char *path, const char *text)
+{
+    struct buf b;
+    enum err e;
+
+    buf_init(&b, PEM_MAX);
+    e = buf_add(&b, text, strlen(text));
+    if (e == ERR_OK)
+        e = buf_save(&b, path);
+    buf_clear(&b);
+    return e;
+}
+
+/* ---- a certificate of our own -------------------------------------------*/
+
+static int fill_cert(gnutls_x509_crt_t crt, gnutls_x509_privkey_t key,
+                     const char *name)
+{
+    uint8_t serial[16];
+    time_t now = time(NULL);
+    int rc = gnutls_x509_crt_set_version(crt, 3);
+
+    rng_bytes(serial, sizeof serial);
+    serial[0] &= 0x7f; /* positive */
+    if (rc == 0)
+        rc = gnutls_x509_crt_set_serial(crt, serial, sizeof serial);
+    /* A clock that was wrong must not make it invalid. */
+    if (rc == 0)
+        rc = gnutls_x509_crt_set_activation_time(crt, 0);
+    if (rc == 0)
+        rc = gnutls_x509_crt_set_expiration_time(
+            crt, now + (time_t)YEARS * 365 * 24 * 3600);
+    if (rc == 0)
+        rc = gnutls_x509_crt_set_dn_by_oid(crt, GNUTLS_OID_X520_COMMON_NAME, 0,
+                                           "firn", 4);
+    if (rc == 0)
+        rc = gnutls_x509_crt_set_subject_alt_name(crt, GNUTLS_SAN_DNSNAME,
+                                                  "firn", 4, GNUTLS_FSAN_SET);
+    if (rc == 0)
+        rc = gnutls_x509_crt_set_subject_alt_name(crt, GNUTLS_SAN_DNSNAME, name,
+                                                  (unsigned)strlen(name),
+                                                  GNUTLS_FSAN_APPEND);
+    if (rc == 0)
+        rc = gnutls_x509_crt_set_key(crt, key);
+    return rc == 0 ? gnutls_x509_crt_sign2(crt, crt, key, GNUTLS_DIG_SHA256, 0)
+                   : rc;
+}
+
+/* As PEM, allocated. */
+static enum err make_own(struct tls_identity *out)
+{
+    gnutls_x509_privkey_t key = NULL;
+    gnutls_x509_crt_t crt = NULL;
+    gnutls_datum_t key_pem = {0}, crt_pem = {0};
+    char host[HOST_NAME_MAX + 1] = "localhost";
+    int rc = gnutls_x509_privkey_init(&key);
+
+    (void)gethostname(host, sizeof host - 1);
+    if (rc == 0)
+        rc = gnutls_x509_privkey_generate(
+            key, GNUTLS_PK_ECDSA,
+            GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0);
+    if (rc == 0)
+        rc = gnutls_x509_crt_init(&crt);
+    if (rc == 0)
+        rc = fill_cert(crt, key, host);
+    if (rc == 0)
+        rc = gnutls_x509_crt_export2(crt, GNUTLS_X509_FMT_PEM, &crt_pem);
+    if (rc == 0)
+        rc = gnutls_x509_privkey_export2(key, GNUTLS_X509_FMT_PEM, &key_pem);
+    if (rc == 0) {
+        out->cert = strndup((const char *)crt_pem.data, crt_pem.size);
+        out->key = strndup((const char *)key_pem.data, key_pem.size);
+    }
+    gnutls_free(crt_pem.data);
+    gnutls_free(key_pem.data);
+    gnutls_x509_crt_deinit(crt);
+    gnutls_x509_privkey_deinit(key);
+    return rc != 0                                 ? ERR_INTERNAL
+           : out->cert != NULL && out->key != NULL ? ERR_OK
+                                                   : ERR_NOMEM;
+}
+
+/* The key is written first: a certificate without its key would be of no use. */
+static enum err open_own(const char *data_dir, struct tls_identity *out,
+                         struct errmsg *em)
+{
+    char cert[PATH_MAX + 16], key[PATH_MAX + 16];
+    enum err e;
+
+    snprintf(cert, sizeof cert, "%s/http.crt", data_dir);
+    snprintf(key, sizeof key, "%s/http.key", data_dir);
+    if (access(cert, F_OK) == 0) {
+        e = read_file(cert, &out->cert, em);
+        return e == ERR_OK ? read_file(key, &out->key, em) : e;
+    }
+    e = make_own(out);
+    if (e == ERR_OK)
+        e = write_file(key, out->key);
+    if (e == ERR_OK)
+        e = write_file(cert, out->cert);
+    if (e != ERR_OK)
+        err_set(em, "make a certificate in %s: %s", data_dir, err_text(e));
+    return e;
+}
+
+/* ---- checks -------------------------------------------------------------*/
+
+/* Do both belong together? */
+static enum err check_pair(const struct tls_identity *t, struct errmsg *em)
+{
+    gnutls_datum_t cert = {(unsigned char *)t->cert, (unsigned)strlen(t->cert)};
+    gnutls_datum_t key = {(unsigned char *)t->key, (unsigned)strlen(t->key)};
+    gnutls_certificate_credentials_t cred;
+    int rc;
+
+    if (gnutls_certificate_allocate_credentials(&cred) != 0)
+        return ERR_NOMEM;
+    rc = gnutls_certificate_set_x509_key_mem(cred, &cert, &key,
+                                             GNUTLS_X509_FMT_PEM);
+    gnutls_certificate_free_credentials(cred);
+    if (rc >= 0)
+        return ERR_OK;
+    err_set(em, "the certificate and its key: %s", gnutls_strerror(rc));
+    return ERR_INVALID;
+}
+
+static enum err make_pin(const struct tls_identity *t,
+                         char out[static BASE64_SIZE(32)])
+{
+    gnutls_datum_t cert = {(unsigned char *)t->cert, (unsigned)strlen(t->cert)};
+    gnutls_x509_crt_t crt;
+    uint8_t id[32];
+    size_t len = sizeof id;
+    int rc;
+
+    if (gnutls_x509_crt_init(&crt) != 0)
+        return ERR_NOMEM;
+    rc = gnutls_x509_crt_import(crt, &cert, GNUTLS_X509_FMT_PEM);
+    if (rc == 0)
+        rc = gnutls_x509_crt_get_key_id(crt, GNUTLS_KEYID_USE_SHA256, id, &len);
+    gnutls_x509_crt_deinit(crt);
+    if (rc != 0)
+        return ERR_INVALID;
+    base64_format(id, sizeof id, out);
+    return ERR_OK;
+}
+
+static void clear_identity(struct tls_identity *t)
+{
+    if (t->key != NULL)
+        explicit_bzero(t->key, strlen(t->key));
+    free(t->cert);
+    free(t->key);
+    *t = (struct tls_identity){0};
+}
+
+/* ---- what connections get -------------------------------------------------*/
+
+static void free_keys(struct tls_keys *k)
+{
+    for (unsigned i = 0; i < k->certs_len; i++)
+        gnutls_pcert_deinit(&k->certs[i]);
+    if (k->key != NULL)
+        gnutls_privkey_deinit(k->key);
+    free(k);
+}
+
+static int import_keys(struct tls_keys *k, const struct tls_identity *from)
+{
+    gnutls_datum_t cert = {(unsigned char *)from->cert,
+                           (unsigned)strlen(from->cert)};
+    gnutls_datum_t key = {(unsigned char *)from->key,
+                          (unsigned)strlen(from->key)};
+    unsigned len = CERTS_MAX;
+    gnutls_x509_crt_t crt;
+    int rc = gnutls_pcert_list_import_x509_raw(k->certs, &len, &cert,
+                                               GNUTLS_X509_FMT_PEM, 0);
+
+    if (rc < 0)
+        return rc;
+    k->certs_len = len;
+    rc = gnutls_privkey_init(&k->key);
+    if (rc == 0)
+        rc = gnutls_privkey_import_x509_raw(k->key, &key, GNUTLS_X509_FMT_PEM,
+                                            NULL, 0);
+    if (rc == 0)
+        rc = gnutls_pcert_export_x509(&k->certs[0], &crt);
+    if (rc != 0)
+        return rc;
+    k->expires_ms = (uint64_t)gnutls_x509_crt_get_expiration_time(crt) * 1000;
+    gnutls_x509_crt_deinit(crt);
+    return 0;
+}
+
+/* [lock] */
+static enum err use_identity(struct http_tls *t,
+                             const struct tls_identity *from, struct errmsg *em)
+{
+    struct tls_keys *k = calloc(1, sizeof *k);
+    int rc;
+
+    if (k == NULL)
+        return ERR_NOMEM;
+    rc = import_keys(k, from);
+    if (rc != 0) {
+        free_keys(k);
+        err_set(em, "the certificate: %s", gnutls_strerror(rc));
+        return ERR_INVALID;
+    }
+    k->older = t->keys;
+    t->keys = k;
+    return ERR_OK;
+}
+
+/* ---- files of the settings ------------------------------------------------*/
+
+static const char *key_path(const struct config *c)
+{
+    return *c->http_tls_key != '\0' ? c->http_tls_key : c->http_tls_cert;
+}
+
+static struct tls_files look_at_files(const struct config *c)
+{
+    const char *const paths[] = {c->http_tls_cert, key_path(c)};
+    struct tls_files f;
+    struct stat st;
+
+    memset(&f, 0, sizeof f);
+    for (size_t i = 0; i < 2; i++) {
+        if (stat(paths[i], &st) != 0)
+            continue;
+        f.at[i].changed = st.st_mtim;
+        f.at[i].size = st.st_size;
+        f.at[i].inode = st.st_ino;
+    }
+    return f;
+}
+
+static bool is_same(const struct tls_files *a, const struct tls_files *b)
+{
+    return memcmp(a, b, sizeof *a) == 0;
+}
+
+/* [lock] */
+static enum err read_files(struct http_tls *t, struct errmsg *em)
+{
+    struct tls_files files = look_at_files(t->config);
+    struct tls_identity id = {0};
+    enum err e = read_file(t->config->http_tls_cert, &id.cert, em);
+
+    if (e == ERR_OK)
+        e = read_file(key_path(t->config), &id.key, em);
+    if (e == ERR_OK)
+        e = check_pair(&id, em);
+    if (e == ERR_OK)
+        e = use_identity(t, &id, em);
+    if (e == ERR_OK)
+        t->files = files;
+    clear_identity(&id);
+    return e;
+}
+
+/* [lock] Files that do not fit together may be half replaced: they are told when they are
+ * still so the next time. */
+static void refuse_files(struct http_tls *t, const struct tls_files *files,
+                         uint64_t now)
+{
+    if (!is_same(files, &t->refused)) {
+        t->refused = *files;
+        t->refused_ms = now;
+        t->is_told = false;
+    } else if (!t->is_told && now - t->refused_ms >= LOOK_MS) {
+        t->is_told = true;
+        log_warn(LOG_HTTP,
+                 "http.tls_cert has changed and cannot be used: %s; the old "
+                 "certificate stays",
+                 t->problem.text);
+    }
+}
+
+/* [lock] */
+static void refresh(struct http_tls *t)
+{
+    uint64_t now = clock_mono_ms();
+    struct tls_files files;
+    enum err e;
+
+    if (*t->config->http_tls_cert == '\0' || now - t->looked_ms < LOOK_MS)
+        return;
+    t->looked_ms = now;
+    files = look_at_files(t->config);
+    if (is_same(&files, &t->files)) {
+        t->problem.text[0] = '\0';
+        return;
+    }
+    e = read_files(t, &t->problem);
+    if (e != ERR_OK) {
+        if (t->problem.text[0] == '\0')
+            err_set(&t->problem, "%s", err_text(e));
+        refuse_files(t, &files, now);
+        return;
+    }
+    t->problem.text[0] = '\0';
+    log_info(LOG_HTTP, "http.tls_cert has changed and is used from now on");
+}
+
+/* ---- for the listeners ----------------------------------------------------*/
+
+static enum err open_identity(struct http_tls *t, const char *data_dir,
+                              struct errmsg *em)
+{
+    struct tls_identity id = {0};
+    enum err e = open_own(data_dir, &id, em);
+
+    if (e == ERR_OK)
+        e = check_pair(&id, em);
+    if (e == ERR_OK)
+        e = make_pin(&id, t->pin);
+    if (e == ERR_OK)
+        e = use_identity(t, &id, em);
+    clear_identity(&id);
+    return e;
+}
+
+enum err http_tls_open(const struct config *config, const char *data_dir,
+                       struct http_tls **out, struct errmsg *em)
+{
+    struct http_tls *t = calloc(1, sizeof *t);
+    enum err e;
+
+    if (t == NULL)
+        return ERR_NOMEM;
+    t->config = config;
+    pthread_mutex_init(&t->lock, NULL);
+    if (*config->http_tls_cert != '\0')
+        e = read_files(t, em);
+    else
+        e = open_identity(t, data_dir, em);
+    if (e != ERR_OK) {
+        http_tls_free(t);
+        return e;
+    }
+    *out = t;
+    return ERR_OK;
+}
+
+void http_tls_free(struct http_tls *t)
+{
+    struct tls_keys *k, *older;
+
+    if (t == NULL)
+        return;
+    for (k = t->keys; k != NULL; k = older) {
+        older = k->older;
+        free_keys(k);
+    }
+    pthread_mutex_destroy(&t->lock);
+    free(t);
+}
+
+const char *http_tls_pin(const struct http_tls *t)
+{
+    return t->pin;
+}
+
+void http_tls_state(struct http_tls *t, uint64_t *expires_ms,
+                    struct errmsg *problem)
+{
+    pthread_mutex_lock(&t->lock);
+    refresh(t);
+    *expires_ms = t->keys->expires_ms;
+    *problem = t->problem;
+    pthread_mutex_unlock(&t->lock);
+}
+
+static int on_hello(gnutls_session_t session, const gnutls_datum_t *issuers,
+                    int issuers_len, const gnutls_pk_algorithm_t *algorithms,
+                    int algorithms_len, gnutls_pcert_st **certs,
+                    unsigned *certs_len, gnutls_privkey_t *key)
+{
+    struct api *api = api_of_connection(gnutls_session_get_ptr(session));
+    struct http_tls *t = api != NULL ? api_tls(api) : NULL;
+
+    if (t == NULL)
+        return -1;
+    pthread_mutex_lock(&t->lock);
+    refresh(t);
+    *certs = t->keys->certs;
+    *certs_len = t->keys->certs_len;
+    *key = t->keys->key;
+    pthread_mutex_unlock(&t->lock);
+    return 0;
+}
+
+void *http_tls_callback(void)
+{
+    gnutls_certificate_retrieve_function2 *fn = on_hello;
+
+    return (void *)(uintptr_t)fn;
+}

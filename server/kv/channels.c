@@ -1,0 +1,178 @@
+#include "server/kv/channels.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "server/kv/follow.h"
+#include "server/kv/kv.h"
+
+#define PREFIX "firn/channels/"
+#define KEY_SIZE (sizeof PREFIX + 2 * IMAGE_NAME_SIZE)
+#define WRITE_MS 10000
+
+struct node_channels {
+    struct node_kv *kv;
+    struct catalogue *catalogue;
+    struct kv_follow *keys;
+};
+
+/* ---- from the keys into the catalogue -------------------------------------*/
+
+static void begin_keys(void *arg)
+{
+}
+
+static void take_key(const struct kv_entry *e, void *arg)
+{
+    const struct node_channels *ch = arg;
+    char key[KEY_SIZE], version[IMAGE_NAME_SIZE], *name, *channel;
+
+    if (e->key.len >= sizeof key || e->value.len >= sizeof version)
+        return;
+    snprintf(key, sizeof key, "%.*s", (int)e->key.len,
+             (const char *)e->key.ptr);
+    snprintf(version, sizeof version, "%.*s", (int)e->value.len,
+             e->value.len > 0 ? (const char *)e->value.ptr : "");
+    name = key + strlen(PREFIX);
+    channel = strchr(name, '/');
+    if (channel == NULL)
+        return;
+    *channel++ = '\0';
+    /* One that does not fit in memory is the one of the catalogue's entries. */
+    (void)!catalogue_agree(ch->catalogue, name, channel, version);
+}
+
+static void end_keys(void *arg)
+{
+    catalogue_agreed(((struct node_channels *)arg)->catalogue);
+}
+
+enum err node_channels_new(struct node_kv *kv, struct catalogue *c,
+                           struct node_channels **out)
+{
+    struct node_channels *ch = calloc(1, sizeof *ch);
+    struct kv_follow_config keys = {.kv = kv,
+                                    .prefix = PREFIX,
+                                    .begin = begin_keys,
+                                    .take = take_key,
+                                    .end = end_keys,
+                                    .arg = ch};
+    enum err e = ERR_NOMEM;
+
+    if (ch != NULL) {
+        *ch = (struct node_channels){.kv = kv, .catalogue = c};
+        e = kv_follow_new(&keys, &ch->keys);
+    }
+    if (e != ERR_OK) {
+        free(ch);
+        return e;
+    }
+    *out = ch;
+    return ERR_OK;
+}
+
+void node_channels_free(struct node_channels *ch)
+{
+    if (ch == NULL)
+        return;
+    kv_follow_free(ch->keys);
+    free(ch);
+}
+
+/* ---- changes --------------------------------------------------------------*/
+
+struct channel_change {
+    struct catalogue *catalogue;
+    char name[IMAGE_NAME_SIZE], channel[IMAGE_NAME_SIZE];
+    char version[IMAGE_NAME_SIZE]; /* "": delete it */
+    catalogue_done_fn *done;
+    void *arg;
+};
+
+/* The cluster has agreed, so an entry that could not be written is no failure. */
+static void on_entry(enum err e, void *arg)
+{
+    struct channel_change *x = arg;
+
+    x->done(e == ERR_CLOSED ? e : ERR_OK, x->arg);
+    free(x);
+}
+
+static void on_agreed(enum err e, const struct engine_result *r,
+                      struct slice entries, void *arg)
+{
+    struct channel_change *x = arg;
+
+    if (e == ERR_OK && r->write.status != KV_DONE)
+        e = r->write.status == KV_FULL ? ERR_NO_SPACE : ERR_TIMEOUT;
+    if (e != ERR_OK) {
+        x->done(e, x->arg);
+        free(x);
+        return;
+    }
+    if (*x->version != '\0')
+        (void)!catalogue_agree(x->catalogue, x->name, x->channel, x->version);
+    catalogue_set_channel(x->catalogue, x->name, x->channel,
+                          *x->version != '\0' ? x->version : NULL, on_entry, x);
+}
+
+static void write_key(const struct node_channels *ch, const char *name,
+                      const char *channel, const char *version,
+                      consensus_done_fn *done, void *arg)
+{
+    char key[KEY_SIZE];
+    int len = snprintf(key, sizeof key, PREFIX "%s/%s", name, channel);
+    struct kv_command command = {
+        .kind = KV_PUT,
+        .key = {(const uint8_t *)key, (size_t)len},
+        .value = {(const uint8_t *)version, strlen(version)}};
+
+    consensus_write(node_kv_consensus(ch->kv), &command, WRITE_MS, done, arg);
+}
+
+void node_channels_set(struct node_channels *ch, const char *name,
+                       const char *channel, const char *version,
+                       catalogue_done_fn *done, void *arg)
+{
+    struct consensus_info info;
+    struct channel_change *x;
+    enum err e;
+
+    consensus_get_info(node_kv_consensus(ch->kv), &info);
+    if (info.state == CONSENSUS_NONE) {
+        catalogue_set_channel(ch->catalogue, name, channel, version, done, arg);
+        return;
+    }
+    e = catalogue_check_channel(ch->catalogue, name, channel, version);
+    x = e == ERR_OK ? calloc(1, sizeof *x) : NULL;
+    if (x == NULL) {
+        done(e == ERR_OK ? ERR_NOMEM : e, arg);
+        return;
+    }
+    *x = (struct channel_change){
+        .catalogue = ch->catalogue, .done = done, .arg = arg};
+    snprintf(x->name, sizeof x->name, "%s", name);
+    snprintf(x->channel, sizeof x->channel, "%s", channel);
+    snprintf(x->version, sizeof x->version, "%s",
+             version != NULL ? version : "");
+    write_key(ch, x->name, x->channel, x->version, on_agreed, x);
+}
+
+static void on_dropped(enum err e, const struct engine_result *r,
+                       struct slice entries, void *arg)
+{
+}
+
+void node_channels_drop(struct node_channels *ch, const char *name,
+                        const char *version)
+{
+    struct image im = {0};
+    const char *channel;
+    size_t it = 0;
+
+    snprintf(im.name, sizeof im.name, "%s", name);
+    snprintf(im.version, sizeof im.version, "%s", version);
+    while ((channel = catalogue_next_channel(ch->catalogue, &it, &im)) != NULL)
+        write_key(ch, name, channel, "", on_dropped, NULL);
+}

@@ -1,0 +1,255 @@
+#include "server/kv/kv.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "peers/peers.h"
+#include "server/node/node.h"
+
+struct node_kv {
+    struct node *node;
+    struct consensus *consensus;
+    struct list changes; /* struct kv_change, oldest first */
+    size_t changes_len, bytes;
+    uint64_t lost;     /* revision of the newest change that is not here */
+    uint64_t revision; /* of the last change */
+    uint64_t resets;
+    struct list watchers;
+};
+
+/* ---- the last changes -----------------------------------------------------*/
+
+static void drop_change(struct node_kv *kv)
+{
+    struct kv_change *c = LIST_ENTRY(kv->changes.next, struct kv_change, node);
+
+    kv->lost = c->revision;
+    kv->changes_len--;
+    kv->bytes -= sizeof *c + c->key_len + c->value_len;
+    list_remove(&c->node);
+    free(c);
+}
+
+static void keep_change(struct node_kv *kv, const struct engine_change *x,
+                        struct slice key, struct slice value)
+{
+    size_t size = sizeof(struct kv_change) + key.len + value.len;
+    struct kv_change *c = malloc(size);
+
+    while (kv->changes_len > 0 &&
+           (c == NULL || kv->changes_len >= NODE_KV_CHANGES ||
+            kv->bytes + size > NODE_KV_CHANGES_BYTES))
+        drop_change(kv);
+    if (c == NULL) {
+        kv->lost = x->revision;
+        return;
+    }
+    *c = (struct kv_change){.revision = x->revision,
+                            .created = x->created,
+                            .is_deleted = x->is_deleted,
+                            .key_len = key.len,
+                            .value_len = value.len};
+    memcpy(c->bytes, key.ptr, key.len);
+    if (value.len > 0)
+        memcpy(c->bytes + key.len, value.ptr, value.len);
+    list_push_back(&kv->changes, &c->node);
+    kv->changes_len++;
+    kv->bytes += size;
+}
+
+/* A process that has started again tells some changes a second time. */
+static void on_changed(const struct engine_change *x, struct slice key,
+                       struct slice value, void *arg)
+{
+    struct node_kv *kv = arg;
+
+    if (x->revision <= kv->revision && !x->is_reset)
+        return;
+    if (x->is_reset) {
+        while (kv->changes_len > 0)
+            drop_change(kv);
+        kv->lost = x->revision;
+        kv->resets++;
+    } else {
+        keep_change(kv, x, key, value);
+    }
+    kv->revision = x->revision;
+    LIST_FOREACH (it, tmp, &kv->watchers) {
+        struct kv_watcher *w = LIST_ENTRY(it, struct kv_watcher, node);
+
+        w->fn(w);
+    }
+}
+
+const struct kv_change *node_kv_next(const struct node_kv *kv,
+                                     const struct kv_change *c)
+{
+    return c->node.next == &kv->changes
+               ? NULL
+               : LIST_ENTRY(c->node.next, struct kv_change, node);
+}
+
+const struct kv_change *node_kv_after(const struct node_kv *kv,
+                                      uint64_t revision, bool *is_lost)
+{
+    *is_lost = revision < kv->lost;
+    /* Who watches is mostly near the end. */
+    for (const struct list *it = kv->changes.prev; !*is_lost; it = it->prev) {
+        if (it != &kv->changes &&
+            LIST_ENTRY(it, struct kv_change, node)->revision > revision)
+            continue;
+        return it->next == &kv->changes
+                   ? NULL
+                   : LIST_ENTRY(it->next, struct kv_change, node);
+    }
+    return NULL;
+}
+
+uint64_t node_kv_revision(const struct node_kv *kv)
+{
+    return kv->revision;
+}
+
+uint64_t node_kv_resets(const struct node_kv *kv)
+{
+    return kv->resets;
+}
+
+void node_kv_watch(struct node_kv *kv, struct kv_watcher *w)
+{
+    list_push_back(&kv->watchers, &w->node);
+}
+
+void node_kv_unwatch(struct kv_watcher *w)
+{
+    list_remove(&w->node);
+}
+
+/* ---- the members ----------------------------------------------------------*/
+
+static const struct node_id *next_member(size_t *it, void *arg)
+{
+    const struct node *n = ((struct node_kv *)arg)->node;
+    const struct cluster_member *m =
+        n->cluster.now != NULL ? members_next(n->cluster.now->members, it)
+                               : NULL;
+
+    return m != NULL ? &m->id : NULL;
+}
+
+static bool is_connected(const struct node_id *id, void *arg)
+{
+    const struct node *n = ((struct node_kv *)arg)->node;
+    const struct peer *p = n->peers != NULL ? peers_get(n->peers, id) : NULL;
+
+    return p != NULL && p->state == PEER_CONNECTED;
+}
+
+/* Its name as a number, which is enough to tell sites apart. */
+static uint32_t site_of(const struct node_id *id, void *arg)
+{
+    const struct node *n = ((struct node_kv *)arg)->node;
+    struct record_key key = {.origin = *id, .kind = RECORD_LINKS};
+    struct record_links *links = malloc(sizeof *links);
+    const struct records_entry *r =
+        n->peers != NULL && links != NULL
+            ? records_get(core_records(peers_core(n->peers)), &key)
+            : NULL;
+    uint32_t sum = 0;
+
+    if (r != NULL && record_read_links(&r->record, links) == ERR_OK)
+        for (const char *s = links->site; *s != '\0'; s++)
+            sum = 31 * sum + (uint8_t)*s + 1;
+    free(links);
+    return sum;
+}
+
+static void find_member(struct node_addr *node, void *arg)
+{
+    node_peers_find(node, ((struct node_kv *)arg)->node);
+}
+
+static struct quic *endpoint(void *arg)
+{
+    return ((struct node_kv *)arg)->node->quic;
+}
+
+static void on_cluster(bool is_new, void *arg)
+{
+    struct node_kv *kv = arg;
+    const struct node *n = kv->node;
+    struct hash id;
+
+    if (n->cluster.now == NULL || !node_is_member(n, &n->key.id)) {
+        consensus_enter(kv->consensus, NULL, false);
+        return;
+    }
+    join_cluster_id(n->cluster.now->secret, &id);
+    consensus_set_level(kv->consensus, members_level(n->cluster.now->members));
+    consensus_enter(kv->consensus, &id, is_new);
+}
+
+static void on_accept(struct conn *c, void *arg)
+{
+    consensus_accept(c, ((struct node_kv *)arg)->consensus);
+}
+
+/* ---- life -----------------------------------------------------------------*/
+
+enum err node_kv_new(struct node *n, struct node_kv **out)
+{
+    struct node_kv *kv = calloc(1, sizeof *kv);
+    struct consensus_config cfg = {
+        .loop = n->loop,
+        .self = n->key.id,
+        .program = "/proc/self/exe",
+        .members = {.next = next_member,
+                    .is_connected = is_connected,
+                    .site = site_of,
+                    .find = find_member,
+                    .quic = endpoint,
+                    .arg = kv},
+        .voters = {.max = n->config->cluster_voters,
+                   .replace_after_ms = n->config->cluster_replace_after_ms},
+        .changed = on_changed,
+        .arg = kv};
+    char dir[PATH_MAX + 8];
+    enum err e = ERR_NOMEM;
+
+    snprintf(dir, sizeof dir, "%s/raft", n->data_dir);
+    cfg.dir = dir;
+    if (kv != NULL) {
+        kv->node = n;
+        list_init(&kv->changes);
+        list_init(&kv->watchers);
+        e = consensus_new(&cfg, &kv->consensus);
+    }
+    if (e != ERR_OK) {
+        free(kv);
+        return e;
+    }
+    n->raft = (struct node_raft){
+        .accept = on_accept, .changed = on_cluster, .arg = kv};
+    on_cluster(false, kv);
+    *out = kv;
+    return ERR_OK;
+}
+
+void node_kv_free(struct node_kv *kv)
+{
+    if (kv == NULL)
+        return;
+    consensus_close(kv->consensus);
+    kv->node->raft = (struct node_raft){0};
+    consensus_free(kv->consensus);
+    while (kv->changes_len > 0)
+        drop_change(kv);
+    free(kv);
+}
+
+struct consensus *node_kv_consensus(struct node_kv *kv)
+{
+    return kv->consensus;
+}

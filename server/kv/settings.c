@@ -1,0 +1,314 @@
+#include "server/kv/settings.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/loop.h"
+#include "base/rng.h"
+#include "images/boots.h"
+#include "images/copies.h"
+#include "peers/peers.h"
+#include "server/kv/follow.h"
+#include "server/kv/shared_settings.h"
+#include "server/node/node.h"
+#include "transfers/transfers.h"
+
+#define TICK_MS 1000
+#define TRIAL_MS (UINT64_C(120) * 1000)
+#define ALONE_MS 10000 /* without any other member, then they go */
+#define AGAIN_FIRST_MS 10000
+#define AGAIN_MAX_MS (UINT64_C(24) * 3600 * 1000)
+
+struct node_settings {
+    struct node_settings_config cfg;
+    struct config now;            /* see shared_update() */
+    struct shared_settings start; /* what the node has started with */
+    struct shared_settings held;  /* what `now` has */
+    struct shared_settings old;   /* before the trial */
+    struct shared_settings
+        read; /* as the cluster has them; also while reading */
+    struct shared_settings next;
+    struct kv_follow *keys;
+    struct timer *timer;   /* runs during a trial, and before the next one */
+    uint64_t trial_end_ms; /* 0: there is none */
+    uint64_t alone_ms;     /* in the trial, without other members */
+    uint64_t again_ms;     /* try them again; 0: nothing to try */
+    struct backoff again;
+    bool is_faulty; /* `read` cannot be used */
+    char trouble[ERRMSG_MAX];
+};
+
+/* ---- into the modules ---------------------------------------------------*/
+
+static void put_into_force(struct node_settings *s)
+{
+    struct node *n = s->cfg.node;
+    const struct config *now = &s->now;
+
+    log_setup((enum log_level)now->log_level, (enum log_format)now->log_format);
+    if (n->peers != NULL)
+        peers_configure(n->peers, &now->peers);
+    transfers_configure(n->transfers, &now->transfers);
+    store_set_room(n->store, now->store.quota, now->store.min_free,
+                   now->store.policy);
+    store_set_scrub_interval(n->store, now->store.scrub_interval_ms);
+    copies_set_grace(s->cfg.copies, now->images_grace_ms);
+    boots_set_ahead(s->cfg.boots, now->images_prefetch);
+    node_limits_configure(n, &now->limits);
+}
+
+static bool is_same(const struct shared_setting *a,
+                    const struct shared_setting *b)
+{
+    return (a->rank == 0) == (b->rank == 0) &&
+           strcmp(a->value, b->value) == 0 && strcmp(a->label, b->label) == 0;
+}
+
+static bool are_same(const struct shared_settings *a,
+                     const struct shared_settings *b)
+{
+    for (size_t i = 0; i < config_settings_len; i++)
+        if (!is_same(&a->at[i], &b->at[i]))
+            return false;
+    return true;
+}
+
+/* `held` is never changed without `now`, which borrows from it. */
+static enum err hold(struct node_settings *s, const struct shared_settings *to,
+                     struct errmsg *em)
+{
+    struct shared_settings before = s->held;
+    enum err e;
+
+    s->held = *to;
+    e = shared_update(&s->held, s->cfg.node->config, &s->now, em);
+    if (e == ERR_OK) {
+        put_into_force(s);
+        return ERR_OK;
+    }
+    s->held = before;
+    (void)!shared_update(&s->held, s->cfg.node->config, &s->now, NULL);
+    return e;
+}
+
+/* For the next start: what was on trial is not saved before it has passed. */
+static void save(struct node_settings *s)
+{
+    struct shared_settings *file = &s->next;
+    enum err e;
+
+    *file = s->read;
+    for (size_t i = 0; i < config_settings_len; i++)
+        if (s->trial_end_ms != 0 && setting_is_live(&config_settings[i]))
+            file->at[i] = s->old.at[i];
+    e = shared_save(file, s->cfg.node->data_dir);
+    if (e != ERR_OK)
+        log_error(LOG_NODE, "save the settings of the cluster in %s: %s",
+                  s->cfg.node->data_dir, err_text(e));
+}
+
+/* ---- trials -------------------------------------------------------------*/
+
+static bool is_alone(const struct node *n)
+{
+    const struct cluster_member *m;
+    size_t it = 0;
+
+    if (n->peers == NULL || n->cluster.now == NULL)
+        return true;
+    while ((m = members_next(n->cluster.now->members, &it)) != NULL) {
+        const struct peer *p = peers_get(n->peers, &m->id);
+
+        if (p != NULL && p->state == PEER_CONNECTED)
+            return false;
+    }
+    return true;
+}
+
+/* Two that belong together come one after the other, so the first look may see a
+ * contradiction between them. */
+static void refuse(struct node_settings *s, const struct errmsg *em)
+{
+    snprintf(s->trouble, sizeof s->trouble, "%s", em->text);
+    if (s->is_faulty) {
+        log_error(LOG_NODE, "the settings of the cluster cannot be used: %s",
+                  em->text);
+        return;
+    }
+    s->is_faulty = true;
+    s->again_ms = loop_now_ms(s->cfg.node->loop) + TICK_MS;
+    timer_start_repeat(s->timer, TICK_MS);
+}
+
+static void tell_changes(const struct shared_settings *before,
+                         const struct shared_settings *now)
+{
+    for (size_t i = 0; i < config_settings_len; i++) {
+        const struct setting *it = &config_settings[i];
+        bool is_set = now->at[i].rank > 0;
+
+        if (!is_same(&before->at[i], &now->at[i]))
+            log_info(LOG_NODE, "setting of the cluster: %s is %s%s", it->name,
+                     is_set ? now->at[i].value : it->initial,
+                     setting_is_live(it) ? "" : " from the next start on");
+    }
+}
+
+static void begin_trial(struct node_settings *s)
+{
+    struct shared_settings before = s->held;
+    struct errmsg em = {0};
+
+    s->again_ms = 0;
+    if (hold(s, &s->read, &em) != ERR_OK) {
+        refuse(s, &em);
+        return;
+    }
+    s->trouble[0] = '\0';
+    s->is_faulty = false;
+    tell_changes(&before, &s->held);
+    if (s->trial_end_ms == 0)
+        s->old = before;
+    if (is_alone(s->cfg.node)) {
+        s->trial_end_ms = 0;
+    } else {
+        s->trial_end_ms = loop_now_ms(s->cfg.node->loop) + TRIAL_MS;
+        s->alone_ms = 0;
+        timer_start_repeat(s->timer, TICK_MS);
+    }
+    save(s);
+}
+
+static void go_back(struct node_settings *s)
+{
+    s->trial_end_ms = 0;
+    (void)!hold(s, &s->old, NULL);
+    s->again_ms =
+        loop_now_ms(s->cfg.node->loop) + backoff_fail(&s->again, rng_u64());
+    snprintf(s->trouble, sizeof s->trouble,
+             "this node lost all other members after the settings of the "
+             "cluster had changed, and went back to the old ones");
+    log_error(LOG_NODE, "%s", s->trouble);
+}
+
+static void on_tick(struct timer *t, void *arg)
+{
+    struct node_settings *s = arg;
+    uint64_t now_ms = loop_now_ms(s->cfg.node->loop);
+
+    if (s->trial_end_ms != 0) {
+        s->alone_ms += is_alone(s->cfg.node) ? TICK_MS : 0;
+        if (s->alone_ms >= ALONE_MS) {
+            go_back(s);
+        } else if (now_ms >= s->trial_end_ms) {
+            s->trial_end_ms = 0;
+            backoff_reset(&s->again);
+            save(s);
+        }
+    } else if (s->again_ms != 0 && now_ms >= s->again_ms &&
+               (s->is_faulty || !is_alone(s->cfg.node))) {
+        begin_trial(s);
+    }
+    if (s->trial_end_ms == 0 && s->again_ms == 0)
+        timer_stop(t);
+}
+
+/* ---- the keys -----------------------------------------------------------*/
+
+static void begin_read(void *arg)
+{
+    struct node_settings *s = arg;
+
+    memset(&s->next, 0, sizeof s->next);
+}
+
+static void take_key(const struct kv_entry *e, void *arg)
+{
+    struct node_settings *s = arg;
+
+    shared_take(&s->next, &s->cfg.node->config->node_labels,
+                &s->cfg.node->key.id, e->key, e->value);
+}
+
+/* Settings that a trial has refused are tried again by the clock, not because some other
+ * key has changed. */
+static void end_read(void *arg)
+{
+    struct node_settings *s = arg;
+
+    if (are_same(&s->next, &s->read))
+        return;
+    s->read = s->next;
+    if (!are_same(&s->read, &s->held))
+        begin_trial(s);
+}
+
+/* ---- life ---------------------------------------------------------------*/
+
+enum err node_settings_new(const struct node_settings_config *cfg,
+                           struct node_settings **out)
+{
+    struct node_settings *s = calloc(1, sizeof *s);
+    struct kv_follow_config keys = {.kv = cfg->kv,
+                                    .prefix = SHARED_PREFIX,
+                                    .begin = begin_read,
+                                    .take = take_key,
+                                    .end = end_read,
+                                    .arg = s};
+    enum err e = ERR_NOMEM;
+
+    if (s != NULL)
+        e = timer_new(cfg->node->loop, on_tick, s, &s->timer);
+    if (e == ERR_OK)
+        e = shared_read(cfg->node->data_dir, &s->held);
+    if (e == ERR_PARSE)
+        e = ERR_OK; /* the start has said so */
+    if (e == ERR_OK)
+        e = shared_update(&s->held, cfg->node->config, &s->now, NULL);
+    if (e == ERR_OK) {
+        s->cfg = *cfg;
+        s->start = s->read = s->held;
+        backoff_init(&s->again, AGAIN_FIRST_MS, AGAIN_MAX_MS);
+        e = kv_follow_new(&keys, &s->keys);
+    }
+    if (e != ERR_OK) {
+        node_settings_free(s);
+        return e;
+    }
+    *out = s;
+    return ERR_OK;
+}
+
+void node_settings_free(struct node_settings *s)
+{
+    if (s == NULL)
+        return;
+    kv_follow_free(s->keys);
+    timer_free(s->timer);
+    free(s);
+}
+
+const struct config *node_settings_now(const struct node_settings *s)
+{
+    return &s->now;
+}
+
+const char *node_settings_next(const struct node_settings *s, size_t at)
+{
+    const struct setting *it = &config_settings[at];
+    const struct config *start = s->cfg.node->config;
+
+    if (setting_is_live(it) || !setting_is_shared(it) ||
+        start->origin[at].source > CONFIG_CLUSTER ||
+        is_same(&s->read.at[at], &s->start.at[at]))
+        return NULL;
+    return s->read.at[at].rank > 0 ? s->read.at[at].value : it->initial;
+}
+
+const char *node_settings_trouble(const struct node_settings *s)
+{
+    return s->trouble;
+}

@@ -1,0 +1,258 @@
+#include "server/kv/shared_settings.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define MAGIC "firn-settings 1\n"
+#define FILE_MAX (64u << 10)
+
+/* ---- which may be shared ------------------------------------------------*/
+
+static bool is_in(const char *name, const char *const *groups)
+{
+    for (; *groups != NULL; groups++)
+        if (strncmp(name, *groups, strlen(*groups)) == 0)
+            return true;
+    return false;
+}
+
+bool setting_is_shared(const struct setting *s)
+{
+    static const char *const own[] = {"data_dir", "node.",  "cluster.",
+                                      "http.",    "p2p.",   "discovery.",
+                                      "access.",  "relay.", NULL};
+
+    return !is_in(s->name, own);
+}
+
+bool setting_is_live(const struct setting *s)
+{
+    static const char *const live[] = {"peers.",
+                                       "topology.",
+                                       "images.",
+                                       "transfers.",
+                                       "serve.",
+                                       "log.",
+                                       "store.quota",
+                                       "store.min_free",
+                                       "store.eviction",
+                                       "limits.",
+                                       "store.scrub_interval",
+                                       NULL};
+
+    return is_in(s->name, live);
+}
+
+enum err shared_check(const char *name, const char *value, struct errmsg *em)
+{
+    size_t at = config_find(name);
+    struct config c;
+    enum err e;
+
+    if (at < config_settings_len && !setting_is_shared(&config_settings[at])) {
+        err_set(em,
+                "%s is a matter of each machine: set it in its file, "
+                "environment or flags",
+                name);
+        return ERR_ACCESS;
+    }
+    e = config_init(&c);
+    if (e != ERR_OK)
+        return e;
+    e = config_set(&c, name, value, CONFIG_CLUSTER, NULL, em);
+    config_clear(&c);
+    return e == ERR_OK && strlen(value) >= SHARED_VALUE_SIZE ? ERR_INVALID : e;
+}
+
+/* ---- keys ---------------------------------------------------------------*/
+
+void shared_key(const char *name, const char *label,
+                char out[static SHARED_KEY_SIZE])
+{
+    snprintf(out, SHARED_KEY_SIZE, SHARED_PREFIX "%s%s%s", name,
+             label != NULL ? "/" : "", label != NULL ? label : "");
+}
+
+void shared_key_parts(struct slice key, char name[static SHARED_LABEL_SIZE],
+                      char label[static SHARED_LABEL_SIZE])
+{
+    size_t prefix = strlen(SHARED_PREFIX);
+    char text[SHARED_KEY_SIZE], *slash;
+
+    *name = *label = '\0';
+    if (key.len < prefix || key.len >= sizeof text ||
+        memcmp(key.ptr, SHARED_PREFIX, prefix) != 0)
+        return;
+    snprintf(text, sizeof text, "%.*s", (int)(key.len - prefix),
+             (const char *)key.ptr + prefix);
+    slash = strchr(text, '/');
+    if (slash != NULL) {
+        *slash = '\0';
+        if (strlen(slash + 1) >= SHARED_LABEL_SIZE)
+            return;
+        memcpy(label, slash + 1, strlen(slash + 1) + 1);
+    }
+    if (strlen(text) < SHARED_LABEL_SIZE)
+        memcpy(name, text, strlen(text) + 1);
+}
+
+/* 0: it is not meant for this machine. */
+static unsigned rank_of(const char *label, const struct config_texts *labels,
+                        const struct node_id *self)
+{
+    char id[NODE_ID_HEX_SIZE];
+
+    if (*label == '\0')
+        return 1;
+    node_id_hex(self, id);
+    if (strncmp(label, "id=", 3) == 0 && strcmp(label + 3, id) == 0)
+        return 2 + CONFIG_MAX_TEXTS;
+    for (size_t i = 0; i < labels->len; i++)
+        if (strcmp(labels->at[i], label) == 0)
+            return 1 + CONFIG_MAX_TEXTS - (unsigned)i;
+    return 0;
+}
+
+void shared_take(struct shared_settings *s, const struct config_texts *labels,
+                 const struct node_id *self, struct slice key,
+                 struct slice value)
+{
+    char name[SHARED_LABEL_SIZE], label[SHARED_LABEL_SIZE];
+    char text[SHARED_VALUE_SIZE];
+    struct shared_setting *to;
+    unsigned rank;
+
+    shared_key_parts(key, name, label);
+    rank = rank_of(label, labels, self);
+    if (rank == 0 || value.len >= sizeof text)
+        return;
+    snprintf(text, sizeof text, "%.*s", (int)value.len,
+             value.len > 0 ? (const char *)value.ptr : "");
+    if (shared_check(name, text, NULL) != ERR_OK)
+        return;
+    to = &s->at[config_find(name)];
+    if (to->rank >= rank)
+        return;
+    to->rank = rank;
+    memcpy(to->value, text, sizeof text);
+    memcpy(to->label, label, sizeof label);
+}
+
+/* ---- into the settings --------------------------------------------------*/
+
+static const char *where_of(const struct shared_setting *s)
+{
+    return *s->label != '\0' ? s->label : "all machines";
+}
+
+enum err shared_apply(const struct shared_settings *s, struct config *c)
+{
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; i < config_settings_len && e == ERR_OK; i++)
+        if (s->at[i].rank > 0 && c->origin[i].source == CONFIG_DEFAULT)
+            e = config_set(c, config_settings[i].name, s->at[i].value,
+                           CONFIG_CLUSTER, where_of(&s->at[i]), NULL);
+    return e;
+}
+
+/* Settings that can be shared own no memory, so a copy of the field is enough. */
+enum err shared_update(const struct shared_settings *s,
+                       const struct config *start, struct config *now,
+                       struct errmsg *em)
+{
+    struct config values;
+    enum err e = config_init(&values);
+
+    if (e == ERR_OK)
+        e = shared_apply(s, &values);
+    *now = *start;
+    for (size_t i = 0; i < config_settings_len && e == ERR_OK; i++) {
+        const struct setting *it = &config_settings[i];
+
+        if (!setting_is_shared(it) || !setting_is_live(it) ||
+            start->origin[i].source > CONFIG_CLUSTER)
+            continue;
+        memcpy((char *)now + it->offset, (const char *)&values + it->offset,
+               it->size);
+        now->origin[i] =
+            s->at[i].rank > 0
+                ? (struct config_origin){CONFIG_CLUSTER,
+                                         (char *)(uintptr_t)where_of(&s->at[i])}
+                : (struct config_origin){0};
+    }
+    config_clear(&values);
+    return e == ERR_OK ? config_check(now, em) : e;
+}
+
+/* ---- the file -----------------------------------------------------------*/
+
+#define PATH_SIZE (PATH_MAX + 16)
+
+static void read_setting(char *line, struct shared_settings *out)
+{
+    char *value = strchr(line, ' '), *label;
+    struct shared_setting *to;
+
+    if (value == NULL)
+        return;
+    *value++ = '\0';
+    label = strchr(value, ' ');
+    if (label != NULL)
+        *label++ = '\0';
+    if (shared_check(line, value, NULL) != ERR_OK)
+        return;
+    to = &out->at[config_find(line)];
+    to->rank = 1;
+    snprintf(to->value, sizeof to->value, "%s", value);
+    snprintf(to->label, sizeof to->label, "%s", label != NULL ? label : "");
+}
+
+enum err shared_read(const char *data_dir, struct shared_settings *out)
+{
+    char path[PATH_SIZE], line[SHARED_KEY_SIZE + SHARED_VALUE_SIZE];
+    enum err e = ERR_OK;
+    FILE *f;
+
+    memset(out, 0, sizeof *out);
+    snprintf(path, sizeof path, "%s/settings", data_dir);
+    f = fopen(path, "re");
+    if (f == NULL) {
+        e = err_from_errno(errno);
+        return e == ERR_NOT_FOUND ? ERR_OK : e;
+    }
+    if (fgets(line, sizeof line, f) == NULL || strcmp(line, MAGIC) != 0)
+        e = ferror(f) ? ERR_IO : ERR_PARSE;
+    while (e == ERR_OK && fgets(line, sizeof line, f) != NULL) {
+        line[strcspn(line, "\n")] = '\0';
+        read_setting(line, out);
+    }
+    fclose(f);
+    return e;
+}
+
+enum err shared_save(const struct shared_settings *s, const char *data_dir)
+{
+    char path[PATH_SIZE];
+    struct buf text;
+    enum err e;
+
+    snprintf(path, sizeof path, "%s/settings", data_dir);
+    buf_init(&text, FILE_MAX);
+    e = buf_printf(&text, MAGIC);
+    for (size_t i = 0; i < config_settings_len && e == ERR_OK; i++) {
+        const struct shared_setting *it = &s->at[i];
+
+        if (it->rank > 0)
+            e = buf_printf(&text, "%s %s%s%s\n", config_settings[i].name,
+                           it->value, *it->label != '\0' ? " " : "", it->label);
+    }
+    if (e == ERR_OK)
+        e = buf_save(&text, path);
+    buf_clear(&text);
+    return e;
+}

@@ -1,0 +1,766 @@
+/* The access of peers to this node: the rule and the tickets, and the facts with which the
+ * peer protocols call acl_check().
+ *
+ * Requests of iroh's protocols carry nothing but a hash or the id of a document, so a
+ * ticket opens what it names to all who know that, until it ends. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/feature_level.h"
+#include "base/list.h"
+#include "base/log.h"
+#include "base/loop.h"
+#include "base/workers.h"
+#include "documents/documents.h"
+#include "peers/peers.h"
+#include "relay/relay.h"
+#include "server/node/audit.h"
+#include "server/node/membership.h"
+#include "server/node/node.h"
+#include "store/blob.h"
+#include "store/store.h"
+#include "transfers/transfers.h"
+
+#define MAGIC "firn-access"
+#define VERSION 1u
+#define FILE_MAX (4u << 20)
+
+/* A longer list of children is not kept in memory: 32 MiB. */
+#define MAX_CHILDREN (1u << 20)
+
+/* A peer that asks for the same again is told of once in this time. */
+#define REFUSED_MS 60000
+
+/* Tickets expire by the wall clock, which can be set while the timer runs. */
+#define EXPIRY_POLL_MS 10000
+
+/* ---- the file -----------------------------------------------------------
+ *
+ *     firn-access 1
+ *     peers anyone | members            none: as the setting says
+ *     peers closed | nobody             ACCESS_CLOSED; an empty list
+ *     node ID                           any number of them: only these
+ *     ticket blob|list|doc ID MADE EXPIRES */
+
+static const char *const kinds[] = {"blob", "list", "doc"};
+
+static const char *kind_of(const struct access_ticket *t)
+{
+    return kinds[t->is_doc ? 2 : t->is_sequence ? 1 : 0];
+}
+
+static void path_of(const struct node *n, char out[static PATH_MAX + 16])
+{
+    snprintf(out, PATH_MAX + 16, "%s/access", n->data_dir);
+}
+
+static enum err put_nodes(const struct node_access *a, struct buf *out)
+{
+    char id[NODE_ID_HEX_SIZE];
+    enum err e = ERR_OK;
+
+    if (a->rule == ACCESS_ANYONE || a->rule == ACCESS_MEMBERS)
+        return buf_printf(out, "peers %s\n",
+                          a->rule == ACCESS_ANYONE ? "anyone" : "members");
+    if (a->rule != ACCESS_DEFAULT && a->nodes_len == 0)
+        return buf_printf(out, "peers %s\n",
+                          a->rule == ACCESS_CLOSED ? "closed" : "nobody");
+    for (size_t i = 0; i < a->nodes_len && e == ERR_OK; i++) {
+        node_id_hex(&a->nodes[i], id);
+        e = buf_printf(out, "node %s\n", id);
+    }
+    return e;
+}
+
+static enum err save(const struct node *n)
+{
+    const struct node_access *a = &n->access;
+    char path[PATH_MAX + 16], id[HASH_TEXT_SIZE];
+    struct buf text;
+    enum err e;
+
+    path_of(n, path);
+    buf_init(&text, FILE_MAX);
+    e = buf_printf(&text, "%s %u\n", MAGIC, VERSION);
+    if (e == ERR_OK && !a->is_from_setting)
+        e = put_nodes(a, &text);
+    for (size_t i = 0; i < a->tickets_len && e == ERR_OK; i++) {
+        const struct access_ticket *t = &a->tickets[i];
+
+        hash_format(&t->id, id);
+        e = buf_printf(&text, "ticket %s %s %" PRIu64 " %" PRIu64 "\n",
+                       kind_of(t), id, t->made_ms, t->expires_ms);
+    }
+    if (e == ERR_OK)
+        e = buf_save(&text, path);
+    buf_clear(&text);
+    if (e != ERR_OK)
+        log_error(LOG_NODE, "save %s: %s", path, err_text(e));
+    return e;
+}
+
+/* ---- tickets ------------------------------------------------------------*/
+
+static struct access_ticket *find_ticket(const struct node_access *a,
+                                         const struct hash *id)
+{
+    for (size_t i = 0; i < a->tickets_len; i++)
+        if (hash_equal(&a->tickets[i].id, id))
+            return &a->tickets[i];
+    return NULL;
+}
+
+static void drop_ticket(struct node_access *a, struct access_ticket *t)
+{
+    free(t->children);
+    *t = a->tickets[--a->tickets_len];
+}
+
+static enum err put_ticket(struct node_access *a, const struct access_ticket *t)
+{
+    struct access_ticket *more;
+
+    if (a->tickets_len == ACCESS_MAX_TICKETS)
+        return ERR_LIMIT;
+    more = reallocarray(a->tickets, a->tickets_len + 1, sizeof *more);
+    if (more == NULL)
+        return ERR_NOMEM;
+    a->tickets = more;
+    more[a->tickets_len] = *t;
+    more[a->tickets_len].is_reading = false;
+    more[a->tickets_len].children = NULL;
+    more[a->tickets_len++].children_len = 0;
+    return ERR_OK;
+}
+
+static void drop_expired(struct node_access *a)
+{
+    uint64_t now_ms = clock_wall_ms();
+
+    for (size_t i = a->tickets_len; i-- > 0;)
+        if (a->tickets[i].expires_ms <= now_ms)
+            drop_ticket(a, &a->tickets[i]);
+}
+
+static void schedule_expiry(struct node_access *a)
+{
+    uint64_t now_ms = clock_wall_ms(), next_ms = now_ms + EXPIRY_POLL_MS;
+
+    for (size_t i = 0; i < a->tickets_len; i++)
+        if (a->tickets[i].expires_ms < next_ms)
+            next_ms = a->tickets[i].expires_ms;
+    if (a->tickets_len > 0)
+        timer_start(a->expiry, next_ms > now_ms ? next_ms - now_ms : 0);
+}
+
+static void expire_tickets(struct node *n)
+{
+    size_t before = n->access.tickets_len;
+
+    drop_expired(&n->access);
+    if (n->access.tickets_len < before)
+        node_access_check(n);
+}
+
+static void on_expiry(struct timer *t, void *arg)
+{
+    struct node *n = arg;
+
+    expire_tickets(n);
+    schedule_expiry(&n->access);
+}
+
+/* The blobs that a sequence lists: copied on the loop, sorted on a worker, since there can
+ * be a million. */
+struct ticket_reading {
+    struct work work;
+    struct node *node;
+    struct hash id;
+    struct hash *children;
+    size_t len;
+};
+
+static int by_hash(const void *a, const void *b)
+{
+    return hash_compare(a, b);
+}
+
+static void sort_children(struct work *w)
+{
+    struct ticket_reading *r = LIST_ENTRY(w, struct ticket_reading, work);
+
+    qsort(r->children, r->len, sizeof *r->children, by_hash);
+}
+
+static void end_reading(struct ticket_reading *r)
+{
+    struct access_ticket *t = find_ticket(&r->node->access, &r->id);
+
+    if (t != NULL && t->is_reading) {
+        t->is_reading = false;
+        t->children = r->children;
+        t->children_len = r->len;
+        r->children = NULL;
+    }
+    free(r->children);
+    free(r);
+}
+
+static void on_sorted(struct work *w)
+{
+    end_reading(LIST_ENTRY(w, struct ticket_reading, work));
+}
+
+/* One that is damaged opens at worst a wrong hash. */
+static void on_sequence(enum err e, struct blob *b, void *arg)
+{
+    struct ticket_reading *r = arg;
+    bool is_proven;
+
+    if (e == ERR_OK && blob_is_complete(b) && blob_data(b) != NULL) {
+        r->len = blob_size(b, &is_proven) / HASH_SIZE;
+        r->len = r->len < MAX_CHILDREN ? r->len : MAX_CHILDREN;
+        r->children = malloc(r->len * HASH_SIZE + 1);
+    }
+    if (r->children != NULL) {
+        memcpy(r->children, blob_data(b), r->len * HASH_SIZE);
+        workers_submit(r->node->workers, &r->work);
+    } else {
+        end_reading(r);
+    }
+    blob_unref(b);
+}
+
+static void read_children(struct node *n, struct access_ticket *t)
+{
+    struct ticket_reading *r;
+
+    if (!t->is_sequence || t->children != NULL || t->is_reading)
+        return;
+    r = calloc(1, sizeof *r);
+    if (r == NULL)
+        return;
+    r->work = (struct work){.run = sort_children, .done = on_sorted};
+    r->node = n;
+    r->id = t->id;
+    t->is_reading = true;
+    store_get(n->store, &r->id, on_sequence, r);
+}
+
+enum err node_access_add_ticket(struct node *n, const struct access_ticket *t)
+{
+    struct node_access *a = &n->access;
+    struct access_ticket *old;
+    bool is_open = node_access_rule(n) == ACCESS_ANYONE;
+    enum err e = ERR_OK;
+
+    /* With cluster.secret a blob needs its ticket if it is also the value of a document. */
+    if (is_open && (t->is_doc || *n->config->cluster_secret == '\0'))
+        return ERR_OK;
+    expire_tickets(n);
+    old = find_ticket(a, &t->id);
+    if (old == NULL) {
+        e = put_ticket(a, t);
+    } else {
+        old->is_sequence |= t->is_sequence;
+        if (old->expires_ms < t->expires_ms)
+            old->expires_ms = t->expires_ms;
+    }
+    if (e == ERR_OK) {
+        read_children(n, find_ticket(a, &t->id));
+        schedule_expiry(a);
+        e = save(n);
+    }
+    return is_open ? ERR_OK : e;
+}
+
+enum err node_access_withdraw(struct node *n, const struct hash *id)
+{
+    struct access_ticket *t = find_ticket(&n->access, id);
+
+    if (t == NULL)
+        return ERR_NOT_FOUND;
+    drop_ticket(&n->access, t);
+    node_access_check(n);
+    return save(n);
+}
+
+static bool is_child(const struct access_ticket *t, const struct hash *id)
+{
+    return t->children_len > 0 && bsearch(id, t->children, t->children_len,
+                                          sizeof *id, by_hash) != NULL;
+}
+
+/* The ticket of a plain blob does not open the hashes that its bytes may contain. */
+static bool has_blob_ticket(struct node *n, const struct hash *h,
+                            bool with_children)
+{
+    const struct node_access *a = &n->access;
+    uint64_t now_ms = clock_wall_ms();
+
+    for (size_t i = 0; i < a->tickets_len; i++) {
+        struct access_ticket *t = &a->tickets[i];
+
+        if (t->is_doc || t->expires_ms <= now_ms)
+            continue;
+        if (with_children ? t->is_sequence && hash_equal(&t->id, h)
+                          : hash_equal(&t->id, h) || is_child(t, h))
+            return true;
+        /* For the next request: its sequence was not here before. */
+        read_children(n, t);
+    }
+    return false;
+}
+
+static struct hash hash_of_doc(const struct node_id *doc)
+{
+    struct hash id;
+
+    memcpy(id.b, doc->b, sizeof id.b);
+    return id;
+}
+
+static bool has_doc_ticket(const struct node *n, const struct node_id *doc)
+{
+    struct hash id = hash_of_doc(doc);
+    const struct access_ticket *t = find_ticket(&n->access, &id);
+
+    return t != NULL && t->is_doc && t->expires_ms > clock_wall_ms();
+}
+
+/* ---- the rule -----------------------------------------------------------*/
+
+enum access_rule node_access_rule(const struct node *n)
+{
+    /* Without a cluster, MEMBERS admits the local network. */
+    if (n->access.rule == ACCESS_CLOSED)
+        return node_has_cluster(n) ? ACCESS_MEMBERS : ACCESS_LIST;
+    if (n->access.rule != ACCESS_DEFAULT)
+        return n->access.rule;
+    return n->cluster.now != NULL ? ACCESS_MEMBERS : ACCESS_ANYONE;
+}
+
+static bool is_listed(const struct node_access *a, const struct node_id *id)
+{
+    for (size_t i = 0; i < a->nodes_len; i++)
+        if (node_id_equal(&a->nodes[i], id))
+            return true;
+    return false;
+}
+
+struct acl_peer node_acl_peer(const struct node *n, const struct node_id *id)
+{
+    struct acl_peer peer = {.cluster = ACL_CLUSTER_NONE,
+                            .rule = node_access_rule(n),
+                            .standing = ACL_NON_MEMBER,
+                            .is_listed = is_listed(&n->access, id)};
+
+    if (node_has_cluster(n))
+        peer.cluster =
+            n->cluster.now != NULL ? ACL_CLUSTER_LIST : ACL_CLUSTER_SECRET;
+    if (node_is_member(n, id))
+        peer.standing =
+            peer.cluster == ACL_CLUSTER_NONE ? ACL_NEIGHBOUR : ACL_MEMBER;
+    else if (n->cluster.now != NULL &&
+             members_was_expelled(n->cluster.now->members, id))
+        peer.standing = ACL_REMOVED;
+    return peer;
+}
+
+static bool is_allowed(const struct acl_peer *peer, enum acl_action action,
+                       struct acl_object object)
+{
+    return acl_check(&(struct acl_who){.peer = peer}, action, &object) ==
+           ACL_ALLOWED;
+}
+
+/* ---- the audit ----------------------------------------------------------*/
+
+static bool was_told(struct node_access *a, const struct node_id *peer,
+                     const struct hash *id)
+{
+    uint64_t now_ms = clock_mono_ms();
+
+    for (size_t i = 0; i < ACCESS_REFUSED; i++)
+        if (a->refused[i].told_ms != 0 &&
+            now_ms - a->refused[i].told_ms < REFUSED_MS &&
+            node_id_equal(&a->refused[i].peer, peer) &&
+            hash_equal(&a->refused[i].id, id))
+            return true;
+    a->refused[a->refused_next].peer = *peer;
+    a->refused[a->refused_next].id = *id;
+    a->refused[a->refused_next].told_ms = now_ms;
+    a->refused_next = (a->refused_next + 1) % ACCESS_REFUSED;
+    return false;
+}
+
+static void tell_refused(struct node *n, const struct node_id *peer,
+                         const struct hash *id, bool is_doc)
+{
+    char who[NODE_ID_HEX_SIZE], what[HASH_TEXT_SIZE];
+
+    if (was_told(&n->access, peer, id))
+        return;
+    node_id_hex(peer, who);
+    hash_format(id, what);
+    audit_add(n->audit, &(struct audit_entry){.by = "peer",
+                                              .name = who,
+                                              .action = is_doc ? "readDocument"
+                                                               : "readBlob",
+                                              .target = what,
+                                              .status = 403,
+                                              .is_refused = true});
+    if (n->watch.refused != NULL)
+        n->watch.refused(peer, id, is_doc, n->watch.arg);
+}
+
+/* ---- blobs --------------------------------------------------------------*/
+
+/* Add what the documents say about a blob. ERR_AGAIN: they are still being read.
+ *
+ * Where anyone may sync, a peer has shown its ticket by naming the document. Elsewhere a
+ * ticket does not open the values of guests, because a guest could write an entry with the
+ * hash of any blob. */
+static enum err describe_value(struct node *n, const struct node_id *peer,
+                               const struct hash *h, struct acl_object *blob)
+{
+    bool is_open = node_access_rule(n) == ACCESS_ANYONE, is_pending = false;
+    struct doc *doc;
+
+    for (size_t it = 0;
+         !blob->has_ticket && (doc = docs_next(n->docs, &it)) != NULL;) {
+        enum doc_value value;
+
+        if (!is_open && !has_doc_ticket(n, doc_get_id(doc)))
+            continue;
+        value = doc_find_value(doc, h);
+        is_pending |= value == DOC_VALUE_PENDING;
+        if (value == DOC_VALUE_PENDING || value == DOC_VALUE_NONE)
+            continue;
+        blob->is_value = true;
+        blob->has_ticket =
+            is_open ? value != DOC_VALUE_UNKNOWN && doc_has_peer(doc, peer)
+                    : value == DOC_VALUE_OF_MEMBER;
+    }
+    return is_pending && !blob->has_ticket ? ERR_AGAIN : ERR_OK;
+}
+
+/* The facts are collected in the order of their cost, and only while they can change the
+ * verdict. ERR_ACCESS, ERR_AGAIN */
+static enum err check_blob(struct node *n, const struct node_id *id,
+                           const struct hash *h, bool with_children)
+{
+    const struct acl_peer peer = node_acl_peer(n, id);
+    const struct acl_object closed = {.kind = ACL_BLOB, .is_value = true};
+    const struct acl_object ticketed = {.kind = ACL_BLOB, .has_ticket = true};
+    struct acl_object blob = {.kind = ACL_BLOB};
+    enum err e;
+
+    if (is_allowed(&peer, ACL_READ, closed))
+        return ERR_OK;
+    if (!is_allowed(&peer, ACL_READ, ticketed))
+        return ERR_ACCESS;
+    if (has_blob_ticket(n, h, with_children))
+        return ERR_OK;
+    e = describe_value(n, id, h, &blob);
+    if (e != ERR_OK)
+        return e;
+    /* A value is never opened as a list of other blobs. */
+    blob.has_ticket &= !with_children;
+    return is_allowed(&peer, ACL_READ, blob) ? ERR_OK : ERR_ACCESS;
+}
+
+enum err node_may_read_blob(const struct node_id *peer, const struct hash *h,
+                            bool with_children, void *arg)
+{
+    struct node *n = arg;
+    enum err e = check_blob(n, peer, h, with_children);
+
+    if (e != ERR_ACCESS)
+        return e;
+    tell_refused(n, peer, h, false);
+    return node_is_member(n, peer) ? ERR_ACCESS : ERR_NOT_FOUND;
+}
+
+enum err node_may_see_blob(const struct node_id *peer, const struct hash *h,
+                           void *arg)
+{
+    return check_blob(arg, peer, h, false);
+}
+
+/* ---- documents ----------------------------------------------------------*/
+
+/* With cluster.secret a peer proves its membership on a link. If there are more nodes than
+ * links, most members never do; the signature of their entries then stands for the proof,
+ * because the key of a system document derives from the secret. */
+static bool has_unlinked_members(const struct node *n)
+{
+    size_t it = 0, count = 0;
+
+    while (count <= n->config->peers.max_links && n->peers != NULL &&
+           peers_next(n->peers, &it) != NULL)
+        count++;
+    return count > n->config->peers.max_links;
+}
+
+bool node_may_access_doc(const struct doc_access *a, void *arg)
+{
+    struct node *n = arg;
+    struct acl_peer peer = node_acl_peer(n, a->peer);
+    struct hash id = hash_of_doc(a->doc);
+    struct acl_object doc = {
+        .kind = a->is_shared ? ACL_SYSTEM_DOCUMENT : ACL_DOCUMENT,
+        .is_beyond_lan = a->is_beyond_lan,
+        /* A writer has been admitted as a reader on the same connection. */
+        .has_ticket = a->is_write || a->is_chosen || has_doc_ticket(n, a->doc)};
+
+    if (a->is_write) {
+        if (peer.cluster == ACL_CLUSTER_SECRET && has_unlinked_members(n))
+            peer.standing = ACL_MEMBER;
+        return is_allowed(&peer, ACL_WRITE, doc);
+    }
+    if (is_allowed(&peer, ACL_READ, doc))
+        return true;
+    tell_refused(n, a->peer, &id, true);
+    return false;
+}
+
+/* ---- the cluster --------------------------------------------------------*/
+
+static bool may_in_cluster(const struct node *n, const struct node_id *id,
+                           enum acl_action action)
+{
+    struct acl_peer peer = node_acl_peer(n, id);
+
+    return is_allowed(&peer, action, (struct acl_object){.kind = ACL_CLUSTER});
+}
+
+bool node_may_use_cluster(const struct node *n, const struct node_id *peer)
+{
+    return may_in_cluster(n, peer, ACL_READ);
+}
+
+bool node_may_see(const struct node_id *peer, enum peer_right right, void *arg)
+{
+    return may_in_cluster(arg, peer,
+                          right == PEER_SEES_GRAPH ? ACL_LINK : ACL_READ);
+}
+
+bool node_may_join(const struct node_id *peer, uint64_t made_ms, void *arg)
+{
+    const struct node *n = arg;
+    struct acl_peer facts = node_acl_peer(n, peer);
+    uint64_t removed_ms = members_removed_ms(n->cluster.now->members, peer);
+
+    return is_allowed(
+        &facts, ACL_JOIN,
+        (struct acl_object){.kind = ACL_CLUSTER,
+                            .is_newer_than_removal = made_ms > removed_ms});
+}
+
+/* ---- changes ------------------------------------------------------------*/
+
+static bool is_cluster_protocol(const char *alpn)
+{
+    static const char *const raft[] = FEATURE_LEVEL_RAFT_ALPNS;
+
+    for (size_t i = 0; i < FEATURE_LEVEL_MAX; i++)
+        if (strcmp(alpn, raft[i]) == 0)
+            return true;
+    return strcmp(alpn, RELAY_ALPN) == 0 || strcmp(alpn, NODE_CALLS_ALPN) == 0;
+}
+
+/* Blobs and documents check each request themselves, so their connections are closed here
+ * only if not even a ticket would admit the peer. */
+static bool may_stay(const struct node_id *id, const char *alpn, void *arg)
+{
+    struct acl_peer peer = node_acl_peer(arg, id);
+
+    if (is_cluster_protocol(alpn))
+        return node_may_use_cluster(arg, id);
+    return is_allowed(
+        &peer, ACL_READ,
+        (struct acl_object){.kind = ACL_BLOB, .has_ticket = true});
+}
+
+void node_access_resume(void *arg)
+{
+    struct node *n = arg;
+
+    if (n->quic == NULL)
+        return;
+    transfers_check_access(n->transfers);
+    peers_resume_answers(n->peers);
+}
+
+void node_access_check(struct node *n)
+{
+    if (n->quic == NULL)
+        return;
+    peers_check_conns(n->peers, may_stay, n);
+    docs_check_access(n->docs);
+    node_access_resume(n);
+}
+
+enum err node_access_set(struct node *n, enum access_rule rule,
+                         const struct node_id *nodes, size_t len)
+{
+    struct node_access *a = &n->access;
+    struct node_id *copy;
+
+    if (len > ACCESS_MAX_NODES)
+        return ERR_LIMIT;
+    copy = reallocarray(NULL, len + 1, sizeof *copy);
+    if (copy == NULL)
+        return ERR_NOMEM;
+    if (len > 0)
+        memcpy(copy, nodes, len * sizeof *copy);
+    free(a->nodes);
+    a->rule = rule;
+    a->is_from_setting = false;
+    a->nodes = copy;
+    a->nodes_len = len;
+    node_access_check(n);
+    return save(n);
+}
+
+/* ---- opening ------------------------------------------------------------*/
+
+static enum err add_node(struct node_access *a, const char *text,
+                         struct errmsg *em)
+{
+    struct node_id id;
+    struct node_id *more;
+    enum err e = node_id_parse(text, &id, em);
+
+    if (e != ERR_OK)
+        return ERR_INVALID;
+    if (a->nodes_len == ACCESS_MAX_NODES)
+        return ERR_LIMIT;
+    more = reallocarray(a->nodes, a->nodes_len + 1, sizeof *more);
+    if (more == NULL)
+        return ERR_NOMEM;
+    a->nodes = more;
+    more[a->nodes_len++] = id;
+    a->rule = ACCESS_LIST;
+    return ERR_OK;
+}
+
+static enum err read_ticket(struct node_access *a, const char *text)
+{
+    char kind[8], id[HASH_TEXT_SIZE];
+    struct access_ticket t = {0};
+
+    if (sscanf(text, "%7s %64s %" SCNu64 " %" SCNu64, kind, id, &t.made_ms,
+               &t.expires_ms) != 4 ||
+        hash_parse(id, &t.id) != ERR_OK)
+        return ERR_CORRUPT;
+    t.is_doc = strcmp(kind, kinds[2]) == 0;
+    t.is_sequence = strcmp(kind, kinds[1]) == 0;
+    return put_ticket(a, &t);
+}
+
+static enum err read_line(struct node_access *a, char *line)
+{
+    char *value = line + strcspn(line, " ");
+
+    line[strcspn(line, "\n")] = '\0';
+    if (*value == ' ')
+        *value++ = '\0';
+    if (strcmp(line, "node") == 0)
+        return add_node(a, value, NULL) == ERR_OK ? ERR_OK : ERR_CORRUPT;
+    if (strcmp(line, "ticket") == 0)
+        return read_ticket(a, value);
+    if (strcmp(line, "peers") != 0)
+        return ERR_CORRUPT;
+    a->rule = strcmp(value, "anyone") == 0   ? ACCESS_ANYONE
+              : strcmp(value, "closed") == 0 ? ACCESS_CLOSED
+              : strcmp(value, "nobody") == 0 ? ACCESS_LIST
+                                             : ACCESS_MEMBERS;
+    return ERR_OK;
+}
+
+static enum err read_file(struct node_access *a, FILE *f)
+{
+    char line[256];
+    unsigned version = 0;
+    enum err e = ERR_OK;
+
+    if (fgets(line, sizeof line, f) == NULL ||
+        sscanf(line, MAGIC " %u", &version) != 1)
+        return ERR_CORRUPT;
+    if (version > VERSION)
+        return ERR_NEWER;
+    while (e == ERR_OK && fgets(line, sizeof line, f) != NULL)
+        e = read_line(a, line);
+    return e == ERR_OK && ferror(f) ? ERR_IO : e;
+}
+
+/* "anyone", "members", or ids. */
+static enum err read_setting(struct node *n, struct errmsg *em)
+{
+    const struct config_texts *t = &n->config->access_peers;
+    enum err e = ERR_OK;
+
+    n->access.is_from_setting = true;
+    if (t->len == 1 && strcmp(t->at[0], "anyone") == 0)
+        n->access.rule = ACCESS_ANYONE;
+    else if (t->len == 1 && strcmp(t->at[0], "members") == 0)
+        n->access.rule = ACCESS_MEMBERS;
+    else
+        for (size_t i = 0; i < t->len && e == ERR_OK; i++)
+            e = add_node(&n->access, t->at[i], em);
+    if (e != ERR_OK)
+        err_wrap(em, "access.peers takes anyone, members, or ids of nodes");
+    return e;
+}
+
+enum err node_access_open(struct node *n, struct errmsg *em)
+{
+    char path[PATH_MAX + 16];
+    enum err e = timer_new(n->loop, on_expiry, n, &n->access.expiry);
+    FILE *f;
+
+    if (e != ERR_OK)
+        return e;
+    path_of(n, path);
+    f = fopen(path, "re");
+    if (f != NULL) {
+        e = read_file(&n->access, f);
+        fclose(f);
+    } else if (errno != ENOENT) {
+        e = err_from_errno(errno);
+    }
+    if (e != ERR_OK) {
+        err_set(em, "read %s: %s", path, err_text(e));
+        return e;
+    }
+    drop_expired(&n->access);
+    schedule_expiry(&n->access);
+    for (size_t i = 0; i < n->access.tickets_len; i++)
+        read_children(n, &n->access.tickets[i]);
+    if (n->access.rule == ACCESS_DEFAULT)
+        return read_setting(n, em);
+    if (n->config->access_peers.len > 0)
+        log_warn(LOG_NODE,
+                 "the setting access.peers is ignored, because a rule is "
+                 "stored in %s; `firn access` shows and changes that rule",
+                 path);
+    return ERR_OK;
+}
+
+void node_access_close(struct node *n)
+{
+    struct node_access *a = &n->access;
+
+    while (a->tickets_len > 0)
+        drop_ticket(a, &a->tickets[a->tickets_len - 1]);
+    timer_free(a->expiry);
+    free(a->tickets);
+    free(a->nodes);
+    *a = (struct node_access){0};
+}

@@ -1,0 +1,105 @@
+#include "server/node/acl.h"
+
+#include <assert.h>
+#include <stddef.h>
+
+/* ---- peers ----------------------------------------------------------------*/
+
+/* Nodes without a cluster treat their linked neighbours as they would treat members. */
+static bool is_inside(const struct acl_peer *peer)
+{
+    return peer->standing == ACL_MEMBER || peer->standing == ACL_NEIGHBOUR;
+}
+
+static bool is_admitted_by_rule(const struct acl_peer *peer)
+{
+    switch (peer->rule) {
+    case ACCESS_ANYONE:
+        return true;
+    case ACCESS_MEMBERS:
+        return is_inside(peer);
+    default:
+        assert(peer->rule == ACCESS_LIST);
+        return peer->is_listed;
+    }
+}
+
+static enum acl_verdict check_peer(const struct acl_peer *peer,
+                                   enum acl_action action,
+                                   const struct acl_object *object)
+{
+    if (peer->standing == ACL_REMOVED &&
+        !(action == ACL_JOIN && object->is_newer_than_removal))
+        return ACL_DENIED_REMOVED;
+    if (action == ACL_JOIN ||
+        (action == ACL_LINK && peer->cluster != ACL_CLUSTER_LIST))
+        return ACL_ALLOWED;
+    if (object->is_beyond_lan && !is_inside(peer))
+        return ACL_DENIED_NON_MEMBER;
+    /* With a secret, blobs are open by default. A short value could be guessed by its hash. */
+    if (object->is_value && peer->cluster == ACL_CLUSTER_SECRET &&
+        peer->rule == ACCESS_ANYONE && !is_inside(peer) && !object->has_ticket)
+        return ACL_DENIED_NON_MEMBER;
+    if (object->kind == ACL_CLUSTER || object->kind == ACL_ROUTE)
+        return is_inside(peer) ? ACL_ALLOWED : ACL_DENIED_NON_MEMBER;
+    if (object->kind == ACL_SYSTEM_DOCUMENT && action != ACL_READ &&
+        peer->cluster != ACL_CLUSTER_NONE && peer->standing != ACL_MEMBER)
+        return ACL_DENIED_NON_MEMBER;
+    if (object->kind == ACL_IMAGE && action != ACL_READ &&
+        peer->standing != ACL_MEMBER)
+        return ACL_DENIED_NON_MEMBER;
+    return is_admitted_by_rule(peer) || object->has_ticket ? ACL_ALLOWED
+                                                           : ACL_DENIED_RULE;
+}
+
+/* ---- API callers ----------------------------------------------------------*/
+
+enum scope acl_scope(enum acl_action action, const struct acl_object *object)
+{
+    bool is_read = action == ACL_READ;
+
+    switch (object->kind) {
+    case ACL_BLOB:
+        return is_read ? SCOPE_BLOBS_READ : SCOPE_BLOBS_WRITE;
+    case ACL_IMAGE:
+        return is_read ? SCOPE_IMAGES_READ : SCOPE_IMAGES_WRITE;
+    case ACL_DOCUMENT:
+        return is_read ? SCOPE_DOCS_READ : SCOPE_DOCS_WRITE;
+    case ACL_SYSTEM_DOCUMENT:
+    case ACL_AUTHOR:
+        return is_read ? SCOPE_DOCS_READ : SCOPE_ADMIN;
+    case ACL_BAN:
+        return is_read ? SCOPE_NODE_READ : SCOPE_NODE_WRITE;
+    case ACL_CLUSTER:
+        return is_read ? SCOPE_NODE_READ : SCOPE_ADMIN;
+    default:
+        assert(object->kind == ACL_ROUTE);
+        return object->scope;
+    }
+}
+
+/* A break-in on one machine must not yield lasting control of the others, so secrets and
+ * access are handled only on the node that owns them. */
+static bool can_be_forwarded(enum acl_action action,
+                             const struct acl_object *object)
+{
+    return action != ACL_GET_KEY && !object->is_local_only &&
+           object->kind != ACL_BAN && acl_scope(action, object) != SCOPE_ADMIN;
+}
+
+enum acl_verdict acl_check(const struct acl_who *who, enum acl_action action,
+                           const struct acl_object *object)
+{
+    enum scope needed = acl_scope(action, object);
+
+    assert(who->peer != NULL || who->is_caller);
+    if (who->peer != NULL) {
+        enum acl_verdict verdict = check_peer(who->peer, action, object);
+
+        if (verdict != ACL_ALLOWED || !who->is_caller)
+            return verdict;
+        if (!can_be_forwarded(action, object))
+            return ACL_DENIED_FORWARDED;
+    }
+    return (who->scopes & needed) == needed ? ACL_ALLOWED : ACL_DENIED_SCOPE;
+}

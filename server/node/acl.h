@@ -1,0 +1,100 @@
+/* The access rule: may this peer or API caller perform this action on this object?
+ *
+ * acl_check() is the only place that decides. Protocols and routes collect the facts, call
+ * it, and report its verdict in their own terms. docs/security.md shows the rule as a table.
+ *
+ * Thread: any. The function is pure. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "server/auth/tokens.h"
+
+/* The cluster that this node belongs to. */
+enum acl_cluster {
+    ACL_CLUSTER_NONE,
+    ACL_CLUSTER_SECRET, /* of the setting cluster.secret */
+    ACL_CLUSTER_LIST    /* with a member list */
+};
+
+/* The peers that may read blobs and documents without a ticket: access.peers. */
+enum access_rule {
+    ACCESS_DEFAULT, /* MEMBERS with a member list, otherwise ANYONE */
+    ACCESS_ANYONE,  /* any peer that knows the hash or the document id */
+    ACCESS_MEMBERS,
+    ACCESS_LIST,  /* the listed nodes */
+    ACCESS_CLOSED /* MEMBERS in a cluster, otherwise an empty LIST */
+};
+
+enum acl_standing {
+    ACL_NON_MEMBER,
+    ACL_NEIGHBOUR, /* linked to this node, and neither of them has a cluster */
+    ACL_MEMBER,
+    ACL_REMOVED
+};
+
+/* Another node, as this node knows it now. */
+struct acl_peer {
+    enum acl_cluster cluster;
+    enum access_rule rule; /* never ACCESS_DEFAULT or ACCESS_CLOSED */
+    enum acl_standing standing;
+    bool is_listed; /* ACCESS_LIST names it */
+};
+
+/* A peer (`peer` alone), a direct API caller (`is_caller` alone), or a caller whose request
+ * a peer has forwarded (both). */
+struct acl_who {
+    const struct acl_peer *peer;
+    bool is_caller;
+    unsigned
+        scopes; /* enum scope; if forwarded, already limited by access.calls */
+};
+
+enum acl_action {
+    ACL_READ,
+    ACL_WRITE,   /* add, change or delete */
+    ACL_SHARE,   /* open the object to everybody who has its ticket */
+    ACL_GET_KEY, /* obtain the secret key of a document or an author */
+    ACL_JOIN,    /* present an invitation; the object is ACL_CLUSTER */
+    ACL_LINK,    /* exchange the graph of nodes; the object is ACL_CLUSTER */
+    ACL_CALL     /* enter a route; the object is ACL_ROUTE */
+};
+
+enum acl_kind {
+    ACL_BLOB,
+    ACL_IMAGE, /* a catalogue entry or a replica */
+    ACL_DOCUMENT,
+    ACL_SYSTEM_DOCUMENT, /* maintained by the nodes, such as the image catalogue */
+    ACL_AUTHOR,          /* the key pair that signs entries */
+    ACL_BAN,             /* of a peer */
+    ACL_CLUSTER, /* names, announcements, relays, Raft, forwarded calls */
+    ACL_ROUTE
+};
+
+struct acl_object {
+    enum acl_kind kind;
+    bool has_ticket;    /* an unexpired ticket of this node opens it */
+    enum scope scope;   /* ACL_ROUTE: the scope that the route requires */
+    bool is_local_only; /* ACL_ROUTE: it cannot be forwarded */
+    bool is_value;      /* ACL_BLOB: an entry of a document refers to it */
+    /* Every node without a cluster has this document, and the peer is not on the local
+     * network. */
+    bool is_beyond_lan;
+    bool is_newer_than_removal; /* ACL_JOIN: the invitation */
+};
+
+enum acl_verdict {
+    ACL_ALLOWED,
+    ACL_DENIED_REMOVED,    /* the peer was removed from the cluster */
+    ACL_DENIED_NON_MEMBER, /* only members may do this */
+    ACL_DENIED_RULE, /* access.peers excludes the peer, and no ticket applies */
+    ACL_DENIED_SCOPE,    /* the caller lacks acl_scope() */
+    ACL_DENIED_FORWARDED /* only a direct caller may do this */
+};
+
+/* A forwarded caller must pass both as the peer and as the caller. */
+enum acl_verdict acl_check(const struct acl_who *who, enum acl_action action,
+                           const struct acl_object *object);
+
+/* The scope that a caller needs for the action, for error messages. SCOPE_NONE: none. */
+enum scope acl_scope(enum acl_action action, const struct acl_object *object);

@@ -1,0 +1,1016 @@
+/* The cluster of this node, its file, and the changes to it.
+ *
+ * A change from one cluster to another:
+ *
+ *     the file is written -> documents of the new cluster -> peers
+ *
+ * so that a node which stops in the middle goes on with the new one. */
+#include "server/node/membership.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/base64.h"
+#include "base/clock.h"
+#include "base/feature_level.h"
+#include "base/log.h"
+#include "base/loop.h"
+#include "base/rng.h"
+#include "base/text.h"
+#include "documents/documents.h"
+#include "peers/peers.h"
+#include "server/node/audit.h"
+#include "server/node/level.h"
+#include "server/node/node.h"
+
+#define MAGIC "firn-cluster"
+#define SECRET_BYTES 32
+#define JOIN_MS 10000
+#define LEAVE_WAIT_MS 3000
+#define LEAVE_POLL_MS 20
+#define RECONNECT_MS 4000
+#define AROUND_MS 900
+
+/* ---- the file -----------------------------------------------------------
+ *
+ *     firn-cluster LEVEL   the feature level, so that an older version refuses the file
+ *     name NAME
+ *     secret SECRET
+ *     founder ID
+ *     record BASE64        as members_record(), any number of them */
+
+static void path_of(const struct node *n, char out[static PATH_MAX + 16])
+{
+    snprintf(out, PATH_MAX + 16, "%s/cluster", n->data_dir);
+}
+
+static enum err put_record(struct buf *out, struct slice r)
+{
+    char *text = malloc(BASE64_SIZE(r.len));
+    enum err e = text == NULL ? ERR_NOMEM : ERR_OK;
+
+    if (e == ERR_OK) {
+        base64_format(r.ptr, r.len, text);
+        e = buf_printf(out, "record %s\n", text);
+    }
+    free(text);
+    return e;
+}
+
+static enum err save(const struct node *n, const struct join_cluster *c)
+{
+    char path[PATH_MAX + 16], founder[NODE_ID_HEX_SIZE];
+    struct buf text;
+    enum err e;
+
+    path_of(n, path);
+    buf_init(&text, 2 * MEMBERS_MAX_BYTES);
+    node_id_hex(members_founder(c->members), founder);
+    e = buf_printf(&text, "%s %u\nname %s\nsecret %s\nfounder %s\n", MAGIC,
+                   members_level(c->members), c->name, c->secret, founder);
+    for (size_t i = 0; i < members_records(c->members) && e == ERR_OK; i++)
+        e = put_record(&text, members_record(c->members, i));
+    if (e == ERR_OK)
+        e = buf_save(&text, path);
+    if (text.ptr != NULL)
+        explicit_bzero(text.ptr, text.len);
+    buf_clear(&text);
+    if (e != ERR_OK)
+        log_error(LOG_NODE, "save %s: %s", path, err_text(e));
+    return e;
+}
+
+/* Records of the former cluster may still arrive during a change of clusters. */
+static enum err save_current(const struct node *n)
+{
+    return n->cluster.is_superseded ? ERR_OK : save(n, n->cluster.now);
+}
+
+static void free_cluster(struct join_cluster *c)
+{
+    if (c == NULL)
+        return;
+    members_free(c->members);
+    explicit_bzero(c, sizeof *c);
+    free(c);
+}
+
+static enum err take_record(struct join_cluster *c, char *text)
+{
+    size_t len = strlen(text), added;
+    uint8_t *bytes = malloc(len + 3);
+    struct buf one;
+    enum err e = bytes == NULL ? ERR_NOMEM : ERR_OK;
+
+    buf_init(&one, MEMBERS_RECORD_MAX + 10);
+    if (e == ERR_OK)
+        e = base64_parse(text, len, bytes, &len);
+    if (e == ERR_OK)
+        e = buf_add_varint(&one, len);
+    if (e == ERR_OK)
+        e = buf_add(&one, bytes, len);
+    if (e == ERR_OK)
+        e = members_read(c->members, one.ptr, one.len, &added);
+    buf_clear(&one);
+    free(bytes);
+    return e;
+}
+
+static enum err take_founder(struct join_cluster *c, const char *text)
+{
+    struct node_id founder;
+    struct hash id;
+    enum err e = node_id_parse(text, &founder, NULL);
+
+    join_cluster_id(c->secret, &id);
+    if (e != ERR_OK || c->members != NULL)
+        return ERR_CORRUPT;
+    return members_new(&id, &founder, &c->members);
+}
+
+static enum err take_line(struct join_cluster *c, char *line)
+{
+    char *value = strchr(line, ' ');
+
+    if (value == NULL)
+        return ERR_CORRUPT;
+    *value++ = '\0';
+    if (strcmp(line, "record") == 0 && c->members != NULL)
+        return take_record(c, value);
+    if (strcmp(line, "founder") == 0 && *c->secret != '\0')
+        return take_founder(c, value);
+    if (strcmp(line, "name") == 0 && strlen(value) <= CLUSTER_NAME_MAX)
+        utf8_copy_text(c->name, sizeof c->name, value, strlen(value));
+    else if (strcmp(line, "secret") == 0 && c->members == NULL &&
+             strlen(value) <= CLUSTER_SECRET_MAX)
+        snprintf(c->secret, sizeof c->secret, "%s", value);
+    else
+        return ERR_CORRUPT;
+    return ERR_OK;
+}
+
+static enum err read_file(FILE *f, struct join_cluster *c)
+{
+    char *line = NULL;
+    size_t cap = 0;
+    ssize_t len = getline(&line, &cap, f);
+    unsigned version = 0;
+    enum err e = ERR_OK;
+
+    if (len < 0 || sscanf(line, MAGIC " %u", &version) != 1)
+        e = ERR_CORRUPT;
+    else if (version > FEATURE_LEVEL_MAX)
+        e = ERR_NEWER;
+    while (e == ERR_OK && (len = getline(&line, &cap, f)) > 0) {
+        if (line[len - 1] != '\n') {
+            e = ERR_CORRUPT;
+            break;
+        }
+        line[len - 1] = '\0';
+        e = take_line(c, line);
+    }
+    if (line != NULL)
+        explicit_bzero(line, cap);
+    free(line);
+    if (e == ERR_OK && ferror(f))
+        e = ERR_IO;
+    return e == ERR_OK && c->members == NULL ? ERR_CORRUPT : e;
+}
+
+static enum err load(struct node *n, struct errmsg *em)
+{
+    char path[PATH_MAX + 16];
+    struct join_cluster *c;
+    enum err e;
+    FILE *f;
+
+    path_of(n, path);
+    f = fopen(path, "re");
+    if (f == NULL && errno == ENOENT)
+        return ERR_OK;
+    if (f == NULL) {
+        e = err_from_errno(errno);
+        err_set(em, "read %s: %s", path, err_text(e));
+        return e;
+    }
+    c = calloc(1, sizeof *c);
+    e = c == NULL ? ERR_NOMEM : read_file(f, c);
+    fclose(f);
+    if (e != ERR_OK) {
+        err_set(em, "read %s: %s", path, err_text(e));
+        free_cluster(c);
+        return e;
+    }
+    n->cluster.now = c;
+    return ERR_OK;
+}
+
+/* ---- what others need ---------------------------------------------------*/
+
+const char *node_cluster_secret(const struct node *n)
+{
+    return n->cluster.now != NULL ? n->cluster.now->secret
+                                  : n->config->cluster_secret;
+}
+
+const char *node_cluster_state(const struct node *n)
+{
+    if (n->cluster.now == NULL)
+        return *n->config->cluster_secret != '\0' ? "secret" : "none";
+    return members_has(n->cluster.now->members, &n->key.id) ? "member"
+                                                            : "removed";
+}
+
+bool node_has_cluster(const struct node *n)
+{
+    return *node_cluster_secret(n) != '\0';
+}
+
+/* Add the nodes to which `from` says that it is connected. */
+static enum err add_links(struct node *n, const struct node_id *from,
+                          struct record_links *links, bool *has_more)
+{
+    struct record_key key = {.origin = *from, .kind = RECORD_LINKS};
+    const struct records_entry *r =
+        records_get(core_records(peers_core(n->peers)), &key);
+    enum err e = ERR_OK;
+
+    if (r == NULL || record_read_links(&r->record, links) != ERR_OK)
+        return ERR_OK;
+    for (size_t i = 0; i < links->len && e == ERR_OK; i++) {
+        const struct node_id *to = &links->links[i].to;
+
+        if (map_get(&n->cluster.around, to) != NULL)
+            continue;
+        e = map_set(&n->cluster.around, to, n);
+        *has_more = true;
+    }
+    return e;
+}
+
+/* The nodes that are connected with this one, directly or by way of others. What a node said
+ * before it died stays for a minute, so only those count that are connected themselves. */
+static enum err look_around(struct node *n, struct record_links *links)
+{
+    const struct records *all = core_records(peers_core(n->peers));
+    const struct records_entry *r;
+    const struct peer *peer;
+    bool has_more = true;
+    enum err e = ERR_OK;
+
+    for (size_t it = 0;
+         e == ERR_OK && (peer = peers_next(n->peers, &it)) != NULL;)
+        if (peer->state == PEER_CONNECTED)
+            e = map_set(&n->cluster.around, &peer->id, n);
+    /* Each round goes one link further; few clusters need three. */
+    while (e == ERR_OK && has_more) {
+        has_more = false;
+        for (size_t it = 0;
+             e == ERR_OK && (r = records_next(all, &it)) != NULL;)
+            if (r->key.kind == RECORD_LINKS &&
+                map_get(&n->cluster.around, &r->key.origin) != NULL)
+                e = add_links(n, &r->key.origin, links, &has_more);
+    }
+    return e;
+}
+
+bool node_is_there(struct node *n, const struct node_id *id)
+{
+    const struct peer *peer;
+
+    if (n->peers == NULL)
+        return false;
+    peer = peers_get(n->peers, id);
+    if (peer != NULL && peer->state == PEER_CONNECTED)
+        return true;
+    if (n->cluster.around_ms == 0 ||
+        loop_now_ms(n->loop) - n->cluster.around_ms >= AROUND_MS) {
+        struct record_links *links = malloc(sizeof *links);
+
+        n->cluster.around_ms = loop_now_ms(n->loop);
+        map_clear(&n->cluster.around);
+        map_init(&n->cluster.around, NODE_ID_LEN, SIZE_MAX);
+        if (links == NULL || look_around(n, links) != ERR_OK)
+            log_warn(LOG_PEERS, "some nodes seem to be gone: no memory");
+        free(links);
+    }
+    return map_get(&n->cluster.around, id) != NULL;
+}
+
+bool node_is_member(const struct node *n, const struct node_id *id)
+{
+    const struct peer *peer;
+
+    if (n->cluster.now != NULL)
+        return members_has(n->cluster.now->members, id);
+    if (node_id_equal(id, &n->key.id))
+        return true;
+    peer = n->peers != NULL ? peers_get(n->peers, id) : NULL;
+    return peer != NULL && peer->is_member;
+}
+
+static void tell_raft(const struct node *n, bool is_new)
+{
+    if (n->raft.changed != NULL)
+        n->raft.changed(is_new, n->raft.arg);
+}
+
+static void on_members_changed(void *arg)
+{
+    struct node *n = arg;
+
+    members_forget_codes(n->cluster.now->members, clock_wall_ms());
+    (void)!save_current(n);
+    if (!members_has(n->cluster.now->members, &n->key.id))
+        log_warn(LOG_NODE, "this node was removed from the cluster %s",
+                 n->cluster.now->name);
+    node_access_check(n);
+    tell_raft(n, false);
+}
+
+/* The audit log of the node that made the removal may be out of reach, as on a stolen one. */
+static void on_member_removed(const struct node_id *id,
+                              const struct node_id *by, void *arg)
+{
+    struct node *n = arg;
+    char name[NODE_ID_HEX_SIZE], target[NODE_ID_HEX_SIZE];
+
+    node_id_hex(by, name);
+    node_id_hex(id, target);
+    audit_add(n->audit, &(struct audit_entry){.by = "peer",
+                                              .name = name,
+                                              .action = "removeMember",
+                                              .target = target});
+}
+
+void node_cluster_configure(struct node *n, struct peers_config *cfg)
+{
+    cfg->cluster_secret = node_cluster_secret(n);
+    cfg->members = n->cluster.now != NULL ? n->cluster.now->members : NULL;
+    cfg->level_limit = node_level_limit(n);
+    cfg->members_changed = on_members_changed;
+    cfg->member_removed = on_member_removed;
+    cfg->members_arg = n;
+}
+
+/* ---- letting others in --------------------------------------------------*/
+
+static const struct join_cluster *get_cluster(void *arg)
+{
+    const struct node *n = arg;
+
+    return n->cluster.now;
+}
+
+static void on_added(const struct node_id *id, size_t first, void *arg)
+{
+    struct node *n = arg;
+    const struct cluster_member *m = members_get(n->cluster.now->members, id);
+    char text[NODE_ID_SHORT_SIZE], hex[NODE_ID_HEX_SIZE];
+
+    node_id_short(id, text);
+    log_info(LOG_NODE, "node %s %s has joined the cluster", text,
+             m != NULL ? m->name : "");
+    node_id_hex(id, hex);
+    audit_add(n->audit,
+              &(struct audit_entry){.by = "peer",
+                                    .name = hex,
+                                    .action = "joinCluster",
+                                    .target = m != NULL ? m->name : NULL});
+    (void)!save_current(n);
+    peers_members_changed(n->peers, first);
+}
+
+/* No record says that a member has used an invitation, which must not admit another node. */
+static void on_member_presented(const struct node_id *id, void *arg)
+{
+    struct node *n = arg;
+    struct members_code code;
+    struct errmsg em = {0};
+
+    if (members_code(n->cluster.now->members, id, &code) && !code.is_reusable &&
+        !code.is_used && cluster_withdraw(n, id, &em) != ERR_OK)
+        log_warn(LOG_NODE,
+                 "cannot revoke an invitation that a member has used");
+}
+
+enum err node_cluster_open(struct node *n, struct errmsg *em)
+{
+    struct join_config cfg = {.loop = n->loop,
+                              .key = &n->key,
+                              .cluster = get_cluster,
+                              .may_join = node_may_join,
+                              .added = on_added,
+                              .reconnected = on_member_presented,
+                              .arg = n};
+    enum err e = join_new(&cfg, &n->cluster.join);
+
+    if (e == ERR_OK)
+        e = load(n, em);
+    if (n->cluster.now != NULL && *n->config->cluster_secret != '\0') {
+        log_warn(LOG_NODE,
+                 "cluster.secret is set, so this node has left the "
+                 "cluster %s",
+                 n->cluster.now->name);
+        free_cluster(n->cluster.now);
+        n->cluster.now = NULL;
+    }
+    return e;
+}
+
+/* ---- from one cluster to another ----------------------------------------*/
+
+struct cluster_change {
+    struct node *node;
+    struct join_cluster *next; /* NULL: none */
+    struct node_addr from;     /* a member of it; len 0: nobody */
+    bool takes_along;
+    struct timer *timer; /* of a leave, as the next */
+    uint64_t deadline_ms;
+    cluster_done_fn *done;
+    void *arg;
+};
+
+static void end_change(struct cluster_change *x, enum err e,
+                       const struct errmsg *em)
+{
+    x->node->cluster.is_changing = false;
+    timer_free(x->timer);
+    x->done(e, em, x->arg);
+    free(x);
+}
+
+void node_cluster_close(struct node *n)
+{
+    if (n->cluster.leaving != NULL)
+        end_change(n->cluster.leaving, ERR_CLOSED, &(struct errmsg){0});
+    n->cluster.leaving = NULL;
+    map_clear(&n->cluster.around);
+    join_free(n->cluster.join);
+    n->cluster.join = NULL;
+    free_cluster(n->cluster.now);
+    n->cluster.now = NULL;
+}
+
+static void see_member(struct node *n, const struct node_addr *at)
+{
+    struct sighting s = {.node = *at};
+
+    if (at->len > 0 && n->peers != NULL)
+        peers_seen(n->peers, &s, DISCOVERY_STATIC);
+}
+
+static void on_documents(enum err e, const struct errmsg *em, void *arg)
+{
+    struct cluster_change *x = arg;
+    struct node *n = x->node;
+    struct join_cluster *old = n->cluster.now;
+
+    /* The next start makes the documents that are missing. */
+    if (e != ERR_OK)
+        log_error(LOG_NODE, "documents of the cluster: %s: %s", err_text(e),
+                  em->text);
+    n->cluster.now = x->next;
+    n->cluster.is_superseded = false;
+    if (n->peers != NULL)
+        peers_set_cluster(n->peers, node_cluster_secret(n),
+                          x->next != NULL ? x->next->members : NULL);
+    free_cluster(old);
+    see_member(n, &x->from);
+    node_access_check(n);
+    /* Only who makes a cluster takes documents along. */
+    tell_raft(n, x->takes_along);
+    end_change(x, e, em);
+}
+
+static enum err save_change(const struct cluster_change *x)
+{
+    char path[PATH_MAX + 16];
+
+    if (x->next != NULL)
+        return save(x->node, x->next);
+    path_of(x->node, path);
+    return unlink(path) == 0 || errno == ENOENT ? ERR_OK
+                                                : err_from_errno(errno);
+}
+
+static void start_change(struct cluster_change *x)
+{
+    struct node *n = x->node;
+    enum err e = save_change(x);
+
+    if (e != ERR_OK) {
+        free_cluster(x->next);
+        end_change(x, e, &(struct errmsg){0});
+        return;
+    }
+    n->cluster.is_superseded = true;
+    docs_change_cluster(
+        n->docs, x->next != NULL ? x->next->secret : n->config->cluster_secret,
+        x->takes_along, on_documents, x);
+}
+
+/* NULL: answered. */
+static struct cluster_change *new_change(struct node *n, cluster_done_fn *done,
+                                         void *arg)
+{
+    struct cluster_change *x = NULL;
+    struct errmsg em = {0};
+    enum err e = ERR_OK;
+
+    if (*n->config->cluster_secret != '\0') {
+        err_set(&em, "the setting cluster.secret says to which cluster this "
+                     "node belongs; remove it first");
+        e = ERR_CONFLICT;
+    } else if (n->cluster.is_changing) {
+        err_set(&em, "the node is changing to another cluster");
+        e = ERR_BUSY;
+    } else if (n->quic == NULL) {
+        err_set(&em, "p2p is off");
+        e = ERR_CLOSED;
+    } else {
+        x = calloc(1, sizeof *x);
+        e = x == NULL ? ERR_NOMEM : ERR_OK;
+    }
+    if (e != ERR_OK) {
+        done(e, &em, arg);
+        return NULL;
+    }
+    n->cluster.is_changing = true;
+    *x = (struct cluster_change){.node = n, .done = done, .arg = arg};
+    return x;
+}
+
+static bool is_in_cluster(const struct node *n)
+{
+    return n->cluster.now != NULL &&
+           members_has(n->cluster.now->members, &n->key.id);
+}
+
+static void refuse_second(struct cluster_change *x)
+{
+    struct errmsg em = {0};
+
+    err_set(&em,
+            "this node belongs to the cluster %s; firn cluster leave ends "
+            "that",
+            x->node->cluster.now->name);
+    end_change(x, ERR_EXISTS, &em);
+}
+
+/* ---- new, join, leave ---------------------------------------------------*/
+
+static enum err found_cluster(const struct node *n, const char *name,
+                              struct join_cluster *c)
+{
+    uint8_t secret[SECRET_BYTES];
+    char short_name[NODE_NAME_MAX + 1];
+    struct hash id;
+    enum err e;
+
+    join_short_name(n->name, short_name);
+    utf8_copy_text(c->name, sizeof c->name, name, strlen(name));
+    rng_bytes(secret, sizeof secret);
+    base64_format(secret, sizeof secret, c->secret);
+    explicit_bzero(secret, sizeof secret);
+    join_cluster_id(c->secret, &id);
+    e = members_new(&id, &n->key.id, &c->members);
+    if (e == ERR_OK)
+        e = members_add(c->members, &n->key, &n->key.id, NULL, short_name,
+                        clock_wall_ms());
+    if (e == ERR_OK && node_level_limit(n) > FEATURE_LEVEL_BASE)
+        e = members_raise_level(c->members, &n->key, node_level_limit(n),
+                                clock_wall_ms());
+    return e;
+}
+
+void cluster_new(struct node *n, const char *name, cluster_done_fn *done,
+                 void *arg)
+{
+    struct cluster_change *x = new_change(n, done, arg);
+    enum err e;
+
+    if (x == NULL)
+        return;
+    if (is_in_cluster(n)) {
+        refuse_second(x);
+        return;
+    }
+    x->next = calloc(1, sizeof *x->next);
+    e = x->next == NULL ? ERR_NOMEM : found_cluster(n, name, x->next);
+    if (e != ERR_OK) {
+        free_cluster(x->next);
+        end_change(x, e, &(struct errmsg){0});
+        return;
+    }
+    x->takes_along = true;
+    start_change(x);
+}
+
+static void on_joined(enum err e, const struct join_cluster *c,
+                      const struct node_addr *from, const struct errmsg *em,
+                      void *arg)
+{
+    struct cluster_change *x = arg;
+    struct errmsg unanswered;
+
+    if (e == ERR_TIMEOUT || e == ERR_UNREACHABLE) {
+        err_set(
+            &unanswered,
+            "No member answers at the addresses of the invitation. If a "
+            "member has another one, name it with --address. Attempts: %.350s",
+            em->text[0] != '\0' ? em->text : err_text(e));
+        em = &unanswered;
+    }
+    if (e == ERR_OK) {
+        x->next = calloc(1, sizeof *x->next);
+        e = x->next == NULL ? ERR_NOMEM : ERR_OK;
+    }
+    if (e != ERR_OK) {
+        if (c != NULL)
+            members_free(c->members);
+        end_change(x, e, em);
+        return;
+    }
+    *x->next = *c;
+    x->from = *from;
+    start_change(x);
+}
+
+static void on_reconnected(enum err e, const struct errmsg *em, void *arg)
+{
+    if (e != ERR_OK)
+        log_warn(LOG_NODE, "cannot reconnect to the cluster: %s",
+                 em->text[0] != '\0' ? em->text : err_text(e));
+    end_change(arg, ERR_OK, &(struct errmsg){0});
+}
+
+/* The answering member may have joined while this node was offline. */
+static void merge_members(struct node *n, const struct members *from)
+{
+    struct members *m = n->cluster.now->members;
+    size_t first = members_records(m), added;
+    enum err e = ERR_OK;
+    struct buf all;
+
+    buf_init(&all, 2 * MEMBERS_MAX_BYTES);
+    for (size_t i = 0; i < members_records(from) && e == ERR_OK; i++) {
+        struct slice r = members_record(from, i);
+
+        e = buf_add_varint(&all, r.len);
+        if (e == ERR_OK)
+            e = buf_add(&all, r.ptr, r.len);
+    }
+    if (e == ERR_OK)
+        e = members_read(m, all.ptr, all.len, &added);
+    if (e != ERR_OK)
+        log_warn(LOG_NODE, "merge the member list: %s", err_text(e));
+    buf_clear(&all);
+    if (members_records(m) > first) {
+        peers_members_changed(n->peers, first);
+        on_members_changed(n);
+    }
+}
+
+/* A member needs no admission, so the addresses of a used or expired code serve
+ * as well. It remains a member even if nobody answers. */
+static void on_member_answered(enum err e, const struct join_cluster *c,
+                               const struct node_addr *from,
+                               const struct errmsg *em, void *arg)
+{
+    struct cluster_change *x = arg;
+    struct node *n = x->node;
+    /* The founder may have made another cluster since. */
+    bool is_other = c != NULL && strcmp(c->secret, n->cluster.now->secret) != 0;
+    const struct peer *peer;
+
+    if (c != NULL && !is_other)
+        merge_members(n, c->members);
+    if (c != NULL)
+        members_free(c->members);
+    if (is_other) {
+        refuse_second(x);
+        return;
+    }
+    if (from == NULL || !node_is_member(n, &from->id)) {
+        on_reconnected(e, em, x);
+        return;
+    }
+    peer = peers_get(n->peers, &from->id);
+    if (peer != NULL && peer->state == PEER_CONNECTED)
+        on_reconnected(ERR_OK, em, x);
+    else
+        peers_add(n->peers, from, PEER_SOURCE_MANUAL, RECONNECT_MS,
+                  on_reconnected, x);
+}
+
+static void use_chosen_addrs(struct join_code *c,
+                             const struct join_addrs *chosen,
+                             uint16_t default_port)
+{
+    for (size_t i = 0; i < chosen->len; i++) {
+        c->addrs[i] = chosen->at[i];
+        if (addr_port(&c->addrs[i]) == 0)
+            addr_set_port(&c->addrs[i], default_port);
+    }
+    c->addrs_len = chosen->len;
+}
+
+/* Machines share the addresses of their container bridges, so an address of the
+ * code may lead to this node. */
+static void choose_join_addrs(const struct node *n, struct join_code *c,
+                              const struct join_addrs *chosen)
+{
+    size_t len = 0;
+
+    if (chosen->len > 0)
+        use_chosen_addrs(c, chosen, addr_port(&c->addrs[0]));
+    for (size_t i = 0; i < c->addrs_len; i++)
+        if (!quic_is_own_address(n->quic, &c->addrs[i]))
+            c->addrs[len++] = c->addrs[i];
+    c->addrs_len = len;
+}
+
+static void reconnect_member(struct cluster_change *x,
+                             const struct join_code *c)
+{
+    struct node *n = x->node;
+
+    if (c->addrs_len == 0)
+        on_reconnected(ERR_OK, NULL, x);
+    else
+        join_start(n->cluster.join, n->quic, c, n->name, RECONNECT_MS,
+                   on_member_answered, x);
+}
+
+void cluster_join(struct node *n, const char *code,
+                  const struct join_addrs *chosen, cluster_done_fn *done,
+                  void *arg)
+{
+    struct cluster_change *x = new_change(n, done, arg);
+    struct join_code c;
+    struct errmsg em = {0};
+    enum err e;
+
+    if (x == NULL)
+        return;
+    e = join_code_parse(code, &c, &em);
+    if (e == ERR_OK)
+        choose_join_addrs(n, &c, chosen);
+    if (e != ERR_OK)
+        end_change(x, e, &em);
+    else if (is_in_cluster(n) &&
+             node_id_equal(&c.founder,
+                           members_founder(n->cluster.now->members)))
+        reconnect_member(x, &c);
+    else if (is_in_cluster(n))
+        refuse_second(x);
+    else
+        join_start(n->cluster.join, n->quic, &c, n->name, JOIN_MS, on_joined,
+                   x);
+    explicit_bzero(&c, sizeof c);
+}
+
+static enum err remove_member(struct node *n, const struct node_id *id,
+                              struct errmsg *em)
+{
+    enum err e =
+        members_remove(n->cluster.now->members, &n->key, id, clock_wall_ms());
+
+    if (e != ERR_CONFLICT)
+        return e;
+    err_set(em,
+            "The node has admitted more than %d of the current members, which "
+            "would be removed with it. Remove some of them first.",
+            MEMBERS_MAX);
+    return ERR_ACCESS;
+}
+
+/* Does another member exist, but none that would receive a record now? */
+static bool is_cut_off(const struct node *n)
+{
+    const struct cluster_member *m;
+
+    for (size_t it = 0;
+         (m = members_next(n->cluster.now->members, &it)) != NULL;) {
+        const struct peer *peer = peers_get(n->peers, &m->id);
+
+        if (peer != NULL && peer->conn != 0)
+            return false;
+    }
+    return is_in_cluster(n) && members_len(n->cluster.now->members) > 1;
+}
+
+/* Right after a join or a start, no member is linked yet. */
+static void leave_when_linked(struct timer *t, void *arg)
+{
+    struct cluster_change *x = arg;
+    struct node *n = x->node;
+    size_t first = members_records(n->cluster.now->members);
+    struct errmsg em = {0};
+    enum err e;
+
+    if (is_cut_off(n) && loop_now_ms(n->loop) < x->deadline_ms) {
+        timer_start(t, LEAVE_POLL_MS);
+        return;
+    }
+    n->cluster.leaving = NULL;
+    if (is_cut_off(n))
+        log_warn(
+            LOG_NODE,
+            "no member is connected, so the cluster still lists this node; "
+            "run `firn cluster remove` for it on a member");
+    e = remove_member(n, &n->key.id, &em);
+    /* A node that was removed, or whose list is full, leaves without a record. */
+    if (em.text[0] != '\0') {
+        end_change(x, e, &em);
+        return;
+    }
+    if (e == ERR_OK)
+        peers_members_changed(n->peers, first);
+    start_change(x);
+}
+
+void cluster_leave(struct node *n, cluster_done_fn *done, void *arg)
+{
+    struct cluster_change *x = new_change(n, done, arg);
+    enum err e;
+
+    if (x == NULL)
+        return;
+    e = n->cluster.now == NULL
+            ? ERR_NOT_FOUND
+            : timer_new(n->loop, leave_when_linked, x, &x->timer);
+    if (e != ERR_OK) {
+        end_change(x, e, &(struct errmsg){0});
+        return;
+    }
+    x->deadline_ms = loop_now_ms(n->loop) + LEAVE_WAIT_MS;
+    n->cluster.leaving = x;
+    leave_when_linked(x->timer, x);
+}
+
+/* ---- codes and removals -------------------------------------------------*/
+
+static enum err check_cluster(const struct node *n, struct errmsg *em)
+{
+    if (n->cluster.now == NULL && *n->config->cluster_secret != '\0') {
+        err_set(em, "the members of this cluster are the nodes with its "
+                    "cluster.secret");
+        return ERR_CONFLICT;
+    }
+    if (n->cluster.now == NULL) {
+        err_set(em, "there is no cluster; firn cluster new makes one");
+        return ERR_NOT_FOUND;
+    }
+    if (is_in_cluster(n))
+        return ERR_OK;
+    err_set(em, "this node was removed from the cluster %s",
+            n->cluster.now->name);
+    return ERR_ACCESS;
+}
+
+/* After a change by this node. */
+static enum err spread(struct node *n, size_t first)
+{
+    enum err e = save_current(n);
+
+    if (n->peers != NULL)
+        peers_members_changed(n->peers, first);
+    node_access_check(n);
+    tell_raft(n, false);
+    return e;
+}
+
+static void add_addr(struct join_code *c, const struct addr *a)
+{
+    for (size_t i = 0; i < c->addrs_len; i++)
+        if (addr_equal(&c->addrs[i], a))
+            return;
+    if (c->addrs_len < JOIN_ADDRS)
+        c->addrs[c->addrs_len++] = *a;
+}
+
+/* A reusable code also works while this node is away. */
+static void add_others(const struct node *n, struct join_code *c)
+{
+    const struct peer *peer;
+    size_t it = 0;
+
+    while ((peer = peers_next(n->peers, &it)) != NULL)
+        if (peer->is_member && peer->state == PEER_CONNECTED &&
+            quic_detour_id(&peer->remote) == NULL)
+            add_addr(c, &peer->remote);
+}
+
+static void choose_invite_addrs(const struct node *n, struct join_code *c,
+                                const struct join_addrs *chosen,
+                                bool is_reusable)
+{
+    struct addr own[JOIN_ADDRS], outward[JOIN_ADDRS];
+    size_t len = quic_addresses(n->quic, own, JOIN_ADDRS);
+
+    if (chosen->len > 0 && quic_bound(n->quic, own, 1) == 1) {
+        use_chosen_addrs(c, chosen, addr_port(&own[0]));
+        return;
+    }
+    if (is_reusable && len > 0) {
+        add_addr(c, &own[0]);
+        if (quic_outward_addresses(n->quic, outward, JOIN_ADDRS) > 1)
+            add_addr(c, &outward[1]);
+        add_others(n, c);
+    }
+    for (size_t i = 0; i < len; i++)
+        add_addr(c, &own[i]);
+}
+
+enum err cluster_invite(struct node *n, uint64_t expires_ms, bool is_reusable,
+                        const struct join_addrs *chosen,
+                        char out[static JOIN_CODE_SIZE], struct errmsg *em)
+{
+    struct join_code c = {0};
+    struct key key;
+    size_t first;
+    enum err e = check_cluster(n, em);
+
+    if (e == ERR_OK && n->quic == NULL) {
+        err_set(em, "p2p is off");
+        e = ERR_CLOSED;
+    }
+    if (e != ERR_OK)
+        return e;
+    c.founder = *members_founder(n->cluster.now->members);
+    rng_bytes(c.seed, sizeof c.seed);
+    choose_invite_addrs(n, &c, chosen, is_reusable);
+    join_code_key(&c, &key);
+    members_forget_codes(n->cluster.now->members, clock_wall_ms());
+    first = members_records(n->cluster.now->members);
+    e = members_invite(n->cluster.now->members, &n->key, &key.id, expires_ms,
+                       is_reusable, clock_wall_ms());
+    if (e == ERR_OK)
+        e = spread(n, first);
+    if (e == ERR_OK)
+        join_code_format(&c, out);
+    key_wipe(&key);
+    explicit_bzero(&c, sizeof c);
+    return e;
+}
+
+enum err cluster_withdraw(struct node *n, const struct node_id *code,
+                          struct errmsg *em)
+{
+    size_t first;
+    enum err e = check_cluster(n, em);
+
+    if (e != ERR_OK)
+        return e;
+    first = members_records(n->cluster.now->members);
+    e = members_withdraw(n->cluster.now->members, &n->key, code,
+                         clock_wall_ms());
+    return e == ERR_OK ? spread(n, first) : e;
+}
+
+/* Whoever had a reusable code may use it for a new key. */
+static size_t withdraw_codes(struct node *n)
+{
+    struct members *m = n->cluster.now->members;
+    uint64_t now_ms = clock_wall_ms();
+    struct members_code code;
+    size_t it = 0, count = 0;
+
+    while (members_next_code(m, now_ms, &it, &code)) {
+        if (!code.is_reusable ||
+            members_withdraw(m, &n->key, &code.id, now_ms) != ERR_OK)
+            continue;
+        count++;
+    }
+    return count;
+}
+
+enum err cluster_remove(struct node *n, const struct node_id *id,
+                        size_t *withdrawn, struct errmsg *em)
+{
+    size_t first;
+    enum err e = check_cluster(n, em);
+
+    if (e != ERR_OK)
+        return e;
+    first = members_records(n->cluster.now->members);
+    e = remove_member(n, id, em);
+    if (e != ERR_OK)
+        return e;
+    *withdrawn = is_in_cluster(n) ? withdraw_codes(n) : 0;
+    return spread(n, first);
+}
+
+enum err cluster_raise_level(struct node *n, uint32_t level)
+{
+    struct members *m = n->cluster.now->members;
+    size_t first = members_records(m);
+    enum err e = members_raise_level(m, &n->key, level, clock_wall_ms());
+
+    return e == ERR_OK ? spread(n, first) : e;
+}

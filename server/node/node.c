@@ -1,0 +1,433 @@
+/* Builds the modules of p2p/ bottom up and closes them top down; makes a new identity for
+ * a node that has stopped. */
+#include "server/node/node.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/loop.h"
+#include "base/text.h"
+#include "base/workers.h"
+#include "crypto/key.h"
+#include "documents/documents.h"
+#include "gossip/gossip.h"
+#include "server/node/acl.h"
+#include "server/node/audit.h"
+#include "server/node/level.h"
+#include "store/store.h"
+#include "transfers/transfers.h"
+
+/* ---- the modules --------------------------------------------------------*/
+
+enum err node_data_dir(const struct config *c, char out[static PATH_MAX],
+                       struct errmsg *em)
+{
+    const char *path = c->data_dir;
+    const char *home = getenv("HOME");
+    int len;
+
+    if (strncmp(path, "~/", 2) != 0) {
+        len = snprintf(out, PATH_MAX, "%s", path);
+    } else if (home == NULL || *home == '\0') {
+        err_set(em, "data_dir is %s, but HOME is not set; set data_dir", path);
+        return ERR_INVALID;
+    } else {
+        len = snprintf(out, PATH_MAX, "%s%s", home, path + 1);
+    }
+    if (len >= PATH_MAX) {
+        err_set(em, "data_dir is too long");
+        return ERR_INVALID;
+    }
+    return ERR_OK;
+}
+
+/* Parents get the usual mode. Only the owner may read the directory itself, because
+ * the key is in it. */
+static enum err make_dir(char *path, struct errmsg *em)
+{
+    for (char *p = path + 1; *p != '\0'; p++) {
+        if (*p != '/')
+            continue;
+        *p = '\0';
+        (void)mkdir(path, 0755);
+        *p = '/';
+    }
+    if (mkdir(path, 0700) != 0 && errno != EEXIST) {
+        enum err e = err_from_errno(errno);
+
+        err_set(em, "create data_dir %s: %s", path, err_text(e));
+        return e;
+    }
+    return ERR_OK;
+}
+
+static enum err open_dir(struct node *n, struct errmsg *em)
+{
+    enum err e = node_data_dir(n->config, n->data_dir, em);
+
+    if (e == ERR_OK)
+        e = make_dir(n->data_dir, em);
+    return e;
+}
+
+static void choose_name(struct node *n)
+{
+    const char *name = n->config->node_name;
+    char host[sizeof n->name] = "";
+
+    if (*name == '\0')
+        name = gethostname(host, sizeof host - 1) == 0 ? host : "node";
+    utf8_copy_text(n->name, sizeof n->name, name, strlen(name));
+}
+
+static enum err open_key(struct node *n, struct errmsg *em)
+{
+    static const char *const secrets[] = {"http.key", "tokens", "users",
+                                          "cluster",  "access", "settings"};
+    char path[PATH_MAX + 16];
+
+    for (size_t i = 0; i < sizeof secrets / sizeof *secrets; i++) {
+        snprintf(path, sizeof path, "%s/%s", n->data_dir, secrets[i]);
+        secret_file_restrict(path);
+    }
+    snprintf(path, sizeof path, "%s/key", n->data_dir);
+    return key_load_or_create(path, &n->key, em);
+}
+
+static enum err open_loop(struct node *n, struct errmsg *em)
+{
+    size_t threads = n->config->workers_threads;
+    enum err e = loop_new(&n->loop);
+
+    if (threads == 0) {
+        long cpus = sysconf(_SC_NPROCESSORS_ONLN);
+
+        threads = cpus < 1 ? 1 : cpus > 64 ? 64 : (size_t)cpus;
+    }
+    if (e == ERR_OK)
+        e = workers_new(n->loop, threads, &n->workers);
+    if (e != ERR_OK)
+        err_set(em, "start threads: %s", err_text(e));
+    return e;
+}
+
+static enum err open_store(struct node *n, struct errmsg *em)
+{
+    struct store_config cfg = n->config->store;
+
+    cfg.dir = n->data_dir;
+    cfg.loop = n->loop;
+    cfg.workers = n->workers;
+    cfg.max_blob_bytes = n->config->blobs_max_size;
+    return store_open(&cfg, &n->store, em);
+}
+
+static enum err open_blobs(struct node *n, struct errmsg *em)
+{
+    struct transfers_config cfg = n->config->transfers;
+    enum err e;
+
+    cfg.loop = n->loop;
+    cfg.workers = n->workers;
+    cfg.store = n->store;
+    cfg.max_blob_bytes = n->config->blobs_max_size;
+    e = transfers_new(&cfg, &n->transfers);
+    if (e != ERR_OK) {
+        err_set(em, "start blobs: %s", err_text(e));
+        return e;
+    }
+    e = transfers_restore(n->transfers);
+    if (e != ERR_OK)
+        err_set(em, "take up the transfers: %s", err_text(e));
+    return e;
+}
+
+enum err node_open(const struct config *config, struct node **out,
+                   struct errmsg *em)
+{
+    struct node *n = calloc(1, sizeof *n);
+    enum err e;
+
+    if (n == NULL)
+        return ERR_NOMEM;
+    n->config = config;
+    n->started_wall_ms = clock_wall_ms();
+    n->started_mono_ms = clock_mono_ms();
+    choose_name(n);
+    node_p2p_init(n);
+
+    e = open_dir(n, em);
+    if (e == ERR_OK)
+        e = open_key(n, em);
+    if (e == ERR_OK)
+        e = open_loop(n, em);
+    if (e == ERR_OK)
+        e = node_cluster_open(n, em);
+    if (e == ERR_OK)
+        e = open_store(n, em);
+    if (e == ERR_OK)
+        e = audit_open(n->data_dir, config->audit_max_bytes, &n->audit);
+    if (e == ERR_OK)
+        e = node_access_open(n, em);
+    if (e == ERR_OK)
+        e = node_mend_open(n);
+    if (e == ERR_OK)
+        e = open_blobs(n, em);
+    if (e == ERR_OK)
+        e = node_limits_open(n, em);
+    if (e == ERR_OK)
+        e = node_docs_open(n, em);
+    if (e == ERR_OK && !config->is_alone)
+        e = node_report_open(n);
+    if (e == ERR_OK && config->p2p_enabled)
+        e = node_p2p_open(n, em);
+    if (e == ERR_OK)
+        e = node_level_open(n);
+    if (e != ERR_OK) {
+        node_close(n);
+        return e;
+    }
+    *out = n;
+    return ERR_OK;
+}
+
+void node_close(struct node *n)
+{
+    if (n == NULL)
+        return;
+    if (n->transfers != NULL)
+        transfers_leave(n->transfers);
+    node_level_close(n);
+    node_mend_close(n);
+    node_report_close(n);
+    node_p2p_close(n);
+    node_docs_close(n);
+    node_limits_close(n);
+    transfers_free(n->transfers);
+    node_relay_close(n);
+    node_peers_close(n);
+    node_cluster_close(n);
+    store_close(n->store);
+    node_access_close(n);
+    workers_free(n->workers);
+    loop_free(n->loop);
+    audit_close(n->audit);
+    key_wipe(&n->key);
+    free(n);
+}
+
+/* ---- documents ----------------------------------------------------------*/
+
+_Static_assert(NODE_DOCS_PROTOCOLS == GOSSIP_PROTOCOLS + 1,
+               "those of gossip, and that of syncs");
+
+/* The entry of a replica without that of its image would read as a deletion. The node
+ * reports its replicas again. */
+static const struct docs_shared shared[] = {
+    {.name = NODE_DOC_METADATA},
+    {.name = NODE_DOC_STATE},
+    {.name = NODE_DOC_CONFIG},
+    {.name = NODE_DOC_IMAGES, .gives_way = true, .guarded_except = "copy/"}};
+
+bool node_trusts_image_writers(const struct node *n)
+{
+    /* Only members can write the catalogue of a cluster. */
+    struct acl_peer writer = {
+        .cluster = !node_has_cluster(n)     ? ACL_CLUSTER_NONE
+                   : n->cluster.now != NULL ? ACL_CLUSTER_LIST
+                                            : ACL_CLUSTER_SECRET,
+        .rule = ACCESS_ANYONE,
+        .standing = node_has_cluster(n) ? ACL_MEMBER : ACL_NEIGHBOUR};
+
+    return acl_check(&(struct acl_who){.peer = &writer}, ACL_WRITE,
+                     &(struct acl_object){.kind = ACL_IMAGE}) == ACL_ALLOWED;
+}
+
+static bool trusts_writers(void *arg)
+{
+    return node_trusts_image_writers(arg);
+}
+
+static enum err open_gossip(struct node *n)
+{
+    struct gossip_config cfg;
+
+    gossip_config_defaults(&cfg);
+    cfg.loop = n->loop;
+    cfg.self = n->key.id;
+    cfg.find = node_peers_find;
+    cfg.find_arg = n;
+    return gossip_new(&cfg, &n->gossip);
+}
+
+enum err node_docs_open(struct node *n, struct errmsg *em)
+{
+    char keys[PATH_MAX + 8];
+    struct docs_config cfg;
+    enum err e = open_gossip(n);
+
+    if (e != ERR_OK) {
+        err_set(em, "start gossip: %s", err_text(e));
+        return e;
+    }
+    snprintf(keys, sizeof keys, "%s/keys", n->data_dir);
+    docs_config_defaults(&cfg);
+    cfg.loop = n->loop;
+    cfg.workers = n->workers;
+    cfg.store = n->store;
+    cfg.transfers = n->transfers;
+    cfg.gossip = n->gossip;
+    cfg.self = n->key.id;
+    cfg.find = node_peers_find;
+    cfg.find_arg = n;
+    cfg.keys_dir = keys;
+    cfg.cluster_secret = node_cluster_secret(n);
+    cfg.may_access = node_may_access_doc;
+    cfg.values_indexed = node_access_resume;
+    cfg.access_arg = n;
+    cfg.trusts_writers = trusts_writers;
+    cfg.shared = shared;
+    cfg.shared_len = n->config->is_alone ? 0 : sizeof shared / sizeof *shared;
+    e = docs_new(&cfg, &n->docs, em);
+    if (e != ERR_OK)
+        err_wrap(em, "start documents");
+    return e;
+}
+
+void node_docs_close(struct node *n)
+{
+    docs_free(n->docs);
+    n->docs = NULL;
+    gossip_free(n->gossip);
+    n->gossip = NULL;
+}
+
+void node_docs_protocols(struct node *n,
+                         struct quic_protocol out[static NODE_DOCS_PROTOCOLS])
+{
+    gossip_protocols(n->gossip, out);
+    out[GOSSIP_PROTOCOLS] = docs_protocol(n->docs);
+}
+
+void node_docs_attach(struct node *n)
+{
+    gossip_attach(n->gossip, n->quic);
+    docs_attach(n->docs, n->quic);
+}
+
+void node_docs_detach(struct node *n)
+{
+    docs_attach(n->docs, NULL);
+    gossip_attach(n->gossip, NULL);
+}
+
+void node_docs_member(const struct peer *peer, bool is_there, void *arg)
+{
+    struct node *n = arg;
+    struct node_addr at;
+
+    node_addr_init(&at, &peer->id);
+    node_peers_find(&at, n);
+    if (n->docs != NULL)
+        docs_member(n->docs, &at, is_there);
+}
+
+/* ---- a new identity --------------------------------------------------------*/
+
+#define PATH_SIZE (PATH_MAX + IDENTITY_OLD_SIZE)
+
+/* The lock of the store (store/files.h). A data directory without one has never
+ * been opened by a node. */
+static enum err lock_dir(const char *dir, int *fd, struct errmsg *em)
+{
+    char path[PATH_SIZE];
+
+    snprintf(path, sizeof path, "%s/lock", dir);
+    *fd = open(path, O_RDWR | O_CLOEXEC);
+    if (*fd < 0 || flock(*fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK)
+        return ERR_OK;
+    err_set(em, "the node in %s is running; stop it first", dir);
+    return ERR_BUSY;
+}
+
+/* Run by root, the new file belongs to the one who could read the old one. */
+static enum err save_key(const char *path, const struct key *k,
+                         const struct stat *old, struct errmsg *em)
+{
+    enum err e = key_save(path, k, em);
+
+    if (e != ERR_OK || geteuid() != 0 ||
+        chown(path, old->st_uid, old->st_gid) == 0)
+        return e;
+    err_set(em, "give %s its owner: %s", path, strerror(errno));
+    unlink(path);
+    return ERR_ACCESS;
+}
+
+static enum err replace_key(const char *path, const char *aside,
+                            const struct key *fresh, struct errmsg *em)
+{
+    struct stat old;
+    enum err e;
+
+    if (stat(path, &old) != 0 || rename(path, aside) != 0) {
+        e = err_from_errno(errno);
+        err_set(em, "rename %s: %s", path, strerror(errno));
+        return e;
+    }
+    e = save_key(path, fresh, &old, em);
+    if (e != ERR_OK)
+        (void)!rename(aside, path);
+    return e;
+}
+
+static enum err renew_key(const char *dir, struct node_id *old_id,
+                          struct node_id *new_id,
+                          char kept[static IDENTITY_OLD_SIZE],
+                          struct errmsg *em)
+{
+    char path[PATH_SIZE], aside[PATH_SIZE + IDENTITY_OLD_SIZE];
+    char id[NODE_ID_SHORT_SIZE];
+    struct key old, fresh;
+    enum err e;
+
+    snprintf(path, sizeof path, "%s/key", dir);
+    e = key_load(path, &old, em);
+    if (e != ERR_OK)
+        return e;
+    *old_id = old.id;
+    key_wipe(&old);
+    node_id_short(old_id, id);
+    snprintf(kept, IDENTITY_OLD_SIZE, "key.old.%s", id);
+    snprintf(aside, sizeof aside, "%s/%s", dir, kept);
+    key_generate(&fresh);
+    *new_id = fresh.id;
+    e = replace_key(path, aside, &fresh, em);
+    key_wipe(&fresh);
+    return e;
+}
+
+enum err identity_renew(const struct config *c, struct node_id *old_id,
+                        struct node_id *new_id,
+                        char kept[static IDENTITY_OLD_SIZE], struct errmsg *em)
+{
+    char dir[PATH_MAX];
+    int lock = -1;
+    enum err e = node_data_dir(c, dir, em);
+
+    if (e == ERR_OK)
+        e = lock_dir(dir, &lock, em);
+    if (e == ERR_OK)
+        e = renew_key(dir, old_id, new_id, kept, em);
+    if (lock >= 0)
+        close(lock);
+    return e;
+}

@@ -1,0 +1,185 @@
+/* Nodes that this one reaches only through others, and others that reach each other through
+ * this one: connects relay/relay.h with the graph of peers. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/loop.h"
+#include "peers/peers.h"
+#include "peers/ways.h"
+#include "quic/endpoint.h"
+#include "relay/relay.h"
+#include "server/node/node.h"
+
+#define GRAPH_MS 1000 /* a graph is used for so long */
+#define PASSING_MAX 256
+#define PASSING_PER_PEER_MAX 64
+
+/* NULL: out of memory. */
+static const struct topology *graph_of(struct node *n)
+{
+    uint64_t now = loop_now_ms(n->loop);
+    struct topology *fresh;
+
+    if (n->relays.graph != NULL && now - n->relays.graph_ms < GRAPH_MS)
+        return n->relays.graph;
+    if (peers_topology(n->peers, &fresh) != ERR_OK)
+        return NULL;
+    topology_free(n->relays.graph);
+    n->relays.graph = fresh;
+    n->relays.graph_ms = now;
+    return fresh;
+}
+
+static bool is_direct(const struct node_id *id, void *arg)
+{
+    const struct node *n = arg;
+    const struct peer *p = peers_get(n->peers, id);
+
+    return p != NULL && p->state == PEER_CONNECTED &&
+           quic_detour_kind(&p->remote) != QUIC_BY_NODES;
+}
+
+static bool is_in(const struct node_id *id, const struct node_id *list,
+                  size_t len)
+{
+    for (size_t i = 0; i < len; i++)
+        if (node_id_equal(id, &list[i]))
+            return true;
+    return false;
+}
+
+/* A new node is not in the graph yet, but somebody here may know it. */
+static bool guess(const struct node *n, const struct node_id *target,
+                  const struct node_id *avoid, size_t avoid_len,
+                  struct node_id *out)
+{
+    const struct peer *p;
+    size_t it = 0;
+
+    while ((p = peers_next(n->peers, &it)) != NULL)
+        if (p->kind == PEER_FIRN && is_direct(&p->id, (void *)(uintptr_t)n) &&
+            node_is_member(n, &p->id) && !node_id_equal(&p->id, target) &&
+            !is_in(&p->id, avoid, avoid_len)) {
+            *out = p->id;
+            return true;
+        }
+    return false;
+}
+
+/* The graph may be some seconds old; the first step must be right. */
+static bool next_on_way(const struct node_id *target,
+                        const struct node_id *avoid, size_t avoid_len,
+                        bool is_first, struct node_id *out, void *arg)
+{
+    struct node *n = arg;
+    const struct topology *graph;
+
+    if (!is_first && is_direct(target, n)) {
+        *out = *target;
+        return true;
+    }
+    graph = graph_of(n);
+    if (graph != NULL &&
+        ways_next(graph, &n->key.id, target, avoid, avoid_len, is_first, out) &&
+        is_direct(out, n))
+        return true;
+    return is_first && guess(n, target, avoid, avoid_len, out);
+}
+
+static uint64_t rtt_between(const struct topology *t, const struct node_id *a,
+                            const struct node_id *b)
+{
+    for (size_t i = 0; i < t->links_len; i++) {
+        const struct topology_link *l = &t->links[i];
+
+        if ((node_id_equal(&l->from, a) && node_id_equal(&l->to, b)) ||
+            (node_id_equal(&l->from, b) && node_id_equal(&l->to, a)))
+            return l->rtt_us;
+    }
+    return 0;
+}
+
+size_t node_hops(struct node *n, const struct peer *peer,
+                 struct node_hop out[static NODE_HOPS_MAX])
+{
+    struct node_id ids[RELAY_MAX_HOPS];
+    size_t len = relay_hops(n->relays.relay, &peer->remote, ids);
+    const struct topology *graph = len > 0 ? graph_of(n) : NULL;
+
+    _Static_assert(NODE_HOPS_MAX == RELAY_MAX_HOPS, "one limit");
+    for (size_t i = 0; i < len; i++) {
+        const struct peer *p = peers_get(n->peers, &ids[i]);
+
+        out[i] = (struct node_hop){.id = ids[i]};
+        if (graph == NULL)
+            continue;
+        out[i].rtt_us =
+            rtt_between(graph, i > 0 ? &ids[i - 1] : &n->key.id, &ids[i]);
+        for (size_t k = 0; k < graph->nodes_len; k++)
+            if (node_id_equal(&graph->nodes[k].id, &ids[i]))
+                memcpy(out[i].name, graph->nodes[k].name, sizeof out[i].name);
+        if (p != NULL && out[i].name[0] == '\0')
+            snprintf(out[i].name, sizeof out[i].name, "%s", p->name);
+    }
+    return len;
+}
+
+static size_t own_addresses(struct addr *out, size_t max, void *arg)
+{
+    const struct node *n = arg;
+    size_t len = node_p2p_addresses(n, out, max);
+
+    return len + peers_observed(n->peers, out + len, max - len);
+}
+
+static bool is_member(const struct node_id *peer, void *arg)
+{
+    return node_may_use_cluster(arg, peer);
+}
+
+static bool has_tunnel(const struct addr *addrs, size_t len, void *arg)
+{
+    const struct node *n = arg;
+
+    return n->tunnels.has != NULL && n->tunnels.has(addrs, len, n->tunnels.arg);
+}
+
+static bool open_tunnel(const uint8_t id[static QUIC_DETOUR_ID],
+                        const struct addr *addrs, size_t len, void *arg)
+{
+    const struct node *n = arg;
+
+    return n->tunnels.open != NULL &&
+           n->tunnels.open(id, addrs, len, n->tunnels.arg);
+}
+
+enum err node_relay_open(struct node *n)
+{
+    struct relay_config cfg = {
+        .loop = n->loop,
+        .self = n->key.id,
+        .next = next_on_way,
+        .is_direct = is_direct,
+        .find = node_peers_find,
+        .own = own_addresses,
+        .is_member = is_member,
+        .serves_others = n->config->relay_serve == RELAY_MEMBERS,
+        .has_tunnel = has_tunnel,
+        .open_tunnel = open_tunnel,
+        .arg = n,
+        .max_passing = PASSING_MAX,
+        .max_passing_per_peer = PASSING_PER_PEER_MAX,
+        .is_https_first = n->config->relay_first == RELAY_FIRST_HTTPS,
+        .limits = transfers_limits(n->transfers),
+        .max_speed = n->config->relay_max_speed};
+
+    return relay_new(&cfg, &n->relays.relay);
+}
+
+void node_relay_close(struct node *n)
+{
+    relay_free(n->relays.relay);
+    topology_free(n->relays.graph);
+    n->relays.relay = NULL;
+    n->relays.graph = NULL;
+}
