@@ -2,8 +2,8 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "cli/cli.h"
 #include "cli/commands.h"
+#include "cli/util/cli.h"
 
 const struct opt cmd_options[] = {
     {"url", 0, "URL", OPT_NOTHING,

@@ -12,8 +12,8 @@
 #include <stdio.h>
 
 #include "base/err.h"
-#include "cli/cli.h"
-#include "cli/opts.h"
+#include "cli/util/cli.h"
+#include "cli/util/opts.h"
 
 typedef enum err cmd_fn(struct cli *c, const struct opts *o, struct errmsg *em);
 

@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/cli.h"
+#include "cli/cmd/documents.h"
+#include "cli/cmd/transfers.h"
 #include "cli/commands.h"
-#include "cli/documents.h"
-#include "cli/transfers.h"
+#include "cli/util/cli.h"
 
 /* ---- words of the scripts ---- */
 

@@ -9,10 +9,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/cli.h"
 #include "cli/commands.h"
-#include "cli/files.h"
-#include "cli/opts.h"
+#include "cli/util/cli.h"
+#include "cli/util/files.h"
+#include "cli/util/opts.h"
 
 #define DEFAULT_URL "http://127.0.0.1:8420"
 

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/export.h"
+#include "cli/cmd/export.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/events.h"
+#include "cli/cmd/events.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/table.h"
+#include "cli/util/table.h"
 
 int LLVMFuzzerTestOneInput(const unsigned char *bytes, size_t len);
 

@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "cli/export.h"
+#include "cli/cmd/export.h"
 #include "test.h"
 
 /* RFC 4648 section 10, and what tells the two alphabets apart. */

@@ -1,8 +1,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/documents.h"
-#include "cli/opts.h"
+#include "cli/cmd/documents.h"
+#include "cli/util/opts.h"
 #include "test.h"
 
 static const struct opt options[] = {

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/export.h"
+#include "cli/cmd/export.h"
 #include "test.h"
 
 /* A text that comes in pieces of `step` bytes. */

@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "cli/opts.h"
+#include "cli/util/opts.h"
 #include "test.h"
 
 static const struct opt own[] = {

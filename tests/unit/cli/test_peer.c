@@ -1,6 +1,6 @@
 #include <jansson.h>
 
-#include "cli/peers.h"
+#include "cli/cmd/peers.h"
 #include "test.h"
 
 static void check_rtt(double ms, const char *want)

@@ -1,7 +1,7 @@
 #include <string.h>
 
-#include "cli/progress.h"
-#include "cli/table.h"
+#include "cli/util/progress.h"
+#include "cli/util/table.h"
 #include "test.h"
 
 #define MIB (UINT64_C(1) << 20)

@@ -1,4 +1,4 @@
-#include "cli/opts.h"
+#include "cli/util/opts.h"
 #include "test.h"
 
 TEST(rate, is_read_as_people_write_it)

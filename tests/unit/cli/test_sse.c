@@ -1,7 +1,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/events.h"
+#include "cli/cmd/events.h"
 #include "test.h"
 
 /* Events as "type|id|data;" */

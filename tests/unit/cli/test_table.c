@@ -1,7 +1,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/table.h"
+#include "cli/util/table.h"
 #include "test.h"
 
 static const struct table_column columns[] = {

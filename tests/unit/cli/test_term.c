@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "cli/table.h"
+#include "cli/util/table.h"
 #include "test.h"
 
 static void check(const char *text, const char *want)

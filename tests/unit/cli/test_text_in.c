@@ -1,4 +1,4 @@
-#include "cli/files.h"
+#include "cli/util/files.h"
 
 #include <string.h>
 

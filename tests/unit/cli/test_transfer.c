@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "cli/transfers.h"
+#include "cli/cmd/transfers.h"
 #include "test.h"
 
 /* The strings of *t live as long as the returned JSON. */

@@ -6,8 +6,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "cli/collections.h"
-#include "cli/opts.h"
+#include "cli/cmd/collections.h"
+#include "cli/util/opts.h"
 #include "test.h"
 
 /* Each test has a folder of its own, in which it runs. */

@@ -1,0 +1,984 @@
+/* Requests with libcurl: one easy handle, used again for each request.
+ *
+ *   1. set_url, set_body, set_headers, set_limits
+ *   2. curl_easy_perform: on_read and on_write stream the bodies; on_tick checks
+ *      the deadline, Ctrl-C and the reader of standard output every second
+ *   3. translate libcurl's result into `enum err` and a message
+ *
+ * `cb_err` keeps the error of a callback, because libcurl only reports "aborted
+ * by callback". */
+#include <curl/curl.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/proxy_env.h"
+#include "base/redact.h"
+#include "cli/client/http.h"
+#include "cli/util/cli.h"
+#include "cli/util/files.h"
+#include "cli/util/table.h"
+
+#define REPLY_MAX (64 * 1024 * 1024)
+#define PIECE_SIZE (512 * 1024L)
+#define CONNECT_TIMEOUT_MS 10000L
+
+#define SOCKET_PREFIX "unix:"
+#define DEFAULT_SOCKET "/run/firn/firn.sock"
+
+struct http {
+    CURL *curl;
+    char *base;         /* without a slash at the end */
+    const char *socket; /* in `base`: path of the Unix socket; NULL: none */
+    char *node;         /* path of another node behind `base`; NULL: none */
+    bool may_change;
+    bool is_loopback;              /* then no proxy is asked */
+    struct addr here;              /* where that is */
+    struct curl_slist *connect_to; /* `here` for libcurl; NULL: not loopback */
+    bool is_for_output;
+    bool is_worker; /* of a thread beside main */
+    struct http_login login;
+    struct proxy_evidence proxy;
+    bool
+        has_connected; /* a request has succeeded, so a proxy is not at fault */
+
+    /* of the request being sent */
+    const struct http_request *rq;
+    struct http_reply *reply;
+    enum err cb_err;
+    bool has_size; /* on_size was called */
+};
+
+/* ---- the URL of the node ---- */
+
+/* Does the URL's host mean this machine? */
+static bool host_is_loopback(const char *host)
+{
+    return strcmp(host, "localhost") == 0 || strncmp(host, "127.", 4) == 0 ||
+           strcmp(host, "[::1]") == 0;
+}
+
+static uint16_t port_of_url(CURLU *u)
+{
+    char *text = NULL;
+    uint16_t port = 0;
+
+    if (curl_url_get(u, CURLUPART_PORT, &text, CURLU_DEFAULT_PORT) == CURLUE_OK)
+        port = (uint16_t)strtoul(text, NULL, 10);
+    curl_free(text);
+    return port;
+}
+
+static bool refuses_connections(const struct addr *a)
+{
+    const struct timeval timeout = {.tv_sec = 1};
+    int fd = socket(a->sa.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    bool refuses;
+
+    if (fd < 0)
+        return true;
+    (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+    refuses = connect(fd, &a->sa, addr_len(a)) != 0 && errno != EINPROGRESS;
+    close(fd);
+    return refuses;
+}
+
+static bool parse_here(const char *ip, uint16_t port, struct addr *out)
+{
+    char text[ADDR_TEXT_SIZE];
+
+    return snprintf(text, sizeof text, "%s:%u", ip, port) < (int)sizeof text &&
+           addr_parse(text, out, NULL) == ERR_OK;
+}
+
+/* The address of a loopback host; false when it is none after all. "localhost" has two
+ * addresses, at which different users may listen. One is chosen here, before the token
+ * is looked up for it. */
+static bool find_here(struct http *h, CURLU *u, const char *host)
+{
+    uint16_t port = port_of_url(u);
+    struct addr v6;
+
+    if (strcmp(host, "localhost") != 0)
+        return parse_here(host, port, &h->here);
+    if (!parse_here("127.0.0.1", port, &h->here))
+        return false;
+    if (refuses_connections(&h->here) && parse_here("[::1]", port, &v6) &&
+        !refuses_connections(&v6))
+        h->here = v6;
+    return true;
+}
+
+/* Makes libcurl connect to `here`, however it would resolve the host. */
+static enum err pin_address(struct http *h)
+{
+    char text[ADDR_TEXT_SIZE], rule[ADDR_TEXT_SIZE + 2];
+
+    addr_format(&h->here, text);
+    snprintf(rule, sizeof rule, "::%s", text);
+    h->connect_to = curl_slist_append(NULL, rule);
+    return h->connect_to != NULL ? ERR_OK : ERR_NOMEM;
+}
+
+static enum err check_url(struct http *h, const char *base, struct errmsg *em)
+{
+    CURLU *u;
+    char *scheme = NULL, *host = NULL;
+    enum err e = ERR_INVALID;
+
+    if (strncmp(base, SOCKET_PREFIX, strlen(SOCKET_PREFIX)) == 0) {
+        h->socket = base + strlen(SOCKET_PREFIX);
+        h->is_loopback = true;
+        return ERR_OK;
+    }
+    u = curl_url();
+    if (u == NULL)
+        return ERR_NOMEM;
+    if (curl_url_set(u, CURLUPART_URL, base, 0) == CURLUE_OK &&
+        curl_url_get(u, CURLUPART_SCHEME, &scheme, 0) == CURLUE_OK &&
+        curl_url_get(u, CURLUPART_HOST, &host, 0) == CURLUE_OK &&
+        (strcmp(scheme, "http") == 0 || strcmp(scheme, "https") == 0)) {
+        h->is_loopback = host_is_loopback(host) && find_here(h, u, host);
+        h->proxy.is_https = strcmp(scheme, "https") == 0;
+        h->proxy.url_port = port_of_url(u);
+        e = h->is_loopback ? pin_address(h) : ERR_OK;
+    } else {
+        err_set(em,
+                "\"%s\" is not the URL of a node, like http://127.0.0.1:8420",
+                base);
+    }
+    curl_free(scheme);
+    curl_free(host);
+    curl_url_cleanup(u);
+    return e;
+}
+
+static void cut_slashes(char *text)
+{
+    size_t len = strlen(text);
+
+    while (len > 0 && text[len - 1] == '/')
+        text[--len] = '\0';
+}
+
+/* Is it "host:port", with or without a path? */
+static bool lacks_scheme(const char *base)
+{
+    const char *colon = strrchr(base, ':');
+
+    return strstr(base, "://") == NULL && colon != NULL && colon > base &&
+           colon[1] >= '0' && colon[1] <= '9';
+}
+
+/* The node's URL as people write it: "host:port" is enough, and what is copied
+ * from a command of curl has the path of the interface. */
+static char *copy_url(const char *base)
+{
+    static const char api[] = "/api/v1";
+    char *url = NULL;
+    size_t len;
+
+    if (strncmp(base, SOCKET_PREFIX, strlen(SOCKET_PREFIX)) == 0)
+        return strdup(base);
+    if (asprintf(&url, "%s%s", lacks_scheme(base) ? "http://" : "", base) < 0)
+        return NULL;
+    cut_slashes(url);
+    len = strlen(url);
+    if (len > strlen(api) && strcmp(url + len - strlen(api), api) == 0)
+        url[len - strlen(api)] = '\0';
+    cut_slashes(url);
+    return url;
+}
+
+enum err http_new(const char *base, struct http **out, struct errmsg *em)
+{
+    struct http *h = calloc(1, sizeof *h);
+    enum err e = ERR_NOMEM;
+
+    if (h == NULL)
+        return ERR_NOMEM;
+    if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
+        goto fail;
+    h->base = copy_url(base);
+    h->curl = curl_easy_init();
+    if (h->base == NULL || h->curl == NULL)
+        goto fail;
+    e = check_url(h, h->base, em);
+    if (e == ERR_OK)
+        e = login_find(h->base, h->is_loopback ? &h->here : NULL, &h->login,
+                       em);
+    if (e != ERR_OK)
+        goto fail;
+    *out = h;
+    return ERR_OK;
+
+fail:
+    http_free(h);
+    return e;
+}
+
+enum err http_new_worker(const struct http *from, struct http **out,
+                         struct errmsg *em)
+{
+    enum err e = http_new(from->base, out, em);
+
+    if (e != ERR_OK)
+        return e;
+    (*out)->is_worker = true;
+    if (from->node == NULL)
+        return ERR_OK;
+    (*out)->node = strdup(from->node);
+    return (*out)->node != NULL ? ERR_OK : ERR_NOMEM;
+}
+
+enum err http_choose_node(struct http *h, const char *name)
+{
+    struct path p;
+
+    free(h->node);
+    h->node = NULL;
+    if (name == NULL)
+        return ERR_OK;
+    path_start(&p, "/api/v1/nodes/");
+    path_segment(&p, name);
+    h->node = path_text(&p) != NULL ? strdup(path_text(&p)) : NULL;
+    path_clear(&p);
+    return h->node != NULL ? ERR_OK : ERR_NOMEM;
+}
+
+void http_may_change(struct http *h)
+{
+    h->may_change =
+        h->login.token[0] == '\0' && access(DEFAULT_SOCKET, R_OK | W_OK) == 0;
+}
+
+void http_free(struct http *h)
+{
+    if (h == NULL)
+        return;
+    curl_easy_cleanup(h->curl);
+    curl_slist_free_all(h->connect_to);
+    curl_global_cleanup();
+    free(h->base);
+    free(h->node);
+    free(h);
+}
+
+struct http_login *http_login(struct http *h)
+{
+    return &h->login;
+}
+
+const char *http_base(const struct http *h)
+{
+    return h->base;
+}
+
+bool http_is_here(const struct http *h, struct addr *out)
+{
+    if (!h->is_loopback || h->node != NULL)
+        return false;
+    *out = h->here;
+    return true;
+}
+
+/* ---- callbacks ---- */
+
+void http_reply_clear(struct http_reply *r)
+{
+    buf_clear(&r->body);
+}
+
+static size_t on_read(char *out, size_t size, size_t n, void *arg)
+{
+    struct http *h = arg;
+    size_t len = 0;
+
+    h->cb_err = h->rq->read(h->rq->arg, out, size * n, &len);
+    return h->cb_err == ERR_OK ? len : CURL_READFUNC_ABORT;
+}
+
+static bool status_is_ok(CURL *curl)
+{
+    long status = 0;
+
+    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
+    return status >= 200 && status <= 299;
+}
+
+static void tell_size(struct http *h)
+{
+    curl_off_t size = -1;
+
+    if (h->has_size || h->rq->on_size == NULL)
+        return;
+    h->has_size = true;
+    curl_easy_getinfo(h->curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &size);
+    h->rq->on_size(h->rq->arg, size < 0 ? HTTP_SIZE_UNKNOWN : (uint64_t)size);
+}
+
+static size_t on_write(char *bytes, size_t size, size_t n, void *arg)
+{
+    struct http *h = arg;
+    size_t len = size * n;
+
+    if (h->rq->write != NULL && status_is_ok(h->curl)) {
+        tell_size(h);
+        h->cb_err = h->rq->write(h->rq->arg, bytes, len);
+    } else {
+        h->cb_err = buf_add(&h->reply->body, bytes, len);
+    }
+    return h->cb_err == ERR_OK ? len : CURL_WRITEFUNC_ERROR;
+}
+
+static int on_tick(void *arg, curl_off_t dl_total, curl_off_t dl_now,
+                   curl_off_t ul_total, curl_off_t ul_now)
+{
+    struct http *h = arg;
+
+    if (interrupt_seen() || (h->rq->stop != NULL && atomic_load(h->rq->stop)))
+        h->cb_err = ERR_CANCELLED;
+    else if (h->is_for_output && output_is_closed())
+        h->cb_err = ERR_CLOSED;
+    else if (h->rq->deadline_ms != 0 && clock_mono_ms() >= h->rq->deadline_ms)
+        h->cb_err = ERR_TIMEOUT;
+    return h->cb_err == ERR_OK ? 0 : 1;
+}
+
+static curl_socket_t on_open_socket(void *arg, curlsocktype purpose,
+                                    struct curl_sockaddr *to)
+{
+    struct http *h = arg;
+
+    (void)!addr_from_sockaddr(&to->addr, &h->proxy.dialled);
+    return socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+}
+
+/* ---- a request ---- */
+
+static enum err set_url(struct http *h, const char *path)
+{
+    const char *base = h->socket != NULL ? "http://localhost" : h->base;
+    char *url;
+    CURLcode rc;
+
+    if (path == NULL || asprintf(&url, "%s%s%s", base,
+                                 h->node != NULL ? h->node : "", path) < 0)
+        return ERR_NOMEM;
+    rc = curl_easy_setopt(h->curl, CURLOPT_URL, url);
+    free(url);
+    /* A tag may be called ".."; it must not eat the path before it. */
+    curl_easy_setopt(h->curl, CURLOPT_PATH_AS_IS, 1L);
+    return rc == CURLE_OK ? ERR_OK : ERR_NOMEM;
+}
+
+static void set_body(struct http *h)
+{
+    const struct http_request *rq = h->rq;
+    curl_off_t size = -1;
+
+    if (strcmp(rq->method, "HEAD") == 0)
+        curl_easy_setopt(h->curl, CURLOPT_NOBODY, 1L);
+    if (rq->json != NULL) {
+        curl_easy_setopt(h->curl, CURLOPT_POSTFIELDS, rq->json);
+    } else if (rq->read != NULL) {
+        if (rq->size != HTTP_SIZE_UNKNOWN)
+            size = (curl_off_t)rq->size;
+        curl_easy_setopt(h->curl, CURLOPT_UPLOAD, 1L);
+        curl_easy_setopt(h->curl, CURLOPT_INFILESIZE_LARGE, size);
+        curl_easy_setopt(h->curl, CURLOPT_READFUNCTION, on_read);
+        curl_easy_setopt(h->curl, CURLOPT_READDATA, h);
+        curl_easy_setopt(h->curl, CURLOPT_UPLOAD_BUFFERSIZE, PIECE_SIZE);
+    } else if (strcmp(rq->method, "POST") == 0) {
+        curl_easy_setopt(h->curl, CURLOPT_POSTFIELDS, "");
+    }
+    curl_easy_setopt(h->curl, CURLOPT_CUSTOMREQUEST, rq->method);
+    curl_easy_setopt(h->curl, CURLOPT_BUFFERSIZE, PIECE_SIZE);
+    curl_easy_setopt(h->curl, CURLOPT_WRITEFUNCTION, on_write);
+    curl_easy_setopt(h->curl, CURLOPT_WRITEDATA, h);
+}
+
+/* Adds one header; on failure the list is freed and NULL. */
+static bool add_header(struct curl_slist **list, const char *name,
+                       const char *value)
+{
+    char line[1024];
+    struct curl_slist *longer;
+
+    if (snprintf(line, sizeof line, "%s: %s", name, value) >= (int)sizeof line)
+        return true; /* an id that long is not worth resuming by */
+    longer = curl_slist_append(*list, line);
+    if (longer == NULL) {
+        curl_slist_free_all(*list);
+        *list = NULL;
+        return false;
+    }
+    *list = longer;
+    return true;
+}
+
+static enum err set_headers(struct http *h, struct curl_slist **list)
+{
+    const struct http_request *rq = h->rq;
+    const char *id = rq->last_event_id;
+
+    if (!add_header(list, "Accept",
+                    rq->accept != NULL ? rq->accept
+                                       : "application/json, "
+                                         "application/problem+json"))
+        return ERR_NOMEM;
+    if (rq->json != NULL &&
+        !add_header(list, "Content-Type", "application/json"))
+        return ERR_NOMEM;
+    if (rq->read != NULL &&
+        !add_header(list, "Content-Type", "application/octet-stream"))
+        return ERR_NOMEM;
+    if (id != NULL && *id != '\0' && !add_header(list, "Last-Event-ID", id))
+        return ERR_NOMEM;
+    if (rq->if_match != NULL && !add_header(list, "If-Match", rq->if_match))
+        return ERR_NOMEM;
+    if (rq->if_none_match != NULL &&
+        !add_header(list, "If-None-Match", rq->if_none_match))
+        return ERR_NOMEM;
+    if (h->login.token[0] != '\0') {
+        curl_easy_setopt(h->curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
+        curl_easy_setopt(h->curl, CURLOPT_XOAUTH2_BEARER, h->login.token);
+    }
+    curl_easy_setopt(h->curl, CURLOPT_HTTPHEADER, *list);
+    curl_easy_setopt(h->curl, CURLOPT_USERAGENT, "firn/" FIRN_VERSION);
+    return ERR_OK;
+}
+
+/* NULL: unset or empty. */
+static const char *get_variable(const char *name)
+{
+    const char *value = getenv(name);
+
+    return value != NULL && *value != '\0' ? value : NULL;
+}
+
+/* The program curl reads these variables, but libcurl does not. */
+static const char *authorities_file(void)
+{
+    const char *file = get_variable("SSL_CERT_FILE");
+
+    return file != NULL ? file : get_variable("CURL_CA_BUNDLE");
+}
+
+static void set_trust(struct http *h)
+{
+    const char *file = authorities_file(), *dir = get_variable("SSL_CERT_DIR");
+
+    if (file != NULL) {
+        curl_easy_setopt(h->curl, CURLOPT_CAINFO, file);
+        curl_easy_setopt(h->curl, CURLOPT_PROXY_CAINFO, file);
+    }
+    if (dir != NULL) {
+        curl_easy_setopt(h->curl, CURLOPT_CAPATH, dir);
+        curl_easy_setopt(h->curl, CURLOPT_PROXY_CAPATH, dir);
+    }
+    if (h->login.pin[0] == '\0')
+        return;
+    if (strcmp(h->login.pin, LOGIN_ANY_PIN) != 0)
+        curl_easy_setopt(h->curl, CURLOPT_PINNEDPUBLICKEY, h->login.pin);
+    curl_easy_setopt(h->curl, CURLOPT_SSL_VERIFYPEER, 0L);
+    curl_easy_setopt(h->curl, CURLOPT_SSL_VERIFYHOST, 0L);
+}
+
+static void set_limits(struct http *h)
+{
+    curl_easy_setopt(h->curl, CURLOPT_PROTOCOLS_STR, "http,https");
+    curl_easy_setopt(h->curl, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_TIMEOUT_MS);
+    curl_easy_setopt(h->curl, CURLOPT_NOPROGRESS, 0L);
+    curl_easy_setopt(h->curl, CURLOPT_XFERINFOFUNCTION, on_tick);
+    curl_easy_setopt(h->curl, CURLOPT_XFERINFODATA, h);
+    if (h->is_loopback)
+        curl_easy_setopt(h->curl, CURLOPT_PROXY, "");
+    if (h->socket != NULL)
+        curl_easy_setopt(h->curl, CURLOPT_UNIX_SOCKET_PATH, h->socket);
+    else
+        curl_easy_setopt(h->curl, CURLOPT_CONNECT_TO, h->connect_to);
+    curl_easy_setopt(h->curl, CURLOPT_OPENSOCKETFUNCTION, on_open_socket);
+    curl_easy_setopt(h->curl, CURLOPT_OPENSOCKETDATA, h);
+    /* libcurl would change the handler of SIGPIPE for all threads. */
+    if (h->is_worker)
+        curl_easy_setopt(h->curl, CURLOPT_NOSIGNAL, 1L);
+    if (h->rq->stall_s > 0) {
+        curl_easy_setopt(h->curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
+        curl_easy_setopt(h->curl, CURLOPT_LOW_SPEED_TIME, (long)h->rq->stall_s);
+    }
+}
+
+static enum err say_unreachable(const struct http *h, struct errmsg *em)
+{
+    if (h->socket != NULL && access(h->socket, R_OK | W_OK) != 0 &&
+        errno == EACCES) {
+        err_set(em, "%s: permission denied; its owner and group may use it",
+                h->socket);
+        return ERR_UNREACHABLE;
+    }
+    err_set(em,
+            "no node answers at %s; is firnd running? start one with `firnd`",
+            h->base);
+    return ERR_UNREACHABLE;
+}
+
+/* Did the time run out before there was a connection? */
+static bool never_connected(CURL *curl)
+{
+    curl_off_t us = 0;
+
+    curl_easy_getinfo(curl, CURLINFO_CONNECT_TIME_T, &us);
+    return us == 0;
+}
+
+static enum err say_callback(const struct http *h, struct errmsg *em)
+{
+    if (h->cb_err == ERR_CANCELLED)
+        err_set(em, "interrupted");
+    else if (h->cb_err == ERR_TIMEOUT)
+        err_set(em, "the time limit was reached");
+    return h->cb_err;
+}
+
+/* Did the request fail at a proxy of the environment? Over plain HTTP there is no
+ * CONNECT; the proxy sends a page of its own in place of the node's JSON. */
+static bool explain_proxy(struct http *h, CURLcode rc, struct errmsg *em)
+{
+    struct proxy_evidence proxy = h->proxy;
+    long status = h->reply->status;
+    char text[200];
+
+    if (h->is_loopback)
+        return false;
+    proxy.is_unresolved = rc == CURLE_COULDNT_RESOLVE_PROXY;
+    proxy.error = curl_easy_strerror(rc);
+    curl_easy_getinfo(h->curl, CURLINFO_HTTP_CONNECTCODE, &proxy.status);
+    if (rc == CURLE_OK) {
+        bool is_from_proxy =
+            !proxy.is_https && proxy_env_used(&proxy) != NULL &&
+            strstr(h->reply->type, "json") == NULL &&
+            (status == 403 || status == 407 || status == 502 || status == 504 ||
+             (status == 503 && strcmp(h->reply->type, "text/html") == 0));
+
+        if (!is_from_proxy)
+            return false;
+        proxy.status = status;
+    } else if (proxy.status == 0 && !proxy.is_unresolved &&
+               rc != CURLE_COULDNT_CONNECT && rc != CURLE_PROXY &&
+               (!proxy.is_https || h->has_connected)) {
+        return false;
+    }
+    if (!proxy_env_explain(&proxy, text, sizeof text))
+        return false;
+    err_set(em,
+            "cannot connect to %s: %s; check the proxy, or list the node in "
+            "no_proxy",
+            h->base, text);
+    return true;
+}
+
+static enum err translate(struct http *h, CURLcode rc, struct errmsg *em)
+{
+    if (explain_proxy(h, rc, em))
+        return ERR_UNREACHABLE;
+    h->has_connected |= rc == CURLE_OK;
+    switch (rc) {
+    case CURLE_OK:
+        return ERR_OK;
+    case CURLE_OUT_OF_MEMORY:
+        return ERR_NOMEM;
+    case CURLE_COULDNT_CONNECT:
+    case CURLE_COULDNT_RESOLVE_HOST:
+    case CURLE_COULDNT_RESOLVE_PROXY:
+        return say_unreachable(h, em);
+    case CURLE_OPERATION_TIMEDOUT:
+        if (never_connected(h->curl))
+            return say_unreachable(h, em);
+        err_set(em, "the node at %s stopped answering", h->base);
+        return ERR_TIMEOUT;
+    case CURLE_SEND_ERROR:
+    case CURLE_RECV_ERROR:
+    case CURLE_GOT_NOTHING:
+    case CURLE_PARTIAL_FILE:
+        err_set(em, "the node at %s closed the connection too early", h->base);
+        return ERR_RESET;
+    case CURLE_SSL_PINNEDPUBKEYNOTMATCH:
+        err_set(em,
+                "another node than that of the token is at %s, or the node has "
+                "a new certificate that does not verify for this address; name "
+                "its issuer in SSL_CERT_FILE, or run `firn login %s`",
+                h->base, h->base);
+        return ERR_AUTH;
+    case CURLE_SSL_CACERT_BADFILE:
+        err_set(em,
+                "cannot read the trusted certificates in %s; check "
+                "SSL_CERT_FILE",
+                authorities_file() != NULL ? authorities_file()
+                                           : "the store of the system");
+        return ERR_IO;
+    case CURLE_PEER_FAILED_VERIFICATION:
+        err_set(em,
+                "the certificate of %s is not known; run `firn login %s`, or "
+                "name its authority in SSL_CERT_FILE",
+                h->base, h->base);
+        return ERR_AUTH;
+    case CURLE_WEIRD_SERVER_REPLY:
+    case CURLE_UNSUPPORTED_PROTOCOL:
+        err_set(em, "the server at %s is not a node", h->base);
+        return ERR_PROTO;
+    default:
+        err_set(em, "request to %s: %s", h->base, curl_easy_strerror(rc));
+        return ERR_IO;
+    }
+}
+
+static void note_reply(struct http *h)
+{
+    struct curl_header *date;
+    const char *type = NULL;
+    size_t len;
+
+    if (curl_easy_header(h->curl, "Date", 0, CURLH_HEADER, -1, &date) ==
+        CURLHE_OK)
+        snprintf(h->reply->date, sizeof h->reply->date, "%s", date->value);
+    curl_easy_getinfo(h->curl, CURLINFO_RESPONSE_CODE, &h->reply->status);
+    curl_easy_getinfo(h->curl, CURLINFO_CONTENT_TYPE, &type);
+    if (type == NULL)
+        return;
+    len = strcspn(type, "; ");
+    if (len < sizeof h->reply->type)
+        memcpy(h->reply->type, type, len);
+}
+
+void http_serve_output(struct http *h, bool is_on)
+{
+    h->is_for_output = is_on;
+}
+
+/* Does the node want a login that this user does not have? */
+static bool wants_login(struct http *h)
+{
+    const struct http_request rq = {.method = "HEAD", .path = "/api/v1/node"};
+    struct http_reply reply;
+    bool is = http_send(h, &rq, &reply, NULL) == ERR_OK && reply.status == 401;
+
+    http_reply_clear(&reply);
+    return is;
+}
+
+static void try_socket(struct http *h)
+{
+    char *base;
+
+    h->may_change = false;
+    if (!wants_login(h) ||
+        (base = strdup(SOCKET_PREFIX DEFAULT_SOCKET)) == NULL)
+        return;
+    free(h->base);
+    h->base = base;
+    h->socket = base + strlen(SOCKET_PREFIX);
+}
+
+/* The key of the node is not the pinned one, as after http.tls_cert was set or
+ * renewed. A certificate that verifies for the host name is as good. The handshake
+ * failed before the request was sent, so the body is still unread. */
+static CURLcode retry_verified(struct http *h)
+{
+    CURLcode rc;
+
+    curl_easy_setopt(h->curl, CURLOPT_PINNEDPUBLICKEY, NULL);
+    curl_easy_setopt(h->curl, CURLOPT_SSL_VERIFYPEER, 1L);
+    curl_easy_setopt(h->curl, CURLOPT_SSL_VERIFYHOST, 2L);
+    curl_easy_setopt(h->curl, CURLOPT_SSL_SESSIONID_CACHE, 0L);
+    rc = curl_easy_perform(h->curl);
+    if (rc == CURLE_PEER_FAILED_VERIFICATION)
+        return CURLE_SSL_PINNEDPUBKEYNOTMATCH;
+    if (rc == CURLE_OK)
+        h->login.pin[0] = '\0';
+    return rc;
+}
+
+enum err http_send(struct http *h, const struct http_request *rq,
+                   struct http_reply *out, struct errmsg *em)
+{
+    struct curl_slist *headers = NULL;
+    CURLcode rc;
+    enum err e;
+
+    if (h->may_change)
+        try_socket(h);
+    memset(out, 0, sizeof *out);
+    buf_init(&out->body, REPLY_MAX);
+    h->rq = rq;
+    h->reply = out;
+    h->cb_err = ERR_OK;
+    h->has_size = false;
+
+    curl_easy_reset(h->curl);
+    e = set_url(h, rq->path);
+    if (e != ERR_OK)
+        return e;
+    set_body(h);
+    e = set_headers(h, &headers);
+    if (e != ERR_OK)
+        return e;
+    set_limits(h);
+    set_trust(h);
+    rc = curl_easy_perform(h->curl);
+    if (rc == CURLE_SSL_PINNEDPUBKEYNOTMATCH)
+        rc = retry_verified(h);
+    note_reply(h);
+    curl_slist_free_all(headers);
+    e = h->cb_err != ERR_OK ? say_callback(h, em) : translate(h, rc, em);
+    if (e != ERR_OK && em != NULL)
+        redact(em->text, sizeof em->text); /* the URL may contain a password */
+    return e;
+}
+
+/* ---- calls with JSON ---- */
+
+const char *api_str(const json_t *obj, const char *key)
+{
+    const char *s = json_string_value(json_object_get(obj, key));
+
+    return s != NULL ? s : "";
+}
+
+uint64_t api_u64(const json_t *obj, const char *key, uint64_t otherwise)
+{
+    const json_t *v = json_object_get(obj, key);
+
+    if (!json_is_integer(v) || json_integer_value(v) < 0)
+        return otherwise;
+    return (uint64_t)json_integer_value(v);
+}
+
+static enum err err_from_problem(long status, const char *code)
+{
+    if (strcmp(code, "node_unreachable") == 0)
+        return ERR_UNREACHABLE;
+    switch (status) {
+    case 400:
+        return strncmp(code, "invalid_", 8) == 0 ? ERR_INVALID : ERR_REFUSED;
+    case 404:
+    case 410:
+        return ERR_NOT_FOUND;
+    case 408:
+    case 504:
+        return ERR_TIMEOUT;
+    case 409:
+    case 412:
+        return ERR_CONFLICT;
+    case 422:
+        return strstr(code, "mismatch") != NULL ? ERR_MISMATCH : ERR_REFUSED;
+    default:
+        return ERR_REFUSED;
+    }
+}
+
+/* The node's hints speak of the interface; these speak of this program. */
+static const struct hint {
+    const char *code;
+    const char *hint;
+    const char *text; /* NULL: what happened is told in the node's words */
+} hints[] = {
+    {"blob_not_found",
+     "Store it with `firn add`, or fetch it with `firn get TICKET`."},
+    {"blob_tagged", "`firn rm --force` removes it with its tags."},
+    {"blob_partial", "Fetch the rest with `firn get TICKET`, or with --peer."},
+    {"fetch_timeout", "Connect to a node that has it with `firn connect`, or "
+                      "add --peer ID@IP:PORT."},
+    {"no_space",
+     "`firn prune` deletes what the node need not keep, `firn rm` what "
+     "you name."},
+    {"tag_not_found", "`firn tags` lists the tags."},
+    {"image_not_found", "`firn images ls` lists all."},
+    {"image_exists", "The content of a version never changes: add a new one.",
+     "this version is there already, with other content"},
+    {"image_word_taken", "Choose another word.",
+     "a version or a channel of this image is called so"},
+    {"image_refused", ""},
+    {"tag_reserved",
+     "Only the node changes the tags image:NAME:VERSION and image-lease:HASH. "
+     "`firn images rm` deletes an image."},
+    {"last_replica", "`firn images rm` deletes the image."},
+    {"transfer_not_found", "`firn transfers` lists the transfers."},
+    /* No hint: the message is enough, and the node's hints name parts of a request. */
+    {"invalid_request", ""},
+    {"cluster_refused", "`firn cluster invite` on a member makes a new code."},
+    {"invalid_hash",
+     "A hash has 64 hexadecimal digits; `firn ls` lists those of the blobs, "
+     "`firn tags` those of the tags."},
+    {"doc_not_found", "`firn docs ls` lists the documents.",
+     "there is no such document"},
+    {"doc_key_not_found", "`firn docs ls DOC` lists its keys.",
+     "the document has no such key"},
+    {"doc_read_only",
+     "Join it again with a ticket of `firn docs share --write`.",
+     "this node may only read the document"},
+    {"doc_shared", "`firn docs rm DOC KEY` deletes its keys.",
+     "documents of the cluster cannot be removed"},
+    {"doc_name_taken", "Choose another name.",
+     "another document of this node has that name"},
+    {"doc_value_empty",
+     "A value has at least one byte; `firn docs rm` deletes "
+     "a key.",
+     "the value is empty"},
+    {"doc_value_missing",
+     "No connected node has it now; --timeout waits longer."},
+    {"author_not_found", "`firn docs authors` lists the authors of this node."},
+    {"peer_not_found", "`firn peers` lists the peers."},
+    {"peer_not_connected", "`firn connect PEER` connects to it."},
+    {"peer_unreachable", "Give its address with `firn connect ID@IP:PORT`."},
+    {"peer_refused", "It may have banned this node, or have enough peers."},
+    {"fetch_failed", "`firn peers` lists who is connected."},
+    {"too_large", "The node's settings have a limit: `firnd --help-settings`."},
+    {"doc_removes_keys",
+     "Choose another key, or delete the longer keys with --prefix."},
+    {"peer_banned", "`firn unban PEER` accepts it again."},
+    {"route_not_found", "The node does not know this request: it is older than "
+                        "this program, or newer; see `firn version`."},
+    {"token_required", "Run `firn login`; on the node's machine try with sudo, "
+                       "or set FIRN_DATA_DIR."},
+    {"login_ends_here",
+     "Run `firn login`, or set FIRN_TOKEN to what `firn token new NAME` prints "
+     "on this machine."},
+    {"node_not_found", "`firn nodes` lists those of the cluster."},
+    {"node_ambiguous", "`firn nodes` shows their ids; use the one you mean."},
+    {"only_here", "Run the command on that machine."},
+    {"scope_missing", "`firn help token` lists the scopes."},
+    {"blob_damaged", "`firn verify` finds the damaged parts; fetch it again."},
+};
+
+/* Ours, else the node's. */
+static struct hint choose_hint(const json_t *doc)
+{
+    const char *code = api_str(doc, "code");
+
+    for (size_t i = 0; i < sizeof hints / sizeof *hints; i++) {
+        if (strcmp(hints[i].code, code) == 0)
+            return hints[i];
+    }
+    return (struct hint){.hint = api_str(doc, "hint")};
+}
+
+/* The problem, and its solution on a line of its own. The texts are cleaned
+ * here because the line break between them must survive. */
+static void tell_problem(const json_t *doc, long status, struct errmsg *em)
+{
+    char detail[256], hint[200];
+    struct hint known = choose_hint(doc);
+    const char *text = known.text != NULL ? known.text : api_str(doc, "detail");
+    const char *request = api_str(doc, "request_id");
+
+    if (*text == '\0')
+        text = api_str(doc, "title");
+    term_clean(text, detail, sizeof detail);
+    term_clean(known.hint, hint, sizeof hint);
+    if (*detail == '\0')
+        err_set(em, "the node answered with HTTP status %ld", status);
+    else if (status >= 500 && *request != '\0')
+        err_set(em, "%s (request %.40s in the node's log)", detail, request);
+    else
+        err_set(em, "%s", detail);
+    if (em != NULL && *hint != '\0') {
+        size_t len = strlen(em->text);
+
+        snprintf(em->text + len, sizeof em->text - len, "\n%s", hint);
+    }
+}
+
+enum err api_problem(const struct http_reply *r, struct errmsg *em)
+{
+    json_t *doc;
+    enum err e;
+
+    if (r->status >= 200 && r->status <= 299)
+        return ERR_OK;
+    doc = r->body.len == 0
+              ? NULL
+              : json_loadb((const char *)r->body.ptr, r->body.len, 0, NULL);
+    e = err_from_problem(r->status, api_str(doc, "code"));
+    tell_problem(doc, r->status, em);
+    json_decref(doc);
+    return e;
+}
+
+enum err api_parse(const struct http_reply *r, json_t **out, struct errmsg *em)
+{
+    json_t *v = NULL;
+
+    if (r->body.len > 0)
+        v = json_loadb((const char *)r->body.ptr, r->body.len, 0, NULL);
+    if (!json_is_object(v)) {
+        err_set(em, "the node's answer is not JSON; is it a firn node?");
+        json_decref(v);
+        return ERR_PROTO;
+    }
+    *out = v;
+    return ERR_OK;
+}
+
+static enum err call(struct cli *c, struct http_request *rq, const json_t *body,
+                     json_t **out, struct errmsg *em)
+{
+    struct http_reply reply = {0};
+    char *text = NULL;
+    enum err e = ERR_NOMEM;
+
+    if (body != NULL) {
+        text = json_dumps(body, JSON_COMPACT);
+        if (text == NULL)
+            goto done;
+        rq->json = text;
+    }
+    e = http_send(c->http, rq, &reply, em);
+    if (e == ERR_OK)
+        e = api_problem(&reply, em);
+    if (e != ERR_OK || out == NULL)
+        goto done;
+    *out = NULL;
+    if (reply.body.len > 0)
+        e = api_parse(&reply, out, em);
+done:
+    free(text);
+    http_reply_clear(&reply);
+    return e;
+}
+
+enum err api_call(struct cli *c, const char *method, const char *path,
+                  const json_t *body, json_t **out, struct errmsg *em)
+{
+    struct http_request rq = {
+        .method = method, .path = path, .stall_s = API_STALL_S};
+
+    return call(c, &rq, body, out, em);
+}
+
+enum err api_call_slow(struct cli *c, const char *method, const char *path,
+                       const json_t *body, json_t **out, struct errmsg *em)
+{
+    struct http_request rq = {.method = method, .path = path};
+
+    return call(c, &rq, body, out, em);
+}
+
+enum err thing_call(struct cli *c, const struct thing *t, const json_t *body,
+                    json_t **out, struct errmsg *em)
+{
+    struct path p;
+    enum err e;
+
+    path_start(&p, t->prefix);
+    path_segment(&p, t->name);
+    path_fixed(&p, t->suffix != NULL ? t->suffix : "");
+    path_fixed(&p, t->query != NULL ? t->query : "");
+    e = (t->is_slow ? api_call_slow : api_call)(c, t->method, path_text(&p),
+                                                body, out, em);
+    path_clear(&p);
+    return e;
+}

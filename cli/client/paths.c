@@ -1,0 +1,197 @@
+/* Paths of requests, and lists that are read page by page. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/base64.h"
+#include "base/text.h"
+#include "cli/util/cli.h"
+
+/* ---- paths ---- */
+
+#define PATH_MAX_LEN (64 * 1024)
+#define FILE_NAME_MAX 255
+
+static void add_text(struct path *p, const char *text, size_t len)
+{
+    if (!p->failed && buf_add(&p->text, text, len) != ERR_OK)
+        p->failed = true;
+}
+
+void path_start(struct path *p, const char *fixed)
+{
+    memset(p, 0, sizeof *p);
+    buf_init(&p->text, PATH_MAX_LEN);
+    path_fixed(p, fixed);
+}
+
+void path_copy(struct path *to, const struct path *from)
+{
+    path_start(to, "");
+    add_text(to, (const char *)from->text.ptr, from->text.len);
+    to->has_query = from->has_query;
+    to->failed |= from->failed;
+}
+
+void path_clear(struct path *p)
+{
+    buf_clear(&p->text);
+}
+
+void path_fixed(struct path *p, const char *text)
+{
+    add_text(p, text, strlen(text));
+}
+
+/* RFC 3986 section 2.3: these never need escaping. */
+static bool is_unreserved(char c)
+{
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
+           (c >= '0' && c <= '9') || c == '-' || c == '.' || c == '_' ||
+           c == '~';
+}
+
+void path_bytes(struct path *p, struct slice bytes)
+{
+    static const char hex[] = "0123456789ABCDEF";
+
+    for (size_t i = 0; i < bytes.len; i++) {
+        char c = (char)bytes.ptr[i];
+        char escaped[3] = {'%', hex[bytes.ptr[i] >> 4], hex[bytes.ptr[i] & 15]};
+
+        if (is_unreserved(c))
+            add_text(p, &c, 1);
+        else
+            add_text(p, escaped, sizeof escaped);
+    }
+}
+
+void path_segment(struct path *p, const char *segment)
+{
+    path_bytes(p, (struct slice){(const uint8_t *)segment, strlen(segment)});
+}
+
+void path_query(struct path *p, const char *name, const char *value)
+{
+    if (value == NULL)
+        return;
+    path_fixed(p, p->has_query ? "&" : "?");
+    p->has_query = true;
+    path_segment(p, name);
+    path_fixed(p, "=");
+    path_segment(p, value);
+}
+
+void path_file_name(struct path *p, const char *value)
+{
+    char text[BASE64_SIZE(FILE_NAME_MAX)];
+    size_t len = strlen(value);
+
+    if (len == 0 || len > FILE_NAME_MAX)
+        return;
+    if (utf8_is_text(value, len)) {
+        path_query(p, "name", value);
+        return;
+    }
+    base64_format(value, len, text);
+    path_query(p, "name_b64", text);
+}
+
+const char *path_text(struct path *p)
+{
+    add_text(p, "", 1);
+    if (p->failed)
+        return NULL;
+    p->text.len--;
+    return (const char *)p->text.ptr;
+}
+
+/* ---- lists ---- */
+
+#define PAGE_LIMIT "1000" /* the most that a node gives */
+
+/* The same path with the cursor of one page. */
+static void page_path(struct path *out, const struct path *base,
+                      const char *cursor)
+{
+    path_copy(out, base);
+    path_query(out, "limit", PAGE_LIMIT);
+    path_query(out, "cursor", cursor);
+}
+
+static enum err each_item(const json_t *page, pages_fn *fn, void *arg)
+{
+    const json_t *items = json_object_get(page, "items"), *item;
+    enum err e = ERR_OK;
+    size_t i;
+
+    json_array_foreach(items, i, item)
+    {
+        e = fn(item, arg);
+        if (e != ERR_OK)
+            break;
+    }
+    return e;
+}
+
+/* *next becomes the cursor for the page after, NULL at the end. One that does
+ * not move would never end. */
+static enum err take_cursor(const json_t *page, char **next, struct errmsg *em)
+{
+    const char *after = api_str(page, "next");
+    char *copy = NULL;
+
+    if (*after != '\0' && *next != NULL && strcmp(after, *next) == 0) {
+        err_set(em, "the node sends the same page of a list again");
+        return ERR_PROTO;
+    }
+    if (*after != '\0' && (copy = strdup(after)) == NULL)
+        return ERR_NOMEM;
+    free(*next);
+    *next = copy;
+    return ERR_OK;
+}
+
+static enum err one_page(struct cli *c, const struct path *base, char **next,
+                         pages_fn *fn, void *arg, struct errmsg *em)
+{
+    struct path p;
+    json_t *page = NULL;
+    enum err e;
+
+    page_path(&p, base, *next);
+    e = api_call(c, "GET", path_text(&p), NULL, &page, em);
+    path_clear(&p);
+    if (e != ERR_OK)
+        return e;
+    e = each_item(page, fn, arg);
+    if (e == ERR_OK)
+        e = take_cursor(page, next, em);
+    json_decref(page);
+    return e;
+}
+
+enum err pages_walk(struct cli *c, const struct path *path, pages_fn *fn,
+                    void *arg, struct errmsg *em)
+{
+    char *next = NULL;
+    enum err e;
+
+    do {
+        e = one_page(c, path, &next, fn, arg, em);
+    } while (e == ERR_OK && next != NULL && !interrupt_seen());
+    free(next);
+    return e;
+}
+
+enum err pages_walk_all(struct cli *c, const char *list, pages_fn *fn,
+                        void *arg, struct errmsg *em)
+{
+    struct path p;
+    enum err e;
+
+    path_start(&p, list);
+    e = pages_walk(c, &p, fn, arg, em);
+    path_clear(&p);
+    return e;
+}

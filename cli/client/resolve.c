@@ -1,0 +1,302 @@
+/* Names of things, looked up by GET /resolve. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/client/resolve.h"
+#include "cli/cmd/peers.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+#define SIZE_UNKNOWN UINT64_MAX
+
+static const struct table_column columns[] = {
+    {"HASH", false, 0}, {"SIZE", true, 0},  {"ADDED", true, 2},
+    {"KIND", false, 1}, {"NAME", false, 0},
+};
+
+enum { COLUMNS = sizeof columns / sizeof *columns, DIGITS = 12 };
+
+static bool is_collection(const json_t *match)
+{
+    return strcmp(api_str(match, "format"), "hash_seq") == 0;
+}
+
+/* The newest file name, else the first tag, else "". */
+static const char *find_name(const json_t *match)
+{
+    const char *name =
+        json_string_value(json_array_get(json_object_get(match, "names"), 0));
+
+    if (name == NULL)
+        name = json_string_value(
+            json_array_get(json_object_get(match, "tags"), 0));
+    return name != NULL ? name : "";
+}
+
+/* On standard error, before the message. */
+static void print_matches(const json_t *matches)
+{
+    struct table t;
+    const json_t *v;
+    size_t i;
+
+    table_init(&t, columns, COLUMNS, true, stderr);
+    json_array_foreach(matches, i, v)
+    {
+        uint64_t size = api_u64(v, "size", SIZE_UNKNOWN);
+        char text[HUMAN_SIZE] = "?", ago[HUMAN_SIZE];
+
+        if (size != SIZE_UNKNOWN)
+            human_size(size, text);
+        when_ago(api_str(v, "added"), ago);
+        table_cellf(&t, "%.*s", DIGITS, api_str(v, "hash"));
+        table_cell(&t, is_collection(v) ? "" : text);
+        table_cell(&t, ago);
+        table_cell(&t, is_collection(v) ? "collection" : "file");
+        table_cell(&t, find_name(v));
+    }
+    (void)!table_print(&t);
+    table_clear(&t);
+}
+
+/* "attic (ae58ff8833), cellar (17cb79fb2b)", from "id@address" of each. */
+static void list_machines(const json_t *peers, const json_t *names,
+                          struct buf *out)
+{
+    const json_t *v;
+    size_t i;
+
+    json_array_foreach(peers, i, v)
+    {
+        char id[PEER_ID_SIZE], label[PEER_LABEL_SIZE];
+        struct peer_view p = {.id = id};
+
+        snprintf(id, sizeof id, "%s", json_string_value(v));
+        p.name = api_str(names, id);
+        peer_label(&p, label);
+        (void)!buf_printf(out, "%s%s", i > 0 ? ", " : "", label);
+    }
+}
+
+void what_note_senders(struct cli *c, const char *word, const struct what *what)
+{
+    json_t *names;
+    struct buf senders;
+
+    if (!what->is_foreign)
+        return;
+    names = peer_names(c);
+    buf_init(&senders, SIZE_MAX / 2);
+    list_machines(what->peers, names, &senders);
+    if (buf_add_u8(&senders, 0) == ERR_OK)
+        cli_note(c,
+                 "%s comes from %s on the local network, not from a member of "
+                 "a cluster.",
+                 word, (const char *)senders.ptr);
+    buf_clear(&senders);
+    json_decref(names);
+}
+
+/* List matches on other machines, with whole hashes: this node cannot find a blob of
+ * another machine by its first digits. */
+static enum err refuse_found(struct cli *c, const json_t *matches,
+                             struct errmsg *em)
+{
+    json_t *names = peer_names(c);
+    bool has_collection = false;
+    const json_t *v;
+    size_t i;
+
+    json_array_foreach(matches, i, v)
+    {
+        char size[HUMAN_SIZE];
+        struct buf line;
+
+        human_size(api_u64(v, "size", 0), size);
+        has_collection |= is_collection(v);
+        buf_init(&line, SIZE_MAX / 2);
+        (void)!buf_printf(&line, "%s  %s  ", api_str(v, "hash"),
+                          is_collection(v) ? "collection" : size);
+        list_machines(json_object_get(v, "peers"), names, &line);
+        if (buf_add_u8(&line, 0) == ERR_OK)
+            term_line(stderr, (const char *)line.ptr);
+        buf_clear(&line);
+    }
+    json_decref(names);
+    err_set(em,
+            "%zu different things are called so on other machines\n"
+            "Get one by its hash: firn get %sHASH%s",
+            json_array_size(matches), has_collection ? "[--sequence] " : "",
+            has_collection ? "; --sequence is for a collection" : " -o FILE");
+    return ERR_INVALID;
+}
+
+/* Is the collection `folder` nothing but this file? */
+static bool has_only(struct cli *c, const json_t *folder, const json_t *file)
+{
+    struct errmsg unheard = {0};
+    json_t *list = NULL;
+    const json_t *items, *first;
+    struct path p;
+    bool is_same = false;
+
+    path_start(&p, "/api/v1/collections/");
+    path_segment(&p, api_str(folder, "hash"));
+    path_query(&p, "limit", "2");
+    if (api_call(c, "GET", path_text(&p), NULL, &list, &unheard) == ERR_OK) {
+        items = json_object_get(list, "items");
+        first = json_array_get(items, 0);
+        is_same = json_array_size(items) == 1 &&
+                  strchr(api_str(first, "path"), '/') == NULL &&
+                  strcmp(api_str(first, "hash"), api_str(file, "hash")) == 0;
+    }
+    json_decref(list);
+    path_clear(&p);
+    return is_same;
+}
+
+/* A file that was both added and sent is there twice, as a blob and as the only file
+ * of a collection. To get the file either will do, so the collection is dropped. */
+static void merge_sent(struct cli *c, json_t *matches)
+{
+    for (size_t i = 0; json_array_size(matches) == 2 && i < 2; i++)
+        if (is_collection(json_array_get(matches, i)) &&
+            !is_collection(json_array_get(matches, 1 - i)) &&
+            has_only(c, json_array_get(matches, i),
+                     json_array_get(matches, 1 - i)))
+            json_array_remove(matches, i);
+}
+
+static enum err choose_match(struct cli *c, const json_t *answer,
+                             struct what *out, struct errmsg *em)
+{
+    const json_t *matches = json_object_get(answer, "matches");
+    const json_t *v = json_array_get(matches, 0);
+    size_t len = json_array_size(matches);
+
+    if (len == 0) {
+        err_set(em, "nothing on this node has this name or hash\n"
+                    "`firn ls` lists files, `firn tags` tags, `firn images "
+                    "ls` images.");
+        return ERR_NOT_FOUND;
+    }
+    if (len > 1 && json_object_get(v, "peers") != NULL)
+        return refuse_found(c, matches, em);
+    if (len > 1) {
+        print_matches(matches);
+        err_set(em,
+                "%zu things are called so; name one by the first digits of "
+                "its hash",
+                len);
+        return ERR_INVALID;
+    }
+    *out = (struct what){
+        .is_collection = is_collection(v),
+        .peers = json_incref(json_object_get(v, "peers")),
+        .is_foreign = json_is_false(json_object_get(answer, "from_members")),
+    };
+    snprintf(out->hash, sizeof out->hash, "%s", api_str(v, "hash"));
+    snprintf(out->name, sizeof out->name, "%s", find_name(v));
+    return ERR_OK;
+}
+
+enum err what_find(struct cli *c, const char *word, struct what *out,
+                   struct errmsg *em)
+{
+    if (!text_is_hash(word))
+        return what_ask(c, word, false, out, em);
+    *out = (struct what){0};
+    snprintf(out->hash, sizeof out->hash, "%s", word);
+    return ERR_OK;
+}
+
+enum err what_ask(struct cli *c, const char *word, bool ask_peers,
+                  struct what *out, struct errmsg *em)
+{
+    json_t *answer = NULL;
+    struct path p;
+    enum err e;
+
+    path_start(&p, "/api/v1/resolve");
+    path_query(&p, "what", word);
+    path_query(&p, "peers", ask_peers ? "true" : NULL);
+    e = api_call(c, "GET", path_text(&p), NULL, &answer, em);
+    path_clear(&p);
+    if (e == ERR_OK && ask_peers)
+        merge_sent(c, json_object_get(answer, "matches"));
+    if (e == ERR_OK)
+        e = choose_match(c, answer, out, em);
+    json_decref(answer);
+    return e;
+}
+
+enum err what_look(struct cli *c, const char *word, struct what *out,
+                   struct errmsg *em)
+{
+    enum err e = what_ask(c, word, false, out, em);
+
+    if (e != ERR_NOT_FOUND || !text_is_hash(word))
+        return e;
+    em->text[0] = '\0';
+    return what_find(c, word, out, em);
+}
+
+/* ---- commands with several arguments --------------------------------------*/
+
+struct named {
+    struct what what;
+    enum err e; /* of looking it up */
+};
+
+/* All are looked up before anything is done. What is not here is told and left
+ * out, what is ambiguous ends the command. */
+static enum err find_all(struct cli *c, const struct opts *o, size_t from,
+                         const char *verb, struct named *all)
+{
+    enum err first = ERR_OK;
+
+    for (size_t i = from; i < opts_args(o); i++) {
+        struct errmsg em = {0};
+        struct named *n = &all[i - from];
+
+        n->e = what_find(c, opts_arg(o, i), &n->what, &em);
+        if (n->e == ERR_OK)
+            continue;
+        cli_complain_about(verb, opts_arg(o, i), n->e, &em);
+        if (first == ERR_OK || n->e == ERR_INVALID)
+            first = n->e;
+        if (n->e != ERR_NOT_FOUND && n->e != ERR_INVALID)
+            break;
+    }
+    return first;
+}
+
+enum err what_each(struct cli *c, const struct opts *o, size_t from,
+                   const char *verb, cli_each_fn *fn)
+{
+    struct named *all = calloc(opts_args(o), sizeof *all);
+    enum err first = all != NULL ? find_all(c, o, from, verb, all) : ERR_NOMEM;
+
+    if (first != ERR_OK && first != ERR_NOT_FOUND) {
+        free(all);
+        return first;
+    }
+    for (size_t i = from; i < opts_args(o); i++) {
+        struct errmsg em = {0};
+        enum err e;
+
+        if (all[i - from].e != ERR_OK)
+            continue;
+        e = fn(c, o, all[i - from].what.hash, &em);
+        if (e == ERR_OK)
+            continue;
+        cli_complain_about(verb, opts_arg(o, i), e, &em);
+        if (first == ERR_OK)
+            first = e;
+        if (e == ERR_UNREACHABLE || interrupt_seen())
+            break;
+    }
+    free(all);
+    return first;
+}

@@ -1,0 +1,209 @@
+/* firn audit: who changed what on the node, and who was refused. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "cli/commands.h"
+#include "cli/util/cli.h"
+#include "cli/util/files.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+enum { LINES = 100, WAIT_MS = 1000, GIVE_UP_MS = 30000 };
+
+/* ---- a line -------------------------------------------------------------*/
+
+/* On a terminal in the time of this place. */
+static void put_time(struct table *t, const char *text, bool is_tty)
+{
+    uint64_t ms = 0;
+    char here[32];
+    time_t s;
+    struct tm tm;
+
+    if (!is_tty || !when_parse(text, &ms)) {
+        table_cell(t, text);
+        return;
+    }
+    s = (time_t)(ms / 1000);
+    strftime(here, sizeof here, "%Y-%m-%d %H:%M:%S", localtime_r(&s, &tm));
+    table_cell(t, here);
+}
+
+static void put_what(struct table *t, const json_t *line)
+{
+    const char *verb = api_str(line, "method"), *why = api_str(line, "reason");
+    uint64_t count = api_u64(line, "count", 0);
+
+    if (*verb == '\0')
+        verb = api_str(line, "action");
+    if (count > 0)
+        table_cellf(t, "%s%s%" PRIu64 " times", verb, *verb ? " " : "", count);
+    else
+        table_cellf(t, "%s %s%s%s", verb, api_str(line, "target"),
+                    *why ? ": " : "", why);
+}
+
+/* The newest comes first in the list, and last here. */
+static enum err print_lines(const struct cli *c, const json_t *list,
+                            bool is_tty)
+{
+    static const struct table_column columns[] = {
+        {"TIME"}, {"WHO"}, {"FROM", .spare = 1}, {"STATUS"}, {"WHAT"}};
+    struct table t;
+    enum err e = ERR_OK;
+
+    table_init(&t, columns, 5, is_tty, stdout);
+    for (size_t i = json_array_size(list); i > 0 && e == ERR_OK; i--) {
+        const json_t *line = json_array_get(list, i - 1);
+        const char *name = api_str(line, "name");
+        uint64_t status = api_u64(line, "status", 0);
+
+        if (c->json) {
+            e = cli_print_json(line);
+            continue;
+        }
+        put_time(&t, api_str(line, "time"), term_is_tty(stdout));
+        table_cell(&t, *name != '\0' ? name : api_str(line, "by"));
+        table_cell(&t, api_str(line, "address"));
+        if (status != 0)
+            table_cellf(&t, "%" PRIu64, status);
+        else
+            table_cell(&t, "");
+        put_what(&t, line);
+    }
+    if (e == ERR_OK)
+        e = table_print(&t);
+    table_clear(&t);
+    return e == ERR_OK ? output_flush() : e;
+}
+
+/* ---- reading ------------------------------------------------------------*/
+
+struct audit_lines {
+    json_t *list; /* the newest first */
+    size_t max;   /* 0: all */
+};
+
+static enum err take_line(const json_t *line, void *arg)
+{
+    struct audit_lines *l = arg;
+
+    if (json_array_append(l->list, (json_t *)(uintptr_t)line) != 0)
+        return ERR_NOMEM;
+    /* Ends the walk, and is no failure. */
+    return json_array_size(l->list) == l->max ? ERR_EXISTS : ERR_OK;
+}
+
+/* Read the lines that are newer than the one with the id `since`. */
+static enum err read_lines(struct cli *c, const struct opts *o, uint64_t since,
+                           struct audit_lines *l, struct errmsg *em)
+{
+    struct path p;
+    char id[24];
+    enum err e;
+
+    snprintf(id, sizeof id, "%" PRIu64, since);
+    path_start(&p, "/api/v1/audit");
+    path_query(&p, "since", id);
+    path_query(&p, "name", opts_value(o, "name"));
+    path_query(&p, "address", opts_value(o, "from"));
+    path_query(&p, "target", opts_value(o, "target"));
+    path_query(&p, "refused", opts_has(o, "refused") ? "true" : NULL);
+    e = pages_walk(c, &p, take_line, l, em);
+    path_clear(&p);
+    return e == ERR_EXISTS ? ERR_OK : e;
+}
+
+static enum err read_since(const struct opts *o, uint64_t *out,
+                           struct errmsg *em)
+{
+    const char *text = opts_value(o, "since");
+    char time[40];
+
+    if (text == NULL)
+        return ERR_OK;
+    snprintf(time, sizeof time, "%.24s%s", text,
+             strlen(text) == strlen("2026-11-20") ? "T00:00:00Z" : "");
+    if (when_parse(time, out))
+        return ERR_OK;
+    err_set(em, "--since takes a time like 2026-11-20 or 2026-11-20T10:11:12Z");
+    return ERR_INVALID;
+}
+
+/* The id of the newest line, of whatever kind; unchanged when there is none. */
+static enum err read_newest(struct cli *c, uint64_t *out, struct errmsg *em)
+{
+    json_t *page = NULL;
+    enum err e = api_call(c, "GET", "/api/v1/audit?limit=1", NULL, &page, em);
+
+    if (e == ERR_OK)
+        *out = api_u64(json_array_get(json_object_get(page, "items"), 0), "id",
+                       *out);
+    json_decref(page);
+    return e;
+}
+
+/* ---- the command --------------------------------------------------------*/
+
+/* Print the lines that are newer than `*since`, and set it to the newest one. */
+static enum err print_new(struct cli *c, const struct opts *o, uint64_t *since,
+                          struct errmsg *em)
+{
+    struct audit_lines l = {.list = json_array()};
+    uint64_t newest = *since;
+    enum err e = read_newest(c, &newest, em);
+
+    if (e == ERR_OK && newest > *since)
+        e = read_lines(c, o, *since, &l, em);
+    if (e == ERR_OK) {
+        *since = api_u64(json_array_get(l.list, 0), "id", newest);
+        e = print_lines(c, l.list, false);
+    }
+    json_decref(l.list);
+    return e;
+}
+
+/* Until Ctrl-C. The node may be away for a while. */
+static enum err follow(struct cli *c, const struct opts *o, uint64_t since,
+                       struct errmsg *em)
+{
+    const struct timespec wait = {WAIT_MS / 1000, WAIT_MS % 1000 * 1000000L};
+    uint64_t seen_ms = clock_mono_ms();
+    enum err e = ERR_OK;
+
+    while (e == ERR_OK && !interrupt_seen()) {
+        nanosleep(&wait, NULL);
+        e = output_is_closed() ? ERR_CLOSED : print_new(c, o, &since, em);
+        if (e == ERR_OK)
+            seen_ms = clock_mono_ms();
+        else if (e == ERR_UNREACHABLE && clock_mono_ms() - seen_ms < GIVE_UP_MS)
+            e = ERR_OK;
+    }
+    return interrupt_seen() ? ERR_OK : e;
+}
+
+enum err cmd_audit(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    bool follows = opts_has(o, "follow");
+    struct audit_lines l = {.list = json_array()};
+    unsigned lines = follows ? 10 : LINES;
+    uint64_t since = 0;
+    enum err e = opts_number(o, "lines", &lines, em);
+
+    if (e == ERR_OK)
+        e = read_since(o, &since, em);
+    l.max = opts_has(o, "since") && !opts_has(o, "lines") ? 0 : lines;
+    if (e == ERR_OK)
+        e = read_lines(c, o, since, &l, em);
+    if (e == ERR_OK) {
+        since = api_u64(json_array_get(l.list, 0), "id", since);
+        e = print_lines(c, l.list, term_is_tty(stdout) && !follows);
+    }
+    json_decref(l.list);
+    if (e == ERR_OK && follows)
+        e = follow(c, o, since, em);
+    return e;
+}

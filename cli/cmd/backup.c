@@ -1,0 +1,101 @@
+/* firn backup: the client reads the data directory itself, with the rights of
+ * the user who runs it. So secret keys do not pass the REST interface, which
+ * everybody on this machine can use, and DIR is what this user sees and may
+ * write to, not what the node can reach from its sandbox. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/commands.h"
+#include "cli/util/cli.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+#include "store/backup.h"
+
+/* A line of advice below what went wrong. */
+static void add_hint(struct errmsg *em, const char *hint)
+{
+    size_t len = strlen(em->text);
+
+    snprintf(em->text + len, sizeof em->text - len, "\n%s", hint);
+}
+
+static enum err ask_data_dir(struct cli *c, json_t **node, const char **out,
+                             struct errmsg *em)
+{
+    struct addr where;
+    enum err e;
+
+    if (!http_is_here(c->http, &where)) {
+        err_set(em, "the node is on another machine; run `firn backup` there");
+        return ERR_INVALID;
+    }
+    e = api_call(c, "GET", "/api/v1/node", NULL, node, em);
+    if (e == ERR_UNREACHABLE)
+        add_hint(em, "For a node that is stopped, use --data-dir DIR.");
+    if (e != ERR_OK)
+        return e;
+    *out = api_str(*node, "data_dir");
+    if (**out != '/') {
+        err_set(em,
+                "the node reports its data directory as \"%s\"; give the "
+                "complete path with --data-dir",
+                *out);
+        return ERR_INVALID;
+    }
+    return ERR_OK;
+}
+
+static enum err print_made(const struct cli *c, const struct backup *b)
+{
+    char all[HUMAN_SIZE], copied[HUMAN_SIZE];
+    enum err e;
+    json_t *v;
+
+    if (c->json) {
+        v = json_pack("{s:s, s:I, s:I, s:I, s:I}", "dir", b->to, "blobs",
+                      (json_int_t)b->blobs, "bytes", (json_int_t)b->bytes,
+                      "copied_bytes", (json_int_t)b->copied_bytes, "lost",
+                      (json_int_t)b->lost);
+        e = v != NULL ? cli_print_json(v) : ERR_NOMEM;
+        json_decref(v);
+        return e;
+    }
+    term_put(stdout, b->to);
+    if (!c->quiet) {
+        human_size(b->bytes, all);
+        human_size(b->copied_bytes, copied);
+        printf("  %" PRIu64 " blob%s, %s, %s of them copied now", b->blobs,
+               b->blobs == 1 ? "" : "s", all, copied);
+    }
+    putchar('\n');
+    return ERR_OK;
+}
+
+enum err cmd_backup(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    struct backup b = {.from = opts_value(o, "data-dir"),
+                       .to = opts_arg(o, 0),
+                       .is_stopped = interrupt_seen};
+    json_t *node = NULL;
+    enum err e = ERR_OK;
+
+    if (b.from == NULL)
+        e = ask_data_dir(c, &node, &b.from, em);
+    if (e == ERR_OK) {
+        e = backup_make(&b, em);
+        if (e == ERR_ACCESS)
+            add_hint(em, "Try as the user of the node, or with sudo.");
+        if (e == ERR_OK)
+            e = print_made(c, &b);
+    }
+    json_decref(node);
+    if (e == ERR_OK && b.lost > 0) {
+        err_set(em,
+                "backup: copied all but %" PRIu64
+                " blobs, whose files are missing; `firn verify` finds them",
+                b.lost);
+        return ERR_CORRUPT;
+    }
+    return e;
+}

@@ -1,0 +1,675 @@
+/* firn add, ls, rm, verify, ticket and providers. */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/client/resolve.h"
+#include "cli/cmd/collections.h"
+#include "cli/cmd/peers.h"
+#include "cli/commands.h"
+#include "cli/util/cli.h"
+#include "cli/util/files.h"
+#include "cli/util/opts.h"
+#include "cli/util/pool.h"
+#include "cli/util/table.h"
+
+/* ---- firn add ---- */
+
+static enum err send_file(struct cli *c, struct infile *f, const char *tag,
+                          json_t **out, struct errmsg *em)
+{
+    const char *slash = strrchr(f->name, '/');
+    struct http_reply reply;
+    struct path p;
+    enum err e;
+
+    path_start(&p, "/api/v1/blobs");
+    path_query(&p, "tag", tag);
+    if (strcmp(f->name, "-") != 0)
+        path_file_name(&p, slash != NULL ? slash + 1 : f->name);
+    e = infile_put(c, f, path_text(&p), &reply, em);
+    if (e == ERR_OK)
+        e = api_problem(&reply, em);
+    if (e == ERR_OK)
+        e = api_parse(&reply, out, em);
+    http_reply_clear(&reply);
+    path_clear(&p);
+    return e;
+}
+
+static enum err print_added(const struct cli *c, const char *name, json_t *v)
+{
+    if (c->json) {
+        /* A name that is not UTF-8 has no place in JSON. */
+        if (json_object_set_new(v, "file", json_string(name)) != 0)
+            json_object_set_new(v, "file", json_null());
+        return cli_print_json(v);
+    }
+    term_put(stdout, api_str(v, "hash"));
+    if (!c->quiet) {
+        fputs("  ", stdout);
+        term_put(stdout, name);
+    }
+    putchar('\n');
+    return ERR_OK;
+}
+
+/* With `count` on any thread, see struct infile. */
+static enum err add_file(struct cli *c, const char *name, const char *tag,
+                         atomic_uint_fast64_t *count, json_t **out,
+                         struct errmsg *em)
+{
+    struct infile f;
+    enum err e = infile_open(&f, name, em);
+
+    f.count = count;
+    if (e == ERR_OK)
+        e = send_file(c, &f, tag, out, em);
+    infile_close(&f);
+    return e;
+}
+
+enum add_method { ADD_BLOB, ADD_COLLECTION, ADD_EXCLUDED, ADD_UNREADABLE };
+
+/* How an argument is stored. For ADD_UNREADABLE errno has the reason. */
+static enum add_method choose_method(const struct opts *o, const char *name)
+{
+    struct stat st;
+
+    if (strcmp(name, "-") == 0 || stat(name, &st) != 0)
+        return ADD_BLOB;
+    if (tree_is_excluded(o, name, strlen(name), S_ISDIR(st.st_mode)))
+        return ADD_EXCLUDED;
+    if (opts_has(o, "skip-unreadable") &&
+        faccessat(AT_FDCWD, name, R_OK, AT_EACCESS) != 0)
+        return ADD_UNREADABLE;
+    /* A blob has no place for a time. */
+    return S_ISDIR(st.st_mode) || (S_ISREG(st.st_mode) && opts_has(o, "times"))
+               ? ADD_COLLECTION
+               : ADD_BLOB;
+}
+
+static enum err add_one(struct cli *c, const struct opts *o, const char *name)
+{
+    enum add_method method = choose_method(o, name);
+    struct errmsg em = {0};
+    json_t *v = NULL;
+    enum err e;
+
+    if (method == ADD_UNREADABLE)
+        cli_note(c, "not added: %s: %s", name, strerror(errno));
+    if (method == ADD_EXCLUDED)
+        cli_note(c, "not added: %s: it matches --exclude", name);
+    if (method == ADD_UNREADABLE || method == ADD_EXCLUDED)
+        return ERR_OK;
+    if (method == ADD_COLLECTION)
+        e = collection_add(c, o, &name, 1, &v, &em);
+    else
+        e = add_file(c, name, opts_value(o, "tag"), NULL, &v, &em);
+    if (e == ERR_OK)
+        e = print_added(c, name, v);
+    if (e != ERR_OK)
+        cli_complain_about("add", name, e, &em);
+    json_decref(v);
+    return e;
+}
+
+/* ---- firn add of several files ----
+ *
+ * Each file is a request of its own. Many small files are sent at the same time: the
+ * node flushes all that waits for the disk at once, so more requests need fewer
+ * flushes. Large files are sent nearly one after the other, because an interruption
+ * loses those that are not complete. Results are printed in the order of the
+ * arguments. */
+#define SMALL_FILE (UINT64_C(1) << 20) /* on average */
+enum { SMALL_CONNECTIONS = 64, LARGE_CONNECTIONS = 2 };
+
+struct added_file {
+    atomic_bool is_done; /* set last */
+    enum err e;
+    json_t *v;         /* answer of the node */
+    struct errmsg *em; /* of a failure; NULL without memory */
+};
+
+struct file_adder {
+    struct cli *c;
+    const struct opts *o;
+    size_t first; /* argument */
+    size_t len;
+    struct added_file *files;
+    size_t printed; /* results, in order */
+    enum err e;     /* the first failure */
+    bool has_ended; /* it was one that ends all */
+};
+
+static bool ends_all(enum err e)
+{
+    return e == ERR_UNREACHABLE || interrupt_seen();
+}
+
+static enum err add_nth(struct pool_worker *w, void *arg, size_t i,
+                        struct errmsg *em)
+{
+    struct file_adder *a = arg;
+    struct added_file *f = &a->files[i];
+
+    f->e = add_file(&w->cli, opts_arg(a->o, a->first + i), NULL, w->done, &f->v,
+                    em);
+    if (f->e != ERR_OK)
+        f->em = malloc(sizeof *f->em);
+    if (f->em != NULL)
+        *f->em = *em;
+    atomic_store(&f->is_done, true);
+    return f->e != ERR_OK && ends_all(f->e) ? f->e : ERR_OK;
+}
+
+static void fail_file(struct file_adder *a, size_t i, enum err e,
+                      const struct errmsg *why)
+{
+    struct errmsg em = {0};
+
+    /* Without a node every request fails; one message is enough. */
+    if (a->has_ended)
+        return;
+    if (why != NULL)
+        em = *why;
+    cli_complain_about("add", opts_arg(a->o, a->first + i), e, &em);
+    a->has_ended = ends_all(e);
+    if (a->e == ERR_OK)
+        a->e = e;
+}
+
+static void print_result(struct file_adder *a, size_t i)
+{
+    struct added_file *f = &a->files[i];
+
+    if (f->e == ERR_OK)
+        f->e = print_added(a->c, opts_arg(a->o, a->first + i), f->v);
+    if (f->e != ERR_OK)
+        fail_file(a, i, f->e, f->em);
+    json_decref(f->v);
+    free(f->em);
+}
+
+static void print_ready(void *arg, struct progress *bar)
+{
+    struct file_adder *a = arg;
+
+    if (a->printed < a->len && atomic_load(&a->files[a->printed].is_done))
+        progress_end(bar);
+    while (a->printed < a->len && atomic_load(&a->files[a->printed].is_done))
+        print_result(a, a->printed++);
+}
+
+/* After the last request. Without an interruption all results are there. */
+static void print_rest(struct file_adder *a, enum err e,
+                       const struct errmsg *em)
+{
+    for (; a->printed < a->len; a->printed++) {
+        if (atomic_load(&a->files[a->printed].is_done))
+            print_result(a, a->printed);
+        else
+            fail_file(a, a->printed, e, em);
+    }
+}
+
+static enum err add_files(struct cli *c, const struct opts *o, size_t first,
+                          size_t len, uint64_t bytes)
+{
+    struct file_adder a = {.c = c, .o = o, .first = first, .len = len};
+    char label[32];
+    struct pool_config config = {.len = len,
+                                 .fn = add_nth,
+                                 .look = print_ready,
+                                 .arg = &a,
+                                 .connections = bytes / len < SMALL_FILE
+                                                    ? SMALL_CONNECTIONS
+                                                    : LARGE_CONNECTIONS,
+                                 .label = label,
+                                 .total = bytes};
+    struct errmsg em = {0};
+    enum err e;
+
+    a.files = calloc(len, sizeof *a.files);
+    if (a.files == NULL) {
+        cli_complain(ERR_NOMEM, &em);
+        return ERR_NOMEM;
+    }
+    snprintf(label, sizeof label, "%zu files", len);
+    e = pool_run(c, &config, &em);
+    print_rest(&a, e, &em);
+    free(a.files);
+    return a.e;
+}
+
+/* The number of files from this argument on, up to the next folder, pipe or the
+ * like. A file that does not exist is one that fails. */
+static size_t count_files(const struct opts *o, size_t first, uint64_t *bytes)
+{
+    size_t i = first;
+
+    *bytes = 0;
+    for (; i < opts_args(o) && strcmp(opts_arg(o, i), "-") != 0; i++) {
+        struct stat st = {0};
+
+        if ((stat(opts_arg(o, i), &st) == 0 && !S_ISREG(st.st_mode)) ||
+            choose_method(o, opts_arg(o, i)) != ADD_BLOB)
+            break;
+        *bytes += (uint64_t)st.st_size;
+    }
+    return i - first;
+}
+
+enum err cmd_add(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    enum err first = ERR_OK, e = ERR_OK;
+    size_t len;
+
+    if (opts_has(o, "tag") && opts_args(o) > 1) {
+        err_set(
+            em,
+            "add: a tag belongs to one blob; give only one FILE with --tag");
+        return ERR_INVALID;
+    }
+    for (size_t i = 0; i < opts_args(o) && !ends_all(e); i += len) {
+        uint64_t bytes;
+
+        len = count_files(o, i, &bytes);
+        if (len > 1) {
+            e = add_files(c, o, i, len, bytes);
+        } else {
+            len = 1;
+            e = add_one(c, o, opts_arg(o, i));
+        }
+        if (first == ERR_OK)
+            first = e;
+    }
+    return first;
+}
+
+/* ---- firn ls ---- */
+
+#define SIZE_UNKNOWN UINT64_MAX /* while nobody has proven it */
+
+struct blob_listing {
+    struct cli *c;
+    bool is_tty;
+    json_t *collections; /* by hash; on a terminal */
+    uint64_t count;
+    uint64_t bytes; /* held */
+};
+
+/* A tag in a list that a script splits at commas. */
+static void put_tag(const char *tag)
+{
+    while (*tag != '\0') {
+        size_t len = strcspn(tag, ",\\");
+        char *run = strndup(tag, len);
+
+        if (run != NULL)
+            term_put(stdout, run);
+        free(run);
+        tag += len;
+        if (*tag != '\0')
+            printf("\\%c", *tag++);
+    }
+}
+
+static void print_tags(const json_t *tags, const char *before)
+{
+    const json_t *v;
+    size_t i;
+
+    json_array_foreach(tags, i, v)
+    {
+        fputs(i == 0 ? before : ",", stdout);
+        if (json_is_string(v))
+            put_tag(json_string_value(v));
+    }
+}
+
+/* "photos/ (500 files)" */
+static void print_name(const json_t *blob, const json_t *collection)
+{
+    const json_t *names = json_object_get(blob, "names");
+    const char *name = json_string_value(json_array_get(names, 0));
+    uint64_t files = api_u64(collection, "files", 0);
+
+    if (name != NULL)
+        term_put(stdout, name);
+    if (collection != NULL)
+        printf("%s(%" PRIu64 " file%s)", name != NULL ? " " : "", files,
+               files == 1 ? "" : "s");
+}
+
+enum { DIGITS = 12 }; /* of a hash, enough to name it */
+
+static void print_row(const struct blob_listing *l, const json_t *blob)
+{
+    const char *hash = api_str(blob, "hash");
+    const json_t *collection = json_object_get(l->collections, hash);
+    uint64_t size = api_u64(blob, "size", SIZE_UNKNOWN);
+    uint64_t held = api_u64(blob, "held_bytes", 0);
+    bool whole = strcmp(api_str(blob, "state"), "complete") == 0;
+    unsigned percent = 0;
+    char text[HUMAN_SIZE] = "?";
+
+    if (size != SIZE_UNKNOWN)
+        percent = human_percent(held, size);
+    if (collection != NULL)
+        size = api_u64(collection, "bytes", SIZE_UNKNOWN);
+    if (size != SIZE_UNKNOWN)
+        human_size(size, text);
+    /* A partial blob never shows 100 %, also where rounding gives that. */
+    percent = whole ? 100 : percent < 100 ? percent : 99;
+    printf("%8s  %3u%%  %.*s  ", text, percent, DIGITS, hash);
+    print_name(blob, collection);
+    print_tags(json_object_get(blob, "tags"), "  tagged ");
+    putchar('\n');
+}
+
+static void print_fields(const json_t *blob)
+{
+    uint64_t size = api_u64(blob, "size", SIZE_UNKNOWN);
+
+    term_put(stdout, api_str(blob, "hash"));
+    putchar('\t');
+    if (size != SIZE_UNKNOWN)
+        printf("%" PRIu64, size);
+    printf("\t%" PRIu64 "\t", api_u64(blob, "held_bytes", 0));
+    term_put(stdout, api_str(blob, "state"));
+    putchar('\t');
+    print_tags(json_object_get(blob, "tags"), "");
+    putchar('\n');
+}
+
+static enum err on_blob(const json_t *blob, void *arg)
+{
+    struct blob_listing *l = arg;
+
+    if (l->count++ == 0 && l->is_tty && !l->c->json && !l->c->quiet)
+        puts("    SIZE  HELD  HASH          NAME");
+    l->bytes += api_u64(blob, "held_bytes", 0);
+    if (l->c->json)
+        return cli_print_json(blob);
+    if (l->c->quiet)
+        printf("%s\n", api_str(blob, "hash"));
+    else if (l->is_tty)
+        print_row(l, blob);
+    else
+        print_fields(blob);
+    return ferror(stdout) ? ERR_IO : ERR_OK;
+}
+
+static void print_sum(const struct blob_listing *l)
+{
+    char bytes[HUMAN_SIZE];
+
+    if (!l->is_tty)
+        return;
+    human_size(l->bytes, bytes);
+    if (l->count == 0)
+        cli_note(l->c, "the node has no blobs; `firn add FILE` stores one");
+    else
+        cli_note(l->c, "%" PRIu64 " blob%s, %s", l->count,
+                 l->count == 1 ? "" : "s", bytes);
+}
+
+static enum err keep_collection(const json_t *v, void *arg)
+{
+    return json_object_set(arg, api_str(v, "hash"), (json_t *)(uintptr_t)v) == 0
+               ? ERR_OK
+               : ERR_NOMEM;
+}
+
+enum err cmd_ls(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    struct blob_listing l = {.c = c, .is_tty = term_is_tty(stdout)};
+    struct path p;
+    enum err e;
+
+    if (l.is_tty && !c->json && !c->quiet) {
+        l.collections = json_object();
+        (void)!pages_walk_all(c, "/api/v1/collections", keep_collection,
+                              l.collections, NULL);
+    }
+    path_start(&p, "/api/v1/blobs");
+    path_query(&p, "state", opts_value(o, "state"));
+    path_query(&p, "tag", opts_value(o, "tag"));
+    e = pages_walk(c, &p, on_blob, &l, em);
+    path_clear(&p);
+    json_decref(l.collections);
+    if (e == ERR_OK)
+        print_sum(&l);
+    return e;
+}
+
+/* ---- firn rm, verify ---- */
+
+static enum err remove_one(struct cli *c, const struct opts *o,
+                           const char *hash, struct errmsg *em)
+{
+    struct thing t = {.method = "DELETE",
+                      .prefix = "/api/v1/blobs/",
+                      .name = hash,
+                      .query = opts_has(o, "force") ? "?force=true" : ""};
+
+    return thing_call(c, &t, NULL, NULL, em);
+}
+
+enum err cmd_rm(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    return what_each(c, o, 0, "rm", remove_one);
+}
+
+/* The node says {"ok":false} of a blob that is damaged or not whole, with
+ * status 200: checking it worked. */
+static enum err check_verified(const json_t *v, struct errmsg *em)
+{
+    if (!json_is_false(json_object_get(v, "ok")))
+        return ERR_OK;
+    if (api_u64(v, "bad_bytes", 0) > 0)
+        err_set(em, "damaged on the disk of the node, which fetches it again "
+                    "from a peer that has it");
+    else
+        err_set(em, "incomplete; `firn get` fetches the rest");
+    return ERR_MISMATCH;
+}
+
+static enum err verify_one(struct cli *c, const struct opts *o,
+                           const char *hash, struct errmsg *em)
+{
+    struct thing t = {.method = "POST",
+                      .prefix = "/api/v1/blobs/",
+                      .name = hash,
+                      .suffix = "/verify",
+                      .is_slow = true};
+    json_t *v = NULL;
+    enum err e = thing_call(c, &t, NULL, &v, em);
+
+    if (e == ERR_OK && c->json)
+        e = cli_print_json(v);
+    if (e == ERR_OK)
+        e = check_verified(v, em);
+    if (e == ERR_OK && !c->json) {
+        term_put(stdout, hash);
+        puts(c->quiet ? "" : "  ok");
+    }
+    json_decref(v);
+    return e;
+}
+
+enum err cmd_verify(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    return what_each(c, o, 0, "verify", verify_one);
+}
+
+/* ---- firn ticket, providers ---- */
+
+static enum err print_ticket(const struct cli *c, const json_t *v)
+{
+    if (c->json)
+        return cli_print_json(v);
+    term_line(stdout, api_str(v, "ticket"));
+    return ERR_OK;
+}
+
+static enum err ask_ticket(struct cli *c, const struct opts *o, json_t **out,
+                           struct errmsg *em)
+{
+    struct path p;
+    struct what what;
+    bool is_sequence;
+    enum err e = what_look(c, opts_arg(o, 0), &what, em);
+
+    if (e != ERR_OK)
+        return e;
+    is_sequence = opts_has(o, "sequence") || what.is_collection;
+    path_start(&p, "/api/v1/blobs/");
+    path_segment(&p, what.hash);
+    path_fixed(&p, "/ticket");
+    path_query(&p, "format", opts_has(o, "endpoint") ? "endpoint" : NULL);
+    path_query(&p, "sequence", is_sequence ? "true" : NULL);
+    e = api_call(c, "GET", path_text(&p), NULL, out, em);
+    path_clear(&p);
+    /* Scripts rely on `firn get` writing no file for the ticket that they get. */
+    if (e == ERR_OK &&
+        (opts_has(o, "named") || (term_is_tty(stdout) && !c->json)))
+        label_ticket(*out, what.name, 0);
+    if (e == ERR_OK)
+        cli_note_share(c, *out, what.hash);
+    return e;
+}
+
+enum err cmd_ticket(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    json_t *v = NULL;
+    enum err e = ask_ticket(c, o, &v, em);
+
+    if (e == ERR_OK)
+        e = print_ticket(c, v);
+    else
+        err_wrap(em, "ticket %s", opts_arg(o, 0));
+    json_decref(v);
+    return e;
+}
+
+static const struct table_column columns[] = {
+    {"NAME", false, 0}, {"SIZE", true, 0}, {"HELD", true, 0},
+    {"HEARD", true, 0}, {"ID", false, 0},
+};
+
+enum { COLUMNS = sizeof columns / sizeof *columns };
+
+static enum err ask_providers(struct cli *c, const struct opts *o, json_t **out,
+                              struct errmsg *em)
+{
+    struct path p;
+    struct what what;
+    enum err e = what_find(c, opts_arg(o, 0), &what, em);
+
+    if (e != ERR_OK)
+        return e;
+    path_start(&p, "/api/v1/blobs/");
+    path_segment(&p, what.hash);
+    path_fixed(&p, "/providers");
+    path_query(&p, "timeout", opts_value(o, "timeout"));
+    e = api_call(c, "GET", path_text(&p), NULL, out, em);
+    path_clear(&p);
+    return e;
+}
+
+static void put_row(struct table *t, const json_t *v, const json_t *names)
+{
+    const char *id = api_str(v, "peer"), *name = api_str(names, id);
+    uint64_t size = api_u64(v, "size", SIZE_UNKNOWN);
+    bool is_whole = strcmp(api_str(v, "state"), "complete") == 0;
+    char text[HUMAN_SIZE] = "?", ago[HUMAN_SIZE];
+    unsigned percent = 0;
+
+    if (size != SIZE_UNKNOWN) {
+        human_size(size, text);
+        percent = human_percent(api_u64(v, "held_bytes", 0), size);
+    }
+    /* A partial blob never shows 100 %, also where rounding gives that. */
+    percent = is_whole ? 100 : percent < 100 ? percent : 99;
+    when_ago(api_str(v, "heard"), ago);
+    table_cell(t, *name != '\0' ? name : "-");
+    table_cell(t, text);
+    table_cellf(t, "%u%%", percent);
+    table_cell(t, ago);
+    table_cell(t, id);
+}
+
+static void put_fields(struct table *t, const json_t *v)
+{
+    uint64_t size = api_u64(v, "size", SIZE_UNKNOWN);
+
+    table_cell(t, api_str(v, "peer"));
+    table_cell(t, api_str(v, "state"));
+    if (size == SIZE_UNKNOWN)
+        table_cell(t, "");
+    else
+        table_cellf(t, "%" PRIu64, size);
+    table_cellf(t, "%" PRIu64, api_u64(v, "held_bytes", 0));
+    table_cell(t, api_str(v, "heard"));
+}
+
+static enum err print_providers(struct cli *c, const json_t *items)
+{
+    bool is_tty = term_is_tty(stdout);
+    json_t *names = is_tty ? peer_names(c) : NULL;
+    const json_t *v;
+    struct table t;
+    size_t i;
+    enum err e;
+
+    table_init(&t, columns, COLUMNS, is_tty, stdout);
+    json_array_foreach(items, i, v)
+    {
+        if (is_tty)
+            put_row(&t, v, names);
+        else
+            put_fields(&t, v);
+    }
+    e = table_print(&t);
+    table_clear(&t);
+    json_decref(names);
+    return e;
+}
+
+static void print_ids(const json_t *items)
+{
+    for (size_t i = 0; i < json_array_size(items); i++)
+        puts(api_str(json_array_get(items, i), "peer"));
+}
+
+enum err cmd_providers(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    unsigned timeout_s;
+    json_t *v = NULL, *items;
+    enum err e = opts_number(o, "timeout", &timeout_s, em);
+
+    if (e == ERR_OK)
+        e = ask_providers(c, o, &v, em);
+    items = json_object_get(v, "items");
+    if (e == ERR_OK && c->json)
+        e = cli_print_items(items);
+    else if (e == ERR_OK && c->quiet)
+        print_ids(items);
+    else if (e == ERR_OK)
+        e = print_providers(c, items);
+    if (e == ERR_OK && json_array_size(items) == 0) {
+        err_set(em, "no connected peer has it");
+        e = ERR_NOT_FOUND;
+    }
+    if (e != ERR_OK)
+        err_wrap(em, "providers %s", opts_arg(o, 0));
+    json_decref(v);
+    return e;
+}

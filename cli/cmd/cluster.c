@@ -1,0 +1,760 @@
+/* Clusters: which nodes belong together, and who may read what is on this one. */
+#include <inttypes.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/cmd/secret.h"
+#include "cli/commands.h"
+#include "cli/util/cli.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+#define CLUSTER_PATH "/api/v1/cluster"
+#define EXPIRES_MAX_S (365 * 86400) /* the limit of the node */
+#define CODES_PATH CLUSTER_PATH "/invitations"
+#define ACCESS_PATH "/api/v1/access"
+#define MAX_ADDRESSES 3 /* in an invitation */
+
+/* ---- codes --------------------------------------------------------------*/
+
+/* "90s", "30m", "1h", "7d"; a number alone is seconds. */
+static enum err read_time(const struct opts *o, uint64_t *seconds,
+                          struct errmsg *em)
+{
+    const char *text = opts_value(o, "expires");
+    unsigned number;
+    char unit = 's', rest;
+    int n;
+
+    if (text == NULL)
+        return ERR_OK;
+    n = sscanf(text, "%9u%c%c", &number, &unit, &rest);
+    *seconds = number;
+    switch (n > 2 || n < 1 || number == 0 ? '\0' : unit) {
+    case 'd':
+        *seconds *= 24;
+        /* fall through */
+    case 'h':
+        *seconds *= 60;
+        /* fall through */
+    case 'm':
+        *seconds *= 60;
+        /* fall through */
+    case 's':
+        if (*seconds <= EXPIRES_MAX_S)
+            return ERR_OK;
+        /* fall through */
+    default:
+        err_set(em, "--expires takes a time like 30m, 1h or 7d, at most 365d");
+        return ERR_INVALID;
+    }
+}
+
+/* Resolves "HOST" or "HOST:PORT" to one address, IPv4 if the name has one. */
+static enum err resolve_address(const char *text, struct addr *out,
+                                struct errmsg *em)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM,
+                                   .ai_flags = AI_NUMERICSERV};
+    const char *colon = strchr(text, ':');
+    char host[NI_MAXHOST];
+    struct addrinfo *all, *best;
+    enum err e;
+    int rc;
+
+    snprintf(host, sizeof host, "%.*s", (int)strcspn(text, ":"), text);
+    rc = getaddrinfo(host, colon != NULL ? colon + 1 : NULL, &hints, &all);
+    if (rc != 0) {
+        err_set(em, "cannot resolve \"%.100s\": %s", text, gai_strerror(rc));
+        return ERR_INVALID;
+    }
+    best = all;
+    for (struct addrinfo *i = all->ai_next; i != NULL; i = i->ai_next)
+        if (i->ai_family == AF_INET && best->ai_family != AF_INET)
+            best = i;
+    e = addr_from_sockaddr(best->ai_addr, out);
+    freeaddrinfo(all);
+    /* Debian maps the machine's own name to 127.0.1.1. */
+    if (e == ERR_OK && addr_is_loopback(out) &&
+        strcmp(host, "localhost") != 0) {
+        err_set(
+            em,
+            "\"%.100s\" resolves to a loopback address, which other machines "
+            "cannot reach; give the IP address",
+            host);
+        return ERR_INVALID;
+    }
+    return e;
+}
+
+static bool is_host_name(const char *text)
+{
+    const char *port = text + strcspn(text, ":");
+    unsigned number;
+    char rest;
+
+    if (text[0] == '[' || text + strspn(text, "0123456789.") == port)
+        return false;
+    return *port == '\0' || (sscanf(port, ":%6u%c", &number, &rest) == 1 &&
+                             number > 0 && number <= UINT16_MAX);
+}
+
+/* Puts the values of --address into a request. Without any the field is left out,
+ * because older nodes refuse it. */
+static enum err add_addresses(const struct opts *o, json_t *body,
+                              struct errmsg *em)
+{
+    const char *text;
+    enum err e;
+
+    if (!opts_has(o, "address"))
+        return ERR_OK;
+    if (opts_nth(o, "address", MAX_ADDRESSES) != NULL) {
+        err_set(em, "--address can be given at most %d times", MAX_ADDRESSES);
+        return ERR_INVALID;
+    }
+    if (json_object_set_new(body, "addresses", json_array()) != 0)
+        return ERR_NOMEM;
+    for (size_t i = 0; (text = opts_nth(o, "address", i)) != NULL; i++) {
+        char ip[ADDR_TEXT_SIZE];
+        struct addr a;
+
+        e = is_host_name(text) ? resolve_address(text, &a, em)
+                               : addr_parse_dialable(text, &a, em);
+        if (e != ERR_OK) {
+            err_wrap(em, "--address");
+            return ERR_INVALID;
+        }
+        addr_format(&a, ip);
+        if (addr_port(&a) == 0)
+            *strrchr(ip, ':') = '\0';
+        if (json_array_append_new(json_object_get(body, "addresses"),
+                                  json_string(ip)) != 0)
+            return ERR_NOMEM;
+    }
+    return ERR_OK;
+}
+
+/* The request for an invitation. The caller frees *out, also after an error. */
+static enum err read_invitation(const struct opts *o, json_t **out,
+                                struct errmsg *em)
+{
+    uint64_t seconds = 3600;
+    enum err e = read_time(o, &seconds, em);
+
+    *out = json_pack("{s:I, s:b}", "expires_s", (json_int_t)seconds, "reusable",
+                     (int)opts_has(o, "reusable"));
+    return e == ERR_OK ? add_addresses(o, *out, em) : e;
+}
+
+static enum err invite(struct cli *c, const json_t *body, struct errmsg *em)
+{
+    bool is_reusable = json_is_true(json_object_get(body, "reusable"));
+    json_t *code = NULL;
+    enum err e = api_call(c, "POST", CODES_PATH, body, &code, em);
+
+    if (e == ERR_OK && c->json) {
+        e = cli_print_json(code);
+    } else if (e == ERR_OK) {
+        printf("%s%s\n", c->quiet ? "" : "firn cluster join ",
+               api_str(code, "code"));
+        cli_note(c, "%s",
+                 is_reusable
+                     ? "Run this on each machine that shall belong to it."
+                     : "Run this on the other machine. It works for one; firn "
+                       "cluster invite makes the next.");
+    }
+    json_decref(code);
+    return e;
+}
+
+enum err cmd_cluster_invite(struct cli *c, const struct opts *o,
+                            struct errmsg *em)
+{
+    json_t *invitation;
+    enum err e = read_invitation(o, &invitation, em);
+
+    if (e == ERR_OK)
+        e = invite(c, invitation, em);
+    json_decref(invitation);
+    return e;
+}
+
+/* `firn access anyone` outlasts a change of cluster. */
+static void warn_if_open(struct cli *c)
+{
+    json_t *access = NULL;
+
+    if (api_call(c, "GET", ACCESS_PATH, NULL, &access, NULL) == ERR_OK &&
+        strcmp(api_str(access, "peers"), "anyone") == 0)
+        fputs("Warning: non-members can still download the files of this node. "
+              "`firn access members` prevents that.\n",
+              stderr);
+    json_decref(access);
+}
+
+enum err cmd_cluster_new(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    json_t *body = json_object(), *invitation;
+    /* A wrong command line must not leave a cluster behind. */
+    enum err e = read_invitation(o, &invitation, em);
+
+    if (opts_arg(o, 0) != NULL)
+        json_object_set_new(body, "name", json_string(opts_arg(o, 0)));
+    if (e == ERR_OK)
+        e = api_call(c, "POST", CLUSTER_PATH, body, NULL, em);
+    if (e == ERR_OK)
+        e = invite(c, invitation, em);
+    if (e == ERR_OK)
+        warn_if_open(c);
+    json_decref(invitation);
+    json_decref(body);
+    return e;
+}
+
+static enum err print_codes(const json_t *items)
+{
+    static const struct table_column columns[] = {
+        {"ID"}, {"EXPIRES"}, {"FOR"}, {"USED BY"}};
+    struct table t;
+    const json_t *code;
+    enum err e;
+    size_t i;
+
+    table_init(&t, columns, 4, term_is_tty(stdout), stdout);
+    json_array_foreach(items, i, code)
+    {
+        const char *used = api_str(code, "used_by");
+
+        table_cell(&t, api_str(code, "id"));
+        table_cell(&t, api_str(code, "expires"));
+        table_cell(&t, json_is_true(json_object_get(code, "reusable"))
+                           ? "any number"
+                           : "one machine");
+        table_cell(&t, *used != '\0' ? used : "-");
+    }
+    e = table_print(&t);
+    table_clear(&t);
+    return e;
+}
+
+enum err cmd_cluster_codes(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
+{
+    json_t *list = NULL;
+    enum err e = api_call(c, "GET", CODES_PATH, NULL, &list, em);
+
+    if (e == ERR_OK && c->json)
+        e = cli_print_items(json_object_get(list, "items"));
+    else if (e == ERR_OK)
+        e = print_codes(json_object_get(list, "items"));
+    json_decref(list);
+    return e;
+}
+
+static enum err withdraw_one(struct cli *c, const struct opts *o,
+                             const char *id, struct errmsg *em)
+{
+    struct thing t = {.method = "DELETE", .prefix = CODES_PATH "/", .name = id};
+
+    return thing_call(c, &t, NULL, NULL, em);
+}
+
+enum err cmd_cluster_withdraw(struct cli *c, const struct opts *o,
+                              struct errmsg *em)
+{
+    return cli_each(c, o, 0, "cluster withdraw", withdraw_one);
+}
+
+/* ---- members ------------------------------------------------------------*/
+
+/* NULL if the request fails; the result only selects a message. */
+static json_t *get_cluster(struct cli *c)
+{
+    json_t *cluster = NULL;
+
+    if (api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, NULL) != ERR_OK)
+        return NULL;
+    return cluster;
+}
+
+static void report_join(struct cli *c, bool was_member)
+{
+    json_t *cluster = get_cluster(c);
+    const json_t *members = json_object_get(cluster, "members"), *m;
+    size_t i, connected = 0, len = json_array_size(members);
+    const char *name = api_str(cluster, "name");
+
+    json_array_foreach(members, i, m)
+    {
+        connected += json_is_true(json_object_get(m, "connected"));
+    }
+    if (cluster == NULL)
+        cli_note(c, "Joined the cluster.");
+    else if (!was_member)
+        cli_note(c, "Joined the cluster %s (%zu nodes).", name, len);
+    else if (connected == 0 && len > 1)
+        cli_note(c,
+                 "This node is already a member of %s, but no other member "
+                 "answers. Name the address of one with --address.",
+                 name);
+    else
+        cli_note(c,
+                 "This node is already a member of %s, and is connected to %zu "
+                 "of its other nodes.",
+                 name, connected);
+    json_decref(cluster);
+}
+
+/* The input may also be the complete command that `firn cluster invite` prints. */
+static enum err read_code(const struct opts *o, json_t **body,
+                          struct errmsg *em)
+{
+    static const char command[] =
+        "firnclusterjoin"; /* white space is removed */
+    const char *file = opts_value(o, "code-file"), *arg = opts_arg(o, 0);
+    char code[SECRET_SIZE];
+    size_t skip;
+    enum err e;
+
+    if ((file != NULL) == (arg != NULL)) {
+        err_set(em, "Give either CODE or --code-file. `firn cluster invite` on "
+                    "a member prints a code.");
+        return ERR_INVALID;
+    }
+    e = file != NULL ? secret_from_file(file, "code", code, em)
+                     : secret_from_arg(arg, "code", code, em);
+    if (e != ERR_OK)
+        return e;
+    skip = strncmp(code, command, strlen(command)) == 0 ? strlen(command) : 0;
+    *body = json_pack("{s:s}", "code", code + skip);
+    if (*body != NULL)
+        return add_addresses(o, *body, em);
+    err_set(em, "The code is not text. Copy it again.");
+    return ERR_INVALID;
+}
+
+enum err cmd_cluster_join(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
+{
+    json_t *body = NULL;
+    enum err e = read_code(o, &body, em);
+    json_t *before = e == ERR_OK ? get_cluster(c) : NULL;
+
+    if (e == ERR_OK)
+        e = api_call_slow(c, "POST", CLUSTER_PATH "/join", body, NULL, em);
+    if (e == ERR_OK) {
+        report_join(c, strcmp(api_str(before, "state"), "member") == 0);
+        warn_if_open(c);
+    }
+    json_decref(before);
+    json_decref(body);
+    return e;
+}
+
+static bool confirm(const char *question)
+{
+    char answer[8] = "";
+
+    fprintf(stderr, "%s [y/N] ", question);
+    return fgets(answer, sizeof answer, stdin) != NULL &&
+           (answer[0] == 'y' || answer[0] == 'Y');
+}
+
+/* If a request fails, the request to leave will report why. */
+static bool leaving_opens_files(struct cli *c)
+{
+    json_t *cluster = get_cluster(c), *access = NULL;
+    const char *state = api_str(cluster, "state");
+    bool opens = strcmp(state, "member") == 0 || strcmp(state, "removed") == 0;
+
+    /* Older nodes report only `peers`. */
+    if (opens && api_call(c, "GET", ACCESS_PATH, NULL, &access, NULL) == ERR_OK)
+        opens = !json_is_array(json_object_get(access, "peers")) &&
+                !json_is_false(json_object_get(access, "open_without_cluster"));
+    json_decref(access);
+    json_decref(cluster);
+    return opens;
+}
+
+enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
+{
+    bool stays_closed = opts_has(o, "stay-closed");
+    bool opens = !stays_closed && leaving_opens_files(c);
+    bool asks = opens && !opts_has(o, "yes") && term_is_tty(stdin) &&
+                term_is_tty(stderr);
+    enum err e;
+
+    if (asks && !confirm("Without a cluster, any node on the local network can "
+                         "find and download the\n"
+                         "files of this node. `firn cluster leave "
+                         "--stay-closed` prevents that.\n"
+                         "Leave the cluster and open the files?")) {
+        err_set(em, "This node has not left the cluster.");
+        return ERR_CANCELLED;
+    }
+    e = api_call(c, "DELETE",
+                 stays_closed ? CLUSTER_PATH "?stay_closed=true" : CLUSTER_PATH,
+                 NULL, NULL, em);
+    if (e != ERR_OK)
+        return e;
+    /* Not a note: --quiet and --json must not hide it. */
+    if (opens && !asks)
+        fputs("Warning: any node on the local network can now find and "
+              "download the files of\n"
+              "this node. `firn cluster new` closes them; `firn cluster leave "
+              "--stay-closed`\n"
+              "leaves without opening them.\n",
+              stderr);
+    else
+        cli_note(c, "Left the cluster.%s",
+                 opens ? "" : " The files stay closed; see `firn access`.");
+    return ERR_OK;
+}
+
+static enum err print_members(const struct cli *c, const json_t *cluster)
+{
+    static const struct table_column columns[] = {
+        {"NAME", .spare = 1}, {"STATE"}, {"SINCE"}, {"ID"}};
+    const char *state = api_str(cluster, "state");
+    const json_t *members = json_object_get(cluster, "members"), *m;
+    struct table t;
+    enum err e;
+    size_t i;
+
+    if (strcmp(state, "none") == 0) {
+        cli_note(c, "There is no cluster: any node on the local network shares "
+                    "the documents. firn cluster new makes one.");
+        return ERR_OK;
+    }
+    if (strcmp(state, "removed") == 0)
+        cli_note(c, "This node was removed from the cluster.");
+    table_init(&t, columns, 4, term_is_tty(stdout), stdout);
+    json_array_foreach(members, i, m)
+    {
+        const char *name = api_str(m, "name"), *since = api_str(m, "since");
+
+        table_cell(&t, *name != '\0' ? name : "-");
+        table_cell(&t,
+                   json_is_true(json_object_get(m, "connected")) ? "connected"
+                   : json_is_true(json_object_get(m, "self")) ? "this machine"
+                                                              : "-");
+        table_cell(&t, *since != '\0' ? since : "-");
+        table_cell(&t, api_str(m, "id"));
+    }
+    e = table_print(&t);
+    table_clear(&t);
+    return e;
+}
+
+enum err cmd_cluster_ls(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    json_t *cluster = NULL;
+    enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
+
+    if (e == ERR_OK && c->json)
+        e = cli_print_json(cluster);
+    else if (e == ERR_OK)
+        e = print_members(c, cluster);
+    json_decref(cluster);
+    return e;
+}
+
+/* The id of the member that is called so, or whose id begins so. */
+static enum err find_member(const json_t *members, const char *text,
+                            const char **id, struct errmsg *em)
+{
+    const json_t *m;
+    size_t i, len = strlen(text), found = 0;
+
+    json_array_foreach(members, i, m)
+    {
+        if (strcmp(api_str(m, "name"), text) != 0 &&
+            (len < 6 || strncmp(api_str(m, "id"), text, len) != 0))
+            continue;
+        *id = api_str(m, "id");
+        found++;
+    }
+    if (found == 1)
+        return ERR_OK;
+    if (found == 0) {
+        err_set(em, "no member of the cluster is called so; firn cluster ls "
+                    "lists them");
+        return ERR_NOT_FOUND;
+    }
+    err_set(em, "%zu members are called so; use the id of one", found);
+    return ERR_INVALID;
+}
+
+/* List what a removed machine still has, since it may have been stolen. */
+static void say_removed(const struct cli *c, const char *name,
+                        const json_t *answer)
+{
+    const json_t *documents = json_object_get(answer, "documents"), *one;
+    char text[400] = "";
+    size_t i, len = 0;
+
+    json_array_foreach(documents, i, one)
+    {
+        int n = snprintf(text + len, sizeof text - len, "%s%s",
+                         i > 0 ? ", " : "", json_string_value(one));
+
+        if (n < 0 || (size_t)n >= sizeof text - len)
+            break;
+        len += (size_t)n;
+    }
+    cli_note(c, "%s is out. It still knows:", name);
+    cli_note(c, "  the documents %s, as they are now", text);
+    cli_note(c, "  the blobs that it has stored");
+    cli_note(c,
+             "  tokens and logins that were stored there: see firn token ls");
+}
+
+static enum err remove_one(struct cli *c, const struct opts *o,
+                           const char *name, struct errmsg *em)
+{
+    struct thing t = {.method = "DELETE", .prefix = CLUSTER_PATH "/members/"};
+    json_t *cluster = NULL, *answer = NULL;
+    enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
+
+    if (e == ERR_OK)
+        e = find_member(json_object_get(cluster, "members"), name, &t.name, em);
+    if (e == ERR_OK)
+        e = thing_call(c, &t, NULL, &answer, em);
+    if (e == ERR_OK && c->json)
+        e = cli_print_json(answer);
+    else if (e == ERR_OK)
+        say_removed(c, name, answer);
+    json_decref(answer);
+    json_decref(cluster);
+    return e;
+}
+
+enum err cmd_cluster_remove(struct cli *c, const struct opts *o,
+                            struct errmsg *em)
+{
+    return cli_each(c, o, 0, "cluster remove", remove_one);
+}
+
+/* ---- after the loss of a majority ---------------------------------------*/
+
+/* Who votes, and is not connected. */
+static void print_lost(const json_t *cluster)
+{
+    const json_t *members = json_object_get(cluster, "members"), *m, *v;
+    const json_t *keys = json_object_get(cluster, "keys");
+    size_t i, k;
+
+    json_array_foreach(json_object_get(keys, "voters"), k, v)
+    {
+        json_array_foreach(members, i, m)
+        {
+            if (strcmp(api_str(m, "id"), json_string_value(v)) != 0 ||
+                json_is_true(json_object_get(m, "connected")) ||
+                json_is_true(json_object_get(m, "self")))
+                continue;
+            fputs("  ", stderr);
+            term_put(stderr, api_str(m, "name"));
+            fprintf(stderr, "  %s\n", json_string_value(v));
+        }
+    }
+}
+
+static enum err ask_to_recover(const json_t *cluster, struct errmsg *em)
+{
+    fprintf(stderr,
+            "The keys go on as this machine has them (revision %" PRIu64
+            "). Changes that only these\nmachines had are given up:\n",
+            api_u64(json_object_get(cluster, "keys"), "revision", 0));
+    print_lost(cluster);
+    if (confirm("Go on?"))
+        return ERR_OK;
+    err_set(em, "nothing was done; --yes does it without a question");
+    return ERR_CANCELLED;
+}
+
+enum err cmd_cluster_recover(struct cli *c, const struct opts *o,
+                             struct errmsg *em)
+{
+    json_t *cluster = NULL;
+    enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
+
+    if (e == ERR_OK && !opts_has(o, "yes"))
+        e = ask_to_recover(cluster, em);
+    if (e == ERR_OK)
+        e = api_call(c, "POST", CLUSTER_PATH "/recover", NULL, NULL, em);
+    json_decref(cluster);
+    return e;
+}
+
+/* ---- access -------------------------------------------------------------*/
+
+static enum err set_access(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
+{
+    const char *first = opts_arg(o, 0);
+    json_t *peers, *body;
+    enum err e;
+
+    if (strcmp(first, "members") == 0 || strcmp(first, "anyone") == 0) {
+        peers = json_string(first);
+    } else {
+        peers = json_array();
+        for (size_t i = 0; i < opts_args(o); i++)
+            json_array_append_new(peers, json_string(opts_arg(o, i)));
+    }
+    body = json_pack("{s:o}", "peers", peers);
+    e = api_call(c, "PUT", ACCESS_PATH, body, NULL, em);
+    if (e == ERR_OK && json_is_array(peers))
+        cli_note(c, "Only these nodes can read files and documents now. "
+                    "Members that are not listed "
+                    "no longer\nsync with this node.");
+    json_decref(body);
+    return e;
+}
+
+static enum err print_access(const struct cli *c, const json_t *access)
+{
+    static const struct table_column columns[] = {
+        {"TICKET FOR"}, {"EXPIRES"}, {"ID"}};
+    const json_t *peers = json_object_get(access, "peers"), *one;
+    const json_t *tickets = json_object_get(access, "tickets");
+    struct table t;
+    enum err e;
+    size_t i;
+
+    if (json_is_string(peers))
+        puts(json_string_value(peers));
+    else if (json_array_size(peers) == 0)
+        cli_note(c, "No other node may read without a ticket. `firn access "
+                    "anyone` opens this node.");
+    json_array_foreach(peers, i, one) puts(json_string_value(one));
+    if (json_array_size(tickets) == 0)
+        return ERR_OK;
+    table_init(&t, columns, 3, term_is_tty(stdout), stdout);
+    json_array_foreach(tickets, i, one)
+    {
+        table_cell(&t, api_str(one, "kind"));
+        table_cell(&t, api_str(one, "expires"));
+        table_cell(&t, api_str(one, "id"));
+    }
+    e = table_print(&t);
+    table_clear(&t);
+    return e;
+}
+
+enum err cmd_access(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    const char *ticket = opts_value(o, "withdraw");
+    struct thing t = {
+        .method = "DELETE", .prefix = ACCESS_PATH "/tickets/", .name = ticket};
+    json_t *access = NULL;
+    enum err e;
+
+    if (ticket != NULL) {
+        e = thing_call(c, &t, NULL, NULL, em);
+        if (e == ERR_OK && term_is_tty(stderr))
+            cli_note(c, "The share is revoked on this node. Other nodes that "
+                        "have a copy apply their own rules.");
+        return e;
+    }
+    if (opts_args(o) > 0)
+        return set_access(c, o, em);
+    e = api_call(c, "GET", ACCESS_PATH, NULL, &access, em);
+    if (e == ERR_OK && c->json)
+        e = cli_print_json(access);
+    else if (e == ERR_OK)
+        e = print_access(c, access);
+    json_decref(access);
+    return e;
+}
+
+/* ---- the table of commands ----------------------------------------------*/
+
+static const struct opt code_options[] = {
+    {"reusable", 'r', NULL, OPT_NOTHING,
+     "for any number of machines, at every member"},
+    {"expires", 0, "TIME", OPT_NOTHING, "the code works for this time (1h)"},
+    {"address", 0, "HOST[:PORT]", OPT_NOTHING,
+     "put this address into the code; up to three"},
+    {0},
+};
+
+static const struct opt join_options[] = {
+    {"address", 0, "HOST[:PORT]", OPT_NOTHING,
+     "dial this instead; PORT defaults to the code's"},
+    {"code-file", 0, "FILE", OPT_FILES, "read the code from FILE"},
+    {0},
+};
+
+static const struct opt recover_options[] = {
+    {"yes", 'y', NULL, OPT_NOTHING, "do it without a question"},
+    {0},
+};
+
+static const struct opt leave_options[] = {
+    {"stay-closed", 0, NULL, OPT_NOTHING,
+     "do not open the files to the local network"},
+    {"yes", 'y', NULL, OPT_NOTHING, "open them without a question"},
+    {0},
+};
+
+const struct cmd cluster_table[] = {
+    {"cluster new", "[NAME]", "make a cluster of this machine",
+     "Make a cluster of this machine, and print the command that brings "
+     "another\n"
+     "one in. What was in the shared documents is taken along.",
+     code_options, 0, 1, OPT_NOTHING, false, false, cmd_cluster_new},
+    {"cluster join", "[CODE]", "enter a cluster with a code",
+     "Enter the cluster of the code, which firn cluster new or invite has\n"
+     "printed there. A node that is already a member reconnects to the "
+     "addresses\n"
+     "of the code.\n"
+     "\n"
+     "Other users of this machine can see arguments. With - for CODE, the "
+     "code\n"
+     "is read from standard input.",
+     join_options, 0, 1, OPT_NOTHING, false, false, cmd_cluster_join},
+    {"cluster invite", "", "print the command that brings in another machine",
+     "Make a code and print the command that brings another machine in. The "
+     "code\n"
+     "belongs to the first machine that uses it, and works while this one "
+     "runs.",
+     code_options, 0, 0, OPT_NOTHING, false, false, cmd_cluster_invite},
+    {"cluster ls", "", "list the members", "List the members of the cluster.",
+     NULL, 0, 0, OPT_NOTHING, false, false, cmd_cluster_ls},
+    {"cluster remove", "NAME...", "remove machines from the cluster",
+     "Remove machines from the cluster, by name or id. The others refuse them "
+     "at\n"
+     "once. Only a new invitation brings them back. Reusable codes are "
+     "withdrawn.",
+     NULL, 1, CMD_MANY, OPT_NOTHING, false, false, cmd_cluster_remove},
+    {"cluster codes", "", "list the codes that still work",
+     "List the codes that still work.", NULL, 0, 0, OPT_NOTHING, false, false,
+     cmd_cluster_codes},
+    {"cluster withdraw", "ID...", "withdraw codes",
+     "Withdraw codes, by their ids of firn cluster codes.", NULL, 1, CMD_MANY,
+     OPT_NOTHING, false, false, cmd_cluster_withdraw},
+    {"cluster recover", "", "go on after most voters are lost for good",
+     "Go on with the keys of firn kv as this machine has them, when most of "
+     "the\n"
+     "machines that vote on them are lost for good. Changes that only those "
+     "had\n"
+     "are lost. The others join this machine as soon as they reach it. Run it "
+     "on\n"
+     "one machine only, and never because others are only away for a while: "
+     "both\n"
+     "parts would go on, and the changes of one be given up.",
+     recover_options, 0, 0, OPT_NOTHING, false, false, cmd_cluster_recover},
+    {"cluster leave", "", "leave the cluster",
+     "Leave the cluster. This node keeps its files and documents. Without a\n"
+     "cluster, any node on the local network can find and download the files,\n"
+     "so the command warns, and asks first on a terminal.\n"
+     "\n"
+     "With --stay-closed no other node can download without a ticket, until\n"
+     "this node is in a cluster again or `firn access` changes the rule.",
+     leave_options, 0, 0, OPT_NOTHING, false, false, cmd_cluster_leave},
+    {0},
+};

@@ -1,0 +1,466 @@
+/* firn send, and firn add of a folder.
+ *
+ *   1. tree_read: the list of files, folders and links
+ *   2. send_files: each file to the node, several at a time, as a by-product that
+ *      the node may delete; so an interrupted command leaves nothing for good
+ *   3. make_collection: the node puts the list into a collection, and keeps it
+ *      with its files
+ *
+ * A file that the node has need not be sent, but to know that costs the reading of
+ * the file. So files are hashed first as long as that pays off: after an
+ * interruption the first files of the list are there. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/base64.h"
+#include "base/text.h"
+#include "cli/cmd/collections.h"
+#include "cli/cmd/get.h"
+#include "cli/commands.h"
+#include "cli/util/files.h"
+#include "cli/util/opts.h"
+#include "cli/util/pool.h"
+#include "cli/util/table.h"
+#include "crypto/ticket.h"
+#include "crypto/tree.h"
+
+enum {
+    STALL_S = 300, /* a node may be slow to flush gigabytes */
+    VAIN_MAX = 32, /* files hashed for nothing, beyond those that paid off */
+    PIECE_SIZE = 256 * 1024,
+    TRIES = 3, /* files may be deleted before the collection is made */
+};
+
+#define LARGE_FILE (UINT64_C(64) << 20) /* always hashed first */
+
+struct file_sender {
+    const struct tree_list *list;
+    size_t *files;                  /* entries that are files, in order */
+    char (*hashes)[HASH_TEXT_SIZE]; /* of each entry */
+    enum err *failures;             /* of each entry: why it was not readable */
+    bool skips_unreadable;
+    atomic_size_t found; /* hashed, and on the node already */
+    atomic_size_t vain;  /* hashed, and not there */
+};
+
+/* ---- one file -------------------------------------------------------------*/
+
+struct file_reader {
+    struct infile file;
+    struct pool_worker *worker;
+    bool is_unreadable; /* the file failed, not the node */
+};
+
+static enum err read_file(struct file_reader *r, void *out, size_t cap,
+                          size_t *len_out)
+{
+    enum err e = infile_read(&r->file, out, cap, len_out);
+
+    r->is_unreadable |= e != ERR_OK && e != ERR_CANCELLED;
+    return e;
+}
+
+static enum err read_piece(void *arg, void *out, size_t cap, size_t *len_out)
+{
+    struct file_reader *r = arg;
+    enum err e = read_file(r, out, cap, len_out);
+
+    if (e == ERR_OK)
+        atomic_fetch_add(r->worker->done, *len_out);
+    return e;
+}
+
+/* The hash of the rest of the file, which is then read again from the start. */
+static enum err hash_file(struct file_reader *r,
+                          char out[static HASH_TEXT_SIZE])
+{
+    uint8_t *piece = malloc(PIECE_SIZE);
+    struct hasher h;
+    struct hash root;
+    size_t len = 1;
+    enum err e = piece != NULL ? ERR_OK : ERR_NOMEM;
+
+    hasher_init(&h, NULL, NULL);
+    while (e == ERR_OK && len > 0) {
+        e = atomic_load(r->worker->stop) || interrupt_seen()
+                ? ERR_CANCELLED
+                : read_file(r, piece, PIECE_SIZE, &len);
+        if (e == ERR_OK && len > 0)
+            e = hasher_feed(&h, piece, len);
+    }
+    if (e == ERR_OK)
+        e = hasher_finish(&h, &root);
+    if (e == ERR_OK)
+        hash_format(&root, out);
+    free(piece);
+    r->file.done = 0;
+    if (e == ERR_OK && lseek(r->file.fd, 0, SEEK_SET) != 0)
+        e = ERR_IO;
+    return e;
+}
+
+static enum err find_file(struct file_sender *s, struct file_reader *r,
+                          size_t entry, bool *found, struct errmsg *em)
+{
+    enum err e;
+
+    *found = false;
+    if (r->file.size == HTTP_SIZE_UNKNOWN ||
+        (r->file.size < LARGE_FILE &&
+         atomic_load(&s->vain) > atomic_load(&s->found) + VAIN_MAX))
+        return ERR_OK;
+    e = hash_file(r, s->hashes[entry]);
+    if (e == ERR_OK)
+        e = fetch_is_held(&r->worker->cli, s->hashes[entry], found, em);
+    if (e == ERR_OK)
+        atomic_fetch_add(*found ? &s->found : &s->vain, 1);
+    return e;
+}
+
+static enum err put_file(struct file_sender *s, struct file_reader *r,
+                         size_t entry, struct errmsg *em)
+{
+    struct http_request rq = {.method = "PUT",
+                              .path = "/api/v1/blobs?keep=cache",
+                              .read = read_piece,
+                              .size = r->file.size,
+                              .arg = r,
+                              .stall_s = STALL_S,
+                              .stop = r->worker->stop};
+    struct http_reply reply;
+    json_t *v = NULL;
+    enum err e = http_send(r->worker->cli.http, &rq, &reply, em);
+
+    if (e == ERR_OK)
+        e = api_problem(&reply, em);
+    if (e == ERR_OK)
+        e = api_parse(&reply, &v, em);
+    if (e == ERR_OK)
+        snprintf(s->hashes[entry], HASH_TEXT_SIZE, "%s", api_str(v, "hash"));
+    json_decref(v);
+    http_reply_clear(&reply);
+    return e;
+}
+
+static enum err send_file(struct pool_worker *w, void *arg, size_t i,
+                          struct errmsg *em)
+{
+    struct file_sender *s = arg;
+    size_t entry = s->files[i];
+    const char *source = s->list->sources[entry];
+    struct file_reader r = {.worker = w};
+    bool found = false;
+    enum err e = infile_open(&r.file, source, em);
+
+    r.is_unreadable = e != ERR_OK;
+    if (e == ERR_OK)
+        e = find_file(s, &r, entry, &found, em);
+    if (e == ERR_OK && found)
+        atomic_fetch_add(w->done, r.file.size);
+    else if (e == ERR_OK)
+        e = put_file(s, &r, entry, em);
+    infile_close(&r.file);
+    s->failures[entry] = r.is_unreadable ? e : ERR_OK;
+    if (r.is_unreadable && s->skips_unreadable) {
+        err_set(em, "%s", "");
+        return ERR_OK;
+    }
+    if (r.is_unreadable)
+        err_set(em,
+                "%s\nTo continue without it, add --skip-unreadable or "
+                "--exclude PATTERN.",
+                em->text);
+    return cli_result(e, em, "%s", source);
+}
+
+static enum err send_files(struct cli *c, struct file_sender *s,
+                           const char *label, struct errmsg *em)
+{
+    struct pool_config config = {.len = s->list->files,
+                                 .fn = send_file,
+                                 .arg = s,
+                                 .label = label,
+                                 .total = s->list->bytes};
+
+    atomic_store(&s->found, 0);
+    atomic_store(&s->vain, 0);
+    return pool_run(c, &config, em);
+}
+
+/* ---- the collection -------------------------------------------------------*/
+
+/* `key`, or `key`_b64 for what is not UTF-8. */
+static bool set_bytes(json_t *v, const char *key, const struct slice *bytes)
+{
+    char name[16], *text;
+    json_t *value;
+
+    if (utf8_is_text(bytes->ptr, bytes->len))
+        return json_object_set_new(
+                   v, key,
+                   json_stringn((const char *)bytes->ptr, bytes->len)) == 0;
+    text = malloc(BASE64_SIZE(bytes->len));
+    if (text == NULL)
+        return false;
+    snprintf(name, sizeof name, "%s_b64", key);
+    value = json_stringn(text, base64_format(bytes->ptr, bytes->len, text));
+    free(text);
+    return json_object_set_new(v, name, value) == 0;
+}
+
+static json_t *entry_json(const struct manifest_entry *entry, const char *hash)
+{
+    char mode[8], mtime[MANIFEST_TIME_SIZE];
+    json_t *v = json_object();
+    bool ok = v != NULL && set_bytes(v, "path", &entry->path);
+
+    snprintf(mode, sizeof mode, "%04o", entry->mode);
+    if (ok && entry->kind == MANIFEST_LINK)
+        ok = json_object_set_new(v, "kind", json_string("link")) == 0 &&
+             set_bytes(v, "target", &entry->target);
+    else if (ok)
+        ok = json_object_set_new(v, "mode", json_string(mode)) == 0;
+    if (ok && entry->kind == MANIFEST_FOLDER)
+        ok = json_object_set_new(v, "kind", json_string("folder")) == 0;
+    if (ok && entry->kind == MANIFEST_FILE)
+        ok = json_object_set_new(v, "hash", json_string(hash)) == 0;
+    if (ok && entry->mtime.is_known) {
+        manifest_time_format(&entry->mtime, mtime);
+        ok = json_object_set_new(v, "mtime", json_string(mtime)) == 0;
+    }
+    if (ok)
+        return v;
+    json_decref(v);
+    return NULL;
+}
+
+static json_t *collection_json(const struct file_sender *s)
+{
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < s->list->len; i++)
+        if (s->failures[i] == ERR_OK &&
+            json_array_append_new(
+                list, entry_json(&s->list->entries[i], s->hashes[i])) != 0) {
+            json_decref(list);
+            return NULL;
+        }
+    return json_pack("{s:o}", "entries", list);
+}
+
+static enum err make_collection(struct cli *c, const struct file_sender *s,
+                                const char *name, const char *tag, json_t **out,
+                                struct errmsg *em)
+{
+    json_t *body = collection_json(s);
+    struct path p;
+    enum err e = ERR_NOMEM;
+
+    path_start(&p, "/api/v1/collections");
+    path_file_name(&p, name);
+    path_query(&p, "tag", tag);
+    if (body != NULL)
+        e = api_call_slow(c, "POST", path_text(&p), body, out, em);
+    json_decref(body);
+    path_clear(&p);
+    return e;
+}
+
+/* The length of the first part of a path. */
+static int first_part(const struct slice *path)
+{
+    const uint8_t *slash = memchr(path->ptr, '/', path->len);
+
+    return (int)(slash != NULL ? (size_t)(slash - path->ptr) : path->len);
+}
+
+/* "photos", "disk.qcow2, photos", "a, b and 3 more" */
+static void choose_name(const struct tree_list *l, char *out, size_t cap)
+{
+    const struct slice *last = NULL;
+    size_t count = 0, len = 0;
+
+    for (size_t i = 0; i < l->len; i++) {
+        const struct slice *path = &l->entries[i].path;
+        int part = first_part(path);
+
+        if (last != NULL && first_part(last) == part &&
+            memcmp(last->ptr, path->ptr, (size_t)part) == 0)
+            continue;
+        last = path;
+        if (count++ < 2 && len < cap)
+            len += (size_t)snprintf(
+                out + len, cap - len, "%s%.*s", count > 1 ? ", " : "",
+                part < 100 ? part : 100, (const char *)path->ptr);
+    }
+    if (count > 2 && len < cap)
+        snprintf(out + len, cap - len, " and %zu more", count - 2);
+}
+
+static void note_path(void *arg, const char *path, const char *why)
+{
+    char shown[ERRMSG_MAX];
+
+    term_clean(path, shown, sizeof shown);
+    cli_note(arg, "not sent: %s: %s", shown, why);
+}
+
+static void note_unsafe_links(const struct cli *c, const struct tree_list *l)
+{
+    for (size_t i = 0; i < l->len; i++) {
+        const char *fault = l->entries[i].kind == MANIFEST_LINK
+                                ? manifest_link_fault(&l->entries[i])
+                                : NULL;
+
+        if (fault != NULL)
+            cli_note(c, "receivers may leave out %s: %s", l->sources[i], fault);
+    }
+}
+
+/* Report the files that failed while they were read, as on a damaged disk. */
+static enum err note_failures(struct cli *c, const struct file_sender *s,
+                              struct errmsg *em)
+{
+    size_t left = 0;
+
+    for (size_t i = 0; i < s->list->len; i++) {
+        if (s->failures[i] != ERR_OK)
+            note_path(c, s->list->sources[i], err_text(s->failures[i]));
+        else
+            left++;
+    }
+    if (left > 0)
+        return ERR_OK;
+    err_set(em, "nothing is left to send");
+    return ERR_NOT_FOUND;
+}
+
+static enum err add_list(struct cli *c, const struct opts *o,
+                         const struct tree_list *l, json_t **out,
+                         struct errmsg *em)
+{
+    struct file_sender s = {.list = l,
+                            .skips_unreadable = opts_has(o, "skip-unreadable")};
+    char name[256];
+    size_t len = 0;
+    enum err e = ERR_NOMEM;
+
+    s.files = calloc(l->len, sizeof *s.files);
+    s.hashes = calloc(l->len, sizeof *s.hashes);
+    s.failures = calloc(l->len, sizeof *s.failures);
+    if (s.files == NULL || s.hashes == NULL || s.failures == NULL)
+        goto done;
+    for (size_t i = 0; i < l->len; i++)
+        if (l->entries[i].kind == MANIFEST_FILE)
+            s.files[len++] = i;
+    choose_name(l, name, sizeof name);
+    for (int i = 0; i < TRIES; i++) {
+        err_set(em, "%s", "");
+        e = send_files(c, &s, name, em);
+        if (e == ERR_OK)
+            e = note_failures(c, &s, em);
+        if (e != ERR_OK)
+            break;
+        e = make_collection(c, &s, name, opts_value(o, "tag"), out, em);
+        /* A file was deleted to make room for another one. */
+        if (e != ERR_CONFLICT && e != ERR_NOT_FOUND)
+            break;
+    }
+done:
+    free(s.files);
+    free(s.hashes);
+    free(s.failures);
+    return e;
+}
+
+enum err collection_add(struct cli *c, const struct opts *o,
+                        const char *const *paths, size_t len, json_t **out,
+                        struct errmsg *em)
+{
+    struct tree_read_config config = {.opts = o, .note = note_path, .arg = c};
+    struct tree_list l = {0};
+    enum err e = tree_read(paths, len, &config, &l, em);
+
+    if (e == ERR_OK) {
+        note_unsafe_links(c, &l);
+        e = add_list(c, o, &l, out, em);
+    }
+    tree_list_clear(&l);
+    return e;
+}
+
+/* ---- firn send ------------------------------------------------------------*/
+
+/* The client writes the label, so that it also works with older nodes. */
+void label_ticket(json_t *response, const char *name, uint64_t bytes)
+{
+    char text[TICKET_TEXT_SIZE];
+    struct ticket t;
+
+    if (strlen(name) > TICKET_NAME_MAX || strchr(name, '/') != NULL ||
+        ticket_parse(api_str(response, "ticket"), TICKET_BLOB, &t, NULL) !=
+            ERR_OK)
+        return;
+    snprintf(t.name, sizeof t.name, "%s", name);
+    t.bytes = bytes;
+    ticket_format(&t, text);
+    json_object_set_new(response, "ticket", json_string(text));
+}
+
+static enum err ask_ticket(struct cli *c, const char *hash, json_t **out,
+                           struct errmsg *em)
+{
+    struct thing t = {.method = "GET",
+                      .prefix = "/api/v1/blobs/",
+                      .name = hash,
+                      .suffix = "/ticket?sequence=true"};
+
+    return thing_call(c, &t, NULL, out, em);
+}
+
+/* The line to paste on the other machine is alone on standard output. */
+static enum err print_sent(struct cli *c, json_t *collection, json_t *ticket)
+{
+    uint64_t files = api_u64(collection, "files", 0);
+    char size[HUMAN_SIZE];
+
+    if (c->json) {
+        json_object_update(collection, ticket);
+        return cli_print_json(collection);
+    }
+    human_size(api_u64(collection, "bytes", 0), size);
+    cli_note_share(c, ticket, api_str(collection, "hash"));
+    cli_note(c, "%s: %" PRIu64 " file%s, %s. To get %s on another machine:",
+             api_str(collection, "name"), files, files == 1 ? "" : "s", size,
+             files == 1 ? "it" : "them");
+    if (!c->quiet)
+        fputs("firn get ", stdout);
+    term_line(stdout, api_str(ticket, "ticket"));
+    return ERR_OK;
+}
+
+enum err cmd_send(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    json_t *collection = NULL, *ticket = NULL;
+    const char **paths = calloc(opts_args(o), sizeof *paths);
+    enum err e = ERR_NOMEM;
+
+    for (size_t i = 0; paths != NULL && i < opts_args(o); i++)
+        paths[i] = opts_arg(o, i);
+    if (paths != NULL)
+        e = collection_add(c, o, paths, opts_args(o), &collection, em);
+    if (e == ERR_OK)
+        e = ask_ticket(c, api_str(collection, "hash"), &ticket, em);
+    if (e == ERR_OK) {
+        label_ticket(ticket, api_str(collection, "name"),
+                     api_u64(collection, "bytes", 0));
+        e = print_sent(c, collection, ticket);
+    }
+    json_decref(collection);
+    json_decref(ticket);
+    free(paths);
+    return cli_result(e, em, "send");
+}

@@ -1,0 +1,220 @@
+/* firn logs and firn diag: what the node says of itself when something is wrong. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "cli/commands.h"
+#include "cli/util/cli.h"
+#include "cli/util/files.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+enum { LINES = 100, LINES_MAX = 1000, GIVE_UP_MS = 30000 };
+#define WAIT_S "30"
+
+/* ---- firn logs ----------------------------------------------------------*/
+
+/* As the node writes them, but safe for a terminal. With --all each has a `node`. */
+static enum err print_log(const struct cli *c, const json_t *items)
+{
+    const json_t *line;
+    size_t i;
+
+    if (c->json)
+        return cli_print_items(items);
+    json_array_foreach(items, i, line)
+    {
+        if (json_object_get(line, "node") != NULL) {
+            term_put(stdout, api_str(line, "node"));
+            putchar(' ');
+        }
+        printf("%s %-5s %s: ", api_str(line, "time"), api_str(line, "level"),
+               api_str(line, "subject"));
+        term_line(stdout, api_str(line, "text"));
+    }
+    return output_flush();
+}
+
+/* The lines after `*since`, or the last `lines` if it is 0; `*since` becomes that of the
+ * next call. `wait`: seconds, or NULL. */
+static enum err ask_log(struct cli *c, const struct opts *o, unsigned lines,
+                        const char *wait, uint64_t *since, json_t **items,
+                        struct errmsg *em)
+{
+    char limit[16], after[24];
+    json_t *doc = NULL;
+    struct path p;
+    enum err e;
+
+    snprintf(limit, sizeof limit, "%u", lines);
+    snprintf(after, sizeof after, "%" PRIu64, *since);
+    path_start(&p, "/api/v1/logs");
+    path_query(&p, "limit", limit);
+    path_query(&p, "level", opts_value(o, "level"));
+    path_query(&p, "since", after);
+    path_query(&p, "wait", wait);
+    e = api_call(c, "GET", path_text(&p), NULL, &doc, em);
+    path_clear(&p);
+    if (e == ERR_OK) {
+        *since = api_u64(doc, "next", *since);
+        if (json_is_true(json_object_get(doc, "lost")))
+            cli_note(c, "lines are missing: the node has written too many");
+        *items = json_incref(json_object_get(doc, "items"));
+    }
+    json_decref(doc);
+    return e;
+}
+
+static enum err read_log(struct cli *c, const struct opts *o, unsigned lines,
+                         const char *wait, uint64_t *since, struct errmsg *em)
+{
+    json_t *items = NULL;
+    enum err e = ask_log(c, o, lines, wait, since, &items, em);
+
+    if (e == ERR_OK)
+        e = print_log(c, items);
+    json_decref(items);
+    return e;
+}
+
+/* Until Ctrl-C. The node may be away for a while. */
+static enum err follow_log(struct cli *c, const struct opts *o, uint64_t since,
+                           struct errmsg *em)
+{
+    const struct timespec pause = {.tv_sec = 1};
+    uint64_t seen_ms = clock_mono_ms();
+    enum err e = ERR_OK;
+
+    http_serve_output(c->http, true);
+    while (e == ERR_OK && !interrupt_seen()) {
+        e = read_log(c, o, LINES_MAX, WAIT_S, &since, em);
+        if (e == ERR_OK) {
+            seen_ms = clock_mono_ms();
+        } else if ((e == ERR_UNREACHABLE || e == ERR_RESET) &&
+                   clock_mono_ms() - seen_ms < GIVE_UP_MS) {
+            nanosleep(&pause, NULL);
+            e = ERR_OK;
+        }
+    }
+    return interrupt_seen() ? ERR_OK : e;
+}
+
+/* ---- firn logs --all ------------------------------------------------------*/
+
+/* Add the new lines of one machine. One that does not answer is told once. */
+static void add_log(struct cli *c, const struct opts *o, json_t *node,
+                    unsigned lines, json_t *all)
+{
+    uint64_t since = api_u64(node, "since", 0);
+    struct errmsg em = {0};
+    json_t *items = NULL, *line;
+    enum err e = ERR_OK;
+    size_t i;
+
+    if (!json_is_true(json_object_get(node, "self")))
+        e = http_choose_node(c->http, api_str(node, "id"));
+    if (e == ERR_OK)
+        e = ask_log(c, o, lines, NULL, &since, &items, &em);
+    (void)!http_choose_node(c->http, NULL);
+    if (e != ERR_OK && json_object_get(node, "told") == NULL)
+        cli_note(c, "%s: %s", api_str(node, "name"),
+                 em.text[0] != '\0' ? em.text : err_text(e));
+    if (e != ERR_OK)
+        json_object_set_new(node, "told", json_true());
+    else
+        json_object_del(node, "told");
+    json_object_set_new(node, "since", json_integer((json_int_t)since));
+    json_array_foreach(items, i, line)
+    {
+        json_object_set(line, "node", json_object_get(node, "name"));
+        json_array_append(all, line);
+    }
+    json_decref(items);
+}
+
+static int compare_lines(const void *a, const void *b)
+{
+    json_t *const *x = a, *const *y = b;
+
+    return strcmp(api_str(*x, "time"), api_str(*y, "time"));
+}
+
+/* Times in UTC of one length, so text is enough. */
+static json_t *sort_lines(const json_t *all)
+{
+    size_t len = json_array_size(all);
+    json_t **at = calloc(len + 1, sizeof(json_t *)), *sorted = json_array();
+
+    for (size_t i = 0; i < len && at != NULL; i++)
+        at[i] = json_array_get(all, i);
+    if (at != NULL)
+        qsort(at, len, sizeof(json_t *), compare_lines);
+    for (size_t i = 0; i < len && at != NULL; i++)
+        json_array_append(sorted, at[i]);
+    free(at);
+    return sorted;
+}
+
+/* All machines of the cluster, their lines in the order of time. */
+static enum err read_all(struct cli *c, const struct opts *o, unsigned lines,
+                         struct errmsg *em)
+{
+    const struct timespec pause = {.tv_sec = 1};
+    json_t *doc = NULL, *node;
+    enum err e = api_call(c, "GET", "/api/v1/nodes", NULL, &doc, em);
+    size_t i;
+
+    while (e == ERR_OK && !interrupt_seen()) {
+        json_t *all = json_array(), *sorted;
+
+        json_array_foreach(json_object_get(doc, "items"), i, node)
+            add_log(c, o, node, lines, all);
+        sorted = sort_lines(all);
+        e = print_log(c, sorted);
+        json_decref(sorted);
+        json_decref(all);
+        lines = LINES_MAX;
+        if (!opts_has(o, "follow"))
+            break;
+        nanosleep(&pause, NULL);
+    }
+    json_decref(doc);
+    return e;
+}
+
+enum err cmd_logs(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    unsigned lines = opts_has(o, "follow") ? 10 : LINES;
+    uint64_t since = 0;
+    enum err e = opts_number(o, "lines", &lines, em);
+
+    if (e == ERR_OK && opts_has(o, "all"))
+        return read_all(c, o, lines, em);
+
+    if (e == ERR_OK)
+        e = read_log(c, o, lines, NULL, &since, em);
+    if (e == ERR_OK && opts_has(o, "follow"))
+        e = follow_log(c, o, since, em);
+    return e;
+}
+
+/* ---- firn diag ----------------------------------------------------------*/
+
+enum err cmd_diag(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    json_t *report = NULL;
+    enum err e = api_call(c, "GET", "/api/v1/diag", NULL, &report, em);
+
+    if (e == ERR_OK && c->json)
+        e = cli_print_json(report);
+    else if (e == ERR_OK &&
+             (json_dumpf(report, stdout, JSON_INDENT(2) | JSON_ENSURE_ASCII) !=
+                  0 ||
+              putchar('\n') == EOF))
+        e = ERR_IO;
+    json_decref(report);
+    return e == ERR_OK ? output_flush() : e;
+}

@@ -1,0 +1,747 @@
+/* The commands of firn docs, of which new, ls, join and share are here; and how
+ * documents and their keys are written in requests, messages and output. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/base64.h"
+#include "cli/cmd/documents.h"
+#include "cli/cmd/export.h"
+#include "cli/cmd/peers.h"
+#include "cli/cmd/secret.h"
+#include "cli/commands.h"
+#include "cli/util/cli.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+/* ---- requests ---- */
+
+void doc_path(struct path *p, const char *doc, const char *suffix)
+{
+    path_start(p, "/api/v1/docs/");
+    path_segment(p, doc);
+    path_fixed(p, suffix);
+}
+
+/* Is there a "." or ".." between slashes? Proxies take these for steps up, and
+ * the request would be about something else. */
+static bool has_steps(struct slice key)
+{
+    size_t begin = 0;
+
+    for (size_t i = 0; i <= key.len; i++) {
+        size_t len = i - begin;
+
+        if (i < key.len && key.ptr[i] != '/')
+            continue;
+        if ((len == 1 || len == 2) && key.ptr[begin] == '.' &&
+            key.ptr[i - 1] == '.')
+            return true;
+        begin = i + 1;
+    }
+    return false;
+}
+
+static void add_base64(struct path *p, struct slice bytes)
+{
+    struct buf text;
+
+    buf_init(&text, 2 * DOC_KEY_MAX);
+    p->failed |= base64_stream_all(bytes, &text) != ERR_OK;
+    path_bytes(p, (struct slice){text.ptr, text.len});
+    buf_clear(&text);
+}
+
+void doc_entry_path(struct path *p, const char *doc, struct slice key)
+{
+    doc_path(p, doc, "/entries/");
+    if (key.len > 0 && !has_steps(key)) {
+        path_bytes(p, key);
+        return;
+    }
+    add_base64(p, key);
+    path_query(p, "enc", "base64url");
+}
+
+static bool is_plain(struct slice s)
+{
+    for (size_t i = 0; i < s.len; i++) {
+        if (s.ptr[i] < 0x20 || s.ptr[i] > 0x7e)
+            return false;
+    }
+    return true;
+}
+
+void doc_query_prefix(struct path *p, struct slice prefix)
+{
+    if (prefix.len == 0)
+        return;
+    path_fixed(p, p->has_query ? "&prefix=" : "?prefix=");
+    p->has_query = true;
+    if (is_plain(prefix)) {
+        path_bytes(p, prefix);
+        return;
+    }
+    add_base64(p, prefix);
+    path_query(p, "enc", "base64url");
+}
+
+/* ---- keys ---- */
+
+/* A run without backslash and NUL, as it may be printed. */
+static enum err add_clean(struct buf *out, const char *run, size_t len)
+{
+    char *copy = strndup(run, len);
+    size_t room = 4 * len + 1; /* a byte becomes "\x1B" at worst */
+    enum err e = copy != NULL ? buf_reserve(out, room) : ERR_NOMEM;
+
+    if (e == ERR_OK)
+        out->len += term_clean(copy, (char *)out->ptr + out->len, room);
+    free(copy);
+    return e;
+}
+
+enum err doc_key_text(struct slice key, struct buf *out)
+{
+    const char *at = (const char *)key.ptr;
+    enum err e = ERR_OK;
+
+    out->len = 0;
+    while (key.len > 0 && e == ERR_OK) {
+        size_t len = 0;
+
+        while (len < key.len && at[len] != '\\' && at[len] != '\0')
+            len++;
+        e = add_clean(out, at, len);
+        if (e == ERR_OK && len < key.len) {
+            e = buf_printf(out, "%s", at[len] == '\\' ? "\\\\" : "\\x00");
+            len++;
+        }
+        at += len;
+        key.len -= len;
+    }
+    return e != ERR_OK ? e : buf_add_u8(out, '\0');
+}
+
+/* Decode the escape that `text` begins with. Returns its length; 0: it is not a
+ * valid escape. */
+static size_t take_escape(const char *text, struct buf *out)
+{
+    static const char hex[] = "0123456789abcdefABCDEF";
+    bool is_char = strncmp(text, "\\u{", 3) == 0;
+    const char *digits = text + (is_char ? 3 : 2);
+    char number[8] = "";
+    uint8_t bytes[4];
+    size_t len, bytes_len;
+
+    if (text[1] == '\\')
+        return buf_add_u8(out, '\\') == ERR_OK ? 2 : 0;
+    if (!is_char && text[1] != 'x')
+        return 0;
+    len = strspn(digits, hex);
+    if (!is_char && len > 2)
+        len = 2;
+    if (len < (is_char ? 1 : 2) || len > 6)
+        return 0;
+    memcpy(number, digits, len);
+    if (!is_char)
+        return buf_add_u8(out, (uint8_t)strtoul(number, NULL, 16)) == ERR_OK
+                   ? 4
+                   : 0;
+    bytes_len = utf8_put((uint32_t)strtoul(number, NULL, 16), bytes);
+    return digits[len] == '}' && bytes_len > 0 &&
+                   buf_add(out, bytes, bytes_len) == ERR_OK
+               ? len + 4
+               : 0;
+}
+
+static enum err unescape(const char *text, struct buf *out, struct errmsg *em)
+{
+    enum err e = ERR_OK;
+
+    while (*text != '\0' && e == ERR_OK) {
+        size_t len = strcspn(text, "\\");
+
+        e = buf_add(out, text, len);
+        text += len;
+        if (e != ERR_OK || *text == '\0')
+            break;
+        len = take_escape(text, out);
+        if (len == 0) {
+            err_set(em,
+                    "\"%.10s\": escapes are \\\\, \\x0A and \\u{202E}, as "
+                    "`firn docs ls` prints them",
+                    text);
+            return ERR_INVALID;
+        }
+        text += len;
+    }
+    return e;
+}
+
+enum err doc_key_typed(const struct opts *o, const char *text, struct buf *out,
+                       struct errmsg *em)
+{
+    buf_init(out, DOC_KEY_MAX);
+    if (text == NULL)
+        return ERR_OK;
+    if (opts_has(o, "escaped"))
+        return unescape(text, out, em);
+    return buf_add(out, text, strlen(text));
+}
+
+enum err doc_key_read(const json_t *v, struct buf *out)
+{
+    const json_t *key = json_object_get(v, "key");
+    const char *encoded = json_string_value(json_object_get(v, "key_b64"));
+    enum err e;
+
+    out->len = 0;
+    if (json_is_string(key))
+        return buf_add(out, json_string_value(key), json_string_length(key));
+    if (encoded == NULL)
+        return ERR_PROTO;
+    e = buf_reserve(out, strlen(encoded) + 3);
+    return e != ERR_OK
+               ? e
+               : base64_parse(encoded, strlen(encoded), out->ptr, &out->len);
+}
+
+void doc_key_put(FILE *f, const json_t *v)
+{
+    struct buf key, text;
+
+    buf_init(&key, DOC_KEY_MAX);
+    buf_init(&text, 5 * DOC_KEY_MAX);
+    if (doc_key_read(v, &key) == ERR_OK &&
+        doc_key_text((struct slice){key.ptr, key.len}, &text) == ERR_OK)
+        fputs((const char *)text.ptr, f);
+    else
+        fputc('?', f);
+    buf_clear(&key);
+    buf_clear(&text);
+}
+
+/* ---- answers ---- */
+
+#define KEYS_TOLD 200 /* bytes of the keys in a message */
+
+/* "a/b, a/c and more" */
+static void tell_keys(const json_t *keys, struct errmsg *em)
+{
+    char list[KEYS_TOLD] = "";
+    struct buf key, text;
+    size_t i, used = 0;
+    const json_t *v;
+
+    buf_init(&key, DOC_KEY_MAX);
+    buf_init(&text, 5 * DOC_KEY_MAX);
+    json_array_foreach(keys, i, v)
+    {
+        if (doc_key_read(v, &key) != ERR_OK ||
+            doc_key_text((struct slice){key.ptr, key.len}, &text) != ERR_OK ||
+            used + text.len + 2 > sizeof list)
+            break;
+        used += (size_t)snprintf(list + used, sizeof list - used, "%s%s",
+                                 i > 0 ? ", " : "", (const char *)text.ptr);
+    }
+    err_set(em,
+            "this would delete longer keys that begin with it: %s%s\nUse "
+            "--prefix to delete them.",
+            list, i < json_array_size(keys) ? " and more" : "");
+    buf_clear(&key);
+    buf_clear(&text);
+}
+
+enum err doc_problem(const struct http_reply *r, struct errmsg *em)
+{
+    enum err e = api_problem(r, em);
+    json_t *doc;
+
+    if (e != ERR_CONFLICT)
+        return e;
+    doc = json_loadb((const char *)r->body.ptr, r->body.len, 0, NULL);
+    if (json_array_size(json_object_get(doc, "keys")) > 0)
+        tell_keys(json_object_get(doc, "keys"), em);
+    json_decref(doc);
+    return e;
+}
+
+static enum err print_document(const struct cli *c, const json_t *doc)
+{
+    const char *name = api_str(doc, "name");
+
+    if (c->json)
+        return cli_print_json(doc);
+    term_put(stdout, api_str(doc, "id"));
+    if (!c->quiet && *name != '\0') {
+        fputs("  ", stdout);
+        term_put(stdout, name);
+    }
+    putchar('\n');
+    return ERR_OK;
+}
+
+/* ---- the table of commands ---- */
+
+/* Options of several commands. */
+#define ESCAPED                                                                \
+    "escaped", 'e', NULL, OPT_NOTHING, "keys are written as `ls` prints them"
+#define PREFIX                                                                 \
+    "prefix", 0, NULL, OPT_NOTHING, "also delete longer keys that begin with it"
+#define AUTHOR "author", 'a', "ID", OPT_NOTHING
+
+static const struct opt ls_options[] = {
+    {AUTHOR, "only entries of this author"},
+    {ESCAPED},
+    {0},
+};
+
+static const struct opt set_options[] = {
+    {PREFIX},
+    {AUTHOR, "write as this author"},
+    {ESCAPED},
+    {0},
+};
+
+static const struct opt get_options[] = {
+    {"output", 'o', "FILE", OPT_FILES,
+     "write the value to FILE, \"-\" for standard output"},
+    {"timeout", 0, "SECONDS", OPT_NOTHING,
+     "wait for a missing value for this time (10)"},
+    {AUTHOR, "the newest value of this author"},
+    {ESCAPED},
+    {0},
+};
+
+static const struct opt rm_options[] = {
+    {PREFIX},
+    {"forget", 0, NULL, OPT_NOTHING,
+     "remove the whole document from this node"},
+    {AUTHOR, "write as this author"},
+    {ESCAPED},
+    {0},
+};
+
+static const struct opt watch_options[] = {
+    {"since", 0, "ID", OPT_NOTHING, "begin after the event with this id"},
+    {ESCAPED},
+    {0},
+};
+
+static const struct opt share_options[] = {
+    {"write", 'w', NULL, OPT_NOTHING, "the ticket allows writing, permanently"},
+    {"format", 0, "FORMAT", OPT_NOTHING, "iroh-0.35 (default) or iroh-0.94"},
+    {0},
+};
+
+static const struct opt join_options[] = {
+    {"detach", 'd', NULL, OPT_NOTHING, "do not wait for the entries"},
+    {0},
+};
+
+static const struct opt sync_options[] = {
+    {"stats", 0, NULL, OPT_NOTHING, "only show the statistics"},
+    {0},
+};
+
+static const struct opt policy_options[] = {
+    {"except", 0, "PREFIX", OPT_NOTHING,
+     "except keys that begin with PREFIX; can be repeated"},
+    {"except-key", 0, "KEY", OPT_NOTHING, "except this key; can be repeated"},
+    {ESCAPED},
+    {0},
+};
+
+static const struct opt export_options[] = {
+    {"output", 'o', "FILE", OPT_FILES, "write to FILE"},
+    {"timeout", 0, "SECONDS", OPT_NOTHING,
+     "wait for each missing value for this time (10)"},
+    {AUTHOR, "only entries of this author"},
+    {ESCAPED},
+    {0},
+};
+
+static const struct opt import_options[] = {
+    {PREFIX},
+    {AUTHOR, "write as this author"},
+    {0},
+};
+
+static const struct opt authors_options[] = {
+    {"new", 0, NULL, OPT_NOTHING, "create an author and print its id"},
+    {0},
+};
+
+const struct cmd docs_table[] = {
+    {"docs new", "[NAME]", "create a document",
+     "Create a document and print its id and name. A document that already\n"
+     "has this name is not changed. The name is valid on this node only.",
+     NULL, 0, 1, OPT_NOTHING, false, false, cmd_docs_new},
+    {"docs ls", "[DOC [PREFIX]]", "list documents, or the keys of one",
+     "Without DOC: list the documents: name, id, whether this node may read\n"
+     "or write, entries, size of all values, missing values, neighbours that\n"
+     "get changes at once, and time of the last sync.\n"
+     "\n"
+     "With DOC: list its keys, or those that begin with PREFIX: size of the\n"
+     "value, time, author, and whether the node has the value. Into a pipe,\n"
+     "separated by tabs: key, bytes, time, author, hash, \"held\" or\n"
+     "\"missing\". With -q only the keys.",
+     ls_options, 0, 2, OPT_DOC_KEYS, false, false, cmd_docs_ls},
+    {"docs set", "DOC KEY [VALUE|@FILE]", "write a value",
+     "Store VALUE, or the bytes of FILE, under KEY; without either, or with\n"
+     "\"-\", the bytes of standard input. Put \"--\" before a VALUE that "
+     "begins\n"
+     "with \"-\"; use standard input for one that begins with \"@\". When the\n"
+     "command ends, the value is on the disk and the other nodes have been\n"
+     "notified.\n"
+     "\n"
+     "The new value replaces the one that `firn docs get` prints, even if\n"
+     "the clock of the node that wrote it is ahead of this one.\n"
+     "\n"
+     "A new key deletes longer keys that begin with it (\"a\" deletes "
+     "\"a/b\"),\n"
+     "so that is refused unless --prefix is given. A key that already has a\n"
+     "value can always be changed, and the longer keys stay.",
+     set_options, 2, 3, OPT_DOC_KEYS, false, false, cmd_docs_set},
+    {"docs get", "DOC KEY", "print a value",
+     "Print the newest value of KEY, byte for byte. Only on a terminal are\n"
+     "control characters printed in readable form, unless -o - is given. A\n"
+     "missing value is fetched. The exit code is 4 when there is no such key.",
+     get_options, 2, 2, OPT_DOC_KEYS, false, false, cmd_docs_get},
+    {"docs rm", "DOC KEY...", "delete keys",
+     "Delete each KEY on all nodes. If longer keys begin with KEY, that is\n"
+     "refused; with --prefix they are deleted too.",
+     rm_options, 1, CMD_MANY, OPT_DOC_KEYS, false, false, cmd_docs_rm},
+    {"docs watch", "DOC [PREFIX]", "print changes as they happen",
+     "Print a line for each event of the document until interrupted: entries\n"
+     "written here and on other nodes, values that have arrived, syncs,\n"
+     "neighbours. With PREFIX only entries whose keys begin with it; with -q\n"
+     "only the keys that were written or deleted. After a lost connection\n"
+     "the command continues with the next event. The event \"reset\" means\n"
+     "that events may be missing, for example after a restart of the node:\n"
+     "read the keys again.\n"
+     "\n"
+     "  firn docs watch -q notes | while read -r key; do    # until Ctrl-C\n"
+     "    echo \"$key has changed\"\n"
+     "  done",
+     watch_options, 1, 2, OPT_DOC_KEYS, false, false, cmd_docs_watch},
+    {"docs share", "DOC", "print a ticket for a document",
+     "Print the ticket with which another node joins the document, by `firn\n"
+     "docs join` or with iroh. Without --write it may only read. iroh 0.94\n"
+     "and later need --format iroh-0.94 to find the addresses of the node;\n"
+     "Firn reads both formats.",
+     share_options, 1, 1, OPT_DOCS, false, false, cmd_docs_share},
+    {"docs join", "TICKET [NAME]", "join a document of another node",
+     "Join a document with a ticket of Firn or iroh, wait until its entries\n"
+     "have arrived, and print its id and name. If no node that has it is\n"
+     "online, the entries arrive later without another command. With - for\n"
+     "TICKET, the ticket is read from standard input.",
+     join_options, 1, 2, OPT_NOTHING, false, false, cmd_docs_join},
+    {"docs sync", "DOC [PEER|ID@IP:PORT]", "sync with other nodes now",
+     "Sync with one peer, or with all peers that are known to have the\n"
+     "document. Then print the statistics of each peer since the start of\n"
+     "the node: syncs, failures, messages, entries and bytes in and out,\n"
+     "entries older than the ones here, and the delay of changes from that\n"
+     "peer. Nodes also sync without this command. After the first peer is in\n"
+     "sync, the command does not wait for peers that do not answer; the last\n"
+     "column reports them.",
+     sync_options, 1, 2, OPT_DOCS, false, false, cmd_docs_sync},
+    {"docs policy", "DOC [everything|nothing]",
+     "choose which values this node fetches",
+     "A node always receives all entries. The policy chooses the values that\n"
+     "it fetches: everything or nothing, with exceptions. A value that is\n"
+     "read is always fetched. With DOC alone the policy is printed.\n"
+     "\n"
+     "  firn docs policy notes nothing --except thumbnails/",
+     policy_options, 1, 2, OPT_DOCS, false, false, cmd_docs_policy},
+    {"docs export", "DOC [PREFIX]", "write a document as lines of JSON",
+     "Write each key and its value as a line, {\"key\":...,\"value\":...}, or\n"
+     "with \"key_b64\" and \"value_b64\" if they are not text. Documents and\n"
+     "values of any size take little memory. Authors and times are not\n"
+     "exported.",
+     export_options, 1, 2, OPT_DOC_KEYS, false, false, cmd_docs_export},
+    {"docs import", "DOC [FILE]", "write exported lines into a document",
+     "Read lines in the format of `firn docs export` from FILE or standard\n"
+     "input and write them into the document, in their order and many at\n"
+     "once. A line {\"key\":...,\"delete\":true} deletes the key. A line that\n"
+     "cannot be written is reported with its number; the others are still\n"
+     "written. Text is UTF-8, or UTF-16 as saved by Windows.",
+     import_options, 1, 2, OPT_DOCS, false, false, cmd_docs_import},
+    {"docs authors", "", "list the authors of this node",
+     "List the ids. The first author writes unless another one is given.",
+     authors_options, 0, 0, OPT_NOTHING, false, false, cmd_docs_authors},
+    {0},
+};
+
+/* ---- firn docs ls: documents ---- */
+
+static const struct table_column columns[] = {
+    {"NAME", false, 0},      {"ID", false, 1},     {"MAY", false, 0},
+    {"ENTRIES", true, 0},    {"SIZE", true, 0},    {"MISSING", true, 0},
+    {"NEIGHBOURS", true, 2}, {"SYNCED", false, 0},
+};
+
+enum { COLUMNS = sizeof columns / sizeof *columns };
+
+struct documents {
+    struct cli *c;
+    struct table table;
+};
+
+static void put_document(struct table *t, const json_t *v)
+{
+    const char *name = api_str(v, "name"), *synced = api_str(v, "last_sync");
+    char id[PEER_SHORT_SIZE], size[HUMAN_SIZE], ago[HUMAN_SIZE];
+    uint64_t bytes = api_u64(v, "bytes", 0);
+
+    peer_short_id(api_str(v, "id"), id);
+    human_size(bytes, size);
+    when_ago(synced, ago);
+    table_cell(t, *name != '\0' || !t->is_tty ? name : "-");
+    table_cell(t, t->is_tty ? id : api_str(v, "id"));
+    table_cell(t, api_str(v, "capability"));
+    table_cellf(t, "%" PRIu64, api_u64(v, "entries", 0));
+    if (t->is_tty)
+        table_cell(t, size);
+    else
+        table_cellf(t, "%" PRIu64, bytes);
+    table_cellf(t, "%" PRIu64, api_u64(v, "missing", 0));
+    table_cellf(t, "%" PRIu64, api_u64(v, "peers", 0));
+    table_cell(t, t->is_tty ? ago : synced);
+}
+
+static enum err on_document(const json_t *v, void *arg)
+{
+    struct documents *d = arg;
+    const char *name = api_str(v, "name");
+
+    if (d->c->json)
+        return cli_print_json(v);
+    if (d->c->quiet) {
+        term_line(stdout, *name != '\0' ? name : api_str(v, "id"));
+    } else {
+        put_document(&d->table, v);
+    }
+    return ferror(stdout) ? ERR_IO : ERR_OK;
+}
+
+static enum err list_documents(struct cli *c, struct errmsg *em)
+{
+    struct documents d = {.c = c};
+    enum err e;
+
+    table_init(&d.table, columns, COLUMNS, term_is_tty(stdout), stdout);
+    e = pages_walk_all(c, "/api/v1/docs", on_document, &d, em);
+    if (e == ERR_OK)
+        e = table_print(&d.table);
+    if (e == ERR_OK && d.table.is_tty && table_rows(&d.table) == 0)
+        cli_note(c, "no documents; `firn docs new NAME` creates one");
+    table_clear(&d.table);
+    return e;
+}
+
+/* ---- firn docs ls: keys ---- */
+
+struct keys {
+    struct cli *c;
+    bool is_tty;
+    struct authors authors; /* read before the first row for a person */
+    uint64_t count, bytes, missing;
+};
+
+static void print_row(struct keys *k, const json_t *v, bool is_held)
+{
+    char size[HUMAN_SIZE], ago[HUMAN_SIZE], author[AUTHOR_LABEL_SIZE];
+    char clean[4 * AUTHOR_LABEL_SIZE];
+
+    if (k->count == 1) {
+        authors_load(&k->authors, k->c);
+        puts("    SIZE        AGE  HELD  AUTHOR        KEY");
+    }
+    human_size(api_u64(v, "size", 0), size);
+    when_ago(api_str(v, "timestamp"), ago);
+    authors_label(&k->authors, api_str(v, "author"), author);
+    term_clean(author, clean, sizeof clean);
+    printf("%8s  %9s  %-4s  %-12s  ", size, ago, is_held ? "yes" : "no", clean);
+    doc_key_put(stdout, v);
+    putchar('\n');
+}
+
+static void print_fields(const json_t *v, bool is_held)
+{
+    doc_key_put(stdout, v);
+    printf("\t%" PRIu64 "\t", api_u64(v, "size", 0));
+    term_put(stdout, api_str(v, "timestamp"));
+    putchar('\t');
+    term_put(stdout, api_str(v, "author"));
+    putchar('\t');
+    term_put(stdout, api_str(v, "hash"));
+    puts(is_held ? "\theld" : "\tmissing");
+}
+
+static enum err on_key(const json_t *v, void *arg)
+{
+    struct keys *k = arg;
+    bool is_held = json_is_true(json_object_get(v, "held"));
+
+    k->count++;
+    k->bytes += api_u64(v, "size", 0);
+    k->missing += !is_held;
+    if (k->c->json)
+        return cli_print_json(v);
+    if (k->c->quiet) {
+        doc_key_put(stdout, v);
+        putchar('\n');
+    } else if (k->is_tty) {
+        print_row(k, v, is_held);
+    } else {
+        print_fields(v, is_held);
+    }
+    return ferror(stdout) ? ERR_IO : ERR_OK;
+}
+
+static void print_sum(const struct keys *k)
+{
+    char bytes[HUMAN_SIZE];
+
+    if (!k->is_tty)
+        return;
+    human_size(k->bytes, bytes);
+    if (k->count == 0)
+        cli_note(k->c,
+                 "no such keys; `firn docs set DOC KEY VALUE` writes one");
+    else if (k->missing == 0)
+        cli_note(k->c, "%" PRIu64 " key%s, %s", k->count,
+                 k->count == 1 ? "" : "s", bytes);
+    else
+        cli_note(k->c, "%" PRIu64 " key%s, %s; %" PRIu64 " missing", k->count,
+                 k->count == 1 ? "" : "s", bytes, k->missing);
+}
+
+static enum err list_keys(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
+{
+    struct keys k = {.c = c, .is_tty = term_is_tty(stdout)};
+    struct buf prefix;
+    struct path p;
+    enum err e = doc_key_typed(o, opts_arg(o, 1), &prefix, em);
+
+    doc_path(&p, opts_arg(o, 0), "/entries");
+    doc_query_prefix(&p, (struct slice){prefix.ptr, prefix.len});
+    path_query(&p, "author", opts_value(o, "author"));
+    if (e == ERR_OK)
+        e = pages_walk(c, &p, on_key, &k, em);
+    if (e == ERR_OK)
+        print_sum(&k);
+    path_clear(&p);
+    buf_clear(&prefix);
+    authors_clear(&k.authors);
+    return e;
+}
+
+enum err cmd_docs_ls(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    const char *doc = opts_arg(o, 0);
+    enum err e = doc == NULL ? list_documents(c, em) : list_keys(c, o, em);
+
+    return cli_result(e, em, "docs ls%s%s", doc != NULL ? " " : "",
+                      doc != NULL ? doc : "");
+}
+
+/* ---- firn docs new, join, share ---- */
+
+/* POST `path` for a document; takes `body`. */
+static enum err post_document(struct cli *c, const char *path, json_t *body,
+                              json_t **out, struct errmsg *em)
+{
+    enum err e = ERR_INVALID;
+
+    if (body == NULL)
+        err_set(em, "a name must be UTF-8 text");
+    else
+        e = api_call(c, "POST", path, body, out, em);
+    json_decref(body);
+    return e;
+}
+
+enum err cmd_docs_new(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    const char *name = opts_arg(o, 0);
+    json_t *body = json_pack("{s:s*}", "name", name), *doc = NULL;
+    enum err e = post_document(c, "/api/v1/docs", body, &doc, em);
+
+    if (e == ERR_OK)
+        e = print_document(c, doc);
+    else
+        err_wrap(em, "docs new%s%s", name != NULL ? " " : "",
+                 name != NULL ? name : "");
+    json_decref(doc);
+    return e;
+}
+
+/* Wait until the entries are here, so that the next line of a script finds
+ * them. Nodes that are away are no failure: syncing goes on by itself. */
+static void wait_for_entries(struct cli *c, const char *id)
+{
+    struct errmsg why = {0};
+    json_t *all = json_object();
+    struct path p;
+
+    doc_path(&p, id, "/sync");
+    if (api_call_slow(c, "POST", path_text(&p), all, NULL, &why) != ERR_OK) {
+        why.text[strcspn(why.text, "\n")] = '\0';
+        cli_note(c, "joined, but no entries have arrived yet: %s", why.text);
+    }
+    path_clear(&p);
+    json_decref(all);
+}
+
+enum err cmd_docs_join(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    json_t *doc = NULL;
+    char ticket[SECRET_SIZE];
+    enum err e = secret_from_arg(opts_arg(o, 0), "ticket", ticket, em);
+
+    if (e == ERR_OK)
+        e = post_document(
+            c, "/api/v1/docs/join",
+            json_pack("{s:s, s:s*}", "ticket", ticket, "name", opts_arg(o, 1)),
+            &doc, em);
+    if (e == ERR_OK && !opts_has(o, "detach"))
+        wait_for_entries(c, api_str(doc, "id"));
+    if (e == ERR_OK)
+        e = print_document(c, doc);
+    else
+        err_wrap(em, "docs join");
+    json_decref(doc);
+    return e;
+}
+
+enum err cmd_docs_share(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    const char *mode = opts_has(o, "write") ? "write" : "read";
+    const char *format = opts_value(o, "format");
+    json_t *body = json_pack("{s:s, s:s*}", "mode", mode, "format", format);
+    json_t *v = NULL;
+    struct path p;
+    enum err e;
+
+    doc_path(&p, opts_arg(o, 0), "/share");
+    e = api_call(c, "POST", path_text(&p), body, &v, em);
+    path_clear(&p);
+    json_decref(body);
+    if (e != ERR_OK) {
+        err_wrap(em, "docs share %s", opts_arg(o, 0));
+        return e;
+    }
+    if (c->json) {
+        e = cli_print_json(v);
+    } else {
+        cli_note_share(c, v, api_str(v, "id"));
+        term_line(stdout, api_str(v, "ticket"));
+    }
+    json_decref(v);
+    return e;
+}

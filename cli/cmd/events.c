@@ -1,0 +1,498 @@
+/* firn events, and the stream of server-sent events that it shares with firn
+ * watch and firn docs watch:
+ *
+ *   bytes -> sse_feed() -> an event -> a line of text or JSON
+ *
+ * A broken connection is resumed after the last event. */
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "cli/cmd/documents.h"
+#include "cli/cmd/events.h"
+#include "cli/cmd/peers.h"
+#include "cli/cmd/transfers.h"
+#include "cli/commands.h"
+#include "cli/util/cli.h"
+#include "cli/util/files.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+/* ---- the parser of server-sent events ---- */
+
+void sse_init(struct sse_parser *s)
+{
+    memset(s, 0, sizeof *s);
+    buf_init(&s->line, SSE_MAX_LINE);
+    buf_init(&s->type, SSE_MAX_LINE);
+    buf_init(&s->data, SSE_MAX_DATA);
+    buf_init(&s->id, SSE_MAX_LINE);
+    s->at_start = true;
+}
+
+void sse_clear(struct sse_parser *s)
+{
+    buf_clear(&s->line);
+    buf_clear(&s->type);
+    buf_clear(&s->data);
+    buf_clear(&s->id);
+}
+
+void sse_restart(struct sse_parser *s)
+{
+    s->line.len = 0;
+    s->type.len = 0;
+    s->data.len = 0;
+    s->has_data = false;
+    s->after_cr = false;
+    s->at_start = true;
+}
+
+/* The buffer as a string; "" when it was never filled. */
+static const char *text_of(const struct buf *b)
+{
+    return b->len == 0 ? "" : (const char *)b->ptr;
+}
+
+const char *sse_last_id(const struct sse_parser *s)
+{
+    return text_of(&s->id);
+}
+
+/* Replace the buffer's text, NUL included; empty text leaves it empty. */
+static enum err set_text(struct buf *b, const char *text, size_t len)
+{
+    enum err e;
+
+    b->len = 0;
+    if (len == 0)
+        return ERR_OK;
+    e = buf_add(b, text, len);
+    return e != ERR_OK ? e : buf_add_u8(b, '\0');
+}
+
+static void set_retry(struct sse_parser *s, const char *value, size_t len)
+{
+    uint32_t ms = 0;
+
+    /* "consists of only ASCII digits"; a silly wait is cut to an hour. */
+    for (size_t i = 0; i < len; i++) {
+        if (value[i] < '0' || value[i] > '9')
+            return;
+        ms = ms * 10 + (uint32_t)(value[i] - '0');
+        if (ms > 3600 * 1000)
+            ms = 3600 * 1000;
+    }
+    if (len > 0)
+        s->retry_ms = ms;
+}
+
+static enum err add_data(struct sse_parser *s, const char *value, size_t len)
+{
+    enum err e = ERR_OK;
+
+    if (s->has_data)
+        e = buf_add_u8(&s->data, '\n');
+    if (e == ERR_OK)
+        e = buf_add(&s->data, value, len);
+    s->has_data = true;
+    return e;
+}
+
+static bool is_field(const char *line, size_t len, const char *name)
+{
+    return len == strlen(name) && memcmp(line, name, len) == 0;
+}
+
+static enum err take_field(struct sse_parser *s, const char *line, size_t len)
+{
+    const char *colon = memchr(line, ':', len);
+    size_t name_len = colon != NULL ? (size_t)(colon - line) : len;
+    const char *value = colon != NULL ? colon + 1 : line + len;
+    size_t value_len = len - (size_t)(value - line);
+
+    if (value_len > 0 && *value == ' ') {
+        value++;
+        value_len--;
+    }
+    if (is_field(line, name_len, "data"))
+        return add_data(s, value, value_len);
+    if (is_field(line, name_len, "event"))
+        return set_text(&s->type, value, value_len);
+    if (is_field(line, name_len, "id")) {
+        /* A NUL inside would cut what we send back as Last-Event-ID. */
+        if (memchr(value, '\0', value_len) != NULL)
+            return ERR_OK;
+        return set_text(&s->id, value, value_len);
+    }
+    if (is_field(line, name_len, "retry"))
+        set_retry(s, value, value_len);
+    return ERR_OK;
+}
+
+static enum err dispatch(struct sse_parser *s, sse_fn *fn, void *arg)
+{
+    struct sse_event ev = {.type = "message", .id = sse_last_id(s)};
+    enum err e = ERR_OK;
+
+    if (s->has_data) {
+        e = buf_add_u8(&s->data, '\0');
+        if (e != ERR_OK)
+            return e;
+        ev.data = (const char *)s->data.ptr;
+        if (s->type.len > 0)
+            ev.type = text_of(&s->type);
+        e = fn(&ev, arg);
+    }
+    s->data.len = 0;
+    s->type.len = 0;
+    s->has_data = false;
+    return e;
+}
+
+static enum err end_line(struct sse_parser *s, sse_fn *fn, void *arg)
+{
+    const char *line = s->line.len > 0 ? (const char *)s->line.ptr : "";
+    size_t len = s->line.len;
+    enum err e = ERR_OK;
+
+    if (s->at_start && len >= 3 && memcmp(line, "\xef\xbb\xbf", 3) == 0) {
+        line += 3;
+        len -= 3;
+    }
+    s->at_start = false;
+    if (len == 0)
+        e = dispatch(s, fn, arg);
+    else if (*line != ':')
+        e = take_field(s, line, len);
+    s->line.len = 0;
+    return e;
+}
+
+/* Bytes up to the next line end. */
+static size_t line_part(const char *p, size_t len)
+{
+    for (size_t i = 0; i < len; i++) {
+        if (p[i] == '\n' || p[i] == '\r')
+            return i;
+    }
+    return len;
+}
+
+enum err sse_feed(struct sse_parser *s, const void *bytes, size_t len,
+                  sse_fn *fn, void *arg)
+{
+    const char *p = bytes;
+
+    while (len > 0) {
+        size_t part;
+        enum err e;
+
+        if (s->after_cr && *p == '\n') {
+            s->after_cr = false;
+            p++;
+            len--;
+            continue;
+        }
+        s->after_cr = false;
+        part = line_part(p, len);
+        e = buf_add(&s->line, p, part);
+        if (e != ERR_OK)
+            return e;
+        p += part;
+        len -= part;
+        if (len == 0)
+            break;
+        s->after_cr = *p == '\r';
+        p++;
+        len--;
+        e = end_line(s, fn, arg);
+        if (e != ERR_OK)
+            return e;
+    }
+    return ERR_OK;
+}
+
+/* ---- an event as a line of text ---- */
+
+static void put_progress(const json_t *data)
+{
+    char done[HUMAN_SIZE], size[HUMAN_SIZE] = "?";
+    struct transfer_view t;
+
+    transfer_read(data, &t);
+    human_size(t.done, done);
+    if (t.size != TRANSFER_SIZE_UNKNOWN)
+        human_size(t.size, size);
+    term_put(stdout, t.id);
+    fputs("  ", stdout);
+    term_put(stdout, t.state);
+    printf("  %s of %s  ", done, size);
+    term_put(stdout, *t.error != '\0' ? t.error : t.hash);
+}
+
+/* A blob's hash; of a tag what it names now, and its name. */
+static void put_names(const json_t *data)
+{
+    const char *hash = api_str(data, "hash"), *name = api_str(data, "name");
+
+    term_put(stdout, *hash != '\0' ? hash : *name != '\0' ? "removed" : "");
+    fputs(*name != '\0' ? "  " : "", stdout);
+    term_put(stdout, name);
+}
+
+static void put_peer(const json_t *data)
+{
+    const char *news = api_str(data, "news"), *reason = api_str(data, "reason");
+    char label[PEER_LABEL_SIZE];
+    struct peer_view p;
+
+    peer_read(data, &p);
+    peer_label(&p, label);
+    term_put(stdout, label);
+    fputs("  ", stdout);
+    /* "state" says that this has changed; other news speak for themselves. */
+    term_put(stdout, strcmp(news, "state") == 0 ? p.state : news);
+    if (*reason != '\0' && strcmp(p.state, "connected") != 0) {
+        fputs("  ", stdout);
+        term_put(stdout, reason);
+    }
+}
+
+/* An entry of a document. One of no bytes is a deletion. */
+static void put_entry(const json_t *data)
+{
+    char size[HUMAN_SIZE], peer[PEER_SHORT_SIZE];
+    uint64_t bytes = api_u64(data, "size", 0);
+
+    human_size(bytes, size);
+    peer_short_id(api_str(data, "peer"), peer);
+    doc_key_put(stdout, data);
+    printf("  %s", bytes > 0 ? size : "deleted");
+    if (*peer != '\0')
+        printf("  from %s", peer);
+}
+
+static void put_doc(const json_t *data)
+{
+    const char *name = api_str(data, "name"), *error = api_str(data, "error");
+
+    term_put(stdout, *name != '\0' ? name : api_str(data, "id"));
+    fputs("  ", stdout);
+    term_put(stdout, api_str(data, "news"));
+    if (*error != '\0') {
+        fputs("  ", stdout);
+        term_put(stdout, error);
+    }
+}
+
+static void put_value(const json_t *v)
+{
+    char *text;
+
+    if (json_is_string(v)) {
+        term_put(stdout, json_string_value(v));
+        return;
+    }
+    text = json_dumps(v, JSON_COMPACT | JSON_ENCODE_ANY);
+    term_put(stdout, text != NULL ? text : "");
+    free(text);
+}
+
+static void put_fields(const json_t *data)
+{
+    const char *key, *before = "";
+    const json_t *v;
+
+    if (!json_is_object(data)) {
+        put_value(data);
+        return;
+    }
+    /* Only reads; jansson's walk has no form for that. */
+    json_object_foreach((json_t *)data, key, v)
+    {
+        if (json_is_null(v))
+            continue;
+        fputs(before, stdout);
+        term_put(stdout, key);
+        putchar('=');
+        put_value(v);
+        before = " ";
+    }
+}
+
+static const struct {
+    const char *type;
+    void (*put)(const json_t *data);
+} kinds[] = {
+    {"transfer", put_progress},
+    {"blob_added", put_names},
+    {"blob_state", put_names},
+    {"blob_removed", put_names},
+    {"tag", put_names},
+    {"peer", put_peer},
+    {"insert_local", put_entry},
+    {"insert_remote", put_entry},
+    {"doc", put_doc},
+};
+
+/* Time of day, type, and what the type is about; of a type that is not known
+ * here, every field. `data` may be NULL. */
+
+static void print_line(const char *type, const json_t *data)
+{
+    void (*put)(const json_t *) = put_fields;
+    time_t now = time(NULL);
+    char clock[16];
+    struct tm tm;
+
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        if (strcmp(kinds[i].type, type) == 0)
+            put = kinds[i].put;
+    }
+    strftime(clock, sizeof clock, "%H:%M:%S", localtime_r(&now, &tm));
+    printf("%s  ", clock);
+    term_put(stdout, type);
+    fputs("  ", stdout);
+    put(data);
+    putchar('\n');
+}
+
+/* ---- following the stream ---- */
+
+enum { STALL_S = 45, WAIT_MS = 1000, GIVE_UP_MS = 30000 };
+
+struct event_stream {
+    struct cli *c;
+    const struct events_filter *filter;
+    struct sse_parser sse;
+    uint64_t seen_ms; /* when the node last said something */
+};
+
+static enum err print_json(const struct sse_event *ev, json_t *data)
+{
+    json_t *v = json_pack("{s:s, s:s*, s:O?}", "event", ev->type, "id",
+                          *ev->id != '\0' ? ev->id : NULL, "data", data);
+    enum err e = v == NULL ? ERR_PROTO : cli_print_json(v);
+
+    json_decref(v);
+    return e;
+}
+
+enum err events_print(struct cli *c, const struct sse_event *ev, json_t *data,
+                      void *arg)
+{
+    if (c->json)
+        return print_json(ev, data);
+    print_line(ev->type, data);
+    return ERR_OK;
+}
+
+static enum err on_event(const struct sse_event *ev, void *arg)
+{
+    struct event_stream *s = arg;
+    json_t *data = json_loads(ev->data, JSON_DECODE_ANY, NULL);
+    events_fn *fn = s->filter->fn != NULL ? s->filter->fn : events_print;
+    enum err e = fn(s->c, ev, data, s->filter->arg);
+
+    /* A reader at the other end of a pipe wants the line now. */
+    if (e == ERR_OK)
+        e = output_flush();
+    json_decref(data);
+    return e;
+}
+
+static enum err on_bytes(void *arg, const void *bytes, size_t len)
+{
+    struct event_stream *s = arg;
+
+    s->seen_ms = clock_mono_ms();
+    return sse_feed(&s->sse, bytes, len, on_event, s);
+}
+
+/* The last event seen here, else the one that was named. */
+static const char *resume_after(const struct event_stream *s)
+{
+    const char *seen = sse_last_id(&s->sse);
+
+    return *seen != '\0' ? seen : s->filter->since;
+}
+
+static enum err listen_once(struct event_stream *s, struct errmsg *em)
+{
+    struct path p;
+    struct http_reply reply;
+    struct http_request rq = {
+        .method = "GET",
+        .write = on_bytes,
+        .arg = s,
+        .accept = "text/event-stream",
+        .last_event_id = resume_after(s),
+        .stall_s = STALL_S,
+    };
+    enum err e;
+
+    path_start(&p,
+               s->filter->path != NULL ? s->filter->path : "/api/v1/events");
+    path_query(&p, "types", s->filter->types);
+    rq.path = path_text(&p);
+    sse_restart(&s->sse);
+    e = http_send(s->c->http, &rq, &reply, em);
+    if (e == ERR_OK)
+        e = api_problem(&reply, em);
+    http_reply_clear(&reply);
+    path_clear(&p);
+    return e;
+}
+
+/* The first attempt must find a node; later a node may be away for a while. */
+static bool may_retry(const struct event_stream *s, enum err e)
+{
+    if (interrupt_seen() || s->seen_ms == 0)
+        return false;
+    if (e == ERR_UNREACHABLE)
+        return clock_mono_ms() - s->seen_ms <= GIVE_UP_MS;
+    return e == ERR_OK || e == ERR_RESET || e == ERR_TIMEOUT;
+}
+
+enum err events_follow(struct cli *c, const struct events_filter *f,
+                       struct errmsg *em)
+{
+    struct event_stream s = {.c = c, .filter = f};
+    const struct timespec wait = {WAIT_MS / 1000, WAIT_MS % 1000 * 1000000L};
+    enum err e;
+
+    http_serve_output(c->http, true);
+    sse_init(&s.sse);
+    for (;;) {
+        struct errmsg why = {0};
+
+        e = listen_once(&s, &why);
+        if (!may_retry(&s, e)) {
+            err_set(em, "%s", why.text);
+            break;
+        }
+        if (output_is_closed()) {
+            e = ERR_CLOSED;
+            break;
+        }
+        nanosleep(&wait, NULL);
+    }
+    sse_clear(&s.sse);
+    /* Ctrl-C is how one leaves. */
+    return interrupt_seen() ? ERR_OK : e;
+}
+
+/* ---- the command ---- */
+
+enum err cmd_events(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    struct events_filter f = {.types = opts_value(o, "types"),
+                              .since = opts_value(o, "since")};
+    enum err e = events_follow(c, &f, em);
+
+    return cli_result(e, em, "events");
+}

@@ -1,0 +1,665 @@
+/* firn docs export, and the format that it shares with firn docs import: one
+ * JSON object on each line. Bytes that are no text are written as base64, in
+ * pieces, so that documents and values of any size take little memory. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/base64.h"
+#include "base/text.h"
+#include "cli/cmd/documents.h"
+#include "cli/cmd/export.h"
+#include "cli/commands.h"
+#include "cli/util/cli.h"
+#include "cli/util/files.h"
+#include "cli/util/table.h"
+
+/* ---- base64 in pieces ---- */
+
+enum { PIECE = 3 * 1024 }; /* bytes at once; three give four letters */
+
+static enum err add_letters(const uint8_t *bytes, size_t len, struct buf *text)
+{
+    char letters[BASE64_SIZE(PIECE)];
+
+    return buf_add(text, letters, base64_format(bytes, len, letters));
+}
+
+/* Fill the group that waits; false when it waits on. */
+static bool fill_group(struct base64_stream *s, struct slice *bytes)
+{
+    while (s->held_len < 3 && bytes->len > 0) {
+        s->held[s->held_len++] = *bytes->ptr++;
+        bytes->len--;
+    }
+    return s->held_len == 3;
+}
+
+enum err base64_stream_put(struct base64_stream *s, struct slice bytes,
+                           struct buf *text)
+{
+    enum err e = ERR_OK;
+
+    if (s->held_len > 0) {
+        if (!fill_group(s, &bytes))
+            return ERR_OK;
+        e = base64_stream_end(s, text);
+    }
+    while (bytes.len >= 3 && e == ERR_OK) {
+        size_t len = bytes.len < PIECE ? bytes.len / 3 * 3 : PIECE;
+
+        e = add_letters(bytes.ptr, len, text);
+        bytes.ptr += len;
+        bytes.len -= len;
+    }
+    (void)fill_group(s, &bytes);
+    return e;
+}
+
+enum err base64_stream_end(struct base64_stream *s, struct buf *text)
+{
+    size_t len = s->held_len;
+
+    s->held_len = 0;
+    return len == 0 ? ERR_OK : add_letters(s->held, len, text);
+}
+
+enum err base64_stream_take(struct base64_stream *s, char letter,
+                            uint8_t out[static 3], size_t *len_out)
+{
+    *len_out = 0;
+    if (s->is_over)
+        return ERR_PARSE;
+    s->held[s->held_len++] = (uint8_t)letter;
+    return s->held_len < 4 ? ERR_OK : base64_stream_finish(s, out, len_out);
+}
+
+enum err base64_stream_finish(struct base64_stream *s, uint8_t out[static 3],
+                              size_t *len_out)
+{
+    uint8_t bytes[6]; /* as base64_parse() asks for */
+    enum err e =
+        base64_parse((const char *)s->held, s->held_len, bytes, len_out);
+
+    if (e != ERR_OK)
+        return e;
+    memcpy(out, bytes, *len_out);
+    /* Only the last group may be short. */
+    s->is_over = *len_out < 3;
+    s->held_len = 0;
+    return ERR_OK;
+}
+
+enum err base64_stream_all(struct slice bytes, struct buf *text)
+{
+    struct base64_stream s = {0};
+    enum err e = base64_stream_put(&s, bytes, text);
+
+    return e != ERR_OK ? e : base64_stream_end(&s, text);
+}
+
+/* ---- reading lines ---- */
+
+/* A line is read byte by byte, once:
+ *
+ *   next line -> members -> key, value, flags -> end of line
+ *                             \-> value too long: it is left open; more ...
+ *
+ * A fault is reported with its line, and the rest of the line is skipped. */
+enum { END = -1, KEY_MAX = 64 * 1024, NAME_MAX_LEN = 16 };
+
+void doc_lines_init(struct doc_lines *r, http_read_fn *read, void *arg)
+{
+    memset(r, 0, sizeof *r);
+    r->read = read;
+    r->arg = arg;
+}
+
+void doc_line_init(struct entry_line *l)
+{
+    memset(l, 0, sizeof *l);
+    buf_init(&l->key, KEY_MAX);
+    buf_init(&l->value, DOC_LINE_VALUE);
+}
+
+void doc_line_clear(struct entry_line *l)
+{
+    buf_clear(&l->key);
+    buf_clear(&l->value);
+}
+
+/* The next byte, which stays; END at the end of the input, or when reading
+ * failed. */
+static int peek(struct doc_lines *r)
+{
+    if (r->at == r->len && !r->is_over) {
+        r->at = r->len = 0;
+        r->failed = r->read(r->arg, r->bytes, sizeof r->bytes, &r->len);
+        if (r->failed != ERR_OK)
+            r->len = 0;
+        r->is_over = r->len == 0;
+    }
+    return r->at < r->len ? r->bytes[r->at] : END;
+}
+
+/* Take the next byte when it is `wanted`. Nothing else is ever taken, so that
+ * the end of a line stays where it is until it is looked for. */
+static bool take(struct doc_lines *r, int wanted)
+{
+    if (peek(r) != wanted)
+        return false;
+    r->at += wanted != END;
+    return true;
+}
+
+/* The same behind blanks. */
+static bool take_if(struct doc_lines *r, int wanted)
+{
+    while (take(r, ' ') || take(r, '\t') || take(r, '\r'))
+        continue;
+    return take(r, wanted);
+}
+
+static enum err wrong(struct errmsg *em, const char *what)
+{
+    err_set(em, "%s", what);
+    return ERR_PARSE;
+}
+
+/* ---- reading strings ---- */
+
+/* Four hexadecimal digits. */
+static bool take_unit(struct doc_lines *r, uint32_t *out)
+{
+    *out = 0;
+    for (int i = 0; i < 4; i++) {
+        int c = peek(r);
+        int digit = c >= '0' && c <= '9'   ? c - '0'
+                    : c >= 'a' && c <= 'f' ? c - 'a' + 10
+                    : c >= 'A' && c <= 'F' ? c - 'A' + 10
+                                           : -1;
+
+        if (digit < 0)
+            return false;
+        r->at++;
+        *out = *out << 4 | (uint32_t)digit;
+    }
+    return true;
+}
+
+/* "\u0041", or two of them for what is beyond U+FFFF. */
+static bool take_character(struct doc_lines *r, uint32_t *out)
+{
+    uint32_t low;
+
+    if (!take_unit(r, out) || (*out >= 0xdc00 && *out <= 0xdfff))
+        return false;
+    if (*out < 0xd800 || *out > 0xdfff)
+        return true;
+    if (!take(r, '\\') || !take(r, 'u') || !take_unit(r, &low) ||
+        low < 0xdc00 || low > 0xdfff)
+        return false;
+    *out = 0x10000 + ((*out - 0xd800) << 10) + (low - 0xdc00);
+    return true;
+}
+
+/* The escape after a backslash. */
+static bool take_escape(struct doc_lines *r, uint8_t out[static 4], size_t *len)
+{
+    static const char names[] = "\"\\/bfnrt", bytes[] = "\"\\/\b\f\n\r\t";
+    int c = peek(r);
+    const char *at = c > 0 ? strchr(names, c) : NULL;
+    uint32_t character;
+
+    if (at != NULL) {
+        r->at++;
+        out[0] = (uint8_t)bytes[at - names];
+        *len = 1;
+        return true;
+    }
+    if (!take(r, 'u') || !take_character(r, &character))
+        return false;
+    *len = utf8_put(character, out);
+    return true;
+}
+
+/* A character that begins with the byte `c`, which was taken. */
+static enum err take_utf8(struct doc_lines *r, int c, uint8_t out[static 4],
+                          size_t *len, struct errmsg *em)
+{
+    size_t want = c >= 0xf0 ? 4 : c >= 0xe0 ? 3 : 2, have = 1;
+
+    out[0] = (uint8_t)c;
+    while (have < want && peek(r) >= 0x80 && peek(r) < 0xc0)
+        out[have++] = r->bytes[r->at++];
+    if (have == want && utf8_len(out, have) == have) {
+        *len = have;
+        return ERR_OK;
+    }
+    err_set(em,
+            "the byte \\x%02X is not UTF-8 text; save the file as UTF-8 "
+            "(`iconv -f WINDOWS-1252 -t UTF-8`), or write bytes as value_b64",
+            (unsigned)c);
+    return ERR_PARSE;
+}
+
+/* The next bytes of the open string, 0 to 4 of them; *is_end: its quote. */
+static enum err next_bytes(struct doc_lines *r, uint8_t out[static 4],
+                           size_t *len, bool *is_end, struct errmsg *em)
+{
+    int c = peek(r);
+
+    *len = 0;
+    if (c < ' ') /* END is below, too */
+        return wrong(em, "it ends inside a text");
+    r->at++;
+    *is_end = c == '"';
+    if (r->is_base64) {
+        enum err e = *is_end
+                         ? base64_stream_finish(&r->base64, out, len)
+                         : base64_stream_take(&r->base64, (char)c, out, len);
+
+        return e == ERR_OK ? ERR_OK : wrong(em, "this is not base64");
+    }
+    if (c == '\\')
+        return take_escape(r, out, len)
+                   ? ERR_OK
+                   : wrong(em, "JSON has no such escape in a text");
+    if (c >= 0x80)
+        return take_utf8(r, c, out, len, em);
+    out[0] = (uint8_t)c;
+    *len = *is_end ? 0 : 1;
+    return ERR_OK;
+}
+
+static void open_string(struct doc_lines *r, bool is_base64)
+{
+    r->is_base64 = is_base64;
+    r->base64 = (struct base64_stream){0};
+}
+
+/* A string into `out`, to its end or, with *is_cut, until `out` is full. */
+static enum err take_string(struct doc_lines *r, bool is_base64,
+                            struct buf *out, bool *is_cut, struct errmsg *em)
+{
+    uint8_t bytes[4];
+    bool is_end = false;
+    size_t len;
+    enum err e;
+
+    if (!take_if(r, '"'))
+        return wrong(em, "a text in quotes is missing");
+    open_string(r, is_base64);
+    out->len = 0;
+    for (;;) {
+        /* Room for any character: what was taken cannot be given back. */
+        *is_cut = out->max - out->len < sizeof bytes &&
+                  (peek(r) != '"' || r->base64.held_len > 0);
+        if (*is_cut)
+            return ERR_OK;
+        e = next_bytes(r, bytes, &len, &is_end, em);
+        if (e == ERR_OK)
+            e = buf_add(out, bytes, len);
+        if (e != ERR_OK || is_end)
+            return e;
+    }
+}
+
+/* ---- reading members ---- */
+
+static enum err take_key(struct doc_lines *r, struct entry_line *l,
+                         bool is_base64, struct errmsg *em)
+{
+    bool is_cut;
+    enum err e = take_string(r, is_base64, &l->key, &is_cut, em);
+
+    l->has_key = true;
+    return e == ERR_OK && is_cut ? wrong(em, "the key is too long") : e;
+}
+
+static enum err take_value(struct doc_lines *r, struct entry_line *l,
+                           bool is_base64, struct errmsg *em)
+{
+    enum err e = take_string(r, is_base64, &l->value, &l->is_long, em);
+
+    l->has_value = true;
+    if (e == ERR_OK && l->is_long && !l->has_key)
+        return wrong(em, "a long value must come after its key");
+    return e;
+}
+
+static enum err take_flag(struct doc_lines *r, bool *out, struct errmsg *em)
+{
+    const char *word = take_if(r, 't') ? "rue" : take_if(r, 'f') ? "alse" : "?";
+
+    *out = *word == 'r';
+    for (; *word != '\0'; word++) {
+        if (!take(r, *word))
+            return wrong(em, "true or false is missing");
+    }
+    return ERR_OK;
+}
+
+static enum err take_member(struct doc_lines *r, struct entry_line *l,
+                            struct errmsg *em)
+{
+    struct buf name;
+    bool is_cut = false;
+    enum err e;
+
+    buf_init(&name, NAME_MAX_LEN);
+    e = take_string(r, false, &name, &is_cut, em);
+    if (e == ERR_OK && !is_cut)
+        e = buf_add_u8(&name, '\0');
+    if (e == ERR_OK && !is_cut && !take_if(r, ':'))
+        e = wrong(em, "\":\" is missing");
+    if (e == ERR_OK) {
+        const char *n = is_cut ? "" : (const char *)name.ptr;
+
+        if (strcmp(n, "key") == 0 || strcmp(n, "key_b64") == 0)
+            e = take_key(r, l, n[3] != '\0', em);
+        else if (strcmp(n, "value") == 0 || strcmp(n, "value_b64") == 0)
+            e = take_value(r, l, n[5] != '\0', em);
+        else if (strcmp(n, "delete") == 0)
+            e = take_flag(r, &l->is_delete, em);
+        else if (strcmp(n, "prefix") == 0)
+            e = take_flag(r, &l->is_prefix, em);
+        else
+            e = wrong(em, "it has more than a key, a value, delete and prefix");
+    }
+    buf_clear(&name);
+    return e;
+}
+
+/* ---- reading a line ---- */
+
+static enum err take_line_end(struct doc_lines *r, struct errmsg *em)
+{
+    return take_if(r, '\n') || take_if(r, END)
+               ? ERR_OK
+               : wrong(em, "something follows the object");
+}
+
+static enum err take_line(struct doc_lines *r, struct entry_line *l,
+                          struct errmsg *em)
+{
+    enum err e = ERR_OK;
+
+    l->is_empty = take_if(r, '\n') || take_if(r, END);
+    if (l->is_empty)
+        return ERR_OK;
+    if (!take_if(r, '{'))
+        return wrong(em, "it is not an object in braces");
+    do {
+        e = take_member(r, l, em);
+    } while (e == ERR_OK && !l->is_long && take_if(r, ','));
+    if (e != ERR_OK || l->is_long)
+        return e;
+    if (!take_if(r, '}'))
+        return wrong(em, "its closing brace is missing");
+    if (!l->has_key || l->has_value == l->is_delete)
+        return wrong(em, "it needs a key, and a value or \"delete\":true");
+    return take_line_end(r, em);
+}
+
+/* Skip the rest of a faulty line. */
+static void skip_line(struct doc_lines *r)
+{
+    while (!take(r, '\n') && peek(r) != END)
+        r->at++;
+}
+
+enum err doc_lines_next(struct doc_lines *r, struct entry_line *l,
+                        struct errmsg *em)
+{
+    enum err e;
+
+    l->key.len = l->value.len = 0;
+    l->has_key = l->has_value = l->is_delete = l->is_prefix = false;
+    l->is_long = l->is_empty = false;
+    if (peek(r) == END)
+        return r->failed != ERR_OK ? r->failed : ERR_NOT_FOUND;
+    r->number++;
+    e = take_line(r, l, em);
+    l->is_long &= e == ERR_OK;
+    r->is_open = l->is_long;
+    if (e == ERR_PARSE)
+        skip_line(r);
+    return r->failed != ERR_OK ? r->failed : e;
+}
+
+enum err doc_lines_more(struct doc_lines *r, void *out, size_t cap,
+                        size_t *len_out, struct errmsg *em)
+{
+    uint8_t *to = out;
+    size_t len = 0, more;
+    bool is_end = false;
+    enum err e = ERR_OK;
+
+    while (r->is_open && e == ERR_OK && cap - len >= 4) {
+        e = next_bytes(r, to + len, &more, &is_end, em);
+        len += more;
+        r->is_open = !is_end;
+    }
+    if (e == ERR_OK && is_end && !take_if(r, '}'))
+        e = wrong(em, "a long value must be the last of its line");
+    if (e == ERR_OK && is_end)
+        e = take_line_end(r, em);
+    if (e == ERR_PARSE) {
+        r->is_open = false;
+        skip_line(r);
+    }
+    *len_out = len;
+    return r->failed != ERR_OK ? r->failed : e;
+}
+
+/* ---- firn docs export ---- */
+
+#define TEXT_MAX ((size_t)16 * 1024)  /* bytes of a value written as text */
+#define FLUSH_AT ((size_t)256 * 1024) /* bytes of output kept back */
+
+struct dump {
+    struct cli *c;
+    struct doc_value value;
+    struct outfile out;
+    struct buf text; /* output that was not written yet */
+    struct errmsg *em;
+    uint64_t count;
+    enum err first; /* failure of a value; told already */
+
+    /* of the entry being written */
+    const json_t *entry;
+    struct buf key;
+    struct buf head; /* a value that may turn out to be text */
+    bool is_long;    /* it does not: the line has begun */
+    struct base64_stream base64;
+};
+
+static enum err flush(struct dump *d)
+{
+    enum err e = outfile_write(&d->out, d->text.ptr, d->text.len, d->em);
+
+    d->text.len = 0;
+    return e;
+}
+
+static enum err add_json(struct dump *d, const char *name, const json_t *v)
+{
+    char *text = json_dumps(v, JSON_ENCODE_ANY | JSON_ENSURE_ASCII);
+    enum err e =
+        text != NULL ? buf_printf(&d->text, "\"%s\":", name) : ERR_NOMEM;
+
+    if (e == ERR_OK)
+        e = buf_add(&d->text, text, strlen(text));
+    free(text);
+    return e;
+}
+
+/* {"key":"...", */
+static enum err begin_line(struct dump *d)
+{
+    const json_t *key = json_object_get(d->entry, "key");
+    enum err e = buf_add_u8(&d->text, '{');
+
+    if (e == ERR_OK && key != NULL)
+        e = add_json(d, "key", key);
+    else if (e == ERR_OK)
+        e = add_json(d, "key_b64", json_object_get(d->entry, "key_b64"));
+    return e != ERR_OK ? e : buf_add_u8(&d->text, ',');
+}
+
+static enum err add_base64(struct dump *d, struct slice bytes)
+{
+    enum err e = base64_stream_put(&d->base64, bytes, &d->text);
+
+    if (e == ERR_OK && d->text.len >= FLUSH_AT)
+        e = flush(d);
+    return e;
+}
+
+static enum err begin_base64(struct dump *d)
+{
+    enum err e = begin_line(d);
+
+    d->is_long = true;
+    d->base64 = (struct base64_stream){0};
+    if (e == ERR_OK)
+        e = buf_printf(&d->text, "\"value_b64\":\"");
+    if (e == ERR_OK)
+        e = add_base64(d, (struct slice){d->head.ptr, d->head.len});
+    return e;
+}
+
+static enum err on_bytes(void *arg, const void *bytes, size_t len)
+{
+    struct dump *d = arg;
+    enum err e = ERR_OK;
+
+    if (!d->is_long && d->head.len + len <= TEXT_MAX)
+        return buf_add(&d->head, bytes, len);
+    if (!d->is_long)
+        e = begin_base64(d);
+    return e != ERR_OK ? e : add_base64(d, (struct slice){bytes, len});
+}
+
+static enum err end_line(struct dump *d)
+{
+    const char *head = (const char *)d->head.ptr;
+    bool has_nul = d->head.len > 0 && memchr(head, '\0', d->head.len) != NULL;
+    json_t *text = d->is_long || has_nul || d->head.len == 0
+                       ? NULL
+                       : json_stringn(head, d->head.len);
+    enum err e = ERR_OK;
+
+    if (text != NULL) {
+        e = begin_line(d);
+        if (e == ERR_OK)
+            e = add_json(d, "value", text);
+        json_decref(text);
+        return e != ERR_OK ? e : buf_printf(&d->text, "}\n");
+    }
+    if (!d->is_long)
+        e = begin_base64(d);
+    if (e == ERR_OK)
+        e = base64_stream_end(&d->base64, &d->text);
+    return e != ERR_OK ? e : buf_printf(&d->text, "\"}\n");
+}
+
+/* A value that is nowhere leaves out its key, not the rest. */
+static enum err leave_out(struct dump *d, enum err e, struct errmsg *em)
+{
+    struct buf text;
+
+    buf_init(&text, 5 * DOC_KEY_MAX);
+    if (doc_key_text((struct slice){d->key.ptr, d->key.len}, &text) == ERR_OK)
+        err_wrap(em, "docs export %s: left out %.200s", d->value.doc,
+                 (const char *)text.ptr);
+    cli_complain(e, em);
+    buf_clear(&text);
+    if (d->first == ERR_OK)
+        d->first = e;
+    return ERR_OK;
+}
+
+static enum err on_entry(const json_t *v, void *arg)
+{
+    struct dump *d = arg;
+    struct errmsg em = {0};
+    enum err e = doc_key_read(v, &d->key);
+
+    if (e != ERR_OK)
+        return e;
+    d->entry = v;
+    d->is_long = false;
+    d->head.len = 0;
+    d->value.key = (struct slice){d->key.ptr, d->key.len};
+    e = doc_value_read(d->c, &d->value, &em);
+    if (e == ERR_NOT_FOUND) /* deleted since the list was made */
+        return ERR_OK;
+    if (e == ERR_TIMEOUT && !d->is_long)
+        return leave_out(d, e, &em);
+    if (e == ERR_OK)
+        e = end_line(d);
+    if (e == ERR_OK && d->text.len >= FLUSH_AT)
+        e = flush(d);
+    if (e == ERR_OK)
+        d->count++;
+    else if (em.text[0] != '\0')
+        err_set(d->em, "%s", em.text);
+    return e;
+}
+
+static enum err dump_all(struct dump *d, const struct opts *o,
+                         struct errmsg *em)
+{
+    struct buf prefix;
+    struct path p;
+    enum err e = doc_key_typed(o, opts_arg(o, 1), &prefix, em);
+
+    doc_path(&p, d->value.doc, "/entries");
+    doc_query_prefix(&p, (struct slice){prefix.ptr, prefix.len});
+    path_query(&p, "author", d->value.author);
+    if (e == ERR_OK)
+        e = pages_walk(d->c, &p, on_entry, d, em);
+    /* A walk that was interrupted ends well; half a document is none. */
+    if (e == ERR_OK)
+        e = interrupt_seen() ? ERR_CANCELLED : flush(d);
+    path_clear(&p);
+    buf_clear(&prefix);
+    return e;
+}
+
+/* *first: of the values that were left out, told already. */
+static enum err export(struct cli *c, const struct opts *o, enum err *first,
+                       struct errmsg *em) {
+    const char *to = opts_value(o, "output");
+    struct dump d = {.c = c, .em = em, .value = {.write = on_bytes}};
+    enum err e = doc_value_options(o, &d.value, em);
+
+    if (e == ERR_OK) e = outfile_open(&d.out, to != NULL ? to : "-", em);
+    if (e != ERR_OK) return e;
+    http_serve_output(c->http, outfile_is_stdout(&d.out));
+    d.value.arg = &d;
+    buf_init(&d.text, 16 * FLUSH_AT);
+    buf_init(&d.key, DOC_KEY_MAX);
+    buf_init(&d.head, TEXT_MAX);
+    e = dump_all(&d, o, em);
+    if (e == ERR_OK) e = outfile_commit(&d.out, em);
+    else outfile_abort(&d.out);
+    if (e == ERR_OK && to != NULL)
+        cli_note(c, "%" PRIu64 " key%s", d.count, d.count == 1 ? "" : "s");
+    buf_clear(&d.text);
+    buf_clear(&d.key);
+    buf_clear(&d.head);
+    *first = d.first;
+    return e;
+}
+
+enum err cmd_docs_export(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    enum err first = ERR_OK, e = export(c, o, &first, em);
+
+    if (e == ERR_OK)
+        return first;
+    return cli_result(e, em, "docs export %s", opts_arg(o, 0));
+}

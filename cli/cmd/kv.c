@@ -1,0 +1,394 @@
+#include "cli/cmd/kv.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/commands.h"
+#include "cli/util/files.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+#define KV_PATH "/api/v1/cluster/kv"
+#define CHANGES_PATH "/api/v1/cluster/changes"
+#define VALUE_MAX (64u << 10)
+#define WAIT_S 30
+
+bool kv_seconds(const char *text, uint64_t *out)
+{
+    static const struct {
+        char unit;
+        unsigned seconds;
+    } units[] = {{'s', 1}, {'m', 60}, {'h', 3600}, {'d', 86400}};
+    unsigned number;
+    char unit = 's', rest;
+    int n = sscanf(text, "%9u%c%c", &number, &unit, &rest);
+
+    for (size_t i = 0; n > 0 && n < 3 && number > 0 && i < 4; i++)
+        if (units[i].unit == unit) {
+            *out = (uint64_t)number * units[i].seconds;
+            return true;
+        }
+    return false;
+}
+
+/* ---- calls --------------------------------------------------------------*/
+
+static enum err read_bytes(void *arg, void *out, size_t cap, size_t *len_out)
+{
+    struct slice *rest = arg;
+    size_t len = rest->len < cap ? rest->len : cap;
+
+    if (len > 0)
+        memcpy(out, rest->ptr, len);
+    rest->ptr += len;
+    rest->len -= len;
+    *len_out = len;
+    return ERR_OK;
+}
+
+static enum err take_revision(const struct http_reply *r, uint64_t *revision,
+                              struct errmsg *em)
+{
+    json_t *doc = NULL;
+    enum err e;
+
+    if (revision == NULL || r->body.len == 0)
+        return ERR_OK;
+    e = api_parse(r, &doc, em);
+    if (e == ERR_OK)
+        *revision = api_u64(doc, "revision", 0);
+    json_decref(doc);
+    return e;
+}
+
+enum err kv_change(struct cli *c, const struct kv_call *call,
+                   uint64_t *revision, struct errmsg *em)
+{
+    size_t len = call->value_len == 0 && call->value != NULL
+                     ? strlen(call->value)
+                     : call->value_len;
+    struct slice rest = {(const uint8_t *)call->value, len};
+    struct http_request rq = {.method = call->method,
+                              .stall_s = API_STALL_S,
+                              .deadline_ms = call->deadline_ms,
+                              .if_none_match = call->is_new ? "*" : NULL};
+    struct http_reply reply;
+    char match[32];
+    struct path p;
+    enum err e;
+
+    snprintf(match, sizeof match, "\"%" PRIu64 "\"", call->revision);
+    if (call->revision != 0)
+        rq.if_match = match;
+    if (strcmp(call->method, "PUT") == 0) {
+        rq.read = read_bytes;
+        rq.size = rest.len;
+        rq.arg = &rest;
+    }
+    path_start(&p, KV_PATH "/");
+    path_segment(&p, call->key);
+    path_query(&p, "ttl", call->ttl);
+    rq.path = path_text(&p);
+    e = http_send(c->http, &rq, &reply, em);
+    if (e == ERR_OK)
+        e = api_problem(&reply, em);
+    if (e == ERR_OK)
+        e = take_revision(&reply, revision, em);
+    http_reply_clear(&reply);
+    path_clear(&p);
+    return e;
+}
+
+/* One page of keys that begin with `prefix`. */
+static enum err read_page(struct cli *c, const char *prefix, const char *cursor,
+                          const char *limit, const char *consistency,
+                          json_t **out, struct errmsg *em)
+{
+    struct path p;
+    enum err e;
+
+    path_start(&p, KV_PATH);
+    path_query(&p, "prefix", prefix);
+    path_query(&p, "cursor", cursor);
+    path_query(&p, "limit", limit);
+    path_query(&p, "consistency", consistency);
+    e = api_call(c, "GET", path_text(&p), NULL, out, em);
+    path_clear(&p);
+    return e;
+}
+
+enum err kv_read(struct cli *c, const char *key, json_t **out,
+                 struct errmsg *em)
+{
+    json_t *page = NULL, *item;
+    enum err e = read_page(c, key, NULL, "1", NULL, &page, em);
+
+    /* A key comes before all longer ones that begin with it. */
+    item = json_array_get(json_object_get(page, "items"), 0);
+    if (e == ERR_OK && strcmp(api_str(item, "key"), key) != 0)
+        e = ERR_NOT_FOUND;
+    if (e == ERR_OK)
+        *out = json_incref(item);
+    json_decref(page);
+    return e;
+}
+
+enum err kv_wait(struct cli *c, const char *prefix, unsigned seconds,
+                 uint64_t *since, json_t **out, struct errmsg *em)
+{
+    char after[24], wait[16];
+    struct path p;
+    enum err e;
+
+    snprintf(after, sizeof after, "%" PRIu64, *since);
+    snprintf(wait, sizeof wait, "%u", seconds);
+    path_start(&p, CHANGES_PATH);
+    path_query(&p, "prefix", prefix);
+    path_query(&p, "since", after);
+    path_query(&p, "wait", wait);
+    e = api_call(c, "GET", path_text(&p), NULL, out, em);
+    path_clear(&p);
+    if (e == ERR_OK)
+        *since = api_u64(*out, "next", *since);
+    return e;
+}
+
+/* ---- commands -----------------------------------------------------------*/
+
+static enum err on_value(void *arg, const void *bytes, size_t len)
+{
+    return fwrite(bytes, 1, len, stdout) == len ? ERR_OK : ERR_IO;
+}
+
+/* The bytes as they are, unless a terminal would be steered by them. */
+enum err cmd_kv_get(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    bool is_screen = term_is_tty(stdout);
+    struct http_request rq = {.method = "GET",
+                              .write = is_screen ? NULL : on_value,
+                              .accept = "*/*",
+                              .stall_s = API_STALL_S};
+    struct http_reply reply;
+    struct path p;
+    enum err e;
+
+    path_start(&p, KV_PATH "/");
+    path_segment(&p, opts_arg(o, 0));
+    path_query(&p, "consistency", opts_has(o, "local") ? "local" : NULL);
+    rq.path = path_text(&p);
+    e = http_send(c->http, &rq, &reply, em);
+    if (e == ERR_OK)
+        e = api_problem(&reply, em);
+    if (e == ERR_OK && is_screen)
+        e = buf_add_u8(&reply.body, '\0');
+    if (e == ERR_OK && is_screen)
+        term_line(stdout, (const char *)reply.body.ptr);
+    http_reply_clear(&reply);
+    path_clear(&p);
+    return cli_result(e == ERR_OK ? output_flush() : e, em, "kv get %s",
+                      opts_arg(o, 0));
+}
+
+/* A value of standard input. */
+static enum err read_value(char **out, size_t *len, struct errmsg *em)
+{
+    char *value = malloc(VALUE_MAX + 1);
+
+    if (value == NULL)
+        return ERR_NOMEM;
+    *len = fread(value, 1, VALUE_MAX + 1, stdin);
+    if (ferror(stdin) || *len > VALUE_MAX) {
+        free(value);
+        err_set(em, ferror(stdin) ? "standard input cannot be read"
+                                  : "a value has at most 64 KiB; add it as a "
+                                    "file, and set its hash");
+        return ferror(stdin) ? ERR_IO : ERR_INVALID;
+    }
+    *out = value;
+    return ERR_OK;
+}
+
+static enum err read_revision(const struct opts *o, struct kv_call *call,
+                              struct errmsg *em)
+{
+    unsigned revision = 0;
+    enum err e = opts_number(o, "revision", &revision, em);
+
+    call->revision = revision;
+    return e;
+}
+
+enum err cmd_kv_set(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    const char *ttl = opts_value(o, "ttl");
+    struct kv_call call = {.method = "PUT",
+                           .key = opts_arg(o, 0),
+                           .value = opts_arg(o, 1),
+                           .is_new = opts_has(o, "new")};
+    uint64_t seconds, revision = 0;
+    char *typed = NULL, text[24];
+    enum err e = read_revision(o, &call, em);
+
+    if (e == ERR_OK && ttl != NULL && !kv_seconds(ttl, &seconds)) {
+        err_set(em, "--ttl takes a time like 30s, 10m or 1h");
+        e = ERR_INVALID;
+    }
+    if (e == ERR_OK && ttl != NULL) {
+        snprintf(text, sizeof text, "%" PRIu64, seconds);
+        call.ttl = text;
+    }
+    if (e == ERR_OK && call.value == NULL) {
+        e = read_value(&typed, &call.value_len, em);
+        call.value = call.value_len > 0 ? typed : "";
+    }
+    if (e == ERR_OK)
+        e = kv_change(c, &call, &revision, em);
+    free(typed);
+    if (e == ERR_OK && c->json)
+        printf("{\"revision\": %" PRIu64 "}\n", revision);
+    return cli_result(e, em, "kv set %s", opts_arg(o, 0));
+}
+
+static enum err rm_one(struct cli *c, const struct opts *o, const char *key,
+                       struct errmsg *em)
+{
+    struct kv_call call = {.method = "DELETE", .key = key};
+    enum err e = read_revision(o, &call, em);
+
+    return e == ERR_OK ? kv_change(c, &call, NULL, em) : e;
+}
+
+enum err cmd_kv_rm(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    return cli_each(c, o, 0, "kv rm", rm_one);
+}
+
+static void print_item(const struct cli *c, const json_t *item)
+{
+    const json_t *value = json_object_get(item, "value");
+
+    if (c->quiet || json_is_true(json_object_get(item, "deleted"))) {
+        term_put(stdout, c->quiet ? "" : "deleted  ");
+        term_line(stdout, api_str(item, "key"));
+        return;
+    }
+    term_put(stdout, api_str(item, "key"));
+    fputs(term_is_tty(stdout) ? "  " : "\t", stdout);
+    term_line(stdout,
+              json_is_string(value) ? json_string_value(value) : "(no text)");
+}
+
+static enum err print_items(const struct cli *c, const json_t *items)
+{
+    const json_t *item;
+    size_t i;
+
+    if (c->json)
+        return cli_print_items(items);
+    json_array_foreach(items, i, item) print_item(c, item);
+    return output_flush();
+}
+
+enum err cmd_kv_ls(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    const char *strength = opts_has(o, "local") ? "local" : NULL;
+    char *cursor = NULL;
+    enum err e = ERR_OK;
+
+    do {
+        json_t *page = NULL;
+
+        e = read_page(c, opts_arg(o, 0), cursor, "1000", strength, &page, em);
+        if (e == ERR_OK)
+            e = print_items(c, json_object_get(page, "items"));
+        free(cursor);
+        cursor = json_is_string(json_object_get(page, "next"))
+                     ? strdup(api_str(page, "next"))
+                     : NULL;
+        json_decref(page);
+    } while (e == ERR_OK && cursor != NULL);
+    free(cursor);
+    return e;
+}
+
+enum err cmd_kv_watch(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    json_t *now = NULL;
+    uint64_t since;
+    enum err e = read_page(c, opts_arg(o, 0), NULL, "1", NULL, &now, em);
+
+    since = api_u64(now, "revision", 0);
+    json_decref(now);
+    http_serve_output(c->http, true);
+    while (e == ERR_OK && !interrupt_seen()) {
+        json_t *doc = NULL;
+
+        e = kv_wait(c, opts_arg(o, 0), WAIT_S, &since, &doc, em);
+        if (e == ERR_OK && json_is_true(json_object_get(doc, "lost")))
+            cli_note(c, "changes are missing; firn kv ls has all keys");
+        if (e == ERR_OK)
+            e = print_items(c, json_object_get(doc, "items"));
+        json_decref(doc);
+    }
+    return interrupt_seen() ? ERR_OK : e;
+}
+
+/* ---- the table of commands ----------------------------------------------*/
+
+static const struct opt read_options[] = {
+    {"local", 0, NULL, OPT_NOTHING, "what this machine has; needs no majority"},
+    {0},
+};
+
+static const struct opt set_options[] = {
+    {"ttl", 0, "TIME", OPT_NOTHING, "delete it after this time"},
+    {"new", 0, NULL, OPT_NOTHING, "only if there is no such key"},
+    {"revision", 0, "N", OPT_NOTHING, "only if the key has this revision"},
+    {0},
+};
+
+static const struct opt rm_options[] = {
+    {"revision", 0, "N", OPT_NOTHING, "only if the key has this revision"},
+    {0},
+};
+
+static const struct opt lock_options[] = {
+    {"ttl", 0, "TIME", OPT_NOTHING,
+     "free the lock after this time without contact (15s)"},
+    {"timeout", 0, "TIME", OPT_NOTHING, "wait at most this time"},
+    {0},
+};
+
+const struct cmd kv_table[] = {
+    {"kv get", "KEY", "print a value", "Print the value of a key.",
+     read_options, 1, 1, OPT_NOTHING, false, false, cmd_kv_get},
+    {"kv set", "KEY [VALUE]", "write a value",
+     "Write a value. Without VALUE it is read from standard input.",
+     set_options, 1, 2, OPT_NOTHING, false, false, cmd_kv_set},
+    {"kv rm", "KEY...", "delete keys", "Delete keys.", rm_options, 1, CMD_MANY,
+     OPT_NOTHING, false, false, cmd_kv_rm},
+    {"kv ls", "[PREFIX]", "list keys and values",
+     "List keys and values, all or those that begin with PREFIX.", read_options,
+     0, 1, OPT_NOTHING, false, false, cmd_kv_ls},
+    {"kv watch", "[PREFIX]", "print changes as they happen",
+     "Print changes as they happen, until Ctrl-C.", NULL, 0, 1, OPT_NOTHING,
+     false, false, cmd_kv_watch},
+    {"kv lock", "NAME -- COMMAND...", "run a command on one machine at a time",
+     "Wait until nobody in the cluster has the lock NAME, run COMMAND, and "
+     "give "
+     "the\n"
+     "lock back. The exit code is that of COMMAND.\n"
+     "\n"
+     "When this machine loses the majority of the cluster, COMMAND is ended "
+     "by\n"
+     "SIGTERM, then SIGKILL, before anybody else can get the lock. It finds "
+     "in\n"
+     "FIRN_LOCK_REVISION a number that rises with each holder: what it writes "
+     "to\n"
+     "can refuse a lower one than it has seen. The lock is the key "
+     "locks/NAME.",
+     lock_options, 2, CMD_MANY, OPT_NOTHING, false, false, cmd_kv_lock},
+    {0},
+};

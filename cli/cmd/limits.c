@@ -1,0 +1,425 @@
+/* firn limits and firn schedule: speed limits of the node, always or by the
+ * time of the week. */
+#include <jansson.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/err.h"
+#include "cli/commands.h"
+#include "cli/util/cli.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+#define FIELD_UP "upload_bytes_per_s"
+#define FIELD_DOWN "download_bytes_per_s"
+
+#define WHEN_SIZE 96
+
+/* ---- what both commands share ---- */
+
+static void put_speed(struct table *t, const json_t *pair, const char *name)
+{
+    uint64_t rate = api_u64(pair, name, 0);
+    char text[HUMAN_SIZE] = "none";
+
+    if (!t->is_tty)
+        table_cellf(t, "%llu", (unsigned long long)rate);
+    else if (rate > 0)
+        human_rate(rate, text);
+    if (t->is_tty)
+        table_cell(t, text);
+}
+
+static void put_speeds(struct table *t, const json_t *pair)
+{
+    put_speed(t, pair, FIELD_UP);
+    put_speed(t, pair, FIELD_DOWN);
+}
+
+static void format_when(const json_t *entry, char out[static WHEN_SIZE])
+{
+    const json_t *days = json_object_get(entry, "days");
+    size_t used =
+        (size_t)snprintf(out, WHEN_SIZE, "%.8s-%.8s", api_str(entry, "from"),
+                         api_str(entry, "to"));
+
+    for (size_t i = 0; i < json_array_size(days) && i < 7; i++) {
+        const char *day = json_string_value(json_array_get(days, i));
+
+        used += (size_t)snprintf(out + used, WHEN_SIZE - used, "%c%.3s",
+                                 i == 0 ? ' ' : ',', day != NULL ? day : "");
+    }
+}
+
+/* The speed that an option gives, into an object; "default" as null. Nothing
+ * when it was not given.
+ *   ERR_INVALID  it is no speed
+ *   ERR_NOMEM */
+
+static enum err take_speed(const struct opts *o, const char *option,
+                           json_t *into, const char *field, struct errmsg *em)
+{
+    const char *text = opts_value(o, option);
+    uint64_t rate = 0;
+    enum err e;
+
+    if (text == NULL)
+        return ERR_OK;
+    if (strcmp(text, "default") == 0)
+        return json_object_set_new(into, field, json_null()) == 0 ? ERR_OK
+                                                                  : ERR_NOMEM;
+    e = rate_parse(text, &rate, em);
+    if (e != ERR_OK) {
+        err_wrap(em, "--%s", option);
+        return e;
+    }
+    return json_object_set_new(into, field, json_integer((json_int_t)rate)) == 0
+               ? ERR_OK
+               : ERR_NOMEM;
+}
+
+/* ---- firn limits: output ---- */
+
+static const struct table_column columns[] = {
+    {"LIMIT", false, 0}, {"UPLOAD", true, 0}, {"DOWNLOAD", true, 0}};
+
+static const char *const priorities[] = {"low", "normal", "high", "critical"};
+
+static void put_row(struct table *t, const char *name, const json_t *pair)
+{
+    table_cell(t, name);
+    put_speeds(t, pair);
+}
+
+static void put_entry(struct table *t, const json_t *v)
+{
+    char text[WHEN_SIZE];
+
+    format_when(v, text);
+    put_row(t, text, v);
+}
+
+static void put_rows(struct table *t, const json_t *v, const json_t *items)
+{
+    const json_t *all = json_object_get(v, "per_priority");
+    const json_t *entry;
+    size_t i;
+
+    put_row(t, "node", v);
+    put_row(t, "now", json_object_get(v, "now"));
+    put_row(t, "each peer", json_object_get(v, "per_peer"));
+    for (i = 0; i < sizeof priorities / sizeof *priorities; i++)
+        put_row(t, priorities[i], json_object_get(all, priorities[i]));
+    json_array_foreach(items, i, entry)
+    {
+        put_entry(t, entry);
+    }
+}
+
+static enum err show_limits(struct cli *c, const json_t *v, struct errmsg *em)
+{
+    bool is_tty = term_is_tty(stdout);
+    json_t *schedule = NULL;
+    struct table t;
+    enum err e;
+
+    if (c->json)
+        return cli_print_json(v);
+    e = api_call(c, "GET", "/api/v1/schedules", NULL, &schedule, em);
+    if (e != ERR_OK)
+        return e;
+    table_init(&t, columns, sizeof columns / sizeof *columns, is_tty, stdout);
+    put_rows(&t, v, json_object_get(schedule, "items"));
+    e = table_print(&t);
+    table_clear(&t);
+    json_decref(schedule);
+    if (is_tty && json_is_true(json_object_get(v, "exempt_local")))
+        puts("\nPeers at local addresses have no limits.");
+    return e;
+}
+
+/* ---- firn limits: changes ---- */
+
+/* {} in `into` under `name`; NULL: out of memory. */
+static json_t *add_object(json_t *into, const char *name)
+{
+    json_t *v = json_object();
+
+    return json_object_set_new(into, name, v) == 0 ? v : NULL;
+}
+
+static enum err take_priority(const struct opts *o, json_t *patch,
+                              json_t **class_out, struct errmsg *em)
+{
+    const char *name = opts_value(o, "priority");
+    json_t *all;
+
+    *class_out = patch;
+    if (name == NULL)
+        return ERR_OK;
+    for (size_t i = 0; i < sizeof priorities / sizeof *priorities; i++) {
+        if (strcmp(name, priorities[i]) != 0)
+            continue;
+        all = add_object(patch, "per_priority");
+        *class_out = all != NULL ? add_object(all, name) : NULL;
+        return *class_out != NULL ? ERR_OK : ERR_NOMEM;
+    }
+    err_set(em, "--priority is low, normal, high or critical");
+    return ERR_INVALID;
+}
+
+static enum err take_exempt(const struct opts *o, json_t *patch,
+                            struct errmsg *em)
+{
+    const char *text = opts_value(o, "exempt-local");
+
+    if (text == NULL)
+        return ERR_OK;
+    if (strcmp(text, "default") == 0)
+        return json_object_set_new(patch, "exempt_local", json_null()) == 0
+                   ? ERR_OK
+                   : ERR_NOMEM;
+    if (strcmp(text, "yes") != 0 && strcmp(text, "no") != 0) {
+        err_set(em, "--exempt-local must be yes, no or default");
+        return ERR_INVALID;
+    }
+    return json_object_set_new(patch, "exempt_local",
+                               json_boolean(strcmp(text, "yes") == 0)) == 0
+               ? ERR_OK
+               : ERR_NOMEM;
+}
+
+static enum err make_patch(const struct opts *o, json_t *patch,
+                           struct errmsg *em)
+{
+    json_t *class = patch;
+    json_t *peer = json_object();
+    enum err e = take_priority(o, patch, &class, em);
+
+    if (e == ERR_OK)
+        e = take_speed(o, "upload", class, FIELD_UP, em);
+    if (e == ERR_OK)
+        e = take_speed(o, "download", class, FIELD_DOWN, em);
+    if (e == ERR_OK)
+        e = take_speed(o, "peer-upload", peer, FIELD_UP, em);
+    if (e == ERR_OK)
+        e = take_speed(o, "peer-download", peer, FIELD_DOWN, em);
+    if (e == ERR_OK)
+        e = take_exempt(o, patch, em);
+    if (e == ERR_OK && json_object_size(peer) > 0 &&
+        json_object_set(patch, "per_peer", peer) != 0)
+        e = ERR_NOMEM;
+    json_decref(peer);
+    return e;
+}
+
+enum err cmd_limits(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    json_t *patch = json_object();
+    json_t *v = NULL;
+    enum err e = make_patch(o, patch, em);
+
+    if (e == ERR_OK && json_object_size(patch) > 0)
+        e = api_call(c, "PATCH", "/api/v1/limits", patch, &v, em);
+    else if (e == ERR_OK)
+        e = api_call(c, "GET", "/api/v1/limits", NULL, &v, em);
+    if (e == ERR_OK && (!c->quiet || json_object_size(patch) == 0))
+        e = show_limits(c, v, em);
+    json_decref(v);
+    json_decref(patch);
+    return e;
+}
+
+/* ---- firn schedule: output ---- */
+
+/* firn schedule: ceilings by the time of the week. The node takes the whole
+ * list at once, so what is there is read first and sent back changed. */
+#define PATH "/api/v1/schedules"
+
+static const struct table_column entry_columns[] = {{"", true, 0},
+                                                    {"WHEN", false, 0},
+                                                    {"UPLOAD", true, 0},
+                                                    {"DOWNLOAD", true, 0}};
+
+static const char *const day_names[] = {"mon", "tue", "wed", "thu",
+                                        "fri", "sat", "sun"};
+
+enum { DAYS = sizeof day_names / sizeof *day_names };
+
+static enum err show_schedule(const struct cli *c, const json_t *items)
+{
+    struct table t;
+    const json_t *v;
+    size_t i;
+    enum err e;
+
+    table_init(&t, entry_columns, sizeof entry_columns / sizeof *entry_columns,
+               term_is_tty(stdout), stdout);
+    json_array_foreach(items, i, v)
+    {
+        char when[WHEN_SIZE];
+
+        format_when(v, when);
+        table_cellf(&t, "%zu", i + 1);
+        table_cell(&t, when);
+        put_speeds(&t, v);
+    }
+    if (table_rows(&t) == 0)
+        cli_note(c, "no entries: the limits of `firn limits` always apply");
+    e = table_print(&t);
+    table_clear(&t);
+    return e;
+}
+
+/* ---- firn schedule: an entry ---- */
+
+/* DAYS: there is none of that name. */
+static size_t day_at(const char *text)
+{
+    size_t i = 0;
+
+    while (i < DAYS && strncmp(text, day_names[i], 3) != 0)
+        i++;
+    return i;
+}
+
+/* "mon", or "fri-mon": both and what lies between. Moves *at behind it. */
+static enum err add_days(json_t *list, const char **at)
+{
+    size_t day = day_at(*at), last = day;
+
+    if (day == DAYS)
+        return ERR_INVALID;
+    *at += 3;
+    if (**at == '-') {
+        last = day_at(++*at);
+        if (last == DAYS)
+            return ERR_INVALID;
+        *at += 3;
+    }
+    for (;; day = (day + 1) % DAYS) {
+        if (json_array_append_new(list, json_string(day_names[day])) != 0)
+            return ERR_NOMEM;
+        if (day == last)
+            return ERR_OK;
+    }
+}
+
+static enum err take_days(const struct opts *o, json_t *entry,
+                          struct errmsg *em)
+{
+    const char *at = opts_value(o, "days");
+    json_t *list;
+    enum err e;
+
+    if (at == NULL)
+        return ERR_OK;
+    list = json_array();
+    if (json_object_set_new(entry, "days", list) != 0)
+        return ERR_NOMEM;
+    do
+        e = add_days(list, &at);
+    while (e == ERR_OK && *at++ == ',');
+    if (e == ERR_OK && at[-1] != '\0')
+        e = ERR_INVALID;
+    if (e == ERR_INVALID)
+        err_set(em, "--days is like mon-fri or sat,sun");
+    return e;
+}
+
+/* "08:00-18:00"; whether these are times is for the node to say. */
+static enum err take_when(const char *text, json_t *entry, struct errmsg *em)
+{
+    const char *dash = strchr(text, '-');
+
+    if (dash == NULL) {
+        err_set(em, "WHEN is like 08:00-18:00");
+        return ERR_INVALID;
+    }
+    if (json_object_set_new(entry, "from",
+                            json_stringn(text, (size_t)(dash - text))) != 0 ||
+        json_object_set_new(entry, "to", json_string(dash + 1)) != 0)
+        return ERR_NOMEM;
+    return ERR_OK;
+}
+
+static enum err add_entry(const struct opts *o, json_t *items,
+                          struct errmsg *em)
+{
+    json_t *entry = json_object();
+    enum err e = take_when(opts_arg(o, 0), entry, em);
+
+    if (e == ERR_OK)
+        e = take_days(o, entry, em);
+    if (e == ERR_OK)
+        e = take_speed(o, "upload", entry, FIELD_UP, em);
+    if (e == ERR_OK)
+        e = take_speed(o, "download", entry, FIELD_DOWN, em);
+    if (e == ERR_OK && json_array_append(items, entry) != 0)
+        e = ERR_NOMEM;
+    json_decref(entry);
+    return e;
+}
+
+static enum err remove_entry(const struct opts *o, json_t *items,
+                             struct errmsg *em)
+{
+    unsigned n = 0;
+    enum err e = opts_number(o, "remove", &n, em);
+
+    if (e != ERR_OK || n == 0)
+        return e;
+    if (json_array_remove(items, n - 1) == 0)
+        return ERR_OK;
+    err_set(em, "there is no entry %u", n);
+    return ERR_NOT_FOUND;
+}
+
+/* ---- firn schedule ---- */
+
+static enum err change_schedule(const struct opts *o, json_t *items,
+                                struct errmsg *em)
+{
+    enum err e = remove_entry(o, items, em);
+
+    if (e == ERR_OK && opts_args(o) > 0)
+        e = add_entry(o, items, em);
+    return e;
+}
+
+static bool is_change(const struct opts *o)
+{
+    return opts_args(o) > 0 || opts_has(o, "remove");
+}
+
+static enum err check_options(const struct opts *o, struct errmsg *em)
+{
+    if (opts_args(o) > 0 || (!opts_has(o, "days") && !opts_has(o, "upload") &&
+                             !opts_has(o, "download")))
+        return ERR_OK;
+    err_set(em, "these options need a WHEN, like 08:00-18:00");
+    return ERR_INVALID;
+}
+
+enum err cmd_schedule(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    json_t *now = NULL, *then = NULL;
+    enum err e = check_options(o, em);
+
+    if (e == ERR_OK)
+        e = api_call(c, "GET", PATH, NULL, &now, em);
+    if (e == ERR_OK && is_change(o)) {
+        e = change_schedule(o, json_object_get(now, "items"), em);
+        if (e == ERR_OK)
+            e = api_call(c, "PUT", PATH, now, &then, em);
+        json_decref(now);
+        now = then;
+    }
+    if (e == ERR_OK && c->json)
+        e = cli_print_json(now);
+    else if (e == ERR_OK && (!c->quiet || !is_change(o)))
+        e = show_schedule(c, json_object_get(now, "items"));
+    json_decref(now);
+    return e;
+}

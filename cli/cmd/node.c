@@ -1,0 +1,238 @@
+/* firn node, nodes and version, and reading Prometheus' text format for firn
+ * doctor. */
+#include <inttypes.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/cmd/doctor.h"
+#include "cli/commands.h"
+#include "cli/util/cli.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+/* ---- firn node ---- */
+
+static void print_field(const char *name, const char *value)
+{
+    printf("%-10s", name);
+    term_line(stdout, value);
+}
+
+static void print_addresses(const char *name, const json_t *list)
+{
+    size_t i;
+    const json_t *v;
+
+    json_array_foreach(list, i, v)
+    {
+        if (json_is_string(v))
+            print_field(i == 0 ? name : "", json_string_value(v));
+    }
+}
+
+/* Only what is not as it should be. */
+static void print_p2p(const json_t *p2p)
+{
+    const char *state = api_str(p2p, "state");
+
+    if (strcmp(state, "running") != 0)
+        print_field("p2p", state);
+    if (*api_str(p2p, "error") != '\0')
+        print_field("", api_str(p2p, "error"));
+    print_addresses("not bound", json_object_get(p2p, "not_bound"));
+}
+
+static void print_peers(const json_t *peers)
+{
+    char text[64];
+
+    snprintf(text, sizeof text, "%" PRIu64 " connected, %" PRIu64 " known",
+             api_u64(peers, "connected", 0), api_u64(peers, "known", 0));
+    print_field("peers", text);
+}
+
+static void print_node(const json_t *node)
+{
+    char up[HUMAN_SIZE];
+
+    human_duration(api_u64(node, "uptime_s", 0), up);
+    print_field("name", api_str(node, "name"));
+    print_field("id", api_str(node, "id"));
+    print_field("version", api_str(node, "version"));
+    print_field("state", api_str(node, "state"));
+    print_field("up", up);
+    print_field("http", api_str(node, "http"));
+    print_addresses("listens", json_object_get(node, "addresses"));
+    print_addresses("seen at", json_object_get(node, "observed_addresses"));
+    print_p2p(json_object_get(node, "p2p"));
+    print_peers(json_object_get(node, "peers"));
+    print_field("data", api_str(node, "data_dir"));
+    print_field("ticket", api_str(node, "ticket"));
+}
+
+enum err cmd_node(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    json_t *node = NULL;
+    enum err e = api_call(c, "GET", "/api/v1/node", NULL, &node, em);
+
+    if (e != ERR_OK)
+        return e;
+    if (c->json)
+        e = cli_print_json(node);
+    else if (c->quiet)
+        printf("%s\n", api_str(node, "id"));
+    else
+        print_node(node);
+    json_decref(node);
+    return e;
+}
+
+/* ---- firn nodes ---- */
+
+static void print_nodes(const struct cli *c, const json_t *items)
+{
+    const json_t *node;
+    size_t i;
+
+    json_array_foreach(items, i, node)
+    {
+        char name[300];
+
+        term_clean(api_str(node, "name"), name, sizeof name);
+        if (c->quiet)
+            puts(name);
+        else
+            printf("%-20s %s%s\n", name, api_str(node, "id"),
+                   json_is_false(json_object_get(node, "connected"))
+                       ? "  no contact"
+                       : "");
+    }
+}
+
+enum err cmd_nodes(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    json_t *doc = NULL;
+    enum err e = api_call(c, "GET", "/api/v1/nodes", NULL, &doc, em);
+
+    if (e == ERR_OK && c->json)
+        e = cli_print_items(json_object_get(doc, "items"));
+    else if (e == ERR_OK)
+        print_nodes(c, json_object_get(doc, "items"));
+    json_decref(doc);
+    return e;
+}
+
+/* ---- firn version ---- */
+
+/* The version of the node; NULL when none answers, which is no failure:
+ * this program has a version all the same. */
+static json_t *ask_node(struct cli *c)
+{
+    json_t *v = NULL;
+
+    if (api_call(c, "GET", "/version", NULL, &v, NULL) != ERR_OK)
+        return NULL;
+    return v;
+}
+
+enum err cmd_version(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    json_t *node = ask_node(c), *both;
+    const char *version = api_str(node, "version");
+    enum err e = ERR_OK;
+
+    if (c->json) {
+        both = json_pack("{s:s, s:s?}", "firn", FIRN_VERSION, "firnd",
+                         *version != '\0' ? version : NULL);
+        e = both == NULL ? ERR_NOMEM : cli_print_json(both);
+        json_decref(both);
+    } else {
+        puts("firn " FIRN_VERSION);
+        if (*version != '\0' && !c->quiet) {
+            fputs("firnd ", stdout);
+            term_line(stdout, version);
+        }
+    }
+    json_decref(node);
+    return e;
+}
+
+/* ---- metrics ---- */
+
+/* The line after this one; NULL at the end. */
+static const char *next_line(const char *line)
+{
+    const char *end = strchr(line, '\n');
+
+    return end != NULL && end[1] != '\0' ? end + 1 : NULL;
+}
+
+/* The value after the name and the labels of a metric. */
+static bool read_value(const char *at, double *out)
+{
+    char *end;
+    double v;
+
+    if (*at != ' ')
+        return false;
+    v = strtod(at + 1, &end);
+    if (end == at + 1 || !isfinite(v) ||
+        (*end != '\n' && *end != '\0' && *end != ' '))
+        return false;
+    *out = v;
+    return true;
+}
+
+bool metrics_find(const char *text, const char *sample, double *out)
+{
+    size_t len = strlen(sample);
+
+    for (const char *p = text; p != NULL; p = next_line(p)) {
+        if (strncmp(p, sample, len) == 0 && p[len] == ' ')
+            return read_value(p + len, out);
+    }
+    return false;
+}
+
+/* The end of the labels that begin at `at`; NULL when they do not end in this
+ * line. Braces may stand inside quoted values. */
+static const char *after_labels(const char *at)
+{
+    bool is_quoted = false;
+
+    if (*at != '{')
+        return at;
+    for (at++; *at != '\0' && *at != '\n'; at++) {
+        if (*at == '\\' && at[1] != '\0' && at[1] != '\n')
+            at++;
+        else if (*at == '"')
+            is_quoted = !is_quoted;
+        else if (*at == '}' && !is_quoted)
+            return at + 1;
+    }
+    return NULL;
+}
+
+bool metrics_sum(const char *text, const char *name, double *out)
+{
+    size_t len = strlen(name);
+    double sum = 0, v;
+    bool found = false;
+
+    for (const char *p = text; p != NULL; p = next_line(p)) {
+        const char *at = p + len;
+
+        if (strncmp(p, name, len) != 0 || (*at != ' ' && *at != '{'))
+            continue;
+        at = after_labels(at);
+        if (at != NULL && read_value(at, &v)) {
+            sum += v;
+            found = true;
+        }
+    }
+    if (found)
+        *out = sum;
+    return found;
+}

@@ -1,0 +1,816 @@
+/* firn peers, peer, ping, connect, disconnect, ban and unban; and how a peer is
+ * read from JSON and found by what a user typed. */
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/addr.h"
+#include "cli/cmd/peers.h"
+#include "cli/commands.h"
+#include "cli/util/cli.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+/* ---- a peer from its JSON ---- */
+
+enum { ID_DIGITS = PEER_ID_SIZE - 1 };
+
+static double number(const json_t *v, const char *key)
+{
+    const json_t *n = json_object_get(v, key);
+
+    return json_is_number(n) ? json_number_value(n) : -1;
+}
+
+/* Where it is now, else the first of the addresses known. */
+static const char *address_of(const json_t *v)
+{
+    const json_t *list = json_object_get(v, "addresses");
+    const char *now = api_str(json_object_get(v, "path"), "addr");
+
+    return *now != '\0' ? now : api_str(json_array_get(list, 0), "addr");
+}
+
+void peer_read(const json_t *v, struct peer_view *out)
+{
+    *out = (struct peer_view){
+        .id = api_str(v, "id"),
+        .name = api_str(v, "name"),
+        .state = api_str(v, "state"),
+        .since = api_str(v, "since"),
+        .kind = api_str(v, "kind"),
+        .version = api_str(v, "version"),
+        .address = address_of(v),
+        .last_error = api_str(v, "last_error"),
+        .discovered_by = api_str(v, "discovered_by"),
+        .is_pinned = json_is_true(json_object_get(v, "pinned")),
+        .is_banned = json_is_true(json_object_get(v, "banned")),
+        .rtt_ms = number(v, "rtt_ms"),
+        .rtt_var_ms = number(v, "rtt_var_ms"),
+        .loss = number(v, "loss"),
+        .score = number(v, "score"),
+        .rx_bps = api_u64(v, "rx_bps", 0),
+        .tx_bps = api_u64(v, "tx_bps", 0),
+        .reputation = json_integer_value(json_object_get(v, "reputation")),
+        .reconnects = api_u64(v, "reconnects", 0),
+    };
+}
+
+bool peer_clones(const json_t *v, char *out, size_t cap)
+{
+    const json_t *at = json_object_get(v, "clones");
+    const char *one = json_string_value(json_array_get(at, 0));
+    const char *other = json_string_value(json_array_get(at, 1));
+
+    if (one == NULL || other == NULL)
+        return false;
+    snprintf(out, cap, "%s and %s", one, other);
+    return true;
+}
+
+void peer_short_id(const char *id, char out[static PEER_SHORT_SIZE])
+{
+    snprintf(out, PEER_SHORT_SIZE, "%.*s", PEER_SHORT_SIZE - 1, id);
+}
+
+void peer_label(const struct peer_view *p, char out[static PEER_LABEL_SIZE])
+{
+    char id[PEER_SHORT_SIZE];
+
+    peer_short_id(p->id, id);
+    if (*p->name != '\0')
+        snprintf(out, PEER_LABEL_SIZE, "%.64s (%s)", p->name, id);
+    else
+        snprintf(out, PEER_LABEL_SIZE, "%s", id);
+}
+
+static enum err add_name(const json_t *peer, void *arg)
+{
+    json_t *names = arg;
+
+    return json_object_set_new(names, api_str(peer, "id"),
+                               json_string(api_str(peer, "name"))) == 0
+               ? ERR_OK
+               : ERR_NOMEM;
+}
+
+json_t *peer_names(struct cli *c)
+{
+    json_t *names = json_object();
+    struct path p;
+
+    path_start(&p, "/api/v1/peers");
+    if (names != NULL)
+        (void)!pages_walk(c, &p, add_name, names, NULL);
+    path_clear(&p);
+    return names;
+}
+
+void peer_rtt_text(double ms, char *out, size_t cap)
+{
+    if (ms < 0)
+        snprintf(out, cap, "-");
+    else if (ms < 9.995)
+        snprintf(out, cap, "%.2f ms", ms);
+    else if (ms < 99.95)
+        snprintf(out, cap, "%.1f ms", ms);
+    else if (ms < 999.5)
+        snprintf(out, cap, "%.0f ms", ms);
+    else
+        snprintf(out, cap, "%.2f s", ms / 1000);
+}
+
+/* ---- a peer by name or id ---- */
+
+struct peer_search {
+    const char *text;
+    size_t by_name, by_id;                               /* how many */
+    char name_id[PEER_ID_SIZE], digits_id[PEER_ID_SIZE]; /* the first of each */
+    char others[160]; /* the ids of those called so */
+};
+
+static void lower(const char *text, char *out, size_t cap)
+{
+    size_t i;
+
+    for (i = 0; i + 1 < cap && text[i] != '\0'; i++)
+        out[i] = (char)tolower((unsigned char)text[i]);
+    out[i] = '\0';
+}
+
+static void note_name(struct peer_search *s, const char *id)
+{
+    char short_id[PEER_SHORT_SIZE];
+    size_t used = strlen(s->others);
+
+    peer_short_id(id, short_id);
+    if (s->by_name++ == 0)
+        snprintf(s->name_id, sizeof s->name_id, "%s", id);
+    snprintf(s->others + used, sizeof s->others - used, "%s%s",
+             used > 0 ? ", " : "", short_id);
+}
+
+static enum err match_peer(const json_t *v, void *arg)
+{
+    struct peer_search *s = arg;
+    struct peer_view p;
+
+    peer_read(v, &p);
+    if (strlen(p.id) != ID_DIGITS)
+        return ERR_OK;
+    if (strcmp(p.name, s->text) == 0)
+        note_name(s, p.id);
+    if (strncasecmp(p.id, s->text, strlen(s->text)) == 0 && s->by_id++ == 0)
+        snprintf(s->digits_id, sizeof s->digits_id, "%s", p.id);
+    return ERR_OK;
+}
+
+static enum err choose_match(const struct peer_search *s,
+                             char out[static PEER_ID_SIZE], struct errmsg *em)
+{
+    if (s->by_name == 1 || (s->by_name == 0 && s->by_id == 1)) {
+        memcpy(out, s->by_name == 1 ? s->name_id : s->digits_id, PEER_ID_SIZE);
+        return ERR_OK;
+    }
+    if (s->by_name > 1) {
+        err_set(em, "%zu peers have that name: %s; give the id", s->by_name,
+                s->others);
+        return ERR_INVALID;
+    }
+    if (s->by_id > 1) {
+        err_set(em, "the ids of %zu peers begin with it; give more digits",
+                s->by_id);
+        return ERR_INVALID;
+    }
+    err_set(em, "no peer has that name or id; `firn peers` lists them");
+    return ERR_NOT_FOUND;
+}
+
+enum err peer_resolve(struct cli *c, const char *text,
+                      char out[static PEER_ID_SIZE], struct errmsg *em)
+{
+    struct peer_search s = {.text = text};
+    size_t len = strlen(text);
+    enum err e;
+
+    /* Fewer digits may be a name as well: machines are called so. */
+    if (text_is_hash(text)) {
+        lower(text, out, PEER_ID_SIZE);
+        return ERR_OK;
+    }
+    if (len == 0) {
+        err_set(em, "the name of the peer is empty");
+        return ERR_INVALID;
+    }
+    e = pages_walk_all(c, "/api/v1/peers", match_peer, &s, em);
+    return e == ERR_OK ? choose_match(&s, out, em) : e;
+}
+
+enum err peer_call(struct cli *c, const char *method, const char *who,
+                   const char *suffix, const json_t *body, json_t **out,
+                   struct errmsg *em)
+{
+    char id[PEER_ID_SIZE];
+    struct thing t = {.method = method,
+                      .prefix = "/api/v1/peers/",
+                      .name = id,
+                      .suffix = suffix,
+                      .is_slow = true};
+    enum err e = peer_resolve(c, who, id, em);
+
+    return e == ERR_OK ? thing_call(c, &t, body, out, em) : e;
+}
+
+/* ---- firn peers ---- */
+
+static const struct table_column columns[] = {
+    {"NAME", false, 0},  {"ID", false, 0},      {"STATE", false, 0},
+    {"KIND", false, 5},  {"RTT", true, 0},      {"LOSS", true, 2},
+    {"IN", true, 3},     {"OUT", true, 4},      {"SCORE", true, 0},
+    {"SINCE", false, 1}, {"ADDRESS", false, 0}, {"LAST ERROR", false, 0},
+};
+
+enum { COLUMNS = sizeof columns / sizeof *columns };
+
+struct peer_listing {
+    struct cli *c;
+    struct table table;
+    bool is_tty;
+    uint64_t count, connected;
+};
+
+static void put_rate(struct table *t, const struct peer_view *p, uint64_t rate)
+{
+    char text[HUMAN_SIZE];
+
+    human_rate(rate, text);
+    table_cell(t, strcmp(p->state, "connected") == 0 ? text : "-");
+}
+
+static void put_share(struct table *t, double share)
+{
+    if (share < 0)
+        table_cell(t, "-");
+    else
+        table_cellf(t, "%.1f%%", share * 100);
+}
+
+static void put_score(struct table *t, double score)
+{
+    if (score < 0)
+        table_cell(t, "-");
+    else
+        table_cellf(t, "%.2f", score);
+}
+
+static void put_row(struct table *t, const struct peer_view *p)
+{
+    char id[PEER_SHORT_SIZE], rtt[32], since[HUMAN_SIZE];
+
+    peer_short_id(p->id, id);
+    peer_rtt_text(p->rtt_ms, rtt, sizeof rtt);
+    when_ago(p->since, since);
+    table_cell(t, *p->name != '\0' ? p->name : "-");
+    table_cell(t, id);
+    table_cell(t, p->is_banned ? "banned" : p->state);
+    table_cell(t, p->kind);
+    table_cell(t, rtt);
+    put_share(t, p->loss);
+    put_rate(t, p, p->rx_bps);
+    put_rate(t, p, p->tx_bps);
+    put_score(t, p->score);
+    table_cell(t, since);
+    table_cell(t, p->address);
+    table_cell(t, p->last_error);
+}
+
+/* A number that is not known is an empty field. */
+static void put_number(struct table *t, double v)
+{
+    if (v < 0)
+        table_cell(t, "");
+    else
+        table_cellf(t, "%.6g", v);
+}
+
+static void put_fields(struct table *t, const struct peer_view *p)
+{
+    table_cell(t, p->name);
+    table_cell(t, p->id);
+    table_cell(t, p->is_banned ? "banned" : p->state);
+    table_cell(t, p->kind);
+    put_number(t, p->rtt_ms);
+    put_number(t, p->loss);
+    table_cellf(t, "%" PRIu64, p->rx_bps);
+    table_cellf(t, "%" PRIu64, p->tx_bps);
+    put_number(t, p->score);
+    table_cell(t, p->since);
+    table_cell(t, p->address);
+    table_cell(t, p->last_error);
+}
+
+static enum err on_peer(const json_t *v, void *arg)
+{
+    struct peer_listing *l = arg;
+    struct peer_view p;
+
+    peer_read(v, &p);
+    l->count++;
+    l->connected += strcmp(p.state, "connected") == 0;
+    if (l->c->json)
+        return cli_print_json(v);
+    if (l->c->quiet) {
+        term_line(stdout, p.id);
+    } else if (l->is_tty) {
+        put_row(&l->table, &p);
+    } else {
+        put_fields(&l->table, &p);
+    }
+    return ferror(stdout) ? ERR_IO : ERR_OK;
+}
+
+static void print_sum(const struct peer_listing *l, bool is_filtered)
+{
+    if (!l->is_tty)
+        return;
+    if (l->count > 0)
+        cli_note(l->c, "%" PRIu64 " peer%s, %" PRIu64 " connected", l->count,
+                 l->count == 1 ? "" : "s", l->connected);
+    else if (is_filtered)
+        cli_note(l->c, "no matching peers");
+    else
+        cli_note(l->c, "no peers yet; `firn connect ID@IP:PORT` adds one, "
+                       "`firn doctor` finds out why none was discovered");
+}
+
+enum err cmd_peers(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    struct peer_listing l = {.c = c, .is_tty = term_is_tty(stdout)};
+    struct path p;
+    enum err e;
+
+    table_init(&l.table, columns, COLUMNS, l.is_tty, stdout);
+    path_start(&p, "/api/v1/peers");
+    path_query(&p, "state", opts_value(o, "state"));
+    path_query(&p, "sort", opts_value(o, "sort"));
+    e = pages_walk(c, &p, on_peer, &l, em);
+    path_clear(&p);
+    if (e == ERR_OK)
+        e = table_print(&l.table);
+    if (e == ERR_OK)
+        print_sum(&l, opts_has(o, "state"));
+    table_clear(&l.table);
+    return e;
+}
+
+/* ---- firn peer ---- */
+
+static void put(const char *name, const char *value)
+{
+    if (*value == '\0')
+        return;
+    printf("%-13s", name);
+    term_line(stdout, value);
+}
+
+static void put_state(const struct peer_view *p, const json_t *v)
+{
+    const json_t *next = json_object_get(v, "next_dial_in_s");
+    char ago[HUMAN_SIZE], text[192];
+
+    when_ago(p->since, ago);
+    snprintf(text, sizeof text, "%.64s for %s%s%s", p->state, ago,
+             p->is_pinned ? ", pinned" : "", p->is_banned ? ", banned" : "");
+    put("state", text);
+    if (json_is_number(next)) {
+        snprintf(text, sizeof text, "in %.1f s, after %" PRIu64 " failures",
+                 json_number_value(next), api_u64(v, "failures", 0));
+        put("tried next", text);
+    }
+}
+
+static void put_path(const json_t *path)
+{
+    char text[256];
+
+    snprintf(text, sizeof text, "%.100s (%.130s)", api_str(path, "addr"),
+             api_str(path, "why"));
+    put("at", text);
+}
+
+static void put_quality(const struct peer_view *p)
+{
+    char rtt[32], var[32], text[128];
+
+    peer_rtt_text(p->rtt_ms, rtt, sizeof rtt);
+    peer_rtt_text(p->rtt_var_ms, var, sizeof var);
+    if (p->rtt_ms >= 0) {
+        snprintf(text, sizeof text, "%s, varying by %s", rtt, var);
+        put("rtt", text);
+    }
+    if (p->loss >= 0) {
+        snprintf(text, sizeof text, "%.2f%%", p->loss * 100);
+        put("loss", text);
+    }
+}
+
+/* Whether it has the documents that a cluster shares. */
+static void put_cluster(const json_t *v)
+{
+    put("cluster", json_is_true(json_object_get(v, "member"))
+                       ? "member"
+                       : "not a member (see cluster.secret)");
+}
+
+/* Over 1, 10 and 60 seconds. */
+static void put_rates(const char *name, const json_t *windows)
+{
+    char one[HUMAN_SIZE], ten[HUMAN_SIZE], sixty[HUMAN_SIZE], text[128];
+
+    if (windows == NULL)
+        return;
+    human_rate(api_u64(windows, "1", 0), one);
+    human_rate(api_u64(windows, "10", 0), ten);
+    human_rate(api_u64(windows, "60", 0), sixty);
+    snprintf(text, sizeof text, "%s now, %s over 10 s, %s over a minute", one,
+             ten, sixty);
+    put(name, text);
+}
+
+static void put_reputation(const struct peer_view *p)
+{
+    char text[64];
+
+    snprintf(text, sizeof text, "%.2f, reputation %" PRId64,
+             p->score < 0 ? 0 : p->score, p->reputation);
+    put("score", text);
+}
+
+static void put_addresses(const json_t *list)
+{
+    const json_t *v;
+    size_t i;
+
+    json_array_foreach(list, i, v)
+    {
+        const char *worked = api_str(v, "last_ok");
+        char ago[HUMAN_SIZE], text[256];
+
+        when_ago(worked, ago);
+        snprintf(text, sizeof text, "%.100s  (%.32s; %s%s%s)",
+                 api_str(v, "addr"), api_str(v, "source"),
+                 *worked != '\0' ? "worked " : "never worked",
+                 *worked != '\0' ? ago : "", *worked != '\0' ? " ago" : "");
+        put(i == 0 ? "addresses" : "", text);
+    }
+}
+
+static void print_peer(const json_t *v)
+{
+    const json_t *quality = json_object_get(v, "quality");
+    char count[32], clones[128];
+    struct peer_view p;
+
+    peer_read(v, &p);
+    put("id", p.id);
+    put("name", p.name);
+    put_state(&p, v);
+    if (peer_clones(v, clones, sizeof clones))
+        put("clones", clones);
+    put("kind", p.kind);
+    put("version", p.version);
+    if (strcmp(p.state, "connected") == 0) {
+        put_cluster(v);
+        put_path(json_object_get(v, "path"));
+        put("sees us at", api_str(v, "observed"));
+        put_quality(&p);
+        put_rates("in", json_object_get(quality, "rx_bps"));
+        put_rates("out", json_object_get(quality, "tx_bps"));
+    }
+    put_reputation(&p);
+    put_addresses(json_object_get(v, "addresses"));
+    put("found by", p.discovered_by);
+    snprintf(count, sizeof count, "%" PRIu64, p.reconnects);
+    put("reconnects", count);
+    put("last error", p.last_error);
+}
+
+enum err cmd_peer(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    json_t *v = NULL;
+    enum err e = peer_call(c, "GET", opts_arg(o, 0), "", NULL, &v, em);
+
+    if (e != ERR_OK) {
+        err_wrap(em, "peer %s", opts_arg(o, 0));
+        return e;
+    }
+    if (c->json) {
+        e = cli_print_json(v);
+    } else if (c->quiet) {
+        term_line(stdout, api_str(v, "id"));
+    } else {
+        print_peer(v);
+    }
+    json_decref(v);
+    return e;
+}
+
+/* ---- firn ping ---- */
+
+enum {
+    COUNT = 5,
+    SIZE = 32,
+    MAX_COUNT = 10000,
+    MAX_SIZE = 1024,
+    MAX_TIMEOUT_S = 300
+};
+
+static enum err read_number(const struct opts *o, const char *name,
+                            unsigned max, unsigned *out, struct errmsg *em)
+{
+    enum err e = opts_number(o, name, out, em);
+
+    if (e == ERR_OK && *out > max) {
+        err_set(em, "--%s: at most %u", name, max);
+        e = ERR_INVALID;
+    }
+    return e;
+}
+
+/* One ping follows the other, so many of them take their time. */
+static enum err ping_json(const struct opts *o, json_t **out, struct errmsg *em)
+{
+    unsigned count = COUNT, size = SIZE, timeout_s = 0;
+    enum err e = read_number(o, "count", MAX_COUNT, &count, em);
+
+    if (e == ERR_OK)
+        e = read_number(o, "size", MAX_SIZE, &size, em);
+    if (e == ERR_OK)
+        e = read_number(o, "timeout", MAX_TIMEOUT_S, &timeout_s, em);
+    if (e != ERR_OK)
+        return e;
+    if (timeout_s == 0)
+        timeout_s = count < MAX_TIMEOUT_S - 5 ? 5 + count : MAX_TIMEOUT_S;
+    *out = json_pack("{s:i, s:i, s:i}", "count", (int)count, "size", (int)size,
+                     "timeout_s", (int)timeout_s);
+    return *out != NULL ? ERR_OK : ERR_NOMEM;
+}
+
+static double rtt_of(const json_t *v, const char *key)
+{
+    const json_t *n = json_object_get(json_object_get(v, "rtt_ms"), key);
+
+    return json_is_number(n) ? json_number_value(n) : 0;
+}
+
+/* "through berlin-2 (0.4 ms), attic (11.0 ms)", or the address. */
+static void print_way(struct cli *c, const char *who)
+{
+    json_t *v = NULL, *hop;
+    const json_t *path, *hops;
+    size_t i;
+
+    if (peer_call(c, "GET", who, "", NULL, &v, NULL) != ERR_OK)
+        return;
+    path = json_object_get(v, "path");
+    hops = json_object_get(v, "hops");
+    if (json_array_size(hops) > 0) {
+        fputs("through ", stdout);
+        json_array_foreach(hops, i, hop)
+        {
+            const json_t *rtt = json_object_get(hop, "rtt_ms");
+            const char *name = api_str(hop, "name");
+
+            fputs(i > 0 ? ", " : "", stdout);
+            term_put(stdout, *name != '\0' ? name : api_str(hop, "id"));
+            if (json_is_number(rtt))
+                printf(" (%.1f ms)", json_number_value(rtt));
+        }
+        printf(": %s\n", api_str(path, "why"));
+    } else if (json_is_object(path)) {
+        printf("directly, %s\n", api_str(path, "addr"));
+    }
+    json_decref(v);
+}
+
+static void print_statistics(struct cli *c, const char *who, const json_t *v)
+{
+    uint64_t sent = api_u64(v, "sent", 0), received = api_u64(v, "received", 0);
+    uint64_t lost = sent > received ? sent - received : 0;
+    bool is_quic = strcmp(api_str(v, "by"), "quic") == 0;
+
+    term_put(stdout, who);
+    fputs("  ", stdout);
+    term_line(stdout, api_str(v, "peer"));
+    print_way(c, who);
+    if (is_quic)
+        puts("a stock iroh endpoint does not answer pings; these are the "
+             "measurements of QUIC");
+    else
+        printf("%" PRIu64 " sent with %" PRIu64 " bytes each, %" PRIu64
+               " received, %.3g%% lost%s\n",
+               sent, api_u64(v, "size", 0), received,
+               sent > 0 ? 100.0 * (double)lost / (double)sent : 0.0,
+               json_is_false(json_object_get(v, "in_order")) ? ", out of order"
+                                                             : "");
+    if (received > 0 || is_quic)
+        printf("rtt min/mean/max = %.3f/%.3f/%.3f ms\n", rtt_of(v, "min"),
+               rtt_of(v, "mean"), rtt_of(v, "max"));
+}
+
+/* As ping(8): what came back decides. */
+static enum err check_received(const json_t *v, struct errmsg *em)
+{
+    const char *why = api_str(v, "error");
+
+    if (api_u64(v, "received", 0) > 0 || strcmp(api_str(v, "by"), "quic") == 0)
+        return ERR_OK;
+    err_set(em, "%s", *why != '\0' ? why : "no answer");
+    return ERR_TIMEOUT;
+}
+
+static enum err ping(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    const char *who = opts_arg(o, 0);
+    json_t *rq = NULL, *v = NULL;
+    enum err e = ping_json(o, &rq, em);
+
+    if (e == ERR_OK)
+        e = peer_call(c, "POST", who, "/ping", rq, &v, em);
+    if (e == ERR_OK && c->json)
+        e = cli_print_json(v);
+    else if (e == ERR_OK && c->quiet)
+        printf("%.3f\n", rtt_of(v, "mean"));
+    else if (e == ERR_OK)
+        print_statistics(c, who, v);
+    if (e == ERR_OK)
+        e = check_received(v, em);
+    json_decref(rq);
+    json_decref(v);
+    return e;
+}
+
+static void print_bandwidth(const json_t *v)
+{
+    char down[HUMAN_SIZE], up[HUMAN_SIZE];
+
+    human_rate(api_u64(v, "download_bytes_per_s", 0), down);
+    human_rate(api_u64(v, "upload_bytes_per_s", 0), up);
+    printf("received %s, sent %s\n", down, up);
+}
+
+static enum err test_bandwidth(struct cli *c, const struct opts *o,
+                               struct errmsg *em)
+{
+    json_t *v = NULL, *rq = json_pack("{s:s}", "peer", opts_arg(o, 0));
+    enum err e = rq == NULL ? ERR_NOMEM
+                            : api_call(c, "POST", "/api/v1/diag/bandwidth-test",
+                                       rq, &v, em);
+
+    if (e == ERR_OK && c->json)
+        e = cli_print_json(v);
+    else if (e == ERR_OK)
+        print_bandwidth(v);
+    json_decref(rq);
+    json_decref(v);
+    return e;
+}
+
+enum err cmd_ping(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    enum err e =
+        opts_has(o, "bandwidth") ? test_bandwidth(c, o, em) : ping(c, o, em);
+
+    return cli_result(e, em, "ping %s", opts_arg(o, 0));
+}
+
+/* ---- firn connect ---- */
+
+enum { LONGEST_NAME = 64 }; /* tickets are longer */
+
+/* The body of POST /peers. NULL: `whom` is not UTF-8, or out of memory. */
+static json_t *connect_json(const char *key, const char *whom,
+                            unsigned timeout_s)
+{
+    json_t *rq = json_pack("{s:s}", key, whom);
+
+    if (rq == NULL || timeout_s == 0 ||
+        json_object_set_new(rq, "timeout_s", json_integer(timeout_s)) == 0)
+        return rq;
+    json_decref(rq);
+    return NULL;
+}
+
+/* Is it said where it is, or does the node have to know? */
+static enum err choose_address(struct cli *c, const char *whom,
+                               const char **key, const char **value,
+                               char id[static PEER_ID_SIZE], struct errmsg *em)
+{
+    struct addr address;
+
+    *value = whom;
+    *key = "address";
+    if (strchr(whom, '@') != NULL || text_is_hash(whom))
+        return ERR_OK;
+    if (strlen(whom) > LONGEST_NAME) {
+        *key = "ticket";
+        return ERR_OK;
+    }
+    if (addr_parse(whom, &address, NULL) == ERR_OK) {
+        err_set(em,
+                "the address needs the id of the node before it: ID@%s\n`firn "
+                "node -q` on that node prints it",
+                whom);
+        return ERR_INVALID;
+    }
+    *value = id;
+    return peer_resolve(c, whom, id, em);
+}
+
+static enum err print_connected(const struct cli *c, const json_t *v)
+{
+    char label[PEER_LABEL_SIZE], rtt[32], clones[128];
+    struct peer_view p;
+
+    if (c->json)
+        return cli_print_json(v);
+    peer_read(v, &p);
+    peer_label(&p, label);
+    peer_rtt_text(p.rtt_ms, rtt, sizeof rtt);
+    term_line(stdout, p.id);
+    cli_note(c, "connected to %s at %s, %s%s%s", label, p.address, p.kind,
+             p.rtt_ms >= 0 ? ", rtt " : "", p.rtt_ms >= 0 ? rtt : "");
+    if (peer_clones(v, clones, sizeof clones))
+        cli_note(c,
+                 "two nodes have this key, at %s; give one of them a new "
+                 "identity with firnd --new-identity",
+                 clones);
+    return ERR_OK;
+}
+
+static enum err connect_one(struct cli *c, const struct opts *o,
+                            const char *whom, struct errmsg *em)
+{
+    const char *key, *value;
+    char id[PEER_ID_SIZE];
+    json_t *rq, *v = NULL;
+    unsigned timeout_s = 0;
+    enum err e = opts_number(o, "timeout", &timeout_s, em);
+
+    if (e == ERR_OK)
+        e = choose_address(c, whom, &key, &value, id, em);
+    if (e != ERR_OK)
+        return e;
+    rq = connect_json(key, value, timeout_s);
+    if (rq == NULL) {
+        err_set(em, "neither ID@IP:PORT nor a ticket");
+        return ERR_INVALID;
+    }
+    e = api_call_slow(c, "POST", "/api/v1/peers", rq, &v, em);
+    if (e == ERR_OK)
+        e = print_connected(c, v);
+    json_decref(rq);
+    json_decref(v);
+    return e;
+}
+
+enum err cmd_connect(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    return cli_each(c, o, 0, "connect", connect_one);
+}
+
+/* ---- firn disconnect, ban, unban ---- */
+
+static enum err disconnect_one(struct cli *c, const struct opts *o,
+                               const char *who, struct errmsg *em)
+{
+    return peer_call(c, "DELETE", who, "", NULL, NULL, em);
+}
+
+enum err cmd_disconnect(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    return cli_each(c, o, 0, "disconnect", disconnect_one);
+}
+
+static enum err ban_one(struct cli *c, const struct opts *o, const char *who,
+                        struct errmsg *em)
+{
+    return peer_call(c, "POST", who, "/ban", NULL, NULL, em);
+}
+
+static enum err unban_one(struct cli *c, const struct opts *o, const char *who,
+                          struct errmsg *em)
+{
+    return peer_call(c, "POST", who, "/unban", NULL, NULL, em);
+}
+
+enum err cmd_ban(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    return cli_each(c, o, 0, "ban", ban_one);
+}
+
+enum err cmd_unban(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    return cli_each(c, o, 0, "unban", unban_one);
+}

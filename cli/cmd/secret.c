@@ -1,0 +1,63 @@
+#include "cli/cmd/secret.h"
+
+#include <errno.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "cli/util/cli.h"
+
+/* Returns 0, or the errno of the failure. A terminal has no end of file to wait for. */
+static int read_text(FILE *f, char out[static SECRET_SIZE], size_t *len)
+{
+    bool is_terminal = isatty(fileno(f));
+    int c;
+
+    *len = 0;
+    while (*len < SECRET_SIZE - 1 && (c = getc(f)) != EOF &&
+           (c != '\n' || !is_terminal))
+        out[(*len)++] = (char)c;
+    out[*len] = '\0';
+    return ferror(f) ? errno : 0;
+}
+
+enum err secret_from_file(const char *path, const char *what,
+                          char out[static SECRET_SIZE], struct errmsg *em)
+{
+    bool is_stdin = strcmp(path, "-") == 0;
+    const char *source = is_stdin ? "standard input" : path;
+    FILE *f = is_stdin ? stdin : fopen(path, "re");
+    int failure = errno;
+    size_t len = 0;
+
+    if (is_stdin && isatty(STDIN_FILENO))
+        fprintf(stderr, "Paste the %s: ", what);
+    if (f != NULL)
+        failure = read_text(f, out, &len);
+    if (f != NULL && !is_stdin)
+        fclose(f);
+    if (interrupt_seen())
+        return ERR_CANCELLED;
+    if (f == NULL || failure != 0)
+        err_set(em, "Cannot read the %s from %s: %s.", what, source,
+                strerror(failure));
+    else if (len == SECRET_SIZE - 1 || strlen(out) != len ||
+             pasted_clean(out, out, SECRET_SIZE) != ERR_OK || *out == '\0')
+        err_set(em, "There is no %s in %s.", what, source);
+    else
+        return ERR_OK;
+    return ERR_INVALID;
+}
+
+enum err secret_from_arg(const char *arg, const char *what,
+                         char out[static SECRET_SIZE], struct errmsg *em)
+{
+    if (strcmp(arg, "-") == 0)
+        return secret_from_file(arg, what, out, em);
+    if (snprintf(out, SECRET_SIZE, "%s", arg) < SECRET_SIZE)
+        return ERR_OK;
+    err_set(em, "The argument is too long to be a %s.", what);
+    return ERR_INVALID;
+}

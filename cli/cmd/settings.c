@@ -1,0 +1,228 @@
+/* firn config: the settings of the node, and those that the machines of the cluster
+ * share. */
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/commands.h"
+#include "cli/util/cli.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+#define SHARED_PATH "/api/v1/cluster/settings"
+
+/* ---- firn config ls -----------------------------------------------------*/
+
+static bool is_named(const struct opts *o, const json_t *setting)
+{
+    const char *name = api_str(setting, "name");
+
+    for (size_t i = 0; i < opts_args(o); i++)
+        if (strncmp(name, opts_arg(o, i), strlen(opts_arg(o, i))) == 0)
+            return true;
+    return opts_args(o) == 0;
+}
+
+static void drop_unnamed(const struct opts *o, json_t *items)
+{
+    for (size_t i = json_array_size(items); i-- > 0;)
+        if (!is_named(o, json_array_get(items, i)))
+            json_array_remove(items, i);
+}
+
+static bool is_asked(const struct opts *o, const json_t *setting)
+{
+    return opts_args(o) > 0 || opts_has(o, "defaults") ||
+           strcmp(api_str(setting, "source"), "default") != 0 ||
+           json_is_string(json_object_get(setting, "next"));
+}
+
+static void put_setting(struct table *t, const json_t *setting)
+{
+    const char *where = api_str(setting, "where");
+
+    table_cell(t, api_str(setting, "name"));
+    table_cell(t, api_str(setting, "text"));
+    table_cell(t, api_str(setting, "next"));
+    table_cellf(t, "%s%s%s", api_str(setting, "source"),
+                *where != '\0' ? ": " : "", where);
+}
+
+static void put_shared(struct table *t, const json_t *setting)
+{
+    const char *label = api_str(setting, "label");
+
+    table_cell(t, api_str(setting, "name"));
+    table_cell(t, api_str(setting, "value"));
+    table_cell(t, *label != '\0' ? label : "all machines");
+}
+
+static enum err print_settings(struct cli *c, const struct opts *o,
+                               const json_t *items, bool is_shared)
+{
+    static const struct table_column own[] = {{"SETTING", false, 0},
+                                              {"VALUE", false, 0},
+                                              {"NEXT START", false, 1},
+                                              {"FROM", false, 0}};
+    static const struct table_column shared[] = {
+        {"SETTING", false, 0}, {"VALUE", false, 0}, {"FOR", false, 0}};
+    const json_t *item;
+    struct table t;
+    enum err e;
+    size_t i;
+
+    table_init(&t, is_shared ? shared : own, is_shared ? 3 : 4,
+               term_is_tty(stdout), stdout);
+    json_array_foreach(items, i, item)
+    {
+        if (is_shared)
+            put_shared(&t, item);
+        else if (is_asked(o, item))
+            put_setting(&t, item);
+    }
+    if (table_rows(&t) == 0 && opts_args(o) > 0)
+        cli_note(c, "no %ssetting has that name", is_shared ? "shared " : "");
+    else if (table_rows(&t) == 0)
+        cli_note(c, is_shared ? "the machines of the cluster share no settings"
+                              : "all settings have their defaults; --defaults "
+                                "lists them");
+    e = table_print(&t);
+    table_clear(&t);
+    return e;
+}
+
+static enum err cmd_config_ls(struct cli *c, const struct opts *o,
+                              struct errmsg *em)
+{
+    bool is_shared = opts_has(o, "shared");
+    json_t *v = NULL;
+    enum err e = api_call(c, "GET", is_shared ? SHARED_PATH : "/api/v1/config",
+                          NULL, &v, em);
+
+    if (e != ERR_OK)
+        return e;
+    drop_unnamed(o, json_object_get(v, "items"));
+    e = c->json ? cli_print_items(json_object_get(v, "items"))
+                : print_settings(c, o, json_object_get(v, "items"), is_shared);
+    if (*api_str(v, "trouble") != '\0')
+        cli_note(c, "%s", api_str(v, "trouble"));
+    json_decref(v);
+    return e;
+}
+
+/* ---- firn config set, rm ------------------------------------------------*/
+
+/* For which machines: null is all, and without an option this one. NULL: see `em`. */
+static json_t *read_label(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
+{
+    const char *label = opts_value(o, "label");
+    json_t *node = NULL, *out = NULL;
+
+    if (label != NULL && opts_has(o, "all"))
+        err_set(em, "--all and --label exclude each other");
+    else if (label != NULL)
+        out = json_string(label);
+    else if (opts_has(o, "all"))
+        out = json_null();
+    else if (api_call(c, "GET", "/api/v1/node", NULL, &node, em) == ERR_OK)
+        out = json_sprintf("id=%s", api_str(node, "id"));
+    json_decref(node);
+    return out;
+}
+
+/* "NAME=VALUE", or "NAME" to remove it. */
+static bool add_change(json_t *values, const char *text, bool is_removed)
+{
+    size_t len = strcspn(text, "=");
+    char name[64];
+
+    if (len >= sizeof name || len == 0 || (text[len] == '=') == is_removed)
+        return false;
+    snprintf(name, sizeof name, "%.*s", (int)len, text);
+    return json_object_set_new(values, name,
+                               is_removed ? json_null()
+                                          : json_string(text + len + 1)) == 0;
+}
+
+static enum err change_settings(struct cli *c, const struct opts *o,
+                                bool is_removed, struct errmsg *em)
+{
+    json_t *values = json_object(), *label, *answer = NULL, *name;
+    enum err e = ERR_OK;
+    size_t i;
+
+    for (i = 0; i < opts_args(o) && e == ERR_OK; i++)
+        if (!add_change(values, opts_arg(o, i), is_removed)) {
+            err_set(em, "'%.80s': %s is expected", opts_arg(o, i),
+                    is_removed ? "the name of a setting" : "NAME=VALUE");
+            e = ERR_INVALID;
+        }
+    label = e == ERR_OK ? read_label(c, o, em) : NULL;
+    if (e == ERR_OK && label == NULL)
+        e = ERR_INVALID;
+    if (e == ERR_OK) {
+        json_t *body =
+            json_pack("{s:O, s:O}", "label", label, "values", values);
+
+        e = api_call(c, "PATCH", SHARED_PATH, body, &answer, em);
+        json_decref(body);
+    }
+    json_array_foreach(json_object_get(answer, "at_start"), i, name) cli_note(
+        c, "%s changes when firnd starts again", json_string_value(name));
+    json_decref(label);
+    json_decref(values);
+    json_decref(answer);
+    return cli_result(e, em, "config %s", is_removed ? "rm" : "set");
+}
+
+static enum err cmd_config_set(struct cli *c, const struct opts *o,
+                               struct errmsg *em)
+{
+    return change_settings(c, o, false, em);
+}
+
+static enum err cmd_config_rm(struct cli *c, const struct opts *o,
+                              struct errmsg *em)
+{
+    return change_settings(c, o, true, em);
+}
+
+/* ---- the table of commands ----------------------------------------------*/
+
+static const struct opt ls_options[] = {
+    {"defaults", 0, NULL, OPT_NOTHING, "also those that nobody has set"},
+    {"shared", 0, NULL, OPT_NOTHING,
+     "what the cluster has for all machines, or for some"},
+    {0},
+};
+
+static const struct opt change_options[] = {
+    {"all", 0, NULL, OPT_NOTHING, "for all machines of the cluster"},
+    {"label", 0, "KEY=VALUE", OPT_NOTHING,
+     "for those that have this in node.labels"},
+    {0},
+};
+
+const struct cmd config_table[] = {
+    {"config ls", "[NAME...]", "list settings, and where they come from",
+     "List the settings of this machine that have no default value, or those\n"
+     "whose names begin with NAME.",
+     ls_options, 0, CMD_MANY, OPT_NOTHING, false, false, cmd_config_ls},
+    {"config set", "NAME=VALUE...",
+     "change settings of machines of the cluster",
+     "Change settings of this machine, or with --all or --label of several. "
+     "Most\n"
+     "hold at once; for the others it says that firnd has to start again. "
+     "Where a\n"
+     "machine has a setting in its file, environment or flags, that one "
+     "counts.\n"
+     "\n"
+     "A machine that loses all others within two minutes of a change goes "
+     "back to\n"
+     "its old settings.",
+     change_options, 1, CMD_MANY, OPT_NOTHING, false, false, cmd_config_set},
+    {"config rm", "NAME...", "take such a change back",
+     "Take back what firn config set has changed, for the same machines.",
+     change_options, 1, CMD_MANY, OPT_NOTHING, false, false, cmd_config_rm},
+    {0},
+};

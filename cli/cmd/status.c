@@ -1,0 +1,448 @@
+/* firn status and prune: how the node is, on one screen, and the other machines
+ * from the document in which each writes its state. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "cli/cmd/documents.h"
+#include "cli/cmd/transfers.h"
+#include "cli/commands.h"
+#include "cli/util/cli.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+/* ---- health ---------------------------------------------------------------*/
+
+/* The components that do not work, or only in part: [{"component", "problem",
+ * "works"}]. GET /readyz has a line for each: "[-]store failed: ...". */
+static json_t *read_problems(char *text)
+{
+    json_t *list = json_array();
+    char *line;
+
+    while ((line = strsep(&text, "\n")) != NULL) {
+        bool is_degraded = strncmp(line, "[!]", 3) == 0;
+        char *blank = strchr(line, ' '), *colon = strstr(line, ": ");
+
+        if ((!is_degraded && strncmp(line, "[-]", 3) != 0) || blank == NULL)
+            continue;
+        *blank = '\0';
+        json_array_append_new(
+            list, json_pack("{s:s, s:s, s:b}", "component", line + 3, "problem",
+                            colon != NULL ? colon + 2 : blank + 1, "works",
+                            (int)is_degraded));
+    }
+    return list;
+}
+
+static enum err ask_health(struct cli *c, json_t **out, struct errmsg *em)
+{
+    struct http_request rq = {.method = "GET",
+                              .path = "/readyz?verbose",
+                              .accept = "*/*",
+                              .stall_s = API_STALL_S};
+    struct http_reply reply;
+    enum err e = http_send(c->http, &rq, &reply, em);
+
+    /* 503 says that something fails; the body says what. */
+    if (e == ERR_OK && reply.status != 503)
+        e = api_problem(&reply, em);
+    if (e == ERR_OK)
+        e = buf_add_u8(&reply.body, '\0');
+    if (e == ERR_OK)
+        *out = read_problems((char *)reply.body.ptr);
+    http_reply_clear(&reply);
+    return e;
+}
+
+static void print_health(const char *name, const json_t *problems)
+{
+    size_t len = json_array_size(problems), i;
+    bool works = true;
+    const json_t *v;
+
+    json_array_foreach(problems, i, v) works &=
+        json_is_true(json_object_get(v, "works"));
+    term_put(stdout, name);
+    fputs(!works    ? " does not work"
+          : len > 0 ? " works in part"
+                    : " works",
+          stdout);
+    json_array_foreach(problems, i, v)
+    {
+        fputs(i == 0 ? ": " : "; ", stdout);
+        term_put(stdout, api_str(v, "component"));
+        fputs(": ", stdout);
+        term_put(stdout, api_str(v, "problem"));
+    }
+    puts(len > 0 ? " (`firn doctor` explains it)" : "");
+}
+
+/* ---- transfers ------------------------------------------------------------*/
+
+enum { SHOWN_MAX = 5 };
+
+struct activity {
+    json_t *running; /* the first ones */
+    uint64_t running_len, waiting, paused;
+};
+
+static enum err on_transfer(const json_t *v, void *arg)
+{
+    struct activity *a = arg;
+    struct transfer_view t;
+
+    transfer_read(v, &t);
+    a->waiting += strcmp(t.state, "queued") == 0;
+    a->paused += strcmp(t.state, "paused") == 0;
+    if (strcmp(t.state, "running") != 0)
+        return ERR_OK;
+    if (a->running_len++ < SHOWN_MAX)
+        json_array_append(a->running, (json_t *)(uintptr_t)v);
+    return ERR_OK;
+}
+
+static void print_running(const json_t *v)
+{
+    char done[HUMAN_SIZE], size[HUMAN_SIZE] = "?", rate[HUMAN_SIZE];
+    char left[HUMAN_SIZE] = "";
+    struct transfer_view t;
+    uint64_t seconds;
+    unsigned percent = 0;
+
+    transfer_read(v, &t);
+    human_size(t.done, done);
+    human_rate(t.rate, rate);
+    if (t.size != TRANSFER_SIZE_UNKNOWN) {
+        human_size(t.size, size);
+        percent = human_percent(t.done, t.size);
+    }
+    if (transfer_left(&t, &seconds))
+        human_duration(seconds, left);
+    printf("           %3u%%  %s of %s  %s%s%s  %.12s\n", percent, done, size,
+           rate, *left != '\0' ? "  " : "", left, t.hash);
+}
+
+static void print_transfers(const struct activity *a, const json_t *stats)
+{
+    const json_t *rates = json_object_get(stats, "rates"), *v;
+    char in[HUMAN_SIZE], out[HUMAN_SIZE];
+    size_t i;
+
+    human_rate(api_u64(rates, "in_bps", 0), in);
+    human_rate(api_u64(rates, "out_bps", 0), out);
+    printf("transfers  %" PRIu64 " running, %" PRIu64 " waiting",
+           a->running_len, a->waiting);
+    if (a->paused > 0)
+        printf(", %" PRIu64 " paused", a->paused);
+    printf("; %s in, %s out\n", in, out);
+    json_array_foreach(a->running, i, v) print_running(v);
+}
+
+/* ---- this node ------------------------------------------------------------*/
+
+struct status {
+    json_t *node, *problems, *storage, *stats;
+    struct activity activity;
+};
+
+static enum err ask_status(struct cli *c, struct status *s, struct errmsg *em)
+{
+    enum err e = api_call(c, "GET", "/api/v1/node", NULL, &s->node, em);
+
+    s->activity.running = json_array();
+    if (e == ERR_OK)
+        e = ask_health(c, &s->problems, em);
+    if (e == ERR_OK)
+        e = api_call(c, "GET", "/api/v1/storage", NULL, &s->storage, em);
+    if (e == ERR_OK)
+        e = api_call(c, "GET", "/api/v1/transfers/stats", NULL, &s->stats, em);
+    if (e == ERR_OK)
+        e = pages_walk_all(c, "/api/v1/transfers", on_transfer, &s->activity,
+                           em);
+    return e;
+}
+
+static void clear_status(struct status *s)
+{
+    json_decref(s->node);
+    json_decref(s->problems);
+    json_decref(s->storage);
+    json_decref(s->stats);
+    json_decref(s->activity.running);
+}
+
+static void print_storage(const json_t *storage)
+{
+    const json_t *by = json_object_get(storage, "by");
+    uint64_t cache = api_u64(json_object_get(by, "cache"), "bytes", 0);
+    char used[HUMAN_SIZE], free_bytes[HUMAN_SIZE], text[HUMAN_SIZE];
+
+    human_size(api_u64(storage, "used", 0), used);
+    human_size(api_u64(storage, "free", 0), free_bytes);
+    printf("storage    %s used, %s free\n", used, free_bytes);
+    if (cache == 0)
+        return;
+    human_size(cache, text);
+    printf("           %s of it can go when room is needed\n", text);
+}
+
+static enum err print_json(const struct status *s)
+{
+    json_t *v = json_pack(
+        "{s:O, s:O, s:O, s:O, s:O, s:{s:I, s:I, s:I, s:O?}, s:O?}", "name",
+        json_object_get(s->node, "name"), "id", json_object_get(s->node, "id"),
+        "problems", s->problems, "storage", s->storage, "peers",
+        json_object_get(s->node, "peers"), "transfers", "running",
+        (json_int_t)s->activity.running_len, "waiting",
+        (json_int_t)s->activity.waiting, "paused",
+        (json_int_t)s->activity.paused, "rates",
+        json_object_get(s->stats, "rates"), "cluster",
+        json_object_get(s->node, "cluster"));
+    enum err e = v != NULL ? cli_print_json(v) : ERR_PROTO;
+
+    json_decref(v);
+    return e;
+}
+
+/* One line for each reason why members keep the cluster from new features. */
+static void print_feature_level(const json_t *level)
+{
+    static const struct {
+        const char *reason, *level, *text;
+    } texts[] = {
+        {"older_version", "supported",
+         "is held back by an older version of Firn on"},
+        {"setting", "supported",
+         "is held back by cluster.max_feature_level on"},
+        {"offline", "supported", "is held back by offline members:"},
+        {"unsupported", "current",
+         "is in use; these members have no keys until they are upgraded:"}};
+    const json_t *member;
+    size_t i;
+
+    for (size_t k = 0; k < sizeof texts / sizeof *texts; k++) {
+        bool has_line = false;
+
+        json_array_foreach(json_object_get(level, "held_back_by"), i, member)
+        {
+            const char *name = api_str(member, "name");
+
+            if (strcmp(api_str(member, "reason"), texts[k].reason) != 0)
+                continue;
+            if (has_line)
+                fputs(", ", stdout);
+            else
+                printf("           feature level %" PRIu64 " %s ",
+                       api_u64(level, texts[k].level, 0), texts[k].text);
+            term_put(stdout, *name != '\0' ? name : api_str(member, "id"));
+            has_line = true;
+        }
+        if (has_line)
+            putchar('\n');
+    }
+}
+
+static void print_cluster(const json_t *cluster)
+{
+    const char *state = api_str(cluster, "state");
+
+    if (strcmp(state, "none") == 0) {
+        puts("cluster    none: any node on the local network shares the "
+             "documents (`firn cluster new` makes one)");
+    } else if (strcmp(state, "removed") == 0) {
+        puts("cluster    this node was removed from it");
+    } else if (strcmp(state, "member") == 0) {
+        fputs("cluster    ", stdout);
+        term_line(stdout, api_str(cluster, "name"));
+        print_feature_level(json_object_get(cluster, "feature_level"));
+    }
+}
+
+static enum err print_status(const struct cli *c, const struct status *s)
+{
+    const json_t *peers = json_object_get(s->node, "peers");
+
+    if (c->json)
+        return print_json(s);
+    print_health(api_str(s->node, "name"), s->problems);
+    if (c->quiet)
+        return ERR_OK;
+    print_storage(s->storage);
+    printf("peers      %" PRIu64 " connected, %" PRIu64 " known\n",
+           api_u64(peers, "connected", 0), api_u64(peers, "known", 0));
+    print_cluster(json_object_get(s->node, "cluster"));
+    print_transfers(&s->activity, s->stats);
+    return ERR_OK;
+}
+
+/* ---- all machines ---------------------------------------------------------*/
+
+#define STATE_DOC "node-state"
+#define STATE_MAX 65536
+#define SILENT_MS (UINT64_C(3) * 60 * 1000) /* nodes write once a minute */
+
+static const struct table_column columns[] = {
+    {"NAME", false, 0}, {"STATE", false, 0}, {"USED", true, 0},
+    {"FREE", true, 0},  {"PEERS", true, 2},  {"VERSION", false, 3},
+    {"ID", false, 1},
+};
+
+enum { COLUMNS = sizeof columns / sizeof *columns };
+
+struct machines {
+    struct cli *c;
+    struct table table;
+    bool is_tty;
+};
+
+static enum err take_state(void *arg, const void *bytes, size_t len)
+{
+    return buf_add(arg, bytes, len);
+}
+
+/* "running", or for how long nothing was heard. */
+static void put_state(struct table *t, const json_t *v)
+{
+    const char *state = api_str(v, "p2p");
+    uint64_t then, now = clock_wall_ms();
+    char ago[HUMAN_SIZE];
+
+    if (when_parse(api_str(v, "time"), &then) && now > then + SILENT_MS) {
+        when_ago(api_str(v, "time"), ago);
+        table_cellf(t, "silent for %s", ago);
+    } else {
+        table_cell(t, strcmp(state, "running") == 0 ? "works" : state);
+    }
+}
+
+static void put_bytes(struct machines *m, uint64_t bytes)
+{
+    char text[HUMAN_SIZE];
+
+    human_size(bytes, text);
+    if (m->is_tty)
+        table_cell(&m->table, text);
+    else
+        table_cellf(&m->table, "%" PRIu64, bytes);
+}
+
+static void put_machine(struct machines *m, const json_t *v)
+{
+    table_cell(&m->table, api_str(v, "name"));
+    put_state(&m->table, v);
+    put_bytes(m, api_u64(json_object_get(v, "blobs"), "bytes", 0));
+    put_bytes(m, api_u64(json_object_get(v, "disk"), "free", 0));
+    table_cellf(&m->table, "%" PRIu64, api_u64(v, "peers_connected", 0));
+    table_cell(&m->table, api_str(v, "version"));
+    table_cell(&m->table, api_str(v, "id"));
+}
+
+/* An entry "ID/state". Other nodes wrote the value: what is none is passed over. */
+static enum err on_entry(const json_t *entry, void *arg)
+{
+    struct machines *m = arg;
+    const char *key = api_str(entry, "key"), *slash = strchr(key, '/');
+    struct buf text;
+    struct doc_value value = {.doc = STATE_DOC,
+                              .key = {(const uint8_t *)key, strlen(key)},
+                              .write = take_state,
+                              .arg = &text};
+    struct errmsg unheard = {0};
+    json_t *v = NULL;
+    enum err e;
+
+    if (slash == NULL || strcmp(slash, "/state") != 0)
+        return ERR_OK;
+    buf_init(&text, STATE_MAX);
+    e = doc_value_read(m->c, &value, &unheard);
+    if (e == ERR_OK)
+        v = json_loadb((const char *)text.ptr, text.len, 0, NULL);
+    buf_clear(&text);
+    if (e == ERR_UNREACHABLE || e == ERR_CANCELLED)
+        return e;
+    e = ERR_OK;
+    if (json_is_object(v) && m->c->json)
+        e = cli_print_json(v);
+    else if (json_is_object(v) && m->c->quiet)
+        term_line(stdout, api_str(v, "id"));
+    else if (json_is_object(v))
+        put_machine(m, v);
+    json_decref(v);
+    return e;
+}
+
+static enum err print_machines(struct cli *c, struct errmsg *em)
+{
+    struct machines m = {.c = c, .is_tty = term_is_tty(stdout)};
+    enum err e;
+
+    table_init(&m.table, columns, COLUMNS, m.is_tty, stdout);
+    e = pages_walk_all(c, "/api/v1/docs/" STATE_DOC "/entries", on_entry, &m,
+                       em);
+    if (e == ERR_OK)
+        e = table_print(&m.table);
+    table_clear(&m.table);
+    return e;
+}
+
+enum err cmd_status(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    struct status s = {0};
+    enum err e;
+
+    if (opts_has(o, "all"))
+        return print_machines(c, em);
+    e = ask_status(c, &s, em);
+    if (e == ERR_OK)
+        e = print_status(c, &s);
+    clear_status(&s);
+    return e;
+}
+
+/* ---- firn prune -----------------------------------------------------------*/
+
+static void print_pruned(const struct cli *c, const json_t *v, bool is_dry)
+{
+    const json_t *items = json_object_get(v, "items"), *item;
+    uint64_t blobs = api_u64(v, "blobs", 0);
+    char size[HUMAN_SIZE];
+    size_t i;
+
+    json_array_foreach(items, i, item)
+    {
+        const json_t *names = json_object_get(item, "names");
+        const char *name = json_string_value(json_array_get(names, 0));
+
+        fputs(api_str(item, "hash"), stdout);
+        if (!c->quiet && name != NULL) {
+            fputs("  ", stdout);
+            term_put(stdout, name);
+        }
+        putchar('\n');
+    }
+    human_size(api_u64(v, "bytes", 0), size);
+    if (blobs > json_array_size(items))
+        cli_note(c, "and %" PRIu64 " more", blobs - json_array_size(items));
+    cli_note(c, "%" PRIu64 " blob%s, %s %s", blobs, blobs == 1 ? "" : "s", size,
+             is_dry ? "would be deleted" : "deleted");
+}
+
+enum err cmd_prune(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    bool is_dry = opts_has(o, "dry-run");
+    json_t *rq = json_pack("{s:b, s:b}", "dry_run", (int)is_dry, "untagged",
+                           (int)opts_has(o, "untagged"));
+    json_t *v = NULL;
+    enum err e = api_call_slow(c, "POST", "/api/v1/storage/prune", rq, &v, em);
+
+    if (e == ERR_OK && c->json)
+        e = cli_print_json(v);
+    else if (e == ERR_OK)
+        print_pruned(c, v, is_dry);
+    json_decref(rq);
+    json_decref(v);
+    return cli_result(e, em, "prune");
+}

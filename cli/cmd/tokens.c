@@ -1,0 +1,193 @@
+/* Tokens, with which programs and people use the node from other machines. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/base64.h"
+#include "cli/commands.h"
+#include "cli/util/cli.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+#define TOKENS_PATH "/api/v1/tokens"
+#define DAY_S 86400
+
+/* ---- a token that this program uses -------------------------------------*/
+
+#define PIN_LEN 43 /* 32 bytes in base64 */
+
+enum err login_pin(const char *text, char out[static 64])
+{
+    uint8_t id[36];
+    size_t len;
+
+    if (strlen(text) != PIN_LEN ||
+        base64_parse(text, PIN_LEN, id, &len) != ERR_OK)
+        return ERR_INVALID;
+    snprintf(out, 64, "sha256//%s=", text);
+    for (char *p = out + strlen("sha256//"); *p != '\0'; p++) {
+        if (*p == '-')
+            *p = '+';
+        else if (*p == '_')
+            *p = '/';
+    }
+    return ERR_OK;
+}
+
+enum err login_read(const char *text, bool is_private, struct http_login *out,
+                    struct errmsg *em)
+{
+    size_t len = text != NULL ? strcspn(text, ".") : 0;
+
+    *out = (struct http_login){0};
+    if (len == 0)
+        return ERR_OK;
+    if (!is_private) {
+        err_set(em, "FIRN_TOKEN would be sent for all to read: use https:// in "
+                    "the URL");
+        return ERR_INVALID;
+    }
+    if (len >= sizeof out->token ||
+        (text[len] == '.' && login_pin(text + len + 1, out->pin) != ERR_OK)) {
+        err_set(em, "FIRN_TOKEN is not complete; copy all of it");
+        return ERR_INVALID;
+    }
+    memcpy(out->token, text, len);
+    return ERR_OK;
+}
+
+/* ---- commands -----------------------------------------------------------*/
+
+static json_t *scopes_of(const struct opts *o)
+{
+    const char *list = opts_value(o, "scope");
+    json_t *scopes = json_array();
+
+    if (list == NULL)
+        list = "operator";
+    while (*list != '\0') {
+        size_t len = strcspn(list, ",");
+
+        json_array_append_new(scopes, json_stringn(list, len));
+        list += len;
+        list += *list == ',';
+    }
+    return scopes;
+}
+
+enum err cmd_token_new(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    unsigned days = 0;
+    json_t *body, *token = NULL;
+    enum err e = opts_number(o, "days", &days, em);
+
+    if (e != ERR_OK)
+        return e;
+    body =
+        json_pack("{s:s, s:o}", "name", opts_arg(o, 0), "scopes", scopes_of(o));
+    if (days > 0)
+        json_object_set_new(body, "expires_s",
+                            json_integer((json_int_t)days * DAY_S));
+    e = api_call(c, "POST", TOKENS_PATH, body, &token, em);
+    json_decref(body);
+    if (e == ERR_OK && c->json) {
+        e = cli_print_json(token);
+    } else if (e == ERR_OK) {
+        term_put(stdout, api_str(token, "token"));
+        putchar('\n');
+        cli_note(c, "It is shown only once. On another machine:\n"
+                    "  export FIRN_URL=https://THIS-MACHINE:8420 "
+                    "FIRN_TOKEN=...");
+    }
+    json_decref(token);
+    return e;
+}
+
+static void put_scopes(struct table *t, const json_t *token)
+{
+    const json_t *scopes = json_object_get(token, "scopes"), *one;
+    char text[256] = "";
+    size_t i, len = 0;
+
+    json_array_foreach(scopes, i, one)
+    {
+        int n = snprintf(text + len, sizeof text - len, "%s%s",
+                         i > 0 ? "," : "", json_string_value(one));
+
+        len += n > 0 && (size_t)n < sizeof text - len ? (size_t)n : 0;
+    }
+    table_cell(t, text);
+}
+
+static enum err print_tokens(const json_t *items)
+{
+    static const struct table_column columns[] = {
+        {"NAME"}, {"EXPIRES"}, {"LAST USED"}, {"SCOPES", .spare = 1}};
+    struct table t;
+    const json_t *token;
+    enum err e;
+    size_t i;
+
+    table_init(&t, columns, 4, term_is_tty(stdout), stdout);
+    json_array_foreach(items, i, token)
+    {
+        const char *expires = api_str(token, "expires");
+        const char *used = api_str(token, "used");
+
+        table_cell(&t, api_str(token, "name"));
+        table_cell(&t, *expires != '\0' ? expires : "never");
+        table_cell(&t, *used != '\0' ? used : "never");
+        put_scopes(&t, token);
+    }
+    e = table_print(&t);
+    table_clear(&t);
+    return e;
+}
+
+enum err cmd_token_ls(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    json_t *list = NULL;
+    enum err e = api_call(c, "GET", TOKENS_PATH, NULL, &list, em);
+
+    if (e == ERR_OK && c->json)
+        e = cli_print_items(json_object_get(list, "items"));
+    else if (e == ERR_OK)
+        e = print_tokens(json_object_get(list, "items"));
+    json_decref(list);
+    return e;
+}
+
+static enum err remove_one(struct cli *c, const struct opts *o,
+                           const char *name, struct errmsg *em)
+{
+    struct thing t = {
+        .method = "DELETE", .prefix = TOKENS_PATH "/", .name = name};
+
+    return thing_call(c, &t, NULL, NULL, em);
+}
+
+enum err cmd_token_rm(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    return cli_each(c, o, 0, "token rm", remove_one);
+}
+
+/* ---- the table of commands ----------------------------------------------*/
+
+static const struct opt new_options[] = {
+    {"scope", 0, "SCOPE,...", OPT_NOTHING,
+     "what it allows (operator); see `firn help token`"},
+    {"days", 0, "N", OPT_NOTHING, "it expires after this time"},
+    {0},
+};
+
+const struct cmd tokens_table[] = {
+    {"token new", "NAME", "make a token and print it",
+     "Make a token and print it. NAME says who has it. It is shown only once.",
+     new_options, 1, 1, OPT_NOTHING, false, false, cmd_token_new},
+    {"token ls", "", "list the tokens",
+     "List the tokens: name, end, last use, scopes.", NULL, 0, 0, OPT_NOTHING,
+     false, false, cmd_token_ls},
+    {"token rm", "NAME...", "delete tokens",
+     "Delete tokens. Requests with a deleted token are refused at once.", NULL,
+     1, CMD_MANY, OPT_NOTHING, false, false, cmd_token_rm},
+    {0},
+};

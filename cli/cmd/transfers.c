@@ -1,0 +1,505 @@
+/* firn transfers, cancel, pause, resume, priority and watch; and how a transfer
+ * is read from JSON and followed to its end, which firn get does too. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "cli/cmd/events.h"
+#include "cli/cmd/transfers.h"
+#include "cli/commands.h"
+#include "cli/util/cli.h"
+#include "cli/util/files.h"
+#include "cli/util/opts.h"
+#include "cli/util/progress.h"
+#include "cli/util/table.h"
+
+/* ---- a transfer from its JSON ---- */
+
+/* A number or a string; the latter is what the interface promises. */
+static void read_id(const json_t *v, char *out, size_t cap)
+{
+    const json_t *id = json_object_get(v, "id");
+
+    if (json_is_integer(id))
+        snprintf(out, cap, "%" JSON_INTEGER_FORMAT, json_integer_value(id));
+    else
+        snprintf(out, cap, "%s", api_str(v, "id"));
+}
+
+static size_t count_givers(const json_t *sources)
+{
+    size_t n = 0, i;
+    const json_t *source;
+
+    json_array_foreach(sources, i, source) n += api_u64(source, "bytes", 0) > 0;
+    return n;
+}
+
+void transfer_read(const json_t *v, struct transfer_view *out)
+{
+    const json_t *error = json_object_get(v, "error");
+
+    *out = (struct transfer_view){
+        .hash = api_str(v, "hash"),
+        .state = api_str(v, "state"),
+        .error = api_str(v, "error"),
+        .error_code = api_str(error, "code"),
+        .size = api_u64(v, "size", TRANSFER_SIZE_UNKNOWN),
+        .done = api_u64(v, "bytes_done", 0),
+        .copied = api_u64(v, "bytes_copied", 0),
+        .rate = api_u64(v, "rate_bps", 0),
+        .sources = count_givers(json_object_get(v, "sources")),
+        .priority = api_str(v, "priority"),
+        .position = api_u64(v, "position", 0),
+        .attempts = api_u64(v, "attempts", 0),
+        .next_attempt = api_str(v, "next_attempt"),
+    };
+    read_id(v, out->id, sizeof out->id);
+    if (json_is_object(error))
+        out->error = api_str(error, "detail");
+}
+
+bool transfer_left(const struct transfer_view *t, uint64_t *out_s)
+{
+    if (strcmp(t->state, "running") != 0 || t->rate == 0 ||
+        t->size == TRANSFER_SIZE_UNKNOWN || t->done > t->size)
+        return false;
+    *out_s = (t->size - t->done) / t->rate;
+    return true;
+}
+
+bool transfer_is_over(const struct transfer_view *t)
+{
+    return strcmp(t->state, "completed") == 0 ||
+           strcmp(t->state, "failed") == 0 ||
+           strcmp(t->state, "cancelled") == 0;
+}
+
+static bool ends_with(const char *text, const char *end)
+{
+    size_t len = strlen(text), end_len = strlen(end);
+
+    return len >= end_len && strcmp(text + len - end_len, end) == 0;
+}
+
+/* Codes are names of `enum err`, maybe with a subject before:
+ * "blob_not_found". Only those with an exit code of their own matter. */
+static enum err err_from_code(const char *code)
+{
+    static const enum err kinds[] = {ERR_NOT_FOUND, ERR_MISMATCH, ERR_TIMEOUT,
+                                     ERR_CANCELLED};
+
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        if (ends_with(code, err_name(kinds[i])))
+            return kinds[i];
+    }
+    return ERR_REFUSED;
+}
+
+enum err transfer_result(const struct transfer_view *t, struct errmsg *em)
+{
+    if (strcmp(t->state, "completed") == 0)
+        return ERR_OK;
+    if (strcmp(t->state, "cancelled") == 0) {
+        err_set(em, "the transfer was cancelled");
+        return ERR_CANCELLED;
+    }
+    err_set(em, "%s",
+            *t->error != '\0' ? t->error
+                              : "the transfer failed; the node's "
+                                "log says why");
+    return err_from_code(t->error_code);
+}
+
+/* ---- following a transfer ---- */
+
+enum {
+    STALL_S = 45, /* three missed heartbeats */
+    WAIT_FIRST_MS = 250,
+    WAIT_MAX_MS = 5000,
+    GIVE_UP_MS = 30000,
+};
+
+struct transfer_watch {
+    const struct follow *what;
+    struct sse_parser sse;
+    struct progress bar;
+    json_t *last; /* of the last event; NULL before the first */
+    bool is_over;
+    struct errmsg *em; /* of the request that runs */
+    uint64_t seen_ms;  /* when the node last said something */
+    uint32_t wait_ms;  /* before the next attempt */
+};
+
+/* A reader at the other end of a pipe wants the line now. */
+static enum err print_now(const json_t *v)
+{
+    enum err e = cli_print_json(v);
+
+    return e == ERR_OK ? output_flush() : e;
+}
+
+/* A step of a transfer: keep it, show it. Data that is not a transfer is
+ * skipped: a later node may send more kinds of events. */
+static enum err on_event(const struct sse_event *ev, void *arg)
+{
+    struct transfer_watch *w = arg;
+    json_t *v = json_loads(ev->data, 0, NULL);
+    struct transfer_view t;
+
+    transfer_read(v, &t);
+    if (*t.state == '\0') {
+        json_decref(v);
+        return ERR_OK;
+    }
+    json_decref(w->last);
+    w->last = v;
+    w->is_over = transfer_is_over(&t);
+    progress_update(&w->bar, t.done, t.size, clock_mono_ms());
+    if (w->what->check != NULL && !w->is_over)
+        return w->what->check(w->what->arg, v, w->em);
+    return w->what->print_json ? print_now(v) : ERR_OK;
+}
+
+static enum err on_bytes(void *arg, const void *bytes, size_t len)
+{
+    struct transfer_watch *w = arg;
+    enum err e;
+
+    w->seen_ms = clock_mono_ms();
+    w->wait_ms = WAIT_FIRST_MS;
+    e = sse_feed(&w->sse, bytes, len, on_event, w);
+    /* The node ends the stream as well; this end does not wait for it. */
+    return e == ERR_OK && w->is_over ? ERR_CLOSED : e;
+}
+
+/* One connection's worth of events. */
+static enum err listen_once(struct cli *c, struct transfer_watch *w,
+                            struct errmsg *em)
+{
+    struct path p;
+    struct http_reply reply;
+    struct http_request rq = {
+        .method = "GET",
+        .write = on_bytes,
+        .arg = w,
+        .accept = "text/event-stream",
+        .last_event_id = sse_last_id(&w->sse),
+        .stall_s = STALL_S,
+        .deadline_ms = w->what->deadline_ms,
+    };
+    enum err e;
+
+    path_start(&p, "/api/v1/transfers/");
+    path_segment(&p, w->what->id);
+    path_fixed(&p, "/events");
+    rq.path = path_text(&p);
+    sse_restart(&w->sse);
+    w->em = em;
+    e = http_send(c->http, &rq, &reply, em);
+    if (e == ERR_OK)
+        e = api_problem(&reply, em);
+    http_reply_clear(&reply);
+    path_clear(&p);
+    return w->is_over ? ERR_OK : e;
+}
+
+/* Worth another attempt? Silence and breaks are; a refusal, our own deadline
+ * and Ctrl-C are not. */
+static bool may_retry(const struct transfer_watch *w, enum err e)
+{
+    uint64_t now = clock_mono_ms();
+
+    if (w->what->deadline_ms != 0 && now >= w->what->deadline_ms)
+        return false;
+    if (interrupt_seen() || now - w->seen_ms > GIVE_UP_MS + STALL_S * 1000)
+        return false;
+    if (e == ERR_UNREACHABLE)
+        return now - w->seen_ms <= GIVE_UP_MS;
+    return e == ERR_OK || e == ERR_RESET || e == ERR_TIMEOUT;
+}
+
+static void wait_a_little(struct transfer_watch *w)
+{
+    uint32_t ms = w->wait_ms > w->sse.retry_ms ? w->wait_ms : w->sse.retry_ms;
+    struct timespec ts;
+
+    if (ms > WAIT_MAX_MS)
+        ms = WAIT_MAX_MS;
+    ts = (struct timespec){ms / 1000, (long)(ms % 1000) * 1000000};
+    /* Ctrl-C cuts the wait short, which is wanted. */
+    nanosleep(&ts, NULL);
+    w->wait_ms = w->wait_ms * 2 < WAIT_MAX_MS ? w->wait_ms * 2 : WAIT_MAX_MS;
+}
+
+static enum err listen_to_end(struct cli *c, struct transfer_watch *w,
+                              struct errmsg *em)
+{
+    for (;;) {
+        struct errmsg why = {0};
+        enum err e = listen_once(c, w, &why);
+
+        if (w->is_over)
+            return ERR_OK;
+        if (!may_retry(w, e)) {
+            /* A stream that keeps ending early says nothing was wrong. */
+            if (e == ERR_OK)
+                err_set(&why, "the node's events ended before the transfer");
+            err_set(em, "%s", why.text);
+            return e == ERR_OK ? ERR_RESET : e;
+        }
+        wait_a_little(w);
+    }
+}
+
+enum err follow_transfer(struct cli *c, const struct follow *what,
+                         json_t **last, struct errmsg *em)
+{
+    struct transfer_watch w = {
+        .what = what, .seen_ms = clock_mono_ms(), .wait_ms = WAIT_FIRST_MS};
+    enum err e;
+
+    sse_init(&w.sse);
+    progress_start(&w.bar, cli_shows_progress(c), what->label, 0,
+                   PROGRESS_UNKNOWN, clock_mono_ms());
+    e = listen_to_end(c, &w, em);
+    progress_end(&w.bar);
+    sse_clear(&w.sse);
+    if (e != ERR_OK) {
+        json_decref(w.last);
+        return e;
+    }
+    *last = w.last;
+    return ERR_OK;
+}
+
+/* ---- firn transfers ---- */
+
+static const struct table_column columns[] = {
+    {"ID", false, 0},       {"STATE", false, 0},
+    {"PRIORITY", false, 5}, {"DONE", true, 0},
+    {"SIZE", true, 6},      {"RATE", true, 4},
+    {"LEFT", true, 3},      {"QUEUE", true, 2},
+    {"ATTEMPTS", false, 1}, {"BLOB, OR WHAT FAILED", false, 0},
+};
+
+enum {
+    COLUMNS = sizeof columns / sizeof *columns,
+    FIELDS = 11, /* of a row for scripts */
+};
+
+struct transfer_listing {
+    struct cli *c;
+    struct table table;
+    bool is_tty;
+    uint64_t count;
+};
+
+static void put_size(struct table *t, const struct transfer_view *tr)
+{
+    char size[HUMAN_SIZE] = "?";
+    unsigned percent = 0;
+
+    if (tr->size != TRANSFER_SIZE_UNKNOWN) {
+        human_size(tr->size, size);
+        percent = human_percent(tr->done, tr->size);
+    }
+    table_cellf(t, "%u%%", percent);
+    table_cell(t, size);
+}
+
+/* "1.20 GiB/s" and "0:05" while bytes move, else nothing. */
+static void put_rate(struct table *t, const struct transfer_view *tr)
+{
+    char rate[HUMAN_SIZE] = "", left[HUMAN_SIZE] = "";
+    uint64_t seconds;
+
+    if (!transfer_is_over(tr) && tr->rate > 0)
+        human_rate(tr->rate, rate);
+    if (transfer_left(tr, &seconds))
+        human_duration(seconds, left);
+    table_cell(t, rate);
+    table_cell(t, left);
+}
+
+static void put_number(struct table *t, uint64_t n)
+{
+    if (n == 0)
+        table_cell(t, "");
+    else
+        table_cellf(t, "%" PRIu64, n);
+}
+
+/* "2", "2, next in 0:05"; nothing as long as the first goes well. */
+static void put_attempts(struct table *t, const struct transfer_view *tr)
+{
+    uint64_t at, now = clock_wall_ms();
+    char wait[HUMAN_SIZE];
+
+    if (when_parse(tr->next_attempt, &at)) {
+        human_duration(at > now ? (at - now + 999) / 1000 : 0, wait);
+        table_cellf(t, "%" PRIu64 ", next in %s", tr->attempts, wait);
+    } else {
+        put_number(t, tr->attempts > 1 ? tr->attempts : 0);
+    }
+}
+
+static void put_row(struct table *t, const struct transfer_view *tr)
+{
+    bool is_normal = strcmp(tr->priority, "normal") == 0;
+
+    table_cell(t, tr->id);
+    table_cell(t, tr->state);
+    table_cell(t, is_normal ? "" : tr->priority);
+    put_size(t, tr);
+    put_rate(t, tr);
+    put_number(t, tr->position);
+    put_attempts(t, tr);
+    table_cell(t, *tr->error != '\0' ? tr->error : tr->hash);
+}
+
+static void put_fields(struct table *t, const struct transfer_view *tr)
+{
+    table_cell(t, tr->id);
+    table_cell(t, tr->state);
+    table_cellf(t, "%" PRIu64, tr->done);
+    if (tr->size == TRANSFER_SIZE_UNKNOWN)
+        table_cell(t, "");
+    else
+        table_cellf(t, "%" PRIu64, tr->size);
+    table_cell(t, tr->hash);
+    table_cell(t, tr->error);
+    table_cell(t, tr->priority);
+    table_cellf(t, "%" PRIu64, tr->rate);
+    put_number(t, tr->position);
+    table_cellf(t, "%" PRIu64, tr->attempts);
+    table_cell(t, tr->next_attempt);
+}
+
+static enum err on_transfer(const json_t *v, void *arg)
+{
+    struct transfer_listing *l = arg;
+    struct transfer_view t;
+
+    transfer_read(v, &t);
+    l->count++;
+    if (l->c->json)
+        return cli_print_json(v);
+    if (l->c->quiet)
+        printf("%s\n", t.id);
+    else if (l->is_tty)
+        put_row(&l->table, &t);
+    else
+        put_fields(&l->table, &t);
+    return ferror(stdout) ? ERR_IO : ERR_OK;
+}
+
+enum err cmd_transfers(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    struct transfer_listing l = {.c = c, .is_tty = term_is_tty(stdout)};
+    enum err e;
+
+    table_init(&l.table, columns, l.is_tty ? COLUMNS : FIELDS, l.is_tty,
+               stdout);
+    e = pages_walk_all(c, "/api/v1/transfers", on_transfer, &l, em);
+    if (e == ERR_OK)
+        e = table_print(&l.table);
+    table_clear(&l.table);
+    if (e == ERR_OK && l.count == 0 && l.is_tty)
+        cli_note(c, "no transfers; start one with `firn get TICKET`");
+    return e;
+}
+
+/* ---- firn cancel, pause, resume, priority ---- */
+
+static enum err cancel_one(struct cli *c, const struct opts *o, const char *id,
+                           struct errmsg *em)
+{
+    struct thing t = {
+        .method = "DELETE", .prefix = "/api/v1/transfers/", .name = id};
+
+    return thing_call(c, &t, NULL, NULL, em);
+}
+
+enum err cmd_cancel(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    return cli_each(c, o, 0, "cancel", cancel_one);
+}
+
+static enum err patch(struct cli *c, const char *id, const char *field,
+                      const char *value, struct errmsg *em)
+{
+    struct thing t = {
+        .method = "PATCH", .prefix = "/api/v1/transfers/", .name = id};
+    json_t *body = json_pack("{s:s}", field, value);
+    enum err e = ERR_NOMEM;
+
+    if (body != NULL)
+        e = thing_call(c, &t, body, NULL, em);
+    json_decref(body);
+    return e;
+}
+
+static enum err pause_one(struct cli *c, const struct opts *o, const char *id,
+                          struct errmsg *em)
+{
+    return patch(c, id, "state", "paused", em);
+}
+
+enum err cmd_pause(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    return cli_each(c, o, 0, "pause", pause_one);
+}
+
+static enum err resume_one(struct cli *c, const struct opts *o, const char *id,
+                           struct errmsg *em)
+{
+    return patch(c, id, "state", "running", em);
+}
+
+enum err cmd_resume(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    return cli_each(c, o, 0, "resume", resume_one);
+}
+
+enum err cmd_priority(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    enum err e = patch(c, opts_arg(o, 0), "priority", opts_arg(o, 1), em);
+
+    return cli_result(e, em, "priority %s", opts_arg(o, 0));
+}
+
+/* ---- firn watch ---- */
+
+static enum err watch_one(struct cli *c, const char *id, struct errmsg *em)
+{
+    struct follow what = {.id = id, .label = id, .print_json = c->json};
+    struct transfer_view t;
+    json_t *last = NULL;
+    enum err e;
+
+    http_serve_output(c->http, true);
+    e = follow_transfer(c, &what, &last, em);
+
+    if (e != ERR_OK)
+        return e;
+    transfer_read(last, &t);
+    e = transfer_result(&t, em);
+    if (e == ERR_OK && !c->json) {
+        term_line(stdout, t.hash);
+    }
+    json_decref(last);
+    return e;
+}
+
+enum err cmd_watch(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    const char *id = opts_arg(o, 0);
+    const struct events_filter all = {0};
+    enum err e = id != NULL ? watch_one(c, id, em) : events_follow(c, &all, em);
+
+    return cli_result(e, em, "watch%s%s", id != NULL ? " " : "",
+                      id != NULL ? id : "");
+}

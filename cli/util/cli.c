@@ -1,0 +1,225 @@
+/* Functions that all commands use: cli.h explains them. */
+#include <signal.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "cli/util/cli.h"
+#include "cli/util/files.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+/* ---- output ---- */
+
+bool cli_shows_progress(const struct cli *c)
+{
+    return !c->quiet && !c->json && term_is_tty(stderr);
+}
+
+enum err cli_print_json(const json_t *v)
+{
+    if (json_dumpf(v, stdout, JSON_COMPACT | JSON_ENSURE_ASCII) != 0 ||
+        putchar('\n') == EOF)
+        return output_error();
+    return ERR_OK;
+}
+
+enum err cli_print_items(const json_t *items)
+{
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; i < json_array_size(items) && e == ERR_OK; i++)
+        e = cli_print_json(json_array_get(items, i));
+    return e;
+}
+
+void cli_note(const struct cli *c, const char *fmt, ...)
+{
+    char text[ERRMSG_MAX], *line, *rest = text;
+    va_list ap;
+
+    if (c->quiet || c->json)
+        return;
+    va_start(ap, fmt);
+    vsnprintf(text, sizeof text, fmt, ap);
+    va_end(ap);
+    while ((line = strsep(&rest, "\n")) != NULL)
+        term_line(stderr, line);
+}
+
+void cli_note_share(const struct cli *c, const json_t *response, const char *id)
+{
+    const char *readers = api_str(response, "readers");
+    const char *expires = api_str(response, "expires");
+
+    if (strcmp(readers, "anyone") == 0)
+        cli_note(c, "Anyone with the ticket can download, without a time "
+                    "limit: this node is\n"
+                    "open to all nodes. To end that, see `firn help access`.");
+    else if (strcmp(readers, "ticket") == 0 &&
+             strlen(expires) >= sizeof "2026-01-31T12:00")
+        cli_note(c,
+                 "Anyone with the ticket can download until %.10s %.5s UTC.\n"
+                 "An admin can revoke the share on the node that made it:\n"
+                 "  firn access --withdraw %s",
+                 expires, expires + 11, id);
+    else if (*readers != '\0')
+        cli_note(c,
+                 "This ticket opens nothing: only %s can download with it.\n"
+                 "Sharing with others needs the scope blobs:write.",
+                 strcmp(readers, "members") == 0
+                     ? "members of the cluster"
+                     : "the nodes in `firn access`");
+}
+
+void cli_complain(enum err e, const struct errmsg *em)
+{
+    char text[ERRMSG_MAX];
+    char *line, *rest = text;
+
+    snprintf(text, sizeof text, "%s",
+             em->text[0] != '\0' ? em->text : err_text(e));
+    fputs("firn: ", stderr);
+    while ((line = strsep(&rest, "\n")) != NULL) {
+        term_put(stderr, line);
+        fputs(rest != NULL ? "\n      " : "\n", stderr);
+    }
+}
+
+/* ---- commands with several arguments ---- */
+
+enum err cli_result(enum err e, struct errmsg *em, const char *fmt, ...)
+{
+    char text[ERRMSG_MAX];
+    va_list ap;
+
+    if (e == ERR_OK)
+        return e;
+    va_start(ap, fmt);
+    vsnprintf(text, sizeof text, fmt, ap);
+    va_end(ap);
+    if (em->text[0] == '\0')
+        err_set(em, "%s", err_text(e));
+    err_wrap(em, "%s", text);
+    return e;
+}
+
+enum { HASH_LEN = 64 };
+
+/* The node's words often begin with the argument, or with its hash. */
+void cli_complain_about(const char *verb, const char *arg, enum err e,
+                        struct errmsg *em)
+{
+    size_t len = strlen(arg);
+
+    if (em->text[0] == '\0')
+        err_set(em, "%s", err_text(e));
+    if (strspn(em->text, "0123456789abcdef") == HASH_LEN)
+        len = HASH_LEN;
+    else if (strncmp(em->text, arg, len) != 0)
+        len = 0;
+    if (len > 0 && strncmp(em->text + len, ": ", 2) == 0)
+        memmove(em->text, em->text + len + 2, strlen(em->text + len + 2) + 1);
+    err_wrap(em, "%s %s", verb, arg);
+    cli_complain(e, em);
+}
+
+enum err cli_each(struct cli *c, const struct opts *o, size_t from,
+                  const char *verb, cli_each_fn *fn)
+{
+    enum err first = ERR_OK;
+
+    for (size_t i = from; i < opts_args(o); i++) {
+        struct errmsg em = {0};
+        enum err e = fn(c, o, opts_arg(o, i), &em);
+
+        if (e == ERR_OK)
+            continue;
+        cli_complain_about(verb, opts_arg(o, i), e, &em);
+        if (first == ERR_OK)
+            first = e;
+        if (e == ERR_UNREACHABLE || interrupt_seen())
+            break;
+    }
+    return first;
+}
+
+/* ---- exit codes ---- */
+
+enum exit_code exit_from_err(enum err e)
+{
+    switch (e) {
+    case ERR_OK:
+        return EXIT_OK;
+    case ERR_INVALID:
+        return EXIT_USAGE;
+    case ERR_UNREACHABLE:
+        return EXIT_NO_NODE;
+    case ERR_NOT_FOUND:
+        return EXIT_NOT_FOUND;
+    case ERR_MISMATCH:
+        return EXIT_MISMATCH;
+    case ERR_TIMEOUT:
+        return EXIT_TIMEOUT;
+    case ERR_CANCELLED:
+        return EXIT_CANCELLED;
+    default:
+        return EXIT_FAILED;
+    }
+}
+
+/* ---- signals ---- */
+
+enum { SAME_SIGNAL_MS = 500 };
+
+static volatile sig_atomic_t seen;
+static struct timespec first; /* of the signals, on the monotonic clock */
+
+static long ms_since_first(void)
+{
+    struct timespec now;
+
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return (now.tv_sec - first.tv_sec) * 1000 +
+           (now.tv_nsec - first.tv_nsec) / 1000000;
+}
+
+/* timeout(1) and some supervisors send a signal to the process and to its
+ * group, so the same request can arrive twice within SAME_SIGNAL_MS. */
+static void on_signal(int signum)
+{
+    static volatile sig_atomic_t was_seen;
+
+    if (was_seen == 0) {
+        clock_gettime(CLOCK_MONOTONIC, &first);
+        was_seen = seen = 1;
+    } else if (ms_since_first() >= SAME_SIGNAL_MS) {
+        signal(signum, SIG_DFL);
+        raise(signum);
+    }
+}
+
+void interrupt_install(void)
+{
+    static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
+    struct sigaction sa = {.sa_handler = on_signal};
+
+    /* A signal waits until the handler of another one has returned. */
+    sigemptyset(&sa.sa_mask);
+    for (size_t i = 0; i < sizeof signals / sizeof *signals; i++)
+        sigaddset(&sa.sa_mask, signals[i]);
+    for (size_t i = 0; i < sizeof signals / sizeof *signals; i++)
+        sigaction(signals[i], &sa, NULL);
+}
+
+bool interrupt_seen(void)
+{
+    return seen != 0;
+}
+
+void interrupt_clear(void)
+{
+    seen = 0;
+}

@@ -1,0 +1,156 @@
+/* Jobs on several threads. Main draws the progress bar and receives the signals.
+ */
+#include <assert.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "cli/util/pool.h"
+#include "cli/util/progress.h"
+
+enum {
+    CONNECTIONS = 16, /* more than a node has threads for HTTP */
+    LOOK_MS = 100,
+};
+
+struct pool {
+    const struct pool_config *config;
+    atomic_size_t next; /* job */
+    atomic_uint_fast64_t done;
+    atomic_bool stop;
+
+    pthread_mutex_t lock; /* for the rest */
+    pthread_cond_t ended;
+    size_t running; /* threads */
+    enum err e;
+    struct errmsg em;
+};
+
+struct pool_thread {
+    struct pool *pool;
+    struct pool_worker worker;
+    pthread_t id;
+};
+
+static void keep_failure(struct pool *p, enum err e, const struct errmsg *em)
+{
+    pthread_mutex_lock(&p->lock);
+    if (p->e == ERR_OK) {
+        p->e = e;
+        p->em = *em;
+    }
+    pthread_mutex_unlock(&p->lock);
+    atomic_store(&p->stop, true);
+}
+
+static void *run_jobs(void *arg)
+{
+    struct pool_thread *t = arg;
+    struct pool *p = t->pool;
+
+    while (!atomic_load(&p->stop)) {
+        size_t i = atomic_fetch_add(&p->next, 1);
+        struct errmsg em = {0};
+        enum err e;
+
+        if (i >= p->config->len)
+            break;
+        e = interrupt_seen()
+                ? ERR_CANCELLED
+                : p->config->fn(&t->worker, p->config->arg, i, &em);
+        if (e != ERR_OK)
+            keep_failure(p, e, &em);
+    }
+    pthread_mutex_lock(&p->lock);
+    p->running--;
+    pthread_cond_signal(&p->ended);
+    pthread_mutex_unlock(&p->lock);
+    return NULL;
+}
+
+/* Signals are for main: a thread inherits what is blocked when it is made. */
+static enum err start_thread(struct pool *p, struct pool_thread *t,
+                             const struct cli *c, struct errmsg *em)
+{
+    sigset_t all, old;
+    enum err e;
+    int rc;
+
+    t->pool = p;
+    t->worker =
+        (struct pool_worker){.cli = *c, .stop = &p->stop, .done = &p->done};
+    t->worker.cli.http = NULL;
+    e = http_new_worker(c->http, &t->worker.cli.http, em);
+    if (e != ERR_OK)
+        return e;
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &old);
+    pthread_mutex_lock(&p->lock);
+    rc = pthread_create(&t->id, NULL, run_jobs, t);
+    p->running += rc == 0;
+    pthread_mutex_unlock(&p->lock);
+    pthread_sigmask(SIG_SETMASK, &old, NULL);
+    if (rc == 0)
+        return ERR_OK;
+    http_free(t->worker.cli.http);
+    return err_from_errno(rc);
+}
+
+static void wait_for_all(struct pool *p, struct progress *bar)
+{
+    pthread_mutex_lock(&p->lock);
+    while (p->running > 0) {
+        struct timespec until;
+
+        clock_gettime(CLOCK_REALTIME, &until);
+        until.tv_nsec += LOOK_MS * 1000000L;
+        until.tv_sec += until.tv_nsec / 1000000000;
+        until.tv_nsec %= 1000000000;
+        pthread_cond_timedwait(&p->ended, &p->lock, &until);
+        if (p->config->look != NULL)
+            p->config->look(p->config->arg, bar);
+        progress_update(bar, atomic_load(&p->done), p->config->total,
+                        clock_mono_ms());
+    }
+    pthread_mutex_unlock(&p->lock);
+}
+
+enum err pool_run(struct cli *c, const struct pool_config *config,
+                  struct errmsg *em)
+{
+    struct pool p = {.config = config,
+                     .lock = PTHREAD_MUTEX_INITIALIZER,
+                     .ended = PTHREAD_COND_INITIALIZER};
+    struct pool_thread threads[POOL_CONNECTIONS_MAX];
+    struct progress bar;
+    size_t max = config->connections, len = 0;
+    enum err e = ERR_OK;
+
+    if (max == 0)
+        max = CONNECTIONS;
+    if (max > config->len)
+        max = config->len;
+    assert(max <= POOL_CONNECTIONS_MAX);
+    progress_start(&bar, cli_shows_progress(c), config->label, 0, config->total,
+                   clock_mono_ms());
+    while (len < max && e == ERR_OK) {
+        e = start_thread(&p, &threads[len], c, em);
+        len += e == ERR_OK;
+    }
+    /* Fewer threads do the same work. */
+    if (e != ERR_OK && len > 0)
+        e = ERR_OK;
+    wait_for_all(&p, &bar);
+    for (size_t i = 0; i < len; i++) {
+        pthread_join(threads[i].id, NULL);
+        http_free(threads[i].worker.cli.http);
+    }
+    progress_end(&bar);
+    if (e == ERR_OK && p.e != ERR_OK) {
+        e = p.e;
+        err_set(em, "%s", p.em.text);
+    }
+    return e;
+}

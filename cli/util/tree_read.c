@@ -1,0 +1,443 @@
+/* The list of what a user wants to send.
+ *
+ *   1. read_roots: the paths of the command line, each with its name
+ *   2. read_folder: for each folder in the list, its content is appended; so the
+ *      list is its own queue, and no folder stays open
+ *   3. take_items: sorted, without the folders that say nothing */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/cmd/collections.h"
+#include "cli/util/cli.h"
+#include "cli/util/opts.h"
+
+struct tree_item {
+    struct manifest_entry entry; /* its path is the end of `source` */
+    char *source;
+    char *target;       /* of a link */
+    bool is_unreadable; /* a folder that cannot be opened */
+};
+
+struct walk {
+    struct tree_item *items;
+    size_t len;
+    size_t cap;
+    size_t unreadable;
+    struct errmsg first; /* the first of these, and why */
+    const struct tree_read_config *config;
+};
+
+static enum err fail_errno(struct errmsg *em, const char *path)
+{
+    int errnum = errno;
+
+    err_set(em, "%s: %s", path, strerror(errnum));
+    return err_from_errno(errnum);
+}
+
+static void clear_items(struct walk *w)
+{
+    for (size_t i = 0; i < w->len; i++) {
+        free(w->items[i].source);
+        free(w->items[i].target);
+    }
+    free(w->items);
+}
+
+/* ---- exclusions -----------------------------------------------------------*/
+
+static bool glob_matches(const char *pattern, const char *path)
+{
+    return fnmatch(pattern, path, FNM_PATHNAME) == 0;
+}
+
+/* `inner` is the end of `source` from the "/" after the folder that the user named,
+ * or NULL. */
+static bool pattern_matches(const char *pattern, const char *source,
+                            const char *inner)
+{
+    if (glob_matches(pattern, source))
+        return true;
+    if (strncmp(pattern, "./", 2) == 0)
+        pattern++;
+    if (*pattern == '/')
+        return inner != NULL && glob_matches(pattern, inner);
+    for (const char *at = strchr(source, '/'); at != NULL;
+         at = strchr(at + 1, '/'))
+        if (glob_matches(pattern, at + 1))
+            return true;
+    return false;
+}
+
+bool tree_is_excluded(const struct opts *o, const char *source, size_t name_at,
+                      bool is_folder)
+{
+    const char *given;
+
+    for (size_t i = 0; (given = opts_nth(o, "exclude", i)) != NULL; i++) {
+        char pattern[MANIFEST_PATH_MAX + 1];
+        size_t len = strlen(given);
+
+        while (is_folder && len > 1 && given[len - 1] == '/')
+            len--;
+        snprintf(pattern, sizeof pattern, "%.*s", (int)len, given);
+        if (pattern_matches(pattern, source, strchr(source + name_at, '/')))
+            return true;
+    }
+    return false;
+}
+
+/* ---- one file, folder or link ---------------------------------------------*/
+
+static void note_unreadable(struct walk *w, const char *source)
+{
+    const char *why = strerror(errno);
+
+    if (w->unreadable++ == 0)
+        err_set(&w->first, "%.200s (%s)", source, why);
+    w->config->note(w->config->arg, source, why);
+}
+
+/* Takes `source`. */
+static enum err add_item(struct walk *w, char *source, size_t name_at,
+                         const struct stat *st, char *target)
+{
+    struct tree_item *item;
+
+    if (w->len == w->cap) {
+        size_t cap = w->cap > 0 ? w->cap * 2 : 64;
+        void *grown = reallocarray(w->items, cap, sizeof *w->items);
+
+        if (grown == NULL) {
+            free(source);
+            free(target);
+            return ERR_NOMEM;
+        }
+        w->items = grown;
+        w->cap = cap;
+    }
+    item = &w->items[w->len++];
+    *item = (struct tree_item){.source = source, .target = target};
+    item->entry.path.ptr = (const uint8_t *)source + name_at;
+    item->entry.path.len = strlen(source + name_at);
+    if (opts_has(w->config->opts, "times"))
+        item->entry.mtime = manifest_time_make(st->st_mtim.tv_sec,
+                                               (uint64_t)st->st_mtim.tv_nsec);
+    if (target != NULL) {
+        item->entry.kind = MANIFEST_LINK;
+        item->entry.target.ptr = (const uint8_t *)target;
+        item->entry.target.len = strlen(target);
+        return ERR_OK;
+    }
+    item->entry.kind = S_ISDIR(st->st_mode) ? MANIFEST_FOLDER : MANIFEST_FILE;
+    item->entry.mode = st->st_mode & 0777;
+    item->entry.size = S_ISDIR(st->st_mode) ? 0 : (uint64_t)st->st_size;
+    return ERR_OK;
+}
+
+/* Why something is not sent, or NULL. */
+static const char *find_reason(const char *path, const struct stat *st)
+{
+    const char *name = strrchr(path, '/');
+    struct slice s = {(const uint8_t *)path, strlen(path)};
+
+    name = name != NULL ? name + 1 : path;
+    if (!S_ISREG(st->st_mode) && !S_ISDIR(st->st_mode) && !S_ISLNK(st->st_mode))
+        return S_ISSOCK(st->st_mode)   ? "is a socket"
+               : S_ISFIFO(st->st_mode) ? "is a pipe"
+                                       : "is a device";
+    if (tree_is_part(name, strlen(name)))
+        return "is a part of a file that was not received whole";
+    return manifest_path_fault(&s);
+}
+
+/* Takes `source`; the path in the list begins at `name_at`. */
+static enum err read_item(struct walk *w, char *source, size_t name_at,
+                          const struct stat *st)
+{
+    const char *reason = find_reason(source + name_at, st);
+    char target[MANIFEST_PATH_MAX + 1];
+    char *copy = NULL;
+
+    if (tree_is_excluded(w->config->opts, source, name_at,
+                         S_ISDIR(st->st_mode))) {
+        free(source);
+        return ERR_OK;
+    }
+    if (reason != NULL) {
+        w->config->note(w->config->arg, source, reason);
+        free(source);
+        return ERR_OK;
+    }
+    if (S_ISLNK(st->st_mode)) {
+        ssize_t len = readlink(source, target, sizeof target);
+
+        if (len >= 0)
+            copy = strndup(target, (size_t)len);
+        else
+            note_unreadable(w, source);
+        if (copy == NULL) {
+            free(source);
+            return len >= 0 ? ERR_NOMEM : ERR_OK;
+        }
+    } else if (S_ISREG(st->st_mode) &&
+               faccessat(AT_FDCWD, source, R_OK, AT_EACCESS) != 0) {
+        note_unreadable(w, source);
+        free(source);
+        return ERR_OK;
+    }
+    return add_item(w, source, name_at, st, copy);
+}
+
+/* ---- folders --------------------------------------------------------------*/
+
+static enum err read_folder(struct walk *w, size_t i)
+{
+    /* The array moves while it grows; the strings stay. */
+    const char *folder = w->items[i].source;
+    size_t name_at =
+        (size_t)((const char *)w->items[i].entry.path.ptr - folder);
+    DIR *dir = opendir(folder);
+    enum err e = ERR_OK;
+    struct dirent *de;
+
+    if (dir == NULL) {
+        note_unreadable(w, folder);
+        w->items[i].is_unreadable = true;
+        return ERR_OK;
+    }
+    for (errno = 0; e == ERR_OK && (de = readdir(dir)) != NULL; errno = 0) {
+        struct stat st;
+        char *source;
+
+        if (strcmp(de->d_name, ".") == 0 || strcmp(de->d_name, "..") == 0)
+            continue;
+        if (asprintf(&source, "%s/%s", folder, de->d_name) < 0) {
+            e = ERR_NOMEM;
+        } else if (fstatat(dirfd(dir), de->d_name, &st, AT_SYMLINK_NOFOLLOW) ==
+                   0) {
+            e = read_item(w, source, name_at, &st);
+        } else {
+            /* ENOENT: it was removed meanwhile. */
+            if (errno != ENOENT &&
+                !tree_is_excluded(w->config->opts, source, name_at,
+                                  de->d_type == DT_DIR))
+                note_unreadable(w, source);
+            free(source);
+        }
+    }
+    if (e == ERR_OK && errno != 0)
+        note_unreadable(w, folder);
+    closedir(dir);
+    return e;
+}
+
+/* ---- the paths of the command line ----------------------------------------*/
+
+struct root {
+    char *source;    /* without "/" at its end */
+    size_t name_at;  /* where the last part begins */
+    const char *arg; /* as the user wrote it */
+};
+
+static const char *last_part(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+
+    return slash != NULL ? slash + 1 : path;
+}
+
+/* "." and ".." have the names that these folders have elsewhere. */
+static enum err find_root(const char *arg, struct root *out, struct errmsg *em)
+{
+    const char *name;
+    size_t len = strlen(arg);
+
+    while (len > 1 && arg[len - 1] == '/')
+        len--;
+    out->arg = arg;
+    out->source = strndup(arg, len);
+    if (out->source == NULL)
+        return ERR_NOMEM;
+    name = last_part(out->source);
+    if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0) {
+        free(out->source);
+        out->source = realpath(arg, NULL);
+        if (out->source == NULL)
+            return fail_errno(em, arg);
+        name = last_part(out->source);
+    }
+    out->name_at = (size_t)(name - out->source);
+    if (*name != '\0')
+        return ERR_OK;
+    err_set(em, "\"%s\" has no name to send it under", arg);
+    return ERR_INVALID;
+}
+
+static int compare_roots(const void *a, const void *b)
+{
+    const struct root *x = a, *y = b;
+
+    return strcmp(x->source + x->name_at, y->source + y->name_at);
+}
+
+static enum err check_names(struct root *roots, size_t len, struct errmsg *em)
+{
+    qsort(roots, len, sizeof *roots, compare_roots);
+    for (size_t i = 1; i < len; i++)
+        if (compare_roots(&roots[i - 1], &roots[i]) == 0) {
+            err_set(em, "\"%s\" and \"%s\" have the same name; rename one",
+                    roots[i - 1].arg, roots[i].arg);
+            return ERR_INVALID;
+        }
+    return ERR_OK;
+}
+
+static enum err read_roots(struct walk *w, const char *const *paths, size_t len,
+                           struct errmsg *em)
+{
+    struct root *roots = calloc(len > 0 ? len : 1, sizeof *roots);
+    enum err e = roots != NULL ? ERR_OK : ERR_NOMEM;
+
+    for (size_t i = 0; e == ERR_OK && i < len; i++)
+        e = find_root(paths[i], &roots[i], em);
+    if (e == ERR_OK)
+        e = check_names(roots, len, em);
+    for (size_t i = 0; e == ERR_OK && i < len; i++) {
+        struct stat st;
+
+        if (stat(roots[i].source, &st) != 0) {
+            e = fail_errno(em, roots[i].arg);
+        } else {
+            e = read_item(w, roots[i].source, roots[i].name_at, &st);
+            roots[i].source = NULL;
+        }
+    }
+    for (size_t i = 0; roots != NULL && i < len; i++)
+        free(roots[i].source);
+    free(roots);
+    return e;
+}
+
+/* ---- the list -------------------------------------------------------------*/
+
+static int compare_items(const void *a, const void *b)
+{
+    const struct tree_item *x = a, *y = b;
+
+    return manifest_compare(&x->entry.path, &y->entry.path);
+}
+
+/* A folder with the usual mode exists because its content does. */
+static bool is_needed(const struct tree_item *item,
+                      const struct tree_item *next)
+{
+    const struct slice *path = &item->entry.path;
+
+    return item->entry.kind != MANIFEST_FOLDER || item->entry.mtime.is_known ||
+           item->entry.mode != MANIFEST_FOLDER_MODE || next == NULL ||
+           next->entry.path.len <= path->len ||
+           next->entry.path.ptr[path->len] != '/' ||
+           memcmp(next->entry.path.ptr, path->ptr, path->len) != 0;
+}
+
+static void drop_unreadable(struct walk *w)
+{
+    size_t len = 0;
+
+    for (size_t i = 0; i < w->len; i++) {
+        if (w->items[i].is_unreadable)
+            free(w->items[i].source);
+        else
+            w->items[len++] = w->items[i];
+    }
+    w->len = len;
+}
+
+static enum err fail_unreadable(const struct walk *w, struct errmsg *em)
+{
+    char more[48] = "";
+
+    if (w->unreadable > 1)
+        snprintf(more, sizeof more, " and %zu more", w->unreadable - 1);
+    err_set(em,
+            "%s%s cannot be read, so nothing was stored\n"
+            "To continue without %s, add --skip-unreadable or --exclude "
+            "PATTERN.",
+            w->first.text, more, w->unreadable > 1 ? "them" : "it");
+    return ERR_ACCESS;
+}
+
+static enum err take_items(struct walk *w, struct tree_list *out)
+{
+    struct tree_list l = {0};
+
+    qsort(w->items, w->len, sizeof *w->items, compare_items);
+    l.entries = calloc(w->len, sizeof *l.entries);
+    l.sources = calloc(w->len, sizeof *l.sources);
+    if (l.entries == NULL || l.sources == NULL) {
+        tree_list_clear(&l);
+        return ERR_NOMEM;
+    }
+    for (size_t i = 0; i < w->len; i++) {
+        struct tree_item *item = &w->items[i];
+
+        if (!is_needed(item, i + 1 < w->len ? item + 1 : NULL))
+            continue;
+        l.entries[l.len] = item->entry;
+        l.sources[l.len++] = item->source;
+        item->source = item->target = NULL;
+        if (item->entry.kind == MANIFEST_FILE) {
+            l.files++;
+            l.bytes += item->entry.size;
+        }
+    }
+    *out = l;
+    return ERR_OK;
+}
+
+enum err tree_read(const char *const *paths, size_t len,
+                   const struct tree_read_config *config, struct tree_list *out,
+                   struct errmsg *em)
+{
+    struct walk w = {.config = config};
+    enum err e = read_roots(&w, paths, len, em);
+
+    for (size_t i = 0; e == ERR_OK && i < w.len; i++) {
+        if (interrupt_seen())
+            e = ERR_CANCELLED;
+        else if (w.items[i].entry.kind == MANIFEST_FOLDER)
+            e = read_folder(&w, i);
+    }
+    drop_unreadable(&w);
+    if (e == ERR_OK && w.unreadable > 0 &&
+        !opts_has(config->opts, "skip-unreadable"))
+        e = fail_unreadable(&w, em);
+    if (e == ERR_OK && w.len == 0) {
+        err_set(em, "nothing is left to send");
+        e = ERR_NOT_FOUND;
+    }
+    if (e == ERR_OK)
+        e = take_items(&w, out);
+    clear_items(&w);
+    return e;
+}
+
+void tree_list_clear(struct tree_list *l)
+{
+    for (size_t i = 0; i < l->len; i++) {
+        free(l->sources[i]);
+        if (l->entries[i].kind == MANIFEST_LINK)
+            free((void *)(uintptr_t)l->entries[i].target.ptr);
+    }
+    free(l->entries);
+    free(l->sources);
+    *l = (struct tree_list){0};
+}
