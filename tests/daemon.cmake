@@ -50,7 +50,7 @@ if(TARGET chatter)
   list(APPEND programs CHATTER=$<TARGET_FILE:chatter>)
 endif()
 
-# The virtual machine of node/vm and node/examples, which are shorter without it.
+# The virtual machine of node/images/vm and node/programs/examples, which are shorter without it.
 find_program(QEMU_PROGRAM qemu-system-x86_64)
 find_program(APT_PROGRAM apt-get)
 if(QEMU_PROGRAM AND APT_PROGRAM)
@@ -69,22 +69,26 @@ list(APPEND programs RELEASED=${PROJECT_BINARY_DIR}/released)
 
 # A test counts as two quarters of a processor (CMakeLists.txt), unless it is in one of
 # these lists. No test needs the machine for itself, as none asserts speed.
-set(computing api_daemon api_docs base browser-dist browser-keyboard cli
-  cli-collections collections docs_crash library sizes vm)
-set(waiting access api_http api_limits api_p2p api_peers api_transfers
-  cli-errors cli-images cluster diag discovery docs_partners examples gossip
-  hostile images kv_locks listeners login mesh netns_avahi netns_lan netns_mtu netns_wan
-  nodes prometheus pull_through reach relay_hostile settings sources tls
-  transfers_queue)
+set(computing blobs/base blobs/collections blobs/sizes browser/dist browser/keyboard
+  cli/basics cli/collections docs/api docs/crash images/vm programs/library
+  status/daemon)
+set(waiting auth/login auth/tokens blobs/hostile blobs/pull_through blobs/sources
+  cli/errors cli/images cluster/cluster cluster/kv_locks cluster/nodes cluster/settings
+  docs/gossip docs/partners http/listeners http/malformed http/tls images/images
+  network/avahi network/discovery network/lan network/limits network/mesh network/mtu
+  network/nat network/p2p network/peers network/relay_hostile network/transfers
+  network/transfers_queue network/wan programs/examples status/diag status/prometheus)
 # These begin first, or they would run alone at the end.
-set(longest crash mesh relay vm)
+set(longest blobs/crash images/vm network/mesh network/relay)
 
-file(GLOB files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/node/*.test.mjs)
+file(GLOB files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/node/*.test.mjs
+  ${CMAKE_CURRENT_SOURCE_DIR}/node/*/*.test.mjs)
 foreach(file ${files})
-  get_filename_component(name ${file} NAME_WE)
+  file(RELATIVE_PATH name ${CMAKE_CURRENT_SOURCE_DIR}/node ${file})
+  string(REPLACE .test.mjs "" name ${name})
   # Only the test that builds the page anew needs packages from outside.
   set(isolated ${CMAKE_CURRENT_SOURCE_DIR}/node/isolated)
-  if(name STREQUAL browser-dist)
+  if(name STREQUAL browser/dist)
     set(isolated)
   endif()
   # tests/skips reads TAP, which later versions of Node.js do not print by default.
@@ -112,5 +116,5 @@ foreach(file ${files})
     ENVIRONMENT "${programs}" FIXTURES_REQUIRED "${fixtures}"
     LABELS daemon PROCESSORS ${quarters} COST ${cost} TIMEOUT 600)
 endforeach()
-set_tests_properties(node/vm node/examples PROPERTIES
+set_tests_properties(node/images/vm node/programs/examples PROPERTIES
   FIXTURES_REQUIRED "node_packages;guest")

@@ -110,7 +110,7 @@ TEXT = re.compile(r"\.(c|h|md|txt|cmake|py|sh|mjs|js|css|html|ya?ml|json|in|"
 QUOTED_PATH = re.compile(r"`((?:[\w.-]+/)*[\w.-]+/?)`")
 PLACEHOLDER = re.compile(r"(?<![A-Za-z])(?!README)[A-Z]{2,}(?![a-z])")
 
-# Tests on a page: `node/cluster` "one title", "another title".
+# Tests on a page: `node/cluster/cluster` "one title", "another title".
 CITED_TESTS = re.compile(r'`((?:node|unit)/[\w/-]+)`((?:,? "[^"]+")*)')
 
 COMMENT_OR_STRING = re.compile(
@@ -339,10 +339,10 @@ def has_test(tree, name, title):
     """`name` is the CTest name of a file. A placeholder in a title that is a
     template matches any string."""
     folder, _, base = name.rpartition("/")
-    if folder != "node":
+    if not name.startswith("node/"):
         text = tree.texts.get(f"tests/{folder}/test_{base}.c", "")
         return title in re.findall(r"^TEST\(\w+,\s*(\w+)\)", text, re.M)
-    text = tree.texts.get(f"tests/node/{base}.test.mjs", "")
+    text = tree.texts.get(f"tests/{name}.test.mjs", "")
     for _, found in re.findall(r"""\btest\(\s*(['"`])((?:\\.|.)*?)\1""", text):
         parts = re.split(r"\$\{.*?\}", found.replace("\\", ""))
         if re.fullmatch(".+".join(map(re.escape, parts)), title):

@@ -209,7 +209,7 @@ class Lint(unittest.TestCase):
 
     def test_what_is_no_path_of_the_tree_may_stand_on_a_page(self):
         self.passes({"server/README.md":
-                     "`api/NOUN.c` `http_*.c` `/etc/x.h` `a/b` `node/contract` "
+                     "`api/NOUN.c` `http_*.c` `/etc/x.h` `a/b` `node/http/contract` "
                      "`text/html` `http://a/b.md` `cp a/b.c d` `.c`"})
 
     def test_a_path_of_one_machine(self):

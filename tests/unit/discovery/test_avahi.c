@@ -1,5 +1,5 @@
 /* What can be said of the source mdns without avahi-daemon; the rest is in
- * tests/node/netns_avahi.test.mjs. */
+ * tests/node/network/avahi.test.mjs. */
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
 // many links is drawn with hairlines only: without a graphics card a browser draws
 // thousands of them in a few milliseconds, but needs a hundred for wider lines. With
 // 500 nodes and 1,972 links two cores draw 33 to 38 frames a second
-// (tests/node/browser-network.test.mjs prints the figure).
+// (tests/node/browser/network.test.mjs prints the figure).
 import { rate, shortHash, visible } from '../lib/format.js';
 import { fullness, isLost, sitesOf } from '../lib/graph.js';
 import { quality, thickness } from '../lib/health.js';

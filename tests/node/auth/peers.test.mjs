@@ -1,0 +1,341 @@
+// What other nodes may read and write: each kind of peer, in each kind of cluster, under each
+// access rule; and what happens to open connections when the answer changes.
+
+import assert from 'node:assert/strict';
+import { randomBytes, randomUUID } from 'node:crypto';
+import { describe, test } from 'node:test';
+
+import { firn } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { storedEntries, untilValueStored } from '../lib/stored.mjs';
+import { until } from '../lib/wait.mjs';
+
+const start = (t, cluster = '', args = []) =>
+  Firnd.start(t, { cluster, args: ['--transfers.max_attempts=1', ...args] });
+
+const run = (node, ...args) => firn([...args, '-q'], { url: node.url('') });
+
+async function cli(node, ...args) {
+  const done = await run(node, ...args);
+  assert.equal(done.code, 0, done.err);
+  return done.out.trim();
+}
+
+/** A cluster with a member list: the host and `count` more members. */
+async function startCluster(t, count, args) {
+  const [host, ...members] =
+    await Promise.all(Array.from({ length: count + 1 }, () => start(t, '', args)));
+  await cli(host, 'cluster', 'new');
+  for (const member of members) {
+    await cli(member, 'cluster', 'join', await cli(host, 'cluster', 'invite'));
+    await until('the member is linked', () => host.isLinkedTo(member.id));
+  }
+  return [host, ...members];
+}
+
+const newDoc = async (node) => (await node.api('POST', '/docs', { json: {} })).id;
+const share = async (node, doc, options) =>
+  (await node.api('POST', `/docs/${doc}/share`, { json: { mode: 'write', ...options } })).ticket;
+const joinDoc = (node, ticket) => node.api('POST', '/docs/join', { json: { ticket } });
+const revoke = (node, id) => node.call('DELETE', `/api/v1/access/tickets/${id}`);
+const sync = (node, doc, other) =>
+  node.call('POST', `/api/v1/docs/${doc}/sync`, { json: other ? { peer: other.peer } : {} });
+
+/** The default value is too long to travel with its entry. */
+async function put(node, doc, body = randomBytes(2000)) {
+  const key = randomUUID();
+  const { hash } = await node.api('PUT', `/docs/${doc}/entries/${key}`, { body });
+  return { key, hash, body };
+}
+
+const hasEntry = async (node, doc, { key }) =>
+  (await node.call('HEAD', `/api/v1/docs/${doc}/entries/${key}`)).status === 200;
+
+async function canFetch(node, source, hash, more) {
+  const { id } = await node.startTransfer({ hash, peers: [source.peer], ...more });
+  return (await node.ended(id)).state === 'completed';
+}
+
+const addBlob = async (node, bytes = randomBytes(100)) => (await node.addBytes(bytes)).hash;
+
+/** Does an entry of `writer` arrive at `reader` when `dialler` starts a sync? */
+async function arrives(doc, writer, reader, dialler) {
+  const entry = await put(writer, doc);
+  await sync(dialler, doc, dialler === writer ? reader : writer);
+  return hasEntry(reader, doc, entry);
+}
+
+// ---- the matrix ---------------------------------------------------------------------
+
+/** The columns of the matrix, in groups. A ticket opens its object to every peer that knows the
+ * hash or the id, so a ticket holder is a peer in a column with a ticket. */
+const COLUMNS = [
+  [
+    // A blob; a blob with a ticket.
+    async ({ host }, peer) => canFetch(peer, host, await addBlob(host)),
+    async ({ host }, peer) => {
+      const hash = await addBlob(host);
+      await host.ticket(hash);
+      return canFetch(peer, host, hash);
+    },
+  ], [
+    // A document without a ticket: read, write, read a value.
+    ({ host, closed }, peer) => arrives(closed, host, peer, peer),
+    ({ host, closed }, peer) => arrives(closed, peer, host, peer),
+    async ({ host, closed }, peer) => canFetch(peer, host, (await put(host, closed)).hash),
+  ], [
+    // The same with a ticket.
+    ({ host, open }, peer) => arrives(open, host, peer, peer),
+    ({ host, open }, peer) => arrives(open, peer, host, peer),
+    async ({ host, open }, peer) => canFetch(peer, host, (await put(host, open)).hash),
+  ], [
+    // A system document with a write ticket: read, write.
+    ({ host, system }, peer) => arrives(system, host, peer, peer),
+    ({ host, system }, peer) => arrives(system, peer, host, peer),
+  ], [
+    // A value of a document whose id the peer does not know.
+    async ({ host, unknown }, peer) => canFetch(peer, host, (await put(host, unknown)).hash),
+  ],
+];
+
+/** "+": allowed. The rule `outsider` is a list that names only that node. Without a cluster, the
+ * "member" is a neighbour on the local network. */
+const MATRIX = {
+  'no cluster': {
+    //                  blob doc ticket system value
+    default: { member: '++ +++ +++ ++ +', outsider: '++ +++ +++ ++ +' },
+    members: { member: '++ +++ +++ ++ +', outsider: '-+ --- +++ ++ -' },
+    outsider: { member: '-+ --- +++ ++ -', outsider: '++ +++ +++ ++ +' },
+    anyone: { member: '++ +++ +++ ++ +', outsider: '++ +++ +++ ++ +' },
+  },
+  'cluster.secret': {
+    default: { member: '++ +++ +++ ++ +', outsider: '++ +++ +++ +- -' },
+    members: { member: '++ +++ +++ ++ +', outsider: '-+ --- +++ +- -' },
+    outsider: { member: '-+ --- +++ ++ -', outsider: '++ +++ +++ +- +' },
+    anyone: { member: '++ +++ +++ ++ +', outsider: '++ +++ +++ +- -' },
+  },
+  'member list': {
+    default: { member: '++ +++ +++ ++ +', outsider: '-+ --- +++ +- -', removed: '-- --- --- -- -' },
+    outsider: { member: '-+ --- +++ ++ -', outsider: '++ +++ +++ +- +', removed: '-- --- --- -- -' },
+    anyone: { member: '++ +++ +++ ++ +', outsider: '++ +++ +++ +- +', removed: '-- --- --- -- -' },
+    members: { member: '++ +++ +++ ++ +', outsider: '-+ --- +++ +- -', removed: '-- --- --- -- -' },
+  },
+};
+
+async function startMode(t, mode) {
+  const outsider = await start(t, randomUUID());
+  if (mode === 'member list') {
+    const [host, member, removed] = await startCluster(t, 2);
+    await cli(host, 'cluster', 'remove', removed.id);
+    return { host, peers: { member, outsider, removed } };
+  }
+  const secret = mode === 'no cluster' ? '' : randomUUID();
+  const [host, member] = await Promise.all([start(t, secret), start(t, secret)]);
+  await member.connect(host.peer);
+  await until('the member is linked', () => host.isLinkedTo(member.id));
+  return { host, peers: { member, outsider } };
+}
+
+async function probeRow(world, peer) {
+  const groups = [];
+  for (const probes of COLUMNS) {
+    let group = '';
+    for (const probe of probes) group += await probe(world, peer) ? '+' : '-';
+    groups.push(group);
+  }
+  return groups.join(' ');
+}
+
+for (const [mode, rules] of Object.entries(MATRIX)) {
+  test(`the matrix: ${mode}`, async (t) => {
+    const { host, peers } = await startMode(t, mode);
+    const world = {
+      host,
+      closed: await newDoc(host),
+      open: await newDoc(host),
+      unknown: await newDoc(host),
+      system: (await host.api('GET', '/docs/metadata')).id,
+    };
+    for (const peer of Object.values(peers)) {
+      // The peers must not obtain anything from each other.
+      await cli(peer, 'access', host.id);
+      for (const doc of [world.closed, world.open, world.system]) {
+        await joinDoc(peer, await share(host, doc));
+      }
+    }
+    await revoke(host, world.closed);
+
+    for (const [rule, expected] of Object.entries(rules)) {
+      if (rule !== 'default') await cli(host, 'access', peers[rule]?.id ?? rule);
+      for (const doc of [world.open, world.system]) await share(host, doc);
+      const rows = await Promise.all(Object.entries(peers).map(
+        async ([name, peer]) => [name, await probeRow(world, peer)]));
+      assert.deepEqual({ [rule]: Object.fromEntries(rows) }, { [rule]: expected });
+    }
+  });
+}
+
+// ---- members ------------------------------------------------------------------------
+
+test('a removed node needs an invitation that is newer than its removal', async (t) => {
+  const [host, removed] = await startCluster(t, 1);
+  const spare = await cli(host, 'cluster', 'invite');
+  await cli(host, 'cluster', 'remove', removed.id);
+  await until('it knows', async () => (await removed.api('GET', '/cluster')).state === 'removed');
+  assert.match((await run(removed, 'cluster', 'join', spare)).err, /removed after the code/);
+  await cli(await start(t), 'cluster', 'join', spare);
+  await cli(removed, 'cluster', 'join', await cli(host, 'cluster', 'invite'));
+});
+
+test('a node that has left uses tickets and older invitations', async (t) => {
+  const [host, former] = await startCluster(t, 1);
+  const [spare, hash] = [await cli(host, 'cluster', 'invite'), await addBlob(host)];
+  await cli(former, 'cluster', 'leave');
+  await until('the host knows', async () => (await host.api('GET', '/cluster')).members.length === 1);
+  await cli(former, 'get', await cli(host, 'ticket', hash), '-o', '-');
+  await cli(former, 'cluster', 'join', spare);
+});
+
+test('with cluster.secret only members learn which blobs a node has', async (t) => {
+  const { host, peers: { member, outsider } } = await startMode(t, 'cluster.secret');
+  const providers = async (node, hash) =>
+    (await node.api('GET', `/blobs/${hash}/providers`)).items.map((item) => item.peer);
+  const announcements = async (node) => Number(String((await node.call('GET', '/metrics')).body)
+    .match(/^firn_\w+\{(?=.*"announce")(?=.*"(?:in|rx|received)").*\} (\d+)$/m)[1]);
+  await outsider.connect(host.peer);
+  const first = await addBlob(host);
+  await until('the outsider is linked', async () => (await providers(outsider, first)).length > 0);
+
+  const before = await announcements(member);
+  const hash = await addBlob(host);
+  await until('the member has an announcement', async () => await announcements(member) > before);
+  // This response follows on the same stream as an announcement would.
+  assert.deepEqual(await providers(outsider, hash), [host.id]);
+  assert.equal(await announcements(outsider), 0);
+
+  const value = await put(host, 'cluster-config');
+  assert.deepEqual(await providers(outsider, value.hash), []);
+  await host.ticket(value.hash);
+  assert.ok(await canFetch(outsider, host, value.hash));
+  await cli(host, 'access', 'members');
+  assert.deepEqual(await providers(outsider, hash), []);
+});
+
+// ---- what a ticket opens ------------------------------------------------------------
+
+test('the ticket of a blob does not open the blobs whose hashes it contains', async (t) => {
+  const [[host], guest] = await Promise.all([startCluster(t, 0), start(t)]);
+  const inner = await addBlob(host);
+  const child = await addBlob(host, Buffer.from(inner, 'hex'));
+  const list = await addBlob(host, Buffer.from(child, 'hex'));
+  const fetchList = async (hash) => {
+    await guest.call('DELETE', `/api/v1/blobs/${hash}?force=true`);
+    return canFetch(guest, host, hash, { format: 'hash_seq' });
+  };
+  await host.ticket(list);
+  assert.equal(await fetchList(list), false);
+  assert.equal(await canFetch(guest, host, child), false);
+  assert.equal(await canFetch(guest, host, list), true);
+
+  await host.ticket(list, { sequence: true });
+  assert.equal(await fetchList(list), true);
+  assert.equal(await fetchList(child), false);
+  assert.equal(await canFetch(guest, host, inner), false);
+});
+
+test('the ticket of a document opens the values of all members, also after a restart',
+  async (t) => {
+    const [[host, member], guest] = await Promise.all([startCluster(t, 1), start(t)]);
+    const doc = await newDoc(host);
+    await put(member, 'metadata');
+    await joinDoc(member, await share(host, doc));
+    const values = [await put(host, doc, Buffer.from('short')),
+      await put(host, doc, randomBytes(50_000)), await put(member, doc)];
+    // More entries than the index reads in one step.
+    await host.api('POST', `/docs/${doc}/entries`, { body: Array.from({ length: 1100 },
+      (_, i) => JSON.stringify({ key: `z${i}.`, value: `${i}` })).join('\n') });
+    values.push({ key: 'z999.', body: '999' });
+    await sync(member, doc, host);
+    await sync(member, 'metadata', host);
+    await untilValueStored(host, doc, values[2].key, values[2].body);
+    const ticket = await share(host, doc, { mode: 'read' });
+    await Promise.all([member.stop(), host.kill9()]);
+    await host.restart({ samePort: true });
+    await joinDoc(guest, ticket);
+    for (const { key, body } of values) await untilValueStored(guest, doc, key, body);
+  });
+
+test('a guest does not open a blob by writing an entry with its hash', async (t) => {
+  const [[host], guest, other] = await Promise.all([startCluster(t, 0), start(t), start(t)]);
+  const bytes = randomBytes(2000);
+  const hash = await addBlob(host, bytes);
+  const doc = await newDoc(host);
+  await joinDoc(guest, await share(host, doc));
+  const entry = await put(guest, doc, bytes);
+  await sync(guest, doc, host);
+  assert.ok(await hasEntry(host, doc, entry));
+  assert.equal(await canFetch(other, host, hash), false);
+});
+
+// ---- open connections ---------------------------------------------------------------
+
+const openBoth = (host, doc, hash, seconds) => Promise.all(
+  [share(host, doc, { expires_s: seconds }), host.ticket(hash, { expires: seconds })]);
+
+/** Each ends the access of a guest that the rule admits at first. */
+const ENDINGS = {
+  async revocation(host, doc, hash) {
+    await openBoth(host, doc, hash, 3600);
+    await cli(host, 'access', 'members');
+    await Promise.all([revoke(host, doc), revoke(host, hash)]);
+  },
+  async expiry(host, doc, hash) {
+    await openBoth(host, doc, hash, 2);
+    await cli(host, 'access', 'members');
+  },
+  'another rule': (host) => cli(host, 'access', 'members'),
+};
+
+describe('open connections', { concurrency: true }, () => {
+  for (const [ending, endAccess] of Object.entries(ENDINGS)) {
+    test(`${ending} ends a live document and a running download`, async (t) => {
+      const [[host], guest] =
+        await Promise.all([startCluster(t, 0, ['--limits.upload=64KiB']), start(t)]);
+      const [doc, hash] = [await newDoc(host), await addBlob(host, randomBytes(8 << 20))];
+      const neighbours = async () => (await guest.api('GET', `/docs/${doc}`)).peers;
+      await host.ticket(await addBlob(host)); // unrelated, and it stays open
+      await cli(host, 'access', guest.id);
+      await joinDoc(guest, await share(host, doc));
+      await revoke(host, doc);
+      const { id } = await guest.startTransfer({ hash, peers: [host.peer] });
+      await until('the download runs', async () => (await guest.transfer(id)).bytes_done > 0);
+      await until('the guest is a neighbour', async () => await neighbours() > 0);
+
+      await endAccess(host, doc, hash);
+      assert.equal((await guest.ended(id)).state, 'failed');
+      await until('the guest is disconnected', async () => await neighbours() === 0);
+      assert.equal(await arrives(doc, guest, host, guest), false);
+
+      // The host remembers the guest, and dials it.
+      await put(host, doc);
+      await sync(host, doc);
+      await host.stop();
+      await host.restart({ samePort: true });
+      await sync(host, doc);
+      assert.equal((await storedEntries(guest, doc)).length, 1);
+      assert.equal((await storedEntries(host, doc)).length, 1);
+    });
+  }
+});
+
+test('a member of one cluster syncs a document of another, also after a restart', async (t) => {
+  const [[host], [guest]] = await Promise.all([startCluster(t, 0), startCluster(t, 0)]);
+  const doc = await newDoc(host);
+  const first = await put(host, doc);
+  await joinDoc(guest, await share(host, doc, { mode: 'read' }));
+  await untilValueStored(guest, doc, first.key, first.body);
+  await guest.stop();
+  const second = await put(host, doc);
+  await guest.restart();
+  await untilValueStored(guest, doc, second.key, second.body);
+});

@@ -1,0 +1,154 @@
+// TLS and tokens at addresses that other machines can reach.
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { request } from 'node:https';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { firn } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { HOST, LISTEN, noHost as skip } from '../lib/login.mjs';
+import { operations } from '../lib/operations.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+/** { status, headers, body } of a request by TLS. `token`: a Bearer token. */
+function call(method, path, { token, headers = {}, body, agent } = {}) {
+  return new Promise((resolve, reject) => {
+    const r = request({
+      host: HOST, port: 8420, method, path, agent, rejectUnauthorized: false,
+      headers: { ...(token && { authorization: `Bearer ${token}` }), ...headers },
+    }, async (answer) => {
+      const parts = await answer.toArray().catch(reject);
+      const text = Buffer.concat(parts ?? []).toString();
+      resolve({ status: answer.statusCode, headers: answer.headers, body: text });
+    });
+    r.on('error', reject);
+    r.end(body);
+  });
+}
+
+/** A node with tokens of these scopes, open to others. */
+async function open(t, ...scopes) {
+  const dir = tempDir(t);
+  const before = await Firnd.start(t, { dir, cluster: '' });
+  const tokens = {};
+  for (const scope of scopes) {
+    const { token } = await before.api('POST', '/tokens',
+      { json: { name: `for ${scope}`, scopes: [scope] } });
+    tokens[scope] = token;
+  }
+  await before.stop();
+  const node = await Firnd.start(t, { dir, cluster: '', args: [LISTEN] });
+  return { node, tokens };
+}
+
+test('the port opens for others once there is a token', { skip }, async (t) => {
+  const { node, tokens } = await open(t, 'operator');
+  await until('the log has the address', () =>
+    node.log.includes(`serving on https://${HOST}:8420/`));
+
+  const refused = await call('GET', '/api/v1/node');
+  assert.equal(refused.status, 401);
+  assert.equal(JSON.parse(refused.body).code, 'token_required');
+  assert.match(refused.headers['www-authenticate'], /^Basic realm="firn"/);
+  assert.equal((await call('GET', '/livez')).status, 200);
+
+  const token = tokens.operator;
+  assert.equal((await call('GET', '/api/v1/node', { token })).status, 200);
+  assert.equal((await call('GET', '/api/v1/node', { token: `${token}x` })).status, 200,
+    'what follows the dot is for the client');
+  assert.equal((await call('GET', '/api/v1/node', { token: token.slice(1) })).status, 401);
+  const basic = Buffer.from(`anybody:${token}`).toString('base64');
+  assert.equal((await call('GET', '/', { headers: { authorization: `Basic ${basic}` } })).status,
+    200);
+  // On this machine nothing has changed.
+  assert.equal((await node.api('GET', '/tokens')).items[0].name, 'for operator');
+});
+
+test('a blob goes up and down by TLS, and an upload that is refused ends', { skip }, async (t) => {
+  const { tokens } = await open(t, 'operator', 'viewer');
+  const bytes = Buffer.alloc(3_000_000, 'firn ');
+  const added = await call('POST', '/api/v1/blobs', { token: tokens.operator, body: bytes });
+  assert.equal(added.status, 201);
+  const { hash } = JSON.parse(added.body);
+  const got = await call('GET', `/api/v1/blobs/${hash}`, { token: tokens.viewer });
+  assert.equal(got.body, bytes.toString());
+  const refused = await call('POST', '/api/v1/blobs', { token: tokens.viewer, body: bytes });
+  assert.equal(refused.status, 403);
+  assert.match(refused.body, /blobs:write/);
+});
+
+test('each route needs the scope that openapi.yaml says', { skip }, async (t) => {
+  const all = operations();
+  const scopes = [...new Set(all.map(({ scope }) => scope).filter(Boolean))];
+  const { tokens } = await open(t, ...scopes.filter((s) => s !== 'admin'), 'admin');
+  const streams = new Set(
+    ['getEvents', 'getDocEvents', 'getTransferEvents', 'getBandwidthBytes']);
+  const wrong = [];
+  for (const { id, method, path, scope } of all) {
+    const expect = async (what, token, allowed) => {
+      // A stream would not end; whether it begins is tested elsewhere.
+      if (allowed && (streams.has(id) || id === 'stopP2p')) return;
+      const { status } = await call(method, path, { token });
+      if ((status !== 401 && status !== 403) !== allowed) wrong.push(`${id}, ${what}: ${status}`);
+    };
+    await expect('no token', undefined, scope === undefined);
+    for (const [name, token] of Object.entries(tokens)) {
+      await expect(name, token, scope === undefined || name === scope || name === 'admin');
+    }
+  }
+  assert.deepEqual(wrong, []);
+});
+
+test('an expired and a deleted token are refused at once', { skip }, async (t) => {
+  const { node, tokens } = await open(t, 'viewer');
+  const expiring = async (seconds) => (await node.api('POST', '/tokens',
+    { json: { name: `for ${seconds} s`, scopes: ['viewer'], expires_s: seconds } })).token;
+  const [short, long] = [await expiring(1), await expiring(3600)];
+  const status = async (token) => (await call('GET', '/api/v1/node', { token })).status;
+  await until('the token has expired', async () => await status(short) === 401);
+  assert.equal(await status(long), 200);
+  assert.equal(await status(tokens.viewer), 200);
+  await node.api('DELETE', `/tokens/${encodeURIComponent('for viewer')}`);
+  assert.equal(await status(tokens.viewer), 401);
+});
+
+test('tokens survive a restart, and the file does not have them', { skip }, async (t) => {
+  const { node, tokens } = await open(t, 'viewer');
+  const text = readFileSync(join(node.dir, 'tokens'), 'utf8');
+  assert.ok(!text.includes(tokens.viewer.slice(5, 40)));
+  assert.ok(!node.log.includes(tokens.viewer.slice(5, 40)));
+  await node.stop();
+  const again = await Firnd.start(t, { dir: node.dir, args: [LISTEN] });
+  assert.equal((await call('GET', '/api/v1/node', { token: tokens.viewer })).status, 200);
+  const { items: [one] } = await again.api('GET', '/tokens');
+  assert.ok(Date.parse(one.used) >= Date.parse(one.created));
+
+  // Without any token the node still starts, and lets nobody in.
+  await again.api('DELETE', `/tokens/${encodeURIComponent(one.name)}`);
+  await again.stop();
+  await Firnd.start(t, { dir: node.dir, args: [LISTEN] });
+  assert.equal((await call('GET', '/api/v1/node', { token: tokens.viewer })).status, 401);
+});
+
+test('firn uses the token, and recognises the node by it', { skip }, async (t) => {
+  const { node } = await open(t, 'viewer');
+  const here = { url: node.url('') };
+  const made = await firn(['token', 'new', 'laptop', '--scope', 'viewer', '-q'], here);
+  const token = made.out.trim();
+  const url = `https://${HOST}:8420`;
+  const there = (args, FIRN_TOKEN = token) => firn(args, { url, env: { FIRN_TOKEN } });
+
+  assert.match((await there(['node'])).out, new RegExp(node.id));
+  assert.match((await there(['ls'], '')).err, /certificate/);
+  const other = token.replace(/\..*/, `.${'A'.repeat(43)}`);
+  assert.match((await there(['node'], other)).err, /another node than/);
+  assert.match((await firn(['node'],
+    { url: `http://${HOST}:8420`, env: { FIRN_TOKEN: token } })).err, /https/);
+  assert.match((await there(['token', 'ls'])).err, /admin/);
+  assert.match((await firn(['token', 'ls'], here)).out, /^laptop\t/m);
+  assert.equal((await firn(['token', 'rm', 'laptop'], here)).code, 0);
+  assert.match((await there(['node'])).err, /token/);
+});

@@ -1,0 +1,189 @@
+// Files of other nodes, found by their names: by members of the cluster only.
+
+import assert from 'node:assert/strict';
+import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+
+import { code, firn, program } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { Scope, tempDir } from '../lib/scope.mjs';
+import { onTerminal } from '../lib/terminal.mjs';
+import { until } from '../lib/wait.mjs';
+
+const CLUSTER = { cluster: 'a secret of these tests' };
+
+const scope = new Scope();
+let here;
+let attic;
+let cellar;
+let stranger;
+
+const add = async (node, content, query) =>
+  (await node.api('POST', `/blobs?${query}`, { body: content })).hash;
+const find = (node, what) =>
+  node.api('GET', `/resolve?what=${encodeURIComponent(what)}&peers=true`);
+
+before(async () => {
+  [here, attic, cellar, stranger] = await Promise.all([
+    Firnd.start(scope, { ...CLUSTER, args: ['--node.name=here'] }),
+    Firnd.start(scope, { ...CLUSTER, args: ['--node.name=attic'] }),
+    Firnd.start(scope, { ...CLUSTER, args: ['--node.name=cellar'] }),
+    Firnd.start(scope, { cluster: '' }),
+  ]);
+  for (const node of [attic, cellar, stranger]) await here.connect(node.peer);
+  await stranger.connect(attic.peer);
+  await until('the members know each other', async () =>
+    (await here.peerNamed(attic.id)).member && (await here.peerNamed(cellar.id)).member &&
+    (await attic.peerNamed(here.id)).member && (await cellar.peerNamed(here.id)).member);
+});
+after(() => scope.close());
+
+test('a file of another node is found by its name, and fetched from there', async () => {
+  const hash = await add(attic, 'a disk', 'name=disk%20%C3%BC.img&tag=base');
+  const { level, matches } = await find(here, 'disk ü.img');
+  assert.equal(level, 'peer');
+  assert.equal(matches.length, 1);
+  assert.deepEqual(matches[0], {
+    hash, format: 'raw', size: 6, state: 'absent', held_bytes: 0, tags: [],
+    names: ['disk ü.img'], added: null, peers: [attic.peer],
+  });
+  assert.equal((await find(here, 'base')).matches[0].hash, hash, 'by its tag');
+  const { id } = await here.api('POST', '/transfers', { json: { hash, peers: matches[0].peers } });
+  await until('it is here', async () =>
+    (await here.api('GET', `/transfers/${id}`)).state === 'completed');
+  assert.equal((await find(here, hash)).level, 'hash');
+});
+
+test('a file keeps its name when it is fetched by its hash', async () => {
+  const hash = await add(cellar, Buffer.alloc(4_000_000), 'name=Grüße%202026.odt');
+  // A transfer does not wait for the name, so a fast one may end without it.
+  const { id } = await here.startTransfer({ hash, peers: [cellar.peer], max_bps: 50_000 });
+  await until('the transfer has the name', async () => (await here.transfer(id)).name);
+  await here.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });
+  assert.equal((await here.ended(id)).name, 'Grüße 2026.odt');
+  await until('the file has the name too', async () =>
+    (await here.status(hash)).names[0] === 'Grüße 2026.odt');
+  const { items } = await cellar.api('GET', '/transfers?direction=upload');
+  assert.equal(items.find((u) => u.hash === hash).name, 'Grüße 2026.odt');
+});
+
+test('a file gets its name also if the transfer ends first', async () => {
+  const hash = await add(cellar, 'bytes under a name', 'name=small.txt');
+  await here.fetch({ hash, peers: [cellar.peer] });
+  await until('the file has the name', async () =>
+    (await here.status(hash)).names[0] === 'small.txt');
+});
+
+test('a collection is found as one', async () => {
+  const file = await add(attic, 'a photo', 'keep=cache');
+  const { hash } = await attic.api('POST', '/collections?name=photos',
+    { json: { entries: [{ path: 'photos/1.jpg', hash: file }] } });
+  const { matches } = await find(here, 'photos');
+  assert.deepEqual(matches.map((match) => [match.hash, match.format]), [[hash, 'hash_seq']]);
+});
+
+test('files that were sent together are found one by one', async (t) => {
+  const dir = tempDir(t);
+  mkdirSync(join(dir, 'album'));
+  for (const name of ['loose.img', 'other.img', 'album/inner.img'])
+    writeFileSync(join(dir, name), `content of ${name}`);
+  const paths = ['loose.img', 'other.img', 'album'].map((name) => join(dir, name));
+  // The second time, the files are there already.
+  for (let i = 0; i < 2; i++)
+    assert.equal((await firn(['send', ...paths], { url: attic.url('') })).code, 0);
+  const { matches } = await find(here, 'loose.img');
+  assert.deepEqual(matches.map((match) => [match.format, match.names]),
+    [['raw', ['loose.img']]]);
+  assert.equal((await find(here, 'inner.img')).matches.length, 0);
+});
+
+test('different files of one name are all listed, equal ones once', async () => {
+  const one = await add(attic, 'one', 'name=notes.txt');
+  const two = await add(cellar, 'two', 'name=notes.txt');
+  const both = await add(attic, 'the same', 'name=same.txt');
+  await add(cellar, 'the same', 'name=same.txt');
+  const { matches } = await find(here, 'notes.txt');
+  assert.deepEqual(new Map(matches.map((match) => [match.hash, match.peers])),
+    new Map([[one, [attic.peer]], [two, [cellar.peer]]]));
+  const same = (await find(here, 'same.txt')).matches;
+  assert.deepEqual(same.map((match) => match.hash), [both]);
+  assert.deepEqual(same[0].peers.sort(), [attic.peer, cellar.peer].sort());
+});
+
+test('what is here is not asked for, and without peers=true nobody is asked', async () => {
+  await add(attic, 'theirs', 'name=mine.txt');
+  assert.deepEqual(await here.api('GET', '/resolve?what=mine.txt'),
+    { what: 'mine.txt', level: null, matches: [] });
+  const mine = await add(here, 'mine', 'name=mine.txt');
+  const { level, matches } = await find(here, 'mine.txt');
+  assert.equal(level, 'name');
+  assert.deepEqual(matches.map((match) => match.hash), [mine]);
+});
+
+test('a node without the secret finds nothing, and is not asked', async () => {
+  await add(attic, 'private', 'name=private.txt');
+  await add(stranger, 'bait', 'name=bait.txt');
+  assert.ok(await stranger.isConnectedTo(attic.id));
+  assert.equal((await find(here, 'private.txt')).matches.length, 1);
+  for (const [node, what] of [[stranger, 'private.txt'], [here, 'bait.txt']]) {
+    assert.deepEqual(await find(node, what), { what, level: null, matches: [] });
+  }
+});
+
+test('firn get writes a file of another machine under the name that was typed', async (t) => {
+  const cwd = tempDir(t);
+  const run = (...args) => firn(['get', ...args], { url: here.url(''), cwd });
+  await add(attic, 'a plan', 'name=plan.txt');
+  await add(attic, 'a plan', 'name=.profile');
+  const got = await run('plan.txt');
+  assert.equal(got.code, code.ok, got.err);
+  assert.deepEqual(readdirSync(cwd), ['plan.txt']);
+  assert.equal(readFileSync(join(cwd, 'plan.txt'), 'utf8'), 'a plan');
+
+  await add(cellar, 'a list', 'name=list.txt');
+  const other = await run('list.txt', '-o', 'other.txt');
+  assert.equal(other.code, code.ok, other.err);
+  assert.equal(readFileSync(join(cwd, 'other.txt'), 'utf8'), 'a list');
+  assert.equal((await run('nowhere.txt')).code, code.notFound);
+});
+
+test('firn get writes a folder of another machine', async (t) => {
+  const cwd = tempDir(t);
+  const file = await add(cellar, 'a song', 'keep=cache');
+  await cellar.api('POST', '/collections?name=music',
+    { json: { entries: [{ path: 'music/1.ogg', hash: file }] } });
+  const got = await firn(['get', 'music'], { url: here.url(''), cwd });
+  assert.equal(got.code, code.ok, got.err);
+  assert.equal(readFileSync(join(cwd, 'music', '1.ogg'), 'utf8'), 'a song');
+});
+
+test('firn get lists different files of one name with their machines', async (t) => {
+  const cwd = tempDir(t);
+  const run = (...args) => firn(['get', ...args], { url: here.url(''), cwd });
+  const one = await add(attic, 'first', 'name=both.txt');
+  const two = await add(cellar, 'second', 'name=both.txt');
+  const got = await run('both.txt');
+  assert.equal(got.code, code.usage);
+  assert.match(got.err, new RegExp(`^${one}  5 B  attic \\(${attic.id.slice(0, 10)}\\)$`, 'm'));
+  assert.match(got.err, new RegExp(`^${two}  6 B  cellar \\(${cellar.id.slice(0, 10)}\\)$`, 'm'));
+  assert.deepEqual(readdirSync(cwd), []);
+  assert.equal((await run(two, '-o', 'mine.txt')).code, code.ok);
+  assert.equal(readFileSync(join(cwd, 'mine.txt'), 'utf8'), 'second');
+});
+
+test('a folder of such a list is written by its hash', async (t) => {
+  const cwd = tempDir(t);
+  const env = { FIRN_URL: here.url('') };
+  const file = await add(attic, 'a page', 'keep=cache');
+  const { hash } = await attic.api('POST', '/collections?name=book',
+    { json: { entries: [{ path: 'book/1.txt', hash: file }] } });
+  await add(cellar, 'another book', 'name=book');
+  const list = await onTerminal([program, 'get', 'book'], { cwd, env });
+  assert.equal(list.code, code.usage);
+  assert.ok(list.screen.includes(`${hash}  collection  attic`), list.screen);
+  assert.match(list.screen, /firn get \[--sequence\] HASH/);
+  const got = await onTerminal([program, 'get', '--sequence', hash], { cwd, env });
+  assert.equal(got.code, code.ok, got.screen);
+  assert.equal(readFileSync(join(cwd, 'book', '1.txt'), 'utf8'), 'a page');
+});

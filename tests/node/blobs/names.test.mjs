@@ -1,0 +1,132 @@
+// File names of blobs: kept with the upload, searched, sorted, and resolved to hashes.
+
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+
+import { Firnd } from '../lib/firnd.mjs';
+import { Scope } from '../lib/scope.mjs';
+
+const scope = new Scope();
+const hashes = {};
+let node;
+
+/** Add a blob of `size` bytes under a name, or with another query. */
+async function add(content, query) {
+  const { hash } = await node.api('POST', `/blobs?${query}`, { body: content });
+  return hash;
+}
+
+before(async () => {
+  node = await Firnd.start(scope);
+  hashes.disk = await add('a disk of the garage', 'name=Disk%20Ümlaut.img');
+  hashes.notes = await add('notes', 'name=notes.txt&tag=latest');
+  hashes.latin = await add('coffee', `name_b64=${Buffer.from([0x63, 0x61, 0x66, 0xe9]).toString('base64url')}`);
+  hashes.plain = await add('no name at all, and longer than the others', '');
+});
+after(() => scope.close());
+
+const list = async (query) =>
+  (await node.api('GET', `/blobs?${query}`)).items.map((blob) => blob.hash);
+const resolve = (what) =>
+  node.api('GET', `/resolve?what=${encodeURIComponent(what)}`);
+
+test('a blob lists its names, newest first', async () => {
+  await add('notes', 'name=copy%20of%20notes.txt');
+  const { names } = await node.api('GET', `/blobs/${hashes.notes}/status`);
+  assert.deepEqual(names, ['copy of notes.txt', 'notes.txt']);
+  const latin = await node.api('GET', `/blobs/${hashes.latin}/status`);
+  assert.deepEqual(latin.names, ['caf\ufffd']);
+});
+
+test('a name that no file can have is refused, and nothing is stored', async () => {
+  for (const query of ['name=a/b', 'name=', 'name=..', `name=${'x'.repeat(256)}`,
+    'name_b64=***', 'name_b64=YS9i']) {
+    const { status, body } = await node.call('POST', `/api/v1/blobs?${query}`,
+      { body: 'refused' });
+    assert.equal(status, 400, query);
+    assert.match(body.pointer, /^\?name/);
+  }
+  assert.equal((await list('q=refused')).length, 0);
+  assert.equal((await list('')).length, 4);
+});
+
+test('search by a part of a name, of a tag, and by the first digits', async () => {
+  assert.deepEqual(await list('q=ÜMLAUT'), [hashes.disk]);
+  assert.deepEqual(await list('q=LATE'), [hashes.notes]);
+  assert.deepEqual(await list(`q=${hashes.plain.slice(0, 6)}`), [hashes.plain]);
+  assert.deepEqual(await list('q=%25'), []);
+});
+
+test('sorted lists go on page by page', async () => {
+  const wanted = [hashes.plain, hashes.disk, hashes.latin, hashes.notes];
+  assert.deepEqual(await list('sort=size&order=desc'), wanted);
+  const seen = [];
+  for (let cursor = ''; cursor !== null;) {
+    const page = await node.api('GET', `/blobs?sort=size&order=desc&limit=1${cursor}`);
+    seen.push(...page.items.map((blob) => blob.hash));
+    cursor = page.next && `&cursor=${encodeURIComponent(page.next)}`;
+  }
+  assert.deepEqual(seen, wanted);
+  assert.deepEqual((await list('sort=name')).at(-1), hashes.plain);
+});
+
+test('wrong parameters are named', async () => {
+  for (const [query, pointer] of [['sort=colour', '?sort'], ['order=up', '?order'],
+    ['sort=size&cursor=x', '?cursor'], ['q=a&tag=b', '?tag'], ['state=x', '?state']]) {
+    const { status, body } = await node.call('GET', `/api/v1/blobs?${query}`);
+    assert.equal(status, 400, query);
+    assert.equal(body.pointer, pointer);
+  }
+});
+
+test('a hash, a tag, a name and the first digits lead to the blob', async () => {
+  for (const [what, level, hash] of [
+    [hashes.plain, 'hash', hashes.plain], ['latest', 'tag', hashes.notes],
+    ['Disk Ümlaut.img', 'name', hashes.disk],
+    [hashes.disk.slice(0, 8), 'prefix', hashes.disk],
+    [hashes.disk.slice(0, 8).toUpperCase(), 'prefix', hashes.disk],
+  ]) {
+    const found = await resolve(what);
+    assert.equal(found.level, level, what);
+    assert.deepEqual(found.matches.map((match) => match.hash), [hash]);
+  }
+});
+
+test('a collection says that it is one', async () => {
+  const { hash } = await node.api('POST', '/collections?name=album',
+    { json: { entries: [{ path: 'one/notes.txt', hash: hashes.notes }] } });
+  const { matches } = await resolve('album');
+  assert.deepEqual(matches.map((match) => [match.hash, match.format]), [[hash, 'hash_seq']]);
+  assert.equal((await node.api('GET', '/blobs?q=album')).items[0].format, 'hash_seq');
+  assert.equal((await node.api('GET', `/blobs/${hashes.disk}/status`)).format, 'raw');
+  await node.api('DELETE', `/blobs/${hash}`);
+});
+
+test('two files of one name are both listed, and a tag of that name wins', async () => {
+  const first = await add('first', 'name=twice.txt');
+  const second = await add('second', 'name=twice.txt');
+  const both = await resolve('twice.txt');
+  assert.deepEqual(both.matches.map((match) => match.hash).sort(),
+    [first, second].sort());
+  await node.api('PUT', '/tags/twice.txt', { json: { hash: first } });
+  assert.deepEqual((await resolve('twice.txt')).matches.map((match) => match.hash),
+    [first]);
+});
+
+test('what is not here: no match, or a hash without a blob', async () => {
+  for (const what of ['nothing', hashes.disk.slice(0, 7), '00000000']) {
+    assert.deepEqual(await resolve(what), { what, level: null, matches: [] });
+  }
+  const absent = await resolve('12'.repeat(32));
+  assert.equal(absent.matches[0].state, 'absent');
+  assert.equal(absent.matches[0].size, null);
+});
+
+test('?download saves the blob under its name', async () => {
+  const disposition = async (query) => (await node.call('GET',
+    `/api/v1/blobs/${hashes.disk}${query}`)).headers.get('content-disposition');
+  assert.equal(await disposition(''), null);
+  assert.match(await disposition('?download'),
+    /^attachment; filename="Disk _mlaut.img"; filename\*=UTF-8''Disk%20%C3%9Cmlaut.img$/);
+  assert.match(await disposition('?download=mine'), /filename="mine"/);
+});

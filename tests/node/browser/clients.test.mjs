@@ -1,0 +1,233 @@
+// A file and a folder are added on one node by the client, the page or curl, and fetched on
+// another one by each of the three. Names and bytes must arrive in every combination.
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { randomBytes, randomUUID } from 'node:crypto';
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { test } from 'node:test';
+import { promisify } from 'node:util';
+
+import { assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { code, firn } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const run = promisify(execFile);
+
+/** The files below a folder: { path: bytes in hex }. */
+const filesIn = (dir) => Object.fromEntries(readdirSync(dir, { recursive: true })
+  .filter((path) => statSync(join(dir, path)).isFile())
+  .map((path) => [path, readFileSync(join(dir, path), 'hex')]));
+
+/** A folder that holds one thing to send. Its content is new, so no node has it yet. */
+function makeThing(t, name, isFolder) {
+  const dir = tempDir(t);
+  const paths = isFolder ? [`${name}/one.txt`, `${name}/inner/größe & 2.bin`] : [name];
+  for (const path of paths) {
+    mkdirSync(dirname(join(dir, path)), { recursive: true });
+    writeFileSync(join(dir, path), randomBytes(20_000));
+  }
+  return { dir, name, isFolder, paths };
+}
+
+/** Unpack the one download in `dir`, which must be the archive of `name`. */
+async function unzip(dir, name) {
+  assert.deepEqual(readdirSync(dir), [`${name}.zip`]);
+  await run('unzip', ['-q', `${name}.zip`], { cwd: dir, env: { ...process.env, LC_ALL: 'C.UTF-8' } });
+  rmSync(join(dir, `${name}.zip`));
+}
+
+async function client(node, cwd, ...args) {
+  const got = await firn(args, { url: node.url(''), cwd });
+  assert.equal(got.code, code.ok, got.err);
+  return got.out.trim();
+}
+
+async function curl(node, cwd, path, ...options) {
+  const { stdout } = await run('curl', ['-fsS', '--noproxy', '*', ...options,
+    node.url(`/api/v1${path}`)], { cwd });
+  return stdout && JSON.parse(stdout);
+}
+
+const json = (body) => ['-H', 'Content-Type: application/json', '-d', JSON.stringify(body)];
+const ticketIn = (text) => text.split(' ').at(-1);
+const show = (page, hash) => page.evaluate((to) => { location.hash = to; }, hash);
+const rowOf = (page, name) =>
+  page.locator('.blob', { has: page.getByRole('link', { name, exact: true }) });
+
+async function download(page, dir, click) {
+  const [file] = await Promise.all([page.waitForEvent('download'), click()]);
+  await file.saveAs(join(dir, file.suggestedFilename()));
+}
+
+async function downloadRow(page, dir, row) {
+  await row.getByRole('button', { name: /^More/ }).click();
+  await download(page, dir, () => page.getByRole('menuitem', { name: 'Download' }).click());
+}
+
+async function paste(page, node, text) {
+  await show(page, '#/transfers');
+  await page.fill('#fetch-what', text);
+  const [started] = await Promise.all([
+    page.waitForResponse((r) => r.request().method() === 'POST'),
+    page.getByRole('button', { name: 'Fetch', exact: true }).click()]);
+  const transfer = await node.ended((await started.json()).id);
+  assert.equal(transfer.state, 'completed');
+  return transfer.hash;
+}
+
+/** Each gives what a person would pass on: a ticket, or the line of `firn send`. */
+const adders = {
+  client: ({ node }, { dir, name }) => client(node, dir, 'send', name),
+
+  async page({ page }, { dir, name, isFolder }) {
+    await page.bringToFront();
+    await page.setInputFiles(isFolder ? 'input[webkitdirectory]' : 'input[type=file][multiple]',
+      join(dir, name));
+    await page.evaluate(() => navigator.clipboard.writeText(''));
+    await page.locator('.upload[data-state=done]', { hasText: name }).waitFor();
+    await rowOf(page, name).getByRole('button', { name: 'Share' }).click();
+    return until('the ticket is copied', () => page.evaluate(() => navigator.clipboard.readText()));
+  },
+
+  async curl({ node }, { dir, name, isFolder, paths }) {
+    const named = `?name=${encodeURIComponent(name)}`;
+    const entries = [];
+    for (const path of paths) {
+      const { hash } = await curl(node, dir, `/blobs${isFolder ? '?keep=cache' : named}`, '-T', path);
+      entries.push({ path, hash });
+    }
+    const { hash } = isFolder
+      ? await curl(node, dir, `/collections${named}`, ...json({ entries })) : entries[0];
+    return (await curl(node, dir, `/blobs/${hash}/ticket?named=true`)).ticket;
+  },
+};
+
+/** Each leaves the thing in `dir`. Only the test's own checks use `name`. */
+const fetchers = {
+  client: ({ node }, text, dir) => client(node, dir, 'get', ticketIn(text)),
+
+  async page({ node, page }, text, dir, { name, isFolder }) {
+    await page.bringToFront();
+    await paste(page, node, text);
+    await show(page, '#/files');
+    await downloadRow(page, dir, rowOf(page, name));
+    if (isFolder) await unzip(dir, name);
+  },
+
+  async curl({ node }, text, dir, { name, isFolder }) {
+    const { id, hash, format } = await curl(node, dir, '/transfers',
+      ...json({ ticket: ticketIn(text), keep: 'collection' }));
+    assert.equal((await node.ended(id)).state, 'completed');
+    await curl(node, dir, format === 'raw' ? `/blobs/${hash}?download`
+      : `/collections/${hash}?format=zip`, '-OJ');
+    if (isFolder || format !== 'raw') await unzip(dir, name);
+  },
+};
+
+test('files and folders cross the clients', { skip: missing }, async (t) => {
+  const context = await (await openBrowser(t)).newContext(
+    { permissions: ['clipboard-read', 'clipboard-write'] });
+  // Each node is alone in its cluster, so a name can come only with the ticket.
+  const [from, to] = await Promise.all([0, 1].map(async () => {
+    const node = await Firnd.start(t);
+    return { node, page: await openPage(context, node.url('/#/files')) };
+  }));
+
+  for (const [adder, add] of Object.entries(adders))
+    for (const [fetcher, fetch] of Object.entries(fetchers))
+      for (const isFolder of [false, true])
+        await t.test(`a ${isFolder ? 'folder' : 'file'} from ${adder} to ${fetcher}`, async (tt) => {
+          // No name is a part of another, because rows are found by their text.
+          const name = `${adder} & ${fetcher}${isFolder ? ' folder' : '.pdf'}`;
+          const thing = makeThing(tt, name, isFolder);
+          const dir = tempDir(tt);
+          await fetch(to, await add(from, thing), dir, thing);
+          assert.deepEqual(filesIn(dir), filesIn(thing.dir));
+        });
+
+  /** A ticket as iroh and older nodes make it. */
+  async function sendUnnamed(thing) {
+    const { hash } = JSON.parse(await client(from.node, thing.dir, 'send', '--json', thing.name));
+    return from.node.ticket(hash, { sequence: true });
+  }
+
+  await t.test('a collection whose ticket has no name is named by its content', async (tt) => {
+    for (const thing of [makeThing(tt, 'unnamed.pdf', false), makeThing(tt, 'unnamed', true)]) {
+      const dir = tempDir(tt);
+      await fetchers.page(to, await sendUnnamed(thing), dir, thing);
+      assert.deepEqual(filesIn(dir), filesIn(thing.dir));
+    }
+    assert.match(await rowOf(to.page, 'unnamed.pdf').innerText(), /19\.5 KiB/);
+  });
+
+  await t.test('the drawer gives the file of a collection that was fetched without keep', async (tt) => {
+    const thing = makeThing(tt, 'loose.pdf', false);
+    const dir = tempDir(tt);
+    const { hash } = await to.node.fetch({ ticket: await sendUnnamed(thing) });
+    await show(to.page, `#/files/${hash}`);
+    await download(to.page, dir, () => to.page.getByRole('link', { name: 'Download' }).click());
+    assert.deepEqual(filesIn(dir), filesIn(thing.dir));
+    await to.page.keyboard.press('Escape');
+  });
+
+  await t.test('an archive of several has the files of collections, not their lists', async (tt) => {
+    const dir = tempDir(tt);
+    for (const name of ['unnamed.pdf', 'unnamed']) await rowOf(to.page, name).getByRole('checkbox').check();
+    await download(to.page, dir, () => to.page.getByText('Download as an archive').click());
+    await unzip(dir, 'files');
+    assert.deepEqual(Object.entries(filesIn(dir)).map(([path, hex]) => [path, hex.length / 2]).sort(), [
+      ['files/unnamed.pdf', 20_000], ['files/unnamed/inner/größe & 2.bin', 20_000],
+      ['files/unnamed/one.txt', 20_000]]);
+  });
+
+  await t.test('an entry that cannot be stored does not stop the upload of its folder', async (tt) => {
+    const thing = makeThing(tt, 'from a Mac', true);
+    const dir = tempDir(tt);
+    const expected = filesIn(thing.dir);
+    writeFileSync(join(thing.dir, thing.name, 'Icon\r'), '');
+    await fetchers.client(to, await adders.page(from, thing), dir);
+    assert.deepEqual(filesIn(dir), expected);
+    await from.page.getByText(/Left out.*Icon/s).waitFor();
+  });
+
+  assertCalm(from.page);
+  assertCalm(to.page);
+});
+
+test('a collection stays one between members', { skip: missing }, async (t) => {
+  const cluster = randomUUID();
+  const [attic, cellar] = await Promise.all(['attic', 'cellar'].map((name) =>
+    Firnd.start(t, { cluster, args: [`--node.name=${name}`] })));
+  await attic.connect(cellar.peer);
+  await until('they are one cluster', async () => (await Promise.all([attic, cellar].map(
+    (node) => node.api('GET', '/nodes')))).every(({ items }) => items.length === 2));
+  const { token } = await attic.api('POST', '/tokens',
+    { json: { name: 'browser', scopes: ['operator'] } });
+  const context = await (await openBrowser(t)).newContext(
+    { extraHTTPHeaders: { authorization: `Bearer ${token}` } });
+  const page = await openPage(context, attic.url('/#/files'));
+
+  await t.test('when its hash is pasted', async (tt) => {
+    const thing = makeThing(tt, 'report.pdf', false);
+    const dir = tempDir(tt);
+    const { hash } = JSON.parse(await client(cellar, thing.dir, 'send', '--json', thing.name));
+    await fetchers.page({ node: attic, page }, hash, dir, thing);
+    assert.deepEqual(filesIn(dir), filesIn(thing.dir));
+  });
+
+  await t.test('when the page sends it', async (tt) => {
+    const thing = makeThing(tt, 'photos', true);
+    const hash = await client(attic, thing.dir, 'add', '-q', thing.name);
+    await rowOf(page, 'photos').getByRole('button', { name: /^More/ }).click();
+    await page.getByRole('menuitem', { name: 'Send to…' }).click();
+    await page.getByLabel('cellar').check();
+    await page.getByRole('button', { name: 'Send', exact: true }).click();
+    await until('it is a collection there', async () =>
+      (await cellar.api('GET', '/collections')).items.some((c) => c.hash === hash && c.bytes === 40_000));
+  });
+
+  assertCalm(page);
+});

@@ -1,0 +1,337 @@
+// Documents on the page: with a fake node, for rare cases, and with real nodes.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { assertCalm, missing, openBrowser, openPage, overflow, poorContrast }
+  from '../lib/browser.mjs';
+import { FakeDoc, author, docId, docsRoutes } from '../lib/fake_docs.mjs';
+import { nodeId, node, peer, readyz } from '../lib/fake_network.mjs';
+import { eventStream, fakeNode } from '../lib/fake_node.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { until } from '../lib/wait.mjs';
+
+const evil = '<img src=x onerror=alert(1)>';
+const other = '77'.repeat(32);
+
+const syncPeer = (n, values) => ({
+  peer: nodeId(n), neighbor: true, syncing: false, syncs: 4, failed: 0, rounds: 9,
+  entries_in: 1200, entries_out: 7, bytes_in: 40960, bytes_out: 900, conflicts: 0,
+  refused: 0, last: node.started, last_ok: node.started, last_took_ms: 12,
+  lag_ms: 4.2, error: null, ...values,
+});
+
+async function start(t, docs) {
+  const none = { json: { items: [], next: null } };
+  const fake = await fakeNode({
+    'GET /api/v1/node': { json: node },
+    'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz },
+    'GET /api/v1/blobs': none,
+    'GET /api/v1/transfers': none,
+    'GET /api/v1/events': (request, response) => { eventStream(response); },
+    'GET /api/v1/peers': { json: { items: [peer(1), peer(2, { name: evil })], next: null } },
+    'GET /api/v1/docs/node-state/entries': none,
+    'GET /api/v1/authors': { json: { items: [{ id: author, default: true }] } },
+    other: docsRoutes(docs),
+  });
+  t.after(() => fake.close());
+  return fake;
+}
+
+const press = (at, name) => at.getByRole('button', { name, exact: true }).click();
+const key = (page, name) => page.locator('.key-name').getByText(name, { exact: true });
+const card = (page) => page.locator('.value-card');
+
+async function openDoc(context, fake, doc) {
+  const page = await openPage(context, fake.url);
+  await page.goto(`${fake.url}/#/docs/${doc.id}`);
+  await page.getByRole('heading', { name: 'Keys' }).waitFor();
+  return page;
+}
+
+// The browser itself reports requests that were refused.
+function assertRefusedOnly(page, status) {
+  page.complaints = page.complaints.filter((text) => !text.includes(`status of ${status}`));
+  assertCalm(page);
+}
+
+test('names, keys and values of others are text', { skip: missing }, async (t) => {
+  const bytes = Buffer.from([97, 0, 255]);
+  const notes = new FakeDoc(evil, docId(1)).put(evil, evil).put(bytes, bytes)
+    .put('turned\u202egnp.exe', 'a\u202eb\n').put('json', `{"n":12345678901234567890,"a":["${evil}"]}`);
+  notes.sync = [syncPeer(1), syncPeer(2, { error: evil, refused: 3 })];
+  notes.policy = { fetch: 'nothing', except: [{ prefix: evil }, { key_b64: 'YQD_' }] };
+  const fake = await start(t, [notes]);
+  const browser = await openBrowser(t);
+  const page = await openPage(await browser.newContext(), fake.url);
+
+  await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: 'Shared settings' }).click();
+  await page.locator('.docs').getByRole('link', { name: evil }).click();
+  const value = async (name) => {
+    await key(page, name).click();
+    await card(page).getByRole('heading', { name }).waitFor();
+    return card(page).locator('pre').innerText();
+  };
+  assert.equal(await value(evil), evil);
+  assert.equal(await value('turned\\u{202E}gnp.exe'), 'a\\u{202E}b\n');
+  assert.match(await value('a\\x00\\xFF'), /^000000 {2}61 00 ff +a\.\.$/);
+  assert.equal(await value('json'),
+    `{\n  "n": 12345678901234567890,\n  "a": [\n    "${evil}"\n  ]\n}`);
+  await press(card(page), 'Text');
+  assert.match(await card(page).locator('pre').innerText(), /^\{"n":1234/);
+
+  await page.locator('.sync-card .transfer-error', { hasText: evil }).waitFor();
+  await page.locator('.policy-card').getByText(`keys that begin with ${evil}`).waitFor();
+  await page.locator('.policy-card').getByText('the key a\\x00\\xFF').waitFor();
+  assert.equal(await page.locator('img').count(), 0);
+  assertCalm(page);
+});
+
+test('a key that looks like a way up is a key', { skip: missing }, async (t) => {
+  const docs = [new FakeDoc('notes', docId(1)).put('..', 'dots').put('a/../../b', 'more')
+    .put('', 'empty').put('a b?#%2e', 'odd')];
+  const fake = await start(t, docs);
+  const browser = await openBrowser(t);
+  const page = await openDoc(await browser.newContext(), fake, docs[0]);
+  for (const [name, text] of [['a/../../b', 'more'], ['a b?#%2e', 'odd'],
+    ['..', 'dots'], ['(the empty key)', 'empty']]) {
+    await key(page, name).click();
+    await card(page).locator('pre').getByText(text).waitFor();
+    await press(card(page), 'Delete…');
+    await press(page.locator('dialog'), 'Delete');
+    await key(page, name).waitFor({ state: 'detached' });
+  }
+  assert.equal(docs.length, 1);
+  assert.equal(docs[0].entries.size, 0);
+  assertCalm(page);
+});
+
+test('a hundred thousand keys are a page of them', { skip: missing }, async (t) => {
+  const fleet = new FakeDoc('fleet', docId(1));
+  for (let i = 0; i < 100_000; i++) fleet.put(`host/${i % 500}/${i}`, 'x');
+  const fake = await start(t, [fleet]);
+  const browser = await openBrowser(t);
+  const page = await openDoc(await browser.newContext(), fake, fleet);
+  const names = page.locator('.key-name');
+  const first = (name) => until(name, async () => (await names.first().innerText()) === name);
+
+  await first('host/0/0');
+  assert.equal(await names.count(), 200);
+  await page.locator('.doc-facts', { hasText: '100,000' }).waitFor();
+  await press(page, 'Next');
+  await first('host/1/1');
+  await press(page, 'Previous');
+  await first('host/0/0');
+  await page.fill('#key-prefix', 'host/499/');
+  await first('host/499/10499');
+  await press(page.getByRole('navigation', { name: 'Keys that begin alike' }), 'host/');
+  await first('host/0/0');
+  assertCalm(page);
+});
+
+test('a value is written, unless it would cost more than was meant', { skip: missing }, async (t) => {
+  const notes = new FakeDoc('notes', docId(1)).put('a/1', 'one').put('a/2', 'two').put('b', 'old');
+  const fake = await start(t, [notes]);
+  const browser = await openBrowser(t);
+  const page = await openDoc(await browser.newContext(), fake, notes);
+  const text = (name) => notes.entries.get(name)?.value.toString();
+
+  await t.test('a changed one', async () => {
+    await key(page, 'b').click();
+    await press(card(page), 'Edit');
+    await page.fill('#new-value', 'neu: ü\n');
+    await press(card(page), 'Save');
+    await card(page).locator('pre').getByText('neu: ü').waitFor();
+    assert.equal(text('b'), 'neu: ü\n');
+  });
+
+  await t.test('not over what somebody else wrote meanwhile', async () => {
+    await press(card(page), 'Edit');
+    notes.put('b', 'theirs', { timestamp: '2030-01-01T00:00:00Z' });
+    await page.fill('#new-value', 'mine');
+    await press(card(page), 'Save');
+    await card(page).getByText('Somebody else has written').waitFor();
+    assert.equal(text('b'), 'theirs');
+    await press(card(page), 'Cancel');
+    await card(page).locator('pre').getByText('theirs').waitFor();
+  });
+
+  await t.test('a new one, that takes others along only when wished for', async () => {
+    await press(page, 'New key');
+    await page.fill('#new-key', 'a');
+    await page.fill('#new-value', 'all');
+    await press(card(page), 'Save');
+    const dialog = page.locator('dialog');
+    await dialog.getByText('a/2').waitFor();
+    await press(dialog, 'Cancel');
+    assert.equal(text('a/2'), 'two');
+    await press(card(page), 'Save');
+    await press(dialog, 'Write, and remove them');
+    await key(page, 'a/1').waitFor({ state: 'detached' });
+    assert.deepEqual([text('a'), text('a/2')], ['all', undefined]);
+  });
+
+  await t.test('any bytes, from a file', async () => {
+    const buffer = Buffer.from([0, 1, 2, 255]);
+    await press(page, 'New key');
+    await page.fill('#new-key', 'file');
+    await page.getByLabel('Value from a file').setInputFiles({ name: evil, mimeType: '', buffer });
+    await press(card(page), 'Save');
+    await card(page).locator('pre').getByText('00 01 02 ff').waitFor();
+    assert.ok(notes.entries.get('file').value.equals(buffer));
+  });
+
+  page.complaints = page.complaints.filter((c) => !c.includes('status of 409'));
+  assertRefusedOnly(page, 412);
+});
+
+test('keys are chosen by keyboard, and seen on a narrow window', { skip: missing }, async (t) => {
+  const notes = new FakeDoc('notes', docId(1));
+  for (let i = 0; i < 60; i++) notes.put(`k${i + 100}`, `value ${i}`);
+  const fake = await start(t, [notes]);
+  const browser = await openBrowser(t);
+  const page = await openDoc(
+    await browser.newContext({ viewport: { width: 380, height: 700 } }), fake, notes);
+  const focused = () => page.evaluate(() => document.activeElement.textContent);
+  await key(page, 'k158').focus();
+  await page.keyboard.press('ArrowDown');
+  assert.equal(await focused(), 'k159');
+  await page.keyboard.press('ArrowUp');
+  await page.keyboard.press('Enter');
+  const value = card(page).locator('pre');
+  await value.getByText('value 58').waitFor();
+  await until('it is in sight', () => card(page).getByRole('heading').evaluate((it) => {
+    const { top, bottom } = it.getBoundingClientRect();
+    return top >= 0 && bottom <= innerHeight;
+  }));
+  await press(card(page), 'Close');
+  assert.equal(await focused(), 'k158');
+  assertCalm(page);
+});
+
+test('changes are seen as they come, only while somebody looks', { skip: missing }, async (t) => {
+  const notes = new FakeDoc('notes', docId(1)).put('a', 'old').put('far', 'x', { held: false });
+  const fake = await start(t, [notes]);
+  const browser = await openBrowser(t);
+  const page = await openDoc(await browser.newContext(), fake, notes);
+  await until('it listens', () => notes.streams.size === 1);
+  await key(page, 'a').click();
+  await card(page).locator('pre').getByText('old').waitFor();
+  const told = (name, value) => {
+    notes.put(name, value, { author: other });
+    notes.sorted = null;
+    notes.tell('insert_remote', { ...notes.item(name), held: undefined, peer: nodeId(1) });
+  };
+  told('a', 'new');
+  await card(page).locator('pre').getByText('new').waitFor();
+  told('z', 'last');
+  await key(page, 'z').waitFor();
+
+  await key(page, 'far').click();
+  await card(page).getByText('This value is not here yet').waitFor();
+  notes.entries.get('far').held = true;
+  await press(card(page), 'Fetch it now');
+  await card(page).locator('pre').getByText('x').waitFor();
+
+  await page.getByRole('link', { name: 'All documents' }).click();
+  await until('nobody listens', () => notes.streams.size === 0);
+  assertRefusedOnly(page, 504);
+});
+
+test('documents are created, joined, shared, removed', { skip: missing }, async (t) => {
+  const docs = [];
+  const fake = await start(t, docs);
+  const browser = await openBrowser(t);
+  const context = await browser.newContext({ permissions: ['clipboard-read', 'clipboard-write'] });
+  const page = await openPage(context, fake.url);
+  await page.goto(`${fake.url}/#/docs`);
+  const clipboard = () => page.evaluate(() => navigator.clipboard.readText());
+
+  await page.fill('#doc-name', 'notes');
+  await press(page, 'Create');
+  await page.getByRole('heading', { name: 'notes' }).waitFor();
+  await press(page, 'Copy ticket to read');
+  await until('the ticket is copied', async () => (await clipboard()).startsWith('docread'));
+  await press(page, 'Copy ticket to write…');
+  await page.locator('dialog').getByText('for good').waitFor();
+  await press(page.locator('dialog'), 'Copy the ticket');
+  await until('the ticket is copied', async () => (await clipboard()).startsWith('docwrite'));
+
+  await press(page, 'Remove…');
+  await press(page.locator('dialog'), 'Remove');
+  await page.getByText('There is no document here yet').waitFor();
+  assert.equal(docs.length, 0);
+  await page.fill('#doc-ticket', 'docaaacb');
+  await press(page, 'Join');
+  await page.getByRole('heading', { name: 'Keys' }).waitFor();
+  assert.ok(fake.requests.some((r) => r.url === '/api/v1/docs/join'));
+  assertCalm(page);
+});
+
+test('it can be read in both colour schemes, in windows of all widths', { skip: missing }, async (t) => {
+  const notes = new FakeDoc('notes', docId(1), { missing: 2, syncing: 1 })
+    .put('very/long/'.repeat(20), 'x'.repeat(500)).put('b', '1', { held: false });
+  notes.sync = [syncPeer(1), syncPeer(2, { error: 'timed out', conflicts: 2 })];
+  notes.policy.except = [{ prefix: 'x'.repeat(200) }];
+  const fake = await start(t, [notes]);
+  const browser = await openBrowser(t);
+  for (const colorScheme of ['light', 'dark']) {
+    const page = await openDoc(await browser.newContext({ colorScheme }), fake, notes);
+    await page.locator('.key-name').nth(1).click();
+    await card(page).locator('pre').waitFor();
+    for (const width of [360, 700, 1000, 1300]) {
+      await page.setViewportSize({ width, height: 800 });
+      assert.equal(await overflow(page), 0, `${width} pixels`);
+    }
+    assert.deepEqual(await poorContrast(page), [], colorScheme);
+    await page.getByRole('link', { name: 'All documents' }).click();
+    await page.locator('.docs').waitFor();
+    assert.deepEqual(await poorContrast(page), [], colorScheme);
+    await page.setViewportSize({ width: 360, height: 800 });
+    assert.equal(await overflow(page), 0);
+    assertCalm(page);
+  }
+});
+
+test('two real nodes write one document', { skip: missing }, async (t) => {
+  const nodes = await Promise.all(['attic', 'cellar'].map((name) =>
+    Firnd.start(t, { args: [`--node.name=${name}`] })));
+  const browser = await openBrowser(t);
+  const context = await browser.newContext({ permissions: ['clipboard-read', 'clipboard-write'] });
+  const [a, b] = await Promise.all(nodes.map((n) => openPage(context, n.url('/'))));
+  const inDocs = (page) => page.getByRole('navigation', { name: 'Pages' })
+    .getByRole('link', { name: 'Shared settings' }).click();
+  const put = async (page, name, value) => {
+    await press(page, 'New key');
+    await page.fill('#new-key', name);
+    await page.fill('#new-value', value);
+    await press(card(page), 'Save');
+    await card(page).locator('pre').getByText(value).waitFor();
+  };
+
+  await inDocs(a);
+  await a.locator('.docs').getByRole('link', { name: 'cluster-config' }).waitFor();
+  await a.fill('#doc-name', 'notes');
+  await press(a, 'Create');
+  await put(a, 'greeting', 'hello');
+  const answer = await nodes[0].api('POST', '/docs/notes/share', { json: { mode: 'write' } });
+  await inDocs(b);
+  await b.fill('#doc-ticket', answer.ticket);
+  await press(b, 'Join');
+  await key(b, 'greeting').click();
+  await card(b).locator('pre').getByText('hello').waitFor();
+
+  await put(b, 'answer', 'hi there');
+  await key(a, 'answer').click();
+  await card(a).locator('pre').getByText('hi there').waitFor();
+  await a.locator(`.sync-card [data-id="${nodes[1].id}"]`).getByText('Live').waitFor();
+  await a.selectOption('#policy-fetch', 'nothing');
+  await a.locator('.notice', { hasText: 'The policy is changed' }).waitFor();
+  assert.equal((await nodes[0].api('GET', '/docs/notes/policy')).fetch, 'nothing');
+
+  await press(card(b), 'Delete…');
+  await press(b.locator('dialog'), 'Delete');
+  await card(a).getByText('This key was deleted').waitFor();
+  await key(a, 'answer').waitFor({ state: 'detached' });
+  assertCalm(a);
+  assertCalm(b);
+});

@@ -1,0 +1,147 @@
+// Files, images, shared settings and the API on the page, with real daemons.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { assertCalm, goTo, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { pattern } from '../lib/content.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const formula = '=HYPERLINK("x","y")<b>\u0007';
+
+/** Other bytes for each number. */
+const content = (n, size = 50_000) => {
+  const bytes = pattern(size);
+  bytes.writeUInt32LE(n);
+  return bytes;
+};
+
+test('files and images of a cluster', { skip: missing }, async (t) => {
+  const [attic, cellar, garage] = await Promise.all(['attic', 'cellar', 'garage'].map((name) =>
+    Firnd.start(t, { cluster: 'files', args: [`--node.name=${name}`, `--node.labels=site=${name}`] })));
+  for (const other of [cellar, garage]) await attic.connect(other.peer);
+  await until('they are one cluster', async () =>
+    (await attic.api('GET', '/nodes')).items.length === 3);
+  const add = (name, n) =>
+    attic.api('PUT', `/blobs?name_b64=${Buffer.from(name).toString('base64url')}`,
+      { body: content(n) });
+  const { hash: notes } = await add('notes.pdf', 1);
+  const { hash: odd } = await add(formula, 2);
+  const { token } = await attic.api('POST', '/tokens',
+    { json: { name: 'browser', scopes: ['operator'] } });
+  const context = await (await openBrowser(t)).newContext({
+    extraHTTPHeaders: { authorization: `Bearer ${token}` } });
+  const page = await openPage(context, attic.url('/#/files'));
+  const row = (hash) => page.locator(`.blob[data-hash="${hash}"]`);
+  const press = (name) => page.getByRole('button', { name, exact: true }).click();
+
+  await t.test('a file is sent to another machine, with its name', async () => {
+    await row(notes).getByText('on 1 of 3').waitFor();
+    await row(notes).getByRole('checkbox').check();
+    await press('Send to…');
+    await page.getByLabel('cellar').check();
+    await press('Send');
+    await page.locator('.notice', { hasText: 'cellar fetches it now' }).waitFor();
+    await until('it is there', async () => (await cellar.blobs()).items[0]?.names[0] === 'notes.pdf');
+    await row(notes).getByRole('link').click();
+    await page.locator('.drawer').getByRole('link', { name: 'cellar' }).waitFor();
+    await page.keyboard.press('Escape');
+  });
+
+  await t.test('several become one archive, and odd names stay text', async () => {
+    await row(odd).getByRole('checkbox').check();
+    const [download] = await Promise.all([
+      page.waitForEvent('download'), press('Download as an archive')]);
+    const path = join(tempDir(t), 'files.zip');
+    await download.saveAs(path);
+    const names = execFileSync('unzip', ['-Z1', path]).toString();
+    assert.match(names, /files\/notes\.pdf/);
+    assert.match(names, /files\/=HYPERLINK/);
+    assert.ok((await row(odd).innerText()).includes('=HYPERLINK("x","y")<b>\\u{7}'));
+    assert.equal(await page.locator('main b').count(), 0);
+  });
+
+  await t.test('several are tagged and deleted', async () => {
+    await press('Tag…');
+    await page.fill('#tag-name', 'papers');
+    await press('Set tag');
+    await until('they have tags', async () => (await attic.status(notes)).tags[0] === 'papers/notes.pdf');
+    await press('Delete…');
+    await press('Delete');
+    await until('they are gone', async () => (await attic.blobs()).items
+      .every((b) => ![notes, odd].includes(b.hash)));
+    await page.locator('.bulk').waitFor({ state: 'detached' });
+  });
+
+  await t.test('the search finds files, machines and settings', async () => {
+    await add('report 2026.odt', 3);
+    await page.keyboard.press('/');
+    await page.keyboard.type('2026');
+    await page.locator('.find-list').getByRole('link', { name: 'report 2026.odt' }).waitFor();
+    await page.fill('#find', 'GARA');
+    await page.locator('.find-list').getByRole('link', { name: 'garage' }).waitFor();
+    await page.keyboard.press('ArrowDown');
+    await page.keyboard.press('Enter');
+    await page.waitForSelector(`.drawer [data-id="${garage.id}"]`);
+    await page.keyboard.press('Escape');
+  });
+
+  await t.test('an image shows who has which version', async () => {
+    const { hash } = await add('disk.raw', 4);
+    await attic.api('PUT', '/images/debian/12.5', { json: { hash } });
+    await goTo(page, 'Files');
+    await page.getByRole('link', { name: 'Images' }).click();
+    await page.locator('.matrix', { hasText: '12.5' }).waitFor();
+    await page.getByRole('button', { name: 'More for debian/12.5' }).click();
+    await page.getByRole('menuitem', { name: 'Copies…' }).click();
+    await page.fill('#copies', 'all');
+    await press('Save');
+    await until('all have it', async () => /3 of 3/.test(await page.locator('.matrix').innerText()));
+    assert.equal(await page.getByTitle(/has a copy$/).count(), 3);
+    await page.getByRole('button', { name: 'More for debian/12.5' }).click();
+    await page.getByRole('menuitem', { name: 'Channel…' }).click();
+    await page.fill('#channel', 'stable');
+    await press('Save');
+    await page.locator('.matrix .state', { hasText: 'stable' }).waitFor();
+  });
+
+  await t.test('a value of YAML is checked, and the conflict of two is shown', async () => {
+    const doc = await attic.api('POST', '/docs', { json: { name: 'backup' } });
+    const { ticket } = await attic.api('POST', `/docs/${doc.id}/share`, { json: { mode: 'write' } });
+    await cellar.api('POST', '/docs/join', { json: { ticket, name: 'backup' } });
+    await attic.api('PUT', `/docs/${doc.id}/entries/plan.yaml`, { body: 'keep: 3\n' });
+    await until('it is there', async () => (await cellar.api('GET', '/docs/backup')).entries === 1);
+    await cellar.api('PUT', '/docs/backup/entries/plan.yaml', { body: 'keep: [3\n' });
+    await until('it came back', async () =>
+      String(await attic.api('GET', '/docs/backup/entries/plan.yaml')) === 'keep: [3\n');
+    await page.goto(attic.url(`/#/docs/${doc.id}`));
+    await page.getByRole('button', { name: 'plan.yaml' }).click();
+    await page.getByText(/This is not valid YAML: line \d/).waitFor();
+    const history = page.getByRole('region', { name: 'History' });
+    await history.getByText('Conflict').waitFor();
+    await history.getByRole('button', { name: 'Show' }).last().click();
+    await page.locator('pre .code-number', { hasText: '3' }).waitFor();
+    await page.getByText(/This is not valid YAML/).waitFor({ state: 'detached' });
+  });
+
+  await t.test('the API is tried out', async () => {
+    await goTo(page, 'API');
+    await page.fill('#api-search', 'getNode');
+    await page.getByRole('button', { name: /^GET \/api\/v1\/node / }).click();
+    await press('Python');
+    await page.locator('.code-box pre', { hasText: 'urllib.request' }).waitFor();
+    await press('Try it');
+    await page.getByLabel('Answer').getByText(`"id": "${attic.id}"`).waitFor();
+  });
+
+  await t.test('log and settings are there', async () => {
+    await goTo(page, 'Log');
+    await page.locator('.event', { hasText: 'serving on' }).waitFor();
+    await goTo(page, 'This machine');
+    await page.locator('.settings', { hasText: 'site=attic' }).waitFor();
+    assertCalm(page);
+  });
+});

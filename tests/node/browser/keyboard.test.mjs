@@ -1,0 +1,163 @@
+// What an operator of twelve machines does, by keyboard alone; and that nothing on any page
+// goes beyond its window or its column.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { assertCalm, missing, openBrowser, openPage, overflow } from '../lib/browser.mjs';
+import { pattern } from '../lib/content.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { until } from '../lib/wait.mjs';
+
+const MACHINES = 12;
+const MANY_TABS = 150;
+
+/** The name of what has the focus, as a screen reader says it. */
+const focused = (page) => page.evaluate(() => {
+  const it = document.activeElement;
+  return (it.getAttribute('aria-label') || it.labels?.[0]?.textContent || it.textContent || '')
+    .replace(/\s+/g, ' ').trim();
+});
+
+/** Press the Tab key until something of this name has the focus. */
+async function tabTo(page, name) {
+  const seen = [];
+  for (let i = 0; i < MANY_TABS; i++) {
+    await page.keyboard.press('Tab');
+    const now = await focused(page);
+    if (typeof name === 'string' ? now === name : name.test(now)) return;
+    seen.push(now);
+  }
+  throw new Error(`the Tab key does not reach ${name}: ${seen.join(' | ')}`);
+}
+
+const press = async (page, name) => {
+  await tabTo(page, name);
+  await page.keyboard.press('Enter');
+};
+
+/** In the menu that has just been opened. */
+async function choose(page, item) {
+  await until('the menu is open', () => page.locator('.menu-list').isVisible());
+  while (await focused(page) !== item) await page.keyboard.press('ArrowDown');
+  await page.keyboard.press('Enter');
+}
+
+/** Cells whose text is wider than they are, and menus that leave the window. */
+const misfits = (page) => page.evaluate(() => {
+  const wrong = [];
+  for (const cell of document.querySelectorAll('td, th, .card-head > *, .tile *')) {
+    const style = getComputedStyle(cell);
+    if (style.overflowX === 'visible' && cell.checkVisibility() && !cell.closest('.offscreen, svg') &&
+      cell.clientWidth > 0 && cell.scrollWidth > cell.clientWidth + 1)
+      wrong.push(`${cell.className || cell.tagName}: ${cell.textContent.trim().slice(0, 60)}`);
+  }
+  return wrong;
+});
+
+async function menusOutside(page) {
+  const outside = [];
+  const width = page.viewportSize().width;
+  const buttons = page.locator('[aria-haspopup=menu]:visible');
+  for (let i = 0; i < Math.min(4, await buttons.count()); i++) {
+    await buttons.nth(i).click();
+    const list = page.locator('.menu-list');
+    const box = await list.boundingBox();
+    if (box.x < 0 || box.x + box.width > width) outside.push(await buttons.nth(i).getAttribute('aria-label'));
+    await page.keyboard.press('Escape');
+  }
+  return outside;
+}
+
+test('a cluster of twelve machines', { skip: missing }, async (t) => {
+  const nodes = await Promise.all(Array.from({ length: MACHINES }, (_, i) =>
+    Firnd.start(t, { cluster: 'twelve', args: [`--node.name=m${i + 1}`] })));
+  const [first, second] = nodes;
+  for (const other of nodes.slice(1)) await first.connect(other.peer);
+  await until('they are one cluster', async () =>
+    (await first.api('GET', '/nodes')).items.filter((it) => it.connected).length === MACHINES);
+  await first.api('POST', '/blobs?name=report.odt', { body: pattern(20_000) });
+  const { token } = await first.api('POST', '/tokens', { json: { name: 'b', scopes: ['operator'] } });
+  const context = await (await openBrowser(t)).newContext({
+    extraHTTPHeaders: { authorization: `Bearer ${token}` } });
+  const page = await openPage(context, first.url('/'));
+  const notice = (text) => page.locator('.notice', { hasText: text }).waitFor();
+
+  await t.test('is all well?', async () => {
+    await page.locator('.verdict', { hasText: /All well: 12 machines, .* free/ }).waitFor();
+  });
+
+  await t.test('a file is found, and sent to another machine', async () => {
+    await page.keyboard.press('/');
+    await page.keyboard.type('report');
+    await page.locator('.find-list a').waitFor();
+    await page.keyboard.press('ArrowDown');
+    await page.keyboard.press('Enter');
+    await page.locator('.drawer h2', { hasText: 'report.odt' }).waitFor();
+    await press(page, 'Send to…');
+    await page.locator('dialog').waitFor();
+    await tabTo(page, 'm7');
+    await page.keyboard.press('Space');
+    await press(page, 'Send');
+    await notice('m7 fetches it now');
+    await until('it is there', async () => (await nodes[6].blobs()).items.length === 1);
+    await page.keyboard.press('Escape');
+    await page.locator('.drawer').waitFor({ state: 'detached' });
+  });
+
+  await t.test('a machine is looked at, and asked for an answer', async () => {
+    await press(page, 'Machines');
+    await page.locator('.peers a', { hasText: 'm9' }).waitFor();
+    await press(page, 'm9');
+    await page.locator('.drawer .spark').first().waitFor();
+    await press(page, 'Ping');
+    await notice('4 of 4 came back');
+    await page.keyboard.press('Escape');
+  });
+
+  await t.test('the speed is limited, and a ticket fetched', async () => {
+    await press(page, 'More pages and settings');
+    await choose(page, 'Limits and schedule');
+    await page.locator('.limits-now').waitFor();
+    await tabTo(page, 'The whole node, receiving');
+    await page.keyboard.type('2 MB/s');
+    await page.keyboard.press('Enter');
+    await notice('The limits hold from now on');
+    const { hash } = await second.addBytes(pattern(12_000_000));
+    await press(page, 'Overview');
+    await tabTo(page, 'Ticket or hash');
+    await page.keyboard.insertText(await second.ticket(hash));
+    await page.keyboard.press('Enter');
+    await page.locator('.transfer-line').waitFor();
+    await press(page, 'Transfers');
+    await press(page, /^Pause the transfer/);
+    await until('it is paused', async () =>
+      (await first.api('GET', '/transfers?state=paused')).items.length === 1);
+  });
+
+  await t.test('a machine that went is told of first, by its name', async () => {
+    await nodes[2].stop();
+    await press(page, 'Overview');
+    await page.locator('.verdict', { hasText: 'm3 does not answer.' }).waitFor();
+    await press(page, 'See the machines');
+    await page.locator('.drawer .problem', { hasText: /m3 .*Is the node running/s }).waitFor();
+    await page.keyboard.press('Escape');
+    assert.match(await page.locator('.peers tbody tr').nth(1).innerText(), /^m3/);
+  });
+
+  for (const width of [1440, 1024, 390])
+    await t.test(`everything is in its place: ${width} pixels`, async () => {
+      await page.setViewportSize({ width, height: 850 });
+      for (const place of ['', 'files', 'images', 'transfers', 'machines', `machines/${second.id}`,
+        'docs', 'node', 'limits', 'events', 'log', 'api']) {
+        await page.goto(first.url(`/#/${place}`));
+        await page.locator('.card').first().waitFor();
+        await until(`${place}: nothing is being read`, async () =>
+          (await page.getByText('Reading…').count()) === 0);
+        assert.equal(await overflow(page), 0, place);
+        assert.deepEqual(await misfits(page), [], place);
+        if (!place.includes('/')) assert.deepEqual(await menusOutside(page), [], place);
+      }
+    });
+
+  await t.test('had nothing to complain about, all the time', () => assertCalm(page));
+});

@@ -1,0 +1,406 @@
+// web/src/lib and the routes of the dashboard, without a browser.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+
+import { parse } from 'yaml';
+
+import { routes } from '../../../web/src/api/routes.js';
+import { foldersAbove, foldersOf, fromBase64, hexLines, indented, isSameKey, keyText,
+  readable, textOf, toBase64 } from '../../../web/src/lib/documents.js';
+import { ago, duration, milliseconds, percent, rate, share, size, visible }
+  from '../../../web/src/lib/format.js';
+import { expireGraph, ghostMs, isLost, newGraph, updateGraph }
+  from '../../../web/src/lib/graph.js';
+import { happenings } from '../../../web/src/lib/happened.js';
+import { advice, parseReadyz, quality, thickness } from '../../../web/src/lib/health.js';
+import { connectTo, isPeer, parseParts, parseTime, recognise, splitPeers }
+  from '../../../web/src/lib/input.js';
+import { daysText, hoursText, parseSpeed, speedText, whatText, whenText }
+  from '../../../web/src/lib/limits.js';
+import { languages, operationsOf, pathOf } from '../../../web/src/lib/openapi.js';
+import { coloured, faultOf, syntaxOf } from '../../../web/src/lib/syntax.js';
+import { summaryOf, troublesOf } from '../../../web/src/lib/verdict.js';
+import { awayPeer, killed, mesh, nodeId, peer, ring, topologyLink, topologyNode }
+  from '../lib/fake_network.mjs';
+
+test('sizes and rates have three digits and round down', () => {
+  const cases = [[0, '0 B'], [1023, '1023 B'], [1024, '1.00 KiB'],
+    [1000003, '976 KiB'], [1048575, '1023 KiB'], [1048576, '1.00 MiB'],
+    [4 * 2 ** 30, '4.00 GiB'], [10 * 2 ** 30 - 1, '9.99 GiB']];
+  for (const [bytes, text] of cases) assert.equal(size(bytes), text);
+  assert.equal(size(null), 'unknown size');
+  assert.equal(rate(310 * 2 ** 20, false), '310 MiB/s');
+  assert.equal(rate(125_000_000, true), '1.00 Gbit/s');
+});
+
+test('a part never reads as the whole', () => {
+  assert.equal(percent(999_999, 1_000_000), 99);
+  assert.equal(percent(5, 5), 100);
+  assert.equal(percent(0, 0), 100);
+  assert.equal(percent(5, null), null);
+});
+
+test('durations', () => {
+  assert.equal(duration(-1), '0 s');
+  assert.equal(duration(59.9), '59 s');
+  assert.equal(duration(725), '12 min 5 s');
+  assert.equal(duration(3723), '1 h 2 min');
+  assert.equal(duration(90_000), '1 d 1 h');
+});
+
+test('what was pasted is recognised', () => {
+  const hex = 'AB'.repeat(32);
+  assert.deepEqual(recognise(` ${hex}\n`),
+    { kind: 'hash', value: hex.toLowerCase() });
+  assert.equal(recognise('a'.repeat(52)).kind, 'hash');
+  assert.equal(recognise('blob' + 'a2'.repeat(40)).kind, 'ticket');
+  assert.equal(recognise('node' + 'a2'.repeat(40)).kind, 'node');
+  assert.equal(recognise('endpoint' + 'a2'.repeat(40)).kind, 'node');
+  const ticket = 'blob' + 'a2'.repeat(40);
+  for (const text of [`firn get ${ticket}`, `$ sudo firn --node attic get -f '${ticket}' -o out`,
+    `a.pdf: 1 file, 4 MiB. To get it on another machine:\nfirn get ${ticket}\nme@attic:~$`,
+    `firn get ${ticket.replace(/.{30}/g, '$&\r\n  ')}`, ticket.replace(/.{30}/g, '$& ')])
+    assert.deepEqual(recognise(text), { kind: 'ticket', value: ticket }, text);
+  assert.equal(recognise(`firn get ${hex} -o out`).value, hex.toLowerCase());
+  assert.equal(recognise('firn get photos').kind, 'unknown');
+  assert.equal(recognise('').kind, 'empty');
+  assert.equal(recognise('blob1').kind, 'unknown');
+  assert.equal(recognise('javascript:alert(1)').kind, 'unknown');
+});
+
+test('peers', () => {
+  const id = 'ab'.repeat(32);
+  assert.deepEqual(splitPeers(` ${id}@1.2.3.4:5,\n${id} `),
+    [`${id}@1.2.3.4:5`, id]);
+  assert.ok(isPeer(`${id}@192.0.2.7:8421`));
+  assert.ok(isPeer(`${id}@[2001:db8::7]:8421`));
+  assert.ok(isPeer(id));
+  assert.ok(!isPeer('192.0.2.7:8421'));
+  assert.ok(!isPeer(`${id}@`));
+});
+
+test('characters that deceive are shown', () => {
+  assert.equal(visible('Zürich 日本 🙂'), 'Zürich 日本 🙂');
+  assert.equal(visible('a\u202egnp.exe'), 'a\\u{202E}gnp.exe');
+  assert.equal(visible('a\u0000\n\u200b\u{e0041}'),
+    'a\\u{0}\\u{A}\\u{200B}\\u{E0041}');
+  assert.equal(visible(null), '');
+});
+
+test('small measures never read as nothing', () => {
+  assert.equal(milliseconds(null), '–');
+  assert.equal(milliseconds(0.02), '< 0.1 ms');
+  assert.equal(milliseconds(0.42), '0.4 ms');
+  assert.equal(milliseconds(130.4), '130 ms');
+  assert.equal(share(0), '0 %');
+  assert.equal(share(0.0002), '< 0.1 %');
+  assert.equal(share(0.02), '2.0 %');
+  assert.equal(share(1), '100 %');
+  assert.equal(ago(null, 0), 'never');
+  assert.equal(ago('2026-11-20T10:00:00Z', Date.UTC(2026, 10, 20, 10, 3, 4)),
+    '3 min 4 s ago');
+});
+
+test('the worse of delay and loss names a link', () => {
+  assert.equal(quality({ rtt_ms: 1, loss: 0 }), 'good');
+  assert.equal(quality({ rtt_ms: 100, loss: 0 }), 'fair');
+  assert.equal(quality({ rtt_ms: 1, loss: 0.02 }), 'fair');
+  assert.equal(quality({ rtt_ms: 1, loss: 0.05 }), 'poor');
+  assert.equal(quality({ rtt_ms: 900, loss: 0 }), 'poor');
+  assert.equal(quality({ rtt_ms: null, loss: null }), 'unknown');
+  const widths = [0, 1e3, 1e4, 1e6, 1e9, 1e15].map(thickness);
+  assert.deepEqual(widths, [...widths].sort((a, b) => a - b));
+  assert.ok(widths[0] >= 1 && widths.at(-1) <= 6);
+});
+
+const places = (graph) => new Map(
+  [...graph.nodes.values()].map((n) => [n.id, `${n.x} ${n.y}`]));
+
+test('nodes keep their place from answer to answer', () => {
+  const graph = newGraph();
+  assert.ok(updateGraph(graph, ring(40), 0));
+  const before = places(graph);
+  assert.equal(new Set(before.values()).size, 40);
+  const slower = ring(40);
+  for (const link of slower.links) link.rtt_ms = 999;
+  assert.equal(updateGraph(graph, slower, 1), false);
+  assert.deepEqual(places(graph), before);
+  assert.equal([...graph.links.values()][0].data.rtt_ms, 999);
+});
+
+test('a new node comes in beside its neighbour', () => {
+  const graph = newGraph();
+  updateGraph(graph, mesh(4), 0);
+  const neighbour = graph.nodes.get(nodeId(3));
+  Object.assign(neighbour, { x: 1000, y: -500 });
+  const { nodes, links } = mesh(4);
+  const grown = {
+    nodes: [...nodes, topologyNode(7), topologyNode(8)],
+    links: [...links, topologyLink(3, 7), topologyLink(7, 8)],
+  };
+  assert.ok(updateGraph(graph, grown, 1));
+  for (const n of [7, 8]) {
+    const { x, y } = graph.nodes.get(nodeId(n));
+    assert.ok(Math.hypot(x - 1000, y + 500) <= 100, `${n} is at ${x} ${y}`);
+  }
+});
+
+test('what is gone is marked, and then vanishes', () => {
+  const graph = newGraph();
+  updateGraph(graph, mesh(5), 0);
+  const dead = graph.nodes.get(nodeId(4));
+  assert.ok(updateGraph(graph, killed(mesh(5), 4), 1000));
+  assert.equal(graph.links.size, 10);
+  assert.equal([...graph.links.values()].filter(isLost).length, 4);
+  assert.equal(dead.degree, 0);
+  assert.equal(expireGraph(graph, 1000 + ghostMs - 1), false);
+  assert.ok(expireGraph(graph, 1000 + ghostMs));
+  assert.equal(graph.links.size, 6);
+  assert.equal(graph.nodes.size, 5); // the node itself is still told of
+  updateGraph(graph, mesh(4), 9000);
+  assert.ok(expireGraph(graph, 9000 + ghostMs));
+  assert.equal(graph.nodes.size, 4);
+});
+
+test('a node that comes back in time was never gone', () => {
+  const graph = newGraph();
+  updateGraph(graph, mesh(5), 0);
+  const before = places(graph);
+  updateGraph(graph, mesh(4), 1000);
+  assert.ok(updateGraph(graph, mesh(5), 2000));
+  assert.equal(expireGraph(graph, 1000 + ghostMs), false);
+  assert.deepEqual(places(graph), before);
+  assert.ok(![...graph.links.values()].some(isLost));
+});
+
+test('links to nobody and to oneself are left out', () => {
+  const graph = newGraph();
+  const { nodes, links } = mesh(2);
+  updateGraph(graph, {
+    nodes, links: [...links, topologyLink(0, 9), topologyLink(1, 1)],
+  }, 0);
+  assert.equal(graph.links.size, 1);
+});
+
+test('health is read line by line', () => {
+  const text = '[+]store ok\n[!]mdns degraded: no avahi: start it\n' +
+    '[-]p2p failed: port taken\nreadyz check failed\n';
+  assert.deepEqual(parseReadyz(text), [
+    { name: 'store', state: 'well', text: 'ok' },
+    { name: 'mdns', state: 'degraded', text: 'no avahi: start it' },
+    { name: 'p2p', state: 'failed', text: 'port taken' },
+  ]);
+  assert.deepEqual(parseReadyz('ok\n'), []);
+});
+
+test('a peer that is not well comes with what to do', () => {
+  assert.equal(advice(peer(1)), '');
+  assert.equal(advice(peer(1, { last_error: 'timed out' })), '');
+  for (const state of ['failed', 'connecting'])
+    assert.match(advice(awayPeer(2, 'x: timed out', { state })), /firewall/);
+  assert.match(advice(awayPeer(2, 'the peer is not who it should be')), /present id/);
+  assert.match(advice(awayPeer(2, null, { addresses: [] })), /No address/);
+  assert.match(advice(awayPeer(2, 'x', { banned: true })), /Unban/);
+  assert.match(advice(awayPeer(2, 'never seen before')), /tried again/);
+});
+
+test('what to connect to is recognised', () => {
+  const id = 'ab'.repeat(32);
+  assert.deepEqual(connectTo(` ${id}@192.0.2.7:8421\n`),
+    { address: `${id}@192.0.2.7:8421` });
+  assert.deepEqual(connectTo(id), { address: id });
+  assert.deepEqual(connectTo('node' + 'a2'.repeat(40)),
+    { ticket: 'node' + 'a2'.repeat(40) });
+  assert.equal(connectTo('192.0.2.7:8421'), null);
+  assert.equal(connectTo(''), null);
+});
+
+test('speeds are read as they are written, or not at all', () => {
+  const cases = [['', 0], ['0', 0], ['none', 0], ['10 MB/s', 10e6], ['10MB', 10e6],
+    ['80 Mbit/s', 10e6], ['1.5 MiB/s', 1572864], ['1,5 kB', 1500], ['512 KiBps', 524288],
+    ['1 GiB/s', 2 ** 30], ['8 bit/s', 1]];
+  for (const [text, bytes] of cases) assert.equal(parseSpeed(text), bytes, text);
+  for (const text of ['10', 'fast', '-1 MB/s', '10 Mb/s', '1e9 B', '99 GB/s', '0.1 bit/s'])
+    assert.equal(parseSpeed(text), null, text);
+});
+
+test('times and parts are read as they are written, or not at all', () => {
+  const times = [['', 0], ['90 s', 90], ['10min', 600], ['1,5 h', 5400], ['2 d', 172800],
+    ['10', null], ['0 s', null], ['soon', null], ['400 d', null]];
+  for (const [text, seconds] of times) assert.equal(parseTime(text), seconds, text);
+  const parts = [['', []], ['0-4096', [[0, 4096]]],
+    ['16-32 MiB, 100 MB - 101 MB', [[2 ** 24, 2 ** 25], [1e8, 101e6]]],
+    ['1.5 KiB–2 KiB,', [[1536, 2048]]],
+    ['5', null], ['9-5', null], ['0-1, x', null], ['0-1 KB', null]];
+  for (const [text, ranges] of parts) assert.deepEqual(parseParts(text), ranges, text);
+});
+
+test('a speed that was written is read as the same number', () => {
+  assert.equal(speedText(10e6, false), '10 MB/s');
+  assert.equal(speedText(10e6, true), '80 Mbit/s');
+  assert.equal(speedText(2 ** 20, false), '1 MiB/s');
+  assert.equal(speedText(0), '');
+  for (const bytes of [1, 7, 999, 1000, 1024, 1572864, 12345678, 2 ** 33, 2 ** 34])
+    for (const inBits of [false, true])
+      assert.equal(parseSpeed(speedText(bytes, inBits)), bytes);
+});
+
+test('an entry of the week in words', () => {
+  assert.equal(daysText(undefined), 'Every day');
+  assert.equal(daysText(['sun', 'sat']), 'Sat and Sun');
+  assert.equal(daysText(['mon', 'tue', 'wed', 'thu', 'fri']), 'Mon to Fri');
+  assert.equal(daysText(['mon', 'wed', 'thu', 'fri', 'sun']), 'Mon, Wed to Fri and Sun');
+  assert.equal(daysText(['tue']), 'Tue');
+  assert.equal(hoursText({ from: '00:00', to: '24:00' }), 'all day');
+  assert.equal(hoursText({ from: '22:00', to: '24:00' }), '22:00 to midnight');
+  assert.equal(hoursText({ from: '22:00', to: '06:00' }), '22:00 to 06:00 of the next day');
+  assert.equal(whenText({ from: '08:00', to: '18:00' }), 'Every day, 08:00 to 18:00');
+  assert.equal(whatText({ upload_bytes_per_s: 1e6 }),
+    'sends at most 1 MB/s, receives as fast as it can');
+  assert.equal(whatText({}), 'sends and receives as fast as it can');
+  assert.equal(whatText({ upload_bytes_per_s: 1e6, download_bytes_per_s: 1e6 }, true),
+    'sends and receives at most 8 Mbit/s each');
+});
+
+test('a key of a document is any bytes, and has an address of its own', () => {
+  const bytes = Uint8Array.from([97, 0, 255, 63]);
+  assert.equal(toBase64(bytes), 'YQD_Pw');
+  assert.deepEqual(fromBase64('YQD_Pw'), bytes);
+  assert.equal(keyText({ key_b64: 'YQD_Pw' }), 'a\\x00\\xFF?');
+  assert.equal(keyText({ key: 'a\u202eb' }), 'a\\u{202E}b');
+  assert.ok(isSameKey({ key: 'a' }, { key_b64: 'YQ' }));
+  const address = (entry, options) => {
+    const { pathname, search } = new URL(routes.docEntry('d', entry, options), 'http://node');
+    return pathname.replace('/api/v1/docs/d/entries/', '') + search;
+  };
+  assert.equal(address({ key: 'a/b c?' }), 'a/b%20c%3F');
+  assert.equal(address({ key: '..' }), 'Li4?enc=base64url');
+  assert.equal(address({ key: 'a/./b' }, { prefix: 'true' }), 'YS8uL2I?enc=base64url&prefix=true');
+  assert.equal(address({ key: 'ü' }), 'w7w?enc=base64url');
+  assert.equal(address({ key: '' }), '?enc=base64url');
+  assert.match(routes.docEntries('d', { prefix: 'a b' }), /\?prefix=YSBi&enc=base64url$/);
+});
+
+test('keys that begin alike are folders', () => {
+  const list = ['a/1', 'a/2', 'a/b/3', 'c', 'd/'].map((key) => ({ key }));
+  assert.deepEqual(foldersOf([...list, { key_b64: 'YS8' }], ''), [['a/', 3], ['d/', 1]]);
+  assert.deepEqual(foldersOf(list.slice(0, 3), 'a/'), [['a/b/', 1]]);
+  assert.deepEqual(foldersAbove('a/b/c'), ['', 'a/', 'a/b/']);
+});
+
+test('a value is shown as it is written', () => {
+  assert.equal(textOf(Uint8Array.from([0xff])), null);
+  assert.equal(textOf(Uint8Array.from([0xef, 0xbb, 0xbf, 97])), '\ufeffa');
+  assert.equal(readable('a\n\tb\u0007'), 'a\n\tb\\u{7}');
+  assert.equal(indented('{"a":[1,2.50,{}],"b,":"}\\"{","c":[]}'), [
+    '{', '  "a": [', '    1,', '    2.50,', '    {}', '  ],', '  "b,": "}\\"{",', '  "c": []', '}',
+  ].join('\n'));
+  assert.equal(indented('[[1e999],[]]'), '[\n  [\n    1e999\n  ],\n  []\n]');
+  for (const text of ['1', '"a"', '{', '[1,]', 'text']) assert.equal(indented(text), null);
+  assert.equal(hexLines(Uint8Array.from({ length: 17 }, (_, i) => 60 + i)),
+    '000000  3c 3d 3e 3f 40 41 42 43 44 45 46 47 48 49 4a 4b  <=>?@ABCDEFGHIJK\n' +
+    `000010  4c${' '.repeat(47)}L`);
+});
+
+test('every path that the page calls is in the description of the interface', () => {
+  const file = fileURLToPath(new URL('../../../openapi/openapi.yaml', import.meta.url));
+  const known = Object.keys(parse(readFileSync(file, 'utf8')).paths).map((path) =>
+    new RegExp(`^${path.replace(/\{path\}/g, '.+').replace(/\{[^}]+\}/g, '[^/]+')}$`));
+  for (const [name, route] of Object.entries(routes)) {
+    const path = route.length ? route('x', { key: 'k' }) : route();
+    const { pathname } = new URL(path, 'http://node');
+    assert.ok(known.some((pattern) => pattern.test(pathname)), `${name}: ${pathname}`);
+  }
+});
+
+const well = {
+  node: { p2p_state: 'running', p2p: {} }, parts: [], now: Date.parse('2026-12-24T10:00:00Z'),
+  storage: { used: 10, free: 90 * 2 ** 30, quota: 0, by: { cache: { bytes: 0 } } },
+  machines: [{ id: 'a', name: 'attic', self: true, connected: true },
+    { id: 'b', name: 'barn', self: false, connected: true }],
+  transfers: [{ state: 'running' }],
+};
+
+test('the first line says that all is well, or the worst first', () => {
+  assert.deepEqual(troublesOf(well), []);
+  assert.equal(summaryOf(well), '2 machines, 1 transfer, 90.0 GiB free');
+  const lost = { ...well.machines[1], connected: false };
+  const failed = { state: 'failed', hash: 'ab'.repeat(32), name: 'x.iso', ended: '2026-12-24T09:30:00Z',
+    error: { code: 'not_found', detail: 'peer 1 says no; peer 2 says no' } };
+  const troubles = troublesOf({ ...well, machines: [well.machines[0], lost], transfers: [failed],
+    storage: { ...well.storage, used: 99, free: 1 },
+    parts: [{ name: 'store', state: 'failed', text: 'disk full' }] });
+  assert.deepEqual(troubles.map((it) => it.text), ['store: disk full', 'Almost full: 1 B free.',
+    'barn does not answer.', 'x.iso did not arrive: no machine has it.']);
+  assert.equal(troublesOf({ ...well, transfers: [{ ...failed, ended: '2026-12-24T08:00:00Z' }] }).length, 0);
+  const [first, second] = ['2026-12-24T09:00:00Z', '2026-12-24T09:40:00Z'];
+  assert.deepEqual(troublesOf({ ...well, transfers: [{ ...failed, created: first },
+    { hash: failed.hash, state: 'running', created: second }] }), [], 'it is fetched again');
+  const open = { ...well.node, http_protected: false, http_listening: ['127.0.0.1:80', '0.0.0.0:80'] };
+  const at = (host, node = open) => troublesOf({ ...well, node, host }).length;
+  assert.deepEqual([at('nas.lan'), at('localhost'), at('127.0.0.1'), at('[::1]'),
+    at('nas.lan', { ...open, http_protected: true }),
+    at('nas.lan', { ...open, http_listening: ['127.0.0.1:80'] })], [1, 0, 0, 0, 0, 0]);
+});
+
+test('the first line names an image with too few replicas, and leads to the images', () => {
+  const troubles = (line) => troublesOf({ ...well, parts: parseReadyz(line) });
+  assert.deepEqual(troubles('[+]images ok'), []);
+  assert.deepEqual(troubles('[!]images degraded: x:1 has 1 of 2 replicas')
+    .map(({ text, href }) => [text, href]), [['The image x:1 has 1 of 2 replicas.', '#/images']]);
+});
+
+test('what happened is told once, the latest first', () => {
+  const hash = (n) => String(n).repeat(64);
+  const told = happenings({
+    transfers: [{ id: 't', hash: hash(1), name: 'a.iso', state: 'completed', size: 2048,
+      bytes_fetched: 2048, ended: '2026-12-24T10:00:03Z' }],
+    uploads: ['01', '02'].map((s, i) => ({ id: `u${i}`, hash: hash(2), name: 'b.iso', peer: 'p',
+      state: 'completed', ended: `2026-12-24T10:00:${s}Z` })),
+    peers: [{ id: 'q', name: 'barn', version: '1', state: 'failed', since: '2026-12-24T11:00:00Z',
+      addresses: [{ last_ok: '2026-12-24T10:00:04Z' }, { last_ok: null }] }],
+    blobs: [1, 3].map((n) => ({ hash: hash(n), names: [`${n}.bin`], tags: [], state: 'complete',
+      added: '2026-12-24T10:00:00Z' })),
+    nameOf: () => 'garage',
+  }, 9).map((it) => `${it.who} ${it.text}`);
+  assert.deepEqual(told, ['barn is gone', 'a.iso arrived, 2.00 KiB', 'garage took b.iso', '3.bin was added']);
+});
+
+test('files that were added together are one line', () => {
+  const blobs = ['10:00:09', '10:00:05', '10:00:01', '08:00:00'].map((time, i) => ({ hash: `${i}`,
+    names: [`${i}.jpg`], state: 'complete', added: `2026-12-24T${time}Z` }));
+  const told = happenings({ transfers: [], uploads: [], peers: [], blobs, nameOf: () => '' }, 9);
+  assert.deepEqual(told.map((it) => `${it.who} ${it.text}`),
+    ['0.jpg and others were added', '3.jpg was added']);
+  const two = happenings({ transfers: [], uploads: [], peers: [], blobs: blobs.slice(1, 3), nameOf: () => '' }, 9);
+  assert.deepEqual(two.map((it) => it.text), ['and another were added']);
+});
+
+test('JSON and YAML: colours lose no letter, and faults have a line', async () => {
+  const texts = { json: '{"a": [1, true, "x\\""], "b": null}',
+    yaml: '# plan\nkeep: 14\nname: "x: y"\nlist:\n  - on: true\n  - a, b # no\nurl: http://x/y\n' };
+  for (const [syntax, text] of Object.entries(texts))
+    assert.equal(coloured(text, syntax).map(([, piece]) => piece).join(''), text);
+  assert.equal(await faultOf(texts.json, 'json'), '');
+  assert.deepEqual(coloured('a: 1', 'yaml'), [['key', 'a'], ['', ': '], ['number', '1']]);
+  assert.match(await faultOf('{\n"a": 1,\n}', 'json'), /^line 3: /);
+  assert.equal(syntaxOf('x/plan.YML', ''), 'yaml');
+  assert.equal(syntaxOf('motd', 'hello'), '');
+});
+
+test('requests of the API as code', () => {
+  const [get, put] = operationsOf({ paths: {
+    '/api/v1/tags/{name}': {
+      parameters: [{ $ref: '#/components/parameters/Name' }],
+      get: { operationId: 'getTag', parameters: [{ name: 'enc', in: 'query', schema: { enum: ['a'] } }] },
+      put: { operationId: 'putTag', requestBody: { content: { 'application/json': { example: { a: "it's" } } } } },
+    } }, components: { parameters: { Name: { name: 'name', in: 'path', required: true } } } });
+  assert.equal(pathOf(get, { name: 'a/b c', enc: 'a' }), 'api/v1/tags/a/b%20c?enc=a');
+  assert.match(pathOf(put, {}), /\{name\}$/);
+  const request = { method: 'PUT', url: 'http://x/', body: put.bodyExample };
+  assert.equal(languages.curl(request), `curl -X PUT --json '{\n  "a": "it'\\''s"\n}' 'http://x/'`);
+  for (const language of ['Python', 'JavaScript'])
+    assert.ok(languages[language](request).includes(JSON.stringify(request.body)));
+});

@@ -1,0 +1,146 @@
+// The dashboard of one node shows another machine of the cluster.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { assertCalm, goTo, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { pattern } from '../lib/content.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { startCluster } from '../lib/kv.mjs';
+import { PASSWORD, setPassword } from '../lib/login.mjs';
+import { until } from '../lib/wait.mjs';
+
+const named = (t, name) =>
+  Firnd.start(t, { cluster: 'browser-nodes.test', args: [`--node.name=${name}`] });
+
+test('the menu of machines', { skip: missing }, async (t) => {
+  const [alder, birch] = await Promise.all([named(t, 'alder'), named(t, 'birch')]);
+  await alder.connect(birch.peer);
+  await until('they are one cluster', async () =>
+    (await alder.api('GET', '/nodes')).items.length === 2);
+  await birch.addBytes(pattern(1_000_000), { tag: 'only-there' });
+  const { token } = await alder.api('POST', '/tokens',
+    { json: { name: 'browser', scopes: ['operator'] } });
+
+  const browser = await openBrowser(t);
+  const context = await browser.newContext({
+    extraHTTPHeaders: { authorization: `Bearer ${token}` } });
+  const page = await openPage(context, alder.url('/#/files'));
+  const choose = async (name) => {
+    await page.getByRole('button', { name: /show another machine/ }).click();
+    await page.getByRole('menuitem', { name }).click();
+  };
+
+  await t.test('the search finds a file on another machine', async () => {
+    await page.waitForSelector('.pill.good');
+    await page.keyboard.press('/');
+    await page.keyboard.type('only-');
+    const hit = page.getByRole('link', { name: 'only-there File on birch' });
+    await hit.click();
+    await page.waitForSelector('.machine-mark >> text=birch');
+    await page.locator('.drawer', { hasText: 'only-there' }).waitFor();
+    await page.goto(alder.url('/#/files'));
+  });
+
+  await t.test('shows another machine, marked with its name', async () => {
+    await page.waitForSelector('.pill.good');
+    assert.equal(await page.locator('.machine-mark').count(), 0);
+    await choose('birch');
+    await page.waitForSelector('.machine-mark >> text=birch');
+    await page.waitForSelector('.blob >> text=only-there');
+    await page.waitForSelector('.pill.good');
+    assert.match(await page.title(), /birch/);
+  });
+
+  await t.test('its events arrive, and its other pages are there', async () => {
+    await birch.addBytes(pattern(2_000), { tag: 'just-now' });
+    await page.waitForSelector('.blob >> text=just-now');
+    await goTo(page, 'This machine');
+    await page.locator('.node-card', { hasText: birch.id }).waitFor();
+    await goTo(page, 'Machines');
+    await page.waitForSelector('main >> text=alder');
+    assert.match(page.url(), /\?node=birch#\/machines$/);
+  });
+
+  await t.test('a file goes there', async () => {
+    await goTo(page, 'Overview');
+    await page.setInputFiles('input[type=file]',
+      { name: 'new.bin', mimeType: 'application/octet-stream', buffer: Buffer.from(pattern(300_000)) });
+    await page.waitForSelector('.upload[data-state=done]');
+    assert.equal((await birch.blobs()).items.length, 3);
+    assert.equal((await alder.blobs()).items.length, 0);
+    assertCalm(page);
+  });
+
+  await t.test('lost contact is said, and its end', async () => {
+    await birch.stop();
+    await page.waitForSelector('.machine-mark.lost >> text=No contact with birch');
+    await birch.restart({ samePort: true });
+    await page.waitForSelector('.machine-mark:not(.lost)', { timeout: 30_000 });
+  });
+
+  await t.test('and back', async () => {
+    await choose('alder');
+    await goTo(page, 'This machine');
+    await page.locator('.node-card', { hasText: alder.id }).waitFor();
+    assert.equal(await page.locator('.machine-mark').count(), 0);
+  });
+});
+
+test('the login of the first machine is that for the others', { skip: missing }, async (t) => {
+  const [alder, birch] = await Promise.all([named(t, 'alder'), named(t, 'birch')]);
+  await alder.connect(birch.peer);
+  await until('they are one cluster', async () =>
+    (await alder.api('GET', '/nodes')).items.length === 2);
+  const context = await (await openBrowser(t)).newContext();
+
+  // Without a password this machine is open to its users, and others are not.
+  const page = await context.newPage();
+  await page.goto(alder.url('/?node=birch#/'));
+  await page.waitForSelector('.machine-mark.lost >> text=the request has no login');
+
+  await setPassword(alder);
+  await page.goto(alder.url('/'));
+  await page.fill('[name=password]', PASSWORD);
+  await page.click('.login button[type=submit]');
+  await page.waitForSelector('.verdict');
+  await page.getByRole('button', { name: /show another machine/ }).click();
+  await page.getByRole('menuitem', { name: 'birch' }).click();
+  await page.waitForSelector('.machine-mark >> text=birch');
+  await page.waitForSelector('.pill.good');
+  await page.setInputFiles('input[type=file]',
+    { name: 'new.bin', mimeType: 'application/octet-stream', buffer: Buffer.from('new') });
+  await page.waitForSelector('.upload[data-state=done]');
+  assert.equal((await birch.blobs()).items.length, 1);
+});
+
+test('settings are changed on the page, here or everywhere', { skip: missing }, async (t) => {
+  const nodes = await startCluster(t, 2, { options: { args: ['--images.grace=7m'] } });
+  const context = await (await openBrowser(t)).newContext();
+  const page = await openPage(context, nodes[0].url('/#/node'));
+  const press = (name) => page.getByRole('button', { name, exact: true }).click();
+  const change = async (name, value, at) => {
+    await press(`Change ${name}`);
+    await page.getByLabel('Value').fill(value);
+    await page.getByLabel('Where').selectOption(at);
+    await press('Change');
+  };
+  const holds = (text, count) => until(`log.level is ${text} on ${count}`, async () => {
+    const all = await Promise.all(nodes.map((node) => node.api('GET', '/config')));
+    return all.filter((it) => it.items.find((of) => of.name === 'log.level').text === text).length === count;
+  });
+
+  await press('All');
+  await page.locator('.settings', { hasText: 'images.grace' }).waitFor();
+  for (const name of ['images.grace', 'http.listen'])
+    assert.equal(await page.getByRole('button', { name: `Change ${name}` }).count(), 0, name);
+  await change('log.level', 'debug', 'this machine');
+  await holds('debug', 1);
+  await change('log.level', 'loud', 'this machine');
+  await page.locator('.notice.error', { hasText: /log.level: .*loud/ }).waitFor();
+  await change('log.level', '', 'this machine');
+  await holds('info', 2);
+  await change('log.level', 'warn', 'all machines of the cluster');
+  await holds('warn', 2);
+  await page.locator('.settings tr', { hasText: 'log.level' }).getByText('warn', { exact: true }).waitFor();
+  assert.match(page.complaints.join(), /^error: [^,]* 400 \(Bad Request\)$/, 'the refusal only');
+});

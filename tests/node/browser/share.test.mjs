@@ -1,0 +1,108 @@
+// The dashboard opens a file only on Share. SCREENSHOTS names a folder for a picture of each view.
+
+import assert from 'node:assert/strict';
+import { readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { firn } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { PASSWORD, setPassword } from '../lib/login.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+/** Each page has a file of its name, so a new page is visited too. */
+const pageNames = readdirSync(new URL('../../../web/src/pages', import.meta.url))
+  .map((file) => file.replace('.js', '').replace('documents', 'docs'))
+  .filter((name) => name !== 'login');
+
+async function cli(node, ...args) {
+  const done = await firn(args, { url: node.url(''), env: { FIRN_DATA_DIR: node.dir } });
+  assert.equal(done.code, 0, done.err);
+  return done.out;
+}
+
+test('the dashboard, as admin', { skip: missing }, async (t) => {
+  const nodes = await Promise.all([1, 2].map(() => Firnd.start(t, { cluster: '' })));
+  const [a, b] = nodes;
+  await a.api('POST', '/cluster');
+  const { code } = await a.api('POST', '/cluster/invitations');
+  await b.api('POST', '/cluster/join', { json: { code } });
+  await until('the members are linked', () => a.isLinkedTo(b.id));
+  const folder = tempDir(t);
+  writeFileSync(join(folder, 'payroll.txt'), 'salaries');
+  writeFileSync(join(folder, 'notes.txt'), 'notes');
+  await cli(a, 'add', folder);
+  const { hash } = await a.api('POST', '/blobs?name=report.pdf', { body: 'a report' });
+  const remote = await b.api('POST', '/blobs?name=plan.pdf', { body: 'a plan' });
+  await a.api('PUT', '/images/debian/12', { body: 'a disk' });
+  await a.fetch({ hash: remote.hash, peers: [b.peer] });
+  await a.api('PUT', '/docs/metadata/entries/motd', { body: 'hello' });
+  const blobs = (await a.api('GET', '/blobs')).items;
+  const docs = (await a.api('GET', '/docs')).items;
+  await setPassword(a);
+
+  const context = await (await openBrowser(t)).newContext(
+    { permissions: ['clipboard-read', 'clipboard-write'] });
+  await context.request.post(a.url('/api/v1/session'), { data: { password: PASSWORD } });
+  const state = () => Promise.all(nodes.flatMap((node) =>
+    [cli(node, 'access'), cli(node, 'audit', '--json')]));
+  const before = await state();
+  const page = await openPage(context, a.url('/'));
+  const drawer = page.locator('.drawer');
+  const shoot = (name) => process.env.SCREENSHOTS &&
+    page.screenshot({ path: join(process.env.SCREENSHOTS, `${name.replace('/', '-').slice(0, 24)}.png`) });
+
+  // Event streams and polls of the log stay open; all other requests end.
+  const pending = new Set();
+  page.on('request', (request) => /\/events|wait=/.test(request.url()) || pending.add(request));
+  page.on('response', (response) => pending.delete(response.request()));
+  page.on('requestfailed', (request) => pending.delete(request));
+  const settle = () => until('the page has loaded its data', async () => {
+    await page.evaluate(() => new Promise((done) => {
+      requestAnimationFrame(() => requestAnimationFrame(done));
+    }));
+    return pending.size === 0;
+  }).catch(() => assert.fail(`no response to ${[...pending].map((it) => it.url()).join(' ')}`));
+
+  /** Shows `address`, waits for `selector`, and unfolds what the view has folded. */
+  async function view(address, selector = 'main') {
+    await page.evaluate((to) => { location.hash = to; }, `#/${address}`);
+    await page.waitForSelector(selector);
+    await settle();
+    await page.evaluate(() => {
+      for (const it of document.querySelectorAll('summary, .fold-button[aria-expanded=false]')) it.click();
+    });
+    await settle();
+    await shoot(address);
+  }
+  const viewFile = (id) => view(`files/${id}`, `.drawer:has([title="${id}"]) #share-title`);
+
+  await t.test('viewing every page and drawer changes neither access nor the audit log', async () => {
+    for (const name of [...pageNames, 'transfers/done']) await view(name);
+    for (const blob of blobs) await viewFile(blob.hash);
+    for (const node of nodes) await view(`machines/${node.id}`, `.drawer [data-id="${node.id}"]`);
+    for (const doc of docs) await view(`docs/${doc.id}`);
+    await page.goto(a.url(`/?node=${b.id}`));
+    pending.clear();
+    await viewFile(remote.hash);
+    assert.deepEqual(await state(), before);
+    assertCalm(page);
+  });
+
+  await t.test('Share opens the file and says until when; Revoke closes it', async () => {
+    await page.goto(a.url(`/#/files/${hash}`));
+    await drawer.getByRole('button', { name: 'Share' }).click();
+    await page.locator('.notice', { hasText: `firn access --withdraw ${hash}` }).waitFor();
+    await drawer.getByText(/Anyone with the ticket can download until \d+ \w+ \d{4}/).waitFor();
+    await shoot('shared');
+    assert.match(await page.evaluate(() => navigator.clipboard.readText()), /^blob/);
+    assert.match(await cli(a, 'access'), new RegExp(hash));
+    assert.match(await cli(a, 'audit', '--json'), /getBlobTicket/);
+    await drawer.getByRole('button', { name: 'Revoke' }).click();
+    await drawer.getByRole('button', { name: 'Share' }).waitFor();
+    assert.equal(await cli(a, 'access'), before[0]);
+    assertCalm(page);
+  });
+});

@@ -1,0 +1,313 @@
+// Folders as people have them: unreadable entries, dates, and targets that are small or
+// refuse some entries.
+import assert from 'node:assert/strict';
+import { execFile, execFileSync, spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import {
+  chmodSync, copyFileSync, lstatSync, mkdirSync, readdirSync, readFileSync, symlinkSync,
+  truncateSync, writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { test } from 'node:test';
+
+import { code, firn, program } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { Iroh035 } from '../lib/iroh.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { scoped, tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const MiB = 1 << 20;
+const released = releasedPrograms('6f22737');
+
+/** `files`: { path: content }. */
+function makeFiles(dir, files) {
+  for (const [path, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(dir, path)), { recursive: true });
+    writeFileSync(join(dir, path), content);
+  }
+  return dir;
+}
+
+const listed = (dir) => readdirSync(dir, { recursive: true }).sort();
+
+async function ok(node, cwd, ...args) {
+  const got = await firn(args, { url: node.url(''), cwd });
+  assert.equal(got.code, code.ok, got.err);
+  return got.out.trim();
+}
+
+/** The client as a user to whom permissions apply. `before`: shell commands. */
+function asUser(t, node, cwd, args, before = '') {
+  const copy = join(tempDir(t), 'firn');
+  copyFileSync(program, copy);
+  for (const dir of [dirname(copy), cwd]) chmodSync(dir, 0o777);
+  // In a user namespace there is only one user, who can give up the capabilities.
+  const drop = process.getuid() === 0 ? 'setpriv --bounding-set=-all --inh-caps=-all' : '';
+  return new Promise((resolve) => execFile('sh',
+    ['-c', `${before} exec ${drop} "$0" "$@"`, copy, '--url', node.url(''), ...args], { cwd },
+    (error, out, err) => resolve({ code: error?.code ?? 0, out: out.trim(), err })));
+}
+
+const succeeds = (...command) => spawnSync(command[0], command.slice(1)).status === 0;
+
+/** A mounted folder, or undefined. */
+function mount(scope, how) {
+  const dir = tempDir(scope);
+  if (!how(dir)) return undefined;
+  scope.after(() => execFileSync('umount', ['-l', dir]));
+  return dir;
+}
+
+const smallDisk = (scope, bytes) =>
+  mount(scope, (dir) => succeeds('mount', '-t', 'tmpfs', '-o', `size=${bytes}`, 'tmpfs', dir));
+
+test('what is sent of a folder', async (t) => {
+  const node = await Firnd.start(t);
+  const pathsOf = async (hash) =>
+    (await node.api('GET', `/collections/${hash}`)).items.map((entry) => entry.path).sort();
+
+  await t.test('an unreadable entry is named, with the options that leave it out', async (tt) => {
+    const cwd = makeFiles(tempDir(tt), { 'disk/notes': 'text', 'disk/secret': 'text' });
+    mkdirSync(join(cwd, 'disk/lost+found'), 0);
+    chmodSync(join(cwd, 'disk/secret'), 0);
+    for (const command of ['send', 'add']) {
+      const run = (...args) => asUser(tt, node, cwd, [command, ...args, 'disk']);
+      const refused = await run('-q');
+      assert.deepEqual([refused.code, refused.out], [code.failed, '']);
+      assert.match(refused.err, /disk\/secret \(Permission denied\) and 1 more cannot be read/);
+      assert.match(refused.err, /--skip-unreadable or --exclude/);
+      assert.match((await run('--skip-unreadable')).err, /not sent: disk\/lost\+found: Permission/);
+      for (const options of [['--skip-unreadable'], ['--exclude', 'lost+found', '--exclude=secret']]) {
+        const got = await run('--json', ...options);
+        assert.equal(got.code, code.ok, got.err);
+        assert.deepEqual(await pathsOf(JSON.parse(got.out).hash), ['disk/notes']);
+      }
+    }
+    const files = await asUser(tt, node, cwd, ['add', '--skip-unreadable', 'disk/secret', 'disk/notes']);
+    assert.equal(files.code, code.ok, files.err);
+    assert.match(files.out, /^\w{64} {2}disk\/notes$/);
+  });
+
+  await t.test('a file that fails while it is read can be skipped too', async (tt) => {
+    const cwd = makeFiles(tempDir(tt), { notes: 'text' });
+    const args = ['send', '--json', 'notes', '/proc/self/mem'];
+    const refused = await firn(args, { url: node.url(''), cwd });
+    assert.match(refused.err, /mem: Input\/output error\n.*--skip-unreadable/);
+    const { hash } = JSON.parse(await ok(node, cwd, ...args, '--skip-unreadable'));
+    assert.deepEqual(await pathsOf(hash), ['notes']);
+  });
+
+  await t.test('what will not arrive is noted, one line each', async (tt) => {
+    const cwd = makeFiles(tempDir(tt), { 'odd/kept': 'text', 'odd/new\nline': 'text' });
+    symlinkSync('../../out', join(cwd, 'odd/up'));
+    const run = async (...args) => (await firn(args, { url: node.url(''), cwd })).err;
+    const notes = await run('send', 'odd');
+    assert.match(notes, /^not sent: odd\/new\\x0aline: /im);
+    assert.match(notes, /^receivers may leave out odd\/up: the link leads out/m);
+    assert.match(await run('add', 'odd', '--exclude', 'odd'), /not added: odd: it matches/);
+  });
+
+  await t.test('--exclude takes names, ends of paths, and paths from the top', async (tt) => {
+    const all = ['p/a.tmp', 'p/build/x', 'p/keep', 'p/src/b.tmp', 'p/src/build', 'p/src/keep'];
+    const cwd = makeFiles(tempDir(tt), Object.fromEntries(all.map((path) => [path, path])));
+    for (const [pattern, ...gone] of [
+      ['*.tmp', 'p/a.tmp', 'p/src/b.tmp'], ['build', 'p/build/x', 'p/src/build'],
+      ['build/', 'p/build/x'], ['/*.tmp', 'p/a.tmp'], ['./build', 'p/build/x'],
+      ['src/build', 'p/src/build'], ['p/build', 'p/build/x'], ['uild'],
+    ]) {
+      const hash = await ok(node, cwd, 'add', '-q', '--exclude', pattern, 'p');
+      assert.deepEqual(await pathsOf(hash), all.filter((path) => !gone.includes(path)), pattern);
+    }
+    assert.match(await ok(node, cwd, 'add', '--exclude=*.tmp', 'p/a.tmp', 'p/keep'),
+      /^\w{64} {2}p\/keep$/);
+  });
+});
+
+test('dates and names travel', async (t) => {
+  const [a, b] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
+  const from = makeFiles(tempDir(t), { 'photos/trip/1.jpg': 'one', 'photos/2.jpg': 'two' });
+  symlinkSync('2.jpg', join(from, 'photos/best'));
+  const paths = listed(from);
+  paths.forEach((path, i) => execFileSync('touch',
+    ['-h', '-d', `${1965 + 10 * i}-07-01 12:00:00.123456789`, join(from, path)]));
+  const timeOf = (...path) => lstatSync(join(...path), { bigint: true }).mtimeNs;
+  const assertTimes = (dir) => assert.deepEqual(paths.map((path) => timeOf(dir, path)),
+    paths.map((path) => timeOf(from, path)));
+
+  await t.test('--times keeps those of files, folders and links', async (tt) => {
+    const to = tempDir(tt);
+    await ok(b, to, 'get', await ok(a, from, 'send', '-q', 'photos'));
+    assert.notEqual(timeOf(to, 'photos/2.jpg'), timeOf(from, 'photos/2.jpg'));
+    const line = await ok(a, from, 'send', '--times', 'photos');
+    await ok(b, to, 'get', line);
+    assertTimes(to);
+    const hash = await ok(b, to, 'get', line, '-o', 'new');
+    assertTimes(join(to, 'new'));
+    const tar = await b.api('GET', `/collections/${hash}?format=tar`);
+    execFileSync('tar', ['-x', '--warning=no-timestamp', '-C', to], { input: tar });
+    assert.equal(timeOf(to, 'photos/2.jpg') / 10n ** 9n, timeOf(from, 'photos/2.jpg') / 10n ** 9n);
+  });
+
+  await t.test('add --times keeps that of a single file, also with -o', async (tt) => {
+    const to = tempDir(tt);
+    const hash = await ok(a, from, 'add', '-q', '--times', 'photos/2.jpg');
+    await ok(b, to, 'get', await ok(a, from, 'ticket', hash), '-o', 'other.jpg');
+    assert.equal(timeOf(to, 'other.jpg'), timeOf(from, 'photos/2.jpg'));
+  });
+
+  await t.test('in a script only a ticket with a name writes a file', async (tt) => {
+    const to = tempDir(tt);
+    const hash = await ok(a, from, 'add', '-q', 'photos/trip/1.jpg');
+    await ok(b, to, 'get', await ok(a, from, 'ticket', hash));
+    assert.deepEqual(listed(to), []);
+    assert.equal(await ok(b, to, 'get', await ok(a, from, 'ticket', '--named', hash)), hash);
+    assert.equal(readFileSync(join(to, '1.jpg'), 'utf8'), 'one');
+  });
+
+  await t.test('the name of a ticket outlives a kill during its transfer', async (tt) => {
+    const node = await Firnd.start(tt);
+    const { hash } = await a.api('PUT', '/blobs?name=film.mkv', { body: randomBytes(12 * MiB) });
+    const { id } = await node.startTransfer(
+      { ticket: await a.ticket(hash, { named: true }), max_bps: 200_000 });
+    await until('the part has the name', async () => (await node.blobs()).items[0]?.names.length);
+    await node.kill9();
+    await node.restart();
+    await node.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });
+    assert.equal((await node.ended(id)).state, 'completed');
+    assert.deepEqual((await node.status(hash)).names, ['film.mkv']);
+  });
+
+  await t.test('a released node and client read such a ticket and such a collection',
+    { skip: released.skip }, async (tt) => {
+      const old = await Firnd.start(tt, { program: released.firnd });
+      const to = tempDir(tt);
+      const ticket = await ok(a, from, 'send', '-q', '--times', 'photos');
+      execFileSync(released.firn, ['--url', old.url(''), 'get', '-q', ticket], { cwd: to });
+      execFileSync('diff', ['-r', '--no-dereference', from, to]);
+      const again = tempDir(tt);
+      await ok(b, again, 'get', await ok(old, to, 'send', '-q', 'photos'));
+      execFileSync('diff', ['-r', '--no-dereference', from, again]);
+    });
+
+  await t.test('stock iroh reads such a ticket and such a collection', async (tt) => {
+    const iroh = await Iroh035.start(tt);
+    const { hash, ticket } = JSON.parse(await ok(a, from, 'send', '--json', '--times', 'photos'));
+    const to = join(tempDir(tt), 'out');
+    await iroh.download(ticket);
+    await iroh.exportCollection(hash, to);
+    assert.equal(readFileSync(join(to, 'photos/trip/1.jpg'), 'utf8'), 'one');
+  });
+});
+
+test('one entry does not decide for the others', async (t) => {
+  const node = await Firnd.start(t);
+
+  await t.test('a folder that is not writable, and a file that is too large', async (tt) => {
+    const from = makeFiles(tempDir(tt),
+      { 'old/file': 'a', 'new/large': randomBytes(MiB), 'new/small': 'b' });
+    const to = tempDir(tt);
+    mkdirSync(join(to, 'old'), 0o555);
+    const ticket = await ok(node, from, 'send', '-q', 'old', 'new');
+    const got = await asUser(tt, node, to, ['get', ticket], 'trap "" XFSZ; ulimit -f 100;');
+    assert.equal(got.code, code.failed);
+    assert.match(got.err, /not written: old\/file: permission denied/);
+    assert.match(got.err, /not written: new\/large: the file is too large for the file system/);
+    assert.doesNotMatch(got.err, /--force/);
+    assert.deepEqual(listed(to), ['new', 'new/small', 'old']);
+  });
+
+  await t.test('long names that begin alike', async (tt) => {
+    const from = makeFiles(tempDir(tt), Object.fromEntries(Array.from({ length: 16 },
+      (_, i) => [`long/${'n'.repeat(250)}${i}`, randomBytes(200_000)])));
+    const to = tempDir(tt);
+    await ok(node, to, 'get', await ok(node, from, 'send', '-q', 'long'));
+    execFileSync('diff', ['-r', from, to]);
+  });
+
+  await t.test('a link, a colon and names that differ in case, on exFAT', (tt) => scoped(async (scope) => {
+    const image = join(makeFiles(tempDir(scope), { image: '' }), 'image');
+    truncateSync(image, 16 * MiB);
+    const stick = mount(scope, (dir) => succeeds('mkfs.exfat', image) &&
+      ['exfat', 'exfat-fuse'].some((type) => succeeds('mount', '-t', type, '-o', 'loop', image, dir)));
+    if (!stick) return tt.skip('exFAT cannot be mounted here');
+    const from = makeFiles(tempDir(scope), {
+      'p/12:30.txt': 'a', 'p/a:b/inner': 'b', 'p/Case': 'c', 'p/case': 'd', 'p/z/good': 'e', 'q:/x': 'f',
+    });
+    symlinkSync('z/good', join(from, 'p/link'));
+    const ticket = await ok(node, from, 'send', '-q', '--times', 'p', 'q:');
+    const got = await firn(['get', '--force', ticket], { url: node.url(''), cwd: stick });
+    assert.equal(got.code, code.failed);
+    assert.match(got.err, /not written: p\/12:30.txt: the file system does not allow the name/);
+    assert.match(got.err, /not written: p\/link: the file system does not support links/);
+    assert.match(got.err, /not written: p\/[Cc]ase: another file has taken the name/);
+    return assert.deepEqual(listed(stick).map((path) => path.toLowerCase()).sort(),
+      ['p', 'p/case', 'p/z', 'p/z/good']);
+  }));
+});
+
+test('get checks the free space first', (t) => scoped(async (scope) => {
+  const [shared, stick] = [smallDisk(scope, 32 * MiB), smallDisk(scope, 8 * MiB)];
+  if (!shared || !stick) return t.skip('nothing can be mounted here');
+  const [a, b, tight] = await Promise.all([Firnd.start(scope), Firnd.start(scope),
+    Firnd.start(scope, { dir: join(shared, 'node') })]);
+  const from = makeFiles(tempDir(scope), {
+    video: randomBytes(18 * MiB), huge: randomBytes(33 * MiB),
+    ...Object.fromEntries([1, 2, 3, 4].map((i) => [`photos/${i}`, randomBytes(3 * MiB)])),
+  });
+  const send = async (name, ...options) =>
+    JSON.parse(await ok(a, from, 'send', '--json', ...options, name));
+  async function refused(node, cwd, ...args) {
+    const before = listed(cwd);
+    const got = await firn(['get', ...args], { url: node.url(''), cwd });
+    assert.equal(got.code, code.failed, got.err);
+    assert.deepEqual(listed(cwd), before);
+    return got.err;
+  }
+  const assertNotFetched = async (node) =>
+    assert.ok((await node.api('GET', '/storage')).used < MiB, 'the files were not fetched');
+  const home = join(shared, 'home');
+  mkdirSync(home);
+
+  await t.test("a file that fits once, but not beside the node's copy", async () => {
+    const { ticket } = await send('video');
+    for (const options of [[], ['-o', 'film']])
+      assert.match(await refused(tight, home, ticket, ...options),
+        /needs 18\.0 MiB in .* \([\d.]+ MiB free\), and the node's copy needs 18\.0 MiB on the same disk/);
+    await assertNotFetched(tight);
+  });
+
+  await t.test('a folder that does not fit into the target', async () => {
+    assert.match(await refused(b, stick, (await send('photos')).ticket),
+      /needs 12\.0 MiB in this folder \(8\.00 MiB free\), and the node's copy needs 12\.0 MiB in its store/);
+    await assertNotFetched(b);
+  });
+
+  await t.test('a file that does not fit into the node', async (tt) => {
+    const { hash, ticket } = await send('huge');
+    for (const what of [ticket, await a.ticket(hash, { sequence: true })])
+      assert.match(await refused(tight, tempDir(tt), what),
+        /needs 33\.0 MiB in .* copy needs 33\.0 MiB in its store \([\d.]+ MiB free\)\n.*firn rm/);
+  });
+
+  await t.test('without a size in the ticket, the transfer stops once the size is known', async () => {
+    const { hash } = await send('huge');
+    const blob = await ok(a, from, 'add', '-q', 'video');
+    // At this rate either transfer would take minutes.
+    for (const args of [[await a.ticket(hash, { sequence: true })], [await a.ticket(blob), '-o', 'film']]) {
+      assert.match(await refused(b, stick, ...args, '--max-rate', '200kB/s'), /needs (33|18)\.0 MiB in/);
+      assert.equal((await b.api('GET', '/transfers')).items[0].state, 'cancelled');
+    }
+    assert.match(await refused(a, stick, blob, '-o', 'film'), /copy takes 18\.0 MiB/);
+  });
+
+  return t.test('files that are there or are replaced are not counted twice', async () => {
+    makeFiles(from, Object.fromEntries([1, 2, 3].map((i) => [`set/${i}`, randomBytes(1.9 * MiB | 0)])));
+    await ok(b, stick, 'get', (await send('set')).ticket);
+    makeFiles(from, { 'set/new': randomBytes(MiB / 8) });
+    await ok(b, stick, 'get', (await send('set')).ticket);
+    makeFiles(from, { 'set/1': randomBytes(MiB), 'set/2': randomBytes(MiB), 'set/3': randomBytes(MiB / 8) });
+    await ok(b, stick, 'get', '--force', (await send('set')).ticket);
+    execFileSync('diff', ['-r', join(from, 'set'), join(stick, 'set')]);
+  });
+}));

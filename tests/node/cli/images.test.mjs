@@ -1,0 +1,330 @@
+// firn images: with real nodes of one cluster.
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { promisify } from 'node:util';
+
+import { code, firn, lines, program } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { Scope, tempDir } from '../lib/scope.mjs';
+import { onTerminal } from '../lib/terminal.mjs';
+import { until } from '../lib/wait.mjs';
+
+const CLUSTER = { cluster: 'a secret of these tests' };
+const GIB = 2 ** 30;
+
+const scope = new Scope();
+let here;
+let attic;
+let cwd;
+
+before(async () => {
+  cwd = tempDir(scope);
+  [here, attic] = await Promise.all([
+    Firnd.start(scope, CLUSTER), Firnd.start(scope, CLUSTER),
+  ]);
+  await here.connect(attic.peer);
+  await until('the nodes know each other', async () =>
+    (await here.peerNamed(attic.id))?.member && (await attic.peerNamed(here.id))?.member);
+});
+after(() => scope.close());
+
+const on = (node, ...args) => firn(args, { url: node.url(''), cwd });
+const run = (...args) => on(here, 'images', ...args);
+
+/** The same, and it must go well; gives the output. */
+async function done(...args) {
+  const got = await run(...args);
+  assert.equal(got.code, code.ok, got.err);
+  return got.out;
+}
+
+async function refused(exit, message, ...args) {
+  const got = await run(...args);
+  assert.match(got.err, message);
+  assert.deepEqual([got.code, got.out], [exit, '']);
+}
+
+/** An empty qcow2 of version 3. `backing`: a file that it needs. */
+function qcow2(size, backing = '') {
+  const bytes = Buffer.alloc(4 * 65536);
+  bytes.write('QFI\xfb', 'latin1');
+  bytes.writeUInt32BE(3, 4);
+  bytes.writeBigUInt64BE(backing ? 512n : 0n, 8);
+  bytes.writeUInt32BE(backing.length, 16);
+  bytes.writeUInt32BE(16, 20); // clusters of 64 KiB
+  bytes.writeBigUInt64BE(BigInt(size), 24);
+  bytes.writeUInt32BE(Math.ceil(size / (65536 * 8192)), 36); // entries of the L1 table
+  bytes.writeBigUInt64BE(3n * 65536n, 40);
+  bytes.writeBigUInt64BE(65536n, 48); // refcounts
+  bytes.writeUInt32BE(1, 56);
+  bytes.writeUInt32BE(4, 96); // refcounts of 16 bits
+  bytes.writeUInt32BE(104, 100);
+  bytes.write(backing, 512);
+  return bytes;
+}
+
+function file(name, bytes = randomBytes(100_000)) {
+  writeFileSync(join(cwd, name), bytes);
+  return bytes;
+}
+
+test('an image that one machine adds is a file on another', async () => {
+  const disk = file('disk.qcow2', qcow2(2 * GIB));
+  const got = await run('add', 'debian:12.4', 'disk.qcow2', '--os', 'linux',
+    '--arch', 'amd64', '--label', 'site=berlin', '-l', 'tier=test',
+    '--description', 'for the build machines');
+  assert.equal(got.out, 'debian:12.4\n', got.err);
+  assert.match(got.err, /^qcow2, 256 KiB, a disk of 2\.00 GiB$/m);
+
+  const [image] = lines(await done('ls', '--json'));
+  assert.deepEqual([image.name, image.version, image.format, image.os, image.arch,
+    image.description, image.labels],
+  ['debian', '12.4', 'qcow2', 'linux', 'amd64', 'for the build machines',
+    { site: 'berlin', tier: 'test' }]);
+
+  await until('the other node knows it', async () =>
+    (await on(attic, 'images', 'ls', '-q')).out === 'debian:12.4\n');
+  for (const [args, name] of [[['images', 'get', 'debian'], 'debian-12.4.qcow2'],
+    [['get', 'debian:12.4', '-o', 'a'], 'a'], [['get', 'debian:latest', '-o', 'b'], 'b']]) {
+    const fetched = await on(attic, ...args);
+    assert.equal(fetched.code, code.ok, fetched.err);
+    assert.ok(readFileSync(join(cwd, name)).equals(disk), name);
+  }
+});
+
+test('a list for people, for scripts, and of some', async () => {
+  file('raw.img');
+  await done('add', 'alpine:3.1', 'raw.img', '--os', 'Linux');
+  await done('add', 'alpine:3.10', 'raw.img');
+  await done('add', 'alpine:3.9', 'raw.img');
+  const names = async (...args) => (await done('ls', '-q', ...args)).trim().split('\n');
+  assert.deepEqual(await names('alpine'), ['alpine:3.1', 'alpine:3.9', 'alpine:3.10']);
+  assert.deepEqual(await names('--os', 'linux'), ['alpine:3.1', 'debian:12.4']);
+  assert.deepEqual(await names('--format', 'QCOW2'), ['debian:12.4']);
+  assert.deepEqual(await names('--label', 'site'), ['debian:12.4']);
+  assert.deepEqual(await names('ALPINE:latest'), ['alpine:3.10']);
+  assert.deepEqual((await done('ls', 'alpine:3.1')).trimEnd().split('\t').slice(0, 8),
+    ['alpine:3.1', 'raw', '100000', '100000', 'Linux', '', '', 'complete']);
+  const { screen } = await onTerminal([program, '--url', here.url(''), 'images', 'ls'],
+    { columns: 120 });
+  assert.match(screen, /^IMAGE +FORMAT +SIZE +DISK +OS\/ARCH +HERE +ADDED\r\n/);
+  assert.match(screen, /debian:12\.4 +qcow2 +256 KiB +2\.00 GiB +linux\/amd64 +yes +0:\d\d/);
+  await refused(code.notFound, /there is no image "nothing"\n.*`firn images ls`/, 'ls', 'nothing');
+});
+
+test('a channel stands for a version until it is moved', async () => {
+  const { hash } = await here.api('GET', '/images/alpine/3.9'); // and of 3.10
+  const url = (version) => `${here.url('')}/api/v1/images/alpine/${version}/disk?hash=${hash}\n`;
+  await done('promote', 'alpine:3.9', 'stable');
+  assert.equal(await done('url', 'alpine:stable'), url('3.9'));
+  assert.equal(await done('url', 'Alpine'), url('3.10'));
+  await done('promote', 'alpine', '3.10', 'alpine:stable');
+  assert.equal(await done('url', 'alpine', 'stable'), url('3.10'));
+  const address = (await done('url', 'alpine:stable')).trim();
+  const disk = Buffer.from(await (await fetch(address)).arrayBuffer());
+  assert.ok(disk.equals(readFileSync(join(cwd, 'raw.img'))));
+  await done('rm', 'alpine:stable');
+  await refused(code.notFound, /alpine has no version or channel "stable"; the newest is 3\.10/,
+    'url', 'alpine:stable');
+  await refused(code.usage, /which version\? The newest is 3\.10: firn images promote alpine:3\.10 new/,
+    'promote', 'alpine', 'new');
+  for (const args of [['promote', 'alpine:3.9', 'latest'], ['rm', 'alpine:latest'],
+    ['add', 'alpine:latest', 'raw.img']])
+    await refused(code.usage, /"latest" always is the newest version/, ...args);
+});
+
+test('what cannot be an image is refused with a solution', async () => {
+  file('page.qcow2', '<!DOCTYPE html><title>404</title>'.padEnd(70_000));
+  await refused(code.failed, /qcow2 was announced, and the file is of no known format/,
+    'add', 'page:1', 'page.qcow2');
+  file('layer.qcow2', qcow2(GIB, '/etc/passwd'));
+  await refused(code.failed, /it has a backing file.*qemu-img convert/,
+    'add', 'layer:1', 'layer.qcow2');
+  const { hash } = await here.addBytes(readFileSync(join(cwd, 'page.qcow2')),
+    { tag: 'saved.qcow2' });
+  await refused(code.failed, /qcow2 was announced/, 'add', 'page:1', 'saved.qcow2');
+  assert.match(hash, /^[0-9a-f]{64}$/);
+  await refused(code.usage, /\. is a folder/, 'add', 'page:1', '.');
+  await refused(code.notFound, /there is no file none\.img, neither here nor on the node/,
+    'add', 'page:1', 'none.img');
+  await refused(code.usage, /curl -fLO https:/, 'add', 'page:1', 'https://example.com/a.img');
+  assert.doesNotMatch(await done('ls', '-q'), /page|layer/);
+});
+
+test('the content of a version stays', async () => {
+  await done('add', 'alpine:3.9', 'raw.img');
+  file('longer.img', randomBytes(100_001));
+  file('other.img');
+  const hint = /there already, with other content/;
+  await refused(code.failed, hint, 'add', 'alpine:3.9', 'other.img');
+  await refused(code.failed, /other content.*\n.*firn images add alpine:3\.11 longer\.img/,
+    'add', 'alpine:3.9', 'longer.img');
+});
+
+test('a missing version is suggested', async () => {
+  const suggests = (version, name, path = 'raw.img') => refused(code.usage,
+    new RegExp(`the version is missing, like: firn images add ${name}:${version} ${path}\n`),
+    'add', name, path);
+  await suggests('3\\.11', 'alpine');
+  await suggests('20\\d\\d-[01]\\d-[0-3]\\d', 'new');
+  for (const [last, next] of [['1.9', '1\\.10'], ['2.0-rc1', '2\\.0-rc2|2\\.1-rc1'],
+    ['2024-01-31', '20\\d\\d-\\d\\d-\\d\\d'], ['20240131', '20\\d{6}'], ['v99', 'v100'],
+    ['7-amd64', '8-amd64'], ['sid', '20\\d\\d-\\d\\d-\\d\\d']]) {
+    await done('add', `next:${last}`, 'raw.img');
+    await suggests(`(${next})`, 'next');
+    await done('rm', `next:${last}`);
+  }
+  await refused(code.usage, /firn images add a:1 raw\.img/, 'add', 'raw.img', 'a:1');
+});
+
+test('a file that the cluster knows becomes an image', async () => {
+  const { hash } = await attic.addBytes(randomBytes(50_000), { tag: 'golden:old' });
+  await done('add', 'golden:1', 'golden:old', '--label', 'a=b,c=d');
+  const [image] = lines(await done('ls', 'golden', '--json'));
+  assert.deepEqual([image.hash, image.state, image.labels],
+    [hash, 'complete', { a: 'b', c: 'd' }]);
+  await done('add', 'golden:2', hash);
+  assert.equal(await done('ls', '-q', 'golden'), 'golden:1\ngolden:2\n');
+});
+
+test('tags and files with a colon are found before images', async () => {
+  const mine = randomBytes(1000);
+  await here.addBytes(mine, { tag: 'alpine:3.9' });
+  assert.equal((await on(here, 'get', 'alpine:3.9', '-o', 'tagged')).code, code.ok);
+  assert.ok(readFileSync(join(cwd, 'tagged')).equals(mine));
+  await here.api('DELETE', '/tags/alpine:3.9');
+  assert.equal((await on(here, 'get', 'alpine:3.9', '-o', 'image')).code, code.ok);
+  assert.ok(readFileSync(join(cwd, 'image')).equals(readFileSync(join(cwd, 'raw.img'))));
+  const plain = await on(here, 'get', 'alpine');
+  assert.equal(plain.code, code.notFound);
+  assert.match(plain.err, /nothing here or on connected machines has this name/);
+  for (const word of ['nowhere:1', 'http://a/b'])
+    assert.equal((await on(here, 'get', word)).err, plain.err.replace('alpine', word));
+});
+
+test('a new version costs what changed', async () => {
+  const disk = randomBytes(8_000_000);
+  file('old.img', disk);
+  await done('add', 'grows:1', 'old.img');
+  assert.equal((await on(attic, 'images', 'get', 'grows:1', '-o', 'grown')).code, code.ok);
+  disk.fill(1, 4_000_000, 4_000_100);
+  file('new.img', disk);
+  await done('add', 'grows:2', 'new.img');
+  const received = () => attic.metric('firn_quic_bytes_total{direction="in"}');
+  const earlier = await received();
+  await until('the other node knows it', async () =>
+    (await on(attic, 'images', 'get', 'grows:2', '-o', 'grown')).code === code.ok);
+  assert.ok(readFileSync(join(cwd, 'grown')).equals(disk));
+  assert.ok(await received() - earlier < 1_000_000);
+  await done('rm', 'grows:1', 'grows:2');
+});
+
+test('what is typed may vary', async () => {
+  const disk = readFileSync(join(cwd, 'raw.img'));
+  for (const words of [['alpine', '3.9'], ['Alpine:3.9'], [' alpine:3.9 '], ['alpine:3.9/'],
+    ['ALPINE', ' 3.9 ']]) {
+    const got = await run('get', ...words, '-o', 'typed', '--force');
+    assert.equal(got.code, code.ok, got.err);
+    assert.ok(readFileSync(join(cwd, 'typed')).equals(disk));
+  }
+  mkdirSync(join(cwd, 'folder'));
+  await done('get', 'alpine:3.9', '-o', 'folder');
+  assert.ok(readFileSync(join(cwd, 'folder/alpine-3.9.img')).equals(disk));
+  const [written] = lines(await done('get', 'alpine:3.9', '--json', '-o', 'typed'));
+  assert.equal(written.state, 'completed');
+  await refused(code.notFound, /there is no image "alpina"; did you mean "alpine"\?/,
+    'get', 'alpina:3.9');
+  await refused(code.usage, /this image is called alpine: firn images add alpine:4 raw\.img/,
+    'add', 'Alpine:4', 'raw.img');
+  for (const name of ['a b:1', 'ü:1', 'a:b:c', '-:1'])
+    await refused(code.usage, /a-z, A-Z, 0-9/, 'add', '--', name, 'raw.img');
+  for (const name of ['', ':', ':1', 'a:', ' :1', '\u001b[2J:1'])
+    await refused(code.usage, /an image is named like debian:12\.4/, 'get', name);
+  await refused(code.usage, /KEY=VALUE/, 'add', 'a:1', 'raw.img', '--label', 'plain');
+  await refused(code.usage, /To write to a file: -o out\.img/, 'get', 'alpine:3.9', 'out.img');
+  await refused(code.usage, /did you mean "images rm"/, 'delete', 'alpine:3.9');
+});
+
+test('a shell completes images behind a colon as well', async () => {
+  const words = async (kind, begun) =>
+    (await on(here, '__complete', kind, begun)).out.trim().split('\n');
+  await done('promote', 'alpine:3.9', 'old');
+  assert.deepEqual(await words('images', ''), ['alpine:3.1', 'alpine:3.9', 'alpine:old',
+    'alpine:3.10', 'debian:12.4', 'golden:1', 'golden:2']);
+  assert.ok((await words('sources', 'alpine:')).includes('alpine:old'));
+  const script = `source <(${program} completion bash)
+    firn() { ${program} "$@"; }
+    COMP_WORDBREAKS=: COMP_LINE=$1 COMP_POINT=\${#1}
+    _firn; printf '%s\\n' "\${COMPREPLY[@]}"`;
+  const { stdout } = await promisify(execFile)('bash',
+    ['-c', script, 'bash', `firn --url ${here.url('')} get alpine:3.1`]);
+  assert.equal(stdout, '3.1\n3.10\n');
+});
+
+test('a conflict is shown, and ends when one side is deleted', async () => {
+  const [one, two] = [randomBytes(1000), randomBytes(1000)];
+  await here.api('DELETE', `/peers/${attic.id}`);
+  await attic.api('PUT', '/images/both/1', { body: two });
+  await here.api('PUT', '/images/both/1', { body: one });
+  await here.connect(attic.peer);
+  await until('both are known', async () =>
+    (await here.api('GET', '/images?name=both')).items.length === 2);
+  const { screen } = await onTerminal(
+    [program, '--url', here.url(''), 'images', 'ls', 'both'], { columns: 140 });
+  const digits = screen.match(/firn images rm both:1 --hash ([0-9a-f]{12})/)?.[1];
+  assert.ok(digits, screen);
+  assert.match(screen, new RegExp(` CONFLICT .*\\r\\n.* \\(used\\) .*\\r\\n.* ${digits} `));
+  const whole = lines(await done('ls', 'both', '--json')).find((i) => i.hash.startsWith(digits));
+  await done('add', 'both:2', whole.hash);
+  await done('rm', 'both:1', '--hash', digits);
+  const [left, ...more] = lines(await done('ls', 'both:1', '--json'));
+  assert.deepEqual([left.conflict, more.length], [false, 0]);
+  assert.notEqual(left.hash.slice(0, 12), digits);
+});
+
+test('deleted versions are gone on all machines', async () => {
+  await done('rm', 'alpine:3.9', 'alpine:3.1');
+  await done('rm', 'alpine', '3.10');
+  await until('on the other as well', async () =>
+    !(await on(attic, 'images', 'ls', '-q')).out.includes('alpine'));
+  await refused(code.notFound, /there is no image "alpine"/, 'rm', 'alpine:3.9');
+  await refused(code.usage, /which version\? `firn images ls debian`/, 'rm', 'debian');
+});
+
+const rows = (text) => text.split('\n').filter(Boolean);
+
+test('copies, and which machines have one', async () => {
+  file('spread.raw');
+  await done('add', 'spread:1', 'spread.raw');
+  await until('both machines are known', async () =>
+    rows(await done('copies', 'spread:1')).length === 2);
+  assert.equal(rows(await done('copies', 'spread:1', '-q')).length, 1);
+  await done('copies', 'spread:1', 'all');
+  await until('both have one', async () =>
+    rows(await done('copies', 'spread:1', '-q')).length === 2);
+  await done('copies', 'spread:1', 'none');
+  await refused(code.usage, /a number from 1 to 1000, all or none/, 'copies', 'spread:1', 'x');
+  await refused(code.usage, /KEY=VALUE is expected/, 'copies', 'spread:1', '2', '--where', 'x');
+});
+
+test('a copy ahead of time, and one that stays', async () => {
+  file('pinned.raw');
+  await done('add', 'pinned:1', 'pinned.raw');
+  const state = async () => JSON.parse((await on(attic, 'images', 'ls', 'pinned', '--json')).out).state;
+  await until('the other machine knows it', async () =>
+    (await on(attic, 'images', 'ls', 'pinned', '-q')).out !== '');
+  assert.equal(await state(), 'absent');
+  await on(attic, 'images', 'prefetch', 'pinned:1');
+  await until('it is there', async () => await state() === 'complete');
+  await on(attic, 'images', 'pin', 'pinned:1');
+  await on(attic, 'prune');
+  assert.equal(await state(), 'complete');
+  await on(attic, 'images', 'unpin', 'pinned:1');
+  await on(attic, 'prune');
+  assert.equal(await state(), 'absent');
+  await refused(code.notFound, /not pinned on this machine/, 'unpin', 'pinned:1');
+});

@@ -1,0 +1,113 @@
+// firn status, prune, ls on a terminal, and what is said about unknown commands.
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { code, firn, lines, program } from '../lib/cli.mjs';
+import { fakeNode, problem } from '../lib/fake_node.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { onTerminal } from '../lib/terminal.mjs';
+import { until } from '../lib/wait.mjs';
+
+test('status, on one screen', async (t) => {
+  const cluster = randomUUID();
+  const [a, b] = await Promise.all(['attic', 'cellar'].map((name) =>
+    Firnd.start(t, { cluster, args: [`--node.name=${name}`] })));
+  await a.addBytes(Buffer.alloc(3 << 20));
+  await b.connect(a.peer);
+  const run = async (...args) => {
+    const got = await firn(args, { url: a.url('') });
+    assert.equal(got.code, code.ok, got.err);
+    return got.out;
+  };
+
+  await t.test('of this node', async () => {
+    const out = await run('status');
+    assert.match(out, /^attic works\n/);
+    assert.match(out, /^storage {4}3\.00 MiB used, \S+ [KMGT]iB free$/m);
+    assert.match(out, /^peers {6}1 connected, 1 known$/m);
+    assert.match(out, /^transfers {2}0 running, 0 waiting; 0 B\/s in, 0 B\/s out$/m);
+    const [v] = lines(await run('status', '--json'));
+    assert.deepEqual([v.id, v.problems, v.storage.used >= 3 << 20], [a.id, [], true]);
+  });
+
+  await t.test('of all machines', async () => {
+    await until('both have told of themselves', async () =>
+      (await run('status', '--all')).trim().split('\n').length === 2);
+    const rows = (await run('status', '--all')).trim().split('\n').map((l) => l.split('\t'));
+    assert.deepEqual(rows.map((r) => [r[0], r[1], r[6]]).sort(),
+      [['attic', 'works', a.id], ['cellar', 'works', b.id]]);
+  });
+});
+
+test('status tells what does not work', async (t) => {
+  const fake = await fakeNode({
+    'GET /api/v1/node': { json: { id: 'ab', name: 'attic', peers: {} } },
+    'GET /api/v1/storage': { json: { used: 0, free: 0 } },
+    'GET /api/v1/transfers/stats': { json: {} },
+    'GET /api/v1/transfers': { json: { items: [], next: null } },
+    'GET /readyz': { status: 503, type: 'text/plain',
+      text: '[+]loop ok\n[-]store failed: the disk is gone\u001b[2J\n[!]p2p degraded: slow\n' },
+  });
+  t.after(() => fake.close());
+  const { out } = await firn(['status', '-q'], { url: fake.url });
+  assert.equal(out, 'attic does not work: store: the disk is gone\\x1B[2J; p2p: slow ' +
+    '(`firn doctor` explains it)\n');
+});
+
+test('prune deletes by-products, and with --untagged what has no tag', async (t) => {
+  const node = await Firnd.start(t);
+  const url = node.url('');
+  const cwd = tempDir(t);
+  const run = (...args) => firn(args, { url, cwd });
+  writeFileSync(join(cwd, 'kept'), 'kept');
+  writeFileSync(join(cwd, 'base'), 'base');
+  await run('add', 'kept');
+  await run('add', 'base', '--tag', 'base');
+  const { hash } = await node.api('POST', '/blobs?keep=cache', { body: Buffer.alloc(50_000) });
+
+  const dry = await run('prune', '--dry-run');
+  assert.deepEqual([dry.code, dry.out], [code.ok, `${hash}\n`], dry.err);
+  assert.match(dry.err, /^1 blob, 48\.8 KiB would be deleted$/m);
+  assert.match((await run('prune')).err, /^1 blob, 48\.8 KiB deleted$/m);
+  assert.equal((await node.blobs()).items.length, 2);
+  assert.match((await run('prune', '--untagged')).out, /^[0-9a-f]{64} {2}kept\n$/);
+  assert.deepEqual((await node.blobs()).items.map((x) => x.names), [['base']]);
+});
+
+test('ls on a terminal has names', async (t) => {
+  const node = await Firnd.start(t);
+  const cwd = tempDir(t);
+  writeFileSync(join(cwd, 'disk.img'), Buffer.alloc(2048));
+  const hash = (await firn(['add', '-q', 'disk.img', '-t', 'base'],
+    { url: node.url(''), cwd })).out.trim();
+  await firn(['send', '.'], { url: node.url(''), cwd });
+  const { screen } = await onTerminal([program, '--url', node.url(''), 'ls']);
+  assert.match(screen, new RegExp(`2\\.00 KiB +100% +${hash.slice(0, 12)} +disk\\.img +tagged base`));
+  assert.match(screen, /2\.00 KiB +100% +[0-9a-f]{12} +firn-test-\S+ \(1 file\)/);
+});
+
+test('an unknown command is answered with the one that was meant', async () => {
+  for (const [word, command] of [['lst', 'ls'], ['list', 'ls'], ['share', 'send'],
+    ['download', 'get'], ['upload', 'add'], ['delete', 'rm'], ['statsu', 'status']]) {
+    const got = await firn([word, 'x']);
+    assert.equal(got.code, code.usage);
+    assert.equal(got.err,
+      `firn: there is no command "${word}"; did you mean "${command}"?\n`);
+  }
+});
+
+test('a node without room says what to do', async (t) => {
+  const fake = await fakeNode({
+    'PUT /api/v1/blobs': problem(507, 'no_space', 'no room for 5 GB', 'Delete something.'),
+  });
+  t.after(() => fake.close());
+  const cwd = tempDir(t);
+  writeFileSync(join(cwd, 'big'), 'x'.repeat(100_000));
+  const got = await firn(['send', 'big'], { url: fake.url, cwd });
+  assert.equal(got.code, code.failed);
+  assert.match(got.err, /no room for 5 GB .*\n +`firn prune` deletes/);
+});

@@ -1,0 +1,304 @@
+// Clusters: coming in with a code, and out again.
+
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { firn } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { Netns, netnsMissing } from '../lib/netns.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { timed } from '../lib/speed.mjs';
+import { untilValueStored } from '../lib/stored.mjs';
+import { until } from '../lib/wait.mjs';
+
+const cli = async (node, ...args) => {
+  const done = await firn([...args, '-q'], { url: node.url('') });
+  assert.equal(done.code, 0, done.err);
+  return done.out.trim();
+};
+
+const start = (t, options = {}) =>
+  Firnd.start(t, { cluster: '', discovery: ['exchange'], ...options });
+
+const membersOf = async (node) =>
+  (await node.api('GET', '/cluster')).members.filter((m) => m.connected || m.id === node.id)
+    .map((m) => m.id).sort();
+
+const areTogether = async (nodes) => {
+  const want = JSON.stringify(nodes.map((n) => n.id).sort());
+  for (const node of nodes) {
+    if (JSON.stringify(await membersOf(node)) !== want) return false;
+  }
+  return true;
+};
+
+const put = (node, key, text) =>
+  node.api('PUT', `/docs/metadata/entries/${key}`, { body: text });
+
+const get = async (node, key) => {
+  const { status, body } = await node.call('GET', `/api/v1/docs/metadata/entries/${key}`);
+  return status === 200 ? String(body) : undefined;
+};
+
+const untilHas = (node, key, text) => untilValueStored(node, 'metadata', key, text);
+
+/** How a transfer of `hash` from `source` to `node` ends. */
+const fetchFrom = async (node, source, hash) => {
+  const { id } = await node.startTransfer({ hash, peers: [source.peer], deadline_s: 3 });
+  return (await node.ended(id)).state;
+};
+
+test('three lines make a cluster of three machines; a fourth one sees nothing',
+  { skip: netnsMissing() }, async (t) => {
+    const hosts = await Netns.lan(t, 4);
+    const nodes = [];
+    for (const ns of hosts) {
+      nodes.push(await Firnd.start(t, { ns, cluster: '', discovery: ['lan', 'exchange'] }));
+    }
+    const [a, b, c, stranger] = nodes;
+    const inside = [a, b, c];
+    await put(a, 'before', 'written before');
+    await untilHas(stranger, 'before', 'written before');
+    const { hash } = await a.addBytes(Buffer.from('for members'));
+
+    const code = await cli(a, 'cluster', 'new', 'office', '--reusable');
+    await cli(b, 'cluster', 'join', code);
+    await cli(c, 'cluster', 'join', code);
+    await timed('join until a document is shared, ms', async () => {
+      await put(c, 'after', 'written after');
+      for (const node of [a, b]) await untilHas(node, 'after', 'written after');
+      await until('all three are connected', () => areTogether(inside));
+    });
+    for (const node of inside) {
+      await untilHas(node, 'before', 'written before');
+      assert.equal(await get(node, 'before'), 'written before');
+      assert.equal(await get(node, 'after'), 'written after');
+    }
+
+    assert.equal(await get(stranger, 'after'), undefined);
+    // Its documents still dial their former neighbours for gossip, which anybody may do.
+    // Such a connection counts as `connected` until it has been unused for 30 s.
+    await until('the fourth one has lost its membership', async () => {
+      const { items } = await stranger.api('GET', '/peers');
+      return items.every((p) => !p.member) && items.some((p) => /no member/.test(p.last_error));
+    });
+    for (const node of inside) {
+      assert.equal(await node.peerNamed(stranger.id), undefined);
+      await until('it is not in the graph', async () =>
+        !JSON.stringify(await node.topology()).includes(stranger.id));
+    }
+    const port = a.p2p[0].split(':').at(-1);
+    const { id } = await stranger.startTransfer(
+      { hash, peers: [`${a.id}@${hosts[0].address}:${port}`], deadline_s: 3 });
+    assert.notEqual((await stranger.ended(id)).state, 'completed');
+  });
+
+test('a code belongs to the first machine that uses it, which may repeat it', async (t) => {
+  const [a, b, c] = await Promise.all([start(t), start(t), start(t)]);
+  const code = await cli(a, 'cluster', 'new');
+  await cli(b, 'cluster', 'join', code);
+  await cli(b, 'cluster', 'join', code);
+  const refused = await firn(['cluster', 'join', code], { url: c.url('') });
+  assert.equal(refused.code, 1);
+  assert.match(refused.err, /used already/);
+  const next = await cli(b, 'cluster', 'invite');
+  await cli(c, 'cluster', 'join', next);
+  await until('all are together', () => areTogether([a, b, c]));
+  const second = await firn(['cluster', 'new'], { url: c.url('') });
+  assert.match(second.err, /cluster leave/);
+
+  // A code that was withdrawn, and one whose time is over.
+  const d = await start(t);
+  const withdrawn = await cli(a, 'cluster', 'invite');
+  const [{ id }] = (await a.api('GET', '/cluster/invitations')).items.filter((i) => !i.used_by);
+  await cli(a, 'cluster', 'withdraw', id);
+  assert.match((await firn(['cluster', 'join', withdrawn], { url: d.url('') })).err, /withdrawn/);
+  const short = await cli(a, 'cluster', 'invite', '--expires', '1s');
+  const expiry = Date.now() + 1100;
+  await until('the invitation has expired', () => Date.now() > expiry);
+  assert.match((await firn(['cluster', 'join', short], { url: d.url('') })).err, /expired/);
+  assert.match((await firn(['cluster', 'join', 'joinabc'], { url: d.url('') })).err,
+    /not all of it/);
+});
+
+test('who is removed is out everywhere, also with a new key', async (t) => {
+  const [a, b, c] = await Promise.all([start(t), start(t), start(t)]);
+  const code = await cli(a, 'cluster', 'new', '--reusable');
+  await cli(b, 'cluster', 'join', code);
+  await cli(c, 'cluster', 'join', code);
+  await until('all are together', () => areTogether([a, b, c]));
+  await put(a, 'x', 'one');
+  await untilHas(c, 'x', 'one');
+  const { hash } = await a.addBytes(Buffer.from('secret plans'));
+
+  await timed('removal until disconnected, ms', async () => {
+    await cli(b, 'cluster', 'remove', c.id.slice(0, 10));
+    await until('nobody is connected to it', async () =>
+      !await a.isConnectedTo(c.id) && !await b.isConnectedTo(c.id));
+  });
+  await until('it knows', async () => (await c.api('GET', '/cluster')).state === 'removed');
+
+  await put(a, 'x', 'two');
+  await untilHas(b, 'x', 'two');
+  assert.notEqual(await fetchFrom(c, a, hash), 'completed');
+  assert.equal(await get(c, 'x'), 'one');
+  assert.match((await firn(['cluster', 'join', code], { url: c.url('') })).err, /withdrawn/);
+
+  // The same data with another key: it knows the secret and all ids.
+  await c.stop();
+  execFileSync(process.env.FIRND, ['--new-identity', `--data_dir=${c.dir}`], { stdio: 'pipe' });
+  await c.restart({ samePort: true });
+  await c.connect(a.peer).catch(() => {});
+  assert.notEqual(await fetchFrom(c, a, hash), 'completed');
+  assert.equal(await get(c, 'x'), 'one');
+
+  // Only a later invitation brings it back.
+  await cli(c, 'cluster', 'leave');
+  await cli(c, 'cluster', 'join', await cli(a, 'cluster', 'invite'));
+  await untilHas(c, 'x', 'two');
+  assert.equal(await get(c, 'x'), 'two');
+  await until('it is back', () => areTogether([a, b, c]));
+});
+
+test('removed on both sides of a partition: both are out when it heals', async (t) => {
+  const nodes = await Promise.all([start(t), start(t), start(t), start(t)]);
+  const [a, b, c, d] = nodes;
+  const code = await cli(a, 'cluster', 'new', '--reusable');
+  for (const node of [b, c, d]) await cli(node, 'cluster', 'join', code);
+  await until('all are together', () => areTogether(nodes));
+
+  // a and b on one side, c and d on the other, one after the other.
+  await Promise.all([c.stop(), d.stop()]);
+  await cli(a, 'cluster', 'remove', c.id);
+  await Promise.all([a.stop(), b.stop()]);
+  await Promise.all([c, d].map((n) => n.restart({ samePort: true })));
+  await cli(d, 'cluster', 'remove', b.id);
+  await Promise.all([a, b].map((n) => n.restart({ samePort: true })));
+  await a.connect(d.peer).catch(() => {});
+  await until('a and d are alone', () => areTogether([a, d]));
+  for (const node of [a, d]) {
+    const { members } = await node.api('GET', '/cluster');
+    assert.deepEqual(members.map((m) => m.id).sort(), [a.id, d.id].sort());
+  }
+});
+
+test('a member that was away takes one that others have let in meanwhile', async (t) => {
+  const [a, b, c] = await Promise.all([start(t), start(t), start(t)]);
+  await cli(b, 'cluster', 'join', await cli(a, 'cluster', 'new'));
+  await until('both are together', () => areTogether([a, b]));
+  await b.stop();
+  await cli(c, 'cluster', 'join', await cli(a, 'cluster', 'invite'));
+  await until('both are together', () => areTogether([a, c]));
+  await a.stop();
+  await b.restart({ samePort: true });
+  await c.connect(b.peer);
+  await until('they know each other', async () =>
+    (await b.api('GET', '/cluster')).members.length === 3 && await b.isConnectedTo(c.id));
+});
+
+test('a member finds the others by a name in the settings, a stranger does not', async (t) => {
+  const dir = tempDir(t);
+  const [a, b] = await Promise.all([start(t), start(t, { dir })]);
+  await cli(b, 'cluster', 'join', await cli(a, 'cluster', 'new'));
+  await until('they are together', () => areTogether([a, b]));
+  await b.stop();
+  // It knows the cluster, and no address.
+  for (const file of readdirSync(dir).filter((f) => !['key', 'cluster'].includes(f))) {
+    rmSync(join(dir, file), { recursive: true });
+  }
+  const args = [`--discovery.static=localhost:${a.p2p[0].split(':').at(-1)}`];
+  const again = await start(t, { dir, args });
+  await until('it is back', () => areTogether([a, again]));
+  const stranger = await start(t, { args });
+  await until('it is refused', () => a.log.includes('is refused: it is no member'));
+  assert.equal(await stranger.isConnectedTo(a.id), false);
+});
+
+test('a ticket opens a blob to everybody until it is withdrawn', async (t) => {
+  const [a, outside] = await Promise.all([start(t), start(t)]);
+  await cli(a, 'cluster', 'new');
+  const { hash } = await a.addBytes(Buffer.from('for a friend'));
+  const other = await a.addBytes(Buffer.from('for nobody'));
+  assert.notEqual(await fetchFrom(outside, a, hash), 'completed');
+  const told = (await a.api('GET', '/audit')).items.find((e) => e.action === 'readBlob');
+  assert.deepEqual([told.name, told.target], [outside.id, hash]);
+  assert.ok(await a.metric('firn_blob_requests_total{source="peer",result="refused"}') > 0);
+  await a.ticket(hash);
+  assert.equal((await a.api('GET', '/access')).tickets[0].id, hash);
+  assert.equal(await fetchFrom(outside, a, hash), 'completed');
+  assert.notEqual(await fetchFrom(outside, a, other.hash), 'completed');
+  await cli(a, 'access', '--withdraw', hash);
+  await outside.api('DELETE', `/blobs/${hash}?force=true`);
+  assert.notEqual(await fetchFrom(outside, a, hash), 'completed');
+  await cli(a, 'access', 'anyone');
+  assert.equal(await fetchFrom(outside, a, hash), 'completed');
+  await cli(a, 'access', a.id);
+  assert.notEqual(await fetchFrom(outside, a, other.hash), 'completed');
+  await cli(a, 'access', outside.id);
+  assert.equal(await fetchFrom(outside, a, other.hash), 'completed');
+});
+
+// Each kind of node under each rule: what it may read without a ticket, and with one.
+test('the rule decides for each node, blob and document', async (t) => {
+  const [a, member, other, removed] =
+    await Promise.all([start(t), start(t), start(t), start(t)]);
+  const code = await cli(a, 'cluster', 'new', '--reusable');
+  await cli(member, 'cluster', 'join', code);
+  await cli(removed, 'cluster', 'join', code);
+  await until('all are together', () => areTogether([a, member, removed]));
+  await cli(a, 'cluster', 'remove', removed.id);
+  const nodes = { member, other, removed };
+  const { id: doc } = await a.api('POST', '/docs', { json: { name: 'notes' } });
+  const { ticket } = await a.api('POST', `/docs/${doc}/share`, { json: { mode: 'read' } });
+  for (const node of Object.values(nodes)) await node.api('POST', '/docs/join', { json: { ticket } });
+
+  const rules = [
+    ['members', ['member']], ['anyone', ['member', 'other']], [other.id, ['other']],
+  ];
+  for (const [rule, allowed] of rules) {
+    await cli(a, 'access', rule);
+    for (const { id } of (await a.api('GET', '/access')).tickets) {
+      await cli(a, 'access', '--withdraw', id);
+    }
+    const { hash } = await a.addBytes(Buffer.from(`under ${rule.slice(0, 8)}`));
+    const readers = async () => {
+      const states = await Promise.all(Object.entries(nodes).map(async ([name, node]) =>
+        await fetchFrom(node, a, hash) === 'completed' && name));
+      return states.filter(Boolean);
+    };
+    assert.deepEqual(await readers(), allowed, `blob, ${rule}`);
+
+    const key = `for-${rule.slice(0, 8)}`;
+    const has = async (name) =>
+      (await nodes[name].call('GET', `/api/v1/docs/${doc}/entries/${key}`)).status === 200;
+    await a.api('PUT', `/docs/${doc}/entries/${key}`, { body: 'x' });
+    for (const name of allowed) {
+      await until(`${name} has the entry`, async () => {
+        await nodes[name].call('POST', `/api/v1/docs/${doc}/sync`);
+        return has(name);
+      });
+    }
+    for (const name of Object.keys(nodes).filter((n) => !allowed.includes(n))) {
+      await nodes[name].call('POST', `/api/v1/docs/${doc}/sync`);
+      assert.equal(await has(name), false, `document, ${rule}: ${name}`);
+    }
+
+    for (const node of Object.values(nodes)) {
+      await node.call('DELETE', `/api/v1/blobs/${hash}?force=true`);
+    }
+    await a.ticket(hash);
+    assert.deepEqual(await readers(), ['member', 'other'], `ticket, ${rule}`);
+  }
+});
+
+test('with cluster.secret the settings decide', async (t) => {
+  const node = await Firnd.start(t);
+  for (const args of [['new'], ['invite'], ['remove', node.id]]) {
+    const { code, err } = await firn(['cluster', ...args], { url: node.url('') });
+    assert.notEqual(code, 0);
+    assert.match(err, args[0] === 'remove' ? /./ : /cluster\.secret/);
+  }
+});

@@ -1,0 +1,338 @@
+// Keys that all machines of a cluster agree on.
+
+import assert from 'node:assert/strict';
+import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { firn } from '../lib/cli.mjs';
+import { callKey, cli, keysOf, raftProcess, startCluster } from '../lib/kv.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { sseEvents } from '../lib/sse.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { until } from '../lib/wait.mjs';
+
+const put = (node, key, body, options) => callKey(node, 'PUT', key, { body, ...options });
+const get = (node, key, options) => callKey(node, 'GET', key, options);
+
+test('one machine has keys at once, and those who join have them too', async (t) => {
+  const [a, b, c] = await startCluster(t, 3);
+  const first = await put(a, 'app/released', 'v1');
+  assert.deepEqual([first.status, first.revision], [200, 1]);
+  for (const node of [b, c, a]) {
+    const seen = await get(node, 'app/released');
+    assert.deepEqual([seen.status, seen.value, seen.revision], [200, 'v1', 1]);
+  }
+  const second = await put(c, 'app/released', 'v2', { headers: { 'if-match': '"1"' } });
+  assert.equal(second.revision, 2);
+  const late = await put(b, 'app/released', 'v3', { headers: { 'if-match': '"1"' } });
+  assert.deepEqual([late.status, late.code, late.revision], [412, 'precondition_failed', 2]);
+  assert.equal((await put(b, 'app/released', 'v3', { headers: { 'if-none-match': '*' } })).status,
+    412);
+  assert.equal((await callKey(b, 'DELETE', 'app/released')).status, 204);
+  assert.equal((await get(a, 'app/released')).code, 'kv_not_found');
+  assert.equal((await callKey(b, 'DELETE', 'app/released')).code, 'kv_not_found');
+});
+
+test('text of users stays text, and bytes stay bytes', async (t) => {
+  const [a] = await startCluster(t, 1);
+  const keys = ['a b', 'ä/ö', '=1+1', '<b>x</b>', 'a%2Fb', 'x'.repeat(512)];
+  for (const key of keys) {
+    assert.equal((await put(a, key, key)).status, 200, key);
+    assert.equal((await get(a, key)).value, key);
+  }
+  const { items } = await a.api('GET', '/cluster/kv');
+  assert.deepEqual(items.map((i) => i.key), [...keys].sort((x, y) =>
+    Buffer.compare(Buffer.from(x), Buffer.from(y))));
+  const bytes = Buffer.from([0, 255, 10, 13]);
+  await put(a, 'bytes', bytes);
+  const answer = await a.call('GET', '/api/v1/cluster/kv/bytes');
+  assert.deepEqual(answer.body, bytes);
+  const [item] = (await a.api('GET', '/cluster/kv?prefix=bytes')).items;
+  assert.deepEqual([item.value, item.value_b64], [null, 'AP8KDQ']);
+
+  assert.equal((await put(a, 'x'.repeat(513), 'x')).status, 400);
+  assert.equal((await put(a, 'a\x01b', 'x')).status, 400);
+  assert.equal((await put(a, 'large', Buffer.alloc(65537))).status, 413);
+  assert.equal((await put(a, 'large', Buffer.alloc(65536))).status, 200);
+});
+
+test('a long list comes in pages', async (t) => {
+  const [a] = await startCluster(t, 1);
+  await Promise.all(Array.from({ length: 120 }, (_, i) =>
+    put(a, `n/${String(i).padStart(3, '0')}`, String(i))));
+  const seen = [];
+  let cursor = '';
+  do {
+    const page = await a.api('GET', `/cluster/kv?prefix=n/&limit=50${
+      cursor && `&cursor=${encodeURIComponent(cursor)}`}`);
+    seen.push(...page.items.map((i) => i.value));
+    cursor = page.next;
+  } while (cursor);
+  assert.deepEqual(seen, Array.from({ length: 120 }, (_, i) => String(i)));
+});
+
+test('changes are told in their order, and a key with a ttl goes', async (t) => {
+  const [a, b] = await startCluster(t, 2);
+  const { revision } = await a.api('GET', '/cluster/kv');
+  const changes = [];
+  let since = revision;
+  const watched = until('the key is deleted', async () => {
+    const page = await b.api('GET', `/cluster/changes?prefix=w/&since=${since}&wait=10`);
+    changes.push(...page.items.map((i) => [i.key, i.value, i.deleted]));
+    since = page.next;
+    return changes.length >= 2;
+  });
+  await put(a, 'other', 'x');
+  await put(a, 'w/1', 'one', { query: '?ttl=1' });
+  await watched;
+  assert.deepEqual(changes, [['w/1', 'one', false], ['w/1', null, true]]);
+
+  await put(a, 'renewed', 'two', { query: '?ttl=4' });
+  await put(a, 'younger', 'x', { query: '?ttl=4' });
+  await until('a younger key with the same ttl has expired', async () => {
+    assert.equal((await callKey(b, 'POST', 'renewed')).status, 200);
+    return (await get(a, 'younger')).status === 404;
+  });
+  assert.equal((await get(a, 'renewed')).value, 'two');
+});
+
+test('without a majority nobody writes', async (t) => {
+  const nodes = await startCluster(t, 3);
+  await put(nodes[0], 'k', 'one');
+  const [a, b, c] = nodes;
+  await b.kill9();
+  await c.kill9();
+  const refused = await put(a, 'k', 'alone');
+  assert.ok(['kv_no_majority', 'kv_unknown'].includes(refused.code), refused.value);
+  assert.match(refused.value, new RegExp(b.id.slice(0, 10)));
+  assert.equal((await get(a, 'k', { query: '?consistency=local' })).value, 'one');
+  await b.restart({ samePort: true });
+  await until('they write again', async () => (await put(a, 'k', 'two')).status === 200);
+});
+
+test('all are started again: the keys are there, and can be written', async (t) => {
+  const nodes = await startCluster(t, 3);
+  await put(nodes[0], 'k', 'kept');
+  for (const node of nodes) await node.kill9();
+  for (const node of nodes) await node.restart({ samePort: true });
+  assert.equal((await put(nodes[2], 'k2', 'new')).status, 200);
+  assert.equal((await get(nodes[1], 'k')).value, 'kept');
+});
+
+test('the process of Raft crashes: the node goes on, and starts another', async (t) => {
+  const [a] = await startCluster(t, 1);
+  await put(a, 'k', 'kept');
+  process.kill(raftProcess(a), 'SIGKILL');
+  assert.equal((await get(a, 'k')).value, 'kept');
+  assert.equal((await put(a, 'k', 'new')).status, 200);
+});
+
+test('an old copy of a member does not vote with what it has forgotten', async (t) => {
+  const nodes = await startCluster(t, 3);
+  const [a, b, c] = nodes;
+  await put(a, 'k', 'old');
+  await c.stop();
+  const copy = join(tempDir(t), 'raft');
+  cpSync(join(c.dir, 'raft'), copy, { recursive: true });
+  await c.restart({ samePort: true });
+  for (let i = 0; i < 20; i++) await put(a, 'k', `new ${i}`);
+  await until('it has all', async () =>
+    (await get(c, 'k', { query: '?consistency=local' })).value === 'new 19');
+
+  await c.stop();
+  rmSync(join(c.dir, 'raft'), { recursive: true });
+  cpSync(copy, join(c.dir, 'raft'), { recursive: true });
+  await c.restart({ samePort: true });
+  await until('it joins again', async () => /joins Raft again/.test(c.log));
+  await until('it has all', async () =>
+    (await get(c, 'k', { query: '?consistency=local' })).value === 'new 19');
+  await until('three vote', async () => (await keysOf(b)).voters.length === 3);
+  assert.equal((await get(b, 'k')).value, 'new 19');
+});
+
+test('a member is restored from a backup, and gets the newest keys from the others', async (t) => {
+  const [a, b, c] = await startCluster(t, 3);
+  await put(a, 'k', 'old');
+  await until('b has saved its keys', () => existsSync(join(b.dir, 'raft/state')));
+  const copy = join(tempDir(t), 'backup');
+  const backup = await firn(['backup', copy], { url: b.url('') });
+  assert.equal(backup.code, 0, backup.err);
+  await put(a, 'k', 'new');
+  await b.stop();
+  rmSync(b.dir, { recursive: true });
+  cpSync(copy, b.dir, { recursive: true });
+  await b.restart({ samePort: true });
+  await until('it has the newest', async () =>
+    (await get(b, 'k', { query: '?consistency=local' }).catch(() => ({}))).value === 'new');
+  await until('three vote again', async () => (await keysOf(c)).voters.length === 3);
+  await c.kill9();
+  assert.equal((await put(b, 'k', 'newer')).status, 200);
+  assert.equal((await get(a, 'k')).value, 'newer');
+});
+
+test('all others are lost while a member comes back from a backup: its keys are not', async (t) => {
+  const [a, b] = await startCluster(t, 2);
+  await put(a, 'k', 'old');
+  await until('b has saved its keys', () => existsSync(join(b.dir, 'raft/state')));
+  const copy = join(tempDir(t), 'backup');
+  await firn(['backup', copy], { url: b.url('') });
+  await b.stop();
+  rmSync(b.dir, { recursive: true });
+  cpSync(copy, b.dir, { recursive: true });
+  // a says that it has keys, and cannot send them.
+  process.kill(raftProcess(a), 'SIGSTOP');
+  await b.restart({ samePort: true });
+  await until('b waits for them', async () => (await keysOf(b)).state === 'no_leader');
+  process.kill(raftProcess(a), 'SIGKILL');
+  await a.kill9();
+  await cli(b, 'cluster', 'recover', '--yes');
+  await until('it writes again', async () => (await keysOf(b)).state === 'ready');
+  assert.equal((await get(b, 'k')).value, 'old');
+});
+
+test('all are restored from backups: one goes on with its keys, when it is told', async (t) => {
+  const nodes = await startCluster(t, 3);
+  await put(nodes[0], 'k', 'old');
+  const dir = tempDir(t);
+  for (const node of nodes) {
+    await until('it has saved its keys', () => existsSync(join(node.dir, 'raft/state')));
+    const done = await firn(['backup', join(dir, node.id)], { url: node.url('') });
+    assert.equal(done.code, 0, done.err);
+  }
+  for (const node of nodes) {
+    await node.stop();
+    rmSync(node.dir, { recursive: true });
+    cpSync(join(dir, node.id), node.dir, { recursive: true });
+  }
+  for (const node of nodes) await node.restart({ samePort: true });
+  await until('the status says what to do', async () =>
+    /keys: all members .*`firn cluster recover`/.test(
+      (await firn(['status'], { url: nodes[1].url('') })).out));
+  await cli(nodes[1], 'cluster', 'recover', '--yes');
+  await until('all vote', async () => (await Promise.all(nodes.map(keysOf)))
+    .every((k) => k.state === 'ready' && k.voters.length === 3));
+  for (const node of nodes) assert.equal((await get(node, 'k')).value, 'old');
+});
+
+test('two of three are lost for good: the third goes on, when it is told', async (t) => {
+  const [a, b, c] = await startCluster(t, 3);
+  const { revision } = await put(a, 'k', 'kept');
+  await b.kill9();
+  await c.kill9();
+  await until('the majority is missing', async () => (await keysOf(a)).state === 'no_leader');
+  await cli(a, 'cluster', 'recover', '--yes');
+  await until('it writes again', async () => (await keysOf(a)).state === 'ready');
+  const next = await put(a, 'k2', 'new');
+  assert.equal(next.status, 200);
+  assert.ok(next.revision > revision + 1000, 'no revision is given twice');
+  assert.equal((await get(a, 'k')).value, 'kept');
+
+  await b.restart({ samePort: true });
+  await until('one comes back, and has the new keys', async () =>
+    (await get(b, 'k2', { query: '?consistency=local' }).catch(() => ({}))).value === 'new');
+});
+
+test('the only voter leaves, and the other member has the keys', async (t) => {
+  const [a, b] = await startCluster(t, 2);
+  await put(a, 'k', 'kept');
+  await cli(a, 'cluster', 'leave');
+  assert.equal((await get(b, 'k')).value, 'kept');
+  assert.equal((await put(b, 'k', 'new')).status, 200);
+  assert.equal((await get(a, 'k')).code, 'no_cluster');
+  assert.deepEqual((await keysOf(b)).voters, [b.id]);
+});
+
+test('a node without a cluster has no keys, and says what to do', async (t) => {
+  const node = await Firnd.start(t, { cluster: '' });
+  const done = await firn(['kv', 'set', 'k', 'v'], { url: node.url('') });
+  assert.equal(done.code, 1);
+  assert.match(done.err, /firn cluster new/);
+});
+
+test('firn kv', async (t) => {
+  const [a, b] = await startCluster(t, 2);
+  await cli(a, 'kv', 'set', 'app/x', 'one two');
+  assert.equal(await cli(b, 'kv', 'get', 'app/x'), 'one two');
+  await cli(b, 'kv', 'set', 'app/y', '2');
+  assert.equal((await firn(['kv', 'ls', 'app/'], { url: a.url('') })).out,
+    'app/x\tone two\napp/y\t2\n');
+  const taken = await firn(['kv', 'set', 'app/x', 'z', '--new'], { url: a.url('') });
+  assert.equal(taken.code, 1);
+  await cli(a, 'kv', 'rm', 'app/x');
+  assert.equal((await firn(['kv', 'get', 'app/x'], { url: b.url('') })).code, 4);
+});
+
+test('firn kv lock: one command at a time, with a number that rises', async (t) => {
+  const [a, b] = await startCluster(t, 2);
+  const file = join(tempDir(t), 'log');
+  const line = `echo "+$FIRN_LOCK_REVISION" >> ${file}; sleep 0.2; echo "-" >> ${file}`;
+  const all = await Promise.all([a, b, a, b].map((node) =>
+    firn(['kv', 'lock', 'job', '--', 'sh', '-c', line], { url: node.url('') })));
+  assert.deepEqual(all.map((d) => d.code), [0, 0, 0, 0], all.map((d) => d.err).join());
+  const lines = readFileSync(file, 'utf8').trim().split('\n');
+  assert.match(lines.join(''), /^(\+\d+-){4}$/);
+  const numbers = lines.filter((l) => l.startsWith('+')).map(Number);
+  assert.deepEqual(numbers, [...numbers].sort((x, y) => x - y));
+  const failed = await firn(['kv', 'lock', 'job', '--', 'sh', '-c', 'exit 7'],
+    { url: a.url('') });
+  assert.equal(failed.code, 7);
+});
+
+test('a stream of changes goes on where it broke off', async (t) => {
+  const [a, b] = await startCluster(t, 2);
+  const listen = async (since) => {
+    const gone = new AbortController();
+    t.after(() => gone.abort());
+    const answer = await fetch(b.url(`/api/v1/cluster/changes?prefix=s/`), {
+      signal: gone.signal, headers: since ? { 'last-event-id': since } : {},
+    });
+    assert.equal(answer.headers.get('content-type'), 'text/event-stream');
+    const events = sseEvents(answer.body);
+    return { gone, next: async () => (await events.next()).value };
+  };
+  const first = await listen();
+  await put(a, 'other', 'x');
+  await put(a, 's/1', 'one');
+  const one = await first.next();
+  assert.deepEqual([one.type, one.data.key, one.data.value], ['key', 's/1', 'one']);
+  first.gone.abort();
+  await put(a, 's/2', 'two');
+  await callKey(a, 'DELETE', 's/1');
+  const second = await listen(one.id);
+  assert.equal((await second.next()).data.value, 'two');
+  const last = await second.next();
+  assert.deepEqual([last.data.key, last.data.deleted], ['s/1', true]);
+
+  const alone = await Firnd.start(t, { cluster: '' });
+  const refused = await fetch(alone.url('/api/v1/cluster/changes'));
+  assert.deepEqual([refused.status, (await refused.json()).code], [409, 'no_cluster']);
+});
+
+test('the machines agree on what a channel of an image stands for', async (t) => {
+  const nodes = await startCluster(t, 3);
+  const [a, b, c] = nodes;
+  for (const version of ['1', '2']) {
+    await a.call('PUT', `/api/v1/images/web/${version}?format=raw`, { body: `disk ${version}` });
+  }
+  const version = async (node) =>
+    (await node.call('GET', '/api/v1/images/web/released')).body.version;
+  const release = (node, to) =>
+    node.call('PUT', '/api/v1/images/web/released', { json: { version: to } });
+  await until('all have both', async () => {
+    const lists = await Promise.all(nodes.map((n) => n.api('GET', '/images')));
+    return lists.every(({ items }) => items.length === 2);
+  });
+  assert.equal((await release(b, '1')).status, 201);
+  await Promise.all([release(a, '2'), release(c, '1'), release(b, '2')]);
+  await until('all say the same', async () =>
+    new Set(await Promise.all(nodes.map(version))).size === 1);
+
+  await b.stop();
+  await c.stop();
+  await until('the leader has noticed', async () => (await keysOf(a)).state !== 'ready');
+  const before = await version(a);
+  const refused = await release(a, before === '1' ? '2' : '1');
+  assert.deepEqual([refused.status, refused.body.code], [503, 'kv_no_majority']);
+  assert.equal(await version(a), before, 'reading goes on');
+});

@@ -1,0 +1,50 @@
+// Keys of a cluster while machines are killed, paused, cut off and set to a wrong time: what
+// clients see is what one store would have shown them, and nothing that was confirmed is lost.
+//
+//     KV_ROUNDS, KV_NODES, KV_SEED   for longer runs: tests/cluster/run --only=faults
+
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { History, startCluster, sufferFaults } from '../lib/kv.mjs';
+import { Netns, netnsMissing } from '../lib/netns.mjs';
+import { tempDir } from '../lib/scope.mjs';
+
+const rounds = Number(process.env.KV_ROUNDS ?? 15);
+const count = Number(process.env.KV_NODES ?? 3);
+const seed = Number(process.env.KV_SEED ?? 1);
+
+test('the check finds what no single store would do', () => {
+  const call = (kind, revision, value, began, ended) =>
+    ({ key: 'k', kind, revision, value, began, ended });
+  const faultOf = (...calls) => {
+    const history = new History();
+    for (const c of calls) history.add(c);
+    return history.fault();
+  };
+  const first = call('write', 1, 'a', 0, 1);
+  assert.equal(faultOf(first, call('write', 2, 'b', 2, 3), call('read', 2, 'b', 4, 5)), undefined);
+  assert.equal(faultOf(first, call('write', 2, 'b', 2, 5), call('read', 1, 'a', 3, 4)), undefined);
+  assert.match(faultOf(first, call('write', 2, 'b', 2, 3), call('read', 1, 'a', 4, 5)), /began/);
+  assert.match(faultOf(first, call('write', 1, 'b', 2, 3)), /revision 1 is/);
+  assert.match(faultOf(first, { ...call('refused', 0, 'b', 2, 3) }, call('read', 2, 'b', 4, 5)),
+    /refused/);
+});
+
+test(`${rounds} faults on ${count} nodes`, { skip: netnsMissing({ nft: true }) }, async (t) => {
+  const hosts = await Netns.lan(t, count);
+  const dir = tempDir(t);
+  const clock = (at, seconds) => writeFileSync(join(dir, String(at)), String(seconds));
+  const shifted = hosts.map((_, i) => {
+    clock(i, 0);
+    return { LD_PRELOAD: process.env.AHEAD_CLOCK, CLOCK_AHEAD: join(dir, String(i)),
+      ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:verify_asan_link_order=0` };
+  });
+  const nodes = await startCluster(t, count, { hosts, env: (i) => shifted[i],
+    options: { args: [`--cluster.voters=${count}`] } });
+  const { history, happened } = await sufferFaults(t, nodes, hosts, { rounds, seed, clock });
+  t.diagnostic(`${history.calls} calls, ${history.writes} writes; ${JSON.stringify(happened)}`);
+  assert.equal(history.fault(), undefined);
+});

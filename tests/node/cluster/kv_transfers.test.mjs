@@ -1,0 +1,35 @@
+// Consistent keys are written and read while transfers fill the links between the nodes.
+// tests/bench/kv.mjs has the limits on elections and on the delay of heartbeats.
+//
+//     KV_BUSY_S   for how long (5); for longer runs: tests/cluster/run --only=transfers
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { callKey, fillLinks, heartbeats, keysOf, leaderOf, startOnSlowLinks } from '../lib/kv.mjs';
+import { netnsMissing } from '../lib/netns.mjs';
+
+const seconds = Number(process.env.KV_BUSY_S ?? 5);
+
+test(`${seconds} s of transfers over full links`, { skip: netnsMissing() }, async (t) => {
+  const nodes = await startOnSlowLinks(t);
+  const leader = await leaderOf(nodes);
+  const { term } = await keysOf(leader);
+  let moved;
+  const transfer = async () => {
+    moved = await fillLinks(t, nodes, seconds);
+  };
+  const useKey = async () => {
+    for (let i = 0; moved === undefined; i++) {
+      const written = await callKey(nodes[i % 3], 'PUT', 'k', { body: `${i}` });
+      assert.equal(written.status, 200, written.value);
+      assert.equal((await callKey(nodes[(i + 1) % 3], 'GET', 'k')).value, `${i}`);
+      await sleep(100);
+    }
+  };
+
+  const { all, late } = await heartbeats(leader, () => Promise.all([transfer(), useKey()]));
+  t.diagnostic(`${(moved / seconds / 1e6).toFixed(1)} MB/s moved; of ${all} heartbeats ${
+    late} took longer than 50 ms; ${(await keysOf(leader)).term - term} elections`);
+});

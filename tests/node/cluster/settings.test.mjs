@@ -1,0 +1,132 @@
+// Settings that the machines of a cluster share.
+
+import assert from 'node:assert/strict';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { firn } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { cli, joinCluster, startCluster } from '../lib/kv.mjs';
+import { until } from '../lib/wait.mjs';
+
+const run = async (node, ...args) => firn(['config', ...args], { url: node.url('') });
+
+async function set(node, ...args) {
+  const done = await run(node, 'set', ...args);
+  assert.equal(done.code, 0, done.err);
+  return done.err;
+}
+
+async function setting(node, name) {
+  return (await node.api('GET', '/config')).items.find((item) => item.name === name);
+}
+
+const holds = (nodes, name, text) => until(`${name} is ${text}`, async () => {
+  const seen = await Promise.all(nodes.map((node) => setting(node, name)));
+  return seen.every((item) => item.text === text);
+});
+
+/** Waits until a node has logged this so many times. Unlike a request, reading the log
+ * cannot make the node act. */
+const untilLogged = (node, text, times = 1) =>
+  until(`the log has "${text}"`, () => node.log.split(text).length > times);
+
+const untilSaved = (node, line) => until(`"${line}" is saved`, () => {
+  const file = join(node.dir, 'settings');
+  return existsSync(file) && readFileSync(file, 'utf8').includes(line);
+});
+
+test('a node that joins applies the shared settings without a request', async (t) => {
+  const [a] = await startCluster(t, 1);
+  await set(a, '--all', 'images.grace=5m');
+  const b = await Firnd.start(t, { cluster: '', discovery: ['exchange'] });
+  await cli(b, 'cluster', 'join', await cli(a, 'cluster', 'invite'));
+  await untilLogged(b, 'images.grace is 5m');
+  await set(a, '--all', 'images.grace=6m');
+  await untilLogged(b, 'images.grace is 6m');
+  assert.equal((await setting(b, 'images.grace')).text, '6m');
+});
+
+test('one line changes a setting on all machines, on some, or on one', async (t) => {
+  const [a, b] = await startCluster(t, 2);
+  const c = await joinCluster(t, a, { args: ['--node.labels=rack=a', '--images.grace=7m'] });
+  const all = [a, b, c];
+
+  const began = performance.now();
+  await set(b, '--all', 'log.level=warn', 'images.grace=5m');
+  await holds(all, 'log.level', 'warn');
+  t.diagnostic(`on all three after ${(performance.now() - began).toFixed(0)} ms`);
+  const own = await setting(c, 'images.grace');
+  assert.deepEqual([own.text, own.source], ['7m', 'flag'], 'a flag is stronger');
+  const shared = await setting(a, 'images.grace');
+  assert.deepEqual([shared.text, shared.source, shared.where], ['5m', 'cluster', 'all machines']);
+
+  await set(a, '--label=rack=a', 'log.level=error');
+  await holds([c], 'log.level', 'error');
+  assert.equal((await setting(a, 'log.level')).text, 'warn');
+  await set(c, 'log.level=debug');
+  await holds([c], 'log.level', 'debug');
+  await until('it does as it says', () => c.log.includes(' debug '));
+
+  for (const args of [['log.level'], ['--label=rack=a', 'log.level'], ['--all', 'log.level']]) {
+    assert.equal((await run(c, 'rm', ...args)).code, 0);
+  }
+  await holds(all, 'log.level', 'info');
+  assert.equal((await setting(a, 'log.level')).source, 'default');
+  const { out } = await run(a, 'ls', '--shared');
+  assert.equal(out, 'images.grace\t5m\tall machines\n');
+});
+
+test('what is wrong or a matter of each machine is refused, and nothing is written', async (t) => {
+  const [a] = await startCluster(t, 1);
+  for (const [args, why] of [
+    [['--all', 'log.level=debug', 'log.levl=debug'], /did you mean 'log.level'/],
+    [['--all', 'images.grace=soon'], /'soon' is not allowed; it takes a duration/],
+    [['--all', 'data_dir=/tmp/x'], /data_dir is a matter of each machine/],
+    [['--all', 'http.listen=0.0.0.0:80'], /http.listen is a matter of each machine/],
+    [['--all', 'access.peers=anyone'], /access.peers is a matter of each machine/],
+    [['--label=berlin', 'log.level=debug'], /KEY=VALUE is expected/],
+    [['--all', 'log.level'], /NAME=VALUE is expected/],
+  ]) {
+    const done = await run(a, 'set', ...args);
+    assert.notEqual(done.code, 0, args.join(' '));
+    assert.match(done.err, why);
+  }
+  assert.deepEqual((await a.api('GET', '/cluster/settings')).items, []);
+  const { status } = await a.call('PUT', '/api/v1/cluster/kv/firn%2Fsettings%2Flog.level',
+    { body: 'x' });
+  assert.equal(status, 400, 'not past the checks either');
+});
+
+test('shared settings hold after a restart, also without the others', async (t) => {
+  const [a, b, c] = await startCluster(t, 3);
+  const said = await set(a, '--all', 'workers.threads=3', 'log.level=warn');
+  assert.match(said, /workers.threads changes when firnd starts again/);
+  for (const node of [b, c]) await untilSaved(node, 'workers.threads 3');
+  await holds([a, b, c], 'log.level', 'warn');
+  assert.deepEqual([(await setting(c, 'workers.threads')).text,
+    (await setting(c, 'workers.threads')).next], ['0', '3']);
+  await a.stop();
+  await b.stop();
+  await c.stop();
+  await c.restart({ samePort: true });
+  const threads = await setting(c, 'workers.threads');
+  assert.deepEqual([threads.text, threads.source, threads.next], ['3', 'cluster', null]);
+});
+
+test('a machine that loses all others after a change goes back, until they are there again',
+  async (t) => {
+    const [a, b] = await startCluster(t, 2);
+    await set(a, '--all', 'peers.dead_after=40s', 'peers.ping_interval=20s');
+    await untilLogged(b, 'peers.dead_after is 40s');
+    await holds([a, b], 'peers.dead_after', '40s');
+    assert.equal((await a.api('GET', '/config')).trouble, null);
+    await b.stop();
+    await untilLogged(a, 'went back to the old ones');
+    await holds([a], 'peers.dead_after', '12s');
+    assert.match((await a.api('GET', '/config')).trouble, /lost all other members/);
+    await b.restart({ samePort: true });
+    await untilLogged(a, 'peers.dead_after is 40s', 2);
+    assert.equal((await setting(a, 'peers.dead_after')).text, '40s');
+  });

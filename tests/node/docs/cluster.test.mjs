@@ -1,0 +1,226 @@
+// Documents on several Firn nodes: how soon all have a value, nodes that were away,
+// networks that split, clusters with secrets, and which values are fetched.
+
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+
+import { pattern } from '../lib/content.mjs';
+import { arrives, FirnDoc, untilSame } from '../lib/docs.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { Netns, netnsMissing } from '../lib/netns.mjs';
+import { Scope } from '../lib/scope.mjs';
+import { isBenchmark, record } from '../lib/speed.mjs';
+import { storedEntries, untilValuesStored } from '../lib/stored.mjs';
+import { until } from '../lib/wait.mjs';
+
+const PUTS = Number(process.env.FIRN_DOC_PUTS ?? (isBenchmark ? 200 : 50));
+const APART_S = Number(process.env.FIRN_DOC_APART ?? 0); // and longer
+const ROUNDS = 100; // of writing, meanwhile
+const CLUSTER = { cluster: 'a secret of these tests' };
+
+const scope = new Scope();
+let a;
+let b;
+let c;
+
+before(async () => {
+  [a, b, c] = await Promise.all([1, 2, 3].map(() =>
+    Firnd.start(scope, CLUSTER)));
+  await b.connect(a.peer);
+  await c.connect(a.peer);
+  await c.connect(b.peer);
+});
+after(() => scope.close());
+
+/** One document on all: [of the first, of the second, ...]. */
+async function shared(nodes, name) {
+  const first = await FirnDoc.create(nodes[0], name);
+  const ticket = await first.share('write');
+  const others = await Promise.all(nodes.slice(1).map((node) =>
+    FirnDoc.join(node, ticket, name)));
+  await until('all are neighbours', async () => (await Promise.all(
+    [first, ...others].map((doc) => doc.info()))).every((i) => i.peers > 0));
+  return [first, ...others];
+}
+
+function quantile(list, q) {
+  const sorted = [...list].sort((x, y) => x - y);
+  return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * q))];
+}
+
+test('what is put on one node is read on the others a moment later',
+  async (t) => {
+    const [from, ...others] = await shared([a, b, c], 'live');
+    const took = [];
+    for (let i = 0; i < PUTS; i++) {
+      const start = performance.now();
+      const value = `value ${i}`;
+      await from.put(`key/${i}.`, value);
+      await Promise.all(others.map((doc) => arrives(doc, `key/${i}.`, value)));
+      took.push(performance.now() - start);
+    }
+    const [median, p99] = [0.5, 0.99].map((q) => quantile(took, q));
+    t.diagnostic(`${PUTS} puts, on both others: median ${median.toFixed(1)} ms, ` +
+      `p99 ${p99.toFixed(1)} ms, at most ${Math.max(...took).toFixed(1)} ms`);
+    record('put until read on two nodes, median, ms', median);
+  });
+
+test('values of any size arrive, byte for byte', async () => {
+  const [from, ...others] = await shared([a, b, c], 'sizes');
+  await assert.rejects(from.put('0', ''), { status: 400 });
+  const values = [1, 16_384, 16_385, 20_000_000].map((size) =>
+    Buffer.alloc(size, pattern(1_000)));
+  for (const value of values) await from.put(`of ${value.length}`, value);
+  for (const doc of others) {
+    for (const value of values) await arrives(doc, `of ${value.length}`, value);
+  }
+});
+
+test('a node that was away during 10,000 puts has them soon after',
+  async (t) => {
+    const docs = await shared([a, b, c], 'away');
+    await c.stop();
+    const count = 10_000;
+    const value = (i) => `value ${i}`;
+    await docs[0].putAll([...Array(count).keys()].map((i) =>
+      [`${i}.`, value(i)]));
+    await c.restart({ samePort: true });
+    const start = performance.now();
+    const seconds = () => ((performance.now() - start) / 1000).toFixed(1);
+    await until('all entries are there',
+      async () => (await storedEntries(c, 'away')).length === count);
+    t.diagnostic(`entries after ${seconds()} s`);
+    await untilValuesStored(c, 'away');
+    t.diagnostic(`values after ${seconds()} s`);
+    assert.equal(await untilSame(docs), count);
+    assert.equal((await docs[2].info()).missing, 0);
+    for (const i of [0, 4_999, 9_999]) await arrives(docs[2], `${i}.`, value(i));
+  });
+
+test('only what the policy wants is brought, and the rest when asked for',
+  async () => {
+    const [from, , to] = await shared([a, b, c], 'policy');
+    await c.api('PUT', '/docs/policy/policy',
+      { json: { fetch: 'nothing', except: [{ prefix: 'small/' }] } });
+    await from.put('large/1', 'not wanted');
+    await from.put('large/2', 'not wanted either');
+    await from.put('small/1', 'wanted');
+    await arrives(to, 'small/1', 'wanted');
+    await untilSame([from, to]);
+    const state = async (key) => (await c.call('HEAD',
+      `${to.path}/entries/${key}`)).headers.get('x-firn-state');
+    assert.equal(await state('large/1'), 'partial');
+    const asked = await c.call('GET', `${to.path}/entries/large/1`);
+    assert.equal(String(asked.body), 'not wanted');
+    assert.equal(await state('large/2'), 'partial');
+    await c.api('PUT', '/docs/policy/policy', { json: { fetch: 'everything' } });
+    await arrives(to, 'large/2', 'not wanted either');
+  });
+
+test('every node of a cluster reads the state of every other', async () => {
+  for (const node of [a, b, c]) {
+    const doc = new FirnDoc(node, 'node-state');
+    await until('all three states are stored', async () => {
+      const keys = (await storedEntries(node, 'node-state')).map((e) => e.key).join();
+      return [a, b, c].every(({ id }) => keys.includes(id));
+    });
+    await untilValuesStored(node, 'node-state');
+    for (const { id } of [a, b, c]) {
+      const state = await until(`the state of ${id} is there`, async () => {
+        const { items } = await node.api('GET', '/docs/node-state/entries');
+        const found = items.find((e) => e.key.includes(id));
+        return found && doc.get(found.key);
+      });
+      assert.ok(JSON.parse(state).addresses.length > 0);
+    }
+  }
+});
+
+test('a node of another cluster sees nothing of this one', async (t) => {
+  const stranger = await Firnd.start(t);
+  await stranger.connect(a.peer);
+  const ours = new FirnDoc(a, 'metadata');
+  const theirs = new FirnDoc(stranger, 'metadata');
+  await ours.put('ours', 'x');
+  await arrives(new FirnDoc(b, 'metadata'), 'ours', 'x');
+  const ids = async (node) => (await node.api('GET', '/docs')).items
+    .map((doc) => doc.id);
+  const here = new Set(await ids(a));
+  assert.ok((await ids(stranger)).every((id) => !here.has(id)));
+  // Not even when it asks this very node.
+  await assert.rejects(theirs.sync(a.peer), { status: 424 });
+  assert.equal(await theirs.get('ours'), undefined);
+
+  // With a ticket for one document it has this document and no other.
+  const given = await FirnDoc.create(a, 'given');
+  await given.put('k', 'v');
+  await arrives(await FirnDoc.join(stranger, await given.share('read'),
+    'given'), 'k', 'v');
+  assert.equal((await ids(stranger)).filter((id) => here.has(id)).length, 0);
+});
+
+test('without a secret neighbours share, and the internet does not take part',
+  { skip: netnsMissing() }, async (t) => {
+    const [ours, near, far] = await Netns.lan(t, 3);
+    await ours.addAddress('eth0', '198.51.100.1/24');
+    await far.addAddress('eth0', '198.51.100.3/24');
+    await far.removeAddress('eth0', '10.77.0.3/24');
+    const [node, neighbor, stranger] = await Promise.all([ours, near, far].map(
+      (ns) => Firnd.start(t, { ns, cluster: '' })));
+    await neighbor.connect(node.peerInNetwork);
+    const outside = node.peerInNetwork.replace(ours.address, '198.51.100.1');
+    await stranger.connect(outside);
+
+    const [here, there, theirs] = [node, neighbor, stranger].map(
+      (n) => new FirnDoc(n, 'metadata'));
+    await Promise.all([here.put('ours', 'x'), theirs.put('theirs', 'y')]);
+    await arrives(there, 'ours', 'x');
+    // All have the key of this document, and it knows where to ask.
+    assert.equal((await theirs.info()).id, (await here.info()).id);
+    await assert.rejects(theirs.sync(outside), { status: 424 });
+    assert.equal(await theirs.get('ours'), undefined);
+    assert.equal(await here.get('theirs'), undefined);
+    assert.equal((await theirs.info()).peers, 0);
+    assert.equal((await stranger.peerNamed(node.id)).member, false);
+    assert.equal((await neighbor.peerNamed(node.id)).member, true);
+  });
+
+/** They notice within seconds that the others are gone. */
+const QUICK = ['--p2p.idle_timeout=2s', '--p2p.keep_alive=300ms',
+  '--peers.ping_interval=300ms', '--peers.dead_after=1s'];
+const CUT = 'add table inet cut; add chain inet cut in ' +
+  '{ type filter hook input priority 0; }; ' +
+  'add rule inet cut in iifname != lo drop';
+
+test('three nodes write while none reaches another, and are soon the same',
+  { skip: netnsMissing(), timeout: 180_000 }, async (t) => {
+    const lan = await Netns.lan(t, 3);
+    const nodes = await Promise.all(lan.map((ns) =>
+      Firnd.start(t, { ns, args: QUICK })));
+    for (const node of nodes.slice(1)) {
+      await node.connect(nodes[0].peerInNetwork);
+    }
+    const docs = await shared(nodes, 'apart');
+    const nft = (ns, rules) => ns.run('nft', [rules]).then(({ code, stderr }) =>
+      assert.equal(code, 0, stderr));
+    await Promise.all(lan.map((ns) => nft(ns, CUT)));
+    const cut = performance.now();
+    for (let round = 0; round < ROUNDS; round++) {
+      await Promise.all(docs.map((doc, i) => doc.putAll([
+        ['same', `${round} by ${i}`], [`own/${i}/${round}.`, `${round}`]])));
+    }
+    await until('each knows that it is alone', async () =>
+      (await Promise.all(docs.map((doc) => doc.info())))
+        .every((info) => info.peers === 0));
+    await until('they were apart for long enough',
+      () => performance.now() - cut > APART_S * 1000, APART_S * 1000 + 1000);
+    await Promise.all(lan.map((ns) => nft(ns, 'delete table inet cut')));
+    const healed = performance.now();
+    const count = await untilSame(docs);
+    record('equal after a partition, ms', performance.now() - healed);
+    t.diagnostic(`${count} entries the same ${
+      ((performance.now() - healed) / 1000).toFixed(1)} s after`);
+    assert.equal(count, 3 * (ROUNDS + 1));
+    const value = await until('there is a value', () => docs[0].get('same'));
+    for (const doc of docs) await arrives(doc, 'same', value);
+  });

@@ -1,0 +1,202 @@
+// Documents shared by Firn and stock iroh 0.35: joined with tickets of either,
+// written by all at once, disconnected, deleted from. In the end all are equal.
+
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+
+import { pattern } from '../lib/content.mjs';
+import { arrives, FirnDoc, IrohDoc, untilSame } from '../lib/docs.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { Iroh035 } from '../lib/iroh.mjs';
+import { Scope } from '../lib/scope.mjs';
+import { record } from '../lib/speed.mjs';
+import { until } from '../lib/wait.mjs';
+
+const ROUNDS = 20;
+
+const scope = new Scope();
+let a; // two of Firn
+let b;
+let iroh;
+
+before(async () => {
+  [a, b, iroh] = await Promise.all([Firnd.start(scope), Firnd.start(scope),
+    Iroh035.start(scope, { docs: true })]);
+});
+after(() => scope.close());
+
+/** Entries of all kinds: [[key, value], ...]. */
+const some = (count) => [
+  ...[...Array(count).keys()].map((i) => [`many/${i}`, `value ${i}`]),
+  ['one byte', 'x'],
+  [Buffer.from([0, 0xff, 0x2f]), Buffer.from([0, 1, 0xff])],
+  ['inline', pattern(16_384)],
+  ['file', pattern(16_385)],
+  ['large', pattern(3_000_000)],
+];
+
+async function assertValues(doc, pairs) {
+  for (const [key, value] of pairs) await arrives(doc, key, value);
+}
+
+/** Waits until a sync sends nothing: both have the same entries and tombstones. */
+function untilEqualSums(doc, peer) {
+  const moved = async () => {
+    const p = await doc.syncedWith(peer.id);
+    return (p?.entries_in ?? 0) + (p?.entries_out ?? 0);
+  };
+  return until('a sync finds nothing', async () => {
+    const sum = await moved();
+    await doc.sync(`${peer.id}@${(peer.p2p ?? peer.addresses)[0]}`);
+    return await moved() === sum;
+  });
+}
+
+const median = (list) =>
+  [...list].sort((x, y) => x - y)[list.length >> 1];
+
+/** Milliseconds of puts at `from` until `to` has the value, one by one. */
+async function live(from, to, label) {
+  const took = [];
+  for (let i = 0; i < ROUNDS; i++) {
+    const start = performance.now();
+    await from.put(`live/${label}/${i}`, `now ${i}`);
+    await arrives(to, `live/${label}/${i}`, `now ${i}`);
+    took.push(performance.now() - start);
+  }
+  return took;
+}
+
+test('iroh joins by a ticket of Firn, and gets all', async () => {
+  const doc = await FirnDoc.create(a, 'ours');
+  const pairs = some(500);
+  await doc.putAll(pairs.slice(0, -2));
+  for (const [key, value] of pairs.slice(-2)) await doc.put(key, value);
+  const theirs = await IrohDoc.join(iroh, await doc.share('write'));
+  assert.equal(await untilSame([doc, theirs]), pairs.length);
+  await assertValues(theirs, pairs.slice(-8));
+  await untilEqualSums(doc, iroh);
+});
+
+test('Firn joins by a ticket of iroh, and gets all; then both write live',
+  async (t) => {
+    const theirs = await IrohDoc.create(iroh);
+    const pairs = some(500);
+    await theirs.putAll(pairs);
+    const doc = await FirnDoc.join(a, await theirs.share('write'), 'theirs');
+    assert.equal(await untilSame([doc, theirs]), pairs.length);
+    await assertValues(doc, pairs.slice(-8));
+
+    for (const [from, to, label] of [[doc, theirs, 'from Firn'],
+      [theirs, doc, 'from iroh']]) {
+      const took = await live(from, to, label);
+      t.diagnostic(`${label}: median ${median(took).toFixed()} ms, at most ${
+        Math.max(...took).toFixed()} ms`);
+      record('put until read, median, ms', median(took));
+    }
+    await untilEqualSums(doc, iroh);
+  });
+
+/** All write at once: keys of their own, and the same ones. */
+function allWrite(docs, round) {
+  return Promise.all(docs.map((doc, i) => doc.putAll([...Array(150).keys()]
+    .map((n) => [n % 3 === 0 ? `same/${n}.` : `own/${round}/${i}/${n}.`,
+      `${round} by ${i}: ${n}`]))));
+}
+
+test('two of Firn and one of iroh write at once, also while one is cut off',
+  async (t) => {
+    const first = await FirnDoc.create(a, 'three');
+    const third = await IrohDoc.join(iroh, await first.share('write'));
+    const second = await FirnDoc.join(b, await third.share('write'), 'three');
+    const docs = [first, second, third];
+
+    // Disconnected before it has sent a value: iroh 0.35 repeats its requests without
+    // end on a closed connection over which it has fetched values.
+    await b.api('POST', '/p2p/stop');
+    await allWrite(docs, 'without b');
+    await untilSame([first, third]);
+    await b.api('POST', '/p2p/start');
+    await untilSame(docs);
+    await allWrite(docs, 'together');
+    await Promise.all(docs.map((doc) => doc.delete('own/without b/')));
+    await untilSame(docs);
+
+    // iroh 0.35 loses its documents when one is left in the middle of a sync.
+    await until('no sync runs', async () => (await Promise.all(
+      [first, second].map((doc) => doc.info()))).every((i) => i.syncing === 0));
+    await third.leave();
+    await allWrite(docs, 'without iroh');
+    await Promise.all(docs.map((doc) => doc.delete('same/1')));
+    await untilSame([first, second]);
+    await third.startSync([{ id: a.id, addresses: a.p2p }]);
+    const count = await untilSame(docs);
+    t.diagnostic(`${count} entries everywhere`);
+
+    // And each key has the same value on all nodes.
+    for (const key of ['same/0.', 'same/99.', 'own/together/2/7.']) {
+      const value = await until('there is a value', () => first.get(key));
+      for (const doc of docs.slice(1)) await arrives(doc, key, value);
+    }
+    await untilEqualSums(first, b);
+    await untilEqualSums(first, iroh);
+    await untilEqualSums(second, iroh);
+  });
+
+test('deletions by prefix agree, whoever deletes', async () => {
+  const doc = await FirnDoc.create(a, 'deleted');
+  const theirs = await IrohDoc.join(iroh, await doc.share('write'));
+  const keys = ['a', 'a/b', 'a/b/c', 'ab', 'b', 'b/a'];
+  for (const writer of [doc, theirs]) {
+    for (const key of keys) await writer.put(key, `${key} ${writer.author}`);
+  }
+  assert.equal(await untilSame([doc, theirs]), 2 * keys.length);
+
+  await doc.delete('a/');
+  await theirs.delete('b');
+  assert.equal(await untilSame([doc, theirs]), 2 * keys.length - 4);
+  // What the other author wrote is there for both.
+  for (const side of [doc, theirs]) {
+    await arrives(side, 'a/b', `a/b ${theirs.author}`);
+    await arrives(side, 'b/a', `b/a ${doc.author}`);
+  }
+  await doc.delete('');
+  await theirs.delete('');
+  assert.equal(await untilSame([doc, theirs]), 0);
+  await untilEqualSums(doc, iroh);
+});
+
+test('iroh hears of values that come to Firn after their entries', async () => {
+  const writer = await FirnDoc.create(b, 'later');
+  const between = await FirnDoc.join(a, await writer.share('write'), 'later');
+  await a.api('PUT', '/docs/later/policy', { json: { fetch: 'nothing' } });
+  const pairs = [...Array(300).keys()].map((i) => [`${i}.`, `only here ${i}`]);
+  await writer.putAll(pairs);
+  await untilSame([writer, between]);
+  await b.api('POST', '/p2p/stop');
+  const theirs = await IrohDoc.join(iroh, await between.share('read'));
+  await untilSame([between, theirs]);
+  assert.equal(await theirs.get('0.'), undefined);
+
+  await b.api('POST', '/p2p/start');
+  await a.api('PUT', '/docs/later/policy', { json: { fetch: 'everything' } });
+  await assertValues(theirs, pairs);
+});
+
+test('who has a ticket for reading cannot write', async () => {
+  const ours = await FirnDoc.create(a, 'read ours');
+  await ours.put('k', 'v');
+  const reader = await IrohDoc.join(iroh, await ours.share('read'));
+  await arrives(reader, 'k', 'v');
+  await assert.rejects(reader.put('k', 'w'));
+  await assert.rejects(reader.share('write'));
+
+  const theirs = await IrohDoc.create(iroh);
+  await theirs.put('k', 'v');
+  const doc = await FirnDoc.join(a, await theirs.share('read'), 'read theirs');
+  await arrives(doc, 'k', 'v');
+  await assert.rejects(doc.put('k', 'w'), { status: 403 });
+  await assert.rejects(doc.delete('k'), { status: 403 });
+  await assert.rejects(doc.share('write'), { status: 403 });
+  assert.equal(String(await theirs.get('k')), 'v');
+});

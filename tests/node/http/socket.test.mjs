@@ -1,0 +1,76 @@
+// The Unix socket: who may open the file may do everything.
+
+import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
+import { existsSync, statSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { once } from 'node:events';
+import { userInfo } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { firn } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { tempDir } from '../lib/scope.mjs';
+
+/** A node on an address and on a socket in a folder of its own. */
+async function open(t) {
+  const socket = join(tempDir(t), 'firn.sock');
+  const node = await Firnd.start(t, { args: [`--http.listen=127.0.0.1:0,unix:${socket}`] });
+  return { node, socket };
+}
+
+test('curl and firn use the socket, and the audit knows the user', async (t) => {
+  const { node, socket } = await open(t);
+  assert.equal(statSync(socket).mode & 0o777, 0o660);
+  const curl = (...args) => execFileSync('curl', ['-sS', '--unix-socket', socket, ...args]);
+  assert.equal(JSON.parse(curl('http://localhost/api/v1/node')).http_socket, socket);
+  curl('-X', 'PUT', '--data-binary', 'x', 'http://firn/api/v1/docs/cluster-config/entries/a');
+  assert.equal((await firn(['docs', 'get', 'cluster-config', 'a'], { url: `unix:${socket}` })).out,
+    'x');
+  const { items: [line] } = await node.api('GET', '/audit');
+  assert.deepEqual([line.by, line.address, line.name], ['local', 'unix', userInfo().username]);
+  await node.stop();
+  assert.ok(!existsSync(socket));
+  const { code, err } = await firn(['node'], { url: `unix:${socket}` });
+  assert.equal(code, 3);
+  assert.match(err, /no node answers at unix:/);
+});
+
+test('a file left by a killed node is replaced, one in use is not', async (t) => {
+  const { node, socket } = await open(t);
+  const url = `unix:${socket}`;
+  await node.kill9();
+  assert.ok(existsSync(socket));
+  await node.restart();
+  assert.match((await firn(['node'], { url })).out, new RegExp(node.id));
+
+  const other = await Firnd.start(t, { args: [`--http.listen=127.0.0.1:0,${url}`] });
+  assert.match((await other.node()).http_not_bound[0], /another program listens/);
+  await other.stop();
+  assert.match((await firn(['node'], { url })).out, new RegExp(node.id));
+});
+
+// A folder /run of its own, and on port 8420 a node that wants a login.
+const SCRIPT = `
+  mount -t tmpfs tmpfs /run && mkdir /run/firn || exit 77
+  RUNTIME_DIRECTORY=/run/firn "$FIRND" --data_dir="$1" --p2p.enabled=false --print-ready \\
+    --http.threads=1 >/run/ready 2>/run/log &
+  until [ -s /run/ready ]; do kill -0 $! || { cat /run/log; exit 1; }; sleep 0.05; done
+  "$FIRN" node --json; kill $!; wait $!
+`;
+
+test('without a URL, firn uses the socket where the address wants a login', async (t) => {
+  const server = createServer((request, answer) => answer.writeHead(401).end());
+  server.listen(8420, '127.0.0.1');
+  t.after(() => server.close());
+  await once(server, 'listening');
+  const { FIRND, FIRN, PATH } = process.env;
+  const how = process.getuid() === 0 ? '-m' : '-rm';
+  const child = spawn('unshare', [how, 'sh', '-c', SCRIPT, 'sh', tempDir(t)],
+    { env: { FIRND, FIRN, PATH }, stdio: ['ignore', 'pipe', 'inherit'] });
+  const out = child.stdout.toArray();
+  const [code] = await once(child, 'close');
+  if (code === 77) t.skip('no folder /run of its own');
+  else assert.equal(JSON.parse(Buffer.concat(await out)).http_socket, '/run/firn/firn.sock');
+});

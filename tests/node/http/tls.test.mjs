@@ -1,0 +1,142 @@
+// Certificates from files, and Prometheus, which scrapes by TLS.
+
+import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
+import { copyFileSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { Agent, request } from 'node:https';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { firn } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { HOST, LISTEN, noHost as skip } from '../lib/login.mjs';
+import { guard, tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+/** A node with a token, open to others; gives both. */
+async function open(t, scope, args = []) {
+  const dir = tempDir(t);
+  const before = await Firnd.start(t, { dir, cluster: '' });
+  const { token } = await before.api('POST', '/tokens', { json: { name: scope, scopes: [scope] } });
+  await before.stop();
+  return { token, node: await Firnd.start(t, { dir, cluster: '', args: [LISTEN, ...args] }) };
+}
+
+/** A new certificate and its key in one file. */
+function certify(dir, name, days = 90, ip = HOST) {
+  const path = join(dir, `${name}.pem`);
+  execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt',
+    'ec_paramgen_curve:P-256', '-nodes', '-subj', `/CN=${name}`, '-days', days,
+    '-addext', `subjectAltName=IP:${ip}`,
+    '-keyout', `${path}.key`, '-out', `${path}.crt`], { stdio: 'pipe' });
+  writeFileSync(path, readFileSync(`${path}.crt`) + readFileSync(`${path}.key`));
+  return path;
+}
+
+/** The name in the certificate that a connection of `agent` has seen. */
+function nameSeen(agent = new Agent()) {
+  return new Promise((resolve, reject) => {
+    const r = request({ host: HOST, port: 8420, path: '/livez', agent, rejectUnauthorized: false },
+      (answer) => {
+        const { subject } = answer.socket.getPeerCertificate();
+        answer.resume().once('end', () => resolve(subject.CN));
+      });
+    r.once('error', reject).end();
+  });
+}
+
+test('a new certificate is used without a restart, a broken one is told', { skip }, async (t) => {
+  const dir = tempDir(t);
+  const path = join(dir, 'node.pem');
+  const replace = (from) => {
+    copyFileSync(from, `${path}.new`);
+    renameSync(`${path}.new`, path);
+  };
+  replace(certify(dir, 'first'));
+  const { node } = await open(t, 'viewer', [`--http.tls_cert=${path}`]);
+  const old = new Agent({ keepAlive: true, maxSockets: 1 });
+  t.after(() => old.destroy());
+  assert.equal(await nameSeen(old), 'first');
+
+  replace(certify(dir, 'second', 3));
+  await until('the new one is used', async () => await nameSeen() === 'second');
+  assert.equal(await nameSeen(old), 'first', 'an open connection goes on');
+  const doctor = async () => (await firn(['doctor'], { url: node.url('') })).out;
+  assert.match(await doctor(), /warn\s+tls\s+the certificate expires at/);
+
+  writeFileSync(path, readFileSync(`${path.replace('node', 'first')}.crt`));
+  await until('the log tells it', async () =>
+    await nameSeen() === 'second' && node.log.includes('the old certificate stays'));
+  assert.match(await doctor(), /fail\s+tls\s+http\.tls_cert has changed/);
+  replace(certify(dir, 'third'));
+  await until('the next one is used', async () => await nameSeen() === 'third');
+  assert.equal((await node.node()).http_certificate.problem, null);
+});
+
+test('an earlier token works with a new certificate if, and only if, that verifies', { skip }, async (t) => {
+  const dir = tempDir(t);
+  const [right, foreign] = [certify(dir, 'right'), certify(dir, 'foreign', 90, '192.0.2.99')];
+  const { node, token } = await open(t, 'operator', [`--http.tls_cert=${right}`]);
+  assert.match(token, /\./, 'the token pins the first certificate');
+  const add = (env) => firn(['add', '-q', '-'], { url: `https://${HOST}:8420`, input: 'content',
+    env: { HOME: dir, FIRN_TOKEN: token, no_proxy: '*', SSL_CERT_FILE: '', CURL_CA_BUNDLE: '', ...env } });
+
+  for (const file of ['', `${foreign}.crt`]) {
+    assert.match((await add({ SSL_CERT_FILE: file })).err, /does not verify.*SSL_CERT_FILE/);
+  }
+  assert.match((await add({ SSL_CERT_FILE: join(dir, 'absent') })).err, /cannot read .*absent/);
+  for (const FIRN_TOKEN of [token, token.split('.')[0]]) {
+    const done = await add({ SSL_CERT_FILE: `${right}.crt`, FIRN_TOKEN });
+    assert.equal(done.code, 0, done.err);
+    assert.equal(done.out.trim(), (await node.addBytes(Buffer.from('content'))).hash);
+  }
+
+  copyFileSync(foreign, `${right}.new`);
+  renameSync(`${right}.new`, right);
+  await until('the certificate of another address is used', async () => await nameSeen() === 'foreign');
+  assert.match((await add({ SSL_CERT_FILE: `${foreign}.crt` })).err, /does not verify/);
+});
+
+/** The settings of Prometheus that the page shows. */
+function documented() {
+  const page = readFileSync(new URL('../../../docs/operation.md', import.meta.url), 'utf8');
+  return page.match(/^ {4}scrape_configs:\n(?: {4}.*\n)+/m)[0].replace(/^ {4}/gm, '');
+}
+
+function hasPrometheus() {
+  try {
+    return execFileSync('prometheus', ['--version'], { stdio: 'pipe' }).length > 0;
+  } catch {
+    return false;
+  }
+}
+
+test('Prometheus scrapes by TLS, with a token that can do nothing else', {
+  skip: skip || (!hasPrometheus() && 'there is no prometheus'),
+}, async (t) => {
+  const { node, token } = await open(t, 'metrics:read');
+  const dir = tempDir(t);
+  copyFileSync(join(node.dir, 'http.crt'), join(dir, 'firn.crt'));
+  writeFileSync(join(dir, 'firn.token'), token);
+  const settings = documented().replaceAll('/etc/prometheus/', `${dir}/`);
+  writeFileSync(join(dir, 'prometheus.yml'), `global: {scrape_interval: 1s}\n${settings}`);
+  const child = guard(spawn('prometheus', [`--config.file=${dir}/prometheus.yml`,
+    `--storage.tsdb.path=${dir}/data`, '--web.listen-address=127.0.0.1:9090'],
+  { stdio: 'ignore' }));
+  const ended = new Promise((resolve) => { child.once('exit', resolve); });
+  t.after(() => child.kill() && ended);
+  const value = async (query) => {
+    const url = `http://127.0.0.1:9090/api/v1/query?query=${encodeURIComponent(query)}`;
+    const answer = await fetch(url).then((r) => r.ok && r.json(), () => undefined);
+    return answer && answer.data.result[0]?.value[1];
+  };
+  await until('it has scraped the node', async () => await value('up{job="firn"}') === '1');
+  assert.equal(await value('firn_build_info'), '1');
+  assert.ok(await value('firn_http_certificate_expires_timestamp_seconds') > Date.now() / 1000);
+
+  const refused = await new Promise((resolve, reject) => {
+    request({ host: HOST, port: 8420, path: '/api/v1/node', rejectUnauthorized: false,
+      headers: { authorization: `Bearer ${token}` } }, resolve).once('error', reject).end();
+  });
+  assert.equal(refused.resume().statusCode, 403);
+});

@@ -1,0 +1,123 @@
+// The operations of openapi.yaml on images, with good and with bad input, on a running
+// daemon: each answer must be one that is described.
+
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+
+import { Contract } from '../lib/contract.mjs';
+import { pattern } from '../lib/content.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { Scope } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const IMAGES = '/api/v1/images';
+const IMAGE = `${IMAGES}/debian/12.4`;
+const NOWHERE = '0'.repeat(64);
+
+const contract = new Contract();
+const scope = new Scope();
+let node;
+
+const { expect, refused } = contract.calls(() => node);
+const bytes = (body) => ({ body, headers: { 'content-type': 'application/octet-stream' } });
+
+before(async () => {
+  node = await Firnd.start(scope);
+});
+after(() => scope.close());
+
+test('images: add, list, get, change, delete', async () => {
+  const body = pattern(40_000);
+  const made = await expect(201, 'putImage', `${IMAGE}?os=linux&labels=a=b`, bytes(body));
+  await expect(200, 'putImage', IMAGE, bytes(body));
+  await refused(409, 'image_exists', 'putImage', IMAGE, bytes(pattern(1)));
+  await refused(422, 'image_refused', 'putImage', `${IMAGES}/debian/x?format=iso`, bytes(body));
+  await refused(400, 'invalid_request', 'putImage', `${IMAGES}/a%20b/1`, bytes(body));
+  for (const query of ['format=exe', 'labels=a', `os=${'x'.repeat(65)}`, 'x=1']) {
+    await refused(400, 'invalid_request', 'putImage', `${IMAGE}?${query}`, bytes(body));
+  }
+
+  const { hash } = made.body;
+  await expect(201, 'putImage', `${IMAGES}/debian/12.5`,
+    { json: { hash, description: 'the same', labels: { x: 'y' } } });
+  await refused(404, 'blob_not_found', 'putImage', `${IMAGES}/debian/1`, { json: { hash: NOWHERE } });
+  await expect(201, 'putImage', `${IMAGES}/debian/stable`, { json: { version: '12.4' } });
+  await refused(404, 'image_not_found', 'putImage', `${IMAGES}/debian/old`, { json: { version: '1' } });
+  await refused(409, 'image_word_taken', 'putImage', `${IMAGES}/debian/latest`, { json: { hash } });
+  for (const json of [{}, { hash, version: '1' }, { hash: 1 }, { version: 'a/b' }, { hash, x: 1 }]) {
+    await refused(400, 'invalid_request', 'putImage', `${IMAGES}/debian/y`, { json });
+  }
+
+  const page = await expect(200, 'listImages', `${IMAGES}?limit=1`);
+  const rest = await expect(200, 'listImages', `${IMAGES}?cursor=${page.body.next}`);
+  assert.deepEqual([...page.body.items, ...rest.body.items].map((i) => i.version), ['12.4', '12.5']);
+  for (const query of ['format=x', 'limit=0', 'cursor=:', 'x=1']) {
+    await refused(400, 'invalid_request', 'listImages', `${IMAGES}?${query}`);
+  }
+  await expect(200, 'getImage', `${IMAGES}/debian/latest`);
+  await refused(404, 'image_not_found', 'getImage', `${IMAGES}/debian/3`);
+  await refused(400, 'invalid_request', 'getImage', `${IMAGES}/debian/%C3%A9`);
+
+  const changed = await expect(200, 'patchImage', IMAGE,
+    { json: { os: null, labels: { a: null, c: 'd' } } });
+  assert.deepEqual([changed.body.os, changed.body.labels], [undefined, { c: 'd' }]);
+  for (const json of [{ os: 1 }, { labels: [] }, { labels: { 'a=b': 'c' } }, { hash }]) {
+    await refused(400, 'invalid_request', 'patchImage', IMAGE, { json });
+  }
+  await refused(404, 'image_not_found', 'patchImage', `${IMAGES}/debian/3`, { json: {} });
+
+  await refused(400, 'invalid_hash', 'deleteImage', `${IMAGE}?hash=x`);
+  await refused(404, 'image_not_found', 'deleteImage', `${IMAGE}?hash=${NOWHERE}`);
+  await expect(204, 'deleteImage', `${IMAGES}/debian/stable`);
+  await expect(204, 'deleteImage', `${IMAGES}/debian/12.5`);
+  await refused(404, 'image_not_found', 'deleteImage', `${IMAGES}/debian/12.5`);
+});
+
+test('images: JSON that is sent as a form does not become a disk', async () => {
+  const form = (body) => ({ body, headers: { 'content-type': 'application/x-www-form-urlencoded' } });
+  for (const body of [`{"hash":"${NOWHERE}"}`, ' {"version": "12.4"}\n']) {
+    await refused(415, 'unsupported_media_type', 'putImage', `${IMAGES}/debian/13`, form(body));
+  }
+  assert.equal((await expect(200, 'getImage', `${IMAGES}/debian/latest`)).body.version, '12.4');
+  const files = [form(pattern(40_000)), form('{"name":"x"}'), form('{"hash"'), bytes('{"version":"1"}')];
+  for (const [i, file] of files.entries()) await expect(201, 'putImage', `${IMAGES}/file/${i}`, file);
+});
+
+test('images: the disk, and where copies are', async () => {
+  await expect(200, 'getImageDisk', `${IMAGE}/disk`);
+  await expect(206, 'getImageDisk', `${IMAGE}/disk`, { headers: { range: 'bytes=0-9' } });
+  await refused(416, 'range_not_satisfiable', 'getImageDisk', `${IMAGE}/disk`,
+    { headers: { range: 'bytes=99999-' } });
+  await refused(409, 'image_changes', 'getImageDisk', `${IMAGES}/debian/latest/disk`);
+  await refused(404, 'image_not_found', 'getImageDisk', `${IMAGES}/debian/3/disk`);
+  await refused(400, 'invalid_request', 'getImageDisk', `${IMAGE}/disk?timeout=x`);
+  const { body: { hash } } = await expect(200, 'getImage', IMAGE);
+  await expect(200, 'getImageDisk', `${IMAGE}/disk?hash=${hash}`);
+  await refused(404, 'image_not_found', 'getImageDisk', `${IMAGE}/disk?hash=${NOWHERE}`);
+  await refused(400, 'invalid_hash', 'getImageDisk', `${IMAGE}/disk?hash=x`);
+  await until('the node is a reader', async () =>
+    (await expect(200, 'getImage', IMAGE)).body.readers[0]?.node === node.id);
+
+  const placement = `${IMAGE}/placement`;
+  const none = await expect(200, 'getImagePlacement', placement);
+  assert.equal(none.body.replicas, null);
+  const set = await expect(200, 'putImagePlacement', placement,
+    { json: { replicas: 3, where: { site: 'berlin' }, spread: 'rack' } });
+  assert.deepEqual([set.body.replicas, set.body.where, set.body.spread],
+    [3, { site: 'berlin' }, 'rack']);
+  await expect(200, 'putImagePlacement', placement, { json: { replicas: 'all' } });
+  for (const json of [{}, { replicas: 0 }, { replicas: 'some' }, { replicas: 1, where: [] },
+    { replicas: 1, where: { a: 1 } }, { replicas: 1, spread: 1 }, { replicas: 1, x: 1 }]) {
+    await refused(400, 'invalid_request', 'putImagePlacement', placement, { json });
+  }
+  const nowhere = `${IMAGES}/debian/3/placement`;
+  await refused(404, 'image_not_found', 'putImagePlacement', nowhere, { json: { replicas: 1 } });
+  await refused(404, 'image_not_found', 'getImagePlacement', nowhere);
+  await refused(400, 'invalid_request', 'getImagePlacement', `${placement}?x`);
+  await expect(204, 'deleteImagePlacement', placement);
+  await refused(404, 'image_not_found', 'deleteImagePlacement', nowhere);
+});
+
+test('every operation was called with good and with bad input', () => {
+  assert.deepEqual(contract.missing((tags) => tags.includes('images')), { good: [], bad: [] });
+});

@@ -1,0 +1,374 @@
+// Replicas of images in clusters that are made as the manual says. No test calls a node that
+// is expected to act: it looks at that node's disk, or at another node.
+
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { describe, test } from 'node:test';
+
+import { code, firn } from '../lib/cli.mjs';
+import { fileOf, flipBit, hasFile, hasReplica, holdersOf, sql, stateOf }
+  from '../lib/stored.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { until } from '../lib/wait.mjs';
+
+const old = releasedPrograms('6f22737');
+
+const run = (node, args, options) => firn(args, { url: node.url(''), ...options });
+
+async function succeed(node, args, options) {
+  const done = await run(node, args, options);
+  assert.equal(done.code, code.ok, `firn ${args.join(' ')}: ${done.err}`);
+  return done;
+}
+
+const startNodes = (t, names, args = []) => Promise.all([...names].map((name) => Firnd.start(t,
+  { cluster: '', discovery: ['exchange'], args: [`--node.name=${name}`, ...args] })));
+
+async function formCluster([founder, ...others]) {
+  const invitation = (await succeed(founder, ['cluster', 'new', 'lab', '--reusable', '-q']))
+    .out.trim();
+  for (const node of others) await succeed(node, ['cluster', 'join', invitation]);
+}
+
+async function startCluster(t, names, args) {
+  const nodes = await startNodes(t, names, args);
+  await formCluster(nodes);
+  return nodes;
+}
+
+async function addImage(node, ref) {
+  const bytes = randomBytes(300_000);
+  const { out } = await succeed(node, ['images', 'add', ref, '-', '--json'], { input: bytes });
+  return { ref, bytes, hash: JSON.parse(out).hash };
+}
+
+const allHave = (nodes, image) => until(`${nodes.length} nodes have a replica of ${image.ref}`,
+  async () => (await holdersOf(nodes, image)).length === nodes.length);
+
+/** An image with a replica on each node. */
+async function replicate(nodes, ref) {
+  const image = await addImage(nodes[0], ref);
+  await succeed(nodes[0], ['images', 'copies', ref, String(nodes.length)]);
+  await allHave(nodes, image);
+  return image;
+}
+
+const placement = (node, { ref }) =>
+  node.api('GET', `/images/${ref.replace(':', '/')}/placement`);
+const counts = (node, image, online) => until(`${online} replicas are counted`,
+  async () => (await placement(node, image)).online === online);
+const table = async (node, { ref }) => (await succeed(node, ['images', 'copies', ref])).out;
+const tagsOnDisk = async (node) => (await sql(node, 'SELECT name FROM tags')).flat();
+
+// The tests mostly wait for timers of the nodes.
+const TOGETHER = { concurrency: 4 };
+
+describe('replicas', TOGETHER, () => {
+  test('a new cluster makes three replicas, and restores a removed and a damaged one',
+    async (t) => {
+      const nodes = await startCluster(t, 'abc', ['--store.scrub_interval=1s']);
+      const image = await addImage(nodes[0], 'debian:12');
+      await succeed(nodes[0], ['images', 'copies', 'debian:12', '3']);
+      await allHave(nodes, image);
+
+      rmSync(fileOf(nodes[0], image.hash));
+      flipBit(fileOf(nodes[1], image.hash), 200_000);
+      await allHave(nodes, image);
+    });
+
+  test('a removed file is noticed without the scrub, and not counted until it is back',
+    async (t) => {
+      const [a, b] = await startCluster(t, 'ab', ['--store.scrub_interval=0s']);
+      const image = await replicate([a, b], 'x:1');
+      await counts(a, image, 2);
+      await a.api('PATCH', '/limits', { json: { upload_bytes_per_s: 16_384 } });
+      rmSync(fileOf(b, image.hash));
+      await counts(a, image, 1);
+      await a.api('PATCH', '/limits', { json: { upload_bytes_per_s: 0 } });
+      await allHave([a, b], image);
+      await counts(a, image, 2);
+    });
+
+  test('a replica that is deleted through the API is fetched again', async (t) => {
+    const [a, b] = await startCluster(t, 'ab');
+    const image = await replicate([a, b], 'x:1');
+    await counts(a, image, 2);
+    await a.remove(image.hash, { force: true });
+    await allHave([a, b], image);
+  });
+
+  test('simultaneous forced deletions leave a replica', async (t) => {
+    const nodes = await startCluster(t, 'ab');
+    const images = await Promise.all([1, 2, 3, 4].map((n) => replicate(nodes, `x:${n}`)));
+    for (const image of images) {
+      for (const node of nodes) await counts(node, image, 2);
+      const statuses = await Promise.all(nodes.map(async (node) =>
+        (await node.call('DELETE', `/api/v1/blobs/${image.hash}?force=true`)).status));
+      assert.ok(statuses.includes(409), `${statuses}`);
+      assert.ok(nodes.some((node) => hasFile(node, image)));
+    }
+    for (const image of images) await allHave(nodes, image);
+  });
+
+  test('a holder that has lost its file or was killed does not permit a deletion', async (t) => {
+    const [a, b] = await startCluster(t, 'ab');
+    const [x, y] = await Promise.all(['x:1', 'y:1'].map((ref) => replicate([a, b], ref)));
+    const assertStays = async (image) => {
+      assert.match((await run(a, ['rm', '--force', image.hash])).err, /no other node has confirmed/);
+      assert.ok(await hasReplica(a, image));
+    };
+    await counts(a, x, 2);
+    await counts(a, y, 2);
+    await a.api('PATCH', '/limits', { json: { upload_bytes_per_s: 16_384 } });
+    rmSync(fileOf(b, x.hash));
+    await assertStays(x);
+    await b.kill9();
+    await assertStays(y);
+  });
+
+  test('without a policy the replicas stay, and holders without the labels are listed',
+    async (t) => {
+      const nodes = await startCluster(t, 'abc', ['--images.grace=1s']);
+      const [a, b, c] = nodes;
+      const image = await replicate([b, a, c], 'x:1');
+      await counts(a, image, 3);
+      const { out, err } =
+        await succeed(a, ['images', 'copies', 'x:1', '2', '--where', 'site=nowhere']);
+      assert.equal(out.match(/^[abc]\tyes\tit lacks the labels/gm).length, 3);
+      assert.match(err, /0 of 2 replicas.*3 nodes without the labels still hold the image/);
+
+      await succeed(a, ['images', 'copies', 'x:1', 'none']);
+      assert.deepEqual((await table(a, image)).match(/^[abc]\t.*/gm).sort(), [
+        'a\tyes\twithout a policy, existing replicas stay',
+        'b\tyes\tthe image was added here',
+        'c\tyes\twithout a policy, existing replicas stay']);
+      await succeed(a, ['images', 'copies', 'x:1', '1']);
+      await until('one replica is left', async () => (await holdersOf(nodes, image)).length === 1);
+    });
+
+  test('an offline holder is shown as offline, and is no source', async (t) => {
+    const [a, b] = await startCluster(t, 'ab');
+    const image = await addImage(b, 'x:1');
+    await until('the other node knows the replica', async () =>
+      (await placement(a, image).catch(() => ({}))).online === 1);
+    await b.stop();
+    await counts(a, image, 0);
+    assert.match(await table(a, image), /^b\toffline\tit is offline/m);
+    await succeed(a, ['images', 'copies', 'x:1', 'all']);
+    assert.match(await table(a, image), /^a\tmissing\t.*no node that is online has a replica/m);
+  });
+
+  test('a released node is named as unreported, and confirms a replica', { skip: old.skip },
+    async (t) => {
+      const [a] = await startNodes(t, 'a');
+      const [founder, b] = await Promise.all([1, 2].map(() =>
+        Firnd.start(t, { cluster: '', discovery: ['exchange'], program: old.firnd })));
+      await formCluster([founder, b, a]);
+      const image = await addImage(a, 'x:1');
+      await succeed(a, ['images', 'copies', 'x:1', '3']);
+      await until('status names the cause', async () =>
+        /can hold one; \d nodes? ha(s|ve) not reported yet/.test((await run(a, ['status'])).out));
+      await b.stop();
+      await b.restart({ samePort: true });
+      await allHave([a, b], image);
+      await succeed(a, ['rm', '--force', image.hash]);
+    });
+
+  test('a replica that was lost while its node was down is fetched again', async (t) => {
+    const [a, b] = await startCluster(t, 'ab');
+    const removed = await replicate([a, b], 'x:1');
+    const untagged = await addImage(b, 'y:1');
+    await until('the other node knows the replica', async () =>
+      (await placement(a, untagged).catch(() => ({}))).online === 1);
+    await b.kill9();
+    rmSync(fileOf(b, removed.hash));
+    // Released versions let clients do this.
+    await sql(b, "DELETE FROM tags WHERE name = 'image:y:1'");
+    await b.restart({ samePort: true });
+    await allHave([b], removed);
+    await allHave([b], untagged);
+  });
+
+  test('a version that is deleted and added again gets replicas of the new content',
+    async (t) => {
+      const [a, b] = await startCluster(t, 'ab');
+      await replicate([a, b], 'x:1');
+      await b.stop();
+      await succeed(a, ['images', 'rm', 'x:1']);
+      const image = await addImage(a, 'x:1');
+      await succeed(a, ['images', 'copies', 'x:1', '2']);
+      await b.restart({ samePort: true });
+      await allHave([a, b], image);
+    });
+
+  test('an entry that arrives before its value does not release the replica', async (t) => {
+    const [a, b] = await startCluster(t, 'ab');
+    const edited = await addImage(a, 'x:1');
+    const deleted = await addImage(a, 'y:1');
+    await until('the other node lists both',
+      async () => (await b.api('GET', '/images')).items.length === 2);
+    await a.api('PUT', '/docs/image-catalogue/policy', { json: { fetch: 'nothing' } });
+    await b.api('PATCH', '/images/x/1', { json: { description: 'edited' } });
+    await b.api('DELETE', '/images/y/1');
+    await until('the later deletion has arrived', async () => !await hasReplica(a, deleted));
+    assert.ok(await hasReplica(a, edited));
+  });
+
+  test('no client can change the tag of a replica, or delete the last one', async (t) => {
+    const [a] = await startNodes(t, 'a');
+    const image = await addImage(a, 'x:1');
+    const { hash } = await a.addBytes(randomBytes(100));
+    for (const tag of ['image:x:1', 'image:x:2', `image-lease:${hash}`]) {
+      for (const [method, path, options] of [
+        ['PUT', `/tags/${tag}`, { json: { hash } }],
+        ['POST', `/blobs?tag=${tag}`, { body: Buffer.from('other') }],
+        ['POST', `/collections?tag=${tag}`, { json: { files: [{ name: 'f', hash }] } }],
+        ['POST', '/transfers', { json: { hash, tag } }],
+      ]) {
+        const { status, body } = await a.call(method, `/api/v1${path}`, options);
+        assert.deepEqual([status, body.code], [409, 'tag_reserved'], `${method} ${path}`);
+      }
+    }
+    const untag = await run(a, ['untag', 'image:x:1']);
+    assert.equal(untag.code, code.failed);
+    assert.match(untag.err, /keeps the replica of an image.*firn images rm/s);
+    assert.match((await run(a, ['rm', 'image:x:1'])).err, /is a replica of the image x:1/);
+    const rm = await run(a, ['rm', '--force', image.hash]);
+    assert.equal(rm.code, code.failed);
+    assert.match(rm.err, /is the image x:1, and no other node/);
+    await succeed(a, ['prune', '--untagged']);
+    assert.ok(await hasReplica(a, image));
+
+    await succeed(a, ['tag', 'image:holiday', image.hash]);
+    await succeed(a, ['untag', 'image:holiday']);
+
+    const lease = `image-lease:${image.hash}`;
+    await a.api('GET', '/images/x/1/disk');
+    await succeed(a, ['images', 'rm', 'x:1']);
+    await until('the lease has a tag', async () => (await tagsOnDisk(a)).includes(lease));
+    assert.equal((await a.call('DELETE', `/api/v1/tags/${lease}`)).body.code, 'tag_reserved');
+  });
+
+  test('a shortage shows in the command, status, doctor and metrics', async (t) => {
+    const [a, b] = await startCluster(t, 'ab', ['--node.labels=site=berlin']);
+    const image = await replicate([a, b], 'x:1');
+    const copies = async (...args) => (await succeed(a, ['images', 'copies', 'x:1', ...args])).err;
+    const gauges = (wanted) => until(`the metrics are ${wanted}`, async () => wanted ===
+      `${await a.metric('firn_images_underreplicated')} ${
+        await a.metric('firn_images_unsatisfiable')}`);
+    await gauges('0 0');
+    assert.equal(await copies('all', '--where', 'site=berlin', '--spread', 'site'), '');
+    assert.doesNotMatch((await succeed(a, ['status'])).out, /replica/);
+
+    assert.match(await copies('3'), /warning: x:1 has 2 of 3 replicas, and only 2 nodes can/);
+    await gauges('1 1');
+    assert.match(await copies('2', '--where', 'site=paris'), /no node has the required labels/);
+    assert.match(await copies('2', '--spread', 'rack'), /none of these nodes has the label "rack"/);
+    assert.equal(await copies('2'), '');
+    await gauges('0 0');
+
+    await b.stop();
+    await gauges('1 0');
+    assert.match(await copies(), /warning: x:1 has 1 of 2 replicas\./);
+    assert.match((await succeed(a, ['status'])).out, /images: x:1 has 1 of 2 replicas/);
+    assert.match((await run(a, ['doctor'])).out, /^warn +images +x:1 has 1 of 2 replicas/m);
+    assert.equal((await a.call('GET', '/readyz')).status, 200);
+    await b.restart({ samePort: true });
+    await gauges('0 0');
+    assert.equal((await placement(a, image)).warning, null);
+  });
+
+  test('the loss of the only replica is reported without a policy', async (t) => {
+    const [a] = await startNodes(t, 'a');
+    const image = await addImage(a, 'x:1');
+    rmSync(fileOf(a, image.hash));
+    await until('the node has noticed', async () => await stateOf(a, image.hash) === 'partial');
+    await until('status says so',
+      async () => (await succeed(a, ['status'])).out.includes('x:1 has no replica'));
+    assert.match(await table(a, image), /^a\tmissing\tits replica is damaged/m);
+    await succeed(a, ['images', 'add', 'x:1', '-'], { input: image.bytes });
+    await allHave([a], image);
+    await counts(a, image, 1);
+  });
+
+  test('prefetch reaches all nodes, or those that are named', async (t) => {
+    const nodes = await startCluster(t, 'abc');
+    const [a, b, c] = nodes;
+    const [first, second] = [await addImage(a, 'x:1'), await addImage(a, 'x:2')];
+    await until('the nodes are connected', async () =>
+      (await b.api('GET', '/nodes')).items.filter((n) => n.connected).length === 3 &&
+      (await b.api('GET', '/images')).items.length === 2);
+    const env = { FIRN_TOKEN: (await succeed(b, ['token', 'new', 'all', '-q'])).out.trim() };
+    const prefetch = async (...args) =>
+      (await succeed(b, ['images', 'prefetch', ...args], { env })).out.trim().split('\n').sort();
+
+    const anonymous = await run(b, ['images', 'prefetch', 'x:1', '--on', 'c']);
+    assert.equal(anonymous.code, code.failed);
+    assert.match(anonymous.err, /firn login/);
+    assert.deepEqual(await prefetch('x:1', '--all'), ['a', 'b', 'c']);
+    await until('all have it', () => nodes.every((node) => hasFile(node, first)));
+    assert.deepEqual(
+      await prefetch('x:2', '--on', 'b', '--on', 'a', '--priority', 'high', '--deadline', '600'),
+      ['a', 'b']);
+    await until('the named node has it', () => hasFile(b, second));
+    assert.equal(await stateOf(c, second.hash), 'absent');
+  });
+
+  test('images that a node had before it founded or joined a cluster stay', async (t) => {
+    const [a, b] = await startNodes(t, 'ab');
+    const [founders, own, clashing] =
+      [await addImage(a, 'x:1'), await addImage(b, 'own:1'), await addImage(b, 'x:1')];
+    await formCluster([a, b]);
+    await succeed(a, ['images', 'copies', 'x:1', 'all']);
+    await allHave([a, b], founders);
+    await succeed(b, ['prune']);
+    assert.ok(await hasReplica(b, own));
+    assert.ok(hasFile(b, clashing));
+
+    await succeed(b, ['cluster', 'leave']);
+    await allHave([b], clashing);
+    assert.ok(await hasReplica(b, own));
+  });
+
+  test('a founder that has left another cluster adds its replicas again from their tags',
+    async (t) => {
+      const [a, b] = await startNodes(t, 'ab');
+      const own = await addImage(b, 'own:1');
+      await formCluster([a, b]);
+      const image = await replicate([a, b], 'x:1');
+      await succeed(b, ['cluster', 'leave']);
+      await formCluster([b]);
+      const names = async () => (await b.api('GET', '/images')).items.map(({ name }) => name);
+      assert.deepEqual(await names(), ['own']);
+      await succeed(b, ['images', 'add', 'x:1', 'image:x:1']);
+      assert.deepEqual(await names(), ['own', 'x']);
+      assert.ok(await hasReplica(b, image) && await hasReplica(b, own));
+    });
+
+  test('a node that leaves drops the channels and settings, and takes replicas when it returns',
+    async (t) => {
+      const [a, b] = await startNodes(t, 'ab');
+      await addImage(b, 'x:1');
+      await formCluster([a, b]);
+      const kept = await replicate([a, b], 'y:1');
+      await addImage(a, 'x:1');
+      await until('the other node has reported its state', async () =>
+        (await succeed(a, ['status', '--all', '-q'])).out.includes(b.id));
+      await succeed(a, ['images', 'promote', 'x:1', 'stable']);
+      await succeed(a, ['config', 'set', 'store.scrub_interval=48h', '--all']);
+      await until('the setting has arrived', () => /store.scrub_interval is 48h/.test(b.log));
+
+      await succeed(b, ['cluster', 'leave']);
+      await until('the setting has ended', () => /store.scrub_interval is 720h/.test(b.log));
+      assert.equal((await b.call('GET', '/api/v1/images/x/stable')).status, 404);
+      assert.ok(await hasReplica(b, kept));
+      await succeed(b, ['untag', 'image:y:1']);
+      assert.deepEqual(await tagsOnDisk(b), ['image:x:1']);
+
+      const next = await succeed(a, ['cluster', 'invite', '-q']);
+      await succeed(b, ['cluster', 'join', next.out.trim()]);
+      await allHave([a, b], kept);
+    });
+});

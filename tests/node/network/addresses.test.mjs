@@ -1,0 +1,225 @@
+// The addresses in invitations, tickets and node records: servers with many
+// interfaces, 1:1 NAT, and members that have lost each other.
+
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { test } from 'node:test';
+
+import { code, firn } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { Netns, netnsMissing } from '../lib/netns.mjs';
+import { until } from '../lib/wait.mjs';
+
+const skip = netnsMissing({ nft: true });
+const PORT = 8421; // only in namespaces of the test's own
+
+const start = (t, options = {}) =>
+  Firnd.start(t, { cluster: '', discovery: ['exchange'], ...options });
+const startIn = (t, ns, ...args) =>
+  start(t, { ns, args: [`--p2p.listen=0.0.0.0:${PORT}`, ...args] });
+const run = (node, ...args) => firn(args, { url: node.url('') });
+
+async function succeed(node, ...args) {
+  const done = await run(node, ...args);
+  assert.equal(done.code, code.ok, done.err);
+  return done;
+}
+
+const invite = async (node, ...args) => (await succeed(node, 'cluster', ...args, '-q')).out.trim();
+
+/** The IPv4 addresses of an invitation, read as docs/protocol.md describes it. */
+function addressesOf(invitation) {
+  const bits = [...invitation.slice('join'.length)].map((c) =>
+    'abcdefghijklmnopqrstuvwxyz234567'.indexOf(c).toString(2).padStart(5, '0')).join('');
+  const bytes = bits.match(/.{8}/g).map((byte) => parseInt(byte, 2));
+  assert.equal(bytes[0], 1, 'released nodes know only this version');
+  const [count, ...rest] = bytes.slice(1 + 32 + 16);
+  assert.ok(count <= 3, 'released nodes refuse more addresses');
+  const all = Array.from({ length: count }, () => {
+    const ip = rest.splice(0, 5).slice(1).join('.');
+    const port = rest.splice(0, rest.findIndex((byte) => byte < 128) + 1)
+      .reduceRight((sum, byte) => sum * 128 + (byte & 127), 0);
+    return `${ip}:${port}`;
+  });
+  assert.deepEqual(rest, [], 'released nodes refuse trailing bytes');
+  return all;
+}
+
+async function addBridge(ns, name, ip) {
+  await ns.ip('link', 'add', name, 'up', 'type', 'bridge');
+  await ns.addAddress(name, `${ip}/24`);
+}
+
+async function fetchByTicket(node, source) {
+  const { hash } = await source.addBytes(Buffer.from(`for ${node.id}`));
+  const ticket = (await succeed(source, 'ticket', '-q', hash)).out.trim();
+  assert.equal((await succeed(node, 'get', ticket, '-o', '-')).out, `for ${node.id}`);
+}
+
+test('40 bridges do not displace the one address that leads to a server', { skip }, async (t) => {
+  const [server, laptop] = [await Netns.create(t, 'server'), await Netns.create(t, 'laptop')];
+  // Half of them have names that say nothing. All sort before the usable address.
+  await Promise.all(Array.from({ length: 40 }, (_, i) =>
+    addBridge(server, i % 2 ? `br-${i}` : `lab${i}`, `10.1.${i}.1`)));
+  for (const ns of [server, laptop]) await addBridge(ns, 'docker0', '10.0.0.1');
+  await Netns.cable(server, laptop);
+  const [a, b] = await Promise.all([startIn(t, server), startIn(t, laptop)]);
+  const usable = `${server.address}:${PORT}`;
+
+  const { addresses } = await a.node();
+  assert.ok(addresses.includes(usable), `${addresses}`);
+  assert.ok(addresses.length <= 8, 'a peer keeps eight addresses of one source');
+  await fetchByTicket(b, a);
+
+  const invitation = await invite(a, 'new');
+  assert.equal(addressesOf(invitation)[0], usable);
+  await succeed(b, 'cluster', 'join', invitation);
+  await until('the node record has the usable address', async () =>
+    (await b.api('GET', '/discovery')).sources.find((s) => s.name === 'exchange')
+      .sightings.some((s) => s.id === a.id && s.addresses.includes(usable)));
+});
+
+test('without UDP, silent addresses do not delay the one that HTTPS reaches', { skip }, async (t) => {
+  const [server, laptop] = await Netns.pair(t);
+  await laptop.ip('route', 'add', 'default', 'via', server.address);
+  await server.run('nft', [`add table ip filter;
+    add chain ip filter in { type filter hook input priority 0; };
+    add rule ip filter in udp dport ${PORT} drop;
+    add rule ip filter in ip daddr 10.1.0.0/16 drop`]);
+  await Promise.all(Array.from({ length: 7 }, (_, i) => addBridge(server, `br-${i}`, `10.1.${i}.1`)));
+  // Tried in turn, the seven bridges would take longer than this timeout.
+  const [a, b] = await Promise.all([startIn(t, server),
+    startIn(t, laptop, '--transfers.connect_timeout=25s', '--transfers.max_attempts=1')]);
+  await fetchByTicket(b, a);
+});
+
+test('a VPN is in every invitation, however late it came up', { skip }, async (t) => {
+  const [server, other] = await Netns.pair(t);
+  for (const subnet of [1, 2]) await Netns.cable(server, other, { subnet });
+  await server.addAddress('eth0', '10.77.0.9/24');
+  await addBridge(server, 'docker0', '172.17.0.1');
+  await server.ip('link', 'add', 'wg0', 'type', 'veth', 'peer', 'name', 'far');
+  await server.addAddress('wg0', '10.8.0.1/24');
+  for (const link of ['wg0', 'far']) await server.setLink(link, 'up');
+  const a = await startIn(t, server);
+  await invite(a, 'new');
+  const expected = ['10.8.0.1', '10.77.0.1', '10.77.1.1'].map((ip) => `${ip}:${PORT}`);
+  for (const options of [[], ['--reusable']]) {
+    // The kernel reports the carrier of a new link with a delay.
+    await until(`the invitation has ${expected}`, async () =>
+      `${addressesOf(await invite(a, 'invite', ...options))}` === `${expected}`);
+  }
+});
+
+test('a server behind 1:1 NAT is joined by its public address', { skip }, async (t) => {
+  const [server, router, world] = await Promise.all(
+    ['server', 'router', 'world'].map((label) => Netns.create(t, label)));
+  await Netns.cable(router, world, { subnet: 1 });
+  await Netns.cable(router, server, { subnet: 2 });
+  await router.run('sh', ['-c', 'echo 1 > /proc/sys/net/ipv4/ip_forward']);
+  await server.ip('route', 'add', 'default', 'via', '10.77.2.1');
+  const outside = router.address;
+  await router.run('nft', [`add table ip nat;
+    add chain ip nat in { type nat hook prerouting priority -100; };
+    add rule ip nat in ip daddr ${outside} dnat to ${server.address}`]);
+  const [a, advertising, ...joiners] = await Promise.all([startIn(t, server),
+    start(t, { ns: server, args: [`--p2p.advertise=${outside}`] }),
+    ...[1, 2, 3].map(() => start(t, { ns: world }))]);
+
+  const joinAndConnect = async (node, member, ...args) => {
+    assert.match((await succeed(node, 'cluster', 'join', ...args)).err, /Joined the cluster/);
+    await until('they are connected', () => member.isConnectedTo(node.id));
+  };
+  await joinAndConnect(joiners[0], a, await invite(a, 'new', '--address', outside));
+  await joinAndConnect(joiners[1], a, await invite(a, 'invite'), '--address', outside);
+
+  await fetchByTicket(joiners[2], advertising);
+  await joinAndConnect(joiners[2], advertising, await invite(advertising, 'new'));
+});
+
+test('an unrelated node at one address of an invitation does not end the join', async (t) => {
+  const [a, b, unrelated] = await Promise.all([start(t), start(t), start(t)]);
+  const invitation = await invite(a, 'new',
+    ...[b, unrelated, a].flatMap((node) => ['--address', node.p2p[0]]));
+  const failed = await run(b, 'cluster', 'join', invitation, '--address', b.p2p[0]);
+  assert.match(failed.err, /No member answers[^]*--address/);
+
+  a.freeze(true);
+  const joining = run(b, 'cluster', 'join', invitation);
+  await until('the unrelated node has refused', () => unrelated.log.includes('may not join'))
+    .finally(() => a.freeze(false));
+  const joined = await joining;
+  assert.equal(joined.code, code.ok, joined.err);
+  assert.doesNotMatch(b.log, /may not join/, 'the node has dialled itself');
+});
+
+test('join on a member reconnects it, also with a used invitation', async (t) => {
+  const [a, b, c] = await Promise.all([start(t), start(t), start(t)]);
+  await succeed(b, 'cluster', 'join', await invite(a, 'new'));
+  const used = await invite(a, 'invite');
+  await succeed(c, 'cluster', 'join', used);
+  await succeed(c, 'cluster', 'leave');
+  await until('they are connected', () => a.isConnectedTo(b.id));
+  const moveBoth = async () => {
+    await Promise.all([a.stop(), b.stop()]);
+    await Promise.all([a.restart(), b.restart()]);
+  };
+
+  await moveBoth();
+  const again = await succeed(b, 'cluster', 'join', await invite(a, 'invite'));
+  assert.match(again.err, /already a member of firn/);
+  await until('they are connected again', () => a.isConnectedTo(b.id));
+
+  await moveBoth();
+  await succeed(b, 'cluster', 'join', used, '--address', a.p2p[0].replace('127.0.0.1', 'localhost'));
+  await until('they are connected by the given address', () => a.isConnectedTo(b.id));
+});
+
+test('a member reconnects through a node that joined while it was offline', async (t) => {
+  const [a, b, c] = await Promise.all([start(t), start(t), start(t)]);
+  await succeed(b, 'cluster', 'join', await invite(a, 'new'));
+  await b.stop();
+  await succeed(c, 'cluster', 'join', await invite(a, 'invite'));
+  await a.stop();
+  await c.stop();
+  await Promise.all([b.restart(), c.restart()]);
+  await succeed(b, 'cluster', 'join', await invite(c, 'invite'));
+  await until('they are connected', () => c.isConnectedTo(b.id));
+  await until('the member list is complete', async () =>
+    (await b.api('GET', '/cluster')).members.length === 3);
+});
+
+test('the next cluster of the same founder is not mistaken for the present one', async (t) => {
+  const [a, b] = await Promise.all([start(t), start(t)]);
+  await succeed(b, 'cluster', 'join', await invite(a, 'new'));
+  await b.stop();
+  await succeed(a, 'cluster', 'leave');
+  const invitation = await invite(a, 'new', 'second');
+  await b.restart();
+  assert.match((await run(b, 'cluster', 'join', invitation)).err, /firn cluster leave/);
+  await succeed(b, 'cluster', 'leave');
+  assert.match((await succeed(b, 'cluster', 'join', invitation)).err, /Joined the cluster second/);
+});
+
+test('addresses that nobody can dial are refused', async (t) => {
+  const a = await start(t);
+  for (const bad of ['0.0.0.0', '224.0.0.1:5', '192.0.2.7:0', '192.0.2.7:70000', '[::1', '']) {
+    assert.equal((await run(a, 'cluster', 'new', '--address', bad)).code, code.usage, bad);
+  }
+  assert.equal((await a.api('GET', '/cluster')).state, 'none');
+
+  const invitation = await invite(a, 'new');
+  for (const addresses of [['::'], [7], 'x', ['host'], Array(4).fill('192.0.2.7')]) {
+    for (const [path, json] of [['invitations', {}], ['join', { code: invitation }]]) {
+      const { status } = await a.call('POST', `/api/v1/cluster/${path}`, { json: { ...json, addresses } });
+      assert.equal(status, 400, `${path} ${addresses}`);
+    }
+  }
+  const made = await a.api('POST', '/cluster/invitations',
+    { json: { addresses: ['192.0.2.7', '192.0.2.8:9'] } });
+  assert.deepEqual(addressesOf(made.code), [a.p2p[0].replace('127.0.0.1', '192.0.2.7'), '192.0.2.8:9']);
+
+  const checked = spawnSync(process.env.FIRND, ['--check-config', '--p2p.advertise=0.0.0.0']);
+  assert.notEqual(checked.status, 0);
+  assert.match(String(checked.stderr), /p2p\.advertise: "0\.0\.0\.0"/);
+});

@@ -1,0 +1,84 @@
+// Network errors name their cause: a proxy of the environment, or an iroh relay.
+
+import assert from 'node:assert/strict';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { test } from 'node:test';
+
+import { code, firn } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { until } from '../lib/wait.mjs';
+
+/** A proxy that gives every request this status; without one it has stopped. */
+async function startProxy(t, status) {
+  const server = createServer((socket) => socket.on('error', () => {}).once('data', () =>
+    socket.end(`HTTP/1.1 ${status} No\r\nContent-Type: text/html\r\nContent-Length: 0\r\n\r\n`)));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://anna:secret@127.0.0.1:${server.address().port}`;
+  if (status) t.after(() => server.close());
+  else await once(server.close(), 'close');
+  return url;
+}
+
+/** A UDP port that drops everything, as a firewall does. */
+async function silentPort(t) {
+  const socket = createSocket('udp4');
+  await once(socket.bind(0, '127.0.0.1'), 'listening');
+  t.after(() => socket.close());
+  return socket.address().port;
+}
+
+const NO_EXCEPTIONS = { no_proxy: '', NO_PROXY: '' };
+
+test('firn names a failing proxy, and not its password', async (t) => {
+  for (const scheme of ['https', 'http']) {
+    for (const [status, cause] of [[undefined, /fails: .*connect/], [407, /needs a valid login/],
+      [403, /refuses the connection \(HTTP 403\)/], [502, /cannot reach the node/]]) {
+      const done = await firn(['ls'], { url: `${scheme}://node.test:8420`,
+        env: { ...NO_EXCEPTIONS, [`${scheme}_proxy`]: await startProxy(t, status) } });
+      assert.equal(done.code, code.noNode, done.err);
+      assert.match(done.err, new RegExp(`the proxy in ${scheme}_proxy \\(127`));
+      assert.match(done.err, cause);
+      assert.doesNotMatch(done.err, /secret|is firnd running/);
+    }
+  }
+});
+
+test('firn does not blame a proxy that no_proxy excludes', async (t) => {
+  const { port } = new URL(await startProxy(t));
+  // firn itself takes only names such as 127.0.0.1 for this machine.
+  const done = await firn(['ls'], { url: `https://node.localhost:${port}`,
+    env: { https_proxy: await startProxy(t, 403), no_proxy: 'node.localhost' } });
+  assert.match(done.err, /no node answers/);
+});
+
+test('a node names the proxy that refuses its HTTPS connection', async (t) => {
+  const [node, other] = await Promise.all([Firnd.start(t,
+    { env: { ...NO_EXCEPTIONS, https_proxy: await startProxy(t, 407) } }), Firnd.start(t)]);
+  const { body } = await node.call('POST', '/api/v1/peers',
+    { json: { address: `${other.id}@127.0.0.1:${await silentPort(t)}`, timeout_s: 40 } });
+  assert.match(body.detail, /the proxy in https_proxy .* needs a valid login/);
+  await until('the log names it', () => /the proxy in https_proxy/.test(node.log));
+  assert.doesNotMatch(node.log, /anna|:secret/);
+});
+
+/** A blob ticket of iroh 0.35 with a relay and without a direct address. */
+function relayTicket(id, relay) {
+  const bytes = Buffer.concat([Buffer.of(0), Buffer.from(id, 'hex'), Buffer.of(1, relay.length),
+    relay, Buffer.of(0, 0), Buffer.alloc(32, 7)]);
+  const bits = [...bytes].map((byte) => byte.toString(2).padStart(8, '0')).join('');
+  return `blob${bits.match(/.{1,5}/g).map((five) =>
+    'abcdefghijklmnopqrstuvwxyz234567'[parseInt(five.padEnd(5, '0'), 2)]).join('')}`;
+}
+
+test('a ticket that needs an iroh relay says so', async (t) => {
+  const [node, other] = await Promise.all(
+    [Firnd.start(t, { args: ['--transfers.max_attempts=1'] }), Firnd.start(t)]);
+  const get = (relay) => firn(['get', relayTicket(other.id, Buffer.from(relay, 'latin1')), '-o', '-'],
+    { url: node.url('') });
+  const done = await get('https://relay.test./');
+  assert.notEqual(done.code, code.ok);
+  assert.match(done.err, /needs the iroh relay https:\/\/relay\.test\.\/, and Firn does not use/);
+  assert.match((await get('https://\x1b\xff/')).err, /iroh relay https:\/\/\?\?\//);
+});

@@ -1,0 +1,309 @@
+// Machines that reach each other only through others.
+
+import assert from 'node:assert/strict';
+import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
+import { test } from 'node:test';
+
+import { join, pathOf, startHosts } from '../lib/cables.mjs';
+import { firn } from '../lib/cli.mjs';
+import { writeRandom } from '../lib/content.mjs';
+import { arrives, FirnDoc, untilSame } from '../lib/docs.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { cli } from '../lib/kv.mjs';
+import { Netns, netnsMissing } from '../lib/netns.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { isBenchmark, record, timed } from '../lib/speed.mjs';
+import { until } from '../lib/wait.mjs';
+
+test('three machines in a row: the ends share files and messages through the middle',
+  { skip: netnsMissing() }, async (t) => {
+    const { nodes } = await startHosts(t, ['a', 'b', 'c'], [['a', 'b'], ['b', 'c']]);
+    const { a, b, c } = nodes;
+    await join(nodes, 'a', [['b', 'a'], ['c', 'b']]);
+    await until('a and c are connected', async () => await a.isConnectedTo(c.id));
+    assert.equal((await pathOf(a, c)).kind, 'relay');
+    const file = writeRandom(`${tempDir(t)}/file`, 20_000_000);
+    const { hash } = await c.addFile(file);
+    const { id } = await a.startTransfer({ hash, peers: [c.id] });
+    assert.equal((await a.ended(id)).state, 'completed');
+    const pings = await a.api('POST', `/peers/${c.id}/ping`, { json: { count: 10 } });
+    assert.equal(pings.received, 10);
+    assert.equal(await b.isConnectedTo(a.id), true);
+  });
+
+test('one node between is lost: the transfer goes on through another one, and reads nothing twice',
+  { skip: netnsMissing() }, async (t) => {
+    const { nodes } = await startHosts(t, ['a', 'b', 'c', 'd'],
+      [['a', 'b'], ['b', 'c'], ['a', 'd'], ['d', 'c']]);
+    const { a, b, c, d } = nodes;
+    await join(nodes, 'a', [['b', 'a'], ['d', 'a'], ['c', 'b']]);
+    await until('a and c are connected', async () => await a.isConnectedTo(c.id));
+    await until('d knows c', async () => await d.isConnectedTo(c.id));
+    const size = 60_000_000;
+    const { hash } = await c.addFile(writeRandom(`${tempDir(t)}/file`, size));
+    const { id } = await a.startTransfer({ hash, peers: [c.id], max_bps: 15_000_000 });
+    await until('it has begun', async () => (await a.transfer(id)).bytes_done > 5_000_000);
+    const { hops: [between] } = await a.api('GET', `/peers/${c.id}`);
+    const lost = between.id === b.id ? b : d;
+    assert.equal(between.id, lost.id);
+    await lost.kill9();
+    const began = performance.now();
+    const before = (await a.transfer(id)).bytes_done;
+    await until('it goes on', async () => (await a.transfer(id)).bytes_done > before + 2_000_000);
+    t.diagnostic(`went on after ${((performance.now() - began) / 1000).toFixed(1)} s`);
+    const end = await a.ended(id);
+    assert.deepEqual([end.state, end.attempts], ['completed', 1]);
+    assert.ok(end.bytes_fetched < size * 1.02, `${end.bytes_fetched} of ${size}`);
+  });
+
+test('what is passed for others keeps to the limits, and comes after the own blobs',
+  { skip: netnsMissing() }, async (t) => {
+    const { nodes: { a, b, c }, nodes } =
+      await startHosts(t, ['a', 'b', 'c'], [['a', 'b'], ['b', 'c']]);
+    await join(nodes, 'a', [['b', 'a'], ['c', 'b']]);
+    await until('a and c are connected', async () => await a.isConnectedTo(c.id));
+    const limit = 4_000_000;
+    await b.api('PATCH', '/limits', { json: { upload_bytes_per_s: limit } });
+    const size = 3 * limit;
+    const fetchFrom = async (node) => {
+      const { hash } = await node.addFile(writeRandom(`${tempDir(t)}/file`, size));
+      const began = performance.now();
+      await a.fetch({ hash, peers: [node.id] });
+      return (performance.now() - began) / 1000;
+    };
+    const [own, passed] = await Promise.all([fetchFrom(b), fetchFrom(c)]);
+    t.diagnostic(`its own after ${own.toFixed(1)} s, the other after ${passed.toFixed(1)} s`);
+    record('own blob beside relayed data / ideal time', own / (size / limit));
+    assert.ok(own < passed, `its own after ${own} s, the other after ${passed} s`);
+    // What fits into the windows passes at once.
+    assert.ok(passed > 1.5 * size / limit, `${passed}`);
+  });
+
+test('four machines in a row: two are between the ends', { skip: netnsMissing() }, async (t) => {
+  const names = ['a', 'b', 'c', 'd'];
+  const { nodes } = await startHosts(t, names, names.slice(1).map((name, i) => [names[i], name]));
+  await join(nodes, 'a', names.slice(1).map((name, i) => [name, names[i]]));
+  const { a, d } = nodes;
+  await until('the ends of four are connected', async () => await a.isConnectedTo(d.id));
+  const { hops } = await a.api('GET', `/peers/${d.id}`);
+  assert.deepEqual(hops.map((hop) => [hop.id, hop.name]),
+    [[nodes.b.id, 'b'], [nodes.c.id, 'c']]);
+  assert.match(await cli(a, 'ping', 'd'), /^\d/);
+  const { out } = await firn(['ping', 'd', '--count=1'], { url: a.url('') });
+  assert.match(out, /^through b( \([\d.]+ ms\))?, c( \([\d.]+ ms\))?: /m);
+});
+
+/** Is this text in the memory of a process? */
+function remembers(pid, text) {
+  const memory = openSync(`/proc/${pid}/mem`, 'r');
+  try {
+    return readFileSync(`/proc/${pid}/maps`, 'utf8').split('\n').some((line) => {
+      const [, from, to] = /^(\w+)-(\w+) rw/.exec(line) ?? [];
+      if (from === undefined) return false;
+      const size = parseInt(to, 16) - parseInt(from, 16);
+      if (size > 1e9) return false; // reserved, as by a sanitizer
+      const bytes = Buffer.alloc(size);
+      try {
+        readSync(memory, bytes, { position: BigInt(`0x${from}`) });
+      } catch {
+        return false; // guard pages and the like
+      }
+      return bytes.includes(text);
+    });
+  } finally {
+    closeSync(memory);
+  }
+}
+
+test('the machine between passes the bytes, and never has them in clear',
+  { skip: netnsMissing() }, async (t) => {
+    const { nodes } = await startHosts(t, ['a', 'b', 'c'], [['a', 'b'], ['b', 'c']]);
+    const { a, b, c } = nodes;
+    await join(nodes, 'a', [['b', 'a'], ['c', 'b']]);
+    await until('a and c are connected', async () => await a.isConnectedTo(c.id));
+    const text = 'a line that only the two ends may read\n';
+    const { hash } = await c.addBytes(Buffer.from(text.repeat(500_000)));
+    const { id } = await a.startTransfer({ hash, peers: [c.id], max_bps: 5_000_000 });
+    await until('b passes them', async () => (await a.transfer(id)).bytes_done > 8_000_000);
+    const found = [a, b, c].map((node) => remembers(node.pid, text));
+    assert.deepEqual(found, [true, false, true]);
+  });
+
+/** No UDP in or out, as behind many firewalls of offices. */
+const blockUdp = (ns) => ns.run('nft', ['add table inet office; ' +
+  ['input', 'output'].map((hook) => `add chain inet office ${hook} ` +
+    `{ type filter hook ${hook} priority 0; }; ` +
+    `add rule inet office ${hook} meta l4proto udp ${hook === 'input' ? 'iifname' : 'oifname'} != lo drop; `).join('')]);
+
+test('a machine that no UDP reaches has all by HTTPS', { skip: netnsMissing({ nft: true }) },
+  async (t) => {
+    const hosts = {};
+    for (const name of ['a', 'b', 'c']) hosts[name] = await Netns.create(t, name);
+    await Netns.wan(hosts.a, hosts.b, { subnet: 1, delay: 5, rate: 100 });
+    await Netns.cable(hosts.b, hosts.c, { subnet: 2 });
+    await blockUdp(hosts.a);
+    const nodes = {};
+    for (const name of ['a', 'b', 'c']) {
+      nodes[name] = await Firnd.start(t, { ns: hosts[name], cluster: '',
+        discovery: ['exchange'], args: [`--node.name=${name}`, '--relay.tcp=true'] });
+    }
+    const { a, b, c } = nodes;
+    await join(nodes, 'b', [['c', 'b'], ['a', 'b']]);
+    await until('a and b are connected', async () => await a.isConnectedTo(b.id));
+    assert.equal((await pathOf(a, b)).kind, 'https');
+    const size = isBenchmark ? 40_000_000 : 10_000_000;
+    const { hash } = await b.addFile(writeRandom(`${tempDir(t)}/file`, size));
+    const began = performance.now();
+    const { id } = await a.startTransfer({ hash, peers: [b.id] });
+    assert.equal((await a.ended(id)).state, 'completed');
+    const speed = size * 8 / 1000 / (performance.now() - began);
+    t.diagnostic(`${speed.toFixed(0)} of 100 Mbit/s`);
+    record('HTTPS over a path of 100 Mbit/s, Mbit/s', speed);
+    await until('a and c are connected', async () => await a.isConnectedTo(c.id));
+    assert.equal((await pathOf(a, c)).kind, 'relay');
+  });
+
+test('three clusters share a document, although no UDP reaches one of them',
+  { skip: netnsMissing({ nft: true }) }, async (t) => {
+    const hosts = await Netns.lan(t, 3);
+    await blockUdp(hosts[1]);
+    const [a, b, c] = await Promise.all(hosts.map((ns) =>
+      Firnd.start(t, { ns, args: ['--relay.tcp=true', '--p2p.listen=0.0.0.0:8421'] })));
+    const third = await FirnDoc.create(c, 'shared');
+    const first = await FirnDoc.join(a, await third.share('write'), 'shared');
+    const second = await FirnDoc.join(b, await third.share('write'), 'shared');
+    const write = async (round, docs) => {
+      await Promise.all(docs.map((doc, i) => doc.putAll(
+        [...Array(200).keys()].map((n) => [`${round}/${i}/${n}`, `${n}`]))));
+      await untilSame(docs);
+      for (const doc of docs) await arrives(doc, `${round}/0/7`, '7');
+    };
+    await write('together', [first, second, third]);
+    // Only c had a ticket. The others know of each other by gossip.
+    await c.stop();
+    await write('without c', [first, second]);
+    for (const node of [a, b]) await node.api('POST', '/p2p/stop');
+    await first.put('while b was away', '2');
+    await second.put('while a was away', '3');
+    for (const node of [a, b]) await node.api('POST', '/p2p/start');
+    await write('again', [first, second]);
+    await a.stop();
+    await second.put('a does not run', '4');
+    await a.restart();
+    await write('at last', [first, second]);
+  });
+
+test('where nothing leads, a dial fails with the reason', { skip: netnsMissing() }, async (t) => {
+  const [ns] = await Netns.pair(t);
+  const node = await Firnd.start(t, { ns });
+  const address = 'ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6@192.0.2.7:8421';
+  const { status, body } = await timed('dial without a route fails, ms', () =>
+    node.call('POST', '/api/v1/peers', { json: { address, timeout_s: 20 } }));
+  assert.equal(status, 504);
+  assert.match(body.detail, /192\.0\.2\.7:8421: no route to the peer; by HTTPS: no connection$/);
+});
+
+/** Two machines behind routers of their own, which hide them, and one that both reach.
+ * `prepare(nodes, world)` runs before they know each other; `world`: the network between. */
+async function behindNats(t, kinds, prepare) {
+  const world = await Netns.create(t, 'world');
+  const b = await Netns.create(t, 'b');
+  await forward(world);
+  await Netns.cable(world, b, { subnet: 9 });
+  await b.ip('route', 'add', 'default', 'via', '10.77.9.1');
+  const hosts = { b };
+  for (const [i, [name, kind]] of Object.entries(kinds).entries()) {
+    const router = await Netns.create(t, `nat-${name}`);
+    const host = await Netns.create(t, name);
+    await forward(router);
+    await Netns.cable(world, router, { subnet: 20 + i });
+    await Netns.cable(router, host, { subnet: 30 + i });
+    await router.ip('route', 'add', 'default', 'via', `10.77.${20 + i}.1`);
+    await host.ip('route', 'add', 'default', 'via', `10.77.${30 + i}.1`);
+    const rules = nats[kind](`10.77.${30 + i}.2`, `10.77.${20 + i}.2`);
+    const { code, stderr } = await router.run('nft', [rules]);
+    assert.equal(code, 0, stderr);
+    hosts[name] = host;
+  }
+  const nodes = {};
+  for (const name of ['b', ...Object.keys(kinds)]) {
+    nodes[name] = await Firnd.start(t, { ns: hosts[name], cluster: '',
+      discovery: ['exchange'], args: [`--node.name=${name}`, `--p2p.listen=0.0.0.0:8421`] });
+  }
+  await prepare?.(nodes, world);
+  await join(nodes, 'b', Object.keys(kinds).map((name) => [name, 'b']));
+  return { ...nodes, world };
+}
+
+const forward = (ns) => ns.run('sh', ['-c', 'echo 1 > /proc/sys/net/ipv4/ip_forward']);
+
+// What the world may send to a machine that has sent to somebody. `inside`: its address;
+// `outside`: that of its router.
+const nat = (out, ...rules) => ['add table ip n',
+  'add chain ip n in { type filter hook input priority 0; }',
+  'add rule ip n in iifname eth0 ct state new drop',
+  'add chain ip n post { type nat hook postrouting priority 100; }',
+  'add chain ip n pre { type nat hook prerouting priority -100; }',
+  ...rules, `add rule ip n post oifname eth0 ${out}`].join('; ');
+const nats = {
+  'full cone': (inside) => nat('masquerade',
+    `add rule ip n pre iifname eth0 udp dport 8421 dnat to ${inside}`),
+  'address-restricted': (inside) => nat('masquerade',
+    'add set ip n seen { type ipv4_addr; flags dynamic,timeout; timeout 60s; }',
+    'add chain ip n out { type filter hook postrouting priority 0; }',
+    'add rule ip n out oifname eth0 update @seen { ip daddr }',
+    `add rule ip n pre iifname eth0 ip saddr @seen udp dport 8421 dnat to ${inside}`),
+  'port-restricted': () => nat('masquerade'),
+  symmetric: () => nat('masquerade fully-random'),
+};
+
+test('a transfer goes on while the way becomes a direct one, and fetches nothing twice',
+  { skip: netnsMissing({ nft: true }) }, async (t) => {
+    const size = Number(process.env.RELAY_BYTES ?? 100_000_000);
+    let hash;
+    const { a, c, world } = await behindNats(t, { a: 'port-restricted', c: 'port-restricted' },
+      async (nodes, between) => {
+        ({ hash } = await nodes.c.addFile(writeRandom(`${tempDir(t)}/file`, size)));
+        await between.run('nft', ['add table ip cut; add chain ip cut c ' +
+          '{ type filter hook forward priority 0; }; ' +
+          'add rule ip cut c ip saddr 10.77.20.2 ip daddr 10.77.21.2 drop']);
+      });
+    await until('a and c are connected', async () => await a.isConnectedTo(c.id));
+    const before = (await pathOf(a, c)).kind;
+    const { id } = await a.startTransfer({ hash, peers: [c.id], max_bps: 25_000_000 });
+    await until('some has come', async () => (await a.transfer(id)).bytes_done > 10_000_000);
+    // Slow until the path has changed, so that the transfer cannot end before.
+    const setRate = (rate) => a.api('PATCH', `/transfers/${id}`, { json: { max_bps: rate } });
+    await setRate(1_000_000);
+    await world.run('nft', ['delete table ip cut']);
+    await until('the path is direct', async () => (await pathOf(a, c))?.kind === 'ipv4');
+    await setRate(0);
+    const end = await a.ended(id);
+    t.diagnostic(`${before}, then ${(await pathOf(a, c)).kind}; ${end.bytes_fetched} bytes`);
+    assert.deepEqual([end.state, end.attempts], ['completed', 1]);
+    assert.deepEqual([before, (await pathOf(a, c)).kind], ['relay', 'ipv4']);
+    assert.ok(end.bytes_fetched < size * 1.01, `${end.bytes_fetched} of ${size}`);
+  });
+
+for (const [mine, theirs, isDirect] of [
+  ['full cone', 'full cone', true],
+  ['port-restricted', 'port-restricted', true],
+  ['address-restricted', 'symmetric', true],
+  ['port-restricted', 'symmetric', false],
+]) {
+  test(`behind NATs: ${mine}, ${theirs}`, { skip: netnsMissing({ nft: true }) }, async (t) => {
+    const { a, c } = await behindNats(t, { a: mine, c: theirs });
+    const began = performance.now();
+    await until('a and c are connected', async () => await a.isConnectedTo(c.id));
+    t.diagnostic(`connected after ${(performance.now() - began).toFixed(0)} ms, by ${
+      (await pathOf(a, c)).kind}`);
+    if (isDirect) {
+      await timed('direct path through NATs, ms', () => until('the path is direct', async () =>
+        (await pathOf(a, c))?.kind === 'ipv4' && (await pathOf(c, a))?.kind === 'ipv4'));
+      t.diagnostic(`direct after ${(performance.now() - began).toFixed(0)} ms`);
+    }
+    const { hash } = await c.addBytes(Buffer.from(`${mine} ${theirs}`));
+    const { id } = await a.startTransfer({ hash, peers: [c.id] });
+    assert.equal((await a.ended(id)).state, 'completed');
+  });
+}

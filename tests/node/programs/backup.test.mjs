@@ -1,0 +1,227 @@
+// firn backup: the copy opens as a data directory and has everything that was
+// acknowledged before the backup began, whatever the node does meanwhile.
+
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync,
+  writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { code, firn, lines, start } from '../lib/cli.mjs';
+import { Firnd, startInVain } from '../lib/firnd.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const SMALL = Number(process.env.FIRN_BACKUP_BLOBS ?? 600);
+
+/** `size` bytes that are the same for the same name. */
+function content(name, size) {
+  const seed = createHash('sha256').update(name).digest();
+  return Buffer.alloc(size, seed);
+}
+
+async function backup(node, dir) {
+  const got = await firn(['backup', dir, '--json'], { url: node.url('') });
+  assert.equal(got.code, code.ok, got.err);
+  return lines(got.out)[0];
+}
+
+/** A node on a copy of the backup, as an operator restores it. */
+async function restored(t, dir, options = {}) {
+  const to = join(tempDir(t), 'data');
+  execFileSync('cp', ['-a', dir, to]);
+  return Firnd.start(t, { dir: to, cluster: '', ...options });
+}
+
+const names = (dir) => readdirSync(dir, { recursive: true }).sort();
+
+test('a backup of a running node has all, and the next one what is new',
+  async (t) => {
+    const node = await Firnd.start(t, { cluster: '' });
+    const dir = join(tempDir(t), 'backup');
+    const kept = [];
+    for (const size of [0, 1, 16384, 16385, 1_000_000])
+      kept.push({ size, ...await node.addBytes(content('a', size), { tag: `t${size}` }) });
+    const gone = await node.addBytes(content('gone', 50_000));
+    await node.api('POST', '/docs', { json: { name: 'notes' } });
+    await node.api('PUT', '/docs/notes/entries/large', { body: content('v', 60_000) });
+    await node.api('PATCH', '/limits', { json: { upload_bytes_per_s: 123456 } });
+    await node.api('POST', '/tokens', { json: { name: 'laptop', scopes: ['viewer'] } });
+
+    const first = await backup(node, dir);
+    assert.equal(first.lost, 0);
+    assert.equal(first.dir, dir);
+    for (const name of ['key', 'firn.db'])
+      assert.equal((statSync(join(dir, name)).mode & 0o777).toString(8), '600');
+    assert.equal((statSync(dir).mode & 0o777).toString(8), '700');
+
+    await node.remove(gone.hash, { force: true });
+    const late = await node.addBytes(content('late', 300_000));
+    await backup(node, dir);
+    assert.ok(!names(dir).some((name) => name.includes(gone.hash)));
+
+    const copy = await restored(t, dir);
+    assert.equal(copy.id, node.id);
+    for (const { size, hash } of kept)
+      assert.ok((await copy.getBytes(hash)).equals(content('a', size)), `${size}`);
+    assert.ok((await copy.getBytes(late.hash)).equals(content('late', 300_000)));
+    await assert.rejects(copy.getBytes(gone.hash), { status: 404 });
+    assert.equal((await copy.api('GET', '/tags')).items.length, kept.length);
+    const value = await copy.api('GET', '/docs/notes/entries/large');
+    assert.ok(value.equals(content('v', 60_000)));
+    await copy.api('PUT', '/docs/notes/entries/new', { body: 'it has the keys' });
+    assert.equal((await copy.api('GET', '/limits')).upload_bytes_per_s, 123456);
+    assert.equal((await copy.api('GET', '/tokens')).items[0].name, 'laptop');
+  });
+
+// Each value has its own file, which is deleted when the next value is written. A
+// backup without one of these files would have a key without a value.
+test('values that are replaced and blobs that go meanwhile leave no gap',
+  async (t) => {
+    const node = await Firnd.start(t, { cluster: '' });
+    const dir = join(tempDir(t), 'backup');
+    await node.api('POST', '/docs', { json: { name: 'busy' } });
+    const sure = [];
+    for (let i = 0; i < SMALL; i += 50) {
+      sure.push(...await Promise.all(Array.from({ length: 50 }, (_, j) =>
+        node.addBytes(content(`sure ${i + j}`, 20_000)))));
+    }
+    let isBusy = true;
+    let writes = 0;
+    const write = async (key) => {
+      for (let i = 0; isBusy; i++, writes++) {
+        await node.api('PUT', `/docs/busy/entries/${key}`,
+          { body: content(`${key} ${i}`, 30_000) });
+        const { hash } = await node.addBytes(content(`brief ${key} ${i}`, 20_000));
+        await node.remove(hash);
+      }
+    };
+    const writers = ['a', 'b', 'c'].map(write);
+    await until('all keys are there', () => writes > 10);
+    for (let i = 0; i < 3; i++) assert.equal((await backup(node, dir)).lost, 0);
+    isBusy = false;
+    await Promise.all(writers);
+
+    const copy = await restored(t, dir);
+    for (const key of ['a', 'b', 'c']) {
+      const value = await copy.api('GET', `/docs/busy/entries/${key}`);
+      assert.equal(value.length, 30_000, key);
+    }
+    for (const { hash } of sure.filter((_, i) => i % 20 === 0))
+      assert.equal((await copy.getBytes(hash)).length, 20_000);
+    const { items } = await copy.blobs({ state: 'partial' });
+    assert.deepEqual(items, []);
+  });
+
+test('a backup that breaks off leaves the one before it whole', async (t) => {
+  const node = await Firnd.start(t, { cluster: '' });
+  const dir = join(tempDir(t), 'backup');
+  const first = await node.addBytes(content('first', 100_000));
+  await backup(node, dir);
+  for (let i = 0; i < SMALL / 4; i++)
+    await node.addBytes(content(`later ${i}`, 17_000));
+  const files = names(dir).length;
+  const broken = start(['backup', dir], { url: node.url('') });
+  await until('it has begun', () =>
+    names(dir).length > files + 10 || broken.exitCode !== null);
+  broken.kill('SIGKILL');
+  await broken.done;
+  const half = await restored(t, dir);
+  assert.equal((await half.getBytes(first.hash)).length, 100_000);
+
+  // The node may also stop, even during the backup.
+  const whole = start(['backup', dir, '--json'], { url: node.url('') });
+  const before = names(dir).length;
+  await until('it has begun', () =>
+    names(dir).length > before || whole.exitCode !== null);
+  await node.kill9();
+  const { code: end, out, err } = await whole.done;
+  assert.equal(end, code.ok, err);
+  assert.equal(lines(out)[0].blobs, SMALL / 4 + 1);
+  const got = await firn(['backup', dir, '--data-dir', node.dir]);
+  assert.equal(got.code, code.ok, got.err);
+
+  const copy = await restored(t, dir);
+  const last = await copy.addBytes(content(`later ${SMALL / 4 - 1}`, 17_000));
+  assert.equal(last.created, false);
+});
+
+test('a transfer that was under way goes on from the backup', async (t) => {
+  const [node, source] = await Promise.all([
+    Firnd.start(t, { cluster: '' }), Firnd.start(t)]);
+  const bytes = content('far', 3_000_000);
+  const { hash } = await source.addBytes(bytes);
+  const { id } = await node.startTransfer(
+    { hash, peers: [source.peer], max_bps: 200_000 });
+  await until('some has come', async () =>
+    (await node.transfer(id)).bytes_done > 100_000);
+  const dir = join(tempDir(t), 'backup');
+  await backup(node, dir);
+  await node.kill9();
+  const copy = await restored(t, dir);
+  await copy.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });
+  assert.equal((await copy.ended(id)).state, 'completed');
+  assert.ok((await copy.getBytes(hash)).equals(bytes));
+});
+
+test('what is no place for a backup is left alone', async (t) => {
+  const [node, other] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
+  const dir = tempDir(t);
+  const refused = async (to, text) => {
+    const before = existsSync(to) ? names(to) : [];
+    const got = await firn(['backup', to], { url: node.url('') });
+    assert.equal(got.code, code.usage, got.err);
+    assert.match(got.err, text);
+    assert.deepEqual(existsSync(to) ? names(to) : [], before);
+  };
+  await refused(other.dir, /a node has used .* as its data directory/);
+  await refused(node.dir, /a node has used .* as its data directory/);
+  mkdirSync(join(dir, 'mine'));
+  writeFileSync(join(dir, 'mine', 'thesis.txt'), 'text');
+  await refused(join(dir, 'mine'), /has other files in it \(thesis\.txt\)/);
+  await backup(other, join(dir, 'other'));
+  await refused(join(dir, 'other'), /the backup of another node/);
+
+  const got = await firn(['backup', join(dir, 'new'), '--data-dir', join(dir, 'mine')]);
+  assert.equal(got.code, code.usage);
+  assert.match(got.err, /no data directory: it has no firn\.db/);
+});
+
+const batch = (node, name) => node.api('POST', '/docs/notes/entries', {
+  headers: { 'content-type': 'application/x-ndjson' },
+  body: Array.from({ length: 500 }, (_, i) =>
+    JSON.stringify({ key: `${name}/${i}`, value: 'x'.repeat(200) })).join('\n'),
+});
+
+// A copy by a program that knows nothing of databases.
+test('a copy made file by file is good, or refused with a way out', async (t) => {
+  const node = await Firnd.start(t, { cluster: '' });
+  const dir = join(tempDir(t), 'copy');
+  const copy = (name) => copyFileSync(join(node.dir, name), join(dir, name));
+  mkdirSync(dir);
+  await node.api('POST', '/docs', { json: { name: 'notes' } });
+  await batch(node, 'before');
+  copy('firn.db');
+  const early = readFileSync(join(dir, 'firn.db'));
+  await batch(node, 'after');
+  for (const name of readdirSync(node.dir))
+    if (name !== 'firn.db' && name !== 'lock')
+      execFileSync('cp', ['-a', join(node.dir, name), dir]);
+  const good = await restored(t, dir);
+  const { entries } = await good.api('GET', '/docs/notes');
+  assert.equal(entries, 1000);
+
+  // SQLite has restarted the log since firn.db was copied.
+  await node.stop();
+  await node.restart();
+  await batch(node, 'later');
+  copy('firn.db-wal');
+  const log = readFileSync(join(dir, 'firn.db-wal'));
+  const { code: end, text } = await startInVain(dir);
+  assert.equal(end, 1);
+  assert.match(text, /firn\.db and its log .* do not fit together.*`firn backup`/);
+  assert.ok(readFileSync(join(dir, 'firn.db')).equals(early));
+  assert.ok(readFileSync(join(dir, 'firn.db-wal')).equals(log));
+});

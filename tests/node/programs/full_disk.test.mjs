@@ -1,0 +1,84 @@
+// A node whose disk is full most of the time. tests/soak/full_disk does the same
+// for longer.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { pattern } from '../lib/content.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { FullDisk } from '../lib/full_disk.mjs';
+import { scoped } from '../lib/scope.mjs';
+import { SmallDisk } from '../lib/small_disk.mjs';
+import { until } from '../lib/wait.mjs';
+
+const STEPS = 80;
+
+// In a scope of its own: the node must end before its disk is unmounted.
+test('nothing is lost and nothing stuck on a full disk', (t) =>
+  scoped(async (scope) => {
+    const all = await FullDisk.create(scope, 1);
+    if (!all) {
+      t.skip('no file system can be mounted here; root may');
+      return;
+    }
+    for (let i = 0; i < STEPS; i++) await all.step();
+    await all.check();
+  }));
+
+const SIZE = 24 << 20;
+const MISSING = /\d+ of \d+ bytes are still to come, there is room for \d+/;
+
+/** A node on a small disk fetches a blob, and something else fills the disk. */
+async function fetchAndFill(scope, t, args) {
+  const disk = SmallDisk.create(scope, 64 << 20);
+  if (!disk) {
+    t.skip('no file system can be mounted here; root may');
+    return undefined;
+  }
+  const source = await Firnd.start(scope, { args: ['--limits.upload=8MB'] });
+  const node = await Firnd.start(scope, { dir: `${disk.dir}/data`, args });
+  const { hash } = await source.addBytes(pattern(SIZE));
+  const { id } = await node.startTransfer({ hash, peers: [source.peer] });
+  await until('a part has come', async () =>
+    (await node.transfer(id)).bytes_done > 2 << 20);
+  disk.fill();
+  return { disk, source, node, hash, id };
+}
+
+test('a transfer whose room was taken goes on when there is room again', (t) =>
+  scoped(async (scope) => {
+    const all = await fetchAndFill(scope, t, ['--transfers.max_attempts=100']);
+    if (!all) return;
+    const { disk, node, hash, id } = all;
+    const waiting = await until('it waits for room', async () => {
+      const now = await node.transfer(id);
+      return now.next_attempt !== null && now;
+    });
+    assert.equal(waiting.state, 'queued');
+    assert.equal(waiting.error.code, 'no_space');
+    assert.match(waiting.error.detail, MISSING);
+    disk.clear();
+    const end = await node.ended(id);
+    assert.equal(end.state, 'completed', JSON.stringify(end));
+    assert.ok((await node.getBytes(hash)).equals(pattern(SIZE)));
+  }));
+
+test('a transfer for which there is no room fails', (t) =>
+  scoped(async (scope) => {
+    const all = await fetchAndFill(scope, t, ['--transfers.max_attempts=2']);
+    if (!all) return;
+    const { disk, source, node, id } = all;
+    const end = await node.ended(id);
+    assert.equal(end.state, 'failed');
+    assert.equal(end.error.code, 'no_space');
+    assert.equal(end.attempts, 2);
+
+    // A blob that is larger than the disk is not tried again.
+    disk.clear();
+    const { hash } = await source.addBytes(pattern(80 << 20));
+    const other = await node.startTransfer({ hash, peers: [source.peer] });
+    const refused = await node.ended(other.id);
+    assert.equal(refused.state, 'failed');
+    assert.match(refused.error.detail, MISSING);
+    assert.equal(refused.attempts, 1);
+  }));

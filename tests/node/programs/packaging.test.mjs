@@ -1,0 +1,63 @@
+// packaging/firnd.service without systemd: the test itself does what the unit says.
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+
+import { tempDir } from '../lib/scope.mjs';
+
+const file = fileURLToPath(
+  new URL('../../../packaging/firnd.service', import.meta.url));
+const unit = readFileSync(file, 'utf8');
+const all = (name) =>
+  [...unit.matchAll(new RegExp(`^${name}=(.*)$`, 'gm'))].map((m) => m[1]);
+
+/** Runs the command of the unit, only to read its settings. */
+function check(dir, settings) {
+  writeFileSync(join(dir, 'firn.yaml'), settings);
+  const [program, ...args] = all('ExecStart')[0]
+    .replaceAll('${CREDENTIALS_DIRECTORY}', dir).split(' ');
+  assert.equal(program, 'firnd', 'found in /usr/bin and in /usr/local/bin');
+  return spawnSync(process.env.FIRND, [...args, '--check-config'],
+    { env: {}, encoding: 'utf8' });
+}
+
+test('its settings are read from the credential, or there are none', (t) => {
+  const dir = tempDir(t);
+  const [name, path] = all('LoadCredential')[0].split(':');
+  assert.deepEqual([name, path], ['firn.yaml', '/etc/firn/firn.yaml']);
+  const fallback = all('SetCredential')[0].slice('firn.yaml:'.length);
+  assert.notEqual(fallback, '', 'systemd takes no empty one');
+  assert.equal(check(dir, fallback).status, 0);
+  assert.equal(check(dir, 'http: {threads: 2}\n').status, 0);
+});
+
+test('a wrong setting ends it with a code that is not tried again', (t) => {
+  const got = check(tempDir(t), 'http:\n  thread: 2\n');
+  assert.equal(String(got.status), all('RestartPreventExitStatus')[0]);
+  assert.match(got.stderr, /firn\.yaml:2: .*did you mean 'http\.threads'/);
+});
+
+test('the example settings are good when they are taken as they are', (t) => {
+  const example = readFileSync(
+    new URL('../../../packaging/firn.yaml', import.meta.url), 'utf8');
+  const lines = example.split('\n\n').slice(1).join('\n');
+  const got = check(tempDir(t), lines.replace(/^# /gm, ''));
+  assert.equal(got.status, 0, got.stderr);
+});
+
+const hasSystemd = spawnSync('systemd-analyze', ['--version']).status === 0;
+
+test('systemd finds nothing wrong with it, and it is exposed to little',
+  { skip: !hasSystemd && 'systemd-analyze is not installed' }, (t) => {
+    const copy = join(tempDir(t), 'firnd.service');
+    writeFileSync(copy,
+      unit.replace(/^ExecStart=firnd/m, `ExecStart=${process.env.FIRND}`));
+    const verified = spawnSync('systemd-analyze', ['verify', copy],
+      { encoding: 'utf8' });
+    assert.deepEqual([verified.status, verified.stderr], [0, '']);
+    execFileSync('systemd-analyze',
+      ['security', '--offline=true', '--threshold=20', '--no-pager', copy]);
+  });

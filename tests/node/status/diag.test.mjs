@@ -1,0 +1,126 @@
+// The log over HTTP, the report for whoever looks for a fault, and the speed between nodes.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { firn, start } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { startCluster } from '../lib/kv.mjs';
+import { Netns, netnsMissing } from '../lib/netns.mjs';
+import { record } from '../lib/speed.mjs';
+import { until } from '../lib/wait.mjs';
+
+const secret = 'diag.test.secret';
+
+test('what a request has caused is found by its id', async (t) => {
+  const node = await Firnd.start(t, { args: ['--log.level=debug'] });
+  const { headers } = await node.call('GET', '/api/v1/blobs/zz');
+  const id = headers.get('x-request-id');
+  const { items } = await until('the line is there', async () => {
+    const log = await node.api('GET', '/logs?subject=http&limit=1000');
+    return log.items.some((line) => line.request_id === id) && log;
+  });
+  const line = items.find(({ request_id }) => request_id === id);
+  assert.equal(line.level, 'debug');
+  assert.match(line.text, /\/api\/v1\/blobs\/zz: 400/);
+  assert.deepEqual((await node.api('GET', '/logs?level=error')).items, []);
+});
+
+test('a client that waits gets the next line, and each line once', async (t) => {
+  const node = await Firnd.start(t);
+  const { next } = await node.api('GET', '/logs');
+  const later = node.api('GET', `/logs?since=${next}&wait=20`);
+  await node.api('POST', '/p2p/stop');
+  const { items: [line], next: last } = await later;
+  assert.equal(line.text, 'p2p is off');
+  assert.ok(line.seq > next);
+  const { items } = await node.api('GET', `/logs?since=${last}`);
+  assert.deepEqual(items.filter(({ seq }) => seq <= last), []);
+});
+
+test('a report has what is needed, but no secrets', async (t) => {
+  const node = await Firnd.start(t, { cluster: secret });
+  const { token } = await node.api('POST', '/tokens', { json: { name: 'x', scopes: ['admin'] } });
+  const { headers, body } = await node.call('GET', '/api/v1/diag?download');
+  assert.match(headers.get('content-disposition'), /filename="firn-.*\.json"/);
+  const text = JSON.stringify(body);
+  for (const hidden of [secret, token, token.split('.')[0]]) {
+    assert.ok(!text.includes(hidden), `${hidden} is in the report`);
+  }
+  const setting = body.config.items.find(({ name }) => name === 'cluster.secret');
+  assert.equal(setting.value, '(hidden)');
+  assert.deepEqual(body.failed, {});
+  assert.equal(body.node.id, node.id);
+  assert.ok(body.health.includes('[+]store ok'), body.health.join('\n'));
+  assert.equal((await node.call('GET', '/api/v1/diag')).headers.get('content-disposition'), null);
+});
+
+test('the client prints the log and the report', async (t) => {
+  const node = await Firnd.start(t);
+  const options = { url: node.url('') };
+  const follower = start(['logs', '-f'], options);
+  const printed = (text) => until(`${text} is printed`, () => follower.text.includes(text));
+  follower.text = '';
+  follower.stdout.on('data', (d) => { follower.text += d; });
+  await printed('serving on http');
+  await node.api('POST', '/p2p/stop');
+  await printed(' info  node: p2p is off\n');
+  follower.kill('SIGINT');
+  await follower.done;
+  assert.equal(follower.text.split('p2p is off').length, 2, follower.text);
+
+  assert.equal((await firn(['logs', '--level=error'], options)).out, '');
+  const { out, code } = await firn(['diag'], options);
+  assert.equal(code, 0);
+  assert.equal(JSON.parse(out).node.id, node.id);
+});
+
+test('the client prints the log of all machines in the order of time', async (t) => {
+  const nodes = await startCluster(t, 3);
+  const names = [];
+  for (const node of nodes) names.push((await node.api('GET', '/node')).name);
+  await nodes[2].stop();
+  const { out, err, code } = await firn(['logs', '--all', '-n', '50'], { url: nodes[0].url('') });
+  assert.equal(code, 0, err);
+  const lines = out.trim().split('\n');
+  for (const name of names.slice(0, 2))
+    assert.ok(lines.some((l) => l.startsWith(`${name} `) && l.includes('serving on')), out);
+  const times = lines.map((l) => l.slice(l.indexOf(' 20') + 1).split(' ')[0]);
+  assert.deepEqual(times, [...times].sort());
+  assert.match(err, new RegExp(`${names[2]}: `), 'the one that does not answer is named');
+});
+
+test('the speed between two nodes is that of the path', { skip: netnsMissing() }, async (t) => {
+  const spaces = [await Netns.create(t, 'a'), await Netns.create(t, 'b')];
+  const mbit = 40;
+  await Netns.wan(...spaces, { delay: 10, rate: mbit });
+  const [a, b] = await Promise.all(spaces.map((ns, i) =>
+    Firnd.start(t, { ns, cluster: secret, args: [`--node.name=n${i}`] })));
+  await a.connect(b.peerInNetwork);
+  await until('both are members', async () =>
+    (await a.api('GET', '/nodes')).items.length === 2 &&
+    (await b.api('GET', '/nodes')).items.length === 2);
+
+  const received = () => a.metric('firn_quic_datagrams_total{direction="in"}');
+  const before = await received();
+  const running = a.api('POST', '/diag/bandwidth-test', { json: { peer: 'n1', seconds: 3 } });
+  await until('the other node sends', async () => await received() > before + 500);
+  for (const [node, peer] of [[a, 'n1'], [b, 'n0']]) {
+    const second = await node.call('POST', '/api/v1/diag/bandwidth-test',
+      { json: { peer, seconds: 1 } });
+    assert.equal(second.status, 409);
+    assert.equal(second.body.code, 'bandwidth_test_runs');
+  }
+  const result = await running;
+  t.diagnostic(JSON.stringify(result));
+  assert.equal(result.peer, b.id);
+  assert.ok(result.rtt_ms >= 20, `${result.rtt_ms} ms`);
+  record('RTT of a path of 20 ms, ms', result.rtt_ms);
+  for (const direction of ['download', 'upload']) {
+    const rate = result[`${direction}_bytes_per_s`] * 8 / 1e6;
+    assert.ok(rate > 0 && rate < 1.2 * mbit, `${direction}: ${rate} Mbit/s`);
+    record('measured rate / rate of the path', rate / mbit);
+  }
+  assert.deepEqual((await a.api('GET', '/transfers')).items, []);
+  assert.deepEqual((await b.api('GET', '/blobs')).items, []);
+});
