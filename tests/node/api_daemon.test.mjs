@@ -408,8 +408,9 @@ test('a full disk is told, reads go on, and room is used again', async (t) => {
   req.destroy();
 
   assert.ok((await node.getBytes(small.hash)).equals(pattern(300_000)));
-  const again = await node.addBytes(pattern(400_000));
-  assert.equal(again.created, true);
+  // The node deletes the file of the failed upload after it has responded.
+  await until('the space is free again', async () =>
+    (await node.call('PUT', '/api/v1/blobs', { body: pattern(400_000) })).status === 201);
   assert.equal((await node.call('GET', '/readyz')).status, 200);
   return undefined;
 });
