@@ -77,7 +77,7 @@ struct program {
     struct node_settings *settings;
     struct node_channels *channels;
     char *labels; /* of this machine: see copies.h */
-    struct ops *ops;
+    struct daemon *daemon;
     struct tunnels *tunnels;
     struct reach *reach;
     struct api *api;
@@ -645,18 +645,18 @@ static enum err start(struct program *p, struct errmsg *em)
     if (e == ERR_OK)
         e = node_channels_new(p->kv, p->images, &p->channels);
     if (e == ERR_OK)
-        e = ops_new(p->node, &p->ops);
+        e = daemon_new(p->node, &p->daemon);
     if (e == ERR_OK) {
-        p->ops->images = p->images;
-        p->ops->copies = p->copies;
-        p->ops->boots = p->boots;
-        p->ops->leases = p->leases;
-        p->ops->kv = p->kv;
-        p->ops->settings = p->settings;
-        p->ops->channels = p->channels;
+        p->daemon->images = p->images;
+        p->daemon->copies = p->copies;
+        p->daemon->boots = p->boots;
+        p->daemon->leases = p->leases;
+        p->daemon->kv = p->kv;
+        p->daemon->settings = p->settings;
+        p->daemon->channels = p->channels;
     }
     if (e == ERR_OK)
-        e = api_start(&p->config, p->ops, &p->api, em);
+        e = api_start(&p->config, p->daemon, &p->api, em);
     if (e == ERR_OK)
         e = signals_start(p->node->loop, on_signal, p, &p->signals);
     if (e != ERR_OK && em->text[0] == '\0')
@@ -668,8 +668,8 @@ static void stop(struct program *p)
 {
     signals_stop(p->signals);
     api_free(p->api);
-    if (p->ops != NULL)
-        ops_close(p->ops);
+    if (p->daemon != NULL)
+        daemon_close(p->daemon);
     node_channels_free(p->channels);
     node_settings_free(p->settings);
     node_kv_free(p->kv);
@@ -680,7 +680,7 @@ static void stop(struct program *p)
     p->copies = NULL; /* members may still ask for tags */
     catalogue_free(p->images);
     free(p->labels);
-    ops_free(p->ops);
+    daemon_free(p->daemon);
     reach_free(p->reach);
     tunnels_free(p->tunnels);
     node_close(p->node);

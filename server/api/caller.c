@@ -80,11 +80,11 @@ void reply_denied(struct call *c, struct decision d)
     else if (d.verdict == ACL_DENIED_FORWARDED)
         reply_problem(c, PROBLEM_ONLY_HERE,
                       "%s does not accept this request through another node.",
-                      c->ops->node->name);
+                      c->daemon->node->name);
     else
         reply_problem(c, PROBLEM_ONLY_HERE,
                       "%s does not give the forwarding node access to its "
                       "files, documents and images. Run `firn access` on %s to "
                       "see which nodes have access.",
-                      c->ops->node->name, c->ops->node->name);
+                      c->daemon->node->name, c->daemon->node->name);
 }

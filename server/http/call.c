@@ -81,7 +81,7 @@ void call_run_any(struct call *c, call_fn *finish)
     job->done = on_answer;
     /* The connection is suspended first: the answer may come at once. */
     if (wait_for(c, finish))
-        ops_post(c->ops, job);
+        daemon_post(c->daemon, job);
 }
 
 static void finish_good(struct call *c)
@@ -857,13 +857,13 @@ void *call_on_target(struct api *api, const struct addr *listen,
         return NULL;
     }
     c->api = api;
-    c->ops = api_ops(api);
+    c->daemon = api_daemon(api);
     c->config = api_config(api);
     c->conn = conn;
     c->listen = listen;
     c->is_by_socket = is_by_socket(conn);
     c->started_ns = clock_mono_ns();
-    snprintf(c->id, sizeof c->id, "%s-%" PRIu64, c->ops->boot, number);
+    snprintf(c->id, sizeof c->id, "%s-%" PRIu64, c->daemon->boot, number);
     c->target = strdup(target);
     return c;
 }

@@ -56,7 +56,7 @@ typedef size_t call_take_fn(struct call *c, const char *bytes, size_t len);
 
 struct call {
     struct api *api;
-    struct ops *ops;
+    struct daemon *daemon;
     const struct config *config;
     struct MHD_Connection *conn;
     const struct addr *listen; /* where it came in */

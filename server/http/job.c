@@ -79,119 +79,119 @@ void job_done(enum err e, void *job)
 
 static void on_post(struct mail *m, void *arg)
 {
-    struct ops *ops = arg;
+    struct daemon *daemon = arg;
     struct http_job *job = LIST_ENTRY(m, struct http_job, mail);
 
-    assert(loop_is_here(ops->node->loop));
-    job->ops = ops;
-    job->node = ops->node;
-    if (atomic_load(&ops->is_closing)) {
+    assert(loop_is_here(daemon->node->loop));
+    job->daemon = daemon;
+    job->node = daemon->node;
+    if (atomic_load(&daemon->is_closing)) {
         job_finish(job, ERR_CLOSED);
         return;
     }
     job->deadline_ms = job->timeout_ms == 0
                            ? UINT64_MAX
-                           : loop_now_ms(ops->node->loop) + job->timeout_ms;
-    list_push_back(&ops->open, &job->open);
+                           : loop_now_ms(daemon->node->loop) + job->timeout_ms;
+    list_push_back(&daemon->open, &job->open);
     job->run(job);
 }
 
 static void on_tick(struct timer *t, void *arg)
 {
-    struct ops *ops = arg;
-    uint64_t now = loop_now_ms(ops->node->loop);
+    struct daemon *daemon = arg;
+    uint64_t now = loop_now_ms(daemon->node->loop);
 
-    atomic_store(&ops->seen_ms, clock_mono_ms());
-    LIST_FOREACH (it, tmp, &ops->open) {
+    atomic_store(&daemon->seen_ms, clock_mono_ms());
+    LIST_FOREACH (it, tmp, &daemon->open) {
         struct http_job *job = LIST_ENTRY(it, struct http_job, open);
 
         if (job->deadline_ms <= now)
             answer_job(job, ERR_TIMEOUT);
     }
-    logs_look(ops, false);
-    if (++ops->ticks % TICKS_PER_NOTE == 0)
-        timeline_look(ops);
-    if (ops->ticks % TICKS_PER_LOOK != 0)
+    logs_look(daemon, false);
+    if (++daemon->ticks % TICKS_PER_NOTE == 0)
+        timeline_look(daemon);
+    if (daemon->ticks % TICKS_PER_LOOK != 0)
         return;
-    diag_look(ops->diag);
-    transfers_tick(ops->node->transfers);
+    diag_look(daemon->diag);
+    transfers_tick(daemon->node->transfers);
 }
 
-enum err ops_new(struct node *node, struct ops **out)
+enum err daemon_new(struct node *node, struct daemon **out)
 {
-    struct ops *ops = calloc(1, sizeof *ops);
+    struct daemon *daemon = calloc(1, sizeof *daemon);
     enum err e;
 
-    if (ops == NULL)
+    if (daemon == NULL)
         return ERR_NOMEM;
-    ops->node = node;
-    list_init(&ops->open);
-    list_init(&ops->log_waits);
-    atomic_init(&ops->seen_ms, clock_mono_ms());
-    snprintf(ops->boot, sizeof ops->boot, "%06x",
+    daemon->node = node;
+    list_init(&daemon->open);
+    list_init(&daemon->log_waits);
+    atomic_init(&daemon->seen_ms, clock_mono_ms());
+    snprintf(daemon->boot, sizeof daemon->boot, "%06x",
              (unsigned)rng_below(1u << 24));
 
-    e = mailbox_new_loop(node->loop, on_post, ops, &ops->mailbox);
+    e = mailbox_new_loop(node->loop, on_post, daemon, &daemon->mailbox);
     if (e == ERR_OK)
-        e = timer_new(node->loop, on_tick, ops, &ops->tick);
+        e = timer_new(node->loop, on_tick, daemon, &daemon->tick);
     if (e == ERR_OK)
-        e = diag_new(ops, &ops->diag);
+        e = diag_new(daemon, &daemon->diag);
     if (e == ERR_OK)
-        e = events_new(ops, &ops->events);
+        e = events_new(daemon, &daemon->events);
     if (e == ERR_OK)
         e = timeline_new(node->loop, node->workers, node->data_dir,
-                         &ops->timeline);
+                         &daemon->timeline);
     if (e != ERR_OK) {
-        ops_free(ops);
+        daemon_free(daemon);
         return e;
     }
-    timer_start_repeat(ops->tick, TICK_MS);
-    *out = ops;
+    timer_start_repeat(daemon->tick, TICK_MS);
+    *out = daemon;
     return ERR_OK;
 }
 
-void ops_close(struct ops *ops)
+void daemon_close(struct daemon *daemon)
 {
-    atomic_store(&ops->is_closing, true);
-    while (!list_is_empty(&ops->open))
-        answer_job(LIST_ENTRY(ops->open.next, struct http_job, open),
+    atomic_store(&daemon->is_closing, true);
+    while (!list_is_empty(&daemon->open))
+        answer_job(LIST_ENTRY(daemon->open.next, struct http_job, open),
                    ERR_CLOSED);
-    logs_look(ops, true);
-    events_close(ops->events);
+    logs_look(daemon, true);
+    events_close(daemon->events);
 }
 
-void ops_free(struct ops *ops)
+void daemon_free(struct daemon *daemon)
 {
-    if (ops == NULL)
+    if (daemon == NULL)
         return;
-    assert(list_is_empty(&ops->open));
+    assert(list_is_empty(&daemon->open));
     /* Mail that the http threads posted last may still be on its way. */
-    loop_run_once(ops->node->loop, 0);
-    timeline_free(ops->timeline);
-    events_free(ops->events);
-    timer_free(ops->tick);
-    diag_free(ops->diag);
-    mailbox_free(ops->mailbox);
-    free(ops);
+    loop_run_once(daemon->node->loop, 0);
+    timeline_free(daemon->timeline);
+    events_free(daemon->events);
+    timer_free(daemon->tick);
+    diag_free(daemon->diag);
+    mailbox_free(daemon->mailbox);
+    free(daemon);
 }
 
-void ops_post(struct ops *ops, struct http_job *job)
+void daemon_post(struct daemon *daemon, struct http_job *job)
 {
     atomic_fetch_add(&job->refs, 1);
-    mailbox_post(ops->mailbox, &job->mail);
+    mailbox_post(daemon->mailbox, &job->mail);
 }
 
-const char *ops_transfer_tag(const struct ops *ops)
+const char *daemon_transfer_tag(const struct daemon *daemon)
 {
-    return transfer_tag(ops->node->transfers);
+    return transfer_tag(daemon->node->transfers);
 }
 
-uint64_t ops_loop_age_ms(const struct ops *ops)
+uint64_t daemon_loop_age_ms(const struct daemon *daemon)
 {
-    return clock_mono_ms() - atomic_load(&ops->seen_ms);
+    return clock_mono_ms() - atomic_load(&daemon->seen_ms);
 }
 
-bool ops_is_closing(const struct ops *ops)
+bool daemon_is_closing(const struct daemon *daemon)
 {
-    return atomic_load(&ops->is_closing);
+    return atomic_load(&daemon->is_closing);
 }

@@ -3,7 +3,7 @@
  * Only the loop may call the modules of p2p/. So an http thread makes a job with
  * copies of all parameters, and the loop runs it:
  *
- *     http: make the job, suspend the connection, ops_post()
+ *     http: make the job, suspend the connection, daemon_post()
  *     loop: `run` calls the modules; their callback stores the results and calls
  *           job_finish(), which resumes the connection by `done`
  *     http: reads the results, job_unref()
@@ -15,7 +15,7 @@
  * a callback stores results only while job_is_open(). Therefore a job has two
  * owners, and is freed when both have released it.
  *
- * Threads: as each function says; between ops_post() and `done` a job belongs to
+ * Threads: as each function says; between daemon_post() and `done` a job belongs to
  * the loop. */
 #pragma once
 
@@ -40,7 +40,7 @@ struct node_settings;
 struct node_channels;
 struct events;
 struct timeline;
-struct ops;
+struct daemon;
 struct timer;
 
 /* `job` is the struct that begins with a struct http_job. */
@@ -53,14 +53,14 @@ struct http_job {
     atomic_int refs;
     bool is_answered;
 
-    struct ops *ops;      /* valid from `run` on, as the next */
-    struct node *node;    /* whose modules to call */
-    job_fn *run;          /* loop: do it */
-    job_fn *release;      /* frees what the job holds; may be NULL */
-    job_fn *done;         /* loop: it is answered; set before posting */
-    void *owner;          /* of `done` */
-    uint64_t timeout_ms;  /* 0: as long as it takes */
-    struct caller caller; /* for job_may() */
+    struct daemon *daemon; /* valid from `run` on, as the next */
+    struct node *node;     /* whose modules to call */
+    job_fn *run;           /* loop: do it */
+    job_fn *release;       /* frees what the job holds; may be NULL */
+    job_fn *done;          /* loop: it is answered; set before posting */
+    void *owner;           /* of `done` */
+    uint64_t timeout_ms;   /* 0: as long as it takes */
+    struct caller caller;  /* for job_may() */
 
     struct decision denied; /* of job_may() */
     enum err err;           /* the answer */
@@ -90,13 +90,13 @@ void job_done(enum err e, void *job);
 
 /* What runs the jobs: one for each node.
  *
- *     ops_new -> ops_post (any thread) ... -> ops_close -> ops_free
+ *     daemon_new -> daemon_post (any thread) ... -> daemon_close -> daemon_free
  *
- * ops_close() answers all open jobs with ERR_CLOSED, and every later one too, so
+ * daemon_close() answers all open jobs with ERR_CLOSED, and every later one too, so
  * that the http threads can be stopped without a connection that waits. */
-#define OPS_BOOT_SIZE 7
+#define DAEMON_BOOT_SIZE 7
 
-struct ops {
+struct daemon {
     struct node *node;
     struct events *events; /* for the loop, as the next */
     struct diag *diag;
@@ -109,8 +109,8 @@ struct ops {
     struct node_kv *kv;
     struct node_settings *settings;
     struct node_channels *channels;
-    char
-        boot[OPS_BOOT_SIZE]; /* six hex digits, new at each start: a part of the
+    char boot
+        [DAEMON_BOOT_SIZE]; /* six hex digits, new at each start: a part of the
                                  ids that are valid in one process only */
 
     struct mailbox *mailbox; /* private, as all that follow */
@@ -123,24 +123,24 @@ struct ops {
 };
 
 /* [loop] */
-ERR_RESULT enum err ops_new(struct node *node, struct ops **out);
-void ops_close(struct ops *ops);
+ERR_RESULT enum err daemon_new(struct node *node, struct daemon **out);
+void daemon_close(struct daemon *daemon);
 /* [loop] No callback of a module may be outstanding. May be NULL. */
-void ops_free(struct ops *ops);
+void daemon_free(struct daemon *daemon);
 
 /* [loop] Note how things are now, every two seconds. */
-void timeline_look(struct ops *ops);
+void timeline_look(struct daemon *daemon);
 
 /* [loop] Answer the calls that wait for lines of the log, if there are any; `all`: in any
  * case, because the node stops. */
-void logs_look(struct ops *ops, bool all);
+void logs_look(struct daemon *daemon, bool all);
 
 /* [any] Takes a share of its own of the job. */
-void ops_post(struct ops *ops, struct http_job *job);
+void daemon_post(struct daemon *daemon, struct http_job *job);
 
 /* [any] The first part of the ids of transfers; the same after a restart. */
-const char *ops_transfer_tag(const struct ops *ops);
+const char *daemon_transfer_tag(const struct daemon *daemon);
 
 /* [any] Milliseconds since the last round of the loop: grows while it hangs. */
-uint64_t ops_loop_age_ms(const struct ops *ops);
-bool ops_is_closing(const struct ops *ops);
+uint64_t daemon_loop_age_ms(const struct daemon *daemon);
+bool daemon_is_closing(const struct daemon *daemon);

@@ -7,7 +7,7 @@
  *     are stopped --> STOPPED
  *
  * MHD_stop_daemon() must not meet a suspended connection. CLOSING makes sure of it:
- * a call that wants to wait is refused, and ops_close() has answered those that
+ * a call that wants to wait is refused, and daemon_close() has answered those that
  * wait. */
 #include "server/http/server.h"
 
@@ -49,7 +49,7 @@ struct listener {
 
 struct api {
     const struct config *config;
-    struct ops *ops;
+    struct daemon *daemon;
     struct listener listeners[CONFIG_MAX_ADDRS + 1];
     size_t listeners_len;
     bool has_socket; /* the last listener is the Unix socket */
@@ -123,9 +123,9 @@ const struct config *api_config(const struct api *api)
     return api->config;
 }
 
-struct ops *api_ops(const struct api *api)
+struct daemon *api_daemon(const struct api *api)
 {
-    return api->ops;
+    return api->daemon;
 }
 
 struct collection_cache *api_collections(const struct api *api)
@@ -154,7 +154,8 @@ enum err api_tls_pin(struct api *api, const char **out, struct errmsg *em)
 
     pthread_mutex_lock(&api->lock);
     if (api->tls == NULL)
-        e = http_tls_open(api->config, api->ops->node->data_dir, &api->tls, em);
+        e = http_tls_open(api->config, api->daemon->node->data_dir, &api->tls,
+                          em);
     pthread_mutex_unlock(&api->lock);
     if (e == ERR_OK)
         *out = http_tls_pin(api->tls);
@@ -537,7 +538,7 @@ static void on_mail(struct mail *m, void *arg)
     struct api *api = arg;
 
     if (m == &api->drained) {
-        ops_close(api->ops);
+        daemon_close(api->daemon);
         forwards_close(api->forwards);
         return;
     }
@@ -553,8 +554,8 @@ void api_stop(struct api *api, api_stopped_fn *stopped, void *arg)
     pthread_mutex_lock(&api->lock);
     api->state = DRAINING;
     pthread_mutex_unlock(&api->lock);
-    events_close(api->ops->events);
-    logs_look(api->ops, true);
+    events_close(api->daemon->events);
+    logs_look(api->daemon, true);
     forward_server_close(api->forward_server);
     if (pthread_create(&api->stopper, NULL, stop_thread, api) != 0) {
         log_error(LOG_HTTP, "stop: no thread for it");
@@ -708,19 +709,19 @@ static enum err listen_on_all(struct api *api, struct errmsg *em)
 static enum err set_up(struct api *api, struct errmsg *em)
 {
     enum err e =
-        mailbox_new_loop(api->ops->node->loop, on_mail, api, &api->mailbox);
+        mailbox_new_loop(api->daemon->node->loop, on_mail, api, &api->mailbox);
     const char *pin;
 
     if (e == ERR_OK)
-        e = timer_new(api->ops->node->loop, on_sweep, api, &api->sweep);
+        e = timer_new(api->daemon->node->loop, on_sweep, api, &api->sweep);
     if (e == ERR_OK)
         e = collection_cache_new(&api->collections);
     if (e == ERR_OK)
-        e = forwards_new(api, api->ops->node, &api->forwards);
+        e = forwards_new(api, api->daemon->node, &api->forwards);
     if (e == ERR_OK)
         e = listen_on_all(api, em);
     if (e == ERR_OK)
-        e = access_open(api->ops->node->data_dir, &api->access, em);
+        e = access_open(api->daemon->node->data_dir, &api->access, em);
     for (size_t i = 0; i < api->listeners_len && e == ERR_OK; i++)
         if (api_is_guarded(api, &api->listeners[i].addr))
             e = api_tls_pin(api, &pin, em);
@@ -728,13 +729,13 @@ static enum err set_up(struct api *api, struct errmsg *em)
     for (size_t i = 0; i < api->listeners_len && e == ERR_OK; i++)
         e = serve(&api->listeners[i], em);
     if (e == ERR_OK)
-        e = forward_server_new(api, api->ops->node, &api->forward_server);
+        e = forward_server_new(api, api->daemon->node, &api->forward_server);
     if (e == ERR_OK)
         timer_start_repeat(api->sweep, SWEEP_MS);
     return e;
 }
 
-enum err api_start(const struct config *config, struct ops *ops,
+enum err api_start(const struct config *config, struct daemon *daemon,
                    struct api **out, struct errmsg *em)
 {
     struct api *api = calloc(1, sizeof *api);
@@ -743,7 +744,7 @@ enum err api_start(const struct config *config, struct ops *ops,
     if (api == NULL)
         return ERR_NOMEM;
     api->config = config;
-    api->ops = ops;
+    api->daemon = daemon;
     pthread_mutex_init(&api->lock, NULL);
     pthread_cond_init(&api->changed, NULL);
     e = set_up(api, em);

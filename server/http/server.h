@@ -62,8 +62,9 @@ struct forwards;
 /* [loop] Bind all addresses, then serve; those that cannot be bound are left
  * out. None could be: ERR_BUSY, ERR_ACCESS, ERR_INVALID, and `em` says which
  * address and what to do. */
-ERR_RESULT enum err api_start(const struct config *config, struct ops *ops,
-                              struct api **out, struct errmsg *em);
+ERR_RESULT enum err api_start(const struct config *config,
+                              struct daemon *daemon, struct api **out,
+                              struct errmsg *em);
 
 /* [loop] `stopped` runs once from the loop; then no http thread is left. */
 typedef void api_stopped_fn(void *arg);
@@ -85,7 +86,7 @@ const char *api_not_bound(const struct api *api, size_t at);
 /* [any] What the calls work with. */
 const struct config *api_config(const struct api *api);
 /* [any] The other half. */
-struct ops *api_ops(const struct api *api);
+struct daemon *api_daemon(const struct api *api);
 /* [any] The collections that calls have read. */
 struct collection_cache *api_collections(const struct api *api);
 /* [any] The tokens of the node. */

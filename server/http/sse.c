@@ -144,7 +144,7 @@ static void on_gone(void *cls)
 {
     struct sse *s = cls;
 
-    events_leave(api_ops(s->api)->events, &s->sink);
+    events_leave(api_daemon(s->api)->events, &s->sink);
 }
 
 enum err sse_new(const struct call *c, size_t max_backlog,

@@ -77,7 +77,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
                           targets[(uint8_t)(data[0] - 'a') %
                                   (sizeof targets / sizeof *targets)]));
     for (size_t i = 1; i < len && i <= VALUE_MAX; i++)
-        REQUIRE_OK(data[i] == '$' ? buf_printf(&line, "%s", real.ops->boot)
+        REQUIRE_OK(data[i] == '$' ? buf_printf(&line, "%s", real.daemon->boot)
                                   : buf_printf(&line, "%%%02x", data[i]));
     REQUIRE_OK(buf_add_u8(&line, '\0'));
     status = real_call((const char *)line.ptr, (struct slice){0});

@@ -18,7 +18,7 @@
 static struct real_node {
     struct config config;
     struct node *node;
-    struct ops *ops;
+    struct daemon *daemon;
     struct api *api;
     struct buf request, response; /* of the last call */
     int client;
@@ -48,8 +48,8 @@ static inline void real_close(void)
     api_stop(real.api, on_api_stopped, NULL);
     loop_run(real.node->loop);
     api_free(real.api);
-    ops_close(real.ops);
-    ops_free(real.ops);
+    daemon_close(real.daemon);
+    daemon_free(real.daemon);
     node_close(real.node);
     config_clear(&real.config);
 }
@@ -79,8 +79,8 @@ static inline bool real_open(const char *flag)
     for (size_t i = 0; i < sizeof flags / sizeof *flags; i++)
         REQUIRE_OK(config_read_flag(&real.config, flags[i], &em));
     REQUIRE_OK(node_open(&real.config, &real.node, &em));
-    REQUIRE_OK(ops_new(real.node, &real.ops));
-    REQUIRE_OK(api_start(&real.config, real.ops, &real.api, &em));
+    REQUIRE_OK(daemon_new(real.node, &real.daemon));
+    REQUIRE_OK(api_start(&real.config, real.daemon, &real.api, &em));
     buf_init(&real.request, SIZE_MAX);
     buf_init(&real.response, SIZE_MAX);
     REQUIRE(atexit(real_close) == 0);

@@ -107,7 +107,7 @@ void call_audit(struct call *c)
     else
         call_client(c, address);
     show_target(c, is_change, target);
-    audit_add(c->ops->node->audit,
+    audit_add(c->daemon->node->audit,
               &(struct audit_entry){
                   .by = caller_word(who),
                   .name = name,
@@ -208,7 +208,7 @@ void handle_audit(struct call *c)
         !read_flag(c, "refused", &list.refused))
         return;
     list.items = json_array();
-    e = audit_walk(c->ops->node->audit, before, take_line, &list);
+    e = audit_walk(c->daemon->node->audit, before, take_line, &list);
     if (e != ERR_OK) {
         json_decref(list.items);
         reply_err(c, e, SUBJECT_NODE, NULL);

@@ -201,7 +201,7 @@ static void cookie_name(const struct call *c, bool is_secure,
 {
     char id[NODE_ID_HEX_SIZE];
 
-    node_id_hex(&c->ops->node->key.id, id);
+    node_id_hex(&c->daemon->node->key.id, id);
     snprintf(out, COOKIE_SIZE, "%sfirn-%.12s", is_secure ? "__Host-" : "", id);
 }
 

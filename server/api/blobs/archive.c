@@ -301,7 +301,7 @@ static enum archive_step open_files(struct archive_reader *r)
     if (!api_suspend(r->api, r->conn))
         return STEP_FAILED;
     r->is_waiting = true;
-    ops_post(api_ops(r->api), &open->job);
+    daemon_post(api_daemon(r->api), &open->job);
     return STEP_WAIT;
 }
 

@@ -582,7 +582,7 @@ static bool check_fetch(struct call *c)
 static bool reply_open_blob(struct call *c, const struct hash *h,
                             const char *name)
 {
-    struct blob *b = store_peek_complete(c->ops->node->store, h);
+    struct blob *b = store_peek_complete(c->daemon->node->store, h);
 
     if (b == NULL)
         return false;

@@ -25,7 +25,7 @@
 struct reading {
     atomic_int refs;
     struct pull *pull; /* the loop's; NULL: ended */
-    struct ops *ops;
+    struct daemon *daemon;
     struct close_job *close; /* made beforehand, so that closing cannot fail */
 };
 
@@ -89,7 +89,7 @@ void reading_close(struct reading *r)
     r->close = NULL;
     close->reading = r;
     close->job.done = ignore_answer;
-    ops_post(r->ops, &close->job);
+    daemon_post(r->daemon, &close->job);
     job_unref(&close->job);
 }
 
@@ -114,7 +114,7 @@ static enum err reading_new(struct blob_pull_job *job, struct reading **out)
     if (r == NULL)
         return e;
     atomic_init(&r->refs, 1);
-    r->ops = job->job.ops;
+    r->daemon = job->job.daemon;
     r->close = job_new(sizeof *r->close, close_run, close_release);
     if (r->close != NULL)
         e = pull_open(&cfg, &r->pull);
@@ -298,7 +298,7 @@ static ssize_t wait_for(struct reader *r, uint64_t at)
         return -1;
     }
     r->wait = wait;
-    ops_post(api_ops(r->feed.api), &wait->job);
+    daemon_post(api_daemon(r->feed.api), &wait->job);
     return 0;
 }
 

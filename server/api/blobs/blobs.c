@@ -234,8 +234,8 @@ static void delete_unless_last(enum err e, void *arg)
     if (e == ERR_CLOSED || !job_is_open(&del->job))
         job_finish(&del->job, ERR_CLOSED);
     else
-        copies_delete_blob(del->job.ops->copies, &del->hash, on_force_deleted,
-                           del);
+        copies_delete_blob(del->job.daemon->copies, &del->hash,
+                           on_force_deleted, del);
 }
 
 /* Force deletes the tags of a blob, including those that belong to images. */
@@ -249,7 +249,7 @@ static void delete_if_allowed(enum err e, const struct store_item *items,
             !job_may(&del->job, ACL_WRITE, ACL_IMAGE))
             e = ERR_ACCESS;
     if (e == ERR_OK)
-        catalogue_sync(del->job.ops->images, delete_unless_last, del);
+        catalogue_sync(del->job.daemon->images, delete_unless_last, del);
     else
         job_finish(&del->job, e);
 }
@@ -259,7 +259,7 @@ static void on_deleted(enum err e, void *arg)
     struct blob_delete_job *del = arg;
 
     if (e == ERR_CONFLICT && job_is_open(&del->job))
-        copies_find_replica(del->job.ops->copies, &del->hash, del->image);
+        copies_find_replica(del->job.daemon->copies, &del->hash, del->image);
     job_finish(&del->job, e);
 }
 

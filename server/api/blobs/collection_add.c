@@ -714,7 +714,7 @@ void handle_collection_add(struct call *c)
 {
     struct collection_add_job *add =
         call_job(c, sizeof *add, add_run, add_release);
-    struct store *store = c->ops->node->store;
+    struct store *store = c->daemon->node->store;
     struct collection_body *body;
     enum err e;
 

@@ -66,7 +66,7 @@ static void delete_if_unlisted(enum err e, void *arg)
 {
     struct tag_job *del = arg;
 
-    if (e == ERR_OK && copies_needs_tag(del->job.ops->copies, del->tag.name))
+    if (e == ERR_OK && copies_needs_tag(del->job.daemon->copies, del->tag.name))
         e = ERR_CONFLICT;
     if (e == ERR_OK)
         delete_run(del);
@@ -79,7 +79,7 @@ static void delete_replica_run(void *arg)
     struct tag_job *del = arg;
 
     if (job_may(&del->job, ACL_WRITE, ACL_IMAGE))
-        catalogue_sync(del->job.ops->images, delete_if_unlisted, del);
+        catalogue_sync(del->job.daemon->images, delete_if_unlisted, del);
     else
         job_finish(&del->job, ERR_ACCESS);
 }

@@ -132,7 +132,7 @@ bool upload_fits(struct call *c, uint64_t size)
 /* Better told before gigabytes are sent than after. */
 static bool has_space(struct call *c)
 {
-    uint64_t left = store_room(c->ops->node->store);
+    uint64_t left = store_room(c->daemon->node->store);
 
     if (c->body_len <= left)
         return true;
@@ -165,7 +165,7 @@ static bool waits_for_room(struct call *c, size_t len)
     uint64_t bytes = c->is_chunked ? len + ROOM_AHEAD : 0;
     struct upload_room_job *r;
 
-    if (store_has_room(c->ops->node->store, bytes))
+    if (store_has_room(c->daemon->node->store, bytes))
         return false;
     c->state = c->job;
     c->state_free = state_release;
@@ -279,7 +279,7 @@ void *upload_begin(struct call *c, size_t size, call_fn *answered)
     u->answered = answered;
     c->take = take;
     c->end = end;
-    e = store_add_begin(c->ops->node->store, &u->add);
+    e = store_add_begin(c->daemon->node->store, &u->add);
     if (e == ERR_OK && c->body_len > 0)
         e = store_add_expect(u->add, c->body_len);
     if (e == ERR_OK)

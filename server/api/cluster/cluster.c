@@ -124,7 +124,7 @@ static void leave_run(void *arg)
     if (job->stays_closed && n->cluster.now != NULL && opens_without_cluster(n))
         e = node_access_set(n, ACCESS_CLOSED, NULL, 0);
     if (e == ERR_OK)
-        consensus_leave(node_kv_consensus(job->job.ops->kv), &n->key.id,
+        consensus_leave(node_kv_consensus(job->job.daemon->kv), &n->key.id,
                         leave_now, job);
     else
         job_finish(&job->job, e);
@@ -160,8 +160,8 @@ static void remove_run(void *arg)
 {
     struct cluster_job *job = arg;
 
-    consensus_leave(node_kv_consensus(job->job.ops->kv), &job->id, remove_now,
-                    job);
+    consensus_leave(node_kv_consensus(job->job.daemon->kv), &job->id,
+                    remove_now, job);
 }
 
 static void cluster_release(void *arg)
@@ -262,7 +262,7 @@ static enum err view_keys(struct cluster_view_job *view)
 {
     struct consensus_info *k = &view->keys;
 
-    consensus_get_info(node_kv_consensus(view->job.ops->kv), k);
+    consensus_get_info(node_kv_consensus(view->job.daemon->kv), k);
     view->voters = calloc(k->servers_len + 1, sizeof *view->voters);
     if (view->voters == NULL)
         return ERR_NOMEM;

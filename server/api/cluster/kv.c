@@ -40,10 +40,10 @@ static struct slice slice_of_text(const char *s)
     return (struct slice){(const uint8_t *)s, strlen(s)};
 }
 
-void kv_describe_missing(const struct ops *ops, struct errmsg *em)
+void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)
 {
-    const struct consensus *c = node_kv_consensus(ops->kv);
-    const struct node *n = ops->node;
+    const struct consensus *c = node_kv_consensus(daemon->kv);
+    const struct node *n = daemon->node;
     struct consensus_info info;
 
     consensus_get_info(c, &info);
@@ -81,14 +81,14 @@ static void on_kv_done(enum err e, const struct engine_result *r,
                        struct slice entries, void *arg)
 {
     struct kv_job *job = arg;
-    struct ops *ops = job->job.ops;
+    struct daemon *daemon = job->job.daemon;
 
     if (job_is_open(&job->job)) {
         job->result = *r;
         if (e == ERR_OK)
             e = buf_add(&job->entries, entries.ptr, entries.len);
         if (e == ERR_UNREACHABLE || e == ERR_TIMEOUT)
-            kv_describe_missing(ops, &job->job.em);
+            kv_describe_missing(daemon, &job->job.em);
     }
     job_finish(&job->job, e);
 }
@@ -96,7 +96,7 @@ static void on_kv_done(enum err e, const struct engine_result *r,
 static void kv_run(void *arg)
 {
     struct kv_job *job = arg;
-    struct consensus *c = node_kv_consensus(job->job.ops->kv);
+    struct consensus *c = node_kv_consensus(job->job.daemon->kv);
 
     buf_init(&job->entries, SIZE_MAX);
     if (job->is_write) {
@@ -440,7 +440,7 @@ static void recover_run(void *arg)
     struct http_job *job = arg;
 
     job_finish(job,
-               consensus_recover(node_kv_consensus(job->ops->kv), &job->em));
+               consensus_recover(node_kv_consensus(job->daemon->kv), &job->em));
 }
 
 static void recovered(struct call *c)

@@ -25,7 +25,7 @@ bool read_key_text(struct call *c, const char *name, const char *text,
                    char *out);
 
 /* [loop] Why a call has found no leader: who is missing for a majority. */
-void kv_describe_missing(const struct ops *ops, struct errmsg *em);
+void kv_describe_missing(const struct daemon *daemon, struct errmsg *em);
 
 /* The job has ended with an error of consensus.h. */
 void reply_kv_err(struct call *c, const struct http_job *job);

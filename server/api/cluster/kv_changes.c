@@ -29,11 +29,11 @@ static json_t *json_change(const struct kv_change *c)
                                                           c->value_len}));
 }
 
-static bool has_cluster(const struct ops *ops)
+static bool has_cluster(const struct daemon *daemon)
 {
     struct consensus_info info;
 
-    consensus_get_info(node_kv_consensus(ops->kv), &info);
+    consensus_get_info(node_kv_consensus(daemon->kv), &info);
     return info.state != CONSENSUS_NONE;
 }
 
@@ -61,7 +61,7 @@ struct kv_changes_job {
 /* False: there is nothing new. */
 static bool gather_changes(struct kv_changes_job *job)
 {
-    const struct node_kv *kv = job->job.ops->kv;
+    const struct node_kv *kv = job->job.daemon->kv;
     size_t bytes = 0;
     const struct kv_change *c;
 
@@ -105,7 +105,7 @@ static void changes_run(void *arg)
     struct kv_changes_job *job = arg;
 
     job->items = json_array();
-    if (!has_cluster(job->job.ops)) {
+    if (!has_cluster(job->job.daemon)) {
         job_finish(&job->job, ERR_NOT_FOUND);
         return;
     }
@@ -118,7 +118,7 @@ static void changes_run(void *arg)
     }
     timer_start(job->timer, job->wait_ms);
     job->watcher.fn = on_change;
-    node_kv_watch(job->job.ops->kv, &job->watcher);
+    node_kv_watch(job->job.daemon->kv, &job->watcher);
 }
 
 static void changes_release(void *arg)
@@ -131,7 +131,7 @@ static void changes_release(void *arg)
 /* ---- on the loop: streams -----------------------------------------------*/
 
 struct key_stream {
-    struct ops *ops;
+    struct daemon *daemon;
     struct event_sink *sink;
     struct kv_watcher watcher;
     uint64_t since; /* the revision that was sent last */
@@ -143,7 +143,7 @@ static bool send_frame(struct key_stream *s, uint64_t revision,
                        const char *type, json_t *data)
 {
     char *text = data != NULL ? json_dumps(data, JSON_COMPACT) : NULL, *frame;
-    struct events *ev = s->ops->events;
+    struct events *ev = s->daemon->events;
     int len = text != NULL
                   ? asprintf(&frame, "id: %" PRIu64 "\nevent: %s\ndata: %s\n\n",
                              revision, type, text)
@@ -164,7 +164,7 @@ static bool send_frame(struct key_stream *s, uint64_t revision,
 static void send_changes(struct kv_watcher *w)
 {
     struct key_stream *s = LIST_ENTRY(w, struct key_stream, watcher);
-    const struct node_kv *kv = s->ops->kv;
+    const struct node_kv *kv = s->daemon->kv;
     bool is_lost;
     const struct kv_change *c = node_kv_after(kv, s->since, &is_lost);
 
@@ -182,7 +182,7 @@ static enum err check_keys(const struct event_sink *sink)
 {
     const struct key_stream *s = sink->source_arg;
 
-    return has_cluster(s->ops) ? ERR_OK : ERR_NOT_FOUND;
+    return has_cluster(s->daemon) ? ERR_OK : ERR_NOT_FOUND;
 }
 
 static void join_keys(struct event_sink *sink, const struct event_since *since)
@@ -190,9 +190,10 @@ static void join_keys(struct event_sink *sink, const struct event_since *since)
     struct key_stream *s = sink->source_arg;
 
     s->sink = sink;
-    s->since = since->is_given ? since->number : node_kv_revision(s->ops->kv);
+    s->since =
+        since->is_given ? since->number : node_kv_revision(s->daemon->kv);
     s->watcher.fn = send_changes;
-    node_kv_watch(s->ops->kv, &s->watcher);
+    node_kv_watch(s->daemon->kv, &s->watcher);
     send_changes(&s->watcher);
 }
 
@@ -217,7 +218,7 @@ static void stream_changes(struct call *c, const char *prefix)
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
         return;
     }
-    s->ops = c->ops;
+    s->daemon = c->daemon;
     snprintf(s->prefix, sizeof s->prefix, "%s", prefix);
     call_listen(c,
                 &(struct event_sink){.source = &keys_source, .source_arg = s});

@@ -111,7 +111,7 @@ static void config_run(void *arg)
 {
     struct config_job *job = arg;
     const struct node *n = job->job.node;
-    const struct node_settings *settings = job->job.ops->settings;
+    const struct node_settings *settings = job->job.daemon->settings;
     struct config now = *node_settings_now(settings);
     struct saved_limits limits;
     char where[PATH_MAX + 16];
@@ -167,7 +167,7 @@ static void on_list(enum err e, const struct engine_result *r,
     if (e == ERR_OK && job_is_open(&job->job))
         e = buf_add(&job->entries, entries.ptr, entries.len);
     else if (job_is_open(&job->job))
-        kv_describe_missing(job->job.ops, &job->job.em);
+        kv_describe_missing(job->job.daemon, &job->job.em);
     job_finish(&job->job, e);
 }
 
@@ -178,7 +178,7 @@ static void shared_run(void *arg)
     buf_init(&job->entries, SIZE_MAX);
     job->read = (struct engine_read){.is_list = true, .limit = LIST_MAX};
     consensus_read(
-        node_kv_consensus(job->job.ops->kv), &job->read,
+        node_kv_consensus(job->job.daemon->kv), &job->read,
         (struct slice){(const uint8_t *)SHARED_PREFIX, strlen(SHARED_PREFIX)},
         (struct slice){0}, WRITE_MS, on_list, job);
 }
@@ -249,7 +249,7 @@ static void on_written(enum err e, const struct engine_result *r,
     struct change_job *job = arg;
 
     if (e != ERR_OK && job_is_open(&job->job))
-        kv_describe_missing(job->job.ops, &job->job.em);
+        kv_describe_missing(job->job.daemon, &job->job.em);
     if (e == ERR_OK && r->write.status == KV_FULL)
         e = ERR_TOO_LARGE;
     job->done++;
@@ -267,7 +267,7 @@ static void write_next(struct change_job *job)
         .key = {(const uint8_t *)it->key, strlen(it->key)},
         .value = {(const uint8_t *)it->value, strlen(it->value)}};
 
-    consensus_write(node_kv_consensus(job->job.ops->kv), &command, WRITE_MS,
+    consensus_write(node_kv_consensus(job->job.daemon->kv), &command, WRITE_MS,
                     on_written, job);
 }
 

@@ -528,7 +528,7 @@ static void post_batch(struct lines *l)
     l->holders++;
     l->busy += b->cost;
     pthread_mutex_unlock(&l->lock);
-    ops_post(api_ops(l->api), &b->job->job);
+    daemon_post(api_daemon(l->api), &b->job->job);
 }
 
 /* Suspend until no more than so much is under way. False: it is no more than

@@ -466,7 +466,7 @@ static void may_answered(struct call *c)
         reply_doc_err(c, &job->ref, SUBJECT_AUTHOR);
         return;
     }
-    e = store_add_begin(c->ops->node->store, &p->add);
+    e = store_add_begin(c->daemon->node->store, &p->add);
     if (e == ERR_OK)
         store_add_for_docs(p->add);
     if (e == ERR_OK && c->body.len > 0)

@@ -109,7 +109,7 @@ static json_t *json_place(const struct node *n, const struct copies_place *p,
 
 static enum err read_places(struct placement_job *p, const struct image *im)
 {
-    struct copies *k = p->image.job.ops->copies;
+    struct copies *k = p->image.job.daemon->copies;
     struct copies_place *at = calloc(PLACES_MAX, sizeof *at);
     struct placement_wish wish;
     bool has_source = false;
@@ -147,7 +147,7 @@ static void get_synced(enum err e, void *arg)
     if (e == ERR_OK && !job_is_open(&job->job))
         e = ERR_CLOSED;
     if (e == ERR_OK)
-        im = catalogue_find(job->job.ops->images, job->name, job->word,
+        im = catalogue_find(job->job.daemon->images, job->name, job->word,
                             &job->is_fixed);
     if (e == ERR_OK)
         e = im != NULL ? read_places(p, im) : ERR_NOT_FOUND;
@@ -158,7 +158,7 @@ static void get_run(void *arg)
 {
     struct placement_job *p = arg;
 
-    catalogue_sync(p->image.job.ops->images, get_synced, p);
+    catalogue_sync(p->image.job.daemon->images, get_synced, p);
 }
 
 static void put_synced(enum err e, void *arg)
@@ -171,12 +171,12 @@ static void put_synced(enum err e, void *arg)
     const struct image *im = NULL;
 
     if (e == ERR_OK)
-        im = catalogue_find(job->job.ops->images, job->name, job->word,
+        im = catalogue_find(job->job.daemon->images, job->name, job->word,
                             &job->is_fixed);
     if (im == NULL)
         job_finish(&job->job, e != ERR_OK ? e : ERR_NOT_FOUND);
     else
-        copies_wish(job->job.ops->copies, im, p->is_delete ? NULL : &wish,
+        copies_wish(job->job.daemon->copies, im, p->is_delete ? NULL : &wish,
                     job_done, p);
 }
 
@@ -184,7 +184,7 @@ static void put_run(void *arg)
 {
     struct placement_job *p = arg;
 
-    catalogue_sync(p->image.job.ops->images, put_synced, p);
+    catalogue_sync(p->image.job.daemon->images, put_synced, p);
 }
 
 static void release_job(void *arg)

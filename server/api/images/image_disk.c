@@ -32,7 +32,7 @@ static void note_read(struct disk_job *disk)
     const struct image *im = &disk->image.image;
     const struct hash *base = disk->base > 0 ? &disk->hashes[disk->base] : NULL;
     bool is_here = disk->here[0].size > 0;
-    struct boots *boots = disk->image.job.ops->boots;
+    struct boots *boots = disk->image.job.daemon->boots;
     struct byte_ranges r;
 
     if (!disk->is_head &&
@@ -69,11 +69,11 @@ static void leased(enum err e, void *arg)
         job_finish(job, e);
         return;
     }
-    im = catalogue_content(job->ops->images, a->name, a->version, &a->hash);
+    im = catalogue_content(job->daemon->images, a->name, a->version, &a->hash);
     disk->is_listed = im != NULL;
     if (im != NULL) {
         disk->image.image = *im;
-        others = catalogue_others(job->ops->images, im, disk->hashes + 1,
+        others = catalogue_others(job->daemon->images, im, disk->hashes + 1,
                                   IMAGE_OTHERS);
     }
     disk->hashes[0] = a->hash;
@@ -89,10 +89,11 @@ static void synced(enum err e, void *arg)
     if (e == ERR_OK && !job_is_open(&job->job))
         e = ERR_CLOSED;
     if (e == ERR_OK)
-        e = leases_acquire(job->job.ops->leases, &disk->address, leased, disk);
+        e = leases_acquire(job->job.daemon->leases, &disk->address, leased,
+                           disk);
     if (e == ERR_CONFLICT)
-        job->image = *catalogue_find(job->job.ops->images, job->name, job->word,
-                                     &job->is_fixed);
+        job->image = *catalogue_find(job->job.daemon->images, job->name,
+                                     job->word, &job->is_fixed);
     if (e != ERR_OK)
         job_finish(&job->job, e);
 }
@@ -101,7 +102,7 @@ static void disk_run(void *arg)
 {
     struct disk_job *disk = arg;
 
-    catalogue_sync(disk->image.job.ops->images, synced, disk);
+    catalogue_sync(disk->image.job.daemon->images, synced, disk);
 }
 
 /* ---- http ---------------------------------------------------------------*/

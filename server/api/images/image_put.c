@@ -30,7 +30,7 @@ static void put_done(enum err e, void *arg)
     struct image_job *put = arg;
 
     if (e == ERR_OK)
-        copies_keep(put->job.ops->copies, put->name, put->word, &put->hash,
+        copies_keep(put->job.daemon->copies, put->name, put->word, &put->hash,
                     job_done, put);
     else
         job_finish(&put->job, e);
@@ -39,7 +39,7 @@ static void put_done(enum err e, void *arg)
 static void put_synced(enum err e, void *arg)
 {
     struct image_job *put = arg;
-    struct catalogue *c = put->job.ops->images;
+    struct catalogue *c = put->job.daemon->images;
 
     if (e != ERR_OK) {
         job_finish(&put->job, e);
@@ -48,7 +48,7 @@ static void put_synced(enum err e, void *arg)
     put->is_new =
         catalogue_find(c, put->name, put->word, &put->is_fixed) == NULL;
     if (put->is_channel)
-        node_channels_set(put->job.ops->channels, put->name, put->word,
+        node_channels_set(put->job.daemon->channels, put->name, put->word,
                           put->version, image_channel_set, put);
     else
         catalogue_put(c, put->name, put->word, &put->hash, put->json, put_done,
@@ -59,14 +59,14 @@ static void put_run(void *arg)
 {
     struct image_job *put = arg;
 
-    catalogue_sync(put->job.ops->images, put_synced, put);
+    catalogue_sync(put->job.daemon->images, put_synced, put);
 }
 
 static void patch_run(void *arg)
 {
     struct image_job *patch = arg;
 
-    catalogue_put(patch->job.ops->images, patch->name, patch->word, NULL,
+    catalogue_put(patch->job.daemon->images, patch->name, patch->word, NULL,
                   patch->json, job_done, patch);
 }
 
@@ -278,7 +278,7 @@ static bool read_file(struct call *c, struct blob *b, enum image_format said,
     if (f.archive != NULL)
         json_put(facts, "archive", json_string(f.archive));
     json_put(facts, "added", json_string(now));
-    json_put(facts, "node", json_node_id(&c->ops->node->key.id));
+    json_put(facts, "node", json_node_id(&c->daemon->node->key.id));
     return true;
 }
 
@@ -347,7 +347,7 @@ static void open_if_allowed(enum err e, void *arg)
 
     if (e == ERR_OK &&
         !(caller_may_read(&job->caller, ACL_IMAGE) &&
-          is_image(job->ops->images, &file->hash)) &&
+          is_image(job->daemon->images, &file->hash)) &&
         !job_may(job, ACL_READ, ACL_BLOB))
         e = ERR_ACCESS;
     if (e == ERR_OK)
@@ -360,7 +360,7 @@ static void file_run(void *arg)
 {
     struct image_file_job *file = arg;
 
-    catalogue_sync(file->up.job.ops->images, open_if_allowed, file);
+    catalogue_sync(file->up.job.daemon->images, open_if_allowed, file);
 }
 
 static void file_added(struct upload_job *u)

@@ -84,7 +84,8 @@ static enum err add_readers(struct buf *out, const struct http_job *job,
     char *text;
     enum err e;
 
-    while (leases_next_reader(job->ops->leases, im->name, im->version, &it, &r))
+    while (
+        leases_next_reader(job->daemon->leases, im->name, im->version, &it, &r))
         readers = json_push(readers, json_reader(job->node, &r));
     text = json_dumps(readers, JSON_COMPACT);
     e = text != NULL ? buf_printf(out, ",\"readers\":%s", text) : ERR_NOMEM;
@@ -106,7 +107,7 @@ static enum err add_presence(struct buf *out, const struct store_presence *p)
 static void get_synced(enum err e, void *arg)
 {
     struct image_job *get = arg;
-    struct catalogue *c = get->job.ops->images;
+    struct catalogue *c = get->job.daemon->images;
     const struct image *im = NULL;
 
     if (!job_is_open(&get->job)) {
@@ -134,7 +135,7 @@ static void get_run(void *arg)
 {
     struct image_job *get = arg;
 
-    catalogue_sync(get->job.ops->images, get_synced, get);
+    catalogue_sync(get->job.daemon->images, get_synced, get);
 }
 
 /* ---- on the loop: the list -------------------------------------------------------*/
@@ -168,7 +169,7 @@ static bool is_wanted(const struct image_filter *f, const struct image *im)
 
 static enum err add_item(struct image_list_job *list, const struct image *im)
 {
-    enum err e = add_image(&list->text, list->job.ops->images, im);
+    enum err e = add_image(&list->text, list->job.daemon->images, im);
 
     list->hashes[list->len] = im->hash;
     list->ends[list->len++] = list->text.len;
@@ -177,7 +178,7 @@ static enum err add_item(struct image_list_job *list, const struct image *im)
 
 static enum err add_items(struct image_list_job *list)
 {
-    struct catalogue *c = list->job.ops->images;
+    struct catalogue *c = list->job.daemon->images;
     const struct image *im, *last = NULL;
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
     size_t it = 0;
@@ -230,7 +231,7 @@ static void list_run(void *arg)
 {
     struct image_list_job *list = arg;
 
-    catalogue_sync(list->job.ops->images, list_synced, list);
+    catalogue_sync(list->job.daemon->images, list_synced, list);
 }
 
 static void list_release(void *arg)
@@ -251,14 +252,14 @@ void image_channel_set(enum err e, void *arg)
     struct http_job *job = arg;
 
     if ((e == ERR_UNREACHABLE || e == ERR_TIMEOUT) && job_is_open(job))
-        kv_describe_missing(job->ops, &job->em);
+        kv_describe_missing(job->daemon, &job->em);
     job_finish(job, e);
 }
 
 static void delete_synced(enum err e, void *arg)
 {
     struct image_job *del = arg;
-    struct catalogue *c = del->job.ops->images;
+    struct catalogue *c = del->job.daemon->images;
 
     if (e != ERR_OK) {
         job_finish(&del->job, e);
@@ -268,12 +269,12 @@ static void delete_synced(enum err e, void *arg)
         catalogue_find(c, del->name, del->word, &del->is_fixed) != NULL &&
         !del->is_fixed;
     if (del->is_channel) {
-        node_channels_set(del->job.ops->channels, del->name, del->word, NULL,
+        node_channels_set(del->job.daemon->channels, del->name, del->word, NULL,
                           image_channel_set, del);
         return;
     }
     if (!del->has_hash)
-        node_channels_drop(del->job.ops->channels, del->name, del->word);
+        node_channels_drop(del->job.daemon->channels, del->name, del->word);
     catalogue_delete(c, del->name, del->word, del->has_hash ? &del->hash : NULL,
                      job_done, del);
 }
@@ -282,7 +283,7 @@ static void delete_run(void *arg)
 {
     struct image_job *del = arg;
 
-    catalogue_sync(del->job.ops->images, delete_synced, del);
+    catalogue_sync(del->job.daemon->images, delete_synced, del);
 }
 
 void image_job_release(void *arg)

@@ -100,7 +100,7 @@ static bool enter_test(struct call *c, const char *who)
     pthread_mutex_unlock(&lock);
     if (!is_free)
         reply_problem(c, PROBLEM_BANDWIDTH_TEST_RUNS, "on the node %.255s",
-                      c->ops->node->name);
+                      c->daemon->node->name);
     return is_free;
 }
 

@@ -121,9 +121,9 @@ static void uploads_answered(struct call *c)
     for (size_t i = 0; i < list->len; i++)
         items =
             json_push(items, json_upload(&list->items[i], list->names[i].text,
-                                         c->ops->boot));
+                                         c->daemon->boot));
     if (list->more)
-        snprintf(next, sizeof next, "%s-%" PRIu64, c->ops->boot,
+        snprintf(next, sizeof next, "%s-%" PRIu64, c->daemon->boot,
                  list->items[list->len - 1].id);
     reply_page(c, items, list->more ? next : NULL);
 }
@@ -135,7 +135,7 @@ static bool read_upload_cursor(struct call *c, struct upload_list_job *list)
 
     if (text == NULL)
         return true;
-    if (!event_since_parse(text, c->ops->boot, &at) || at.is_foreign ||
+    if (!event_since_parse(text, c->daemon->boot, &at) || at.is_foreign ||
         at.number == 0) {
         reply_invalid(c, "?cursor", "it must be `next` of another page");
         return false;

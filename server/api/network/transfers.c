@@ -365,7 +365,7 @@ json_t *json_transfer(const struct transfer_info *t, const char *tag)
 static void start_answered(struct call *c)
 {
     const struct transfer_start_job *start = c->job;
-    const char *tag = ops_transfer_tag(c->ops);
+    const char *tag = daemon_transfer_tag(c->daemon);
     char location[96];
 
     if (start->job.err != ERR_OK) {
@@ -563,7 +563,7 @@ static bool parse_id(const struct call *c, const char *text, uint64_t *out)
 {
     struct event_since id;
 
-    if (!event_since_parse(text, ops_transfer_tag(c->ops), &id) ||
+    if (!event_since_parse(text, daemon_transfer_tag(c->daemon), &id) ||
         id.is_foreign || id.number == 0)
         return false;
     *out = id.number;
@@ -591,8 +591,9 @@ static void transfer_answered(struct call *c)
 {
     const struct transfer_job *job = c->job;
 
-    reply_json(c, 200,
-               json_transfer(&job->transfer->info, ops_transfer_tag(c->ops)));
+    reply_json(
+        c, 200,
+        json_transfer(&job->transfer->info, daemon_transfer_tag(c->daemon)));
 }
 
 void handle_transfer_get(struct call *c)
@@ -644,7 +645,7 @@ void handle_transfer_patch(struct call *c)
 static void list_answered(struct call *c)
 {
     const struct transfer_list_job *list = c->job;
-    const char *tag = ops_transfer_tag(c->ops);
+    const char *tag = daemon_transfer_tag(c->daemon);
     json_t *items = json_array();
     char next[40];
 

@@ -8,7 +8,7 @@
 #include "server/http/call.h"
 #include "transfers/transfer.h"
 
-/* As openapi/openapi.yaml describes it; `tag` is ops_transfer_tag(). A new
+/* As openapi/openapi.yaml describes it; `tag` is daemon_transfer_tag(). A new
  * reference, NULL when memory ran out. */
 json_t *json_transfer(const struct transfer_info *t, const char *tag);
 

@@ -182,7 +182,7 @@ static const char *part_fault(const struct call *c,
 {
     if (route == NULL)
         return err_text(ERR_NOMEM);
-    if (part->needs_loop && ops_loop_age_ms(c->ops) > STALLED_MS)
+    if (part->needs_loop && daemon_loop_age_ms(c->daemon) > STALLED_MS)
         return "the event loop does not answer";
     if (caller_decide_route(&c->caller, route).verdict != ACL_ALLOWED)
         return "this login may not read it";
@@ -251,7 +251,7 @@ static void reply_report(struct call *c)
     reply_json(c, 200, json_put(r->doc, "failed", r->failed));
     r->doc = r->failed = NULL;
     snprintf(own, sizeof own, "firn-%.*s.json", NAME_MAX_BYTES,
-             c->ops->node->name);
+             c->daemon->node->name);
     if (name != NULL)
         reply_attachment(c, *name != '\0' ? name : own);
 }

@@ -317,9 +317,9 @@ void doc_events_clear(struct doc_events *de)
 /* Where events come from: the listeners of store, blobs, docs, peers, the node.
  * What the store tells is also told to the peers. */
 /* Complete, unless an open handle says that it is not. */
-static bool is_complete(struct ops *ops, const struct hash *h)
+static bool is_complete(struct daemon *daemon, const struct hash *h)
 {
-    struct blob *b = store_peek(ops->node->store, h);
+    struct blob *b = store_peek(daemon->node->store, h);
     bool complete = b == NULL || blob_is_complete(b);
 
     blob_unref(b);
@@ -341,23 +341,24 @@ static bool is_told(struct event_feed *f, enum store_change change,
 static void added(struct event_feed *f, struct event_facts *e)
 {
     e->type = EVENT_BLOB_ADDED;
-    e->is_complete = is_complete(f->ops, e->hash);
+    e->is_complete = is_complete(f->daemon, e->hash);
     f->is_fresh = e->is_complete;
     f->fresh = *e->hash;
 }
 
 /* Peers who look for it learn that we have it, or no longer. */
-static void tell_peers(struct ops *ops, enum store_change change,
+static void tell_peers(struct daemon *daemon, enum store_change change,
                        const struct hash *h, uint64_t size)
 {
-    struct peers *p = ops->node->peers;
+    struct peers *p = daemon->node->peers;
 
     if (p == NULL)
         return;
     switch (change) {
     case STORE_ADDED:
         peers_have(p, h, size,
-                   is_complete(ops, h) ? NODE_HAVE_WHOLE : NODE_HAVE_PARTIAL);
+                   is_complete(daemon, h) ? NODE_HAVE_WHOLE
+                                          : NODE_HAVE_PARTIAL);
         break;
     case STORE_COMPLETED:
         peers_have(p, h, size, NODE_HAVE_WHOLE);
@@ -380,7 +381,7 @@ static void on_store_change(enum store_change change, const struct hash *h,
     struct event_feed *f = arg;
     struct event_facts e = {.hash = h, .size = size, .tag = tag};
 
-    tell_peers(f->ops, change, h, size);
+    tell_peers(f->daemon, change, h, size);
     if (is_told(f, change, h))
         return;
     switch (change) {
@@ -405,7 +406,7 @@ static void on_store_change(enum store_change change, const struct hash *h,
         e.hash = NULL;
         break;
     }
-    events_publish(f->ops->events, &e);
+    events_publish(f->daemon->events, &e);
 }
 
 /* ---- the other modules --------------------------------------------------*/
@@ -414,13 +415,13 @@ static void on_transfer(const struct transfer_info *info, void *arg)
 {
     struct event_feed *f = arg;
 
-    events_publish(f->ops->events, &(struct event_facts){
-                                       .type = EVENT_TRANSFER,
-                                       .hash = &info->hash,
-                                       .transfer = info,
-                                   });
+    events_publish(f->daemon->events, &(struct event_facts){
+                                          .type = EVENT_TRANSFER,
+                                          .hash = &info->hash,
+                                          .transfer = info,
+                                      });
     if (info->state == TRANSFER_FAILED)
-        diag_told(f->ops->diag, DIAG_TRANSFERS,
+        diag_told(f->daemon->diag, DIAG_TRANSFERS,
                   info->error[0] != '\0' ? info->error : err_text(info->err));
 }
 
@@ -428,11 +429,11 @@ static void on_peer(enum core_news news, const struct peer *peer, void *arg)
 {
     struct event_feed *f = arg;
 
-    events_publish(f->ops->events, &(struct event_facts){
-                                       .type = EVENT_PEER,
-                                       .peer = peer,
-                                       .news = news,
-                                   });
+    events_publish(f->daemon->events, &(struct event_facts){
+                                          .type = EVENT_PEER,
+                                          .peer = peer,
+                                          .news = news,
+                                      });
 }
 
 /* A source also speaks up when it only counted something; who sends it
@@ -442,13 +443,13 @@ static void on_discovery(enum discovery_kind k, void *arg)
     struct event_feed *f = arg;
     struct discovery_status s;
 
-    node_discovery_status(f->ops->node, k, &s);
+    node_discovery_status(f->daemon->node, k, &s);
     if (s.state == f->sources[k].state &&
         strcmp(s.error, f->sources[k].error) == 0)
         return;
     f->sources[k].state = s.state;
     snprintf(f->sources[k].error, sizeof f->sources[k].error, "%s", s.error);
-    events_publish(f->ops->events,
+    events_publish(f->daemon->events,
                    &(struct event_facts){
                        .type = EVENT_DISCOVERY,
                        .name = discovery_kind_name(k),
@@ -462,7 +463,7 @@ static void on_refused(const struct node_id *peer, const struct hash *id,
 {
     struct event_feed *f = arg;
 
-    events_publish(f->ops->events,
+    events_publish(f->daemon->events,
                    &(struct event_facts){.type = EVENT_ACCESS,
                                          .refused = peer,
                                          .hash = id,
@@ -472,10 +473,10 @@ static void on_refused(const struct node_id *peer, const struct hash *id,
 static void on_p2p(void *arg)
 {
     struct event_feed *f = arg;
-    const struct node *n = f->ops->node;
+    const struct node *n = f->daemon->node;
     const char *error = node_p2p_error(n);
 
-    events_publish(f->ops->events,
+    events_publish(f->daemon->events,
                    &(struct event_facts){
                        .type = EVENT_P2P,
                        .state = p2p_state_name(node_p2p_state(n)),
@@ -509,24 +510,24 @@ static void on_doc(const struct doc_event *e, void *arg)
 
     doc_events_publish(f->docs, e);
     if (e->news == DOC_SYNC_FINISHED && e->sync->error[0] != '\0')
-        diag_told(f->ops->diag, DIAG_DOC_SYNCS, e->sync->error);
+        diag_told(f->daemon->diag, DIAG_DOC_SYNCS, e->sync->error);
     if (!is_news(e))
         return;
     node_id_hex(e->doc, id);
-    doc = docs_find(f->ops->node->docs, id);
+    doc = docs_find(f->daemon->node->docs, id);
     if (doc != NULL)
         doc_get_info(doc, &info);
     events_publish(
-        f->ops->events,
+        f->daemon->events,
         &(struct event_facts){.type = EVENT_DOC, .doc = e, .name = info.name});
 }
 
-void event_feed_start(struct event_feed *f, struct ops *ops,
+void event_feed_start(struct event_feed *f, struct daemon *daemon,
                       struct doc_events *docs)
 {
-    struct node *n = ops->node;
+    struct node *n = daemon->node;
 
-    f->ops = ops;
+    f->daemon = daemon;
     f->docs = docs;
     store_listen(n->store, on_store_change, f);
     transfer_listen(n->transfers, on_transfer, f);
@@ -542,7 +543,7 @@ void event_feed_start(struct event_feed *f, struct ops *ops,
 
 void event_feed_stop(struct event_feed *f)
 {
-    struct node *n = f->ops->node;
+    struct node *n = f->daemon->node;
 
     store_listen(n->store, NULL, NULL);
     transfer_listen(n->transfers, NULL, NULL);

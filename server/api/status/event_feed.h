@@ -23,7 +23,7 @@ struct timer;
 /* ---- sinks of any kind (events.c) -----------------------------------------*/
 
 struct sinks {
-    struct ops *ops;
+    struct daemon *daemon;
     struct list all; /* event_sink.node */
     size_t len;
     struct mailbox *leaving;
@@ -96,7 +96,7 @@ void doc_events_join(struct doc_events *de, struct event_sink *sink,
 /* ---- the listeners of the modules -----------------------------------------*/
 
 struct event_feed {
-    struct ops *ops;
+    struct daemon *daemon;
     struct doc_events *docs;
     struct docs_listener listener;
     /* The last event of each source of discovery. */
@@ -107,7 +107,7 @@ struct event_feed {
     bool is_fresh;     /* the last event was about a blob that came complete */
     struct hash fresh; /* which */
 };
-void event_feed_start(struct event_feed *f, struct ops *ops,
+void event_feed_start(struct event_feed *f, struct daemon *daemon,
                       struct doc_events *docs);
 void event_feed_stop(struct event_feed *f);
 

@@ -29,7 +29,7 @@ struct event {
 };
 
 struct events {
-    struct ops *ops;
+    struct daemon *daemon;
     struct event_feed feed;
     struct doc_events docs;
     struct sinks sinks;
@@ -73,11 +73,11 @@ bool event_since_parse(const char *text, const char *boot,
                        struct event_since *out)
 {
     *out = (struct event_since){.is_given = true};
-    if (strspn(text, "0123456789abcdef") != OPS_BOOT_SIZE - 1 ||
-        text[OPS_BOOT_SIZE - 1] != '-')
+    if (strspn(text, "0123456789abcdef") != DAEMON_BOOT_SIZE - 1 ||
+        text[DAEMON_BOOT_SIZE - 1] != '-')
         return false;
-    out->is_foreign = memcmp(text, boot, OPS_BOOT_SIZE - 1) != 0;
-    return number_parse(text + OPS_BOOT_SIZE, &out->number);
+    out->is_foreign = memcmp(text, boot, DAEMON_BOOT_SIZE - 1) != 0;
+    return number_parse(text + DAEMON_BOOT_SIZE, &out->number);
 }
 
 /* ---- on the loop: sinks -------------------------------------------------*/
@@ -126,7 +126,7 @@ static void send_frame(struct sinks *s, struct event_sink *sink,
 {
     char *frame;
     int len = asprintf(&frame, "id: %s-%" PRIu64 "\nevent: %s\ndata: %s\n\n",
-                       s->ops->boot, e->number, e->type, e->json);
+                       s->daemon->boot, e->number, e->type, e->json);
 
     /* Better no stream than one with a hole. */
     if (len < 0) {
@@ -153,7 +153,7 @@ void sinks_reset(struct sinks *s, struct event_sink *sink, uint64_t number)
                        "id: %s-%" PRIu64 "\nevent: reset\ndata: "
                        "{\"reason\":\"events were lost; read the lists "
                        "anew\"}\n\n",
-                       s->ops->boot, number);
+                       s->daemon->boot, number);
 
     if (sink->lost != NULL)
         sink->lost(sink);
@@ -187,12 +187,12 @@ void events_leave(struct events *ev, struct event_sink *sink)
     mailbox_post(ev->sinks.leaving, &sink->mail);
 }
 
-static enum err sinks_init(struct sinks *s, struct ops *ops)
+static enum err sinks_init(struct sinks *s, struct daemon *daemon)
 {
-    const struct node *n = ops->node;
+    const struct node *n = daemon->node;
     enum err e;
 
-    s->ops = ops;
+    s->daemon = daemon;
     list_init(&s->all);
     e = mailbox_new_loop(n->loop, on_leave, s, &s->leaving);
     if (e == ERR_OK)
@@ -281,7 +281,7 @@ static struct event *event_new(struct events *ev,
 
     if (e == NULL)
         return NULL;
-    e->json = event_json(facts, ops_transfer_tag(ev->ops));
+    e->json = event_json(facts, daemon_transfer_tag(ev->daemon));
     if (e->json == NULL) {
         free(e);
         return NULL;
@@ -372,7 +372,7 @@ static enum err transfer_event(struct events *ev, uint64_t id,
     info = malloc(sizeof *info);
     if (info == NULL)
         return ERR_NOMEM;
-    e = transfer_get(ev->ops->node->transfers, id, info);
+    e = transfer_get(ev->daemon->node->transfers, id, info);
     if (e == ERR_OK) {
         *made = event_new(ev, &(struct event_facts){.type = EVENT_TRANSFER,
                                                     .transfer = info});
@@ -412,7 +412,7 @@ static enum err subscribe_transfer(struct events *ev, struct event_sink *sink,
 static enum err subscribe_doc(struct events *ev, struct event_sink *sink,
                               const struct event_since *since)
 {
-    const struct doc *doc = docs_find(ev->ops->node->docs, sink->doc.text);
+    const struct doc *doc = docs_find(ev->daemon->node->docs, sink->doc.text);
     struct doc_info info;
 
     if (doc == NULL)
@@ -432,7 +432,7 @@ enum err events_subscribe(struct events *ev, struct event_sink *sink,
 
     if (ev->closing)
         return ERR_CLOSED;
-    if (ev->sinks.len >= ev->ops->node->config->events_max_clients)
+    if (ev->sinks.len >= ev->daemon->node->config->events_max_clients)
         return ERR_LIMIT;
     if (sink->one_transfer)
         return subscribe_transfer(ev, sink, since);
@@ -454,7 +454,7 @@ static enum err subscribe_caller(struct http_job *job, struct event_sink *sink,
 {
     if (sink->one_doc && doc_ref_find(job, &sink->doc, ACL_READ) == NULL)
         return ERR_NOT_FOUND;
-    return events_subscribe(job->ops->events, sink, since);
+    return events_subscribe(job->daemon->events, sink, since);
 }
 
 void events_push(struct events *ev, struct event_sink *sink, const char *frame,
@@ -481,25 +481,25 @@ size_t events_sinks(const struct events *ev)
 
 /* ---- on the loop: start and end -----------------------------------------*/
 
-enum err events_new(struct ops *ops, struct events **out)
+enum err events_new(struct daemon *daemon, struct events **out)
 {
     struct events *ev = calloc(1, sizeof *ev);
     enum err e;
 
     if (ev == NULL)
         return ERR_NOMEM;
-    ev->ops = ops;
-    ev->history_max = ops->node->config->events_history;
+    ev->daemon = daemon;
+    ev->history_max = daemon->node->config->events_history;
     list_init(&ev->history);
     map_init(&ev->last, sizeof(uint64_t), SIZE_MAX);
-    e = sinks_init(&ev->sinks, ops);
+    e = sinks_init(&ev->sinks, daemon);
     if (e == ERR_OK)
         e = doc_events_init(&ev->docs, &ev->sinks);
     if (e != ERR_OK) {
         events_free(ev);
         return e;
     }
-    event_feed_start(&ev->feed, ops, &ev->docs);
+    event_feed_start(&ev->feed, daemon, &ev->docs);
     *out = ev;
     return ERR_OK;
 }
@@ -546,7 +546,7 @@ static void answer_soon(struct event_poll_job *p)
 
 static void finish_poll(struct event_poll_job *p, enum err e)
 {
-    struct events *ev = p->job.ops->events;
+    struct events *ev = p->job.daemon->events;
 
     sinks_drop(&ev->sinks, &p->sink);
     loop_defer_cancel(&p->soon);
@@ -575,8 +575,8 @@ static bool on_take(struct event_sink *sink, const struct event_view *e)
     answer_soon(p);
     if (buf_printf(&p->events,
                    "%s{\"id\":\"%s-%" PRIu64 "\",\"type\":\"%s\",\"data\":%s}",
-                   before > 0 ? "," : "", p->job.ops->boot, e->number, e->type,
-                   e->json) != ERR_OK) {
+                   before > 0 ? "," : "", p->job.daemon->boot, e->number,
+                   e->type, e->json) != ERR_OK) {
         p->events.len = before;
         p->is_full = true;
         return false;
@@ -638,7 +638,7 @@ static void reply_events(struct call *c, const struct event_poll_job *poll)
         e = buf_add(&text, poll->events.ptr, poll->events.len);
     if (e == ERR_OK)
         e = buf_printf(&text, "],\"next\":\"%s-%" PRIu64 "\",\"reset\":%s}\n",
-                       c->ops->boot, poll->next,
+                       c->daemon->boot, poll->next,
                        poll->is_reset ? "true" : "false");
     if (e == ERR_OK)
         reply_text(c, 200, "application/json", (const char *)text.ptr,
@@ -683,7 +683,7 @@ static bool read_since(struct call *c, bool is_number, struct event_since *out)
         return true;
     out->is_given = true;
     if (is_number ? number_parse(text, &out->number)
-                  : event_since_parse(text, c->ops->boot, out))
+                  : event_since_parse(text, c->daemon->boot, out))
         return true;
     reply_invalid(c, text == param ? "?since" : "",
                   "an event's id is expected");

@@ -135,7 +135,7 @@ struct event_sink {
     void (*left)(struct event_sink *sink);
 };
 
-ERR_RESULT enum err events_new(struct ops *ops, struct events **out);
+ERR_RESULT enum err events_new(struct daemon *daemon, struct events **out);
 /* End all sinks and stop listening to the modules. */
 void events_close(struct events *ev);
 void events_free(struct events *ev); /* may be NULL */

@@ -40,7 +40,7 @@ struct errors_job {
 };
 
 struct diag {
-    struct ops *ops;
+    struct daemon *daemon;
     struct diag_error errors[DIAG_MAX_ERRORS]; /* a ring */
     uint64_t total;
     uint64_t seen[DIAG_MAX_TASKS]; /* errors of each task at the last look */
@@ -59,13 +59,13 @@ static const char *const told_names[DIAG_TOLD] = {
 
 /* ---- on the loop: tasks -------------------------------------------------*/
 
-enum err diag_new(struct ops *ops, struct diag **out)
+enum err diag_new(struct daemon *daemon, struct diag **out)
 {
     struct diag *d = calloc(1, sizeof *d);
 
     if (d == NULL)
         return ERR_NOMEM;
-    d->ops = ops;
+    d->daemon = daemon;
     *out = d;
     return ERR_OK;
 }
@@ -82,11 +82,11 @@ void diag_note(struct diag *d, const char *task, const char *text)
     e->wall_ms = clock_wall_ms();
     snprintf(e->task, sizeof e->task, "%s", task);
     snprintf(e->text, sizeof e->text, "%s", text);
-    events_publish(d->ops->events, &(struct event_facts){
-                                       .type = EVENT_TASK_ERROR,
-                                       .name = e->task,
-                                       .text = e->text,
-                                   });
+    events_publish(d->daemon->events, &(struct event_facts){
+                                          .type = EVENT_TASK_ERROR,
+                                          .name = e->task,
+                                          .text = e->text,
+                                      });
 }
 
 enum acl_kind diag_task_kind(const char *task)
@@ -200,7 +200,7 @@ static void add_told(struct diag_rows *r, const struct diag *d,
 
 static void add_all_told(struct diag_rows *r, const struct diag *d)
 {
-    const struct node *n = d->ops->node;
+    const struct node *n = d->daemon->node;
     struct blobs_stats b;
     struct docs_stats s;
 
@@ -236,7 +236,7 @@ static void date(struct diag *d, const struct diag_rows *r)
 
 size_t diag_tasks(struct diag *d, struct diag_task *out)
 {
-    const struct node *n = d->ops->node;
+    const struct node *n = d->daemon->node;
     struct diag_rows r = {.at = out};
 
     add_peers(&r, n);
@@ -289,7 +289,7 @@ static void tasks_run(void *arg)
 {
     struct tasks_job *tasks = arg;
 
-    tasks->len = diag_tasks(tasks->job.ops->diag, tasks->items);
+    tasks->len = diag_tasks(tasks->job.daemon->diag, tasks->items);
     job_finish(&tasks->job, ERR_OK);
 }
 
@@ -297,8 +297,8 @@ static void errors_run(void *arg)
 {
     struct errors_job *errors = arg;
 
-    errors->len = diag_errors(errors->job.ops->diag, errors->items);
-    errors->total = diag_total(errors->job.ops->diag);
+    errors->len = diag_errors(errors->job.daemon->diag, errors->items);
+    errors->total = diag_total(errors->job.daemon->diag);
     job_finish(&errors->job, ERR_OK);
 }
 
@@ -382,7 +382,7 @@ static bool check_params(struct call *c)
 
 static const char *loop_fault(const struct call *c)
 {
-    return ops_loop_age_ms(c->ops) > STALLED_MS
+    return daemon_loop_age_ms(c->daemon) > STALLED_MS
                ? "it has not moved for 10 seconds"
                : NULL;
 }

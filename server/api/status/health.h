@@ -12,7 +12,7 @@
 #include "peers/peers.h"
 
 struct diag;
-struct ops;
+struct daemon;
 
 #define DIAG_MAX_ERRORS 200
 #define DIAG_MAX_TASKS 24
@@ -29,7 +29,7 @@ struct diag_task {
     struct peers_task_state state;
 };
 
-ERR_RESULT enum err diag_new(struct ops *ops, struct diag **out);
+ERR_RESULT enum err diag_new(struct daemon *daemon, struct diag **out);
 void diag_free(struct diag *d); /* may be NULL */
 
 /* A task failed. Copies. */

@@ -20,32 +20,32 @@ struct history_job {
 
 /* ---- on the loop --------------------------------------------------------*/
 
-void timeline_look(struct ops *ops)
+void timeline_look(struct daemon *daemon)
 {
     struct timeline_point now = {0};
     struct store_stats store;
     struct peers_stats peers;
     struct quic_stats quic;
 
-    store_get_stats(ops->node->store, &store);
-    node_p2p_get_stats(ops->node, &quic);
+    store_get_stats(daemon->node->store, &store);
+    node_p2p_get_stats(daemon->node, &quic);
     now.received = quic.bytes_rx;
     now.sent = quic.bytes_tx;
     now.stored =
         store.bytes_complete + store.bytes_partial + store.bytes_contents;
-    if (ops->node->peers != NULL) {
-        peers_get_stats(ops->node->peers, &peers);
+    if (daemon->node->peers != NULL) {
+        peers_get_stats(daemon->node->peers, &peers);
         now.peers = peers.core.peers[PEER_CONNECTED];
     }
-    timeline_note(ops->timeline, clock_wall_ms(), &now);
+    timeline_note(daemon->timeline, clock_wall_ms(), &now);
 }
 
 static void history_run(void *arg)
 {
     struct history_job *job = arg;
 
-    job->len = timeline_list(job->job.ops->timeline, job->span, clock_wall_ms(),
-                             job->points);
+    job->len = timeline_list(job->job.daemon->timeline, job->span,
+                             clock_wall_ms(), job->points);
     job_finish(&job->job, ERR_OK);
 }
 

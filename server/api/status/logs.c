@@ -25,7 +25,7 @@ struct log_wait {
     struct http_job job;
     struct log_filter filter;
     uint64_t since, wait_ms;
-    struct list node; /* of ops->log_waits */
+    struct list node; /* of daemon->log_waits */
     uint64_t until_ms;
 };
 
@@ -74,15 +74,15 @@ static bool next_line(const struct log_filter *f, uint64_t *since,
 
 /* ---- on the loop: waiting -----------------------------------------------*/
 
-void logs_look(struct ops *ops, bool all)
+void logs_look(struct daemon *daemon, bool all)
 {
     struct log_entry e;
 
-    LIST_FOREACH (it, tmp, &ops->log_waits) {
+    LIST_FOREACH (it, tmp, &daemon->log_waits) {
         struct log_wait *w = LIST_ENTRY(it, struct log_wait, node);
 
         if (!all && job_is_open(&w->job) &&
-            loop_now_ms(ops->node->loop) < w->until_ms &&
+            loop_now_ms(daemon->node->loop) < w->until_ms &&
             !next_line(&w->filter, &w->since, &e))
             continue;
         list_remove(&w->node);
@@ -95,7 +95,7 @@ static void wait_run(void *arg)
     struct log_wait *w = arg;
 
     w->until_ms = loop_now_ms(w->job.node->loop) + w->wait_ms;
-    list_push_back(&w->job.ops->log_waits, &w->node);
+    list_push_back(&w->job.daemon->log_waits, &w->node);
 }
 
 /* ---- http ---------------------------------------------------------------*/

@@ -780,7 +780,7 @@ static void answered(struct call *c)
     struct metrics m;
 
     metrics_open(&m);
-    add_node(&m, c->ops->node);
+    add_node(&m, c->daemon->node);
     add_store(&m, &s->store);
     add_quic(&m, &s->quic);
     add_blobs(&m, &s->blobs);

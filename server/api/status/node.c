@@ -191,32 +191,32 @@ static enum err add_peers(const struct node *n, struct stats_job *stats)
 void stats_run(void *arg)
 {
     struct stats_job *stats = arg;
-    struct ops *ops = stats->job.ops;
-    struct node *n = ops->node;
+    struct daemon *daemon = stats->job.daemon;
+    struct node *n = daemon->node;
 
     store_get_stats(n->store, &stats->store);
     node_p2p_get_stats(n, &stats->quic);
     transfers_get_stats(n->transfers, &stats->blobs);
     limits_get_stats(transfers_limits(n->transfers), &stats->limits);
     docs_get_stats(n->docs, &stats->docs);
-    copies_get_stats(ops->copies, &stats->copies);
-    boots_get_stats(ops->boots, &stats->boots);
-    consensus_get_info(node_kv_consensus(ops->kv), &stats->keys);
+    copies_get_stats(daemon->copies, &stats->copies);
+    boots_get_stats(daemon->boots, &stats->boots);
+    consensus_get_info(node_kv_consensus(daemon->kv), &stats->keys);
     if (stats->keys.write == ERR_OK)
         err_set(&stats->keys_missing, "%s", stats->keys.why);
     else if (stats->keys.state != CONSENSUS_NONE)
-        kv_describe_missing(ops, &stats->keys_missing);
+        kv_describe_missing(daemon, &stats->keys_missing);
     stats->leads = stats->keys.has_leader &&
                    node_id_equal(&stats->keys.leader, &n->key.id);
-    stats->event_clients = events_sinks(ops->events);
-    stats->events = events_number(ops->events, NULL);
+    stats->event_clients = events_sinks(daemon->events);
+    stats->events = events_number(daemon->events, NULL);
     stats->p2p = node_p2p_state(n);
     snprintf(stats->p2p_error, sizeof stats->p2p_error, "%s",
              node_p2p_error(n));
     snprintf(stats->not_bound, sizeof stats->not_bound, "%s",
              node_p2p_not_bound(n));
-    stats->errors = diag_total(ops->diag);
-    stats->tasks_len = diag_tasks(ops->diag, stats->tasks);
+    stats->errors = diag_total(daemon->diag);
+    stats->tasks_len = diag_tasks(daemon->diag, stats->tasks);
     job_finish(&stats->job, add_peers(n, stats));
 }
 
@@ -314,11 +314,11 @@ static json_t *network_info(const struct call *c, const struct node_job *job)
 
 static void node_answered(struct call *c)
 {
-    const struct node *n = c->ops->node;
+    const struct node *n = c->daemon->node;
     json_t *doc = json_pack(
         "{s:o, s:s, s:s, s:s, s:s, s:o, s:o}", "id", json_node_id(&n->key.id),
         "name", n->name, "version", FIRN_VERSION, "state",
-        ops_is_closing(c->ops) ? "stopping" : "running", "data_dir",
+        daemon_is_closing(c->daemon) ? "stopping" : "running", "data_dir",
         n->data_dir, "uptime_s",
         json_u64((clock_mono_ms() - n->started_mono_ms) / 1000), "started",
         json_time(n->started_wall_ms));

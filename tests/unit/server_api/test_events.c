@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-#include "ops_fixture.h"
+#include "daemon_fixture.h"
 #include "transfers/transfer.h"
 
-static struct ops_fixture f;
+static struct daemon_fixture f;
 
 /* A client that writes down what it gets: "1:blob_added 2:tag ". */
 struct client {
@@ -60,15 +60,15 @@ static enum err subscribe(struct client *c, const char *since)
     struct event_since s = {0};
 
     if (since != NULL)
-        CHECK(event_since_parse(since, f.ops->boot, &s));
-    return events_subscribe(f.ops->events, &c->sink, &s);
+        CHECK(event_since_parse(since, f.daemon->boot, &s));
+    return events_subscribe(f.daemon->events, &c->sink, &s);
 }
 
 static const char *id(unsigned number)
 {
     static char text[40];
 
-    snprintf(text, sizeof text, "%s-%u", f.ops->boot, number);
+    snprintf(text, sizeof text, "%s-%u", f.daemon->boot, number);
     return text;
 }
 
@@ -83,8 +83,9 @@ static void publish_transfer(uint64_t tid, enum transfer_state state)
 
     info.id = tid;
     info.state = state;
-    events_publish(f.ops->events, &(struct event_facts){.type = EVENT_TRANSFER,
-                                                        .transfer = &info});
+    events_publish(
+        f.daemon->events,
+        &(struct event_facts){.type = EVENT_TRANSFER, .transfer = &info});
 }
 
 TEST(events, who_listens_hears_what_comes_and_no_more)
@@ -173,7 +174,7 @@ TEST(events, another_process_and_the_future_are_lost_too)
 
     fixture_open(&f, NULL);
     publish(EVENT_TAG);
-    snprintf(foreign, sizeof foreign, "%s-0", f.ops->boot);
+    snprintf(foreign, sizeof foreign, "%s-0", f.daemon->boot);
     foreign[0] = foreign[0] == '0' ? '1' : '0';
     CHECK_OK(subscribe(c, foreign));
     CHECK_STR(c->heard, "1:reset ");
@@ -199,7 +200,7 @@ TEST(events, a_transfers_listener_hears_its_end_and_is_ended)
     publish_transfer(7, TRANSFER_COMPLETED);
     CHECK_STR(c->heard, "1:progress 4:progress 5:completed ");
     CHECK_EQ_U64((unsigned)c->ends, 1);
-    CHECK_EQ_U64(events_sinks(f.ops->events), 0);
+    CHECK_EQ_U64(events_sinks(f.daemon->events), 0);
     fixture_close(&f);
     CHECK_EQ_U64((unsigned)c->ends, 1);
     free(c);
@@ -262,12 +263,12 @@ TEST(events, no_more_clients_than_allowed)
     CHECK_OK(subscribe(c, NULL));
     CHECK_OK(subscribe(d, NULL));
     CHECK_ERR(subscribe(e, NULL), ERR_LIMIT);
-    events_leave(f.ops->events, &c->sink);
+    events_leave(f.daemon->events, &c->sink);
     while (c->lefts == 0)
         loop_run_once(f.node->loop, 100);
     CHECK_EQ_U64((unsigned)c->ends, 1);
     CHECK_OK(subscribe(e, NULL));
-    ops_close(f.ops);
+    daemon_close(f.daemon);
     CHECK_ERR(subscribe(c, NULL), ERR_CLOSED);
     fixture_close(&f);
     free(c);

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "ops_fixture.h"
+#include "daemon_fixture.h"
 
-static struct ops_fixture f;
+static struct daemon_fixture f;
 
 static void on_done(void *job)
 {
@@ -26,10 +26,10 @@ static void post(struct poll *p, uint64_t wait_ms, const char *since)
     p->job->max_bytes = f.config.events_backlog;
     p->job->wait_ms = wait_ms;
     if (since != NULL)
-        CHECK(event_since_parse(since, f.ops->boot, &p->job->since));
+        CHECK(event_since_parse(since, f.daemon->boot, &p->job->since));
     p->job->job.done = on_done;
     p->job->job.owner = &p->is_done;
-    ops_post(f.ops, &p->job->job);
+    daemon_post(f.daemon, &p->job->job);
     loop_run_once(f.node->loop, 0);
 }
 
@@ -44,7 +44,7 @@ static const char *since(unsigned number)
 {
     static char text[40];
 
-    snprintf(text, sizeof text, "%s-%u", f.ops->boot, number);
+    snprintf(text, sizeof text, "%s-%u", f.daemon->boot, number);
     return text;
 }
 
@@ -84,7 +84,7 @@ TEST(poll, without_waiting_it_tells_where_we_are)
     CHECK_EQ_U64(p.job->next, 1);
     CHECK(!p.job->is_reset);
     job_unref(&p.job->job);
-    CHECK_EQ_U64(events_sinks(f.ops->events), 0);
+    CHECK_EQ_U64(events_sinks(f.daemon->events), 0);
     fixture_close(&f);
 }
 
@@ -112,7 +112,7 @@ TEST(poll, it_waits_and_tells_together_what_happens_together)
     post(&p, 600000, NULL);
     loop_run_once(f.node->loop, 0);
     CHECK(!p.is_done);
-    CHECK_EQ_U64(events_sinks(f.ops->events), 1);
+    CHECK_EQ_U64(events_sinks(f.daemon->events), 1);
     fixture_publish(&f, EVENT_BLOB_ADDED);
     fixture_publish(&f, EVENT_TAG);
     wait_for(&p);
@@ -131,7 +131,7 @@ TEST(poll, types_that_are_not_asked_for_do_not_wake_it_and_are_passed)
     fixture_publish(&f, EVENT_TAG);
     loop_run_once(f.node->loop, 0);
     CHECK(!p.is_done);
-    ops_close(f.ops);
+    daemon_close(f.daemon);
     CHECK(p.is_done);
     CHECK_ERR(p.job->job.err, ERR_CLOSED);
     job_unref(&p.job->job);
@@ -173,7 +173,7 @@ TEST(poll, a_gap_is_told_at_once)
 TEST(poll, too_much_at_once_is_told_in_pieces)
 {
     unsigned next = 0, calls = 0;
-    struct ops_fixture *o = &f;
+    struct daemon_fixture *o = &f;
 
     fixture_open(o, "--events.history=1000");
     for (int i = 0; i < 999; i++)

@@ -10,14 +10,14 @@
 #include "server/node/node.h"
 #include "test.h"
 
-struct ops_fixture {
+struct daemon_fixture {
     struct config config;
     struct node *node;
-    struct ops *ops;
+    struct daemon *daemon;
 };
 
 /* `flag`: one more, or NULL. */
-static inline void fixture_open(struct ops_fixture *f, const char *flag)
+static inline void fixture_open(struct daemon_fixture *f, const char *flag)
 {
     static const char *const flags[] = {
         "--p2p.listen=127.0.0.1:0",      "--discovery.mdns.enabled=false",
@@ -36,19 +36,20 @@ static inline void fixture_open(struct ops_fixture *f, const char *flag)
     if (flag != NULL)
         CHECK_OK(config_read_flag(&f->config, flag, &em));
     CHECK_OK(node_open(&f->config, &f->node, &em));
-    CHECK_OK(ops_new(f->node, &f->ops));
+    CHECK_OK(daemon_new(f->node, &f->daemon));
 }
 
-static inline void fixture_close(struct ops_fixture *f)
+static inline void fixture_close(struct daemon_fixture *f)
 {
-    ops_close(f->ops);
-    ops_free(f->ops);
+    daemon_close(f->daemon);
+    daemon_free(f->daemon);
     node_close(f->node);
     config_clear(&f->config);
 }
 
-static inline void fixture_publish(struct ops_fixture *f, enum event_type type)
+static inline void fixture_publish(struct daemon_fixture *f,
+                                   enum event_type type)
 {
-    events_publish(f->ops->events,
+    events_publish(f->daemon->events,
                    &(struct event_facts){.type = type, .tag = "t"});
 }
