@@ -5,15 +5,23 @@
  *     many have changed            ->  all entries
  *
  * A guarded catalogue makes each of these reads twice: for the entries of this node, and
- * then for the newest ones of all authors. */
+ * then for the newest ones of all authors.
+ *
+ * Writes run one at a time, each after all earlier changes have been read, so two clients
+ * that add the same version on this node cannot create a conflict.
+ *
+ * Channels that are stored in Raft are records in a separate map. They take precedence over
+ * the document's records in catalogue_sort(). */
 #include "images/catalogue_int.h"
 
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/log.h"
 #include "documents/read.h"
+#include "documents/write.h"
 #include "images/placement.h"
 
 #define PAGE 1000
@@ -24,13 +32,40 @@
 #define PAUSE_MIN_MS 100
 #define PAUSE_MAX_MS 60000
 
+struct changed_key {
+    struct list list;
+    size_t len;
+    uint8_t key[CATALOGUE_KEY_MAX];
+};
+
+struct catalogue_wait {
+    struct list list;
+    uint64_t number; /* of the last change that it waits for */
+    catalogue_done_fn *done;
+    void *arg;
+};
+
 static void read_next(struct catalogue *c);
 
 /* ---- records ----------------------------------------------------------------*/
 
-static void key_hash(const void *key, size_t len, struct hash *out)
+static struct catalogue_record *get_record(const struct map *records,
+                                           const char *key)
 {
-    hash_bytes(key, len, out);
+    struct hash id;
+
+    hash_bytes(key, strlen(key), &id);
+    return map_get(records, &id);
+}
+
+static void clear_records(struct map *records)
+{
+    struct catalogue_record *r;
+    size_t it = 0;
+
+    while ((r = map_next(records, &it, NULL)) != NULL)
+        entry_free(r);
+    map_clear(records);
 }
 
 /* Out of the map, and of the order. */
@@ -38,7 +73,7 @@ static void drop_record(struct catalogue *c, struct catalogue_record *r)
 {
     struct hash id;
 
-    key_hash(r->key, strlen(r->key), &id);
+    hash_bytes(r->key, strlen(r->key), &id);
     map_remove(&c->by_key, &id);
     c->is_sorted = false;
     entry_free(r);
@@ -80,7 +115,7 @@ static enum err take_item(struct catalogue *c, const struct doc_item *item)
     if (item->key.len > CATALOGUE_KEY_MAX ||
         memchr(item->key.ptr, '\0', item->key.len) != NULL)
         return ERR_OK; /* not one of ours */
-    key_hash(item->key.ptr, item->key.len, &id);
+    hash_bytes(item->key.ptr, item->key.len, &id);
     r = map_get(&c->by_key, &id);
     if (r == NULL)
         e = add_record(c, &id, item->key, &r);
@@ -175,7 +210,7 @@ void catalogue_sort(struct catalogue *c)
         if (r->kind == ENTRY_IMAGE && r->is_read)
             e = push_record(&c->images, &c->images_len, &c->images_cap, r);
         else if (r->kind == ENTRY_CHANNEL && r->is_read &&
-                 !catalogue_is_agreed(c, r->key))
+                 get_record(&c->agreed, r->key) == NULL)
             e = push_record(&c->channels, &c->channels_len, &c->channels_cap,
                             r);
         else if (r->kind == ENTRY_NODE && r->is_read)
@@ -229,12 +264,7 @@ static void answer_waits(struct catalogue *c, enum err e)
 
 static void drop_all(struct catalogue *c)
 {
-    struct catalogue_record *r;
-    size_t it = 0;
-
-    while ((r = map_next(&c->by_key, &it, NULL)) != NULL)
-        entry_free(r);
-    map_clear(&c->by_key);
+    clear_records(&c->by_key);
     map_init(&c->by_key, HASH_SIZE, SIZE_MAX);
     c->images_len = c->channels_len = c->nodes_len = 0;
     c->is_sorted = false;
@@ -365,7 +395,7 @@ static void on_key(enum err e, const struct doc_page *page, void *arg)
     }
     if (is_found)
         e = take_item(c, &page->items[0]);
-    key_hash(k->key, k->len, &id);
+    hash_bytes(k->key, k->len, &id);
     r = map_get(&c->by_key, &id);
     if (e == ERR_OK && c->reads_own && doc != NULL &&
         !(is_found && r != NULL && r->is_guarded)) {
@@ -456,7 +486,7 @@ static void wake(struct catalogue *c)
     loop_defer(c->cfg.loop, &c->defer);
 }
 
-void catalogue_note(struct catalogue *c, struct slice key)
+static void queue_changed_key(struct catalogue *c, struct slice key)
 {
     struct changed_key *k = NULL;
 
@@ -496,7 +526,7 @@ static void on_doc(const struct doc_event *e, void *arg)
     if (!c->has_doc || !node_id_equal(e->doc, &c->doc))
         return;
     if (e->news == DOC_INSERT_LOCAL || e->news == DOC_INSERT_REMOTE) {
-        catalogue_note(c, e->entry->key);
+        queue_changed_key(c, e->entry->key);
     } else if (e->news == DOC_CONTENT_READY && !c->is_due &&
                lacks_value(c, e->hash)) {
         c->changes++;
@@ -681,19 +711,10 @@ const char *catalogue_next_channel(const struct catalogue *c, size_t *it,
 
 /* ---- copies -----------------------------------------------------------------*/
 
-static const struct catalogue_record *find_record(const struct catalogue *c,
-                                                  const char *key)
-{
-    struct hash id;
-
-    key_hash(key, strlen(key), &id);
-    return map_get(&c->by_key, &id);
-}
-
 static const struct catalogue_record *find_key(const struct catalogue *c,
                                                const char *key)
 {
-    const struct catalogue_record *r = find_record(c, key);
+    const struct catalogue_record *r = get_record(&c->by_key, key);
 
     return r != NULL && r->is_read ? r : NULL;
 }
@@ -706,7 +727,7 @@ static const struct catalogue_record *find_image(const struct catalogue *c,
     hash_format(&im->hash, hash);
     snprintf(key, sizeof key, IMAGE_KEY "%s/%s/%s/", im->name, im->version,
              hash);
-    return find_record(c, key);
+    return get_record(&c->by_key, key);
 }
 
 bool catalogue_has_entry(const struct catalogue *c, const struct image *im)
@@ -785,6 +806,433 @@ const struct ranges *catalogue_boot(const struct catalogue *c,
     return r != NULL ? &r->boot : NULL;
 }
 
+/* ---- channels in Raft ---------------------------------------------------*/
+
+enum err catalogue_agree(struct catalogue *c, const char *name,
+                         const char *channel, const char *version)
+{
+    char key[CATALOGUE_KEY_MAX + 1];
+    struct catalogue_record *r;
+    struct hash id;
+
+    if (!image_name_is_valid(name) || !image_name_is_valid(channel) ||
+        (*version != '\0' && !image_name_is_valid(version)))
+        return ERR_INVALID;
+    snprintf(key, sizeof key, CHANNEL_KEY "%s/%s/", name, channel);
+    hash_bytes(key, strlen(key), &id);
+    r = map_get(&c->agreed, &id);
+    if (r == NULL) {
+        r = calloc(1, sizeof *r);
+        if (r == NULL)
+            return ERR_NOMEM;
+        memcpy(r->key, key, sizeof key);
+        entry_parse_key(r);
+        if (map_set(&c->agreed, &id, r) != ERR_OK) {
+            entry_free(r);
+            return ERR_NOMEM;
+        }
+    }
+    r->is_read = true;
+    r->seen = c->agreeing;
+    snprintf(r->image.version, sizeof r->image.version, "%s", version);
+    c->is_sorted = false;
+    return ERR_OK;
+}
+
+void catalogue_agreed(struct catalogue *c)
+{
+    struct catalogue_record *r;
+    size_t it = 0;
+
+    while ((r = map_next(&c->agreed, &it, NULL)) != NULL) {
+        struct hash id;
+
+        if (r->seen == c->agreeing)
+            continue;
+        hash_bytes(r->key, strlen(r->key), &id);
+        map_remove(&c->agreed, &id);
+        entry_free(r);
+        c->is_sorted = false;
+    }
+    c->agreeing++;
+    if (!c->is_sorted)
+        tell_changed(c);
+}
+
+/* ---- writing ------------------------------------------------------------*/
+
+/* A call that writes. */
+struct catalogue_change {
+    struct list list;
+    struct catalogue *c;
+    enum { CHANGE_PUT, CHANGE_DELETE, CHANGE_CHANNEL, CHANGE_ENTRY } what;
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    char channel[IMAGE_NAME_SIZE];
+    bool has_hash, has_version;
+    struct hash hash;
+    char *json;
+    char key[CATALOGUE_KEY_MAX + 1]; /* ENTRY */
+    struct node_id doc;       /* ENTRY: the document that it is meant for */
+    struct doc_write *writes; /* their keys are in `keys` */
+    char (*keys)[CATALOGUE_KEY_MAX + 1];
+    size_t len;
+    char text[IMAGE_NAME_SIZE + 16];
+    enum err e;
+    catalogue_done_fn *done;
+    void *arg;
+};
+
+static void run_change(struct catalogue *c);
+
+static void end_change(struct catalogue_change *x, enum err e)
+{
+    struct catalogue *c = x->c;
+
+    list_remove(&x->list);
+    c->is_changing = false;
+    x->done(e, x->arg);
+    free(x->json);
+    free(x->writes);
+    free(x->keys);
+    free(x);
+    if (!c->is_closing)
+        run_change(c);
+}
+
+static void on_applied(enum err e, void *arg)
+{
+    struct catalogue_change *x = arg;
+
+    end_change(x, x->e != ERR_OK ? x->e : e);
+}
+
+static void on_written(enum err e, void *arg)
+{
+    struct catalogue_change *x = arg;
+    struct catalogue *c = x->c;
+
+    c->alive--;
+    for (size_t i = 0; i < x->len && e == ERR_OK; i++)
+        if (x->writes[i].err != ERR_NOT_FOUND)
+            e = x->writes[i].err;
+    if (c->is_closing) {
+        end_change(x, ERR_CLOSED);
+        return;
+    }
+    x->e = e;
+    for (size_t i = 0; i < x->len; i++)
+        if (x->writes[i].err == ERR_OK)
+            queue_changed_key(c, x->writes[i].key);
+    catalogue_sync(c, on_applied, x);
+}
+
+/* Room for `len` writes. ERR_NOMEM */
+static enum err make_writes(struct catalogue_change *x, size_t len)
+{
+    size_t cap = x->c->is_guarded ? 2 * len : len; /* see add_write() */
+
+    x->writes = calloc(cap, sizeof *x->writes);
+    x->keys = calloc(cap, sizeof *x->keys);
+    return x->writes != NULL && x->keys != NULL ? ERR_OK : ERR_NOMEM;
+}
+
+static void append_write(struct catalogue_change *x, const char *key,
+                         const char *value)
+{
+    struct doc_write *w = &x->writes[x->len];
+
+    snprintf(x->keys[x->len], sizeof x->keys[0], "%s", key);
+    w->key = (struct slice){(const uint8_t *)x->keys[x->len], strlen(key)};
+    w->content = value != NULL ? DOC_BYTES : DOC_NOTHING;
+    if (value != NULL)
+        w->bytes = (struct slice){(const uint8_t *)value, strlen(value)};
+    x->len++;
+}
+
+/* doc_write() skips the deletion of a key that another author has deleted, and the guarded
+ * entry would stay. So the key first gets a value that means nothing. */
+static void add_write(struct catalogue_change *x, const char *key,
+                      const char *value)
+{
+    if (value == NULL && x->c->is_guarded)
+        append_write(x, key, "null");
+    append_write(x, key, value);
+}
+
+/* Members of `patch` replace those of `to`, and remove them where they are null. */
+static int merge(json_t *to, const json_t *patch)
+{
+    const char *key;
+    json_t *value;
+    int failed = 0;
+
+    json_object_foreach((json_t *)patch, key, value)
+    {
+        json_t *old = json_object_get(to, key);
+
+        if (json_is_null(value))
+            (void)json_object_del(to, key);
+        else if (json_is_object(value) && json_is_object(old))
+            failed |= merge(old, value);
+        else
+            failed |= json_object_set(to, key, value);
+    }
+    return failed;
+}
+
+/* The new description of the version. The date and the node of its adding stay. */
+static enum err make_facts(struct catalogue_change *x, const struct image *im)
+{
+    static const char *const fixed[] = {"added", "node", "name", "version",
+                                        "hash"};
+    json_t *patch = json_loads(x->json != NULL ? x->json : "", 0, NULL);
+    json_t *all = im != NULL ? json_loads(im->json, 0, NULL) : json_object();
+    char *text = NULL;
+
+    /* The last three are in the key. */
+    for (size_t i = 0; i < 5 && im != NULL; i++)
+        (void)json_object_del(i < 2 ? patch : all, fixed[i]);
+    if (patch != NULL && all != NULL && merge(all, patch) == 0)
+        text = json_dumps(all, JSON_COMPACT);
+    json_decref(patch);
+    json_decref(all);
+    free(x->json);
+    x->json = text;
+    if (text == NULL)
+        return ERR_NOMEM;
+    return strlen(text) <= IMAGE_JSON_MAX ? ERR_OK : ERR_TOO_LARGE;
+}
+
+static enum err prepare_put(struct catalogue_change *x)
+{
+    const struct image *im = catalogue_version(x->c, x->name, x->version);
+    char key[CATALOGUE_KEY_MAX + 1], hash[HASH_TEXT_SIZE];
+    enum err e;
+
+    if (im == NULL && !x->has_hash)
+        return ERR_NOT_FOUND;
+    if (im != NULL && !x->has_hash)
+        x->hash = im->hash;
+    if (im != NULL && !hash_equal(&im->hash, &x->hash))
+        return ERR_EXISTS;
+    e = make_facts(x, im);
+    if (e != ERR_OK)
+        return e;
+    if (strcmp(x->version, IMAGE_LATEST) == 0 ||
+        catalogue_channel(x->c, x->name, x->version) != NULL)
+        return ERR_CONFLICT;
+    e = make_writes(x, 1);
+    hash_format(&x->hash, hash);
+    snprintf(key, sizeof key, IMAGE_KEY "%s/%s/%s/", x->name, x->version, hash);
+    if (e == ERR_OK)
+        add_write(x, key, x->json);
+    return e;
+}
+
+static bool is_to_go(const struct catalogue_change *x,
+                     const struct catalogue_record *r)
+{
+    return strcmp(r->image.name, x->name) == 0 &&
+           strcmp(r->image.version, x->version) == 0 &&
+           (!x->has_hash ||
+            (r->kind == ENTRY_IMAGE && hash_equal(&r->image.hash, &x->hash)));
+}
+
+static size_t count_to_go(const struct catalogue_change *x,
+                          struct catalogue_record *const *at, size_t len)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < len; i++)
+        n += is_to_go(x, at[i]);
+    return n;
+}
+
+static void delete_all(struct catalogue_change *x,
+                       struct catalogue_record *const *at, size_t len)
+{
+    for (size_t i = 0; i < len; i++)
+        if (is_to_go(x, at[i]))
+            add_write(x, at[i]->key, NULL);
+}
+
+static enum err prepare_delete(struct catalogue_change *x)
+{
+    const struct catalogue_record *wish = NULL;
+    struct catalogue *c = x->c;
+    struct image im;
+    size_t images;
+    enum err e;
+
+    catalogue_sort(c);
+    images = count_to_go(x, c->images, c->images_len);
+    if (images == 0)
+        return ERR_NOT_FOUND;
+    snprintf(im.name, sizeof im.name, "%s", x->name);
+    snprintf(im.version, sizeof im.version, "%s", x->version);
+    if (!x->has_hash)
+        wish = catalogue_wish(c, &im);
+    e = make_writes(x,
+                    images + count_to_go(x, c->channels, c->channels_len) + 1);
+    if (e != ERR_OK)
+        return e;
+    delete_all(x, c->images, c->images_len);
+    delete_all(x, c->channels, c->channels_len);
+    if (wish != NULL)
+        add_write(x, wish->key, NULL);
+    return ERR_OK;
+}
+
+enum err catalogue_check_channel(struct catalogue *c, const char *name,
+                                 const char *channel, const char *version)
+{
+    if (strcmp(channel, IMAGE_LATEST) == 0 ||
+        catalogue_version(c, name, channel) != NULL)
+        return ERR_CONFLICT;
+    if (version != NULL)
+        return catalogue_version(c, name, version) != NULL ? ERR_OK
+                                                           : ERR_NOT_FOUND;
+    return catalogue_channel(c, name, channel) != NULL ? ERR_OK : ERR_NOT_FOUND;
+}
+
+static enum err prepare_channel(struct catalogue_change *x)
+{
+    char key[CATALOGUE_KEY_MAX + 1];
+    enum err e = catalogue_check_channel(x->c, x->name, x->channel,
+                                         x->has_version ? x->version : NULL);
+
+    if (e == ERR_OK)
+        e = make_writes(x, 1);
+    snprintf(key, sizeof key, CHANNEL_KEY "%s/%s/", x->name, x->channel);
+    snprintf(x->text, sizeof x->text, "{\"version\":\"%s\"}", x->version);
+    if (e == ERR_OK)
+        add_write(x, key, x->has_version ? x->text : NULL);
+    return e;
+}
+
+static enum err prepare_entry(struct catalogue_change *x)
+{
+    enum err e =
+        node_id_equal(&x->doc, &x->c->doc) ? make_writes(x, 1) : ERR_CANCELLED;
+
+    if (e == ERR_OK)
+        add_write(x, x->key, x->json);
+    return e;
+}
+
+static void on_ready(enum err e, void *arg)
+{
+    static enum err (*const prepare[])(struct catalogue_change *x) = {
+        [CHANGE_PUT] = prepare_put,
+        [CHANGE_DELETE] = prepare_delete,
+        [CHANGE_CHANNEL] = prepare_channel,
+        [CHANGE_ENTRY] = prepare_entry};
+    struct catalogue_change *x = arg;
+    struct doc *doc = docs_shared(x->c->cfg.docs, x->c->cfg.document);
+
+    if (e == ERR_OK && doc == NULL)
+        e = ERR_NOT_FOUND;
+    if (e == ERR_OK)
+        e = prepare[x->what](x);
+    if (e != ERR_OK) {
+        end_change(x, e);
+        return;
+    }
+    x->c->alive++;
+    doc_write(doc, NULL, x->writes, x->len, on_written, x);
+}
+
+static void run_change(struct catalogue *c)
+{
+    if (c->is_changing || list_is_empty(&c->todo))
+        return;
+    c->is_changing = true;
+    catalogue_sync(c, on_ready,
+                   LIST_ENTRY(c->todo.next, struct catalogue_change, list));
+}
+
+/* NULL: it was answered. */
+static struct catalogue_change *new_change(struct catalogue *c,
+                                           const char *name,
+                                           catalogue_done_fn *done, void *arg)
+{
+    struct catalogue_change *x = calloc(1, sizeof *x);
+
+    if (x == NULL) {
+        done(ERR_NOMEM, arg);
+        return NULL;
+    }
+    x->c = c;
+    x->done = done;
+    x->arg = arg;
+    snprintf(x->name, sizeof x->name, "%s", name);
+    list_push_back(&c->todo, &x->list);
+    return x;
+}
+
+void catalogue_put(struct catalogue *c, const char *name, const char *version,
+                   const struct hash *hash, const char *json,
+                   catalogue_done_fn *done, void *arg)
+{
+    struct catalogue_change *x = new_change(c, name, done, arg);
+
+    if (x == NULL)
+        return;
+    x->what = CHANGE_PUT;
+    snprintf(x->version, sizeof x->version, "%s", version);
+    x->has_hash = hash != NULL;
+    if (hash != NULL)
+        x->hash = *hash;
+    x->json = strdup(json);
+    run_change(c);
+}
+
+void catalogue_delete(struct catalogue *c, const char *name,
+                      const char *version, const struct hash *hash,
+                      catalogue_done_fn *done, void *arg)
+{
+    struct catalogue_change *x = new_change(c, name, done, arg);
+
+    if (x == NULL)
+        return;
+    x->what = CHANGE_DELETE;
+    snprintf(x->version, sizeof x->version, "%s", version);
+    x->has_hash = hash != NULL;
+    if (hash != NULL)
+        x->hash = *hash;
+    run_change(c);
+}
+
+void catalogue_set_channel(struct catalogue *c, const char *name,
+                           const char *channel, const char *version,
+                           catalogue_done_fn *done, void *arg)
+{
+    struct catalogue_change *x = new_change(c, name, done, arg);
+
+    if (x == NULL)
+        return;
+    x->what = CHANGE_CHANNEL;
+    snprintf(x->channel, sizeof x->channel, "%s", channel);
+    x->has_version = version != NULL;
+    if (version != NULL)
+        snprintf(x->version, sizeof x->version, "%s", version);
+    run_change(c);
+}
+
+void catalogue_write(struct catalogue *c, const char *key, const char *json,
+                     catalogue_done_fn *done, void *arg)
+{
+    struct catalogue_change *x = new_change(c, "", done, arg);
+
+    if (x == NULL)
+        return;
+    x->what = CHANGE_ENTRY;
+    x->doc = c->doc;
+    snprintf(x->key, sizeof x->key, "%s", key);
+    x->json = json != NULL ? strdup(json) : NULL;
+    run_change(c);
+}
+
 /* ---- opening, closing --------------------------------------------------------*/
 
 enum err catalogue_new(const struct catalogue_config *cfg,
@@ -826,13 +1274,14 @@ void catalogue_free(struct catalogue *c)
     answer_waits(c, ERR_CLOSED);
     while (c->alive > 0)
         loop_run_once(c->cfg.loop, 100);
-    catalogue_end_changes(c);
+    while (!list_is_empty(&c->todo))
+        end_change(LIST_ENTRY(c->todo.next, struct catalogue_change, list),
+                   ERR_CLOSED);
     loop_defer_cancel(&c->defer);
     timer_free(c->timer);
     clear_queue(c);
-    drop_all(c);
-    map_clear(&c->by_key);
-    catalogue_drop_agreed(c);
+    clear_records(&c->by_key);
+    clear_records(&c->agreed);
     buf_clear(&c->after);
     free(c->images);
     free(c->channels);

@@ -1,5 +1,4 @@
-/* What catalogue.c, which reads, catalogue_entry.c, which understands, and
- * catalogue_change.c, which writes, share.
+/* The records of the catalogue, for the other files of this folder.
  *
  * Thread: the loop. */
 #pragma once
@@ -59,19 +58,6 @@ struct catalogue_record {
     char channel[IMAGE_NAME_SIZE]; /* CHANNEL: image.version is what it means */
 };
 
-struct changed_key {
-    struct list list;
-    size_t len;
-    uint8_t key[CATALOGUE_KEY_MAX];
-};
-
-struct catalogue_wait {
-    struct list list;
-    uint64_t number; /* of the last change that it waits for */
-    catalogue_done_fn *done;
-    void *arg;
-};
-
 struct catalogue {
     struct catalogue_config cfg;
     struct docs_listener listener;
@@ -123,13 +109,6 @@ void entry_free(struct catalogue_record *r);
 /* Put the lists in order, after something has changed. */
 void catalogue_sort(struct catalogue *c);
 
-/* Does what was agreed on count instead of this entry? */
-bool catalogue_is_agreed(const struct catalogue *c, const char *key);
-void catalogue_drop_agreed(struct catalogue *c);
-
-/* An entry with this key was written: read it again. */
-void catalogue_note(struct catalogue *c, struct slice key);
-
 /* Of a conflict the one that counts. NULL: there is none. */
 const struct image *catalogue_version(struct catalogue *c, const char *name,
                                       const char *version);
@@ -163,6 +142,3 @@ const struct ranges *catalogue_boot(const struct catalogue *c,
  * call. Otherwise errors of doc_write(). */
 void catalogue_write(struct catalogue *c, const char *key, const char *json,
                      catalogue_done_fn *done, void *arg);
-
-/* Changes that run are answered with ERR_CLOSED. */
-void catalogue_end_changes(struct catalogue *c);
