@@ -14,7 +14,7 @@
 
 struct reading;
 
-/* ---- a blob of a list (blob_item.c) ----------------------------------------*/
+/* ---- a blob of a list (blobs.c) --------------------------------------------*/
 
 /* Copied on the loop, written as JSON by an http thread. */
 
