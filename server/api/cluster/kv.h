@@ -1,4 +1,4 @@
-/* What the calls for the keys of the cluster have in common (kv.c, kv_changes.c).
+/* Helpers of kv.c for the other resources that read or write cluster keys.
  *
  * Thread: http. */
 #pragma once

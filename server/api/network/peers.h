@@ -10,7 +10,7 @@
 #include "peers/core.h"
 #include "peers/peer.h"
 
-/* ---- JSON (peers.c) --------------------------------------------------------*/
+/* ---- JSON ---------------------------------------------------------------*/
 
 /* As openapi/openapi.yaml describes them. New references, NULL when memory ran out. */
 
@@ -21,7 +21,7 @@ json_t *json_peer_path(const struct peer *p);
 /* The data of an event about a peer. */
 json_t *json_peer_event(const struct peer *p, enum core_news news);
 
-/* ---- orders (peer_list.c) --------------------------------------------------*/
+/* ---- orders -------------------------------------------------------------*/
 
 /* The cursor stands for a place in an order: not a number, but the sort key of the last
  * peer of a page, so that the next page is right although peers come and go. */
