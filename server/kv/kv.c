@@ -11,26 +11,13 @@
 struct node_kv {
     struct node *node;
     struct consensus *consensus;
-    struct list changes; /* struct kv_change, oldest first */
-    size_t changes_len, bytes;
-    uint64_t lost;     /* revision of the newest change that is not here */
-    uint64_t revision; /* of the last change */
+    struct replay changes; /* struct kv_change, numbered by revision */
+    struct replay_record *slots[NODE_KV_CHANGES];
     uint64_t resets;
     struct list watchers;
 };
 
 /* ---- the last changes -----------------------------------------------------*/
-
-static void drop_change(struct node_kv *kv)
-{
-    struct kv_change *c = LIST_ENTRY(kv->changes.next, struct kv_change, node);
-
-    kv->lost = c->revision;
-    kv->changes_len--;
-    kv->bytes -= sizeof *c + c->key_len + c->value_len;
-    list_remove(&c->node);
-    free(c);
-}
 
 static void keep_change(struct node_kv *kv, const struct engine_change *x,
                         struct slice key, struct slice value)
@@ -38,25 +25,16 @@ static void keep_change(struct node_kv *kv, const struct engine_change *x,
     size_t size = sizeof(struct kv_change) + key.len + value.len;
     struct kv_change *c = malloc(size);
 
-    while (kv->changes_len > 0 &&
-           (c == NULL || kv->changes_len >= NODE_KV_CHANGES ||
-            kv->bytes + size > NODE_KV_CHANGES_BYTES))
-        drop_change(kv);
-    if (c == NULL) {
-        kv->lost = x->revision;
-        return;
+    if (c != NULL) {
+        *c = (struct kv_change){.created = x->created,
+                                .is_deleted = x->is_deleted,
+                                .key_len = key.len,
+                                .value_len = value.len};
+        memcpy(c->bytes, key.ptr, key.len);
+        if (value.len > 0)
+            memcpy(c->bytes + key.len, value.ptr, value.len);
     }
-    *c = (struct kv_change){.revision = x->revision,
-                            .created = x->created,
-                            .is_deleted = x->is_deleted,
-                            .key_len = key.len,
-                            .value_len = value.len};
-    memcpy(c->bytes, key.ptr, key.len);
-    if (value.len > 0)
-        memcpy(c->bytes + key.len, value.ptr, value.len);
-    list_push_back(&kv->changes, &c->node);
-    kv->changes_len++;
-    kv->bytes += size;
+    replay_add(&kv->changes, x->revision, c, size);
 }
 
 /* A process that has started again tells some changes a second time. */
@@ -65,17 +43,14 @@ static void on_changed(const struct engine_change *x, struct slice key,
 {
     struct node_kv *kv = arg;
 
-    if (x->revision <= kv->revision && !x->is_reset)
+    if (x->revision <= kv->changes.newest && !x->is_reset)
         return;
     if (x->is_reset) {
-        while (kv->changes_len > 0)
-            drop_change(kv);
-        kv->lost = x->revision;
+        replay_reset(&kv->changes, x->revision);
         kv->resets++;
     } else {
         keep_change(kv, x, key, value);
     }
-    kv->revision = x->revision;
     LIST_FOREACH (it, tmp, &kv->watchers) {
         struct kv_watcher *w = LIST_ENTRY(it, struct kv_watcher, node);
 
@@ -86,30 +61,19 @@ static void on_changed(const struct engine_change *x, struct slice key,
 const struct kv_change *node_kv_next(const struct node_kv *kv,
                                      const struct kv_change *c)
 {
-    return c->node.next == &kv->changes
-               ? NULL
-               : LIST_ENTRY(c->node.next, struct kv_change, node);
+    return replay_after(&kv->changes, c->head.number);
 }
 
 const struct kv_change *node_kv_after(const struct node_kv *kv,
                                       uint64_t revision, bool *is_lost)
 {
-    *is_lost = revision < kv->lost;
-    /* Who watches is mostly near the end. */
-    for (const struct list *it = kv->changes.prev; !*is_lost; it = it->prev) {
-        if (it != &kv->changes &&
-            LIST_ENTRY(it, struct kv_change, node)->revision > revision)
-            continue;
-        return it->next == &kv->changes
-                   ? NULL
-                   : LIST_ENTRY(it->next, struct kv_change, node);
-    }
-    return NULL;
+    *is_lost = revision < kv->changes.lost;
+    return *is_lost ? NULL : replay_after(&kv->changes, revision);
 }
 
 uint64_t node_kv_revision(const struct node_kv *kv)
 {
-    return kv->revision;
+    return kv->changes.newest;
 }
 
 uint64_t node_kv_resets(const struct node_kv *kv)
@@ -222,7 +186,9 @@ enum err node_kv_new(struct node *n, struct node_kv **out)
     cfg.dir = dir;
     if (kv != NULL) {
         kv->node = n;
-        list_init(&kv->changes);
+        kv->changes = (struct replay){.slots = kv->slots,
+                                      .max_len = NODE_KV_CHANGES,
+                                      .max_bytes = NODE_KV_CHANGES_BYTES};
         list_init(&kv->watchers);
         e = consensus_new(&cfg, &kv->consensus);
     }
@@ -244,8 +210,7 @@ void node_kv_free(struct node_kv *kv)
     consensus_close(kv->consensus);
     kv->node->raft = (struct node_raft){0};
     consensus_free(kv->consensus);
-    while (kv->changes_len > 0)
-        drop_change(kv);
+    replay_reset(&kv->changes, 0);
     free(kv);
 }
 

@@ -13,6 +13,7 @@
 
 #include "base/err.h"
 #include "base/list.h"
+#include "base/replay.h"
 #include "raft/consensus.h"
 
 struct node;
@@ -32,8 +33,7 @@ struct consensus *node_kv_consensus(struct node_kv *kv);
 #define NODE_KV_CHANGES_BYTES (8u << 20)
 
 struct kv_change {
-    struct list node; /* private */
-    uint64_t revision;
+    struct replay_record head; /* its number is the revision */
     uint64_t created;
     bool is_deleted;
     size_t key_len, value_len;

@@ -1,6 +1,5 @@
 #include "server/api/status/event_feed.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +12,7 @@
 #include "store/store.h"
 #include "transfers/transfer.h"
 
-#define LOG_BYTES (4u << 20) /* some 15,000 entries */
+#define DOC_HISTORY_BYTES (4u << 20) /* about 15,000 entries */
 
 /* ---- an event as JSON ---------------------------------------------------*/
 
@@ -77,133 +76,6 @@ char *event_json(const struct event_facts *facts, const char *transfer_tag)
     return json_format(json_event(facts, transfer_tag));
 }
 
-/* ---- the log of documents -----------------------------------------------*/
-
-/* Records lie one behind the other, each followed by its text:
- *
- *     |  newest ..| free |oldest ............| unused |
- *                 end    begin               wrap     size
- *
- * One that does not fit behind the last begins at the front again. `end` never
- * meets `begin` but when there is nothing. */
-struct doc_log {
-    uint8_t *bytes;
-    size_t size;
-    size_t begin, end; /* of what there is */
-    size_t wrap;       /* end of the part behind `begin`, when is_wrapped */
-    bool is_wrapped;
-    size_t len; /* records */
-    uint64_t number;
-};
-
-static size_t room_for(const struct doc_record *r)
-{
-    size_t align = _Alignof(struct doc_record);
-
-    return (sizeof *r + r->text.len + align - 1) / align * align;
-}
-
-static struct doc_record *at(const struct doc_log *l, size_t offset)
-{
-    return (struct doc_record *)(void *)(l->bytes + offset);
-}
-
-static void drop_oldest(struct doc_log *l)
-{
-    l->begin += room_for(at(l, l->begin));
-    l->len--;
-    if (l->is_wrapped && l->begin == l->wrap) {
-        l->begin = 0;
-        l->is_wrapped = false;
-    }
-}
-
-/* True: there is room for so many bytes at `end`. */
-static bool find_room(struct doc_log *l, size_t bytes)
-{
-    if (l->len == 0) {
-        l->begin = l->end = 0;
-        l->is_wrapped = false;
-    }
-    if (l->is_wrapped)
-        return l->begin - l->end > bytes;
-    if (l->size - l->end >= bytes)
-        return true;
-    if (l->begin <= bytes)
-        return false;
-    l->wrap = l->end;
-    l->end = 0;
-    l->is_wrapped = true;
-    return true;
-}
-
-void doc_log_add(struct doc_log *l, struct doc_record *r)
-{
-    size_t bytes = room_for(r);
-    struct doc_record *to;
-
-    r->number = ++l->number;
-    while (!find_room(l, bytes))
-        drop_oldest(l);
-    to = at(l, l->end);
-    *to = *r;
-    to->text.ptr = (uint8_t *)(to + 1);
-    if (r->text.len > 0)
-        memcpy(to + 1, r->text.ptr, r->text.len);
-    l->end += bytes;
-    l->len++;
-}
-
-uint64_t doc_log_number(const struct doc_log *l)
-{
-    return l->number;
-}
-
-uint64_t doc_log_lost(const struct doc_log *l)
-{
-    return l->number - l->len;
-}
-
-const struct doc_record *doc_log_next(const struct doc_log *l, size_t *it)
-{
-    size_t offset = *it == 0 ? l->begin : *it - 1;
-    const struct doc_record *r;
-
-    if (l->len == 0 || offset == l->end)
-        return NULL;
-    r = at(l, offset);
-    offset += room_for(r);
-    if (l->is_wrapped && offset == l->wrap)
-        offset = 0;
-    *it = offset + 1;
-    return r;
-}
-
-enum err doc_log_new(size_t bytes, struct doc_log **out)
-{
-    struct doc_log *l = calloc(1, sizeof *l);
-
-    assert(bytes > 4 * (sizeof(struct doc_record) + DOC_KEY_MAX));
-    if (l == NULL)
-        return ERR_NOMEM;
-    l->size = bytes;
-    l->bytes = malloc(bytes);
-    if (l->bytes == NULL) {
-        free(l);
-        return ERR_NOMEM;
-    }
-    *out = l;
-    return ERR_OK;
-}
-
-void doc_log_free(struct doc_log *l)
-{
-    if (l == NULL)
-        return;
-    free(l->bytes);
-    free(l);
-}
-
 /* ---- events of single documents -----------------------------------------*/
 
 /* `json` NULL: memory ran out, and no stream is better than one with a gap. */
@@ -211,7 +83,7 @@ static void send_record(struct doc_events *de, struct event_sink *sink,
                         const struct doc_record *r, const char *json)
 {
     struct event_view view = {
-        .number = r->number, .type = doc_news_name(r->news), .json = json};
+        .number = r->head.number, .type = doc_news_name(r->news), .json = json};
 
     if (json == NULL)
         sinks_end(de->sinks, sink);
@@ -221,17 +93,17 @@ static void send_record(struct doc_events *de, struct event_sink *sink,
         sinks_end(de->sinks, sink);
 }
 
-static void replay(struct doc_events *de, struct event_sink *sink,
-                   uint64_t since)
+static void replay_doc_events(struct doc_events *de, struct event_sink *sink,
+                              uint64_t since)
 {
     const struct doc_record *r;
-    size_t it = 0;
 
     while (list_is_linked(&sink->of_doc) &&
-           (r = doc_log_next(de->log, &it)) != NULL) {
+           (r = replay_after(&de->history, since)) != NULL) {
         char *json;
 
-        if (r->number <= since || !node_id_equal(&r->doc, &sink->doc_id))
+        since = r->head.number;
+        if (!node_id_equal(&r->doc, &sink->doc_id))
             continue;
         json = doc_json_record(r);
         send_record(de, sink, r, json);
@@ -242,16 +114,9 @@ static void replay(struct doc_events *de, struct event_sink *sink,
 void doc_events_join(struct doc_events *de, struct event_sink *sink,
                      const struct event_since *since)
 {
-    uint64_t newest = doc_log_number(de->log);
-
     list_push_back(&de->listening, &sink->of_doc);
-    if (!since->is_given)
-        return;
-    if (since->is_foreign || since->number > newest ||
-        since->number < doc_log_lost(de->log))
-        sinks_reset(de->sinks, sink, newest);
-    else
-        replay(de, sink, since->number);
+    if (sinks_can_resume(de->sinks, sink, &de->history, since))
+        replay_doc_events(de, sink, since->number);
 }
 
 static struct doc_record record_of(const struct doc_event *e)
@@ -279,6 +144,22 @@ static struct doc_record record_of(const struct doc_event *e)
     return r;
 }
 
+/* Assigns the next number to `r` and keeps a copy. */
+static void keep_record(struct doc_events *de, struct doc_record *r)
+{
+    size_t size = sizeof *r + r->text.len;
+    struct doc_record *copy = malloc(size);
+
+    r->head.number = de->history.newest + 1;
+    if (copy != NULL) {
+        *copy = *r;
+        copy->text.ptr = (uint8_t *)(copy + 1);
+        if (r->text.len > 0)
+            memcpy(copy + 1, r->text.ptr, r->text.len);
+    }
+    replay_add(&de->history, r->head.number, copy, size);
+}
+
 /* Record and send. Quick when nobody listens. */
 static void doc_events_publish(struct doc_events *de, const struct doc_event *e)
 {
@@ -286,7 +167,7 @@ static void doc_events_publish(struct doc_events *de, const struct doc_event *e)
     bool is_rendered = false;
     char *json = NULL;
 
-    doc_log_add(de->log, &r);
+    keep_record(de, &r);
     LIST_FOREACH (it, tmp, &de->listening) {
         struct event_sink *sink = LIST_ENTRY(it, struct event_sink, of_doc);
 
@@ -304,12 +185,17 @@ enum err doc_events_init(struct doc_events *de, struct sinks *sinks)
 {
     de->sinks = sinks;
     list_init(&de->listening);
-    return doc_log_new(LOG_BYTES, &de->log);
+    de->history.max_bytes = DOC_HISTORY_BYTES;
+    de->history.max_len = DOC_HISTORY_BYTES / sizeof(struct doc_record);
+    de->history.slots =
+        calloc(de->history.max_len, sizeof(struct replay_record *));
+    return de->history.slots != NULL ? ERR_OK : ERR_NOMEM;
 }
 
 void doc_events_clear(struct doc_events *de)
 {
-    doc_log_free(de->log);
+    replay_reset(&de->history, 0);
+    free(de->history.slots);
 }
 
 /* ---- the store ----------------------------------------------------------*/

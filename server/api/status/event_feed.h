@@ -11,6 +11,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/list.h"
+#include "base/replay.h"
 #include "crypto/hash.h"
 #include "crypto/id.h"
 #include "discovery/discovery.h"
@@ -35,18 +36,20 @@ void sinks_end(struct sinks *s, struct event_sink *sink);
 /* Send to one; it is ended when it is too slow. */
 void sinks_send(struct sinks *s, struct event_sink *sink,
                 const struct event_view *e);
-/* Tell it that it missed something; it continues after `number`. */
-void sinks_reset(struct sinks *s, struct event_sink *sink, uint64_t number);
+/* Whether the client asked for the events after `since` and `history` still has them all.
+ * If some are lost, the client is sent a `reset`. */
+bool sinks_can_resume(struct sinks *s, struct event_sink *sink,
+                      const struct replay *history,
+                      const struct event_since *since);
 
-/* ---- the last events of documents -----------------------------------------
+/* ---- events of single documents -------------------------------------------
  *
- * Compact records in one block of memory: there may be ten thousands of entries a
- * second, and most of the time nobody listens. A new record takes the place of the
- * oldest. */
-struct doc_log;
-
+ * These events have their own replay buffer and numbers, because entries would evict
+ * all other events of the node. They are kept as records and rendered on demand: tens of
+ * thousands may arrive in a second, and usually no client is subscribed. Their sinks
+ * have `one_doc` set. */
 struct doc_record {
-    uint64_t number; /* rises by one; given by the log */
+    struct replay_record head;
     struct node_id doc;
     enum doc_news news;
     bool has_peer;
@@ -59,28 +62,8 @@ struct doc_record {
     struct slice text;                /* the key, or what went wrong */
 };
 
-/* Takes `bytes` of memory as it fills; far more than a record with the longest
- * key. ERR_NOMEM */
-ERR_RESULT enum err doc_log_new(size_t bytes, struct doc_log **out);
-void doc_log_free(struct doc_log *l); /* may be NULL */
-
-/* Copies, and fills in the number. */
-void doc_log_add(struct doc_log *l, struct doc_record *r);
-
-/* Numbers of the newest record, and of the newest that made room; 0: none. */
-uint64_t doc_log_number(const struct doc_log *l);
-uint64_t doc_log_lost(const struct doc_log *l);
-
-/* From the oldest on; *it begins with 0. NULL: no more. Valid until the next is
- * added. */
-const struct doc_record *doc_log_next(const struct doc_log *l, size_t *it);
-
-/* ---- events of single documents -------------------------------------------
- *
- * They have a history and numbers of their own, because entries would push all other
- * events out of the node's history. Their sinks have `one_doc`. */
 struct doc_events {
-    struct doc_log *log;
+    struct replay history; /* struct doc_record, each followed by its text */
     struct sinks *sinks;   /* all; borrowed */
     struct list listening; /* event_sink.of_doc */
 };

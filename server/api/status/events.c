@@ -19,8 +19,7 @@
 #define WAIT_MAX_S 600
 
 struct event {
-    struct list node;
-    uint64_t number;
+    struct replay_record head;
     enum event_type type;
     enum acl_kind about;       /* the kind of object that it reveals */
     uint64_t transfer;         /* TRANSFER: its id */
@@ -33,12 +32,8 @@ struct events {
     struct event_feed feed;
     struct doc_events docs;
     struct sinks sinks;
-    struct list history; /* struct event, oldest first */
-    size_t history_len;
-    size_t history_max;
-    struct map last; /* transfer id -> its event in the history */
-    uint64_t number; /* of the newest event */
-    uint64_t lost;   /* of the newest event that fell out of the history */
+    struct replay history; /* struct event */
+    struct map last;       /* transfer id -> its event in the history */
     bool closing;
 };
 
@@ -146,7 +141,8 @@ void sinks_send(struct sinks *s, struct event_sink *sink,
         sinks_end(s, sink);
 }
 
-void sinks_reset(struct sinks *s, struct event_sink *sink, uint64_t number)
+static void send_reset(struct sinks *s, struct event_sink *sink,
+                       uint64_t number)
 {
     char frame[256];
     int len = snprintf(frame, sizeof frame,
@@ -159,6 +155,19 @@ void sinks_reset(struct sinks *s, struct event_sink *sink, uint64_t number)
         sink->lost(sink);
     else
         push(s, sink, frame, (size_t)len);
+}
+
+bool sinks_can_resume(struct sinks *s, struct event_sink *sink,
+                      const struct replay *history,
+                      const struct event_since *since)
+{
+    if (!since->is_given)
+        return false;
+    if (!since->is_foreign && since->number >= history->lost &&
+        since->number <= history->newest)
+        return true;
+    send_reset(s, sink, history->newest);
+    return false;
 }
 
 static void on_heartbeat(struct timer *t, void *arg)
@@ -231,7 +240,7 @@ static void send_event(struct events *ev, struct event_sink *sink,
                        const struct event *e)
 {
     sinks_send(&ev->sinks, sink,
-               &(struct event_view){.number = e->number,
+               &(struct event_view){.number = e->head.number,
                                     .type = name_for(sink, e),
                                     .json = e->json});
     if (sink->one_transfer && is_final(e->state))
@@ -240,12 +249,13 @@ static void send_event(struct events *ev, struct event_sink *sink,
 
 /* ---- on the loop: the history -------------------------------------------*/
 
-static void forget(struct events *ev, struct event *e)
+static void release_event(struct replay *r, struct replay_record *record)
 {
+    struct events *ev = LIST_ENTRY(r, struct events, history);
+    struct event *e = LIST_ENTRY(record, struct event, head);
+
     if (e->type == EVENT_TRANSFER && map_get(&ev->last, &e->transfer) == e)
         map_remove(&ev->last, &e->transfer);
-    list_remove(&e->node);
-    ev->history_len--;
     free(e->json);
     free(e);
 }
@@ -295,66 +305,48 @@ static struct event *event_new(struct events *ev,
     return e;
 }
 
-static void remember(struct events *ev, struct event *e)
+/* The event replaces the previous one of its transfer. */
+static void index_transfer_event(struct events *ev, struct event *e)
 {
-    struct event *before = NULL;
+    const struct event *previous = map_get(&ev->last, &e->transfer);
 
-    if (e->type == EVENT_TRANSFER)
-        before = map_get(&ev->last, &e->transfer);
-    if (before != NULL)
-        forget(ev, before);
-    list_push_back(&ev->history, &e->node);
-    ev->history_len++;
-    /* Without the index a late listener is given a fresh picture instead. */
-    if (e->type == EVENT_TRANSFER)
-        (void)!map_set(&ev->last, &e->transfer, e);
-    while (ev->history_len > ev->history_max) {
-        struct event *oldest = LIST_ENTRY(ev->history.next, struct event, node);
-
-        ev->lost = oldest->number;
-        forget(ev, oldest);
-    }
+    if (previous != NULL)
+        replay_remove(&ev->history, previous->head.number);
+    /* If this fails, transfer_event() renders the current state instead. */
+    (void)!map_set(&ev->last, &e->transfer, e);
 }
 
 void events_publish(struct events *ev, const struct event_facts *facts)
 {
     struct event *e = event_new(ev, facts);
 
-    /* Out of memory: the number is used up and counts as lost, so that
-     * whoever comes back is told. */
-    if (e == NULL) {
-        ev->lost = ++ev->number;
+    if (e != NULL && e->type == EVENT_TRANSFER)
+        index_transfer_event(ev, e);
+    replay_add(&ev->history, ev->history.newest + 1, e, 0);
+    if (e == NULL)
         return;
-    }
-    e->number = ++ev->number;
     LIST_FOREACH (it, tmp, &ev->sinks.all) {
         struct event_sink *sink = LIST_ENTRY(it, struct event_sink, node);
 
         if (wants(sink, e))
             send_event(ev, sink, e);
     }
-    remember(ev, e);
 }
 
 /* ---- on the loop: subscribing -------------------------------------------*/
 
-static void replay(struct events *ev, struct event_sink *sink,
-                   const struct event_since *since)
+static void replay_events(struct events *ev, struct event_sink *sink,
+                          const struct event_since *since)
 {
-    if (!since->is_given)
-        return;
-    if (since->is_foreign || since->number > ev->number ||
-        since->number < ev->lost) {
-        sinks_reset(&ev->sinks, sink, ev->number);
-        return;
-    }
-    LIST_FOREACH (it, tmp, &ev->history) {
-        struct event *e = LIST_ENTRY(it, struct event, node);
+    const struct event *e;
 
-        if (e->number > since->number && wants(sink, e) &&
-            list_is_linked(&sink->node))
+    if (!sinks_can_resume(&ev->sinks, sink, &ev->history, since))
+        return;
+    for (e = replay_after(&ev->history, since->number);
+         e != NULL && list_is_linked(&sink->node);
+         e = replay_after(&ev->history, e->head.number))
+        if (wants(sink, e))
             send_event(ev, sink, e);
-    }
 }
 
 /* The event that tells how a transfer stands: from the history, else made
@@ -380,7 +372,7 @@ static enum err transfer_event(struct events *ev, uint64_t id,
     }
     free(info);
     if (e == ERR_OK) {
-        (*made)->number = ev->number;
+        (*made)->head.number = ev->history.newest;
         *out = *made;
     }
     return e;
@@ -396,7 +388,7 @@ static enum err subscribe_transfer(struct events *ev, struct event_sink *sink,
     if (e != ERR_OK)
         return e;
     is_known = since->is_given && !since->is_foreign && made == NULL &&
-               since->number >= now->number;
+               since->number >= now->head.number;
     if (is_known && is_final(now->state))
         return ERR_EXISTS;
     sinks_add(&ev->sinks, sink);
@@ -443,7 +435,7 @@ enum err events_subscribe(struct events *ev, struct event_sink *sink,
         return e;
     sinks_add(&ev->sinks, sink);
     if (sink->source == NULL)
-        replay(ev, sink, since);
+        replay_events(ev, sink, since);
     else if (list_is_linked(&sink->node))
         sink->source->join(sink, since);
     return ERR_OK;
@@ -470,8 +462,8 @@ void events_end(struct events *ev, struct event_sink *sink)
 
 uint64_t events_number(const struct events *ev, const struct event_sink *sink)
 {
-    return sink != NULL && sink->one_doc ? doc_log_number(ev->docs.log)
-                                         : ev->number;
+    return sink != NULL && sink->one_doc ? ev->docs.history.newest
+                                         : ev->history.newest;
 }
 
 size_t events_sinks(const struct events *ev)
@@ -489,10 +481,15 @@ enum err events_new(struct daemon *daemon, struct events **out)
     if (ev == NULL)
         return ERR_NOMEM;
     ev->daemon = daemon;
-    ev->history_max = daemon->node->config->events_history;
-    list_init(&ev->history);
+    ev->history =
+        (struct replay){.max_len = daemon->node->config->events_history,
+                        .release = release_event};
+    ev->history.slots =
+        calloc(ev->history.max_len, sizeof(struct replay_record *));
     map_init(&ev->last, sizeof(uint64_t), SIZE_MAX);
     e = sinks_init(&ev->sinks, daemon);
+    if (e == ERR_OK && ev->history.slots == NULL)
+        e = ERR_NOMEM;
     if (e == ERR_OK)
         e = doc_events_init(&ev->docs, &ev->sinks);
     if (e != ERR_OK) {
@@ -520,8 +517,8 @@ void events_free(struct events *ev)
     if (ev == NULL)
         return;
     assert(list_is_empty(&ev->sinks.all));
-    while (!list_is_empty(&ev->history))
-        forget(ev, LIST_ENTRY(ev->history.next, struct event, node));
+    replay_reset(&ev->history, 0);
+    free(ev->history.slots);
     map_clear(&ev->last);
     doc_events_clear(&ev->docs);
     timer_free(ev->sinks.heartbeat);
