@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/escape.h"
 #include "base/log.h"
-#include "base/text.h"
 
 #define VALUE_MAX 1000 /* bytes of a value, escaped */
 #define LINE_SIZE 10240
@@ -60,45 +60,20 @@ static void add_bytes(struct audit_text *t, const char *bytes, size_t len)
     t->at[t->len] = '\0';
 }
 
-/* The character at `s` as JSON has it, into `out`; *len is what it takes in `s`. */
-static size_t escape_one(const char *s, size_t left, char out[static 8],
-                         size_t *len)
-{
-    unsigned char c = (unsigned char)*s;
-
-    *len = utf8_len(s, left);
-    if (*len == 0) {
-        *len = 1;
-        c = '?';
-    }
-    if (c == '"' || c == '\\')
-        return (size_t)snprintf(out, 8, "\\%c", c);
-    if (c < 0x20 || c == 0x7f)
-        return (size_t)snprintf(out, 8, "\\u%04x", c);
-    if (*len == 1)
-        out[0] = (char)c;
-    else
-        memcpy(out, s, *len);
-    return *len;
-}
-
 static void add_member(struct audit_text *t, const char *name,
                        const char *value)
 {
-    size_t left = value != NULL ? strlen(value) : 0, sum = 0, len;
-    char piece[8];
+    struct slice in = {(const uint8_t *)value,
+                       value != NULL ? strlen(value) : 0};
+    char escaped[VALUE_MAX];
 
-    if (left == 0)
+    if (in.len == 0)
         return;
     add_bytes(t, ",\"", 2);
     add_bytes(t, name, strlen(name));
     add_bytes(t, "\":\"", 3);
-    for (; left > 0 && sum < VALUE_MAX; left -= len, value += len) {
-        size_t one = escape_one(value, left, piece, &len);
-
-        add_bytes(t, piece, one);
-        sum += one;
-    }
+    add_bytes(t, escaped,
+              escape_text(ESCAPE_JSON, &in, escaped, sizeof escaped));
     add_bytes(t, "\"", 1);
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/buf.h"
 #include "base/clock.h"
+#include "base/escape.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "documents/documents.h"
@@ -26,21 +27,6 @@ struct state_report {
 };
 
 /* ---- the text -----------------------------------------------------------*/
-
-/* Only the name of the node can need escapes. */
-static enum err add_text(struct buf *b, const char *text)
-{
-    enum err e = buf_add_u8(b, '"');
-
-    for (const unsigned char *s = (const unsigned char *)text;
-         *s != '\0' && e == ERR_OK; s++) {
-        if (*s < 0x20 || *s == '"' || *s == '\\')
-            e = buf_printf(b, "\\u%04x", *s);
-        else
-            e = buf_add_u8(b, *s);
-    }
-    return e == ERR_OK ? buf_add_u8(b, '"') : e;
-}
 
 static enum err add_addresses(struct buf *b, const struct node *n)
 {
@@ -110,7 +96,8 @@ static enum err make_text(struct buf *b, const struct node *n)
     enum err e = buf_printf(b, "{\"name\":");
 
     if (e == ERR_OK)
-        e = add_text(b, n->name);
+        e = escape_json_string(
+            b, (struct slice){(const uint8_t *)n->name, strlen(n->name)});
     if (e == ERR_OK)
         e = add_ids(b, n);
     if (e == ERR_OK)

@@ -9,6 +9,7 @@
 
 #include "base/base64.h"
 #include "base/clock.h"
+#include "base/escape.h"
 #include "base/text.h"
 #include "server/api/share.h"
 #include "server/api/status/event_feed.h"
@@ -423,37 +424,6 @@ bool doc_time_parse(const char *text, uint64_t *us)
 
 /* ---- entries as text ----------------------------------------------------*/
 
-static bool is_plain(uint8_t c)
-{
-    return c >= 0x20 && c != '"' && c != '\\';
-}
-
-/* A text in its quotes; bytes that are no UTF-8 become question marks. */
-static enum err doc_json_text(struct buf *out, struct slice text)
-{
-    enum err e = buf_add_u8(out, '"');
-    size_t at = 0;
-
-    while (at < text.len && e == ERR_OK) {
-        size_t from = at, one = 1;
-
-        while (at < text.len && is_plain(text.ptr[at]) &&
-               (one = utf8_len(text.ptr + at, text.len - at)) > 0)
-            at += one;
-        e = buf_add(out, text.ptr + from, at - from);
-        if (at == text.len || e != ERR_OK)
-            break;
-        if (one == 0)
-            e = buf_add_u8(out, '?');
-        else if (text.ptr[at] < 0x20)
-            e = buf_printf(out, "\\u%04x", text.ptr[at]);
-        else
-            e = buf_printf(out, "\\%c", text.ptr[at]);
-        at++;
-    }
-    return e == ERR_OK ? buf_add_u8(out, '"') : e;
-}
-
 static bool is_text(struct slice key)
 {
     size_t at = 0, one;
@@ -480,7 +450,7 @@ enum err doc_json_key(struct buf *out, struct slice key)
 
     if (is_text(key)) {
         e = buf_printf(out, "\"key\":");
-        return e == ERR_OK ? doc_json_text(out, key) : e;
+        return e == ERR_OK ? escape_json_string(out, key) : e;
     }
     e = buf_printf(out, "\"key_b64\":\"");
     if (e == ERR_OK)
@@ -524,7 +494,7 @@ static enum err add_sync(struct buf *out, const struct doc_record *r)
                        r->entries_in, r->entries_out);
     if (e != ERR_OK)
         return e;
-    return r->text.len > 0 ? doc_json_text(out, r->text)
+    return r->text.len > 0 ? escape_json_string(out, r->text)
                            : buf_printf(out, "null");
 }
 
