@@ -45,7 +45,7 @@ struct tree_read_config {
 };
 
 /* Does a pattern of --exclude match? `source` is the path on this machine, and its
- * part from `name_at` on is the path in the list. docs/cli.md has the rules. */
+ * part from `name_at` on is the path in the list. docs/files.md has the rules. */
 bool tree_is_excluded(const struct opts *o, const char *source, size_t name_at,
                       bool is_folder);
 

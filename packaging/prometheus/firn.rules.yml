@@ -1,5 +1,5 @@
 # Alerts and rates of Firn nodes for Prometheus. The job that scrapes them is called
-# "firn", as in docs/operation.md. In prometheus.yml:
+# "firn", as in docs/monitoring.md. In prometheus.yml:
 #
 #     rule_files: [/usr/share/firn/firn.rules.yml]
 groups:

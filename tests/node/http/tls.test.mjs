@@ -99,7 +99,7 @@ test('an earlier token works with a new certificate if, and only if, that verifi
 
 /** The settings of Prometheus that the page shows. */
 function documented() {
-  const page = readFileSync(new URL('../../../docs/operation.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../docs/monitoring.md', import.meta.url), 'utf8');
   return page.match(/^ {4}scrape_configs:\n(?: {4}.*\n)+/m)[0].replace(/^ {4}/gm, '');
 }
 

@@ -98,6 +98,7 @@ class Reader {
       'ID@IP:PORT': atlas.peer,
       PEER: 'atlas',
       '127.0.0.1:8520': cedar.http,
+      '127.0.0.1:8620': atlas.http,
     };
     this.sent = {}; // TICKET for cedar: the one that was printed last
     // On a local network, discovery would do this.
@@ -149,7 +150,7 @@ class Reader {
     assert.doesNotMatch(text, OTHER_HOST, `${place} names another host, so it needs a mark`);
     const name = ON_OTHER_NODE.test(text) ? 'cedar' : 'birch';
     const isEndless = ENDLESS.test(text);
-    const isRemote = name === 'cedar' || text.includes('127.0.0.1:8520');
+    const isRemote = name === 'cedar' || /127\.0\.0\.1:8[56]20/.test(text);
     const script = this.#fillIn(text,
       { ...this.placeholders, '127.0.0.1:8420': this[name].http, ...(isRemote && this.sent) });
     const deadline = performance.now() + STEP_MS;

@@ -1,6 +1,6 @@
 /* Many nodes: does the mesh settle, and what does a node pay for it when
- * nothing happens? The figures are in docs/benchmarks.md, "Mesh"; the bounds
- * here are what they must not grow beyond. */
+ * nothing happens? The test prints the figures; the bounds here are what
+ * they must not grow beyond. */
 #include "world.inc.h"
 
 /* Without optimisation each step checks every peer, under a sanitizer at that:
