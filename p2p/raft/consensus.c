@@ -14,7 +14,9 @@
  * member to do that. */
 #include "raft/consensus.h"
 
+#include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <spawn.h>
@@ -31,6 +33,8 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
+#include "quic/conn.h"
+#include "quic/stream.h"
 #include "raft/consensus_int.h"
 
 #define LOOK_MS 100
@@ -46,6 +50,224 @@
 #define RESTART_FIRST_MS 100
 #define RESTART_MAX_MS 10000
 #define PROCESS_FD 3
+#define WAITS_MAX 4096
+#define TRY_AGAIN_MS 20
+
+#define MEMBER_FILE "member"
+#define STATE_FILE "state"
+#define ASIDE_FILE "state.old"
+#define FORMER_PREFIX "former."
+#define FORMER_STAGING FORMER_PREFIX "new"
+#define FORMER_KEPT 3
+
+static void calls_try(struct consensus *c);
+static void consensus_look(struct consensus *c);
+static enum err consensus_predict_write(const struct consensus *c);
+
+/* ---- the Raft directory ---------------------------------------------------
+ *
+ * The directory of a member: the file "member", the keys as they were last carried out, and the
+ * log of libraft.
+ *
+ * A member that joins gets all keys from the others. Its own keys belong to a log that is gone, so
+ * their file is renamed. An operator can go on with it (consensus_recover) if the others are lost
+ * before they have sent their keys.
+ *
+ * The files of a former cluster are kept in "former.1", and those of earlier ones in "former.2"
+ * and "former.3": a node may have been removed by mistake, and be the last one with the keys. */
+
+static void file_path(const struct consensus *c, const char *name,
+                      char out[static PATH_MAX + 16])
+{
+    snprintf(out, PATH_MAX + 16, "%s/%s", c->dir, name);
+}
+
+enum err seat_save(const struct consensus *c)
+{
+    char path[PATH_MAX + 16], cluster[HASH_TEXT_SIZE];
+    struct buf text;
+    enum err e;
+
+    if (mkdir(c->dir, 0700) != 0 && errno != EEXIST)
+        return err_from_errno(errno);
+    hash_format(&c->seat.cluster, cluster);
+    buf_init(&text, 1024);
+    e = buf_printf(&text,
+                   "firn-raft 1\ncluster %s\nepoch %" PRIu64 "\nid %" PRIu64
+                   "\nfirst %d\n",
+                   cluster, c->seat.epoch, c->seat.id, c->seat.is_first);
+    file_path(c, MEMBER_FILE, path);
+    if (e == ERR_OK)
+        e = buf_save(&text, path);
+    buf_clear(&text);
+    if (e != ERR_OK && c->failure == ENGINE_DONE)
+        log_error(LOG_CLUSTER, "save %s: %s", path, err_text(e));
+    return e;
+}
+
+static bool read_seat(FILE *f, struct raft_seat *out)
+{
+    char cluster[HASH_TEXT_SIZE];
+    int is_first;
+
+    if (fscanf(f,
+               "firn-raft 1\ncluster %64s\nepoch %" SCNu64 "\nid %" SCNu64
+               "\nfirst %d",
+               cluster, &out->epoch, &out->id, &is_first) != 4)
+        return false;
+    out->is_first = is_first != 0;
+    return hash_parse(cluster, &out->cluster) == ERR_OK;
+}
+
+static bool has_file(const struct consensus *c, const char *name)
+{
+    char path[PATH_MAX + 16];
+
+    file_path(c, name, path);
+    return access(path, F_OK) == 0;
+}
+
+static bool has_log(const struct consensus *c)
+{
+    return has_file(c, "metadata1") || has_file(c, "metadata2");
+}
+
+/* Does the directory contain a log or saved keys? */
+static bool seat_has_data(const struct consensus *c)
+{
+    return has_log(c) || has_file(c, STATE_FILE) || has_file(c, ASIDE_FILE);
+}
+
+bool seat_load(struct consensus *c, const struct hash *cluster)
+{
+    char path[PATH_MAX + 16];
+    struct raft_seat s = {0};
+    bool is_read;
+    FILE *f;
+
+    file_path(c, MEMBER_FILE, path);
+    f = fopen(path, "re");
+    if (f == NULL)
+        return false;
+    is_read = read_seat(f, &s);
+    fclose(f);
+    if (!is_read)
+        log_error(LOG_CLUSTER, "%s is damaged", path);
+    else if (!hash_equal(&s.cluster, cluster))
+        return false;
+    /* A backup has no log. Without it this member must not vote under its old id. */
+    if (!s.is_first && !has_log(c))
+        s.id = 0;
+    s.cluster = *cluster;
+    c->seat = s;
+    return true;
+}
+
+/* Does this directory entry belong to the member, rather than to the directory? */
+static bool is_member_file(const char *name)
+{
+    return name[0] != '.' && strcmp(name, "lock") != 0 &&
+           strcmp(name, "lost+found") != 0 &&
+           strncmp(name, FORMER_PREFIX, strlen(FORMER_PREFIX)) != 0;
+}
+
+static void delete_files(const char *path, bool keeps_state)
+{
+    const struct dirent *x;
+    DIR *dir = opendir(path);
+
+    if (dir == NULL)
+        return;
+    while ((x = readdir(dir)) != NULL)
+        if (is_member_file(x->d_name) &&
+            !(keeps_state && (strcmp(x->d_name, STATE_FILE) == 0 ||
+                              strcmp(x->d_name, ASIDE_FILE) == 0)))
+            (void)unlinkat(dirfd(dir), x->d_name, 0);
+    closedir(dir);
+}
+
+static void former_path(const struct consensus *c, int number,
+                        char out[static PATH_MAX + 16])
+{
+    snprintf(out, PATH_MAX + 16, "%s/" FORMER_PREFIX "%d", c->dir, number);
+}
+
+static enum err move_files(const char *from, const char *to)
+{
+    char path[PATH_MAX + 16 + NAME_MAX + 1];
+    const struct dirent *x;
+    DIR *dir = opendir(from);
+    enum err e = ERR_OK;
+
+    if (dir == NULL)
+        return err_from_errno(errno);
+    while (e == ERR_OK && (x = readdir(dir)) != NULL) {
+        snprintf(path, sizeof path, "%s/%s", to, x->d_name);
+        if (is_member_file(x->d_name) &&
+            renameat(dirfd(dir), x->d_name, AT_FDCWD, path) != 0)
+            e = err_from_errno(errno);
+    }
+    closedir(dir);
+    return e;
+}
+
+/* Free the name "former.1". Only the oldest directory is ever deleted. */
+static void rotate_former(const struct consensus *c)
+{
+    char older[PATH_MAX + 16], newer[PATH_MAX + 16];
+
+    former_path(c, 1, newer);
+    if (access(newer, F_OK) != 0)
+        return;
+    former_path(c, FORMER_KEPT, older);
+    delete_files(older, false);
+    for (int i = FORMER_KEPT; i > 1; i--) {
+        former_path(c, i, older);
+        former_path(c, i - 1, newer);
+        (void)rename(newer, older);
+    }
+}
+
+/* Move the files of a former cluster into "former.1". The process must not be running. After an
+ * error, another call continues the work. The files are moved one by one, because the directory
+ * itself may be a mount point. */
+static enum err seat_move_aside(const struct consensus *c)
+{
+    char staging[PATH_MAX + 16], newest[PATH_MAX + 16];
+    enum err e;
+
+    if (!seat_has_data(c) && !has_file(c, FORMER_STAGING)) {
+        delete_files(c->dir, false);
+        return ERR_OK;
+    }
+    file_path(c, FORMER_STAGING, staging);
+    if (mkdir(staging, 0700) != 0 && errno != EEXIST)
+        return err_from_errno(errno);
+    e = move_files(c->dir, staging);
+    if (e != ERR_OK)
+        return e;
+    rotate_former(c);
+    former_path(c, 1, newest);
+    if (rename(staging, newest) != 0)
+        return err_from_errno(errno);
+    log_info(LOG_CLUSTER, "the Raft data of the former cluster is kept in %s",
+             newest);
+    return ERR_OK;
+}
+
+/* Prepare for a new Raft id. With `is_first`, the member keeps its keys. */
+static void seat_prepare_dir(const struct consensus *c, bool is_first)
+{
+    char state[PATH_MAX + 16], aside[PATH_MAX + 16];
+
+    file_path(c, STATE_FILE, state);
+    file_path(c, ASIDE_FILE, aside);
+    delete_files(c->dir, true);
+    if (!is_first)
+        (void)rename(state, aside);
+    else if (!has_file(c, STATE_FILE))
+        (void)rename(aside, state);
+}
 
 /* ---- the process ----------------------------------------------------------*/
 
@@ -71,7 +293,8 @@ static const struct engine_server *find_server(const struct consensus *c,
     return NULL;
 }
 
-bool consensus_has_server(const struct consensus *c, const struct node_id *id)
+static bool consensus_has_server(const struct consensus *c,
+                                 const struct node_id *id)
 {
     return find_server(c, id) != NULL;
 }
@@ -427,8 +650,9 @@ static void look_for_exit(struct consensus *c)
     on_exit_code(c, status);
 }
 
-enum err consensus_call(struct consensus *c, struct engine_call *call,
-                        enum frame_type type, struct slice content)
+/* `call->done` runs once, never inside this call. ERR_CLOSED: there is no process. */
+static enum err consensus_call(struct consensus *c, struct engine_call *call,
+                               enum frame_type type, struct slice content)
 {
     uint64_t number = c->next_call + 1;
     enum err e;
@@ -448,7 +672,7 @@ enum err consensus_call(struct consensus *c, struct engine_call *call,
     return ERR_OK;
 }
 
-void consensus_forget(struct consensus *c, struct engine_call *call)
+static void consensus_forget(struct consensus *c, struct engine_call *call)
 {
     if (call->number != 0)
         map_remove(&c->calls, &call->number);
@@ -619,8 +843,9 @@ static uint8_t condition_flags(const struct consensus *c)
            (c->state.is_full ? RAFT_FLAG_FULL : 0);
 }
 
-uint8_t consensus_response_flags(struct consensus *c,
-                                 const struct member_said *peer)
+/* The flags for a response to `peer`. This may appoint `peer` to begin the log. */
+static uint8_t consensus_response_flags(struct consensus *c,
+                                        const struct member_said *peer)
 {
     if (!has_flag(peer, RAFT_FLAG_CAN_BEGIN))
         return condition_flags(c);
@@ -854,6 +1079,531 @@ static void change_servers(struct consensus *c)
     free(views);
 }
 
+/* ---- response encoding ----------------------------------------------------*/
+
+enum err raft_put_answer(struct buf *out, const struct raft_answer *a)
+{
+    const struct engine_result *r = &a->result;
+    const uint64_t v[] = {a->status,     a->epoch,        a->id,
+                          a->has_leader, r->write.status, r->write.revision,
+                          r->revision,   r->entries,      r->has_more};
+    enum err e = buf_add_varints(out, v, sizeof v / sizeof *v);
+
+    if (e == ERR_OK)
+        e = buf_add(out, a->leader.b, NODE_ID_LEN);
+    return e == ERR_OK ? buf_add(out, a->entries.ptr, a->entries.len) : e;
+}
+
+enum err raft_read_answer(struct slice bytes, struct raft_answer *out)
+{
+    uint8_t leader[NODE_ID_LEN];
+    struct raft_answer a = {0};
+    struct cursor c;
+    uint64_t v[9];
+
+    cursor_init(&c, bytes.ptr, bytes.len);
+    if (!cursor_varints(&c, v, 9) || v[0] > ENGINE_REFUSED ||
+        v[4] > KV_FORGOTTEN || v[7] > KV_MAX_KEYS ||
+        !cursor_bytes(&c, leader, sizeof leader) ||
+        (v[3] != 0 && node_id_from_bytes(leader, &a.leader) != ERR_OK))
+        return ERR_PROTO;
+    a.status = (enum engine_status)v[0];
+    a.epoch = v[1];
+    a.id = v[2];
+    a.has_leader = v[3] != 0;
+    a.result = (struct engine_result){
+        .status = a.status,
+        .write = {.status = (enum kv_status)v[4], .revision = v[5]},
+        .revision = v[6],
+        .entries = (size_t)v[7],
+        .has_more = v[8] != 0};
+    a.entries = (struct slice){c.ptr, cursor_left(&c)};
+    *out = a;
+    return ERR_OK;
+}
+
+bool consensus_next_entry(struct slice *entries, struct kv_entry *out)
+{
+    struct cursor c;
+    uint64_t v[5];
+    struct slice key, value;
+
+    cursor_init(&c, entries->ptr, entries->len);
+    if (!cursor_varints(&c, v, 5) || v[3] > KV_KEY_MAX || v[4] > KV_VALUE_MAX ||
+        !cursor_slice(&c, (size_t)v[3], &key) ||
+        !cursor_slice(&c, (size_t)v[4], &value))
+        return false;
+    *out = (struct kv_entry){.key = key,
+                             .value = value,
+                             .created = v[0],
+                             .revision = v[1],
+                             .ttl_ms = v[2]};
+    *entries = (struct slice){c.ptr, cursor_left(&c)};
+    return true;
+}
+
+/* ---- writes and reads -----------------------------------------------------
+ *
+ * A call goes to the process of this node if it leads, else to the leader,
+ * and back:
+ *
+ *     consensus_write -> calls_try -> process, or another member -> finish_wait
+ *                            ^                                   |
+ *                            └── no leader, or it has changed ───┘
+ *
+ * A request without an answer is sent again, to the next leader if there is a new one. A write
+ * keeps its number in the session, so the leader does not carry it out twice. */
+
+/* A write or a read of this node. */
+struct consensus_wait {
+    struct list node;
+    struct consensus *c;
+    struct engine_call call; /* to the process of this node */
+    struct raft_ask *ask;    /* to another member */
+    struct node_id asked;    /* which */
+    enum raft_ask_kind kind;
+    bool is_local;   /* a read of what is here */
+    uint64_t number; /* of a write in the session */
+    uint64_t until_ms;
+    bool was_sent; /* perhaps it is carried out */
+    struct buf content;
+    consensus_done_fn *done;
+    void *arg;
+};
+
+static enum err put_read(struct buf *out, const struct engine_read *r,
+                         struct slice key, struct slice after)
+{
+    enum err e = buf_add_varints(
+        out, (uint64_t[]){r->is_list, r->limit, key.len, after.len}, 4);
+
+    if (e == ERR_OK)
+        e = buf_add(out, key.ptr, key.len);
+    return e == ERR_OK ? buf_add(out, after.ptr, after.len) : e;
+}
+
+/* The same as a frame for the process. */
+static enum err translate_read(struct slice content, bool is_strong,
+                               struct buf *out)
+{
+    struct cursor c;
+    struct slice rest;
+    uint64_t v[4];
+    struct engine_read r;
+    enum err e;
+
+    cursor_init(&c, content.ptr, content.len);
+    if (!cursor_varints(&c, v, 4) || v[2] > KV_KEY_MAX || v[3] > KV_KEY_MAX ||
+        cursor_left(&c) != v[2] + v[3])
+        return ERR_PROTO;
+    (void)cursor_slice(&c, (size_t)(v[2] + v[3]), &rest);
+    r = (struct engine_read){.is_strong = is_strong,
+                             .is_list = v[0] != 0,
+                             .limit = (size_t)v[1],
+                             .key_len = (size_t)v[2],
+                             .after_len = (size_t)v[3]};
+    e = buf_add(out, &r, sizeof r);
+    return e == ERR_OK ? buf_add(out, rest.ptr, rest.len) : e;
+}
+
+/* ERR_CLOSED: there is no process. */
+static enum err call_process(struct consensus *c, struct engine_call *call,
+                             enum raft_ask_kind kind, struct slice content,
+                             bool is_strong)
+{
+    struct buf frame;
+    enum err e;
+
+    if (kind == RAFT_ASK_WRITE)
+        return consensus_call(c, call, FRAME_WRITE, content);
+    buf_init(&frame, sizeof(struct engine_read) + 2 * KV_KEY_MAX);
+    e = translate_read(content, is_strong, &frame);
+    if (e == ERR_OK)
+        e = consensus_call(c, call, FRAME_READ,
+                           (struct slice){frame.ptr, frame.len});
+    buf_clear(&frame);
+    return e;
+}
+
+static void finish_wait(struct consensus_wait *w, enum err e,
+                        const struct engine_result *r, struct slice entries)
+{
+    consensus_forget(w->c, &w->call);
+    links_ask_cancel(w->ask);
+    list_remove(&w->node);
+    w->c->waits_len--;
+    w->done(e, r, entries, w->arg);
+    buf_clear(&w->content);
+    free(w);
+}
+
+/* Nobody has carried it out in time. */
+static void give_up(struct consensus_wait *w)
+{
+    enum err e = ERR_UNREACHABLE;
+
+    /* A request that is still unanswered may yet be carried out. */
+    if (w->was_sent || (w->kind == RAFT_ASK_WRITE &&
+                        (w->call.number != 0 || links_ask_was_sent(w->ask))))
+        e = ERR_TIMEOUT;
+    else if (w->kind == RAFT_ASK_WRITE &&
+             consensus_predict_write(w->c) == ERR_NO_SPACE)
+        e = ERR_NO_SPACE;
+    finish_wait(w, e, &(struct engine_result){0}, (struct slice){0});
+}
+
+static void try_later(struct consensus *c)
+{
+    if (!timer_is_active(c->soon))
+        timer_start(c->soon, TRY_AGAIN_MS);
+}
+
+static void take_wait_result(struct consensus_wait *w,
+                             const struct engine_result *r,
+                             struct slice entries)
+{
+    switch (r->status) {
+    case ENGINE_OK:
+        finish_wait(w, ERR_OK, r, entries);
+        break;
+    case ENGINE_NO_SPACE:
+        finish_wait(w, w->was_sent ? ERR_TIMEOUT : ERR_NO_SPACE, r, entries);
+        break;
+    case ENGINE_LOST:
+        w->was_sent = w->kind == RAFT_ASK_WRITE;
+        /* fall through */
+    default:
+        try_later(w->c);
+    }
+}
+
+static void on_result(struct engine_call *call, const struct engine_result *r,
+                      struct slice entries)
+{
+    take_wait_result(LIST_ENTRY(call, struct consensus_wait, call), r, entries);
+}
+
+static void on_answer(enum err e, const struct raft_answer *a, void *arg)
+{
+    struct consensus_wait *w = arg;
+    struct consensus *c = w->c;
+
+    w->ask = NULL;
+    if (e != ERR_OK) {
+        /* The request may have arrived. */
+        w->was_sent |= w->kind == RAFT_ASK_WRITE && e != ERR_UNREACHABLE;
+        c->has_hint = false;
+        try_later(c);
+        return;
+    }
+    if (a->status == ENGINE_NOT_LEADER) {
+        c->has_hint = a->has_leader;
+        c->hint = a->leader;
+    }
+    take_wait_result(w, &a->result, a->entries);
+}
+
+static const struct node_id *leader_of(const struct consensus *c)
+{
+    if (c->frames != NULL && c->state.has_leader)
+        return &c->state.leader;
+    return c->has_hint ? &c->hint : NULL;
+}
+
+static void try_wait(struct consensus_wait *w)
+{
+    struct consensus *c = w->c;
+    struct slice content = {w->content.ptr, w->content.len};
+    const struct node_id *leader = leader_of(c);
+    enum err e = ERR_UNREACHABLE;
+
+    /* The one that was asked leads no more, so perhaps it never answers. */
+    if (w->ask != NULL && c->frames != NULL && c->state.has_leader &&
+        !node_id_equal(&w->asked, &c->state.leader)) {
+        links_ask_cancel(w->ask);
+        w->ask = NULL;
+        w->was_sent |= w->kind == RAFT_ASK_WRITE;
+    }
+    if (w->call.number != 0 || w->ask != NULL)
+        return;
+    /* A node whose process cannot run has no keys of its own to read. */
+    if ((w->is_local && c->failure == ENGINE_DONE) ||
+        (c->frames != NULL && c->state.is_leader))
+        e = call_process(c, &w->call, w->kind, content, !w->is_local);
+    else if (leader != NULL && !node_id_equal(leader, &c->cfg.self)) {
+        w->asked = *leader;
+        e = links_ask(c, leader, w->kind, content, ASK_MS, on_answer, w,
+                      &w->ask);
+    }
+    if (e != ERR_OK)
+        try_later(c);
+}
+
+static void calls_try(struct consensus *c)
+{
+    uint64_t now = loop_now_ms(c->cfg.loop);
+
+    LIST_FOREACH (it, tmp, &c->waits) {
+        struct consensus_wait *w = LIST_ENTRY(it, struct consensus_wait, node);
+
+        if (now >= w->until_ms)
+            give_up(w);
+        else
+            try_wait(w);
+    }
+    if (!list_is_empty(&c->waits))
+        try_later(c);
+}
+
+static void calls_end(struct consensus *c, enum err e)
+{
+    LIST_FOREACH (it, tmp, &c->waits)
+        finish_wait(LIST_ENTRY(it, struct consensus_wait, node), e,
+                    &(struct engine_result){0}, (struct slice){0});
+}
+
+/* Writes up to this number are answered. */
+static uint64_t first_open(const struct consensus *c)
+{
+    LIST_FOREACH (it, tmp, &c->waits) {
+        const struct consensus_wait *w =
+            LIST_ENTRY(it, struct consensus_wait, node);
+
+        if (w->number != 0)
+            return w->number;
+    }
+    return c->next_write;
+}
+
+/* NULL: answered. */
+static struct consensus_wait *new_wait(struct consensus *c,
+                                       enum raft_ask_kind kind,
+                                       uint64_t timeout_ms,
+                                       consensus_done_fn *done, void *arg)
+{
+    enum err e = !c->is_in                   ? ERR_NOT_FOUND
+                 : c->is_closing             ? ERR_CLOSED
+                 : c->waits_len >= WAITS_MAX ? ERR_LIMIT
+                 : kind == RAFT_ASK_WRITE &&
+                         c->next_write - first_open(c) >= KV_WINDOW - 1
+                     ? ERR_LIMIT
+                     : ERR_OK;
+    struct consensus_wait *w = e == ERR_OK ? calloc(1, sizeof *w) : NULL;
+
+    if (w == NULL) {
+        done(e == ERR_OK ? ERR_NOMEM : e, &(struct engine_result){0},
+             (struct slice){0}, arg);
+        return NULL;
+    }
+    w->c = c;
+    w->kind = kind;
+    w->call.done = on_result;
+    w->until_ms = loop_now_ms(c->cfg.loop) + timeout_ms;
+    w->done = done;
+    w->arg = arg;
+    buf_init(&w->content, KV_COMMAND_MAX);
+    list_push_back(&c->waits, &w->node);
+    c->waits_len++;
+    return w;
+}
+
+static void start_wait(struct consensus_wait *w, enum err e)
+{
+    if (e != ERR_OK)
+        finish_wait(w, e, &(struct engine_result){0}, (struct slice){0});
+    else
+        try_wait(w);
+}
+
+void consensus_write(struct consensus *c, const struct kv_command *command,
+                     uint64_t timeout_ms, consensus_done_fn *done, void *arg)
+{
+    struct kv_command full = *command; /* `done` may free it */
+    struct consensus_wait *w =
+        new_wait(c, RAFT_ASK_WRITE, timeout_ms, done, arg);
+
+    if (w == NULL)
+        return;
+    full.session = c->session;
+    full.answered = first_open(c);
+    full.number = w->number = c->next_write++;
+    start_wait(w, kv_put_command(&w->content, &full));
+}
+
+void consensus_read(struct consensus *c, const struct engine_read *r,
+                    struct slice key, struct slice after, uint64_t timeout_ms,
+                    consensus_done_fn *done, void *arg)
+{
+    struct consensus_wait *w =
+        new_wait(c, RAFT_ASK_READ, timeout_ms, done, arg);
+
+    if (w == NULL)
+        return;
+    w->is_local = !r->is_strong;
+    start_wait(w, put_read(&w->content, r, key, after));
+}
+
+/* ---- requests of other members --------------------------------------------*/
+
+/* A write or a read of another member, while the process works on it. */
+struct raft_asked {
+    struct list node; /* consensus.asked */
+    struct consensus *c;
+    struct engine_call call;
+    struct stream *stream;
+};
+
+static void send_answer(struct consensus *c, struct stream *s,
+                        struct raft_answer *a)
+{
+    struct buf out;
+
+    /* With epoch 0 from a node that is about to begin the log, another would begin one too. */
+    a->epoch = c->seat.id != 0 ? c->seat.epoch : c->begins ? 1 : 0;
+    a->id = c->seat.id;
+    a->has_leader = c->frames != NULL && c->state.has_leader;
+    a->leader = a->has_leader ? c->state.leader : c->cfg.self;
+    buf_init(&out, SIZE_MAX);
+    if (raft_put_answer(&out, a) != ERR_OK ||
+        stream_send(s, out.ptr, out.len, free, out.ptr) != ERR_OK) {
+        buf_clear(&out);
+        stream_reset(s, 0);
+        return;
+    }
+    stream_finish(s);
+}
+
+static void drop_asked(struct raft_asked *x)
+{
+    consensus_forget(x->c, &x->call);
+    list_remove(&x->node);
+    free(x);
+}
+
+static void on_asked_result(struct engine_call *call,
+                            const struct engine_result *r, struct slice entries)
+{
+    struct raft_asked *x = LIST_ENTRY(call, struct raft_asked, call);
+    struct raft_answer a = {
+        .status = r->status, .result = *r, .entries = entries};
+
+    stream_set_ops(x->stream, NULL, NULL);
+    send_answer(x->c, x->stream, &a);
+    drop_asked(x);
+}
+
+static void on_asked_closed(struct stream *s, enum err e, void *arg)
+{
+    drop_asked(arg);
+}
+
+static const struct stream_ops asked_ops = {.closed = on_asked_closed};
+
+static void pass_on(struct consensus *c, struct stream *s,
+                    enum raft_ask_kind kind, struct slice content)
+{
+    struct raft_answer a = {.status = ENGINE_NOT_LEADER};
+    struct raft_asked *x;
+    enum err e;
+
+    if (c->frames == NULL || !c->state.is_leader) {
+        send_answer(c, s, &a);
+        return;
+    }
+    x = calloc(1, sizeof *x);
+    if (x == NULL) {
+        stream_reset(s, 0);
+        return;
+    }
+    x->c = c;
+    x->stream = s;
+    x->call.done = on_asked_result;
+    list_push_back(&c->asked, &x->node);
+    stream_set_ops(s, &asked_ops, x);
+    e = call_process(c, &x->call, kind, content, true);
+    if (e == ERR_OK)
+        return;
+    stream_set_ops(s, NULL, NULL);
+    drop_asked(x);
+    if (e == ERR_PROTO)
+        stream_reset(s, 0);
+    else
+        send_answer(c, s, &a);
+}
+
+static bool read_leaving(struct consensus *c, struct cursor *in,
+                         struct node_id *out)
+{
+    uint8_t id[NODE_ID_LEN];
+    struct member_said *m;
+
+    if (!cursor_bytes(in, id, sizeof id) ||
+        node_id_from_bytes(id, out) != ERR_OK)
+        return false;
+    m = consensus_said(c, out);
+    if (m != NULL)
+        m->is_leaving = true;
+    return true;
+}
+
+static void read_flags(struct cursor *in, struct member_said *m)
+{
+    if (!cursor_u8(in, &m->flags))
+        m->flags = 0;
+    m->flags_ms = clock_mono_ms();
+}
+
+void calls_asked(struct consensus *c, struct stream *s,
+                 const struct node_id *from, struct slice request)
+{
+    struct member_said *m = consensus_said(c, from);
+    struct raft_answer a = {.status = ENGINE_OK};
+    struct node_id left;
+    struct cursor in;
+    uint64_t id;
+    uint8_t kind, flags;
+
+    cursor_init(&in, request.ptr, request.len);
+    if (m == NULL || !cursor_u8(&in, &kind)) {
+        stream_reset(s, 0);
+        return;
+    }
+    switch (kind) {
+    case RAFT_ASK_WRITE:
+    case RAFT_ASK_READ:
+        pass_on(c, s, (enum raft_ask_kind)kind,
+                (struct slice){in.ptr, cursor_left(&in)});
+        return;
+    case RAFT_ASK_JOIN:
+        if (cursor_u64le(&in, &id))
+            m->id = id;
+        m->is_leaving = false;
+        read_flags(&in, m);
+        break;
+    case RAFT_ASK_LEAVE:
+        if (!read_leaving(c, &in, &left)) {
+            stream_reset(s, 0);
+            return;
+        }
+        a.result.has_more = consensus_has_server(c, &left);
+        break;
+    case RAFT_ASK_LEADER:
+        if (cursor_u64le(&in, &id))
+            read_flags(&in, m);
+        break;
+    default:
+        stream_reset(s, 0);
+        return;
+    }
+    if (c->frames == NULL || !c->state.is_leader)
+        a.status = ENGINE_NOT_LEADER;
+    flags = consensus_response_flags(c, m);
+    a.entries = (struct slice){&flags, sizeof flags};
+    a.result.revision = c->state.revision;
+    send_answer(c, s, &a);
+    consensus_look(c);
+}
+
 /* ---- now and then ---------------------------------------------------------*/
 
 static void look_at_leaving(struct consensus *c)
@@ -888,7 +1638,7 @@ static void bring_up_process(struct consensus *c)
         look_for_keys(c);
 }
 
-void consensus_look(struct consensus *c)
+static void consensus_look(struct consensus *c)
 {
     if (!c->is_in || c->is_closing || c->is_looking)
         return;
@@ -1050,7 +1800,7 @@ static const struct member_said *remote_leader(const struct consensus *c)
                : NULL;
 }
 
-enum err consensus_predict_write(const struct consensus *c)
+static enum err consensus_predict_write(const struct consensus *c)
 {
     const struct member_said *leader = remote_leader(c);
 

@@ -1,4 +1,4 @@
-/* Inside of consensus.h: for consensus.c, consensus_calls.c and raft_links.c.
+/* Inside of consensus.h: for consensus.c and raft_links.c.
  *
  * Thread: the loop. */
 #pragma once
@@ -119,42 +119,17 @@ struct consensus {
     uint64_t left_since_ms;
 };
 
-/* ---- the process (consensus.c) --------------------------------------------*/
+/* ---- consensus.c ----------------------------------------------------------*/
 
-/* `call->done` runs once, never inside this call. ERR_CLOSED: there is no process */
-ERR_RESULT enum err consensus_call(struct consensus *c,
-                                   struct engine_call *call,
-                                   enum frame_type type, struct slice content);
-/* Its result is of no interest any more. */
-void consensus_forget(struct consensus *c, struct engine_call *call);
-void consensus_look(struct consensus *c);
 /* This member has forgotten what it confirmed, or its cluster went on without it. */
 void consensus_retire(struct consensus *c, uint64_t epoch, const char *why);
 /* NULL: it is no member. */
 struct member_said *consensus_said(struct consensus *c,
                                    const struct node_id *id);
-/* Does Raft have this member in its list? */
-bool consensus_has_server(const struct consensus *c, const struct node_id *id);
-/* The flags for a response to `peer`. This may appoint `peer` to begin the log. */
-uint8_t consensus_response_flags(struct consensus *c,
-                                 const struct member_said *peer);
-/* consensus_info.write */
-enum err consensus_predict_write(const struct consensus *c);
-
-/* ---- the directory of this member (seat.c) --------------------------------*/
 
 ERR_RESULT enum err seat_save(const struct consensus *c);
 /* False: this node has never been in Raft, in this cluster. */
 bool seat_load(struct consensus *c, const struct hash *cluster);
-/* For a new id. `is_first`: it goes on with the keys that it has. */
-void seat_prepare_dir(const struct consensus *c, bool is_first);
-/* Is there a log, or a file with keys? */
-bool seat_has_data(const struct consensus *c);
-/* Move the files of a former cluster, if any, into the subdirectory "former.1". The process must
- * not run. Errors: those of mkdir() and rename(); another call continues the work. */
-ERR_RESULT enum err seat_move_aside(const struct consensus *c);
-
-/* ---- calls of this node, and of others (consensus_calls.c) ----------------*/
 
 /* Numbers are part of the protocol. */
 enum raft_ask_kind {
@@ -182,8 +157,6 @@ ERR_RESULT enum err raft_read_answer(struct slice bytes,
 /* A request of another member is complete. */
 void calls_asked(struct consensus *c, struct stream *s,
                  const struct node_id *from, struct slice request);
-void calls_try(struct consensus *c); /* those that wait for a leader */
-void calls_end(struct consensus *c, enum err e); /* all */
 
 /* ---- connections to other members (raft_links.c) --------------------------*/
 

@@ -96,17 +96,21 @@ struct engine {
 
 struct engine *engine_of(struct raft_io *io);
 struct slice engine_bytes(const void *at, size_t len);
-void engine_send(struct engine *en, enum frame_type type, struct slice head,
-                 struct slice content);
-void engine_reply(struct engine *en, uint64_t number,
-                  enum engine_status status);
-/* Has something changed that the node has to know? */
-void engine_look(struct engine *en);
 /* Report the reason to the node and exit at once, so that libraft acknowledges and applies
  * nothing more. */
 _Noreturn void engine_fail(struct engine *en, enum engine_exit code,
                            const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+
+/* An entry of the log is committed. */
+void engine_apply(struct engine *en, uint64_t index, struct slice command);
+/* Append an entry without a command, unless one is waiting to be committed. */
+void engine_barrier(struct engine *en);
+
+/* The keys with the index of the last entry. */
+ERR_RESULT enum err engine_save(const struct engine *en, struct buf *out);
+/* What is older than the present state is ignored. */
+ERR_RESULT enum err engine_restore(struct engine *en, struct slice bytes);
 
 /* ---- the disk (engine_disk.c) ---------------------------------------------*/
 
@@ -132,24 +136,3 @@ bool engine_may_send_snapshot(struct engine *en,
 bool engine_may_store_snapshot(const struct engine *en,
                                const struct raft_buffer *data,
                                const struct node_id *sender);
-
-/* ---- keys (engine_keys.c) -------------------------------------------------*/
-
-/* An entry of the log is committed. */
-void engine_apply(struct engine *en, uint64_t index, struct slice command);
-void engine_write(struct engine *en, uint64_t number, struct slice command);
-void engine_read(struct engine *en, uint64_t number, struct slice content);
-/* Append an entry without a command, unless one is waiting to be committed. */
-void engine_barrier(struct engine *en);
-/* This member leads now. */
-void engine_lead(struct engine *en);
-void engine_on_timer(struct timer *t, void *arg);
-
-/* The keys with the index of the last entry. */
-ERR_RESULT enum err engine_save(const struct engine *en, struct buf *out);
-/* What is older than the present state is ignored. */
-ERR_RESULT enum err engine_restore(struct engine *en, struct slice bytes);
-/* The file "state"; no file is none. A damaged one is ignored. */
-ERR_RESULT enum err engine_load(struct engine *en);
-/* Write it a last time, after the loop has stopped. Turns the loop while writes are pending. */
-void engine_dump(struct engine *en);

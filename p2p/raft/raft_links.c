@@ -3,7 +3,7 @@
  *     messages   a unidirectional stream for as long as the connection lasts
  *     snapshot   a unidirectional stream of its own, so that heartbeats do not wait
  *                behind it
- *     request    a bidirectional stream: calls of consensus_calls.c
+ *     request    a bidirectional stream: calls of consensus.c
  *
  * Messages may be lost: Raft sends again what matters. So nothing waits for a connection,
  * and a connection without a sign of life is given up early. */

@@ -88,12 +88,7 @@ size_t __wrap_frames_unsent(const struct frames *f)
     return 0;
 }
 
-/* These two would start and stop the process. */
-MOCK(consensus_look);
-void __wrap_consensus_look(struct consensus *c)
-{
-}
-
+/* The real function would stop the process. */
 MOCK(consensus_retire);
 void __wrap_consensus_retire(struct consensus *c, uint64_t epoch,
                              const char *why)
@@ -156,6 +151,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     input = (struct slice){data + 2, len - 2};
     REQUIRE_OK(consensus_new(&cfg, &c));
     c->is_in = true;
+    c->is_looking = true; /* so that no request starts a change of voters */
     c->seat = (struct raft_seat){.epoch = OWN_EPOCH, .id = OWN_ID};
     c->frames = (struct frames *)&mock;
     c->state.is_leader = c->state.has_leader = (flags & IS_LEADER) != 0;
