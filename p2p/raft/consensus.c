@@ -14,6 +14,7 @@
  * member to do that. */
 #include "raft/consensus.h"
 
+#include <assert.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -439,7 +440,7 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
 /* Requests that the process did not answer may have been carried out. */
 static void drop_calls(struct consensus *c)
 {
-    struct engine_result r = {.status = ENGINE_LOST};
+    struct engine_result r = {.status = ERR_TIMEOUT};
     struct engine_call *call;
 
     for (size_t it = 0; (call = map_next(&c->calls, &it, NULL)) != NULL;
@@ -1024,7 +1025,7 @@ static void on_changed(struct engine_call *call, const struct engine_result *r,
 {
     struct consensus *c = LIST_ENTRY(call, struct consensus, change);
 
-    if (r->status == ENGINE_OK)
+    if (r->status == ERR_OK)
         consensus_look(c);
 }
 
@@ -1081,12 +1082,29 @@ static void change_servers(struct consensus *c)
 
 /* ---- response encoding ----------------------------------------------------*/
 
+/* On the wire a status is a pair: an index in this table, then the number of kv_encode_status().
+ * The second number counts only if the first is 0. */
+static const enum err call_statuses[] = {
+    ERR_OK, ERR_UNREACHABLE, ERR_TIMEOUT, ERR_BUSY, ERR_NO_SPACE, ERR_REFUSED};
+#define CALL_STATUSES_LEN (sizeof call_statuses / sizeof *call_statuses)
+
+static uint64_t encode_call_status(enum err status)
+{
+    for (size_t i = 0; i < CALL_STATUSES_LEN; i++)
+        if (call_statuses[i] == status)
+            return i;
+    assert(kv_encode_status(status) > 0);
+    return 0;
+}
+
 enum err raft_put_answer(struct buf *out, const struct raft_answer *a)
 {
     const struct engine_result *r = &a->result;
-    const uint64_t v[] = {a->status,     a->epoch,        a->id,
-                          a->has_leader, r->write.status, r->write.revision,
-                          r->revision,   r->entries,      r->has_more};
+    uint64_t call = encode_call_status(r->status);
+    uint64_t command = call == 0 ? (uint64_t)kv_encode_status(r->status) : 0;
+    const uint64_t v[] = {call,          a->epoch,   a->id,
+                          a->has_leader, command,    r->key_revision,
+                          r->revision,   r->entries, r->has_more};
     enum err e = buf_add_varints(out, v, sizeof v / sizeof *v);
 
     if (e == ERR_OK)
@@ -1100,23 +1118,24 @@ enum err raft_read_answer(struct slice bytes, struct raft_answer *out)
     struct raft_answer a = {0};
     struct cursor c;
     uint64_t v[9];
+    enum err status;
 
     cursor_init(&c, bytes.ptr, bytes.len);
-    if (!cursor_varints(&c, v, 9) || v[0] > ENGINE_REFUSED ||
-        v[4] > KV_FORGOTTEN || v[7] > KV_MAX_KEYS ||
+    if (!cursor_varints(&c, v, 9) || v[0] >= CALL_STATUSES_LEN ||
+        !kv_decode_status(v[4], &status) || v[7] > KV_MAX_KEYS ||
         !cursor_bytes(&c, leader, sizeof leader) ||
         (v[3] != 0 && node_id_from_bytes(leader, &a.leader) != ERR_OK))
         return ERR_PROTO;
-    a.status = (enum engine_status)v[0];
+
     a.epoch = v[1];
     a.id = v[2];
     a.has_leader = v[3] != 0;
-    a.result = (struct engine_result){
-        .status = a.status,
-        .write = {.status = (enum kv_status)v[4], .revision = v[5]},
-        .revision = v[6],
-        .entries = (size_t)v[7],
-        .has_more = v[8] != 0};
+    a.result = (struct engine_result){.status = v[0] != 0 ? call_statuses[v[0]]
+                                                          : status,
+                                      .key_revision = v[5],
+                                      .revision = v[6],
+                                      .entries = (size_t)v[7],
+                                      .has_more = v[8] != 0};
     a.entries = (struct slice){c.ptr, cursor_left(&c)};
     *out = a;
     return ERR_OK;
@@ -1263,17 +1282,20 @@ static void take_wait_result(struct consensus_wait *w,
                              struct slice entries)
 {
     switch (r->status) {
-    case ENGINE_OK:
-        finish_wait(w, ERR_OK, r, entries);
-        break;
-    case ENGINE_NO_SPACE:
+
+    case ERR_NO_SPACE:
         finish_wait(w, w->was_sent ? ERR_TIMEOUT : ERR_NO_SPACE, r, entries);
         break;
-    case ENGINE_LOST:
+    case ERR_TIMEOUT:
         w->was_sent = w->kind == RAFT_ASK_WRITE;
         /* fall through */
-    default:
+    case ERR_UNREACHABLE:
+    case ERR_BUSY:
+    case ERR_REFUSED:
         try_later(w->c);
+        break;
+    default:
+        finish_wait(w, r->status, r, entries);
     }
 }
 
@@ -1296,7 +1318,7 @@ static void on_answer(enum err e, const struct raft_answer *a, void *arg)
         try_later(c);
         return;
     }
-    if (a->status == ENGINE_NOT_LEADER) {
+    if (a->result.status == ERR_UNREACHABLE) {
         c->has_hint = a->has_leader;
         c->hint = a->leader;
     }
@@ -1381,7 +1403,7 @@ static struct consensus_wait *new_wait(struct consensus *c,
                                        uint64_t timeout_ms,
                                        consensus_done_fn *done, void *arg)
 {
-    enum err e = !c->is_in                   ? ERR_NOT_FOUND
+    enum err e = !c->is_in                   ? ERR_UNSUPPORTED
                  : c->is_closing             ? ERR_CLOSED
                  : c->waits_len >= WAITS_MAX ? ERR_LIMIT
                  : kind == RAFT_ASK_WRITE &&
@@ -1484,8 +1506,7 @@ static void on_asked_result(struct engine_call *call,
                             const struct engine_result *r, struct slice entries)
 {
     struct raft_asked *x = LIST_ENTRY(call, struct raft_asked, call);
-    struct raft_answer a = {
-        .status = r->status, .result = *r, .entries = entries};
+    struct raft_answer a = {.result = *r, .entries = entries};
 
     stream_set_ops(x->stream, NULL, NULL);
     send_answer(x->c, x->stream, &a);
@@ -1502,7 +1523,7 @@ static const struct stream_ops asked_ops = {.closed = on_asked_closed};
 static void pass_on(struct consensus *c, struct stream *s,
                     enum raft_ask_kind kind, struct slice content)
 {
-    struct raft_answer a = {.status = ENGINE_NOT_LEADER};
+    struct raft_answer a = {.result.status = ERR_UNREACHABLE};
     struct raft_asked *x;
     enum err e;
 
@@ -1557,7 +1578,7 @@ void calls_asked(struct consensus *c, struct stream *s,
                  const struct node_id *from, struct slice request)
 {
     struct member_said *m = consensus_said(c, from);
-    struct raft_answer a = {.status = ENGINE_OK};
+    struct raft_answer a = {.result.status = ERR_OK};
     struct node_id left;
     struct cursor in;
     uint64_t id;
@@ -1596,7 +1617,7 @@ void calls_asked(struct consensus *c, struct stream *s,
         return;
     }
     if (c->frames == NULL || !c->state.is_leader)
-        a.status = ENGINE_NOT_LEADER;
+        a.result.status = ERR_UNREACHABLE;
     flags = consensus_response_flags(c, m);
     a.entries = (struct slice){&flags, sizeof flags};
     a.result.revision = c->state.revision;
@@ -1685,7 +1706,7 @@ static void leave_cluster(struct consensus *c)
     size_t it = 0;
 
     c->is_in = false;
-    calls_end(c, ERR_NOT_FOUND);
+    calls_end(c, ERR_UNSUPPORTED);
     request_close(c);
     if (c->frames != NULL)
         c->ending = c->frames;
@@ -1773,7 +1794,7 @@ enum err consensus_recover(struct consensus *c, struct errmsg *em)
     consensus_get_info(c, &info);
     if (info.state == CONSENSUS_NONE) {
         err_set(em, "this node belongs to no cluster with a list of members");
-        return ERR_NOT_FOUND;
+        return ERR_UNSUPPORTED;
     }
     if (info.has_leader) {
         err_set(em, "the cluster has a majority; nothing is lost");
@@ -1805,7 +1826,7 @@ static enum err consensus_predict_write(const struct consensus *c)
     const struct member_said *leader = remote_leader(c);
 
     if (!c->is_in)
-        return ERR_NOT_FOUND;
+        return ERR_UNSUPPORTED;
     if (c->state.is_leader)
         return c->state.is_full ? ERR_NO_SPACE : ERR_OK;
     if (leader != NULL)

@@ -84,7 +84,7 @@ void consensus_leave(struct consensus *c, const struct node_id *id,
                      consensus_left_fn *done, void *arg);
 
 /* The majority of voters is gone for good: go on with what this member has.
- *   ERR_NOT_FOUND  this node is in no cluster
+ *   ERR_UNSUPPORTED  this node is in no cluster
  *   ERR_EXISTS     the cluster has a leader
  *   ERR_IO         Raft cannot run on this node */
 ERR_RESULT enum err consensus_recover(struct consensus *c, struct errmsg *em);
@@ -116,7 +116,7 @@ struct consensus_beats {
 
 struct consensus_info {
     enum consensus_state state;
-    /* What a write would meet now: ERR_OK, ERR_UNREACHABLE, ERR_NO_SPACE or ERR_NOT_FOUND. A
+    /* What a write would meet now: ERR_OK, ERR_UNREACHABLE, ERR_NO_SPACE or ERR_UNSUPPORTED. A
      * node whose process has failed forwards writes, so this may be ERR_OK there too. */
     enum err write;
     const char *why; /* "" or a sentence without its full stop; borrowed */
@@ -134,13 +134,14 @@ bool consensus_hears(const struct consensus *c, const struct node_id *id);
 
 /* ---- keys -----------------------------------------------------------------*/
 
-/* ERR_OK: see result.
- *   ERR_UNREACHABLE  no leader in time: nothing was done
- *   ERR_TIMEOUT      a write may have been done, or may still be
- *   ERR_LIMIT        too many at a time
- *   ERR_NO_SPACE     on the disks of most voters
- *   ERR_NOT_FOUND    this node is in no such cluster
- *   ERR_CLOSED, ERR_NOMEM */
+/* `e` is the status of struct kv_result if the leader has processed the call, and otherwise:
+ *   ERR_UNREACHABLE  no leader was reached in time; nothing was done
+ *   ERR_TIMEOUT      the write may have been applied, or may still be applied
+ *   ERR_LIMIT        too many calls are pending
+ *   ERR_NO_SPACE     the disks of most voters are full
+ *   ERR_UNSUPPORTED  this node is not in a cluster with a member list
+ *   ERR_CLOSED, ERR_NOMEM
+ * A read of a missing key succeeds with no entries. */
 typedef void consensus_done_fn(enum err e, const struct engine_result *result,
                                struct slice entries, void *arg);
 

@@ -141,7 +141,6 @@ enum raft_ask_kind {
 };
 
 struct raft_answer {
-    enum engine_status status;
     uint64_t epoch;
     uint64_t id; /* of the member that answers */
     bool has_leader;

@@ -340,8 +340,7 @@ static void reply(struct engine *en, const struct engine_result *r,
         engine_send(en, FRAME_RESULT, engine_bytes(r, sizeof *r), entries);
 }
 
-static void engine_reply(struct engine *en, uint64_t number,
-                         enum engine_status status)
+static void engine_reply(struct engine *en, uint64_t number, enum err status)
 {
     struct engine_result r = {.number = number, .status = status};
 
@@ -399,8 +398,9 @@ static void on_written(struct raft_apply *req, int status, void *result)
     struct engine_write *w = LIST_ENTRY(req, struct engine_write, req);
     struct engine *en = w->en;
     struct engine_result r = {.number = w->number,
-                              .status = status == 0 ? ENGINE_OK : ENGINE_LOST,
-                              .write = w->result};
+                              .status =
+                                  status == 0 ? w->result.status : ERR_TIMEOUT,
+                              .key_revision = w->result.revision};
     uint64_t index = req->index;
 
     reply(en, &r, (struct slice){0});
@@ -409,16 +409,15 @@ static void on_written(struct raft_apply *req, int status, void *result)
     take_over(en);
 }
 
-static enum engine_status status_of(int rc)
+static enum err status_of(int rc)
 {
     if (rc == RAFT_NOTLEADER)
-        return ENGINE_NOT_LEADER;
-    return rc == RAFT_NOSPACE ? ENGINE_NO_SPACE : ENGINE_BUSY;
+        return ERR_UNREACHABLE;
+    return rc == RAFT_NOSPACE ? ERR_NO_SPACE : ERR_BUSY;
 }
 
 /* ERR_OK: on_written() follows. */
-static enum engine_status append(struct engine *en, uint64_t number,
-                                 struct slice command)
+static enum err append(struct engine *en, uint64_t number, struct slice command)
 {
     struct raft_buffer buf = {.len = command.len};
     struct engine_write *w = NULL;
@@ -436,7 +435,7 @@ static enum engine_status append(struct engine *en, uint64_t number,
         rc = raft_apply(&en->raft, &w->req, &buf, 1, on_written);
     }
     if (rc == 0)
-        return ENGINE_OK;
+        return ERR_OK;
     raft_free(buf.base);
     if (w != NULL)
         (void)map_remove(&en->writes, &index);
@@ -447,23 +446,22 @@ static enum engine_status append(struct engine *en, uint64_t number,
 static void engine_write(struct engine *en, uint64_t number,
                          struct slice command)
 {
-    struct engine_result invalid = {.number = number,
-                                    .write.status = KV_INVALID};
-    enum engine_status status = ENGINE_NOT_LEADER;
+
+    enum err status = ERR_UNREACHABLE;
     struct kv_command c;
 
     /* In the log it would stop every member: see engine_apply(). */
     if (kv_read_command(command.ptr, command.len, &c) != ERR_OK) {
-        reply(en, &invalid, (struct slice){0});
+        engine_reply(en, number, ERR_PARSE);
         return;
     }
     if (en->old != NULL)
-        status = ENGINE_BUSY;
+        status = ERR_BUSY;
     else if (en->is_started && raft_state(&en->raft) == RAFT_LEADER)
         status = engine_check_space(en);
-    if (status == ENGINE_OK)
+    if (status == ERR_OK)
         status = append(en, number, command);
-    if (status != ENGINE_OK)
+    if (status != ERR_OK)
         engine_reply(en, number, status);
 }
 
@@ -475,7 +473,7 @@ static bool propose(struct engine *en, const struct kv_command *c)
 
     buf_init(&out, KV_COMMAND_MAX);
     if (kv_put_command(&out, c) == ERR_OK)
-        is_taken = append(en, 0, engine_bytes(out.ptr, out.len)) == ENGINE_OK;
+        is_taken = append(en, 0, engine_bytes(out.ptr, out.len)) == ERR_OK;
     buf_clear(&out);
     return is_taken;
 }
@@ -585,7 +583,7 @@ void engine_apply(struct engine *en, uint64_t index, struct slice command)
     en->applied = index;
     if (w != NULL)
         w->result = result;
-    if (result.status != KV_DONE)
+    if (result.status != ERR_OK)
         return;
     if (c.kind == KV_RENEW)
         renew_lease(en, c.key);
@@ -682,7 +680,7 @@ static void on_barrier(struct raft_barrier *req, int status)
         if (status == 0)
             answer_read(en, w->number, w->content);
         else
-            engine_reply(en, w->number, ENGINE_NOT_LEADER);
+            engine_reply(en, w->number, ERR_UNREACHABLE);
         list_remove(&w->node);
         en->reads_len--;
         free(w);
@@ -718,13 +716,13 @@ static void engine_read(struct engine *en, uint64_t number,
         return;
     }
     if (!en->is_started || raft_state(&en->raft) != RAFT_LEADER) {
-        engine_reply(en, number, ENGINE_NOT_LEADER);
+        engine_reply(en, number, ERR_UNREACHABLE);
         return;
     }
     w = en->reads_len < ENGINE_MAX_READS ? malloc(sizeof *w + content.len)
                                          : NULL;
     if (w == NULL) {
-        engine_reply(en, number, ENGINE_BUSY);
+        engine_reply(en, number, ERR_BUSY);
         return;
     }
     *w = (struct engine_wait){.number = number, .is_behind = en->has_barrier};
@@ -1073,8 +1071,7 @@ static void on_member_changed(struct raft_change *req, int status)
     struct engine *en = req->data;
 
     en->is_changing = false;
-    engine_reply(en, en->change_number,
-                 status == 0 ? ENGINE_OK : ENGINE_REFUSED);
+    engine_reply(en, en->change_number, status == 0 ? ERR_OK : ERR_REFUSED);
     engine_look(en);
 }
 
@@ -1105,15 +1102,15 @@ static int change_member(struct engine *en, const struct engine_member *m)
 
 static void on_member(struct engine *en, uint64_t number, struct slice content)
 {
-    enum engine_status status = ENGINE_OK;
+    enum err status = ERR_OK;
     struct engine_member m;
     int rc = 0;
 
     memcpy(&m, content.ptr, sizeof m);
     if (!en->is_started || raft_state(&en->raft) != RAFT_LEADER) {
-        status = ENGINE_NOT_LEADER;
+        status = ERR_UNREACHABLE;
     } else if (en->is_changing) {
-        status = ENGINE_BUSY;
+        status = ERR_BUSY;
     } else {
         en->change.data = en;
         en->change_number = number;
@@ -1122,9 +1119,9 @@ static void on_member(struct engine *en, uint64_t number, struct slice content)
     if (rc != 0) {
         /* libraft keeps the request after some errors, and would call back later. */
         en->raft.legacy.change = NULL;
-        status = ENGINE_REFUSED;
+        status = ERR_REFUSED;
     }
-    if (status != ENGINE_OK)
+    if (status != ERR_OK)
         engine_reply(en, number, status);
     else
         en->is_changing = true;

@@ -42,7 +42,7 @@
     X(8, LEVEL)   /* uint32_t: the cluster's feature level has risen */        \
     /* from the process */                                                     \
     X(20, SEND)    /* id, node, message */                                     \
-    X(21, RESULT)  /* number, enum engine_status, and what belongs to it */    \
+    X(21, RESULT)  /* struct engine_result, entries */                         \
     X(22, STATE)   /* struct engine_state */                                   \
     X(23, CHANGE)  /* one change of a key */                                   \
     X(24, LOG)     /* level, text */                                           \
@@ -108,20 +108,16 @@ struct engine_read {
     size_t key_len, after_len;
 };
 
-/* FRAME_RESULT: the number, this, and entries */
-enum engine_status {
-    ENGINE_OK,
-    ENGINE_NOT_LEADER, /* nothing was done */
-    ENGINE_LOST,     /* the leader has changed: it may have been done, or not */
-    ENGINE_BUSY,     /* too much at a time; nothing was done */
-    ENGINE_NO_SPACE, /* on the disks of most voters; nothing was done */
-    ENGINE_REFUSED   /* a change of members that is not possible */
-};
-
+/* FRAME_RESULT. The status is that of struct kv_result, or:
+ *   ERR_UNREACHABLE  this member is not the leader; nothing was done
+ *   ERR_TIMEOUT      the leader has changed; the command may have been applied
+ *   ERR_BUSY         too many requests are pending; nothing was done
+ *   ERR_NO_SPACE     the disks of most voters are full; nothing was done
+ *   ERR_REFUSED      the change to the server list is not possible */
 struct engine_result {
     uint64_t number;
-    enum engine_status status;
-    struct kv_result write; /* WRITE */
+    enum err status;
+    uint64_t key_revision; /* WRITE: kv_result.revision */
     /* READ: entries follow; see consensus_next_entry() */
     uint64_t revision;
     size_t entries;

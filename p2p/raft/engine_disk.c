@@ -129,7 +129,7 @@ static struct voter_space count_space(const struct engine *en)
     return s;
 }
 
-enum engine_status engine_check_space(struct engine *en)
+enum err engine_check_space(struct engine *en)
 {
     uint64_t now = loop_now_ms(en->loop);
     struct voter_space s = {0};
@@ -139,11 +139,11 @@ enum engine_status engine_check_space(struct engine *en)
     if (s.low == 0 || 2 * s.sufficient > s.voters) {
         en->had_space_ms = now;
         en->is_full = false;
-        return ENGINE_OK;
+        return ERR_OK;
     }
     /* A member that started on a full disk allocates a segment only when an entry waits. */
     if (s.is_any_exhausted)
         engine_barrier(en);
     en->is_full = now - en->had_space_ms >= FULL_AFTER_MS;
-    return en->is_full ? ENGINE_NO_SPACE : ENGINE_BUSY;
+    return en->is_full ? ERR_NO_SPACE : ERR_BUSY;
 }

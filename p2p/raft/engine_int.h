@@ -120,8 +120,8 @@ void engine_probe_disk(struct engine *en);
 _Noreturn void engine_fail_start(struct engine *en, int rc);
 /* `m` is the result of an AppendEntries. */
 void engine_note_capacity(struct engine *en, const struct raft_message *m);
-/* Can most voters store a write? ENGINE_BUSY: not at this moment. Updates `is_full`. */
-enum engine_status engine_check_space(struct engine *en);
+/* Can most voters store a write? ERR_BUSY: not at this moment. Updates `is_full`. */
+enum err engine_check_space(struct engine *en);
 
 /* ---- snapshots (engine_snapshots.c) ---------------------------------------*/
 

@@ -35,6 +35,27 @@ struct kv {
 
 /* ---- commands as bytes ----------------------------------------------------*/
 
+/* The indexes are stored and sent, and never change. */
+static const enum err statuses[] = {ERR_OK,        ERR_CONFLICT, ERR_NOT_FOUND,
+                                    ERR_TOO_LARGE, ERR_PARSE,    ERR_RANGE};
+#define STATUSES_LEN (sizeof statuses / sizeof *statuses)
+
+int kv_encode_status(enum err status)
+{
+    for (size_t i = 0; i < STATUSES_LEN; i++)
+        if (statuses[i] == status)
+            return (int)i;
+    return -1;
+}
+
+bool kv_decode_status(uint64_t number, enum err *out)
+{
+    if (number >= STATUSES_LEN)
+        return false;
+    *out = statuses[number];
+    return true;
+}
+
 static enum err put_slice(struct buf *out, struct slice s)
 {
     enum err e = buf_add_varint(out, s.len);
@@ -252,7 +273,7 @@ static bool is_repeated(struct kv_session *s, const struct kv_command *c,
     if (s->last < c->number)
         s->last = c->number;
     if (c->number < s->answered || s->last - c->number >= KV_WINDOW) {
-        *out = (struct kv_result){.status = KV_FORGOTTEN};
+        *out = (struct kv_result){.status = ERR_RANGE};
         return true;
     }
     if (!s->is_known[slot])
@@ -292,7 +313,7 @@ static void remove_item(struct kv_step *s)
     free(s->old);
 }
 
-static enum err put_item(struct kv_step *s, enum kv_status *status)
+static enum err put_item(struct kv_step *s, enum err *status)
 {
     const struct kv_command *c = s->c;
     struct kv *kv = s->kv;
@@ -301,7 +322,7 @@ static enum err put_item(struct kv_step *s, enum kv_status *status)
 
     if ((s->old == NULL && kv->len >= KV_MAX_KEYS) ||
         kv->bytes - old_size + c->key.len + c->value.len > KV_MAX_BYTES) {
-        *status = KV_FULL;
+        *status = ERR_TOO_LARGE;
         return ERR_OK;
     }
     it = make_item(c->key, c->value);
@@ -338,23 +359,23 @@ static enum err carry_out(struct kv_step *s, struct kv_result *out)
     const struct kv_command *c = s->c;
     enum err e = ERR_OK;
 
-    out->status = KV_DONE;
+    out->status = ERR_OK;
     out->revision = s->old != NULL ? s->old->e.revision : 0;
     if (c->kind != KV_LOAD && !is_met(c, s->old)) {
-        out->status = KV_FAILED;
+        out->status = ERR_CONFLICT;
         return ERR_OK;
     }
     if (c->kind == KV_PUT || c->kind == KV_LOAD) {
         e = put_item(s, &out->status);
-        if (e == ERR_OK && out->status == KV_DONE)
+        if (e == ERR_OK && out->status == ERR_OK)
             out->revision = s->old->e.revision;
     } else if (s->old == NULL ||
                (c->kind != KV_DELETE && s->old->e.ttl_ms == 0)) {
-        out->status = KV_MISSING;
+        out->status = ERR_NOT_FOUND;
     } else if (c->kind == KV_RENEW) {
         s->old->e.renewals++;
     } else if (c->kind == KV_EXPIRE && s->old->e.renewals != c->renewals) {
-        out->status = KV_FAILED;
+        out->status = ERR_CONFLICT;
     } else {
         remove_item(s);
         out->revision = s->kv->revision;
@@ -372,7 +393,7 @@ enum err kv_apply(struct kv *kv, const uint8_t *bytes, size_t len,
     enum err e;
 
     if (kv_read_command(bytes, len, &c) != ERR_OK) {
-        *out = (struct kv_result){.status = KV_INVALID};
+        *out = (struct kv_result){.status = ERR_PARSE};
         return ERR_OK;
     }
     if (c.session != 0) {
@@ -382,7 +403,7 @@ enum err kv_apply(struct kv *kv, const uint8_t *bytes, size_t len,
     }
     if (c.kind == KV_BEGIN) {
         kv->revision = kv->revision > c.revision ? kv->revision : c.revision;
-        *out = (struct kv_result){.status = KV_DONE, .revision = kv->revision};
+        *out = (struct kv_result){.status = ERR_OK, .revision = kv->revision};
         return ERR_OK;
     }
     s.at = find(kv, c.key, &is_there);
@@ -418,8 +439,11 @@ static enum err save_session(const struct kv_session *s, struct buf *out)
         const struct kv_result *r = &s->results[n % KV_WINDOW];
 
         if (s->is_known[n % KV_WINDOW])
-            e = buf_add_varints(out, (uint64_t[]){n, r->status, r->revision},
-                                3);
+            e = buf_add_varints(
+                out,
+                (uint64_t[]){n, (uint64_t)kv_encode_status(r->status),
+                             r->revision},
+                3);
     }
     return e;
 }
@@ -476,7 +500,7 @@ static enum err restore_session(struct kv *kv, struct cursor *in)
 {
     struct kv_session *s;
     uint64_t id, v[3], r[3];
-    enum err e;
+    enum err e, status;
 
     if (!cursor_u64le(in, &id) || !cursor_varints(in, v, 3) ||
         v[2] > KV_WINDOW || map_get(&kv->by_id, &id) != NULL)
@@ -488,11 +512,11 @@ static enum err restore_session(struct kv *kv, struct cursor *in)
     s->last = v[1];
     for (uint64_t i = 0; i < v[2]; i++) {
         if (!cursor_varints(in, r, 3) || r[0] > s->last ||
-            s->last - r[0] >= KV_WINDOW || r[1] > KV_FORGOTTEN)
+            s->last - r[0] >= KV_WINDOW || !kv_decode_status(r[1], &status))
             return ERR_CORRUPT;
         s->is_known[r[0] % KV_WINDOW] = true;
-        s->results[r[0] % KV_WINDOW] = (struct kv_result){
-            .status = (enum kv_status)r[1], .revision = r[2]};
+        s->results[r[0] % KV_WINDOW] =
+            (struct kv_result){.status = status, .revision = r[2]};
     }
     return ERR_OK;
 }

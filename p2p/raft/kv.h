@@ -83,21 +83,22 @@ struct kv_command {
     uint64_t renewals; /* of EXPIRE */
 };
 
-/* Numbers are part of the protocol. */
-enum kv_status {
-    KV_DONE = 0,
-    KV_FAILED = 1,  /* the condition is not met */
-    KV_MISSING = 2, /* no such key */
-    KV_FULL = 3,    /* KV_MAX_KEYS or KV_MAX_BYTES */
-    KV_INVALID = 4, /* malformed, or of a later version */
-    KV_FORGOTTEN =
-        5 /* it may have been carried out; the result is not known any more */
+/* The outcome of a command. Every member computes the same one:
+ *   ERR_OK
+ *   ERR_CONFLICT   the condition is not met
+ *   ERR_NOT_FOUND  the key does not exist
+ *   ERR_TOO_LARGE  KV_MAX_KEYS or KV_MAX_BYTES would be exceeded
+ *   ERR_PARSE      the command is malformed, or comes from a later version
+ *   ERR_RANGE      the command may have been applied, but its result has left the session's window */
+struct kv_result {
+    enum err status;
+    uint64_t revision; /* ERR_OK: of the change; otherwise of the key, or 0 */
 };
 
-struct kv_result {
-    enum kv_status status;
-    uint64_t revision; /* DONE: of the change; else that of the key now, or 0 */
-};
+/* The number of a status in snapshots and on the wire; -1 if no command has that outcome. */
+int kv_encode_status(enum err status);
+/* False: the number is unknown. */
+bool kv_decode_status(uint64_t number, enum err *out);
 
 /* Append a command as bytes, padded to a multiple of 8. ERR_INVALID, ERR_TOO_LARGE,
  * ERR_NOMEM */

@@ -104,8 +104,13 @@ static void on_agreed(enum err e, const struct engine_result *r,
 {
     struct channel_change *x = arg;
 
-    if (e == ERR_OK && r->write.status != KV_DONE)
-        e = r->write.status == KV_FULL ? ERR_NO_SPACE : ERR_TIMEOUT;
+    /* The caller expects the errors of the catalogue. */
+    if (e == ERR_TOO_LARGE)
+        e = ERR_NO_SPACE;
+    else if (e == ERR_RANGE || e == ERR_PARSE)
+        e = ERR_TIMEOUT;
+    else if (e == ERR_UNSUPPORTED)
+        e = ERR_NOT_FOUND;
     if (e != ERR_OK) {
         x->done(e, x->arg);
         free(x);

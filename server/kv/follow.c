@@ -40,7 +40,7 @@ static void end_read(struct kv_follow *f, enum err e)
         free(f);
     else if (f->is_stale)
         begin_read(f);
-    else if (e == ERR_OK || e == ERR_NOT_FOUND)
+    else if (e == ERR_OK || e == ERR_UNSUPPORTED)
         f->cfg.end(f->cfg.arg);
 }
 

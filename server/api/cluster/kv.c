@@ -21,7 +21,6 @@
 
 /* ---- on the loop: keys --------------------------------------------------*/
 
-/* ERR_NOT_FOUND: the node is in no cluster with a list of members. */
 struct kv_job {
     struct http_job job;
     bool is_write;
@@ -123,7 +122,7 @@ static void kv_release(void *arg)
 void reply_kv_err(struct call *c, const struct http_job *job)
 {
     switch (job->err) {
-    case ERR_NOT_FOUND:
+    case ERR_UNSUPPORTED:
         reply_problem(c, PROBLEM_NO_CLUSTER,
                       "these keys need a cluster with a list of members");
         break;
@@ -236,44 +235,43 @@ static bool read_kv_condition(struct call *c, struct kv_command *out)
 static void written(struct call *c)
 {
     const struct kv_job *job = c->job;
-    const struct kv_result *r = &job->result.write;
+    uint64_t revision = job->result.key_revision;
 
-    if (job->job.err != ERR_OK) {
-        reply_kv_err(c, &job->job);
-        return;
-    }
-    switch (r->status) {
-    case KV_DONE:
+    switch (job->job.err) {
+    case ERR_OK:
         if (job->command.kind == KV_DELETE) {
             reply_no_content(c);
             break;
         }
         reply_json(c, 200,
                    json_pack("{s:s, s:o}", "key", job->key, "revision",
-                             json_u64(r->revision)));
-        put_revision(c, r->revision);
+                             json_u64(revision)));
+        put_revision(c, revision);
         break;
-    case KV_FAILED:
+    case ERR_CONFLICT:
         reply_problem(c, PROBLEM_PRECONDITION_FAILED,
-                      r->revision == 0 ? "there is no such key"
-                                       : "its revision is %" PRIu64,
-                      r->revision);
-        if (r->revision != 0)
-            put_revision(c, r->revision);
+                      revision == 0 ? "there is no such key"
+                                    : "its revision is %" PRIu64,
+                      revision);
+        if (revision != 0)
+            put_revision(c, revision);
         break;
-    case KV_MISSING:
+    case ERR_NOT_FOUND:
         reply_problem(c, PROBLEM_KV_NOT_FOUND, "%.200s", job->key);
         break;
-    case KV_FULL:
+    case ERR_TOO_LARGE:
         reply_problem(c, PROBLEM_KV_FULL,
                       "at most %d keys, and %u MiB of keys and values",
                       KV_MAX_KEYS, KV_MAX_BYTES >> 20);
         break;
-    case KV_FORGOTTEN:
+    case ERR_RANGE:
         reply_problem(c, PROBLEM_KV_UNKNOWN, "its result was forgotten");
         break;
-    default:
+    case ERR_PARSE:
         reply_problem(c, PROBLEM_INTERNAL, "the command is malformed");
+        break;
+    default:
+        reply_kv_err(c, &job->job);
     }
 }
 

@@ -248,10 +248,11 @@ static void on_written(enum err e, const struct engine_result *r,
 {
     struct change_job *job = arg;
 
-    if (e != ERR_OK && job_is_open(&job->job))
+    if ((e == ERR_UNREACHABLE || e == ERR_TIMEOUT) && job_is_open(&job->job))
         kv_describe_missing(job->job.daemon, &job->job.em);
-    if (e == ERR_OK && r->write.status == KV_FULL)
-        e = ERR_TOO_LARGE;
+    /* Removing a setting that is not shared succeeds. */
+    if (e == ERR_NOT_FOUND || e == ERR_RANGE)
+        e = ERR_OK;
     job->done++;
     if (e == ERR_OK && job->done < job->len && job_is_open(&job->job))
         write_next(job);

@@ -174,7 +174,7 @@ TEST(engine, it_refuses_to_append_an_unknown_command)
     buf_clear(&command);
     CHECK_EQ_U64(receive_frame(), FRAME_RESULT);
     memcpy(&result, frame, sizeof result);
-    CHECK_EQ_U64(result.write.status, KV_INVALID);
+    CHECK_EQ_U64(result.status, ERR_PARSE);
     (void)end_process();
 }
 

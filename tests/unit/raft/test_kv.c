@@ -74,7 +74,7 @@ TEST(kv, keys_are_in_order_and_each_change_has_a_revision)
     CHECK_EQ_U64(told, 5);
     CHECK_EQ_U64(
         apply((struct kv_command){.kind = KV_DELETE, .key = text("a")}).status,
-        KV_MISSING);
+        ERR_NOT_FOUND);
     kv_free(kv);
 }
 
@@ -87,17 +87,17 @@ TEST(kv, a_condition_that_does_not_hold_changes_nothing)
     struct kv_result r;
 
     open_kv();
-    CHECK_EQ_U64(apply(c).status, KV_FAILED);
+    CHECK_EQ_U64(apply(c).status, ERR_CONFLICT);
     put("k", "old");
     c.condition = KV_ABSENT;
     r = apply(c);
-    CHECK(r.status == KV_FAILED && r.revision == 1);
+    CHECK(r.status == ERR_CONFLICT && r.revision == 1);
     c.condition = KV_REVISION;
     c.revision = 7;
-    CHECK_EQ_U64(apply(c).status, KV_FAILED);
+    CHECK_EQ_U64(apply(c).status, ERR_CONFLICT);
     check_value("k", "old");
     c.revision = 1;
-    CHECK_EQ_U64(apply(c).status, KV_DONE);
+    CHECK_EQ_U64(apply(c).status, ERR_OK);
     check_value("k", "new");
     kv_free(kv);
 }
@@ -130,9 +130,9 @@ TEST(kv, a_command_that_comes_twice_is_carried_out_once)
     /* What was answered is not asked again; if so, nobody knows its result. */
     c.number = 300;
     c.answered = 300;
-    CHECK_EQ_U64(apply(c).status, KV_DONE);
+    CHECK_EQ_U64(apply(c).status, ERR_OK);
     c.number = c.answered = 2;
-    CHECK_EQ_U64(apply(c).status, KV_FORGOTTEN);
+    CHECK_EQ_U64(apply(c).status, ERR_RANGE);
     kv_free(kv);
 }
 
@@ -148,16 +148,16 @@ TEST(kv, a_key_expires_unless_it_was_renewed)
         .kind = KV_PUT, .key = text("lock"), .ttl_ms = 5000});
     apply((struct kv_command){.kind = KV_RENEW, .key = text("lock")});
     CHECK_EQ_U64(kv_get(kv, text("lock"))->revision, 1);
-    CHECK_EQ_U64(apply(c).status, KV_FAILED);
+    CHECK_EQ_U64(apply(c).status, ERR_CONFLICT);
     c.renewals = 1;
-    CHECK_EQ_U64(apply(c).status, KV_DONE);
+    CHECK_EQ_U64(apply(c).status, ERR_OK);
     CHECK_EQ_U64(kv_len(kv), 0);
 
     put("stays", "");
     CHECK_EQ_U64(
         apply((struct kv_command){.kind = KV_RENEW, .key = text("stays")})
             .status,
-        KV_MISSING);
+        ERR_NOT_FOUND);
     kv_free(kv);
 }
 
@@ -171,16 +171,16 @@ TEST(kv, there_is_an_end_of_room)
 
     memset(large, 'x', KV_VALUE_MAX);
     open_kv();
-    while (r.status == KV_DONE) {
+    while (r.status == ERR_OK) {
         snprintf(key, sizeof key, "%u", n++);
         c.key = text(key);
         r = apply(c);
     }
-    CHECK_EQ_U64(r.status, KV_FULL);
+    CHECK_EQ_U64(r.status, ERR_TOO_LARGE);
     CHECK_EQ_U64(kv_len(kv), KV_MAX_BYTES / KV_VALUE_MAX - 1);
     /* Smaller values still replace larger ones. */
-    CHECK_EQ_U64(put("0", "small").status, KV_DONE);
-    CHECK_EQ_U64(apply(c).status, KV_DONE);
+    CHECK_EQ_U64(put("0", "small").status, ERR_OK);
+    CHECK_EQ_U64(apply(c).status, ERR_OK);
     free(large);
     kv_free(kv);
 }
