@@ -17,7 +17,7 @@
 #include "images/boots.h"
 #include "images/copies.h"
 #include "images/leases.h"
-#include "raft/engine.h"
+#include "raft/process.h"
 #include "server/auth/tokens.h"
 #include "server/auth/users.h"
 #include "server/config/config.h"
@@ -120,8 +120,8 @@ static bool take_option(const char *flag, struct options *o)
 /* The node has started this process itself: see consensus_config.program. */
 static void run_raft(int argc, char **argv)
 {
-    if (argc == 3 && strcmp(argv[1], ENGINE_FLAG) == 0)
-        _exit((int)engine_run((int)strtol(argv[2], NULL, 10)));
+    if (argc == 3 && strcmp(argv[1], PROCESS_FLAG) == 0)
+        _exit((int)process_run((int)strtol(argv[2], NULL, 10)));
 }
 
 static void answer_questions(int argc, char **argv)

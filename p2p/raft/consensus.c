@@ -83,7 +83,7 @@ static void file_path(const struct consensus *c, const char *name,
     snprintf(out, PATH_MAX + 16, "%s/%s", c->dir, name);
 }
 
-enum err seat_save(const struct consensus *c)
+enum err consensus_save_member(const struct consensus *c)
 {
     char path[PATH_MAX + 16], cluster[HASH_TEXT_SIZE];
     struct buf text;
@@ -91,22 +91,22 @@ enum err seat_save(const struct consensus *c)
 
     if (mkdir(c->dir, 0700) != 0 && errno != EEXIST)
         return err_from_errno(errno);
-    hash_format(&c->seat.cluster, cluster);
+    hash_format(&c->member.cluster, cluster);
     buf_init(&text, 1024);
     e = buf_printf(&text,
                    "firn-raft 1\ncluster %s\nepoch %" PRIu64 "\nid %" PRIu64
                    "\nfirst %d\n",
-                   cluster, c->seat.epoch, c->seat.id, c->seat.is_first);
+                   cluster, c->member.epoch, c->member.id, c->member.is_first);
     file_path(c, MEMBER_FILE, path);
     if (e == ERR_OK)
         e = buf_save(&text, path);
     buf_clear(&text);
-    if (e != ERR_OK && c->failure == ENGINE_DONE)
+    if (e != ERR_OK && c->failure == PROCESS_OK)
         log_error(LOG_CLUSTER, "save %s: %s", path, err_text(e));
     return e;
 }
 
-static bool read_seat(FILE *f, struct raft_seat *out)
+static bool read_seat(FILE *f, struct raft_member *out)
 {
     char cluster[HASH_TEXT_SIZE];
     int is_first;
@@ -139,10 +139,10 @@ static bool seat_has_data(const struct consensus *c)
     return has_log(c) || has_file(c, STATE_FILE) || has_file(c, ASIDE_FILE);
 }
 
-bool seat_load(struct consensus *c, const struct hash *cluster)
+bool consensus_load_member(struct consensus *c, const struct hash *cluster)
 {
     char path[PATH_MAX + 16];
-    struct raft_seat s = {0};
+    struct raft_member s = {0};
     bool is_read;
     FILE *f;
 
@@ -160,7 +160,7 @@ bool seat_load(struct consensus *c, const struct hash *cluster)
     if (!s.is_first && !has_log(c))
         s.id = 0;
     s.cluster = *cluster;
-    c->seat = s;
+    c->member = s;
     return true;
 }
 
@@ -285,8 +285,8 @@ static void set_why(struct consensus *c, const char *fmt, ...)
 }
 
 /* NULL: Raft does not have this member in its list. */
-static const struct engine_server *find_server(const struct consensus *c,
-                                               const struct node_id *id)
+static const struct consensus_server *find_server(const struct consensus *c,
+                                                  const struct node_id *id)
 {
     for (size_t i = 0; i < c->state.servers_len; i++)
         if (node_id_equal(&c->servers[i].node, id))
@@ -307,17 +307,17 @@ static void delay_restart(struct consensus *c)
 }
 
 /* The process cannot run. A reason is logged once, however often the start is retried. */
-static void set_failure(struct consensus *c, enum engine_exit failure,
+static void set_failure(struct consensus *c, enum process_exit failure,
                         const char *reason)
 {
-    if (c->failure == ENGINE_DONE)
+    if (c->failure == PROCESS_OK)
         c->polled_revision = 0;
-    if (c->failure == ENGINE_DONE || strcmp(c->failure_reason, reason) != 0)
+    if (c->failure == PROCESS_OK || strcmp(c->failure_reason, reason) != 0)
         log_error(LOG_CLUSTER, "this node takes no part in Raft: %s", reason);
     c->failure = failure;
     snprintf(c->failure_reason, sizeof c->failure_reason, "%s", reason);
     delay_restart(c);
-    if (failure == ENGINE_INCAPABLE)
+    if (failure == PROCESS_INCAPABLE)
         c->restart_ms = UINT64_MAX;
 }
 
@@ -326,14 +326,14 @@ static void fail_to_start(struct consensus *c, const char *action, enum err e)
     char reason[CONSENSUS_WHY_SIZE];
 
     snprintf(reason, sizeof reason, "Raft cannot %s: %s", action, err_text(e));
-    set_failure(c, e == ERR_NO_SPACE ? ENGINE_DISK_FULL : ENGINE_FAILED,
+    set_failure(c, e == ERR_NO_SPACE ? PROCESS_DISK_FULL : PROCESS_FAILED,
                 reason);
 }
 
 /* Watchers must read all keys again. */
 static void report_reset(const struct consensus *c, uint64_t revision)
 {
-    struct engine_change x = {.is_reset = true, .revision = revision};
+    struct consensus_change x = {.is_reset = true, .revision = revision};
 
     if (c->cfg.changed != NULL)
         c->cfg.changed(&x, (struct slice){0}, (struct slice){0}, c->cfg.arg);
@@ -341,8 +341,8 @@ static void report_reset(const struct consensus *c, uint64_t revision)
 
 static void take_state(struct consensus *c, struct slice content)
 {
-    struct engine_state s;
-    struct engine_server *servers;
+    struct process_state s;
+    struct consensus_server *servers;
 
     memcpy(&s, content.ptr, sizeof s);
     servers = calloc(s.servers_len + 1, sizeof *servers);
@@ -357,17 +357,17 @@ static void take_state(struct consensus *c, struct slice content)
         log_info(LOG_CLUSTER, "this node leads, in term %" PRIu64, s.term);
     if (s.lacks_snapshots && !c->has_started)
         log_warn(LOG_CLUSTER, "this node gives its vote to another member as "
-                              "soon as it can: " ENGINE_NO_SNAPSHOTS);
+                              "soon as it can: " PROCESS_NO_SNAPSHOTS);
     if (s.is_full && !c->state.is_full)
         log_error(LOG_CLUSTER, CONSENSUS_NO_SPACE);
     c->state = s;
     c->has_started = true;
-    c->failure = ENGINE_DONE;
+    c->failure = PROCESS_OK;
     backoff_reset(&c->restart);
     c->why[0] = '\0';
-    if (s.is_whole && c->seat.is_first) {
-        c->seat.is_first = false;
-        (void)!seat_save(c);
+    if (s.is_whole && c->member.is_first) {
+        c->member.is_first = false;
+        (void)!consensus_save_member(c);
     }
     calls_try(c);
     consensus_look(c);
@@ -375,8 +375,8 @@ static void take_state(struct consensus *c, struct slice content)
 
 static void take_result(struct consensus *c, struct slice content)
 {
-    struct engine_call *call;
-    struct engine_result r;
+    struct process_call *call;
+    struct consensus_result r;
 
     memcpy(&r, content.ptr, sizeof r);
     call = map_remove(&c->calls, &r.number);
@@ -389,7 +389,7 @@ static void take_result(struct consensus *c, struct slice content)
 
 static void take_change(struct consensus *c, struct slice content)
 {
-    struct engine_change x;
+    struct consensus_change x;
     const uint8_t *key = content.ptr + sizeof x;
 
     memcpy(&x, content.ptr, sizeof x);
@@ -440,8 +440,8 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
 /* Requests that the process did not answer may have been carried out. */
 static void drop_calls(struct consensus *c)
 {
-    struct engine_result r = {.status = ERR_TIMEOUT};
-    struct engine_call *call;
+    struct consensus_result r = {.status = ERR_TIMEOUT};
+    struct process_call *call;
 
     for (size_t it = 0; (call = map_next(&c->calls, &it, NULL)) != NULL;
          it = 0) {
@@ -455,7 +455,7 @@ static void leave_process(struct consensus *c)
 {
     frames_free(c->frames);
     c->frames = NULL;
-    c->state = (struct engine_state){0};
+    c->state = (struct process_state){0};
     drop_calls(c);
 }
 
@@ -478,7 +478,7 @@ static void request_close(struct consensus *c)
 
 static enum err spawn(struct consensus *c, int fd)
 {
-    char number[16], name[] = "firnd", flag[] = ENGINE_FLAG;
+    char number[16], name[] = "firnd", flag[] = PROCESS_FLAG;
     char *argv[] = {name, flag, number, NULL};
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attr;
@@ -488,7 +488,7 @@ static enum err spawn(struct consensus *c, int fd)
     if (c->cfg.program == NULL) {
         c->pid = fork();
         if (c->pid == 0)
-            _exit((int)engine_run(fd));
+            _exit((int)process_run(fd));
         return c->pid < 0 ? err_from_errno(errno) : ERR_OK;
     }
     snprintf(number, sizeof number, "%d", PROCESS_FD);
@@ -509,12 +509,12 @@ static enum err spawn(struct consensus *c, int fd)
 
 static enum err open_process(struct consensus *c)
 {
-    struct engine_open open = {.id = c->seat.id,
-                               .node = c->cfg.self,
-                               .is_first = c->seat.is_first,
-                               .election_ms = ELECTION_MS,
-                               .heartbeat_ms = HEARTBEAT_MS,
-                               .level = c->level};
+    struct process_config open = {.id = c->member.id,
+                                  .node = c->cfg.self,
+                                  .is_first = c->member.is_first,
+                                  .election_ms = ELECTION_MS,
+                                  .heartbeat_ms = HEARTBEAT_MS,
+                                  .level = c->level};
     int pair[2];
     enum err e;
 
@@ -573,12 +573,12 @@ static void take_seat(struct consensus *c, uint64_t epoch, bool is_first)
     if (c->pid != 0 || !move_former_data(c))
         return;
     seat_prepare_dir(c, is_first);
-    c->seat.epoch = epoch;
-    c->seat.id = (rng_u64() >> 1) + 1;
-    c->seat.is_first = is_first;
-    e = seat_save(c);
+    c->member.epoch = epoch;
+    c->member.id = (rng_u64() >> 1) + 1;
+    c->member.is_first = is_first;
+    e = consensus_save_member(c);
     if (e != ERR_OK) {
-        c->seat.id = 0;
+        c->member.id = 0;
         fail_to_start(c, "save the member state", e);
         return;
     }
@@ -593,21 +593,21 @@ static void begin_next_epoch(struct consensus *c)
     if (c->is_recovering)
         request_close(c);
     else
-        take_seat(c, c->seat.epoch + 1, true);
+        take_seat(c, c->member.epoch + 1, true);
 }
 
 void consensus_retire(struct consensus *c, uint64_t epoch, const char *why)
 {
-    if (c->seat.id == 0)
+    if (c->member.id == 0)
         return;
     log_warn(LOG_CLUSTER, "this node joins Raft again: %s", why);
     leave_process(c);
-    c->seat.id = 0;
-    c->seat.epoch = epoch;
-    c->seat.is_first = false;
+    c->member.id = 0;
+    c->member.epoch = epoch;
+    c->member.is_first = false;
     c->has_heir = false;
     c->restart_ms = 0;
-    (void)!seat_save(c);
+    (void)!consensus_save_member(c);
 }
 
 static void on_exit_code(struct consensus *c, int status)
@@ -618,20 +618,20 @@ static void on_exit_code(struct consensus *c, int status)
         begin_next_epoch(c);
         return;
     }
-    if (c->is_closing || c->seat.id == 0)
+    if (c->is_closing || c->member.id == 0)
         return;
     if (c->exit_reason[0] == '\0')
         snprintf(c->exit_reason, sizeof c->exit_reason,
                  "the process of Raft ended %s %d",
                  code < 0 ? "by signal" : "with exit code",
                  code < 0 ? WTERMSIG(status) : code);
-    if (code == ENGINE_LOST_LOG) {
-        c->failure = ENGINE_DONE;
-        consensus_retire(c, c->seat.epoch, c->exit_reason);
-    } else if (code >= ENGINE_DISK_FULL && code <= ENGINE_INCAPABLE) {
-        set_failure(c, (enum engine_exit)code, c->exit_reason);
+    if (code == PROCESS_LOST_LOG) {
+        c->failure = PROCESS_OK;
+        consensus_retire(c, c->member.epoch, c->exit_reason);
+    } else if (code >= PROCESS_DISK_FULL && code <= PROCESS_INCAPABLE) {
+        set_failure(c, (enum process_exit)code, c->exit_reason);
     } else if (!c->has_started) {
-        set_failure(c, ENGINE_FAILED, c->exit_reason);
+        set_failure(c, PROCESS_FAILED, c->exit_reason);
     } else {
         log_error(LOG_CLUSTER, "%s", c->exit_reason);
         delay_restart(c);
@@ -652,7 +652,7 @@ static void look_for_exit(struct consensus *c)
 }
 
 /* `call->done` runs once, never inside this call. ERR_CLOSED: there is no process. */
-static enum err consensus_call(struct consensus *c, struct engine_call *call,
+static enum err consensus_call(struct consensus *c, struct process_call *call,
                                enum frame_type type, struct slice content)
 {
     uint64_t number = c->next_call + 1;
@@ -673,7 +673,7 @@ static enum err consensus_call(struct consensus *c, struct engine_call *call,
     return ERR_OK;
 }
 
-static void consensus_forget(struct consensus *c, struct engine_call *call)
+static void consensus_forget(struct consensus *c, struct process_call *call)
 {
     if (call->number != 0)
         map_remove(&c->calls, &call->number);
@@ -732,10 +732,10 @@ static bool has_flag(const struct member_said *s, enum raft_flag flag)
 static bool expects_messages(const struct consensus *c,
                              const struct node_id *id)
 {
-    const struct engine_server *server =
+    const struct consensus_server *server =
         c->state.is_leader ? find_server(c, id) : NULL;
 
-    return server != NULL && server->role != ENGINE_IDLE &&
+    return server != NULL && server->role != CONSENSUS_SPARE &&
            !node_id_equal(id, &c->cfg.self);
 }
 
@@ -802,14 +802,14 @@ static void appoint_heir(struct consensus *c, const struct node_id *heir)
 {
     char id[NODE_ID_SHORT_SIZE];
 
-    if (c->failure == ENGINE_DONE || c->pid != 0)
+    if (c->failure == PROCESS_OK || c->pid != 0)
         return;
     if (!c->begins) {
-        if (c->seat.id == 0 || !c->seat.is_first || seat_has_data(c))
+        if (c->member.id == 0 || !c->member.is_first || seat_has_data(c))
             return;
-        c->seat.is_first = false;
-        if (seat_save(c) != ERR_OK) {
-            c->seat.is_first = true;
+        c->member.is_first = false;
+        if (consensus_save_member(c) != ERR_OK) {
+            c->member.is_first = true;
             return;
         }
     }
@@ -826,10 +826,10 @@ static void accept_appointment(struct consensus *c)
     struct member_said *s;
 
     for (size_t it = 0; (s = map_next(&c->said, &it, NULL)) != NULL;) {
-        if (!s->has_appointed || s->epoch < c->seat.epoch || !can_begin(c))
+        if (!s->has_appointed || s->epoch < c->member.epoch || !can_begin(c))
             continue;
         s->has_appointed = false;
-        c->seat.epoch = s->epoch;
+        c->member.epoch = s->epoch;
         begin_next_epoch(c);
     }
 }
@@ -839,7 +839,7 @@ static void accept_appointment(struct consensus *c)
 /* The flags that the others must learn even if this member has nothing to ask. */
 static uint8_t condition_flags(const struct consensus *c)
 {
-    return (c->failure != ENGINE_DONE ? RAFT_FLAG_FAILED : 0) |
+    return (c->failure != PROCESS_OK ? RAFT_FLAG_FAILED : 0) |
            (c->state.lacks_snapshots ? RAFT_FLAG_UNFIT : 0) |
            (c->state.is_full ? RAFT_FLAG_FULL : 0);
 }
@@ -899,10 +899,10 @@ static void on_said(enum err e, const struct raft_answer *a, void *arg)
 static uint64_t ask_interval_ms(const struct consensus *c,
                                 enum raft_ask_kind kind)
 {
-    const struct engine_server *self =
+    const struct consensus_server *self =
         kind == RAFT_ASK_JOIN ? find_server(c, &c->cfg.self) : NULL;
 
-    if (self == NULL || self->role == ENGINE_VOTES)
+    if (self == NULL || self->role == CONSENSUS_VOTER)
         return ASK_AGAIN_MS;
     return ASK_AGAIN_MS + ASK_SPREAD_MS * c->said.len;
 }
@@ -911,7 +911,7 @@ static void ask_member(struct consensus *c, struct member_said *s,
                        enum raft_ask_kind kind)
 {
     uint64_t now = clock_mono_ms();
-    uint8_t bytes[sizeof c->seat.id + 1];
+    uint8_t bytes[sizeof c->member.id + 1];
     struct slice content = {bytes, sizeof bytes};
 
     if (s->ask != NULL || now - s->asked_ms < ask_interval_ms(c, kind) ||
@@ -921,8 +921,8 @@ static void ask_member(struct consensus *c, struct member_said *s,
         content = (struct slice){c->left_id.b, NODE_ID_LEN};
     } else {
         s->sent_flags = condition_flags(c);
-        memcpy(bytes, &c->seat.id, sizeof c->seat.id);
-        bytes[sizeof c->seat.id] =
+        memcpy(bytes, &c->member.id, sizeof c->member.id);
+        bytes[sizeof c->member.id] =
             s->sent_flags | (can_begin(c) ? RAFT_FLAG_CAN_BEGIN : 0);
     }
     s->asked_ms = now;
@@ -1010,7 +1010,7 @@ static void follow_without_process(struct consensus *c)
 
     if (leader == NULL)
         return;
-    if (leader->epoch > c->seat.epoch && c->pid == 0)
+    if (leader->epoch > c->member.epoch && c->pid == 0)
         consensus_retire(c, leader->epoch, "another member began a new log");
     if (leader->revision != c->polled_revision) {
         c->polled_revision = leader->revision;
@@ -1020,8 +1020,8 @@ static void follow_without_process(struct consensus *c)
 
 /* ---- leading --------------------------------------------------------------*/
 
-static void on_changed(struct engine_call *call, const struct engine_result *r,
-                       struct slice entries)
+static void on_changed(struct process_call *call,
+                       const struct consensus_result *r, struct slice entries)
 {
     struct consensus *c = LIST_ENTRY(call, struct consensus, change);
 
@@ -1052,7 +1052,7 @@ static struct voter_view view_of(const struct consensus *c,
 
     return (struct voter_view){
         .node = s->node,
-        .id = is_self ? c->seat.id : s->id,
+        .id = is_self ? c->member.id : s->id,
         .gone_ms = absent_ms(c, s),
         .site = m->site != NULL ? m->site(&s->node, m->arg) : 0,
         .is_leaving = s->is_leaving,
@@ -1064,7 +1064,7 @@ static void change_servers(struct consensus *c)
 {
     struct voter_view *views = calloc(c->said.len + 1, sizeof *views);
     struct member_said *s;
-    struct engine_member next;
+    struct server_change next;
     size_t len = 0;
 
     if (views == NULL)
@@ -1099,7 +1099,7 @@ static uint64_t encode_call_status(enum err status)
 
 enum err raft_put_answer(struct buf *out, const struct raft_answer *a)
 {
-    const struct engine_result *r = &a->result;
+    const struct consensus_result *r = &a->result;
     uint64_t call = encode_call_status(r->status);
     uint64_t command = call == 0 ? (uint64_t)kv_encode_status(r->status) : 0;
     const uint64_t v[] = {call,          a->epoch,   a->id,
@@ -1130,12 +1130,12 @@ enum err raft_read_answer(struct slice bytes, struct raft_answer *out)
     a.epoch = v[1];
     a.id = v[2];
     a.has_leader = v[3] != 0;
-    a.result = (struct engine_result){.status = v[0] != 0 ? call_statuses[v[0]]
-                                                          : status,
-                                      .key_revision = v[5],
-                                      .revision = v[6],
-                                      .entries = (size_t)v[7],
-                                      .has_more = v[8] != 0};
+    a.result = (struct consensus_result){
+        .status = v[0] != 0 ? call_statuses[v[0]] : status,
+        .key_revision = v[5],
+        .revision = v[6],
+        .entries = (size_t)v[7],
+        .has_more = v[8] != 0};
     a.entries = (struct slice){c.ptr, cursor_left(&c)};
     *out = a;
     return ERR_OK;
@@ -1177,9 +1177,9 @@ bool consensus_next_entry(struct slice *entries, struct kv_entry *out)
 struct consensus_wait {
     struct list node;
     struct consensus *c;
-    struct engine_call call; /* to the process of this node */
-    struct raft_ask *ask;    /* to another member */
-    struct node_id asked;    /* which */
+    struct process_call call; /* to the process of this node */
+    struct raft_ask *ask;     /* to another member */
+    struct node_id asked;     /* which */
     enum raft_ask_kind kind;
     bool is_local;   /* a read of what is here */
     uint64_t number; /* of a write in the session */
@@ -1190,7 +1190,7 @@ struct consensus_wait {
     void *arg;
 };
 
-static enum err put_read(struct buf *out, const struct engine_read *r,
+static enum err put_read(struct buf *out, const struct consensus_query *r,
                          struct slice key, struct slice after)
 {
     enum err e = buf_add_varints(
@@ -1208,7 +1208,7 @@ static enum err translate_read(struct slice content, bool is_strong,
     struct cursor c;
     struct slice rest;
     uint64_t v[4];
-    struct engine_read r;
+    struct consensus_query r;
     enum err e;
 
     cursor_init(&c, content.ptr, content.len);
@@ -1216,17 +1216,17 @@ static enum err translate_read(struct slice content, bool is_strong,
         cursor_left(&c) != v[2] + v[3])
         return ERR_PROTO;
     (void)cursor_slice(&c, (size_t)(v[2] + v[3]), &rest);
-    r = (struct engine_read){.is_strong = is_strong,
-                             .is_list = v[0] != 0,
-                             .limit = (size_t)v[1],
-                             .key_len = (size_t)v[2],
-                             .after_len = (size_t)v[3]};
+    r = (struct consensus_query){.is_strong = is_strong,
+                                 .is_list = v[0] != 0,
+                                 .limit = (size_t)v[1],
+                                 .key_len = (size_t)v[2],
+                                 .after_len = (size_t)v[3]};
     e = buf_add(out, &r, sizeof r);
     return e == ERR_OK ? buf_add(out, rest.ptr, rest.len) : e;
 }
 
 /* ERR_CLOSED: there is no process. */
-static enum err call_process(struct consensus *c, struct engine_call *call,
+static enum err call_process(struct consensus *c, struct process_call *call,
                              enum raft_ask_kind kind, struct slice content,
                              bool is_strong)
 {
@@ -1235,7 +1235,7 @@ static enum err call_process(struct consensus *c, struct engine_call *call,
 
     if (kind == RAFT_ASK_WRITE)
         return consensus_call(c, call, FRAME_WRITE, content);
-    buf_init(&frame, sizeof(struct engine_read) + 2 * KV_KEY_MAX);
+    buf_init(&frame, sizeof(struct consensus_query) + 2 * KV_KEY_MAX);
     e = translate_read(content, is_strong, &frame);
     if (e == ERR_OK)
         e = consensus_call(c, call, FRAME_READ,
@@ -1245,7 +1245,7 @@ static enum err call_process(struct consensus *c, struct engine_call *call,
 }
 
 static void finish_wait(struct consensus_wait *w, enum err e,
-                        const struct engine_result *r, struct slice entries)
+                        const struct consensus_result *r, struct slice entries)
 {
     consensus_forget(w->c, &w->call);
     links_ask_cancel(w->ask);
@@ -1268,7 +1268,7 @@ static void give_up(struct consensus_wait *w)
     else if (w->kind == RAFT_ASK_WRITE &&
              consensus_predict_write(w->c) == ERR_NO_SPACE)
         e = ERR_NO_SPACE;
-    finish_wait(w, e, &(struct engine_result){0}, (struct slice){0});
+    finish_wait(w, e, &(struct consensus_result){0}, (struct slice){0});
 }
 
 static void try_later(struct consensus *c)
@@ -1278,7 +1278,7 @@ static void try_later(struct consensus *c)
 }
 
 static void take_wait_result(struct consensus_wait *w,
-                             const struct engine_result *r,
+                             const struct consensus_result *r,
                              struct slice entries)
 {
     switch (r->status) {
@@ -1299,8 +1299,8 @@ static void take_wait_result(struct consensus_wait *w,
     }
 }
 
-static void on_result(struct engine_call *call, const struct engine_result *r,
-                      struct slice entries)
+static void on_result(struct process_call *call,
+                      const struct consensus_result *r, struct slice entries)
 {
     take_wait_result(LIST_ENTRY(call, struct consensus_wait, call), r, entries);
 }
@@ -1349,7 +1349,7 @@ static void try_wait(struct consensus_wait *w)
     if (w->call.number != 0 || w->ask != NULL)
         return;
     /* A node whose process cannot run has no keys of its own to read. */
-    if ((w->is_local && c->failure == ENGINE_DONE) ||
+    if ((w->is_local && c->failure == PROCESS_OK) ||
         (c->frames != NULL && c->state.is_leader))
         e = call_process(c, &w->call, w->kind, content, !w->is_local);
     else if (leader != NULL && !node_id_equal(leader, &c->cfg.self)) {
@@ -1381,7 +1381,7 @@ static void calls_end(struct consensus *c, enum err e)
 {
     LIST_FOREACH (it, tmp, &c->waits)
         finish_wait(LIST_ENTRY(it, struct consensus_wait, node), e,
-                    &(struct engine_result){0}, (struct slice){0});
+                    &(struct consensus_result){0}, (struct slice){0});
 }
 
 /* Writes up to this number are answered. */
@@ -1413,7 +1413,7 @@ static struct consensus_wait *new_wait(struct consensus *c,
     struct consensus_wait *w = e == ERR_OK ? calloc(1, sizeof *w) : NULL;
 
     if (w == NULL) {
-        done(e == ERR_OK ? ERR_NOMEM : e, &(struct engine_result){0},
+        done(e == ERR_OK ? ERR_NOMEM : e, &(struct consensus_result){0},
              (struct slice){0}, arg);
         return NULL;
     }
@@ -1432,7 +1432,7 @@ static struct consensus_wait *new_wait(struct consensus *c,
 static void start_wait(struct consensus_wait *w, enum err e)
 {
     if (e != ERR_OK)
-        finish_wait(w, e, &(struct engine_result){0}, (struct slice){0});
+        finish_wait(w, e, &(struct consensus_result){0}, (struct slice){0});
     else
         try_wait(w);
 }
@@ -1452,7 +1452,7 @@ void consensus_write(struct consensus *c, const struct kv_command *command,
     start_wait(w, kv_put_command(&w->content, &full));
 }
 
-void consensus_read(struct consensus *c, const struct engine_read *r,
+void consensus_read(struct consensus *c, const struct consensus_query *r,
                     struct slice key, struct slice after, uint64_t timeout_ms,
                     consensus_done_fn *done, void *arg)
 {
@@ -1471,7 +1471,7 @@ void consensus_read(struct consensus *c, const struct engine_read *r,
 struct raft_asked {
     struct list node; /* consensus.asked */
     struct consensus *c;
-    struct engine_call call;
+    struct process_call call;
     struct stream *stream;
 };
 
@@ -1481,8 +1481,8 @@ static void send_answer(struct consensus *c, struct stream *s,
     struct buf out;
 
     /* With epoch 0 from a node that is about to begin the log, another would begin one too. */
-    a->epoch = c->seat.id != 0 ? c->seat.epoch : c->begins ? 1 : 0;
-    a->id = c->seat.id;
+    a->epoch = c->member.id != 0 ? c->member.epoch : c->begins ? 1 : 0;
+    a->id = c->member.id;
     a->has_leader = c->frames != NULL && c->state.has_leader;
     a->leader = a->has_leader ? c->state.leader : c->cfg.self;
     buf_init(&out, SIZE_MAX);
@@ -1502,8 +1502,9 @@ static void drop_asked(struct raft_asked *x)
     free(x);
 }
 
-static void on_asked_result(struct engine_call *call,
-                            const struct engine_result *r, struct slice entries)
+static void on_asked_result(struct process_call *call,
+                            const struct consensus_result *r,
+                            struct slice entries)
 {
     struct raft_asked *x = LIST_ENTRY(call, struct raft_asked, call);
     struct raft_answer a = {.result = *r, .entries = entries};
@@ -1636,8 +1637,8 @@ static void look_at_leaving(struct consensus *c)
     if (left != NULL)
         left->is_leaving = true;
     for (size_t it = 0; (s = map_next(&c->said, &it, NULL)) != NULL;)
-        is_out |= s->heard_ms > c->left_since_ms && s->epoch == c->seat.epoch &&
-                  !s->has_us && s->has_leader &&
+        is_out |= s->heard_ms > c->left_since_ms &&
+                  s->epoch == c->member.epoch && !s->has_us && s->has_leader &&
                   node_id_equal(&s->leader, &s->node);
     if (is_out)
         finish_leaving(c, ERR_OK);
@@ -1651,7 +1652,7 @@ static void bring_up_process(struct consensus *c)
 {
     if (c->pid != 0 || loop_now_ms(c->cfg.loop) < c->restart_ms)
         return;
-    if (c->seat.id != 0)
+    if (c->member.id != 0)
         start_process(c);
     else if (c->begins)
         take_seat(c, 1, true);
@@ -1666,10 +1667,10 @@ static void consensus_look(struct consensus *c)
     c->is_looking = true;
     if (c->left != NULL)
         look_at_leaving(c);
-    if (c->frames == NULL || c->failure != ENGINE_DONE) {
+    if (c->frames == NULL || c->failure != PROCESS_OK) {
         /* Others can do without this process what is asked here. */
         ask_members(c, RAFT_ASK_LEADER);
-        if (c->failure != ENGINE_DONE)
+        if (c->failure != PROCESS_OK)
             follow_without_process(c);
         bring_up_process(c);
     } else if (c->state.has_leader) {
@@ -1714,7 +1715,7 @@ static void leave_cluster(struct consensus *c)
     leave_process(c);
     while ((s = map_next(&c->said, &it, NULL)) != NULL)
         drop_said(c, s);
-    c->seat = (struct raft_seat){0};
+    c->member = (struct raft_member){0};
     c->has_former_data = true;
     c->begins = c->has_heir = c->has_hint = c->is_recovering = false;
     c->why[0] = '\0';
@@ -1725,20 +1726,20 @@ static void leave_cluster(struct consensus *c)
 void consensus_enter(struct consensus *c, const struct hash *cluster,
                      bool is_new)
 {
-    if (cluster != NULL && c->is_in && hash_equal(cluster, &c->seat.cluster))
+    if (cluster != NULL && c->is_in && hash_equal(cluster, &c->member.cluster))
         return;
     if (c->is_in)
         leave_cluster(c);
-    c->failure = ENGINE_DONE;
+    c->failure = PROCESS_OK;
     c->restart_ms = 0;
-    c->had_seat =
-        cluster != NULL && !c->has_former_data && seat_load(c, cluster);
+    c->had_seat = cluster != NULL && !c->has_former_data &&
+                  consensus_load_member(c, cluster);
     c->has_former_data = !c->had_seat;
     (void)move_former_data(c);
     if (cluster == NULL)
         return;
     c->is_in = true;
-    c->seat.cluster = *cluster;
+    c->member.cluster = *cluster;
     look_at_members(c);
     c->begins = is_new;
     consensus_look(c);
@@ -1762,10 +1763,10 @@ static bool can_spare(const struct consensus *c, const struct node_id *id)
     size_t others = 0, there = 0;
 
     for (size_t i = 0; i < c->state.servers_len; i++) {
-        const struct engine_server *s = &c->servers[i];
+        const struct consensus_server *s = &c->servers[i];
         const struct member_said *m = map_get(&c->said, &s->node);
 
-        if (s->role != ENGINE_VOTES || node_id_equal(&s->node, id))
+        if (s->role != CONSENSUS_VOTER || node_id_equal(&s->node, id))
             continue;
         others++;
         there += m != NULL && absent_ms(c, m) == 0;
@@ -1800,7 +1801,7 @@ enum err consensus_recover(struct consensus *c, struct errmsg *em)
         err_set(em, "the cluster has a majority; nothing is lost");
         return ERR_EXISTS;
     }
-    if (c->failure != ENGINE_DONE && c->failure != ENGINE_FAILED) {
+    if (c->failure != PROCESS_OK && c->failure != PROCESS_FAILED) {
         err_set(em, "%s; or run `firn cluster recover` on another member",
                 c->failure_reason);
         return ERR_IO;
@@ -1814,7 +1815,7 @@ enum err consensus_recover(struct consensus *c, struct errmsg *em)
 /* The leader as another member; NULL: there is none, or it is this member. */
 static const struct member_said *remote_leader(const struct consensus *c)
 {
-    if (c->failure != ENGINE_DONE)
+    if (c->failure != PROCESS_OK)
         return find_leader(c);
     return c->state.has_leader && !c->state.is_leader
                ? map_get(&c->said, &c->state.leader)
@@ -1831,23 +1832,23 @@ static enum err consensus_predict_write(const struct consensus *c)
         return c->state.is_full ? ERR_NO_SPACE : ERR_OK;
     if (leader != NULL)
         return has_flag(leader, RAFT_FLAG_FULL) ? ERR_NO_SPACE : ERR_OK;
-    return c->failure == ENGINE_DISK_FULL ? ERR_NO_SPACE : ERR_UNREACHABLE;
+    return c->failure == PROCESS_DISK_FULL ? ERR_NO_SPACE : ERR_UNREACHABLE;
 }
 
 static const char *describe_state(const struct consensus *c)
 {
     if (!c->is_in)
         return "";
-    if (c->failure != ENGINE_DONE)
+    if (c->failure != PROCESS_OK)
         return c->failure_reason;
     if (consensus_predict_write(c) == ERR_NO_SPACE)
         return CONSENSUS_NO_SPACE;
-    return c->state.lacks_snapshots ? ENGINE_NO_SNAPSHOTS : c->why;
+    return c->state.lacks_snapshots ? PROCESS_NO_SNAPSHOTS : c->why;
 }
 
 void consensus_get_info(const struct consensus *c, struct consensus_info *out)
 {
-    const struct engine_state *s = &c->state;
+    const struct process_state *s = &c->state;
     const struct member_said *leader = remote_leader(c);
 
     *out = (struct consensus_info){.write = consensus_predict_write(c),
@@ -1859,16 +1860,16 @@ void consensus_get_info(const struct consensus *c, struct consensus_info *out)
                                    .servers = c->servers,
                                    .servers_len = s->servers_len,
                                    .beats = c->beats};
-    if (c->failure != ENGINE_DONE && leader != NULL) {
+    if (c->failure != PROCESS_OK && leader != NULL) {
         out->has_leader = true;
         out->leader = leader->node;
         out->revision = leader->revision;
     }
     if (!c->is_in)
         out->state = CONSENSUS_NONE;
-    else if (c->failure != ENGINE_DONE)
+    else if (c->failure != PROCESS_OK)
         out->state = CONSENSUS_FAILED;
-    else if (c->seat.id == 0)
+    else if (c->member.id == 0)
         out->state = CONSENSUS_WAITING;
     else
         out->state = s->has_leader ? CONSENSUS_READY : CONSENSUS_NO_LEADER;

@@ -3,7 +3,7 @@
  *     consensus_new -> consensus_enter -> writes and reads at any member
  *     -> consensus_close -> consensus_free
  *
- * A process of its own runs Raft (engine.h). Members send the messages of Raft, and what
+ * A process of its own runs Raft (process.h). Members send the messages of Raft, and what
  * only the leader can do, by `/firn/raft/1`: docs/protocol.md, "Consensus".
  *
  * A write is done when most voters have it on disk. While the leader changes, writes and
@@ -21,8 +21,8 @@
 #include "crypto/id.h"
 #include "crypto/node_addr.h"
 #include "quic/endpoint.h"
-#include "raft/engine.h"
 #include "raft/kv.h"
+#include "raft/process.h"
 #include "raft/voters.h"
 
 struct conn;
@@ -45,13 +45,13 @@ struct consensus_config {
     struct loop *loop; /* borrowed */
     struct node_id self;
     const char *dir; /* of its own; need not exist */
-    /* The program to run, which calls engine_run() with the descriptor that it gets as the
+    /* The program to run, which calls process_run() with the descriptor that it gets as the
      * last argument. NULL: a fork of this process does; only for tests without threads. */
     const char *program;
     struct consensus_members members;
     struct voters_config voters;
     /* Keys have changed. `c` is borrowed. */
-    void (*changed)(const struct engine_change *c, struct slice key,
+    void (*changed)(const struct consensus_change *c, struct slice key,
                     struct slice value, void *arg);
     void *arg;
 };
@@ -124,13 +124,14 @@ struct consensus_info {
     struct node_id leader;
     uint64_t term;
     uint64_t revision; /* of the last change that has come here */
-    const struct engine_server *servers; /* borrowed */
+    const struct consensus_server *servers; /* borrowed */
     size_t servers_len;
     struct consensus_beats beats; /* while this node led */
 };
 void consensus_get_info(const struct consensus *c, struct consensus_info *out);
 /* Did this member say something in the last two seconds? */
-bool consensus_hears(const struct consensus *c, const struct node_id *id);
+bool consensus_is_responsive(const struct consensus *c,
+                             const struct node_id *id);
 
 /* ---- keys -----------------------------------------------------------------*/
 
@@ -142,7 +143,8 @@ bool consensus_hears(const struct consensus *c, const struct node_id *id);
  *   ERR_UNSUPPORTED  this node is not in a cluster with a member list
  *   ERR_CLOSED, ERR_NOMEM
  * A read of a missing key succeeds with no entries. */
-typedef void consensus_done_fn(enum err e, const struct engine_result *result,
+typedef void consensus_done_fn(enum err e,
+                               const struct consensus_result *result,
                                struct slice entries, void *arg);
 
 /* Carry out a command of kv.h; its session and numbers are filled in here. */
@@ -150,7 +152,7 @@ void consensus_write(struct consensus *c, const struct kv_command *command,
                      uint64_t timeout_ms, consensus_done_fn *done, void *arg);
 
 /* Read one key, or a list after `after`; key_len and after_len are filled in. */
-void consensus_read(struct consensus *c, const struct engine_read *r,
+void consensus_read(struct consensus *c, const struct consensus_query *r,
                     struct slice key, struct slice after, uint64_t timeout_ms,
                     consensus_done_fn *done, void *arg);
 

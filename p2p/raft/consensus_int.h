@@ -17,17 +17,17 @@ struct stream;
 struct timer;
 
 /* This member in Raft: the file "member" of its directory. */
-struct raft_seat {
+struct raft_member {
     struct hash cluster;
     uint64_t epoch; /* rises when a cluster goes on without its majority */
     uint64_t id;    /* in Raft; 0: none yet */
-    bool is_first;  /* as engine_open */
+    bool is_first;  /* as process_config */
 };
 
 /* What waits for a result of the process. */
-struct engine_call {
+struct process_call {
     uint64_t number; /* 0: it does not wait */
-    void (*done)(struct engine_call *call, const struct engine_result *r,
+    void (*done)(struct process_call *call, const struct consensus_result *r,
                  struct slice entries);
 };
 
@@ -70,7 +70,7 @@ struct consensus {
     struct timer *soon; /* calls that wait for a leader */
     bool is_in;         /* a cluster */
     bool is_closing, is_looking;
-    struct raft_seat seat;
+    struct raft_member member;
     bool had_seat; /* there is a file "member" */
     bool begins;   /* the node has just made its cluster, and has no id yet */
     bool
@@ -86,19 +86,19 @@ struct consensus {
     pid_t pid;        /* 0: none */
     bool has_started; /* the process has reported its state */
     char exit_reason[CONSENSUS_WHY_SIZE]; /* its FRAME_FAILURE */
-    enum engine_exit failure; /* why it cannot run; ENGINE_DONE: it can */
+    enum process_exit failure; /* why it cannot run; PROCESS_OK: it can */
     char failure_reason[CONSENSUS_WHY_SIZE];
     uint64_t polled_revision; /* the leader's, while the process cannot run */
     struct backoff restart;
     uint64_t restart_ms;
     uint64_t run;        /* random: tells starts of the process apart */
     uint64_t first_term; /* when it started */
-    struct engine_state state;
-    struct engine_server *servers;
+    struct process_state state;
+    struct consensus_server *servers;
     uint64_t next_call;
-    struct map calls;          /* number -> struct engine_call */
-    struct engine_call change; /* of members */
-    bool is_recovering;        /* when the process has ended */
+    struct map calls;           /* number -> struct process_call */
+    struct process_call change; /* of members */
+    bool is_recovering;         /* when the process has ended */
 
     struct map said; /* id of a member -> struct member_said */
     bool has_hint;
@@ -127,9 +127,9 @@ void consensus_retire(struct consensus *c, uint64_t epoch, const char *why);
 struct member_said *consensus_said(struct consensus *c,
                                    const struct node_id *id);
 
-ERR_RESULT enum err seat_save(const struct consensus *c);
+ERR_RESULT enum err consensus_save_member(const struct consensus *c);
 /* False: this node has never been in Raft, in this cluster. */
-bool seat_load(struct consensus *c, const struct hash *cluster);
+bool consensus_load_member(struct consensus *c, const struct hash *cluster);
 
 /* Numbers are part of the protocol. */
 enum raft_ask_kind {
@@ -145,7 +145,7 @@ struct raft_answer {
     uint64_t id; /* of the member that answers */
     bool has_leader;
     struct node_id leader;
-    struct engine_result result;
+    struct consensus_result result;
     struct slice entries;
 };
 ERR_RESULT enum err raft_put_answer(struct buf *out,

@@ -301,7 +301,7 @@ static bool take_head(struct raft_in *in, const struct raft_head *h)
         why = RAFT_CLOSE_FOREIGN;
     else if (h->kind != STREAM_MESSAGES && h->kind != STREAM_SNAPSHOT)
         why = RAFT_CLOSE_PROTO;
-    else if (h->epoch < c->seat.epoch)
+    else if (h->epoch < c->member.epoch)
         why = RAFT_CLOSE_OLD;
     else if (has_forgotten(l, h))
         why = RAFT_CLOSE_FORGOT;
@@ -312,13 +312,13 @@ static bool take_head(struct raft_in *in, const struct raft_head *h)
         conn_close(in->conn, why, id);
         return false;
     }
-    if (h->epoch > c->seat.epoch && c->seat.id != 0)
+    if (h->epoch > c->member.epoch && c->member.id != 0)
         consensus_retire(c, h->epoch,
                          "the cluster went on without the "
                          "majority of this one");
     in->kind = h->kind;
     in->from = h->from;
-    in->is_for_us = h->to == c->seat.id;
+    in->is_for_us = h->to == c->member.id;
     return true;
 }
 
@@ -447,14 +447,14 @@ static void on_conn_closed(struct conn *conn, const struct conn_end *end,
         leave_conn(l);
     /* Another member may have said the same already. */
     if (!end->by_peer || !end->is_app ||
-        strtoull(end->reason, NULL, 10) != c->seat.id)
+        strtoull(end->reason, NULL, 10) != c->member.id)
         return;
     if (end->code == RAFT_CLOSE_FORGOT)
-        consensus_retire(c, c->seat.epoch,
+        consensus_retire(c, c->member.epoch,
                          "it has less than it had confirmed, as after a return "
                          "to an old snapshot of the machine");
     else if (end->code == RAFT_CLOSE_OLD)
-        consensus_retire(c, c->seat.epoch + 1,
+        consensus_retire(c, c->member.epoch + 1,
                          "the cluster went on without the majority of this "
                          "one");
 }
@@ -565,7 +565,8 @@ static bool has_conn(struct raft_link *l)
     return false;
 }
 
-bool consensus_hears(const struct consensus *c, const struct node_id *id)
+bool consensus_is_responsive(const struct consensus *c,
+                             const struct node_id *id)
 {
     const struct raft_link *l = map_get(&c->links, id);
 
@@ -592,8 +593,8 @@ static enum err begin_stream(struct raft_link *l, enum raft_stream kind,
 
     return put_head(out,
                     &(struct raft_head){.kind = kind,
-                                        .epoch = c->seat.epoch,
-                                        .from = c->seat.id,
+                                        .epoch = c->member.epoch,
+                                        .from = c->member.id,
                                         .to = to,
                                         .run = c->run,
                                         .term = c->first_term,

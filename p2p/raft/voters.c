@@ -5,7 +5,7 @@ struct voters {
     const struct node_id *self;
     const struct voter_view *members;
     size_t members_len;
-    const struct engine_server *servers;
+    const struct consensus_server *servers;
     size_t servers_len;
 };
 
@@ -18,8 +18,8 @@ static const struct voter_view *find_member(const struct voters *v,
     return NULL;
 }
 
-static const struct engine_server *find_server(const struct voters *v,
-                                               const struct node_id *node)
+static const struct consensus_server *find_server(const struct voters *v,
+                                                  const struct node_id *node)
 {
     for (size_t i = 0; i < v->servers_len; i++)
         if (node_id_equal(&v->servers[i].node, node))
@@ -27,7 +27,7 @@ static const struct engine_server *find_server(const struct voters *v,
     return NULL;
 }
 
-static bool is_self(const struct voters *v, const struct engine_server *s)
+static bool is_self(const struct voters *v, const struct consensus_server *s)
 {
     return node_id_equal(&s->node, v->self);
 }
@@ -37,12 +37,12 @@ static size_t count_voters(const struct voters *v)
     size_t len = 0;
 
     for (size_t i = 0; i < v->servers_len; i++)
-        len += v->servers[i].role == ENGINE_VOTES;
+        len += v->servers[i].role == CONSENSUS_VOTER;
     return len;
 }
 
 /* Can it take part for long? */
-static bool is_fit(const struct voters *v, const struct engine_server *s)
+static bool is_fit(const struct voters *v, const struct consensus_server *s)
 {
     const struct voter_view *m = find_member(v, &s->node);
 
@@ -69,41 +69,41 @@ static size_t voters_at(const struct voters *v, uint32_t site)
     for (size_t i = 0; i < v->servers_len; i++) {
         const struct voter_view *m = find_member(v, &v->servers[i].node);
 
-        len += v->servers[i].role == ENGINE_VOTES && m != NULL && site != 0 &&
-               m->site == site;
+        len += v->servers[i].role == CONSENSUS_VOTER && m != NULL &&
+               site != 0 && m->site == site;
     }
     return len;
 }
 
 /* Would the others still be a majority of what is left? */
-static bool can_spare(const struct voters *v, const struct engine_server *s)
+static bool can_spare(const struct voters *v, const struct consensus_server *s)
 {
     size_t others = 0, there = 0;
 
     for (size_t i = 0; i < v->servers_len; i++) {
-        const struct engine_server *o = &v->servers[i];
+        const struct consensus_server *o = &v->servers[i];
         const struct voter_view *m = find_member(v, &o->node);
 
-        if (o->role != ENGINE_VOTES || o->id == s->id)
+        if (o->role != CONSENSUS_VOTER || o->id == s->id)
             continue;
         others++;
         there += m != NULL && m->gone_ms == 0;
     }
-    return s->role != ENGINE_VOTES || 2 * there > others;
+    return s->role != CONSENSUS_VOTER || 2 * there > others;
 }
 
 /* Servers that the list must not have, or lacks. */
-static bool correct_list(const struct voters *v, struct engine_member *out)
+static bool correct_list(const struct voters *v, struct server_change *out)
 {
     for (size_t i = 0; i < v->servers_len; i++) {
-        const struct engine_server *s = &v->servers[i];
+        const struct consensus_server *s = &v->servers[i];
         const struct voter_view *m = find_member(v, &s->node);
 
         if (is_self(v, s))
             continue;
         if (m == NULL || (m->id != 0 && m->id != s->id) ||
             (m->is_leaving && can_spare(v, s))) {
-            *out = (struct engine_member){.what = ENGINE_REMOVE, .server = *s};
+            *out = (struct server_change){.what = SERVER_REMOVE, .server = *s};
             return true;
         }
     }
@@ -113,42 +113,42 @@ static bool correct_list(const struct voters *v, struct engine_member *out)
         if (m->id == 0 || m->gone_ms > 0 || m->is_leaving ||
             find_server(v, &m->node) != NULL)
             continue;
-        *out = (struct engine_member){
-            .what = ENGINE_ADD,
-            .server = {.id = m->id, .node = m->node, .role = ENGINE_IDLE}};
+        *out = (struct server_change){
+            .what = SERVER_ADD,
+            .server = {.id = m->id, .node = m->node, .role = CONSENSUS_SPARE}};
         return true;
     }
     return false;
 }
 
-static bool set_role(const struct engine_server *s, enum engine_role role,
-                     struct engine_member *out)
+static bool set_role(const struct consensus_server *s, enum consensus_role role,
+                     struct server_change *out)
 {
-    *out = (struct engine_member){.what = ENGINE_SET_ROLE, .server = *s};
+    *out = (struct server_change){.what = SERVER_SET_ROLE, .server = *s};
     out->server.role = role;
     return true;
 }
 
 /* The log is copied to each before it may vote. */
-static bool start_followers(const struct voters *v, struct engine_member *out)
+static bool start_followers(const struct voters *v, struct server_change *out)
 {
     for (size_t i = 0; i < v->servers_len; i++)
-        if (v->servers[i].role == ENGINE_IDLE)
-            return set_role(&v->servers[i], ENGINE_FOLLOWS, out);
+        if (v->servers[i].role == CONSENSUS_SPARE)
+            return set_role(&v->servers[i], CONSENSUS_STANDBY, out);
     return false;
 }
 
-static const struct engine_server *best_follower(const struct voters *v)
+static const struct consensus_server *best_follower(const struct voters *v)
 {
-    const struct engine_server *best = NULL;
+    const struct consensus_server *best = NULL;
     size_t best_at = 0;
 
     for (size_t i = 0; i < v->servers_len; i++) {
-        const struct engine_server *s = &v->servers[i];
+        const struct consensus_server *s = &v->servers[i];
         const struct voter_view *m = find_member(v, &s->node);
         size_t at;
 
-        if (s->role != ENGINE_FOLLOWS || !is_fit(v, s) || m->gone_ms > 0)
+        if (s->role != CONSENSUS_STANDBY || !is_fit(v, s) || m->gone_ms > 0)
             continue;
         at = voters_at(v, m->site);
         if (best == NULL || at < best_at) {
@@ -160,17 +160,17 @@ static const struct engine_server *best_follower(const struct voters *v)
 }
 
 /* Of too many voters the one that is gone the longest; never the leader. */
-static const struct engine_server *worst_voter(const struct voters *v)
+static const struct consensus_server *worst_voter(const struct voters *v)
 {
-    const struct engine_server *worst = NULL;
+    const struct consensus_server *worst = NULL;
     uint64_t worst_ms = 0;
 
     for (size_t i = 0; i < v->servers_len; i++) {
-        const struct engine_server *s = &v->servers[i];
+        const struct consensus_server *s = &v->servers[i];
         const struct voter_view *m = find_member(v, &s->node);
         uint64_t ms;
 
-        if (s->role != ENGINE_VOTES || is_self(v, s) || m == NULL ||
+        if (s->role != CONSENSUS_VOTER || is_self(v, s) || m == NULL ||
             !can_spare(v, s))
             continue;
         ms = m->is_leaving || m->is_unfit ? UINT64_MAX : m->gone_ms;
@@ -190,44 +190,45 @@ static bool is_leaving(const struct voters *v, const struct node_id *node)
 }
 
 /* The next leader removes this one. */
-static bool hand_over(const struct voters *v, struct engine_member *out)
+static bool hand_over(const struct voters *v, struct server_change *out)
 {
     for (size_t i = 0; i < v->servers_len; i++) {
-        const struct engine_server *s = &v->servers[i];
+        const struct consensus_server *s = &v->servers[i];
         const struct voter_view *m = find_member(v, &s->node);
 
-        if (s->role != ENGINE_VOTES || is_self(v, s) || !is_fit(v, s) ||
+        if (s->role != CONSENSUS_VOTER || is_self(v, s) || !is_fit(v, s) ||
             m->gone_ms > 0)
             continue;
-        *out = (struct engine_member){.what = ENGINE_HAND_OVER, .server = *s};
+        *out = (struct server_change){.what = SERVER_HAND_OVER, .server = *s};
         return true;
     }
     return false;
 }
 
 /* A new voter comes before an old one goes, so that no vote is missing in between. */
-static bool balance_voters(const struct voters *v, struct engine_member *out)
+static bool balance_voters(const struct voters *v, struct server_change *out)
 {
     size_t wanted = wanted_voters(v), len = count_voters(v), fit = 0;
-    const struct engine_server *s;
+    const struct consensus_server *s;
 
     for (size_t i = 0; i < v->servers_len; i++)
-        fit += v->servers[i].role == ENGINE_VOTES && is_fit(v, &v->servers[i]);
+        fit +=
+            v->servers[i].role == CONSENSUS_VOTER && is_fit(v, &v->servers[i]);
     s = fit < wanted ? best_follower(v) : NULL;
     if (s != NULL)
-        return set_role(s, ENGINE_VOTES, out);
+        return set_role(s, CONSENSUS_VOTER, out);
     if (is_leaving(v, v->self))
         return hand_over(v, out);
     if (find_member(v, v->self)->is_unfit && hand_over(v, out))
         return true;
     s = len > wanted && fit >= wanted ? worst_voter(v) : NULL;
-    return s != NULL && set_role(s, ENGINE_FOLLOWS, out);
+    return s != NULL && set_role(s, CONSENSUS_STANDBY, out);
 }
 
 bool voters_next(const struct voters_config *cfg, const struct node_id *self,
                  const struct voter_view *members, size_t members_len,
-                 const struct engine_server *servers, size_t servers_len,
-                 struct engine_member *out)
+                 const struct consensus_server *servers, size_t servers_len,
+                 struct server_change *out)
 {
     struct voters v = {cfg, self, members, members_len, servers, servers_len};
 

@@ -15,7 +15,7 @@
 #include <stdint.h>
 
 #include "crypto/id.h"
-#include "raft/engine.h"
+#include "raft/process.h"
 
 /* A member of the cluster, as its leader sees it. */
 struct voter_view {
@@ -36,5 +36,5 @@ struct voters_config {
 /* `members` are all of the cluster, `self` is the leader. False: nothing is to be done. */
 bool voters_next(const struct voters_config *cfg, const struct node_id *self,
                  const struct voter_view *members, size_t members_len,
-                 const struct engine_server *servers, size_t servers_len,
-                 struct engine_member *out);
+                 const struct consensus_server *servers, size_t servers_len,
+                 struct server_change *out);

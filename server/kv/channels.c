@@ -99,7 +99,7 @@ static void on_entry(enum err e, void *arg)
     free(x);
 }
 
-static void on_agreed(enum err e, const struct engine_result *r,
+static void on_agreed(enum err e, const struct consensus_result *r,
                       struct slice entries, void *arg)
 {
     struct channel_change *x = arg;
@@ -164,7 +164,7 @@ void node_channels_set(struct node_channels *ch, const char *name,
     write_key(ch, x->name, x->channel, x->version, on_agreed, x);
 }
 
-static void on_dropped(enum err e, const struct engine_result *r,
+static void on_dropped(enum err e, const struct consensus_result *r,
                        struct slice entries, void *arg)
 {
 }

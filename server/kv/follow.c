@@ -44,7 +44,7 @@ static void end_read(struct kv_follow *f, enum err e)
         f->cfg.end(f->cfg.arg);
 }
 
-static void on_page(enum err e, const struct engine_result *r,
+static void on_page(enum err e, const struct consensus_result *r,
                     struct slice entries, void *arg)
 {
     struct kv_follow *f = arg;
@@ -69,7 +69,7 @@ static struct slice slice_of(const char *text)
 
 static void read_page(struct kv_follow *f)
 {
-    struct engine_read r = {.is_list = true, .limit = PAGE};
+    struct consensus_query r = {.is_list = true, .limit = PAGE};
 
     consensus_read(node_kv_consensus(f->cfg.kv), &r, slice_of(f->cfg.prefix),
                    slice_of(f->after), READ_MS, on_page, f);

@@ -32,7 +32,7 @@ static void drop_change(struct node_kv *kv)
     free(c);
 }
 
-static void keep_change(struct node_kv *kv, const struct engine_change *x,
+static void keep_change(struct node_kv *kv, const struct consensus_change *x,
                         struct slice key, struct slice value)
 {
     size_t size = sizeof(struct kv_change) + key.len + value.len;
@@ -60,7 +60,7 @@ static void keep_change(struct node_kv *kv, const struct engine_change *x,
 }
 
 /* A process that has started again tells some changes a second time. */
-static void on_changed(const struct engine_change *x, struct slice key,
+static void on_changed(const struct consensus_change *x, struct slice key,
                        struct slice value, void *arg)
 {
     struct node_kv *kv = arg;

@@ -54,7 +54,7 @@ static void check_message(struct slice head, struct slice message)
 /* The process trusts the lengths in this frame. */
 static void check_read(struct slice content)
 {
-    struct engine_read r;
+    struct consensus_query r;
 
     REQUIRE(content.len >= sizeof r);
     memcpy(&r, content.ptr, sizeof r);
@@ -152,7 +152,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     REQUIRE_OK(consensus_new(&cfg, &c));
     c->is_in = true;
     c->is_looking = true; /* so that no request starts a change of voters */
-    c->seat = (struct raft_seat){.epoch = OWN_EPOCH, .id = OWN_ID};
+    c->member = (struct raft_member){.epoch = OWN_EPOCH, .id = OWN_ID};
     c->frames = (struct frames *)&mock;
     c->state.is_leader = c->state.has_leader = (flags & IS_LEADER) != 0;
     c->state.leader = cfg.self;

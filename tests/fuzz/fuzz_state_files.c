@@ -171,16 +171,17 @@ static void check_member(const char *path)
 {
     static const struct hash cluster;
     struct consensus c = {.dir = (char *)(uintptr_t)fuzz_dir()};
-    struct raft_seat first;
+    struct raft_member first;
 
-    if (!seat_load(&c, &cluster))
+    if (!consensus_load_member(&c, &cluster))
         return;
-    first = c.seat;
+    first = c.member;
     /* There is no log, so the member must not vote under its old id. */
     REQUIRE(first.id == 0 || first.is_first);
-    REQUIRE_OK(seat_save(&c));
-    REQUIRE(seat_load(&c, &cluster) && c.seat.id == first.id &&
-            c.seat.epoch == first.epoch && c.seat.is_first == first.is_first);
+    REQUIRE_OK(consensus_save_member(&c));
+    REQUIRE(consensus_load_member(&c, &cluster) && c.member.id == first.id &&
+            c.member.epoch == first.epoch &&
+            c.member.is_first == first.is_first);
 }
 
 static bool check_audit_line(uint64_t id, const char *line, size_t len,

@@ -192,7 +192,7 @@ struct cluster_view_job {
     struct members_code *codes;
     size_t codes_len;
     struct consensus_info keys;
-    struct engine_server *voters; /* of them; the rest follows */
+    struct consensus_server *voters; /* of them; the rest follows */
     char why[CONSENSUS_WHY_SIZE];
 };
 
@@ -380,7 +380,7 @@ static json_t *json_keys(const struct cluster_view_job *v)
     json_t *voters = json_array();
 
     for (size_t i = 0; i < k->servers_len; i++)
-        if (v->voters[i].role == ENGINE_VOTES)
+        if (v->voters[i].role == CONSENSUS_VOTER)
             voters = json_push(voters, json_node_id(&v->voters[i].node));
     return json_pack("{s:s, s:o, s:o, s:o, s:o, s:o}", "state",
                      states[k->state], "error", json_text(v->why), "leader",

@@ -25,13 +25,13 @@ struct kv_job {
     struct http_job job;
     bool is_write;
     struct kv_command command; /* of a write */
-    struct engine_read read;
+    struct consensus_query read;
     char key[KV_KEY_MAX + 1]; /* or what keys begin with */
     char after[KV_KEY_MAX + 1];
     uint8_t *value;
     size_t value_len;
     /* ---- */
-    struct engine_result result;
+    struct consensus_result result;
     struct buf entries;
 };
 
@@ -57,7 +57,7 @@ void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)
     }
     err_set(em, "no majority of the voters is connected");
     for (size_t i = 0; i < info.servers_len; i++) {
-        const struct engine_server *s = &info.servers[i];
+        const struct consensus_server *s = &info.servers[i];
         const struct peer *p =
             n->peers != NULL ? peers_get(n->peers, &s->node) : NULL;
         const struct cluster_member *m =
@@ -68,8 +68,8 @@ void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)
         char id[NODE_ID_SHORT_SIZE];
         size_t len = strlen(em->text);
 
-        if (s->role != ENGINE_VOTES || node_id_equal(&s->node, &n->key.id) ||
-            consensus_hears(c, &s->node))
+        if (s->role != CONSENSUS_VOTER || node_id_equal(&s->node, &n->key.id) ||
+            consensus_is_responsive(c, &s->node))
             continue;
         node_id_short(&s->node, id);
         snprintf(em->text + len, sizeof em->text - len, "; missing: %s %s", id,
@@ -77,7 +77,7 @@ void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)
     }
 }
 
-static void on_kv_done(enum err e, const struct engine_result *r,
+static void on_kv_done(enum err e, const struct consensus_result *r,
                        struct slice entries, void *arg)
 {
     struct kv_job *job = arg;
@@ -185,7 +185,7 @@ static struct kv_job *new_kv_job(struct call *c)
     return NULL;
 }
 
-static bool read_strength(struct call *c, struct engine_read *out)
+static bool read_strength(struct call *c, struct consensus_query *out)
 {
     static const char *const words[] = {"linearizable", "local"};
     int word;
@@ -553,7 +553,7 @@ static void changes_run(void *arg)
 
     job->items = json_array();
     if (!has_cluster(job->job.daemon)) {
-        job_finish(&job->job, ERR_NOT_FOUND);
+        job_finish(&job->job, ERR_UNSUPPORTED);
         return;
     }
     job->next = job->since;
@@ -629,7 +629,7 @@ static enum err check_keys(const struct event_sink *sink)
 {
     const struct key_stream *s = sink->source_arg;
 
-    return has_cluster(s->daemon) ? ERR_OK : ERR_NOT_FOUND;
+    return has_cluster(s->daemon) ? ERR_OK : ERR_UNSUPPORTED;
 }
 
 static void join_keys(struct event_sink *sink, const struct event_since *since)

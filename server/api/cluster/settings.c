@@ -154,12 +154,12 @@ void handle_config(struct call *c)
 
 struct shared_job {
     struct http_job job;
-    struct engine_read read;
+    struct consensus_query read;
     /* ---- */
     struct buf entries;
 };
 
-static void on_list(enum err e, const struct engine_result *r,
+static void on_list(enum err e, const struct consensus_result *r,
                     struct slice entries, void *arg)
 {
     struct shared_job *job = arg;
@@ -176,7 +176,7 @@ static void shared_run(void *arg)
     struct shared_job *job = arg;
 
     buf_init(&job->entries, SIZE_MAX);
-    job->read = (struct engine_read){.is_list = true, .limit = LIST_MAX};
+    job->read = (struct consensus_query){.is_list = true, .limit = LIST_MAX};
     consensus_read(
         node_kv_consensus(job->job.daemon->kv), &job->read,
         (struct slice){(const uint8_t *)SHARED_PREFIX, strlen(SHARED_PREFIX)},
@@ -243,7 +243,7 @@ struct change_job {
 
 static void write_next(struct change_job *job);
 
-static void on_written(enum err e, const struct engine_result *r,
+static void on_written(enum err e, const struct consensus_result *r,
                        struct slice entries, void *arg)
 {
     struct change_job *job = arg;

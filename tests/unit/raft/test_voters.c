@@ -11,7 +11,7 @@
 static const struct voters_config cfg = {.max = 3, .replace_after_ms = 1000};
 static struct voter_view members[MOST];
 static size_t members_len;
-static struct engine_server servers[MOST];
+static struct consensus_server servers[MOST];
 static size_t servers_len;
 static struct node_id leader;
 
@@ -27,8 +27,9 @@ static void begin(const char *names)
     for (const char *n = names; *n != '\0'; n++)
         members[members_len++] =
             (struct voter_view){.node = node(*n), .id = (uint64_t)*n};
-    servers[servers_len++] = (struct engine_server){
-        .id = (uint64_t)names[0], .node = node(names[0]), .role = ENGINE_VOTES};
+    servers[servers_len++] = (struct consensus_server){.id = (uint64_t)names[0],
+                                                       .node = node(names[0]),
+                                                       .role = CONSENSUS_VOTER};
     leader = node(names[0]);
 }
 
@@ -46,19 +47,19 @@ static void forget(char name)
     members_len--;
 }
 
-static void carry_out(const struct engine_member *m)
+static void carry_out(const struct server_change *m)
 {
     size_t i = 0;
 
     while (i < servers_len && servers[i].id != m->server.id)
         i++;
-    if (m->what == ENGINE_HAND_OVER)
+    if (m->what == SERVER_HAND_OVER)
         leader = m->server.node;
-    else if (m->what == ENGINE_REMOVE)
+    else if (m->what == SERVER_REMOVE)
         servers[i] = servers[--servers_len];
     else
         servers[i] = m->server;
-    servers_len += m->what == ENGINE_ADD;
+    servers_len += m->what == SERVER_ADD;
 }
 
 /* Without one, the step could not be confirmed. */
@@ -69,9 +70,9 @@ static void check_majority(void)
     for (size_t i = 0; i < servers_len; i++) {
         const struct voter_view *m = member((char)servers[i].node.b[0]);
 
-        voters += servers[i].role == ENGINE_VOTES;
+        voters += servers[i].role == CONSENSUS_VOTER;
         there +=
-            servers[i].role == ENGINE_VOTES && m != NULL && m->gone_ms == 0;
+            servers[i].role == CONSENSUS_VOTER && m != NULL && m->gone_ms == 0;
     }
     CHECK(2 * there > voters);
 }
@@ -80,7 +81,7 @@ static void check_majority(void)
 static const char *settle(void)
 {
     static char out[MOST + 1];
-    struct engine_member m;
+    struct server_change m;
     size_t len = 0;
 
     for (int i = 0; voters_next(&cfg, &leader, members, members_len, servers,
@@ -93,7 +94,7 @@ static const char *settle(void)
     for (const char *c = "abcdefghijklmnopqrstuvwxyz"; *c != '\0'; c++)
         for (size_t i = 0; i < servers_len; i++) {
             if (servers[i].node.b[0] != (uint8_t)*c ||
-                servers[i].role != ENGINE_VOTES)
+                servers[i].role != CONSENSUS_VOTER)
                 continue;
             out[len] = *c;
             if (node_id_equal(&servers[i].node, &leader))

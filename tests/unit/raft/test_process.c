@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "base/feature_level.h"
-#include "raft/engine.h"
+#include "raft/process.h"
 #include "raft/raft_message.h"
 #include "raft/snapshot.h"
 #include "test.h"
@@ -53,7 +53,7 @@ static enum frame_type receive_frame(void)
 
 static void start_process(uint32_t level)
 {
-    struct engine_open open = {
+    struct process_config open = {
         .id = 1, .election_ms = 500, .heartbeat_ms = 100, .level = level};
     int pair[2];
 
@@ -66,7 +66,7 @@ static void start_process(uint32_t level)
     process = fork();
     if (process == 0) {
         close(pair[0]);
-        _exit((int)engine_run(pair[1]));
+        _exit((int)process_run(pair[1]));
     }
     close(pair[1]);
     process_fd = pair[0];
@@ -141,7 +141,7 @@ static void send_unknown_command(void)
     buf_clear(&commands[1]);
 }
 
-TEST(engine, it_stops_at_an_unknown_command)
+TEST(process, it_stops_at_an_unknown_command)
 {
     uint32_t level = FEATURE_LEVEL_SNAPSHOT_HASH;
 
@@ -151,10 +151,10 @@ TEST(engine, it_stops_at_an_unknown_command)
     CHECK_EQ_U64(receive_frame(), FRAME_FAILURE);
     CHECK(strstr(frame, "entry 2 ") != NULL &&
           strstr(frame, "upgrade") != NULL);
-    CHECK_EQ_U64(end_process(), ENGINE_INCAPABLE);
+    CHECK_EQ_U64(end_process(), PROCESS_INCAPABLE);
 }
 
-TEST(engine, at_the_base_level_it_skips_an_unknown_command_like_its_peers)
+TEST(process, at_the_base_level_it_skips_an_unknown_command_like_its_peers)
 {
     start_process(FEATURE_LEVEL_BASE);
     send_unknown_command();
@@ -162,9 +162,9 @@ TEST(engine, at_the_base_level_it_skips_an_unknown_command_like_its_peers)
     (void)end_process();
 }
 
-TEST(engine, it_refuses_to_append_an_unknown_command)
+TEST(process, it_refuses_to_append_an_unknown_command)
 {
-    struct engine_result result;
+    struct consensus_result result;
     struct buf command;
     uint64_t number = 1;
 
@@ -213,7 +213,7 @@ static void send_snapshot(uint64_t revision, enum snapshot_form form)
 
 static uint64_t restored_revision(void)
 {
-    struct engine_change change;
+    struct consensus_change change;
 
     CHECK_EQ_U64(receive_frame(), FRAME_CHANGE);
     memcpy(&change, frame, sizeof change);
@@ -221,7 +221,7 @@ static uint64_t restored_revision(void)
     return change.revision;
 }
 
-TEST(engine, it_stores_only_a_snapshot_whose_hash_is_right)
+TEST(process, it_stores_only_a_snapshot_whose_hash_is_right)
 {
     start_process(FEATURE_LEVEL_SNAPSHOT_HASH);
     send_snapshot(30, DAMAGED);
@@ -230,7 +230,7 @@ TEST(engine, it_stores_only_a_snapshot_whose_hash_is_right)
     CHECK_EQ_U64(restored_revision(), 10);
 }
 
-TEST(engine, at_the_base_level_it_stores_a_snapshot_without_a_hash)
+TEST(process, at_the_base_level_it_stores_a_snapshot_without_a_hash)
 {
     start_process(FEATURE_LEVEL_BASE);
     send_snapshot(30, DAMAGED);

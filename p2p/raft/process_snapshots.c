@@ -8,41 +8,42 @@
 
 #include "base/feature_level.h"
 #include "base/log.h"
-#include "raft/engine_int.h"
+#include "raft/process_int.h"
 #include "raft/snapshot.h"
 
 static struct slice slice_of_buffer(const struct raft_buffer *b)
 {
-    return engine_bytes(b->base, b->len);
+    return process_bytes(b->base, b->len);
 }
 
 /* ---- taking and restoring -------------------------------------------------*/
 
-static void set_wants_snapshot(struct engine *en, bool wants_snapshot)
+static void set_wants_snapshot(struct raft_process *proc, bool wants_snapshot)
 {
-    en->wants_snapshot = wants_snapshot;
-    engine_limit_log(en, en->log_max);
+    proc->wants_snapshot = wants_snapshot;
+    process_limit_log(proc, proc->log_max);
 }
 
-void engine_limit_log(struct engine *en, unsigned entries)
+void process_limit_log(struct raft_process *proc, unsigned entries)
 {
-    en->log_max = entries;
-    raft_set_snapshot_threshold(&en->raft, en->wants_snapshot ? 1 : entries);
-    raft_set_snapshot_trailing(&en->raft, entries);
+    proc->log_max = entries;
+    raft_set_snapshot_threshold(&proc->raft,
+                                proc->wants_snapshot ? 1 : entries);
+    raft_set_snapshot_trailing(&proc->raft, entries);
 }
 
 static int take_snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs,
                          unsigned *len)
 {
-    struct engine *en = fsm->data;
+    struct raft_process *proc = fsm->data;
     struct buf out;
 
     /* After a start the file "state" may be ahead of libraft, which tries again. */
-    if (en->applied > raft_last_applied(&en->raft))
+    if (proc->applied > raft_last_applied(&proc->raft))
         return RAFT_BUSY;
     buf_init(&out, RAFT_MESSAGE_MAX);
     *bufs = raft_malloc(sizeof **bufs);
-    if (*bufs == NULL || engine_save(en, &out) != ERR_OK ||
+    if (*bufs == NULL || process_save(proc, &out) != ERR_OK ||
         snapshot_add_hash(&out) != ERR_OK) {
         buf_clear(&out);
         raft_free(*bufs);
@@ -50,29 +51,29 @@ static int take_snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs,
     }
     **bufs = (struct raft_buffer){.base = out.ptr, .len = out.len};
     *len = 1;
-    set_wants_snapshot(en, false);
+    set_wants_snapshot(proc, false);
     return 0;
 }
 
 /* libraft would ignore an error and apply later commands to the wrong keys. */
 static int restore_snapshot(struct raft_fsm *fsm, struct raft_buffer *buf)
 {
-    struct engine *en = fsm->data;
+    struct raft_process *proc = fsm->data;
     struct slice bytes = slice_of_buffer(buf);
     enum err e = ERR_OK;
 
-    if (!en->is_snapshot_replaced)
-        e = engine_restore(en, snapshot_content(bytes));
+    if (!proc->is_snapshot_replaced)
+        e = process_restore(proc, snapshot_content(bytes));
     if (e == ERR_NEWER)
-        engine_fail(en, ENGINE_INCAPABLE,
-                    "a Raft snapshot was written by a newer version of Firn; "
-                    "upgrade this node");
+        process_fail(proc, PROCESS_INCAPABLE,
+                     "a Raft snapshot was written by a newer version of Firn; "
+                     "upgrade this node");
     if (e != ERR_OK)
-        engine_fail(en, e == ERR_NOMEM ? ENGINE_FAILED : ENGINE_LOST_LOG,
-                    "a Raft snapshot cannot be read: %s", err_text(e));
-    en->is_snapshot_replaced = false;
+        process_fail(proc, e == ERR_NOMEM ? PROCESS_FAILED : PROCESS_LOST_LOG,
+                     "a Raft snapshot cannot be read: %s", err_text(e));
+    proc->is_snapshot_replaced = false;
     if (!snapshot_has_hash(bytes))
-        set_wants_snapshot(en, true);
+        set_wants_snapshot(proc, true);
     raft_free(buf->base);
     return 0;
 }
@@ -81,19 +82,19 @@ static int restore_snapshot(struct raft_fsm *fsm, struct raft_buffer *buf)
 
 /* Bring the keys of the file "state" up to the snapshot by applying the log, whose first entry
  * has the index `begin`. False: the log lacks some of the entries. */
-static bool replay_log(struct engine *en, const struct raft_snapshot *snapshot,
-                       raft_index begin, const struct raft_entry *entries,
-                       size_t len)
+static bool replay_log(struct raft_process *proc,
+                       const struct raft_snapshot *snapshot, raft_index begin,
+                       const struct raft_entry *entries, size_t len)
 {
-    if (en->applied >= snapshot->index)
+    if (proc->applied >= snapshot->index)
         return true;
     /* If the last entry matches, so do all before it: Raft's log matching property. */
-    if (en->applied + 1 < begin || snapshot->index >= begin + len ||
+    if (proc->applied + 1 < begin || snapshot->index >= begin + len ||
         entries[snapshot->index - begin].term != snapshot->term)
         return false;
-    for (raft_index i = en->applied + 1; i <= snapshot->index; i++)
+    for (raft_index i = proc->applied + 1; i <= snapshot->index; i++)
         if (entries[i - begin].type == RAFT_COMMAND)
-            engine_apply(en, i, slice_of_buffer(&entries[i - begin].buf));
+            process_apply(proc, i, slice_of_buffer(&entries[i - begin].buf));
     return true;
 }
 
@@ -101,8 +102,8 @@ static int load_log(struct raft_io *io, raft_term *term, raft_id *voted_for,
                     struct raft_snapshot **snapshot, raft_index *begin,
                     struct raft_entry **entries, size_t *len)
 {
-    struct engine *en = engine_of(io);
-    int rc = en->load(io, term, voted_for, snapshot, begin, entries, len);
+    struct raft_process *proc = process_of(io);
+    int rc = proc->load(io, term, voted_for, snapshot, begin, entries, len);
     struct slice bytes;
     enum err e;
 
@@ -115,42 +116,42 @@ static int load_log(struct raft_io *io, raft_term *term, raft_id *voted_for,
     if (e == ERR_OK && snapshot_has_hash(bytes))
         return 0;
     /* The log has checksums, so it is also preferred to a snapshot without a hash. */
-    en->is_snapshot_replaced =
-        replay_log(en, *snapshot, *begin, *entries, *len);
-    if (e != ERR_OK && !en->is_snapshot_replaced)
-        engine_fail(en, ENGINE_LOST_LOG, "its Raft snapshot is damaged");
+    proc->is_snapshot_replaced =
+        replay_log(proc, *snapshot, *begin, *entries, *len);
+    if (e != ERR_OK && !proc->is_snapshot_replaced)
+        process_fail(proc, PROCESS_LOST_LOG, "its Raft snapshot is damaged");
     if (e != ERR_OK)
         log_warn(LOG_CLUSTER,
                  "the Raft snapshot in %s is damaged; this node rebuilds it "
                  "from its saved keys and its log",
-                 en->cfg.dir);
-    set_wants_snapshot(en, true);
+                 proc->cfg.dir);
+    set_wants_snapshot(proc, true);
     return 0;
 }
 
 /* ---- sending and receiving ------------------------------------------------*/
 
-struct engine_snapshot_read {
+struct process_snapshot_read {
     struct raft_io_snapshot_get req;
     struct raft_io_snapshot_get *caller;
     raft_io_snapshot_get_cb done;
-    struct engine *en;
+    struct raft_process *proc;
 };
 
 /* After a failed read libraft frees uninitialized pointers. It is given an empty snapshot
- * instead, which engine_may_send_snapshot() then finds damaged. */
+ * instead, which process_may_send_snapshot() then finds damaged. */
 static void on_snapshot_read(struct raft_io_snapshot_get *req,
                              struct raft_snapshot *snapshot, int status)
 {
-    struct engine_snapshot_read *read = req->data;
+    struct process_snapshot_read *read = req->data;
 
     if (status != 0) {
         *snapshot = (struct raft_snapshot){
-            .index = raft_last_index(&read->en->raft),
+            .index = raft_last_index(&read->proc->raft),
             .bufs = raft_calloc(1, sizeof *snapshot->bufs),
             .n_bufs = 1};
         if (snapshot->bufs == NULL)
-            engine_fail(read->en, ENGINE_FAILED, ENGINE_NO_MEMORY);
+            process_fail(read->proc, PROCESS_FAILED, PROCESS_NO_MEMORY);
     }
     read->done(read->caller, snapshot, 0);
     free(read);
@@ -160,21 +161,22 @@ static int read_snapshot_file(struct raft_io *io,
                               struct raft_io_snapshot_get *req,
                               raft_io_snapshot_get_cb done)
 {
-    struct engine *en = engine_of(io);
-    struct engine_snapshot_read *read = malloc(sizeof *read);
+    struct raft_process *proc = process_of(io);
+    struct process_snapshot_read *read = malloc(sizeof *read);
     int rc;
 
     if (read == NULL)
         return RAFT_NOMEM;
-    *read = (struct engine_snapshot_read){
-        .req.data = read, .caller = req, .done = done, .en = en};
-    rc = en->snapshot_get(io, &read->req, on_snapshot_read);
+    *read = (struct process_snapshot_read){
+        .req.data = read, .caller = req, .done = done, .proc = proc};
+    rc = proc->snapshot_get(io, &read->req, on_snapshot_read);
     if (rc != 0)
         free(read);
     return rc;
 }
 
-bool engine_may_send_snapshot(struct engine *en, const struct raft_buffer *data)
+bool process_may_send_snapshot(struct raft_process *proc,
+                               const struct raft_buffer *data)
 {
     struct slice bytes = slice_of_buffer(data);
     enum err e = snapshot_check(bytes);
@@ -185,20 +187,21 @@ bool engine_may_send_snapshot(struct engine *en, const struct raft_buffer *data)
         log_warn(LOG_CLUSTER,
                  "the Raft snapshot in %s is damaged; this node takes a new "
                  "one and sends that instead",
-                 en->cfg.dir);
-    set_wants_snapshot(en, true);
+                 proc->cfg.dir);
+    set_wants_snapshot(proc, true);
     return false;
 }
 
-bool engine_may_store_snapshot(const struct engine *en,
-                               const struct raft_buffer *data,
-                               const struct node_id *sender)
+bool process_may_store_snapshot(const struct raft_process *proc,
+                                const struct raft_buffer *data,
+                                const struct node_id *sender)
 {
     struct slice bytes = slice_of_buffer(data);
     char id[NODE_ID_SHORT_SIZE];
     enum err e = ERR_CORRUPT;
 
-    if (snapshot_has_hash(bytes) || en->cfg.level < FEATURE_LEVEL_SNAPSHOT_HASH)
+    if (snapshot_has_hash(bytes) ||
+        proc->cfg.level < FEATURE_LEVEL_SNAPSHOT_HASH)
         e = snapshot_check(bytes);
     if (e == ERR_CORRUPT) {
         node_id_short(sender, id);
@@ -210,12 +213,12 @@ bool engine_may_store_snapshot(const struct engine *en,
     return e == ERR_OK;
 }
 
-void engine_guard_snapshots(struct engine *en)
+void process_guard_snapshots(struct raft_process *proc)
 {
-    en->fsm.snapshot = take_snapshot;
-    en->fsm.restore = restore_snapshot;
-    en->load = en->io.load;
-    en->io.load = load_log;
-    en->snapshot_get = en->io.snapshot_get;
-    en->io.snapshot_get = read_snapshot_file;
+    proc->fsm.snapshot = take_snapshot;
+    proc->fsm.restore = restore_snapshot;
+    proc->load = proc->io.load;
+    proc->io.load = load_log;
+    proc->snapshot_get = proc->io.snapshot_get;
+    proc->io.snapshot_get = read_snapshot_file;
 }

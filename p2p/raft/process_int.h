@@ -1,4 +1,4 @@
-/* Inside of engine.h: for the files engine*.c.
+/* Inside of process.h: for the files process*.c.
  *
  * Thread: the loop of the process. */
 #pragma once
@@ -10,31 +10,31 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "base/workers.h"
-#include "raft/engine.h"
+#include "raft/process.h"
 #include "raft/raft_message.h"
 
 struct loop;
 struct timer;
 
-#define ENGINE_TIMER_MS 100
-#define ENGINE_NO_MEMORY "the Raft process is out of memory"
+#define PROCESS_TIMER_MS 100
+#define PROCESS_NO_MEMORY "the Raft process is out of memory"
 
 /* The preallocated part of a server's log that is still unused, as the server reported it. */
-struct engine_capacity {
+struct process_capacity {
     uint64_t id;
     unsigned kib;
     uint64_t received_ms;
 };
 
-struct engine {
-    struct engine_open cfg;
+struct raft_process {
+    struct process_config cfg;
     struct loop *loop;
     struct frames *frames;
     struct timer *timer;
     struct workers *workers;
     int lock; /* descriptor of the file "lock" */
     bool is_started, is_ending;
-    enum engine_exit exit;
+    enum process_exit exit;
 
     struct raft raft;
     struct raft_io io;
@@ -52,7 +52,7 @@ struct engine {
     raft_io_recv_cb receive;
     struct buf message;   /* being sent */
     struct map snapshots; /* ids of servers to which one is on its way */
-    struct engine_state told;
+    struct process_state told;
     struct raft_change change;
     uint64_t change_number;
     bool is_changing;
@@ -64,18 +64,18 @@ struct engine {
     bool is_snapshot_replaced; /* the one being loaded is not needed */
 
     /* By place in the list of servers. */
-    struct engine_capacity capacities[RAFT_MAX_SERVERS];
+    struct process_capacity capacities[RAFT_MAX_SERVERS];
     uint64_t had_space_ms; /* when a majority last had space */
     bool is_full;
 
     struct kv *kv;
     uint64_t applied;  /* index of the last entry in `kv` */
-    struct map writes; /* index in the log -> struct engine_write */
-    struct list reads; /* struct engine_wait: strong ones, for a barrier */
+    struct map writes; /* index in the log -> struct pending_write */
+    struct list reads; /* struct pending_read: strong ones, for a barrier */
     size_t reads_len;
     struct raft_barrier barrier;
     bool has_barrier;
-    struct list leases; /* struct engine_lease */
+    struct list leases; /* struct key_lease */
     struct map by_revision;
     size_t log_bytes, log_entries; /* of the last ones, for their mean size */
 
@@ -94,45 +94,49 @@ struct engine {
     bool is_dumping;
 };
 
-struct engine *engine_of(struct raft_io *io);
-struct slice engine_bytes(const void *at, size_t len);
+struct raft_process *process_of(struct raft_io *io);
+struct slice process_bytes(const void *at, size_t len);
 /* Report the reason to the node and exit at once, so that libraft acknowledges and applies
  * nothing more. */
-_Noreturn void engine_fail(struct engine *en, enum engine_exit code,
-                           const char *fmt, ...)
+_Noreturn void process_fail(struct raft_process *proc, enum process_exit code,
+                            const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* An entry of the log is committed. */
-void engine_apply(struct engine *en, uint64_t index, struct slice command);
+void process_apply(struct raft_process *proc, uint64_t index,
+                   struct slice command);
 /* Append an entry without a command, unless one is waiting to be committed. */
-void engine_barrier(struct engine *en);
+void process_barrier(struct raft_process *proc);
 
 /* The keys with the index of the last entry. */
-ERR_RESULT enum err engine_save(const struct engine *en, struct buf *out);
+ERR_RESULT enum err process_save(const struct raft_process *proc,
+                                 struct buf *out);
 /* What is older than the present state is ignored. */
-ERR_RESULT enum err engine_restore(struct engine *en, struct slice bytes);
+ERR_RESULT enum err process_restore(struct raft_process *proc,
+                                    struct slice bytes);
 
-/* ---- the disk (engine_disk.c) ---------------------------------------------*/
+/* ---- the disk (process_disk.c) ---------------------------------------------*/
 
-/* Before libraft starts. May call engine_fail(). */
-void engine_probe_disk(struct engine *en);
-/* engine_fail() for an error code of libraft's start. */
-_Noreturn void engine_fail_start(struct engine *en, int rc);
+/* Before libraft starts. May call process_fail(). */
+void process_probe_disk(struct raft_process *proc);
+/* process_fail() for an error code of libraft's start. */
+_Noreturn void process_fail_start(struct raft_process *proc, int rc);
 /* `m` is the result of an AppendEntries. */
-void engine_note_capacity(struct engine *en, const struct raft_message *m);
+void process_note_capacity(struct raft_process *proc,
+                           const struct raft_message *m);
 /* Can most voters store a write? ERR_BUSY: not at this moment. Updates `is_full`. */
-enum err engine_check_space(struct engine *en);
+enum err process_check_space(struct raft_process *proc);
 
-/* ---- snapshots (engine_snapshots.c) ---------------------------------------*/
+/* ---- snapshots (process_snapshots.c) ---------------------------------------*/
 
 /* Set the snapshot functions of `fsm` and `io`, before raft_init(). */
-void engine_guard_snapshots(struct engine *en);
+void process_guard_snapshots(struct raft_process *proc);
 /* Take a snapshot after so many entries, and keep as many behind it. */
-void engine_limit_log(struct engine *en, unsigned entries);
+void process_limit_log(struct raft_process *proc, unsigned entries);
 /* False: a new snapshot will replace this one. */
-bool engine_may_send_snapshot(struct engine *en,
-                              const struct raft_buffer *data);
+bool process_may_send_snapshot(struct raft_process *proc,
+                               const struct raft_buffer *data);
 /* False: it must be dropped. */
-bool engine_may_store_snapshot(const struct engine *en,
-                               const struct raft_buffer *data,
-                               const struct node_id *sender);
+bool process_may_store_snapshot(const struct raft_process *proc,
+                                const struct raft_buffer *data,
+                                const struct node_id *sender);

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/loop.h"
-#include "raft/engine_int.h"
+#include "raft/process_int.h"
 
 /* Writes of clients leave this much of the preallocated log unused, for reads, elections and
  * changes of voters, which append entries too. */
@@ -40,68 +40,72 @@ static bool can_write_snapshots(const char *dir)
     return error == 0 || error == ENOSPC || error == EDQUOT;
 }
 
-void engine_probe_disk(struct engine *en)
+void process_probe_disk(struct raft_process *proc)
 {
     aio_context_t context = 0;
 
     /* On tmpfs and ZFS libraft skips its own probe, but still needs this for every segment. The
      * context is kept, because io_destroy() would delay the start. */
     if (syscall(SYS_io_setup, 1, &context) != 0)
-        engine_fail(en, ENGINE_UNSUPPORTED,
-                    "Raft needs asynchronous I/O, but io_setup failed: %s; "
-                    "allow that system call, or raise fs.aio-max-nr",
-                    strerror(errno));
-    en->told.lacks_snapshots = !can_write_snapshots(en->cfg.dir);
+        process_fail(proc, PROCESS_UNSUPPORTED,
+                     "Raft needs asynchronous I/O, but io_setup failed: %s; "
+                     "allow that system call, or raise fs.aio-max-nr",
+                     strerror(errno));
+    proc->told.lacks_snapshots = !can_write_snapshots(proc->cfg.dir);
 }
 
-void engine_fail_start(struct engine *en, int rc)
+void process_fail_start(struct raft_process *proc, int rc)
 {
-    const char *reason = en->raft.errmsg[0] != '\0' ? en->raft.errmsg
-                         : en->io.errmsg[0] != '\0' ? en->io.errmsg
-                                                    : raft_strerror(rc);
+    const char *reason = proc->raft.errmsg[0] != '\0' ? proc->raft.errmsg
+                         : proc->io.errmsg[0] != '\0' ? proc->io.errmsg
+                                                      : raft_strerror(rc);
     struct statvfs fs;
 
     if (rc == RAFT_CORRUPT || rc == RAFT_MALFORMED)
-        engine_fail(en, ENGINE_LOST_LOG, "its Raft log is damaged: %s", reason);
-    if (rc == RAFT_NOSPACE || (statvfs(en->cfg.dir, &fs) == 0 &&
+        process_fail(proc, PROCESS_LOST_LOG, "its Raft log is damaged: %s",
+                     reason);
+    if (rc == RAFT_NOSPACE || (statvfs(proc->cfg.dir, &fs) == 0 &&
                                fs.f_bavail * fs.f_frsize < START_BYTES))
-        engine_fail(en, ENGINE_DISK_FULL,
-                    "Raft cannot start because the disk of data_dir is full; "
-                    "free some space there");
+        process_fail(proc, PROCESS_DISK_FULL,
+                     "Raft cannot start because the disk of data_dir is full; "
+                     "free some space there");
     if (strstr(reason, "probe Direct I/O") != NULL ||
         strstr(reason, "probe Async I/O") != NULL)
-        engine_fail(en, ENGINE_UNSUPPORTED,
-                    "Raft needs asynchronous direct I/O, which the file system "
-                    "of data_dir lacks (%s); move data_dir to ext4, XFS or "
-                    "Btrfs",
-                    reason);
-    engine_fail(en, ENGINE_FAILED, "Raft cannot start: %s", reason);
+        process_fail(
+            proc, PROCESS_UNSUPPORTED,
+            "Raft needs asynchronous direct I/O, which the file system "
+            "of data_dir lacks (%s); move data_dir to ext4, XFS or "
+            "Btrfs",
+            reason);
+    process_fail(proc, PROCESS_FAILED, "Raft cannot start: %s", reason);
 }
 
 /* ---- free space -----------------------------------------------------------*/
 
-void engine_note_capacity(struct engine *en, const struct raft_message *m)
+void process_note_capacity(struct raft_process *proc,
+                           const struct raft_message *m)
 {
-    const struct raft_configuration *c = &en->raft.configuration;
+    const struct raft_configuration *c = &proc->raft.configuration;
 
     for (unsigned i = 0; i < c->n && i < RAFT_MAX_SERVERS; i++)
         if (c->servers[i].id == m->server_id)
-            en->capacities[i] = (struct engine_capacity){
+            proc->capacities[i] = (struct process_capacity){
                 .id = m->server_id,
                 .kib = m->append_entries_result.capacity,
-                .received_ms = loop_now_ms(en->loop)};
+                .received_ms = loop_now_ms(proc->loop)};
 }
 
 /* Of the server at this place in the list. False: it has not reported lately. */
-static bool get_capacity(const struct engine *en, unsigned at, unsigned *kib)
+static bool get_capacity(const struct raft_process *proc, unsigned at,
+                         unsigned *kib)
 {
-    const struct engine_capacity *known = &en->capacities[at];
-    raft_id id = en->raft.configuration.servers[at].id;
+    const struct process_capacity *known = &proc->capacities[at];
+    raft_id id = proc->raft.configuration.servers[at].id;
 
-    *kib = id == en->raft.id ? en->io.capacity : known->kib;
-    return id == en->raft.id ||
+    *kib = id == proc->raft.id ? proc->io.capacity : known->kib;
+    return id == proc->raft.id ||
            (known->id == id &&
-            loop_now_ms(en->loop) - known->received_ms < CAPACITY_VALID_MS);
+            loop_now_ms(proc->loop) - known->received_ms < CAPACITY_VALID_MS);
 }
 
 struct voter_space {
@@ -110,9 +114,9 @@ struct voter_space {
     bool is_any_exhausted;
 };
 
-static struct voter_space count_space(const struct engine *en)
+static struct voter_space count_space(const struct raft_process *proc)
 {
-    const struct raft_configuration *c = &en->raft.configuration;
+    const struct raft_configuration *c = &proc->raft.configuration;
     struct voter_space s = {0};
     unsigned kib;
 
@@ -120,7 +124,7 @@ static struct voter_space count_space(const struct engine *en)
         if (c->servers[i].role != RAFT_VOTER)
             continue;
         s.voters++;
-        if (!get_capacity(en, i, &kib))
+        if (!get_capacity(proc, i, &kib))
             continue;
         s.sufficient += kib >= RESERVE_KIB;
         s.low += kib < RESERVE_KIB;
@@ -129,21 +133,21 @@ static struct voter_space count_space(const struct engine *en)
     return s;
 }
 
-enum err engine_check_space(struct engine *en)
+enum err process_check_space(struct raft_process *proc)
 {
-    uint64_t now = loop_now_ms(en->loop);
+    uint64_t now = loop_now_ms(proc->loop);
     struct voter_space s = {0};
 
-    if (raft_state(&en->raft) == RAFT_LEADER)
-        s = count_space(en);
+    if (raft_state(&proc->raft) == RAFT_LEADER)
+        s = count_space(proc);
     if (s.low == 0 || 2 * s.sufficient > s.voters) {
-        en->had_space_ms = now;
-        en->is_full = false;
+        proc->had_space_ms = now;
+        proc->is_full = false;
         return ERR_OK;
     }
     /* A member that started on a full disk allocates a segment only when an entry waits. */
     if (s.is_any_exhausted)
-        engine_barrier(en);
-    en->is_full = now - en->had_space_ms >= FULL_AFTER_MS;
-    return en->is_full ? ERR_NO_SPACE : ERR_BUSY;
+        process_barrier(proc);
+    proc->is_full = now - proc->had_space_ms >= FULL_AFTER_MS;
+    return proc->is_full ? ERR_NO_SPACE : ERR_BUSY;
 }

@@ -1,0 +1,1253 @@
+#include "raft/process.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <raft.h>
+#include <raft/uv.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/feature_level.h"
+#include "base/log.h"
+#include "base/loop.h"
+#include "base/workers.h"
+#include "crypto/hash.h"
+#include "raft/process_int.h"
+#include "raft/raft_message.h"
+
+#define SNAPSHOT_MS 5000         /* until one counts as lost */
+#define SEGMENT_BYTES (4u << 20) /* files of the log; three are always there */
+#define UNSENT_MAX (64u << 20) /* then messages are dropped, as by a network */
+#define QUIET_MS 1000
+#define LEADER_SILENT_MS (3 * QUIET_MS)
+#define DISK_RETRY_MS 500
+#define LOCK_TRIES 50
+#define LOCK_PAUSE_US 100000
+#define ANSWER_MAX                                                             \
+    (8u << 20) /* bytes of a list; the rest comes with the next one */
+#define LOG_ENTRIES_MAX 8192 /* kept for members that were away */
+#define LOG_ENTRIES_MIN 64
+#define LOG_BYTES_MAX (64u << 20)
+#define DUMP_PAUSE_MS 5000
+#define LAST_DUMP_MS                                                           \
+    4000 /* the wait for pending disk writes before the last one */
+#define READ_BYTES (1u << 20)
+#define EXPIRE_AGAIN_MS 2000
+
+/* A command of a node, until it is committed. */
+struct pending_write {
+    struct raft_apply req;
+    struct raft_process *proc;
+    uint64_t number; /* 0: nobody waits */
+    struct kv_result result;
+};
+
+struct pending_read {
+    struct list node;
+    uint64_t number;
+    bool is_behind; /* it came after the barrier began */
+    uint8_t content[];
+};
+
+/* A key that is deleted unless it is renewed. */
+struct key_lease {
+    struct list node;
+    uint64_t revision; /* of the key: a new value makes a new lease */
+    uint64_t since_ms; /* the last renewal, as this member saw it */
+    uint64_t tried_ms;
+    uint64_t ttl_ms;
+    size_t key_len;
+    uint8_t key[];
+};
+
+static void begin_leadership(struct raft_process *proc);
+
+struct slice process_bytes(const void *at, size_t len)
+{
+    return (struct slice){at, len};
+}
+
+struct raft_process *process_of(struct raft_io *io)
+{
+    return ((struct raft *)io->data)->data;
+}
+
+/* ---- what the node hears --------------------------------------------------*/
+
+static void send_frame(struct raft_process *proc, enum frame_type type,
+                       struct slice head, struct slice content)
+{
+    /* The node would wait for ever. It starts another process. */
+    if (frames_send(proc->frames, type, head, content) != ERR_OK)
+        process_fail(proc, PROCESS_FAILED, PROCESS_NO_MEMORY);
+}
+
+static size_t put_servers(const struct raft_configuration *c,
+                          struct consensus_server *out)
+{
+    size_t len = 0;
+
+    for (unsigned i = 0; i < c->n; i++) {
+        struct consensus_server *s = &out[len];
+
+        s->id = c->servers[i].id;
+        s->role = (enum consensus_role)c->servers[i].role;
+        len += node_id_reread(c->servers[i].address, &s->node);
+    }
+    return len;
+}
+
+static void send_state(struct raft_process *proc, const struct process_state *s)
+{
+    const struct raft_configuration *c = &proc->raft.configuration;
+    struct consensus_server *servers = calloc(c->n + 1, sizeof *servers);
+    struct process_state out = *s;
+
+    if (servers == NULL)
+        return;
+    out.servers_len = put_servers(c, servers);
+    send_frame(proc, FRAME_STATE, process_bytes(&out, sizeof out),
+               process_bytes(servers, out.servers_len * sizeof *servers));
+    free(servers);
+}
+
+/* libraft forgets a leader only in an election, and a member without a vote begins none. */
+static bool is_leader_alive(const struct raft_process *proc, raft_id leader)
+{
+    return leader == proc->raft.id ||
+           loop_now_ms(proc->loop) - proc->leader_seen_ms < LEADER_SILENT_MS;
+}
+
+/* A log without snapshots grows for ever. It is kept only while the cluster needs its vote. */
+static bool has_lost_vote(struct raft *r)
+{
+    for (unsigned i = 0; i < r->configuration.n; i++)
+        if (r->configuration.servers[i].id == r->id &&
+            r->configuration.servers[i].role == RAFT_VOTER)
+            return false;
+    return r->configuration_uncommitted_index == 0;
+}
+
+/* Send the state to the node if it has changed. */
+static void report_state(struct raft_process *proc)
+{
+    struct raft *r = &proc->raft;
+    struct process_state s = proc->told;
+    const char *address;
+    raft_id leader;
+
+    if (!proc->is_started)
+        return;
+    if (s.lacks_snapshots && has_lost_vote(r))
+        process_fail(proc, PROCESS_INCAPABLE, PROCESS_NO_SNAPSHOTS);
+    raft_leader(r, &leader, &address);
+    s.term = r->current_term;
+    s.is_whole = proc->old == NULL;
+    s.is_leader = raft_state(r) == RAFT_LEADER && leader == r->id;
+    s.has_leader = leader != 0 && is_leader_alive(proc, leader) &&
+                   node_id_reread(address, &s.leader);
+    s.is_full = s.is_leader && proc->is_full;
+    s.changes = r->configuration_committed_index +
+                (r->configuration_uncommitted_index << 32);
+    if (s.is_leader && !proc->told.is_leader)
+        begin_leadership(proc);
+    if (s.term == proc->told.term && s.is_whole == proc->told.is_whole &&
+        s.is_leader == proc->told.is_leader &&
+        s.is_full == proc->told.is_full &&
+        s.has_leader == proc->told.has_leader &&
+        s.changes == proc->told.changes &&
+        (!s.has_leader || node_id_equal(&s.leader, &proc->told.leader)))
+        return;
+    s.revision = kv_revision(proc->kv);
+    proc->told = s;
+    send_state(proc, &s);
+}
+
+void process_fail(struct raft_process *proc, enum process_exit code,
+                  const char *fmt, ...)
+{
+    char text[ERRMSG_MAX];
+    va_list args;
+
+    va_start(args, fmt);
+    vsnprintf(text, sizeof text, fmt, args);
+    va_end(args);
+    (void)!frames_send(proc->frames, FRAME_FAILURE,
+                       process_bytes(text, strlen(text)), (struct slice){0});
+    (void)frames_flush(proc->frames);
+    _exit((int)code);
+}
+
+static void on_log(enum log_level level, const char *subject,
+                   const char *message, void *arg)
+{
+    struct raft_process *proc = arg;
+
+    (void)!frames_send(proc->frames, FRAME_LOG,
+                       process_bytes(&level, sizeof level),
+                       process_bytes(message, strlen(message)));
+}
+
+/* ---- messages -------------------------------------------------------------
+ *
+ * libraft would open connections itself. Instead its way to others ends here: the node
+ * has a connection to each of them. */
+
+struct process_peer_head {
+    uint64_t id;
+    struct node_id node;
+};
+
+/* Everything is copied, so the entries can be released at once. */
+/* A member that does not vote never waits for heartbeats. It gets those with news, and one a
+ * second, or a large cluster would keep its leader busy for nothing. */
+static bool is_needless(struct raft_process *proc, const struct raft_message *m)
+{
+    const struct raft_append_entries *a = &m->append_entries;
+    const struct raft_configuration *c = &proc->raft.configuration;
+    uint64_t now = loop_now_ms(proc->loop);
+    unsigned i = 0;
+
+    while (i < c->n && c->servers[i].id != m->server_id)
+        i++;
+    if (m->type != RAFT_APPEND_ENTRIES || i >= c->n || i >= RAFT_MAX_SERVERS)
+        return false;
+    if (c->servers[i].role != RAFT_VOTER && a->n_entries == 0 &&
+        proc->told_last[i].id == m->server_id &&
+        proc->told_last[i].commit == a->leader_commit &&
+        now - proc->told_last[i].sent_ms < QUIET_MS)
+        return true;
+    proc->told_last[i].id = m->server_id;
+    proc->told_last[i].commit = a->leader_commit;
+    proc->told_last[i].sent_ms = now;
+    return false;
+}
+
+static int on_send(struct raft_io *io, struct raft_io_send *req,
+                   const struct raft_message *m, raft_io_send_cb cb)
+{
+    struct raft_process *proc = process_of(io);
+    struct process_peer_head to = {.id = m->server_id};
+    bool is_snapshot = m->type == RAFT_INSTALL_SNAPSHOT;
+
+    /* libraft sends a snapshot again and again while the first is on its way. */
+    if (is_snapshot && map_get(&proc->snapshots, &to.id) != NULL)
+        return RAFT_BUSY;
+    if (is_snapshot &&
+        !process_may_send_snapshot(proc, &m->install_snapshot.data))
+        return RAFT_CORRUPT;
+    proc->message.len = 0;
+    if (!is_needless(proc, m) && frames_unsent(proc->frames) < UNSENT_MAX &&
+        node_id_reread(m->server_address, &to.node) &&
+        raft_put_message(&proc->message, m) == ERR_OK) {
+        send_frame(proc, FRAME_SEND, process_bytes(&to, sizeof to),
+                   process_bytes(proc->message.ptr, proc->message.len));
+        if (is_snapshot)
+            (void)!map_set(&proc->snapshots, &to.id, proc);
+    }
+    if (cb != NULL)
+        cb(req, 0);
+    return 0;
+}
+
+static void on_receive(struct raft_process *proc, struct slice content)
+{
+    struct process_peer_head from;
+    char address[NODE_ID_HEX_SIZE];
+    struct raft_message m;
+
+    memcpy(&from, content.ptr, sizeof from);
+    if (!proc->is_started ||
+        raft_read_message(content.ptr + sizeof from, content.len - sizeof from,
+                          &m) != ERR_OK)
+        return;
+    /* libraft crashes when a snapshot comes while it makes one itself. The leader sends
+     * it again. */
+    if (m.type == RAFT_INSTALL_SNAPSHOT &&
+        (proc->raft.legacy.snapshot_taking ||
+         proc->raft.legacy.snapshot_install ||
+         !process_may_store_snapshot(proc, &m.install_snapshot.data,
+                                     &from.node))) {
+        raft_clear_message(&m);
+        return;
+    }
+    node_id_hex(&from.node, address);
+    m.server_id = from.id;
+    m.server_address = address;
+    if (m.type == RAFT_APPEND_ENTRIES_RESULT)
+        process_note_capacity(proc, &m);
+    if (m.type == RAFT_APPEND_ENTRIES || m.type == RAFT_INSTALL_SNAPSHOT)
+        proc->leader_seen_ms = loop_now_ms(proc->loop);
+    proc->receive(&proc->io, &m);
+    report_state(proc);
+}
+
+/* Each tick of a leader sends heartbeats, also a moment after other messages. libraft would
+ * leave them out then, take the silence that follows for a broken link, and send the next
+ * write only with the next heartbeat. */
+static void on_tick(struct raft_io *io)
+{
+    struct raft_process *proc = process_of(io);
+
+    raft_set_heartbeat_timeout(&proc->raft, 1);
+    proc->tick(io);
+    raft_set_heartbeat_timeout(&proc->raft, (unsigned)proc->cfg.heartbeat_ms);
+    report_state(proc);
+}
+
+/* libraft gives its own functions here; those above come between. */
+static int on_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick,
+                    raft_io_recv_cb receive)
+{
+    struct raft_process *proc = process_of(io);
+
+    proc->tick = tick;
+    proc->receive = receive;
+    return proc->start(io, msecs, on_tick, receive);
+}
+
+static int transport_init(struct raft_uv_transport *t, raft_id id,
+                          const char *address)
+{
+    return 0;
+}
+
+static int transport_listen(struct raft_uv_transport *t, raft_uv_accept_cb cb)
+{
+    return 0;
+}
+
+/* Never called, because on_send() has taken the place of its only caller. */
+static int transport_connect(struct raft_uv_transport *t,
+                             struct raft_uv_connect *req, raft_id id,
+                             const char *address, raft_uv_connect_cb cb)
+{
+    return RAFT_NOCONNECTION;
+}
+
+static void transport_close(struct raft_uv_transport *t,
+                            raft_uv_transport_close_cb cb)
+{
+    cb(t);
+}
+
+static void reply(struct raft_process *proc, const struct consensus_result *r,
+                  struct slice entries)
+{
+    if (r->number != 0)
+        send_frame(proc, FRAME_RESULT, process_bytes(r, sizeof *r), entries);
+}
+
+static void reply_status(struct raft_process *proc, uint64_t number,
+                         enum err status)
+{
+    struct consensus_result r = {.number = number, .status = status};
+
+    reply(proc, &r, (struct slice){0});
+}
+
+static void take_over(struct raft_process *proc);
+
+/* ---- leases ---------------------------------------------------------------*/
+
+static void drop_lease(struct raft_process *proc, struct key_lease *l)
+{
+    map_remove(&proc->by_revision, &l->revision);
+    list_remove(&l->node);
+    free(l);
+}
+
+static void add_lease(struct raft_process *proc, const struct kv_entry *e)
+{
+    struct key_lease *l = calloc(1, sizeof *l + e->key.len);
+
+    if (l == NULL || map_set(&proc->by_revision, &e->revision, l) != ERR_OK)
+        process_fail(proc, PROCESS_FAILED, PROCESS_NO_MEMORY);
+    l->revision = e->revision;
+    l->since_ms = clock_mono_ms();
+    l->ttl_ms = e->ttl_ms;
+    l->key_len = e->key.len;
+    memcpy(l->key, e->key.ptr, e->key.len);
+    list_push_back(&proc->leases, &l->node);
+}
+
+static void renew_lease(struct raft_process *proc, struct slice key)
+{
+    const struct kv_entry *e = kv_get(proc->kv, key);
+    struct key_lease *l =
+        e != NULL ? map_get(&proc->by_revision, &e->revision) : NULL;
+
+    if (l != NULL)
+        l->since_ms = clock_mono_ms();
+}
+
+/* Only a leader ends leases. A new one does not know when they were renewed last, so it
+ * gives each its whole time again. */
+static void begin_leadership(struct raft_process *proc)
+{
+    LIST_FOREACH (it, tmp, &proc->leases)
+        LIST_ENTRY(it, struct key_lease, node)->since_ms = clock_mono_ms();
+    take_over(proc);
+}
+
+/* ---- writes ---------------------------------------------------------------*/
+
+static void on_written(struct raft_apply *req, int status, void *result)
+{
+    struct pending_write *w = LIST_ENTRY(req, struct pending_write, req);
+    struct raft_process *proc = w->proc;
+    struct consensus_result r = {.number = w->number,
+                                 .status = status == 0 ? w->result.status
+                                                       : ERR_TIMEOUT,
+                                 .key_revision = w->result.revision};
+    uint64_t index = req->index;
+
+    reply(proc, &r, (struct slice){0});
+    map_remove(&proc->writes, &index);
+    free(w);
+    take_over(proc);
+}
+
+static enum err status_of(int rc)
+{
+    if (rc == RAFT_NOTLEADER)
+        return ERR_UNREACHABLE;
+    return rc == RAFT_NOSPACE ? ERR_NO_SPACE : ERR_BUSY;
+}
+
+/* ERR_OK: on_written() follows. */
+static enum err append(struct raft_process *proc, uint64_t number,
+                       struct slice command)
+{
+    struct raft_buffer buf = {.len = command.len};
+    struct pending_write *w = NULL;
+    uint64_t index = raft_last_index(&proc->raft) + 1;
+    int rc = RAFT_NOMEM;
+
+    if (proc->writes.len < PROCESS_MAX_WRITES)
+        w = calloc(1, sizeof *w);
+    if (w != NULL && map_set(&proc->writes, &index, w) == ERR_OK)
+        buf.base = raft_malloc(command.len);
+    if (buf.base != NULL) {
+        memcpy(buf.base, command.ptr, command.len);
+        w->proc = proc;
+        w->number = number;
+        rc = raft_apply(&proc->raft, &w->req, &buf, 1, on_written);
+    }
+    if (rc == 0)
+        return ERR_OK;
+    raft_free(buf.base);
+    if (w != NULL)
+        (void)map_remove(&proc->writes, &index);
+    free(w);
+    return status_of(rc);
+}
+
+static void handle_write(struct raft_process *proc, uint64_t number,
+                         struct slice command)
+{
+
+    enum err status = ERR_UNREACHABLE;
+    struct kv_command c;
+
+    /* In the log it would stop every member: see process_apply(). */
+    if (kv_read_command(command.ptr, command.len, &c) != ERR_OK) {
+        reply_status(proc, number, ERR_PARSE);
+        return;
+    }
+    if (proc->old != NULL)
+        status = ERR_BUSY;
+    else if (proc->is_started && raft_state(&proc->raft) == RAFT_LEADER)
+        status = process_check_space(proc);
+    if (status == ERR_OK)
+        status = append(proc, number, command);
+    if (status != ERR_OK)
+        reply_status(proc, number, status);
+}
+
+/* A command of this process itself. False: not now. */
+static bool propose(struct raft_process *proc, const struct kv_command *c)
+{
+    bool is_taken = false;
+    struct buf out;
+
+    buf_init(&out, KV_COMMAND_MAX);
+    if (kv_put_command(&out, c) == ERR_OK)
+        is_taken = append(proc, 0, process_bytes(out.ptr, out.len)) == ERR_OK;
+    buf_clear(&out);
+    return is_taken;
+}
+
+/* The first leader of a log that begins with the keys of another one writes them. Each
+ * answer makes room for more. */
+static void take_over(struct raft_process *proc)
+{
+    if (proc->old == NULL || !proc->is_started ||
+        raft_state(&proc->raft) != RAFT_LEADER)
+        return;
+    if (proc->old_next == 0 &&
+        propose(proc, &(struct kv_command){.kind = KV_BEGIN,
+                                           .revision = kv_revision(proc->old) +
+                                                       KV_REVISIONS_LOST}))
+        proc->old_next = 1;
+    while (proc->old_next > 0) {
+        const struct kv_entry *e = kv_at(proc->old, proc->old_next - 1);
+        struct kv_command c = {.kind = KV_LOAD};
+
+        if (e == NULL && proc->writes.len > 0)
+            return;
+        if (e == NULL) {
+            kv_free(proc->old);
+            proc->old = NULL;
+            proc->old_next = 0;
+            report_state(proc);
+            return;
+        }
+        c.key = e->key;
+        c.value = e->value;
+        c.revision = e->revision;
+        c.ttl_ms = e->ttl_ms;
+        if (!propose(proc, &c))
+            return;
+        proc->old_next++;
+    }
+}
+
+/* Many small entries may be kept, or few large ones. */
+static void limit_log(struct raft_process *proc, size_t len)
+{
+    size_t mean, max;
+
+    proc->log_bytes += len;
+    if (++proc->log_entries < LOG_ENTRIES_MIN)
+        return;
+    mean = proc->log_bytes / proc->log_entries + 64;
+    max = LOG_BYTES_MAX / 2 / mean;
+    max = max > LOG_ENTRIES_MAX   ? LOG_ENTRIES_MAX
+          : max < LOG_ENTRIES_MIN ? LOG_ENTRIES_MIN
+                                  : max;
+    process_limit_log(proc, (unsigned)max);
+    proc->log_bytes /= 2;
+    proc->log_entries /= 2;
+}
+
+static void on_changed(const struct kv_entry *e, bool is_deleted,
+                       uint64_t revision, void *arg)
+{
+    struct raft_process *proc = arg;
+    struct consensus_change c = {.revision = revision,
+                                 .is_deleted = is_deleted,
+                                 .created = e->created,
+                                 .ttl_ms = e->ttl_ms,
+                                 .key_len = e->key.len,
+                                 .value_len = e->value.len};
+
+    if (!is_deleted && e->ttl_ms > 0)
+        add_lease(proc, e);
+    /* Key and value stand one after the other: see struct kv_item. */
+    send_frame(proc, FRAME_CHANGE, process_bytes(&c, sizeof c),
+               process_bytes(e->key.ptr, e->key.len + e->value.len));
+}
+
+static void tell_reset(struct raft_process *proc)
+{
+    struct consensus_change c = {.is_reset = true,
+                                 .revision = kv_revision(proc->kv)};
+
+    send_frame(proc, FRAME_CHANGE, process_bytes(&c, sizeof c),
+               (struct slice){0});
+}
+
+void process_apply(struct raft_process *proc, uint64_t index,
+                   struct slice command)
+{
+    struct pending_write *w = map_get(&proc->writes, &index);
+    struct kv_result result;
+    struct kv_command c = {0};
+
+    limit_log(proc, command.len);
+    /* The file "state" or a snapshot has it already. */
+    if (index <= proc->applied)
+        return;
+    /* A leader of the base level appends whatever a member sends, and its peers skip what they
+     * cannot read. A later leader checks, so the command comes from a newer version, and
+     * skipping it would leave this member with other keys than the rest. */
+    if (kv_read_command(command.ptr, command.len, &c) != ERR_OK &&
+        proc->cfg.level > FEATURE_LEVEL_BASE)
+        process_fail(proc, PROCESS_INCAPABLE,
+                     "entry %" PRIu64
+                     " of the Raft log has a command that this "
+                     "version of Firn does not know; upgrade this node",
+                     index);
+    if (kv_apply(proc->kv, command.ptr, command.len, on_changed, proc,
+                 &result) != ERR_OK)
+        process_fail(proc, PROCESS_FAILED, PROCESS_NO_MEMORY);
+    proc->applied = index;
+    if (w != NULL)
+        w->result = result;
+    if (result.status != ERR_OK)
+        return;
+    if (c.kind == KV_RENEW)
+        renew_lease(proc, c.key);
+    else if (c.kind == KV_BEGIN)
+        tell_reset(proc);
+}
+
+/* ---- reads ----------------------------------------------------------------*/
+
+/* As consensus_next_entry() reads it, perhaps on another machine. */
+static enum err put_entry(struct buf *out, const struct kv_entry *x)
+{
+    const uint64_t head[] = {x->created, x->revision, x->ttl_ms, x->key.len,
+                             x->value.len};
+    size_t begin = out->len;
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; i < sizeof head / sizeof *head && e == ERR_OK; i++)
+        e = buf_add_varint(out, head[i]);
+    if (e == ERR_OK)
+        e = buf_add(out, x->key.ptr, x->key.len + x->value.len);
+    if (e != ERR_OK)
+        out->len = begin;
+    return e;
+}
+
+static bool begins_with(struct slice key, struct slice prefix)
+{
+    return key.len >= prefix.len &&
+           (prefix.len == 0 || memcmp(key.ptr, prefix.ptr, prefix.len) == 0);
+}
+
+static void put_list(const struct raft_process *proc,
+                     const struct consensus_query *r, struct slice prefix,
+                     struct slice after, struct buf *out,
+                     struct consensus_result *result)
+{
+    const struct kv_entry *e = NULL;
+
+    if (after.len == 0 && prefix.len > 0)
+        e = kv_get(proc->kv, prefix);
+    if (e == NULL)
+        e = kv_next(proc->kv, after.len > 0 ? after : prefix);
+    for (; e != NULL && begins_with(e->key, prefix);
+         e = kv_next(proc->kv, e->key))
+        if (result->entries >= r->limit || put_entry(out, e) != ERR_OK) {
+            result->has_more = true;
+            return;
+        } else {
+            result->entries++;
+        }
+}
+
+static void answer_read(struct raft_process *proc, uint64_t number,
+                        const uint8_t *content)
+{
+    struct consensus_result result = {.number = number,
+                                      .revision = kv_revision(proc->kv)};
+    const struct kv_entry *e;
+    struct consensus_query r;
+    struct slice key, after;
+    struct buf out;
+
+    memcpy(&r, content, sizeof r);
+    key = process_bytes(content + sizeof r, r.key_len);
+    after = process_bytes(key.ptr + key.len, r.after_len);
+    buf_init(&out, ANSWER_MAX);
+    if (r.is_list) {
+        put_list(proc, &r, key, after, &out, &result);
+    } else {
+        e = kv_get(proc->kv, key);
+        if (e != NULL && put_entry(&out, e) == ERR_OK)
+            result.entries = 1;
+    }
+    reply(proc, &result, process_bytes(out.ptr, out.len));
+    buf_clear(&out);
+}
+
+static void start_barrier(struct raft_process *proc);
+
+/* All that was committed when the barrier began has been carried out. */
+static void on_barrier(struct raft_barrier *req, int status)
+{
+    struct raft_process *proc = req->data;
+
+    proc->has_barrier = false;
+    LIST_FOREACH (it, tmp, &proc->reads) {
+        struct pending_read *w = LIST_ENTRY(it, struct pending_read, node);
+
+        /* Reads that came later wait for the next one. */
+        if (w->is_behind) {
+            w->is_behind = false;
+            continue;
+        }
+        if (status == 0)
+            answer_read(proc, w->number, w->content);
+        else
+            reply_status(proc, w->number, ERR_UNREACHABLE);
+        list_remove(&w->node);
+        proc->reads_len--;
+        free(w);
+    }
+    if (!list_is_empty(&proc->reads))
+        start_barrier(proc);
+}
+
+static void start_barrier(struct raft_process *proc)
+{
+    proc->barrier.data = proc;
+    proc->has_barrier = true;
+    if (raft_state(&proc->raft) != RAFT_LEADER ||
+        raft_barrier(&proc->raft, &proc->barrier, on_barrier) != 0)
+        on_barrier(&proc->barrier, RAFT_NOTLEADER);
+}
+
+void process_barrier(struct raft_process *proc)
+{
+    if (!proc->has_barrier)
+        start_barrier(proc);
+}
+
+static void handle_read(struct raft_process *proc, uint64_t number,
+                        struct slice content)
+{
+    struct pending_read *w;
+    struct consensus_query r;
+
+    memcpy(&r, content.ptr, sizeof r);
+    if (!r.is_strong) {
+        answer_read(proc, number, content.ptr);
+        return;
+    }
+    if (!proc->is_started || raft_state(&proc->raft) != RAFT_LEADER) {
+        reply_status(proc, number, ERR_UNREACHABLE);
+        return;
+    }
+    w = proc->reads_len < PROCESS_MAX_READS ? malloc(sizeof *w + content.len)
+                                            : NULL;
+    if (w == NULL) {
+        reply_status(proc, number, ERR_BUSY);
+        return;
+    }
+    *w =
+        (struct pending_read){.number = number, .is_behind = proc->has_barrier};
+    memcpy(w->content, content.ptr, content.len);
+    list_push_back(&proc->reads, &w->node);
+    proc->reads_len++;
+    process_barrier(proc);
+}
+
+/* ---- the whole state ------------------------------------------------------
+ *
+ * The index of the last command, and what kv_save() makes. A snapshot has a hash after these
+ * bytes (snapshot.h); the file "state" has one before them. */
+
+enum err process_save(const struct raft_process *proc, struct buf *out)
+{
+    enum err e = buf_add_u64le(out, proc->applied);
+
+    return e == ERR_OK ? kv_save(proc->kv, out) : e;
+}
+
+/* All leases begin anew. */
+static void find_leases(struct raft_process *proc)
+{
+    const struct kv_entry *e;
+
+    LIST_FOREACH (it, tmp, &proc->leases)
+        drop_lease(proc, LIST_ENTRY(it, struct key_lease, node));
+    for (size_t i = 0; (e = kv_at(proc->kv, i)) != NULL; i++)
+        if (e->ttl_ms > 0)
+            add_lease(proc, e);
+}
+
+enum err process_restore(struct raft_process *proc, struct slice bytes)
+{
+    struct cursor in;
+    uint64_t applied;
+    enum err e;
+
+    cursor_init(&in, bytes.ptr, bytes.len);
+    if (!cursor_u64le(&in, &applied))
+        return ERR_CORRUPT;
+    if (applied <= proc->applied)
+        return ERR_OK;
+    e = kv_restore(proc->kv, in.ptr, cursor_left(&in));
+    if (e != ERR_OK)
+        return e;
+    proc->applied = applied;
+    find_leases(proc);
+    tell_reset(proc);
+    return ERR_OK;
+}
+
+static void state_path(const struct raft_process *proc,
+                       char out[static PATH_MAX + 8])
+{
+    snprintf(out, PATH_MAX + 8, "%s/state", proc->cfg.dir);
+}
+
+/* *out is empty: there is none. */
+static enum err read_state(const struct raft_process *proc, struct buf *out)
+{
+    char path[PATH_MAX + 8];
+    struct hash h;
+    size_t got;
+    enum err e = ERR_OK;
+    FILE *f;
+
+    state_path(proc, path);
+    f = fopen(path, "re");
+    if (f == NULL)
+        return errno == ENOENT ? ERR_OK : err_from_errno(errno);
+    do {
+        e = buf_reserve(out, READ_BYTES);
+        got = e == ERR_OK ? fread(out->ptr + out->len, 1, READ_BYTES, f) : 0;
+        out->len += got;
+    } while (got == READ_BYTES);
+    if (e == ERR_OK && ferror(f))
+        e = ERR_IO;
+    fclose(f);
+    if (e != ERR_OK)
+        return e;
+    if (out->len > HASH_SIZE)
+        hash_bytes(out->ptr + HASH_SIZE, out->len - HASH_SIZE, &h);
+    if (out->len <= HASH_SIZE || memcmp(h.b, out->ptr, HASH_SIZE) != 0) {
+        log_warn(LOG_CLUSTER, "%s is damaged, and not used", path);
+        out->len = 0;
+    }
+    return ERR_OK;
+}
+
+/* The keys of another log: see take_over(). */
+static enum err keep_old(struct raft_process *proc, struct slice bytes)
+{
+    enum err e = kv_new(&proc->old);
+
+    if (e == ERR_OK)
+        e = kv_restore(proc->old, bytes.ptr + sizeof(uint64_t),
+                       bytes.len - sizeof(uint64_t));
+    return e;
+}
+
+/* Load the file "state". A missing or damaged file is ignored. */
+static enum err load_saved_keys(struct raft_process *proc)
+{
+    struct slice bytes;
+    struct buf file;
+    enum err e;
+
+    buf_init(&file, RAFT_MESSAGE_MAX + (1u << 20));
+    e = read_state(proc, &file);
+    bytes = process_bytes(file.ptr + HASH_SIZE,
+                          file.len > HASH_SIZE ? file.len - HASH_SIZE : 0);
+    if (e == ERR_OK && bytes.len > sizeof(uint64_t))
+        e = proc->cfg.is_first ? keep_old(proc, bytes)
+                               : process_restore(proc, bytes);
+    buf_clear(&file);
+    return e;
+}
+
+/* On a worker: the disk may be slow. */
+static void write_dump(struct work *w)
+{
+    struct raft_process *proc = LIST_ENTRY(w, struct raft_process, dump);
+    char path[PATH_MAX + 8];
+    struct hash h;
+
+    hash_bytes(proc->dump_bytes.ptr + HASH_SIZE,
+               proc->dump_bytes.len - HASH_SIZE, &h);
+    memcpy(proc->dump_bytes.ptr, h.b, HASH_SIZE);
+    state_path(proc, path);
+    /* The next one comes soon. */
+    (void)!buf_save(&proc->dump_bytes, path);
+}
+
+static void on_dumped(struct work *w)
+{
+    struct raft_process *proc = LIST_ENTRY(w, struct raft_process, dump);
+
+    proc->is_dumping = false;
+    buf_clear(&proc->dump_bytes);
+}
+
+/* Entries that only the others have on disk may still be lost here. */
+static bool is_disk_behind(const struct raft_process *proc)
+{
+    return proc->is_dumping || proc->raft.last_stored < proc->applied;
+}
+
+static bool prepare_dump(struct raft_process *proc)
+{
+    static const uint8_t room[HASH_SIZE];
+
+    if (proc->applied == proc->dumped || proc->old != NULL ||
+        is_disk_behind(proc))
+        return false;
+    buf_init(&proc->dump_bytes, RAFT_MESSAGE_MAX + (1u << 20));
+    if (buf_add(&proc->dump_bytes, room, sizeof room) != ERR_OK ||
+        process_save(proc, &proc->dump_bytes) != ERR_OK) {
+        buf_clear(&proc->dump_bytes);
+        return false;
+    }
+    proc->dumped = proc->applied;
+    proc->dumped_ms = clock_mono_ms();
+    return true;
+}
+
+/* Write the file "state" after the loop has stopped. Runs the loop while writes are pending. */
+static void dump_before_exit(struct raft_process *proc)
+{
+    uint64_t until_ms = clock_mono_ms() + LAST_DUMP_MS;
+
+    while (is_disk_behind(proc) && clock_mono_ms() < until_ms)
+        loop_run_once(proc->loop, PROCESS_TIMER_MS);
+    if (prepare_dump(proc))
+        write_dump(&proc->dump);
+}
+
+/* ---- the timer ------------------------------------------------------------*/
+
+static void end_leases(struct raft_process *proc, uint64_t now)
+{
+    LIST_FOREACH (it, tmp, &proc->leases) {
+        struct key_lease *l = LIST_ENTRY(it, struct key_lease, node);
+        struct slice key = {l->key, l->key_len};
+        const struct kv_entry *e = kv_get(proc->kv, key);
+
+        if (e == NULL || e->revision != l->revision) {
+            drop_lease(proc, l);
+            continue;
+        }
+        if (now - l->since_ms < l->ttl_ms ||
+            now - l->tried_ms < EXPIRE_AGAIN_MS)
+            continue;
+        l->tried_ms = now;
+        (void)propose(proc, &(struct kv_command){.kind = KV_EXPIRE,
+                                                 .key = key,
+                                                 .condition = KV_REVISION,
+                                                 .revision = l->revision,
+                                                 .renewals = e->renewals});
+    }
+}
+
+static void on_timer(struct timer *t, void *arg)
+{
+    struct raft_process *proc = arg;
+    uint64_t now = clock_mono_ms();
+
+    if (!proc->is_started)
+        return;
+    if (raft_state(&proc->raft) == RAFT_LEADER)
+        end_leases(proc, now);
+    (void)process_check_space(proc);
+    /* libraft takes a snapshot only after a new entry. */
+    if (proc->wants_snapshot && !proc->raft.legacy.snapshot_taking)
+        process_barrier(proc);
+    if (now - proc->dumped_ms >= DUMP_PAUSE_MS && prepare_dump(proc)) {
+        proc->is_dumping = true;
+        proc->dump.run = write_dump;
+        proc->dump.done = on_dumped;
+        workers_submit(proc->workers, &proc->dump);
+    }
+}
+
+/* ---- the state machine ----------------------------------------------------*/
+
+static int on_apply(struct raft_fsm *fsm, const struct raft_buffer *buf,
+                    void **result)
+{
+    struct raft_process *proc = fsm->data;
+    uint64_t index = raft_last_applied(&proc->raft) + 1;
+
+    *result = NULL;
+    process_apply(proc, index, process_bytes(buf->base, buf->len));
+    return 0;
+}
+
+/* ---- start ----------------------------------------------------------------*/
+
+static enum err lock_dir(struct raft_process *proc)
+{
+    char path[PATH_MAX + 8];
+
+    snprintf(path, sizeof path, "%s/lock", proc->cfg.dir);
+    proc->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (proc->lock < 0)
+        return err_from_errno(errno);
+    /* The process of a node that was killed ends in this moment. */
+    for (int i = 0; i < LOCK_TRIES; i++) {
+        if (flock(proc->lock, LOCK_EX | LOCK_NB) == 0)
+            return ERR_OK;
+        usleep(LOCK_PAUSE_US);
+    }
+    return ERR_BUSY;
+}
+
+static int begin_log(struct raft_process *proc, const char *address)
+{
+    struct raft_configuration c;
+    int rc;
+
+    raft_configuration_init(&c);
+    rc = raft_configuration_add(&c, proc->cfg.id, address, RAFT_VOTER);
+    if (rc == 0)
+        rc = raft_bootstrap(&proc->raft, &c);
+    raft_configuration_close(&c);
+    /* It had begun already, and the node was killed before it could note that. */
+    return rc == RAFT_CANTBOOTSTRAP ? 0 : rc;
+}
+
+static int start_raft(struct raft_process *proc)
+{
+    struct raft *r = &proc->raft;
+    char address[NODE_ID_HEX_SIZE];
+    int rc;
+
+    proc->transport = (struct raft_uv_transport){.version = 1,
+                                                 .init = transport_init,
+                                                 .listen = transport_listen,
+                                                 .connect = transport_connect,
+                                                 .close = transport_close};
+    proc->fsm =
+        (struct raft_fsm){.version = 1, .data = proc, .apply = on_apply};
+    node_id_hex(&proc->cfg.node, address);
+    rc = raft_uv_init(&proc->io, loop_uv(proc->loop), proc->cfg.dir,
+                      &proc->transport);
+    if (rc != 0)
+        return rc;
+    raft_uv_set_segment_size(&proc->io, SEGMENT_BYTES);
+    raft_uv_set_disk_retry(&proc->io, DISK_RETRY_MS);
+    process_guard_snapshots(proc);
+    proc->start = proc->io.start;
+    proc->io.start = on_start;
+    proc->io.send = on_send;
+    rc = raft_init(r, &proc->io, &proc->fsm, proc->cfg.id, address);
+    if (rc != 0)
+        return rc;
+    r->data = proc;
+    raft_set_election_timeout(r, (unsigned)proc->cfg.election_ms);
+    raft_set_heartbeat_timeout(r, (unsigned)proc->cfg.heartbeat_ms);
+    raft_set_install_snapshot_timeout(r, SNAPSHOT_MS);
+    process_limit_log(proc, LOG_ENTRIES_MAX);
+    raft_set_max_inflight_entries(r, RAFT_MAX_ENTRIES / 4);
+    raft_set_pre_vote(r, true);
+    /* libraft's limit would also refuse reads; see process_check_space(). */
+    raft_set_capacity_threshold(r, 0);
+    if (proc->cfg.is_first)
+        rc = begin_log(proc, address);
+    return rc == 0 ? raft_start(r) : rc;
+}
+
+/* Entries that were carried out are in the log, unless a disk has lost them. A member
+ * that has forgotten what it confirmed must not vote under the same id. */
+static bool has_whole_log(const struct raft_process *proc)
+{
+    return raft_last_index((struct raft *)&proc->raft) >= proc->applied;
+}
+
+static void on_open(struct raft_process *proc, struct slice content)
+{
+    enum err e;
+    int rc;
+
+    memcpy(&proc->cfg, content.ptr, sizeof proc->cfg);
+    e = lock_dir(proc);
+    if (e == ERR_OK)
+        e = load_saved_keys(proc);
+    if (e != ERR_OK)
+        process_fail(proc,
+                     e == ERR_NO_SPACE ? PROCESS_DISK_FULL : PROCESS_FAILED,
+                     "Raft cannot open %s: %s", proc->cfg.dir, err_text(e));
+    process_probe_disk(proc);
+    rc = start_raft(proc);
+    if (rc != 0)
+        process_fail_start(proc, rc);
+    if (!has_whole_log(proc))
+        process_fail(proc, PROCESS_LOST_LOG,
+                     "its Raft log is damaged: the log ends at entry %llu, but "
+                     "%" PRIu64 " entries were applied",
+                     raft_last_index(&proc->raft), proc->applied);
+    proc->had_space_ms = loop_now_ms(proc->loop);
+    proc->is_started = true;
+    proc->told.last_index = raft_last_index(&proc->raft);
+    proc->told.changes = UINT64_MAX;
+    report_state(proc);
+}
+
+/* ---- changes of members ---------------------------------------------------*/
+
+static void on_member_changed(struct raft_change *req, int status)
+{
+    struct raft_process *proc = req->data;
+
+    proc->is_changing = false;
+    reply_status(proc, proc->change_number, status == 0 ? ERR_OK : ERR_REFUSED);
+    report_state(proc);
+}
+
+static void on_led_by_other(struct raft_transfer *req)
+{
+    struct raft_process *proc = req->data;
+
+    on_member_changed(&proc->change, 0);
+}
+
+static int change_member(struct raft_process *proc,
+                         const struct server_change *m)
+{
+    char address[NODE_ID_HEX_SIZE];
+    struct raft *r = &proc->raft;
+
+    node_id_hex(&m->server.node, address);
+    if (m->what == SERVER_ADD)
+        return raft_add(r, &proc->change, m->server.id, address,
+                        on_member_changed);
+    proc->transfer.data = proc;
+    if (m->what == SERVER_HAND_OVER)
+        return raft_transfer(r, &proc->transfer, m->server.id, on_led_by_other);
+    if (m->what == SERVER_REMOVE)
+        return raft_remove(r, &proc->change, m->server.id, on_member_changed);
+    return raft_assign(r, &proc->change, m->server.id, (int)m->server.role,
+                       on_member_changed);
+}
+
+static void on_member(struct raft_process *proc, uint64_t number,
+                      struct slice content)
+{
+    enum err status = ERR_OK;
+    struct server_change m;
+    int rc = 0;
+
+    memcpy(&m, content.ptr, sizeof m);
+    if (!proc->is_started || raft_state(&proc->raft) != RAFT_LEADER) {
+        status = ERR_UNREACHABLE;
+    } else if (proc->is_changing) {
+        status = ERR_BUSY;
+    } else {
+        proc->change.data = proc;
+        proc->change_number = number;
+        rc = change_member(proc, &m);
+    }
+    if (rc != 0) {
+        /* libraft keeps the request after some errors, and would call back later. */
+        proc->raft.legacy.change = NULL;
+        status = ERR_REFUSED;
+    }
+    if (status != ERR_OK)
+        reply_status(proc, number, status);
+    else
+        proc->is_changing = true;
+    report_state(proc);
+}
+
+/* ---- end ------------------------------------------------------------------*/
+
+static void stop_loop(struct raft_process *proc, enum process_exit code)
+{
+    if (proc->is_ending)
+        return;
+    proc->is_ending = true;
+    proc->exit = code;
+    loop_stop(proc->loop);
+}
+
+static void on_handed_over(struct raft_transfer *req)
+{
+    struct raft_process *proc = req->data;
+
+    stop_loop(proc, PROCESS_OK);
+}
+
+/* Another voter takes over at once, instead of noticing that this one is gone. */
+static void on_close(struct raft_process *proc)
+{
+    proc->transfer.data = proc;
+    if (!proc->is_started || raft_state(&proc->raft) != RAFT_LEADER ||
+        raft_transfer(&proc->raft, &proc->transfer, 0, on_handed_over) != 0)
+        stop_loop(proc, PROCESS_OK);
+}
+
+static void on_frame(uint8_t type, struct slice content, void *arg)
+{
+    struct raft_process *proc = arg;
+    uint64_t number = 0;
+    struct slice rest = content;
+
+    if (type >= FRAME_WRITE && type <= FRAME_MEMBER) {
+        memcpy(&number, content.ptr, sizeof number);
+        rest = process_bytes(content.ptr + sizeof number,
+                             content.len - sizeof number);
+    }
+    if (type == FRAME_OPEN)
+        on_open(proc, content);
+    else if (type == FRAME_RECEIVE)
+        on_receive(proc, content);
+    else if (type == FRAME_SENT)
+        (void)map_remove(&proc->snapshots, content.ptr);
+    else if (type == FRAME_WRITE)
+        handle_write(proc, number, rest);
+    else if (type == FRAME_READ)
+        handle_read(proc, number, rest);
+    else if (type == FRAME_MEMBER)
+        on_member(proc, number, rest);
+    else if (type == FRAME_LEVEL)
+        memcpy(&proc->cfg.level, content.ptr, sizeof proc->cfg.level);
+    else if (type == FRAME_CLOSE)
+        on_close(proc);
+}
+
+static void on_lost(void *arg)
+{
+    stop_loop(arg, PROCESS_FAILED);
+}
+
+static enum err init_process(struct raft_process *proc, int fd)
+{
+    enum err e = loop_new(&proc->loop);
+
+    map_init(&proc->writes, sizeof(uint64_t), SIZE_MAX);
+    list_init(&proc->reads);
+    list_init(&proc->leases);
+    map_init(&proc->snapshots, sizeof(uint64_t), RAFT_MAX_SERVERS);
+    map_init(&proc->by_revision, sizeof(uint64_t), SIZE_MAX);
+    buf_init(&proc->message, RAFT_MESSAGE_MAX + (1u << 20));
+    if (e == ERR_OK)
+        e = kv_new(&proc->kv);
+    if (e == ERR_OK)
+        e = workers_new(proc->loop, 1, &proc->workers);
+    if (e == ERR_OK)
+        e = timer_new(proc->loop, on_timer, proc, &proc->timer);
+    if (e == ERR_OK)
+        e = frames_new(proc->loop, fd, FRAME_MAX, on_frame, on_lost, proc,
+                       &proc->frames);
+    if (e == ERR_OK)
+        timer_start_repeat(proc->timer, PROCESS_TIMER_MS);
+    return e;
+}
+
+enum process_exit process_run(int fd)
+{
+    struct raft_process *proc = calloc(1, sizeof *proc);
+
+    /* The node decides when it ends: these come to both, from a terminal or systemd. */
+    signal(SIGINT, SIG_IGN);
+    signal(SIGTERM, SIG_IGN);
+    signal(SIGHUP, SIG_IGN);
+    signal(SIGPIPE, SIG_IGN);
+    if (proc == NULL || init_process(proc, fd) != ERR_OK)
+        return PROCESS_FAILED;
+    log_divert(on_log, proc);
+    loop_run(proc->loop);
+    if (proc->is_started && proc->exit == PROCESS_OK)
+        dump_before_exit(proc);
+    (void)frames_flush(proc->frames);
+    /* Entries that were confirmed are on disk, and the system frees all else. */
+    return proc->exit;
+}
