@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "base/rng.h"
+#include "server/api/long_poll.h"
 #include "server/api/status/events.h"
 #include "server/api/status/health.h"
 #include "server/api/status/timeline.h"
@@ -108,7 +109,7 @@ static void on_tick(struct timer *t, void *arg)
         if (job->deadline_ms <= now)
             answer_job(job, ERR_TIMEOUT);
     }
-    logs_look(daemon, false);
+    long_polls_check(daemon, false);
     if (++daemon->ticks % TICKS_PER_NOTE == 0)
         timeline_look(daemon);
     if (daemon->ticks % TICKS_PER_LOOK != 0)
@@ -126,7 +127,7 @@ enum err daemon_new(struct node *node, struct daemon **out)
         return ERR_NOMEM;
     daemon->node = node;
     list_init(&daemon->open);
-    list_init(&daemon->log_waits);
+    list_init(&daemon->long_polls);
     atomic_init(&daemon->seen_ms, clock_mono_ms());
     snprintf(daemon->boot, sizeof daemon->boot, "%06x",
              (unsigned)rng_below(1u << 24));
@@ -156,7 +157,7 @@ void daemon_close(struct daemon *daemon)
     while (!list_is_empty(&daemon->open))
         answer_job(LIST_ENTRY(daemon->open.next, struct http_job, open),
                    ERR_CLOSED);
-    logs_look(daemon, true);
+    long_polls_check(daemon, true);
     events_close(daemon->events);
 }
 

@@ -116,8 +116,8 @@ struct daemon {
     struct mailbox *mailbox; /* private, as all that follow */
     struct timer *tick;
     unsigned ticks;
-    struct list open;      /* unanswered jobs, in no order */
-    struct list log_waits; /* of logs.c */
+    struct list open;       /* unanswered jobs, in no order */
+    struct list long_polls; /* struct long_poll */
     atomic_bool is_closing;
     atomic_ullong seen_ms; /* clock at the last tick */
 };
@@ -130,10 +130,6 @@ void daemon_free(struct daemon *daemon);
 
 /* [loop] Note how things are now, every two seconds. */
 void timeline_look(struct daemon *daemon);
-
-/* [loop] Answer the calls that wait for lines of the log, if there are any; `all`: in any
- * case, because the node stops. */
-void logs_look(struct daemon *daemon, bool all);
 
 /* [any] Takes a share of its own of the job. */
 void daemon_post(struct daemon *daemon, struct http_job *job);

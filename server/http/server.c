@@ -29,6 +29,7 @@
 #include "base/mailbox.h"
 #include "server/api/blobs/collection_open.h"
 #include "server/api/cluster/forward.h"
+#include "server/api/long_poll.h"
 #include "server/api/status/events.h"
 #include "server/auth/tokens.h"
 #include "server/http/call.h"
@@ -555,7 +556,7 @@ void api_stop(struct api *api, api_stopped_fn *stopped, void *arg)
     api->state = DRAINING;
     pthread_mutex_unlock(&api->lock);
     events_close(api->daemon->events);
-    logs_look(api->daemon, true);
+    long_polls_check(api->daemon, true);
     forward_server_close(api->forward_server);
     if (pthread_create(&api->stopper, NULL, stop_thread, api) != 0) {
         log_error(LOG_HTTP, "stop: no thread for it");

@@ -10,6 +10,7 @@
 #include "base/base64.h"
 #include "base/loop.h"
 #include "base/text.h"
+#include "server/api/long_poll.h"
 #include "server/api/status/events.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -460,7 +461,6 @@ void handle_kv_recover(struct call *c)
         call_run_any(c, recovered);
 }
 
-#define WAIT_MAX_S 600
 #define CHANGES_BYTES (4u << 20) /* of one answer */
 
 static json_t *json_change(const struct kv_change *c)
@@ -496,9 +496,9 @@ static bool begins_with(const struct kv_change *c, const char *prefix)
 struct kv_changes_job {
     struct http_job job;
     char prefix[KV_KEY_MAX + 1];
-    uint64_t since, wait_ms;
-    struct kv_watcher watcher; /* private, as the next */
-    struct timer *timer;
+    uint64_t since;
+    struct long_poll poll;
+    struct kv_watcher watcher; /* private */
     /* ---- */
     json_t *items;
     uint64_t next;
@@ -525,12 +525,9 @@ static bool gather_changes(struct kv_changes_job *job)
     return job->is_lost || json_array_size(job->items) > 0;
 }
 
-static void end_changes(struct kv_changes_job *job)
+static void unwatch_changes(struct long_poll *p)
 {
-    node_kv_unwatch(&job->watcher);
-    timer_free(job->timer);
-    job->timer = NULL;
-    job_finish(&job->job, ERR_OK);
+    node_kv_unwatch(&LIST_ENTRY(p, struct kv_changes_job, poll)->watcher);
 }
 
 static void on_change(struct kv_watcher *w)
@@ -538,13 +535,8 @@ static void on_change(struct kv_watcher *w)
     struct kv_changes_job *job = LIST_ENTRY(w, struct kv_changes_job, watcher);
 
     job->since = job->next > job->since ? job->next : job->since;
-    if (!job_is_open(&job->job) || gather_changes(job))
-        end_changes(job);
-}
-
-static void on_changes_time(struct timer *t, void *arg)
-{
-    end_changes(arg);
+    if (gather_changes(job))
+        long_poll_end(&job->poll, ERR_OK);
 }
 
 static void changes_run(void *arg)
@@ -557,15 +549,12 @@ static void changes_run(void *arg)
         return;
     }
     job->next = job->since;
-    if (gather_changes(job) || job->wait_ms == 0 ||
-        timer_new(job->job.node->loop, on_changes_time, job, &job->timer) !=
-            ERR_OK) {
-        job_finish(&job->job, ERR_OK);
-        return;
-    }
-    timer_start(job->timer, job->wait_ms);
     job->watcher.fn = on_change;
-    node_kv_watch(job->job.daemon->kv, &job->watcher);
+    job->poll.detach = unwatch_changes;
+    if (gather_changes(job))
+        job_finish(&job->job, ERR_OK);
+    else if (long_poll_start(&job->poll, &job->job))
+        node_kv_watch(job->job.daemon->kv, &job->watcher);
 }
 
 static void changes_release(void *arg)
@@ -692,10 +681,10 @@ static void poll_changes(struct call *c, const char *prefix)
         call_job(c, sizeof *job, changes_run, changes_release);
 
     if (job == NULL || !read_line_number(c, "since", &job->since) ||
-        !read_seconds(c, "wait", 0, WAIT_MAX_S, &job->wait_ms))
+        !long_poll_read_wait(c, &job->poll.wait_ms))
         return;
-    snprintf(job->prefix, sizeof job->prefix, "%s", prefix);
     job->job.timeout_ms = 0;
+    snprintf(job->prefix, sizeof job->prefix, "%s", prefix);
     call_run_any(c, changes_read);
 }
 

@@ -16,7 +16,6 @@
 #include "server/http/sse.h"
 
 #define RETRY_MS 2000 /* pause before a client reconnects */
-#define WAIT_MAX_S 600
 
 struct event {
     struct replay_record head;
@@ -536,32 +535,14 @@ static struct event_poll_job *poll_of(struct event_sink *sink)
     return LIST_ENTRY(sink, struct event_poll_job, sink);
 }
 
-static void answer_soon(struct event_poll_job *p)
+static void detach_poll(struct long_poll *poll)
 {
-    loop_defer(p->job.node->loop, &p->soon);
-}
-
-static void finish_poll(struct event_poll_job *p, enum err e)
-{
+    struct event_poll_job *p = LIST_ENTRY(poll, struct event_poll_job, poll);
     struct events *ev = p->job.daemon->events;
 
     sinks_drop(&ev->sinks, &p->sink);
-    loop_defer_cancel(&p->soon);
-    timer_free(p->timer);
-    p->timer = NULL;
-    /* The client is also past the events that it did not ask for. */
+    /* The client also skips the events that it did not request. */
     p->next = p->is_full ? p->last : events_number(ev, &p->sink);
-    job_finish(&p->job, e);
-}
-
-static void on_soon(struct defer *d)
-{
-    finish_poll(LIST_ENTRY(d, struct event_poll_job, soon), ERR_OK);
-}
-
-static void on_time(struct timer *t, void *arg)
-{
-    finish_poll(arg, ERR_OK);
 }
 
 static bool on_take(struct event_sink *sink, const struct event_view *e)
@@ -569,7 +550,7 @@ static bool on_take(struct event_sink *sink, const struct event_view *e)
     struct event_poll_job *p = poll_of(sink);
     size_t before = p->events.len;
 
-    answer_soon(p);
+    long_poll_end_soon(&p->poll);
     if (buf_printf(&p->events,
                    "%s{\"id\":\"%s-%" PRIu64 "\",\"type\":\"%s\",\"data\":%s}",
                    before > 0 ? "," : "", p->job.daemon->boot, e->number,
@@ -587,33 +568,30 @@ static void on_lost(struct event_sink *sink)
     struct event_poll_job *p = poll_of(sink);
 
     p->is_reset = true;
-    answer_soon(p);
+    long_poll_end_soon(&p->poll);
 }
 
 /* It is full, or the node stops: what there is, is answered. */
 static void on_end(struct event_sink *sink)
 {
-    answer_soon(poll_of(sink));
+    long_poll_end_soon(&poll_of(sink)->poll);
 }
 
 void event_poll_run(void *arg)
 {
     struct event_poll_job *p = arg;
-    enum err e = timer_new(p->job.node->loop, on_time, p, &p->timer);
+    enum err e;
 
     p->sink.take = on_take;
     p->sink.lost = on_lost;
     p->sink.end = on_end;
-    p->soon.fn = on_soon;
+    p->poll.detach = detach_poll;
     buf_init(&p->events, p->max_bytes);
-    if (e == ERR_OK)
-        e = subscribe_caller(&p->job, &p->sink, &p->since);
+    if (!long_poll_start(&p->poll, &p->job))
+        return;
+    e = subscribe_caller(&p->job, &p->sink, &p->since);
     if (e != ERR_OK)
-        finish_poll(p, e);
-    else if (p->wait_ms == 0)
-        answer_soon(p);
-    else
-        timer_start(p->timer, p->wait_ms);
+        long_poll_end(&p->poll, e);
 }
 
 void event_poll_release(void *arg)
@@ -693,7 +671,7 @@ static void poll_for(struct call *c, const struct event_sink *what)
         call_job(c, sizeof *poll, event_poll_run, event_poll_release);
 
     if (poll == NULL || !read_since(c, false, &poll->since) ||
-        !read_seconds(c, "wait", 0, WAIT_MAX_S, &poll->wait_ms))
+        !long_poll_read_wait(c, &poll->poll.wait_ms))
         return;
     poll->job.timeout_ms = 0;
     poll->sink = *what;

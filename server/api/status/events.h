@@ -27,6 +27,7 @@
 #include "crypto/hash.h"
 #include "peers/core.h"
 #include "server/api/docs/documents.h"
+#include "server/api/long_poll.h"
 #include "server/http/job.h"
 
 struct events;
@@ -170,18 +171,16 @@ void events_publish(struct events *ev, const struct event_facts *facts);
 /* How many clients listen now. */
 size_t events_sinks(const struct events *ev);
 
-/* Long poll: the events after a number, or the next ones that come. The job keeps
- * the time itself. ERR_LIMIT: too many clients. ERR_CLOSED. */
+/* Long poll: the events after a number, or the next ones that come.
+ * ERR_LIMIT: too many clients. ERR_CLOSED. */
 struct event_poll_job {
     struct http_job job;
     struct event_sink sink; /* the parameters alone: which events */
     struct event_since since;
-    uint64_t wait_ms;
-    size_t max_bytes;    /* of the answer */
-    struct timer *timer; /* private, as the next three */
-    struct defer soon;
-    bool is_full;
-    uint64_t last; /* number of the last event taken */
+    struct long_poll poll;
+    size_t max_bytes; /* of the answer */
+    bool is_full;     /* private, as the next */
+    uint64_t last;    /* number of the last event taken */
     /* ---- */
     struct buf events; /* JSON objects, separated by commas */
     uint64_t next;     /* the number to continue after */

@@ -6,13 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/loop.h"
 #include "base/text.h"
+#include "server/api/long_poll.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/routes.h"
-
-#define WAIT_MAX_S 600
 
 struct log_filter {
     enum log_level level; /* and all above it */
@@ -20,13 +18,12 @@ struct log_filter {
     struct caller reader;
 };
 
-/* Finished by the first line that passes, or at `until_ms` of the loop. */
+/* Ends at the first line after `since` that passes the filter. */
 struct log_wait {
     struct http_job job;
     struct log_filter filter;
-    uint64_t since, wait_ms;
-    struct list node; /* of daemon->log_waits */
-    uint64_t until_ms;
+    uint64_t since;
+    struct long_poll poll;
 };
 
 /* Lines name blobs, documents and images, and those of a request quote its path. */
@@ -74,28 +71,20 @@ static bool next_line(const struct log_filter *f, uint64_t *since,
 
 /* ---- on the loop: waiting -----------------------------------------------*/
 
-void logs_look(struct daemon *daemon, bool all)
+static bool has_new_line(struct long_poll *p)
 {
+    struct log_wait *w = LIST_ENTRY(p, struct log_wait, poll);
     struct log_entry e;
 
-    LIST_FOREACH (it, tmp, &daemon->log_waits) {
-        struct log_wait *w = LIST_ENTRY(it, struct log_wait, node);
-
-        if (!all && job_is_open(&w->job) &&
-            loop_now_ms(daemon->node->loop) < w->until_ms &&
-            !next_line(&w->filter, &w->since, &e))
-            continue;
-        list_remove(&w->node);
-        job_finish(&w->job, ERR_OK);
-    }
+    return next_line(&w->filter, &w->since, &e);
 }
 
 static void wait_run(void *arg)
 {
     struct log_wait *w = arg;
 
-    w->until_ms = loop_now_ms(w->job.node->loop) + w->wait_ms;
-    list_push_back(&w->job.daemon->log_waits, &w->node);
+    w->poll.is_ready = has_new_line;
+    (void)long_poll_start(&w->poll, &w->job);
 }
 
 /* ---- http ---------------------------------------------------------------*/
@@ -212,7 +201,7 @@ static void wait_for_line(struct call *c, const struct log_filter *f,
     w->job.timeout_ms = 0;
     w->filter = *f;
     w->since = since;
-    w->wait_ms = wait_ms;
+    w->poll.wait_ms = wait_ms;
     call_run(c, SUBJECT_NODE, handle_logs);
 }
 
@@ -225,7 +214,7 @@ void handle_logs(struct call *c)
 
     if (!read_filter(c, &filter) || !read_limit(c, &limit) ||
         !read_line_number(c, "since", &since) ||
-        !read_seconds(c, "wait", 0, WAIT_MAX_S, &wait_ms))
+        !long_poll_read_wait(c, &wait_ms))
         return;
     at = since;
     /* The job of a call that has waited is still there. */

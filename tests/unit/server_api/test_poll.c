@@ -24,7 +24,7 @@ static void post(struct poll *p, uint64_t wait_ms, const char *since)
     p->job = job_new(sizeof *p->job, event_poll_run, event_poll_release);
     CHECK(p->job != NULL);
     p->job->max_bytes = f.config.events_backlog;
-    p->job->wait_ms = wait_ms;
+    p->job->poll.wait_ms = wait_ms;
     if (since != NULL)
         CHECK(event_since_parse(since, f.daemon->boot, &p->job->since));
     p->job->job.done = on_done;

@@ -1,0 +1,65 @@
+#include "server/api/long_poll.h"
+
+#include "server/http/job.h"
+#include "server/http/json.h"
+
+#define WAIT_MAX_S 600
+
+bool long_poll_read_wait(struct call *c, uint64_t *wait_ms)
+{
+    return read_seconds(c, "wait", 0, WAIT_MAX_S, wait_ms);
+}
+
+void long_poll_end(struct long_poll *p, enum err e)
+{
+    list_remove(&p->node);
+    loop_defer_cancel(&p->soon);
+    timer_free(p->timer);
+    p->timer = NULL;
+    if (p->detach != NULL)
+        p->detach(p);
+    job_finish(p->job, e);
+}
+
+void long_poll_end_soon(struct long_poll *p)
+{
+    loop_defer(p->job->node->loop, &p->soon);
+}
+
+static void on_poll_deferred(struct defer *d)
+{
+    long_poll_end(LIST_ENTRY(d, struct long_poll, soon), ERR_OK);
+}
+
+static void on_poll_timeout(struct timer *t, void *arg)
+{
+    long_poll_end(arg, ERR_OK);
+}
+
+bool long_poll_start(struct long_poll *p, struct http_job *job)
+{
+    enum err e = timer_new(job->node->loop, on_poll_timeout, p, &p->timer);
+
+    if (e != ERR_OK) {
+        job_finish(job, e);
+        return false;
+    }
+    p->job = job;
+    p->soon.fn = on_poll_deferred;
+    list_push_back(&job->daemon->long_polls, &p->node);
+    if (p->wait_ms == 0)
+        long_poll_end_soon(p);
+    else
+        timer_start(p->timer, p->wait_ms);
+    return true;
+}
+
+void long_polls_check(struct daemon *daemon, bool is_stopping)
+{
+    LIST_FOREACH (it, tmp, &daemon->long_polls) {
+        struct long_poll *p = LIST_ENTRY(it, struct long_poll, node);
+
+        if (is_stopping || (p->is_ready != NULL && p->is_ready(p)))
+            long_poll_end(p, ERR_OK);
+    }
+}
