@@ -4,7 +4,7 @@
 
 #include "base/buf.h"
 #include "base/loop.h"
-#include "blobs/history.h"
+#include "blobs/traffic.h"
 #include "documents/documents.h"
 #include "documents/read.h"
 #include "documents/write.h"

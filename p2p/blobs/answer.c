@@ -16,10 +16,10 @@
 #include "blobs/answer.h"
 #include "blobs/blob_wire.h"
 #include "blobs/blobs_limits.h"
-#include "blobs/history.h"
 #include "blobs/observe.h"
 #include "blobs/provider.h"
 #include "blobs/sender.h"
+#include "blobs/traffic.h"
 #include "limits/limits.h"
 #include "quic/conn.h"
 #include "quic/stream.h"
@@ -276,7 +276,7 @@ static void count_bytes(struct answer *a)
             uploads_open(a->provider->cfg.uploads, peer, &a->request.hash);
     uploads_add(a->upload, bytes - a->bytes_counted);
     stats(a)->bytes_tx += bytes - a->bytes_counted;
-    history_add(a->provider->cfg.history, peer, 0, bytes - a->bytes_counted);
+    traffic_add(a->provider->cfg.traffic, peer, 0, bytes - a->bytes_counted);
     a->bytes_counted = bytes;
 }
 

@@ -53,7 +53,7 @@ struct provider_config {
     struct workers *workers;
     struct store *store;
     struct blobs_stats *stats;
-    struct history *history;
+    struct traffic *traffic;
     struct limits *limits;
     struct uploads *uploads;
     size_t *works; /* counts work items that workers have */

@@ -10,7 +10,7 @@
 struct conn;
 struct tree_provider;
 
-/* `cfg` is copied; it uses all fields but the history, the uploads and the limits on
+/* `cfg` is copied; it uses all fields but the traffic, the uploads and the limits on
  * serving. ERR_NOMEM */
 ERR_RESULT enum err tree_provider_new(const struct provider_config *cfg,
                                       struct tree_provider **out);

@@ -35,7 +35,7 @@
 #include "base/rng.h"
 #include "blobs/blobs_limits.h"
 #include "blobs/getter.h"
-#include "blobs/history.h"
+#include "blobs/traffic.h"
 #include "crypto/tree.h"
 #include "quic/conn.h"
 #include "store/blob.h"
@@ -189,7 +189,7 @@ static void take_receipt(struct fetch *f, struct fetch_request *rq,
     rq->verified += r->bytes;
     info->bytes += fresh;
     st->bytes_rx += fresh;
-    history_add(f->cfg.transfers->history, &info->peer, fresh, 0);
+    traffic_add(f->cfg.transfers->traffic, &info->peer, fresh, 0);
     count_wasted(f, rq->source, r->bytes - fresh);
     f->receipt_of = rq->id;
     f->cfg.ops->receipt(f, &rq->order, r, fresh, f->cfg.arg);

@@ -10,8 +10,8 @@
 #include "base/log.h"
 #include "blobs/answer.h"
 #include "blobs/blobs_limits.h"
-#include "blobs/history.h"
 #include "blobs/provider.h"
+#include "blobs/traffic.h"
 #include "quic/endpoint.h"
 #include "quic/stream.h"
 #include "transfers/smalls_int.h"
@@ -157,7 +157,7 @@ static void take_answer(struct small_fetch *s, const uint8_t *bytes, size_t len)
     }
     p->served++;
     ts->stats.bytes_rx += len;
-    history_add(ts->history, &p->from.id, len, 0);
+    traffic_add(ts->traffic, &p->from.id, len, 0);
     small_store(s, bytes, len);
 }
 

@@ -27,7 +27,7 @@ struct blob;
 struct blob_fetch;
 struct blob_want;
 struct children;
-struct history;
+struct traffic;
 struct limits;
 struct naming;
 struct provider;
@@ -53,7 +53,7 @@ struct transfers {
     struct quic *quic; /* NULL: none */
     struct transfers_peers peers;
     struct blobs_stats stats;
-    struct history *history;
+    struct traffic *traffic;
     struct limits *limits;
     struct provider *provider;
     struct tree_provider *trees;

@@ -15,8 +15,8 @@
 #include "base/clock.h"
 #include "base/rng.h"
 #include "blobs/blobs_limits.h"
-#include "blobs/history.h"
 #include "blobs/provider.h"
+#include "blobs/traffic.h"
 #include "blobs/tree_provider.h"
 #include "blobs/tree_wire.h"
 #include "limits/limits.h"
@@ -685,8 +685,8 @@ enum err transfers_new(const struct transfers_config *cfg,
         e = limits_new(cfg->loop, &ts->limits);
     pc.limits = ts->limits;
     if (e == ERR_OK)
-        e = history_new(loop_now_ms(cfg->loop), &ts->history);
-    pc.history = ts->history;
+        e = traffic_new(loop_now_ms(cfg->loop), &ts->traffic);
+    pc.traffic = ts->traffic;
     if (e == ERR_OK)
         e = uploads_new(cfg->loop, &ts->uploads);
     pc.uploads = ts->uploads;
@@ -718,7 +718,7 @@ void transfers_free(struct transfers *ts)
     provider_free(ts->provider);
     tree_provider_free(ts->trees);
     uploads_free(ts->uploads);
-    history_free(ts->history);
+    traffic_free(ts->traffic);
     limits_free(ts->limits);
     run_pool_clear(&ts->runs);
     free(ts);
@@ -798,10 +798,10 @@ void transfers_get_stats(const struct transfers *ts, struct blobs_stats *out)
 
 void transfers_tick(struct transfers *ts)
 {
-    history_tick(ts->history, loop_now_ms(ts->cfg.loop));
+    traffic_tick(ts->traffic, loop_now_ms(ts->cfg.loop));
 }
 
-void transfers_get_history(const struct transfers *ts, struct history_view *out)
+void transfers_get_traffic(const struct transfers *ts, struct traffic_view *out)
 {
-    history_view(ts->history, out);
+    traffic_view(ts->traffic, out);
 }

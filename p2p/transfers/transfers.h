@@ -21,7 +21,7 @@
 struct transfers;
 struct conn;
 struct hash;
-struct history_view;
+struct traffic_view;
 struct loop;
 struct store;
 struct limits;
@@ -151,11 +151,11 @@ void transfers_leave(struct transfers *ts);
 /* Counted since transfers_new(). */
 void transfers_get_stats(const struct transfers *ts, struct blobs_stats *out);
 
-/* Call it about once a second, for the history. */
+/* Call it about once a second, for the traffic rates. */
 void transfers_tick(struct transfers *ts);
 /* Bytes in and out since transfers_new(), on the clock of the loop. */
-void transfers_get_history(const struct transfers *ts,
-                           struct history_view *out);
+void transfers_get_traffic(const struct transfers *ts,
+                           struct traffic_view *out);
 
 /* ---- the queue ----------------------------------------------------------*/
 

@@ -10,7 +10,7 @@
 #include "server/api/long_poll.h"
 #include "server/api/status/events.h"
 #include "server/api/status/health.h"
-#include "server/api/status/timeline.h"
+#include "server/api/status/history.h"
 #include "transfers/transfer.h"
 #include "transfers/transfers.h"
 
@@ -111,7 +111,7 @@ static void on_tick(struct timer *t, void *arg)
     }
     long_polls_check(daemon, false);
     if (++daemon->ticks % TICKS_PER_NOTE == 0)
-        timeline_look(daemon);
+        history_sample(daemon);
     if (daemon->ticks % TICKS_PER_LOOK != 0)
         return;
     diag_look(daemon->diag);
@@ -140,8 +140,8 @@ enum err daemon_new(struct node *node, struct daemon **out)
     if (e == ERR_OK)
         e = events_new(daemon, &daemon->events);
     if (e == ERR_OK)
-        e = timeline_new(node->loop, node->workers, node->data_dir,
-                         &daemon->timeline);
+        e = history_new(node->loop, node->workers, node->data_dir,
+                        &daemon->history);
     if (e != ERR_OK) {
         daemon_free(daemon);
         return e;
@@ -168,7 +168,7 @@ void daemon_free(struct daemon *daemon)
     assert(list_is_empty(&daemon->open));
     /* Mail that the http threads posted last may still be on its way. */
     loop_run_once(daemon->node->loop, 0);
-    timeline_free(daemon->timeline);
+    history_free(daemon->history);
     events_free(daemon->events);
     timer_free(daemon->tick);
     diag_free(daemon->diag);

@@ -39,7 +39,7 @@ struct node_kv;
 struct node_settings;
 struct node_channels;
 struct events;
-struct timeline;
+struct history;
 struct daemon;
 struct timer;
 
@@ -100,7 +100,7 @@ struct daemon {
     struct node *node;
     struct events *events; /* for the loop, as the next */
     struct diag *diag;
-    struct timeline *timeline;
+    struct history *history;
     struct catalogue
         *images; /* borrowed, and set before the first job, as the next */
     struct copies *copies;
@@ -129,7 +129,7 @@ void daemon_close(struct daemon *daemon);
 void daemon_free(struct daemon *daemon);
 
 /* [loop] Note how things are now, every two seconds. */
-void timeline_look(struct daemon *daemon);
+void history_sample(struct daemon *daemon);
 
 /* [any] Takes a share of its own of the job. */
 void daemon_post(struct daemon *daemon, struct http_job *job);

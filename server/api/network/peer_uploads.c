@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "blobs/history.h"
+#include "blobs/traffic.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/network/transfers.h"
 #include "server/api/status/events.h"

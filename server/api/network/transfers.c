@@ -11,10 +11,11 @@
 
 #include "base/clock.h"
 #include "base/loop.h"
-#include "blobs/history.h"
+#include "blobs/traffic.h"
 #include "crypto/ticket.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/status/events.h"
+#include "server/api/status/history.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/routes.h"
@@ -72,7 +73,9 @@ struct transfer_list_job {
 struct transfer_stats_job {
     struct http_job job;
     /* ---- */
-    struct history_view *view;                 /* owned by the job */
+    struct traffic_view *view; /* owned by the job */
+    struct traffic_bytes minutes[HISTORY_DAY_POINTS];
+    size_t minutes_len;
     uint64_t seconds_from_ms, minutes_from_ms; /* wall clock */
 };
 
@@ -298,9 +301,11 @@ static void stats_run(void *arg)
         job_finish(&stats->job, ERR_NOMEM);
         return;
     }
-    transfers_get_history(stats->job.node->transfers, stats->view);
+    transfers_get_traffic(stats->job.node->transfers, stats->view);
     stats->seconds_from_ms = wall - (now - stats->view->seconds_from_ms);
-    stats->minutes_from_ms = wall - (now - stats->view->minutes_from_ms);
+    stats->minutes_len =
+        history_blob_minutes(stats->job.daemon->history, wall, stats->minutes,
+                             &stats->minutes_from_ms);
     job_finish(&stats->job, ERR_OK);
 }
 
@@ -726,19 +731,19 @@ void handle_transfer_list(struct call *c)
 /* ---- http: statistics, for charts ---------------------------------------*/
 
 /* What has moved between this node and others, for charts. */
-static json_t *json_totals(const struct history_bytes *b)
+static json_t *json_totals(const struct traffic_bytes *b)
 {
     return json_pack("{s:o, s:o}", "in", json_u64(b->in), "out",
                      json_u64(b->out));
 }
 
-static json_t *json_rates(const struct history_bytes *b)
+static json_t *json_rates(const struct traffic_bytes *b)
 {
     return json_pack("{s:o, s:o}", "in_bps", json_u64(b->in), "out_bps",
                      json_u64(b->out));
 }
 
-static json_t *json_traffic(const struct history_peer *p)
+static json_t *json_traffic(const struct traffic_peer *p)
 {
     return json_pack("{s:o, s:o, s:o, s:o, s:o}", "id", json_node_id(&p->id),
                      "in", json_u64(p->total.in), "out", json_u64(p->total.out),
@@ -746,7 +751,7 @@ static json_t *json_traffic(const struct history_peer *p)
                      json_u64(p->rate.out));
 }
 
-static json_t *json_points(const struct history_bytes *at, size_t len,
+static json_t *json_points(const struct traffic_bytes *at, size_t len,
                            uint64_t from_ms, int step_s)
 {
     json_t *in = json_array(), *out = json_array();
@@ -762,7 +767,7 @@ static json_t *json_points(const struct history_bytes *at, size_t len,
 static void stats_answered(struct call *c)
 {
     const struct transfer_stats_job *stats = c->job;
-    const struct history_view *v = stats->view;
+    const struct traffic_view *v = stats->view;
 
     reply_json(
         c, 200,
@@ -772,8 +777,8 @@ static void stats_answered(struct call *c)
             json_list(v->peers, v->peers_len, json_traffic), "seconds",
             json_points(v->seconds, v->seconds_len, stats->seconds_from_ms, 1),
             "minutes",
-            json_points(v->minutes, v->minutes_len, stats->minutes_from_ms,
-                        60)));
+            json_points(stats->minutes, stats->minutes_len,
+                        stats->minutes_from_ms, 60)));
 }
 
 void handle_transfer_stats(struct call *c)

@@ -1,32 +1,323 @@
-/* GET /history: what the node has done, for diagrams. */
-#include "server/api/status/timeline.h"
+/* The file has a head of HEAD_SIZE bytes, and then all places for minutes and for hours,
+ * each with the numbers of a struct history_point, little-endian. A period has the place
+ * `number` modulo their count, so a place tells whether it is of this round or of an
+ * earlier one. */
+#include "server/api/status/history.h"
 
-#include <stddef.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
+#include "base/buf.h"
 #include "base/clock.h"
+#include "base/log.h"
+#include "base/loop.h"
+#include "base/workers.h"
+#include "blobs/traffic.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/routes.h"
 #include "store/store.h"
+#include "transfers/transfers.h"
+
+#define HEAD "firn-history 1\n"
+#define HEAD_SIZE (sizeof HEAD - 1)
+#define POINT_SIZE 40
+
+static const struct {
+    const char *name;
+    uint32_t period_s;
+    size_t len; /* periods that are kept */
+    off_t at;   /* in the file; 0: not there */
+} spans[HISTORY_SPANS] = {
+    [HISTORY_RECENT] = {"10m", 2, 300, 0},
+    [HISTORY_DAY] = {"24h", 60, HISTORY_DAY_POINTS, HEAD_SIZE},
+    [HISTORY_YEAR] = {"1y", 3600, HISTORY_POINTS_MAX,
+                      HEAD_SIZE + HISTORY_DAY_POINTS *POINT_SIZE},
+};
+
+/* The last minute and hour on their way to the file. */
+struct history_write {
+    struct work work;
+    int fd;
+    int error; /* errno */
+    bool is_running;
+    bool is_failing; /* and that was logged */
+    struct history_point points[HISTORY_SPANS];
+};
+
+struct history {
+    struct loop *loop;
+    struct workers *workers;
+    struct history_point *at[HISTORY_SPANS];
+    struct history_point last; /* what was noted last */
+    uint64_t minute;           /* that of `last` */
+    uint64_t first_minute;     /* the earliest that this process has sampled */
+    bool has_last;
+    struct history_write write;
+};
+
+const char *history_span_name(enum history_span s)
+{
+    return spans[s].name;
+}
+
+uint32_t history_period_s(enum history_span s)
+{
+    return spans[s].period_s;
+}
+
+/* ---- the file ---------------------------------------------------------------*/
+
+static void put_point(const struct history_point *p,
+                      uint8_t out[static POINT_SIZE])
+{
+    const uint64_t v[] = {p->number, p->received, p->sent, p->stored, p->peers};
+
+    for (size_t i = 0; i < POINT_SIZE; i++)
+        out[i] = (uint8_t)(v[i / 8] >> (8 * (i % 8)));
+}
+
+static bool get_point(struct cursor *c, struct history_point *p)
+{
+    return cursor_u64le(c, &p->number) && cursor_u64le(c, &p->received) &&
+           cursor_u64le(c, &p->sent) && cursor_u64le(c, &p->stored) &&
+           cursor_u64le(c, &p->peers);
+}
+
+/* Damaged places, and what an interrupted write left, do not count. */
+static void read_span(struct history *h, enum history_span s)
+{
+    size_t size = spans[s].len * POINT_SIZE;
+    uint8_t *bytes = malloc(size);
+    ssize_t len =
+        bytes != NULL ? pread(h->write.fd, bytes, size, spans[s].at) : 0;
+    struct history_point p = {0};
+    struct cursor c;
+
+    cursor_init(&c, bytes, len > 0 ? (size_t)len : 0);
+    for (size_t i = 0; i < spans[s].len && get_point(&c, &p); i++)
+        if (p.number > 0 && p.number % spans[s].len == i)
+            h->at[s][i] = p;
+    free(bytes);
+}
+
+static void open_file(struct history *h, const char *dir)
+{
+    char path[PATH_MAX], head[HEAD_SIZE];
+    int fd;
+
+    snprintf(path, sizeof path, "%s/history", dir);
+    fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    h->write.fd = fd;
+    if (fd < 0) {
+        log_warn(LOG_NODE, "the history is not kept: %s: %s", path,
+                 strerror(errno));
+        return;
+    }
+    if (pread(fd, head, HEAD_SIZE, 0) == (ssize_t)HEAD_SIZE &&
+        memcmp(head, HEAD, HEAD_SIZE) == 0) {
+        read_span(h, HISTORY_DAY);
+        read_span(h, HISTORY_YEAR);
+        return;
+    }
+    /* A new file, or one of no use. */
+    if (ftruncate(fd, 0) != 0 ||
+        pwrite(fd, HEAD, HEAD_SIZE, 0) != (ssize_t)HEAD_SIZE)
+        log_warn(LOG_NODE, "the history is not kept: %s: %s", path,
+                 strerror(errno));
+}
+
+static void write_points(struct work *work)
+{
+    struct history_write *w = LIST_ENTRY(work, struct history_write, work);
+    uint8_t bytes[POINT_SIZE];
+
+    w->error = 0;
+    for (int s = 0; s < HISTORY_SPANS; s++) {
+        const struct history_point *p = &w->points[s];
+        off_t place = (off_t)(p->number % spans[s].len) * POINT_SIZE;
+
+        if (spans[s].at == 0 || p->number == 0)
+            continue;
+        put_point(p, bytes);
+        if (pwrite(w->fd, bytes, sizeof bytes, spans[s].at + place) !=
+            (ssize_t)sizeof bytes)
+            w->error = errno != 0 ? errno : EIO;
+    }
+}
+
+static void on_written(struct work *work)
+{
+    struct history_write *w = LIST_ENTRY(work, struct history_write, work);
+
+    w->is_running = false;
+    if (w->error != 0 && !w->is_failing)
+        log_warn(LOG_NODE, "the history is not kept until this works: %s",
+                 strerror(w->error));
+    w->is_failing = w->error != 0;
+}
+
+static struct history_point *find_point(const struct history *h,
+                                        enum history_span s, uint64_t number)
+{
+    return &h->at[s][number % spans[s].len];
+}
+
+/* The minute of `last` and its hour. A disk that is busy for more than a minute loses
+ * some. */
+static void save(struct history *h)
+{
+    struct history_write *w = &h->write;
+
+    if (w->fd < 0 || w->is_running || !h->has_last)
+        return;
+    w->points[HISTORY_DAY] = *find_point(h, HISTORY_DAY, h->minute);
+    w->points[HISTORY_YEAR] = *find_point(h, HISTORY_YEAR, h->minute / 60);
+    w->is_running = true;
+    workers_submit(h->workers, &w->work);
+}
+
+/* ---- periods ------------------------------------------------------------------*/
+
+void history_add_sample(struct history *h, uint64_t wall_ms,
+                        const struct history_point *now)
+{
+    uint64_t minute = wall_ms / 60000;
+
+    if (h->has_last && minute != h->minute)
+        save(h);
+    for (int s = 0; s < HISTORY_SPANS && h->has_last; s++) {
+        uint64_t number = wall_ms / 1000 / spans[s].period_s;
+        struct history_point *p = find_point(h, (enum history_span)s, number);
+
+        if (p->number != number)
+            *p = (struct history_point){.number = number};
+        p->received += now->received - h->last.received;
+        p->sent += now->sent - h->last.sent;
+        p->blobs_in += now->blobs_in - h->last.blobs_in;
+        p->blobs_out += now->blobs_out - h->last.blobs_out;
+        p->stored = now->stored;
+        p->peers = now->peers;
+    }
+    h->last = *now;
+    /* Blob bytes from before the first sample count towards the second. */
+    if (!h->has_last)
+        h->last.blobs_in = h->last.blobs_out = 0;
+    if (!h->has_last || minute < h->first_minute)
+        h->first_minute = minute;
+    h->has_last = true;
+    h->minute = minute;
+}
+
+size_t history_list(const struct history *h, enum history_span s,
+                    uint64_t wall_ms,
+                    struct history_point out[static HISTORY_POINTS_MAX])
+{
+    uint64_t now = wall_ms / 1000 / spans[s].period_s;
+    uint64_t from = now > spans[s].len ? now - spans[s].len : 0;
+    size_t n = 0;
+
+    for (uint64_t number = from; number < now; number++) {
+        const struct history_point *p = find_point(h, s, number);
+
+        if (p->number == number && number > 0)
+            out[n++] = *p;
+    }
+    return n;
+}
+
+size_t history_blob_minutes(const struct history *h, uint64_t wall_ms,
+                            struct traffic_bytes out[static HISTORY_DAY_POINTS],
+                            uint64_t *from_ms)
+{
+    uint64_t end = wall_ms / 60000;
+    uint64_t begin =
+        h->has_last && h->first_minute < end ? h->first_minute : end;
+
+    if (end - begin > HISTORY_DAY_POINTS)
+        begin = end - HISTORY_DAY_POINTS;
+    for (uint64_t minute = begin; minute < end; minute++) {
+        const struct history_point *p = find_point(h, HISTORY_DAY, minute);
+
+        out[minute - begin] =
+            p->number == minute
+                ? (struct traffic_bytes){p->blobs_in, p->blobs_out}
+                : (struct traffic_bytes){0};
+    }
+    *from_ms = begin * 60000;
+    return (size_t)(end - begin);
+}
+
+/* ---- life ---------------------------------------------------------------------*/
+
+enum err history_new(struct loop *l, struct workers *w, const char *dir,
+                     struct history **out)
+{
+    struct history *h = calloc(1, sizeof *h);
+
+    if (h == NULL)
+        return ERR_NOMEM;
+    h->loop = l;
+    h->workers = w;
+    h->write.fd = -1;
+    h->write.work.run = write_points;
+    h->write.work.done = on_written;
+    for (int s = 0; s < HISTORY_SPANS; s++) {
+        h->at[s] = calloc(spans[s].len, sizeof *h->at[s]);
+        if (h->at[s] == NULL) {
+            history_free(h);
+            return ERR_NOMEM;
+        }
+    }
+    open_file(h, dir);
+    *out = h;
+    return ERR_OK;
+}
+
+void history_free(struct history *h)
+{
+    if (h == NULL)
+        return;
+    while (h->write.is_running)
+        loop_run_once(h->loop, 100);
+    save(h);
+    while (h->write.is_running)
+        loop_run_once(h->loop, 100);
+    if (h->write.fd >= 0)
+        close(h->write.fd);
+    for (int s = 0; s < HISTORY_SPANS; s++)
+        free(h->at[s]);
+    free(h);
+}
+
+/* ---- GET /history -------------------------------------------------------*/
 
 struct history_job {
     struct http_job job;
-    enum timeline_span span;
-    struct timeline_point *points; /* owned */
+    enum history_span span;
+    struct history_point *points; /* owned */
     /* ---- */
     size_t len;
 };
 
 /* ---- on the loop --------------------------------------------------------*/
 
-void timeline_look(struct daemon *daemon)
+void history_sample(struct daemon *daemon)
 {
-    struct timeline_point now = {0};
+    struct history_point now = {0};
     struct store_stats store;
     struct peers_stats peers;
     struct quic_stats quic;
+    struct traffic_view traffic;
 
+    transfers_get_traffic(daemon->node->transfers, &traffic);
+    now.blobs_in = traffic.total.in;
+    now.blobs_out = traffic.total.out;
     store_get_stats(daemon->node->store, &store);
     node_p2p_get_stats(daemon->node, &quic);
     now.received = quic.bytes_rx;
@@ -37,15 +328,15 @@ void timeline_look(struct daemon *daemon)
         peers_get_stats(daemon->node->peers, &peers);
         now.peers = peers.core.peers[PEER_CONNECTED];
     }
-    timeline_note(daemon->timeline, clock_wall_ms(), &now);
+    history_add_sample(daemon->history, clock_wall_ms(), &now);
 }
 
 static void history_run(void *arg)
 {
     struct history_job *job = arg;
 
-    job->len = timeline_list(job->job.daemon->timeline, job->span,
-                             clock_wall_ms(), job->points);
+    job->len = history_list(job->job.daemon->history, job->span,
+                            clock_wall_ms(), job->points);
     job_finish(&job->job, ERR_OK);
 }
 
@@ -72,17 +363,17 @@ static json_t *series(const struct history_job *job, size_t offset)
     return out;
 }
 
-#define SERIES(job, member) series(job, offsetof(struct timeline_point, member))
+#define SERIES(job, member) series(job, offsetof(struct history_point, member))
 
 static void history_answered(struct call *c)
 {
     const struct history_job *job = c->job;
-    uint64_t step_s = timeline_period_s(job->span);
+    uint64_t step_s = history_period_s(job->span);
     uint64_t from_s = job->len > 0 ? job->points[0].number * step_s : 0;
 
     reply_json(c, 200,
                json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "span",
-                         timeline_span_name(job->span), "from",
+                         history_span_name(job->span), "from",
                          json_time(from_s * 1000), "step_s", json_u64(step_s),
                          "in", SERIES(job, received), "out", SERIES(job, sent),
                          "stored", SERIES(job, stored), "peers",
@@ -93,17 +384,17 @@ void handle_history(struct call *c)
 {
     struct history_job *job =
         call_job(c, sizeof *job, history_run, history_release);
-    const char *words[TIMELINE_SPANS];
+    const char *words[HISTORY_SPANS];
     int span;
 
     if (job == NULL)
         return;
-    for (int s = 0; s < TIMELINE_SPANS; s++)
-        words[s] = timeline_span_name((enum timeline_span)s);
-    if (!read_enum(c, "span", words, TIMELINE_SPANS, &span))
+    for (int s = 0; s < HISTORY_SPANS; s++)
+        words[s] = history_span_name((enum history_span)s);
+    if (!read_enum(c, "span", words, HISTORY_SPANS, &span))
         return;
-    job->span = (enum timeline_span)span;
-    job->points = calloc(TIMELINE_POINTS_MAX, sizeof *job->points);
+    job->span = (enum history_span)span;
+    job->points = calloc(HISTORY_POINTS_MAX, sizeof *job->points);
     if (job->points == NULL)
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
     else

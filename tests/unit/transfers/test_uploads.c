@@ -1,7 +1,7 @@
 /* What peers take from us, as it is listed. */
 #include "nodes.h"
 
-#include "blobs/history.h"
+#include "blobs/traffic.h"
 
 static struct world world;
 static struct node a, b;

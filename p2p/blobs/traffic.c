@@ -7,57 +7,42 @@
 #include "base/list.h"
 #include "base/loop.h"
 #include "base/map.h"
-#include "blobs/history.h"
+#include "blobs/traffic.h"
 
 #define SECOND_MS 1000
-#define MINUTE_MS 60000
 
-/* Points of one length. Both rings get the same bytes. */
+/* One point for each of the latest seconds. */
 struct ring {
-    struct history_bytes *at;
-    size_t cap, len, next;
-    uint64_t step_ms;
+    struct traffic_bytes at[TRAFFIC_SECONDS];
+    size_t len, next;
     uint64_t start_ms;         /* of the point that is not whole yet */
-    struct history_bytes open; /* what it has so far */
+    struct traffic_bytes open; /* what it has so far */
 };
 
-struct history_entry {
+struct traffic_entry {
     struct node_id id;
-    struct history_bytes total, rate;
-    struct history_bytes seen; /* at the last tick */
+    struct traffic_bytes total, rate;
+    struct traffic_bytes seen; /* at the last tick */
 };
 
-struct history {
+struct traffic {
     uint64_t tick_ms; /* the last */
-    struct history_bytes total, rate, seen;
-    struct ring seconds, minutes;
+    struct traffic_bytes total, rate, seen;
+    struct ring seconds;
     struct map by_id; /* -> into `peers` */
-    struct history_entry peers[HISTORY_PEERS];
+    struct traffic_entry peers[TRAFFIC_PEERS];
     size_t peers_len;
-    struct history_bytes second_points[HISTORY_SECONDS];
-    struct history_bytes minute_points[HISTORY_MINUTES];
 };
 
 /* ---- rings --------------------------------------------------------------*/
 
-static void ring_init(struct ring *r, struct history_bytes *at, size_t cap,
-                      uint64_t step_ms, uint64_t now_ms)
-{
-    *r = (struct ring){
-        .at = at,
-        .cap = cap,
-        .step_ms = step_ms,
-        .start_ms = now_ms - now_ms % step_ms,
-    };
-}
-
 static void ring_push(struct ring *r)
 {
     r->at[r->next] = r->open;
-    r->next = (r->next + 1) % r->cap;
-    r->len += r->len < r->cap;
-    r->start_ms += r->step_ms;
-    r->open = (struct history_bytes){0};
+    r->next = (r->next + 1) % TRAFFIC_SECONDS;
+    r->len += r->len < TRAFFIC_SECONDS;
+    r->start_ms += SECOND_MS;
+    r->open = (struct traffic_bytes){0};
 }
 
 /* `n` times `part` of `whole`; in two terms, as the product may not fit. */
@@ -69,18 +54,18 @@ static uint64_t share(uint64_t n, uint64_t part, uint64_t whole)
 /* Spread what moved between the two times. Each part is taken of what is left,
  * so nothing is lost to rounding. */
 static void ring_pass(struct ring *r, uint64_t from, uint64_t to,
-                      struct history_bytes moved)
+                      struct traffic_bytes moved)
 {
-    uint64_t all_ms = r->cap * r->step_ms;
+    uint64_t all_ms = (uint64_t)TRAFFIC_SECONDS * SECOND_MS;
 
-    /* After a sleep of days only the last of it has a place. */
+    /* After a long suspension only the latest seconds fit. */
     if (to - from > all_ms) {
         from = to - all_ms;
-        r->start_ms = from - from % r->step_ms;
-        r->open = (struct history_bytes){0};
+        r->start_ms = from - from % SECOND_MS;
+        r->open = (struct traffic_bytes){0};
     }
     while (from < to) {
-        uint64_t whole = r->start_ms + r->step_ms;
+        uint64_t whole = r->start_ms + SECOND_MS;
         uint64_t end = whole < to ? whole : to;
         uint64_t in = share(moved.in, end - from, to - from);
         uint64_t out = share(moved.out, end - from, to - from);
@@ -96,30 +81,31 @@ static void ring_pass(struct ring *r, uint64_t from, uint64_t to,
 }
 
 /* Oldest first. Returns how many. */
-static size_t ring_copy(const struct ring *r, struct history_bytes *out,
+static size_t ring_copy(const struct ring *r, struct traffic_bytes *out,
                         uint64_t *from_ms)
 {
     for (size_t i = 0; i < r->len; i++)
-        out[i] = r->at[(r->next + r->cap - r->len + i) % r->cap];
-    *from_ms = r->start_ms - r->len * r->step_ms;
+        out[i] =
+            r->at[(r->next + TRAFFIC_SECONDS - r->len + i) % TRAFFIC_SECONDS];
+    *from_ms = r->start_ms - r->len * SECOND_MS;
     return r->len;
 }
 
 /* ---- peers --------------------------------------------------------------*/
 
-static uint64_t sum(const struct history_bytes *b)
+static uint64_t sum(const struct traffic_bytes *b)
 {
     return b->in + b->out;
 }
 
 /* A new entry, in place of the one with the fewest bytes if need be. */
-static struct history_entry *new_entry(struct history *h)
+static struct traffic_entry *new_entry(struct traffic *h)
 {
-    struct history_entry *least = &h->peers[0];
+    struct traffic_entry *least = &h->peers[0];
 
-    if (h->peers_len < HISTORY_PEERS)
+    if (h->peers_len < TRAFFIC_PEERS)
         return &h->peers[h->peers_len++];
-    for (size_t i = 1; i < HISTORY_PEERS; i++) {
+    for (size_t i = 1; i < TRAFFIC_PEERS; i++) {
         if (sum(&h->peers[i].total) < sum(&least->total))
             least = &h->peers[i];
     }
@@ -129,37 +115,34 @@ static struct history_entry *new_entry(struct history *h)
 }
 
 /* NULL: without memory only the totals count it. */
-static struct history_entry *entry_of(struct history *h,
+static struct traffic_entry *entry_of(struct traffic *h,
                                       const struct node_id *id)
 {
-    struct history_entry *e = map_get(&h->by_id, id);
+    struct traffic_entry *e = map_get(&h->by_id, id);
 
     if (e != NULL)
         return e;
     e = new_entry(h);
-    *e = (struct history_entry){.id = *id};
+    *e = (struct traffic_entry){.id = *id};
     return map_set(&h->by_id, id, e) == ERR_OK ? e : NULL;
 }
 
 /* ---- totals and rates ---------------------------------------------------*/
 
-enum err history_new(uint64_t now_ms, struct history **out)
+enum err traffic_new(uint64_t now_ms, struct traffic **out)
 {
-    struct history *h = calloc(1, sizeof *h);
+    struct traffic *h = calloc(1, sizeof *h);
 
     if (h == NULL)
         return ERR_NOMEM;
     h->tick_ms = now_ms;
-    ring_init(&h->seconds, h->second_points, HISTORY_SECONDS, SECOND_MS,
-              now_ms);
-    ring_init(&h->minutes, h->minute_points, HISTORY_MINUTES, MINUTE_MS,
-              now_ms);
-    map_init(&h->by_id, NODE_ID_LEN, HISTORY_PEERS);
+    h->seconds.start_ms = now_ms - now_ms % SECOND_MS;
+    map_init(&h->by_id, NODE_ID_LEN, TRAFFIC_PEERS);
     *out = h;
     return ERR_OK;
 }
 
-void history_free(struct history *h)
+void traffic_free(struct traffic *h)
 {
     if (h == NULL)
         return;
@@ -167,10 +150,10 @@ void history_free(struct history *h)
     free(h);
 }
 
-void history_add(struct history *h, const struct node_id *peer, uint64_t in,
+void traffic_add(struct traffic *h, const struct node_id *peer, uint64_t in,
                  uint64_t out)
 {
-    struct history_entry *e;
+    struct traffic_entry *e;
 
     if (in == 0 && out == 0)
         return;
@@ -184,11 +167,11 @@ void history_add(struct history *h, const struct node_id *peer, uint64_t in,
 }
 
 /* The bytes since the last call, and their rate. */
-static struct history_bytes measure(const struct history_bytes *total,
-                                    struct history_bytes *seen,
-                                    struct history_bytes *rate, uint64_t ms)
+static struct traffic_bytes measure(const struct traffic_bytes *total,
+                                    struct traffic_bytes *seen,
+                                    struct traffic_bytes *rate, uint64_t ms)
 {
-    struct history_bytes moved = {.in = total->in - seen->in,
+    struct traffic_bytes moved = {.in = total->in - seen->in,
                                   .out = total->out - seen->out};
 
     rate->in = share(moved.in, SECOND_MS, ms);
@@ -197,18 +180,17 @@ static struct history_bytes measure(const struct history_bytes *total,
     return moved;
 }
 
-void history_tick(struct history *h, uint64_t now_ms)
+void traffic_tick(struct traffic *h, uint64_t now_ms)
 {
-    struct history_bytes moved;
+    struct traffic_bytes moved;
     uint64_t ms = now_ms - h->tick_ms;
 
     if (now_ms <= h->tick_ms)
         return;
     moved = measure(&h->total, &h->seen, &h->rate, ms);
     ring_pass(&h->seconds, h->tick_ms, now_ms, moved);
-    ring_pass(&h->minutes, h->tick_ms, now_ms, moved);
     for (size_t i = 0; i < h->peers_len; i++) {
-        struct history_entry *e = &h->peers[i];
+        struct traffic_entry *e = &h->peers[i];
 
         (void)measure(&e->total, &e->seen, &e->rate, ms);
     }
@@ -217,7 +199,7 @@ void history_tick(struct history *h, uint64_t now_ms)
 
 static int by_most(const void *a, const void *b)
 {
-    const struct history_peer *x = a, *y = b;
+    const struct traffic_peer *x = a, *y = b;
     uint64_t of_x = sum(&x->total), of_y = sum(&y->total);
 
     if (of_x != of_y)
@@ -225,21 +207,19 @@ static int by_most(const void *a, const void *b)
     return memcmp(x->id.b, y->id.b, NODE_ID_LEN);
 }
 
-void history_view(const struct history *h, struct history_view *out)
+void traffic_view(const struct traffic *h, struct traffic_view *out)
 {
     out->total = h->total;
     out->rate = h->rate;
     out->seconds_len =
         ring_copy(&h->seconds, out->seconds, &out->seconds_from_ms);
-    out->minutes_len =
-        ring_copy(&h->minutes, out->minutes, &out->minutes_from_ms);
     out->peers_len = 0;
     for (size_t i = 0; i < h->peers_len; i++) {
-        const struct history_entry *e = &h->peers[i];
+        const struct traffic_entry *e = &h->peers[i];
 
         /* An entry that is not in the map has no bytes. */
         if (sum(&e->total) > 0)
-            out->peers[out->peers_len++] = (struct history_peer){
+            out->peers[out->peers_len++] = (struct traffic_peer){
                 .id = e->id, .total = e->total, .rate = e->rate};
     }
     qsort(out->peers, out->peers_len, sizeof out->peers[0], by_most);

@@ -10,65 +10,62 @@
 #include "crypto/hash.h"
 #include "crypto/id.h"
 
-struct history;
+struct traffic;
 struct loop;
 struct upload;
 struct uploads;
 
 /* ---- totals and rates ---------------------------------------------------*/
 
-/* In all and per peer, with a point for each second and each minute.
+/* In all and per peer, with a point for each second; the day is in
+ * the history of the server.
  *
- *     history_add() whenever bytes moved, history_tick() about once a second,
- *     history_view() to show it
+ *     traffic_add() whenever bytes moved, traffic_tick() about once a second,
+ *     traffic_view() to show it
  *
  * Bytes since the last tick are spread evenly over the time since, so a late
- * tick leaves no gap in the chart. Of more than HISTORY_PEERS peers those with
+ * tick leaves no gap in the chart. Of more than TRAFFIC_PEERS peers those with
  * the most bytes are kept. Times are of any clock that does not go back.
  *
  * Thread: none of its own. */
-#define HISTORY_PEERS 256
-#define HISTORY_SECONDS 120  /* points, 2 minutes of them */
-#define HISTORY_MINUTES 1440 /* a day of them */
+#define TRAFFIC_PEERS 256
+#define TRAFFIC_SECONDS 120 /* points, 2 minutes of them */
 
-struct history_bytes {
+struct traffic_bytes {
     uint64_t in, out;
 };
 
-struct history_peer {
+struct traffic_peer {
     struct node_id id;
-    struct history_bytes total, rate;
+    struct traffic_bytes total, rate;
 };
 
 /* Large: allocate it. Oldest points first, only complete ones; each is the
- * bytes of its second or minute, the first of which began at `from`. */
-struct history_view {
-    struct history_bytes total;
-    struct history_bytes rate; /* bytes per second, between the last ticks */
-    struct history_peer peers[HISTORY_PEERS]; /* most bytes first */
+ * bytes of its second, the first of which began at `seconds_from_ms`. */
+struct traffic_view {
+    struct traffic_bytes total;
+    struct traffic_bytes rate; /* bytes per second, between the last ticks */
+    struct traffic_peer peers[TRAFFIC_PEERS]; /* most bytes first */
     size_t peers_len;
-    struct history_bytes seconds[HISTORY_SECONDS];
+    struct traffic_bytes seconds[TRAFFIC_SECONDS];
     size_t seconds_len;
     uint64_t seconds_from_ms;
-    struct history_bytes minutes[HISTORY_MINUTES];
-    size_t minutes_len;
-    uint64_t minutes_from_ms;
 };
 
 /* ERR_NOMEM */
-ERR_RESULT enum err history_new(uint64_t now_ms, struct history **out);
+ERR_RESULT enum err traffic_new(uint64_t now_ms, struct traffic **out);
 /* May be NULL. */
-void history_free(struct history *h);
+void traffic_free(struct traffic *h);
 
 /* Count bytes received from and sent to `peer`. */
-void history_add(struct history *h, const struct node_id *peer, uint64_t in,
+void traffic_add(struct traffic *h, const struct node_id *peer, uint64_t in,
                  uint64_t out);
 
-/* End the seconds and minutes that are over. Call it about once a second. */
-void history_tick(struct history *h, uint64_t now_ms);
+/* End the seconds that are over. Call it about once a second. */
+void traffic_tick(struct traffic *h, uint64_t now_ms);
 
 /* As of the last tick; the totals as of now. */
-void history_view(const struct history *h, struct history_view *out);
+void traffic_view(const struct traffic *h, struct traffic_view *out);
 
 /* ---- uploads ------------------------------------------------------------*/
 
