@@ -11,8 +11,8 @@
 
 #include "cli/commands.h"
 #include "cli/util/cli.h"
-#include "cli/util/files.h"
 #include "cli/util/opts.h"
+#include "cli/util/output.h"
 
 #define DEFAULT_URL "http://127.0.0.1:8420"
 

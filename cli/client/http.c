@@ -19,7 +19,7 @@
 #include "base/redact.h"
 #include "cli/client/http.h"
 #include "cli/util/cli.h"
-#include "cli/util/files.h"
+#include "cli/util/output.h"
 #include "cli/util/table.h"
 
 #define REPLY_MAX (64 * 1024 * 1024)

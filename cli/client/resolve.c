@@ -5,8 +5,10 @@
 
 #include "cli/client/resolve.h"
 #include "cli/cmd/peers.h"
+#include "cli/util/human.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
+#include "cli/util/when.h"
 
 #define SIZE_UNKNOWN UINT64_MAX
 
@@ -79,16 +81,17 @@ static void list_machines(const json_t *peers, const json_t *names,
     }
 }
 
-void what_note_senders(struct cli *c, const char *word, const struct what *what)
+void resolve_note_senders(struct cli *c, const char *word,
+                          const struct resolved *resolved)
 {
     json_t *names;
     struct buf senders;
 
-    if (!what->is_foreign)
+    if (!resolved->is_foreign)
         return;
     names = peer_names(c);
     buf_init(&senders, SIZE_MAX / 2);
-    list_machines(what->peers, names, &senders);
+    list_machines(resolved->peers, names, &senders);
     if (buf_add_u8(&senders, 0) == ERR_OK)
         cli_note(c,
                  "%s comes from %s on the local network, not from a member of "
@@ -169,7 +172,7 @@ static void merge_sent(struct cli *c, json_t *matches)
 }
 
 static enum err choose_match(struct cli *c, const json_t *answer,
-                             struct what *out, struct errmsg *em)
+                             struct resolved *out, struct errmsg *em)
 {
     const json_t *matches = json_object_get(answer, "matches");
     const json_t *v = json_array_get(matches, 0);
@@ -191,7 +194,7 @@ static enum err choose_match(struct cli *c, const json_t *answer,
                 len);
         return ERR_INVALID;
     }
-    *out = (struct what){
+    *out = (struct resolved){
         .is_collection = is_collection(v),
         .peers = json_incref(json_object_get(v, "peers")),
         .is_foreign = json_is_false(json_object_get(answer, "from_members")),
@@ -201,18 +204,18 @@ static enum err choose_match(struct cli *c, const json_t *answer,
     return ERR_OK;
 }
 
-enum err what_find(struct cli *c, const char *word, struct what *out,
-                   struct errmsg *em)
+enum err resolve_hash(struct cli *c, const char *word, struct resolved *out,
+                      struct errmsg *em)
 {
     if (!text_is_hash(word))
-        return what_ask(c, word, false, out, em);
-    *out = (struct what){0};
+        return resolve_source(c, word, false, out, em);
+    *out = (struct resolved){0};
     snprintf(out->hash, sizeof out->hash, "%s", word);
     return ERR_OK;
 }
 
-enum err what_ask(struct cli *c, const char *word, bool ask_peers,
-                  struct what *out, struct errmsg *em)
+enum err resolve_source(struct cli *c, const char *word, bool ask_peers,
+                        struct resolved *out, struct errmsg *em)
 {
     json_t *answer = NULL;
     struct path p;
@@ -231,21 +234,21 @@ enum err what_ask(struct cli *c, const char *word, bool ask_peers,
     return e;
 }
 
-enum err what_look(struct cli *c, const char *word, struct what *out,
-                   struct errmsg *em)
+enum err resolve_local(struct cli *c, const char *word, struct resolved *out,
+                       struct errmsg *em)
 {
-    enum err e = what_ask(c, word, false, out, em);
+    enum err e = resolve_source(c, word, false, out, em);
 
     if (e != ERR_NOT_FOUND || !text_is_hash(word))
         return e;
     em->text[0] = '\0';
-    return what_find(c, word, out, em);
+    return resolve_hash(c, word, out, em);
 }
 
 /* ---- commands with several arguments --------------------------------------*/
 
 struct named {
-    struct what what;
+    struct resolved resolved;
     enum err e; /* of looking it up */
 };
 
@@ -260,7 +263,7 @@ static enum err find_all(struct cli *c, const struct opts *o, size_t from,
         struct errmsg em = {0};
         struct named *n = &all[i - from];
 
-        n->e = what_find(c, opts_arg(o, i), &n->what, &em);
+        n->e = resolve_hash(c, opts_arg(o, i), &n->resolved, &em);
         if (n->e == ERR_OK)
             continue;
         cli_complain_about(verb, opts_arg(o, i), n->e, &em);
@@ -272,8 +275,8 @@ static enum err find_all(struct cli *c, const struct opts *o, size_t from,
     return first;
 }
 
-enum err what_each(struct cli *c, const struct opts *o, size_t from,
-                   const char *verb, cli_each_fn *fn)
+enum err resolve_each(struct cli *c, const struct opts *o, size_t from,
+                      const char *verb, cli_each_fn *fn)
 {
     struct named *all = calloc(opts_args(o), sizeof *all);
     enum err first = all != NULL ? find_all(c, o, from, verb, all) : ERR_NOMEM;
@@ -288,7 +291,7 @@ enum err what_each(struct cli *c, const struct opts *o, size_t from,
 
         if (all[i - from].e != ERR_OK)
             continue;
-        e = fn(c, o, all[i - from].what.hash, &em);
+        e = fn(c, o, all[i - from].resolved.hash, &em);
         if (e == ERR_OK)
             continue;
         cli_complain_about(verb, opts_arg(o, i), e, &em);

@@ -7,9 +7,10 @@
 #include "base/clock.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
-#include "cli/util/files.h"
 #include "cli/util/opts.h"
+#include "cli/util/output.h"
 #include "cli/util/table.h"
+#include "cli/util/when.h"
 
 enum { LINES = 100, WAIT_MS = 1000, GIVE_UP_MS = 30000 };
 

@@ -8,6 +8,7 @@
 
 #include "cli/commands.h"
 #include "cli/util/cli.h"
+#include "cli/util/human.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
 #include "store/backup.h"

@@ -1,4 +1,5 @@
-/* firn add, ls, rm, verify, ticket and providers. */
+/* Blobs and their tags: firn add, ls, rm, verify, ticket, providers, tag, tags
+ * and untag. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -13,10 +14,13 @@
 #include "cli/cmd/peers.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
-#include "cli/util/files.h"
+#include "cli/util/human.h"
+#include "cli/util/infile.h"
 #include "cli/util/opts.h"
 #include "cli/util/pool.h"
 #include "cli/util/table.h"
+#include "cli/util/tree_read.h"
+#include "cli/util/when.h"
 
 /* ---- firn add ---- */
 
@@ -464,7 +468,7 @@ static enum err remove_one(struct cli *c, const struct opts *o,
 
 enum err cmd_rm(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    return what_each(c, o, 0, "rm", remove_one);
+    return resolve_each(c, o, 0, "rm", remove_one);
 }
 
 /* The node says {"ok":false} of a blob that is damaged or not whole, with
@@ -506,7 +510,7 @@ static enum err verify_one(struct cli *c, const struct opts *o,
 
 enum err cmd_verify(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    return what_each(c, o, 0, "verify", verify_one);
+    return resolve_each(c, o, 0, "verify", verify_one);
 }
 
 /* ---- firn ticket, providers ---- */
@@ -523,15 +527,15 @@ static enum err ask_ticket(struct cli *c, const struct opts *o, json_t **out,
                            struct errmsg *em)
 {
     struct path p;
-    struct what what;
+    struct resolved resolved;
     bool is_sequence;
-    enum err e = what_look(c, opts_arg(o, 0), &what, em);
+    enum err e = resolve_local(c, opts_arg(o, 0), &resolved, em);
 
     if (e != ERR_OK)
         return e;
-    is_sequence = opts_has(o, "sequence") || what.is_collection;
+    is_sequence = opts_has(o, "sequence") || resolved.is_collection;
     path_start(&p, "/api/v1/blobs/");
-    path_segment(&p, what.hash);
+    path_segment(&p, resolved.hash);
     path_fixed(&p, "/ticket");
     path_query(&p, "format", opts_has(o, "endpoint") ? "endpoint" : NULL);
     path_query(&p, "sequence", is_sequence ? "true" : NULL);
@@ -540,9 +544,9 @@ static enum err ask_ticket(struct cli *c, const struct opts *o, json_t **out,
     /* Scripts rely on `firn get` writing no file for the ticket that they get. */
     if (e == ERR_OK &&
         (opts_has(o, "named") || (term_is_tty(stdout) && !c->json)))
-        label_ticket(*out, what.name, 0);
+        label_ticket(*out, resolved.name, 0);
     if (e == ERR_OK)
-        cli_note_share(c, *out, what.hash);
+        cli_note_share(c, *out, resolved.hash);
     return e;
 }
 
@@ -570,13 +574,13 @@ static enum err ask_providers(struct cli *c, const struct opts *o, json_t **out,
                               struct errmsg *em)
 {
     struct path p;
-    struct what what;
-    enum err e = what_find(c, opts_arg(o, 0), &what, em);
+    struct resolved resolved;
+    enum err e = resolve_hash(c, opts_arg(o, 0), &resolved, em);
 
     if (e != ERR_OK)
         return e;
     path_start(&p, "/api/v1/blobs/");
-    path_segment(&p, what.hash);
+    path_segment(&p, resolved.hash);
     path_fixed(&p, "/providers");
     path_query(&p, "timeout", opts_value(o, "timeout"));
     e = api_call(c, "GET", path_text(&p), NULL, out, em);
@@ -671,5 +675,74 @@ enum err cmd_providers(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e != ERR_OK)
         err_wrap(em, "providers %s", opts_arg(o, 0));
     json_decref(v);
+    return e;
+}
+
+/* ---- tags ---- */
+
+static struct thing tag_thing(const char *method, const char *name)
+{
+    return (struct thing){
+        .method = method, .prefix = "/api/v1/tags/", .name = name};
+}
+
+enum err cmd_tag(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    struct thing t = tag_thing("PUT", opts_arg(o, 0));
+    struct resolved resolved;
+    json_t *body;
+    enum err e = ERR_INVALID;
+
+    if (text_is_hash(opts_arg(o, 0)) && !text_is_hash(opts_arg(o, 1)))
+        err_set(em, "the name comes first: firn tag %s HASH", opts_arg(o, 1));
+    else
+        e = resolve_local(c, opts_arg(o, 1), &resolved, em);
+    if (e == ERR_OK) {
+        body = json_pack("{s:s, s:s*}", "hash", resolved.hash, "format",
+                         resolved.is_collection ? "hash_seq" : NULL);
+        e = thing_call(c, &t, body, NULL, em);
+        json_decref(body);
+    }
+    return cli_result(e, em, "tag %s", opts_arg(o, 0));
+}
+
+static enum err untag_one(struct cli *c, const struct opts *o, const char *name,
+                          struct errmsg *em)
+{
+    struct thing t = tag_thing("DELETE", name);
+
+    return thing_call(c, &t, NULL, NULL, em);
+}
+
+enum err cmd_untag(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    return cli_each(c, o, 0, "untag", untag_one);
+}
+
+static enum err on_tag(const json_t *tag, void *arg)
+{
+    const struct cli *c = arg;
+
+    if (c->json)
+        return cli_print_json(tag);
+    /* On a terminal the hash comes first: all are of one length. */
+    if (term_is_tty(stdout) && !c->quiet) {
+        term_put(stdout, api_str(tag, "hash"));
+        fputs("  ", stdout);
+    }
+    term_put(stdout, api_str(tag, "name"));
+    if (!term_is_tty(stdout) && !c->quiet) {
+        putchar('\t');
+        term_put(stdout, api_str(tag, "hash"));
+    }
+    putchar('\n');
+    return ferror(stdout) ? ERR_IO : ERR_OK;
+}
+
+enum err cmd_tags(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    enum err e;
+
+    e = pages_walk_all(c, "/api/v1/tags", on_tag, c, em);
     return e;
 }

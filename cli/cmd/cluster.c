@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/cmd/secret.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
+#include "cli/util/secret.h"
 #include "cli/util/table.h"
 
 #define CLUSTER_PATH "/api/v1/cluster"

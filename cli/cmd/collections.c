@@ -20,10 +20,12 @@
 #include "cli/cmd/collections.h"
 #include "cli/cmd/get.h"
 #include "cli/commands.h"
-#include "cli/util/files.h"
+#include "cli/util/human.h"
+#include "cli/util/infile.h"
 #include "cli/util/opts.h"
 #include "cli/util/pool.h"
 #include "cli/util/table.h"
+#include "cli/util/tree_read.h"
 #include "crypto/ticket.h"
 #include "crypto/tree.h"
 

@@ -5,8 +5,10 @@
 #include "cli/cmd/peers.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
+#include "cli/util/human.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
+#include "cli/util/when.h"
 
 static const struct table_column source_columns[] = {
     {"SOURCE", false, 0},    {"STATE", false, 0},      {"SINCE", false, 1},

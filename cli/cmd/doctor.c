@@ -1,23 +1,54 @@
 /* firn doctor: check the node and this machine.
  *
- *   1. ask_all(): GET /node, /config and /metrics
- *   2. each check prints its findings; the checks of the network are in
- *      doctor_net.c, those of this machine in doctor_machine.c
- *   3. without a node: the checks of what keeps one from starting */
+ * The command reads GET /node, /config and /metrics, and then runs a list of
+ * checks. Each check prints at least one finding, or nothing if it does not
+ * apply. If no node responds, the checks look for what prevents its start. */
+#include <errno.h>
+#include <fcntl.h>
+#include <ifaddrs.h>
 #include <inttypes.h>
+#include <net/if.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <sys/statvfs.h>
+#include <sys/timex.h>
+#include <sys/un.h>
 #include <unistd.h>
 
+#include "base/addr.h"
 #include "base/clock.h"
-#include "cli/cmd/doctor.h"
 #include "cli/cmd/peers.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
+#include "cli/util/human.h"
+#include "cli/util/metrics.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
+#include "cli/util/when.h"
+
+enum doctor_verdict { DOCTOR_OK, DOCTOR_WARN, DOCTOR_FAIL, DOCTOR_VERDICTS };
+
+struct doctor {
+    struct cli *c;
+    const struct opts *o;
+    bool is_here;         /* the node is, or would be, on this machine */
+    struct addr http;     /* is_here: where the URL leads */
+    json_t *node;         /* GET /api/v1/node; NULL: no node answers */
+    enum err answer;      /* why not */
+    json_t *settings;     /* name: setting; NULL: not known */
+    char *metrics;        /* Prometheus' text; NULL: not known */
+    uint64_t asked_ms;    /* wall clock before and after the node said */
+    uint64_t answered_ms; /* its own time, `date` */
+    char date[40];
+    char data_dir[1024]; /* "" not known */
+    size_t counts[DOCTOR_VERDICTS];
+    enum err failed; /* of writing */
+};
 
 enum { CHECK_COLUMN = 6, TEXT_COLUMN = 17, STALL_S = 15 };
 
@@ -49,8 +80,10 @@ static void say_text(enum doctor_verdict v, const char *check, const char *hint,
     term_line(stdout, hint);
 }
 
-void doctor_say(struct doctor *d, enum doctor_verdict v, const char *check,
-                const char *hint, const char *fmt, ...)
+/* Print one finding. `hint` says what to do; NULL or "": nothing. */
+__attribute__((format(printf, 5, 6))) static void
+doctor_say(struct doctor *d, enum doctor_verdict v, const char *check,
+           const char *hint, const char *fmt, ...)
 {
     char text[ERRMSG_MAX], clean[ERRMSG_MAX];
     va_list ap;
@@ -186,12 +219,15 @@ static void clear_doctor(struct doctor *d)
 
 /* ---- settings and metrics ---- */
 
-const char *doctor_setting(const struct doctor *d, const char *name)
+/* A setting of the node as it is written in the file; "" when not known. */
+static const char *doctor_setting(const struct doctor *d, const char *name)
 {
     return api_str(json_object_get(d->settings, name), "text");
 }
 
-double doctor_number(const struct doctor *d, const char *name, double otherwise)
+/* The same as a number; `otherwise` when not known. */
+static double doctor_number(const struct doctor *d, const char *name,
+                            double otherwise)
 {
     const json_t *v =
         json_object_get(json_object_get(d->settings, name), "value");
@@ -496,6 +532,821 @@ static void check_tasks(struct doctor *d)
         doctor_say(d, DOCTOR_OK, "tasks", NULL,
                    "no background task failed in the last ten minutes");
     json_decref(v);
+}
+
+/* ---- checks of the network and of peers ---- */
+
+/* The texts of a list, joined by commas. */
+static void join(const json_t *list, char *out, size_t cap)
+{
+    const json_t *v;
+    size_t i, used = 0;
+
+    out[0] = '\0';
+    json_array_foreach(list, i, v)
+    {
+        const char *text = json_string_value(v);
+
+        if (text == NULL || used + strlen(text) + 3 > cap)
+            continue;
+        used += (size_t)snprintf(out + used, cap - used, "%s%s",
+                                 used > 0 ? ", " : "", text);
+    }
+}
+
+/* ---- sockets ------------------------------------------------------------*/
+
+static void say_sockets(struct doctor *d, const json_t *p2p)
+{
+    const json_t *missing = json_object_get(p2p, "not_bound"), *v;
+    char text[300];
+    size_t i;
+
+    join(json_object_get(p2p, "listening"), text, sizeof text);
+    if (*text == '\0')
+        doctor_say(d, DOCTOR_FAIL, "p2p", "Check p2p.listen.",
+                   "no UDP socket is bound");
+    else
+        doctor_say(d, DOCTOR_OK, "p2p", NULL, "bound to UDP %s", text);
+    json_array_foreach(missing, i, v)
+    {
+        if (json_is_string(v))
+            doctor_say(
+                d, DOCTOR_WARN, "p2p",
+                "Another program may use that port (`ss -lnup` lists them), or "
+                "this machine does not have that address: see p2p.listen.",
+                "not bound: %s", json_string_value(v));
+    }
+}
+
+static void doctor_p2p(struct doctor *d)
+{
+    const json_t *p2p = json_object_get(d->node, "p2p");
+    const char *state = api_str(p2p, "state");
+
+    if (!json_is_object(p2p))
+        return;
+    if (strcmp(state, "running") == 0)
+        say_sockets(d, p2p);
+    else if (strcmp(state, "disabled") == 0)
+        doctor_say(d, DOCTOR_OK, "p2p", NULL,
+                   "disabled by p2p.enabled; the node only serves HTTP");
+    else if (strcmp(state, "stopped") == 0)
+        doctor_say(d, DOCTOR_WARN, "p2p", "POST /api/v1/p2p/start starts it.",
+                   "stopped by request; other nodes cannot reach this one");
+    else
+        doctor_say(d, DOCTOR_FAIL, "p2p",
+                   "Another program may use the port (`ss -lnup` lists them): "
+                   "see p2p.listen. The node retries automatically.",
+                   "not running: %s", api_str(p2p, "error"));
+}
+
+/* `firn access` overrides the setting, but only an admin may read its rule. */
+static bool is_open_to_anyone(struct doctor *d)
+{
+    const char *rule = doctor_setting(d, "access.peers");
+    json_t *access = NULL;
+    bool is_open;
+
+    if (api_call(d->c, "GET", "/api/v1/access", NULL, &access, NULL) == ERR_OK)
+        is_open = strcmp(api_str(access, "peers"), "anyone") == 0;
+    else
+        is_open = *rule == '\0' || strcmp(rule, "anyone") == 0;
+    json_decref(access);
+    return is_open;
+}
+
+static void doctor_cluster(struct doctor *d)
+{
+    const json_t *cluster = json_object_get(d->node, "cluster");
+    const char *state = api_str(cluster, "state");
+
+    if (strcmp(state, "none") == 0)
+        doctor_say(
+            d, DOCTOR_WARN, "cluster",
+            "`firn cluster new` makes one, and prints the command for the "
+            "other machines.",
+            "there is none: any node on the local network may write the "
+            "shared documents");
+    else if (strcmp(state, "removed") == 0)
+        doctor_say(d, DOCTOR_FAIL, "cluster",
+                   "On a member, `firn cluster invite` prints the command that "
+                   "brings this node back.",
+                   "this node was removed from the cluster %s",
+                   api_str(cluster, "name"));
+    else if (strcmp(state, "secret") == 0 && is_open_to_anyone(d))
+        doctor_say(
+            d, DOCTOR_WARN, "cluster",
+            strcmp(doctor_setting(d, "access.peers"), "members") == 0
+                ? "Run `firn access members`: a stored rule overrides "
+                  "access.peers."
+                : "Set access.peers to members, or run `firn access members`.",
+            "cluster.secret does not protect files: a non-member that "
+            "knows a hash can download the file");
+    else if (strcmp(state, "member") == 0)
+        doctor_say(d, DOCTOR_OK, "cluster", NULL, "member of %s",
+                   api_str(cluster, "name"));
+}
+
+static bool is_running(const struct doctor *d)
+{
+    return strcmp(api_str(json_object_get(d->node, "p2p"), "state"),
+                  "running") == 0;
+}
+
+/* ---- addresses ----------------------------------------------------------*/
+
+static bool is_loopback(const char *text)
+{
+    struct addr a;
+
+    return text == NULL || addr_parse(text, &a, NULL) != ERR_OK ||
+           addr_is_loopback(&a);
+}
+
+static void say_own(struct doctor *d, const json_t *own)
+{
+    const json_t *v;
+    size_t i, outside = 0;
+    char text[400];
+
+    json_array_foreach(own, i, v)
+    {
+        outside += !is_loopback(json_string_value(v));
+    }
+    join(own, text, sizeof text);
+    if (outside > 0)
+        doctor_say(d, DOCTOR_OK, "addresses", NULL, "%s", text);
+    else
+        doctor_say(d, DOCTOR_WARN, "addresses",
+                   "Check that a network is up (`ip addr`) and that p2p.listen "
+                   "is not only a loopback address.",
+                   "no other machine can reach this node: %s",
+                   *text != '\0' ? text : "it has no address");
+}
+
+static bool is_among(const json_t *list, const char *text)
+{
+    const json_t *v;
+    size_t i;
+
+    json_array_foreach(list, i, v)
+    {
+        const char *have = json_string_value(v);
+
+        if (have != NULL && strcmp(have, text) == 0)
+            return true;
+    }
+    return false;
+}
+
+static const char forward_port[] =
+    "If the router can forward the UDP port of p2p.listen to this machine, all "
+    "nodes reach it directly.";
+
+/* The addresses at which peers see this node, and which it does not have: they belong to a
+ * router between them. Another port for each peer makes a direct way to nodes behind other
+ * routers impossible, unless those are less strict. */
+static void say_observed(struct doctor *d, const json_t *own,
+                         const json_t *observed)
+{
+    const json_t *v;
+    size_t i, foreign = 0, ports = 0;
+    struct addr first, a;
+    char text[ADDR_TEXT_SIZE];
+
+    json_array_foreach(observed, i, v)
+    {
+        if (is_loopback(json_string_value(v)) ||
+            is_among(own, json_string_value(v)) ||
+            addr_parse(json_string_value(v), &a, NULL) != ERR_OK)
+            continue;
+        if (foreign++ == 0)
+            first = a;
+        addr_set_port(&a, addr_port(&first));
+        ports += addr_equal(&first, &a);
+    }
+    if (foreign > 0)
+        addr_format(&first, text);
+    if (ports > 1)
+        doctor_say(d, DOCTOR_WARN, "nat", forward_port,
+                   "behind a router that gives each connection another port "
+                   "(symmetric NAT), at %s and %zu more; many nodes behind "
+                   "routers are reached only through others",
+                   text, ports - 1);
+    else if (foreign > 0 &&
+             strcmp(api_str(json_object_get(d->node, "cluster"), "state"),
+                    "member") == 0)
+        doctor_say(d, DOCTOR_OK, "nat", NULL,
+                   "behind a router (NAT), at %s; nodes of the cluster connect "
+                   "directly once a node that both reach has introduced them",
+                   text);
+    else if (foreign > 0)
+        doctor_say(d, DOCTOR_WARN, "nat", forward_port,
+                   "behind a router (NAT): peers see this node at %s, which is "
+                   "none of its own addresses. Nodes outside cannot connect to "
+                   "it, but it can to them",
+                   text);
+    else if (json_array_size(observed) > 0)
+        doctor_say(d, DOCTOR_OK, "nat", NULL,
+                   "peers see this node at its own addresses");
+}
+
+static void doctor_addresses(struct doctor *d)
+{
+    const json_t *own = json_object_get(d->node, "addresses");
+
+    if (!is_running(d))
+        return;
+    say_own(d, own);
+    say_observed(d, own, json_object_get(d->node, "observed_addresses"));
+}
+
+/* ---- discovery ----------------------------------------------------------*/
+
+/* The advice for a source that fails without a hint of its own. */
+static const char *source_hint(const char *name)
+{
+    if (strcmp(name, "mdns") == 0)
+        return "Install and start avahi-daemon (`systemctl start "
+               "avahi-daemon`), or set discovery.mdns.enabled=false.";
+    if (strcmp(name, "lan") == 0)
+        return "It needs a network with multicast; discovery.lan.enabled=false "
+               "disables it.";
+    if (strcmp(name, "dns") == 0)
+        return "Check discovery.dns.domains and discovery.dns.servers.";
+    return strcmp(name, "static") == 0 ? "Check discovery.static." : NULL;
+}
+
+static void say_source(struct doctor *d, const json_t *v)
+{
+    const char *name = api_str(v, "name"), *state = api_str(v, "state");
+    const char *error = api_str(v, "error");
+    size_t seen = json_array_size(json_object_get(v, "sightings"));
+    bool is_out = json_is_true(json_object_get(v, "announced"));
+
+    if (strcmp(state, "failed") == 0)
+        doctor_say(d, DOCTOR_WARN, name, source_hint(name), "failed: %s",
+                   error);
+    else if (strcmp(state, "off") == 0 && strcmp(name, "mdns") == 0 &&
+             json_is_true(json_object_get(v, "enabled")))
+        doctor_say(d, DOCTOR_OK, name, NULL,
+                   "off until avahi-daemon runs; it is optional");
+    else if (strcmp(state, "off") == 0)
+        doctor_say(d, DOCTOR_OK, name, NULL,
+                   json_is_true(json_object_get(v, "enabled"))
+                       ? "not started"
+                       : "disabled by the settings");
+    else if (*error != '\0')
+        doctor_say(d, DOCTOR_WARN, name, source_hint(name),
+                   "%s; last error: %s", state, error);
+    else
+        doctor_say(d, DOCTOR_OK, name, NULL, "%s, sees %zu node%s%s", state,
+                   seen, seen == 1 ? "" : "s",
+                   is_out ? ", announces this one" : "");
+}
+
+static void doctor_discovery(struct doctor *d)
+{
+    const json_t *sources, *source;
+    json_t *v = NULL;
+    size_t i;
+
+    if (!is_running(d) ||
+        api_call(d->c, "GET", "/api/v1/discovery", NULL, &v, NULL) != ERR_OK)
+        return;
+    sources = json_object_get(v, "sources");
+    json_array_foreach(sources, i, source)
+    {
+        say_source(d, source);
+    }
+    json_decref(v);
+}
+
+/* ---- peers --------------------------------------------------------------*/
+
+struct census {
+    struct doctor *d;
+    size_t known, connected, failed, relayed;
+    json_t *reasons; /* text: how often */
+};
+
+/* "192.0.2.7:8421: no answer" is no answer, wherever it was. */
+static const char *without_address(const char *text)
+{
+    const char *end = strstr(text, ": ");
+    char head[ADDR_TEXT_SIZE];
+    struct addr a;
+
+    if (end == NULL || (size_t)(end - text) >= sizeof head)
+        return text;
+    snprintf(head, sizeof head, "%.*s", (int)(end - text), text);
+    return addr_parse(head, &a, NULL) == ERR_OK ? end + 2 : text;
+}
+
+static const char new_identity[] =
+    "One is a copy of the other. Stop one, run `firnd --new-identity` with its "
+    "settings, and start it again.";
+
+static void say_clones(struct doctor *d, const struct peer_view *p,
+                       const json_t *v)
+{
+    char label[PEER_LABEL_SIZE], clones[128];
+
+    if (!peer_clones(v, clones, sizeof clones))
+        return;
+    peer_label(p, label);
+    doctor_say(d, DOCTOR_WARN, "peers", new_identity,
+               "two nodes have the key of %s: at %s", label, clones);
+}
+
+static enum err on_peer(const json_t *v, void *arg)
+{
+    struct census *n = arg;
+    struct peer_view p;
+    const char *why;
+
+    peer_read(v, &p);
+    say_clones(n->d, &p, v);
+    n->known++;
+    n->connected += strcmp(p.state, "connected") == 0;
+    n->relayed +=
+        strcmp(api_str(json_object_get(v, "path"), "kind"), "relay") == 0;
+    if (strcmp(p.state, "failed") != 0)
+        return ERR_OK;
+    n->failed++;
+    why = without_address(p.last_error);
+    (void)json_object_set_new(
+        n->reasons, why,
+        json_integer((json_int_t)api_u64(n->reasons, why, 0) + 1));
+    return ERR_OK;
+}
+
+static const char *most_common(json_t *reasons, json_int_t *times)
+{
+    const char *text, *best = "";
+    const json_t *v;
+
+    *times = 0;
+    json_object_foreach(reasons, text, v)
+    {
+        if (json_integer_value(v) <= *times)
+            continue;
+        *times = json_integer_value(v);
+        best = text;
+    }
+    return best;
+}
+
+static void say_census(struct doctor *d, const struct census *n)
+{
+    json_int_t times;
+    const char *why = most_common(n->reasons, &times);
+
+    if (n->known == 0)
+        doctor_say(d, DOCTOR_WARN, "peers",
+                   "Run `firn node` on another node and connect to it with "
+                   "`firn connect ID@IP:PORT`, or use discovery.static.",
+                   "no other node was found");
+    else if (n->connected == 0)
+        doctor_say(d, DOCTOR_WARN, "peers",
+                   "Check that they are running, and that no firewall blocks "
+                   "UDP in either direction.",
+                   "none of %zu known peers is connected", n->known);
+    else
+        doctor_say(d, DOCTOR_OK, "peers", NULL,
+                   "%zu of %zu known peers are connected", n->connected,
+                   n->known);
+    if (n->relayed > 0)
+        doctor_say(d, DOCTOR_WARN, "peers",
+                   "`firn ping PEER` prints the way. It is as fast as the "
+                   "slowest node on it.",
+                   "%zu of them only through other nodes", n->relayed);
+    if (n->failed > 0)
+        doctor_say(d, DOCTOR_WARN, "peers",
+                   "`firn peers --state failed` lists them, `firn disconnect "
+                   "PEER` forgets one.",
+                   "%zu cannot be reached; most often (%lld): %s", n->failed,
+                   (long long)times, why);
+}
+
+static void say_own_clone(struct doctor *d)
+{
+    const json_t *at = json_object_get(d->node, "clones");
+
+    if (json_array_size(at) > 0)
+        doctor_say(d, DOCTOR_FAIL, "identity", new_identity,
+                   "another node, at %s, has the same key as this one",
+                   json_string_value(json_array_get(at, 0)));
+}
+
+static void doctor_peers(struct doctor *d)
+{
+    struct census n = {.d = d, .reasons = json_object()};
+    enum err e;
+
+    if (!is_running(d) || n.reasons == NULL) {
+        json_decref(n.reasons);
+        return;
+    }
+    say_own_clone(d);
+    e = pages_walk_all(d->c, "/api/v1/peers", on_peer, &n, NULL);
+    if (e == ERR_OK)
+        say_census(d, &n);
+    json_decref(n.reasons);
+}
+
+/* ---- checks of this machine ---- */
+
+/* Checks that need no answer of the node. */
+/* ---- clock --------------------------------------------------------------*/
+
+/* When is_here. */
+static void doctor_time(struct doctor *d)
+{
+    struct timex t = {.modes = 0}; /* only reads */
+
+    if (adjtimex(&t) < 0)
+        return;
+    if ((t.status & STA_UNSYNC) != 0)
+        doctor_say(d, DOCTOR_WARN, "time",
+                   "Install and start chrony or systemd-timesyncd; for a "
+                   "container, do that on the host.",
+                   "the clock of this machine is not synchronized (NTP)");
+    else
+        doctor_say(d, DOCTOR_OK, "time", NULL,
+                   "the clock of this machine is synchronized by NTP");
+}
+
+/* ---- socket buffers -----------------------------------------------------*/
+
+/* The first number in a file of /proc. */
+static bool read_number(const char *path, uint64_t *out)
+{
+    FILE *f = fopen(path, "re");
+    bool is_read;
+
+    if (f == NULL)
+        return false;
+    is_read = fscanf(f, "%" SCNu64, out) == 1;
+    fclose(f);
+    return is_read;
+}
+
+/* CAP_NET_ADMIN may exceed the ceilings. The lock of the data directory names
+ * the process; a node that is started from here may what we may. */
+static bool may_exceed(const struct doctor *d)
+{
+    const uint64_t net_admin = UINT64_C(1) << 12;
+    char path[sizeof d->data_dir + 8], line[256];
+    uint64_t pid = (uint64_t)getpid(), effective = 0;
+    FILE *f;
+
+    snprintf(path, sizeof path, "%s/lock", d->data_dir);
+    if (d->node != NULL && !read_number(path, &pid))
+        return false;
+    snprintf(path, sizeof path, "/proc/%" PRIu64 "/status", pid);
+    f = fopen(path, "re");
+    if (f == NULL)
+        return false;
+    while (fgets(line, sizeof line, f) != NULL) {
+        if (strncmp(line, "CapEff:", 7) == 0)
+            effective = strtoull(line + 7, NULL, 16);
+    }
+    fclose(f);
+    return (effective & net_admin) != 0;
+}
+
+static void doctor_buffers(struct doctor *d)
+{
+    double want = doctor_number(d, "p2p.socket_buffer", 8.0 * 1024 * 1024);
+    uint64_t rmem, wmem;
+    char rtext[HUMAN_SIZE], wtext[HUMAN_SIZE], hint[200];
+
+    if (!read_number("/proc/sys/net/core/rmem_max", &rmem) ||
+        !read_number("/proc/sys/net/core/wmem_max", &wmem))
+        return;
+    if (((double)rmem >= want && (double)wmem >= want) || may_exceed(d)) {
+        doctor_say(d, DOCTOR_OK, "buffers", NULL,
+                   "the kernel allows the configured buffers for UDP sockets");
+        return;
+    }
+    human_size(rmem, rtext);
+    human_size(wmem, wtext);
+    snprintf(
+        hint, sizeof hint,
+        "As root: `sysctl -w net.core.rmem_max=%.0f "
+        "net.core.wmem_max=%.0f` (permanently: in a file in /etc/sysctl.d).",
+        want, want);
+    doctor_say(d, DOCTOR_WARN, "buffers", hint,
+               "the kernel allows UDP sockets %s in and %s out, less than "
+               "p2p.socket_buffer; fast transfers lose packets",
+               rtext, wtext);
+}
+
+/* ---- multicast ----------------------------------------------------------*/
+
+/* Is multicast of use, by the settings? */
+static bool wants_multicast(const struct doctor *d)
+{
+    return strcmp(doctor_setting(d, "discovery.mdns.enabled"), "false") != 0 ||
+           strcmp(doctor_setting(d, "discovery.lan.enabled"), "false") != 0;
+}
+
+static bool can_multicast(const struct ifaddrs *i)
+{
+    const unsigned need = IFF_UP | IFF_RUNNING | IFF_MULTICAST;
+
+    return i->ifa_addr != NULL && (i->ifa_flags & need) == need &&
+           (i->ifa_flags & IFF_LOOPBACK) == 0 &&
+           (i->ifa_addr->sa_family == AF_INET ||
+            i->ifa_addr->sa_family == AF_INET6);
+}
+
+/* Names of the interfaces that can, each once. */
+static void find_interfaces(const struct ifaddrs *all, char *out, size_t cap)
+{
+    size_t used = 0;
+
+    out[0] = '\0';
+    for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
+        if (!can_multicast(i) || used + strlen(i->ifa_name) + 3 > cap)
+            continue;
+        /* The kernel lists addresses of an interface one after the other, but
+         * by family; a name that is part of another one is rare and cheap. */
+        if (strstr(out, i->ifa_name) != NULL)
+            continue;
+        used += (size_t)snprintf(out + used, cap - used, "%s%s",
+                                 used > 0 ? ", " : "", i->ifa_name);
+    }
+}
+
+static void doctor_multicast(struct doctor *d)
+{
+    struct ifaddrs *all;
+    char names[200];
+
+    if (!wants_multicast(d) || getifaddrs(&all) != 0)
+        return;
+    find_interfaces(all, names, sizeof names);
+    freeifaddrs(all);
+    if (*names != '\0')
+        doctor_say(d, DOCTOR_OK, "multicast", NULL, "possible on %s", names);
+    else
+        doctor_say(d, DOCTOR_WARN, "multicast",
+                   "Nodes on the same network cannot discover each other; "
+                   "connect them with `firn connect` or discovery.static.",
+                   "no active interface supports multicast");
+}
+
+/* ---- disk ---------------------------------------------------------------*/
+
+/* The directory, or the nearest above that is there: a node that never ran
+ * makes it. */
+static bool stat_disk(const struct doctor *d, struct statvfs *out)
+{
+    char path[sizeof d->data_dir], *slash;
+
+    memcpy(path, d->data_dir, sizeof path);
+    while (statvfs(path, out) != 0) {
+        slash = strrchr(path, '/');
+        if (slash == NULL || slash == path)
+            return false;
+        *slash = '\0';
+    }
+    return true;
+}
+
+static void say_bytes(struct doctor *d, const struct statvfs *s)
+{
+    uint64_t left = (uint64_t)s->f_bavail * s->f_frsize;
+    uint64_t size = (uint64_t)s->f_blocks * s->f_frsize;
+    bool is_little = left < UINT64_C(1) << 30;
+    char text[HUMAN_SIZE];
+
+    human_size(left, text);
+    doctor_say(d, is_little ? DOCTOR_WARN : DOCTOR_OK, "disk",
+               is_little ? "Move data_dir to a larger disk." : NULL,
+               "%s free, %u%% of the disk at %s", text,
+               human_percent(left, size), d->data_dir);
+}
+
+static void doctor_space(struct doctor *d)
+{
+    struct statvfs s;
+    bool is_little;
+
+    if (*d->data_dir == '\0' || !stat_disk(d, &s))
+        return;
+    if (d->node == NULL)
+        say_bytes(d, &s);
+    /* Some file systems have no such ceiling, and say 0 of 0. */
+    if (s.f_files == 0)
+        return;
+    is_little = s.f_favail < 10000;
+    doctor_say(d, is_little ? DOCTOR_WARN : DOCTOR_OK, "inodes",
+               is_little ? "Remove files, or choose another file system: each "
+                           "blob needs two files."
+                         : NULL,
+               "%" PRIu64 " more files fit at %s", (uint64_t)s.f_favail,
+               d->data_dir);
+}
+
+/* Why there is no node on this machine, and what would keep one from
+ * starting. */
+#define DEFAULT_P2P_LISTEN "0.0.0.0:8421,[::]:8421"
+
+/* ---- settings -----------------------------------------------------------*/
+
+/* The file is not read here: a node reads it. But where it is, what follows
+ * may look at the wrong ports, and the wrong data. */
+static void doctor_config(struct doctor *d)
+{
+    const char *home = getenv("HOME");
+    char own[512] = "";
+    const char *files[2] = {own, "/etc/firn/firn.yaml"};
+
+    if (home != NULL)
+        snprintf(own, sizeof own, "%s/.config/firn/firn.yaml", home);
+    for (size_t i = 0; i < 2; i++) {
+        if (*files[i] == '\0' || access(files[i], F_OK) != 0)
+            continue;
+        doctor_say(d, DOCTOR_OK, "settings",
+                   "`firn doctor` does not read this file: give its data_dir "
+                   "with --data-dir DIR, its p2p.listen with FIRN_P2P_LISTEN.",
+                   "a node started here reads %s; `firnd --check-config` "
+                   "checks it",
+                   files[i]);
+        return;
+    }
+}
+
+/* ---- the data directory -------------------------------------------------*/
+
+static void say_unreadable(struct doctor *d, int why)
+{
+    if (why == ENOENT && access(d->data_dir, F_OK) == 0)
+        doctor_say(d, DOCTOR_OK, "data_dir", NULL, "%s is not in use",
+                   d->data_dir);
+    else if (why == ENOENT)
+        doctor_say(d, DOCTOR_OK, "data_dir", NULL,
+                   "%s is not there yet; the node creates it", d->data_dir);
+    else
+        doctor_say(d, DOCTOR_WARN, "data_dir",
+                   "It may belong to another user: run the command as that "
+                   "user, or with sudo.",
+                   "%s cannot be read: %s", d->data_dir, strerror(why));
+}
+
+static void say_locked(struct doctor *d, int fd)
+{
+    char pid[32] = {0}, hint[200];
+    ssize_t n = pread(fd, pid, sizeof pid - 1, 0);
+
+    pid[n > 0 ? strspn(pid, "0123456789") : 0] = '\0';
+    snprintf(hint, sizeof hint,
+             "The node runs, but not at this URL: `ss -ltnp | grep pid=%s,` "
+             "shows its address; use it with --url.",
+             *pid != '\0' ? pid : "PID");
+    doctor_say(d, DOCTOR_FAIL, "data_dir", hint, "%s is in use by process %s",
+               d->data_dir, *pid != '\0' ? pid : "(unknown)");
+}
+
+/* Held for an instant, and shared, so that two doctors do not meet; a node that
+ * starts in this very instant would have to be started again. */
+static void doctor_lock(struct doctor *d)
+{
+    char path[sizeof d->data_dir + 8];
+    int fd;
+
+    if (*d->data_dir == '\0')
+        return;
+    snprintf(path, sizeof path, "%s/lock", d->data_dir);
+    fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (fd < 0) {
+        say_unreadable(d, errno);
+        return;
+    }
+    if (flock(fd, LOCK_SH | LOCK_NB) == 0)
+        doctor_say(d, DOCTOR_OK, "data_dir", NULL, "%s is not in use",
+                   d->data_dir);
+    else if (errno == EWOULDBLOCK)
+        say_locked(d, fd);
+    else
+        say_unreadable(d, errno);
+    close(fd);
+}
+
+/* ---- ports --------------------------------------------------------------*/
+
+/* 0, or why it cannot be bound. */
+static int try_bind(const struct addr *a, int type)
+{
+    int fd = socket(a->sa.sa_family, type | SOCK_CLOEXEC, 0), on = 1, why = 0;
+
+    if (fd < 0)
+        return errno;
+    /* As the node does: connections that are over do not keep the port. */
+    if (type == SOCK_STREAM)
+        setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    if (addr_is_v6(a))
+        setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
+    if (bind(fd, &a->sa, addr_len(a)) != 0)
+        why = errno;
+    close(fd);
+    return why;
+}
+
+static void check_port(struct doctor *d, const struct addr *a, int type,
+                       const char *setting)
+{
+    bool is_tcp = type == SOCK_STREAM;
+    char text[ADDR_TEXT_SIZE], hint[160];
+    int why = try_bind(a, type);
+
+    addr_format(a, text);
+    if (why == 0) {
+        doctor_say(d, DOCTOR_OK, "ports", NULL, "%s %s is free",
+                   is_tcp ? "TCP" : "UDP", text);
+        return;
+    }
+    /* A machine without IPv6 runs a node all the same. */
+    if (why == EAFNOSUPPORT || why == EADDRNOTAVAIL) {
+        doctor_say(d, DOCTOR_WARN, "ports", NULL, "%s %s: %s",
+                   is_tcp ? "TCP" : "UDP", text, strerror(why));
+        return;
+    }
+    snprintf(hint, sizeof hint,
+             "`ss %s` shows which program uses it; choose another port with "
+             "--%s=...",
+             is_tcp ? "-ltnp" : "-lunp", setting);
+    doctor_say(d, DOCTOR_FAIL, "ports", why == EADDRINUSE ? hint : NULL,
+               "%s %s cannot be bound: %s", is_tcp ? "TCP" : "UDP", text,
+               strerror(why));
+}
+
+static void check_udp(struct doctor *d)
+{
+    const char *env = getenv("FIRN_P2P_LISTEN");
+    char list[512], *rest = list, *one;
+
+    snprintf(list, sizeof list, "%s",
+             env != NULL && *env != '\0' ? env : DEFAULT_P2P_LISTEN);
+    while ((one = strsep(&rest, ",")) != NULL) {
+        struct addr a;
+
+        one += strspn(one, " ");
+        if (addr_parse(one, &a, NULL) == ERR_OK)
+            check_port(d, &a, SOCK_DGRAM, "p2p.listen");
+        else
+            doctor_say(d, DOCTOR_FAIL, "ports", NULL,
+                       "FIRN_P2P_LISTEN: \"%s\" is not ip:port", one);
+    }
+}
+
+static void doctor_ports(struct doctor *d)
+{
+    if (d->http.sa.sa_family != AF_UNSPEC)
+        check_port(d, &d->http, SOCK_STREAM, "http.listen");
+    check_udp(d);
+}
+
+/* ---- Avahi --------------------------------------------------------------*/
+
+static void doctor_avahi(struct doctor *d)
+{
+    const struct sockaddr_un at = {.sun_family = AF_UNIX,
+                                   .sun_path = "/run/avahi-daemon/socket"};
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    if (fd < 0)
+        return;
+    if (connect(fd, (const struct sockaddr *)&at, sizeof at) == 0)
+        doctor_say(d, DOCTOR_OK, "mdns", NULL, "avahi-daemon is running");
+    else
+        doctor_say(d, DOCTOR_OK, "mdns", NULL,
+                   "avahi-daemon is not running; it is optional");
+    close(fd);
+}
+
+/* ---- limits -------------------------------------------------------------*/
+
+static void doctor_limits(struct doctor *d)
+{
+    struct rlimit r;
+
+    if (getrlimit(RLIMIT_NOFILE, &r) != 0)
+        return;
+    if (r.rlim_max < 4096)
+        doctor_say(d, DOCTOR_WARN, "files",
+                   "Raise it in /etc/security/limits.conf, or LimitNOFILE= of "
+                   "the unit.",
+                   "a node started here may open %" PRIu64 " files at most",
+                   (uint64_t)r.rlim_max);
+    else
+        doctor_say(d, DOCTOR_OK, "files", NULL,
+                   "a node started here may open %" PRIu64 " files",
+                   (uint64_t)r.rlim_max);
 }
 
 /* ---- the command ---- */

@@ -1,19 +1,27 @@
-/* The commands of firn docs, of which new, ls, join and share are here; and how
- * documents and their keys are written in requests, messages and output. */
+/* firn docs: documents, their keys and their authors. export.c has export and
+ * import. */
+#include "cli/cmd/documents.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/base64.h"
-#include "cli/cmd/documents.h"
+#include "base/clock.h"
+#include "cli/cmd/events.h"
 #include "cli/cmd/export.h"
 #include "cli/cmd/peers.h"
-#include "cli/cmd/secret.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
+#include "cli/util/human.h"
+#include "cli/util/infile.h"
 #include "cli/util/opts.h"
+#include "cli/util/outfile.h"
+#include "cli/util/progress.h"
+#include "cli/util/secret.h"
 #include "cli/util/table.h"
+#include "cli/util/when.h"
 
 /* ---- requests ---- */
 
@@ -283,197 +291,126 @@ static enum err print_document(const struct cli *c, const json_t *doc)
     return ERR_OK;
 }
 
-/* ---- the table of commands ---- */
+/* ---- names of authors ---- */
 
-/* Options of several commands. */
-#define ESCAPED                                                                \
-    "escaped", 'e', NULL, OPT_NOTHING, "keys are written as `ls` prints them"
-#define PREFIX                                                                 \
-    "prefix", 0, NULL, OPT_NOTHING, "also delete longer keys that begin with it"
-#define AUTHOR "author", 'a', "ID", OPT_NOTHING
+/* An author is a key of its own, not a node's; but every node writes its state into the
+ * document "node-state", under its id, and so tells which author is its. */
 
-static const struct opt ls_options[] = {
-    {AUTHOR, "only entries of this author"},
-    {ESCAPED},
-    {0},
+#define AUTHOR_LABEL_SIZE 32
+
+struct authors {
+    json_t *labels; /* author: label */
+    json_t *nodes;  /* id: name; while reading */
 };
 
-static const struct opt set_options[] = {
-    {PREFIX},
-    {AUTHOR, "write as this author"},
-    {ESCAPED},
-    {0},
-};
+enum { ID_LEN = 64 };
 
-static const struct opt get_options[] = {
-    {"output", 'o', "FILE", OPT_FILES,
-     "write the value to FILE, \"-\" for standard output"},
-    {"timeout", 0, "SECONDS", OPT_NOTHING,
-     "wait for a missing value for this time (10)"},
-    {AUTHOR, "the newest value of this author"},
-    {ESCAPED},
-    {0},
-};
+/* The first part of a key that is an id; NULL: none. */
+static const char *find_id(const char *key)
+{
+    for (;;) {
+        size_t len = strcspn(key, "/");
 
-static const struct opt rm_options[] = {
-    {PREFIX},
-    {"forget", 0, NULL, OPT_NOTHING,
-     "remove the whole document from this node"},
-    {AUTHOR, "write as this author"},
-    {ESCAPED},
-    {0},
-};
+        if (len == ID_LEN && strspn(key, "0123456789abcdef") == ID_LEN)
+            return key;
+        if (key[len] == '\0')
+            return NULL;
+        key += len + 1;
+    }
+}
 
-static const struct opt watch_options[] = {
-    {"since", 0, "ID", OPT_NOTHING, "begin after the event with this id"},
-    {ESCAPED},
-    {0},
-};
+/* A node's id and name, as the node and the list of peers have them. */
+static enum err on_node(const json_t *v, void *arg)
+{
+    struct authors *a = arg;
+    const char *name = api_str(v, "name");
 
-static const struct opt share_options[] = {
-    {"write", 'w', NULL, OPT_NOTHING, "the ticket allows writing, permanently"},
-    {"format", 0, "FORMAT", OPT_NOTHING, "iroh-0.35 (default) or iroh-0.94"},
-    {0},
-};
+    if (*name != '\0')
+        json_object_set(a->nodes, api_str(v, "id"), json_object_get(v, "name"));
+    return ERR_OK;
+}
 
-static const struct opt join_options[] = {
-    {"detach", 'd', NULL, OPT_NOTHING, "do not wait for the entries"},
-    {0},
-};
+static void set_label(struct authors *a, const char *author, const char *node)
+{
+    const char *name = api_str(a->nodes, node);
+    char id[PEER_SHORT_SIZE];
 
-static const struct opt sync_options[] = {
-    {"stats", 0, NULL, OPT_NOTHING, "only show the statistics"},
-    {0},
-};
+    peer_short_id(node, id);
+    json_object_set_new(a->labels, author,
+                        json_string(*name != '\0' ? name : id));
+}
 
-static const struct opt policy_options[] = {
-    {"except", 0, "PREFIX", OPT_NOTHING,
-     "except keys that begin with PREFIX; can be repeated"},
-    {"except-key", 0, "KEY", OPT_NOTHING, "except this key; can be repeated"},
-    {ESCAPED},
-    {0},
-};
+static enum err on_state(const json_t *v, void *arg)
+{
+    const char *id = find_id(api_str(v, "key"));
+    char node[ID_LEN + 1] = "";
 
-static const struct opt export_options[] = {
-    {"output", 'o', "FILE", OPT_FILES, "write to FILE"},
-    {"timeout", 0, "SECONDS", OPT_NOTHING,
-     "wait for each missing value for this time (10)"},
-    {AUTHOR, "only entries of this author"},
-    {ESCAPED},
-    {0},
-};
+    if (id == NULL)
+        return ERR_OK;
+    memcpy(node, id, ID_LEN);
+    set_label(arg, api_str(v, "author"), node);
+    return ERR_OK;
+}
 
-static const struct opt import_options[] = {
-    {PREFIX},
-    {AUTHOR, "write as this author"},
-    {0},
-};
+static void walk(struct authors *a, struct cli *c, const char *list,
+                 pages_fn *fn)
+{
+    struct errmsg unheard = {0};
+    struct path p;
 
-static const struct opt authors_options[] = {
-    {"new", 0, NULL, OPT_NOTHING, "create an author and print its id"},
-    {0},
-};
+    path_start(&p, list);
+    if (pages_walk(c, &p, fn, a, &unheard) != ERR_OK)
+        unheard.text[0] = '\0';
+    path_clear(&p);
+}
 
-const struct cmd docs_table[] = {
-    {"docs new", "[NAME]", "create a document",
-     "Create a document and print its id and name. A document that already\n"
-     "has this name is not changed. The name is valid on this node only.",
-     NULL, 0, 1, OPT_NOTHING, false, false, cmd_docs_new},
-    {"docs ls", "[DOC [PREFIX]]", "list documents, or the keys of one",
-     "Without DOC: list the documents: name, id, whether this node may read\n"
-     "or write, entries, size of all values, missing values, neighbours that\n"
-     "get changes at once, and time of the last sync.\n"
-     "\n"
-     "With DOC: list its keys, or those that begin with PREFIX: size of the\n"
-     "value, time, author, and whether the node has the value. Into a pipe,\n"
-     "separated by tabs: key, bytes, time, author, hash, \"held\" or\n"
-     "\"missing\". With -q only the keys.",
-     ls_options, 0, 2, OPT_DOC_KEYS, false, false, cmd_docs_ls},
-    {"docs set", "DOC KEY [VALUE|@FILE]", "write a value",
-     "Store VALUE, or the bytes of FILE, under KEY; without either, or with\n"
-     "\"-\", the bytes of standard input. Put \"--\" before a VALUE that "
-     "begins\n"
-     "with \"-\"; use standard input for one that begins with \"@\". When the\n"
-     "command ends, the value is on the disk and the other nodes have been\n"
-     "notified.\n"
-     "\n"
-     "The new value replaces the one that `firn docs get` prints, even if\n"
-     "the clock of the node that wrote it is ahead of this one.\n"
-     "\n"
-     "A new key deletes longer keys that begin with it (\"a\" deletes "
-     "\"a/b\"),\n"
-     "so that is refused unless --prefix is given. A key that already has a\n"
-     "value can always be changed, and the longer keys stay.",
-     set_options, 2, 3, OPT_DOC_KEYS, false, false, cmd_docs_set},
-    {"docs get", "DOC KEY", "print a value",
-     "Print the newest value of KEY, byte for byte. Only on a terminal are\n"
-     "control characters printed in readable form, unless -o - is given. A\n"
-     "missing value is fetched. The exit code is 4 when there is no such key.",
-     get_options, 2, 2, OPT_DOC_KEYS, false, false, cmd_docs_get},
-    {"docs rm", "DOC KEY...", "delete keys",
-     "Delete each KEY on all nodes. If longer keys begin with KEY, that is\n"
-     "refused; with --prefix they are deleted too.",
-     rm_options, 1, CMD_MANY, OPT_DOC_KEYS, false, false, cmd_docs_rm},
-    {"docs watch", "DOC [PREFIX]", "print changes as they happen",
-     "Print a line for each event of the document until interrupted: entries\n"
-     "written here and on other nodes, values that have arrived, syncs,\n"
-     "neighbours. With PREFIX only entries whose keys begin with it; with -q\n"
-     "only the keys that were written or deleted. After a lost connection\n"
-     "the command continues with the next event. The event \"reset\" means\n"
-     "that events may be missing, for example after a restart of the node:\n"
-     "read the keys again.\n"
-     "\n"
-     "  firn docs watch -q notes | while read -r key; do    # until Ctrl-C\n"
-     "    echo \"$key has changed\"\n"
-     "  done",
-     watch_options, 1, 2, OPT_DOC_KEYS, false, false, cmd_docs_watch},
-    {"docs share", "DOC", "print a ticket for a document",
-     "Print the ticket with which another node joins the document, by `firn\n"
-     "docs join` or with iroh. Without --write it may only read. iroh 0.94\n"
-     "and later need --format iroh-0.94 to find the addresses of the node;\n"
-     "Firn reads both formats.",
-     share_options, 1, 1, OPT_DOCS, false, false, cmd_docs_share},
-    {"docs join", "TICKET [NAME]", "join a document of another node",
-     "Join a document with a ticket of Firn or iroh, wait until its entries\n"
-     "have arrived, and print its id and name. If no node that has it is\n"
-     "online, the entries arrive later without another command. With - for\n"
-     "TICKET, the ticket is read from standard input.",
-     join_options, 1, 2, OPT_NOTHING, false, false, cmd_docs_join},
-    {"docs sync", "DOC [PEER|ID@IP:PORT]", "sync with other nodes now",
-     "Sync with one peer, or with all peers that are known to have the\n"
-     "document. Then print the statistics of each peer since the start of\n"
-     "the node: syncs, failures, messages, entries and bytes in and out,\n"
-     "entries older than the ones here, and the delay of changes from that\n"
-     "peer. Nodes also sync without this command. After the first peer is in\n"
-     "sync, the command does not wait for peers that do not answer; the last\n"
-     "column reports them.",
-     sync_options, 1, 2, OPT_DOCS, false, false, cmd_docs_sync},
-    {"docs policy", "DOC [everything|nothing]",
-     "choose which values this node fetches",
-     "A node always receives all entries. The policy chooses the values that\n"
-     "it fetches: everything or nothing, with exceptions. A value that is\n"
-     "read is always fetched. With DOC alone the policy is printed.\n"
-     "\n"
-     "  firn docs policy notes nothing --except thumbnails/",
-     policy_options, 1, 2, OPT_DOCS, false, false, cmd_docs_policy},
-    {"docs export", "DOC [PREFIX]", "write a document as lines of JSON",
-     "Write each key and its value as a line, {\"key\":...,\"value\":...}, or\n"
-     "with \"key_b64\" and \"value_b64\" if they are not text. Documents and\n"
-     "values of any size take little memory. Authors and times are not\n"
-     "exported.",
-     export_options, 1, 2, OPT_DOC_KEYS, false, false, cmd_docs_export},
-    {"docs import", "DOC [FILE]", "write exported lines into a document",
-     "Read lines in the format of `firn docs export` from FILE or standard\n"
-     "input and write them into the document, in their order and many at\n"
-     "once. A line {\"key\":...,\"delete\":true} deletes the key. A line that\n"
-     "cannot be written is reported with its number; the others are still\n"
-     "written. Text is UTF-8, or UTF-16 as saved by Windows.",
-     import_options, 1, 2, OPT_DOCS, false, false, cmd_docs_import},
-    {"docs authors", "", "list the authors of this node",
-     "List the ids. The first author writes unless another one is given.",
-     authors_options, 0, 0, OPT_NOTHING, false, false, cmd_docs_authors},
-    {0},
-};
+/* This node's own authors, the default one among them. */
+static void load_own(struct authors *a, struct cli *c)
+{
+    struct errmsg unheard = {0};
+    json_t *node = NULL, *list = NULL;
+    const json_t *v;
+    size_t i;
+
+    if (api_call(c, "GET", "/api/v1/node", NULL, &node, &unheard) == ERR_OK &&
+        on_node(node, a) == ERR_OK &&
+        api_call(c, "GET", "/api/v1/authors", NULL, &list, &unheard) ==
+            ERR_OK) {
+        json_array_foreach(json_object_get(list, "items"), i, v)
+        {
+            set_label(a, api_str(v, "id"), api_str(node, "id"));
+        }
+    }
+    json_decref(list);
+    json_decref(node);
+}
+
+/* Read the names from the node. An author whose name cannot be read has none. */
+static void authors_load(struct authors *a, struct cli *c)
+{
+    a->labels = json_object();
+    a->nodes = json_object();
+    walk(a, c, "/api/v1/peers", on_node);
+    walk(a, c, "/api/v1/docs/node-state/entries", on_state);
+    load_own(a, c);
+}
+
+static void authors_clear(struct authors *a)
+{
+    json_decref(a->labels);
+    json_decref(a->nodes);
+}
+
+/* The name of the node that writes as `id`, else the first digits of `id`. */
+static void authors_label(const struct authors *a, const char *id,
+                          char out[static AUTHOR_LABEL_SIZE])
+{
+    const char *label = api_str(a->labels, id);
+    char digits[PEER_SHORT_SIZE];
+
+    peer_short_id(id, digits);
+    snprintf(out, AUTHOR_LABEL_SIZE, "%s", *label != '\0' ? label : digits);
+}
 
 /* ---- firn docs ls: documents ---- */
 
@@ -745,3 +682,838 @@ enum err cmd_docs_share(struct cli *c, const struct opts *o, struct errmsg *em)
     json_decref(v);
     return e;
 }
+
+/* ---- firn docs sync ---- */
+
+static const struct table_column sync_columns[] = {
+    {"PEER", false, 0},  {"LAST", false, 0},    {"SYNCS", true, 0},
+    {"FAILED", true, 1}, {"MESSAGES", true, 5}, {"IN", true, 0},
+    {"OUT", true, 0},    {"BYTES IN", true, 3}, {"BYTES OUT", true, 3},
+    {"OLDER", true, 4},  {"LAG", true, 2},      {"LAST ERROR", false, 0},
+};
+
+enum { SYNC_COLUMNS = sizeof sync_columns / sizeof *sync_columns };
+
+static void put_bytes(struct table *t, uint64_t bytes)
+{
+    char text[HUMAN_SIZE];
+
+    human_size(bytes, text);
+    if (t->is_tty)
+        table_cell(t, text);
+    else
+        table_cellf(t, "%" PRIu64, bytes);
+}
+
+static void put_lag(struct table *t, const json_t *v)
+{
+    double ms = json_number_value(json_object_get(v, "lag_ms"));
+    char text[32];
+
+    peer_rtt_text(ms > 0 ? ms : -1, text, sizeof text);
+    if (t->is_tty)
+        table_cell(t, text);
+    else
+        table_cellf(t, "%.6g", ms);
+}
+
+static void put_peer(struct table *t, const json_t *v)
+{
+    static const char *const counts[] = {"syncs", "failed", "rounds",
+                                         "entries_in", "entries_out"};
+    const char *last = api_str(v, "last_ok");
+    char id[PEER_SHORT_SIZE], ago[HUMAN_SIZE];
+
+    peer_short_id(api_str(v, "peer"), id);
+    when_ago(last, ago);
+    table_cell(t, t->is_tty ? id : api_str(v, "peer"));
+    table_cell(t, t->is_tty ? ago : last);
+    for (size_t i = 0; i < sizeof counts / sizeof *counts; i++)
+        table_cellf(t, "%" PRIu64, api_u64(v, counts[i], 0));
+    put_bytes(t, api_u64(v, "bytes_in", 0));
+    put_bytes(t, api_u64(v, "bytes_out", 0));
+    table_cellf(t, "%" PRIu64, api_u64(v, "conflicts", 0));
+    put_lag(t, v);
+    table_cell(t, api_str(v, "error"));
+}
+
+static enum err print_peers(const struct cli *c, const json_t *items)
+{
+    struct table t;
+    const json_t *v;
+    size_t i;
+    enum err e = ERR_OK;
+
+    table_init(&t, sync_columns, SYNC_COLUMNS, term_is_tty(stdout), stdout);
+    json_array_foreach(items, i, v)
+    {
+        if (!c->json)
+            put_peer(&t, v);
+        else if (e == ERR_OK)
+            e = cli_print_json(v);
+    }
+    if (e == ERR_OK)
+        e = table_print(&t);
+    table_clear(&t);
+    return e;
+}
+
+/* {"peer"}, with a name made into an id; {} for all. */
+static enum err make_body(struct cli *c, const char *who, json_t **out,
+                          struct errmsg *em)
+{
+    char id[PEER_ID_SIZE];
+    enum err e = ERR_OK;
+
+    if (who != NULL && strchr(who, '@') == NULL) {
+        e = peer_resolve(c, who, id, em);
+        who = id;
+    }
+    if (e != ERR_OK)
+        return e;
+    *out = json_pack("{s:s*}", "peer", who);
+    return *out != NULL ? ERR_OK : ERR_NOMEM;
+}
+
+static enum err sync_now(struct cli *c, const char *path, const char *who,
+                         json_t **out, struct errmsg *em)
+{
+    json_t *body = NULL;
+    enum err e = make_body(c, who, &body, em);
+
+    if (e == ERR_OK)
+        e = api_call_slow(c, "POST", path, body, out, em);
+    json_decref(body);
+    return e;
+}
+
+enum err cmd_docs_sync(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    json_t *v = NULL;
+    struct path p;
+    enum err e;
+
+    doc_path(&p, opts_arg(o, 0), "/sync");
+    if (opts_has(o, "stats"))
+        e = api_call(c, "GET", path_text(&p), NULL, &v, em);
+    else
+        e = sync_now(c, path_text(&p), opts_arg(o, 1), &v, em);
+    path_clear(&p);
+    if (e == ERR_OK && !c->quiet)
+        e = print_peers(c, json_object_get(v, "items"));
+    json_decref(v);
+    return cli_result(e, em, "docs sync %s", opts_arg(o, 0));
+}
+
+/* ---- firn docs policy ---- */
+
+/* {"<name>_b64": ...}: the same for text and for any other bytes. */
+static enum err add_rule(const struct opts *o, const char *name,
+                         const char *typed, json_t *rules, struct errmsg *em)
+{
+    struct buf key, text;
+    enum err e = doc_key_typed(o, typed, &key, em);
+
+    buf_init(&text, 2 * DOC_KEY_MAX);
+    if (e == ERR_OK)
+        e = base64_stream_all((struct slice){key.ptr, key.len}, &text);
+    if (e == ERR_OK)
+        e = buf_add_u8(&text, '\0');
+    if (e == ERR_OK &&
+        json_array_append_new(rules, json_pack("{s:s}", name, text.ptr)) != 0)
+        e = ERR_NOMEM;
+    buf_clear(&key);
+    buf_clear(&text);
+    return e;
+}
+
+static enum err add_rules(const struct opts *o, const char *option,
+                          const char *name, json_t *rules, struct errmsg *em)
+{
+    const char *typed;
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; e == ERR_OK; i++) {
+        typed = opts_nth(o, option, i);
+        if (typed == NULL)
+            break;
+        e = add_rule(o, name, typed, rules, em);
+    }
+    return e;
+}
+
+static enum err make_policy(const struct opts *o, json_t **out,
+                            struct errmsg *em)
+{
+    const char *fetch = opts_arg(o, 1);
+    json_t *rules = json_array();
+    enum err e;
+
+    *out = NULL;
+    if (strcmp(fetch, "everything") != 0 && strcmp(fetch, "nothing") != 0) {
+        err_set(em, "\"%s\" is not a policy; use everything or nothing", fetch);
+        e = ERR_INVALID;
+    } else {
+        e = add_rules(o, "except", "prefix_b64", rules, em);
+    }
+    if (e == ERR_OK)
+        e = add_rules(o, "except-key", "key_b64", rules, em);
+    if (e == ERR_OK) {
+        *out = json_pack("{s:s, s:O}", "fetch", fetch, "except", rules);
+        e = *out != NULL ? ERR_OK : ERR_NOMEM;
+    }
+    json_decref(rules);
+    return e;
+}
+
+/* A rule as an entry that doc_key_put() knows. */
+static void print_rule(const json_t *v)
+{
+    const json_t *text = json_object_get(v, "prefix");
+    const json_t *encoded = json_object_get(v, "prefix_b64");
+    bool is_prefix = text != NULL || encoded != NULL;
+    json_t *key = json_pack("{s:O*, s:O*}", "key", text, "key_b64", encoded);
+
+    fputs(is_prefix ? "except\t" : "except-key\t", stdout);
+    doc_key_put(stdout, is_prefix ? key : v);
+    putchar('\n');
+    json_decref(key);
+}
+
+static enum err print_policy(const struct cli *c, const json_t *v)
+{
+    const json_t *rule;
+    size_t i;
+
+    if (c->json)
+        return cli_print_json(v);
+    term_line(stdout, api_str(v, "fetch"));
+    json_array_foreach(json_object_get(v, "except"), i, rule)
+    {
+        print_rule(rule);
+    }
+    return ERR_OK;
+}
+
+static enum err run(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    const char *method = opts_args(o) > 1 ? "PUT" : "GET";
+    json_t *body = NULL, *v = NULL;
+    enum err e = ERR_OK;
+    struct path p;
+
+    if (opts_args(o) > 1) {
+        e = make_policy(o, &body, em);
+    } else if (opts_has(o, "except") || opts_has(o, "except-key")) {
+        err_set(em, "exceptions need a policy: everything or nothing");
+        e = ERR_INVALID;
+    }
+    doc_path(&p, opts_arg(o, 0), "/policy");
+    if (e == ERR_OK)
+        e = api_call(c, method, path_text(&p), body, &v, em);
+    if (e == ERR_OK && (body == NULL || c->json))
+        e = print_policy(c, v);
+    path_clear(&p);
+    json_decref(v);
+    json_decref(body);
+    return e;
+}
+
+enum err cmd_docs_policy(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    enum err e = run(c, o, em);
+
+    return cli_result(e, em, "docs policy %s", opts_arg(o, 0));
+}
+
+/* ---- firn docs authors ---- */
+
+static enum err print_author(const struct cli *c, const json_t *v)
+{
+    if (c->json)
+        return cli_print_json(v);
+    term_put(stdout, api_str(v, "id"));
+    if (!c->quiet && json_is_true(json_object_get(v, "default")))
+        fputs("\tdefault", stdout);
+    putchar('\n');
+    return ERR_OK;
+}
+
+static enum err make_author(struct cli *c, struct errmsg *em)
+{
+    json_t *body = json_object(), *v = NULL;
+    enum err e = api_call(c, "POST", "/api/v1/authors", body, &v, em);
+
+    if (e == ERR_OK)
+        e = print_author(c, v);
+    json_decref(v);
+    json_decref(body);
+    return e;
+}
+
+static enum err list_authors(struct cli *c, struct errmsg *em)
+{
+    json_t *list = NULL;
+    const json_t *v;
+    size_t i;
+    enum err e = api_call(c, "GET", "/api/v1/authors", NULL, &list, em);
+
+    json_array_foreach(json_object_get(list, "items"), i, v)
+    {
+        if (e == ERR_OK)
+            e = print_author(c, v);
+    }
+    json_decref(list);
+    return e;
+}
+
+enum err cmd_docs_authors(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
+{
+    enum err e = opts_has(o, "new") ? make_author(c, em) : list_authors(c, em);
+
+    return cli_result(e, em, "docs authors");
+}
+
+/* ---- reading a value ---- */
+
+enum { TIMEOUT_S = 10 };
+
+enum err doc_value_options(const struct opts *o, struct doc_value *out,
+                           struct errmsg *em)
+{
+    out->doc = opts_arg(o, 0);
+    out->author = opts_value(o, "author");
+    out->timeout_s = TIMEOUT_S;
+    return opts_number(o, "timeout", &out->timeout_s, em);
+}
+
+enum err doc_value_read(struct cli *c, const struct doc_value *v,
+                        struct errmsg *em)
+{
+    struct http_request rq = {.method = "GET",
+                              .write = v->write,
+                              .on_size = v->on_size,
+                              .arg = v->arg,
+                              .accept = "application/octet-stream, "
+                                        "application/problem+json",
+                              .stall_s = v->timeout_s + API_STALL_S};
+    struct http_reply reply;
+    char timeout[16];
+    struct path p;
+    enum err e;
+
+    snprintf(timeout, sizeof timeout, "%u", v->timeout_s);
+    doc_entry_path(&p, v->doc, v->key);
+    path_query(&p, "author", v->author);
+    path_query(&p, "timeout", timeout);
+    rq.path = path_text(&p);
+    e = http_send(c->http, &rq, &reply, em);
+    if (e == ERR_OK)
+        e = doc_problem(&reply, em);
+    http_reply_clear(&reply);
+    path_clear(&p);
+    return e;
+}
+
+/* ---- firn docs get: into a file or a pipe ---- */
+
+static enum err get_file(struct cli *c, struct doc_value *v, const char *to,
+                         struct errmsg *em)
+{
+    struct sink s;
+    enum err e = sink_open(&s, c, to, em);
+
+    if (e != ERR_OK)
+        return e;
+    v->write = sink_write;
+    v->on_size = sink_size;
+    v->arg = &s;
+    sink_start(&s, cli_shows_progress(c) && strcmp(to, "-") != 0, to, em);
+    e = sink_end(&s, doc_value_read(c, v, em), em);
+    v->arg = NULL;
+    return e;
+}
+
+/* ---- firn docs get: on a terminal ---- */
+
+#define SCREEN_MAX (1024 * 1024)
+
+static enum err on_text(void *arg, const void *bytes, size_t len)
+{
+    return buf_add(arg, bytes, len);
+}
+
+/* Lines and tabs stay, all else is cleaned. */
+static void print_text(const char *text, size_t len)
+{
+    char last = '\n';
+
+    while (len > 0) {
+        size_t run = strcspn(text, "\n\t");
+        char *copy = strndup(text, run);
+
+        term_put(stdout, copy != NULL ? copy : "");
+        free(copy);
+        if (run == len)
+            break;
+        last = text[run];
+        fputs(last == '\0' ? "\\x00" : last == '\n' ? "\n" : "\t", stdout);
+        text += run + 1;
+        len -= run + 1;
+    }
+    if (len > 0 || last != '\n')
+        putchar('\n');
+}
+
+static enum err get_screen(struct cli *c, struct doc_value *v,
+                           struct errmsg *em)
+{
+    struct buf text;
+    enum err e;
+
+    buf_init(&text, SCREEN_MAX);
+    v->write = on_text;
+    v->arg = &text;
+    e = doc_value_read(c, v, em);
+    if (e == ERR_TOO_LARGE)
+        err_set(em, "too long for a terminal; write it to a file with -o FILE");
+    if (e == ERR_OK)
+        e = buf_add_u8(&text, '\0');
+    if (e == ERR_OK)
+        print_text((const char *)text.ptr, text.len - 1);
+    buf_clear(&text);
+    v->arg = NULL;
+    return e;
+}
+
+enum err cmd_docs_get(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    const char *to = opts_value(o, "output");
+    struct doc_value v = {0};
+    struct buf key;
+    enum err e = doc_key_typed(o, opts_arg(o, 1), &key, em);
+
+    v.key = (struct slice){key.ptr, key.len};
+    if (e == ERR_OK)
+        e = doc_value_options(o, &v, em);
+    if (e == ERR_OK && to == NULL && term_is_tty(stdout))
+        e = get_screen(c, &v, em);
+    else if (e == ERR_OK)
+        e = get_file(c, &v, to != NULL ? to : "-", em);
+    buf_clear(&key);
+    return cli_result(e, em, "docs get %s %s", opts_arg(o, 0), opts_arg(o, 1));
+}
+
+/* ---- firn docs set ---- */
+
+/* An http_read_fn for a value that was typed. */
+static enum err read_typed(void *arg, void *out, size_t cap, size_t *len_out)
+{
+    struct slice *rest = arg;
+    size_t len = rest->len < cap ? rest->len : cap;
+
+    memcpy(out, rest->ptr, len);
+    rest->ptr += len;
+    rest->len -= len;
+    *len_out = len;
+    return ERR_OK;
+}
+
+static enum err put_typed(struct cli *c, const char *value, const char *path,
+                          struct http_reply *out, struct errmsg *em)
+{
+    struct slice rest = {(const uint8_t *)value, strlen(value)};
+    struct http_request rq = {.method = "PUT",
+                              .path = path,
+                              .read = read_typed,
+                              .size = rest.len,
+                              .arg = &rest,
+                              .stall_s = API_STALL_S};
+
+    return http_send(c->http, &rq, out, em);
+}
+
+static enum err put_file(struct cli *c, const char *name, const char *path,
+                         struct http_reply *out, struct errmsg *em)
+{
+    struct infile f;
+    enum err e = infile_open(&f, name, em);
+
+    if (e == ERR_OK)
+        e = infile_put(c, &f, path, out, em);
+    else
+        err_wrap(em, "%s", name);
+    infile_close(&f);
+    return e;
+}
+
+static enum err put(struct cli *c, const char *value, const char *path,
+                    struct errmsg *em)
+{
+    struct http_reply reply = {0};
+    json_t *v = NULL;
+    enum err e;
+
+    if (value != NULL && strcmp(value, "-") == 0)
+        value = NULL;
+    if (value == NULL && term_is_tty(stdin))
+        cli_note(c, "type the value, then Ctrl-D");
+    if (value == NULL)
+        e = put_file(c, "-", path, &reply, em);
+    else if (*value == '@')
+        e = put_file(c, value + 1, path, &reply, em);
+    else
+        e = put_typed(c, value, path, &reply, em);
+    if (e == ERR_OK)
+        e = doc_problem(&reply, em);
+    if (e == ERR_OK && c->json)
+        e = api_parse(&reply, &v, em);
+    if (e == ERR_OK && c->json)
+        e = cli_print_json(v);
+    json_decref(v);
+    http_reply_clear(&reply);
+    return e;
+}
+
+enum err cmd_docs_set(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    struct path p;
+    struct buf key;
+    enum err e = doc_key_typed(o, opts_arg(o, 1), &key, em);
+
+    doc_entry_path(&p, opts_arg(o, 0), (struct slice){key.ptr, key.len});
+    path_query(&p, "prefix", opts_has(o, "prefix") ? "true" : NULL);
+    path_query(&p, "author", opts_value(o, "author"));
+    if (e == ERR_OK)
+        e = put(c, opts_arg(o, 2), path_text(&p), em);
+    path_clear(&p);
+    buf_clear(&key);
+    return cli_result(e, em, "docs set %s %s", opts_arg(o, 0), opts_arg(o, 1));
+}
+
+/* ---- firn docs rm ---- */
+
+static enum err send_delete(struct cli *c, const char *path, struct errmsg *em)
+{
+    struct http_request rq = {
+        .method = "DELETE", .path = path, .stall_s = API_STALL_S};
+    struct http_reply reply;
+    enum err e = http_send(c->http, &rq, &reply, em);
+
+    if (e == ERR_OK)
+        e = doc_problem(&reply, em);
+    http_reply_clear(&reply);
+    return e;
+}
+
+static enum err delete_key(struct cli *c, const struct opts *o,
+                           const char *text, struct errmsg *em)
+{
+    struct path p;
+    struct buf key;
+    enum err e = doc_key_typed(o, text, &key, em);
+
+    doc_entry_path(&p, opts_arg(o, 0), (struct slice){key.ptr, key.len});
+    path_query(&p, "prefix", opts_has(o, "prefix") ? "true" : NULL);
+    path_query(&p, "author", opts_value(o, "author"));
+    if (e == ERR_OK)
+        e = send_delete(c, path_text(&p), em);
+    path_clear(&p);
+    buf_clear(&key);
+    return e;
+}
+
+static enum err forget(struct cli *c, const char *doc, struct errmsg *em)
+{
+    struct path p;
+    enum err e;
+
+    doc_path(&p, doc, "");
+    e = send_delete(c, path_text(&p), em);
+    path_clear(&p);
+    return cli_result(e, em, "docs rm --forget %s", doc);
+}
+
+enum err cmd_docs_rm(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    const char *doc = opts_arg(o, 0);
+
+    if (opts_has(o, "forget") && opts_args(o) == 1)
+        return forget(c, doc, em);
+    if (opts_has(o, "forget")) {
+        err_set(em, "docs rm: --forget removes the document and takes no KEY");
+        return ERR_INVALID;
+    }
+    /* A variable that was empty must not cost a whole document. */
+    if (opts_args(o) == 1) {
+        err_set(em,
+                "docs rm %s: which KEY?\n"
+                "`firn docs rm --forget %s` removes the document from this "
+                "node.",
+                doc, doc);
+        return ERR_INVALID;
+    }
+    return cli_each(c, o, 1, "docs rm", delete_key);
+}
+
+/* ---- firn docs watch ---- */
+
+/* The filter of `firn docs watch`, and the event that is being read. */
+struct wanted {
+    struct buf prefix; /* of the keys; empty: all, and what has no key */
+    struct buf key;    /* of the event */
+};
+
+static bool is_entry(const struct sse_event *ev)
+{
+    return strcmp(ev->type, "insert_local") == 0 ||
+           strcmp(ev->type, "insert_remote") == 0;
+}
+
+static bool matches(struct wanted *w, const json_t *data)
+{
+    return doc_key_read(data, &w->key) == ERR_OK &&
+           w->key.len >= w->prefix.len &&
+           (w->prefix.len == 0 ||
+            memcmp(w->key.ptr, w->prefix.ptr, w->prefix.len) == 0);
+}
+
+/* With -q: keys alone. That some may be missing is no key, and yet to be
+ * told. */
+static void print_key(const struct sse_event *ev, const json_t *data)
+{
+    struct errmsg em = {"changes were lost; read the keys again"};
+
+    if (is_entry(ev)) {
+        doc_key_put(stdout, data);
+        putchar('\n');
+    } else if (strcmp(ev->type, "reset") == 0) {
+        cli_complain(ERR_TRUNCATED, &em);
+    }
+}
+
+static enum err on_event(struct cli *c, const struct sse_event *ev,
+                         json_t *data, void *arg)
+{
+    struct wanted *w = arg;
+    bool is_reset = strcmp(ev->type, "reset") == 0;
+
+    if (is_entry(ev) ? !matches(w, data) : w->prefix.len > 0 && !is_reset)
+        return ERR_OK;
+    if (!c->quiet)
+        return events_print(c, ev, data, NULL);
+    print_key(ev, data);
+    return ERR_OK;
+}
+
+enum err cmd_docs_watch(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    struct wanted w;
+    struct path p;
+    struct events_filter f = {
+        .since = opts_value(o, "since"), .fn = on_event, .arg = &w};
+    enum err e = doc_key_typed(o, opts_arg(o, 1), &w.prefix, em);
+
+    buf_init(&w.key, DOC_KEY_MAX);
+    doc_path(&p, opts_arg(o, 0), "/events");
+    f.path = path_text(&p);
+    if (e == ERR_OK)
+        e = f.path != NULL ? events_follow(c, &f, em) : ERR_NOMEM;
+    path_clear(&p);
+    buf_clear(&w.prefix);
+    buf_clear(&w.key);
+    return cli_result(e, em, "docs watch %s", opts_arg(o, 0));
+}
+
+/* ---- the table of commands ---- */
+
+/* Options of several commands. */
+#define ESCAPED                                                                \
+    "escaped", 'e', NULL, OPT_NOTHING, "keys are written as `ls` prints them"
+#define PREFIX                                                                 \
+    "prefix", 0, NULL, OPT_NOTHING, "also delete longer keys that begin with it"
+#define AUTHOR "author", 'a', "ID", OPT_NOTHING
+
+static const struct opt ls_options[] = {
+    {AUTHOR, "only entries of this author"},
+    {ESCAPED},
+    {0},
+};
+
+static const struct opt set_options[] = {
+    {PREFIX},
+    {AUTHOR, "write as this author"},
+    {ESCAPED},
+    {0},
+};
+
+static const struct opt get_options[] = {
+    {"output", 'o', "FILE", OPT_FILES,
+     "write the value to FILE, \"-\" for standard output"},
+    {"timeout", 0, "SECONDS", OPT_NOTHING,
+     "wait for a missing value for this time (10)"},
+    {AUTHOR, "the newest value of this author"},
+    {ESCAPED},
+    {0},
+};
+
+static const struct opt rm_options[] = {
+    {PREFIX},
+    {"forget", 0, NULL, OPT_NOTHING,
+     "remove the whole document from this node"},
+    {AUTHOR, "write as this author"},
+    {ESCAPED},
+    {0},
+};
+
+static const struct opt watch_options[] = {
+    {"since", 0, "ID", OPT_NOTHING, "begin after the event with this id"},
+    {ESCAPED},
+    {0},
+};
+
+static const struct opt share_options[] = {
+    {"write", 'w', NULL, OPT_NOTHING, "the ticket allows writing, permanently"},
+    {"format", 0, "FORMAT", OPT_NOTHING, "iroh-0.35 (default) or iroh-0.94"},
+    {0},
+};
+
+static const struct opt join_options[] = {
+    {"detach", 'd', NULL, OPT_NOTHING, "do not wait for the entries"},
+    {0},
+};
+
+static const struct opt sync_options[] = {
+    {"stats", 0, NULL, OPT_NOTHING, "only show the statistics"},
+    {0},
+};
+
+static const struct opt policy_options[] = {
+    {"except", 0, "PREFIX", OPT_NOTHING,
+     "except keys that begin with PREFIX; can be repeated"},
+    {"except-key", 0, "KEY", OPT_NOTHING, "except this key; can be repeated"},
+    {ESCAPED},
+    {0},
+};
+
+static const struct opt export_options[] = {
+    {"output", 'o', "FILE", OPT_FILES, "write to FILE"},
+    {"timeout", 0, "SECONDS", OPT_NOTHING,
+     "wait for each missing value for this time (10)"},
+    {AUTHOR, "only entries of this author"},
+    {ESCAPED},
+    {0},
+};
+
+static const struct opt import_options[] = {
+    {PREFIX},
+    {AUTHOR, "write as this author"},
+    {0},
+};
+
+static const struct opt authors_options[] = {
+    {"new", 0, NULL, OPT_NOTHING, "create an author and print its id"},
+    {0},
+};
+
+const struct cmd docs_table[] = {
+    {"docs new", "[NAME]", "create a document",
+     "Create a document and print its id and name. A document that already\n"
+     "has this name is not changed. The name is valid on this node only.",
+     NULL, 0, 1, OPT_NOTHING, false, false, cmd_docs_new},
+    {"docs ls", "[DOC [PREFIX]]", "list documents, or the keys of one",
+     "Without DOC: list the documents: name, id, whether this node may read\n"
+     "or write, entries, size of all values, missing values, neighbours that\n"
+     "get changes at once, and time of the last sync.\n"
+     "\n"
+     "With DOC: list its keys, or those that begin with PREFIX: size of the\n"
+     "value, time, author, and whether the node has the value. Into a pipe,\n"
+     "separated by tabs: key, bytes, time, author, hash, \"held\" or\n"
+     "\"missing\". With -q only the keys.",
+     ls_options, 0, 2, OPT_DOC_KEYS, false, false, cmd_docs_ls},
+    {"docs set", "DOC KEY [VALUE|@FILE]", "write a value",
+     "Store VALUE, or the bytes of FILE, under KEY; without either, or with\n"
+     "\"-\", the bytes of standard input. Put \"--\" before a VALUE that "
+     "begins\n"
+     "with \"-\"; use standard input for one that begins with \"@\". When the\n"
+     "command ends, the value is on the disk and the other nodes have been\n"
+     "notified.\n"
+     "\n"
+     "The new value replaces the one that `firn docs get` prints, even if\n"
+     "the clock of the node that wrote it is ahead of this one.\n"
+     "\n"
+     "A new key deletes longer keys that begin with it (\"a\" deletes "
+     "\"a/b\"),\n"
+     "so that is refused unless --prefix is given. A key that already has a\n"
+     "value can always be changed, and the longer keys stay.",
+     set_options, 2, 3, OPT_DOC_KEYS, false, false, cmd_docs_set},
+    {"docs get", "DOC KEY", "print a value",
+     "Print the newest value of KEY, byte for byte. Only on a terminal are\n"
+     "control characters printed in readable form, unless -o - is given. A\n"
+     "missing value is fetched. The exit code is 4 when there is no such key.",
+     get_options, 2, 2, OPT_DOC_KEYS, false, false, cmd_docs_get},
+    {"docs rm", "DOC KEY...", "delete keys",
+     "Delete each KEY on all nodes. If longer keys begin with KEY, that is\n"
+     "refused; with --prefix they are deleted too.",
+     rm_options, 1, CMD_MANY, OPT_DOC_KEYS, false, false, cmd_docs_rm},
+    {"docs watch", "DOC [PREFIX]", "print changes as they happen",
+     "Print a line for each event of the document until interrupted: entries\n"
+     "written here and on other nodes, values that have arrived, syncs,\n"
+     "neighbours. With PREFIX only entries whose keys begin with it; with -q\n"
+     "only the keys that were written or deleted. After a lost connection\n"
+     "the command continues with the next event. The event \"reset\" means\n"
+     "that events may be missing, for example after a restart of the node:\n"
+     "read the keys again.\n"
+     "\n"
+     "  firn docs watch -q notes | while read -r key; do    # until Ctrl-C\n"
+     "    echo \"$key has changed\"\n"
+     "  done",
+     watch_options, 1, 2, OPT_DOC_KEYS, false, false, cmd_docs_watch},
+    {"docs share", "DOC", "print a ticket for a document",
+     "Print the ticket with which another node joins the document, by `firn\n"
+     "docs join` or with iroh. Without --write it may only read. iroh 0.94\n"
+     "and later need --format iroh-0.94 to find the addresses of the node;\n"
+     "Firn reads both formats.",
+     share_options, 1, 1, OPT_DOCS, false, false, cmd_docs_share},
+    {"docs join", "TICKET [NAME]", "join a document of another node",
+     "Join a document with a ticket of Firn or iroh, wait until its entries\n"
+     "have arrived, and print its id and name. If no node that has it is\n"
+     "online, the entries arrive later without another command. With - for\n"
+     "TICKET, the ticket is read from standard input.",
+     join_options, 1, 2, OPT_NOTHING, false, false, cmd_docs_join},
+    {"docs sync", "DOC [PEER|ID@IP:PORT]", "sync with other nodes now",
+     "Sync with one peer, or with all peers that are known to have the\n"
+     "document. Then print the statistics of each peer since the start of\n"
+     "the node: syncs, failures, messages, entries and bytes in and out,\n"
+     "entries older than the ones here, and the delay of changes from that\n"
+     "peer. Nodes also sync without this command. After the first peer is in\n"
+     "sync, the command does not wait for peers that do not answer; the last\n"
+     "column reports them.",
+     sync_options, 1, 2, OPT_DOCS, false, false, cmd_docs_sync},
+    {"docs policy", "DOC [everything|nothing]",
+     "choose which values this node fetches",
+     "A node always receives all entries. The policy chooses the values that\n"
+     "it fetches: everything or nothing, with exceptions. A value that is\n"
+     "read is always fetched. With DOC alone the policy is printed.\n"
+     "\n"
+     "  firn docs policy notes nothing --except thumbnails/",
+     policy_options, 1, 2, OPT_DOCS, false, false, cmd_docs_policy},
+    {"docs export", "DOC [PREFIX]", "write a document as lines of JSON",
+     "Write each key and its value as a line, {\"key\":...,\"value\":...}, or\n"
+     "with \"key_b64\" and \"value_b64\" if they are not text. Documents and\n"
+     "values of any size take little memory. Authors and times are not\n"
+     "exported.",
+     export_options, 1, 2, OPT_DOC_KEYS, false, false, cmd_docs_export},
+    {"docs import", "DOC [FILE]", "write exported lines into a document",
+     "Read lines in the format of `firn docs export` from FILE or standard\n"
+     "input and write them into the document, in their order and many at\n"
+     "once. A line {\"key\":...,\"delete\":true} deletes the key. A line that\n"
+     "cannot be written is reported with its number; the others are still\n"
+     "written. Text is UTF-8, or UTF-16 as saved by Windows.",
+     import_options, 1, 2, OPT_DOCS, false, false, cmd_docs_import},
+    {"docs authors", "", "list the authors of this node",
+     "List the ids. The first author writes unless another one is given.",
+     authors_options, 0, 0, OPT_NOTHING, false, false, cmd_docs_authors},
+    {0},
+};

@@ -52,26 +52,6 @@ void doc_key_put(FILE *f, const json_t *v);
 /* As api_problem(); a refusal because other keys would go names them. */
 ERR_RESULT enum err doc_problem(const struct http_reply *r, struct errmsg *em);
 
-/* ---- who an author is -------------------------------------------------------*/
-
-/* An author is a key of its own, not a node's; but every node writes its state into the
- * document "node-state", under its id, and so tells which author is its. */
-
-#define AUTHOR_LABEL_SIZE 32
-
-struct authors {
-    json_t *labels; /* author: label */
-    json_t *nodes;  /* id: name; while reading */
-};
-
-/* Read the names from the node. An author whose name cannot be read has none. */
-void authors_load(struct authors *a, struct cli *c);
-void authors_clear(struct authors *a);
-
-/* The name of the node that writes as `id`, else the first digits of `id`. */
-void authors_label(const struct authors *a, const char *id,
-                   char out[static AUTHOR_LABEL_SIZE]);
-
 /* ---- the value of a key, read in pieces -------------------------------------*/
 
 struct doc_value {

@@ -17,8 +17,9 @@
 #include "cli/cmd/transfers.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
-#include "cli/util/files.h"
+#include "cli/util/human.h"
 #include "cli/util/opts.h"
+#include "cli/util/output.h"
 #include "cli/util/table.h"
 
 /* ---- the parser of server-sent events ---- */

@@ -1,7 +1,7 @@
 /* firn get: what is meant, and where it goes.
  *
  *   a collection, a name, a ticket with a name, or on a terminal
- *                             get_files.c writes files and folders
+ *                             get_files() writes files and folders
  *   HASH, whole on the node   GET /blobs/{hash} to the output
  *   HASH                      the same; the node fetches missing parts from the
  *                             peers that have them while it answers
@@ -10,27 +10,240 @@
  *
  * In a pipe a HASH without -o goes to standard output as with `cat`; the blob of
  * a TICKET without a name stays on the node and its hash is printed. */
+#include "cli/cmd/get.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
+#include "base/base64.h"
 #include "base/clock.h"
+#include "base/file_tree.h"
 #include "base/text.h"
 #include "cli/client/resolve.h"
-#include "cli/cmd/get.h"
 #include "cli/cmd/images.h"
 #include "cli/cmd/transfers.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
-#include "cli/util/files.h"
+#include "cli/util/human.h"
 #include "cli/util/opts.h"
+#include "cli/util/outfile.h"
+#include "cli/util/pool.h"
 #include "cli/util/progress.h"
 #include "cli/util/space.h"
 #include "cli/util/table.h"
 #include "crypto/ticket.h"
+#include "crypto/tree.h"
 
-/* ---- the output ---- */
+/* ---- transfers to the node ---- */
+
+static json_t *peers_json(const struct opts *o, const json_t *more)
+{
+    json_t *list = json_array();
+    const char *peer;
+
+    for (size_t i = 0; (peer = opts_nth(o, "peer", i)) != NULL; i++) {
+        if (json_array_append_new(list, json_string(peer)) != 0) {
+            json_decref(list);
+            return NULL;
+        }
+    }
+    if (more != NULL)
+        json_array_extend(list, (json_t *)(uintptr_t)more);
+    return list;
+}
+
+static enum err query_status(struct cli *c, const char *hash, json_t **out,
+                             struct errmsg *em)
+{
+    struct thing t = {.method = "GET",
+                      .prefix = "/api/v1/blobs/",
+                      .name = hash,
+                      .suffix = "/status"};
+
+    return thing_call(c, &t, NULL, out, em);
+}
+
+/* Bytes of a blob that the node holds; 0 on any error. */
+static uint64_t fetch_held_bytes(struct cli *c, const char *hash)
+{
+    struct errmsg ignored = {0};
+    json_t *v = NULL;
+    uint64_t held = query_status(c, hash, &v, &ignored) == ERR_OK
+                        ? api_u64(v, "held_bytes", 0)
+                        : 0;
+
+    json_decref(v);
+    return held;
+}
+
+enum err fetch_is_held(struct cli *c, const char *hash, bool *out,
+                       struct errmsg *em)
+{
+    json_t *v = NULL;
+    enum err e = query_status(c, hash, &v, em);
+
+    *out = e == ERR_OK && strcmp(api_str(v, "state"), "complete") == 0;
+    json_decref(v);
+    if (e != ERR_NOT_FOUND)
+        return e;
+    err_set(em, "%s", "");
+    return ERR_OK;
+}
+
+/* The body of POST /transfers; NULL when something given is not UTF-8. */
+static json_t *request_json(const struct opts *o, const struct fetch_wish *f)
+{
+    const char *tag = f->is_part || f->has_no_tag ? NULL : opts_value(o, "tag");
+    const char *format =
+        f->ticket == NULL && f->is_sequence ? "hash_seq" : NULL;
+    json_t *rq = f->ticket != NULL
+                     ? json_pack("{s:s, s:s*, s:s*, s:s*}", "ticket", f->ticket,
+                                 "tag", tag, "keep", f->keep, "base", f->base)
+                     : json_pack("{s:s, s:s*, s:s*, s:s*, s:s*}", "hash",
+                                 f->hash, "tag", tag, "format", format, "keep",
+                                 f->keep, "base", f->base);
+
+    if (rq == NULL || (!opts_has(o, "peer") && f->peers == NULL))
+        return rq;
+    if (json_object_set_new(rq, "peers", peers_json(o, f->peers)) == 0)
+        return rq;
+    json_decref(rq);
+    return NULL;
+}
+
+/* Its turn, its speed, its time. */
+static enum err add_wishes(const struct opts *o, json_t *rq, struct errmsg *em)
+{
+    const char *priority = opts_value(o, "priority");
+    const char *rate = opts_value(o, "max-rate");
+    unsigned deadline_s = 0;
+    uint64_t max_bps = 0;
+    json_t *more = NULL;
+    enum err e = opts_number(o, "deadline", &deadline_s, em);
+
+    if (e == ERR_OK && rate != NULL)
+        e = rate_parse(rate, &max_bps, em);
+    if (e != ERR_OK)
+        return e;
+    more = json_pack("{s:s*, s:I}", "priority", priority, "max_bps",
+                     (json_int_t)max_bps);
+    if (more == NULL || json_object_update(rq, more) != 0 ||
+        (deadline_s > 0 &&
+         json_object_set_new(rq, "deadline_s", json_integer(deadline_s)) != 0))
+        e = ERR_NOMEM;
+    json_decref(more);
+    return e;
+}
+
+/* Start it; *out is the transfer, for the caller to drop. */
+static enum err fetch_start(struct cli *c, const struct opts *o,
+                            const struct fetch_wish *f, json_t **out,
+                            struct errmsg *em)
+{
+    json_t *rq = request_json(o, f);
+    enum err e = ERR_OK;
+
+    if (rq == NULL) {
+        err_set(em, "an argument is not UTF-8 text");
+        return ERR_INVALID;
+    }
+    if (opts_has(o, "priority") || opts_has(o, "max-rate") ||
+        opts_has(o, "deadline"))
+        e = add_wishes(o, rq, em);
+    if (e == ERR_OK)
+        e = api_call(c, "POST", "/api/v1/transfers", rq, out, em);
+    json_decref(rq);
+    if (e == ERR_OK && *out == NULL) {
+        err_set(em, "the node's answer is empty; is it a firn node?");
+        e = ERR_PROTO;
+    }
+    return e;
+}
+
+/* ---- its end --------------------------------------------------------------*/
+
+static void cancel_transfer(struct cli *c, const char *id)
+{
+    struct thing t = {
+        .method = "DELETE", .prefix = "/api/v1/transfers/", .name = id};
+
+    interrupt_clear();
+    http_serve_output(c->http, false);
+    (void)!thing_call(c, &t, NULL, NULL, NULL);
+}
+
+static enum err follow(struct cli *c, const struct opts *o,
+                       const struct fetch_wish *f, const json_t *transfer,
+                       json_t **last, struct errmsg *em)
+{
+    struct cli quiet = *c;
+    struct transfer_view t;
+    char label[17];
+    struct follow what = {.label = f->label != NULL ? f->label : label,
+                          .check = f->check,
+                          .arg = f->arg};
+    unsigned timeout_s = 0;
+    enum err e = opts_number(o, "timeout", &timeout_s, em);
+
+    if (e != ERR_OK)
+        return e;
+    transfer_read(transfer, &t);
+    what.id = t.id;
+    snprintf(label, sizeof label, "%.16s", t.hash);
+    if (timeout_s > 0)
+        what.deadline_ms = clock_mono_ms() + (uint64_t)timeout_s * 1000;
+    quiet.quiet |= f->is_part;
+    e = follow_transfer(&quiet, &what, last, em);
+    /* A part goes on in the node: other threads must still see the signal. */
+    if (!f->is_part && (e == ERR_TIMEOUT || e == ERR_CANCELLED ||
+                        e == ERR_CLOSED || e == ERR_NO_SPACE))
+        cancel_transfer(c, t.id);
+    return e;
+}
+
+/* Wait for its end, cancel it when this is interrupted or takes longer than
+ * --timeout. *transfer is replaced by its last state. Results as
+ * follow_transfer() and transfer_result(). */
+static enum err fetch_wait(struct cli *c, const struct opts *o,
+                           const struct fetch_wish *f, json_t **transfer,
+                           struct errmsg *em)
+{
+    struct transfer_view t;
+    json_t *last = NULL;
+
+    transfer_read(*transfer, &t);
+    if (!transfer_is_over(&t)) {
+        enum err e = follow(c, o, f, *transfer, &last, em);
+
+        if (e != ERR_OK)
+            return e;
+        json_decref(*transfer);
+        *transfer = last;
+        transfer_read(last, &t);
+    }
+    /* The node's message has only the size of its own copy. */
+    if (f->check != NULL && space_stopped(*transfer) &&
+        f->check(f->arg, *transfer, em) == ERR_NO_SPACE)
+        return ERR_NO_SPACE;
+    return transfer_result(&t, em);
+}
+
+enum err fetch_run(struct cli *c, const struct opts *o,
+                   const struct fetch_wish *f, json_t **out, struct errmsg *em)
+{
+    enum err e = fetch_start(c, o, f, out, em);
+
+    return e == ERR_OK ? fetch_wait(c, o, f, out, em) : e;
+}
+
+/* ---- writing one blob ---- */
 
 /* A sink that refuses the first byte if the blob does not fit. */
 struct checked_sink {
@@ -104,8 +317,10 @@ static enum err write_into(struct cli *c, const char *hash, bool is_held,
     return sink_end(s, receive(c, &cs, hash, is_held, em), em);
 }
 
-enum err get_write(struct cli *c, const char *hash, bool is_held,
-                   const char *to, struct errmsg *em)
+/* Write a blob to a file or, for "-", to standard output. With `is_held` false
+ * the node fetches what it lacks from connected peers. */
+static enum err get_write(struct cli *c, const char *hash, bool is_held,
+                          const char *to, struct errmsg *em)
 {
     struct sink s;
     enum err e = sink_open(&s, c, to, em);
@@ -113,7 +328,955 @@ enum err get_write(struct cli *c, const char *hash, bool is_held,
     return e == ERR_OK ? write_into(c, hash, is_held, to, &s, em) : e;
 }
 
-/* ---- the command ---- */
+/* With --json: the node has all of it. */
+static enum err get_print_held(const struct cli *c, const char *hash)
+{
+    json_t *v = json_pack("{s:s, s:s}", "hash", hash, "state", "completed");
+    enum err e = v == NULL ? ERR_NOMEM : cli_print_json(v);
+
+    json_decref(v);
+    return e;
+}
+
+/* ---- writing files and folders ---- */
+
+/* Write fetched blobs and collections as files and folders.
+ *
+ *   1. load_list: the names in the collection; first the node fetches the two
+ *      small blobs that have them
+ *   2. tree_writer_open: which files are there and equal?
+ *   3. check_space: with the sizes that are known; again while more become known
+ *   4. fetch_files: one transfer for all; or, when some files are there already,
+ *      one for each of the others
+ *   5. write_file: from the node, several at a time
+ *
+ * The node keeps what it fetched for this as by-products: when they are needed
+ * again they are there, and when room is needed they go. */
+
+#define PIECE_SIZE ((size_t)256 * 1024)
+
+struct file_list {
+    json_t *items; /* of GET /collections/{hash}; the rest points into them */
+    struct manifest_entry *entries;
+    const char **hashes; /* of files, else "" */
+    bool *is_held;
+    void **bytes; /* paths and targets that are not UTF-8; two for each entry */
+    size_t len;
+    size_t files;
+};
+
+/* Of one command. */
+struct getting {
+    struct cli *c;
+    const struct opts *o;
+    const struct get_source *src;
+    struct file_list list;
+    struct tree_writer writer;
+    size_t *wanted; /* entries, for the pool */
+    size_t wanted_len;
+    struct space space;
+    uint64_t *sizes; /* of each entry, as far as the node knows them by now */
+    uint64_t same_bytes;  /* of the files that are in the target already */
+    uint64_t held_bytes;  /* of the wanted files, on the node at the start */
+    bool is_sized;        /* the total of the wanted files is known */
+    uint64_t relist_ms;   /* when to query `sizes` again, on clock_mono_ms() */
+    json_t *transfer;     /* of all files; NULL: none was needed */
+    pthread_mutex_t lock; /* for the next two */
+    struct buf notes;     /* printed when no bar is drawn */
+    size_t notes_len;
+};
+
+/* ---- the list -------------------------------------------------------------*/
+
+static void clear_list(struct file_list *l)
+{
+    for (size_t i = 0; l->bytes != NULL && i < 2 * l->len; i++)
+        free(l->bytes[i]);
+    free(l->bytes);
+    free(l->entries);
+    free(l->hashes);
+    free(l->is_held);
+    json_decref(l->items);
+    *l = (struct file_list){0};
+}
+
+/* `key`, or `key`_b64, whose bytes the caller frees. False without memory. */
+static bool read_bytes(const json_t *v, const char *key, struct slice *out,
+                       void **bytes)
+{
+    const json_t *text = json_object_get(v, key);
+    char name[16];
+    uint8_t *decoded;
+    size_t len;
+
+    *out = (struct slice){(const uint8_t *)"", 0};
+    if (json_is_string(text)) {
+        out->ptr = (const uint8_t *)json_string_value(text);
+        out->len = json_string_length(text);
+        return true;
+    }
+    snprintf(name, sizeof name, "%s_b64", key);
+    text = json_object_get(v, name);
+    len = json_string_length(text);
+    if (len == 0)
+        return true;
+    decoded = malloc(len / 4 * 3 + 3);
+    *bytes = decoded;
+    if (decoded == NULL)
+        return false;
+    if (base64_parse(json_string_value(text), len, decoded, &out->len) !=
+        ERR_OK)
+        out->len = 0;
+    out->ptr = decoded;
+    return true;
+}
+
+static bool read_entry(struct file_list *l, size_t i)
+{
+    const json_t *v = json_array_get(l->items, i);
+    const char *kind = api_str(v, "kind"), *mode = api_str(v, "mode");
+    struct manifest_entry *entry = &l->entries[i];
+    bool is_folder = strcmp(kind, "folder") == 0;
+
+    entry->kind = is_folder                   ? MANIFEST_FOLDER
+                  : strcmp(kind, "link") == 0 ? MANIFEST_LINK
+                                              : MANIFEST_FILE;
+    entry->mode = *mode != '\0' ? (unsigned)strtoul(mode, NULL, 8) & 0777
+                  : is_folder   ? MANIFEST_FOLDER_MODE
+                                : MANIFEST_FILE_MODE;
+    entry->size = entry->kind == MANIFEST_FILE
+                      ? api_u64(v, "size", TREE_SIZE_UNKNOWN)
+                      : 0;
+    entry->mtime = manifest_time_parse(api_str(v, "mtime"));
+    l->hashes[i] = api_str(v, "hash");
+    l->is_held[i] = json_is_true(json_object_get(v, "held"));
+    l->files += entry->kind == MANIFEST_FILE;
+    return read_bytes(v, "path", &entry->path, &l->bytes[2 * i]) &&
+           read_bytes(v, "target", &entry->target, &l->bytes[2 * i + 1]);
+}
+
+static enum err read_list(struct file_list *l)
+{
+    size_t len = json_array_size(l->items);
+
+    l->entries = calloc(len + 1, sizeof *l->entries);
+    l->hashes = calloc(len + 1, sizeof *l->hashes);
+    l->is_held = calloc(len + 1, sizeof *l->is_held);
+    l->bytes = calloc(2 * len + 1, sizeof *l->bytes);
+    if (l->entries == NULL || l->hashes == NULL || l->is_held == NULL ||
+        l->bytes == NULL)
+        return ERR_NOMEM;
+    for (l->len = 0; l->len < len; l->len++)
+        if (!read_entry(l, l->len))
+            return ERR_NOMEM;
+    return ERR_OK;
+}
+
+static enum err keep_item(const json_t *item, void *arg)
+{
+    return json_array_append(arg, (json_t *)(uintptr_t)item) == 0 ? ERR_OK
+                                                                  : ERR_NOMEM;
+}
+
+static enum err ask_list(struct getting *g, struct errmsg *em)
+{
+    struct path p;
+    enum err e;
+
+    clear_list(&g->list);
+    g->list.items = json_array();
+    path_start(&p, "/api/v1/collections/");
+    path_segment(&p, g->src->hash);
+    e = pages_walk(g->c, &p, keep_item, g->list.items, em);
+    path_clear(&p);
+    return e == ERR_OK ? read_list(&g->list) : e;
+}
+
+/* One small blob to the node. */
+static enum err fetch_part(struct getting *g, struct cli *c, const char *hash,
+                           struct errmsg *em)
+{
+    struct fetch_wish f = {
+        .hash = hash, .peers = g->src->peers, .keep = "cache", .is_part = true};
+    json_t *transfer = NULL;
+    enum err e = fetch_run(c, g->o, &f, &transfer, em);
+
+    json_decref(transfer);
+    return e;
+}
+
+static enum err keep_first_hash(void *arg, const void *bytes, size_t len)
+{
+    return buf_add(arg, bytes, len);
+}
+
+/* The first hash of a collection is that of the list of names. */
+static enum err find_names(struct getting *g, char out[static HASH_TEXT_SIZE],
+                           struct errmsg *em)
+{
+    struct buf bytes;
+    struct http_reply reply;
+    struct http_request rq = {.method = "GET",
+                              .write = keep_first_hash,
+                              .arg = &bytes,
+                              .accept = "*/*",
+                              .stall_s = API_STALL_S};
+    struct path p;
+    enum err e;
+
+    buf_init(&bytes, SIZE_MAX / 2);
+    path_start(&p, "/api/v1/blobs/");
+    path_segment(&p, g->src->hash);
+    rq.path = path_text(&p);
+    e = http_send(g->c->http, &rq, &reply, em);
+    if (e == ERR_OK)
+        e = api_problem(&reply, em);
+    if (e == ERR_OK && bytes.len >= HASH_SIZE) {
+        struct hash h;
+
+        memcpy(h.b, bytes.ptr, HASH_SIZE);
+        hash_format(&h, out);
+    } else if (e == ERR_OK) {
+        err_set(em, "this is not a collection");
+        e = ERR_INVALID;
+    }
+    http_reply_clear(&reply);
+    path_clear(&p);
+    buf_clear(&bytes);
+    return e;
+}
+
+static enum err load_list(struct getting *g, struct errmsg *em)
+{
+    char names[HASH_TEXT_SIZE];
+    enum err e = ask_list(g, em);
+
+    if (e != ERR_NOT_FOUND && e != ERR_CONFLICT)
+        return e;
+    err_set(em, "%s", "");
+    e = fetch_part(g, g->c, g->src->hash, em);
+    if (e == ERR_OK)
+        e = find_names(g, names, em);
+    if (e == ERR_OK)
+        e = fetch_part(g, g->c, names, em);
+    return e == ERR_OK ? ask_list(g, em) : e;
+}
+
+/* ---- a single file without a list -----------------------------------------*/
+
+/* A name that came with the blob may say anything. */
+static void choose_name(const struct get_source *src,
+                        char out[static MANIFEST_PART_MAX + 1])
+{
+    struct slice path = {(const uint8_t *)src->name, strlen(src->name)};
+
+    if (memchr(path.ptr, '/', path.len) != NULL ||
+        manifest_path_fault(&path) != NULL)
+        snprintf(out, MANIFEST_PART_MAX + 1, "%.16s", src->hash);
+    else
+        snprintf(out, MANIFEST_PART_MAX + 1, "%s", src->name);
+}
+
+static enum err make_list(struct getting *g, struct errmsg *em)
+{
+    struct thing t = {.method = "GET",
+                      .prefix = "/api/v1/blobs/",
+                      .name = g->src->hash,
+                      .suffix = "/status"};
+    json_t *status = NULL, *item = json_object();
+    char name[MANIFEST_PART_MAX + 1];
+    enum err e = thing_call(g->c, &t, NULL, &status, em);
+
+    if (e != ERR_OK && e != ERR_NOT_FOUND) {
+        json_decref(item);
+        return e;
+    }
+    err_set(em, "%s", "");
+    choose_name(g->src, name);
+    /* The name need not be UTF-8, and this item is never printed. */
+    json_object_set_new(item, "path", json_string_nocheck(name));
+    json_object_set_new(item, "hash", json_string(g->src->hash));
+    json_object_set(item, "size", json_object_get(status, "size"));
+    json_object_set_new(
+        item, "held",
+        json_boolean(strcmp(api_str(status, "state"), "complete") == 0));
+    json_decref(status);
+    g->list.items = json_pack("[o]", item);
+    return g->list.items != NULL ? read_list(&g->list) : ERR_NOMEM;
+}
+
+/* ---- what the writer asks for ---------------------------------------------*/
+
+/* A bar may be drawn: the note waits. */
+static void note_path(void *arg, const char *path, const char *why)
+{
+    struct getting *g = arg;
+
+    pthread_mutex_lock(&g->lock);
+    (void)!buf_printf(&g->notes, "%s: %s%c", path, why, '\0');
+    g->notes_len++;
+    pthread_mutex_unlock(&g->lock);
+}
+
+static void print_notes(struct getting *g)
+{
+    for (size_t at = 0; at < g->notes.len;) {
+        const char *line = (const char *)g->notes.ptr + at;
+
+        fputs("firn: not written: ", stderr);
+        term_line(stderr, line);
+        at += strlen(line) + 1;
+    }
+    buf_clear(&g->notes);
+}
+
+static enum err compare_file(void *arg, size_t i, int fd, bool *is_same_out,
+                             struct errmsg *em)
+{
+    struct getting *g = arg;
+    uint8_t *piece = malloc(PIECE_SIZE);
+    char text[HASH_TEXT_SIZE];
+    struct hasher h;
+    struct hash root;
+    uint64_t size = 0;
+    ssize_t n = 1;
+    enum err e = piece != NULL ? ERR_OK : ERR_NOMEM;
+
+    hasher_init(&h, NULL, NULL);
+    while (e == ERR_OK && n > 0) {
+        n = read(fd, piece, PIECE_SIZE);
+        if (interrupt_seen())
+            e = ERR_CANCELLED;
+        else if (n > 0)
+            e = hasher_feed(&h, piece, (size_t)n);
+        size += n > 0 ? (uint64_t)n : 0;
+    }
+    if (e == ERR_OK)
+        e = hasher_finish(&h, &root);
+    free(piece);
+    if (e != ERR_OK)
+        return e;
+    /* An unreadable file is a different one. */
+    hash_format(&root, text);
+    *is_same_out = n == 0 && strcmp(text, g->list.hashes[i]) == 0;
+    g->same_bytes += *is_same_out ? size : 0;
+    return ERR_OK;
+}
+
+/* ---- writing --------------------------------------------------------------*/
+
+struct file_job {
+    struct getting *g;
+    struct pool_worker *worker;
+    int fd;
+    struct errmsg *em;
+};
+
+static enum err write_piece(void *arg, const void *bytes, size_t len)
+{
+    struct file_job *job = arg;
+    const char *p = bytes;
+
+    atomic_fetch_add(job->worker->done, len);
+    while (len > 0) {
+        ssize_t n = write(job->fd, p, len);
+
+        if (n < 0 && errno == EINTR)
+            continue;
+        if (n < 0) {
+            int errnum = errno;
+
+            err_set(job->em, "%s", strerror(errnum));
+            return err_from_errno(errnum);
+        }
+        p += n;
+        len -= (size_t)n;
+    }
+    return ERR_OK;
+}
+
+static enum err ask_file(struct file_job *job, const char *hash,
+                         struct errmsg *em)
+{
+    struct http_reply reply;
+    struct http_request rq = {.method = "GET",
+                              .write = write_piece,
+                              .arg = job,
+                              .accept = "*/*",
+                              .stall_s = API_STALL_S,
+                              .stop = job->worker->stop};
+    struct path p;
+    enum err e;
+
+    path_start(&p, "/api/v1/blobs/");
+    path_segment(&p, hash);
+    rq.path = path_text(&p);
+    e = http_send(job->worker->cli.http, &rq, &reply, em);
+    if (e == ERR_OK)
+        e = api_problem(&reply, em);
+    http_reply_clear(&reply);
+    path_clear(&p);
+    return e;
+}
+
+static enum err receive_file(void *arg, size_t i, int fd, struct errmsg *em)
+{
+    struct file_job *job = arg;
+    struct getting *g = job->g;
+    const char *hash = g->list.hashes[i];
+    enum err e = ERR_OK;
+
+    job->fd = fd;
+    job->em = em;
+    if (!g->list.is_held[i] && g->transfer == NULL)
+        e = fetch_part(g, &job->worker->cli, hash, em);
+    return e == ERR_OK ? ask_file(job, hash, em) : e;
+}
+
+static enum err write_file(struct pool_worker *w, void *arg, size_t i,
+                           struct errmsg *em)
+{
+    struct getting *g = arg;
+    struct file_job job = {.g = g, .worker = w};
+
+    return tree_writer_fetch(&g->writer, g->wanted[i], &job, em);
+}
+
+/* ---- free space -----------------------------------------------------------*/
+
+/* A long list is queried for at most this part of the time. */
+#define RELIST_SHARE 10
+
+/* Is this the first time that `seen` gets the hash? The node stores equal files
+ * once. Without memory no hash is new, and the sum stays a lower bound. */
+static bool is_new_hash(json_t *seen, const char *hash)
+{
+    return json_object_get(seen, hash) == NULL &&
+           json_object_set_new(seen, hash, json_true()) == 0;
+}
+
+static uint64_t less(uint64_t a, uint64_t b)
+{
+    return a > b ? a - b : 0;
+}
+
+/* `unstarted` is right only before the transfer. */
+static struct space_need sum_need(const struct getting *g)
+{
+    struct space_need need = {0};
+    json_t *seen = json_object();
+    uint64_t largest = 0;
+    bool has_twins = false; /* of unknown size */
+
+    for (size_t i = 0; i < g->wanted_len; i++) {
+        uint64_t size = g->sizes[g->wanted[i]];
+        bool is_new = is_new_hash(seen, g->list.hashes[g->wanted[i]]);
+
+        if (size == TREE_SIZE_UNKNOWN) {
+            need.is_partial = true;
+            has_twins |= !is_new;
+            continue;
+        }
+        need.files += size;
+        need.copy += is_new ? size : 0;
+        largest = size > largest ? size : largest;
+    }
+    json_decref(seen);
+    /* The ticket's total includes the files that are left out. */
+    if (need.is_partial && g->src->bytes > 0 &&
+        g->writer.count[TREE_LEFT_OUT] == 0) {
+        uint64_t rest = less(less(g->src->bytes, g->same_bytes), need.files);
+
+        need.files += rest;
+        need.unstarted = has_twins ? 0 : rest;
+        need.copy += need.unstarted;
+        need.is_partial = has_twins;
+    }
+    /* A file that is replaced frees its space, once the new one is complete. */
+    need.files = less(need.files, g->writer.replaced);
+    need.files = need.files > largest ? need.files : largest;
+    need.missing = less(need.copy, g->held_bytes);
+    /* What is copied from an older version may share its blocks. */
+    if (g->src->base[0] != '\0')
+        need.missing = need.unstarted = 0;
+    return need;
+}
+
+static enum err check_space(struct getting *g, struct errmsg *em)
+{
+    json_t *seen = json_object();
+    struct space_need need;
+
+    space_open(&g->space, g->c, g->writer.config.target);
+    for (size_t i = 0; i < g->wanted_len; i++) {
+        size_t entry = g->wanted[i];
+        const char *hash = g->list.hashes[entry];
+
+        g->sizes[entry] = g->list.entries[entry].size;
+        if (g->sizes[entry] != TREE_SIZE_UNKNOWN && is_new_hash(seen, hash))
+            g->held_bytes += g->list.is_held[entry]
+                                 ? g->sizes[entry]
+                                 : fetch_held_bytes(g->c, hash);
+    }
+    json_decref(seen);
+    need = sum_need(g);
+    g->is_sized = !need.is_partial;
+    return space_check(&g->space, &need, em);
+}
+
+struct size_walk {
+    struct getting *g;
+    size_t next;
+};
+
+static enum err keep_size(const json_t *item, void *arg)
+{
+    struct size_walk *walk = arg;
+
+    if (walk->next < walk->g->list.len)
+        walk->g->sizes[walk->next++] = api_u64(item, "size", TREE_SIZE_UNKNOWN);
+    return ERR_OK;
+}
+
+/* The main connection may be in use. After an error the sizes stay unknown. */
+static void query_sizes(struct getting *g)
+{
+    uint64_t began_ms = clock_mono_ms();
+    struct size_walk walk = {.g = g};
+    struct errmsg ignored = {0};
+    struct cli own = *g->c;
+    struct path p;
+
+    if (http_new_worker(g->c->http, &own.http, &ignored) != ERR_OK)
+        return;
+    path_start(&p, "/api/v1/collections/");
+    path_segment(&p, g->src->hash);
+    (void)!pages_walk(&own, &p, keep_size, &walk, &ignored);
+    path_clear(&p);
+    http_free(own.http);
+    g->relist_ms = began_ms + RELIST_SHARE * (clock_mono_ms() - began_ms);
+}
+
+/* A follow_check_fn. The node learns the size of a file with its first bytes. */
+static enum err recheck_space(void *arg, const json_t *transfer,
+                              struct errmsg *em)
+{
+    struct getting *g = arg;
+    struct space_need need;
+    struct transfer_view t;
+
+    if (!g->src->is_collection)
+        return space_check_transfer(&g->space, transfer, em);
+    transfer_read(transfer, &t);
+    if (!space_stopped(transfer) &&
+        (g->is_sized ||
+         (!transfer_is_over(&t) && clock_mono_ms() < g->relist_ms)))
+        return ERR_OK;
+    query_sizes(g);
+    need = sum_need(g);
+    g->is_sized = !need.is_partial;
+    need.unstarted = space_stopped(transfer) ? less(need.copy, t.done) : 0;
+    return space_check(&g->space, &need, em);
+}
+
+/* ---- fetching -------------------------------------------------------------*/
+
+/* With a tag the node is to keep it, else it need not. */
+static const char *choose_keep(const struct getting *g)
+{
+    if (!opts_has(g->o, "tag"))
+        return "cache";
+    return g->src->is_collection ? "collection" : NULL;
+}
+
+/* The only file of a collection, of which there is an older version. Then the collection
+ * has all but its list of names. */
+static enum err fetch_by_base(struct getting *g, const char *label,
+                              json_t **transfer, struct errmsg *em)
+{
+    struct fetch_wish f = {.peers = g->src->peers,
+                           .keep = "cache",
+                           .label = label,
+                           .base = g->src->base,
+                           .has_no_tag = true};
+
+    if (g->list.files != 1) {
+        err_set(em, "--base is for one file, and this has %zu", g->list.files);
+        return ERR_INVALID;
+    }
+    for (size_t i = 0; i < g->list.len && f.hash == NULL; i++)
+        if (g->list.entries[i].kind == MANIFEST_FILE)
+            f.hash = g->list.hashes[i];
+    return fetch_run(g->c, g->o, &f, transfer, em);
+}
+
+/* Fetch the only file of a collection to the node, by --base; *transfer is its
+ * last state, for the caller to drop. ERR_INVALID: it has more files. */
+static enum err get_only_file(struct cli *c, const struct opts *o,
+                              const struct get_source *src, json_t **transfer,
+                              struct errmsg *em)
+{
+    struct getting g = {.c = c, .o = o, .src = src};
+    enum err e = load_list(&g, em);
+
+    if (e == ERR_OK)
+        e = fetch_by_base(&g, NULL, transfer, em);
+    clear_list(&g.list);
+    return e;
+}
+
+/* All to the node, when some of it is missing there. If there are files on the disk
+ * already, only the others are fetched, later and one by one. */
+static enum err fetch_files(struct getting *g, const char *label,
+                            struct errmsg *em)
+{
+    bool has_base = g->src->base[0] != '\0';
+    struct fetch_wish f = {.ticket = g->src->ticket,
+                           .hash = g->src->hash,
+                           .is_sequence = g->src->is_collection,
+                           .peers =
+                               g->src->ticket == NULL ? g->src->peers : NULL,
+                           .keep = choose_keep(g),
+                           .check = recheck_space,
+                           .arg = g,
+                           .label = label};
+    size_t missing = 0;
+    json_t *of_file = NULL;
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; i < g->wanted_len; i++)
+        missing += !g->list.is_held[g->wanted[i]];
+    if (!opts_has(g->o, "tag") &&
+        (missing == 0 || g->writer.count[TREE_SAME] > 0))
+        return ERR_OK;
+    if (has_base && !g->src->is_collection)
+        f.base = g->src->base;
+    else if (has_base)
+        e = fetch_by_base(g, label, &of_file, em);
+    if (e == ERR_OK)
+        e = fetch_run(g->c, g->o, &f, &g->transfer, em);
+    if (e == ERR_OK)
+        e = recheck_space(g, g->transfer, em);
+    if (e == ERR_OK && of_file != NULL) {
+        json_decref(g->transfer);
+        g->transfer = json_incref(of_file);
+    }
+    json_decref(of_file);
+    return e;
+}
+
+static enum err find_wanted(struct getting *g)
+{
+    g->wanted = calloc(g->list.len + 1, sizeof *g->wanted);
+    g->sizes = calloc(g->list.len + 1, sizeof *g->sizes);
+    if (g->wanted == NULL || g->sizes == NULL)
+        return ERR_NOMEM;
+    for (size_t i = 0; i < g->list.len; i++)
+        if (tree_writer_wants(&g->writer, i))
+            g->wanted[g->wanted_len++] = i;
+    return ERR_OK;
+}
+
+/* A bar shows of a label what follows the last slash. */
+static void drop_slashes(const char *what, char *out)
+{
+    for (; *what != '\0'; what++)
+        if (*what != '/')
+            *out++ = *what;
+    *out = '\0';
+}
+
+static enum err write_files(struct getting *g, const char *label,
+                            struct errmsg *em)
+{
+    struct pool_config pool = {
+        .fn = write_file, .arg = g, .label = label, .total = g->writer.wanted};
+    struct transfer_view t;
+    enum err e = fetch_files(g, label, em);
+
+    if (e != ERR_OK)
+        return e;
+    transfer_read(g->transfer, &t);
+    if (pool.total == 0)
+        pool.total = t.size;
+    pool.len = g->wanted_len;
+    return pool_run(g->c, &pool, em);
+}
+
+/* ---- the result -----------------------------------------------------------*/
+
+static int first_part(const struct slice *path)
+{
+    const uint8_t *slash = memchr(path->ptr, '/', path->len);
+
+    return (int)(slash != NULL ? (size_t)(slash - path->ptr) : path->len);
+}
+
+#define TOPS 3
+
+/* A file or folder that is in no other folder. */
+struct top {
+    struct slice name;
+    bool is_folder;
+    size_t files;
+};
+
+/* The first of them, with the number of their files; how many: at most `cap`. */
+static size_t find_tops(const struct file_list *l, struct top *tops, size_t cap,
+                        bool *has_more)
+{
+    size_t len = 0, at;
+
+    *has_more = false;
+    for (size_t i = 0; i < l->len; i++) {
+        const struct manifest_entry *entry = &l->entries[i];
+        struct slice name = {entry->path.ptr, (size_t)first_part(&entry->path)};
+
+        if (entry->fault != NULL)
+            continue;
+        for (at = 0; at < len; at++)
+            if (tops[at].name.len == name.len &&
+                memcmp(tops[at].name.ptr, name.ptr, name.len) == 0)
+                break;
+        if (at == cap) {
+            *has_more = true;
+            continue;
+        }
+        if (at == len)
+            tops[len++] = (struct top){.name = name};
+        tops[at].is_folder |=
+            entry->kind == MANIFEST_FOLDER || name.len < entry->path.len;
+        tops[at].files += entry->kind == MANIFEST_FILE;
+    }
+    return len;
+}
+
+/* "disk.qcow2, photos/ (500 files)" */
+static void describe(const struct file_list *l, char *out, size_t cap)
+{
+    struct top tops[TOPS];
+    bool has_more;
+    size_t len = 0, n = find_tops(l, tops, TOPS, &has_more);
+
+    out[0] = '\0';
+    for (size_t i = 0; i < n && len < cap; i++) {
+        const struct top *t = &tops[i];
+
+        len +=
+            (size_t)snprintf(out + len, cap - len, "%s%.*s", i > 0 ? ", " : "",
+                             (int)t->name.len, (const char *)t->name.ptr);
+        if (t->is_folder && len < cap)
+            len += (size_t)snprintf(out + len, cap - len, "/ (%zu file%s)",
+                                    t->files, t->files == 1 ? "" : "s");
+    }
+    if (has_more && len < cap)
+        snprintf(out + len, cap - len, " and more");
+}
+
+static enum err print_written(const struct getting *g, const char *what)
+{
+    const size_t *count = g->writer.count;
+    uint64_t fetched = api_u64(g->transfer, "bytes_fetched", 0);
+    struct transfer_view t;
+    char from[HUMAN_SIZE + 40] = "", size[HUMAN_SIZE];
+
+    transfer_read(g->transfer, &t);
+    if (g->c->json) {
+        json_t *v = json_pack(
+            "{s:s, s:s, s:I, s:I, s:I, s:I, s:I}", "hash", g->src->hash,
+            "state", "completed", "written", (json_int_t)count[TREE_WRITTEN],
+            "same", (json_int_t)count[TREE_SAME], "left_out",
+            (json_int_t)count[TREE_LEFT_OUT], "bytes_fetched",
+            (json_int_t)fetched, "bytes_copied", (json_int_t)t.copied);
+        enum err e = v != NULL ? cli_print_json(v) : ERR_NOMEM;
+
+        json_decref(v);
+        return e;
+    }
+    if (t.sources > 0) {
+        human_size(fetched, size);
+        snprintf(from, sizeof from, ", %s from %zu peer%s", size, t.sources,
+                 t.sources == 1 ? "" : "s");
+    }
+    if (count[TREE_WRITTEN] == 0 && count[TREE_LEFT_OUT] == 0)
+        cli_note(g->c, "%s: all of it was here already", what);
+    else if (count[TREE_SAME] > 0)
+        cli_note(g->c, "%s: %zu written, %zu were here already%s", what,
+                 count[TREE_WRITTEN], count[TREE_SAME], from);
+    else if (count[TREE_LEFT_OUT] > 0)
+        cli_note(g->c, "%s: %zu written%s", what, count[TREE_WRITTEN], from);
+    else
+        cli_note(g->c, "%s written%s", what, from);
+    /* Scripts of earlier versions read this line. */
+    if (g->c->quiet || !term_is_tty(stdout))
+        term_line(stdout, g->src->hash);
+    return ERR_OK;
+}
+
+static enum err check_left_out(const struct getting *g, struct errmsg *em)
+{
+    if (g->notes_len == 0)
+        return ERR_OK;
+    err_set(em, "%zu of %zu were not written%s", g->notes_len, g->list.len,
+            g->writer.different > 0
+                ? "; --force replaces files that are different"
+                : "");
+    return ERR_CONFLICT;
+}
+
+/* ---- all of it ------------------------------------------------------------*/
+
+/* Is every entry the file or folder `name`, or inside it? A link of that name could lead
+ * to any file beside it. */
+static bool is_only_top(const struct file_list *l, const char *name)
+{
+    size_t len = strlen(name);
+
+    for (size_t i = 0; i < l->len; i++) {
+        const struct manifest_entry *entry = &l->entries[i];
+
+        if ((size_t)first_part(&entry->path) != len ||
+            memcmp(entry->path.ptr, name, len) != 0 ||
+            (entry->kind == MANIFEST_LINK && entry->path.len == len))
+            return false;
+    }
+    return true;
+}
+
+/* A non-member chooses neither the names in the current directory nor who may write to
+ * the files. `name` becomes the target, if one is needed. */
+static void confine_foreign(const struct getting *g, const char *to,
+                            char name[static MANIFEST_PART_MAX + 1],
+                            struct tree_config *config)
+{
+    config->mode_mask = umask(0);
+    umask(config->mode_mask);
+    config->keeps_times = true;
+    if (to != NULL)
+        return;
+    choose_name(g->src, name);
+    config->confines_links = is_only_top(&g->list, name);
+    if (config->confines_links)
+        return;
+    config->target = name;
+    cli_note(g->c, "%s is a collection; its files go into ./%s/.", g->src->name,
+             name);
+}
+
+/* `to` NULL: the current directory. */
+static enum err write_list(struct getting *g, const char *to, struct errmsg *em)
+{
+    struct tree_config config = {.target = to != NULL ? to : ".",
+                                 .entries = g->list.entries,
+                                 .len = g->list.len,
+                                 .force = opts_has(g->o, "force"),
+                                 .fetch = receive_file,
+                                 .compare = compare_file,
+                                 .note = note_path,
+                                 .arg = g};
+    char what[TOPS * (MANIFEST_PART_MAX + 40)], label[sizeof what];
+    char name[MANIFEST_PART_MAX + 1];
+    enum err e;
+
+    if (g->src->is_foreign)
+        confine_foreign(g, to, name, &config);
+    e = tree_writer_open(&g->writer, &config, em);
+    if (e != ERR_OK)
+        return e;
+    describe(&g->list, what, sizeof what);
+    drop_slashes(what, label);
+    e = find_wanted(g);
+    if (e == ERR_OK)
+        e = check_space(g, em);
+    if (e == ERR_OK)
+        e = write_files(g, label, em);
+    if (e == ERR_OK)
+        e = tree_writer_finish(&g->writer, em);
+    tree_writer_close(&g->writer);
+    print_notes(g);
+    if (e == ERR_OK)
+        e = print_written(g, what);
+    return e == ERR_OK ? check_left_out(g, em) : e;
+}
+
+/* Does `path` lead to a folder? */
+static bool get_is_folder(const char *path)
+{
+    struct stat st;
+
+    return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+}
+
+/* The only file of a collection under another name. */
+static enum err write_single(struct getting *g, const char *to,
+                             struct errmsg *em)
+{
+    struct fetch_wish f = {.hash = g->list.hashes[0],
+                           .check = space_check_transfer,
+                           .arg = &g->space,
+                           .peers = g->src->peers,
+                           .keep = "cache",
+                           .base =
+                               g->src->base[0] != '\0' ? g->src->base : NULL,
+                           .label = strcmp(to, "-") != 0 ? to : NULL};
+    struct space_need need = space_of_blob(g->src->bytes, 0);
+    json_t *transfer = NULL;
+    enum err e = ERR_OK;
+
+    space_open(&g->space, g->c, to);
+    need.unstarted = need.missing;
+    if (g->list.entries[0].size == TREE_SIZE_UNKNOWN && f.base == NULL)
+        e = space_check(&g->space, &need, em);
+    if (e == ERR_OK && !g->list.is_held[0])
+        e = fetch_run(g->c, g->o, &f, &transfer, em);
+    json_decref(transfer);
+    if (e == ERR_OK)
+        e = get_write(g->c, g->list.hashes[0], true, to, em);
+    if (e != ERR_OK || strcmp(to, "-") == 0)
+        return e;
+    tree_set_time(to, &g->list.entries[0].mtime);
+    if (g->c->json)
+        return get_print_held(g->c, g->src->hash);
+    term_line(stdout, g->src->hash);
+    return ERR_OK;
+}
+
+/* Write files and folders into this folder; with `to` a single file gets this
+ * name ("-": standard output), and several go into this folder. What is there and
+ * equal is neither fetched nor written, and what is different stays without
+ * --force. Without `to`, a foreign source writes nothing but ./NAME.
+ *
+ * Results as fetch_run() and tree_writer_fetch(); ERR_CONFLICT when something
+ * was left out: a note named it. ERR_NO_SPACE as space_check(). */
+static enum err get_files(struct cli *c, const struct opts *o,
+                          const struct get_source *src, const char *to,
+                          struct errmsg *em)
+{
+    struct getting g = {
+        .c = c, .o = o, .src = src, .lock = PTHREAD_MUTEX_INITIALIZER};
+    enum err e;
+
+    buf_init(&g.notes, SIZE_MAX / 2);
+    e = src->is_collection ? load_list(&g, em) : make_list(&g, em);
+    if (e == ERR_OK && to != NULL && g.list.len == 1 && g.list.files == 1 &&
+        !get_is_folder(to)) {
+        e = write_single(&g, to, em);
+    } else if (e == ERR_OK && to != NULL && strcmp(to, "-") == 0) {
+        err_set(em, "it has %zu files; write them with -o FOLDER",
+                g.list.files);
+        e = ERR_INVALID;
+    } else if (e == ERR_OK) {
+        e = write_list(&g, to, em);
+    }
+    json_decref(g.transfer);
+    clear_list(&g.list);
+    buf_clear(&g.notes);
+    free(g.wanted);
+    free(g.sizes);
+    return e;
+}
+
+/* ---- a blob without a name ---- */
 
 static void tell_fetched(const struct cli *c, const json_t *transfer,
                          uint64_t ms)
@@ -204,15 +1367,6 @@ static enum err get_by_transfer(struct cli *c, const struct opts *o,
     if (e == ERR_OK && (to == NULL || strcmp(to, "-") != 0))
         e = print_result(c, o, transfer);
     json_decref(transfer);
-    return e;
-}
-
-enum err get_print_held(const struct cli *c, const char *hash)
-{
-    json_t *v = json_pack("{s:s, s:s}", "hash", hash, "state", "completed");
-    enum err e = v == NULL ? ERR_NOMEM : cli_print_json(v);
-
-    json_decref(v);
     return e;
 }
 
@@ -336,8 +1490,8 @@ static enum err find_image(struct cli *c, const char *word,
 static enum err find_named(struct cli *c, const char *word,
                            struct get_source *out, struct errmsg *em)
 {
-    struct what what;
-    enum err e = what_ask(c, word, true, &what, em);
+    struct resolved resolved;
+    enum err e = resolve_source(c, word, true, &resolved, em);
 
     if (e == ERR_NOT_FOUND && strchr(word, ':') != NULL)
         return find_image(c, word, out, em);
@@ -345,15 +1499,15 @@ static enum err find_named(struct cli *c, const char *word,
         explain_word(word, em);
     if (e != ERR_OK)
         return e;
-    memcpy(out->hash, what.hash, sizeof out->hash);
+    memcpy(out->hash, resolved.hash, sizeof out->hash);
     /* Another machine does not choose which file is written here. */
     snprintf(out->name, sizeof out->name, "%s",
-             what.peers != NULL ? word : what.name);
-    out->is_collection = what.is_collection;
+             resolved.peers != NULL ? word : resolved.name);
+    out->is_collection = resolved.is_collection;
     out->is_named = true;
-    out->is_foreign = what.is_foreign;
-    out->peers = what.peers;
-    what_note_senders(c, word, &what);
+    out->is_foreign = resolved.is_foreign;
+    out->peers = resolved.peers;
+    resolve_note_senders(c, word, &resolved);
     return ERR_OK;
 }
 
@@ -395,18 +1549,18 @@ static enum err find_source(struct cli *c, const struct opts *o,
 static enum err find_details(struct cli *c, struct get_source *src,
                              struct errmsg *em)
 {
-    struct what what;
-    enum err e = what_ask(c, src->hash, true, &what, em);
+    struct resolved resolved;
+    enum err e = resolve_source(c, src->hash, true, &resolved, em);
 
     if (e == ERR_OK) {
-        json_decref(what.peers);
+        json_decref(resolved.peers);
         /* The hash fixes the content, but a non-member could choose any name. */
-        if (!what.is_foreign)
-            memcpy(src->name, what.name, sizeof src->name);
+        if (!resolved.is_foreign)
+            memcpy(src->name, resolved.name, sizeof src->name);
         /* The ticket of the list alone would not fetch the files. */
-        if (what.is_collection)
+        if (resolved.is_collection)
             src->ticket = NULL;
-        src->is_collection |= what.is_collection;
+        src->is_collection |= resolved.is_collection;
     }
     return e == ERR_NOT_FOUND ? ERR_OK : e;
 }
@@ -434,10 +1588,10 @@ static enum err find_base(struct cli *c, const char *word,
                           char out[static HASH_TEXT_SIZE], struct errmsg *em)
 {
     struct only_file only = {.hash = out};
-    struct what what;
+    struct resolved resolved;
     struct path p;
     struct get_source image = {0};
-    enum err e = what_look(c, word, &what, em);
+    enum err e = resolve_local(c, word, &resolved, em);
 
     if (e == ERR_NOT_FOUND && strchr(word, ':') != NULL &&
         find_image(c, word, &image, em) == ERR_OK) {
@@ -448,11 +1602,11 @@ static enum err find_base(struct cli *c, const char *word,
         err_set(em, "--base: nothing on the node has this name");
     if (e != ERR_OK)
         return e;
-    memcpy(out, what.hash, HASH_TEXT_SIZE);
-    if (!what.is_collection)
+    memcpy(out, resolved.hash, HASH_TEXT_SIZE);
+    if (!resolved.is_collection)
         return ERR_OK;
     path_start(&p, "/api/v1/collections/");
-    path_segment(&p, what.hash);
+    path_segment(&p, resolved.hash);
     e = pages_walk(c, &p, note_file, &only, em);
     path_clear(&p);
     if (e == ERR_OK && only.files != 1) {

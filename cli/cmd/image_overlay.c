@@ -13,9 +13,9 @@
 #include <unistd.h>
 
 #include "cli/cmd/images.h"
-#include "cli/cmd/secret.h"
 #include "cli/commands.h"
 #include "cli/util/opts.h"
+#include "cli/util/secret.h"
 
 #define CLUSTER_BITS 16
 #define CLUSTER ((size_t)1 << CLUSTER_BITS)

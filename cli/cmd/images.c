@@ -1,18 +1,1176 @@
-/* firn images: the commands that have no file image_*.c of their own. image_find.c has
- * what they share. */
+/* firn images. image_overlay.c writes the qcow2 file of `firn images overlay`. */
 #include "cli/cmd/images.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
 
 #include "base/addr.h"
+#include "base/text.h"
+#include "cli/client/resolve.h"
 #include "cli/cmd/get.h"
 #include "cli/commands.h"
+#include "cli/util/human.h"
+#include "cli/util/infile.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
+#include "cli/util/when.h"
+
+#define LATEST "latest"
+
+/* ---- names ----------------------------------------------------------------*/
+
+static bool has_control(const char *text, size_t len)
+{
+    for (size_t i = 0; i < len; i++)
+        if (iscntrl((unsigned char)text[i]))
+            return true;
+    return false;
+}
+
+/* Copy without white space around it and slashes at the end. */
+static bool copy_word(const char *text, size_t len,
+                      char out[static IMAGE_REF_SIZE])
+{
+    while (len > 0 && isspace((unsigned char)*text)) {
+        text++;
+        len--;
+    }
+    while (len > 0 &&
+           (isspace((unsigned char)text[len - 1]) || text[len - 1] == '/'))
+        len--;
+    if (len == 0 || len >= IMAGE_REF_SIZE || has_control(text, len))
+        return false;
+    snprintf(out, IMAGE_REF_SIZE, "%.*s", (int)len, text);
+    return true;
+}
+
+enum err image_ref_read(const char *text, const char *version,
+                        struct image_ref *out, struct errmsg *em)
+{
+    const char *colon = strchr(text, ':');
+    size_t len = colon != NULL ? (size_t)(colon - text) : strlen(text);
+
+    *out = (struct image_ref){0};
+    if (colon != NULL && version != NULL) {
+        err_set(em, "unexpected \"%s\": \"%s\" has its version already",
+                version, text);
+        return ERR_INVALID;
+    }
+    if (colon != NULL)
+        version = colon + 1;
+    if (copy_word(text, len, out->name) &&
+        (version == NULL || copy_word(version, strlen(version), out->version)))
+        return ERR_OK;
+    err_set(em, "an image is named like debian:12.4");
+    return ERR_INVALID;
+}
+
+/* "latest" cannot be added, set or deleted: ERR_INVALID. */
+static enum err image_ref_check(const char *version, struct errmsg *em)
+{
+    if (strcasecmp(version, LATEST) != 0)
+        return ERR_OK;
+    err_set(em, "\"" LATEST "\" always is the newest version; choose another "
+                "word, or name that version");
+    return ERR_INVALID;
+}
+
+/* The path of an image, for the caller to clear. */
+static void image_path(struct path *p, const char *name, const char *version,
+                       const char *suffix)
+{
+    path_start(p, IMAGES_PATH);
+    path_segment(p, name);
+    path_fixed(p, "/");
+    path_segment(p, version);
+    path_fixed(p, suffix);
+}
+
+/* ---- finding one ------------------------------------------------------------*/
+
+/* The image of exactly this name, for the caller to drop; without a version the
+ * newest one. ERR_NOT_FOUND, and as api_call() */
+static enum err image_ask(struct cli *c, const struct image_ref *ref,
+                          json_t **out, struct errmsg *em)
+{
+    struct path p;
+    enum err e;
+
+    image_path(&p, ref->name, *ref->version != '\0' ? ref->version : LATEST,
+               "");
+    e = api_call(c, "GET", path_text(&p), NULL, out, em);
+    path_clear(&p);
+    return e;
+}
+
+struct image_search {
+    char wanted[IMAGE_REF_SIZE]; /* in lower case */
+    char *best;                  /* of IMAGE_REF_SIZE bytes */
+    unsigned distance;           /* of `best` */
+};
+
+static void copy_lower(const char *text, char out[static IMAGE_REF_SIZE])
+{
+    size_t i = 0;
+
+    for (; text[i] != '\0' && i + 1 < IMAGE_REF_SIZE; i++)
+        out[i] = (char)tolower((unsigned char)text[i]);
+    out[i] = '\0';
+}
+
+static enum err compare_name(const json_t *image, void *arg)
+{
+    struct image_search *s = arg;
+    const char *name = api_str(image, "name");
+    char lower[IMAGE_REF_SIZE];
+    unsigned distance;
+
+    copy_lower(name, lower);
+    distance = word_distance(s->wanted, lower);
+    /* In a short word two wrong letters are no typing error. */
+    if (distance >= s->distance || distance * 2 >= strlen(s->wanted))
+        return ERR_OK;
+    s->distance = distance;
+    snprintf(s->best, IMAGE_REF_SIZE, "%s", name);
+    return distance > 0 ? ERR_OK : ERR_EXISTS;
+}
+
+void image_nearest(struct cli *c, const char *name,
+                   char out[static IMAGE_REF_SIZE])
+{
+    struct image_search s = {.best = out, .distance = 3};
+
+    *out = '\0';
+    copy_lower(name, s.wanted);
+    (void)!pages_walk_all(c, "/api/v1/images", compare_name, &s, NULL);
+}
+
+/* The message names the most similar image that exists. */
+static void explain_missing(struct cli *c, const struct image_ref *ref,
+                            const char *nearest, struct errmsg *em)
+{
+    struct image_ref newest = {0};
+    json_t *image = NULL;
+
+    snprintf(newest.name, sizeof newest.name, "%s", ref->name);
+    if (*nearest != '\0' && strcmp(nearest, ref->name) != 0)
+        err_set(em, "there is no image \"%s\"; did you mean \"%s\"?", ref->name,
+                nearest);
+    else if (image_ask(c, &newest, &image, NULL) == ERR_OK)
+        err_set(em,
+                "%s has no version or channel \"%s\"; the newest is %s\n"
+                "`firn images ls %s` lists them.",
+                ref->name, ref->version, api_str(image, "version"), ref->name);
+    else
+        err_set(em,
+                "there is no image \"%s\"\n"
+                "`firn images ls` lists all.",
+                ref->name);
+    json_decref(image);
+}
+
+enum err image_find(struct cli *c, struct image_ref *ref, json_t **out,
+                    struct errmsg *em)
+{
+    char nearest[IMAGE_REF_SIZE];
+    enum err e = image_ask(c, ref, out, em);
+
+    if (e != ERR_NOT_FOUND)
+        return e;
+    image_nearest(c, ref->name, nearest);
+    if (strcmp(nearest, ref->name) != 0 &&
+        strcasecmp(nearest, ref->name) == 0) {
+        memcpy(ref->name, nearest, sizeof ref->name);
+        e = image_ask(c, ref, out, em);
+    }
+    if (e == ERR_NOT_FOUND)
+        explain_missing(c, ref, nearest, em);
+    return e;
+}
+
+/* ---- who reads it ---------------------------------------------------------------*/
+
+/* The names of the nodes that have read this version in the last day, joined by commas
+ * and cut at `size`. `hash` (or NULL) selects the readers of that content, or with
+ * `is_other` those of any other content. False: there are none. */
+static bool image_readers(const json_t *image, const char *hash, bool is_other,
+                          char *out, size_t size)
+{
+    const json_t *readers = json_object_get(image, "readers"), *reader;
+    size_t i;
+
+    *out = '\0';
+    json_array_foreach(readers, i, reader)
+    {
+        const char *name = api_str(reader, "name");
+        size_t len = strlen(out);
+
+        if (hash != NULL &&
+            (strcmp(api_str(reader, "hash"), hash) == 0) == is_other)
+            continue;
+        snprintf(out + len, size - len, "%s%.*s", len > 0 ? ", " : "",
+                 *name != '\0' ? 64 : 10,
+                 *name != '\0' ? name : api_str(reader, "node"));
+    }
+    return *out != '\0';
+}
+
+/* ---- as a source for `firn get` -------------------------------------------------*/
+
+struct older_version {
+    const char *hash; /* of the image that is wanted */
+    char *base;       /* the result: of HASH_TEXT_SIZE bytes */
+    bool is_passed;   /* later versions follow */
+};
+
+/* The last version before the wanted one that is here, else the first after it. */
+static enum err compare_older(const json_t *image, void *arg)
+{
+    struct older_version *v = arg;
+    const char *hash = api_str(image, "hash");
+
+    if (strcmp(hash, v->hash) == 0)
+        v->is_passed = true;
+    else if (strcmp(api_str(image, "state"), "complete") == 0)
+        snprintf(v->base, HASH_TEXT_SIZE, "%s", hash);
+    return v->is_passed && v->base[0] != '\0' ? ERR_EXISTS : ERR_OK;
+}
+
+/* A version that the node has, from which it can copy what did not change. Comparing two
+ * that have nothing in common costs little. */
+static void find_base(struct cli *c, const json_t *image,
+                      char base[static HASH_TEXT_SIZE])
+{
+    struct older_version v = {.hash = api_str(image, "hash"), .base = base};
+    struct path p;
+
+    path_start(&p, "/api/v1/images");
+    path_query(&p, "name", api_str(image, "name"));
+    path_query(&p, "format", api_str(image, "format"));
+    (void)!pages_walk(c, &p, compare_older, &v, NULL);
+    path_clear(&p);
+}
+
+enum err image_source(struct cli *c, struct image_ref *ref,
+                      struct get_source *out, struct errmsg *em)
+{
+    json_t *image = NULL;
+    const char *format;
+    enum err e = image_find(c, ref, &image, em);
+
+    if (e != ERR_OK)
+        return e;
+    format = api_str(image, "format");
+    snprintf(out->hash, sizeof out->hash, "%s", api_str(image, "hash"));
+    snprintf(out->name, sizeof out->name, "%.100s-%.100s.%.10s",
+             api_str(image, "name"), api_str(image, "version"),
+             strcmp(format, "raw") == 0 ? "img" : format);
+    out->is_named = out->is_image = true;
+    if (strcmp(api_str(image, "state"), "complete") != 0)
+        find_base(c, image, out->base);
+    json_decref(image);
+    return ERR_OK;
+}
+
+/* ---- add ---- */
+
+/* firn images add:
+ *
+ *   1. check_version: is the version free, or is it the same file again?
+ *   2. a file here is sent with a progress bar
+ *      anything else is looked up as by `firn get`, fetched to the node if it is not
+ *      there, and added by its hash */
+
+#define SIZE_UNKNOWN UINT64_MAX
+
+/* ---- the next version -------------------------------------------------------*/
+
+/* Does it begin with digits where `form` has zeros, and else like it? */
+static bool has_form(const char *text, const char *form)
+{
+    for (; *form != '\0'; text++, form++)
+        if (*form == '0' ? !isdigit((unsigned char)*text) : *text != *form)
+            return false;
+    return !isdigit((unsigned char)*text);
+}
+
+static void put_today(const char *form, char *out, size_t size)
+{
+    time_t now = time(NULL);
+    struct tm tm;
+
+    if (localtime_r(&now, &tm) == NULL || strftime(out, size, form, &tm) == 0)
+        snprintf(out, size, "1");
+}
+
+/* The end of the last number that counts versions: not that of "amd64". 0: none. */
+static size_t find_number(const char *text, size_t *begin)
+{
+    size_t end = strlen(text);
+
+    for (; end > 0; end = *begin > 0 ? *begin - 1 : 0) {
+        while (end > 0 && !isdigit((unsigned char)text[end - 1]))
+            end--;
+        *begin = end;
+        while (*begin > 0 && isdigit((unsigned char)text[*begin - 1]))
+            --*begin;
+        if (end > 0 && (*begin <= 1 || strchr(".-+~", text[*begin - 1])))
+            break;
+    }
+    return end;
+}
+
+/* "12.4" after "12.3", "1.10" after "1.9"; false: there is no number. */
+static bool raise_number(const char *last, char out[static IMAGE_REF_SIZE])
+{
+    size_t begin = 0, end = find_number(last, &begin), i = end;
+
+    snprintf(out, IMAGE_REF_SIZE - 1, "%s", last);
+    if (end == 0)
+        return false;
+    while (i > begin && out[i - 1] == '9')
+        out[--i] = '0';
+    if (i > begin) {
+        out[i - 1]++;
+    } else {
+        memmove(out + begin + 1, out + begin, strlen(out + begin) + 1);
+        out[begin] = '1';
+    }
+    return true;
+}
+
+/* `last` is "" for the first version. Versions that are dates go on as dates. */
+static void next_version(const char *last, char out[static IMAGE_REF_SIZE])
+{
+    bool is_short = has_form(last, "00000000");
+    bool is_date = is_short || has_form(last, "0000-00-00");
+
+    put_today(is_short ? "%Y%m%d" : "%Y-%m-%d", out, IMAGE_REF_SIZE);
+    if (*last == '\0' || (is_date && strncmp(last, out, strlen(out)) != 0))
+        return;
+    if (is_date && strcmp(last, out) == 0)
+        snprintf(out, IMAGE_REF_SIZE, "%.200s.2", last);
+    else if (!raise_number(last, out))
+        put_today("%Y-%m-%d", out, IMAGE_REF_SIZE);
+}
+
+static void suggest_version(struct cli *c, const struct image_ref *ref,
+                            char out[static IMAGE_REF_SIZE])
+{
+    struct image_ref newest = *ref;
+    json_t *image = NULL;
+    struct errmsg unheard = {0};
+
+    newest.version[0] = '\0';
+    if (image_ask(c, &newest, &image, &unheard) != ERR_OK)
+        image = NULL;
+    next_version(api_str(image, "version"), out);
+    json_decref(image);
+}
+
+/* ---- what is given ------------------------------------------------------------*/
+
+struct image_wish {
+    struct image_ref ref;
+    const char *file;         /* as typed */
+    bool is_file;             /* it is here, or standard input */
+    uint64_t size;            /* or SIZE_UNKNOWN */
+    struct resolved resolved; /* of what is not here */
+    char labels[4096];        /* "KEY=VALUE,KEY=VALUE" */
+};
+
+/* "KEY=VALUE", or several with commas between them. */
+static bool is_label(const char *text)
+{
+    for (;; text++) {
+        size_t key = strcspn(text, "=,");
+
+        if (key == 0 || text[key] != '=')
+            return false;
+        text += strcspn(text, ",");
+        if (*text == '\0')
+            return true;
+    }
+}
+
+static enum err read_labels(const struct opts *o, struct image_wish *w,
+                            struct errmsg *em)
+{
+    const char *label;
+    size_t len = 0;
+
+    for (size_t i = 0; (label = opts_nth(o, "label", i)) != NULL; i++) {
+        int n = snprintf(w->labels + len, sizeof w->labels - len, "%s%s",
+                         i > 0 ? "," : "", label);
+
+        if (!is_label(label)) {
+            err_set(em, "--label %s: KEY=VALUE is expected, without commas",
+                    label);
+            return ERR_INVALID;
+        }
+        if (n < 0 || (size_t)n >= sizeof w->labels - len) {
+            err_set(em, "the labels are too long");
+            return ERR_INVALID;
+        }
+        len += (size_t)n;
+    }
+    return ERR_OK;
+}
+
+/* Look at the file: its size is compared before anything is sent. */
+static enum err read_file(struct image_wish *w, struct errmsg *em)
+{
+    struct stat st;
+
+    w->size = SIZE_UNKNOWN;
+    w->is_file = strcmp(w->file, "-") == 0;
+    if (w->is_file)
+        return ERR_OK;
+    if (strstr(w->file, "://") != NULL) {
+        err_set(em, "this is an address; first fetch the file: curl -fLO %s",
+                w->file);
+        return ERR_INVALID;
+    }
+    if (stat(w->file, &st) != 0) {
+        if (errno == ENOENT || errno == ENAMETOOLONG || errno == ENOTDIR)
+            return ERR_OK;
+        err_set(em, "%s: %s", w->file, strerror(errno));
+        return err_from_errno(errno);
+    }
+    if (S_ISDIR(st.st_mode)) {
+        err_set(em, "%s is a folder; an image is one file", w->file);
+        return ERR_INVALID;
+    }
+    w->is_file = true;
+    if (S_ISREG(st.st_mode))
+        w->size = (uint64_t)st.st_size;
+    return ERR_OK;
+}
+
+/* NAME:VERSION FILE, or NAME VERSION FILE. */
+static enum err read_args(struct cli *c, const struct opts *o,
+                          struct image_wish *w, struct errmsg *em)
+{
+    size_t last = opts_args(o) - 1;
+    const char *name = opts_arg(o, 0), *end = opts_arg(o, last);
+    char version[IMAGE_REF_SIZE];
+    enum err e;
+
+    if (last == 1 && strchr(name, ':') == NULL && strchr(end, ':') != NULL &&
+        access(name, F_OK) == 0) {
+        err_set(em, "the name comes first: firn images add %s %s", end, name);
+        return ERR_INVALID;
+    }
+    e = image_ref_read(name, last == 2 ? opts_arg(o, 1) : NULL, &w->ref, em);
+    if (e != ERR_OK)
+        return e;
+    if (w->ref.version[0] == '\0') {
+        suggest_version(c, &w->ref, version);
+        err_set(em, "the version is missing, like: firn images add %s:%s %s",
+                w->ref.name, version, last > 0 ? end : "FILE");
+        return ERR_INVALID;
+    }
+    if (last == 0) {
+        err_set(em, "the file is missing: firn images add %s FILE", name);
+        return ERR_INVALID;
+    }
+    w->file = end;
+    return image_ref_check(w->ref.version, em);
+}
+
+/* ---- is the version free? -------------------------------------------------------*/
+
+static enum err compare_version(struct cli *c, const struct image_wish *w,
+                                const json_t *there, struct errmsg *em)
+{
+    const char *version = api_str(there, "version");
+    uint64_t size = api_u64(there, "size", SIZE_UNKNOWN);
+    char next[IMAGE_REF_SIZE];
+    bool is_same = w->resolved.hash[0] != '\0'
+                       ? strcmp(w->resolved.hash, api_str(there, "hash")) == 0
+                       : w->size == size || w->size == SIZE_UNKNOWN;
+
+    if (strcmp(version, w->ref.version) != 0) {
+        err_set(em,
+                "\"%s\" is a channel, which stands for version %s; choose "
+                "another word",
+                w->ref.version, version);
+        return ERR_EXISTS;
+    }
+    if (is_same)
+        return ERR_OK;
+    suggest_version(c, &w->ref, next);
+    err_set(em,
+            "this version is there already, with other content, which never "
+            "changes\nAdd a new version: firn images add %s:%s %s",
+            w->ref.name, next, w->file);
+    return ERR_EXISTS;
+}
+
+/* Also against a second image whose name differs only in upper and lower case. */
+static enum err check_version(struct cli *c, const struct image_wish *w,
+                              struct errmsg *em)
+{
+    struct image_ref newest = w->ref;
+    char nearest[IMAGE_REF_SIZE];
+    json_t *there = NULL;
+    enum err e = image_ask(c, &w->ref, &there, em);
+
+    if (e == ERR_OK)
+        e = compare_version(c, w, there, em);
+    json_decref(there);
+    if (e != ERR_NOT_FOUND)
+        return e;
+    newest.version[0] = '\0';
+    there = NULL;
+    e = image_ask(c, &newest, &there, em);
+    json_decref(there);
+    if (e != ERR_NOT_FOUND)
+        return e;
+    err_set(em, "%s", "");
+    image_nearest(c, w->ref.name, nearest);
+    if (strcasecmp(nearest, w->ref.name) != 0)
+        return ERR_OK;
+    err_set(em, "this image is called %s: firn images add %s:%s %s", nearest,
+            nearest, w->ref.version, w->file);
+    return ERR_INVALID;
+}
+
+/* ---- a file that is sent ----------------------------------------------------------*/
+
+static bool ends_with(const char *text, const char *end)
+{
+    size_t len = strlen(text), tail = strlen(end);
+
+    return len > tail && strcasecmp(text + len - tail, end) == 0;
+}
+
+/* The format that a file name promises, or NULL. */
+static const char *promised_format(const char *file)
+{
+    static const char *const formats[] = {".qcow2", ".vmdk", ".vhdx", ".iso"};
+
+    for (size_t i = 0; i < sizeof formats / sizeof *formats; i++)
+        if (ends_with(file, formats[i]))
+            return formats[i] + 1;
+    return NULL;
+}
+
+static enum err send_file(struct cli *c, const struct opts *o,
+                          const struct image_wish *w, json_t **out,
+                          struct errmsg *em)
+{
+    static const char *const facts[] = {"os", "arch", "description"};
+    struct http_reply reply;
+    struct infile f;
+    struct path p;
+    enum err e = infile_open(&f, w->file, em);
+
+    if (e != ERR_OK)
+        return e;
+    image_path(&p, w->ref.name, w->ref.version, "");
+    path_query(&p, "format", promised_format(w->file));
+    for (size_t i = 0; i < sizeof facts / sizeof *facts; i++)
+        path_query(&p, facts[i], opts_value(o, facts[i]));
+    path_query(&p, "labels", w->labels[0] != '\0' ? w->labels : NULL);
+    e = infile_put(c, &f, path_text(&p), &reply, em);
+    if (e == ERR_OK)
+        e = api_problem(&reply, em);
+    if (e == ERR_OK)
+        e = api_parse(&reply, out, em);
+    http_reply_clear(&reply);
+    path_clear(&p);
+    infile_close(&f);
+    return e;
+}
+
+/* ---- a file that the cluster has ----------------------------------------------------*/
+
+static enum err find_blob(struct cli *c, struct image_wish *w,
+                          struct errmsg *em)
+{
+    enum err e = ERR_NOT_FOUND;
+
+    if (!text_is_hash(w->file))
+        e = resolve_source(c, w->file, true, &w->resolved, em);
+    else
+        e = resolve_local(c, w->file, &w->resolved, em);
+    if (e == ERR_NOT_FOUND)
+        err_set(em, "there is no file %s, neither here nor on the node",
+                w->file);
+    if (e == ERR_OK && w->resolved.is_collection) {
+        err_set(em, "%s is a folder; an image is one file", w->file);
+        e = ERR_INVALID;
+    }
+    if (e == ERR_OK)
+        resolve_note_senders(c, w->file, &w->resolved);
+    return e;
+}
+
+/* As a by-product, which stays when the image is made, and goes when it is refused. */
+static enum err fetch_blob(struct cli *c, const struct opts *o,
+                           const struct image_wish *w, struct errmsg *em)
+{
+    struct fetch_wish f = {.hash = w->resolved.hash,
+                           .peers = w->resolved.peers,
+                           .keep = "cache",
+                           .label = w->file};
+    json_t *transfer = NULL;
+    bool is_held = false;
+    enum err e = fetch_is_held(c, w->resolved.hash, &is_held, em);
+
+    if (e == ERR_OK && !is_held)
+        e = fetch_run(c, o, &f, &transfer, em);
+    json_decref(transfer);
+    return e;
+}
+
+static json_t *labels_json(const char *text)
+{
+    json_t *labels = json_object();
+
+    while (*text != '\0') {
+        size_t key = strcspn(text, "="), len = strcspn(text, ",");
+        char name[IMAGE_REF_SIZE];
+
+        if (key < len) {
+            snprintf(name, sizeof name, "%.*s", (int)key, text);
+            json_object_set_new(labels, name,
+                                json_stringn(text + key + 1, len - key - 1));
+        }
+        text += len;
+        text += *text == ',';
+    }
+    return labels;
+}
+
+static enum err put_hash(struct cli *c, const struct opts *o,
+                         const struct image_wish *w, json_t **out,
+                         struct errmsg *em)
+{
+    const char *format = promised_format(w->file);
+    json_t *body = json_pack(
+        "{s:s, s:s*, s:s*, s:s*, s:o}", "hash", w->resolved.hash, "os",
+        opts_value(o, "os"), "arch", opts_value(o, "arch"), "description",
+        opts_value(o, "description"), "labels", labels_json(w->labels));
+    struct path p;
+    enum err e = ERR_INVALID;
+
+    image_path(&p, w->ref.name, w->ref.version, "");
+    path_query(&p, "format", format);
+    if (body == NULL)
+        err_set(em, "an argument is not UTF-8 text");
+    else
+        e = api_call_slow(c, "PUT", path_text(&p), body, out, em);
+    path_clear(&p);
+    json_decref(body);
+    return e;
+}
+
+/* ---- the command --------------------------------------------------------------------*/
+
+/* A machine cannot start from a compressed file. */
+static bool is_packed(const char *file)
+{
+    static const char *const ends[] = {".xz",  ".gz",  ".zst", ".bz2",
+                                       ".zip", ".tar", ".7z",  ".tgz"};
+
+    for (size_t i = 0; i < sizeof ends / sizeof *ends; i++)
+        if (ends_with(file, ends[i]))
+            return true;
+    return false;
+}
+
+void image_warn_if_archive(const struct cli *c, const json_t *image,
+                           const char *file)
+{
+    const char *archive = api_str(image, "archive");
+    const char *what =
+        *file != '\0' && strcmp(file, "-") != 0 ? file : "the image";
+
+    if (strcmp(archive, "ova") == 0 || ends_with(file, ".ova"))
+        cli_note(c,
+                 "Warning: %s is an OVA archive, from which no VM can start. "
+                 "Extract it with `tar xf`, and add the VMDK file.",
+                 what);
+    else if (*archive != '\0' || is_packed(file))
+        cli_note(
+            c,
+            "Warning: %s is compressed or an archive, from which no VM can "
+            "start. To use it as a disk, unpack it first.",
+            what);
+}
+
+static enum err print_added(const struct cli *c, const struct image_wish *w,
+                            const json_t *image)
+{
+    uint64_t size = api_u64(image, "size", 0);
+    uint64_t disk = api_u64(image, "virtual_size", size);
+    char text[HUMAN_SIZE], disk_text[HUMAN_SIZE], readers[200];
+
+    if (c->json)
+        return cli_print_json(image);
+    printf("%s:%s\n", api_str(image, "name"), api_str(image, "version"));
+    human_size(size, text);
+    human_size(disk, disk_text);
+    cli_note(c, "%s, %s%s%s", api_str(image, "format"), text,
+             disk != size ? ", a disk of " : "", disk != size ? disk_text : "");
+    image_warn_if_archive(c, image, w->file);
+    if (image_readers(image, api_str(image, "hash"), true, readers,
+                      sizeof readers))
+        cli_note(
+            c,
+            "Warning: other content of this version was read in the last "
+            "day on %s. Existing overlays and addresses keep that content.",
+            readers);
+    return ERR_OK;
+}
+
+static enum err add_image(struct cli *c, const struct opts *o,
+                          struct image_wish *w, json_t **out, struct errmsg *em)
+{
+    enum err e = read_file(w, em);
+
+    if (e == ERR_OK && !w->is_file)
+        e = find_blob(c, w, em);
+    if (e == ERR_OK)
+        e = check_version(c, w, em);
+    if (e != ERR_OK)
+        return e;
+    if (w->is_file)
+        return send_file(c, o, w, out, em);
+    e = fetch_blob(c, o, w, em);
+    return e == ERR_OK ? put_hash(c, o, w, out, em) : e;
+}
+
+enum err cmd_images_add(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    struct image_wish w = {0};
+    json_t *image = NULL;
+    enum err e = read_labels(o, &w, em);
+
+    if (e == ERR_OK)
+        e = read_args(c, o, &w, em);
+    if (e == ERR_OK)
+        e = add_image(c, o, &w, &image, em);
+    if (e == ERR_OK)
+        e = print_added(c, &w, image);
+    json_decref(w.resolved.peers);
+    json_decref(image);
+    return cli_result(e, em, "images add %s", opts_arg(o, 0));
+}
+
+/* ---- copies, prefetch, pin and unpin ---- */
+
+#define PIN_TAG "pinned:"
+#define ID_PREFIX_MIN 8 /* hex digits that name a node */
+
+/* The image that the first argument names, with `ref` complete. */
+static enum err find_image(struct cli *c, const struct opts *o,
+                           struct image_ref *ref, json_t **out,
+                           struct errmsg *em)
+{
+    enum err e = image_ref_read(opts_arg(o, 0), NULL, ref, em);
+
+    if (e == ERR_OK)
+        e = image_find(c, ref, out, em);
+    if (e == ERR_OK)
+        snprintf(ref->version, sizeof ref->version, "%s",
+                 api_str(*out, "version"));
+    return e;
+}
+
+/* ---- firn images copies ---------------------------------------------------------*/
+
+static bool is_online(const json_t *place)
+{
+    return json_is_true(json_object_get(place, "connected"));
+}
+
+/* Does a node that is online have a replica? */
+static bool has_source(const json_t *placement)
+{
+    const json_t *place;
+    size_t i;
+
+    json_array_foreach(json_object_get(placement, "items"), i, place)
+    {
+        const char *state = api_str(place, "state");
+
+        if (is_online(place) &&
+            (strcmp(state, "kept") == 0 || strcmp(state, "surplus") == 0))
+            return true;
+    }
+    return false;
+}
+
+static const char *say_copy(const json_t *place, const json_t *placement)
+{
+    const char *state = api_str(place, "state");
+
+    if (strcmp(state, "none") == 0)
+        return "no";
+    if (!is_online(place))
+        return "offline";
+    if (strcmp(state, "wanted") == 0)
+        return has_source(placement) ? "coming" : "missing";
+    /* No replica is one too many while the policy is not met. */
+    return strcmp(state, "kept") == 0 || *api_str(placement, "warning") != '\0'
+               ? "yes"
+               : "too many";
+}
+
+static enum err print_places(struct cli *c, const json_t *placement)
+{
+    static const struct table_column columns[] = {
+        {"MACHINE", false, 0}, {"COPY", false, 0}, {"WHY", false, 0}};
+    const json_t *place;
+    struct table t;
+    enum err e;
+    size_t i;
+
+    if (c->json)
+        return cli_print_json(placement);
+    table_init(&t, columns, 3, term_is_tty(stdout), stdout);
+    json_array_foreach(json_object_get(placement, "items"), i, place)
+    {
+        const char *name = api_str(place, "name");
+
+        if (c->quiet && strcmp(api_str(place, "state"), "kept") != 0)
+            continue;
+        if (c->quiet) {
+            term_line(stdout, *name != '\0' ? name : api_str(place, "node"));
+            continue;
+        }
+        table_cell(&t, *name != '\0' ? name : api_str(place, "node"));
+        table_cell(&t, say_copy(place, placement));
+        table_cell(&t, api_str(place, "reason"));
+    }
+    e = table_print(&t);
+    table_clear(&t);
+    return e;
+}
+
+/* Will the missing replicas arrive without anybody's help? */
+static bool are_replicas_coming(const json_t *placement)
+{
+    const json_t *place;
+    size_t i;
+
+    json_array_foreach(json_object_get(placement, "items"), i, place)
+    {
+        if (strcmp(api_str(place, "state"), "none") != 0 && !is_online(place))
+            return false;
+    }
+    return json_is_true(json_object_get(placement, "satisfiable"));
+}
+
+static bool has_any_label(const json_t *placement, const char *key)
+{
+    const json_t *place;
+    size_t i;
+
+    json_array_foreach(json_object_get(placement, "items"), i, place)
+    {
+        if (json_object_get(json_object_get(place, "labels"), key) != NULL)
+            return true;
+    }
+    return false;
+}
+
+/* A new policy has too few replicas at first, which is no reason for a warning. Warnings go
+ * to standard error even with --quiet and --json. */
+static void warn_about_policy(const json_t *placement, bool is_new)
+{
+    const char *warning = api_str(placement, "warning");
+    const char *spread = api_str(placement, "spread");
+    struct errmsg em = {0};
+
+    fflush(stdout);
+    if (*warning != '\0' && !(is_new && are_replicas_coming(placement))) {
+        err_set(&em, "warning: %s.", warning);
+        cli_complain(ERR_OK, &em);
+    }
+    if (*spread != '\0' && !has_any_label(placement, spread)) {
+        err_set(&em,
+                "warning: --spread has no effect, because none of these nodes "
+                "has the label \"%s\". Set it in node.labels.",
+                spread);
+        cli_complain(ERR_OK, &em);
+    }
+}
+
+/* KEY=VALUE of each --where. */
+static enum err read_where(const struct opts *o, json_t *where,
+                           struct errmsg *em)
+{
+    const char *text;
+
+    for (size_t i = 0; (text = opts_nth(o, "where", i)) != NULL; i++) {
+        const char *equals = strchr(text, '=');
+        char key[IMAGE_REF_SIZE];
+
+        if (equals == NULL || equals == text ||
+            (size_t)(equals - text) >= sizeof key) {
+            err_set(em, "--where %s: KEY=VALUE is expected, as site=berlin",
+                    text);
+            return ERR_INVALID;
+        }
+        snprintf(key, sizeof key, "%.*s", (int)(equals - text), text);
+        if (json_object_set_new(where, key, json_string(equals + 1)) != 0) {
+            err_set(em, "--where %s: it is no text", text);
+            return ERR_INVALID;
+        }
+    }
+    return ERR_OK;
+}
+
+static enum err read_number(const char *text, json_t **out, struct errmsg *em)
+{
+    char *end;
+    long n = strtol(text, &end, 10);
+
+    if (strcmp(text, "all") == 0)
+        *out = json_string("all");
+    else if (*text != '\0' && *end == '\0' && n >= 1 && n <= 1000)
+        *out = json_integer(n);
+    else
+        err_set(em, "%s: a number from 1 to 1000, all or none is expected",
+                text);
+    return *out != NULL ? ERR_OK : ERR_INVALID;
+}
+
+static enum err set_copies(struct cli *c, const struct opts *o, struct path *p,
+                           const char *number, json_t **out, struct errmsg *em)
+{
+    json_t *replicas = NULL, *where = json_object(), *body;
+    const char *spread = opts_value(o, "spread");
+    enum err e = read_number(number, &replicas, em);
+
+    if (e == ERR_OK)
+        e = read_where(o, where, em);
+    body = json_pack("{s:o*, s:o, s:s*}", "replicas", replicas, "where", where,
+                     "spread", spread);
+    if (e == ERR_OK)
+        e = api_call(c, "PUT", path_text(p), body, out, em);
+    json_decref(body);
+    return e;
+}
+
+enum err cmd_images_copies(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
+{
+    const char *number = opts_arg(o, 1);
+    json_t *image = NULL, *placement = NULL;
+    struct image_ref ref;
+    struct path p;
+    enum err e = find_image(c, o, &ref, &image, em);
+
+    image_path(&p, ref.name, ref.version, "/placement");
+    if (e == ERR_OK && number != NULL && strcmp(number, "none") == 0)
+        e = api_call(c, "DELETE", path_text(&p), NULL, NULL, em);
+    else if (e == ERR_OK && number != NULL)
+        e = set_copies(c, o, &p, number, &placement, em);
+    if (e == ERR_OK && placement == NULL)
+        e = api_call(c, "GET", path_text(&p), NULL, &placement, em);
+    if (e == ERR_OK)
+        e = print_places(c, placement);
+    if (e == ERR_OK)
+        warn_about_policy(placement, number != NULL);
+    path_clear(&p);
+    json_decref(image);
+    json_decref(placement);
+    return cli_result(e, em, "images copies %s", opts_arg(o, 0));
+}
+
+/* ---- firn images prefetch, pin and unpin -------------------------------------------*/
+
+/* A transfer on this node, or with `machine` on another one. */
+static enum err start_on(struct cli *c, const char *machine, const json_t *body,
+                         struct errmsg *em)
+{
+    struct path p;
+    enum err e;
+
+    path_start(&p, "/api/v1/");
+    if (machine != NULL) {
+        path_fixed(&p, "nodes/");
+        path_segment(&p, machine);
+        path_fixed(&p, "/api/v1/");
+    }
+    path_fixed(&p, "transfers");
+    e = api_call(c, "POST", path_text(&p), body, NULL, em);
+    path_clear(&p);
+    return e;
+}
+
+struct prefetch {
+    struct cli *c;
+    const json_t *body;
+    size_t started, failed;
+    enum err err; /* of the first failure */
+};
+
+/* `machine` NULL: the node of the URL, which does not forward calls to itself. */
+static void prefetch_on(struct prefetch *f, const char *machine,
+                        const char *name)
+{
+    struct errmsg em = {0};
+    enum err e = start_on(f->c, machine, f->body, &em);
+
+    if (e == ERR_OK) {
+        f->started++;
+        if (!f->c->json)
+            term_line(stdout, name);
+        return;
+    }
+    if (f->failed++ == 0)
+        f->err = e;
+    cli_complain_about("prefetch on", name, e, &em);
+}
+
+static bool is_self(const json_t *node)
+{
+    return json_is_true(json_object_get(node, "self"));
+}
+
+/* Does this name, or this beginning of an id, mean the node of the URL and no other? */
+static bool names_self(const json_t *nodes, const char *word)
+{
+    bool has_self = false, has_other = false;
+    const json_t *node;
+    size_t i;
+
+    json_array_foreach(nodes, i, node)
+    {
+        if (strcmp(api_str(node, "name"), word) != 0 &&
+            (strlen(word) < ID_PREFIX_MIN ||
+             strncmp(api_str(node, "id"), word, strlen(word)) != 0))
+            continue;
+        has_self |= is_self(node);
+        has_other |= !is_self(node);
+    }
+    return has_self && !has_other;
+}
+
+static enum err prefetch_all(struct prefetch *f, const struct opts *o,
+                             struct errmsg *em)
+{
+    const json_t *nodes, *node;
+    json_t *list = NULL;
+    const char *word;
+    size_t i;
+    enum err e;
+
+    if (!opts_has(o, "all") && !opts_has(o, "on"))
+        return start_on(f->c, NULL, f->body, em);
+    /* With --node the calls to further nodes would be forwarded twice. */
+    e = http_choose_node(f->c->http, NULL);
+    if (e == ERR_OK)
+        e = api_call(f->c, "GET", "/api/v1/nodes", NULL, &list, em);
+    if (e != ERR_OK)
+        return e;
+    nodes = json_object_get(list, "items");
+    if (opts_has(o, "all")) {
+        json_array_foreach(nodes, i, node)
+        {
+            const char *id = api_str(node, "id"), *name = api_str(node, "name");
+
+            prefetch_on(f, is_self(node) ? NULL : id,
+                        *name != '\0' ? name : id);
+        }
+    } else {
+        for (i = 0; (word = opts_nth(o, "on", i)) != NULL; i++)
+            prefetch_on(f, names_self(nodes, word) ? NULL : word, word);
+    }
+    json_decref(list);
+    return ERR_OK;
+}
+
+enum err cmd_images_prefetch(struct cli *c, const struct opts *o,
+                             struct errmsg *em)
+{
+    const char *priority = opts_value(o, "priority");
+    unsigned deadline = 0;
+    struct prefetch f = {.c = c};
+    json_t *image = NULL, *body = NULL;
+    struct image_ref ref;
+    enum err e = opts_number(o, "deadline", &deadline, em);
+
+    if (e == ERR_OK)
+        e = find_image(c, o, &ref, &image, em);
+    if (e == ERR_OK) {
+        body =
+            json_pack("{s:s, s:s, s:s}", "hash", api_str(image, "hash"), "keep",
+                      "cache", "priority", priority != NULL ? priority : "low");
+        if (deadline != 0)
+            json_object_set_new(body, "deadline_s", json_integer(deadline));
+        f.body = body;
+        e = prefetch_all(&f, o, em);
+    }
+    if (e == ERR_OK && f.failed > 0) {
+        err_set(em, "The transfer did not start on %zu of %zu nodes.", f.failed,
+                f.failed + f.started);
+        e = f.err;
+    }
+    json_decref(body);
+    json_decref(image);
+    return cli_result(e, em, "images prefetch %s", opts_arg(o, 0));
+}
+
+static void pin_tag(const struct image_ref *ref, char *out, size_t size)
+{
+    snprintf(out, size, PIN_TAG "%s:%s", ref->name, ref->version);
+}
+
+enum err cmd_images_pin(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    char tag[2 * IMAGE_REF_SIZE + 16];
+    json_t *image = NULL, *body;
+    struct image_ref ref;
+    enum err e = find_image(c, o, &ref, &image, em);
+
+    if (e == ERR_OK) {
+        pin_tag(&ref, tag, sizeof tag);
+        body = json_pack("{s:s, s:s, s:s}", "hash", api_str(image, "hash"),
+                         "tag", tag, "keep", "cache");
+        e = start_on(c, NULL, body, em);
+        json_decref(body);
+    }
+    if (e == ERR_OK && strcmp(api_str(image, "state"), "complete") != 0)
+        cli_note(c, "The node fetches it now; `firn transfers` shows how far.");
+    json_decref(image);
+    return cli_result(e, em, "images pin %s", opts_arg(o, 0));
+}
+
+enum err cmd_images_unpin(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
+{
+    char tag[2 * IMAGE_REF_SIZE + 16];
+    json_t *image = NULL;
+    struct image_ref ref;
+    enum err e = find_image(c, o, &ref, &image, em);
+
+    if (e == ERR_OK) {
+        struct thing t = {
+            .method = "DELETE", .prefix = "/api/v1/tags/", .name = tag};
+
+        pin_tag(&ref, tag, sizeof tag);
+        e = thing_call(c, &t, NULL, NULL, em);
+        if (e == ERR_NOT_FOUND)
+            err_set(em, "it is not pinned on this machine");
+    }
+    json_decref(image);
+    return cli_result(e, em, "images unpin %s", opts_arg(o, 0));
+}
 
 /* ---- firn images ls ---------------------------------------------------------*/
 

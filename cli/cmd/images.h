@@ -25,18 +25,6 @@ struct image_ref {
 ERR_RESULT enum err image_ref_read(const char *text, const char *version,
                                    struct image_ref *out, struct errmsg *em);
 
-/* "latest" cannot be added, set or deleted: ERR_INVALID. */
-ERR_RESULT enum err image_ref_check(const char *version, struct errmsg *em);
-
-/* The path of an image, for the caller to clear. */
-void image_path(struct path *p, const char *name, const char *version,
-                const char *suffix);
-
-/* The image of exactly this name, for the caller to drop; without a version the
- * newest one. ERR_NOT_FOUND, and as api_call() */
-ERR_RESULT enum err image_ask(struct cli *c, const struct image_ref *ref,
-                              json_t **out, struct errmsg *em);
-
 /* The same. A name in upper or lower case that nothing has is replaced in `ref` by the
  * one that there is.
  *   ERR_NOT_FOUND  `em` names what is similar */
@@ -65,12 +53,6 @@ void image_disk_url(struct path *p, const char *base, const json_t *image,
  * of its `file` says so. `file` may be "". */
 void image_warn_if_archive(const struct cli *c, const json_t *image,
                            const char *file);
-
-/* The names of the nodes that have read this version in the last day, joined by commas
- * and cut at `size`. `hash` (or NULL) selects the readers of that content, or with
- * `is_other` those of any other content. False: there are none. */
-bool image_readers(const json_t *image, const char *hash, bool is_other,
-                   char *out, size_t size);
 
 /* As image_find(), for `firn get`: a file like "debian-12.4.qcow2". */
 ERR_RESULT enum err image_source(struct cli *c, struct image_ref *ref,

@@ -15,10 +15,10 @@
 #include <unistd.h>
 
 #include "base/addr.h"
-#include "cli/cmd/secret.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
+#include "cli/util/secret.h"
 #include "cli/util/table.h"
 
 #define SESSION_PATH "/api/v1/session"

@@ -10,8 +10,10 @@
 #include "cli/cmd/transfers.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
+#include "cli/util/human.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
+#include "cli/util/when.h"
 
 /* ---- health ---------------------------------------------------------------*/
 

@@ -9,8 +9,10 @@
 #include "cli/cmd/peers.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
+#include "cli/util/human.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
+#include "cli/util/when.h"
 
 /* ---- tables ---- */
 

@@ -10,10 +10,12 @@
 #include "cli/cmd/transfers.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
-#include "cli/util/files.h"
+#include "cli/util/human.h"
 #include "cli/util/opts.h"
+#include "cli/util/output.h"
 #include "cli/util/progress.h"
 #include "cli/util/table.h"
+#include "cli/util/when.h"
 
 /* ---- a transfer from its JSON ---- */
 

@@ -7,8 +7,8 @@
 #include <time.h>
 
 #include "cli/util/cli.h"
-#include "cli/util/files.h"
 #include "cli/util/opts.h"
+#include "cli/util/output.h"
 #include "cli/util/table.h"
 
 /* ---- output ---- */

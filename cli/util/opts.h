@@ -1,15 +1,12 @@
-/* Texts that users type and read: options, hashes, speeds, sizes, times.
+/* The parser of the command line.
  *
  * Thread: any. */
 #pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
-#include <stdint.h>
 
 #include "base/err.h"
-
-/* ---- options ---- */
 
 /* The completions that the shell offers for an argument or a value. */
 enum opt_complete {
@@ -76,41 +73,3 @@ ERR_RESULT enum err opts_number(const struct opts *o, const char *name,
 /* Is it a hash as users write it: 64 hexadecimal digits, or 52 letters of
  * base32? */
 bool text_is_hash(const char *text);
-
-/* ---- speeds ---- */
-
-/* "10MB/s", "1.5MiB/s", "500kB", "8000000": bytes per second, the "/s" may be
- * left out; "none" and "0" are no limit.
- *   ERR_INVALID  `em` says what is allowed */
-ERR_RESULT enum err rate_parse(const char *text, uint64_t *bytes_per_s,
-                               struct errmsg *em);
-
-/* ---- sizes and durations ---- */
-
-#define HUMAN_SIZE 24 /* longest text with the NUL */
-
-/* "0 B", "1023 B", "1.00 KiB", "976 KiB", "1.50 GiB". Rounds down, so that a
- * part is never shown as the whole. */
-void human_size(uint64_t bytes, char out[static HUMAN_SIZE]);
-
-/* The same per second: "310 MiB/s". */
-void human_rate(uint64_t bytes_per_s, char out[static HUMAN_SIZE]);
-
-/* "0:07", "12:05", "3:02:01", from a day on "2 d 3 h". */
-void human_duration(uint64_t seconds, char out[static HUMAN_SIZE]);
-
-/* Whole percent, rounded down: 100 only when `part` is all of `whole`, also
- * when both are 0. */
-unsigned human_percent(uint64_t part, uint64_t whole);
-
-/* ---- times ---- */
-
-/* Milliseconds since 1970-01-01T00:00:00Z of "2026-11-20T10:11:12.345Z"; the
- * fraction may be absent. False when it is not such a time. */
-bool when_parse(const char *text, uint64_t *out_ms);
-
-/* The same of an HTTP date, "Fri, 20 Nov 2026 10:11:12 GMT". */
-bool when_parse_http(const char *text, uint64_t *out_ms);
-
-/* The time since `text`, as human_duration(); "-" when `text` is no time. */
-void when_ago(const char *text, char out[static HUMAN_SIZE]);

@@ -1,7 +1,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/util/opts.h"
+#include "cli/util/human.h"
 #include "cli/util/progress.h"
 #include "cli/util/table.h"
 

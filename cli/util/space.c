@@ -12,7 +12,7 @@
 #include "base/addr.h"
 #include "base/file_tree.h"
 #include "cli/cmd/transfers.h"
-#include "cli/util/opts.h"
+#include "cli/util/human.h"
 
 /* GET /storage reads every row of the store. For less than this it is cheaper to let
  * the transfer fail. */

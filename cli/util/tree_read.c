@@ -14,9 +14,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/cmd/collections.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
+#include "cli/util/tree_read.h"
 
 struct tree_item {
     struct manifest_entry entry; /* its path is the end of `source` */

@@ -1,4 +1,4 @@
-#include "cli/util/opts.h"
+#include "cli/util/human.h"
 #include "test.h"
 
 static void check_size(uint64_t bytes, const char *want)

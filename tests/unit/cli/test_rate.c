@@ -1,4 +1,4 @@
-#include "cli/util/opts.h"
+#include "cli/util/human.h"
 #include "test.h"
 
 TEST(rate, is_read_as_people_write_it)

@@ -1,4 +1,4 @@
-#include "cli/util/files.h"
+#include "cli/util/text_in.h"
 
 #include <string.h>
 

@@ -6,8 +6,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "cli/cmd/collections.h"
 #include "cli/util/opts.h"
+#include "cli/util/tree_read.h"
 #include "test.h"
 
 /* Each test has a folder of its own, in which it runs. */

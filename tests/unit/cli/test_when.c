@@ -1,5 +1,5 @@
 #include "base/clock.h"
-#include "cli/util/opts.h"
+#include "cli/util/when.h"
 #include "test.h"
 
 static uint64_t parsed(const char *text)

@@ -1,10 +1,9 @@
-/* Files that are sent to the node, files that are written, text in other
- * encodings, and standard output. */
+#include "cli/util/outfile.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,102 +12,9 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "cli/util/cli.h"
-#include "cli/util/files.h"
+#include "cli/util/output.h"
 
-/* ---- input ---- */
-
-enum { STALL_S = 300 }; /* a node may be slow to flush gigabytes */
-
-static enum err fail_input(struct errmsg *em)
-{
-    int errnum = errno;
-
-    err_set(em, "%s", strerror(errnum));
-    return err_from_errno(errnum);
-}
-
-enum err infile_open(struct infile *f, const char *name, struct errmsg *em)
-{
-    struct stat st;
-
-    memset(f, 0, sizeof *f);
-    f->name = name;
-    f->em = em;
-    f->size = HTTP_SIZE_UNKNOWN;
-    f->fd = STDIN_FILENO;
-    if (strcmp(name, "-") != 0)
-        f->fd = open(name, O_RDONLY | O_CLOEXEC);
-    if (f->fd < 0 || fstat(f->fd, &st) != 0)
-        return fail_input(em);
-    if (S_ISDIR(st.st_mode)) {
-        err_set(em, "is a directory; name the files in it");
-        return ERR_IO;
-    }
-    if (S_ISREG(st.st_mode)) {
-        off_t at = lseek(f->fd, 0, SEEK_CUR);
-
-        /* Standard input may be a file that was read in part. Of a file
-         * that says it is empty only reading tells: /proc is full of them. */
-        if (st.st_size > at)
-            f->size = (uint64_t)(st.st_size - at);
-        (void)!posix_fadvise(f->fd, 0, 0, POSIX_FADV_SEQUENTIAL);
-    }
-    return ERR_OK;
-}
-
-void infile_close(struct infile *f)
-{
-    if (f->fd > STDIN_FILENO)
-        close(f->fd);
-}
-
-enum err infile_read(void *arg, void *out, size_t cap, size_t *len_out)
-{
-    struct infile *f = arg;
-    ssize_t n;
-
-    if (f->size != HTTP_SIZE_UNKNOWN && cap > f->size - f->done)
-        cap = (size_t)(f->size - f->done);
-    do {
-        n = cap > 0 ? read(f->fd, out, cap) : 0;
-    } while (n < 0 && errno == EINTR && !interrupt_seen());
-    if (n < 0 && errno == EINTR)
-        return ERR_CANCELLED;
-    if (n < 0)
-        return fail_input(f->em);
-    if (n == 0 && f->size != HTTP_SIZE_UNKNOWN && f->done < f->size) {
-        err_set(f->em, "became shorter while it was read");
-        return ERR_TRUNCATED;
-    }
-    f->done += (uint64_t)n;
-    *len_out = (size_t)n;
-    if (f->count != NULL)
-        atomic_fetch_add(f->count, (uint64_t)n);
-    progress_update(&f->bar, f->done, f->size, clock_mono_ms());
-    return ERR_OK;
-}
-
-enum err infile_put(struct cli *c, struct infile *f, const char *path,
-                    struct http_reply *out, struct errmsg *em)
-{
-    struct http_request rq = {.method = "PUT",
-                              .path = path,
-                              .read = infile_read,
-                              .size = f->size,
-                              .arg = f,
-                              .stall_s = STALL_S};
-    enum err e;
-
-    f->em = em;
-    progress_start(&f->bar, f->count == NULL && cli_shows_progress(c), f->name,
-                   0, f->size, clock_mono_ms());
-    e = http_send(c->http, &rq, out, em);
-    progress_end(&f->bar);
-    return e;
-}
-
-/* ---- output: the target ---- */
+/* ---- the target ---- */
 
 /*   1. find_target: what the path leads to, links followed
  *   2. open_temp: a file beside it, with mode and owner of the old one; or,
@@ -179,7 +85,7 @@ static bool is_stdout(const struct stat *st)
            out.st_ino == st->st_ino;
 }
 
-/* ---- output: the temporary file ---- */
+/* ---- the temporary file ---- */
 
 /* "dir/.name.XXXXXX.part" for "dir/name". */
 static char *temp_name(const char *name)
@@ -329,7 +235,7 @@ bool outfile_is_stdout(const struct outfile *f)
     return f->fd == STDOUT_FILENO;
 }
 
-/* ---- output: writing ---- */
+/* ---- writing ---- */
 
 static enum err write_all(int fd, const void *bytes, size_t len,
                           const char *name, struct errmsg *em)
@@ -356,7 +262,7 @@ enum err outfile_write(struct outfile *f, const void *bytes, size_t len,
                      f->name != NULL ? f->name : "the output", em);
 }
 
-/* ---- output: the end ---- */
+/* ---- the end ---- */
 
 /* Take the room for `size` bytes; a file that cannot have it is as before. */
 static enum err reserve_room(const struct outfile *f, off_t size,
@@ -454,7 +360,7 @@ void outfile_abort(struct outfile *f)
     clear_outfile(f);
 }
 
-/* ---- output: filled by a request ---- */
+/* ---- filled by a request ---- */
 
 enum err sink_open(struct sink *s, struct cli *c, const char *path,
                    struct errmsg *em)
@@ -498,165 +404,4 @@ enum err sink_end(struct sink *s, enum err e, struct errmsg *em)
         return outfile_commit(&s->out, em);
     outfile_abort(&s->out);
     return e;
-}
-
-/* ---- text in other encodings ---- */
-
-#define NO_CHARACTER 0xff
-
-/* The ways a text may begin. A longer mark stands before its own beginning. */
-struct beginning {
-    const char *encoding;
-    size_t unit;     /* bytes of the smallest character */
-    size_t len;      /* bytes to look at */
-    uint8_t b[4];    /* with ANY_ASCII in place of a character */
-    size_t mark_len; /* bytes of the mark, to pass over */
-};
-
-#define ANY_ASCII 1
-
-static const struct beginning beginnings[] = {
-    {"UTF-8", 1, 3, {0xef, 0xbb, 0xbf}, 3},
-    {"UTF-32LE", 4, 4, {0xff, 0xfe, 0, 0}, 4},
-    {"UTF-32BE", 4, 4, {0, 0, 0xfe, 0xff}, 4},
-    {"UTF-16LE", 2, 2, {0xff, 0xfe}, 2},
-    {"UTF-16BE", 2, 2, {0xfe, 0xff}, 2},
-    {"UTF-32LE", 4, 4, {ANY_ASCII, 0, 0, 0}, 0},
-    {"UTF-32BE", 4, 4, {0, 0, 0, ANY_ASCII}, 0},
-    {"UTF-16LE", 2, 2, {ANY_ASCII, 0}, 0},
-    {"UTF-16BE", 2, 2, {0, ANY_ASCII}, 0},
-    {"UTF-8", 1, 0, {0}, 0},
-};
-
-void text_in_init(struct text_in *t, http_read_fn *read, void *arg)
-{
-    t->read = read;
-    t->arg = arg;
-    t->len = t->unit = 0;
-    t->is_over = false;
-}
-
-void text_in_clear(struct text_in *t)
-{
-    if (t->unit > 1)
-        iconv_close(t->conv);
-    t->unit = 0;
-}
-
-static enum err read_more(struct text_in *t)
-{
-    size_t len = 0;
-    enum err e = t->read(t->arg, t->raw + t->len, sizeof t->raw - t->len, &len);
-
-    if (e == ERR_OK) {
-        t->is_over = len == 0;
-        t->len += len;
-    }
-    return e;
-}
-
-static void drop_front(struct text_in *t, size_t len)
-{
-    t->len -= len;
-    memmove(t->raw, t->raw + len, t->len);
-}
-
-static bool begins_with(const struct text_in *t, const struct beginning *b)
-{
-    if (t->len < b->len)
-        return false;
-    for (size_t i = 0; i < b->len; i++) {
-        uint8_t c = t->raw[i];
-
-        if (b->b[i] == ANY_ASCII ? c == 0 || c >= 0x80 : c != b->b[i])
-            return false;
-    }
-    return true;
-}
-
-static enum err find_encoding(struct text_in *t)
-{
-    const struct beginning *b = beginnings;
-    enum err e = ERR_OK;
-
-    while (e == ERR_OK && t->len < sizeof b->b && !t->is_over)
-        e = read_more(t);
-    if (e != ERR_OK)
-        return e;
-    while (!begins_with(t, b))
-        b++;
-    if (b->unit > 1) {
-        t->conv = iconv_open("UTF-8", b->encoding);
-        if (t->conv == (iconv_t)-1)
-            return ERR_UNSUPPORTED;
-    }
-    t->unit = b->unit;
-    drop_front(t, b->mark_len);
-    return ERR_OK;
-}
-
-/* Of what was read into `out`, as much as it takes; returns the bytes made. */
-static size_t decode(struct text_in *t, uint8_t *out, size_t cap)
-{
-    char *from = (char *)t->raw, *to = (char *)out;
-    size_t left = t->len, room = cap;
-    bool is_bad = iconv(t->conv, &from, &left, &to, &room) == (size_t)-1 &&
-                  (errno == EILSEQ || (errno == EINVAL && t->is_over)) &&
-                  room > 0;
-
-    if (is_bad) {
-        *to++ = (char)NO_CHARACTER;
-        left -= left < t->unit ? left : t->unit;
-    }
-    drop_front(t, t->len - left);
-    return (size_t)(to - (char *)out);
-}
-
-enum err text_in_read(void *arg, void *out, size_t cap, size_t *len_out)
-{
-    struct text_in *t = arg;
-    enum err e = t->unit == 0 ? find_encoding(t) : ERR_OK;
-
-    *len_out = 0;
-    if (e == ERR_OK && t->unit == 1 && t->len == 0)
-        return t->read(t->arg, out, cap, len_out);
-    if (e == ERR_OK && t->unit == 1) {
-        *len_out = t->len < cap ? t->len : cap;
-        memcpy(out, t->raw, *len_out);
-        drop_front(t, *len_out);
-        return ERR_OK;
-    }
-    while (e == ERR_OK && *len_out == 0 && (t->len > 0 || !t->is_over)) {
-        if (t->len < sizeof t->raw && !t->is_over)
-            e = read_more(t);
-        if (e == ERR_OK)
-            *len_out = decode(t, out, cap);
-    }
-    return e;
-}
-
-/* ---- standard output ---- */
-
-bool output_is_closed(void)
-{
-    struct pollfd p = {.fd = STDOUT_FILENO};
-
-    return poll(&p, 1, 0) == 1 && (p.revents & (POLLERR | POLLHUP)) != 0;
-}
-
-enum err output_error(void)
-{
-    enum err e = err_from_errno(errno);
-
-    return e == ERR_OK ? ERR_IO : e;
-}
-
-enum err output_flush(void)
-{
-    return fflush(stdout) == 0 ? ERR_OK : output_error();
-}
-
-void output_end(void)
-{
-    raise(SIGPIPE);
 }

@@ -1,7 +1,7 @@
 /* The supervisor is a subreaper: an orphaned descendant becomes its child, so neither setsid()
  * nor a double fork hides a process from it. It has its own process group and process name, so
  * that a signal for firn's group, or `killall firn`, does not reach it. */
-#include "cli/cmd/kv_supervisor.h"
+#include "cli/util/supervisor.h"
 
 #include <dirent.h>
 #include <errno.h>

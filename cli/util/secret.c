@@ -1,4 +1,4 @@
-#include "cli/cmd/secret.h"
+#include "cli/util/secret.h"
 
 #include <errno.h>
 #include <stdbool.h>

@@ -1,0 +1,124 @@
+#include "cli/util/human.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+
+/* ---- speeds ---- */
+
+#define MOST 1e18 /* more than any network carries, and a whole number */
+
+static bool factor_of(const char *unit, size_t len, double *out)
+{
+    static const struct {
+        const char *name;
+        double factor;
+    } units[] = {
+        {"", 1},          {"B", 1},      {"kB", 1e3},
+        {"KB", 1e3},      {"KiB", 1024}, {"MB", 1e6},
+        {"MiB", 1 << 20}, {"GB", 1e9},   {"GiB", 1 << 30},
+    };
+
+    for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
+        if (strlen(units[i].name) != len ||
+            memcmp(units[i].name, unit, len) != 0)
+            continue;
+        *out = units[i].factor;
+        return true;
+    }
+    return false;
+}
+
+enum err rate_parse(const char *text, uint64_t *bytes_per_s, struct errmsg *em)
+{
+    double number = 0, factor = 0;
+    char *unit;
+    size_t len;
+
+    if (strcmp(text, "none") == 0) {
+        *bytes_per_s = 0;
+        return ERR_OK;
+    }
+    number = strtod(text, &unit);
+    len = strlen(unit);
+    if (len >= 2 && strcmp(unit + len - 2, "/s") == 0)
+        len -= 2;
+    /* strtod also takes signs, spaces, "inf" and hexadecimal numbers. */
+    if (strspn(text, "0123456789.") == (size_t)(unit - text) && unit != text &&
+        factor_of(unit, len, &factor) && number * factor < MOST) {
+        *bytes_per_s = (uint64_t)(number * factor + 0.5);
+        return ERR_OK;
+    }
+    err_set(em, "\"%s\" is not a speed like 10MB/s, 500KiB/s or none", text);
+    return ERR_INVALID;
+}
+
+/* ---- sizes and durations ---- */
+
+static const char *const units[] = {"B",   "KiB", "MiB", "GiB",
+                                    "TiB", "PiB", "EiB"};
+
+/* `whole` of the unit and `frac` thousandths, cut to three digits. */
+static void print_three(uint64_t whole, unsigned frac, const char *unit,
+                        char out[static HUMAN_SIZE])
+{
+    if (whole < 10)
+        snprintf(out, HUMAN_SIZE, "%" PRIu64 ".%02u %s", whole, frac / 10,
+                 unit);
+    else if (whole < 100)
+        snprintf(out, HUMAN_SIZE, "%" PRIu64 ".%u %s", whole, frac / 100, unit);
+    else
+        snprintf(out, HUMAN_SIZE, "%" PRIu64 " %s", whole, unit);
+}
+
+void human_size(uint64_t bytes, char out[static HUMAN_SIZE])
+{
+    unsigned shift = 0;
+    uint64_t rest;
+
+    if (bytes < 1024) {
+        snprintf(out, HUMAN_SIZE, "%" PRIu64 " B", bytes);
+        return;
+    }
+    while (bytes >> shift >= 1024)
+        shift += 10;
+
+    /* Ten bits below the unit are enough for two decimals. */
+    rest = (bytes >> (shift - 10)) & 1023;
+    print_three(bytes >> shift, (unsigned)(rest * 1000 / 1024),
+                units[shift / 10], out);
+}
+
+void human_rate(uint64_t bytes_per_s, char out[static HUMAN_SIZE])
+{
+    char size[HUMAN_SIZE];
+
+    human_size(bytes_per_s, size);
+    snprintf(out, HUMAN_SIZE, "%.20s/s", size);
+}
+
+void human_duration(uint64_t seconds, char out[static HUMAN_SIZE])
+{
+    uint64_t s = seconds % 60, m = seconds / 60 % 60, h = seconds / 3600;
+
+    if (h >= 24)
+        snprintf(out, HUMAN_SIZE, "%" PRIu64 " d %" PRIu64 " h", h / 24,
+                 h % 24);
+    else if (h > 0)
+        snprintf(out, HUMAN_SIZE, "%" PRIu64 ":%02" PRIu64 ":%02" PRIu64, h, m,
+                 s);
+    else
+        snprintf(out, HUMAN_SIZE, "%" PRIu64 ":%02" PRIu64, m, s);
+}
+
+unsigned human_percent(uint64_t part, uint64_t whole)
+{
+    if (part >= whole)
+        return 100;
+    return (unsigned)((unsigned __int128)part * 100 / whole);
+}

@@ -1,0 +1,34 @@
+/* Sizes, rates and durations in the form that people read and type.
+ *
+ * Thread: any. */
+#pragma once
+
+#include <stdint.h>
+
+#include "base/err.h"
+
+/* ---- speeds ---- */
+
+/* "10MB/s", "1.5MiB/s", "500kB", "8000000": bytes per second, the "/s" may be
+ * left out; "none" and "0" are no limit.
+ *   ERR_INVALID  `em` says what is allowed */
+ERR_RESULT enum err rate_parse(const char *text, uint64_t *bytes_per_s,
+                               struct errmsg *em);
+
+/* ---- sizes and durations ---- */
+
+#define HUMAN_SIZE 24 /* longest text with the NUL */
+
+/* "0 B", "1023 B", "1.00 KiB", "976 KiB", "1.50 GiB". Rounds down, so that a
+ * part is never shown as the whole. */
+void human_size(uint64_t bytes, char out[static HUMAN_SIZE]);
+
+/* The same per second: "310 MiB/s". */
+void human_rate(uint64_t bytes_per_s, char out[static HUMAN_SIZE]);
+
+/* "0:07", "12:05", "3:02:01", from a day on "2 d 3 h". */
+void human_duration(uint64_t seconds, char out[static HUMAN_SIZE]);
+
+/* Whole percent, rounded down: 100 only when `part` is all of `whole`, also
+ * when both are 0. */
+unsigned human_percent(uint64_t part, uint64_t whole);

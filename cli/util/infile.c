@@ -1,0 +1,100 @@
+#include "cli/util/infile.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+
+enum { STALL_S = 300 }; /* a node may be slow to flush gigabytes */
+
+static enum err fail_input(struct errmsg *em)
+{
+    int errnum = errno;
+
+    err_set(em, "%s", strerror(errnum));
+    return err_from_errno(errnum);
+}
+
+enum err infile_open(struct infile *f, const char *name, struct errmsg *em)
+{
+    struct stat st;
+
+    memset(f, 0, sizeof *f);
+    f->name = name;
+    f->em = em;
+    f->size = HTTP_SIZE_UNKNOWN;
+    f->fd = STDIN_FILENO;
+    if (strcmp(name, "-") != 0)
+        f->fd = open(name, O_RDONLY | O_CLOEXEC);
+    if (f->fd < 0 || fstat(f->fd, &st) != 0)
+        return fail_input(em);
+    if (S_ISDIR(st.st_mode)) {
+        err_set(em, "is a directory; name the files in it");
+        return ERR_IO;
+    }
+    if (S_ISREG(st.st_mode)) {
+        off_t at = lseek(f->fd, 0, SEEK_CUR);
+
+        /* Standard input may be a file that was read in part. Of a file
+         * that says it is empty only reading tells: /proc is full of them. */
+        if (st.st_size > at)
+            f->size = (uint64_t)(st.st_size - at);
+        (void)!posix_fadvise(f->fd, 0, 0, POSIX_FADV_SEQUENTIAL);
+    }
+    return ERR_OK;
+}
+
+void infile_close(struct infile *f)
+{
+    if (f->fd > STDIN_FILENO)
+        close(f->fd);
+}
+
+enum err infile_read(void *arg, void *out, size_t cap, size_t *len_out)
+{
+    struct infile *f = arg;
+    ssize_t n;
+
+    if (f->size != HTTP_SIZE_UNKNOWN && cap > f->size - f->done)
+        cap = (size_t)(f->size - f->done);
+    do {
+        n = cap > 0 ? read(f->fd, out, cap) : 0;
+    } while (n < 0 && errno == EINTR && !interrupt_seen());
+    if (n < 0 && errno == EINTR)
+        return ERR_CANCELLED;
+    if (n < 0)
+        return fail_input(f->em);
+    if (n == 0 && f->size != HTTP_SIZE_UNKNOWN && f->done < f->size) {
+        err_set(f->em, "became shorter while it was read");
+        return ERR_TRUNCATED;
+    }
+    f->done += (uint64_t)n;
+    *len_out = (size_t)n;
+    if (f->count != NULL)
+        atomic_fetch_add(f->count, (uint64_t)n);
+    progress_update(&f->bar, f->done, f->size, clock_mono_ms());
+    return ERR_OK;
+}
+
+enum err infile_put(struct cli *c, struct infile *f, const char *path,
+                    struct http_reply *out, struct errmsg *em)
+{
+    struct http_request rq = {.method = "PUT",
+                              .path = path,
+                              .read = infile_read,
+                              .size = f->size,
+                              .arg = f,
+                              .stall_s = STALL_S};
+    enum err e;
+
+    f->em = em;
+    progress_start(&f->bar, f->count == NULL && cli_shows_progress(c), f->name,
+                   0, f->size, clock_mono_ms());
+    e = http_send(c->http, &rq, out, em);
+    progress_end(&f->bar);
+    return e;
+}
