@@ -1,5 +1,5 @@
-# Settings of firnd. Each has a default; docs/settings.md describes all of them.
-# firnd reads ~/.config/firn/firn.yaml or, if there is none, /etc/firn/firn.yaml.
+# Settings of firnd. Every setting has a default; see firn.yaml(5) or docs/settings.md.
+# firnd reads ~/.config/firn/firn.yaml or, if that is missing, /etc/firn/firn.yaml.
 # "firnd --check-config" checks the file.
 
 # data_dir: /var/lib/firn
@@ -9,7 +9,7 @@
 
 # http:
 #   listen: [127.0.0.1:8420, "[::1]:8420"]
-#   # Host names in requests through a proxy or a forwarded port:
+#   # Host names that clients use through a proxy or a forwarded port:
 #   allowed_hosts: [firn.example]
 #   max_upload_bytes: 0
 
@@ -25,7 +25,7 @@
 # discovery:
 #   # Known peers, as ID@ip:port, ID@host:port, ID or a ticket:
 #   static: []
-#   # Search the local network: with avahi-daemon, and with iroh's protocol:
+#   # Discover peers on the local network, with avahi-daemon and iroh's protocol:
 #   mdns: {enabled: true}
 #   lan: {enabled: true}
 #   dns: {enabled: false, domains: [example.org]}

@@ -187,10 +187,10 @@ static enum err parse_socket(const char *path, struct config_addrs *out,
                              struct errmsg *em)
 {
     if (*path != '/' || strlen(path) >= sizeof out->socket)
-        err_set(em, "%s needs a complete path of at most %zu bytes",
+        err_set(em, "%s needs an absolute path of at most %zu bytes",
                 SOCKET_PREFIX, sizeof out->socket - 1);
     else if (out->socket[0] != '\0')
-        err_set(em, "there is one %s at most", SOCKET_PREFIX);
+        err_set(em, "only one %s address is allowed", SOCKET_PREFIX);
     else {
         snprintf(out->socket, sizeof out->socket, "%s", path);
         return ERR_OK;
@@ -442,17 +442,18 @@ void config_allowed(const struct setting *s, char *out, size_t size)
         allowed_range(s, "a number", format_plain, out, size);
         break;
     case SETTING_SIZE:
-        allowed_range(s, "a size (as 16MiB)", value_format_size, out, size);
+        allowed_range(s, "a size (such as 16MiB)", value_format_size, out,
+                      size);
         break;
     case SETTING_DURATION:
-        allowed_range(s, "a duration (as 1500ms, 30s, 5m, 1h)",
+        allowed_range(s, "a duration (such as 1500ms, 30s, 5m, 1h)",
                       value_format_duration, out, size);
         break;
     case SETTING_CHOICE:
         allowed_choices(s, out, size);
         break;
     case SETTING_TEXT:
-        snprintf(out, size, s->min > 0 ? "a text, not empty" : "a text");
+        snprintf(out, size, s->min > 0 ? "a non-empty string" : "a string");
         break;
     case SETTING_ADDRS:
         snprintf(out, size, "%s %d of ip:port%s [ip]:port%s",
@@ -461,7 +462,7 @@ void config_allowed(const struct setting *s, char *out, size_t size)
                  s->takes_socket ? " or unix:/PATH" : "");
         break;
     case SETTING_TEXTS:
-        snprintf(out, size, "up to %d texts", CONFIG_MAX_TEXTS);
+        snprintf(out, size, "up to %d strings", CONFIG_MAX_TEXTS);
         break;
     }
 }
@@ -623,8 +624,8 @@ static void refuse_value(const struct setting *s, const char *text,
 
     config_allowed(s, allowed, sizeof allowed);
     show_text(text, false, shown);
-    err_set(em, "%s: '%s' is not allowed; it takes %s%s%s", s->name, shown,
-            allowed, why->text[0] != '\0' ? ": " : "", why->text);
+    err_set(em, "%s: '%s' is not allowed; the value must be %s%s%s", s->name,
+            shown, allowed, why->text[0] != '\0' ? ": " : "", why->text);
 }
 
 enum err config_set(struct config *c, const char *name, const char *text,
@@ -657,7 +658,7 @@ enum err config_format(const struct config *c, size_t at, struct buf *out)
     const struct setting *s = &config_settings[at];
     const char *field = (const char *)c + s->offset;
 
-    /* Only texts are secret; an empty one may be told. */
+    /* Only strings can be secret; an empty string is shown. */
     if (s->is_secret && **(const char *const *)(const void *)field != '\0')
         return buf_printf(out, "(hidden)");
     return value_format(s, field, out);
@@ -707,7 +708,7 @@ static bool takes_empty(const struct setting *s)
     }
 }
 
-/* A slip of the finger gets a line of its own. All others share one, the last:
+/* A probable typo gets its own warning. All other names share the last one:
  * Kubernetes sets eight for a service called "firn" with one port. */
 static void warn_of_variable(struct config_warnings *w, const char *var,
                              struct errmsg *unknown)
@@ -769,7 +770,7 @@ enum err config_read_env(struct config *c, const char *const *env,
     }
     if (e == ERR_OK && unknown.text[0] != '\0')
         err_set(&warnings->at[warnings->len++],
-                "environment variables that are no settings are ignored: %s",
+                "environment variables that are not settings are ignored: %s",
                 unknown.text);
     return e;
 }
@@ -782,7 +783,8 @@ enum err config_read_flag(struct config *c, const char *flag, struct errmsg *em)
     enum err e;
 
     if (strncmp(flag, "--", 2) != 0) {
-        err_set(em, "'%.60s' is no setting; settings are --name=value", flag);
+        err_set(em, "'%.60s' is not a setting; write settings as --name=value",
+                flag);
         return ERR_INVALID;
     }
     snprintf(key, sizeof key, "%.*s",
@@ -862,7 +864,7 @@ static enum err check_order(const char *low_name, uint64_t low,
     return ERR_INVALID;
 }
 
-/* Others need a token or a password. Without one, only a clear word opens the port. */
+/* A non-loopback address requires a token, a password or http.insecure. */
 static enum err check_exposure(const struct config *c, struct errmsg *em)
 {
     char text[ADDR_TEXT_SIZE];
@@ -875,10 +877,10 @@ static enum err check_exposure(const struct config *c, struct errmsg *em)
             continue;
         addr_format(a, text);
         err_set(em,
-                "http.listen: %s can be reached by others, and nobody can log "
-                "in there: start the node with 127.0.0.1 and run `firn passwd` "
-                "or `firn token new NAME` first, or set http.insecure=true if "
-                "all who reach it may read, add and delete everything",
+                "http.listen: %s is reachable from other machines, but no "
+                "password or token exists: start the node on 127.0.0.1 and run "
+                "`firn passwd` or `firn token new NAME` first, or set "
+                "http.insecure=true to give every client full access",
                 text);
         return ERR_INVALID;
     }
@@ -893,8 +895,10 @@ static enum err check_labels(const struct config_texts *t, struct errmsg *em)
         if (key > 0 && key <= 64 && t->at[i][key] == '=' &&
             strlen(t->at[i]) < 300 && utf8_is_text(t->at[i], strlen(t->at[i])))
             continue;
-        err_set(em, "node.labels: '%.80s' is no label; KEY=VALUE is expected",
-                t->at[i]);
+        err_set(
+            em,
+            "node.labels: '%.80s' is not a label; a label must be KEY=VALUE",
+            t->at[i]);
         return ERR_INVALID;
     }
     return ERR_OK;

@@ -15,17 +15,17 @@
 #include "transfers/transfers.h"
 
 /* The settings of the node: one table (config_table.c) of name, type, default,
- * range and help line; values read from it by four sources, each stronger
- * than the one before:
+ * range and help line; values come from four sources, each of which overrides
+ * the previous one:
  *
  *     cluster   firn config set --all log.level=debug (shared_settings.h)
  *     file      http: {listen: 127.0.0.1:8420}   or   http.listen: ...
  *     variable  FIRN_HTTP_LISTEN=127.0.0.1:8420
  *     flag      --http.listen=127.0.0.1:8420
  *
- * An unknown name or a bad value is refused, with where it stands, what it is
- * and what would be allowed. An unknown variable is only a warning: others
- * write into the environment as well, as Kubernetes does for each service.
+ * An unknown name or an invalid value is rejected; the message gives its location
+ * and the allowed values. An unknown variable causes only a warning, because other
+ * programs, such as Kubernetes, also write to the environment.
  *
  * Thread: a loaded config is constant; any thread may read it. */
 #define CONFIG_MAX_ADDRS 8
@@ -138,10 +138,9 @@ struct config {
 
     uint64_t metrics_max_peers;
 
-    bool has_tokens; /* no setting: others can log in, with a token or a
-                        password */
-    bool is_alone;   /* no setting: the node has no part in the documents of the
-                      cluster */
+    bool has_tokens; /* not a setting: a token or a password exists */
+    bool
+        is_alone; /* not a setting: the node does not join the cluster documents */
 
     unsigned log_level;  /* enum log_level */
     unsigned log_format; /* enum log_format */
@@ -207,8 +206,7 @@ ERR_RESULT enum err config_read_yaml(struct config *c, const char *name,
                                      const char *text, size_t len,
                                      struct errmsg *em);
 
-/* Variables that were passed over, a line for each; those without room are
- * left out. */
+/* One warning for each ignored variable; warnings beyond the limit are dropped. */
 #define CONFIG_MAX_WARNINGS 8
 struct config_warnings {
     size_t len;
@@ -229,7 +227,7 @@ ERR_RESULT enum err config_read_flag(struct config *c, const char *flag,
 /* Add a warning for each value that contains "${NAME}" or "$(NAME)". */
 void config_warn_unexpanded(const struct config *c, struct config_warnings *w);
 
-/* What holds between settings, checked when all are read. */
+/* Check the constraints between settings, after all sources are read. */
 ERR_RESULT enum err config_check(const struct config *c, struct errmsg *em);
 
 /* The value of a number; `field` is in a struct config. */

@@ -1,8 +1,11 @@
-/* The table of settings, and its help. Its order is the order of the reference page.
+/* The table of settings and the help generated from it. The reference page lists
+ * the settings in table order, so the settings of a group must be adjacent.
  *
- * To add a setting: a field in struct config, or in the config struct of the module
- * that uses it, and a line here. Then: firnd --help-settings=markdown
- * >docs/settings.md */
+ * To add a setting, add a field to struct config (or to the config struct of the
+ * module that uses it) and a row here. Then regenerate the reference page:
+ *
+ *     firnd --help-settings=markdown >docs/settings.md
+ */
 #include "server/config/config.h"
 
 #include <string.h>
@@ -14,7 +17,7 @@
 #define MINUTE (60 * SECOND)
 #define HOUR (60 * MINUTE)
 
-/* What all types have in common. */
+/* The fields common to all types. */
 #define SETTING(name_, type_, field, initial_, help_)                          \
     .name = name_, .type = type_, .offset = offsetof(struct config, field),    \
     .size = sizeof((struct config *)0)->field, .initial = initial_,            \
@@ -48,156 +51,155 @@
 
 const struct setting config_settings[] = {
     REQUIRED_TEXT("data_dir", data_dir, "~/.local/share/firn",
-                  "directory of the key, the database and the blobs; the "
-                  "default of root is /var/lib/firn"),
+                  "directory that holds the node key, the database and the "
+                  "blobs; for root, the default is /var/lib/firn"),
     TEXT("node.name", node_name, "",
-         "name of the node shown to people; empty: the name of the machine"),
+         "display name of the node; empty: the host name"),
     TEXTS("node.labels", node_labels, "",
-          "labels of this machine, as site=berlin,rack=a, by which copies of "
-          "images are placed"),
+          "labels that control the placement of image replicas, such as "
+          "site=berlin,rack=a"),
 
-    LISTEN("http.listen", http_listen, "127.0.0.1:8420",
-           "addresses that serve REST and the dashboard; port 0: the system "
-           "chooses a port. unix:/PATH is a Unix socket: who may open the file "
-           "may do everything. Where systemd makes a directory for the node "
-           "(RuntimeDirectory=), the default has a socket in it too"),
+    LISTEN(
+        "http.listen", http_listen, "127.0.0.1:8420",
+        "addresses that serve the REST API and the dashboard; port 0: the "
+        "system chooses a port. unix:/PATH is a Unix socket, which gives full "
+        "access to anyone who can open it. If systemd provides a "
+        "RuntimeDirectory=, the default includes a socket in that directory"),
     BOOL("http.insecure", http_insecure, "false",
-         "serve addresses in http.listen that other machines can reach without "
-         "TLS and, until there is a password, without a login; false: both are "
-         "needed there"),
+         "serve the non-loopback addresses in http.listen without TLS and, "
+         "until a password is set, without a login; false: these addresses "
+         "require TLS and a login"),
     BOOL("http.local_trust", http_local_trust, "false",
-         "let everybody on this machine use the loopback addresses in "
-         "http.listen without a login, also when there is a password. With a "
-         "proxy on this machine that is everybody whom the proxy lets in"),
+         "allow access to the loopback addresses in http.listen without a "
+         "login, even if a password is set. This includes every client of a "
+         "proxy that runs on the same machine"),
     DURATION("http.session_timeout", http_session_timeout_ms, "12h", SECOND,
              30 * 24 * HOUR,
-             "end a login in a browser that was not used for this long"),
+             "end a browser session that has been idle for this long"),
     TEXT("http.tls_cert", http_tls_cert, "",
-         "file with the certificate for TLS in PEM, and those of its issuers; "
-         "empty: the node makes its own"),
+         "PEM file with the TLS certificate and its issuer chain; empty: the "
+         "node generates a self-signed certificate"),
     TEXT("http.tls_key", http_tls_key, "",
-         "file with the key of http.tls_cert in PEM; empty: the same file"),
+         "PEM file with the private key for http.tls_cert; empty: the key is "
+         "in the certificate file"),
     INT("http.threads", http_threads, "4", 1, 64,
         "number of HTTP threads for each address in http.listen"),
     INT("http.max_connections", http_max_connections, "4096", 8, 1000000,
         "maximum number of HTTP connections for each address in http.listen; "
-        "above it a new connection closes the one that was idle for the "
-        "longest time"),
+        "at the limit, a new connection replaces the one that has been idle "
+        "longest"),
     INT("http.max_connections_per_ip", http_max_connections_per_ip, "2048", 1,
         1000000,
-        "maximum number of HTTP connections from one client address; above "
-        "it a new connection closes the one that was idle for the longest "
-        "time"),
+        "maximum number of HTTP connections from one client address; at the "
+        "limit, a new connection replaces the one that has been idle longest"),
     INT("http.max_idle_connections", http_max_idle_connections, "256", 0,
         1000000,
-        "number of open HTTP connections above which each one is closed "
-        "after its answer, because an idle connection keeps its buffer"),
+        "number of open HTTP connections above which the node closes each "
+        "connection after its response, to free the buffer"),
     SIZE("http.connection_memory", http_connection_memory, "128KiB", 64 * KIB,
          16 * MIB,
-         "size of the buffer of an HTTP connection; a larger buffer makes "
-         "uploads faster"),
+         "buffer size of each HTTP connection; a larger buffer makes uploads "
+         "faster"),
     DURATION("http.idle_timeout", http_idle_timeout_ms, "1m", SECOND, HOUR,
-             "close an HTTP connection that receives no complete request, or "
-             "no more data of a body, for this long"),
+             "close an HTTP connection if no complete request, or no further "
+             "body data, arrives for this long"),
     DURATION("http.request_timeout", http_request_timeout_ms, "30s", SECOND,
              24 * HOUR,
-             "answer a request with 504 if the node needs longer than this"),
-    DURATION("http.drain_timeout", http_drain_timeout_ms, "10s", 0, HOUR,
-             "time that running HTTP requests get to finish when the node "
-             "stops"),
+             "respond with status 504 if a request takes longer than this"),
+    DURATION(
+        "http.drain_timeout", http_drain_timeout_ms, "10s", 0, HOUR,
+        "time allowed for running HTTP requests to finish when the node stops"),
     TEXTS("http.allowed_hosts", http_allowed_hosts, "",
-          "names that requests may have in Host, besides localhost and the "
+          "names accepted in the Host header, in addition to localhost and the "
           "addresses of this machine"),
     TEXTS("http.allowed_origins", http_allowed_origins, "",
-          "origins (https://host:port) of other web sites whose pages may "
-          "use this node"),
+          "origins (https://host:port) of other websites that may send "
+          "requests to this node"),
     SIZE("http.max_upload_bytes", http_max_upload_bytes, "0", 0, UINT64_MAX,
-         "refuse uploads over HTTP that are larger than this; 0: no limit"),
+         "maximum size of an HTTP upload; 0: no limit"),
     SIZE("http.max_json_bytes", http_max_json_bytes, "64KiB", KIB, 16 * MIB,
-         "refuse JSON bodies that are larger than this"),
+         "maximum size of a JSON request body"),
 
     SIZE("audit.max_bytes", audit_max_bytes, "32MiB", 64 * KIB, 64 * GIB,
-         "size of the record of who changed what (`firn audit`); the oldest "
-         "lines are deleted when it is reached"),
+         "maximum size of the audit log (`firn audit`); at the limit, the "
+         "oldest records are deleted"),
 
     INT("events.history", events_history, "16384", 64, 1000000,
         "number of events kept for clients that reconnect"),
     INT("events.max_clients", events_max_clients, "2048", 1, 100000,
         "maximum number of open event streams"),
     SIZE("events.backlog", events_backlog, "1MiB", 16 * KIB, 64 * MIB,
-         "disconnect the client of an event stream when this many bytes wait "
+         "disconnect an event stream client when this many bytes are queued "
          "for it"),
     DURATION("events.heartbeat", events_heartbeat_ms, "15s", SECOND, HOUR,
-             "interval between comment lines on an event stream, which show "
-             "that it still works"),
+             "interval between keep-alive comments on an event stream"),
 
     BOOL("p2p.enabled", p2p_enabled, "true",
-         "connect to other nodes; false: no UDP socket and no discovery, "
-         "blobs and tags are served over HTTP only"),
+         "connect to other nodes; false: the node opens no UDP socket, runs no "
+         "discovery, and serves blobs and tags over HTTP only"),
     ADDRS("p2p.listen", p2p_listen, "0.0.0.0:8421,[::]:8421", 1,
-          "UDP addresses for other nodes; port 0: the system chooses a port"),
-    TEXTS(
-        "p2p.advertise", p2p_advertise, "",
-        "up to 8 addresses, as IP or IP:PORT, that come first in invitations, "
-        "tickets and node records, such as the public address behind 1:1 NAT"),
+          "UDP addresses on which the node accepts connections from other "
+          "nodes; port 0: the system chooses a port"),
+    TEXTS("p2p.advertise", p2p_advertise, "",
+          "up to 8 addresses (IP or IP:PORT) to list first in invitations, "
+          "tickets and node records, such as the public address of a node "
+          "behind 1:1 NAT"),
     BOOL("p2p.port_mapping", p2p_port_mapping, "false",
-         "ask the router by UPnP for a port that leads to this node"),
+         "request a port mapping from the router through UPnP"),
     CHOICE("p2p.congestion", quic.cc, "cubic", "cubic|bbr",
-           "algorithm of congestion control for data sent to other nodes: bbr "
-           "is faster on paths that lose packets without being full, but "
-           "shares a path badly with other programs"),
+           "congestion control algorithm for data sent to other nodes; bbr is "
+           "faster on paths with random packet loss, but is less fair to other "
+           "traffic"),
     BOOL("p2p.bbr_on_lossy_paths", quic.bbr_on_lossy, "true",
-         "with p2p.congestion=cubic: use bbr, and two connections for each "
-         "transfer, to addresses to which packets got lost in the last hour "
-         "although the path was not full, or a round trip took 100 ms or more"),
+         "with p2p.congestion=cubic, use bbr and two connections per transfer "
+         "on lossy or long paths. A path qualifies if, in the last hour, it "
+         "lost packets without being congested or had a round-trip time of 100 "
+         "ms or more"),
     DURATION("p2p.idle_timeout", quic.idle_timeout_ms, "30s", SECOND, HOUR,
-             "close a QUIC connection on which nothing was received for this "
-             "long"),
+             "close a QUIC connection that has received nothing for this long"),
     DURATION("p2p.keep_alive", quic.keep_alive_ms, "10s", 0, HOUR,
-             "send a ping on a QUIC connection that was silent for this "
+             "send a ping on a QUIC connection that has been idle for this "
              "long; 0: never"),
     DURATION("p2p.handshake_timeout", quic.handshake_timeout_ms, "10s", SECOND,
-             10 * MINUTE,
-             "give up the handshake of a QUIC connection after this time"),
+             10 * MINUTE, "abort a QUIC handshake that takes longer than this"),
     INT("p2p.max_connections", quic.max_conns, "1024", 1, 100000,
         "maximum number of QUIC connections, incoming and outgoing"),
     INT("p2p.max_connections_per_ip", quic.max_conns_per_ip, "256", 1, 100000,
         "maximum number of incoming QUIC connections from one IP address"),
     INT("p2p.retry_above", quic.retry_above, "64", 0, 100000,
-        "number of unfinished incoming handshakes above which a new client "
-        "must first prove its address"),
+        "number of pending incoming handshakes above which a new client must "
+        "validate its address (QUIC Retry)"),
     INT("p2p.max_streams", quic.max_streams, "100", 1, 65535,
         "maximum number of streams that a peer may open on one QUIC "
         "connection"),
     SIZE("p2p.stream_window", quic.stream_window, "2MiB", 16 * KIB, GIB,
          "initial receive window of a QUIC stream"),
     SIZE("p2p.max_stream_window", quic.max_stream_window, "8MiB", 16 * KIB, GIB,
-         "largest receive window of a QUIC stream"),
+         "maximum receive window of a QUIC stream"),
     SIZE("p2p.connection_window", quic.conn_window, "4MiB", 16 * KIB, GIB,
          "initial receive window of a QUIC connection"),
     SIZE("p2p.max_connection_window", quic.max_conn_window, "16MiB", 16 * KIB,
-         GIB, "largest receive window of a QUIC connection"),
+         GIB, "maximum receive window of a QUIC connection"),
     SIZE("p2p.max_udp_payload", quic.max_udp_payload, "65000", 1200, 65527,
-         "largest datagram that path MTU discovery tries"),
-    SIZE("p2p.socket_buffer", quic.socket_buffer, "8MiB", 64 * KIB, GIB,
-         "size of the kernel buffers of each UDP socket, one for each "
-         "direction"),
+         "largest datagram size that path MTU discovery probes"),
+    SIZE(
+        "p2p.socket_buffer", quic.socket_buffer, "8MiB", 64 * KIB, GIB,
+        "size of the kernel send buffer and receive buffer of each UDP socket"),
 
     INT("peers.max_links", peers.max_links, "32", 4, 1000,
-        "number of peers to which the node connects automatically, besides "
-        "those that an operator added"),
+        "number of peers to which the node connects automatically, in addition "
+        "to those that an operator added"),
     DURATION("peers.ping_interval", peers.ping_ms, "4s", 100, HOUR,
-             "send a ping to a peer that was silent for this long; a large "
+             "send a ping to a peer that has been idle for this long; a large "
              "cluster uses longer intervals"),
     DURATION("peers.dead_after", peers.dead_ms, "12s", 200, HOUR,
-             "close the connection to a peer from which nothing was received "
-             "for this long"),
+             "disconnect a peer that has sent nothing for this long"),
     DURATION("peers.retry_max", peers.retry_max_ms, "8s", 500, HOUR,
-             "longest pause between two attempts to connect to a peer"),
+             "maximum backoff between attempts to connect to a peer"),
     DURATION("peers.connect_timeout", peers.dial_ms, "5s", 100, 10 * MINUTE,
-             "give up an attempt to connect to a peer after this time"),
+             "abort an attempt to connect to a peer after this time"),
     DURATION("peers.forget_after", peers.forget_ms, "168h", MINUTE, 8760 * HOUR,
-             "delete a peer that was neither connected nor discovered for "
+             "forget a peer that has been neither connected nor discovered for "
              "this long"),
     BOOL("peers.reconnect", peers.is_reconnect_on, "true",
          "connect to known peers automatically; false: only on request"),
@@ -205,162 +207,169 @@ const struct setting config_settings[] = {
              "interval at which the node publishes its links to other nodes; "
              "a large cluster uses longer intervals"),
 
-    TEXTS(
-        "discovery.static", discovery_static, "",
-        "peers that are always known: ID@ip:port, ID@host:port, ID, or a "
-        "ticket. host:port without an id means all nodes at the addresses of "
-        "that name that have the same cluster.secret; without a secret, those "
-        "that have none either and a private address"),
+    TEXTS("discovery.static", discovery_static, "",
+          "fixed list of peers, each as ID@ip:port, ID@host:port, ID or a "
+          "ticket. host:port without an id matches every node at the addresses "
+          "of that host that has the same cluster.secret. If no secret is set, "
+          "it matches nodes that have no secret and a private address"),
     BOOL("discovery.mdns.enabled", discovery_mdns_enabled, "true",
-         "find peers on the local network through avahi-daemon, and let them "
-         "find this node"),
+         "discover peers and announce this node on the local network through "
+         "avahi-daemon"),
     BOOL("discovery.lan.enabled", discovery_lan_enabled, "true",
-         "find stock iroh endpoints on the local network by iroh's "
-         "multicast, and let them find this node"),
+         "discover stock iroh endpoints and announce this node on the local "
+         "network through iroh's multicast protocol"),
     INT("discovery.lan.port", discovery_lan_port, "5353", 1, 65535,
-        "UDP port of iroh's multicast"),
+        "UDP port of iroh's multicast protocol"),
     BOOL("discovery.dns.enabled", discovery_dns_enabled, "false",
-         "look up addresses of known node ids in the DNS"),
+         "look up the addresses of known node ids in DNS"),
     TEXTS("discovery.dns.domains", discovery_dns_domains, "",
-          "domains in which the DNS has node ids, as _iroh.<id>.<domain>"),
+          "domains in which to look up node ids, as _iroh.<id>.<domain>"),
     ADDRS("discovery.dns.servers", discovery_dns_servers, "", 0,
-          "DNS servers that are asked for node ids; empty: those of the "
-          "system"),
+          "DNS servers to query for node ids; empty: the system's servers"),
     BOOL("discovery.exchange.enabled", peers.is_exchange_on, "true",
-         "tell peers about other peers, and use what they tell"),
+         "exchange the addresses of known nodes with peers"),
 
     TEXT("discovery.dns.publish", discovery_dns_publish, "",
-         "domain into which the node writes its addresses, at "
-         "_iroh.<id>.<domain>; others find them by discovery.dns.domains"),
+         "domain in which the node publishes its addresses, as "
+         "_iroh.<id>.<domain>; other nodes find them through "
+         "discovery.dns.domains"),
     ADDRS("discovery.dns.update_server", discovery_dns_update_server, "", 0,
-          "DNS server that takes them (RFC 2136)"),
+          "DNS server that accepts the dynamic updates (RFC 2136) for "
+          "discovery.dns.publish"),
     TEXT("discovery.dns.update_key", discovery_dns_update_key, "",
-         "file with the key for it, as `tsig-keygen` prints it"),
+         "file with the TSIG key for dynamic updates, in the format of "
+         "`tsig-keygen`"),
     SECRET("cluster.secret", cluster_secret, "",
-           "nodes with the same secret share documents of the cluster, such as "
-           "metadata and node-state, everywhere; nodes without a secret "
-           "share them on the local network only. Set it in the file or the "
-           "environment, because other users can see flags"),
+           "nodes with the same secret share the cluster documents, such as "
+           "metadata and node-state, on any network; nodes without a secret "
+           "share them on the local network only. Set the secret in the file "
+           "or the environment, because other users can see flags"),
     INT("cluster.voters", cluster_voters, "3", 1, 5,
-        "number of members that vote on each change of the keys of firn kv: 1, "
-        "3 or 5. With fewer members there are fewer, always an odd number"),
+        "number of members that vote on changes to the keys of `firn kv`: 1, 3 "
+        "or 5. A smaller cluster has fewer voters, always an odd number"),
     DURATION("cluster.replace_after", cluster_replace_after_ms, "10m", SECOND,
              30 * 24 * HOUR,
-             "a voter that is gone for this long gives its vote to another "
-             "member"),
+             "replace a voter with another member after the voter has been "
+             "offline for this long"),
     INT("cluster.max_feature_level", cluster_max_feature_level, "0", 0, 1000,
-        "keeps the cluster at this feature level, so that nodes of an older "
-        "version can still join and an upgrade can be undone; 0: no limit. It "
-        "does not lower a level that the cluster has reached"),
-    TEXTS(
-        "access.peers", access_peers, "",
-        "who may read the blobs and documents of this node: anyone who knows a "
-        "hash or the id of a document, members of the cluster, or the nodes "
-        "with these ids. A ticket opens what it names to everybody. Empty: "
-        "members in a cluster of firn cluster new, else anyone. A value set by "
-        "PUT /access takes precedence"),
-    CHOICE(
-        "access.calls", access_calls, "operator", "none|viewer|operator",
-        "what other members of the cluster may do here at most for their "
-        "users, who then see this node in their dashboard and by firn "
-        "--node. This node believes what a member says of the user's rights"),
+        "highest feature level that the cluster may enable, so that older "
+        "nodes can still join and an upgrade can be rolled back; 0: no limit. "
+        "This setting does not lower a level that the cluster has already "
+        "reached"),
+    TEXTS("access.peers", access_peers, "",
+          "nodes that may read the blobs and documents of this node: anyone "
+          "(any node that knows a hash or document id), members (of the "
+          "cluster), or a list of node ids. A share also gives access to "
+          "anyone with its ticket. Empty: members if the cluster was created "
+          "with `firn cluster new`, otherwise anyone. A value set at run time "
+          "with `firn access` takes precedence"),
+    CHOICE("access.calls", access_calls, "operator", "none|viewer|operator",
+           "highest role granted to requests that other members forward for "
+           "their users, from the dashboard or `firn --node`. This node trusts "
+           "the role that the forwarding member reports"),
     CHOICE("relay.serve", relay_serve, "members", "members|none",
-           "who may reach other members of the cluster through this node. It "
-           "passes what they send, and cannot read it"),
+           "nodes that may use this node as a relay to other members of the "
+           "cluster. The relay forwards encrypted traffic and cannot read it"),
     CHOICE("relay.first", relay_first, "members", "members|https",
-           "what is tried first when no address of a peer answers: the way "
-           "through other members, or HTTPS to the peer itself"),
+           "fallback to try first when a peer is not reachable directly: a "
+           "relayed path through other members, or HTTPS to the peer"),
     BOOL("relay.tcp", relay_tcp, "true",
-         "take connections by HTTPS at the addresses of p2p.listen too, from "
-         "machines that no UDP reaches"),
-    ADDRS("relay.listen", relay_listen, "", 0,
-          "more addresses for such connections, as 0.0.0.0:443"),
+         "also accept HTTPS tunnels on the addresses in p2p.listen, for nodes "
+         "that cannot use UDP"),
+    ADDRS(
+        "relay.listen", relay_listen, "", 0,
+        "additional addresses that accept HTTPS tunnels, such as 0.0.0.0:443"),
     TEXTS("relay.https", relay_https, "",
-          "where this node connects when no UDP gets through, besides the "
-          "known addresses, as https://hub.example"),
+          "URLs to try, in addition to the known addresses, when UDP is "
+          "blocked, such as https://hub.example"),
     SIZE("relay.max_speed", relay_max_speed, "0", 0, 16 * GIB,
-         "bytes per second that this node passes for others; 0: no limit"),
+         "maximum bytes per second that this node forwards for other nodes; 0: "
+         "no limit"),
     DURATION("docs.report_interval", docs_report_interval_ms, "1m", SECOND,
              24 * HOUR,
-             "interval at which the node writes its state into the document "
-             "node-state; it also does so after a change"),
+             "interval at which the node writes its state to the document "
+             "node-state; the node also writes its state after a change"),
 
     BOOL("images.prefetch", images_prefetch, "false",
-         "when a machine starts from an image of this node, fetch the one from "
-         "which a machine usually starts next; three times make a habit"),
+         "when a VM boots from an image on this node, prefetch the image that "
+         "is usually booted next; applies once the same sequence has occurred "
+         "three times"),
     DURATION("images.grace", images_grace_ms, "10m", SECOND, 30 * 24 * HOUR,
-             "a machine that is gone for this long is replaced as a holder of "
-             "images, and a copy that is not needed is kept for this long"),
+             "time after which the replicas of an offline node are re-created "
+             "on other nodes; surplus replicas are kept for the same time"),
 
-    SIZE("store.quota", store.quota, "0", 0, INT64_MAX,
-         "maximum number of bytes that all blobs take together; when it is "
-         "reached, by-products are deleted, the least recently used first, and "
-         "then blobs are refused; 0: no limit"),
+    SIZE(
+        "store.quota", store.quota, "0", 0, INT64_MAX,
+        "maximum total size of all blobs. At the limit, the node evicts cached "
+        "files and, if that is not enough, rejects new blobs; 0: no limit"),
     SIZE("store.min_free", store.min_free, "0", 0, INT64_MAX,
-         "number of bytes of the disk that blobs leave free, in the same way; "
-         "0: 5 % of the disk, but at most 1 GiB"),
+         "disk space to leave free, enforced like store.quota; 0: 5 % of the "
+         "disk, but at most 1 GiB"),
     CHOICE("store.eviction", store.policy, "lru", "lru|lfu",
-           "which by-products are deleted first when room is needed: those not "
-           "used for the longest time, or those used least often"),
+           "cached files to evict first when space is needed: the least "
+           "recently used (lru) or the least frequently used (lfu)"),
     DURATION("store.scrub_interval", store.scrub_interval_ms, "720h", 0,
              3650 * 24 * HOUR,
-             "time in which the node reads every complete blob once, in the "
-             "background, and repairs damage from peers (720h is 30 days); "
+             "period in which the node verifies every complete blob once in "
+             "the background and repairs damage from peers (720h is 30 days); "
              "0s: never"),
-    SIZE("blobs.max_size", blobs_max_size, "0", 0, UINT64_MAX,
-         "refuse blobs that are larger than this; 0: no limit"),
     INT("store.max_open", store.max_open, "1024", 16, 1000000,
-        "number of blob files that stay open after their use"),
+        "number of blob files kept open after use"),
+
+    SIZE("blobs.max_size", blobs_max_size, "0", 0, UINT64_MAX,
+         "maximum size of a blob; 0: no limit"),
 
     INT("transfers.max_concurrent", transfers.max_active, "16", 1, 1024,
-        "maximum number of running transfers; further transfers wait"),
+        "maximum number of running transfers; further transfers are queued"),
     INT("transfers.history", transfers.max_history, "1000", 1, 100000,
-        "number of ended transfers that stay in the list"),
+        "number of finished transfers kept in the list"),
     INT("transfers.max_attempts", transfers.max_attempts, "5", 1, 1000,
-        "maximum number of attempts of a transfer that reaches no peer, or "
-        "whose disk space another program took; the pauses between them grow"),
+        "maximum number of attempts, with backoff, for a transfer that cannot "
+        "reach a peer or that loses its disk space to another program"),
     DURATION("transfers.connect_timeout", transfers.connect_timeout_ms, "4s",
              100, 10 * MINUTE,
-             "give up connecting to a source of a transfer after this time"),
+             "abort an attempt to connect to a source of a transfer after this "
+             "time"),
     DURATION("transfers.stall_timeout", transfers.stall_timeout_ms, "10s", 100,
              HOUR,
-             "give up a source of a transfer that sends nothing for this long"),
+             "drop a source of a transfer that has sent nothing for this long"),
 
     SIZE("limits.upload", limits.total[LIMIT_UP], "0", 0, 16 * GIB,
-         "bytes of blobs sent per second to all peers together; 0: no limit. "
-         "A value set by PATCH /limits takes precedence"),
+         "maximum bytes per second of blob data sent to all peers together; 0: "
+         "no limit. A value set at run time with `firn limits` takes "
+         "precedence"),
     SIZE("limits.download", limits.total[LIMIT_DOWN], "0", 0, 16 * GIB,
-         "bytes of blobs received per second from all peers together; 0: no "
-         "limit. A value set by PATCH /limits takes precedence"),
+         "maximum bytes per second of blob data received from all peers "
+         "together; 0: no limit. A value set at run time with `firn limits` "
+         "takes precedence"),
     SIZE("limits.per_peer_upload", limits.per_peer[LIMIT_UP], "0", 0, 16 * GIB,
-         "bytes of blobs sent per second to each peer; 0: no limit. A value "
-         "set by PATCH /limits takes precedence"),
+         "maximum bytes per second of blob data sent to each peer; 0: no "
+         "limit. A value set at run time with `firn limits` takes precedence"),
     SIZE("limits.per_peer_download", limits.per_peer[LIMIT_DOWN], "0", 0,
          16 * GIB,
-         "bytes of blobs received per second from each peer; 0: no limit. A "
-         "value set by PATCH /limits takes precedence"),
+         "maximum bytes per second of blob data received from each peer; 0: no "
+         "limit. A value set at run time with `firn limits` takes precedence"),
     BOOL("limits.exempt_local", limits.is_local_exempt, "false",
-         "no speed limits for peers at private, link-local and loopback "
-         "addresses, except the limit of a single transfer. A value set by "
-         "PATCH /limits takes precedence"),
+         "exempt peers at private, link-local and loopback addresses from all "
+         "speed limits except that of an individual transfer. A value set at "
+         "run time with `firn limits` takes precedence"),
 
     INT("serve.max_requests", transfers.max_serving, "256", 1, 65536,
-        "maximum number of blob requests from all peers that are answered at "
-        "once"),
+        "maximum number of blob requests served concurrently for all peers"),
     INT("serve.max_requests_per_peer", transfers.max_serving_per_peer, "32", 1,
         65536,
-        "maximum number of blob requests from one peer that are answered at "
-        "once"),
+        "maximum number of blob requests served concurrently for one peer"),
 
     INT("workers.threads", workers_threads, "0", 0, 64,
-        "number of threads that hash and write; 0: one for each processor"),
+        "number of threads that hash and write data; 0: one for each "
+        "processor"),
 
     INT("metrics.max_peers", metrics_max_peers, "20", 0, 1000,
-        "number of peers with metrics of their own in /metrics: those with "
-        "the most traffic"),
+        "number of peers that get their own series in /metrics; the peers with "
+        "the most traffic are chosen"),
 
     CHOICE("log.level", log_level, "info", "debug|info|warn|error|off",
-           "lowest level of the lines in the log"),
+           "lowest level of the messages that are logged"),
     CHOICE("log.format", log_format, "text", "text|json",
            "text: a readable line for each event; json: a JSON object for "
            "each event"),
@@ -392,18 +401,18 @@ void config_help(FILE *out)
 static const char page_top[] =
     "# Settings\n"
     "\n"
-    "All settings of `firnd`. `firnd --help-settings=markdown` writes this "
-    "page; do not\n"
-    "edit it.\n"
+    "This page lists all settings of `firnd`. It is generated by\n"
+    "`firnd --help-settings=markdown`; do not edit it.\n"
     "\n"
-    "No setting is required. A value can come from four places; a later one "
-    "in this\n"
+    "No setting is required. A value can come from four sources; a later "
+    "source in this\n"
     "list takes precedence:\n"
     "\n"
     "1. the cluster: `firn config set --all log.level=debug`, see\n"
-    "   [below](#settings-for-many-machines);\n"
-    "2. a YAML file: `--config=FILE`, else `~/.config/firn/firn.yaml`, else\n"
-    "   `/etc/firn/firn.yaml`. Nested maps and dotted names mean the same:\n"
+    "   [below](#cluster-wide-settings);\n"
+    "2. a YAML file: `--config=FILE`, otherwise `~/.config/firn/firn.yaml`, "
+    "otherwise\n"
+    "   `/etc/firn/firn.yaml`. Nested maps and dotted names are equivalent:\n"
     "   `http: {threads: 2}` is `http.threads: 2`;\n"
     "3. an environment variable: `http.threads` is `FIRN_HTTP_THREADS`;\n"
     "4. a flag: `--http.threads=2`.\n"
@@ -411,48 +420,52 @@ static const char page_top[] =
     "| Value | Written as |\n"
     "|---|---|\n"
     "| list | a YAML list, or values separated by commas |\n"
-    "| size | a number of bytes, or one with a unit: `KiB`, `MiB`, `GiB`, "
+    "| size | a number of bytes, optionally with a unit: `KiB`, `MiB`, `GiB`, "
     "`TiB`, `kB`, `MB`, `GB`, `TB` |\n"
     "| duration | a number with a unit: `ms`, `s`, `m`, `h` |\n"
     "\n"
-    "`firnd --check-config` checks the settings without starting a node. `GET\n"
-    "/api/v1/config` shows the current values of a node and where each came "
-    "from.\n"
+    "`firnd --check-config` checks the settings without starting a node.\n"
+    "`GET /api/v1/config` shows the current values of a node and the source of "
+    "each.\n"
     "\n"
-    "An unknown setting or a wrong value prevents the start; the message names "
-    "its file\n"
-    "and line, variable or flag. Only an unknown variable is accepted, with a "
-    "warning in\n"
-    "the log, because Kubernetes sets `FIRN_PORT` and others for a service "
-    "called `firn`.\n"
-    "An empty variable counts as not set if the setting cannot be empty.\n"
+    "An unknown setting or an invalid value prevents startup. The message "
+    "names the file\n"
+    "and line, the variable or the flag. An unknown environment variable "
+    "causes only a\n"
+    "warning, because Kubernetes sets `FIRN_PORT` and other variables for a "
+    "service named\n"
+    "`firn`. An empty variable is ignored if the setting cannot be empty.\n"
     "\n"
-    "In YAML, `null`, `~` and a missing value mean not set. A null "
-    "`cluster.secret`\n"
-    "prevents the start; write `\"\"` for no secret. `firnd` does not expand "
-    "variables in\n"
-    "values, and logs a warning for a value that looks like `${VARIABLE}`.\n"
+    "In YAML, `null`, `~` and a missing value leave the setting unset. A null\n"
+    "`cluster.secret` prevents startup; write `\"\"` for no secret. `firnd` "
+    "does not expand\n"
+    "variables in values, and logs a warning for a value that looks like "
+    "`${VARIABLE}`.\n"
     "\n"
-    "## Settings for many machines\n"
+    "## Cluster-wide settings\n"
     "\n"
-    "    firn config set --all log.level=debug             # the whole "
-    "cluster\n"
-    "    firn config set --label=rack=a store.quota=2TiB   # by node.labels\n"
-    "    firn config ls                                    # what holds here\n"
+    "    firn config set --all log.level=debug             # all nodes\n"
+    "    firn config set --label=rack=a store.quota=2TiB   # nodes with this "
+    "label\n"
+    "    firn config ls                                    # the values on "
+    "this node\n"
     "\n"
-    "They need a cluster with a list of members (`firn cluster new`), and most "
-    "of its\n"
-    "[voters](kv.md). Most hold at once; `firn config set` names those that "
-    "wait for the\n"
-    "next start of `firnd`. In the dashboard they are under the gear, \"This "
-    "machine\". A\n"
-    "machine that loses all others within two minutes of a change goes back to "
-    "its old\n"
-    "settings until they are there again. `data_dir` and the groups `node`, "
-    "`http`, `p2p`,\n"
-    "`discovery`, `cluster` and `access` are set on each machine.\n";
+    "Cluster-wide settings require a cluster created with `firn cluster new`, "
+    "and a majority\n"
+    "of its [voters](kv.md) must be online. Most changes take effect "
+    "immediately;\n"
+    "`firn config set` lists those that require a restart of `firnd`. The "
+    "dashboard shows the\n"
+    "settings under \"This node\" in the gear menu.\n"
+    "\n"
+    "If a node loses contact with all other nodes within two minutes of a "
+    "change, it reverts\n"
+    "to its previous settings until contact is restored. `data_dir` and the "
+    "groups `node`,\n"
+    "`http`, `p2p`, `discovery`, `cluster` and `access` can only be set "
+    "locally.\n";
 
-/* A bar would end the cell. */
+/* Escapes "|", which would end the table cell. */
 static void put_cell(FILE *out, const char *text)
 {
     for (; *text != '\0'; text++)

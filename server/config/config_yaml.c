@@ -1,5 +1,4 @@
-/* The settings file, read event by event, so that every complaint has its
- * line. Nested maps and dotted names mean the same; lists are joined by
+/* The settings file, read event by event, so that every error names its line. Nested maps and dotted names mean the same; lists are joined by
  * commas, the form that flags have as well.
  *
  *     document = map of (name: value | name: map | name: list of values)
@@ -67,7 +66,7 @@ static enum err next(struct yaml_reader *r, yaml_event_t *ev)
         return ERR_OK;
     if (p->error == YAML_READER_ERROR && find_bad_byte(r, &at, &line))
         err_set(r->em,
-                "%s:%zu: the byte \\x%02X is no UTF-8 text; save the file as "
+                "%s:%zu: the byte \\x%02X is not valid UTF-8; save the file as "
                 "UTF-8",
                 r->file, line, (uint8_t)r->text[at]);
     else
@@ -183,7 +182,7 @@ static enum err read_list(struct yaml_reader *r, const char *name, size_t line)
             break;
         }
         if (ev.type != YAML_SCALAR_EVENT || has_nul(&ev))
-            e = refuse(r, &ev, "a list takes plain values only");
+            e = refuse(r, &ev, "a list must contain only plain values");
         else if (is_null(&ev))
             e = read_null(r, name, &ev);
         else
@@ -210,7 +209,7 @@ static enum err read_value(struct yaml_reader *r, const char *name, int depth)
     switch (ev.type) {
     case YAML_SCALAR_EVENT:
         if (has_nul(&ev))
-            e = refuse(r, &ev, "a value has a zero byte");
+            e = refuse(r, &ev, "a value must not contain a NUL byte");
         else if (is_null(&ev))
             e = read_null(r, name, &ev);
         else
@@ -223,7 +222,8 @@ static enum err read_value(struct yaml_reader *r, const char *name, int depth)
         e = read_map(r, name, depth + 1);
         break;
     default:
-        e = refuse(r, &ev, "aliases are not taken; write the value out");
+        e = refuse(r, &ev,
+                   "YAML aliases are not supported; write out the value");
     }
     yaml_event_delete(&ev);
     return e;
@@ -236,11 +236,11 @@ static enum err read_pair(struct yaml_reader *r, const char *prefix,
     int len;
 
     if (key->type != YAML_SCALAR_EVENT || has_nul(key))
-        return refuse(r, key, "a setting's name is expected");
+        return refuse(r, key, "a key must be the name of a setting");
     len = snprintf(name, sizeof name, "%s%s%s", prefix,
                    *prefix != '\0' ? "." : "", text_of(key));
     if (len < 0 || (size_t)len >= sizeof name)
-        return refuse(r, key, "no setting has so long a name");
+        return refuse(r, key, "the setting name is too long");
     return read_value(r, name, depth);
 }
 
@@ -257,8 +257,9 @@ static enum err read_map(struct yaml_reader *r, const char *prefix, int depth)
             break;
         is_end = ev.type == YAML_MAPPING_END_EVENT;
         if (!is_end)
-            e = depth > DEPTH_MAX ? refuse(r, &ev, "nested too deeply")
-                                  : read_pair(r, prefix, &ev, depth);
+            e = depth > DEPTH_MAX
+                    ? refuse(r, &ev, "the maps are nested too deeply")
+                    : read_pair(r, prefix, &ev, depth);
         yaml_event_delete(&ev);
         if (is_end)
             break;
@@ -281,7 +282,7 @@ static enum err read_stream(struct yaml_reader *r)
             break;
         type = ev.type;
         if (type == YAML_DOCUMENT_START_EVENT && ++documents > 1)
-            e = refuse(r, &ev, "a second document; one is taken");
+            e = refuse(r, &ev, "the file must contain only one YAML document");
         else if (type == YAML_MAPPING_START_EVENT)
             e = read_map(r, "", 0);
         else if (type == YAML_SEQUENCE_START_EVENT ||

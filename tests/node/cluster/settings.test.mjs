@@ -82,7 +82,7 @@ test('what is wrong or a matter of each machine is refused, and nothing is writt
   const [a] = await startCluster(t, 1);
   for (const [args, why] of [
     [['--all', 'log.level=debug', 'log.levl=debug'], /did you mean 'log.level'/],
-    [['--all', 'images.grace=soon'], /'soon' is not allowed; it takes a duration/],
+    [['--all', 'images.grace=soon'], /'soon' is not allowed; the value must be a duration/],
     [['--all', 'data_dir=/tmp/x'], /data_dir is a matter of each machine/],
     [['--all', 'http.listen=0.0.0.0:80'], /http.listen is a matter of each machine/],
     [['--all', 'access.peers=anyone'], /access.peers is a matter of each machine/],

@@ -142,28 +142,33 @@ TEST(config, values_of_each_type)
 
 TEST(config, a_refusal_says_what_is_allowed)
 {
-    check_refused("--http.threads=0", "--http.threads: http.threads: '0' is "
-                                      "not allowed; it takes a number from 1 "
-                                      "to 64");
-    check_refused("--http.threads=4x", "--http.threads: http.threads: '4x' is "
-                                       "not allowed; it takes a number from 1 "
-                                       "to 64");
+    check_refused("--http.threads=0",
+                  "--http.threads: http.threads: '0' is not allowed; the value "
+                  "must be a number from 1 "
+                  "to 64");
+    check_refused("--http.threads=4x",
+                  "--http.threads: http.threads: '4x' is not allowed; the "
+                  "value must be a number from 1 "
+                  "to 64");
     check_refused("--p2p.congestion=reno",
                   "--p2p.congestion: p2p.congestion: 'reno' is not allowed; "
-                  "it takes cubic or bbr");
-    check_refused("--p2p.idle_timeout=30",
-                  "--p2p.idle_timeout: p2p.idle_timeout: '30' is not allowed; "
-                  "it takes a duration (as 1500ms, 30s, 5m, 1h) from 1s to "
-                  "1h");
-    check_refused("--p2p.listen=",
-                  "--p2p.listen: p2p.listen: '' is not allowed; it takes 1 "
-                  "to 8 of ip:port or [ip]:port");
+                  "the value must be cubic or bbr");
+    check_refused(
+        "--p2p.idle_timeout=30",
+        "--p2p.idle_timeout: p2p.idle_timeout: '30' is not allowed; the value "
+        "must be a duration (such as 1500ms, 30s, 5m, 1h) from 1s to "
+        "1h");
+    check_refused(
+        "--p2p.listen=",
+        "--p2p.listen: p2p.listen: '' is not allowed; the value must be 1 "
+        "to 8 of ip:port or [ip]:port");
     check_refused("--peers.max_links=3",
-                  "--peers.max_links: peers.max_links: '3' is not allowed; it "
-                  "takes a number from 4 to 1000");
+                  "--peers.max_links: peers.max_links: '3' is not allowed; the "
+                  "value must be a number from 4 to 1000");
     check_refused("--http.threads", "--http.threads needs a value: "
                                     "--http.threads=VALUE");
-    check_refused("what", "'what' is no setting; settings are --name=value");
+    check_refused("what",
+                  "'what' is not a setting; write settings as --name=value");
 }
 
 TEST(config, numbers_do_not_overflow)
@@ -199,8 +204,8 @@ TEST(config, an_unknown_name_gets_the_nearest_one)
                   "'http.listen'?");
     check_refused("--threads=1", "--threads: unknown setting 'threads'; did "
                                  "you mean 'http.threads'?");
-    check_refused("--data_dir=", "--data_dir: data_dir: '' is not allowed; it "
-                                 "takes a text, not empty");
+    check_refused("--data_dir=", "--data_dir: data_dir: '' is not allowed; the "
+                                 "value must be a non-empty string");
     check_refused("--port=1", "--port: unknown setting 'port'; firnd "
                               "--help-settings lists them");
     check_refused("--quantum.flux=1",
@@ -228,9 +233,10 @@ TEST(config, variables_are_read_and_unknown_ones_warned_of)
               "environment variable FIRN_HTTP_LISTN is ignored: unknown "
               "setting 'http.listn'; did you mean 'http.listen'?");
     CHECK_ERR(config_read_env(&c, bad, &w, &em), ERR_INVALID);
-    CHECK_STR(em.text, "environment variable FIRN_LOG_LEVEL: log.level: "
-                       "'info\\x0D' is not allowed; it takes debug, info, "
-                       "warn, error or off");
+    CHECK_STR(em.text,
+              "environment variable FIRN_LOG_LEVEL: log.level: "
+              "'info\\x0D' is not allowed; the value must be debug, info, "
+              "warn, error or off");
     config_clear(&c);
 }
 
@@ -253,7 +259,7 @@ TEST(config, variables_of_a_kubernetes_service_share_one_warning)
     CHECK_OK(config_check(&c, &em));
     CHECK_EQ_U64(w.len, 1);
     CHECK_STR(w.at[0].text,
-              "environment variables that are no settings are ignored: "
+              "environment variables that are not settings are ignored: "
               "FIRN_SERVICE_HOST, FIRN_SERVICE_PORT, FIRN_SERVICE_PORT_HTTP, "
               "FIRN_PORT, FIRN_PORT_8420_TCP, FIRN_PORT_8420_TCP_PROTO, "
               "FIRN_PORT_8420_TCP_PORT, FIRN_PORT_8420_TCP_ADDR");

@@ -60,9 +60,10 @@ TEST(config_yaml, complaints_have_file_and_line)
     check_refused("http:\n  threads: 2\n  lisen: x\n",
                   "f.yaml:3: unknown setting 'http.lisen'; did you mean "
                   "'http.listen'?");
-    check_refused("\nlog.format: xml\n",
-                  "f.yaml:2: log.format: 'xml' is not allowed; it takes text "
-                  "or json");
+    check_refused(
+        "\nlog.format: xml\n",
+        "f.yaml:2: log.format: 'xml' is not allowed; the value must be text "
+        "or json");
     check_refused("log.level: info\nlog: {level: warn}\n",
                   "f.yaml:2: log.level is set twice");
     check_refused("- a\n", "f.yaml:1: settings are written as 'name: value'");
@@ -71,12 +72,13 @@ TEST(config_yaml, complaints_have_file_and_line)
     check_refused("a: &x 1\nb: *x\n",
                   "f.yaml:1: unknown setting 'a'; firnd --help-settings lists "
                   "them");
-    check_refused("log.level: *x\n",
-                  "f.yaml:1: aliases are not taken; write the value out");
+    check_refused(
+        "log.level: *x\n",
+        "f.yaml:1: YAML aliases are not supported; write out the value");
     check_refused("http: {listen: [[a]]}\n",
-                  "f.yaml:1: a list takes plain values only");
+                  "f.yaml:1: a list must contain only plain values");
     check_refused("---\n{}\n---\n{}\n",
-                  "f.yaml:3: a second document; one is taken");
+                  "f.yaml:3: the file must contain only one YAML document");
 }
 
 TEST(config_yaml, what_is_no_yaml_is_refused_with_its_line)
@@ -112,18 +114,20 @@ TEST(config_yaml, other_encodings_are_read_or_named_with_line_and_byte)
     CHECK_OK(config_read_yaml(&c, "f.yaml", wide, sizeof wide, &em));
     CHECK_EQ_U64(c.http_threads, 7);
     config_clear(&c);
-    check_refused("http.threads: 7\nnode.name: caf\xe9\n",
-                  "f.yaml:2: the byte \\xE9 is no UTF-8 text; save the file as "
-                  "UTF-8");
+    check_refused(
+        "http.threads: 7\nnode.name: caf\xe9\n",
+        "f.yaml:2: the byte \\xE9 is not valid UTF-8; save the file as "
+        "UTF-8");
 }
 
 TEST(config_yaml, what_an_editor_does_is_named_or_harmless)
 {
     struct config c;
 
-    check_refused("node.name: a\xe9 b\n",
-                  "f.yaml:1: the byte \\xE9 is no UTF-8 text; save the file as "
-                  "UTF-8");
+    check_refused(
+        "node.name: a\xe9 b\n",
+        "f.yaml:1: the byte \\xE9 is not valid UTF-8; save the file as "
+        "UTF-8");
     check_refused("http:\n\tthreads: 2\n",
                   "f.yaml:2: not YAML: found character that cannot start any "
                   "token; indent with spaces, not with tabs");
