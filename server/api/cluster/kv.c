@@ -21,18 +21,17 @@
 
 /* ---- on the loop: keys --------------------------------------------------*/
 
-/* ERR_NOT_FOUND: the node is in no cluster with a list of members. */
 struct kv_job {
     struct http_job job;
     bool is_write;
     struct kv_command command; /* of a write */
-    struct engine_read read;
+    struct consensus_query read;
     char key[KV_KEY_MAX + 1]; /* or what keys begin with */
     char after[KV_KEY_MAX + 1];
     uint8_t *value;
     size_t value_len;
     /* ---- */
-    struct engine_result result;
+    struct consensus_result result;
     struct buf entries;
 };
 
@@ -58,7 +57,7 @@ void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)
     }
     err_set(em, "no majority of the voters is connected");
     for (size_t i = 0; i < info.servers_len; i++) {
-        const struct engine_server *s = &info.servers[i];
+        const struct consensus_server *s = &info.servers[i];
         const struct peer *p =
             n->peers != NULL ? peers_get(n->peers, &s->node) : NULL;
         const struct cluster_member *m =
@@ -69,8 +68,8 @@ void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)
         char id[NODE_ID_SHORT_SIZE];
         size_t len = strlen(em->text);
 
-        if (s->role != ENGINE_VOTES || node_id_equal(&s->node, &n->key.id) ||
-            consensus_hears(c, &s->node))
+        if (s->role != CONSENSUS_VOTER || node_id_equal(&s->node, &n->key.id) ||
+            consensus_is_responsive(c, &s->node))
             continue;
         node_id_short(&s->node, id);
         snprintf(em->text + len, sizeof em->text - len, "; missing: %s %s", id,
@@ -78,7 +77,7 @@ void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)
     }
 }
 
-static void on_kv_done(enum err e, const struct engine_result *r,
+static void on_kv_done(enum err e, const struct consensus_result *r,
                        struct slice entries, void *arg)
 {
     struct kv_job *job = arg;
@@ -123,7 +122,7 @@ static void kv_release(void *arg)
 void reply_kv_err(struct call *c, const struct http_job *job)
 {
     switch (job->err) {
-    case ERR_NOT_FOUND:
+    case ERR_UNSUPPORTED:
         reply_problem(c, PROBLEM_NO_CLUSTER,
                       "these keys need a cluster with a list of members");
         break;
@@ -186,7 +185,7 @@ static struct kv_job *new_kv_job(struct call *c)
     return NULL;
 }
 
-static bool read_strength(struct call *c, struct engine_read *out)
+static bool read_strength(struct call *c, struct consensus_query *out)
 {
     static const char *const words[] = {"linearizable", "local"};
     int word;
@@ -236,44 +235,43 @@ static bool read_kv_condition(struct call *c, struct kv_command *out)
 static void written(struct call *c)
 {
     const struct kv_job *job = c->job;
-    const struct kv_result *r = &job->result.write;
+    uint64_t revision = job->result.key_revision;
 
-    if (job->job.err != ERR_OK) {
-        reply_kv_err(c, &job->job);
-        return;
-    }
-    switch (r->status) {
-    case KV_DONE:
+    switch (job->job.err) {
+    case ERR_OK:
         if (job->command.kind == KV_DELETE) {
             reply_no_content(c);
             break;
         }
         reply_json(c, 200,
                    json_pack("{s:s, s:o}", "key", job->key, "revision",
-                             json_u64(r->revision)));
-        put_revision(c, r->revision);
+                             json_u64(revision)));
+        put_revision(c, revision);
         break;
-    case KV_FAILED:
+    case ERR_CONFLICT:
         reply_problem(c, PROBLEM_PRECONDITION_FAILED,
-                      r->revision == 0 ? "there is no such key"
-                                       : "its revision is %" PRIu64,
-                      r->revision);
-        if (r->revision != 0)
-            put_revision(c, r->revision);
+                      revision == 0 ? "there is no such key"
+                                    : "its revision is %" PRIu64,
+                      revision);
+        if (revision != 0)
+            put_revision(c, revision);
         break;
-    case KV_MISSING:
+    case ERR_NOT_FOUND:
         reply_problem(c, PROBLEM_KV_NOT_FOUND, "%.200s", job->key);
         break;
-    case KV_FULL:
+    case ERR_TOO_LARGE:
         reply_problem(c, PROBLEM_KV_FULL,
                       "at most %d keys, and %u MiB of keys and values",
                       KV_MAX_KEYS, KV_MAX_BYTES >> 20);
         break;
-    case KV_FORGOTTEN:
+    case ERR_RANGE:
         reply_problem(c, PROBLEM_KV_UNKNOWN, "its result was forgotten");
         break;
-    default:
+    case ERR_PARSE:
         reply_problem(c, PROBLEM_INTERNAL, "the command is malformed");
+        break;
+    default:
+        reply_kv_err(c, &job->job);
     }
 }
 
@@ -555,7 +553,7 @@ static void changes_run(void *arg)
 
     job->items = json_array();
     if (!has_cluster(job->job.daemon)) {
-        job_finish(&job->job, ERR_NOT_FOUND);
+        job_finish(&job->job, ERR_UNSUPPORTED);
         return;
     }
     job->next = job->since;
@@ -631,7 +629,7 @@ static enum err check_keys(const struct event_sink *sink)
 {
     const struct key_stream *s = sink->source_arg;
 
-    return has_cluster(s->daemon) ? ERR_OK : ERR_NOT_FOUND;
+    return has_cluster(s->daemon) ? ERR_OK : ERR_UNSUPPORTED;
 }
 
 static void join_keys(struct event_sink *sink, const struct event_since *since)
