@@ -14,6 +14,8 @@ const struct opt cmd_options[] = {
      "print JSON, one object a line, sizes in bytes"},
     {"quiet", 'q', NULL, OPT_NOTHING,
      "print only names (hashes, ids), no notes, no bars"},
+    {"verbose", 0, NULL, OPT_NOTHING,
+     "add addresses and attempts to error messages"},
     {"help", 'h', NULL, OPT_NOTHING, "print help and exit"},
     {0},
 };

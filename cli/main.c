@@ -100,6 +100,7 @@ static enum err run_command(const struct cmd *cmd, const struct line *l,
         help_command(stdout, cmd);
         return ERR_OK;
     }
+    problem_set_verbose(any_has(l, "verbose"));
     e = check_args(cmd, o, em);
     if (e != ERR_OK)
         return e;

@@ -20,7 +20,6 @@
 #include "cli/client/http.h"
 #include "cli/util/cli.h"
 #include "cli/util/files.h"
-#include "cli/util/table.h"
 
 #define REPLY_MAX (64 * 1024 * 1024)
 #define PIECE_SIZE (512 * 1024L)
@@ -640,8 +639,12 @@ static void note_reply(struct http *h)
 {
     struct curl_header *date;
     const char *type = NULL;
+    curl_off_t wait_s = 0;
     size_t len;
 
+    curl_easy_getinfo(h->curl, CURLINFO_RETRY_AFTER, &wait_s);
+    h->reply->retry_after_s = wait_s > 0 ? (unsigned)wait_s : 0;
+    h->reply->used_stored_login = h->login.is_stored;
     if (curl_easy_header(h->curl, "Date", 0, CURLH_HEADER, -1, &date) ==
         CURLHE_OK)
         snprintf(h->reply->date, sizeof h->reply->date, "%s", date->value);
@@ -757,157 +760,6 @@ uint64_t api_u64(const json_t *obj, const char *key, uint64_t otherwise)
     return (uint64_t)json_integer_value(v);
 }
 
-static enum err err_from_problem(long status, const char *code)
-{
-    if (strcmp(code, "node_unreachable") == 0)
-        return ERR_UNREACHABLE;
-    switch (status) {
-    case 400:
-        return strncmp(code, "invalid_", 8) == 0 ? ERR_INVALID : ERR_REFUSED;
-    case 404:
-    case 410:
-        return ERR_NOT_FOUND;
-    case 408:
-    case 504:
-        return ERR_TIMEOUT;
-    case 409:
-    case 412:
-        return ERR_CONFLICT;
-    case 422:
-        return strstr(code, "mismatch") != NULL ? ERR_MISMATCH : ERR_REFUSED;
-    default:
-        return ERR_REFUSED;
-    }
-}
-
-/* The node's hints speak of the interface; these speak of this program. */
-static const struct hint {
-    const char *code;
-    const char *hint;
-    const char *text; /* NULL: what happened is told in the node's words */
-} hints[] = {
-    {"blob_not_found",
-     "Store it with `firn add`, or fetch it with `firn get TICKET`."},
-    {"blob_tagged", "`firn rm --force` removes it with its tags."},
-    {"blob_partial", "Fetch the rest with `firn get TICKET`, or with --peer."},
-    {"fetch_timeout", "Connect to a node that has it with `firn connect`, or "
-                      "add --peer ID@IP:PORT."},
-    {"no_space",
-     "`firn prune` deletes what the node need not keep, `firn rm` what "
-     "you name."},
-    {"tag_not_found", "`firn tags` lists the tags."},
-    {"image_not_found", "`firn images ls` lists all."},
-    {"image_exists", "The content of a version never changes: add a new one.",
-     "this version is there already, with other content"},
-    {"image_word_taken", "Choose another word.",
-     "a version or a channel of this image is called so"},
-    {"image_refused", ""},
-    {"tag_reserved",
-     "Only the node changes the tags image:NAME:VERSION and image-lease:HASH. "
-     "`firn images rm` deletes an image."},
-    {"last_replica", "`firn images rm` deletes the image."},
-    {"transfer_not_found", "`firn transfers` lists the transfers."},
-    /* No hint: the message is enough, and the node's hints name parts of a request. */
-    {"invalid_request", ""},
-    {"cluster_refused", "`firn cluster invite` on a member makes a new code."},
-    {"invalid_hash",
-     "A hash has 64 hexadecimal digits; `firn ls` lists those of the blobs, "
-     "`firn tags` those of the tags."},
-    {"doc_not_found", "`firn docs ls` lists the documents.",
-     "there is no such document"},
-    {"doc_key_not_found", "`firn docs ls DOC` lists its keys.",
-     "the document has no such key"},
-    {"doc_read_only",
-     "Join it again with a ticket of `firn docs share --write`.",
-     "this node may only read the document"},
-    {"doc_shared", "`firn docs rm DOC KEY` deletes its keys.",
-     "documents of the cluster cannot be removed"},
-    {"doc_name_taken", "Choose another name.",
-     "another document of this node has that name"},
-    {"doc_value_empty",
-     "A value has at least one byte; `firn docs rm` deletes "
-     "a key.",
-     "the value is empty"},
-    {"doc_value_missing",
-     "No connected node has it now; --timeout waits longer."},
-    {"author_not_found", "`firn docs authors` lists the authors of this node."},
-    {"peer_not_found", "`firn peers` lists the peers."},
-    {"peer_not_connected", "`firn connect PEER` connects to it."},
-    {"peer_unreachable", "Give its address with `firn connect ID@IP:PORT`."},
-    {"peer_refused", "It may have banned this node, or have enough peers."},
-    {"fetch_failed", "`firn peers` lists who is connected."},
-    {"too_large", "The node's settings have a limit: `firnd --help-settings`."},
-    {"doc_removes_keys",
-     "Choose another key, or delete the longer keys with --prefix."},
-    {"peer_banned", "`firn unban PEER` accepts it again."},
-    {"route_not_found", "The node does not know this request: it is older than "
-                        "this program, or newer; see `firn version`."},
-    {"token_required", "Run `firn login`; on the node's machine try with sudo, "
-                       "or set FIRN_DATA_DIR."},
-    {"login_ends_here",
-     "Run `firn login`, or set FIRN_TOKEN to what `firn token new NAME` prints "
-     "on this machine."},
-    {"node_not_found", "`firn nodes` lists those of the cluster."},
-    {"node_ambiguous", "`firn nodes` shows their ids; use the one you mean."},
-    {"only_here", "Run the command on that machine."},
-    {"scope_missing", "`firn help token` lists the scopes."},
-    {"blob_damaged", "`firn verify` finds the damaged parts; fetch it again."},
-};
-
-/* Ours, else the node's. */
-static struct hint choose_hint(const json_t *doc)
-{
-    const char *code = api_str(doc, "code");
-
-    for (size_t i = 0; i < sizeof hints / sizeof *hints; i++) {
-        if (strcmp(hints[i].code, code) == 0)
-            return hints[i];
-    }
-    return (struct hint){.hint = api_str(doc, "hint")};
-}
-
-/* The problem, and its solution on a line of its own. The texts are cleaned
- * here because the line break between them must survive. */
-static void tell_problem(const json_t *doc, long status, struct errmsg *em)
-{
-    char detail[256], hint[200];
-    struct hint known = choose_hint(doc);
-    const char *text = known.text != NULL ? known.text : api_str(doc, "detail");
-    const char *request = api_str(doc, "request_id");
-
-    if (*text == '\0')
-        text = api_str(doc, "title");
-    term_clean(text, detail, sizeof detail);
-    term_clean(known.hint, hint, sizeof hint);
-    if (*detail == '\0')
-        err_set(em, "the node answered with HTTP status %ld", status);
-    else if (status >= 500 && *request != '\0')
-        err_set(em, "%s (request %.40s in the node's log)", detail, request);
-    else
-        err_set(em, "%s", detail);
-    if (em != NULL && *hint != '\0') {
-        size_t len = strlen(em->text);
-
-        snprintf(em->text + len, sizeof em->text - len, "\n%s", hint);
-    }
-}
-
-enum err api_problem(const struct http_reply *r, struct errmsg *em)
-{
-    json_t *doc;
-    enum err e;
-
-    if (r->status >= 200 && r->status <= 299)
-        return ERR_OK;
-    doc = r->body.len == 0
-              ? NULL
-              : json_loadb((const char *)r->body.ptr, r->body.len, 0, NULL);
-    e = err_from_problem(r->status, api_str(doc, "code"));
-    tell_problem(doc, r->status, em);
-    json_decref(doc);
-    return e;
-}
-
 enum err api_parse(const struct http_reply *r, json_t **out, struct errmsg *em)
 {
     json_t *v = NULL;
@@ -939,6 +791,7 @@ static enum err call(struct cli *c, struct http_request *rq, const json_t *body,
     e = http_send(c->http, rq, &reply, em);
     if (e == ERR_OK)
         e = api_problem(&reply, em);
+    problem_read_code(&reply, c->problem);
     if (e != ERR_OK || out == NULL)
         goto done;
     *out = NULL;

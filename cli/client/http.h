@@ -51,6 +51,8 @@ struct http_reply {
     long status;
     char type[64];   /* media type without parameters, "" when not given */
     char date[40];   /* the server's clock as it was sent, "" when it was not */
+    unsigned retry_after_s; /* 0: not given */
+    bool used_stored_login; /* see `is_stored` below */
     struct buf body; /* what `write` did not take; at most 64 MiB */
 };
 
@@ -59,6 +61,7 @@ struct http_login {
     char token[200]; /* "": none */
     char pin[64];    /* of the node's certificate, as libcurl wants it; one
                         that an authority has signed is accepted as well */
+    bool is_stored; /* by `firn login` */
 };
 
 /* In `pin`: any certificate will do. */

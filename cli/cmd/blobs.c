@@ -451,6 +451,49 @@ enum err cmd_ls(struct cli *c, const struct opts *o, struct errmsg *em)
 
 /* ---- firn rm, verify ---- */
 
+/* The search for the folder that contains a file. */
+struct folder_search {
+    struct cli *c;
+    const char *hash;
+    unsigned budget; /* entries left to read, so that an error stays quick */
+    char folder[256];
+};
+
+/* Returns ERR_EXISTS to end the walk at the file. */
+static enum err match_entry(const json_t *entry, void *arg)
+{
+    struct folder_search *s = arg;
+
+    if (strcmp(api_str(entry, "hash"), s->hash) == 0)
+        return ERR_EXISTS;
+    return --s->budget > 0 ? ERR_OK : ERR_LIMIT;
+}
+
+static enum err search_folder(const json_t *folder, void *arg)
+{
+    const char *name =
+        json_string_value(json_array_get(json_object_get(folder, "names"), 0));
+    struct folder_search *s = arg;
+    struct path p;
+    enum err e;
+
+    term_clean(name != NULL ? name : api_str(folder, "hash"), s->folder, sizeof s->folder);
+    path_start(&p, "/api/v1/collections/");
+    path_segment(&p, api_str(folder, "hash"));
+    e = pages_walk(s->c, &p, match_entry, s, NULL);
+    path_clear(&p);
+    return e == ERR_CONFLICT ? ERR_OK : e; /* skip an incomplete folder */
+}
+
+/* The node reports that a file is in use, but not which folder uses it. */
+static void explain_in_use(struct cli *c, const char *hash, struct errmsg *em)
+{
+    struct folder_search s = {.c = c, .hash = hash, .budget = 20000};
+
+    if (pages_walk_all(c, "/api/v1/collections", search_folder, &s, NULL) == ERR_EXISTS)
+        err_set(em, "The file is part of \"%s\". Remove that instead.", s.folder);
+}
+
 static enum err remove_one(struct cli *c, const struct opts *o,
                            const char *hash, struct errmsg *em)
 {
@@ -458,8 +501,11 @@ static enum err remove_one(struct cli *c, const struct opts *o,
                       .prefix = "/api/v1/blobs/",
                       .name = hash,
                       .query = opts_has(o, "force") ? "?force=true" : ""};
+    enum err e = thing_call(c, &t, NULL, NULL, em);
 
-    return thing_call(c, &t, NULL, NULL, em);
+    if (strcmp(c->problem, "blob_tagged") == 0)
+        explain_in_use(c, hash, em);
+    return e;
 }
 
 enum err cmd_rm(struct cli *c, const struct opts *o, struct errmsg *em)

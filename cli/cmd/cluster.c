@@ -14,7 +14,35 @@
 #define EXPIRES_MAX_S (365 * 86400) /* the limit of the node */
 #define CODES_PATH CLUSTER_PATH "/invitations"
 #define ACCESS_PATH "/api/v1/access"
+#define DEFAULT_NAME "firn" /* of a cluster */
 #define MAX_ADDRESSES 3 /* in an invitation */
+
+/* NULL if the request fails; the result only selects a message. */
+static json_t *get_cluster(struct cli *c)
+{
+    json_t *cluster = NULL;
+
+    if (api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, NULL) != ERR_OK)
+        return NULL;
+    return cluster;
+}
+
+/* The code cluster_not_found also covers unknown members and invitations, so
+ * the node's state decides the message. Returns `e`. */
+static enum err explain_no_cluster(struct cli *c, enum err e, struct errmsg *em)
+{
+    json_t *cluster;
+
+    if (strcmp(c->problem, "cluster_not_found") != 0)
+        return e;
+    cluster = get_cluster(c);
+    if (strcmp(api_str(cluster, "state"), "none") == 0)
+        err_set(em, "This node is not in a cluster.\n`firn cluster new` creates one, and `firn cluster join` joins one.");
+    else if (strcmp(api_str(cluster, "state"), "removed") == 0)
+        err_set(em, "This node was removed from its cluster.\nTo rejoin, run `firn cluster invite` on a member.");
+    json_decref(cluster);
+    return e;
+}
 
 /* ---- codes --------------------------------------------------------------*/
 
@@ -166,7 +194,7 @@ static enum err invite(struct cli *c, const json_t *body, struct errmsg *em)
                        "cluster invite makes the next.");
     }
     json_decref(code);
-    return e;
+    return explain_no_cluster(c, e, em);
 }
 
 enum err cmd_cluster_invite(struct cli *c, const struct opts *o,
@@ -258,7 +286,7 @@ static enum err withdraw_one(struct cli *c, const struct opts *o,
 {
     struct thing t = {.method = "DELETE", .prefix = CODES_PATH "/", .name = id};
 
-    return thing_call(c, &t, NULL, NULL, em);
+    return explain_no_cluster(c, thing_call(c, &t, NULL, NULL, em), em);
 }
 
 enum err cmd_cluster_withdraw(struct cli *c, const struct opts *o,
@@ -269,29 +297,23 @@ enum err cmd_cluster_withdraw(struct cli *c, const struct opts *o,
 
 /* ---- members ------------------------------------------------------------*/
 
-/* NULL if the request fails; the result only selects a message. */
-static json_t *get_cluster(struct cli *c)
-{
-    json_t *cluster = NULL;
-
-    if (api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, NULL) != ERR_OK)
-        return NULL;
-    return cluster;
-}
-
 static void report_join(struct cli *c, bool was_member)
 {
     json_t *cluster = get_cluster(c);
     const json_t *members = json_object_get(cluster, "members"), *m;
     size_t i, connected = 0, len = json_array_size(members);
-    const char *name = api_str(cluster, "name");
+    const char *name = api_str(cluster, "name"), *founder = "";
 
     json_array_foreach(members, i, m)
     {
         connected += json_is_true(json_object_get(m, "connected"));
+        if (strcmp(api_str(m, "id"), api_str(cluster, "founder")) == 0)
+            founder = api_str(m, "name");
     }
     if (cluster == NULL)
         cli_note(c, "Joined the cluster.");
+    else if (!was_member && *founder != '\0' && strcmp(name, DEFAULT_NAME) == 0)
+        cli_note(c, "Joined the cluster of %s (%zu nodes).", founder, len);
     else if (!was_member)
         cli_note(c, "Joined the cluster %s (%zu nodes).", name, len);
     else if (connected == 0 && len > 1)
@@ -399,7 +421,7 @@ enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
                  stays_closed ? CLUSTER_PATH "?stay_closed=true" : CLUSTER_PATH,
                  NULL, NULL, em);
     if (e != ERR_OK)
-        return e;
+        return explain_no_cluster(c, e, em);
     /* Not a note: --quiet and --json must not hide it. */
     if (opens && !asks)
         fputs("Warning: any node on the local network can now find and "
@@ -512,22 +534,43 @@ static void say_removed(const struct cli *c, const char *name,
              "  tokens and logins that were stored there: see firn token ls");
 }
 
+/* A removal revokes all reusable invitations; `before` lists the invitations
+ * that were valid until then. */
+static void report_revoked(const struct cli *c, const json_t *before)
+{
+    const json_t *one;
+    size_t i;
+
+    cli_note(c, "These reusable invitations were revoked, because it may know them:");
+    json_array_foreach(json_object_get(before, "items"), i, one)
+    {
+        if (json_is_true(json_object_get(one, "reusable")))
+            cli_note(c, "  %.10s, created %.10s", api_str(one, "id"), api_str(one, "created"));
+    }
+    cli_note(c, "`firn cluster invite --reusable` creates a new one.");
+}
+
 static enum err remove_one(struct cli *c, const struct opts *o,
                            const char *name, struct errmsg *em)
 {
     struct thing t = {.method = "DELETE", .prefix = CLUSTER_PATH "/members/"};
-    json_t *cluster = NULL, *answer = NULL;
+    json_t *cluster = NULL, *invitations = NULL, *answer = NULL;
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
 
     if (e == ERR_OK)
         e = find_member(json_object_get(cluster, "members"), name, &t.name, em);
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
+        (void)!api_call(c, "GET", CODES_PATH, NULL, &invitations, NULL);
         e = thing_call(c, &t, NULL, &answer, em);
+    }
     if (e == ERR_OK && c->json)
         e = cli_print_json(answer);
     else if (e == ERR_OK)
         say_removed(c, name, answer);
+    if (e == ERR_OK && api_u64(answer, "withdrawn_codes", 0) > 0)
+        report_revoked(c, invitations);
     json_decref(answer);
+    json_decref(invitations);
     json_decref(cluster);
     return e;
 }

@@ -181,12 +181,17 @@ enum err cmd_kv_get(struct cli *c, const struct opts *o, struct errmsg *em)
     e = http_send(c->http, &rq, &reply, em);
     if (e == ERR_OK)
         e = api_problem(&reply, em);
+    problem_read_code(&reply, c->problem);
     if (e == ERR_OK && is_screen)
         e = buf_add_u8(&reply.body, '\0');
     if (e == ERR_OK && is_screen)
         term_line(stdout, (const char *)reply.body.ptr);
     http_reply_clear(&reply);
     path_clear(&p);
+    if (strcmp(c->problem, "kv_not_found") == 0) {
+        err_set(em, "No key \"%.256s\". See `firn kv ls`.", opts_arg(o, 0));
+        return e;
+    }
     return cli_result(e == ERR_OK ? output_flush() : e, em, "kv get %s",
                       opts_arg(o, 0));
 }

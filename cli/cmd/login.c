@@ -162,6 +162,7 @@ enum err login_find(const char *base, const struct addr *here,
     const char *given = getenv("FIRN_TOKEN"), *file = getenv("FIRN_TOKEN_FILE");
     bool is_private = here != NULL || strncmp(base, "https:", 6) == 0;
     bool is_socket = strncmp(base, "unix:", 5) == 0;
+    bool is_stored;
     static char from_file[SECRET_SIZE]; /* a pipe can be read only once */
     char text[LINE_SIZE] = "";
     enum err e = ERR_OK;
@@ -173,10 +174,12 @@ enum err login_find(const char *base, const struct addr *here,
             e = secret_from_file(file, "token", from_file, em);
         return e == ERR_OK ? login_read(from_file, is_private, out, em) : e;
     }
-    if (!find_stored(base, text) &&
+    is_stored = find_stored(base, text);
+    if (!is_stored &&
         (here == NULL || is_socket || !find_owner(here, text)))
         *text = '\0';
     e = login_read(text, is_private, out, em);
+    out->is_stored = is_stored;
     explicit_bzero(text, sizeof text);
     return e;
 }
@@ -234,6 +237,30 @@ static enum err read_new_password(const char *user, char out[static TEXT_SIZE],
     return e;
 }
 
+/* Applies the node's rule before the user types a password twice. If the
+ * request fails, the request that sets the password reports the reason. */
+static enum err check_may_set_password(struct cli *c, struct errmsg *em)
+{
+    json_t *session = NULL;
+    bool is_first, is_refused;
+    const char *kind;
+
+    if (api_call(c, "GET", SESSION_PATH, NULL, &session, NULL) != ERR_OK)
+        return ERR_OK;
+    kind = api_str(session, "kind");
+    is_first = strcmp(api_str(session, "login"), "password") != 0;
+    is_refused = strcmp(kind, "local") == 0 || strcmp(kind, "nobody") == 0 ||
+                 (is_first && strcmp(kind, "token") == 0);
+    json_decref(session);
+    if (!is_refused)
+        return ERR_OK;
+    if (is_first)
+        err_set(em, "Setting the first password needs root or the user of the node.\nRun `sudo firn passwd` on the node's machine.");
+    else
+        err_set(em, "Changing a password needs root or a login.\nRun `sudo firn passwd` on the node's machine, or `firn login` first.");
+    return ERR_REFUSED;
+}
+
 enum err cmd_passwd(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     const char *user = opts_arg(o, 0), *role = opts_value(o, "role");
@@ -243,7 +270,9 @@ enum err cmd_passwd(struct cli *c, const struct opts *o, struct errmsg *em)
     enum err e;
 
     t.name = user != NULL ? user : "admin";
-    e = read_new_password(t.name, password, em);
+    e = check_may_set_password(c, em);
+    if (e == ERR_OK)
+        e = read_new_password(t.name, password, em);
     if (e != ERR_OK)
         return e;
     body = json_pack("{s:s}", "password", password);
@@ -341,6 +370,8 @@ static enum err send_password(struct cli *c, const struct opts *o, json_t **out,
                      "machine", *host != '\0' ? host : "firn");
     explicit_bzero(password, sizeof password);
     e = api_call(c, "POST", SESSION_PATH, body, out, em);
+    if (strcmp(c->problem, "login_failed") == 0)
+        err_set(em, "Wrong password for %.64s.", user);
     json_decref(body);
     return e;
 }

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "cli/cmd/events.h"
+#include "cli/cmd/peers.h"
 #include "cli/cmd/transfers.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
@@ -51,6 +52,7 @@ void transfer_read(const json_t *v, struct transfer_view *out)
         .copied = api_u64(v, "bytes_copied", 0),
         .rate = api_u64(v, "rate_bps", 0),
         .sources = count_givers(json_object_get(v, "sources")),
+        .source_list = json_object_get(v, "sources"),
         .priority = api_str(v, "priority"),
         .position = api_u64(v, "position", 0),
         .attempts = api_u64(v, "attempts", 0),
@@ -98,7 +100,54 @@ static enum err err_from_code(const char *code)
     return ERR_REFUSED;
 }
 
-enum err transfer_result(const struct transfer_view *t, struct errmsg *em)
+/* Each text continues a sentence that begins with the name of the source. */
+static const struct source_failure {
+    enum err code;
+    const char *text;
+} source_failures[] = {
+    {ERR_UNREACHABLE, "is offline, and no other node has this file."},
+    {ERR_TIMEOUT, "is offline, and no other node has this file."},
+    {ERR_NOT_FOUND, "does not have this file, or does not share it with this node.\n"
+     "A ticket stops working when its share expires or is revoked. Ask the sender for a new one."},
+    {ERR_MISMATCH, "sent data that does not match the hash of this file."},
+    {ERR_AUTH, "is no longer at its address; a different node responded there."},
+};
+
+/* NULL if the table does not cover the error of `source`. */
+static const char *describe_source(const json_t *source)
+{
+    const char *code = api_str(json_object_get(source, "error"), "code");
+
+    for (size_t i = 0; i < sizeof source_failures / sizeof *source_failures; i++)
+        if (strcmp(code, err_name(source_failures[i].code)) == 0)
+            return source_failures[i].text;
+    return NULL;
+}
+
+/* Names the first source, which is the sender of a ticket. Returns false if the
+ * node's own message is more useful: the transfer failed for a local reason, or
+ * the node explains that it does not use iroh's relays. */
+static bool explain_sources(struct cli *c, const struct transfer_view *t, struct errmsg *em)
+{
+    const json_t *first = json_array_get(t->source_list, 0);
+    const char *id = api_str(first, "peer"), *text = describe_source(first);
+    char name[PEER_LABEL_SIZE];
+    json_t *names;
+
+    if (text == NULL || strstr(t->error, "iroh relay") != NULL ||
+        strcmp(api_str(json_object_get(first, "error"), "code"), t->error_code) != 0)
+        return false;
+    names = peer_names(c);
+    term_clean(api_str(names, id), name, sizeof name);
+    json_decref(names);
+    if (*name == '\0')
+        snprintf(name, sizeof name, "The node %.10s", id);
+    err_set(em, "%s %s", name, text);
+    problem_add_details(em, t->error);
+    return true;
+}
+
+enum err transfer_result(struct cli *c, const struct transfer_view *t, struct errmsg *em)
 {
     if (strcmp(t->state, "completed") == 0)
         return ERR_OK;
@@ -106,6 +155,7 @@ enum err transfer_result(const struct transfer_view *t, struct errmsg *em)
         err_set(em, "the transfer was cancelled");
         return ERR_CANCELLED;
     }
+    if (!explain_sources(c, t, em))
     err_set(em, "%s",
             *t->error != '\0' ? t->error
                               : "the transfer failed; the node's "
@@ -254,6 +304,16 @@ static enum err listen_to_end(struct cli *c, struct transfer_watch *w,
     }
 }
 
+/* `last` is the latest state of the transfer, or NULL. */
+static void report_stop(const json_t *last, struct errmsg *em)
+{
+    struct transfer_view t;
+
+    transfer_read(last, &t);
+    err_set(em, "Stopped at %u %%. Run the command again to resume.",
+            t.size != TRANSFER_SIZE_UNKNOWN ? human_percent(t.done, t.size) : 0);
+}
+
 enum err follow_transfer(struct cli *c, const struct follow *what,
                          json_t **last, struct errmsg *em)
 {
@@ -267,6 +327,8 @@ enum err follow_transfer(struct cli *c, const struct follow *what,
     e = listen_to_end(c, &w, em);
     progress_end(&w.bar);
     sse_clear(&w.sse);
+    if (e == ERR_CANCELLED && what->is_resumable)
+        report_stop(w.last, em);
     if (e != ERR_OK) {
         json_decref(w.last);
         return e;
@@ -486,7 +548,7 @@ static enum err watch_one(struct cli *c, const char *id, struct errmsg *em)
     if (e != ERR_OK)
         return e;
     transfer_read(last, &t);
-    e = transfer_result(&t, em);
+    e = transfer_result(c, &t, em);
     if (e == ERR_OK && !c->json) {
         term_line(stdout, t.hash);
     }

@@ -24,6 +24,7 @@ struct transfer_view {
     uint64_t copied;        /* of these, from an older version */
     uint64_t rate;          /* bytes a second, now */
     size_t sources;         /* peers that gave bytes */
+    const json_t *source_list; /* every peer that was tried; may be NULL */
     const char *priority;
     uint64_t position;        /* in the queue, from 1; 0: not in it */
     uint64_t attempts;        /* begun since one last brought something */
@@ -41,7 +42,7 @@ bool transfer_is_over(const struct transfer_view *t);
 
 /* ERR_OK for a completed one, else why it is not: ERR_CANCELLED,
  * ERR_NOT_FOUND, ERR_MISMATCH, ERR_TIMEOUT, or ERR_REFUSED for the rest. */
-ERR_RESULT enum err transfer_result(const struct transfer_view *t,
+ERR_RESULT enum err transfer_result(struct cli *c, const struct transfer_view *t,
                                     struct errmsg *em);
 
 /* Watch one transfer to its end by its server-sent events.
@@ -58,6 +59,7 @@ struct follow {
     const char *id;
     const char *label;    /* for the progress bar */
     bool print_json;      /* print each event's transfer as a line */
+    bool is_resumable;    /* after Ctrl-C, by repeating the command */
     uint64_t deadline_ms; /* on clock_mono_ms(); 0: none */
 
     /* Runs for each event but the last; may be NULL. An error ends the watching. Not together

@@ -10,6 +10,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "cli/client/http.h"
+#include "cli/client/problems.h"
 
 struct opts;
 
@@ -17,6 +18,7 @@ struct cli {
     struct http *http; /* made by main */
     bool json;         /* --json: one JSON object a line */
     bool quiet;        /* --quiet: only names, no notes, no progress bars */
+    char problem[PROBLEM_CODE_SIZE]; /* code of the latest api_call(), or "" */
 };
 
 /* ---- output ---- */
@@ -167,8 +169,7 @@ ERR_RESULT enum err thing_call(struct cli *c, const struct thing *t,
                                const json_t *body, json_t **out,
                                struct errmsg *em);
 
-/* An error for each status but 2xx, with the detail of the problem document and
- * a hint as message:
+/* An error for each status but 2xx, with a message and advice from problems.c:
  *   ERR_INVALID 400 about a hash, a ticket or the like
  *   ERR_NOT_FOUND 404, 410   ERR_MISMATCH 422 about content
  *   ERR_CONFLICT 409, 412    ERR_TIMEOUT 408, 504

@@ -208,22 +208,18 @@ static const char *fault_of_code(const struct join *j,
     struct members_code code;
 
     if (!members_code(c->members, id, &code))
-        return "the code was withdrawn, or its maker is no member any more";
+        return "This invitation was revoked, or its creator has left the cluster.";
     if (clock_wall_ms() >= code.expires_ms)
-        return "the code has expired, or the clocks differ: make another one "
-               "with firn cluster "
-               "invite";
+        return "This invitation has expired, or the clocks of the nodes differ.";
     if (!j->cfg.may_join(guest, code.made_ms, j->cfg.arg))
-        return "this node was removed after the code was made: make another "
-               "one with firn cluster invite";
+        return "This node was removed after the invitation was created.";
     if (code.is_reusable)
         return NULL;
     if (!node_id_equal(&code.by, &j->cfg.key->id))
-        return "the code works only at the node that made it";
+        return "This invitation works only at the node that created it.";
     if (code.is_used && (!node_id_equal(&code.used_by, guest) ||
                          members_was_removed(c->members, guest)))
-        return "the code was used already: make another one with firn cluster "
-               "invite";
+        return "This invitation was already used.";
     return NULL;
 }
 
@@ -274,6 +270,17 @@ static void let_in(struct guest *g, struct stream *s,
         cfg->reconnected(&r->code, cfg->arg);
 }
 
+static void refuse_invitation(struct guest *g, struct stream *s,
+                              const struct join_cluster *c, const char *why)
+{
+    const char *name = members_get(c->members, &g->join->cfg.key->id)->name;
+    char text[REASON_MAX + 1];
+
+    snprintf(text, sizeof text, "%s Run `firn cluster invite` on %.80s.", why,
+             *name != '\0' ? name : "a member");
+    refuse(g, s, text);
+}
+
 static void answer_guest(struct guest *g, struct stream *s)
 {
     const struct join_config *cfg = &g->join->cfg;
@@ -294,11 +301,11 @@ static void answer_guest(struct guest *g, struct stream *s)
         return;
     }
     why = fault_of_code(g->join, c, id, &r.code);
-    if (why == NULL && r.level < members_level(c->members))
-        why = "the cluster uses features that the joining node's version of "
-              "Firn lacks; upgrade that node, then join again";
     if (why != NULL)
-        refuse(g, s, why);
+        refuse_invitation(g, s, c, why);
+    else if (r.level < members_level(c->members))
+        refuse(g, s, "the cluster uses features that the joining node's version of "
+              "Firn lacks; upgrade that node, then join again");
     else
         let_in(g, s, &r);
 }

@@ -1,0 +1,302 @@
+/* Turns a problem document of the node into an error code and a message:
+ *
+ *     The title, with the detail if that helps a user.
+ *     Advice in terms of this program.
+ *     Details: the hidden detail, with --verbose.
+ *
+ * The node's `hint` addresses callers of the REST API, so it is shown only for
+ * a code that this program does not know. */
+#include "cli/client/problems.h"
+
+#include <ctype.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/util/cli.h"
+#include "cli/util/table.h"
+
+/* HIDE: the detail repeats the title or an argument, or consists of addresses
+ * and protocol names. Only --verbose shows it. */
+enum detail_use { HIDE, SHOW };
+
+static const struct advice {
+    const char *code;
+    enum detail_use detail;
+    const char *text;
+} advice_table[] = {
+    {"bad_request", SHOW, "Check that --url names a Firn node."},
+    {"invalid_request", SHOW, "Correct the command; `firn help COMMAND` describes its arguments."},
+    {"partial_upload", HIDE, "Run the command again to upload the complete file."},
+    {"invalid_hash", HIDE, "A hash has 64 hexadecimal digits; `firn ls` and `firn tags` list hashes."},
+    {"invalid_ticket", SHOW, "Copy the complete ticket. It begins with \"blob\"."},
+    {"invalid_address", SHOW, "Write ID@IP:PORT, ID@[IP]:PORT, or the ID alone."},
+    {"invalid_peer_id", SHOW, "`firn peers` lists the ids of the peers."},
+    {"peer_is_self", HIDE, "Name another node."},
+    {"invalid_doc_ticket", SHOW, "Copy the complete ticket. It begins with \"doc\"."},
+    {"doc_value_empty", HIDE, "To delete a key, run `firn docs rm`."},
+    {"peer_banned", HIDE, "`firn unban PEER` lifts the ban."},
+    {"doc_read_only", HIDE, "Join it again with a ticket from `firn docs share --write`."},
+    {"origin_not_allowed", HIDE, "Check that --url names the node itself."},
+    {"route_not_found", HIDE, "The node is older than this program, or newer; see `firn version`."},
+    {"blob_not_found", HIDE, "Store it with `firn add`, or fetch it with `firn get TICKET` or --peer ID@IP:PORT."},
+    {"collection_not_found", HIDE, "Fetch it with `firn get TICKET`."},
+    {"file_not_found", SHOW, "Check the path within the folder."},
+    {"tag_not_found", HIDE, "`firn tags` lists the tags."},
+    {"image_not_found", SHOW, "`firn images ls` lists the images."},
+    {"image_exists", HIDE, "The content of a version never changes. Add a new version."},
+    {"image_word_taken", HIDE, "Choose another name."},
+    {"image_changes", SHOW, "Name the version instead of the channel."},
+    {"tag_reserved", SHOW, "Only the node changes the tags image:NAME:VERSION and image-lease:HASH. `firn images rm` deletes an image."},
+    {"last_replica", SHOW, "`firn images rm` deletes the image."},
+    {"image_refused", SHOW, "See `firn help images add`."},
+    {"transfer_not_found", HIDE, "`firn transfers` lists the transfers."},
+    {"peer_not_found", HIDE, "`firn peers` lists the peers."},
+    {"doc_not_found", HIDE, "`firn docs ls` lists the documents."},
+    {"doc_key_not_found", HIDE, "`firn docs ls DOC` lists its keys."},
+    {"author_not_found", HIDE, "`firn docs authors` lists the authors of this node."},
+    {"asset_not_found", HIDE, "Check that --url names the node itself."},
+    {"token_required", SHOW, "Run `firn login`. On the node's machine, you can also use sudo or set FIRN_DATA_DIR."},
+    {"login_failed", HIDE, "To set a new password, run `sudo firn passwd` on the node's machine."},
+    {"too_many_failures", HIDE, "Wait a moment, then try again."},
+    {"no_password", HIDE, "Run `sudo firn passwd` on the node's machine."},
+    {"page_header_missing", HIDE, "Run `firn login`, or set FIRN_TOKEN."},
+    {"owner_required", HIDE, "Run `sudo firn passwd`, or run it as the user of the node."},
+    {"user_not_found", HIDE, "`firn user ls` lists the users."},
+    {"scope_missing", SHOW, "`firn help token` lists the scopes."},
+    {"token_not_found", HIDE, "`firn token ls` lists the tokens."},
+    {"token_name_taken", HIDE, "Choose another name, or delete the old token with `firn token rm`."},
+    {"cluster_not_found", HIDE, "`firn cluster ls` lists the members, and `firn cluster codes` the invitations."},
+    {"cluster_exists", HIDE, "To add a node, run `firn cluster invite`. To change clusters, run `firn cluster leave` first."},
+    {"cluster_secret", HIDE, "To add a node, set the same cluster.secret on it. To use invitations instead, remove the setting and restart the node."},
+    {"cluster_refused", SHOW, "`firn cluster invite` on a member creates a new invitation."},
+    {"ticket_not_found", SHOW, "`firn access` lists the shares."},
+    {"login_ends_here", HIDE, "Run `firn login`, or set FIRN_TOKEN to a token from `firn token new NAME`."},
+    {"no_cluster", HIDE, "`firn cluster new` creates one."},
+    {"kv_not_found", HIDE, "See `firn kv ls`."},
+    {"kv_no_majority", SHOW, "Nothing was written. Start the missing nodes. If they are lost permanently, run `firn cluster recover`."},
+    {"kv_unknown", HIDE, "The change may have been applied. Check it with `firn kv get`."},
+    {"kv_full", SHOW, "Delete keys with `firn kv rm`, or store large values as files."},
+    {"kv_has_majority", HIDE, "No recovery is needed."},
+    {"only_here", SHOW, "Run the command on that machine."},
+    {"node_not_found", HIDE, "`firn nodes` lists the members."},
+    {"node_ambiguous", HIDE, "Use the node's id instead; `firn nodes` lists the ids."},
+    {"node_refused", HIDE, "Both nodes must be in the same cluster and run a version that supports --node."},
+    {"node_unreachable", HIDE, "Check that it is running; `firn nodes` shows which members are online."},
+    {"method_not_allowed", HIDE, "The node is older than this program, or newer; see `firn version`."},
+    {"blob_tagged", SHOW, "`firn rm --force` removes it with its tags."},
+    {"blob_partial", HIDE, "Fetch the rest with `firn get TICKET`, or with --peer."},
+    {"file_missing", SHOW, "Run the command again to add the missing file."},
+    {"blob_busy", HIDE, "Wait for its transfer to end, or stop the transfer with `firn cancel`."},
+    {"range_not_held", HIDE, "Fetch the rest with `firn get TICKET`, or with --peer."},
+    {"bandwidth_test_runs", HIDE, "Try again when that test has ended."},
+    {"transfer_ended", HIDE, "`firn transfers` shows its result."},
+    {"peer_not_connected", HIDE, "Connect to it with `firn connect PEER`."},
+    {"doc_name_taken", HIDE, "Choose another name."},
+    {"doc_shared", HIDE, "`firn docs rm DOC KEY` deletes its keys."},
+    {"doc_removes_keys", HIDE, "Choose another key, or delete the longer keys with --prefix."},
+    {"doc_clock", SHOW, "Compare `date -u` on both machines and correct the wrong clock. `firn doctor` checks the clocks."},
+    {"too_many_docs", HIDE, "Remove a document with `firn docs rm --forget`."},
+    {"precondition_failed", SHOW, "Read the current value, then try again."},
+    {"too_large", SHOW, "`firnd --help-settings` lists the limits that can be raised."},
+    {"uri_too_long", HIDE, "Use a shorter name or key."},
+    {"unsupported_media_type", HIDE, "Check that no proxy changes the requests to the node."},
+    {"range_not_satisfiable", SHOW, "`firn ls` shows the size of the file."},
+    {"host_not_allowed", HIDE, "Use localhost in --url, or add the name to http.allowed_hosts."},
+    {"hash_mismatch", HIDE, "Nothing was stored. Check that the file is not changing, then try again."},
+    {"peer_wrong_identity", HIDE, "Ask the peer's operator for its current id and address."},
+    {"doc_lines_failed", SHOW, "Correct those lines and import them again."},
+    {"peer_refused", HIDE, "It may have banned this node or reached its peer limit."},
+    {"headers_too_large", HIDE, "Check FIRN_TOKEN, and any proxy in front of the node."},
+    {"blob_damaged", HIDE, "`firn verify` finds the damaged parts; then fetch the file again."},
+    {"database_damaged", SHOW, "Check the disk of data_dir, then restore firn.db from a backup."},
+    {"internal", SHOW, "Please report this error."},
+    {"fetch_failed", HIDE, "`firn peers` lists the connected peers."},
+    {"too_busy", SHOW, "Try again in a moment."},
+    {"p2p_stopped", HIDE, "Start it in the dashboard, or restart the node."},
+    {"p2p_disabled", HIDE, "Set p2p.enabled=true and restart the node."},
+    {"p2p_cannot_start", SHOW, "Fix the cause, then restart the node."},
+    {"shutting_down", HIDE, "Try again after the node has restarted."},
+    {"fetch_timeout", HIDE, "Connect to a node that has it with `firn connect`, or add --peer ID@IP:PORT."},
+    {"timeout", HIDE, "Try again, or raise the node's http.request_timeout."},
+    {"peer_unreachable", HIDE, "Give its address with `firn connect ID@IP:PORT`."},
+    {"peer_timeout", HIDE, "Check that it is running and that UDP traffic reaches it."},
+    {"doc_value_missing", HIDE, "No connected node has it now; --timeout waits longer."},
+    {"no_space", SHOW, "`firn prune` deletes cached files, and `firn rm` deletes the files that you name."},
+    {"storage_failed", SHOW, "Check the disk of data_dir."},
+};
+
+static bool is_verbose;
+
+void problem_set_verbose(bool is_on)
+{
+    is_verbose = is_on;
+}
+
+__attribute__((format(printf, 2, 3))) static void
+append_text(struct errmsg *em, const char *fmt, ...)
+{
+    size_t len = strlen(em->text);
+    va_list ap;
+
+    va_start(ap, fmt);
+    vsnprintf(em->text + len, sizeof em->text - len, fmt, ap);
+    va_end(ap);
+}
+
+void problem_add_details(struct errmsg *em, const char *details)
+{
+    char clean[ERRMSG_MAX];
+
+    if (!is_verbose || em == NULL || *details == '\0')
+        return;
+    term_clean(details, clean, sizeof clean);
+    append_text(em, "\nDetails: %s", clean);
+}
+
+static const struct advice *find_advice(const char *code)
+{
+    for (size_t i = 0; i < sizeof advice_table / sizeof *advice_table; i++)
+        if (strcmp(advice_table[i].code, code) == 0)
+            return &advice_table[i];
+    return NULL;
+}
+
+static bool has_full_stop(const char *text)
+{
+    return *text != '\0' && strchr(".?", text[strlen(text) - 1]) != NULL;
+}
+
+/* A node that has nothing specific to say sends "[ARGUMENT: ]err_text()". */
+static bool is_generic(const char *detail)
+{
+    const char *blank = strchr(detail, ' ');
+
+    if (blank != NULL && blank > detail && blank[-1] == ':')
+        detail = blank + 1;
+    for (int e = ERR_OK; e < ERR_COUNT; e++)
+        if (strcmp(detail, err_text((enum err)e)) == 0)
+            return true;
+    return *detail == '\0';
+}
+
+/* A detail that is a sentence replaces the title; a clause follows it. */
+static void write_statement(const char *title, const char *detail,
+                            struct errmsg *em)
+{
+    if (*detail == '\0')
+        err_set(em, "%s.", title);
+    else if (has_full_stop(detail))
+        err_set(em, "%s", detail);
+    else
+        err_set(em, "%s: %s.", title, detail);
+}
+
+/* The least privileged role that has the scope which `detail` names. */
+static const char *role_with_scope(const char *detail)
+{
+    if (strstr(detail, ":read") != NULL)
+        return "viewer";
+    return strstr(detail, ":write") != NULL ? "operator" : "admin";
+}
+
+static void write_advice(const struct http_reply *r, const struct advice *a,
+                         const char *detail, struct errmsg *em)
+{
+    bool lacks_scope = strcmp(a->code, "scope_missing") == 0;
+
+    if (r->status == 429 && r->retry_after_s > 0)
+        append_text(em, "\nTry again in %u s.", r->retry_after_s);
+    else if (lacks_scope)
+        append_text(em, "\nThe role %s has this scope. %s",
+                    role_with_scope(detail), a->text);
+    else if (strstr(em->text, "`firn ") == NULL) /* else the node has advised */
+        append_text(em, "\n%s", a->text);
+    if (r->used_stored_login &&
+        (lacks_scope || strcmp(a->code, "token_required") == 0))
+        append_text(em, "\nThe command used a stored login; `firn logout` "
+                        "removes it.");
+}
+
+/* Each string is cleaned separately, so that the line breaks survive. */
+static void write_message(const struct http_reply *r, const json_t *doc,
+                          struct errmsg *em)
+{
+    const struct advice *a = find_advice(api_str(doc, "code"));
+    char title[100], detail[256], hint[200], request[41];
+    bool shows_detail;
+
+    term_clean(api_str(doc, "title"), title, sizeof title);
+    term_clean(api_str(doc, "detail"), detail, sizeof detail);
+    term_clean(api_str(doc, "hint"), hint, sizeof hint);
+    term_clean(api_str(doc, "request_id"), request, sizeof request);
+    if (*title == '\0')
+        snprintf(title, sizeof title, "The node responded with HTTP status %ld",
+                 r->status);
+    shows_detail = (a == NULL || a->detail == SHOW) && !is_generic(detail) &&
+                   strstr(detail, "/api/v1") == NULL;
+    write_statement(title, shows_detail ? detail : "", em);
+    if (a != NULL)
+        write_advice(r, a, detail, em);
+    else if (*hint != '\0' && strstr(hint, "/api/v1") == NULL)
+        append_text(em, "\n%s", hint);
+    if (r->status >= 500 && *request != '\0' &&
+        (r->status == 500 || is_verbose))
+        append_text(em, "\nThe node's log has more under request %s.", request);
+    if (!shows_detail)
+        problem_add_details(em, api_str(doc, "detail"));
+}
+
+static enum err err_from_problem(long status, const char *code)
+{
+    if (strcmp(code, "node_unreachable") == 0)
+        return ERR_UNREACHABLE;
+    switch (status) {
+    case 400:
+        return strncmp(code, "invalid_", 8) == 0 ? ERR_INVALID : ERR_REFUSED;
+    case 404:
+    case 410:
+        return ERR_NOT_FOUND;
+    case 408:
+    case 504:
+        return ERR_TIMEOUT;
+    case 409:
+    case 412:
+        return ERR_CONFLICT;
+    case 422:
+        return strstr(code, "mismatch") != NULL ? ERR_MISMATCH : ERR_REFUSED;
+    default:
+        return ERR_REFUSED;
+    }
+}
+
+static json_t *parse_problem(const struct http_reply *r)
+{
+    if (r->body.len == 0 || (r->status >= 200 && r->status <= 299))
+        return NULL;
+    return json_loadb((const char *)r->body.ptr, r->body.len, 0, NULL);
+}
+
+void problem_read_code(const struct http_reply *r,
+                       char out[static PROBLEM_CODE_SIZE])
+{
+    json_t *doc = parse_problem(r);
+
+    snprintf(out, PROBLEM_CODE_SIZE, "%s", api_str(doc, "code"));
+    json_decref(doc);
+}
+
+enum err api_problem(const struct http_reply *r, struct errmsg *em)
+{
+    json_t *doc;
+    enum err e;
+
+    if (r->status >= 200 && r->status <= 299)
+        return ERR_OK;
+    doc = parse_problem(r);
+    e = err_from_problem(r->status, api_str(doc, "code"));
+    if (em != NULL)
+        write_message(r, doc, em);
+    json_decref(doc);
+    return e;
+}

@@ -1,0 +1,24 @@
+/* Error messages from the node's problem documents. api_problem() in cli.h
+ * builds the message; this header has what a few commands need in addition.
+ *
+ * Thread: any, except where noted. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/err.h"
+
+struct http_reply;
+
+#define PROBLEM_CODE_SIZE 32
+
+/* --verbose. Main calls this once, before it starts other threads. */
+void problem_set_verbose(bool is_on);
+
+/* With --verbose, appends a line with addresses, protocol names or attempts to
+ * the message. `em` may be NULL. */
+void problem_add_details(struct errmsg *em, const char *details);
+
+/* The code of the problem in `r`, such as "kv_not_found"; "" if `r` has none. */
+void problem_read_code(const struct http_reply *r,
+                       char out[static PROBLEM_CODE_SIZE]);
