@@ -1,0 +1,240 @@
+// The error messages of firn: every problem code through a fake node, and the common
+// mistakes on real nodes. docs/errors.md is generated here; UPDATE=1 rewrites it.
+import assert from 'node:assert/strict';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { code, firn, start } from '../lib/cli.mjs';
+import { pattern } from '../lib/content.mjs';
+import { fakeNode } from '../lib/fake_node.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { cli } from '../lib/kv.mjs';
+import { PASSWORD, setPassword } from '../lib/login.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const inRepository = (path) => new URL(`../../../${path}`, import.meta.url);
+
+/** The rows of PROBLEM_LIST. */
+function readProblems() {
+  const source = readFileSync(inRepository('server/http/problem.h'), 'utf8')
+    .replaceAll('\\\n', '').replace(/(?<!\\)"\s+"/g, '');
+  const string = String.raw`("(?:\\.|[^"\\])*")`;
+  const row = new RegExp(
+    String.raw`X\(\w+,\s*"(\w+)",\s*(\d+),\s*(\w+),\s*${string},\s*${string}\)`, 'g');
+  const rows = [...source.matchAll(row)].map(([, name, status, retryable, title, hint]) => ({
+    code: name, status: Number(status), retryable: retryable === 'true',
+    title: JSON.parse(title), hint: JSON.parse(hint),
+  }));
+  assert.equal(rows.length, source.match(/\bX\((?!NAME)/g).length);
+  return rows;
+}
+
+const problems = readProblems();
+
+/** Scripts depend on these exit codes. */
+function exitCode({ code: name, status }) {
+  if (name === 'node_unreachable') return code.noNode;
+  if (name === 'hash_mismatch') return code.mismatch;
+  if (name.startsWith('invalid_')) return code.usage;
+  return { 404: code.notFound, 504: code.timeout }[status] ?? code.failed;
+}
+
+const DIAL = 'peer 3d0711c295 at 192.0.2.7:8421: cannot connect: dial 3d0711c295 (/iroh-bytes/4)';
+
+// Details as released nodes send them. For other codes the fake node sends the generic detail.
+const details = {
+  invalid_request: 'the name must have 1 to 64 bytes',
+  partial_upload: 'Content-Range is bytes 0-9/20',
+  origin_not_allowed: 'Origin is https://example.org',
+  host_not_allowed: 'Host is example.org',
+  route_not_found: '/api/v1/node',
+  method_not_allowed: 'GET is not among PUT, DELETE',
+  unsupported_media_type: 'Content-Type is text/plain',
+  token_required: 'the token "ci" has expired',
+  login_failed: 'for the user admin',
+  too_many_failures: 'too many wrong passwords from 192.0.2.7: wait 4 s',
+  owner_required: 'it is the first password',
+  scope_missing: 'it needs the scope blobs:write',
+  user_not_found: 'nope',
+  token_not_found: 'nope',
+  kv_not_found: 'nope',
+  cluster_not_found: 'not found',
+  cluster_refused: 'the code was used already',
+  blob_tagged: `${'ab'.repeat(32)}: in conflict with the present state`,
+  last_replica: 'This file is the image x:1, and no other node has confirmed that it keeps a replica.',
+  precondition_failed: 'its revision is 7',
+  too_large: 'http.max_upload_bytes is 1000',
+  blob_not_found: DIAL,
+  fetch_failed: DIAL,
+  fetch_timeout: DIAL,
+  node_unreachable: DIAL,
+  peer_unreachable: DIAL,
+  peer_timeout: DIAL,
+};
+
+/** The result of `firn node ARGS` when the node responds with `problem`. */
+async function provoke(t, problem, ...args) {
+  const detail = details[problem.code] ?? 'nope: not found';
+  const fake = await fakeNode({
+    'GET /api/v1/node': {
+      status: problem.status, type: 'application/problem+json',
+      headers: problem.status === 429 ? { 'Retry-After': '4' } : {},
+      json: { ...problem, detail, request_id: 'abcdef-1' },
+    },
+  });
+  t.after(() => fake.close());
+  return firn(['node', ...args], { url: fake.url });
+}
+
+const named = (name) => problems.find((problem) => problem.code === name);
+
+test('every problem code gives a sentence, advice for the command line, and its exit code',
+  async (t) => {
+    for (const problem of problems) {
+      const got = await provoke(t, { ...problem, hint: 'THE HINT OF THE API.' });
+      const [statement, ...advice] = got.err.trimEnd().split('\n');
+      const context = `${problem.code}: ${got.err}`;
+      assert.equal(got.code, exitCode(problem), context);
+      assert.match(statement, /^firn: [A-Z]\S*( \S+){2,}\.$/, context);
+      assert.ok(advice.length > 0, context);
+      for (const line of advice) assert.match(line, /^ +[A-Z`].*\.$/, context);
+      assert.doesNotMatch(got.err,
+        /\/api\/v1|`detail`|THE HINT|\b(GET|HEAD|PUT|POST|PATCH|DELETE)\b/, context);
+      assert.doesNotMatch(got.err,
+        /Retry-After|Content-|If-Match|ETag|Authorization|X-Firn|\b(Allow|Host|Origin)\b/, context);
+      assert.doesNotMatch(got.err, /iroh-bytes|192\.0\.2\.7|not found|present state/, context);
+    }
+  });
+
+test('--verbose adds addresses and protocol names', async (t) => {
+  const got = await provoke(t, named('fetch_failed'), '--verbose');
+  assert.ok(got.err.includes(`Details: ${DIAL}\n`), got.err);
+});
+
+test('a throttled login says how long to wait', async (t) => {
+  assert.match((await provoke(t, named('too_many_failures'))).err, /Try again in 4 s\./);
+});
+
+test('an unknown code is reported with the title and hint of the node', async (t) => {
+  const got = await provoke(t, { code: 'new', status: 409, title: 'It is new', hint: 'Wait.' });
+  assert.equal(got.err, 'firn: It is new.\n      Wait.\n');
+});
+
+test('docs/errors.md lists every problem code', () => {
+  const rows = problems.toSorted((a, b) => (a.code < b.code ? -1 : 1)).map((p) =>
+    `| \`${p.code}\` | ${p.status} | ${p.retryable ? 'yes' : 'no'} | ${p.title}. | ${p.hint} | ` +
+    `${exitCode(p)} |\n`);
+  const page = `# Error codes
+
+<!-- Generated from server/http/problem.h by tests/node/cli/problems.test.mjs with UPDATE=1. -->
+
+The REST API reports an error as a problem document (RFC 9457) of type
+\`application/problem+json\`. Programs should compare its \`code\`, which is stable. The
+\`title\` (the meaning below), \`detail\` and \`hint\` are for people and may change.
+*Retryable* means that the same request may succeed later.
+
+\`firn\` prints the title with advice for the command line, and ends with the
+[exit code](cli.md) in the last column. \`--verbose\` adds addresses, protocol names and
+attempts.
+
+| Code | Status | Retryable | Meaning | Hint | Exit code |
+|---|---|---|---|---|---|
+${rows.join('')}`;
+  const path = inRepository('docs/errors.md');
+  if (process.env.UPDATE) writeFileSync(path, page);
+  assert.equal(readFileSync(path, 'utf8'), page, 'run with UPDATE=1');
+});
+
+// ---- real nodes ----
+
+const startNode = (t, name, ...args) => Firnd.start(t, { args: [`--node.name=${name}`, ...args] });
+const run = (node, args, options) => firn(args, { url: node.url(''), ...options });
+
+async function assertFails(node, args, exit, message, options) {
+  const got = await run(node, args, options);
+  assert.equal(got.code, exit, got.err);
+  assert.match(got.err, message);
+}
+
+test('errors of passwords and logins name the user, the role and the remedy', async (t) => {
+  const node = await startNode(t, 'atlas');
+  // Without input, a command that asked for the password first would end with a usage error.
+  await assertFails(node, ['passwd'], code.failed,
+    /^firn: Setting the first password needs root.*\n +Run `sudo firn passwd`/);
+  await setPassword(node);
+  await setPassword(node, PASSWORD, 'vera', 'viewer');
+  const env = { HOME: tempDir(t) };
+  await assertFails(node, ['login'], code.failed, /^firn: Wrong password for admin\.\n$/,
+    { env, input: 'wrong password\n' });
+  const login = await run(node, ['login', '--user', 'vera'], { env, input: `${PASSWORD}\n` });
+  assert.equal(login.code, code.ok, login.err);
+  await assertFails(node, ['untag', 'x'], code.failed,
+    /blobs:write.*\n +The role operator has this scope.*\n.*stored login; `firn logout`/, { env });
+});
+
+test('errors of clusters name the node and the next command', async (t) => {
+  const [atlas, birch, cedar] =
+    await Promise.all(['atlas', 'birch', 'cedar'].map((name) => startNode(t, name)));
+  for (const command of ['leave', 'invite'])
+    await assertFails(atlas, ['cluster', command], code.notFound, /This node is not in a cluster\./);
+  const invitation = await cli(atlas, 'cluster', 'new');
+  assert.equal((await run(birch, ['cluster', 'join', invitation])).err,
+    'Joined the cluster of atlas (2 nodes).\n');
+  await assertFails(cedar, ['cluster', 'join', invitation], code.failed,
+    /^firn: This invitation was already used\. Run `firn cluster invite` on atlas\.\n$/);
+  await assertFails(atlas, ['cluster', 'new'], code.failed,
+    /already in a cluster\.\n +To add a node, run `firn cluster invite`\./);
+  await assertFails(atlas, ['kv', 'get', 'nope'], code.notFound,
+    /^firn: No key "nope"\. See `firn kv ls`\.\n$/);
+
+  const { id } = await atlas.api('POST', '/cluster/invitations', { json: { reusable: true } });
+  assert.match((await run(atlas, ['cluster', 'remove', 'birch'])).err,
+    new RegExp(`reusable invitations were revoked.*\\n  ${id.slice(0, 10)}, created`));
+});
+
+test('with cluster.secret, invite advises setting the secret on the new node', async (t) => {
+  const node = await startNode(t, 'atlas', `--cluster.secret=${'s3cr'.repeat(8)}`);
+  await assertFails(node, ['cluster', 'invite'], code.failed,
+    /To add a node, set the same cluster\.secret on it\./);
+});
+
+test('rm of a file in a folder names the folder', async (t) => {
+  const node = await startNode(t, 'atlas');
+  const cwd = tempDir(t);
+  mkdirSync(join(cwd, 'photos'));
+  writeFileSync(join(cwd, 'photos', 'cat.jpg'), 'cat');
+  writeFileSync(join(cwd, 'disk.qcow2'), 'disk');
+  assert.equal((await run(node, ['send', 'disk.qcow2', 'photos'], { cwd })).code, code.ok);
+  await assertFails(node, ['rm', 'disk.qcow2'], code.failed,
+    /^firn: rm disk\.qcow2: The file is part of "disk\.qcow2, photos"\. Remove that instead\.\n$/);
+});
+
+test('get reports an interruption, a revoked share and an offline sender', async (t) => {
+  const [grove, atlas] = await Promise.all([startNode(t, 'grove'), startNode(t, 'atlas')]);
+  await cli(grove, 'cluster', 'new');
+  const { hash } = await grove.addBytes(pattern(8 << 20));
+  const ticket = await grove.ticket(hash);
+  const child = start(['get', ticket, '--max-rate', '200kB/s'], { url: atlas.url('') });
+  await until('the download has begun', async () =>
+    (await atlas.api('GET', '/transfers')).items.some((one) => one.bytes_done > 0));
+  child.kill('SIGINT');
+  const stopped = await child.done;
+  assert.equal(stopped.code, code.cancelled);
+  assert.match(stopped.err, /^firn: Stopped at \d+ %\. Run the command again to resume\.\n$/);
+
+  await cli(grove, 'access', '--withdraw', hash);
+  await assertFails(atlas, ['get', ticket], code.notFound,
+    /does not have this file, or does not share it.*\n.*expires or is revoked/);
+
+  const birch = await startNode(t, 'birch');
+  await cli(birch, 'cluster', 'join', await cli(grove, 'cluster', 'invite'));
+  await until('birch knows the name of grove', async () =>
+    (await birch.peerNamed(grove.id))?.name === 'grove');
+  await grove.stop();
+  const [plain, verbose] = await Promise.all(
+    [[], ['--verbose']].map((option) => run(birch, ['get', ticket, ...option])));
+  assert.equal(plain.err, 'firn: grove is offline, and no other node has this file.\n');
+  assert.match(verbose.err, /\n +Details: .*127\.0\.0\.1/);
+});
