@@ -149,7 +149,8 @@ ${rows.join('')}`;
 
 // ---- real nodes ----
 
-const startNode = (t, name, ...args) => Firnd.start(t, { args: [`--node.name=${name}`, ...args] });
+const startNode = (t, name) =>
+  Firnd.start(t, { cluster: '', args: [`--node.name=${name}`] });
 const run = (node, args, options) => firn(args, { url: node.url(''), ...options });
 
 async function assertFails(node, args, exit, message, options) {
@@ -195,7 +196,7 @@ test('errors of clusters name the node and the next command', async (t) => {
 });
 
 test('with cluster.secret, invite advises setting the secret on the new node', async (t) => {
-  const node = await startNode(t, 'atlas', `--cluster.secret=${'s3cr'.repeat(8)}`);
+  const node = await Firnd.start(t); // with a random cluster.secret
   await assertFails(node, ['cluster', 'invite'], code.failed,
     /To add a node, set the same cluster\.secret on it\./);
 });
