@@ -49,11 +49,11 @@ struct http_request {
 
 struct http_reply {
     long status;
-    char type[64];   /* media type without parameters, "" when not given */
-    char date[40];   /* the server's clock as it was sent, "" when it was not */
+    char type[64]; /* media type without parameters, "" when not given */
+    char date[40]; /* the server's clock as it was sent, "" when it was not */
     unsigned retry_after_s; /* 0: not given */
     bool used_stored_login; /* see `is_stored` below */
-    struct buf body; /* what `write` did not take; at most 64 MiB */
+    struct buf body;        /* what `write` did not take; at most 64 MiB */
 };
 
 /* How this program shows a node who it is, and the node shows it. */
@@ -61,7 +61,7 @@ struct http_login {
     char token[200]; /* "": none */
     char pin[64];    /* of the node's certificate, as libcurl wants it; one
                         that an authority has signed is accepted as well */
-    bool is_stored; /* by `firn login` */
+    bool is_stored;  /* by `firn login` */
 };
 
 /* In `pin`: any certificate will do. */

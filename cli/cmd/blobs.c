@@ -477,7 +477,8 @@ static enum err search_folder(const json_t *folder, void *arg)
     struct path p;
     enum err e;
 
-    term_clean(name != NULL ? name : api_str(folder, "hash"), s->folder, sizeof s->folder);
+    term_clean(name != NULL ? name : api_str(folder, "hash"), s->folder,
+               sizeof s->folder);
     path_start(&p, "/api/v1/collections/");
     path_segment(&p, api_str(folder, "hash"));
     e = pages_walk(s->c, &p, match_entry, s, NULL);
@@ -490,8 +491,10 @@ static void explain_in_use(struct cli *c, const char *hash, struct errmsg *em)
 {
     struct folder_search s = {.c = c, .hash = hash, .budget = 20000};
 
-    if (pages_walk_all(c, "/api/v1/collections", search_folder, &s, NULL) == ERR_EXISTS)
-        err_set(em, "The file is part of \"%s\". Remove that instead.", s.folder);
+    if (pages_walk_all(c, "/api/v1/collections", search_folder, &s, NULL) ==
+        ERR_EXISTS)
+        err_set(em, "The file is part of \"%s\". Remove that instead.",
+                s.folder);
 }
 
 static enum err remove_one(struct cli *c, const struct opts *o,

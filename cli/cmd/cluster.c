@@ -15,7 +15,7 @@
 #define CODES_PATH CLUSTER_PATH "/invitations"
 #define ACCESS_PATH "/api/v1/access"
 #define DEFAULT_NAME "firn" /* of a cluster */
-#define MAX_ADDRESSES 3 /* in an invitation */
+#define MAX_ADDRESSES 3     /* in an invitation */
 
 /* NULL if the request fails; the result only selects a message. */
 static json_t *get_cluster(struct cli *c)
@@ -37,9 +37,11 @@ static enum err explain_no_cluster(struct cli *c, enum err e, struct errmsg *em)
         return e;
     cluster = get_cluster(c);
     if (strcmp(api_str(cluster, "state"), "none") == 0)
-        err_set(em, "This node is not in a cluster.\n`firn cluster new` creates one, and `firn cluster join` joins one.");
+        err_set(em, "This node is not in a cluster.\n`firn cluster new` "
+                    "creates one, and `firn cluster join` joins one.");
     else if (strcmp(api_str(cluster, "state"), "removed") == 0)
-        err_set(em, "This node was removed from its cluster.\nTo rejoin, run `firn cluster invite` on a member.");
+        err_set(em, "This node was removed from its cluster.\nTo rejoin, run "
+                    "`firn cluster invite` on a member.");
     json_decref(cluster);
     return e;
 }
@@ -541,11 +543,14 @@ static void report_revoked(const struct cli *c, const json_t *before)
     const json_t *one;
     size_t i;
 
-    cli_note(c, "These reusable invitations were revoked, because it may know them:");
+    cli_note(
+        c,
+        "These reusable invitations were revoked, because it may know them:");
     json_array_foreach(json_object_get(before, "items"), i, one)
     {
         if (json_is_true(json_object_get(one, "reusable")))
-            cli_note(c, "  %.10s, created %.10s", api_str(one, "id"), api_str(one, "created"));
+            cli_note(c, "  %.10s, created %.10s", api_str(one, "id"),
+                     api_str(one, "created"));
     }
     cli_note(c, "`firn cluster invite --reusable` creates a new one.");
 }

@@ -152,6 +152,7 @@ static enum err follow(struct cli *c, const struct opts *o,
     struct transfer_view t;
     char label[17];
     struct follow what = {.label = f->label != NULL ? f->label : label,
+                          .is_resumable = !f->is_part,
                           .check = f->check,
                           .arg = f->arg};
     unsigned timeout_s = 0;
@@ -194,7 +195,7 @@ enum err fetch_wait(struct cli *c, const struct opts *o,
     if (f->check != NULL && space_stopped(*transfer) &&
         f->check(f->arg, *transfer, em) == ERR_NO_SPACE)
         return ERR_NO_SPACE;
-    return transfer_result(&t, em);
+    return transfer_result(c, &t, em);
 }
 
 enum err fetch_run(struct cli *c, const struct opts *o,

@@ -544,6 +544,10 @@ enum err cmd_get(struct cli *c, const struct opts *o, struct errmsg *em)
         e = get_run(c, o, &src, em);
     json_decref(src.peers);
     free(pasted);
-    return cli_result(e, em, "get %.64s%s", word,
-                      strlen(word) > 64 ? "..." : "");
+    if (e == ERR_CANCELLED && interrupt_seen())
+        err_set(em, "Stopped. Run the command again to resume.");
+    /* A ticket or a hash would only push the message off the screen. */
+    if (strlen(word) >= HASH_TEXT_SIZE - 1 && em->text[0] != '\0')
+        return e;
+    return cli_result(e, em, "get %.64s", word);
 }

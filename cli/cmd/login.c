@@ -175,8 +175,7 @@ enum err login_find(const char *base, const struct addr *here,
         return e == ERR_OK ? login_read(from_file, is_private, out, em) : e;
     }
     is_stored = find_stored(base, text);
-    if (!is_stored &&
-        (here == NULL || is_socket || !find_owner(here, text)))
+    if (!is_stored && (here == NULL || is_socket || !find_owner(here, text)))
         *text = '\0';
     e = login_read(text, is_private, out, em);
     out->is_stored = is_stored;
@@ -255,9 +254,12 @@ static enum err check_may_set_password(struct cli *c, struct errmsg *em)
     if (!is_refused)
         return ERR_OK;
     if (is_first)
-        err_set(em, "Setting the first password needs root or the user of the node.\nRun `sudo firn passwd` on the node's machine.");
+        err_set(em, "Setting the first password needs root or the user of the "
+                    "node.\nRun `sudo firn passwd` on the node's machine.");
     else
-        err_set(em, "Changing a password needs root or a login.\nRun `sudo firn passwd` on the node's machine, or `firn login` first.");
+        err_set(em,
+                "Changing a password needs root or a login.\nRun `sudo firn "
+                "passwd` on the node's machine, or `firn login` first.");
     return ERR_REFUSED;
 }
 

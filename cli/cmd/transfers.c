@@ -107,10 +107,13 @@ static const struct source_failure {
 } source_failures[] = {
     {ERR_UNREACHABLE, "is offline, and no other node has this file."},
     {ERR_TIMEOUT, "is offline, and no other node has this file."},
-    {ERR_NOT_FOUND, "does not have this file, or does not share it with this node.\n"
-     "A ticket stops working when its share expires or is revoked. Ask the sender for a new one."},
+    {ERR_NOT_FOUND,
+     "does not have this file, or does not share it with this node.\n"
+     "A ticket stops working when its share expires or is revoked. Ask the "
+     "sender for a new one."},
     {ERR_MISMATCH, "sent data that does not match the hash of this file."},
-    {ERR_AUTH, "is no longer at its address; a different node responded there."},
+    {ERR_AUTH,
+     "is no longer at its address; a different node responded there."},
 };
 
 /* NULL if the table does not cover the error of `source`. */
@@ -118,7 +121,8 @@ static const char *describe_source(const json_t *source)
 {
     const char *code = api_str(json_object_get(source, "error"), "code");
 
-    for (size_t i = 0; i < sizeof source_failures / sizeof *source_failures; i++)
+    for (size_t i = 0; i < sizeof source_failures / sizeof *source_failures;
+         i++)
         if (strcmp(code, err_name(source_failures[i].code)) == 0)
             return source_failures[i].text;
     return NULL;
@@ -127,7 +131,8 @@ static const char *describe_source(const json_t *source)
 /* Names the first source, which is the sender of a ticket. Returns false if the
  * node's own message is more useful: the transfer failed for a local reason, or
  * the node explains that it does not use iroh's relays. */
-static bool explain_sources(struct cli *c, const struct transfer_view *t, struct errmsg *em)
+static bool explain_sources(struct cli *c, const struct transfer_view *t,
+                            struct errmsg *em)
 {
     const json_t *first = json_array_get(t->source_list, 0);
     const char *id = api_str(first, "peer"), *text = describe_source(first);
@@ -135,7 +140,8 @@ static bool explain_sources(struct cli *c, const struct transfer_view *t, struct
     json_t *names;
 
     if (text == NULL || strstr(t->error, "iroh relay") != NULL ||
-        strcmp(api_str(json_object_get(first, "error"), "code"), t->error_code) != 0)
+        strcmp(api_str(json_object_get(first, "error"), "code"),
+               t->error_code) != 0)
         return false;
     names = peer_names(c);
     term_clean(api_str(names, id), name, sizeof name);
@@ -147,7 +153,8 @@ static bool explain_sources(struct cli *c, const struct transfer_view *t, struct
     return true;
 }
 
-enum err transfer_result(struct cli *c, const struct transfer_view *t, struct errmsg *em)
+enum err transfer_result(struct cli *c, const struct transfer_view *t,
+                         struct errmsg *em)
 {
     if (strcmp(t->state, "completed") == 0)
         return ERR_OK;
@@ -156,10 +163,10 @@ enum err transfer_result(struct cli *c, const struct transfer_view *t, struct er
         return ERR_CANCELLED;
     }
     if (!explain_sources(c, t, em))
-    err_set(em, "%s",
-            *t->error != '\0' ? t->error
-                              : "the transfer failed; the node's "
-                                "log says why");
+        err_set(em, "%s",
+                *t->error != '\0' ? t->error
+                                  : "the transfer failed; the node's "
+                                    "log says why");
     return err_from_code(t->error_code);
 }
 
@@ -311,7 +318,8 @@ static void report_stop(const json_t *last, struct errmsg *em)
 
     transfer_read(last, &t);
     err_set(em, "Stopped at %u %%. Run the command again to resume.",
-            t.size != TRANSFER_SIZE_UNKNOWN ? human_percent(t.done, t.size) : 0);
+            t.size != TRANSFER_SIZE_UNKNOWN ? human_percent(t.done, t.size)
+                                            : 0);
 }
 
 enum err follow_transfer(struct cli *c, const struct follow *what,

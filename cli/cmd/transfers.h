@@ -17,13 +17,13 @@ struct transfer_view {
     char id[64];
     const char *hash;
     const char *state;
-    const char *error;      /* in words; "" when there is none */
-    const char *error_code; /* "" when there is none */
-    uint64_t size;          /* bytes, or TRANSFER_SIZE_UNKNOWN */
-    uint64_t done;          /* verified bytes held */
-    uint64_t copied;        /* of these, from an older version */
-    uint64_t rate;          /* bytes a second, now */
-    size_t sources;         /* peers that gave bytes */
+    const char *error;         /* in words; "" when there is none */
+    const char *error_code;    /* "" when there is none */
+    uint64_t size;             /* bytes, or TRANSFER_SIZE_UNKNOWN */
+    uint64_t done;             /* verified bytes held */
+    uint64_t copied;           /* of these, from an older version */
+    uint64_t rate;             /* bytes a second, now */
+    size_t sources;            /* peers that gave bytes */
     const json_t *source_list; /* every peer that was tried; may be NULL */
     const char *priority;
     uint64_t position;        /* in the queue, from 1; 0: not in it */
@@ -42,7 +42,8 @@ bool transfer_is_over(const struct transfer_view *t);
 
 /* ERR_OK for a completed one, else why it is not: ERR_CANCELLED,
  * ERR_NOT_FOUND, ERR_MISMATCH, ERR_TIMEOUT, or ERR_REFUSED for the rest. */
-ERR_RESULT enum err transfer_result(struct cli *c, const struct transfer_view *t,
+ERR_RESULT enum err transfer_result(struct cli *c,
+                                    const struct transfer_view *t,
                                     struct errmsg *em);
 
 /* Watch one transfer to its end by its server-sent events.

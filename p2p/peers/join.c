@@ -208,9 +208,11 @@ static const char *fault_of_code(const struct join *j,
     struct members_code code;
 
     if (!members_code(c->members, id, &code))
-        return "This invitation was revoked, or its creator has left the cluster.";
+        return "This invitation was revoked, or its creator has left the "
+               "cluster.";
     if (clock_wall_ms() >= code.expires_ms)
-        return "This invitation has expired, or the clocks of the nodes differ.";
+        return "This invitation has expired, or the clocks of the nodes "
+               "differ.";
     if (!j->cfg.may_join(guest, code.made_ms, j->cfg.arg))
         return "This node was removed after the invitation was created.";
     if (code.is_reusable)
@@ -304,8 +306,9 @@ static void answer_guest(struct guest *g, struct stream *s)
     if (why != NULL)
         refuse_invitation(g, s, c, why);
     else if (r.level < members_level(c->members))
-        refuse(g, s, "the cluster uses features that the joining node's version of "
-              "Firn lacks; upgrade that node, then join again");
+        refuse(g, s,
+               "the cluster uses features that the joining node's version of "
+               "Firn lacks; upgrade that node, then join again");
     else
         let_in(g, s, &r);
 }
