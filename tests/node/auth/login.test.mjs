@@ -26,7 +26,7 @@ test('a password closes the loopback addresses, but not for the owner', async (t
   // Whoever comes first may not set it.
   const stranger = await firn(['passwd'], { url: node.url(''), input: 'mine mine\n' });
   assert.equal(stranger.code, 1);
-  assert.match(stranger.err, /as root, or as the user of the node/);
+  assert.match(stranger.err, /needs root or the user of the node/);
   assert.equal((await node.call('PUT', '/api/v1/users/admin',
     { json: { password: 'mine mine' } })).body.code, 'owner_required');
   assert.equal((await here(['node'])).code, 0);
@@ -208,7 +208,7 @@ test('firn login stores a token, firn logout ends it', { skip }, async (t) => {
   const other = await there(['login', '--fingerprint', 'A'.repeat(43)], `${PASSWORD}\n`);
   assert.match(other.err, /another node/);
   const bad = await there(['login', '--fingerprint', pin], 'wrong\n');
-  assert.match(bad.err, /for the user admin/);
+  assert.match(bad.err, /Wrong password for admin/);
   const good = await there(['login', url, '--fingerprint', pin], `${PASSWORD}\n`);
   assert.equal(good.code, 0, good.err);
 

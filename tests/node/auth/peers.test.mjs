@@ -182,7 +182,7 @@ test('a removed node needs an invitation that is newer than its removal', async 
   const spare = await cli(host, 'cluster', 'invite');
   await cli(host, 'cluster', 'remove', removed.id);
   await until('it knows', async () => (await removed.api('GET', '/cluster')).state === 'removed');
-  assert.match((await run(removed, 'cluster', 'join', spare)).err, /removed after the code/);
+  assert.match((await run(removed, 'cluster', 'join', spare)).err, /removed after the invitation/);
   await cli(await start(t), 'cluster', 'join', spare);
   await cli(removed, 'cluster', 'join', await cli(host, 'cluster', 'invite'));
 });

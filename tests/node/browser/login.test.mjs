@@ -63,7 +63,7 @@ test('login, all tabs, logout', { skip }, async (t) => {
   await t.test('wrong passwords are told, then slowed down', async () => {
     const button = page.locator('.login button[type=submit]');
     await submit(page, { password: 'wrong' });
-    assert.equal(await errorOf(page), 'The name or the password is wrong.');
+    assert.equal(await errorOf(page), 'The user name or password is wrong.');
     await until('the button says how long to wait', async () => {
       if (await button.isEnabled()) await submit(page, { password: 'wrong' });
       return /Wait \d+ s/.test(await button.textContent());

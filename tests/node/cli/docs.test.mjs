@@ -55,7 +55,7 @@ test('a value is written from the line, a file, a pipe', async (t) => {
 
   const none = await fake.run('set', 'notes', 'k', '');
   assert.equal(none.code, code.failed);
-  assert.match(none.err, /the value is empty\n.*`firn docs rm`/);
+  assert.match(none.err, /must not be empty\.\n.*`firn docs rm`/);
 });
 
 test('a value comes out byte for byte, but does not drive a terminal', async (t) => {
@@ -69,7 +69,7 @@ test('a value comes out byte for byte, but does not drive a terminal', async (t)
   assert.equal(screen, 'line\r\n\t\\x1B[2J\\u{202E}gnp.\\x07\r\n');
   const none = await fake.run('get', 'notes', 'nothing');
   assert.equal(none.code, code.notFound);
-  assert.match(none.err, /^firn: docs get notes nothing: the document has no such key\n.*`firn docs ls DOC`/);
+  assert.match(none.err, /^firn: docs get notes nothing: The document does not contain this key\.\n.*`firn docs ls DOC`/);
 });
 
 test('keys of any bytes are printed so that they can be typed', async (t) => {

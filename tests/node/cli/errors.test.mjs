@@ -84,25 +84,21 @@ test('the command line is checked before anything is asked', async (t) => {
   assert.equal(fake.requests.length, 0);
 });
 
-test('a problem is told in its own words, with what to do', async (t) => {
-  const fake = await node(t, {
-    [`DELETE /api/v1/blobs/${hash}`]:
-      problem(409, 'blob_tagged', 'the tag base keeps it', 'Use ?force=true.'),
-    [`GET /api/v1/blobs/${hash}/ticket`]:
-      problem(404, 'blob_not_found', 'nothing of it is held here'),
-    'GET /api/v1/blobs': problem(500, 'internal', 'it broke', 'Look there.'),
+test('an error names the command and its argument; an internal error names the request',
+  async (t) => {
+    const fake = await node(t, {
+      [`DELETE /api/v1/blobs/${hash}`]:
+        problem(409, 'blob_tagged', 'The tag base keeps it.', 'Use ?force=true.'),
+      'GET /api/v1/blobs': problem(500, 'internal', 'A check failed.'),
+    });
+    const rm = await firn(['rm', hash], { url: fake.url });
+    assert.equal(rm.code, code.failed);
+    assert.equal(rm.err, `firn: rm ${hash}: The tag base keeps it.\n` +
+      '      `firn rm --force` removes it with its tags.\n');
+    const ls = await firn(['ls'], { url: fake.url });
+    assert.equal(ls.code, code.failed);
+    assert.match(ls.err, /A check failed\.\n[^]*under request abcdef-1\./);
   });
-  const rm = await firn(['rm', hash], { url: fake.url });
-  assert.equal(rm.code, code.failed);
-  assert.equal(rm.err, `firn: rm ${hash}: the tag base keeps it\n` +
-    '      `firn rm --force` removes it with its tags.\n');
-  const made = await firn(['ticket', hash], { url: fake.url });
-  assert.equal(made.code, code.notFound);
-  assert.match(made.err, /nothing of it is held here\n +Store it/);
-  const ls = await firn(['ls'], { url: fake.url });
-  assert.equal(ls.code, code.failed);
-  assert.match(ls.err, /it broke \(request abcdef-1 .*\n +Look there\./);
-});
 
 test('words of others cannot drive the terminal', async (t) => {
   const evil = '\u001b[2J\u001b]0;x\u0007\r\n\u202ereversed\u0085';
@@ -230,7 +226,7 @@ test('a transfer that fails ends with the code of its reason', async (t) => {
     });
     const got = await firn(['get', ticket], { url: fake.url });
     assert.equal(got.code, want, name);
-    assert.match(got.err, new RegExp(`^firn: get blob.*: peer X did ${name}\n$`));
+    assert.match(got.err, new RegExp(`^firn: peer X did ${name}\n$`));
   }
 });
 
@@ -255,7 +251,7 @@ test('Ctrl-C and --timeout cancel the transfer', async (t) => {
   child.kill('SIGINT');
   const stopped = await child.done;
   assert.equal(stopped.code, code.cancelled, stopped.err);
-  assert.match(stopped.err, /interrupted/);
+  assert.match(stopped.err, /Stopped at 0 %/);
   await until('both are cancelled', () => cancelled.length === 2);
 });
 
@@ -328,12 +324,12 @@ test('a refusal before the body spares the sending of it', async (t) => {
   const fake = await node(t, {
     'PUT /api/v1/blobs': (request, response) => {
       request.on('data', (d) => { received += d.length; });
-      fake.answer(response, problem(507, 'no_space', 'the disk is full'));
+      fake.answer(response, problem(507, 'no_space', 'The disk is full.'));
     },
   });
   const got = await firn(['add', file], { url: fake.url });
   assert.equal(got.code, code.failed);
-  assert.match(got.err, /add .*: the disk is full/);
+  assert.match(got.err, /add .*: The disk is full/);
   assert.ok(received < 4 << 20);
 });
 

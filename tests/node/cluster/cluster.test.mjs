@@ -103,7 +103,7 @@ test('a code belongs to the first machine that uses it, which may repeat it', as
   await cli(b, 'cluster', 'join', code);
   const refused = await firn(['cluster', 'join', code], { url: c.url('') });
   assert.equal(refused.code, 1);
-  assert.match(refused.err, /used already/);
+  assert.match(refused.err, /already used/);
   const next = await cli(b, 'cluster', 'invite');
   await cli(c, 'cluster', 'join', next);
   await until('all are together', () => areTogether([a, b, c]));
@@ -115,7 +115,7 @@ test('a code belongs to the first machine that uses it, which may repeat it', as
   const withdrawn = await cli(a, 'cluster', 'invite');
   const [{ id }] = (await a.api('GET', '/cluster/invitations')).items.filter((i) => !i.used_by);
   await cli(a, 'cluster', 'withdraw', id);
-  assert.match((await firn(['cluster', 'join', withdrawn], { url: d.url('') })).err, /withdrawn/);
+  assert.match((await firn(['cluster', 'join', withdrawn], { url: d.url('') })).err, /revoked/);
   const short = await cli(a, 'cluster', 'invite', '--expires', '1s');
   const expiry = Date.now() + 1100;
   await until('the invitation has expired', () => Date.now() > expiry);
@@ -145,7 +145,7 @@ test('who is removed is out everywhere, also with a new key', async (t) => {
   await untilHas(b, 'x', 'two');
   assert.notEqual(await fetchFrom(c, a, hash), 'completed');
   assert.equal(await get(c, 'x'), 'one');
-  assert.match((await firn(['cluster', 'join', code], { url: c.url('') })).err, /withdrawn/);
+  assert.match((await firn(['cluster', 'join', code], { url: c.url('') })).err, /revoked/);
 
   // The same data with another key: it knows the secret and all ids.
   await c.stop();

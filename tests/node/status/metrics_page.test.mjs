@@ -3,13 +3,20 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 
-import { startCluster } from '../lib/kv.mjs';
+import { cli } from '../lib/kv.mjs';
+import { noHost as skip, openNode } from '../lib/login.mjs';
 
 const inRepository = (path) => new URL(`../../../${path}`, import.meta.url);
 
-test('docs/metrics.md lists every metric', async (t) => {
-  const [node] = await startCluster(t, 1);
-  const text = await (await fetch(node.url('/metrics'))).text();
+test('docs/metrics.md lists every metric', { skip }, async (t) => {
+  // Some metrics exist only with TLS or in a cluster.
+  let token;
+  const node = await openNode(t, { before: async (first) => {
+    token = (await first.api('POST', '/tokens', { json: { name: 'm', scopes: ['viewer'] } })).token;
+    await cli(first, 'cluster', 'new');
+  } });
+  const headers = { Authorization: `Bearer ${token}` };
+  const text = await (await fetch(node.url('/metrics'), { headers })).text();
   const families = [...text.matchAll(/^# HELP (\w+) (.*)\n# TYPE \1 (\w+)$/gm)];
   const source = readFileSync(inRepository('server/api/status/metrics.c'), 'utf8');
   const missing = [...source.matchAll(/"((?:firn|process)_\w+)"/g)].map(([, name]) => name)
