@@ -1,10 +1,9 @@
-/* The table of commands, from which the command line is parsed and help and
- * completion are made.
+/* The commands of firn. The parser, the help and the completion scripts all
+ * read the same tables.
  *
- * A new command is a function cmd_<name>() in the file of its subject, a line
- * below, and an entry in commands.c. It prints its results; on failure it fills
- * `em`, which main prints. The commands of a group ("docs ls") have a table of
- * their own with their complete names, in documents.c.
+ * Each file in cmd/ ends with a table of its commands, their options and their
+ * help. A new file also needs a line below and one in commands.c. A command
+ * prints its results; on failure it fills `em`, which main() prints.
  *
  * Thread: main. */
 #pragma once
@@ -18,7 +17,7 @@
 typedef enum err cmd_fn(struct cli *c, const struct opts *o, struct errmsg *em);
 
 struct cmd {
-    const char *name;
+    const char *name;     /* all words: "docs ls" */
     const char *synopsis; /* arguments as help shows them */
     const char *summary;  /* one line */
     const char *help;     /* paragraphs, lines of at most 78 columns */
@@ -34,125 +33,58 @@ struct cmd {
 
 #define CMD_MANY ((size_t)-1)
 
-/* The table, ended by an entry without a name. */
-extern const struct cmd cmd_table[];
-
 /* Options that every command takes. */
 extern const struct opt cmd_options[];
 
-extern const struct cmd docs_table[];
-extern const struct cmd tokens_table[];
-extern const struct cmd cluster_table[];
-extern const struct cmd kv_table[];
-extern const struct cmd config_table[];
-extern const struct cmd images_table[];
-extern const struct cmd users_table[];
+/* Each table ends with an entry whose name is NULL. */
+extern const struct cmd audit_commands[];
+extern const struct cmd backup_commands[];
+extern const struct cmd blobs_commands[];
+extern const struct cmd cluster_commands[];
+extern const struct cmd collections_commands[];
+extern const struct cmd completion_commands[];
+extern const struct cmd demo_commands[];
+extern const struct cmd diag_commands[];
+extern const struct cmd discovery_commands[];
+extern const struct cmd doctor_commands[];
+extern const struct cmd documents_commands[];
+extern const struct cmd events_commands[];
+extern const struct cmd get_commands[];
+extern const struct cmd images_commands[];
+extern const struct cmd kv_commands[];
+extern const struct cmd limits_commands[];
+extern const struct cmd login_commands[];
+extern const struct cmd node_commands[];
+extern const struct cmd peers_commands[];
+extern const struct cmd settings_commands[];
+extern const struct cmd status_commands[];
+extern const struct cmd tokens_commands[];
+extern const struct cmd topology_commands[];
+extern const struct cmd transfers_commands[];
+
+/* These commands are outside the file that has their table. */
+cmd_fn cmd_docs_export;
+cmd_fn cmd_docs_import;
+cmd_fn cmd_images_overlay;
+
+/* In the next three functions, a NULL `group` means the top level. */
+
+/* The command at index `n` of a group, or NULL if `n` is their number. */
+const struct cmd *cmd_child(const struct cmd *group, size_t n);
 
 /* The command whose name ends with `word`, or NULL. */
-const struct cmd *cmd_find(const struct cmd *table, const char *word);
+const struct cmd *cmd_find(const struct cmd *group, const char *word);
 
 /* The command most similar to an unknown word, or NULL. */
-const struct cmd *cmd_nearest(const struct cmd *table, const char *word);
+const struct cmd *cmd_nearest(const struct cmd *group, const char *word);
 
-/* The last word of its name. */
+/* The last word of the command's name. */
 const char *cmd_word(const struct cmd *c);
 
-/* The command at position `n` of all that help shows, each group before its
- * commands; NULL beyond the last. */
+/* The command at index `n` of all visible commands, where each group precedes
+ * its subcommands. Returns NULL after the last one. */
 const struct cmd *cmd_nth(size_t n);
 
-/* The list of all commands, and the help of one command and its subcommands. */
+/* Print the list of all commands, or the help of one command. */
 void help_overview(FILE *f);
 void help_command(FILE *f, const struct cmd *cmd);
-
-cmd_fn cmd_access;
-cmd_fn cmd_add;
-cmd_fn cmd_audit;
-cmd_fn cmd_ban;
-cmd_fn cmd_cancel;
-cmd_fn cmd_pause;
-cmd_fn cmd_resume;
-cmd_fn cmd_priority;
-cmd_fn cmd_backup;
-cmd_fn cmd_demo;
-cmd_fn cmd_diag;
-cmd_fn cmd_logs;
-cmd_fn cmd_cluster_codes;
-cmd_fn cmd_cluster_invite;
-cmd_fn cmd_cluster_join;
-cmd_fn cmd_cluster_leave;
-cmd_fn cmd_cluster_ls;
-cmd_fn cmd_cluster_new;
-cmd_fn cmd_cluster_recover;
-cmd_fn cmd_cluster_remove;
-cmd_fn cmd_cluster_withdraw;
-cmd_fn cmd_complete;
-cmd_fn cmd_completion;
-cmd_fn cmd_connect;
-cmd_fn cmd_disconnect;
-cmd_fn cmd_discovery;
-cmd_fn cmd_docs_authors;
-cmd_fn cmd_docs_export;
-cmd_fn cmd_docs_get;
-cmd_fn cmd_docs_import;
-cmd_fn cmd_docs_join;
-cmd_fn cmd_docs_ls;
-cmd_fn cmd_docs_new;
-cmd_fn cmd_docs_policy;
-cmd_fn cmd_docs_rm;
-cmd_fn cmd_docs_set;
-cmd_fn cmd_docs_share;
-cmd_fn cmd_docs_sync;
-cmd_fn cmd_docs_watch;
-cmd_fn cmd_doctor;
-cmd_fn cmd_events;
-cmd_fn cmd_get;
-cmd_fn cmd_help;
-cmd_fn cmd_images_add;
-cmd_fn cmd_images_copies;
-cmd_fn cmd_images_pin;
-cmd_fn cmd_images_prefetch;
-cmd_fn cmd_images_unpin;
-cmd_fn cmd_images_get;
-cmd_fn cmd_images_ls;
-cmd_fn cmd_images_overlay;
-cmd_fn cmd_images_promote;
-cmd_fn cmd_images_rm;
-cmd_fn cmd_images_url;
-cmd_fn cmd_kv_get;
-cmd_fn cmd_kv_lock;
-cmd_fn cmd_kv_ls;
-cmd_fn cmd_kv_rm;
-cmd_fn cmd_kv_set;
-cmd_fn cmd_kv_watch;
-cmd_fn cmd_limits;
-cmd_fn cmd_login;
-cmd_fn cmd_logout;
-cmd_fn cmd_ls;
-cmd_fn cmd_node;
-cmd_fn cmd_nodes;
-cmd_fn cmd_passwd;
-cmd_fn cmd_peer;
-cmd_fn cmd_peers;
-cmd_fn cmd_ping;
-cmd_fn cmd_providers;
-cmd_fn cmd_prune;
-cmd_fn cmd_rm;
-cmd_fn cmd_schedule;
-cmd_fn cmd_send;
-cmd_fn cmd_status;
-cmd_fn cmd_tag;
-cmd_fn cmd_tags;
-cmd_fn cmd_ticket;
-cmd_fn cmd_token_ls;
-cmd_fn cmd_token_new;
-cmd_fn cmd_token_rm;
-cmd_fn cmd_topology;
-cmd_fn cmd_transfers;
-cmd_fn cmd_unban;
-cmd_fn cmd_untag;
-cmd_fn cmd_user_ls;
-cmd_fn cmd_user_rm;
-cmd_fn cmd_verify;
-cmd_fn cmd_version;
-cmd_fn cmd_watch;

@@ -47,12 +47,13 @@ static void put_quoted(const char *text, const char *quote)
     putchar('\'');
 }
 
-/* The last words of a table's names, with blanks between them. */
-static void put_commands(const struct cmd *table)
+/* The top-level commands, separated by spaces. */
+static void put_commands(void)
 {
     const char *before = "";
+    const struct cmd *c;
 
-    for (const struct cmd *c = table; c->name != NULL; c++) {
+    for (size_t i = 0; (c = cmd_child(NULL, i)) != NULL; i++) {
         if (c->is_hidden)
             continue;
         printf("%s%s", before, cmd_word(c));
@@ -63,8 +64,10 @@ static void put_commands(const struct cmd *table)
 /* Names of the groups, each with a blank before and behind it. */
 static void put_groups(void)
 {
+    const struct cmd *c;
+
     fputs("    local groups=' ", stdout);
-    for (const struct cmd *c = cmd_table; c->name != NULL; c++) {
+    for (size_t i = 0; (c = cmd_child(NULL, i)) != NULL; i++) {
         if (c->group != NULL)
             printf("%s ", c->name);
     }
@@ -198,7 +201,7 @@ static void print_bash(void)
     fputs(bash_head, stdout);
     put_cases();
     fputs(bash_reply, stdout);
-    put_commands(cmd_table);
+    put_commands();
     fputs(bash_tail, stdout);
 }
 
@@ -206,8 +209,10 @@ static void print_bash(void)
 
 static void put_zsh_commands(void)
 {
+    const struct cmd *c;
+
     puts("    described=(");
-    for (const struct cmd *c = cmd_table; c->name != NULL; c++) {
+    for (size_t i = 0; (c = cmd_child(NULL, i)) != NULL; i++) {
         char line[160];
 
         if (c->is_hidden)
@@ -284,7 +289,7 @@ static void put_fish_words(enum opt_complete kind)
         fputs(" -a 'bash zsh fish'", stdout);
     else if (kind == OPT_COMMANDS) {
         fputs(" -a '", stdout);
-        put_commands(cmd_table);
+        put_commands();
         putchar('\'');
     } else if (kind != OPT_NOTHING && kind != OPT_FILES)
         printf(" -a '(__firn_ask %s)'", kind_words[kind]);
@@ -375,7 +380,8 @@ static void print_fish(void)
 
 /* ---- the command ---- */
 
-enum err cmd_completion(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_completion(struct cli *c, const struct opts *o,
+                               struct errmsg *em)
 {
     const char *shell = opts_arg(o, 0);
 
@@ -423,10 +429,11 @@ static void print_word(const char *word)
 static const struct cmd *find_group(const char *kind)
 {
     size_t len = strcspn(kind, "-");
+    const struct cmd *c;
 
     if (strcmp(kind + len, "-commands") != 0)
         return NULL;
-    for (const struct cmd *c = cmd_table; c->name != NULL; c++) {
+    for (size_t i = 0; (c = cmd_child(NULL, i)) != NULL; i++) {
         if (c->group != NULL && strlen(c->name) == len &&
             memcmp(c->name, kind, len) == 0)
             return c->group;
@@ -557,7 +564,8 @@ static enum err print_nodes(struct cli *c, struct errmsg *em)
     return e;
 }
 
-enum err cmd_complete(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_complete(struct cli *c, const struct opts *o,
+                             struct errmsg *em)
 {
     size_t args = opts_args(o);
     struct words w = {.kind = opts_arg(o, 0),
@@ -581,3 +589,36 @@ enum err cmd_complete(struct cli *c, const struct opts *o, struct errmsg *em)
     }
     return e == ERR_OK ? print_items(c, &w, o, em) : e;
 }
+
+/* ---- options and help ---- */
+
+const struct cmd completion_commands[] = {
+    {.name = "completion",
+     .synopsis = "bash|zsh|fish",
+     .summary = "print a completion script for a shell",
+     .help =
+         "Print the completion script for a shell. The script queries the\n"
+         "node for names, hashes and ids.\n"
+         "\n"
+         "  bash:  source <(firn completion bash)\n"
+         "  zsh:   firn completion zsh > \"${fpath[1]}/_firn\"\n"
+         "  fish:  firn completion fish > ~/.config/fish/completions/firn.fish",
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_SHELLS,
+     .is_local = true,
+     .exec = cmd_completion},
+    {.name = "__complete",
+     .synopsis = "KIND [ARGUMENT]... [WORD]",
+     .summary = "print candidates for shell completion",
+     .help =
+         "KIND is things, sources, blobs, tags, images, transfers, peers,\n"
+         "docs, doc-keys, peer-states, peer-orders or event-types. WORD is\n"
+         "the prefix that was typed, and the ARGUMENTs are the words before\n"
+         "it.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .is_hidden = true,
+     .exec = cmd_complete},
+    {0},
+};

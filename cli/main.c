@@ -18,7 +18,7 @@
 
 /* Only before the command. */
 static const struct opt first_options[] = {
-    {"version", 'V', NULL, OPT_NOTHING, "print the version and end"},
+    {"version", 'V', NULL, OPT_NOTHING, "print the version and exit"},
     {0},
 };
 
@@ -135,8 +135,7 @@ static enum err next_part(struct line *l, int argc, const char *const *argv,
 static void refuse_command(const struct cmd *group, const char *name,
                            struct errmsg *em)
 {
-    const struct cmd *table = group != NULL ? group->group : cmd_table;
-    const struct cmd *nearest = cmd_nearest(table, name);
+    const struct cmd *nearest = cmd_nearest(group, name);
     const char *of = group != NULL ? group->name : "";
     const char *blank = group != NULL ? " " : "";
 
@@ -173,7 +172,7 @@ static enum err find_command(struct line *l, const struct cmd *group,
             help_overview(f);
         return f == stdout ? ERR_OK : ERR_INVALID;
     }
-    *out = cmd_find(group != NULL ? group->group : cmd_table, name);
+    *out = cmd_find(group, name);
     l->at++;
     if (*out != NULL)
         return ERR_OK;

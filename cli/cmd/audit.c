@@ -186,7 +186,8 @@ static enum err follow(struct cli *c, const struct opts *o, uint64_t since,
     return interrupt_seen() ? ERR_OK : e;
 }
 
-enum err cmd_audit(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_audit(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
 {
     bool follows = opts_has(o, "follow");
     struct audit_lines l = {.list = json_array()};
@@ -208,3 +209,34 @@ enum err cmd_audit(struct cli *c, const struct opts *o, struct errmsg *em)
         e = follow(c, o, since, em);
     return e;
 }
+
+/* ---- options and help ---- */
+
+static const struct opt audit_options[] = {
+    {"follow", 'f', NULL, OPT_NOTHING, "keep printing new lines"},
+    {"lines", 'n', "N", OPT_NOTHING, "number of lines (default 100)"},
+    {"since", 0, "TIME", OPT_NOTHING,
+     "start time: 2026-11-20 or 2026-11-20T10:11:12Z"},
+    {"name", 0, "NAME", OPT_NOTHING, "show only this token or user"},
+    {"from", 0, "IP", OPT_NOTHING, "show only this address"},
+    {"target", 0, "TEXT", OPT_NOTHING, "show only paths that contain TEXT"},
+    {"refused", 0, NULL, OPT_NOTHING, "show only refused requests"},
+    {0},
+};
+
+const struct cmd audit_commands[] = {
+    {.name = "audit",
+     .synopsis = "",
+     .summary = "show who changed what, and who was refused",
+     .help =
+         "Show the requests that changed something on the node or were\n"
+         "refused, oldest first. Each line has the time, token or user,\n"
+         "address, HTTP status and target. \"local\" is a caller on the\n"
+         "node's own machine. From other machines, the command requires the\n"
+         "scope admin.\n"
+         "\n"
+         "In a pipe, the fields are separated by tabs and times are in UTC.",
+     .options = audit_options,
+     .exec = cmd_audit},
+    {0},
+};

@@ -73,7 +73,8 @@ static enum err print_made(const struct cli *c, const struct backup *b)
     return ERR_OK;
 }
 
-enum err cmd_backup(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_backup(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     struct backup b = {.from = opts_value(o, "data-dir"),
                        .to = opts_arg(o, 0),
@@ -100,3 +101,38 @@ enum err cmd_backup(struct cli *c, const struct opts *o, struct errmsg *em)
     }
     return e;
 }
+
+/* ---- options and help ---- */
+
+static const struct opt backup_options[] = {
+    {"data-dir", 0, "DIR", OPT_FILES,
+     "data directory of a node that is not running"},
+    {0},
+};
+
+const struct cmd backup_commands[] = {
+    {.name = "backup",
+     .synopsis = "DIR",
+     .summary = "copy all data of the node to a directory",
+     .help =
+         "Copy a consistent snapshot of the local node to DIR, even while the\n"
+         "node is running. The backup contains files, tags, documents,\n"
+         "settings changed at run time, and the node's secret keys. DIR must\n"
+         "be new, empty or an earlier backup, in which case only the changes\n"
+         "are copied. On the same file system, files become reflinks or hard\n"
+         "links and take no additional space.\n"
+         "\n"
+         "The command reads the data directory directly, so it requires root\n"
+         "or the account that runs the node. To restore, copy DIR to the\n"
+         "location of the data directory and start the node.\n"
+         "\n"
+         "  sudo firn backup /backup/firn\n"
+         "\n"
+         "See also docs/backup.md.",
+     .options = backup_options,
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_FILES,
+     .exec = cmd_backup},
+    {0},
+};

@@ -1,5 +1,5 @@
-/* Blobs and their tags: firn add, ls, rm, verify, ticket, providers, tag, tags
- * and untag. */
+/* Blobs and their tags: firn add, ls, rm, verify, ticket, providers, prune, tag,
+ * tags and untag. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -269,7 +269,7 @@ static size_t count_files(const struct opts *o, size_t first, uint64_t *bytes)
     return i - first;
 }
 
-enum err cmd_add(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_add(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     enum err first = ERR_OK, e = ERR_OK;
     size_t len;
@@ -431,7 +431,7 @@ static enum err keep_collection(const json_t *v, void *arg)
                : ERR_NOMEM;
 }
 
-enum err cmd_ls(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_ls(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     struct blob_listing l = {.c = c, .is_tty = term_is_tty(stdout)};
     struct path p;
@@ -466,7 +466,7 @@ static enum err remove_one(struct cli *c, const struct opts *o,
     return thing_call(c, &t, NULL, NULL, em);
 }
 
-enum err cmd_rm(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_rm(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     return resolve_each(c, o, 0, "rm", remove_one);
 }
@@ -508,7 +508,8 @@ static enum err verify_one(struct cli *c, const struct opts *o,
     return e;
 }
 
-enum err cmd_verify(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_verify(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     return resolve_each(c, o, 0, "verify", verify_one);
 }
@@ -550,7 +551,8 @@ static enum err ask_ticket(struct cli *c, const struct opts *o, json_t **out,
     return e;
 }
 
-enum err cmd_ticket(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_ticket(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     json_t *v = NULL;
     enum err e = ask_ticket(c, o, &v, em);
@@ -653,7 +655,8 @@ static void print_ids(const json_t *items)
         puts(api_str(json_array_get(items, i), "peer"));
 }
 
-enum err cmd_providers(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_providers(struct cli *c, const struct opts *o,
+                              struct errmsg *em)
 {
     unsigned timeout_s;
     json_t *v = NULL, *items;
@@ -686,7 +689,7 @@ static struct thing tag_thing(const char *method, const char *name)
         .method = method, .prefix = "/api/v1/tags/", .name = name};
 }
 
-enum err cmd_tag(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_tag(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     struct thing t = tag_thing("PUT", opts_arg(o, 0));
     struct resolved resolved;
@@ -714,7 +717,8 @@ static enum err untag_one(struct cli *c, const struct opts *o, const char *name,
     return thing_call(c, &t, NULL, NULL, em);
 }
 
-enum err cmd_untag(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_untag(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
 {
     return cli_each(c, o, 0, "untag", untag_one);
 }
@@ -739,10 +743,223 @@ static enum err on_tag(const json_t *tag, void *arg)
     return ferror(stdout) ? ERR_IO : ERR_OK;
 }
 
-enum err cmd_tags(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_tags(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     enum err e;
 
     e = pages_walk_all(c, "/api/v1/tags", on_tag, c, em);
     return e;
 }
+
+/* ---- firn prune -----------------------------------------------------------*/
+
+static void print_pruned(const struct cli *c, const json_t *v, bool is_dry)
+{
+    const json_t *items = json_object_get(v, "items"), *item;
+    uint64_t blobs = api_u64(v, "blobs", 0);
+    char size[HUMAN_SIZE];
+    size_t i;
+
+    json_array_foreach(items, i, item)
+    {
+        const json_t *names = json_object_get(item, "names");
+        const char *name = json_string_value(json_array_get(names, 0));
+
+        fputs(api_str(item, "hash"), stdout);
+        if (!c->quiet && name != NULL) {
+            fputs("  ", stdout);
+            term_put(stdout, name);
+        }
+        putchar('\n');
+    }
+    human_size(api_u64(v, "bytes", 0), size);
+    if (blobs > json_array_size(items))
+        cli_note(c, "and %" PRIu64 " more", blobs - json_array_size(items));
+    cli_note(c, "%" PRIu64 " blob%s, %s %s", blobs, blobs == 1 ? "" : "s", size,
+             is_dry ? "would be deleted" : "deleted");
+}
+
+static enum err cmd_prune(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
+{
+    bool is_dry = opts_has(o, "dry-run");
+    json_t *rq = json_pack("{s:b, s:b}", "dry_run", (int)is_dry, "untagged",
+                           (int)opts_has(o, "untagged"));
+    json_t *v = NULL;
+    enum err e = api_call_slow(c, "POST", "/api/v1/storage/prune", rq, &v, em);
+
+    if (e == ERR_OK && c->json)
+        e = cli_print_json(v);
+    else if (e == ERR_OK)
+        print_pruned(c, v, is_dry);
+    json_decref(rq);
+    json_decref(v);
+    return cli_result(e, em, "prune");
+}
+
+/* ---- options and help ---- */
+
+static const struct opt add_options[] = {
+    {"tag", 't', "NAME", OPT_TAGS,
+     "tag the result with NAME; needs a single PATH"},
+    {"exclude", 0, "PATTERN", OPT_FILES,
+     "skip matching paths; can be repeated"},
+    {"skip-unreadable", 0, NULL, OPT_NOTHING,
+     "skip unreadable files instead of failing"},
+    {"times", 0, NULL, OPT_NOTHING,
+     "keep modification times (creates a collection)"},
+    {0},
+};
+
+static const struct opt ls_options[] = {
+    {"state", 's', "STATE", OPT_NOTHING,
+     "list only complete or only partial files"},
+    {"tag", 't', "NAME", OPT_TAGS, "list only the file with this tag"},
+    {0},
+};
+
+static const struct opt rm_options[] = {
+    {"force", 'f', NULL, OPT_NOTHING,
+     "also remove tagged files, and their tags"},
+    {0},
+};
+
+static const struct opt ticket_options[] = {
+    {"named", 0, NULL, OPT_NOTHING,
+     "include the file name (default on a terminal)"},
+    {"endpoint", 'e', NULL, OPT_NOTHING,
+     "print only the node's ticket, for iroh 1.x"},
+    {"sequence", 's', NULL, OPT_NOTHING,
+     "also include the hashes that WHAT lists"},
+    {0},
+};
+
+static const struct opt providers_options[] = {
+    {"timeout", 0, "SECONDS", OPT_NOTHING,
+     "time to wait for responses (default 2, at most 30)"},
+    {0},
+};
+
+static const struct opt prune_options[] = {
+    {"dry-run", 'n', NULL, OPT_NOTHING, "only print what would be deleted"},
+    {"untagged", 0, NULL, OPT_NOTHING,
+     "also delete added files that have no tag"},
+    {0},
+};
+
+const struct cmd blobs_commands[] = {
+    {.name = "add",
+     .synopsis = "PATH...",
+     .summary = "store files and folders on the node",
+     .help =
+         "Store each file on the node and print its hash and name. A folder\n"
+         "becomes a collection with a single hash. \"-\" reads standard\n"
+         "input. Files are streamed, so they can have any size. Content that\n"
+         "the node already has takes no additional space.",
+     .options = add_options,
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_FILES,
+     .exec = cmd_add},
+    {.name = "ls",
+     .synopsis = "",
+     .summary = "list the files and folders on the node",
+     .help =
+         "List the files and folders on the node. A terminal shows the size\n"
+         "in binary units (1 KiB is 1024 bytes), the part that is stored, the\n"
+         "first digits of the hash, the name and the tags. A folder is one\n"
+         "line with the total size of its files.\n"
+         "\n"
+         "In a pipe, the tab-separated fields are hash, size in bytes, stored\n"
+         "bytes, state and tags. Tags are joined by commas; a comma or\n"
+         "backslash within a tag is escaped with a backslash.",
+     .options = ls_options,
+     .exec = cmd_ls},
+    {.name = "rm",
+     .synopsis = "WHAT...",
+     .summary = "remove files and folders from the node",
+     .help =
+         "Remove files and folders from the node. Anything that has a tag is\n"
+         "kept unless --force is given.",
+     .options = rm_options,
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_THINGS,
+     .exec = cmd_rm},
+    {.name = "tag",
+     .synopsis = "NAME WHAT",
+     .summary = "give a file or folder a name of your choice",
+     .help = "Point the tag NAME at WHAT. If the tag exists, it is moved.",
+     .min_args = 2,
+     .max_args = 2,
+     .complete = OPT_THINGS,
+     .exec = cmd_tag},
+    {.name = "tags",
+     .synopsis = "",
+     .summary = "list the names set with `firn tag`",
+     .help = "List all tags. In a pipe, the tab-separated fields are name and\n"
+             "hash.",
+     .exec = cmd_tags},
+    {.name = "untag",
+     .synopsis = "NAME...",
+     .summary = "remove names set with `firn tag`; the files stay",
+     .help = "Remove tags. The files stay on the node.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_TAGS,
+     .exec = cmd_untag},
+    {.name = "ticket",
+     .synopsis = "WHAT",
+     .summary = "share a stored file or folder and print its ticket",
+     .help =
+         "Print a ticket with which another node can download WHAT from this\n"
+         "node, using `firn get` or iroh 0.35. In a cluster, this creates a\n"
+         "share: anyone who has the ticket can download for a week, or until\n"
+         "`firn access --withdraw` revokes the share. Creating a share\n"
+         "requires the scope blobs:write; without it, the ticket grants no\n"
+         "access.\n"
+         "\n"
+         "In all commands, WHAT is a complete hash, a tag, a file name, or\n"
+         "the first 8 or more digits of a hash, tried in this order. If WHAT\n"
+         "is ambiguous, the command lists the matches and does nothing.",
+     .options = ticket_options,
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_THINGS,
+     .exec = cmd_ticket},
+    {.name = "verify",
+     .synopsis = "WHAT...",
+     .summary = "check stored files for damage",
+     .help = "Read each file from disk and compare it with its hash. The exit\n"
+             "code is 5 if a file is damaged or incomplete.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_THINGS,
+     .exec = cmd_verify},
+    {.name = "providers",
+     .synopsis = "WHAT",
+     .summary = "list the other nodes that have a file",
+     .help =
+         "Query every connected Firn node and list those that have the file.\n"
+         "The exit code is 4 if none has it.\n"
+         "\n"
+         "In a pipe, the tab-separated fields are node id, \"complete\" or\n"
+         "\"partial\", size (empty if unknown), stored bytes and time of the\n"
+         "response.",
+     .options = providers_options,
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_THINGS,
+     .exec = cmd_providers},
+    {.name = "prune",
+     .synopsis = "",
+     .summary = "delete cached files to free space",
+     .help =
+         "Delete cached files, which the node fetched only to write them to\n"
+         "disk or to forward them. The node also evicts them by itself when\n"
+         "it needs space. Files that were added or tagged, or that belong to\n"
+         "a document or a folder, are kept.",
+     .options = prune_options,
+     .exec = cmd_prune},
+    {0},
+};

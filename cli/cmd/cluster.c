@@ -169,8 +169,8 @@ static enum err invite(struct cli *c, const json_t *body, struct errmsg *em)
     return e;
 }
 
-enum err cmd_cluster_invite(struct cli *c, const struct opts *o,
-                            struct errmsg *em)
+static enum err cmd_cluster_invite(struct cli *c, const struct opts *o,
+                                   struct errmsg *em)
 {
     json_t *invitation;
     enum err e = read_invitation(o, &invitation, em);
@@ -194,7 +194,8 @@ static void warn_if_open(struct cli *c)
     json_decref(access);
 }
 
-enum err cmd_cluster_new(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_cluster_new(struct cli *c, const struct opts *o,
+                                struct errmsg *em)
 {
     json_t *body = json_object(), *invitation;
     /* A wrong command line must not leave a cluster behind. */
@@ -239,8 +240,8 @@ static enum err print_codes(const json_t *items)
     return e;
 }
 
-enum err cmd_cluster_codes(struct cli *c, const struct opts *o,
-                           struct errmsg *em)
+static enum err cmd_cluster_codes(struct cli *c, const struct opts *o,
+                                  struct errmsg *em)
 {
     json_t *list = NULL;
     enum err e = api_call(c, "GET", CODES_PATH, NULL, &list, em);
@@ -261,8 +262,8 @@ static enum err withdraw_one(struct cli *c, const struct opts *o,
     return thing_call(c, &t, NULL, NULL, em);
 }
 
-enum err cmd_cluster_withdraw(struct cli *c, const struct opts *o,
-                              struct errmsg *em)
+static enum err cmd_cluster_withdraw(struct cli *c, const struct opts *o,
+                                     struct errmsg *em)
 {
     return cli_each(c, o, 0, "cluster withdraw", withdraw_one);
 }
@@ -335,8 +336,8 @@ static enum err read_code(const struct opts *o, json_t **body,
     return ERR_INVALID;
 }
 
-enum err cmd_cluster_join(struct cli *c, const struct opts *o,
-                          struct errmsg *em)
+static enum err cmd_cluster_join(struct cli *c, const struct opts *o,
+                                 struct errmsg *em)
 {
     json_t *body = NULL;
     enum err e = read_code(o, &body, em);
@@ -378,8 +379,8 @@ static bool leaving_opens_files(struct cli *c)
     return opens;
 }
 
-enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
-                           struct errmsg *em)
+static enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
+                                  struct errmsg *em)
 {
     bool stays_closed = opts_has(o, "stay-closed");
     bool opens = !stays_closed && leaving_opens_files(c);
@@ -449,7 +450,8 @@ static enum err print_members(const struct cli *c, const json_t *cluster)
     return e;
 }
 
-enum err cmd_cluster_ls(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_cluster_ls(struct cli *c, const struct opts *o,
+                               struct errmsg *em)
 {
     json_t *cluster = NULL;
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
@@ -532,8 +534,8 @@ static enum err remove_one(struct cli *c, const struct opts *o,
     return e;
 }
 
-enum err cmd_cluster_remove(struct cli *c, const struct opts *o,
-                            struct errmsg *em)
+static enum err cmd_cluster_remove(struct cli *c, const struct opts *o,
+                                   struct errmsg *em)
 {
     return cli_each(c, o, 0, "cluster remove", remove_one);
 }
@@ -575,8 +577,8 @@ static enum err ask_to_recover(const json_t *cluster, struct errmsg *em)
     return ERR_CANCELLED;
 }
 
-enum err cmd_cluster_recover(struct cli *c, const struct opts *o,
-                             struct errmsg *em)
+static enum err cmd_cluster_recover(struct cli *c, const struct opts *o,
+                                    struct errmsg *em)
 {
     json_t *cluster = NULL;
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
@@ -645,7 +647,8 @@ static enum err print_access(const struct cli *c, const json_t *access)
     return e;
 }
 
-enum err cmd_access(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_access(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     const char *ticket = opts_value(o, "withdraw");
     struct thing t = {
@@ -671,90 +674,163 @@ enum err cmd_access(struct cli *c, const struct opts *o, struct errmsg *em)
     return e;
 }
 
-/* ---- the table of commands ----------------------------------------------*/
+/* ---- options and help ---- */
 
 static const struct opt code_options[] = {
     {"reusable", 'r', NULL, OPT_NOTHING,
-     "for any number of machines, at every member"},
-    {"expires", 0, "TIME", OPT_NOTHING, "the code works for this time (1h)"},
+     "admit any number of nodes, through any member"},
+    {"expires", 0, "TIME", OPT_NOTHING,
+     "lifetime of the invitation (default 1h)"},
     {"address", 0, "HOST[:PORT]", OPT_NOTHING,
-     "put this address into the code; up to three"},
+     "address to put in the invitation; up to three"},
     {0},
 };
 
 static const struct opt join_options[] = {
     {"address", 0, "HOST[:PORT]", OPT_NOTHING,
-     "dial this instead; PORT defaults to the code's"},
-    {"code-file", 0, "FILE", OPT_FILES, "read the code from FILE"},
+     "use this address instead of the invitation's"},
+    {"code-file", 0, "FILE", OPT_FILES, "read the invitation from FILE"},
     {0},
 };
 
 static const struct opt recover_options[] = {
-    {"yes", 'y', NULL, OPT_NOTHING, "do it without a question"},
+    {"yes", 'y', NULL, OPT_NOTHING, "do not ask for confirmation"},
     {0},
 };
 
 static const struct opt leave_options[] = {
     {"stay-closed", 0, NULL, OPT_NOTHING,
      "do not open the files to the local network"},
-    {"yes", 'y', NULL, OPT_NOTHING, "open them without a question"},
+    {"yes", 'y', NULL, OPT_NOTHING, "do not ask for confirmation"},
     {0},
 };
 
-const struct cmd cluster_table[] = {
-    {"cluster new", "[NAME]", "make a cluster of this machine",
-     "Make a cluster of this machine, and print the command that brings "
-     "another\n"
-     "one in. What was in the shared documents is taken along.",
-     code_options, 0, 1, OPT_NOTHING, false, false, cmd_cluster_new},
-    {"cluster join", "[CODE]", "enter a cluster with a code",
-     "Enter the cluster of the code, which firn cluster new or invite has\n"
-     "printed there. A node that is already a member reconnects to the "
-     "addresses\n"
-     "of the code.\n"
-     "\n"
-     "Other users of this machine can see arguments. With - for CODE, the "
-     "code\n"
-     "is read from standard input.",
-     join_options, 0, 1, OPT_NOTHING, false, false, cmd_cluster_join},
-    {"cluster invite", "", "print the command that brings in another machine",
-     "Make a code and print the command that brings another machine in. The "
-     "code\n"
-     "belongs to the first machine that uses it, and works while this one "
-     "runs.",
-     code_options, 0, 0, OPT_NOTHING, false, false, cmd_cluster_invite},
-    {"cluster ls", "", "list the members", "List the members of the cluster.",
-     NULL, 0, 0, OPT_NOTHING, false, false, cmd_cluster_ls},
-    {"cluster remove", "NAME...", "remove machines from the cluster",
-     "Remove machines from the cluster, by name or id. The others refuse them "
-     "at\n"
-     "once. Only a new invitation brings them back. Reusable codes are "
-     "withdrawn.",
-     NULL, 1, CMD_MANY, OPT_NOTHING, false, false, cmd_cluster_remove},
-    {"cluster codes", "", "list the codes that still work",
-     "List the codes that still work.", NULL, 0, 0, OPT_NOTHING, false, false,
-     cmd_cluster_codes},
-    {"cluster withdraw", "ID...", "withdraw codes",
-     "Withdraw codes, by their ids of firn cluster codes.", NULL, 1, CMD_MANY,
-     OPT_NOTHING, false, false, cmd_cluster_withdraw},
-    {"cluster recover", "", "go on after most voters are lost for good",
-     "Go on with the keys of firn kv as this machine has them, when most of "
-     "the\n"
-     "machines that vote on them are lost for good. Changes that only those "
-     "had\n"
-     "are lost. The others join this machine as soon as they reach it. Run it "
-     "on\n"
-     "one machine only, and never because others are only away for a while: "
-     "both\n"
-     "parts would go on, and the changes of one be given up.",
-     recover_options, 0, 0, OPT_NOTHING, false, false, cmd_cluster_recover},
-    {"cluster leave", "", "leave the cluster",
-     "Leave the cluster. This node keeps its files and documents. Without a\n"
-     "cluster, any node on the local network can find and download the files,\n"
-     "so the command warns, and asks first on a terminal.\n"
-     "\n"
-     "With --stay-closed no other node can download without a ticket, until\n"
-     "this node is in a cluster again or `firn access` changes the rule.",
-     leave_options, 0, 0, OPT_NOTHING, false, false, cmd_cluster_leave},
+static const struct opt access_options[] = {
+    {"withdraw", 0, "ID", OPT_NOTHING,
+     "revoke the share of this file or document"},
+    {0},
+};
+
+static const struct cmd cluster_subcommands[] = {
+    {.name = "cluster new",
+     .synopsis = "[NAME]",
+     .summary = "create a cluster",
+     .help =
+         "Create a cluster with this node as its first member, and print the\n"
+         "command with which another node joins. The content of the shared\n"
+         "documents is carried over.",
+     .options = code_options,
+     .max_args = 1,
+     .exec = cmd_cluster_new},
+    {.name = "cluster join",
+     .synopsis = "[CODE]",
+     .summary = "join a cluster with an invitation",
+     .help =
+         "Join a cluster. CODE is the invitation that `firn cluster new` or\n"
+         "`firn cluster invite` printed on a member. A node that is already a\n"
+         "member reconnects to the addresses in the invitation. With\n"
+         "--address, PORT defaults to the port in the invitation.\n"
+         "\n"
+         "Other users of this machine can see command arguments. If CODE is\n"
+         "\"-\", the invitation is read from standard input.",
+     .options = join_options,
+     .max_args = 1,
+     .exec = cmd_cluster_join},
+    {.name = "cluster invite",
+     .synopsis = "",
+     .summary = "create an invitation for another node",
+     .help =
+         "Create an invitation and print the command with which another node\n"
+         "joins. Unless --reusable is given, the invitation admits one node\n"
+         "and works only while this node is running.",
+     .options = code_options,
+     .exec = cmd_cluster_invite},
+    {.name = "cluster ls",
+     .synopsis = "",
+     .summary = "list the nodes of the cluster",
+     .help = "List the members of the cluster.",
+     .exec = cmd_cluster_ls},
+    {.name = "cluster remove",
+     .synopsis = "NAME...",
+     .summary = "remove nodes from the cluster",
+     .help =
+         "Remove nodes from the cluster, by name or id. The other members\n"
+         "reject them immediately, and they need a new invitation to rejoin.\n"
+         "All reusable invitations are revoked.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .exec = cmd_cluster_remove},
+    {.name = "cluster codes",
+     .synopsis = "",
+     .summary = "list valid invitations",
+     .help = "List the invitations that are still valid.",
+     .exec = cmd_cluster_codes},
+    {.name = "cluster withdraw",
+     .synopsis = "ID...",
+     .summary = "revoke invitations",
+     .help = "Revoke invitations. `firn cluster codes` lists their ids.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .exec = cmd_cluster_withdraw},
+    {.name = "cluster recover",
+     .synopsis = "",
+     .summary = "recover after the permanent loss of most nodes",
+     .help =
+         "Make the keys of `firn kv` writable again after a majority of the\n"
+         "voters is permanently lost. The cluster continues from this node's\n"
+         "copy of the keys, so changes that only the lost nodes had are lost\n"
+         "too. The remaining nodes follow this node as soon as they reach it.\n"
+         "\n"
+         "Run this command on one node only, and never for a temporary\n"
+         "outage. Otherwise both parts of the cluster accept writes, and the\n"
+         "changes of one part are discarded later.",
+     .options = recover_options,
+     .exec = cmd_cluster_recover},
+    {.name = "cluster leave",
+     .synopsis = "",
+     .summary = "leave the cluster",
+     .help =
+         "Leave the cluster. This node keeps its files and documents. Without\n"
+         "a cluster, any node on the local network can find and download the\n"
+         "files, so the command prints a warning and, on a terminal, asks for\n"
+         "confirmation.\n"
+         "\n"
+         "With --stay-closed, other nodes need a ticket to download, until\n"
+         "this node joins a cluster again or `firn access` changes the rule.",
+     .options = leave_options,
+     .exec = cmd_cluster_leave},
+    {0},
+};
+
+const struct cmd cluster_commands[] = {
+    {.name = "cluster",
+     .synopsis = "COMMAND",
+     .summary = "create or join a cluster, and manage its nodes",
+     .help =
+         "The nodes of a cluster trust each other, share documents and find\n"
+         "each other's files. Other nodes can see neither files nor\n"
+         "documents. On the first node, run:\n"
+         "  firn cluster new\n"
+         "Then run the command that it prints on the next node.\n"
+         "\n"
+         "See also docs/clusters.md.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .group = cluster_subcommands},
+    {.name = "access",
+     .synopsis = "[members | anyone | ID...]",
+     .summary = "show or set which nodes may read, and revoke shares",
+     .help =
+         "Without arguments, show which nodes may read the files and\n"
+         "documents of this node, and list the shares. An argument changes\n"
+         "the rule immediately: \"members\" admits the members of the\n"
+         "cluster, \"anyone\" admits anyone who knows a hash, and a list of\n"
+         "ids admits those nodes. Without a cluster, the nodes on the local\n"
+         "network count as members.\n"
+         "\n"
+         "See also docs/access.md.",
+     .options = access_options,
+     .max_args = CMD_MANY,
+     .exec = cmd_access},
     {0},
 };

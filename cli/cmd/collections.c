@@ -444,7 +444,7 @@ static enum err print_sent(struct cli *c, json_t *collection, json_t *ticket)
     return ERR_OK;
 }
 
-enum err cmd_send(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_send(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     json_t *collection = NULL, *ticket = NULL;
     const char **paths = calloc(opts_args(o), sizeof *paths);
@@ -466,3 +466,36 @@ enum err cmd_send(struct cli *c, const struct opts *o, struct errmsg *em)
     free(paths);
     return cli_result(e, em, "send");
 }
+
+/* ---- options and help ---- */
+
+static const struct opt send_options[] = {
+    {"tag", 't', "NAME", OPT_TAGS, "tag the result with NAME"},
+    {"exclude", 0, "PATTERN", OPT_FILES,
+     "skip matching paths; can be repeated"},
+    {"skip-unreadable", 0, NULL, OPT_NOTHING,
+     "skip unreadable files instead of failing"},
+    {"times", 0, NULL, OPT_NOTHING, "keep modification times"},
+    {0},
+};
+
+const struct cmd collections_commands[] = {
+    {.name = "send",
+     .synopsis = "PATH...",
+     .summary = "share files and folders with another node",
+     .help =
+         "Store the files and folders on the node and print the command that\n"
+         "downloads them on another node. The node serves them, also after a\n"
+         "restart, until `firn rm` removes them. In a cluster, anyone who has\n"
+         "the ticket can download them for a week, or until\n"
+         "`firn access --withdraw` revokes the share.\n"
+         "\n"
+         "If the command is interrupted, run it again: it skips the files\n"
+         "that the node already has.",
+     .options = send_options,
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_FILES,
+     .exec = cmd_send},
+    {0},
+};

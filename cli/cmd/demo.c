@@ -326,7 +326,7 @@ static enum err print_start(const struct demo *d, const struct cli *c)
     return e;
 }
 
-enum err cmd_demo(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_demo(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     struct demo *d = calloc(1, sizeof *d);
     enum err e = d != NULL ? ERR_OK : ERR_NOMEM;
@@ -344,3 +344,20 @@ enum err cmd_demo(struct cli *c, const struct opts *o, struct errmsg *em)
     free(d);
     return e;
 }
+
+/* ---- options and help ---- */
+
+const struct cmd demo_commands[] = {
+    {.name = "demo",
+     .synopsis = "",
+     .summary = "try Firn with three temporary nodes",
+     .help =
+         "Start three nodes on this machine, with sample files, shared\n"
+         "settings and traffic, and print the URL of their dashboard. Ctrl-C\n"
+         "stops the nodes and deletes their data (about 250 MB in $TMPDIR or\n"
+         "/tmp). A node that is already running on this machine is not\n"
+         "affected.",
+     .is_local = true,
+     .exec = cmd_demo},
+    {0},
+};

@@ -185,7 +185,7 @@ static enum err read_all(struct cli *c, const struct opts *o, unsigned lines,
     return e;
 }
 
-enum err cmd_logs(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_logs(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     unsigned lines = opts_has(o, "follow") ? 10 : LINES;
     uint64_t since = 0;
@@ -203,7 +203,7 @@ enum err cmd_logs(struct cli *c, const struct opts *o, struct errmsg *em)
 
 /* ---- firn diag ----------------------------------------------------------*/
 
-enum err cmd_diag(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_diag(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     json_t *report = NULL;
     enum err e = api_call(c, "GET", "/api/v1/diag", NULL, &report, em);
@@ -218,3 +218,39 @@ enum err cmd_diag(struct cli *c, const struct opts *o, struct errmsg *em)
     json_decref(report);
     return e == ERR_OK ? output_flush() : e;
 }
+
+/* ---- options and help ---- */
+
+static const struct opt logs_options[] = {
+    {"all", 'a', NULL, OPT_NOTHING, "merge the logs of all nodes"},
+    {"follow", 'f', NULL, OPT_NOTHING, "keep printing new lines"},
+    {"level", 'l', "LEVEL", OPT_NOTHING,
+     "minimum level: debug, info, warn or error"},
+    {"lines", 'n', "N", OPT_NOTHING,
+     "number of lines (default 100, at most 1000)"},
+    {0},
+};
+
+const struct cmd diag_commands[] = {
+    {.name = "diag",
+     .synopsis = "",
+     .summary = "print a diagnostic report",
+     .help =
+         "Print the state of the node as one JSON document: versions,\n"
+         "settings, health, peers, storage, metrics and recent warnings. The\n"
+         "report contains no passwords, tokens or secret keys, but it does\n"
+         "contain the names and addresses of nodes.\n"
+         "\n"
+         "  firn diag > report.json",
+     .exec = cmd_diag},
+    {.name = "logs",
+     .synopsis = "",
+     .summary = "print the latest lines of the node's log",
+     .help =
+         "Print log lines, oldest first. The node keeps the latest 2000 lines\n"
+         "in memory. With --all, the logs of all nodes of the cluster are\n"
+         "merged by time; this requires a login (`firn login`).",
+     .options = logs_options,
+     .exec = cmd_logs},
+    {0},
+};

@@ -168,7 +168,8 @@ static void print_ids(const json_t *sources)
     }
 }
 
-enum err cmd_discovery(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_discovery(struct cli *c, const struct opts *o,
+                              struct errmsg *em)
 {
     bool is_tty = term_is_tty(stdout);
     const json_t *sources;
@@ -190,3 +191,25 @@ enum err cmd_discovery(struct cli *c, const struct opts *o, struct errmsg *em)
     json_decref(v);
     return e;
 }
+
+/* ---- options and help ---- */
+
+const struct cmd discovery_commands[] = {
+    {.name = "discovery",
+     .synopsis = "",
+     .summary = "show how this node finds other nodes",
+     .help =
+         "Show each discovery source: its state, whether it announces this\n"
+         "node, how many nodes it sees now and has found in total, its error\n"
+         "count and its latest error. Then list the nodes that each source\n"
+         "sees. In a pipe, each line begins with \"source\" or \"sighting\".\n"
+         "With --json, each line is one source.\n"
+         "\n"
+         "  static    the list in the settings\n"
+         "  mdns      Avahi, on the local network\n"
+         "  lan       iroh's own multicast, on the local network\n"
+         "  dns       TXT records at _iroh.<id>.<domain>\n"
+         "  exchange  addresses that peers send to each other",
+     .exec = cmd_discovery},
+    {0},
+};

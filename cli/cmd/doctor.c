@@ -1405,7 +1405,8 @@ static void say_no_node(struct doctor *d, const struct errmsg *why)
                "no node answers at %s", http_base(d->c->http));
 }
 
-enum err cmd_doctor(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_doctor(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     struct doctor d = {.c = c, .o = o};
     struct errmsg why = {0};
@@ -1435,3 +1436,34 @@ done:
     clear_doctor(&d);
     return e;
 }
+
+/* ---- options and help ---- */
+
+static const struct opt doctor_options[] = {
+    {"data-dir", 0, "DIR", OPT_FILES,
+     "data directory of a node that does not respond"},
+    {0},
+};
+
+const struct cmd doctor_commands[] = {
+    {.name = "doctor",
+     .synopsis = "",
+     .summary = "find problems and suggest fixes",
+     .help =
+         "Check the node and its machine. Each check prints ok, warn or fail,\n"
+         "and suggests a fix for a problem. The checks cover versions, access\n"
+         "to the HTTP interface, UDP sockets, addresses and NAT, discovery,\n"
+         "peers, clock, disk, limits and background tasks.\n"
+         "\n"
+         "If no node responds on this machine, the command checks whether the\n"
+         "data directory is in use and whether the ports are free. It then\n"
+         "takes the settings from the environment (such as FIRN_DATA_DIR and\n"
+         "FIRN_P2P_LISTEN), or uses the defaults.\n"
+         "\n"
+         "With --json, each line is\n"
+         "{\"check\",\"verdict\",\"text\",\"hint\"}. -q prints only problems.\n"
+         "The exit code is 1 if a check fails.",
+     .options = doctor_options,
+     .exec = cmd_doctor},
+    {0},
+};

@@ -578,7 +578,8 @@ static enum err list_keys(struct cli *c, const struct opts *o,
     return e;
 }
 
-enum err cmd_docs_ls(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_docs_ls(struct cli *c, const struct opts *o,
+                            struct errmsg *em)
 {
     const char *doc = opts_arg(o, 0);
     enum err e = doc == NULL ? list_documents(c, em) : list_keys(c, o, em);
@@ -603,7 +604,8 @@ static enum err post_document(struct cli *c, const char *path, json_t *body,
     return e;
 }
 
-enum err cmd_docs_new(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_docs_new(struct cli *c, const struct opts *o,
+                             struct errmsg *em)
 {
     const char *name = opts_arg(o, 0);
     json_t *body = json_pack("{s:s*}", "name", name), *doc = NULL;
@@ -635,7 +637,8 @@ static void wait_for_entries(struct cli *c, const char *id)
     json_decref(all);
 }
 
-enum err cmd_docs_join(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_docs_join(struct cli *c, const struct opts *o,
+                              struct errmsg *em)
 {
     json_t *doc = NULL;
     char ticket[SECRET_SIZE];
@@ -656,7 +659,8 @@ enum err cmd_docs_join(struct cli *c, const struct opts *o, struct errmsg *em)
     return e;
 }
 
-enum err cmd_docs_share(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_docs_share(struct cli *c, const struct opts *o,
+                               struct errmsg *em)
 {
     const char *mode = opts_has(o, "write") ? "write" : "read";
     const char *format = opts_value(o, "format");
@@ -787,7 +791,8 @@ static enum err sync_now(struct cli *c, const char *path, const char *who,
     return e;
 }
 
-enum err cmd_docs_sync(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_docs_sync(struct cli *c, const struct opts *o,
+                              struct errmsg *em)
 {
     json_t *v = NULL;
     struct path p;
@@ -919,7 +924,8 @@ static enum err run(struct cli *c, const struct opts *o, struct errmsg *em)
     return e;
 }
 
-enum err cmd_docs_policy(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_docs_policy(struct cli *c, const struct opts *o,
+                                struct errmsg *em)
 {
     enum err e = run(c, o, em);
 
@@ -967,8 +973,8 @@ static enum err list_authors(struct cli *c, struct errmsg *em)
     return e;
 }
 
-enum err cmd_docs_authors(struct cli *c, const struct opts *o,
-                          struct errmsg *em)
+static enum err cmd_docs_authors(struct cli *c, const struct opts *o,
+                                 struct errmsg *em)
 {
     enum err e = opts_has(o, "new") ? make_author(c, em) : list_authors(c, em);
 
@@ -1087,7 +1093,8 @@ static enum err get_screen(struct cli *c, struct doc_value *v,
     return e;
 }
 
-enum err cmd_docs_get(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_docs_get(struct cli *c, const struct opts *o,
+                             struct errmsg *em)
 {
     const char *to = opts_value(o, "output");
     struct doc_value v = {0};
@@ -1176,7 +1183,8 @@ static enum err put(struct cli *c, const char *value, const char *path,
     return e;
 }
 
-enum err cmd_docs_set(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_docs_set(struct cli *c, const struct opts *o,
+                             struct errmsg *em)
 {
     struct path p;
     struct buf key;
@@ -1235,7 +1243,8 @@ static enum err forget(struct cli *c, const char *doc, struct errmsg *em)
     return cli_result(e, em, "docs rm --forget %s", doc);
 }
 
-enum err cmd_docs_rm(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_docs_rm(struct cli *c, const struct opts *o,
+                            struct errmsg *em)
 {
     const char *doc = opts_arg(o, 0);
 
@@ -1307,7 +1316,8 @@ static enum err on_event(struct cli *c, const struct sse_event *ev,
     return ERR_OK;
 }
 
-enum err cmd_docs_watch(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_docs_watch(struct cli *c, const struct opts *o,
+                               struct errmsg *em)
 {
     struct wanted w;
     struct path p;
@@ -1326,17 +1336,20 @@ enum err cmd_docs_watch(struct cli *c, const struct opts *o, struct errmsg *em)
     return cli_result(e, em, "docs watch %s", opts_arg(o, 0));
 }
 
-/* ---- the table of commands ---- */
-
 /* Options of several commands. */
+
+/* ---- options and help ---- */
+
 #define ESCAPED                                                                \
-    "escaped", 'e', NULL, OPT_NOTHING, "keys are written as `ls` prints them"
+    "escaped", 'e', NULL, OPT_NOTHING,                                         \
+        "read keys in the escaped form that `ls` prints"
 #define PREFIX                                                                 \
-    "prefix", 0, NULL, OPT_NOTHING, "also delete longer keys that begin with it"
+    "prefix", 0, NULL, OPT_NOTHING,                                            \
+        "also delete longer keys that begin with the key"
 #define AUTHOR "author", 'a', "ID", OPT_NOTHING
 
 static const struct opt ls_options[] = {
-    {AUTHOR, "only entries of this author"},
+    {AUTHOR, "list only the entries of this author"},
     {ESCAPED},
     {0},
 };
@@ -1350,10 +1363,10 @@ static const struct opt set_options[] = {
 
 static const struct opt get_options[] = {
     {"output", 'o', "FILE", OPT_FILES,
-     "write the value to FILE, \"-\" for standard output"},
+     "write to FILE; \"-\" is standard output"},
     {"timeout", 0, "SECONDS", OPT_NOTHING,
-     "wait for a missing value for this time (10)"},
-    {AUTHOR, "the newest value of this author"},
+     "time to wait for a missing value (default 10)"},
+    {AUTHOR, "print the latest value of this author"},
     {ESCAPED},
     {0},
 };
@@ -1361,20 +1374,20 @@ static const struct opt get_options[] = {
 static const struct opt rm_options[] = {
     {PREFIX},
     {"forget", 0, NULL, OPT_NOTHING,
-     "remove the whole document from this node"},
+     "remove the entire document from this node"},
     {AUTHOR, "write as this author"},
     {ESCAPED},
     {0},
 };
 
 static const struct opt watch_options[] = {
-    {"since", 0, "ID", OPT_NOTHING, "begin after the event with this id"},
+    {"since", 0, "ID", OPT_NOTHING, "start after the event with this id"},
     {ESCAPED},
     {0},
 };
 
 static const struct opt share_options[] = {
-    {"write", 'w', NULL, OPT_NOTHING, "the ticket allows writing, permanently"},
+    {"write", 'w', NULL, OPT_NOTHING, "grant permanent write access"},
     {"format", 0, "FORMAT", OPT_NOTHING, "iroh-0.35 (default) or iroh-0.94"},
     {0},
 };
@@ -1391,8 +1404,9 @@ static const struct opt sync_options[] = {
 
 static const struct opt policy_options[] = {
     {"except", 0, "PREFIX", OPT_NOTHING,
-     "except keys that begin with PREFIX; can be repeated"},
-    {"except-key", 0, "KEY", OPT_NOTHING, "except this key; can be repeated"},
+     "exception for keys with PREFIX; can be repeated"},
+    {"except-key", 0, "KEY", OPT_NOTHING,
+     "exception for this key; can be repeated"},
     {ESCAPED},
     {0},
 };
@@ -1400,8 +1414,8 @@ static const struct opt policy_options[] = {
 static const struct opt export_options[] = {
     {"output", 'o', "FILE", OPT_FILES, "write to FILE"},
     {"timeout", 0, "SECONDS", OPT_NOTHING,
-     "wait for each missing value for this time (10)"},
-    {AUTHOR, "only entries of this author"},
+     "time to wait for each missing value (default 10)"},
+    {AUTHOR, "export only the entries of this author"},
     {ESCAPED},
     {0},
 };
@@ -1417,103 +1431,220 @@ static const struct opt authors_options[] = {
     {0},
 };
 
-const struct cmd docs_table[] = {
-    {"docs new", "[NAME]", "create a document",
-     "Create a document and print its id and name. A document that already\n"
-     "has this name is not changed. The name is valid on this node only.",
-     NULL, 0, 1, OPT_NOTHING, false, false, cmd_docs_new},
-    {"docs ls", "[DOC [PREFIX]]", "list documents, or the keys of one",
-     "Without DOC: list the documents: name, id, whether this node may read\n"
-     "or write, entries, size of all values, missing values, neighbours that\n"
-     "get changes at once, and time of the last sync.\n"
-     "\n"
-     "With DOC: list its keys, or those that begin with PREFIX: size of the\n"
-     "value, time, author, and whether the node has the value. Into a pipe,\n"
-     "separated by tabs: key, bytes, time, author, hash, \"held\" or\n"
-     "\"missing\". With -q only the keys.",
-     ls_options, 0, 2, OPT_DOC_KEYS, false, false, cmd_docs_ls},
-    {"docs set", "DOC KEY [VALUE|@FILE]", "write a value",
-     "Store VALUE, or the bytes of FILE, under KEY; without either, or with\n"
-     "\"-\", the bytes of standard input. Put \"--\" before a VALUE that "
-     "begins\n"
-     "with \"-\"; use standard input for one that begins with \"@\". When the\n"
-     "command ends, the value is on the disk and the other nodes have been\n"
-     "notified.\n"
-     "\n"
-     "The new value replaces the one that `firn docs get` prints, even if\n"
-     "the clock of the node that wrote it is ahead of this one.\n"
-     "\n"
-     "A new key deletes longer keys that begin with it (\"a\" deletes "
-     "\"a/b\"),\n"
-     "so that is refused unless --prefix is given. A key that already has a\n"
-     "value can always be changed, and the longer keys stay.",
-     set_options, 2, 3, OPT_DOC_KEYS, false, false, cmd_docs_set},
-    {"docs get", "DOC KEY", "print a value",
-     "Print the newest value of KEY, byte for byte. Only on a terminal are\n"
-     "control characters printed in readable form, unless -o - is given. A\n"
-     "missing value is fetched. The exit code is 4 when there is no such key.",
-     get_options, 2, 2, OPT_DOC_KEYS, false, false, cmd_docs_get},
-    {"docs rm", "DOC KEY...", "delete keys",
-     "Delete each KEY on all nodes. If longer keys begin with KEY, that is\n"
-     "refused; with --prefix they are deleted too.",
-     rm_options, 1, CMD_MANY, OPT_DOC_KEYS, false, false, cmd_docs_rm},
-    {"docs watch", "DOC [PREFIX]", "print changes as they happen",
-     "Print a line for each event of the document until interrupted: entries\n"
-     "written here and on other nodes, values that have arrived, syncs,\n"
-     "neighbours. With PREFIX only entries whose keys begin with it; with -q\n"
-     "only the keys that were written or deleted. After a lost connection\n"
-     "the command continues with the next event. The event \"reset\" means\n"
-     "that events may be missing, for example after a restart of the node:\n"
-     "read the keys again.\n"
-     "\n"
-     "  firn docs watch -q notes | while read -r key; do    # until Ctrl-C\n"
-     "    echo \"$key has changed\"\n"
-     "  done",
-     watch_options, 1, 2, OPT_DOC_KEYS, false, false, cmd_docs_watch},
-    {"docs share", "DOC", "print a ticket for a document",
-     "Print the ticket with which another node joins the document, by `firn\n"
-     "docs join` or with iroh. Without --write it may only read. iroh 0.94\n"
-     "and later need --format iroh-0.94 to find the addresses of the node;\n"
-     "Firn reads both formats.",
-     share_options, 1, 1, OPT_DOCS, false, false, cmd_docs_share},
-    {"docs join", "TICKET [NAME]", "join a document of another node",
-     "Join a document with a ticket of Firn or iroh, wait until its entries\n"
-     "have arrived, and print its id and name. If no node that has it is\n"
-     "online, the entries arrive later without another command. With - for\n"
-     "TICKET, the ticket is read from standard input.",
-     join_options, 1, 2, OPT_NOTHING, false, false, cmd_docs_join},
-    {"docs sync", "DOC [PEER|ID@IP:PORT]", "sync with other nodes now",
-     "Sync with one peer, or with all peers that are known to have the\n"
-     "document. Then print the statistics of each peer since the start of\n"
-     "the node: syncs, failures, messages, entries and bytes in and out,\n"
-     "entries older than the ones here, and the delay of changes from that\n"
-     "peer. Nodes also sync without this command. After the first peer is in\n"
-     "sync, the command does not wait for peers that do not answer; the last\n"
-     "column reports them.",
-     sync_options, 1, 2, OPT_DOCS, false, false, cmd_docs_sync},
-    {"docs policy", "DOC [everything|nothing]",
-     "choose which values this node fetches",
-     "A node always receives all entries. The policy chooses the values that\n"
-     "it fetches: everything or nothing, with exceptions. A value that is\n"
-     "read is always fetched. With DOC alone the policy is printed.\n"
-     "\n"
-     "  firn docs policy notes nothing --except thumbnails/",
-     policy_options, 1, 2, OPT_DOCS, false, false, cmd_docs_policy},
-    {"docs export", "DOC [PREFIX]", "write a document as lines of JSON",
-     "Write each key and its value as a line, {\"key\":...,\"value\":...}, or\n"
-     "with \"key_b64\" and \"value_b64\" if they are not text. Documents and\n"
-     "values of any size take little memory. Authors and times are not\n"
-     "exported.",
-     export_options, 1, 2, OPT_DOC_KEYS, false, false, cmd_docs_export},
-    {"docs import", "DOC [FILE]", "write exported lines into a document",
-     "Read lines in the format of `firn docs export` from FILE or standard\n"
-     "input and write them into the document, in their order and many at\n"
-     "once. A line {\"key\":...,\"delete\":true} deletes the key. A line that\n"
-     "cannot be written is reported with its number; the others are still\n"
-     "written. Text is UTF-8, or UTF-16 as saved by Windows.",
-     import_options, 1, 2, OPT_DOCS, false, false, cmd_docs_import},
-    {"docs authors", "", "list the authors of this node",
-     "List the ids. The first author writes unless another one is given.",
-     authors_options, 0, 0, OPT_NOTHING, false, false, cmd_docs_authors},
+static const struct cmd docs_subcommands[] = {
+    {.name = "docs new",
+     .synopsis = "[NAME]",
+     .summary = "create a document",
+     .help =
+         "Create a document and print its id and name. If a document with\n"
+         "this name exists, it is left unchanged. The name is local to this\n"
+         "node.",
+     .max_args = 1,
+     .exec = cmd_docs_new},
+    {.name = "docs ls",
+     .synopsis = "[DOC [PREFIX]]",
+     .summary = "list documents, or the keys of a document",
+     .help =
+         "Without DOC, list the documents with their name, id, permission\n"
+         "(read or write), number of entries, total size, missing values,\n"
+         "neighbours (nodes that receive changes immediately) and time of the\n"
+         "latest sync.\n"
+         "\n"
+         "With DOC, list its keys, or those that begin with PREFIX, with the\n"
+         "size, time and author of each value and whether the node has it. In\n"
+         "a pipe, the tab-separated fields are key, bytes, time, author,\n"
+         "hash, and \"held\" or \"missing\". -q prints only the keys.",
+     .options = ls_options,
+     .max_args = 2,
+     .complete = OPT_DOC_KEYS,
+     .exec = cmd_docs_ls},
+    {.name = "docs set",
+     .synopsis = "DOC KEY [VALUE|@FILE]",
+     .summary = "write a value",
+     .help =
+         "Store VALUE, or the content of FILE, under KEY. With neither, or\n"
+         "with \"-\", the value is read from standard input. Put \"--\"\n"
+         "before a VALUE that begins with \"-\", and use standard input for a\n"
+         "value that begins with \"@\". When the command exits, the value is\n"
+         "on disk and the other nodes have been notified.\n"
+         "\n"
+         "The new value always replaces the current one, even if that was\n"
+         "written by a node whose clock is ahead.\n"
+         "\n"
+         "Creating a key deletes all longer keys that begin with it (\"a\"\n"
+         "deletes \"a/b\"), so the command refuses in that case unless\n"
+         "--prefix is given. Changing the value of an existing key leaves\n"
+         "longer keys intact.",
+     .options = set_options,
+     .min_args = 2,
+     .max_args = 3,
+     .complete = OPT_DOC_KEYS,
+     .exec = cmd_docs_set},
+    {.name = "docs get",
+     .synopsis = "DOC KEY",
+     .summary = "print a value",
+     .help =
+         "Print the latest value of KEY, byte for byte. On a terminal,\n"
+         "control characters are escaped unless -o - is given. A value that\n"
+         "the node lacks is fetched first. The exit code is 4 if the key does\n"
+         "not exist.",
+     .options = get_options,
+     .min_args = 2,
+     .max_args = 2,
+     .complete = OPT_DOC_KEYS,
+     .exec = cmd_docs_get},
+    {.name = "docs rm",
+     .synopsis = "DOC KEY...",
+     .summary = "delete keys",
+     .help =
+         "Delete each KEY on all nodes. If longer keys begin with KEY, the\n"
+         "command refuses; with --prefix, it deletes them too.",
+     .options = rm_options,
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_DOC_KEYS,
+     .exec = cmd_docs_rm},
+    {.name = "docs watch",
+     .synopsis = "DOC [PREFIX]",
+     .summary = "print changes as they happen",
+     .help =
+         "Print one line for each event of the document until interrupted:\n"
+         "local and remote writes, downloaded values, syncs and changes of\n"
+         "neighbours. PREFIX selects the keys that begin with it. -q prints\n"
+         "only the keys that were written or deleted.\n"
+         "\n"
+         "After a lost connection, the command continues with the next event.\n"
+         "The event \"reset\" means that events may be missing, for example\n"
+         "after a restart of the node; read the keys again in that case.\n"
+         "\n"
+         "  firn docs watch -q notes | while read -r key; do    # until "
+         "Ctrl-C\n"
+         "    echo \"$key has changed\"\n"
+         "  done",
+     .options = watch_options,
+     .min_args = 1,
+     .max_args = 2,
+     .complete = OPT_DOC_KEYS,
+     .exec = cmd_docs_watch},
+    {.name = "docs share",
+     .synopsis = "DOC",
+     .summary = "print a ticket for a document",
+     .help =
+         "Print a ticket with which another node can join the document, using\n"
+         "`firn docs join` or iroh. The ticket is read-only unless --write is\n"
+         "given. iroh 0.94 and later need --format iroh-0.94 to find the\n"
+         "addresses of the node; Firn reads both formats.",
+     .options = share_options,
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_DOCS,
+     .exec = cmd_docs_share},
+    {.name = "docs join",
+     .synopsis = "TICKET [NAME]",
+     .summary = "join a document of another node",
+     .help =
+         "Join a document with a ticket from Firn or iroh, wait for its\n"
+         "entries, and print its id and name. If no node with the document is\n"
+         "online, the entries arrive later automatically. If TICKET is \"-\",\n"
+         "the ticket is read from standard input.",
+     .options = join_options,
+     .min_args = 1,
+     .max_args = 2,
+     .exec = cmd_docs_join},
+    {.name = "docs sync",
+     .synopsis = "DOC [PEER|ID@IP:PORT]",
+     .summary = "sync with other nodes now",
+     .help =
+         "Sync with one peer, or with all peers that are known to have the\n"
+         "document. Nodes also sync automatically. Once one peer is in sync,\n"
+         "the command stops waiting for unresponsive peers and reports them\n"
+         "in the last column.\n"
+         "\n"
+         "The command then prints statistics for each peer since the node\n"
+         "started: syncs, failures, messages, entries and bytes in each\n"
+         "direction, received entries that were outdated, and the delay of\n"
+         "changes from that peer.",
+     .options = sync_options,
+     .min_args = 1,
+     .max_args = 2,
+     .complete = OPT_DOCS,
+     .exec = cmd_docs_sync},
+    {.name = "docs policy",
+     .synopsis = "DOC [everything|nothing]",
+     .summary = "choose which values this node fetches",
+     .help =
+         "A node always receives all entries of a document. The policy\n"
+         "selects the values that it fetches: everything or nothing, with\n"
+         "optional exceptions. Reading a value always fetches it. With only\n"
+         "DOC, the command prints the policy.\n"
+         "\n"
+         "  firn docs policy notes nothing --except thumbnails/",
+     .options = policy_options,
+     .min_args = 1,
+     .max_args = 2,
+     .complete = OPT_DOCS,
+     .exec = cmd_docs_policy},
+    {.name = "docs export",
+     .synopsis = "DOC [PREFIX]",
+     .summary = "write a document as JSON lines",
+     .help =
+         "Write each key and its value as one line,\n"
+         "{\"key\":...,\"value\":...}. Binary data is written as \"key_b64\"\n"
+         "and \"value_b64\". The command streams, so documents and values can\n"
+         "have any size. Authors and times are not exported.",
+     .options = export_options,
+     .min_args = 1,
+     .max_args = 2,
+     .complete = OPT_DOC_KEYS,
+     .exec = cmd_docs_export},
+    {.name = "docs import",
+     .synopsis = "DOC [FILE]",
+     .summary = "write JSON lines into a document",
+     .help =
+         "Read lines in the format of `firn docs export` from FILE or\n"
+         "standard input, and write them into the document in order. The line\n"
+         "{\"key\":...,\"delete\":true} deletes a key. A line that cannot be\n"
+         "written is reported with its number, and the import continues. The\n"
+         "input is UTF-8, or UTF-16 as saved by Windows.",
+     .options = import_options,
+     .min_args = 1,
+     .max_args = 2,
+     .complete = OPT_DOCS,
+     .exec = cmd_docs_import},
+    {.name = "docs authors",
+     .synopsis = "",
+     .summary = "list the authors of this node",
+     .help =
+         "List the ids of this node's authors. Writes use the first author\n"
+         "unless --author is given.",
+     .options = authors_options,
+     .exec = cmd_docs_authors},
+    {0},
+};
+
+const struct cmd documents_commands[] = {
+    {.name = "docs",
+     .synopsis = "COMMAND",
+     .summary = "manage replicated keys, which can be written offline",
+     .help =
+         "A document is a set of keys with values. Every node that has joined\n"
+         "the document keeps a full copy and can write to it, even while\n"
+         "offline. Changes are sent to the other nodes immediately.\n"
+         "\n"
+         "  firn docs new notes\n"
+         "  firn docs set notes greeting hello\n"
+         "  firn docs share notes --write       # prints a ticket\n"
+         "  firn docs join TICKET notes         # on another node\n"
+         "  firn docs get notes greeting\n"
+         "\n"
+         "DOC is the local name of a document, or its id. KEY is any string;\n"
+         "\"/\" has no special meaning. In printed keys, a backslash appears\n"
+         "as \\\\ and a control character as \\x0A or \\u{202E}. With\n"
+         "--escaped, commands read keys in the same form.\n"
+         "\n"
+         "See also docs/documents.md.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .group = docs_subcommands},
     {0},
 };

@@ -489,7 +489,8 @@ enum err events_follow(struct cli *c, const struct events_filter *f,
 
 /* ---- the command ---- */
 
-enum err cmd_events(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_events(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     struct events_filter f = {.types = opts_value(o, "types"),
                               .since = opts_value(o, "since")};
@@ -497,3 +498,26 @@ enum err cmd_events(struct cli *c, const struct opts *o, struct errmsg *em)
 
     return cli_result(e, em, "events");
 }
+
+/* ---- options and help ---- */
+
+static const struct opt events_options[] = {
+    {"types", 0, "TYPES", OPT_EVENT_TYPES,
+     "comma-separated types; \"reset\" is always printed"},
+    {"since", 0, "ID", OPT_NOTHING, "start after the event with this id"},
+    {0},
+};
+
+const struct cmd events_commands[] = {
+    {.name = "events",
+     .synopsis = "",
+     .summary = "print events as they happen",
+     .help =
+         "Print one line for each event of the node until interrupted. After\n"
+         "a lost connection, the command continues with the next event. The\n"
+         "event \"reset\" means that events were lost. With --json, each line\n"
+         "is {\"event\":...,\"id\":...,\"data\":...}.",
+     .options = events_options,
+     .exec = cmd_events},
+    {0},
+};

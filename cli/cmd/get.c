@@ -1683,7 +1683,7 @@ enum err get_run(struct cli *c, const struct opts *o, struct get_source *src,
     return get_blob(c, o, src, to, em);
 }
 
-enum err cmd_get(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_get(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     const char *word = opts_arg(o, 0);
     char *pasted = strdup(word);
@@ -1701,3 +1701,67 @@ enum err cmd_get(struct cli *c, const struct opts *o, struct errmsg *em)
     return cli_result(e, em, "get %.64s%s", word,
                       strlen(word) > 64 ? "..." : "");
 }
+
+/* ---- options and help ---- */
+
+static const struct opt get_options[] = {
+    {"output", 'o', "FILE", OPT_FILES,
+     "write to FILE; \"-\" is standard output"},
+    {"peer", 'p', "ID@IP:PORT", OPT_NOTHING,
+     "also try this node; can be repeated"},
+    {"base", 'b', "WHAT", OPT_THINGS,
+     "fetch only the changes from this older version"},
+    {"tag", 't', "NAME", OPT_TAGS, "tag the download on the node"},
+    {"sequence", 's', NULL, OPT_NOTHING,
+     "also fetch the hashes that HASH lists"},
+    {"timeout", 0, "SECONDS", OPT_NOTHING,
+     "cancel the transfer after this time"},
+    {"priority", 0, "LEVEL", OPT_NOTHING, "low, normal, high or critical"},
+    {"max-rate", 0, "RATE", OPT_NOTHING,
+     "speed limit, such as 10MB/s or 500KiB/s"},
+    {"deadline", 0, "SECONDS", OPT_NOTHING,
+     "make the node stop the transfer after this time"},
+    {"detach", 'd', NULL, OPT_NOTHING,
+     "start the transfer, print its id and exit"},
+    {"force", 'f', NULL, OPT_NOTHING, "replace files that differ"},
+    {"keep", 'k', NULL, OPT_NOTHING,
+     "download to the node without writing a file"},
+    {0},
+};
+
+const struct cmd get_commands[] = {
+    {.name = "get",
+     .synopsis = "WHAT",
+     .summary = "download a file, a folder or an image",
+     .help =
+         "Write a file or folder into the current directory. WHAT is a ticket\n"
+         "(printed by `firn send`), a tag, a file name, a hash, or an image\n"
+         "such as debian:12.4.\n"
+         "\n"
+         "Local files that are already identical are skipped. Without\n"
+         "--force, a file that differs is not replaced, and existing files\n"
+         "and folders keep their modes. A file appears under its name only\n"
+         "when it is complete. Ctrl-C cancels the transfer; run the command\n"
+         "again to resume it.\n"
+         "\n"
+         "Without a cluster, any node on the local network can offer a name.\n"
+         "The command then reports which node it was, and writes nothing but\n"
+         "./NAME.\n"
+         "\n"
+         "With --base, only the changed parts of a disk image are downloaded,\n"
+         "provided that the image is raw and was modified in place.\n"
+         "\n"
+         "When standard output is not a terminal and -o is not given, the\n"
+         "content of a HASH goes to standard output. A TICKET without a name\n"
+         "is then only downloaded to the node, and its hash is printed. The\n"
+         "node fetches missing parts of a HASH from the nodes given with\n"
+         "--peer, or from connected nodes.\n"
+         "\n"
+         "See also docs/files.md.",
+     .options = get_options,
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_SOURCES,
+     .exec = cmd_get},
+    {0},
+};

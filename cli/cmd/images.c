@@ -751,7 +751,8 @@ static enum err add_image(struct cli *c, const struct opts *o,
     return e == ERR_OK ? put_hash(c, o, w, out, em) : e;
 }
 
-enum err cmd_images_add(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_images_add(struct cli *c, const struct opts *o,
+                               struct errmsg *em)
 {
     struct image_wish w = {0};
     json_t *image = NULL;
@@ -965,8 +966,8 @@ static enum err set_copies(struct cli *c, const struct opts *o, struct path *p,
     return e;
 }
 
-enum err cmd_images_copies(struct cli *c, const struct opts *o,
-                           struct errmsg *em)
+static enum err cmd_images_copies(struct cli *c, const struct opts *o,
+                                  struct errmsg *em)
 {
     const char *number = opts_arg(o, 1);
     json_t *image = NULL, *placement = NULL;
@@ -1095,8 +1096,8 @@ static enum err prefetch_all(struct prefetch *f, const struct opts *o,
     return ERR_OK;
 }
 
-enum err cmd_images_prefetch(struct cli *c, const struct opts *o,
-                             struct errmsg *em)
+static enum err cmd_images_prefetch(struct cli *c, const struct opts *o,
+                                    struct errmsg *em)
 {
     const char *priority = opts_value(o, "priority");
     unsigned deadline = 0;
@@ -1131,7 +1132,8 @@ static void pin_tag(const struct image_ref *ref, char *out, size_t size)
     snprintf(out, size, PIN_TAG "%s:%s", ref->name, ref->version);
 }
 
-enum err cmd_images_pin(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_images_pin(struct cli *c, const struct opts *o,
+                               struct errmsg *em)
 {
     char tag[2 * IMAGE_REF_SIZE + 16];
     json_t *image = NULL, *body;
@@ -1151,8 +1153,8 @@ enum err cmd_images_pin(struct cli *c, const struct opts *o, struct errmsg *em)
     return cli_result(e, em, "images pin %s", opts_arg(o, 0));
 }
 
-enum err cmd_images_unpin(struct cli *c, const struct opts *o,
-                          struct errmsg *em)
+static enum err cmd_images_unpin(struct cli *c, const struct opts *o,
+                                 struct errmsg *em)
 {
     char tag[2 * IMAGE_REF_SIZE + 16];
     json_t *image = NULL;
@@ -1376,7 +1378,8 @@ static enum err list_images(struct image_listing *l, const struct opts *o,
     return e;
 }
 
-enum err cmd_images_ls(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_images_ls(struct cli *c, const struct opts *o,
+                              struct errmsg *em)
 {
     struct image_listing l = {.c = c};
     enum err e = ERR_INVALID;
@@ -1392,7 +1395,8 @@ enum err cmd_images_ls(struct cli *c, const struct opts *o, struct errmsg *em)
 
 /* ---- firn images get ----------------------------------------------------------*/
 
-enum err cmd_images_get(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_images_get(struct cli *c, const struct opts *o,
+                               struct errmsg *em)
 {
     struct get_source src = {0};
     struct image_ref ref;
@@ -1503,7 +1507,8 @@ static enum err remove_one(struct cli *c, const struct opts *o,
     return e == ERR_OK ? remove_ref(c, o, &ref, em) : e;
 }
 
-enum err cmd_images_rm(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_images_rm(struct cli *c, const struct opts *o,
+                              struct errmsg *em)
 {
     const char *name = opts_arg(o, 0), *version = opts_arg(o, 1);
     struct image_ref ref;
@@ -1542,8 +1547,8 @@ static enum err set_channel(struct cli *c, const struct image_ref *ref,
     return e;
 }
 
-enum err cmd_images_promote(struct cli *c, const struct opts *o,
-                            struct errmsg *em)
+static enum err cmd_images_promote(struct cli *c, const struct opts *o,
+                                   struct errmsg *em)
 {
     size_t last = opts_args(o) - 1;
     struct image_ref ref, typed = {0};
@@ -1702,7 +1707,8 @@ static enum err print_url(struct cli *c, const json_t *image, struct errmsg *em)
     return e;
 }
 
-enum err cmd_images_url(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_images_url(struct cli *c, const struct opts *o,
+                               struct errmsg *em)
 {
     json_t *image = NULL;
     struct image_ref ref;
@@ -1716,36 +1722,40 @@ enum err cmd_images_url(struct cli *c, const struct opts *o, struct errmsg *em)
     return cli_result(e, em, "images url %s", opts_arg(o, 0));
 }
 
-/* ---- the table of commands ------------------------------------------------------*/
+/* ---- options and help ---- */
 
 static const struct opt add_options[] = {
-    {"os", 0, "NAME", OPT_NOTHING, "the system on it, like linux"},
-    {"arch", 0, "NAME", OPT_NOTHING, "the processor that it needs, like amd64"},
-    {"description", 0, "TEXT", OPT_NOTHING, "what it is for"},
-    {"label", 'l', "KEY=VALUE", OPT_NOTHING, "any other fact; can be repeated"},
+    {"os", 0, "NAME", OPT_NOTHING, "operating system, such as linux"},
+    {"arch", 0, "NAME", OPT_NOTHING, "processor architecture, such as amd64"},
+    {"description", 0, "TEXT", OPT_NOTHING, "description of the version"},
+    {"label", 'l', "KEY=VALUE", OPT_NOTHING,
+     "additional metadata; can be repeated"},
     {0},
 };
 
 static const struct opt ls_options[] = {
-    {"os", 0, "NAME", OPT_NOTHING, "only with this system"},
-    {"arch", 0, "NAME", OPT_NOTHING, "only for this processor"},
-    {"label", 'l', "KEY[=VALUE]", OPT_NOTHING, "only with this label"},
-    {"format", 0, "FORMAT", OPT_NOTHING, "only raw, qcow2, vmdk, vhdx or iso"},
+    {"os", 0, "NAME", OPT_NOTHING, "list only this operating system"},
+    {"arch", 0, "NAME", OPT_NOTHING, "list only this architecture"},
+    {"label", 'l', "KEY[=VALUE]", OPT_NOTHING,
+     "list only images with this label"},
+    {"format", 0, "FORMAT", OPT_NOTHING,
+     "list only raw, qcow2, vmdk, vhdx or iso"},
     {0},
 };
 
 static const struct opt get_options[] = {
     {"output", 'o', "FILE", OPT_FILES,
-     "write the disk to FILE, \"-\" for standard output"},
-    {"force", 'f', NULL, OPT_NOTHING, "replace a file that is different"},
-    {"keep", 'k', NULL, OPT_NOTHING, "fetch it to the node, write no file"},
+     "write to FILE; \"-\" is standard output"},
+    {"force", 'f', NULL, OPT_NOTHING, "replace a file that differs"},
+    {"keep", 'k', NULL, OPT_NOTHING,
+     "download to the node without writing a file"},
     {"detach", 'd', NULL, OPT_NOTHING,
-     "start the transfer, print its id and do not wait"},
+     "start the transfer, print its id and exit"},
     {"peer", 'p', "ID@IP:PORT", OPT_NOTHING,
-     "a node that may have it; can be repeated"},
+     "also try this node; can be repeated"},
     {"priority", 0, "LEVEL", OPT_NOTHING, "low, normal, high or critical"},
     {"max-rate", 0, "RATE", OPT_NOTHING,
-     "speed limit, like 10MB/s or 500KiB/s"},
+     "speed limit, such as 10MB/s or 500KiB/s"},
     {"timeout", 0, "SECONDS", OPT_NOTHING,
      "cancel the transfer after this time"},
     {0},
@@ -1753,126 +1763,217 @@ static const struct opt get_options[] = {
 
 static const struct opt overlay_options[] = {
     {"token", 0, "TOKEN", OPT_NOTHING,
-     "the VM's token, if the node needs a login"},
+     "token for the VM, if the node requires a login"},
     {"token-file", 0, "FILE", OPT_FILES,
-     "read that token from FILE; -: standard input"},
-    {0},
-};
-
-static const struct opt rm_options[] = {
-    {"hash", 0, "HASH", OPT_NOTHING,
-     "of a conflict, only the content with this hash"},
+     "read the token from FILE; \"-\" is standard input"},
     {0},
 };
 
 static const struct opt copies_options[] = {
     {"where", 0, "KEY=VALUE", OPT_NOTHING,
-     "only on machines with this label; can be repeated"},
+     "use only nodes with this label; can be repeated"},
     {"spread", 0, "KEY", OPT_NOTHING,
-     "on machines that differ in this label, like rack"},
+     "use nodes that differ in this label, such as rack"},
     {0},
 };
 
 static const struct opt prefetch_options[] = {
-    {"on", 0, "MACHINE", OPT_NODES, "on this machine; can be repeated"},
-    {"all", 'a', NULL, OPT_NOTHING, "on all machines"},
+    {"on", 0, "NODE", OPT_NODES, "fetch to this node; can be repeated"},
+    {"all", 'a', NULL, OPT_NOTHING, "fetch to all nodes"},
     {"priority", 0, "LEVEL", OPT_NOTHING,
      "low (default), normal, high or critical"},
     {"deadline", 0, "SECONDS", OPT_NOTHING,
-     "give up what has not arrived after this time"},
+     "stop unfinished transfers after this time"},
     {0},
 };
 
-const struct cmd images_table[] = {
-    {"images add", "NAME:VERSION FILE", "add a version of an image",
-     "Add FILE as a version of an image. FILE is a file here, \"-\" for "
-     "standard\n"
-     "input, or a tag, a file name or a hash that the node knows; then it is\n"
-     "fetched first if it is on another machine.\n"
-     "\n"
-     "The content of a version never changes. A file that ends with .qcow2,\n"
-     ".vmdk, .vhdx or .iso must be one, and must not need other files.\n"
-     "\n"
-     "  firn images add debian:12.4 debian.qcow2 --os linux --arch amd64",
-     add_options, 1, 3, OPT_FILES, false, false, cmd_images_add},
-    {"images ls", "[NAME]", "list the images",
-     "List the images, the newest version of each last. On a terminal: size "
-     "of\n"
-     "the file, size of the disk if it is another one, channels, and whether\n"
-     "this node has the file. Into a pipe, separated by tabs: NAME:VERSION,\n"
-     "format, bytes of the file and of the disk, os, arch, channels (joined "
-     "by\n"
-     "commas), state, time, hash, and \"conflict\" or nothing.",
-     ls_options, 0, 2, OPT_IMAGES, false, false, cmd_images_ls},
-    {"images get", "NAME[:VERSION]", "write the disk to a file",
-     "Write the disk to a file like debian-12.4.qcow2. Missing parts are\n"
-     "fetched from other machines; if the node has another version, only the\n"
-     "changes. Without VERSION it is the newest one.\n"
-     "`firn get NAME:VERSION` does the same.",
-     get_options, 1, 2, OPT_IMAGES, false, false, cmd_images_get},
-    {"images url", "NAME[:VERSION]", "print the address of the disk",
-     "Print the address from which qemu and other programs read the disk. The\n"
-     "node fetches what it lacks while they read. The address contains the\n"
-     "hash of the content, so it never serves other bytes. For the disk of a "
-     "VM,\n"
-     "use `firn images overlay`.\n"
-     "\n"
-     "  qemu-img info \"$(firn images url debian:stable)\"",
-     NULL, 1, 2, OPT_IMAGES, false, false, cmd_images_url},
-    {"images overlay", "NAME[:VERSION] FILE", "create the disk of a VM",
-     "Create FILE, a qcow2 disk that stores what a VM writes and reads the "
-     "rest\n"
-     "from the image. The node fetches what it lacks while the VM reads; a "
-     "read\n"
-     "waits up to 10 minutes for other nodes. FILE refers to the content by "
-     "its\n"
-     "hash. An existing file is not replaced.\n"
-     "\n"
-     "  firn images overlay debian:12.4 vm.qcow2",
-     overlay_options, 2, 3, OPT_IMAGES, false, false, cmd_images_overlay},
-    {"images promote", "NAME:VERSION CHANNEL", "let a channel name a version",
-     "Let CHANNEL, a word like stable, stand for this version from now on. It\n"
-     "can be used wherever a version can.\n"
-     "\n"
-     "  firn images promote debian:12.4 stable\n"
-     "  firn images get debian:stable",
-     NULL, 2, 3, OPT_IMAGES, false, false, cmd_images_promote},
-    {"images copies", "NAME:VERSION [N|all|none]",
-     "show or set how many machines have a copy",
-     "Show which machines have a copy, and which will. With a number there "
-     "will\n"
-     "be so many: the cluster chooses machines, which fetch the file and keep\n"
-     "it. One that is gone for images.grace (10 minutes) is replaced. none: "
-     "the\n"
-     "copies stay as they are.\n"
-     "\n"
-     "  firn images copies debian:12.4 3 --where site=berlin --spread rack\n"
-     "\n"
-     "Labels are in the setting node.labels of each machine.",
-     copies_options, 1, 2, OPT_IMAGES, false, false, cmd_images_copies},
-    {"images prefetch", "NAME[:VERSION]", "fetch the disk before it is needed",
-     "Fetch the disk to this node, or to others. It is a by-product there: "
-     "nodes\n"
-     "delete it when they need the room. --all and --on need a login.\n"
-     "\n"
-     "  export FIRN_TOKEN=$(firn token new -q me)\n"
-     "  firn images prefetch debian:12.4 --all",
-     prefetch_options, 1, 1, OPT_IMAGES, false, false, cmd_images_prefetch},
-    {"images pin", "NAME:VERSION", "keep a copy on this machine",
-     "Fetch the disk to this node, or with --node to another one, and keep it\n"
-     "there until `firn images unpin`, however many copies there are.",
-     NULL, 1, 1, OPT_IMAGES, false, false, cmd_images_pin},
-    {"images unpin", "NAME:VERSION", "keep it no longer",
-     "The copy on this machine becomes a by-product, unless it is one of "
-     "those\n"
-     "that `firn images copies` wants.",
-     NULL, 1, 1, OPT_IMAGES, false, false, cmd_images_unpin},
-    {"images rm", "NAME:VERSION...", "delete versions or channels",
-     "Delete each version, on all machines of the cluster, with the channels\n"
-     "that stand for it; or a channel alone. Nodes delete the files when they\n"
-     "need the room. If a VM has read the version in the last day, the "
-     "command\n"
-     "prints a warning, and the disk stays until a day after the latest read.",
-     rm_options, 1, CMD_MANY, OPT_IMAGES, false, false, cmd_images_rm},
+static const struct opt rm_options[] = {
+    {"hash", 0, "HASH", OPT_NOTHING, "in a conflict, delete only this content"},
+    {0},
+};
+
+static const struct cmd images_subcommands[] = {
+    {.name = "images add",
+     .synopsis = "NAME:VERSION FILE",
+     .summary = "add a version of an image",
+     .help =
+         "Add FILE as a version of an image. FILE is a local file, \"-\" for\n"
+         "standard input, or a tag, file name or hash that the node knows. A\n"
+         "file that is on another node is fetched first.\n"
+         "\n"
+         "The content of a version never changes. A file whose name ends in\n"
+         ".qcow2, .vmdk, .vhdx or .iso must have that format and must not\n"
+         "depend on other files.\n"
+         "\n"
+         "  firn images add debian:12.4 debian.qcow2 --os linux --arch amd64",
+     .options = add_options,
+     .min_args = 1,
+     .max_args = 3,
+     .complete = OPT_FILES,
+     .exec = cmd_images_add},
+    {.name = "images ls",
+     .synopsis = "[NAME]",
+     .summary = "list images",
+     .help =
+         "List the images, with the latest version of each last. A terminal\n"
+         "shows the file size, the virtual disk size if it differs, the\n"
+         "channels, and whether this node has the file.\n"
+         "\n"
+         "In a pipe, the tab-separated fields are NAME:VERSION, format, file\n"
+         "size and disk size in bytes, os, arch, channels (joined by commas),\n"
+         "state, time, hash, and \"conflict\" or nothing.",
+     .options = ls_options,
+     .max_args = 2,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_ls},
+    {.name = "images get",
+     .synopsis = "NAME[:VERSION]",
+     .summary = "write an image to a file",
+     .help =
+         "Write the image to a file such as debian-12.4.qcow2. The default\n"
+         "VERSION is the latest. Missing parts are fetched from other nodes;\n"
+         "if the node has another version, it fetches only the changes.\n"
+         "`firn get NAME:VERSION` does the same.",
+     .options = get_options,
+     .min_args = 1,
+     .max_args = 2,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_get},
+    {.name = "images url",
+     .synopsis = "NAME[:VERSION]",
+     .summary = "print the URL of an image",
+     .help = "Print the URL from which qemu and other programs can read the\n"
+             "image. The node fetches missing parts as they are read. The URL\n"
+             "contains the hash of the content, so it always serves the same\n"
+             "bytes. To create the disk of a VM, use `firn images overlay`.\n"
+             "\n"
+             "  qemu-img info \"$(firn images url debian:stable)\"",
+     .min_args = 1,
+     .max_args = 2,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_url},
+    {.name = "images overlay",
+     .synopsis = "NAME[:VERSION] FILE",
+     .summary = "create the disk of a VM",
+     .help =
+         "Create FILE, a qcow2 disk that stores the writes of a VM and reads\n"
+         "everything else from the image. The node fetches missing parts as\n"
+         "the VM reads them; a read waits up to 10 minutes for other nodes.\n"
+         "FILE refers to the image by its hash. An existing file is not\n"
+         "replaced.\n"
+         "\n"
+         "  firn images overlay debian:12.4 vm.qcow2",
+     .options = overlay_options,
+     .min_args = 2,
+     .max_args = 3,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_overlay},
+    {.name = "images promote",
+     .synopsis = "NAME:VERSION CHANNEL",
+     .summary = "point a channel at a version",
+     .help =
+         "Point CHANNEL, a name such as stable, at this version. A channel\n"
+         "can be used wherever a version can.\n"
+         "\n"
+         "  firn images promote debian:12.4 stable\n"
+         "  firn images get debian:stable",
+     .min_args = 2,
+     .max_args = 3,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_promote},
+    {.name = "images copies",
+     .synopsis = "NAME:VERSION [N|all|none]",
+     .summary = "show or set the replicas of an image",
+     .help =
+         "Show which nodes have a replica and which are due to get one. With\n"
+         "N, set the number of replicas: the cluster chooses N nodes, which\n"
+         "fetch the image and keep it. A node that is offline for longer than\n"
+         "images.grace (default 10 minutes) is replaced. With \"none\", the\n"
+         "cluster stops maintaining a number and leaves the existing replicas\n"
+         "as they are.\n"
+         "\n"
+         "  firn images copies debian:12.4 3 --where site=berlin --spread "
+         "rack\n"
+         "\n"
+         "The labels of a node are in its setting node.labels.",
+     .options = copies_options,
+     .min_args = 1,
+     .max_args = 2,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_copies},
+    {.name = "images prefetch",
+     .synopsis = "NAME[:VERSION]",
+     .summary = "fetch an image before it is needed",
+     .help =
+         "Fetch the image to this node or to other nodes. It is stored as a\n"
+         "cached file, which a node evicts when it needs space. --all and\n"
+         "--on require a login.\n"
+         "\n"
+         "  export FIRN_TOKEN=$(firn token new -q me)\n"
+         "  firn images prefetch debian:12.4 --all",
+     .options = prefetch_options,
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_prefetch},
+    {.name = "images pin",
+     .synopsis = "NAME:VERSION",
+     .summary = "keep a replica on this node",
+     .help = "Fetch the image to this node (with --node, to another node) and\n"
+             "keep it until `firn images unpin`, regardless of the number of\n"
+             "replicas.",
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_pin},
+    {.name = "images unpin",
+     .synopsis = "NAME:VERSION",
+     .summary = "undo `firn images pin`",
+     .help =
+         "Turn the pinned replica on this node into a cached file. The node\n"
+         "still keeps it if `firn images copies` placed a replica here.",
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_unpin},
+    {.name = "images rm",
+     .synopsis = "NAME:VERSION...",
+     .summary = "delete versions or channels",
+     .help =
+         "Delete each version, and the channels that point at it, on all\n"
+         "nodes of the cluster. If the argument names a channel, only the\n"
+         "channel is deleted. Nodes evict the files when they need space. If\n"
+         "a VM has read the version in the past day, the command prints a\n"
+         "warning, and the file is kept until one day after the latest read.",
+     .options = rm_options,
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_rm},
+    {0},
+};
+
+const struct cmd images_commands[] = {
+    {.name = "images",
+     .synopsis = "COMMAND",
+     .summary = "manage images: VM disks and other versioned files",
+     .help =
+         "An image is a file with a name and a version, usually the disk of a\n"
+         "VM. All nodes of the cluster list the same images, and fetch the\n"
+         "files from each other on demand.\n"
+         "\n"
+         "  firn images add debian:12.4 debian.qcow2\n"
+         "  firn images promote debian:12.4 stable\n"
+         "  firn images get debian:stable                # on any node\n"
+         "  firn images overlay debian:stable web.qcow2  # a disk for a VM\n"
+         "\n"
+         "NAME without a version means the latest version, as does\n"
+         "NAME:latest. A pre-release such as 2.0-rc1 is the latest version\n"
+         "only if the image has no other kind.\n"
+         "\n"
+         "See also docs/images.md.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .group = images_subcommands},
     {0},
 };

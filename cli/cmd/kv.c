@@ -183,7 +183,8 @@ static enum err on_value(void *arg, const void *bytes, size_t len)
 }
 
 /* The bytes as they are, unless a terminal would be steered by them. */
-enum err cmd_kv_get(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_kv_get(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     bool is_screen = term_is_tty(stdout);
     struct http_request rq = {.method = "GET",
@@ -240,7 +241,8 @@ static enum err read_revision(const struct opts *o, struct kv_call *call,
     return e;
 }
 
-enum err cmd_kv_set(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_kv_set(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     const char *ttl = opts_value(o, "ttl");
     struct kv_call call = {.method = "PUT",
@@ -280,7 +282,8 @@ static enum err rm_one(struct cli *c, const struct opts *o, const char *key,
     return e == ERR_OK ? kv_change(c, &call, NULL, em) : e;
 }
 
-enum err cmd_kv_rm(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_kv_rm(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
 {
     return cli_each(c, o, 0, "kv rm", rm_one);
 }
@@ -311,7 +314,8 @@ static enum err print_items(const struct cli *c, const json_t *items)
     return output_flush();
 }
 
-enum err cmd_kv_ls(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_kv_ls(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
 {
     const char *strength = opts_has(o, "local") ? "local" : NULL;
     char *cursor = NULL;
@@ -333,7 +337,8 @@ enum err cmd_kv_ls(struct cli *c, const struct opts *o, struct errmsg *em)
     return e;
 }
 
-enum err cmd_kv_watch(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_kv_watch(struct cli *c, const struct opts *o,
+                             struct errmsg *em)
 {
     json_t *now = NULL;
     uint64_t since;
@@ -559,7 +564,8 @@ static bool read_time(const struct opts *o, const char *name, uint64_t *seconds,
     return false;
 }
 
-enum err cmd_kv_lock(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_kv_lock(struct cli *c, const struct opts *o,
+                            struct errmsg *em)
 {
     uint64_t ttl_s = TTL_S, timeout_s = UINT64_MAX / 4000;
     struct kv_lock l = {.c = c};
@@ -589,60 +595,114 @@ enum err cmd_kv_lock(struct cli *c, const struct opts *o, struct errmsg *em)
     exit(code);
 }
 
-/* ---- the table of commands ----------------------------------------------*/
+/* ---- options and help ---- */
 
 static const struct opt read_options[] = {
-    {"local", 0, NULL, OPT_NOTHING, "what this machine has; needs no majority"},
+    {"local", 0, NULL, OPT_NOTHING, "read this node's copy; needs no majority"},
     {0},
 };
 
 static const struct opt set_options[] = {
-    {"ttl", 0, "TIME", OPT_NOTHING, "delete it after this time"},
-    {"new", 0, NULL, OPT_NOTHING, "only if there is no such key"},
-    {"revision", 0, "N", OPT_NOTHING, "only if the key has this revision"},
+    {"ttl", 0, "TIME", OPT_NOTHING, "delete the key after this time"},
+    {"new", 0, NULL, OPT_NOTHING, "write only if the key does not exist"},
+    {"revision", 0, "N", OPT_NOTHING,
+     "write only if the key has this revision"},
     {0},
 };
 
 static const struct opt rm_options[] = {
-    {"revision", 0, "N", OPT_NOTHING, "only if the key has this revision"},
+    {"revision", 0, "N", OPT_NOTHING,
+     "delete only if the key has this revision"},
     {0},
 };
 
 static const struct opt lock_options[] = {
     {"ttl", 0, "TIME", OPT_NOTHING,
-     "free the lock after this time without contact (15s)"},
-    {"timeout", 0, "TIME", OPT_NOTHING, "wait at most this time"},
+     "expiry of the lock without contact (default 15s)"},
+    {"timeout", 0, "TIME", OPT_NOTHING, "maximum time to wait for the lock"},
     {0},
 };
 
-const struct cmd kv_table[] = {
-    {"kv get", "KEY", "print a value", "Print the value of a key.",
-     read_options, 1, 1, OPT_NOTHING, false, false, cmd_kv_get},
-    {"kv set", "KEY [VALUE]", "write a value",
-     "Write a value. Without VALUE it is read from standard input.",
-     set_options, 1, 2, OPT_NOTHING, false, false, cmd_kv_set},
-    {"kv rm", "KEY...", "delete keys", "Delete keys.", rm_options, 1, CMD_MANY,
-     OPT_NOTHING, false, false, cmd_kv_rm},
-    {"kv ls", "[PREFIX]", "list keys and values",
-     "List keys and values, all or those that begin with PREFIX.", read_options,
-     0, 1, OPT_NOTHING, false, false, cmd_kv_ls},
-    {"kv watch", "[PREFIX]", "print changes as they happen",
-     "Print changes as they happen, until Ctrl-C.", NULL, 0, 1, OPT_NOTHING,
-     false, false, cmd_kv_watch},
-    {"kv lock", "NAME -- COMMAND...", "run a command on one machine at a time",
-     "Wait until nobody in the cluster has the lock NAME, run COMMAND, and "
-     "give "
-     "the\n"
-     "lock back. The exit code is that of COMMAND.\n"
-     "\n"
-     "When this machine loses the majority of the cluster, COMMAND is ended "
-     "by\n"
-     "SIGTERM, then SIGKILL, before anybody else can get the lock. It finds "
-     "in\n"
-     "FIRN_LOCK_REVISION a number that rises with each holder: what it writes "
-     "to\n"
-     "can refuse a lower one than it has seen. The lock is the key "
-     "locks/NAME.",
-     lock_options, 2, CMD_MANY, OPT_NOTHING, false, false, cmd_kv_lock},
+static const struct cmd kv_subcommands[] = {
+    {.name = "kv get",
+     .synopsis = "KEY",
+     .summary = "print a value",
+     .help = "Print the value of a key.",
+     .options = read_options,
+     .min_args = 1,
+     .max_args = 1,
+     .exec = cmd_kv_get},
+    {.name = "kv set",
+     .synopsis = "KEY [VALUE]",
+     .summary = "write a value",
+     .help = "Write a value. Without VALUE, the value is read from standard\n"
+             "input.",
+     .options = set_options,
+     .min_args = 1,
+     .max_args = 2,
+     .exec = cmd_kv_set},
+    {.name = "kv rm",
+     .synopsis = "KEY...",
+     .summary = "delete keys",
+     .help = "Delete keys.",
+     .options = rm_options,
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .exec = cmd_kv_rm},
+    {.name = "kv ls",
+     .synopsis = "[PREFIX]",
+     .summary = "list keys and values",
+     .help =
+         "List all keys, or those that begin with PREFIX, and their values.",
+     .options = read_options,
+     .max_args = 1,
+     .exec = cmd_kv_ls},
+    {.name = "kv watch",
+     .synopsis = "[PREFIX]",
+     .summary = "print changes as they happen",
+     .help = "Print changes as they happen, until interrupted.",
+     .max_args = 1,
+     .exec = cmd_kv_watch},
+    {.name = "kv lock",
+     .synopsis = "NAME -- COMMAND...",
+     .summary = "run a command on one node at a time",
+     .help =
+         "Acquire the cluster-wide lock NAME, run COMMAND, and release the\n"
+         "lock. The exit code is that of COMMAND. The lock is stored as the\n"
+         "key locks/NAME.\n"
+         "\n"
+         "If this node loses contact with the majority of the cluster,\n"
+         "COMMAND receives SIGTERM and then SIGKILL before anyone else can\n"
+         "acquire the lock. The environment variable FIRN_LOCK_REVISION holds\n"
+         "a fencing token, which increases with each holder. A service that\n"
+         "COMMAND writes to can reject a token lower than the highest it has\n"
+         "seen.",
+     .options = lock_options,
+     .min_args = 2,
+     .max_args = CMD_MANY,
+     .exec = cmd_kv_lock},
+    {0},
+};
+
+const struct cmd kv_commands[] = {
+    {.name = "kv",
+     .synopsis = "COMMAND",
+     .summary = "manage consistent keys and locks",
+     .help =
+         "Consistent keys have the same value on all nodes of the cluster. A\n"
+         "write succeeds once a majority of the voters has stored it on disk;\n"
+         "without a majority, writes fail. Use these keys for values that\n"
+         "must never differ, such as the released version or the owner of a\n"
+         "job. The keys of a document (`firn docs`) can be written at any\n"
+         "time instead, and converge later.\n"
+         "\n"
+         "  firn kv set app/released v42\n"
+         "  firn kv get app/released                      # on any node\n"
+         "  firn kv lock backup -- /usr/local/bin/backup  # one at a time\n"
+         "\n"
+         "See also docs/kv.md.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .group = kv_subcommands},
     {0},
 };

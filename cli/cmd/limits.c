@@ -215,7 +215,8 @@ static enum err make_patch(const struct opts *o, json_t *patch,
     return e;
 }
 
-enum err cmd_limits(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_limits(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     json_t *patch = json_object();
     json_t *v = NULL;
@@ -403,7 +404,8 @@ static enum err check_options(const struct opts *o, struct errmsg *em)
     return ERR_INVALID;
 }
 
-enum err cmd_schedule(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_schedule(struct cli *c, const struct opts *o,
+                             struct errmsg *em)
 {
     json_t *now = NULL, *then = NULL;
     enum err e = check_options(o, em);
@@ -424,3 +426,67 @@ enum err cmd_schedule(struct cli *c, const struct opts *o, struct errmsg *em)
     json_decref(now);
     return e;
 }
+
+/* ---- options and help ---- */
+
+static const struct opt limits_options[] = {
+    {"upload", 0, "SPEED", OPT_NOTHING, "total upload limit"},
+    {"download", 0, "SPEED", OPT_NOTHING, "total download limit"},
+    {"priority", 0, "PRIORITY", OPT_NOTHING,
+     "apply --upload and --download to this priority"},
+    {"peer-upload", 0, "SPEED", OPT_NOTHING, "upload limit for each peer"},
+    {"peer-download", 0, "SPEED", OPT_NOTHING, "download limit for each peer"},
+    {"exempt-local", 0, "yes|no", OPT_NOTHING,
+     "exempt private and loopback addresses"},
+    {0},
+};
+
+static const struct opt schedule_options[] = {
+    {"days", 0, "DAYS", OPT_NOTHING,
+     "days on which it starts, such as mon-fri or sat,sun"},
+    {"upload", 0, "SPEED", OPT_NOTHING, "total upload limit"},
+    {"download", 0, "SPEED", OPT_NOTHING, "total download limit"},
+    {"remove", 0, "N", OPT_NOTHING, "remove the entry with this number"},
+    {0},
+};
+
+const struct cmd limits_commands[] = {
+    {.name = "limits",
+     .synopsis = "",
+     .summary = "show or change speed limits",
+     .help =
+         "Show the speed limits for the node (configured and currently in\n"
+         "effect), for each peer, for each priority and in the schedule.\n"
+         "\n"
+         "Options change the limits immediately and permanently, and override\n"
+         "the settings. SPEED is a rate such as 10MB/s or 500KiB/s, \"none\"\n"
+         "for no limit, or \"default\" to return to the setting.\n"
+         "\n"
+         "In a pipe, the tab-separated fields are name, upload limit and\n"
+         "download limit, in bytes per second; 0 means no limit.\n"
+         "\n"
+         "  firn limits --upload 10MB/s --download none\n"
+         "  firn limits --priority low --download 1MB/s",
+     .options = limits_options,
+     .exec = cmd_limits},
+    {.name = "schedule",
+     .synopsis = "[WHEN]",
+     .summary = "show or change the weekly schedule of speed limits",
+     .help =
+         "Show the periods in which the node uses different speed limits, or\n"
+         "add or remove one. WHEN is a period such as 08:00-18:00 in the\n"
+         "node's local time. If the end is earlier than the start, the period\n"
+         "ends on the next day. If several entries match, the first applies.\n"
+         "SPEED is a rate such as 10MB/s; \"none\" or an omitted option means\n"
+         "no limit.\n"
+         "\n"
+         "In a pipe, the tab-separated fields are number, period, upload\n"
+         "limit and download limit, in bytes per second; 0 means no limit.\n"
+         "\n"
+         "  firn schedule 08:00-18:00 --days mon-fri --upload 1MB/s\n"
+         "  firn schedule --remove 1",
+     .options = schedule_options,
+     .max_args = 1,
+     .exec = cmd_schedule},
+    {0},
+};

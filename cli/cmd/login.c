@@ -234,7 +234,8 @@ static enum err read_new_password(const char *user, char out[static TEXT_SIZE],
     return e;
 }
 
-enum err cmd_passwd(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_passwd(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     const char *user = opts_arg(o, 0), *role = opts_value(o, "role");
     char password[TEXT_SIZE];
@@ -416,19 +417,22 @@ static enum err with_url(struct cli *c, const struct opts *o,
     return e;
 }
 
-enum err cmd_login(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_login(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
 {
     return with_url(c, o, log_in, em);
 }
 
-enum err cmd_logout(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_logout(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     return with_url(c, o, log_out, em);
 }
 
 /* ---- users --------------------------------------------------------------*/
 
-enum err cmd_user_ls(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_user_ls(struct cli *c, const struct opts *o,
+                            struct errmsg *em)
 {
     static const struct table_column columns[] = {
         {"NAME"}, {"ROLE"}, {"CHANGED", .spare = 1}};
@@ -464,18 +468,91 @@ static enum err remove_user(struct cli *c, const struct opts *o,
     return thing_call(c, &t, NULL, NULL, em);
 }
 
-enum err cmd_user_rm(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_user_rm(struct cli *c, const struct opts *o,
+                            struct errmsg *em)
 {
     return cli_each(c, o, 0, "user rm", remove_user);
 }
 
-const struct cmd users_table[] = {
-    {"user ls", "", "list the users",
-     "List the users who have a password, and their roles.", NULL, 0, 0,
-     OPT_NOTHING, false, false, cmd_user_ls},
-    {"user rm", "NAME...", "remove users",
-     "Remove users. Their logins end at once. Without any user the addresses\n"
-     "of this machine need no login.",
-     NULL, 1, CMD_MANY, OPT_NOTHING, false, false, cmd_user_rm},
+/* ---- options and help ---- */
+
+static const struct opt login_options[] = {
+    {"user", 'u', "NAME", OPT_NOTHING, "user name (default admin)"},
+    {"fingerprint", 0, "TEXT", OPT_NOTHING,
+     "accept only this certificate, without a prompt"},
+    {0},
+};
+
+static const struct opt passwd_options[] = {
+    {"role", 0, "ROLE", OPT_NOTHING, "viewer, operator or admin"},
+    {0},
+};
+
+static const struct cmd user_subcommands[] = {
+    {.name = "user ls",
+     .synopsis = "",
+     .summary = "list users",
+     .help = "List the users who have a password, and their roles.",
+     .exec = cmd_user_ls},
+    {.name = "user rm",
+     .synopsis = "NAME...",
+     .summary = "remove users",
+     .help = "Remove users and end their logins immediately. When no user is\n"
+             "left, local access no longer requires a login.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .exec = cmd_user_rm},
+    {0},
+};
+
+const struct cmd login_commands[] = {
+    {.name = "login",
+     .synopsis = "[URL]",
+     .summary = "log in to a node with a password",
+     .help =
+         "Log in to the node at URL and store a token, so that later commands\n"
+         "with --url URL or FIRN_URL need no password. A self-signed\n"
+         "certificate is identified by its fingerprint, which the node writes\n"
+         "to its log.\n"
+         "\n"
+         "  firn login https://192.0.2.7:8420\n"
+         "\n"
+         "The command prompts for the password or reads it from standard\n"
+         "input. Tokens are stored in ~/.config/firn/logins.",
+     .options = login_options,
+     .max_args = 1,
+     .exec = cmd_login},
+    {.name = "logout",
+     .synopsis = "[URL]",
+     .summary = "log out of a node",
+     .help = "Revoke the login on the node at URL and delete the stored token.",
+     .max_args = 1,
+     .exec = cmd_logout},
+    {.name = "passwd",
+     .synopsis = "[USER]",
+     .summary = "set the password of a user",
+     .help =
+         "Set the password of USER (default admin) for the dashboard and\n"
+         "`firn login`. The command prompts for the password or reads it from\n"
+         "standard input. Logins that used the old password end. Users other\n"
+         "than admin are viewers unless --role is given.\n"
+         "\n"
+         "Until the first password is set, every user of this machine has\n"
+         "full access without a login. Setting the first password requires\n"
+         "root or the account that runs the node:\n"
+         "\n"
+         "  sudo firn passwd",
+     .options = passwd_options,
+     .max_args = 1,
+     .exec = cmd_passwd},
+    {.name = "user",
+     .synopsis = "COMMAND",
+     .summary = "list or remove users",
+     .help =
+         "A user logs in to the dashboard, or with `firn login`, using the\n"
+         "password that `firn passwd USER` sets.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .group = user_subcommands},
     {0},
 };

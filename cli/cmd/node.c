@@ -70,7 +70,7 @@ static void print_node(const json_t *node)
     print_field("ticket", api_str(node, "ticket"));
 }
 
-enum err cmd_node(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_node(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     json_t *node = NULL;
     enum err e = api_call(c, "GET", "/api/v1/node", NULL, &node, em);
@@ -109,7 +109,8 @@ static void print_nodes(const struct cli *c, const json_t *items)
     }
 }
 
-enum err cmd_nodes(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_nodes(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
 {
     json_t *doc = NULL;
     enum err e = api_call(c, "GET", "/api/v1/nodes", NULL, &doc, em);
@@ -135,7 +136,8 @@ static json_t *ask_node(struct cli *c)
     return v;
 }
 
-enum err cmd_version(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_version(struct cli *c, const struct opts *o,
+                            struct errmsg *em)
 {
     json_t *node = ask_node(c), *both;
     const char *version = api_str(node, "version");
@@ -156,3 +158,38 @@ enum err cmd_version(struct cli *c, const struct opts *o, struct errmsg *em)
     json_decref(node);
     return e;
 }
+
+/* ---- options and help ---- */
+
+const struct cmd node_commands[] = {
+    {.name = "node",
+     .synopsis = "",
+     .summary = "show the name, id and addresses of the node",
+     .help =
+         "Show the name, id, addresses and uptime of the node, and the ticket\n"
+         "with which other nodes can connect to it.",
+     .exec = cmd_node},
+    {.name = "nodes",
+     .synopsis = "",
+     .summary = "list the nodes that --node accepts",
+     .help =
+         "Print the name and id of each node of the cluster, this node first.\n"
+         "With --node NAME, the local node forwards a command to the node\n"
+         "NAME:\n"
+         "\n"
+         "  export FIRN_TOKEN=$(firn token new -q me)\n"
+         "  firn --node atlas ls\n"
+         "  firn --node atlas get disk.qcow2 -o disk.qcow2\n"
+         "\n"
+         "Forwarding requires a token, even on the node's own machine; see\n"
+         "`firn help token`. Tokens cannot be managed through --node.",
+     .exec = cmd_nodes},
+    {.name = "version",
+     .synopsis = "",
+     .summary = "print the versions of firn and of the node",
+     .help =
+         "Print the version of this program and, if the node responds, the\n"
+         "version of the node.",
+     .exec = cmd_version},
+    {0},
+};

@@ -346,7 +346,8 @@ static void print_sum(const struct peer_listing *l, bool is_filtered)
                        "`firn doctor` finds out why none was discovered");
 }
 
-enum err cmd_peers(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_peers(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
 {
     struct peer_listing l = {.c = c, .is_tty = term_is_tty(stdout)};
     struct path p;
@@ -498,7 +499,7 @@ static void print_peer(const json_t *v)
     put("last error", p.last_error);
 }
 
-enum err cmd_peer(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_peer(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     json_t *v = NULL;
     enum err e = peer_call(c, "GET", opts_arg(o, 0), "", NULL, &v, em);
@@ -679,7 +680,7 @@ static enum err test_bandwidth(struct cli *c, const struct opts *o,
     return e;
 }
 
-enum err cmd_ping(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_ping(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     enum err e =
         opts_has(o, "bandwidth") ? test_bandwidth(c, o, em) : ping(c, o, em);
@@ -777,7 +778,8 @@ static enum err connect_one(struct cli *c, const struct opts *o,
     return e;
 }
 
-enum err cmd_connect(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_connect(struct cli *c, const struct opts *o,
+                            struct errmsg *em)
 {
     return cli_each(c, o, 0, "connect", connect_one);
 }
@@ -790,7 +792,8 @@ static enum err disconnect_one(struct cli *c, const struct opts *o,
     return peer_call(c, "DELETE", who, "", NULL, NULL, em);
 }
 
-enum err cmd_disconnect(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_disconnect(struct cli *c, const struct opts *o,
+                               struct errmsg *em)
 {
     return cli_each(c, o, 0, "disconnect", disconnect_one);
 }
@@ -807,12 +810,132 @@ static enum err unban_one(struct cli *c, const struct opts *o, const char *who,
     return peer_call(c, "POST", who, "/unban", NULL, NULL, em);
 }
 
-enum err cmd_ban(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_ban(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     return cli_each(c, o, 0, "ban", ban_one);
 }
 
-enum err cmd_unban(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_unban(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
 {
     return cli_each(c, o, 0, "unban", unban_one);
 }
+
+/* ---- options and help ---- */
+
+static const struct opt peers_options[] = {
+    {"state", 's', "STATE", OPT_PEER_STATES,
+     "comma-separated states; \"closed\": not connected"},
+    {"sort", 0, "ORDER", OPT_PEER_ORDERS,
+     "sort by id, name, score, rtt, goodput or since"},
+    {0},
+};
+
+static const struct opt connect_options[] = {
+    {"timeout", 0, "SECONDS", OPT_NOTHING, "give up after this time"},
+    {0},
+};
+
+static const struct opt ping_options[] = {
+    {"count", 'c', "N", OPT_NOTHING, "number of pings (default 5)"},
+    {"size", 's', "BYTES", OPT_NOTHING,
+     "size of each ping (default 32, at most 1024)"},
+    {"timeout", 0, "SECONDS", OPT_NOTHING,
+     "time limit (default 5, plus 1 for each ping)"},
+    {"bandwidth", 'b', NULL, OPT_NOTHING,
+     "measure throughput in both directions instead"},
+    {0},
+};
+
+const struct cmd peers_commands[] = {
+    {.name = "peers",
+     .synopsis = "",
+     .summary = "list the other nodes that are connected or known",
+     .help =
+         "List the peers. A terminal shows name, first digits of the id,\n"
+         "state, kind (firn, or iroh for a stock iroh endpoint), round-trip\n"
+         "time, loss, incoming and outgoing rate, score from 0 to 1, time in\n"
+         "this state, address and latest error. A narrow terminal shows fewer\n"
+         "columns.\n"
+         "\n"
+         "In a pipe, the same fields are separated by tabs, with the complete\n"
+         "id, the round-trip time in milliseconds, loss from 0 to 1, rates in\n"
+         "bytes per second, and the time at which the state began. Unknown\n"
+         "values are empty.\n"
+         "\n"
+         "In all commands, PEER is the name of a peer, its id, or an\n"
+         "unambiguous prefix of its id.\n"
+         "\n"
+         "See also docs/networking.md.",
+     .options = peers_options,
+     .exec = cmd_peers},
+    {.name = "peer",
+     .synopsis = "PEER",
+     .summary = "show the details of another node",
+     .help =
+         "Show the state of a peer and the reason for it, the address in use\n"
+         "and why it was chosen, and the quality of the connection. For each\n"
+         "known address, show its source and when it last worked.",
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_PEERS,
+     .exec = cmd_peer},
+    {.name = "connect",
+     .synopsis = "ID@IP:PORT|TICKET|PEER...",
+     .summary = "connect to other nodes",
+     .help =
+         "Connect to each node and print its id once it has proven its\n"
+         "identity. The node then reconnects whenever the connection is lost.\n"
+         "For an id or a name without an address, the node uses the addresses\n"
+         "that it knows or discovers.",
+     .options = connect_options,
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_PEERS,
+     .exec = cmd_connect},
+    {.name = "disconnect",
+     .synopsis = "PEER...",
+     .summary = "disconnect from nodes and forget them",
+     .help =
+         "Disconnect from each peer and forget it. The peer can reconnect or\n"
+         "be discovered again; `firn ban` prevents that.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_PEERS,
+     .exec = cmd_disconnect},
+    {.name = "ban",
+     .synopsis = "PEER...",
+     .summary = "disconnect from nodes and refuse their connections",
+     .help =
+         "Disconnect from each peer and refuse its connections, also after a\n"
+         "restart. To ban an unknown peer, give its complete id.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_PEERS,
+     .exec = cmd_ban},
+    {.name = "unban",
+     .synopsis = "PEER...",
+     .summary = "accept banned nodes again",
+     .help = "Lift the ban on each peer.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_PEERS,
+     .exec = cmd_unban},
+    {.name = "ping",
+     .synopsis = "PEER",
+     .summary = "measure the round-trip time to another node",
+     .help =
+         "Ping a connected peer from the node. Print the number of replies\n"
+         "and the minimum, mean and maximum round-trip time; -q prints only\n"
+         "the mean, in milliseconds. The exit code is 6 if no reply arrives.\n"
+         "\n"
+         "With --bandwidth, the node sends to the peer and then receives from\n"
+         "it at full speed, for three seconds each. Both nodes must be\n"
+         "members of the same cluster.",
+     .options = ping_options,
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_PEERS,
+     .exec = cmd_ping},
+    {0},
+};

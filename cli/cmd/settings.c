@@ -187,42 +187,73 @@ static enum err cmd_config_rm(struct cli *c, const struct opts *o,
     return change_settings(c, o, true, em);
 }
 
-/* ---- the table of commands ----------------------------------------------*/
+/* ---- options and help ---- */
 
 static const struct opt ls_options[] = {
-    {"defaults", 0, NULL, OPT_NOTHING, "also those that nobody has set"},
-    {"shared", 0, NULL, OPT_NOTHING,
-     "what the cluster has for all machines, or for some"},
+    {"defaults", 0, NULL, OPT_NOTHING,
+     "include settings that are at their default"},
+    {"shared", 0, NULL, OPT_NOTHING, "list the settings stored in the cluster"},
     {0},
 };
 
 static const struct opt change_options[] = {
-    {"all", 0, NULL, OPT_NOTHING, "for all machines of the cluster"},
+    {"all", 0, NULL, OPT_NOTHING, "apply to all nodes of the cluster"},
     {"label", 0, "KEY=VALUE", OPT_NOTHING,
-     "for those that have this in node.labels"},
+     "apply to nodes with this label in node.labels"},
     {0},
 };
 
-const struct cmd config_table[] = {
-    {"config ls", "[NAME...]", "list settings, and where they come from",
-     "List the settings of this machine that have no default value, or those\n"
-     "whose names begin with NAME.",
-     ls_options, 0, CMD_MANY, OPT_NOTHING, false, false, cmd_config_ls},
-    {"config set", "NAME=VALUE...",
-     "change settings of machines of the cluster",
-     "Change settings of this machine, or with --all or --label of several. "
-     "Most\n"
-     "hold at once; for the others it says that firnd has to start again. "
-     "Where a\n"
-     "machine has a setting in its file, environment or flags, that one "
-     "counts.\n"
-     "\n"
-     "A machine that loses all others within two minutes of a change goes "
-     "back to\n"
-     "its old settings.",
-     change_options, 1, CMD_MANY, OPT_NOTHING, false, false, cmd_config_set},
-    {"config rm", "NAME...", "take such a change back",
-     "Take back what firn config set has changed, for the same machines.",
-     change_options, 1, CMD_MANY, OPT_NOTHING, false, false, cmd_config_rm},
+static const struct cmd config_subcommands[] = {
+    {.name = "config ls",
+     .synopsis = "[NAME...]",
+     .summary = "list settings and their sources",
+     .help =
+         "List the settings of this node that are not at their default, or\n"
+         "all settings whose names begin with NAME.",
+     .options = ls_options,
+     .max_args = CMD_MANY,
+     .exec = cmd_config_ls},
+    {.name = "config set",
+     .synopsis = "NAME=VALUE...",
+     .summary = "change settings of one or more nodes",
+     .help =
+         "Change settings of this node or, with --all or --label, of several\n"
+         "nodes. Most settings take effect immediately; the command reports\n"
+         "those that require a restart of firnd. A node's own file,\n"
+         "environment and flags take precedence.\n"
+         "\n"
+         "A node that loses contact with all other nodes within two minutes\n"
+         "of a change reverts to its previous settings.",
+     .options = change_options,
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .exec = cmd_config_set},
+    {.name = "config rm",
+     .synopsis = "NAME...",
+     .summary = "undo `firn config set`",
+     .help =
+         "Remove values that `firn config set` stored. Select the nodes with\n"
+         "the same options as when you set them.",
+     .options = change_options,
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .exec = cmd_config_rm},
+    {0},
+};
+
+const struct cmd settings_commands[] = {
+    {.name = "config",
+     .synopsis = "COMMAND",
+     .summary = "show or change the settings of one node or all nodes",
+     .help =
+         "Show or change the settings of this node, or those that the nodes\n"
+         "of the cluster share:\n"
+         "\n"
+         "  firn config ls                               # this node\n"
+         "  firn config set --all log.level=debug\n"
+         "  firn config set --label=site=berlin limits.upload=10MiB",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .group = config_subcommands},
     {0},
 };

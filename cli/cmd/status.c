@@ -1,4 +1,4 @@
-/* firn status and prune: how the node is, on one screen, and the other machines
+/* firn status: how the node is, on one screen, and the other machines
  * from the document in which each writes its state. */
 #include <inttypes.h>
 #include <stdio.h>
@@ -390,7 +390,8 @@ static enum err print_machines(struct cli *c, struct errmsg *em)
     return e;
 }
 
-enum err cmd_status(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_status(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     struct status s = {0};
     enum err e;
@@ -404,47 +405,27 @@ enum err cmd_status(struct cli *c, const struct opts *o, struct errmsg *em)
     return e;
 }
 
-/* ---- firn prune -----------------------------------------------------------*/
+/* ---- options and help ---- */
 
-static void print_pruned(const struct cli *c, const json_t *v, bool is_dry)
-{
-    const json_t *items = json_object_get(v, "items"), *item;
-    uint64_t blobs = api_u64(v, "blobs", 0);
-    char size[HUMAN_SIZE];
-    size_t i;
+static const struct opt status_options[] = {
+    {"all", 'a', NULL, OPT_NOTHING, "print one line for each node"},
+    {0},
+};
 
-    json_array_foreach(items, i, item)
-    {
-        const json_t *names = json_object_get(item, "names");
-        const char *name = json_string_value(json_array_get(names, 0));
-
-        fputs(api_str(item, "hash"), stdout);
-        if (!c->quiet && name != NULL) {
-            fputs("  ", stdout);
-            term_put(stdout, name);
-        }
-        putchar('\n');
-    }
-    human_size(api_u64(v, "bytes", 0), size);
-    if (blobs > json_array_size(items))
-        cli_note(c, "and %" PRIu64 " more", blobs - json_array_size(items));
-    cli_note(c, "%" PRIu64 " blob%s, %s %s", blobs, blobs == 1 ? "" : "s", size,
-             is_dry ? "would be deleted" : "deleted");
-}
-
-enum err cmd_prune(struct cli *c, const struct opts *o, struct errmsg *em)
-{
-    bool is_dry = opts_has(o, "dry-run");
-    json_t *rq = json_pack("{s:b, s:b}", "dry_run", (int)is_dry, "untagged",
-                           (int)opts_has(o, "untagged"));
-    json_t *v = NULL;
-    enum err e = api_call_slow(c, "POST", "/api/v1/storage/prune", rq, &v, em);
-
-    if (e == ERR_OK && c->json)
-        e = cli_print_json(v);
-    else if (e == ERR_OK)
-        print_pruned(c, v, is_dry);
-    json_decref(rq);
-    json_decref(v);
-    return cli_result(e, em, "prune");
-}
+const struct cmd status_commands[] = {
+    {.name = "status",
+     .synopsis = "",
+     .summary = "show a summary of the node",
+     .help =
+         "Show the health, storage, peers and transfers of the node.\n"
+         "\n"
+         "With --all, print one line for each node that shares settings with\n"
+         "this one, as that node reported it within the past minute. In a\n"
+         "pipe, the tab-separated fields are name, state, used bytes, free\n"
+         "bytes on the disk, connected peers, version and id.\n"
+         "\n"
+         "See also docs/monitoring.md.",
+     .options = status_options,
+     .exec = cmd_status},
+    {0},
+};

@@ -74,7 +74,8 @@ static json_t *scopes_of(const struct opts *o)
     return scopes;
 }
 
-enum err cmd_token_new(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_token_new(struct cli *c, const struct opts *o,
+                              struct errmsg *em)
 {
     unsigned days = 0;
     json_t *body, *token = NULL;
@@ -143,7 +144,8 @@ static enum err print_tokens(const json_t *items)
     return e;
 }
 
-enum err cmd_token_ls(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_token_ls(struct cli *c, const struct opts *o,
+                             struct errmsg *em)
 {
     json_t *list = NULL;
     enum err e = api_call(c, "GET", TOKENS_PATH, NULL, &list, em);
@@ -165,29 +167,73 @@ static enum err remove_one(struct cli *c, const struct opts *o,
     return thing_call(c, &t, NULL, NULL, em);
 }
 
-enum err cmd_token_rm(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_token_rm(struct cli *c, const struct opts *o,
+                             struct errmsg *em)
 {
     return cli_each(c, o, 0, "token rm", remove_one);
 }
 
-/* ---- the table of commands ----------------------------------------------*/
+/* ---- options and help ---- */
 
 static const struct opt new_options[] = {
     {"scope", 0, "SCOPE,...", OPT_NOTHING,
-     "what it allows (operator); see `firn help token`"},
-    {"days", 0, "N", OPT_NOTHING, "it expires after this time"},
+     "see `firn help token` (default operator)"},
+    {"days", 0, "N", OPT_NOTHING, "expire after N days"},
     {0},
 };
 
-const struct cmd tokens_table[] = {
-    {"token new", "NAME", "make a token and print it",
-     "Make a token and print it. NAME says who has it. It is shown only once.",
-     new_options, 1, 1, OPT_NOTHING, false, false, cmd_token_new},
-    {"token ls", "", "list the tokens",
-     "List the tokens: name, end, last use, scopes.", NULL, 0, 0, OPT_NOTHING,
-     false, false, cmd_token_ls},
-    {"token rm", "NAME...", "delete tokens",
-     "Delete tokens. Requests with a deleted token are refused at once.", NULL,
-     1, CMD_MANY, OPT_NOTHING, false, false, cmd_token_rm},
+static const struct cmd token_subcommands[] = {
+    {.name = "token new",
+     .synopsis = "NAME",
+     .summary = "create a token and print it",
+     .help =
+         "Create a token and print it. NAME identifies its holder. The token\n"
+         "is shown only once.",
+     .options = new_options,
+     .min_args = 1,
+     .max_args = 1,
+     .exec = cmd_token_new},
+    {.name = "token ls",
+     .synopsis = "",
+     .summary = "list tokens",
+     .help = "List the tokens with their name, expiry, latest use and scopes.",
+     .exec = cmd_token_ls},
+    {.name = "token rm",
+     .synopsis = "NAME...",
+     .summary = "revoke tokens",
+     .help = "Revoke tokens. The node rejects them immediately.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .exec = cmd_token_rm},
+    {0},
+};
+
+const struct cmd tokens_commands[] = {
+    {.name = "token",
+     .synopsis = "COMMAND",
+     .summary = "manage tokens for scripts and remote access",
+     .help =
+         "If other machines can reach an address in http.listen, the node\n"
+         "serves it with TLS and requires a login or a token for each\n"
+         "request. Create a token on the node's own machine:\n"
+         "\n"
+         "  firn token new laptop                # prints the token, once\n"
+         "  export FIRN_URL=https://HOST:8420 FIRN_TOKEN=...    # on the "
+         "laptop\n"
+         "  firn status\n"
+         "\n"
+         "Alternatively, FIRN_TOKEN_FILE names a file that contains the\n"
+         "token. In a browser, enter the token as the password, with any user\n"
+         "name. The scopes are:\n"
+         "\n"
+         "  viewer        read everything\n"
+         "  operator      read and write\n"
+         "  admin         do everything, including creating tokens\n"
+         "  metrics:read  node:read  node:write  blobs:read  blobs:write\n"
+         "  docs:read  docs:write  images:read  images:write\n"
+         "                read or write one part of the API",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .group = token_subcommands},
     {0},
 };

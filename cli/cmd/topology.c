@@ -346,7 +346,8 @@ static enum err dot_print(FILE *f, const json_t *topology)
 
 /* ---- the command ---- */
 
-enum err cmd_topology(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_topology(struct cli *c, const struct opts *o,
+                             struct errmsg *em)
 {
     json_t *v = NULL;
     enum err e = api_call(c, "GET", "/api/v1/topology", NULL, &v, em);
@@ -364,3 +365,30 @@ enum err cmd_topology(struct cli *c, const struct opts *o, struct errmsg *em)
     json_decref(v);
     return e;
 }
+
+/* ---- options and help ---- */
+
+static const struct opt topology_options[] = {
+    {"dot", 0, NULL, OPT_NOTHING, "print the graph for Graphviz"},
+    {0},
+};
+
+const struct cmd topology_commands[] = {
+    {.name = "topology",
+     .synopsis = "",
+     .summary = "show all nodes and the links between them",
+     .help =
+         "Show the network as this node knows it: first the nodes, then the\n"
+         "links. The incoming and outgoing rates of a link are measured by\n"
+         "its first node.\n"
+         "\n"
+         "In a pipe, fields are separated by tabs. A node line has \"node\",\n"
+         "name, id, state, version, uptime in seconds, blobs and bytes. A\n"
+         "link line has \"link\", two ids, round-trip time in milliseconds,\n"
+         "loss, incoming and outgoing bytes per second, path and start time.\n"
+         "\n"
+         "  firn topology --dot | dot -Tsvg > firn.svg",
+     .options = topology_options,
+     .exec = cmd_topology},
+    {0},
+};

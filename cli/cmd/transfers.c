@@ -398,7 +398,8 @@ static enum err on_transfer(const json_t *v, void *arg)
     return ferror(stdout) ? ERR_IO : ERR_OK;
 }
 
-enum err cmd_transfers(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_transfers(struct cli *c, const struct opts *o,
+                              struct errmsg *em)
 {
     struct transfer_listing l = {.c = c, .is_tty = term_is_tty(stdout)};
     enum err e;
@@ -425,7 +426,8 @@ static enum err cancel_one(struct cli *c, const struct opts *o, const char *id,
     return thing_call(c, &t, NULL, NULL, em);
 }
 
-enum err cmd_cancel(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_cancel(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     return cli_each(c, o, 0, "cancel", cancel_one);
 }
@@ -450,7 +452,8 @@ static enum err pause_one(struct cli *c, const struct opts *o, const char *id,
     return patch(c, id, "state", "paused", em);
 }
 
-enum err cmd_pause(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_pause(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
 {
     return cli_each(c, o, 0, "pause", pause_one);
 }
@@ -461,12 +464,14 @@ static enum err resume_one(struct cli *c, const struct opts *o, const char *id,
     return patch(c, id, "state", "running", em);
 }
 
-enum err cmd_resume(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_resume(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     return cli_each(c, o, 0, "resume", resume_one);
 }
 
-enum err cmd_priority(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_priority(struct cli *c, const struct opts *o,
+                             struct errmsg *em)
 {
     enum err e = patch(c, opts_arg(o, 0), "priority", opts_arg(o, 1), em);
 
@@ -496,7 +501,8 @@ static enum err watch_one(struct cli *c, const char *id, struct errmsg *em)
     return e;
 }
 
-enum err cmd_watch(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_watch(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
 {
     const char *id = opts_arg(o, 0);
     const struct events_filter all = {0};
@@ -505,3 +511,73 @@ enum err cmd_watch(struct cli *c, const struct opts *o, struct errmsg *em)
     return cli_result(e, em, "watch%s%s", id != NULL ? " " : "",
                       id != NULL ? id : "");
 }
+
+/* ---- options and help ---- */
+
+const struct cmd transfers_commands[] = {
+    {.name = "transfers",
+     .synopsis = "",
+     .summary = "list downloads from other nodes",
+     .help =
+         "List running, waiting and finished transfers.\n"
+         "\n"
+         "In a pipe, the tab-separated fields are id, state, bytes done, size\n"
+         "(empty if unknown), hash, error, priority, bytes per second,\n"
+         "position in the queue, attempts and time of the next attempt.",
+     .exec = cmd_transfers},
+    {.name = "watch",
+     .synopsis = "[TRANSFER]",
+     .summary = "follow a download, or print all events",
+     .help =
+         "With TRANSFER, show the progress of that transfer until it ends;\n"
+         "the exit code reflects its result. Without TRANSFER, print each\n"
+         "event of the node until interrupted.\n"
+         "\n"
+         "With --json, each line is the transfer object or, without TRANSFER,\n"
+         "{\"event\":...,\"id\":...,\"data\":...}.",
+     .max_args = 1,
+     .complete = OPT_TRANSFERS,
+     .exec = cmd_watch},
+    {.name = "cancel",
+     .synopsis = "TRANSFER...",
+     .summary = "cancel downloads",
+     .help =
+         "Cancel each transfer. The node keeps the data that it has already\n"
+         "verified.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_TRANSFERS,
+     .exec = cmd_cancel},
+    {.name = "pause",
+     .synopsis = "TRANSFER...",
+     .summary = "pause downloads",
+     .help =
+         "Pause each transfer, so that the next one in the queue can start.\n"
+         "The node keeps the data that it has already verified. A transfer\n"
+         "stays paused across a restart of the node.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_TRANSFERS,
+     .exec = cmd_pause},
+    {.name = "resume",
+     .synopsis = "TRANSFER...",
+     .summary = "resume paused downloads",
+     .help = "Return each transfer to its previous position in the queue. A\n"
+             "transfer that is waiting to retry does so immediately.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_TRANSFERS,
+     .exec = cmd_resume},
+    {.name = "priority",
+     .synopsis = "TRANSFER LEVEL",
+     .summary = "change the priority of a download",
+     .help =
+         "LEVEL is low, normal, high or critical. Waiting transfers with a\n"
+         "higher priority start first, but do not interrupt running\n"
+         "transfers.",
+     .min_args = 2,
+     .max_args = 2,
+     .complete = OPT_TRANSFERS,
+     .exec = cmd_priority},
+    {0},
+};

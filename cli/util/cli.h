@@ -67,15 +67,14 @@ ERR_RESULT enum err cli_each(struct cli *c, const struct opts *o, size_t from,
 /* Scripts depend on the numbers; `firn help` prints this table.
  * X(NAME, number, meaning) */
 #define EXIT_LIST(X)                                                           \
-    X(OK, 0, "done")                                                           \
-    X(FAILED, 1, "the node, or a local file, reported a failure")              \
-    X(USAGE, 2, "the command line was wrong; nothing was done")                \
-    X(NO_NODE, 3, "no node answers at the URL")                                \
-    X(NOT_FOUND, 4,                                                            \
-      "no such thing: blob, tag, peer, document, key; or nobody has it")       \
-    X(MISMATCH, 5, "content is not what its hash says")                        \
-    X(TIMEOUT, 6, "it took too long")                                          \
-    X(CANCELLED, 7, "interrupted here, or cancelled by someone else")
+    X(OK, 0, "success")                                                        \
+    X(FAILED, 1, "the operation failed on the node or on a local file")        \
+    X(USAGE, 2, "the command line is invalid; nothing was done")               \
+    X(NO_NODE, 3, "no node responds at the URL")                               \
+    X(NOT_FOUND, 4, "the file, image, node or key was not found")              \
+    X(MISMATCH, 5, "the content is damaged")                                   \
+    X(TIMEOUT, 6, "the operation timed out")                                   \
+    X(CANCELLED, 7, "the operation was interrupted or cancelled")
 
 enum exit_code {
 #define EXIT_ENUM(name, number, text) EXIT_##name = number,
