@@ -11,27 +11,9 @@ import { fakeNode } from '../lib/fake_node.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { cli } from '../lib/kv.mjs';
 import { PASSWORD, setPassword } from '../lib/login.mjs';
+import { problems } from '../lib/problems.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
-
-const inRepository = (path) => new URL(`../../../${path}`, import.meta.url);
-
-/** The rows of PROBLEM_LIST. */
-function readProblems() {
-  const source = readFileSync(inRepository('server/http/problem.h'), 'utf8')
-    .replaceAll('\\\n', '').replace(/(?<!\\)"\s+"/g, '');
-  const string = String.raw`("(?:\\.|[^"\\])*")`;
-  const row = new RegExp(
-    String.raw`X\(\w+,\s*"(\w+)",\s*(\d+),\s*(\w+),\s*${string},\s*${string}\)`, 'g');
-  const rows = [...source.matchAll(row)].map(([, name, status, retryable, title, hint]) => ({
-    code: name, status: Number(status), retryable: retryable === 'true',
-    title: JSON.parse(title), hint: JSON.parse(hint),
-  }));
-  assert.equal(rows.length, source.match(/\bX\((?!NAME)/g).length);
-  return rows;
-}
-
-const problems = readProblems();
 
 /** Scripts depend on these exit codes. */
 function exitCode({ code: name, status }) {
@@ -142,7 +124,7 @@ attempts.
 | Code | Status | Retryable | Meaning | Hint | Exit code |
 |---|---|---|---|---|---|
 ${rows.join('')}`;
-  const path = inRepository('docs/errors.md');
+  const path = new URL('../../../docs/errors.md', import.meta.url);
   if (process.env.UPDATE) writeFileSync(path, page);
   assert.equal(readFileSync(path, 'utf8'), page, 'run with UPDATE=1');
 });
