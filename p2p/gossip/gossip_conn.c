@@ -32,97 +32,10 @@ struct gossip_stream {
     bool is_in, is_out; /* frames may still come, or be sent */
     bool has_topic;     /* `/iroh-gossip/1`: */
     uint8_t topic[GOSSIP_TOPIC_LEN];
-    struct gossip_reader in;
+    struct framing_reader in;
 };
 
 /* ---- frames -------------------------------------------------------------*/
-
-void gossip_reader_init(struct gossip_reader *r)
-{
-    *r = (struct gossip_reader){0};
-    buf_init(&r->part, FRAME_HEAD + FRAME_MAX_READ);
-}
-
-void gossip_reader_clear(struct gossip_reader *r)
-{
-    buf_clear(&r->part);
-    r->is_given = false;
-}
-
-static size_t read_head(const uint8_t *b)
-{
-    return (size_t)b[0] << 24 | (size_t)b[1] << 16 | (size_t)b[2] << 8 | b[3];
-}
-
-/* Bytes of the frame in `part`, as far as its length is known. */
-static size_t part_size(const struct gossip_reader *r)
-{
-    return r->part.len < FRAME_HEAD ? FRAME_HEAD
-                                    : FRAME_HEAD + read_head(r->part.ptr);
-}
-
-/* Add bytes until there are `until` in all. */
-static enum err fill_part(struct gossip_reader *r, struct slice *in,
-                          size_t until)
-{
-    size_t n = until - r->part.len;
-    enum err e;
-
-    if (n > in->len)
-        n = in->len;
-    e = buf_add(&r->part, in->ptr, n);
-    if (e != ERR_OK)
-        return e;
-    in->ptr += n;
-    in->len -= n;
-    return r->part.len < until ? ERR_AGAIN : ERR_OK;
-}
-
-static enum err read_part(struct gossip_reader *r, struct slice *in,
-                          struct slice *out)
-{
-    enum err e = ERR_OK;
-
-    if (r->part.len < FRAME_HEAD)
-        e = fill_part(r, in, FRAME_HEAD);
-    if (e != ERR_OK)
-        return e;
-    if (part_size(r) > FRAME_HEAD + FRAME_MAX_READ)
-        return ERR_TOO_LARGE;
-    e = fill_part(r, in, part_size(r));
-    if (e != ERR_OK)
-        return e;
-    *out = (struct slice){r->part.ptr + FRAME_HEAD, r->part.len - FRAME_HEAD};
-    r->is_given = true;
-    return ERR_OK;
-}
-
-enum err gossip_reader_next(struct gossip_reader *r, struct slice *in,
-                            struct slice *out)
-{
-    size_t len;
-
-    if (r->is_given)
-        gossip_reader_clear(r);
-    if (in->len == 0)
-        return ERR_AGAIN;
-    if (r->part.len > 0 || in->len < FRAME_HEAD)
-        return read_part(r, in, out);
-    len = read_head(in->ptr);
-    if (len > FRAME_MAX_READ)
-        return ERR_TOO_LARGE;
-    if (len > in->len - FRAME_HEAD)
-        return read_part(r, in, out);
-    *out = (struct slice){in->ptr + FRAME_HEAD, len};
-    in->ptr += FRAME_HEAD + len;
-    in->len -= FRAME_HEAD + len;
-    return ERR_OK;
-}
-
-bool gossip_reader_is_part(const struct gossip_reader *r)
-{
-    return r->part.len > 0 && !r->is_given;
-}
 
 void gossip_frame_head(size_t len, uint8_t out[static FRAME_HEAD])
 {
@@ -290,12 +203,12 @@ static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
 
     gs->gc->received_ms = gossip_now(gs->gc->c->g);
     while (!gs->gc->is_over &&
-           (e = gossip_reader_next(&gs->in, &in, &frame)) == ERR_OK)
+           (e = framing_reader_next(&gs->in, &in, &frame)) == ERR_OK)
         take_frame(gs, &frame);
     stream_consume(s, len);
     if (e != ERR_OK && e != ERR_AGAIN)
         fail_conn(gs->gc, "a frame is malformed");
-    if (fin && gossip_reader_is_part(&gs->in))
+    if (fin && framing_reader_is_partial(&gs->in))
         fail_conn(gs->gc, "the stream ended inside a frame");
     else if (fin)
         end_receiving(gs, true);
@@ -319,7 +232,7 @@ static void on_stream_closed(struct stream *s, enum err e, void *arg)
     struct gossip_conn *gc = gs->gc;
 
     list_remove(&gs->node);
-    gossip_reader_clear(&gs->in);
+    framing_reader_clear(&gs->in);
     free(gs);
     close_if_finished(gc);
 }
@@ -338,7 +251,7 @@ static struct gossip_stream *new_stream(struct gossip_conn *gc)
     if (gs == NULL)
         return NULL;
     gs->gc = gc;
-    gossip_reader_init(&gs->in);
+    framing_reader_init(&gs->in, GOSSIP_FRAMES);
     list_push_back(&gc->streams, &gs->node);
     return gs;
 }

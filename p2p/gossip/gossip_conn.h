@@ -22,6 +22,7 @@
 #include "crypto/id.h"
 #include "gossip/gossip_wire.h"
 #include "quic/endpoint.h"
+#include "quic/framing.h"
 
 struct conn;
 struct dial;
@@ -132,28 +133,9 @@ void gossip_conn_close(struct gossip_conn *gc, const char *why);
 
 /* ---- frames -------------------------------------------------------------*/
 
-/* Splits the bytes of a stream into frames: a length of four bytes, big-endian,
- * and that many bytes. Keeps at most one incomplete frame. */
+/* A frame is a length of four bytes, big-endian, and that many bytes. */
 #define FRAME_HEAD 4
-
-struct gossip_reader {
-    struct buf part;
-    bool is_given; /* `part` was returned whole, and is cleared next time */
-};
-
-void gossip_reader_init(struct gossip_reader *r);
-void gossip_reader_clear(struct gossip_reader *r);
-
-/* The next frame; `in` moves past it. `out` is borrowed from `in`, or until the
- * next call.
- *   ERR_AGAIN      incomplete; `in` is used up
- *   ERR_TOO_LARGE  longer than FRAME_MAX_READ
- *   ERR_NOMEM */
-ERR_RESULT enum err gossip_reader_next(struct gossip_reader *r,
-                                       struct slice *in, struct slice *out);
-
-/* Is a frame incomplete? */
-bool gossip_reader_is_part(const struct gossip_reader *r);
+#define GOSSIP_FRAMES ((struct framing){FRAMING_U32BE, FRAME_MAX_READ})
 
 /* The length that precedes a frame of `len` bytes. */
 void gossip_frame_head(size_t len, uint8_t out[static FRAME_HEAD]);

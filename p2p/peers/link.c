@@ -85,54 +85,25 @@ static void give_frame(struct link *l, const struct node_frame *f)
         cluster_hear(l, f);
 }
 
-/* Returns the length of the complete frames. */
-static size_t give_frames(struct link *l, const uint8_t *bytes, size_t len)
-{
-    size_t at = 0;
-
-    while (!l->is_over && at < len) {
-        struct node_frame f;
-        size_t used;
-        enum err e = node_frame_read(bytes + at, len - at, &f, &used);
-
-        if (e == ERR_AGAIN)
-            break;
-        if (e != ERR_OK) {
-            struct core_event bad = {.kind = CORE_BAD_FRAME, .conn = l->number};
-
-            peers_step(l->peers, &bad);
-            fail_link(l, NODE_CLOSE_PROTO, ERR_PROTO, "a frame is malformed");
-            break;
-        }
-        at += used;
-        give_frame(l, &f);
-    }
-    return at;
-}
-
 static void take_bytes(struct link *l, const uint8_t *bytes, size_t len)
 {
-    size_t used = 0;
-    enum err e;
+    struct slice in = {bytes, len}, content;
+    struct node_frame f;
+    enum err e = ERR_AGAIN;
 
-    if (l->in.len == 0)
-        used = give_frames(l, bytes, len);
-    /* `in` has room for one frame, so the bytes are added in steps. */
-    while (used < len && !l->is_over) {
-        size_t n = len - used;
-
-        if (n > NODE_FRAME_MAX / 2)
-            n = NODE_FRAME_MAX / 2;
-        e = buf_add(&l->in, bytes + used, n);
-        if (e != ERR_OK) {
-            fail_link(l, NODE_CLOSE_PROTO, e, "no memory for a frame");
-            return;
-        }
-        used += n;
-        buf_drop_front(&l->in, give_frames(l, l->in.ptr, l->in.len));
+    while (!l->is_over &&
+           (e = framing_reader_next(&l->frames, &in, &content)) == ERR_OK &&
+           (e = node_frame_parse(content, &f)) == ERR_OK)
+        give_frame(l, &f);
+    if (l->is_over || e == ERR_AGAIN)
+        return;
+    if (e == ERR_NOMEM) {
+        fail_link(l, NODE_CLOSE_PROTO, e, "no memory for a frame");
+        return;
     }
-    if (l->in.len == 0 || l->is_over)
-        buf_clear(&l->in);
+    peers_step(l->peers,
+               &(struct core_event){.kind = CORE_BAD_FRAME, .conn = l->number});
+    fail_link(l, NODE_CLOSE_PROTO, ERR_PROTO, "a frame is malformed");
 }
 
 /* ---- the control stream -------------------------------------------------*/
@@ -290,6 +261,7 @@ static void free_link(struct link *l)
     (void)map_remove(&p->by_number, &l->number);
     list_remove(&l->node);
     buf_clear(&l->in);
+    framing_reader_clear(&l->frames);
     buf_clear(&l->out);
     free(l);
 }
@@ -308,6 +280,7 @@ static struct link *new_link(struct peers *p, struct conn *c)
     l->is_new = conn_was_dialled(c);
     l->up_ms = l->heard_ms = peers_now(p);
     buf_init(&l->in, IN_MAX);
+    framing_reader_init(&l->frames, NODE_FRAMES);
     buf_init(&l->out, NODE_BACKLOG_MAX);
     list_push_back(&p->links, &l->node);
     if (map_set(&p->link_of, &c, l) != ERR_OK ||
@@ -337,7 +310,8 @@ void link_begin(struct link *l)
     }
     begin(l);
     if (l->in.len > 0)
-        buf_drop_front(&l->in, give_frames(l, l->in.ptr, l->in.len));
+        take_bytes(l, l->in.ptr, l->in.len);
+    buf_clear(&l->in);
 }
 
 void links_begin(struct peers *p)

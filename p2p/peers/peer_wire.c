@@ -39,40 +39,28 @@ const char *node_close_text(enum node_close c)
 
 /* ---- frames -------------------------------------------------------------*/
 
-/* Is there a whole varint, or are there so many bytes that it must be
- * malformed? */
-static bool has_varint(const struct cursor *c)
+enum err node_frame_parse(struct slice content, struct node_frame *out)
 {
-    for (const uint8_t *p = c->ptr; p < c->end; p++)
-        if (*p < 0x80 || p - c->ptr >= 9)
-            return true;
-    return false;
+    struct cursor c;
+
+    cursor_init(&c, content.ptr, content.len);
+    if (!cursor_varint(&c, &out->type))
+        return ERR_PROTO;
+    out->body = c.ptr;
+    out->len = cursor_left(&c);
+    return ERR_OK;
 }
 
 enum err node_frame_read(const uint8_t *bytes, size_t len,
                          struct node_frame *out, size_t *used)
 {
-    struct cursor c, inside;
-    struct slice content;
-    uint64_t content_len, type;
+    struct slice in = {bytes, len}, content;
+    enum err e = framing_split(NODE_FRAMES, &in, &content);
 
-    cursor_init(&c, bytes, len);
-    if (!has_varint(&c))
-        return ERR_AGAIN;
-    if (!cursor_varint(&c, &content_len))
-        return ERR_PROTO;
-    if (content_len > NODE_FRAME_MAX)
-        return ERR_TOO_LARGE;
-    if (!cursor_slice(&c, (size_t)content_len, &content))
-        return ERR_AGAIN;
-    cursor_init(&inside, content.ptr, content.len);
-    if (!cursor_varint(&inside, &type))
-        return ERR_PROTO;
-    out->type = type;
-    out->body = inside.ptr;
-    out->len = cursor_left(&inside);
-    *used = len - cursor_left(&c);
-    return ERR_OK;
+    if (e != ERR_OK)
+        return e;
+    *used = len - in.len;
+    return node_frame_parse(content, out);
 }
 
 /* ---- fields -------------------------------------------------------------*/

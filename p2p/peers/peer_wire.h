@@ -22,6 +22,7 @@
 #include "crypto/id.h"
 #include "peers/peers_limits.h"
 #include "peers/record.h"
+#include "quic/framing.h"
 
 #define NODE_ALPN "/firn/node/1"
 #define NODE_VERSION 1
@@ -152,6 +153,11 @@ struct node_frame {
  *   ERR_PROTO      length or type are malformed */
 ERR_RESULT enum err node_frame_read(const uint8_t *bytes, size_t len,
                                     struct node_frame *out, size_t *used);
+
+#define NODE_FRAMES ((struct framing){FRAMING_VARINT, NODE_FRAME_MAX})
+/* Read a frame from which a framing_reader has removed the length. ERR_PROTO */
+ERR_RESULT enum err node_frame_parse(struct slice content,
+                                     struct node_frame *out);
 
 /* ---- bodies: reading ----------------------------------------------------*/
 

@@ -214,9 +214,10 @@ struct link {
     bool is_over;          /* closing: what arrives is ignored */
     bool is_new;           /* dialled, and the dial has not yet been answered */
     struct stream *stream; /* control; NULL: not yet, or closed */
-    struct buf in;         /* an incomplete frame */
-    struct buf out;        /* frames that wait for the stream */
-    enum err err;          /* why we closed it, unless the core wanted that */
+    struct buf in;         /* bytes received before link_begin() */
+    struct framing_reader frames;
+    struct buf out; /* frames that wait for the stream */
+    enum err err;   /* why we closed it, unless the core wanted that */
     const char *why;
     struct meter *meter; /* borrowed; NULL: no memory */
     struct addr remote;  /* as the core knows it */

@@ -540,6 +540,7 @@ static void start_process(struct consensus *c)
 {
     enum err e;
 
+    assert(c->member.id != 0 && c->pid == 0);
     c->run = rng_u64();
     c->has_started = false;
     c->exit_reason[0] = '\0';
@@ -813,6 +814,8 @@ static void appoint_heir(struct consensus *c, const struct node_id *heir)
             return;
         }
     }
+    /* This member has given up its right to begin the log, and passes it on only once. */
+    assert(!c->has_heir && c->pid == 0);
     c->begins = false;
     c->has_heir = true;
     c->heir = *heir;
@@ -1067,6 +1070,7 @@ static void change_servers(struct consensus *c)
     struct server_change next;
     size_t len = 0;
 
+    assert(c->state.is_leader && c->change.number == 0);
     if (views == NULL)
         return;
     for (size_t it = 0; (s = map_next(&c->said, &it, NULL)) != NULL;)
@@ -1449,6 +1453,8 @@ void consensus_write(struct consensus *c, const struct kv_command *command,
     full.session = c->session;
     full.answered = first_open(c);
     full.number = w->number = c->next_write++;
+    /* The session keeps the result until this write has been answered. */
+    assert(full.session != 0 && full.number - full.answered < KV_WINDOW);
     start_wait(w, kv_put_command(&w->content, &full));
 }
 

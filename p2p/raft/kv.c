@@ -1,5 +1,6 @@
 #include "raft/kv.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -410,6 +411,9 @@ enum err kv_apply(struct kv *kv, const uint8_t *bytes, size_t len,
     s.old = is_there ? kv->items[s.at] : NULL;
     e = carry_out(&s, out);
     if (e == ERR_OK && session != NULL) {
+        /* A command is applied once, and its result can be stored. */
+        assert(!session->is_known[c.number % KV_WINDOW]);
+        assert(kv_encode_status(out->status) >= 0);
         session->results[c.number % KV_WINDOW] = *out;
         session->is_known[c.number % KV_WINDOW] = true;
     }

@@ -1,5 +1,6 @@
 #include "raft/process.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -249,6 +250,7 @@ static int on_send(struct raft_io *io, struct raft_io_send *req,
         raft_put_message(&proc->message, m) == ERR_OK) {
         send_frame(proc, FRAME_SEND, process_bytes(&to, sizeof to),
                    process_bytes(proc->message.ptr, proc->message.len));
+        assert(!is_snapshot || map_get(&proc->snapshots, &to.id) == NULL);
         if (is_snapshot)
             (void)!map_set(&proc->snapshots, &to.id, proc);
     }
@@ -916,6 +918,7 @@ static void dump_before_exit(struct raft_process *proc)
 
 static void end_leases(struct raft_process *proc, uint64_t now)
 {
+    assert(raft_state(&proc->raft) == RAFT_LEADER);
     LIST_FOREACH (it, tmp, &proc->leases) {
         struct key_lease *l = LIST_ENTRY(it, struct key_lease, node);
         struct slice key = {l->key, l->key_len};
@@ -1105,6 +1108,7 @@ static int change_member(struct raft_process *proc,
     char address[NODE_ID_HEX_SIZE];
     struct raft *r = &proc->raft;
 
+    assert(!proc->is_changing);
     node_id_hex(&m->server.node, address);
     if (m->what == SERVER_ADD)
         return raft_add(r, &proc->change, m->server.id, address,

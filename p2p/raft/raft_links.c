@@ -7,6 +7,7 @@
  *
  * Messages may be lost: Raft sends again what matters. So nothing waits for a connection,
  * and a connection without a sign of life is given up early. */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +18,7 @@
 #include "base/loop.h"
 #include "base/rng.h"
 #include "quic/conn.h"
+#include "quic/framing.h"
 #include "quic/stream.h"
 #include "raft/consensus_int.h"
 #include "raft/raft_message.h"
@@ -81,7 +83,8 @@ struct raft_ask {
 struct raft_in {
     struct consensus *c;
     struct conn *conn; /* borrowed, as long as the stream is */
-    struct buf bytes;
+    struct buf bytes;  /* the head, a snapshot or a request */
+    struct framing_reader messages;
     enum raft_stream kind; /* 0: the head has not come */
     uint64_t from;
     bool is_for_us;
@@ -277,6 +280,7 @@ static void deliver(struct raft_in *in, struct slice message)
     struct member_said *m = map_get(&c->said, conn_peer(in->conn));
     uint8_t head[sizeof(uint64_t) + NODE_ID_LEN];
 
+    assert(in->kind == STREAM_MESSAGES || in->kind == STREAM_SNAPSHOT);
     if (l == NULL || c->frames == NULL || !in->is_for_us ||
         frames_unsent(c->frames) > RAFT_MESSAGE_MAX)
         return;
@@ -322,23 +326,15 @@ static bool take_head(struct raft_in *in, const struct raft_head *h)
     return true;
 }
 
-/* False: it is malformed, or more has to come. */
-static bool take_message(struct raft_in *in, struct cursor *c, bool *is_wrong)
+static void read_messages(struct raft_in *in, struct slice bytes)
 {
-    struct cursor at = *c;
     struct slice message;
-    uint64_t len;
+    enum err e;
 
-    if (!cursor_varint(&at, &len)) {
-        *is_wrong = cursor_left(c) >= 10;
-        return false;
-    }
-    *is_wrong = len > RAFT_MESSAGE_MAX;
-    if (*is_wrong || !cursor_slice(&at, (size_t)len, &message))
-        return false;
-    deliver(in, message);
-    *c = at;
-    return true;
+    while ((e = framing_reader_next(&in->messages, &bytes, &message)) == ERR_OK)
+        deliver(in, message);
+    if (e != ERR_AGAIN)
+        conn_close(in->conn, RAFT_CLOSE_PROTO, "malformed");
 }
 
 static void on_in_data(struct stream *s, const uint8_t *bytes, size_t len,
@@ -347,29 +343,28 @@ static void on_in_data(struct stream *s, const uint8_t *bytes, size_t len,
     struct raft_in *in = arg;
     struct cursor c;
     struct raft_head h;
-    bool is_wrong = buf_add(&in->bytes, bytes, len) != ERR_OK;
 
     stream_consume(s, len);
-    cursor_init(&c, in->bytes.ptr, in->bytes.len);
-    if (in->kind == 0 && !is_wrong) {
-        if (!read_head(&c, &h))
-            return;
-        if (!take_head(in, &h))
-            return;
-        buf_drop_front(&in->bytes, in->bytes.len - cursor_left(&c));
-        cursor_init(&c, in->bytes.ptr, in->bytes.len);
+    if (in->kind == STREAM_MESSAGES) {
+        read_messages(in, (struct slice){bytes, len});
+        return;
     }
-    while (!is_wrong && in->kind == STREAM_MESSAGES &&
-           take_message(in, &c, &is_wrong))
-        continue;
-    if (is_wrong) {
+    if (buf_add(&in->bytes, bytes, len) != ERR_OK) {
         conn_close(in->conn, RAFT_CLOSE_PROTO, "malformed");
         return;
     }
-    if (in->kind == STREAM_MESSAGES)
+    if (in->kind == 0) {
+        cursor_init(&c, in->bytes.ptr, in->bytes.len);
+        if (!read_head(&c, &h) || !take_head(in, &h))
+            return;
         buf_drop_front(&in->bytes, in->bytes.len - cursor_left(&c));
-    else if (fin)
+    }
+    if (in->kind == STREAM_MESSAGES) {
+        read_messages(in, (struct slice){in->bytes.ptr, in->bytes.len});
+        buf_clear(&in->bytes);
+    } else if (fin) {
         deliver(in, (struct slice){in->bytes.ptr, in->bytes.len});
+    }
 }
 
 static void on_in_closed(struct stream *s, enum err e, void *arg)
@@ -377,6 +372,7 @@ static void on_in_closed(struct stream *s, enum err e, void *arg)
     struct raft_in *in = arg;
 
     buf_clear(&in->bytes);
+    framing_reader_clear(&in->messages);
     free(in);
 }
 
@@ -392,6 +388,8 @@ static struct raft_in *new_in(struct conn *conn, void *arg, size_t max)
     in->c = arg;
     in->conn = conn;
     buf_init(&in->bytes, max);
+    framing_reader_init(&in->messages,
+                        (struct framing){FRAMING_VARINT, RAFT_MESSAGE_MAX});
     return in;
 }
 

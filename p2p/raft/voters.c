@@ -1,5 +1,7 @@
 #include "raft/voters.h"
 
+#include <assert.h>
+
 struct voters {
     const struct voters_config *cfg;
     const struct node_id *self;
@@ -222,6 +224,7 @@ static bool balance_voters(const struct voters *v, struct server_change *out)
     if (find_member(v, v->self)->is_unfit && hand_over(v, out))
         return true;
     s = len > wanted && fit >= wanted ? worst_voter(v) : NULL;
+    assert(s == NULL || (!is_self(v, s) && can_spare(v, s)));
     return s != NULL && set_role(s, CONSENSUS_STANDBY, out);
 }
 

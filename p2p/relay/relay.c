@@ -4,6 +4,7 @@
  *
  * A way that this node has asked for can be opened again, past other nodes. QUIC notices at
  * the other end that datagrams come from another address, and follows. */
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +15,7 @@
 #include "base/log.h"
 #include "base/rng.h"
 #include "quic/conn.h"
+#include "quic/framing.h"
 #include "quic/stream.h"
 #include "relay/relay_int.h"
 
@@ -33,6 +35,8 @@
 #define BAD_MS 10000
 #define PAUSE_MS 2000 /* after nobody had a way */
 #define TUNNEL_PAUSE_MS 10000
+
+static const struct framing datagram_frames = {FRAMING_VARINT, DATAGRAM_MAX};
 
 static void close_way(struct way *w);
 static void free_way(struct way *w);
@@ -180,13 +184,10 @@ static void send_frame(struct way *w, const uint8_t *datagram, size_t len)
 
 static void send_waiting(struct way *w)
 {
-    struct slice datagram;
-    struct cursor c;
-    uint64_t len;
+    struct slice in = {w->waiting.ptr, w->waiting.len}, datagram;
 
-    cursor_init(&c, w->waiting.ptr, w->waiting.len);
-    while (w->tunnel != NULL && cursor_varint(&c, &len) &&
-           cursor_slice(&c, (size_t)len, &datagram))
+    while (w->tunnel != NULL &&
+           framing_split(datagram_frames, &in, &datagram) == ERR_OK)
         send_frame(w, datagram.ptr, datagram.len);
     if (w->tunnel != NULL)
         w->waiting.len = 0;
@@ -225,23 +226,19 @@ static void on_send(const struct addr *to, const uint8_t *datagram, size_t len,
 /* One frame. 0: it is not complete. */
 static size_t read_frame(struct way *w, size_t at)
 {
-    struct cursor c;
-    struct slice datagram;
-    uint64_t len;
+    struct slice in = {w->in.ptr + at, w->in.len - at}, datagram;
+    size_t len = in.len;
+    enum err e = framing_split(datagram_frames, &in, &datagram);
 
-    cursor_init(&c, w->in.ptr + at, w->in.len - at);
-    if (!cursor_varint(&c, &len))
-        return 0;
-    if (len > DATAGRAM_MAX) {
-        lose_way(w);
+    if (e != ERR_OK) {
+        if (e != ERR_AGAIN)
+            lose_way(w);
         return 0;
     }
-    if (!cursor_slice(&c, (size_t)len, &datagram))
-        return 0;
     w->unheard_ms = 0;
     w->refused_len = 0;
     quic_detour_received(w->r->q, &w->addr, datagram.ptr, datagram.len);
-    return (size_t)(c.ptr - (w->in.ptr + at));
+    return len - in.len;
 }
 
 /* A connection may do anything when it gets a datagram, also stop all of this. False: the way
@@ -504,6 +501,7 @@ static void open_way(struct way *w)
     uint64_t now = loop_now_ms(r->cfg.loop);
     size_t len = list_avoided(w, avoided);
 
+    assert(w->is_ours && w->state == WAY_IDLE);
     if (now < w->pause_ms) {
         tell_failed(w);
         return;

@@ -1,5 +1,6 @@
 /* Bytes of others: from the stream of the node that asked to the next one on the way, and
  * back. Each side is read only as fast as the other one takes it. */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -61,6 +62,7 @@ static void end_pass(struct pass *p)
     conn_unref(p->conn);
     buf_clear(&p->in);
     list_remove(&p->node);
+    assert(p->r->stats.passing > 0);
     p->r->stats.passing--;
     free(p);
 }
@@ -73,6 +75,7 @@ static void settle(struct lane *l)
     const struct pass *p = l->pass;
     struct stream *from = p->side[l->from], *to = p->side[!l->from];
 
+    assert(l->counted <= l->owed);
     if (l->owed == 0 || from == NULL || to == NULL ||
         stream_unsent(to) >= STREAM_LOW_WATER)
         return;
@@ -115,6 +118,7 @@ static bool pass_bytes(struct pass *p, int from, const uint8_t *bytes,
 {
     struct stream *to = p->side[!from];
 
+    assert(p->is_open && to != NULL);
     for (size_t at = 0; at < len;) {
         size_t part =
             len - at < STREAM_COPY_MAX ? len - at : (size_t)STREAM_COPY_MAX;
@@ -239,6 +243,8 @@ static void on_next(struct conn *c, void *arg)
         refuse(p, RELAY_NO_WAY);
         return;
     }
+    assert(p->rq.passed_len <= RELAY_MAX_HOPS + 1 &&
+           node_id_equal(&p->rq.passed[p->rq.passed_len - 1], &p->r->cfg.self));
     p->conn = c;
     buf_init(&out, SIZE_MAX);
     if (relay_put_request(&out, &p->rq) != ERR_OK ||

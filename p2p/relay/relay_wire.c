@@ -1,3 +1,4 @@
+#include <assert.h>
 #include <string.h>
 
 #include "relay/relay_int.h"
@@ -8,6 +9,7 @@ static enum err put_ids(struct buf *out, const struct node_id *ids, size_t len)
 {
     enum err e = buf_add_u8(out, (uint8_t)len);
 
+    assert(len <= RELAY_MAX_HOPS + 1);
     for (size_t i = 0; i < len && e == ERR_OK; i++)
         e = buf_add(out, ids[i].b, NODE_ID_LEN);
     return e;

@@ -54,14 +54,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
     struct slice in = {bytes, len}, frame;
     struct topic_event tick = {.kind = TOPIC_TICK};
-    struct gossip_reader r;
+    struct framing_reader r;
     struct topic_core *c = malloc(sizeof *c);
     uint64_t now_ms = 1;
 
     if (c == NULL)
         return 0;
     begin(c);
-    gossip_reader_init(&r);
+    framing_reader_init(&r, GOSSIP_FRAMES);
     while (in.len > 0) {
         uint8_t how = *in.ptr++;
         struct topic_event lost = {.kind = TOPIC_LOST,
@@ -70,14 +70,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 
         in.len--;
         now_ms += (uint64_t)1 << (how >> 4);
-        if (gossip_reader_next(&r, &in, &frame) == ERR_OK)
+        if (framing_reader_next(&r, &in, &frame) == ERR_OK)
             take(c, now_ms, how, &frame);
         else
             topic_core_step(c, now_ms, &lost, &acts);
         topic_core_step(c, now_ms, &tick, &acts);
         topic_core_check(c);
     }
-    gossip_reader_clear(&r);
+    framing_reader_clear(&r);
     topic_core_clear(c);
     free(c);
     return 0;

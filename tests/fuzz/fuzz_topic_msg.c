@@ -27,14 +27,14 @@ static void check(const struct topic_msg *m)
 }
 
 /* Reads on until no more comes or something is wrong; counts the frames. */
-static enum err read_frames(struct gossip_reader *r, const uint8_t *bytes,
+static enum err read_frames(struct framing_reader *r, const uint8_t *bytes,
                             size_t len, size_t *count)
 {
     struct slice in = {bytes, len}, frame;
     struct topic_msg m;
     enum err e;
 
-    while ((e = gossip_reader_next(r, &in, &frame)) == ERR_OK) {
+    while ((e = framing_reader_next(r, &in, &frame)) == ERR_OK) {
         ++*count;
         if (topic_msg_read(frame.ptr, frame.len, &m) == ERR_OK)
             check(&m);
@@ -46,14 +46,14 @@ static enum err read_frames(struct gossip_reader *r, const uint8_t *bytes,
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
     size_t half = len / 2, whole = 0, pieces = 0;
-    struct gossip_reader r;
+    struct framing_reader r;
 
-    gossip_reader_init(&r);
+    framing_reader_init(&r, GOSSIP_FRAMES);
     (void)!read_frames(&r, bytes, len, &whole);
-    gossip_reader_clear(&r);
+    framing_reader_clear(&r);
     if (read_frames(&r, bytes, half, &pieces) == ERR_AGAIN)
         (void)!read_frames(&r, bytes + half, len - half, &pieces);
-    gossip_reader_clear(&r);
+    framing_reader_clear(&r);
     if (whole != pieces)
         abort();
     return 0;

@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "base/text.h"
+#include "quic/framing.h"
 
 #define METHOD_MAX 16
 #define STATUS_MIN 200
@@ -158,20 +159,17 @@ enum err forward_write_reply(struct buf *out, const struct forward_reply *r)
 static enum err read_head(const uint8_t *bytes, size_t len, struct cursor *out,
                           size_t *used)
 {
-    struct cursor c;
-    struct slice head;
-    uint64_t size;
+    struct slice in = {bytes, len}, head;
+    enum err e = framing_split(
+        (struct framing){FRAMING_VARINT, FORWARD_HEAD_MAX}, &in, &head);
 
-    cursor_init(&c, bytes, len);
-    /* A length of three bytes at most is on its way, or none that can be. */
-    if (!cursor_varint(&c, &size))
-        return len < 3 ? ERR_AGAIN : ERR_PROTO;
-    if (size > FORWARD_HEAD_MAX)
-        return ERR_TOO_LARGE;
-    if (!cursor_slice(&c, (size_t)size, &head))
-        return ERR_AGAIN;
+    /* The length of a valid head has at most three bytes. */
+    if (e == ERR_AGAIN && len >= 3 && (bytes[0] & bytes[1] & bytes[2]) >= 0x80)
+        return ERR_PROTO;
+    if (e != ERR_OK)
+        return e;
     cursor_init(out, head.ptr, head.len);
-    *used = (size_t)(c.ptr - bytes);
+    *used = len - in.len;
     return ERR_OK;
 }
 

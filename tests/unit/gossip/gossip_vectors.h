@@ -45,13 +45,13 @@ static inline void gossip_open(const uint8_t *frame, size_t len,
                                struct topic_msg *out)
 {
     struct slice in = {frame, len}, payload;
-    struct gossip_reader r;
+    struct framing_reader r;
 
-    gossip_reader_init(&r);
-    CHECK_OK(gossip_reader_next(&r, &in, &payload));
+    framing_reader_init(&r, GOSSIP_FRAMES);
+    CHECK_OK(framing_reader_next(&r, &in, &payload));
     CHECK_EQ_U64(in.len, 0);
     CHECK(payload.len > TOPIC_LEN);
     CHECK_OK(
         topic_msg_read(payload.ptr + TOPIC_LEN, payload.len - TOPIC_LEN, out));
-    gossip_reader_clear(&r);
+    framing_reader_clear(&r);
 }

@@ -116,12 +116,12 @@ static UNUSED size_t raw_count(const struct raw_peer *r,
                                enum topic_msg_kind kind, struct topic_msg *out)
 {
     struct slice in = {r->got.ptr, r->got.len}, frame;
-    struct gossip_reader reader;
+    struct framing_reader reader;
     struct topic_msg m;
     size_t count = 0;
 
-    gossip_reader_init(&reader);
-    while (gossip_reader_next(&reader, &in, &frame) == ERR_OK) {
+    framing_reader_init(&reader, GOSSIP_FRAMES);
+    while (framing_reader_next(&reader, &in, &frame) == ERR_OK) {
         CHECK_OK(topic_msg_read(frame.ptr + GOSSIP_TOPIC_LEN,
                                 frame.len - GOSSIP_TOPIC_LEN, &m));
         if (m.kind != kind)
@@ -130,6 +130,6 @@ static UNUSED size_t raw_count(const struct raw_peer *r,
         if (out != NULL)
             *out = m;
     }
-    gossip_reader_clear(&reader);
+    framing_reader_clear(&reader);
     return count;
 }
