@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "cli/cmd/events.h"
+#include "cli/cmd/peers.h"
 #include "cli/cmd/transfers.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
@@ -53,6 +54,7 @@ void transfer_read(const json_t *v, struct transfer_view *out)
         .copied = api_u64(v, "bytes_copied", 0),
         .rate = api_u64(v, "rate_bps", 0),
         .sources = count_givers(json_object_get(v, "sources")),
+        .source_list = json_object_get(v, "sources"),
         .priority = api_str(v, "priority"),
         .position = api_u64(v, "position", 0),
         .attempts = api_u64(v, "attempts", 0),
@@ -100,7 +102,61 @@ static enum err err_from_code(const char *code)
     return ERR_REFUSED;
 }
 
-enum err transfer_result(const struct transfer_view *t, struct errmsg *em)
+/* Each text continues a sentence that begins with the name of the source. */
+static const struct source_failure {
+    enum err code;
+    const char *text;
+} source_failures[] = {
+    {ERR_UNREACHABLE, "is offline, and no other node has this file."},
+    {ERR_TIMEOUT, "is offline, and no other node has this file."},
+    {ERR_NOT_FOUND,
+     "does not have this file, or does not share it with this node.\n"
+     "A ticket stops working when its share expires or is revoked. Ask the "
+     "sender for a new one."},
+    {ERR_MISMATCH, "sent data that does not match the hash of this file."},
+    {ERR_AUTH,
+     "is no longer at its address; a different node responded there."},
+};
+
+/* NULL if the table does not cover the error of `source`. */
+static const char *describe_source(const json_t *source)
+{
+    const char *code = api_str(json_object_get(source, "error"), "code");
+
+    for (size_t i = 0; i < sizeof source_failures / sizeof *source_failures;
+         i++)
+        if (strcmp(code, err_name(source_failures[i].code)) == 0)
+            return source_failures[i].text;
+    return NULL;
+}
+
+/* Names the first source, which is the sender of a ticket. Returns false if the
+ * node's own message is more useful: the transfer failed for a local reason, or
+ * the node explains that it does not use iroh's relays. */
+static bool explain_sources(struct cli *c, const struct transfer_view *t,
+                            struct errmsg *em)
+{
+    const json_t *first = json_array_get(t->source_list, 0);
+    const char *id = api_str(first, "peer"), *text = describe_source(first);
+    char name[PEER_LABEL_SIZE];
+    json_t *names;
+
+    if (text == NULL || strstr(t->error, "iroh relay") != NULL ||
+        strcmp(api_str(json_object_get(first, "error"), "code"),
+               t->error_code) != 0)
+        return false;
+    names = peer_names(c);
+    term_clean(api_str(names, id), name, sizeof name);
+    json_decref(names);
+    if (*name == '\0')
+        snprintf(name, sizeof name, "The node %.10s", id);
+    err_set(em, "%s %s", name, text);
+    problem_add_details(em, t->error);
+    return true;
+}
+
+enum err transfer_result(struct cli *c, const struct transfer_view *t,
+                         struct errmsg *em)
 {
     if (strcmp(t->state, "completed") == 0)
         return ERR_OK;
@@ -108,10 +164,11 @@ enum err transfer_result(const struct transfer_view *t, struct errmsg *em)
         err_set(em, "the transfer was cancelled");
         return ERR_CANCELLED;
     }
-    err_set(em, "%s",
-            *t->error != '\0' ? t->error
-                              : "the transfer failed; the node's "
-                                "log says why");
+    if (!explain_sources(c, t, em))
+        err_set(em, "%s",
+                *t->error != '\0' ? t->error
+                                  : "the transfer failed; the node's "
+                                    "log says why");
     return err_from_code(t->error_code);
 }
 
@@ -256,6 +313,17 @@ static enum err listen_to_end(struct cli *c, struct transfer_watch *w,
     }
 }
 
+/* `last` is the latest state of the transfer, or NULL. */
+static void report_stop(const json_t *last, struct errmsg *em)
+{
+    struct transfer_view t;
+
+    transfer_read(last, &t);
+    err_set(em, "Stopped at %u %%. Run the command again to resume.",
+            t.size != TRANSFER_SIZE_UNKNOWN ? human_percent(t.done, t.size)
+                                            : 0);
+}
+
 enum err follow_transfer(struct cli *c, const struct follow *what,
                          json_t **last, struct errmsg *em)
 {
@@ -269,6 +337,8 @@ enum err follow_transfer(struct cli *c, const struct follow *what,
     e = listen_to_end(c, &w, em);
     progress_end(&w.bar);
     sse_clear(&w.sse);
+    if (e == ERR_CANCELLED && what->is_resumable)
+        report_stop(w.last, em);
     if (e != ERR_OK) {
         json_decref(w.last);
         return e;
@@ -398,7 +468,8 @@ static enum err on_transfer(const json_t *v, void *arg)
     return ferror(stdout) ? ERR_IO : ERR_OK;
 }
 
-enum err cmd_transfers(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_transfers(struct cli *c, const struct opts *o,
+                              struct errmsg *em)
 {
     struct transfer_listing l = {.c = c, .is_tty = term_is_tty(stdout)};
     enum err e;
@@ -425,7 +496,8 @@ static enum err cancel_one(struct cli *c, const struct opts *o, const char *id,
     return thing_call(c, &t, NULL, NULL, em);
 }
 
-enum err cmd_cancel(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_cancel(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     return cli_each(c, o, 0, "cancel", cancel_one);
 }
@@ -450,7 +522,8 @@ static enum err pause_one(struct cli *c, const struct opts *o, const char *id,
     return patch(c, id, "state", "paused", em);
 }
 
-enum err cmd_pause(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_pause(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
 {
     return cli_each(c, o, 0, "pause", pause_one);
 }
@@ -461,12 +534,14 @@ static enum err resume_one(struct cli *c, const struct opts *o, const char *id,
     return patch(c, id, "state", "running", em);
 }
 
-enum err cmd_resume(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_resume(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     return cli_each(c, o, 0, "resume", resume_one);
 }
 
-enum err cmd_priority(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_priority(struct cli *c, const struct opts *o,
+                             struct errmsg *em)
 {
     enum err e = patch(c, opts_arg(o, 0), "priority", opts_arg(o, 1), em);
 
@@ -488,7 +563,7 @@ static enum err watch_one(struct cli *c, const char *id, struct errmsg *em)
     if (e != ERR_OK)
         return e;
     transfer_read(last, &t);
-    e = transfer_result(&t, em);
+    e = transfer_result(c, &t, em);
     if (e == ERR_OK && !c->json) {
         term_line(stdout, t.hash);
     }
@@ -496,7 +571,8 @@ static enum err watch_one(struct cli *c, const char *id, struct errmsg *em)
     return e;
 }
 
-enum err cmd_watch(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_watch(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
 {
     const char *id = opts_arg(o, 0);
     const struct events_filter all = {0};
@@ -505,3 +581,73 @@ enum err cmd_watch(struct cli *c, const struct opts *o, struct errmsg *em)
     return cli_result(e, em, "watch%s%s", id != NULL ? " " : "",
                       id != NULL ? id : "");
 }
+
+/* ---- options and help ---- */
+
+const struct cmd transfers_commands[] = {
+    {.name = "transfers",
+     .synopsis = "",
+     .summary = "list downloads from other nodes",
+     .help =
+         "List running, waiting and finished transfers.\n"
+         "\n"
+         "In a pipe, the tab-separated fields are id, state, bytes done, size\n"
+         "(empty if unknown), hash, error, priority, bytes per second,\n"
+         "position in the queue, attempts and time of the next attempt.",
+     .exec = cmd_transfers},
+    {.name = "watch",
+     .synopsis = "[TRANSFER]",
+     .summary = "follow a download, or print all events",
+     .help =
+         "With TRANSFER, show the progress of that transfer until it ends;\n"
+         "the exit code reflects its result. Without TRANSFER, print each\n"
+         "event of the node until interrupted.\n"
+         "\n"
+         "With --json, each line is the transfer object or, without TRANSFER,\n"
+         "{\"event\":...,\"id\":...,\"data\":...}.",
+     .max_args = 1,
+     .complete = OPT_TRANSFERS,
+     .exec = cmd_watch},
+    {.name = "cancel",
+     .synopsis = "TRANSFER...",
+     .summary = "cancel downloads",
+     .help =
+         "Cancel each transfer. The node keeps the data that it has already\n"
+         "verified.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_TRANSFERS,
+     .exec = cmd_cancel},
+    {.name = "pause",
+     .synopsis = "TRANSFER...",
+     .summary = "pause downloads",
+     .help =
+         "Pause each transfer, so that the next one in the queue can start.\n"
+         "The node keeps the data that it has already verified. A transfer\n"
+         "stays paused across a restart of the node.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_TRANSFERS,
+     .exec = cmd_pause},
+    {.name = "resume",
+     .synopsis = "TRANSFER...",
+     .summary = "resume paused downloads",
+     .help = "Return each transfer to its previous position in the queue. A\n"
+             "transfer that is waiting to retry does so immediately.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_TRANSFERS,
+     .exec = cmd_resume},
+    {.name = "priority",
+     .synopsis = "TRANSFER LEVEL",
+     .summary = "change the priority of a download",
+     .help =
+         "LEVEL is low, normal, high or critical. Waiting transfers with a\n"
+         "higher priority start first, but do not interrupt running\n"
+         "transfers.",
+     .min_args = 2,
+     .max_args = 2,
+     .complete = OPT_TRANSFERS,
+     .exec = cmd_priority},
+    {0},
+};
