@@ -24,7 +24,7 @@ TEST(doc_json, a_key_is_text_when_it_can_be)
     CHECK_STR(key_of("a/b", 3), "\"key\":\"a/b\"");
     CHECK_STR(key_of("", 0), "\"key\":\"\"");
     CHECK_STR(key_of("\"\\\n\x7f\xc3\xa4", 6),
-              "\"key\":\"\\\"\\\\\\u000a\x7f\xc3\xa4\"");
+              "\"key\":\"\\\"\\\\\\u000a\\u007f\xc3\xa4\"");
     CHECK_STR(key_of("a\0b", 3), "\"key_b64\":\"YQBi\"");
     CHECK_STR(key_of("\xff\0", 2), "\"key_b64\":\"_wA\"");
 }
