@@ -11,7 +11,7 @@
 
 #include "base/clock.h"
 #include "base/file_tree.h"
-#include "base/rng.h"
+#include "base/io.h"
 #include "crypto/ticket.h"
 #include "lib/firn_int.h"
 #include "store/store.h"
@@ -156,19 +156,6 @@ enum err read_blob(struct blob *b, uint64_t at, void *out, size_t len,
 
 /* ---- to a file -------------------------------------------------------------*/
 
-static enum err write_all(int fd, const char *bytes, size_t len)
-{
-    while (len > 0) {
-        ssize_t n = write(fd, bytes, len);
-
-        if (n < 0 && errno != EINTR)
-            return err_from_errno(errno);
-        bytes += n > 0 ? n : 0;
-        len -= n > 0 ? (size_t)n : 0;
-    }
-    return ERR_OK;
-}
-
 enum err copy_blob(struct blob *b, int fd)
 {
     uint64_t size = blob_size(b, NULL), checked_to = 0;
@@ -180,7 +167,7 @@ enum err copy_blob(struct blob *b, int fd)
 
         e = read_blob(b, at, bytes, len, &checked_to);
         if (e == ERR_OK)
-            e = write_all(fd, bytes, len);
+            e = io_write(fd, bytes, len);
         at += len;
     }
     free(bytes);
@@ -209,35 +196,37 @@ static bool is_special(const char *path)
     return lstat(path, &st) == 0 && !S_ISREG(st.st_mode);
 }
 
-/* The file has its name when it is complete. */
+struct blob_export {
+    struct blob *blob;
+    const char *path;
+    struct errmsg *em;
+};
+
+static enum err fill_export(int fd, void *arg)
+{
+    const struct blob_export *x = arg;
+    enum err e = check_space(fd, blob_size(x->blob, NULL), x->path, x->em);
+
+    return e == ERR_OK ? copy_blob(x->blob, fd) : e;
+}
+
+static enum err write_special(struct blob *b, const char *path)
+{
+    int fd = open(path, O_WRONLY | O_TRUNC | O_CLOEXEC);
+    enum err e;
+
+    if (fd < 0)
+        return err_from_errno(errno);
+    e = copy_blob(b, fd);
+    return close(fd) != 0 && e == ERR_OK ? err_from_errno(errno) : e;
+}
+
 static enum err export_blob(struct blob *b, const char *path, struct errmsg *em)
 {
-    size_t size = strlen(path) + 32;
-    char *part = malloc(size);
-    bool is_direct = is_special(path);
-    enum err e = ERR_OK;
-    int fd;
+    struct blob_export x = {b, path, em};
+    enum err e = is_special(path) ? write_special(b, path)
+                                  : io_save(path, IO_EXPORT, fill_export, &x);
 
-    if (part == NULL)
-        return ERR_NOMEM;
-    snprintf(part, size, "%s.%08" PRIx64 ".part", path, rng_u64() >> 32);
-    fd = is_direct ? open(path, O_WRONLY | O_TRUNC | O_CLOEXEC)
-                   : open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
-    if (fd < 0) {
-        e = err_from_errno(errno);
-    } else {
-        if (!is_direct)
-            e = check_space(fd, blob_size(b, NULL), path, em);
-        if (e == ERR_OK)
-            e = copy_blob(b, fd);
-        if (close(fd) != 0 && e == ERR_OK)
-            e = err_from_errno(errno);
-        if (e == ERR_OK && !is_direct && rename(part, path) != 0)
-            e = err_from_errno(errno);
-        if (e != ERR_OK && !is_direct)
-            unlink(part);
-    }
-    free(part);
     if (e != ERR_OK && em->text[0] == '\0')
         err_set(em, "write %s: %s", path, err_text(e));
     return e;

@@ -2,14 +2,12 @@
 #include "base/buf.h"
 
 #include <assert.h>
-#include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
+
+#include "base/io.h"
 
 #define BUF_FIRST_CAP 64
 
@@ -251,53 +249,7 @@ bool cursor_varints(struct cursor *c, uint64_t *out, size_t len)
 
 /* ---- a file -------------------------------------------------------------*/
 
-static enum err write_all(int fd, const struct buf *b)
-{
-    for (size_t at = 0; at < b->len;) {
-        ssize_t n = write(fd, b->ptr + at, b->len - at);
-
-        if (n < 0 && errno != EINTR)
-            return err_from_errno(errno);
-        at += n > 0 ? (size_t)n : 0;
-    }
-    return fsync(fd) == 0 ? ERR_OK : err_from_errno(errno);
-}
-
-/* The new name is on disk only after its directory was flushed. */
-static enum err sync_dir(const char *path)
-{
-    char dir[PATH_MAX];
-    const char *slash = strrchr(path, '/');
-    enum err e = ERR_OK;
-    int fd;
-
-    snprintf(dir, sizeof dir, "%.*s", slash != NULL ? (int)(slash - path) : 1,
-             slash != NULL ? path : ".");
-    fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0)
-        return err_from_errno(errno);
-    if (fsync(fd) != 0)
-        e = err_from_errno(errno);
-    close(fd);
-    return e;
-}
-
 enum err buf_save(const struct buf *b, const char *path)
 {
-    char temp[PATH_MAX + 16];
-    enum err e;
-    int fd;
-
-    snprintf(temp, sizeof temp, "%s.new", path);
-    fd = open(temp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return err_from_errno(errno);
-    e = write_all(fd, b);
-    close(fd);
-    if (e == ERR_OK && rename(temp, path) != 0)
-        e = err_from_errno(errno);
-    if (e == ERR_OK)
-        return sync_dir(path);
-    unlink(temp);
-    return e;
+    return io_save_bytes(path, IO_REPLACE, b->ptr, b->len);
 }

@@ -347,7 +347,7 @@ static ssize_t write_some(const char *bytes, size_t len)
     return n;
 }
 
-static bool write_all(const char *bytes, size_t len)
+static bool write_stderr(const char *bytes, size_t len)
 {
     size_t done = 0;
 
@@ -368,21 +368,21 @@ static void write_notice(void)
     struct log_text line;
     char message[80];
 
-    if (missing == 0 || (is_cut && !write_all("\n", 1)))
+    if (missing == 0 || (is_cut && !write_stderr("\n", 1)))
         return;
     is_cut = false;
     snprintf(message, sizeof message,
              "log: %llu lines dropped: standard error did not take them",
              missing);
     log_text_make(&line, notice_format, LOG_WARN, LOG_BASE, message);
-    if (write_all(line.bytes, line.len))
+    if (write_stderr(line.bytes, line.len))
         missing = 0;
 }
 
 static void write_line(const char *bytes, size_t len)
 {
     write_notice();
-    if (missing > 0 || !write_all(bytes, len)) {
+    if (missing > 0 || !write_stderr(bytes, len)) {
         missing++;
         atomic_fetch_add(&dropped, 1);
     }

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/io.h"
 #include "base/log.h"
 #include "base/rng.h"
 #include "crypto/key.h"
@@ -72,7 +73,6 @@ void key_to_pkcs8(const struct key *k, uint8_t out[static KEY_PKCS8_LEN])
  * is taken, flush the folder. Whoever loses the race for the name uses the
  * winner's key. A crash leaves at worst a temporary file that nobody reads. */
 #define HEX_LEN ((size_t)2 * KEY_SEED_LEN)
-#define PATH_SIZE 4096
 
 /* True: only the owner has access now. */
 static bool restrict_mode(int fd, const struct stat *st, const char *path)
@@ -203,96 +203,17 @@ out:
     return e;
 }
 
-static int write_all(int fd, const char *text, size_t len)
-{
-    while (len > 0) {
-        ssize_t n = write(fd, text, len);
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n < 0)
-            return -1;
-        text += n;
-        len -= (size_t)n;
-    }
-    return 0;
-}
-
-static int write_seed(int fd, const struct key *k)
+enum err key_save(const char *path, const struct key *k, struct errmsg *em)
 {
     char text[HEX_LEN + 1];
-    int rc;
+    enum err e;
 
     sodium_bin2hex(text, sizeof text, k->secret, KEY_SEED_LEN);
     text[HEX_LEN] = '\n';
-    rc = write_all(fd, text, sizeof text);
-    sodium_memzero(text, sizeof text);
-    if (rc == 0)
-        rc = fsync(fd);
-    return rc;
-}
-
-/* Take the name, unless it is taken. */
-static int rename_new(const char *from, const char *to)
-{
-    if (renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE) == 0)
-        return 0;
-    if (errno != EINVAL && errno != ENOSYS)
-        return -1;
-    /* NFS and some others know no RENAME_NOREPLACE, but do know links. */
-    if (link(from, to) != 0)
-        return -1;
-    unlink(from);
-    return 0;
-}
-
-static int sync_folder_of(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-    char folder[PATH_SIZE] = ".";
-    int fd, rc;
-
-    if (slash != NULL)
-        snprintf(folder, sizeof folder, "%.*s", (int)(slash - path + 1), path);
-    fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0)
-        return -1;
-    rc = fsync(fd);
-    close(fd);
-    return rc;
-}
-
-/* 0, or -1 with errno set and nothing left behind. */
-static int save_as(const char *temp, int fd, const char *path,
-                   const struct key *k)
-{
-    int saved;
-
-    if (write_seed(fd, k) == 0 && rename_new(temp, path) == 0)
-        return sync_folder_of(path);
-    saved = errno;
-    unlink(temp);
-    errno = saved;
-    return -1;
-}
-
-enum err key_save(const char *path, const struct key *k, struct errmsg *em)
-{
-    char temp[PATH_SIZE];
-    enum err e = ERR_OK;
-    int fd, n;
-
-    n = snprintf(temp, sizeof temp, "%s.XXXXXX", path);
-    if (n < 0 || (size_t)n >= sizeof temp) {
-        err_set(em, "write key file: the path is too long");
-        return ERR_INVALID;
-    }
-    fd = mkostemp(temp, O_CLOEXEC);
-    if (fd < 0 || save_as(temp, fd, path, k) != 0) {
-        e = err_from_errno(errno);
+    e = io_save_bytes(path, IO_CREATE, text, sizeof text);
+    if (e != ERR_OK)
         err_set(em, "write key file %s: %s", path, strerror(errno));
-    }
-    if (fd >= 0)
-        close(fd);
+    sodium_memzero(text, sizeof text);
     return e;
 }
 

@@ -12,6 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/clock.h"
 #include "base/list.h"
 #include "base/mailbox.h"
 #include "base/map.h"
@@ -153,7 +154,7 @@ struct avahi_half {
     bool is_running;     /* and has settled on a name of the machine */
     bool is_broken;      /* the client is of no more use */
     uint64_t reopen_ms;  /* when to make a new client; UINT64_MAX: not */
-    uint64_t backoff_ms; /* the last wait */
+    struct backoff reopen;
     bool stop;
     uint64_t busy_since_ms; /* when it waited last */
 

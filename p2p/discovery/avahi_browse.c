@@ -127,10 +127,7 @@ static void close_client(struct avahi_half *h)
 
 static void reopen_later(struct avahi_half *h, uint64_t now_ms)
 {
-    h->backoff_ms = h->backoff_ms == 0 ? BACKOFF_MIN_MS : h->backoff_ms * 2;
-    if (h->backoff_ms > BACKOFF_MAX_MS)
-        h->backoff_ms = BACKOFF_MAX_MS;
-    h->reopen_ms = now_ms + h->backoff_ms;
+    h->reopen_ms = now_ms + backoff_fail(&h->reopen, 0);
 }
 
 static const char *const no_daemon =
@@ -181,7 +178,7 @@ static void on_client(AvahiClient *c, AvahiClientState state, void *arg)
     case AVAHI_CLIENT_S_RUNNING:
         h->is_connected = h->is_running = true;
         h->publish.is_due = true;
-        h->backoff_ms = 0;
+        backoff_reset(&h->reopen);
         h->reopen_ms = UINT64_MAX;
         avahi_half_running(h);
         break;
@@ -368,6 +365,7 @@ static enum err new_half(struct avahi_link *link,
 
     if (h == NULL)
         return ERR_NOMEM;
+    backoff_init(&h->reopen, BACKOFF_MIN_MS, BACKOFF_MAX_MS);
     h->link = link;
     h->id = *cfg->id;
     avahi_browse_init(&h->browse);
@@ -445,7 +443,7 @@ struct instance {
     char *name, *type, *domain;
     AvahiServiceResolver *resolver;
     uint64_t retry_ms; /* no resolver before */
-    uint64_t wait_ms;  /* after the last failure */
+    struct backoff backoff;
     bool is_counted;   /* as one that found no free resolver */
     bool has_addr;
     struct addr addr;        /* where the entry leads to */
@@ -629,6 +627,7 @@ static struct instance *new_instance(struct avahi_half *h, const char *name,
 
     if (i == NULL)
         return NULL;
+    backoff_init(&i->backoff, AVAHI_RETRY_MS, RETRY_MAX_MS);
     i->name = strdup(name);
     i->type = strdup(type);
     i->domain = strdup(domain);
@@ -735,7 +734,7 @@ static void on_found(struct instance *i, const AvahiAddress *a, uint16_t port,
                      avahi_string_list_get_size(list)) == ERR_PARSE)
             wrong++;
     i->has_addr = a != NULL && read_address(a, port, i->interface, &i->addr);
-    i->wait_ms = 0;
+    backoff_reset(&i->backoff);
     if (wrong > 0 || !i->txt.has_id)
         avahi_half_fault(h, DISCOVERY_FAULT_MALFORMED,
                          i->txt.has_id ? NULL
@@ -754,10 +753,7 @@ static void drop_resolver(struct instance *i)
     avahi_service_resolver_free(i->resolver);
     i->resolver = NULL;
     b->resolvers--;
-    i->wait_ms = i->wait_ms == 0 ? AVAHI_RETRY_MS : i->wait_ms * 2;
-    if (i->wait_ms > RETRY_MAX_MS)
-        i->wait_ms = RETRY_MAX_MS;
-    i->retry_ms = clock_mono_ms() + i->wait_ms;
+    i->retry_ms = clock_mono_ms() + backoff_fail(&i->backoff, 0);
     list_push_back(&b->unresolved, &i->unresolved);
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/clock.h"
 #include "base/loop.h"
 #include "crypto/ticket.h"
 #include "discovery/discovery.h"
@@ -35,7 +36,7 @@ struct static_node {
     size_t addrs_len;
     bool is_asked;    /* a look-up is under way */
     uint64_t next_ms; /* when to look up, on the loop's clock */
-    uint64_t wait_ms; /* after the last failure; 0: there was none */
+    struct backoff backoff;
 };
 
 struct static_source {
@@ -114,12 +115,9 @@ static void failed(struct static_node *e, enum err why)
 {
     enum discovery_fault f = why == ERR_TIMEOUT ? DISCOVERY_FAULT_TIMEOUT
                                                 : DISCOVERY_FAULT_UNRESOLVABLE;
-    uint64_t max_ms = lookup_every_ms(e);
 
-    e->wait_ms = e->wait_ms == 0 ? RETRY_MIN_MS : e->wait_ms * 2;
-    if (e->wait_ms > max_ms)
-        e->wait_ms = max_ms;
-    e->next_ms = loop_now_ms(e->s->loop) + e->wait_ms;
+    e->backoff.max_ms = lookup_every_ms(e);
+    e->next_ms = loop_now_ms(e->s->loop) + backoff_fail(&e->backoff, 0);
     source_fault(e->s->host, f,
                  "cannot look up \"%.150s\": %s; correct the name%s, or give "
                  "an address",
@@ -148,7 +146,7 @@ static void found(struct static_node *e, const struct addr *addrs, size_t len)
 {
     struct addr all[RESOLVER_MAX_ADDRS];
 
-    e->wait_ms = 0;
+    backoff_reset(&e->backoff);
     e->next_ms = loop_now_ms(e->s->loop) + lookup_every_ms(e);
     source_ran(e->s->host);
     if (e->is.is_any) {
@@ -318,6 +316,8 @@ static void *static_open(struct source_host *host,
     s->host = host;
     s->loop = cfg->loop;
     read_entries(s, cfg);
+    for (size_t i = 0; i < s->len; i++)
+        backoff_init(&s->entries[i].backoff, RETRY_MIN_MS, LOOKUP_EVERY_MS);
     if (timer_new(s->loop, on_timer, s, &s->timer) != ERR_OK ||
         (has_names(s) && (resolver_new(&names, &s->resolver) != ERR_OK ||
                           hosts_new(s->loop, &s->hosts) != ERR_OK))) {

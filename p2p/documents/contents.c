@@ -66,7 +66,8 @@ struct content_wait {
 
 void contents_init(struct contents *c)
 {
-    *c = (struct contents){.is_unsure = true, .pause_ms = ASK_FIRST_MS};
+    *c = (struct contents){.is_unsure = true};
+    backoff_init(&c->backoff, ASK_FIRST_MS, ASK_LAST_MS);
     map_init(&c->by_hash, sizeof(struct hash), SIZE_MAX);
     list_init(&c->missing);
     list_init(&c->transfers);
@@ -308,7 +309,7 @@ static void ask_soon(struct doc *doc)
     struct contents *c = &doc->contents;
     uint64_t soon = loop_now_ms(doc->docs->cfg.loop) + ASK_FIRST_MS;
 
-    c->pause_ms = ASK_FIRST_MS;
+    backoff_reset(&c->backoff);
     if (c->next_ms > soon)
         c->next_ms = soon;
 }
@@ -676,8 +677,7 @@ static void look_for_missing(struct doc *doc)
 
     if (now < c->next_ms)
         return;
-    c->next_ms = now + c->pause_ms;
-    c->pause_ms = c->pause_ms < ASK_LAST_MS / 2 ? c->pause_ms * 2 : ASK_LAST_MS;
+    c->next_ms = now + backoff_fail(&c->backoff, 0);
     review_missing(doc);
 }
 

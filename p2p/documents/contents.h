@@ -23,6 +23,7 @@
 #include <stdint.h>
 
 #include "base/buf.h"
+#include "base/clock.h"
 #include "base/err.h"
 #include "base/list.h"
 #include "base/map.h"
@@ -44,7 +45,7 @@ struct contents {
     struct list transfers; /* struct content_want: large ones */
     size_t transfers_len;
     uint64_t next_ms;  /* loop's time: ask a random neighbour again */
-    uint64_t pause_ms; /* between the next time and the one after it */
+    struct backoff backoff;
     bool is_unsure;    /* more may be missing than are listed */
     struct list waits; /* struct content_wait: callers, in no order */
     struct node_id

@@ -720,8 +720,8 @@ void resync_entry(struct doc *doc, const struct doc_entry *e)
     s->until_ms = now + RESYNC_MS;
     if (s->next_ms != 0)
         return;
-    s->pause_ms = RESYNC_FIRST_MS;
-    s->next_ms = now + RESYNC_FIRST_MS;
+    backoff_init(&s->backoff, RESYNC_FIRST_MS, RESYNC_MS);
+    s->next_ms = now + backoff_fail(&s->backoff, 0);
     docs_wake(doc->docs);
 }
 
@@ -741,7 +741,6 @@ bool resync_look(struct doc *doc)
         *s = (struct resync){0};
         return false;
     }
-    s->pause_ms = s->pause_ms < RESYNC_MS / 2 ? s->pause_ms * 2 : RESYNC_MS;
-    s->next_ms = now + s->pause_ms;
+    s->next_ms = now + backoff_fail(&s->backoff, 0);
     return true;
 }

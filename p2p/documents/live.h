@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "base/buf.h"
+#include "base/clock.h"
 #include "base/err.h"
 #include "base/list.h"
 #include "crypto/hash.h"
@@ -150,7 +151,7 @@ void intake_close(struct doc *doc);
 struct resync {
     uint64_t until_ms; /* gossip keeps no older message any longer */
     uint64_t next_ms;
-    uint64_t pause_ms; /* before next_ms */
+    struct backoff backoff;
 };
 
 /* This entry was stored, written here or received. */

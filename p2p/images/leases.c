@@ -10,7 +10,6 @@
  *     -> tag the leased contents that the catalogue lacks, and untag others */
 #include "images/leases.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -18,6 +17,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/statefile.h"
 #include "base/workers.h"
 #include "images/catalogue_int.h"
 #include "store/store.h"
@@ -28,7 +28,6 @@
 #define RECONCILE_MS 60000
 #define QUIET_MS 1000
 #define TAGS_MAX 256 /* checked in one pass */
-#define FILE_HEADER "firn disk leases 1\n"
 #define LINE_SIZE 400
 
 struct lease {
@@ -128,7 +127,7 @@ static bool parse_line(char *line, struct disk_address *a, uint64_t *read_ms)
     char *words[5], *end;
 
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if ((words[i] = strsep(&line, " \n")) == NULL)
+        if ((words[i] = strsep(&line, " ")) == NULL)
             return false;
     snprintf(a->name, sizeof a->name, "%s", words[0]);
     snprintf(a->version, sizeof a->version, "%s", words[1]);
@@ -138,36 +137,38 @@ static bool parse_line(char *line, struct disk_address *a, uint64_t *read_ms)
            hash_parse(words[2], &a->hash) == ERR_OK && *end == '\0';
 }
 
+static enum err load_lease(char *line, void *arg)
+{
+    struct leases *l = arg;
+    struct disk_address a;
+    uint64_t read_ms;
+
+    if (!parse_line(line, &a, &read_ms))
+        return ERR_CORRUPT;
+    if (find_lease(l, &a) == NULL && add_lease(l, &a, read_ms) == NULL)
+        return ERR_NOMEM;
+    return ERR_OK;
+}
+
+static const struct statefile leases_file = {
+    .magic = "firn disk leases",
+    .version = 1,
+    .parse_line = load_lease,
+    .skips_damage = true,
+};
+
 static enum err load_leases(struct leases *l)
 {
-    FILE *f = fopen(l->path, "re");
-    char line[LINE_SIZE];
-    enum err e = ERR_OK;
+    enum err e = statefile_read(&leases_file, l->path, l, NULL);
 
-    if (f == NULL)
-        return errno == ENOENT ? ERR_OK : err_from_errno(errno);
-    while (e != ERR_NOMEM && fgets(line, sizeof line, f) != NULL) {
-        struct disk_address a;
-        uint64_t read_ms;
-
-        if (strcmp(line, FILE_HEADER) == 0)
-            continue;
-        if (!parse_line(line, &a, &read_ms))
-            e = ERR_CORRUPT;
-        else if (find_lease(l, &a) == NULL && add_lease(l, &a, read_ms) == NULL)
-            e = ERR_NOMEM;
-    }
-    if (ferror(f))
-        e = ERR_IO;
-    fclose(f);
-    return e;
+    return e == ERR_NOT_FOUND ? ERR_OK : e;
 }
 
 static enum err format_leases(const struct leases *l, struct buf *out)
 {
     const struct lease *lease;
     size_t it = 0;
-    enum err e = buf_printf(out, FILE_HEADER);
+    enum err e = statefile_header(&leases_file, out);
 
     while (e == ERR_OK && (lease = map_next(&l->own, &it, NULL)) != NULL) {
         const struct disk_address *a = &lease->address;

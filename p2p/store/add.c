@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/io.h"
 #include "base/rng.h"
 #include "crypto/tree.h"
 #include "store/blob_int.h"
@@ -493,7 +494,7 @@ static enum err write_parents(void *arg, uint64_t index, const uint8_t *parents,
 {
     const int *fd = arg;
 
-    return files_write_at(*fd, parents, n * TREE_PARENT, index * TREE_PARENT);
+    return io_write_at(*fd, parents, n * TREE_PARENT, index * TREE_PARENT);
 }
 
 static enum err build_tree(struct store_add *a)

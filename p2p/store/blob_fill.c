@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/io.h"
 #include "crypto/bao_check.h"
 #include "crypto/tree.h"
 #include "store/blob_int.h"
@@ -141,7 +142,7 @@ static enum err write_part(int fd, uint64_t offset, const struct iovec *from,
     return ERR_OK;
 }
 
-static enum err write_all(int fd, uint64_t offset, const struct iovec *iov,
+static enum err write_vectors(int fd, uint64_t offset, const struct iovec *iov,
                           size_t len)
 {
     enum err e = ERR_OK;
@@ -220,7 +221,7 @@ enum err blob_write_data(struct blob *b, uint64_t offset,
         e = cache_check_room(b->store, iov_bytes(iov, len));
     if (e != ERR_OK || fd < 0)
         return e;
-    e = write_all(fd, offset, iov, len);
+    e = write_vectors(fd, offset, iov, len);
     store_note_write(b->store, e, false);
     if (e == ERR_OK)
         ask_write_back(b, fd, iov_bytes(iov, len));
@@ -246,7 +247,7 @@ enum err blob_write_parents(struct blob *b, uint64_t first_index,
     pthread_mutex_unlock(&b->lock);
     if (e != ERR_OK || parents == 0)
         return e;
-    e = files_write_at(fd, bytes, parents * TREE_PARENT,
+    e = io_write_at(fd, bytes, parents * TREE_PARENT,
                        first_index * TREE_PARENT);
     store_note_write(b->store, e, false);
     return e;

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/io.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "crypto/tree.h"
@@ -44,7 +45,7 @@ static enum err rewrite_run(int fd, uint8_t *run, size_t len, uint64_t at)
     while (n < 0 && errno == EINTR);
     if (n < 0)
         return err_from_errno(errno);
-    return files_write_at(fd, run, (size_t)n, at);
+    return io_write_at(fd, run, (size_t)n, at);
 }
 
 static enum err rewrite_file(struct blob *b, enum file_kind kind, uint64_t len)

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/io.h"
 #include "crypto/tree.h"
 #include "store/files.h"
 
@@ -199,7 +200,7 @@ static enum err probe_dir(int dir)
 
     if (fd < 0)
         return errno == EOPNOTSUPP ? ERR_OK : err_from_errno(errno);
-    e = files_write_at(fd, bytes, sizeof bytes, 0);
+    e = io_write_at(fd, bytes, sizeof bytes, 0);
     close(fd);
     return e;
 }
@@ -274,24 +275,6 @@ enum err files_open_dir(const struct files *f, const struct hash *h,
     if (fd < 0)
         return err_from_errno(errno);
     *fd_out = fd;
-    return ERR_OK;
-}
-
-enum err files_write_at(int fd, const void *bytes, size_t len, uint64_t offset)
-{
-    const uint8_t *at = bytes;
-
-    while (len > 0) {
-        ssize_t n = pwrite(fd, at, len, (off_t)offset);
-
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n < 0)
-            return err_from_errno(errno);
-        at += n;
-        offset += (uint64_t)n;
-        len -= (size_t)n;
-    }
     return ERR_OK;
 }
 

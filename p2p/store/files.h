@@ -68,10 +68,6 @@ ERR_RESULT enum err files_unlink(const struct files *f, const struct hash *h);
 ERR_RESULT enum err files_open_dir(const struct files *f, const struct hash *h,
                                    int *fd_out);
 
-/* Writes everything, or returns an error. */
-ERR_RESULT enum err files_write_at(int fd, const void *bytes, size_t len,
-                                   uint64_t offset);
-
 /* ---- maps -------------------------------------------------------------------
  *
  * Reading a map whose file was cut short, or whose disk fails, raises SIGBUS. The

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/io.h"
 #include "store/blob_int.h"
 #include "store/files.h"
 
@@ -35,7 +36,7 @@ static enum err write_values(struct values *v)
         v->fd = openat(v->dir_fd, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
     if (v->fd < 0)
         return err_from_errno(errno);
-    e = files_write_at(v->fd, v->at, v->len * sizeof *v->at,
+    e = io_write_at(v->fd, v->at, v->len * sizeof *v->at,
                        v->in_file * sizeof *v->at);
     if (e != ERR_OK)
         return e;

@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
+#include "base/io.h"
 #include "base/list.h"
 #include "base/workers.h"
 #include "store/files.h"
@@ -22,7 +23,7 @@ struct write_behind {
 
 enum err file_write_run(const struct file_write *w)
 {
-    enum err e = files_write_at(w->fd, w->bytes, w->len, w->offset);
+    enum err e = io_write_at(w->fd, w->bytes, w->len, w->offset);
 
     /* Only a hint: errors are found by the flush. */
     if (e == ERR_OK && w->starts_write_back)

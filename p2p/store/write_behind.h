@@ -26,7 +26,7 @@ struct file_write {
         starts_write_back; /* of the whole file, which shortens a later flush */
 };
 
-/* Write at once. Errors as of files_write_at(). */
+/* Write at once. Errors as of io_write_at(). */
 ERR_RESULT enum err file_write_run(const struct file_write *w);
 
 /* The file and the bytes are borrowed until write_behind_finish().

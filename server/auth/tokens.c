@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/rng.h"
+#include "base/statefile.h"
 #include "base/text.h"
 #include "crypto/hash.h"
 #include "server/auth/throttle.h"
@@ -26,7 +27,6 @@
  *     HASH SCOPES CREATED EXPIRES USED NAME        times in ms, scopes with commas
  *
  * The token of a login has "login" among its scopes. */
-#define HEAD "firn-tokens 1\n"
 #define FILE_MAX (1u << 20)
 #define LOGIN "login"
 #define PREFIX "firn_"
@@ -114,24 +114,6 @@ static enum err put_entry(struct buf *out, const struct entry *e)
                       t->name);
 }
 
-/* [lock] */
-static enum err save(struct access *a)
-{
-    struct buf text;
-    enum err e;
-
-    buf_init(&text, FILE_MAX);
-    e = buf_printf(&text, HEAD);
-    for (size_t i = 0; i < a->len && e == ERR_OK; i++)
-        e = put_entry(&text, &a->at[i]);
-    if (e == ERR_OK)
-        e = buf_save(&text, a->path);
-    buf_clear(&text);
-    if (e == ERR_OK)
-        a->saved_ms = clock_mono_ms();
-    return e;
-}
-
 static void parse_scopes(char *list, struct access_token *t)
 {
     char *rest = NULL;
@@ -175,25 +157,40 @@ static enum err grow(struct access *a)
     return ERR_OK;
 }
 
-static enum err parse_file(struct access *a, FILE *f)
+static enum err parse_token(char *line, void *arg)
 {
-    char line[512];
-    enum err e = ERR_OK;
+    struct access *a = arg;
+    enum err e = a->len < ACCESS_MAX_TOKENS ? grow(a) : ERR_CORRUPT;
 
-    if (fgets(line, sizeof line, f) == NULL || strcmp(line, HEAD) != 0)
-        return ERR_CORRUPT;
-    while (e == ERR_OK && fgets(line, sizeof line, f) != NULL) {
-        size_t len = strlen(line);
+    if (e == ERR_OK && !parse_entry(line, &a->at[a->len]))
+        e = ERR_CORRUPT;
+    a->len += e == ERR_OK;
+    return e;
+}
 
-        if (len == 0 || line[len - 1] != '\n' || a->len == ACCESS_MAX_TOKENS)
-            return ERR_CORRUPT;
-        line[len - 1] = '\0';
-        e = grow(a);
-        if (e == ERR_OK && !parse_entry(line, &a->at[a->len]))
-            e = ERR_CORRUPT;
-        a->len += e == ERR_OK;
-    }
-    return e == ERR_OK && ferror(f) ? ERR_IO : e;
+static const struct statefile tokens_file = {
+    .magic = "firn-tokens",
+    .version = 1,
+    .parse_line = parse_token,
+    .needs_final_newline = true,
+};
+
+/* [lock] */
+static enum err save(struct access *a)
+{
+    struct buf text;
+    enum err e;
+
+    buf_init(&text, FILE_MAX);
+    e = statefile_header(&tokens_file, &text);
+    for (size_t i = 0; i < a->len && e == ERR_OK; i++)
+        e = put_entry(&text, &a->at[i]);
+    if (e == ERR_OK)
+        e = buf_save(&text, a->path);
+    buf_clear(&text);
+    if (e == ERR_OK)
+        a->saved_ms = clock_mono_ms();
+    return e;
 }
 
 bool access_has_tokens(const char *data_dir)
@@ -209,8 +206,7 @@ enum err access_open(const char *data_dir, struct access **out,
                      struct errmsg *em)
 {
     struct access *a = calloc(1, sizeof *a);
-    enum err e = ERR_OK;
-    FILE *f;
+    enum err e;
 
     if (a == NULL)
         return ERR_NOMEM;
@@ -219,16 +215,8 @@ enum err access_open(const char *data_dir, struct access **out,
     rng_bytes(&a->owner, sizeof a->owner); /* nobody */
     snprintf(a->dir, sizeof a->dir, "%s", data_dir);
     path_of(data_dir, a->path);
-    f = fopen(a->path, "re");
-    if (f != NULL) {
-        e = parse_file(a, f);
-        fclose(f);
-    } else if (access_has_tokens(data_dir)) {
-        e = ERR_ACCESS;
-    }
-    if (e != ERR_OK)
-        err_set(em, "read %s: %s", a->path, err_text(e));
-    else
+    e = statefile_read(&tokens_file, a->path, a, em);
+    if (e == ERR_OK || e == ERR_NOT_FOUND)
         e = users_open(data_dir, &a->users, em);
     if (e != ERR_OK) {
         free(a->at);

@@ -13,13 +13,13 @@
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/rng.h"
+#include "base/statefile.h"
 #include "crypto/hash.h"
 
 /* The file: a line with the version, then one for each user:
  *
  *     firn-users 1
  *     NAME ROLE CHANGED HASH          the time in ms, the hash as text */
-#define HEAD "firn-users 1\n"
 #define FILE_MAX (64u << 10)
 
 #define CHECKS_MAX 4
@@ -75,6 +75,23 @@ static bool is_role(const char *role)
            strcmp(role, "admin") == 0;
 }
 
+static enum err parse_user(char *line, void *arg)
+{
+    struct users *u = arg;
+    struct person *p = &u->at[u->len];
+
+    if (u->len == USERS_MAX ||
+        sscanf(line, "%32s %11s %" SCNu64 " %127s", p->user.name, p->user.role,
+               &p->user.changed_ms, p->hash) != 4 ||
+        !is_user_name(p->user.name) || !is_role(p->user.role))
+        return ERR_CORRUPT;
+    u->len++;
+    return ERR_OK;
+}
+
+static const struct statefile users_file = {
+    .magic = "firn-users", .version = 1, .parse_line = parse_user};
+
 /* [lock] */
 static enum err save_users(struct users *u)
 {
@@ -82,7 +99,7 @@ static enum err save_users(struct users *u)
     enum err e;
 
     buf_init(&text, FILE_MAX);
-    e = buf_printf(&text, HEAD);
+    e = statefile_header(&users_file, &text);
     for (size_t i = 0; i < u->len && e == ERR_OK; i++) {
         const struct person *p = &u->at[i];
 
@@ -93,25 +110,6 @@ static enum err save_users(struct users *u)
         e = buf_save(&text, u->path);
     buf_clear(&text);
     return e;
-}
-
-static enum err read_users(struct users *u, FILE *f)
-{
-    char line[512];
-
-    if (fgets(line, sizeof line, f) == NULL || strcmp(line, HEAD) != 0)
-        return ERR_CORRUPT;
-    while (fgets(line, sizeof line, f) != NULL) {
-        struct person *p = &u->at[u->len];
-
-        if (u->len == USERS_MAX ||
-            sscanf(line, "%32s %11s %" SCNu64 " %127s", p->user.name,
-                   p->user.role, &p->user.changed_ms, p->hash) != 4 ||
-            !is_user_name(p->user.name) || !is_role(p->user.role))
-            return ERR_CORRUPT;
-        u->len++;
-    }
-    return ferror(f) ? ERR_IO : ERR_OK;
 }
 
 bool users_exist(const char *data_dir)
@@ -126,22 +124,14 @@ bool users_exist(const char *data_dir)
 enum err users_open(const char *data_dir, struct users **out, struct errmsg *em)
 {
     struct users *u = calloc(1, sizeof *u);
-    enum err e = ERR_OK;
-    FILE *f;
+    enum err e;
 
     if (u == NULL)
         return ERR_NOMEM;
     pthread_mutex_init(&u->lock, NULL);
     path_of(data_dir, u->path);
-    f = fopen(u->path, "re");
-    if (f != NULL) {
-        e = read_users(u, f);
-        fclose(f);
-    } else if (users_exist(data_dir)) {
-        e = ERR_ACCESS;
-    }
-    if (e != ERR_OK) {
-        err_set(em, "read %s: %s", u->path, err_text(e));
+    e = statefile_read(&users_file, u->path, u, em);
+    if (e != ERR_OK && e != ERR_NOT_FOUND) {
         users_free(u);
         return e;
     }

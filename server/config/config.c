@@ -10,87 +10,23 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "base/units.h"
 #include "crypto/id.h"
 
 #define ENV_PREFIX "FIRN_"
 
 /* ---- a value from text --------------------------------------------------*/
 
-/* A unit: how it is written and how many of the smallest unit it is. */
-struct unit {
-    const char *name;
-    uint64_t factor;
-};
-
-static const struct unit size_units[] = {
-    {"TiB", UINT64_C(1) << 40},
-    {"GiB", 1u << 30},
-    {"MiB", 1u << 20},
-    {"KiB", 1u << 10},
-    {"TB", UINT64_C(1000000000000)},
-    {"GB", 1000000000},
-    {"MB", 1000000},
-    {"kB", 1000},
-    {"B", 1},
-    {"", 1},
-};
-
-static const struct unit duration_units[] = {
-    {"h", 3600000},
-    {"m", 60000},
-    {"s", 1000},
-    {"ms", 1},
-};
-
-#define COUNT(array) (sizeof(array) / sizeof *(array))
-
-/* Digits only: no sign, no space, no overflow. */
-static bool read_digits(const char **text, uint64_t *out)
-{
-    const char *p = *text;
-    uint64_t v = 0;
-
-    for (; *p >= '0' && *p <= '9'; p++) {
-        if (__builtin_mul_overflow(v, (uint64_t)10, &v) ||
-            __builtin_add_overflow(v, (uint64_t)(*p - '0'), &v))
-            return false;
-    }
-    if (p == *text)
-        return false;
-    *text = p;
-    *out = v;
-    return true;
-}
-
-static bool read_with_unit(const char *text, const struct unit *units,
-                           size_t len, uint64_t *out)
-{
-    uint64_t v;
-
-    if (!read_digits(&text, &v))
-        return false;
-    /* Zero is zero in every unit, also in none. */
-    if (v == 0 && *text == '\0') {
-        *out = 0;
-        return true;
-    }
-    for (size_t i = 0; i < len; i++) {
-        if (strcmp(text, units[i].name) == 0)
-            return !__builtin_mul_overflow(v, units[i].factor, out);
-    }
-    return false;
-}
-
 static bool read_number(const struct setting *s, const char *text,
                         uint64_t *out)
 {
     switch (s->type) {
     case SETTING_SIZE:
-        return read_with_unit(text, size_units, COUNT(size_units), out);
+        return units_parse_size(text, out);
     case SETTING_DURATION:
-        return read_with_unit(text, duration_units, COUNT(duration_units), out);
+        return units_parse_ms(text, out);
     default:
-        return read_digits(&text, out) && *text == '\0';
+        return units_parse_count(text, out);
     }
 }
 
@@ -305,32 +241,6 @@ static void value_clear(const struct setting *s, void *field)
 
 /* ---- a value as text ----------------------------------------------------*/
 
-#define VALUE_TEXT_SIZE 32
-
-/* "16MiB", "30s": the shortest exact form. */
-static void format_with_unit(uint64_t v, const struct unit *units, size_t len,
-                             char out[static VALUE_TEXT_SIZE])
-{
-    for (size_t i = 0; i < len; i++) {
-        if (v >= units[i].factor && v % units[i].factor == 0) {
-            snprintf(out, VALUE_TEXT_SIZE, "%" PRIu64 "%s", v / units[i].factor,
-                     units[i].name);
-            return;
-        }
-    }
-    snprintf(out, VALUE_TEXT_SIZE, "%" PRIu64, v);
-}
-
-static void value_format_size(uint64_t bytes, char out[static VALUE_TEXT_SIZE])
-{
-    format_with_unit(bytes, size_units, 4, out);
-}
-
-static void value_format_duration(uint64_t ms, char out[static VALUE_TEXT_SIZE])
-{
-    format_with_unit(ms, duration_units, COUNT(duration_units), out);
-}
-
 static enum err format_choice(const struct setting *s, unsigned at,
                               struct buf *out)
 {
@@ -368,7 +278,7 @@ static enum err format_texts(const struct config_texts *t, struct buf *out)
 static enum err value_format(const struct setting *s, const void *field,
                              struct buf *out)
 {
-    char text[VALUE_TEXT_SIZE];
+    char text[UNITS_TEXT_SIZE];
 
     switch (s->type) {
     case SETTING_BOOL:
@@ -376,10 +286,10 @@ static enum err value_format(const struct setting *s, const void *field,
     case SETTING_INT:
         return buf_printf(out, "%" PRIu64, config_number(s, field));
     case SETTING_SIZE:
-        value_format_size(config_number(s, field), text);
+        units_format_size(config_number(s, field), text);
         return buf_printf(out, "%s", text);
     case SETTING_DURATION:
-        value_format_duration(config_number(s, field), text);
+        units_format_ms(config_number(s, field), text);
         return buf_printf(out, "%s", text);
     case SETTING_CHOICE:
         return format_choice(s, *(const unsigned *)field, out);
@@ -399,7 +309,7 @@ static void allowed_range(const struct setting *s, const char *what,
                           void (*format)(uint64_t, char *), char *out,
                           size_t size)
 {
-    char min[VALUE_TEXT_SIZE], max[VALUE_TEXT_SIZE];
+    char min[UNITS_TEXT_SIZE], max[UNITS_TEXT_SIZE];
 
     format(s->min, min);
     format(s->max, max);
@@ -411,7 +321,7 @@ static void allowed_range(const struct setting *s, const char *what,
 
 static void format_plain(uint64_t v, char *out)
 {
-    snprintf(out, VALUE_TEXT_SIZE, "%" PRIu64, v);
+    snprintf(out, UNITS_TEXT_SIZE, "%" PRIu64, v);
 }
 
 static void allowed_choices(const struct setting *s, char *out, size_t size)
@@ -442,11 +352,11 @@ void config_allowed(const struct setting *s, char *out, size_t size)
         allowed_range(s, "a number", format_plain, out, size);
         break;
     case SETTING_SIZE:
-        allowed_range(s, "a size (as 16MiB)", value_format_size, out, size);
+        allowed_range(s, "a size (as 16MiB)", units_format_size, out, size);
         break;
     case SETTING_DURATION:
         allowed_range(s, "a duration (as 1500ms, 30s, 5m, 1h)",
-                      value_format_duration, out, size);
+                      units_format_ms, out, size);
         break;
     case SETTING_CHOICE:
         allowed_choices(s, out, size);

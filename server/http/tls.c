@@ -13,13 +13,12 @@
 #include <unistd.h>
 
 #include "base/base64.h"
-#include "base/buf.h"
 #include "base/clock.h"
+#include "base/io.h"
 #include "base/log.h"
-#include "base/rng.h"
+#include "crypto/cert.h"
 #include "server/config/config.h"
 
-#define YEARS 20
 #define PEM_MAX (256u * 1024)
 #define CERTS_MAX 10 /* with those of the issuers */
 #define LOOK_MS 1000
@@ -76,53 +75,7 @@ static enum err read_file(const char *path, char **out, struct errmsg *em)
     return access(path, F_OK) == 0 ? ERR_ACCESS : ERR_NOT_FOUND;
 }
 
-static enum err write_file(const char *path, const char *text)
-{
-    struct buf b;
-    enum err e;
-
-    buf_init(&b, PEM_MAX);
-    e = buf_add(&b, text, strlen(text));
-    if (e == ERR_OK)
-        e = buf_save(&b, path);
-    buf_clear(&b);
-    return e;
-}
-
 /* ---- a certificate of our own -------------------------------------------*/
-
-static int fill_cert(gnutls_x509_crt_t crt, gnutls_x509_privkey_t key,
-                     const char *name)
-{
-    uint8_t serial[16];
-    time_t now = time(NULL);
-    int rc = gnutls_x509_crt_set_version(crt, 3);
-
-    rng_bytes(serial, sizeof serial);
-    serial[0] &= 0x7f; /* positive */
-    if (rc == 0)
-        rc = gnutls_x509_crt_set_serial(crt, serial, sizeof serial);
-    /* A clock that was wrong must not make it invalid. */
-    if (rc == 0)
-        rc = gnutls_x509_crt_set_activation_time(crt, 0);
-    if (rc == 0)
-        rc = gnutls_x509_crt_set_expiration_time(
-            crt, now + (time_t)YEARS * 365 * 24 * 3600);
-    if (rc == 0)
-        rc = gnutls_x509_crt_set_dn_by_oid(crt, GNUTLS_OID_X520_COMMON_NAME, 0,
-                                           "firn", 4);
-    if (rc == 0)
-        rc = gnutls_x509_crt_set_subject_alt_name(crt, GNUTLS_SAN_DNSNAME,
-                                                  "firn", 4, GNUTLS_FSAN_SET);
-    if (rc == 0)
-        rc = gnutls_x509_crt_set_subject_alt_name(crt, GNUTLS_SAN_DNSNAME, name,
-                                                  (unsigned)strlen(name),
-                                                  GNUTLS_FSAN_APPEND);
-    if (rc == 0)
-        rc = gnutls_x509_crt_set_key(crt, key);
-    return rc == 0 ? gnutls_x509_crt_sign2(crt, crt, key, GNUTLS_DIG_SHA256, 0)
-                   : rc;
-}
 
 /* As PEM, allocated. */
 static enum err make_own(struct tls_identity *out)
@@ -131,19 +84,12 @@ static enum err make_own(struct tls_identity *out)
     gnutls_x509_crt_t crt = NULL;
     gnutls_datum_t key_pem = {0}, crt_pem = {0};
     char host[HOST_NAME_MAX + 1] = "localhost";
-    int rc = gnutls_x509_privkey_init(&key);
+    int rc;
 
     (void)gethostname(host, sizeof host - 1);
-    if (rc == 0)
-        rc = gnutls_x509_privkey_generate(
-            key, GNUTLS_PK_ECDSA,
-            GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0);
-    if (rc == 0)
-        rc = gnutls_x509_crt_init(&crt);
-    if (rc == 0)
-        rc = fill_cert(crt, key, host);
-    if (rc == 0)
-        rc = gnutls_x509_crt_export2(crt, GNUTLS_X509_FMT_PEM, &crt_pem);
+    if (cert_generate(host, &crt, &key) != ERR_OK)
+        return ERR_INTERNAL;
+    rc = gnutls_x509_crt_export2(crt, GNUTLS_X509_FMT_PEM, &crt_pem);
     if (rc == 0)
         rc = gnutls_x509_privkey_export2(key, GNUTLS_X509_FMT_PEM, &key_pem);
     if (rc == 0) {
@@ -174,9 +120,9 @@ static enum err open_own(const char *data_dir, struct tls_identity *out,
     }
     e = make_own(out);
     if (e == ERR_OK)
-        e = write_file(key, out->key);
+        e = io_save_bytes(key, IO_REPLACE, out->key, strlen(out->key));
     if (e == ERR_OK)
-        e = write_file(cert, out->cert);
+        e = io_save_bytes(cert, IO_REPLACE, out->cert, strlen(out->cert));
     if (e != ERR_OK)
         err_set(em, "make a certificate in %s: %s", data_dir, err_text(e));
     return e;

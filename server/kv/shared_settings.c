@@ -1,13 +1,13 @@
 #include "server/kv/shared_settings.h"
 
-#include <errno.h>
 #include <limits.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define MAGIC "firn-settings 1\n"
+#include "base/statefile.h"
+
 #define FILE_MAX (64u << 10)
 
 /* ---- which may be shared ------------------------------------------------*/
@@ -193,46 +193,42 @@ enum err shared_update(const struct shared_settings *s,
 
 #define PATH_SIZE (PATH_MAX + 16)
 
-static void read_setting(char *line, struct shared_settings *out)
+/* Skips a setting that this version does not accept. */
+static enum err parse_setting(char *line, void *arg)
 {
+    struct shared_settings *out = arg;
     char *value = strchr(line, ' '), *label;
     struct shared_setting *to;
 
     if (value == NULL)
-        return;
+        return ERR_OK;
     *value++ = '\0';
     label = strchr(value, ' ');
     if (label != NULL)
         *label++ = '\0';
     if (shared_check(line, value, NULL) != ERR_OK)
-        return;
+        return ERR_OK;
     to = &out->at[config_find(line)];
     to->rank = 1;
     snprintf(to->value, sizeof to->value, "%s", value);
     snprintf(to->label, sizeof to->label, "%s", label != NULL ? label : "");
+    return ERR_OK;
 }
+
+static const struct statefile settings_file = {
+    .magic = "firn-settings", .version = 1, .parse_line = parse_setting};
 
 enum err shared_read(const char *data_dir, struct shared_settings *out)
 {
-    char path[PATH_SIZE], line[SHARED_KEY_SIZE + SHARED_VALUE_SIZE];
-    enum err e = ERR_OK;
-    FILE *f;
+    char path[PATH_SIZE];
+    enum err e;
 
     memset(out, 0, sizeof *out);
     snprintf(path, sizeof path, "%s/settings", data_dir);
-    f = fopen(path, "re");
-    if (f == NULL) {
-        e = err_from_errno(errno);
-        return e == ERR_NOT_FOUND ? ERR_OK : e;
-    }
-    if (fgets(line, sizeof line, f) == NULL || strcmp(line, MAGIC) != 0)
-        e = ferror(f) ? ERR_IO : ERR_PARSE;
-    while (e == ERR_OK && fgets(line, sizeof line, f) != NULL) {
-        line[strcspn(line, "\n")] = '\0';
-        read_setting(line, out);
-    }
-    fclose(f);
-    return e;
+    e = statefile_read(&settings_file, path, out, NULL);
+    if (e == ERR_CORRUPT || e == ERR_NEWER)
+        return ERR_PARSE;
+    return e == ERR_NOT_FOUND ? ERR_OK : e;
 }
 
 enum err shared_save(const struct shared_settings *s, const char *data_dir)
@@ -243,7 +239,7 @@ enum err shared_save(const struct shared_settings *s, const char *data_dir)
 
     snprintf(path, sizeof path, "%s/settings", data_dir);
     buf_init(&text, FILE_MAX);
-    e = buf_printf(&text, MAGIC);
+    e = statefile_header(&settings_file, &text);
     for (size_t i = 0; i < config_settings_len && e == ERR_OK; i++) {
         const struct shared_setting *it = &s->at[i];
 

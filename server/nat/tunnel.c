@@ -10,10 +10,10 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/socket.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/proxy_env.h"
+#include "crypto/cert.h"
 
 #define CONNECT_MS 4000
 #define ANSWER_MS 4000
@@ -421,44 +421,16 @@ void tunnel_run(struct tunnel_io *t, void (*opened)(bool is_open, void *arg),
 
 /* ---- a certificate --------------------------------------------------------------*/
 
-static int sign_own(gnutls_x509_crt_t crt, gnutls_x509_privkey_t key)
-{
-    static const uint8_t serial = 1;
-    const time_t year_s = 365 * 24 * 3600;
-    int rc = gnutls_x509_crt_set_version(crt, 3);
-
-    if (rc == 0)
-        rc = gnutls_x509_crt_set_serial(crt, &serial, sizeof serial);
-    if (rc == 0)
-        rc = gnutls_x509_crt_set_activation_time(crt, 0);
-    if (rc == 0)
-        rc = gnutls_x509_crt_set_expiration_time(crt, time(NULL) + 20 * year_s);
-    if (rc == 0)
-        rc = gnutls_x509_crt_set_dn_by_oid(crt, GNUTLS_OID_X520_COMMON_NAME, 0,
-                                           "firn", 4);
-    if (rc == 0)
-        rc = gnutls_x509_crt_set_key(crt, key);
-    return rc == 0 ? gnutls_x509_crt_sign2(crt, crt, key, GNUTLS_DIG_SHA256, 0)
-                   : rc;
-}
-
 gnutls_certificate_credentials_t tunnel_identity(void)
 {
     gnutls_certificate_credentials_t out = NULL;
     gnutls_x509_privkey_t key = NULL;
     gnutls_x509_crt_t crt = NULL;
-    int rc = gnutls_x509_privkey_init(&key);
+    int rc;
 
-    if (rc == 0)
-        rc = gnutls_x509_privkey_generate(
-            key, GNUTLS_PK_ECDSA,
-            GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0);
-    if (rc == 0)
-        rc = gnutls_x509_crt_init(&crt);
-    if (rc == 0)
-        rc = sign_own(crt, key);
-    if (rc == 0)
-        rc = gnutls_certificate_allocate_credentials(&out);
+    if (cert_generate(NULL, &crt, &key) != ERR_OK)
+        return NULL;
+    rc = gnutls_certificate_allocate_credentials(&out);
     if (rc == 0)
         rc = gnutls_certificate_set_x509_key(out, &crt, 1, key);
     if (rc != 0 && out != NULL) {

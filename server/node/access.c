@@ -3,7 +3,6 @@
  *
  * Requests of iroh's protocols carry nothing but a hash or the id of a document, so a
  * ticket opens what it names to all who know that, until it ends. */
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +13,7 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/statefile.h"
 #include "base/workers.h"
 #include "documents/documents.h"
 #include "peers/peers.h"
@@ -25,8 +25,6 @@
 #include "store/store.h"
 #include "transfers/transfers.h"
 
-#define MAGIC "firn-access"
-#define VERSION 1u
 #define FILE_MAX (4u << 20)
 
 /* A longer list of children is not kept in memory: 32 MiB. */
@@ -45,6 +43,11 @@
  *     peers closed | nobody             ACCESS_CLOSED; an empty list
  *     node ID                           any number of them: only these
  *     ticket blob|list|doc ID MADE EXPIRES */
+
+static enum err parse_line(char *line, void *arg);
+
+static const struct statefile access_file = {
+    .magic = "firn-access", .version = 1, .parse_line = parse_line};
 
 static const char *const kinds[] = {"blob", "list", "doc"};
 
@@ -85,7 +88,7 @@ static enum err save(const struct node *n)
 
     path_of(n, path);
     buf_init(&text, FILE_MAX);
-    e = buf_printf(&text, "%s %u\n", MAGIC, VERSION);
+    e = statefile_header(&access_file, &text);
     if (e == ERR_OK && !a->is_from_setting)
         e = put_nodes(a, &text);
     for (size_t i = 0; i < a->tickets_len && e == ERR_OK; i++) {
@@ -664,11 +667,11 @@ static enum err read_ticket(struct node_access *a, const char *text)
     return put_ticket(a, &t);
 }
 
-static enum err read_line(struct node_access *a, char *line)
+static enum err parse_line(char *line, void *arg)
 {
+    struct node_access *a = arg;
     char *value = line + strcspn(line, " ");
 
-    line[strcspn(line, "\n")] = '\0';
     if (*value == ' ')
         *value++ = '\0';
     if (strcmp(line, "node") == 0)
@@ -682,22 +685,6 @@ static enum err read_line(struct node_access *a, char *line)
               : strcmp(value, "nobody") == 0 ? ACCESS_LIST
                                              : ACCESS_MEMBERS;
     return ERR_OK;
-}
-
-static enum err read_file(struct node_access *a, FILE *f)
-{
-    char line[256];
-    unsigned version = 0;
-    enum err e = ERR_OK;
-
-    if (fgets(line, sizeof line, f) == NULL ||
-        sscanf(line, MAGIC " %u", &version) != 1)
-        return ERR_CORRUPT;
-    if (version > VERSION)
-        return ERR_NEWER;
-    while (e == ERR_OK && fgets(line, sizeof line, f) != NULL)
-        e = read_line(a, line);
-    return e == ERR_OK && ferror(f) ? ERR_IO : e;
 }
 
 /* "anyone", "members", or ids. */
@@ -723,22 +710,13 @@ enum err node_access_open(struct node *n, struct errmsg *em)
 {
     char path[PATH_MAX + 16];
     enum err e = timer_new(n->loop, on_expiry, n, &n->access.expiry);
-    FILE *f;
 
     if (e != ERR_OK)
         return e;
     path_of(n, path);
-    f = fopen(path, "re");
-    if (f != NULL) {
-        e = read_file(&n->access, f);
-        fclose(f);
-    } else if (errno != ENOENT) {
-        e = err_from_errno(errno);
-    }
-    if (e != ERR_OK) {
-        err_set(em, "read %s: %s", path, err_text(e));
+    e = statefile_read(&access_file, path, &n->access, em);
+    if (e != ERR_OK && e != ERR_NOT_FOUND)
         return e;
-    }
     drop_expired(&n->access);
     schedule_expiry(&n->access);
     for (size_t i = 0; i < n->access.tickets_len; i++)

@@ -2,22 +2,21 @@
 #include "server/node/limits.h"
 
 #include <assert.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/statefile.h"
 #include "server/node/node.h"
 #include "transfers/transfers.h"
 
-#define MAGIC "firn-limits"
-#define VERSION 1u
-#define MAX_BYTES 16384
+static enum err parse_line(char *line, void *arg);
+
+static const struct statefile limits_file = {
+    .magic = "firn-limits", .version = 1, .parse_line = parse_line};
 
 /* ---- the state as text --------------------------------------------------*/
 
@@ -40,7 +39,7 @@ static enum err put_entry(struct buf *out, const struct schedule_entry *e)
 enum err limits_format(const struct saved_limits *s, struct buf *out)
 {
     const struct limits_config *l = &s->limits;
-    enum err e = buf_printf(out, "%s %u\n", MAGIC, VERSION);
+    enum err e = statefile_header(&limits_file, out);
 
     if (e == ERR_OK)
         e = put_pair(out, "total", l->total, s->inherited.total);
@@ -122,19 +121,11 @@ static bool read_line(const char *name, const char *rest,
     return true;
 }
 
-static enum err read_head(const char *line, struct errmsg *em)
+static enum err parse_line(char *line, void *arg)
 {
-    unsigned version;
-    char rest;
+    const char *name = strsep(&line, " ");
 
-    if (sscanf(line, MAGIC " %u %c", &version, &rest) != 1) {
-        err_set(em, "line 1: not a file of limits");
-        return ERR_PARSE;
-    }
-    if (version <= VERSION)
-        return ERR_OK;
-    err_set(em, "it is of version %u, this program knows %u", version, VERSION);
-    return ERR_NEWER;
+    return line != NULL && read_line(name, line, arg) ? ERR_OK : ERR_CORRUPT;
 }
 
 static void inherit_all(struct limits_inherited *out)
@@ -144,59 +135,17 @@ static void inherit_all(struct limits_inherited *out)
     out->is_local_exempt = true;
 }
 
-enum err limits_parse(const char *text, struct saved_limits *out,
-                      struct errmsg *em)
-{
-    struct saved_limits s = {.limits = out->limits};
-
-    inherit_all(&s.inherited);
-    if (*text == '\0')
-        return read_head(text, em);
-    for (unsigned n = 1; *text != '\0'; n++) {
-        size_t len = strcspn(text, "\n");
-        char line[160], *rest;
-        enum err e = ERR_OK;
-
-        snprintf(line, sizeof line, "%.*s", (int)(len < 159 ? len : 159), text);
-        text += len + (text[len] == '\n');
-        rest = line + strcspn(line, " ");
-        if (n == 1) {
-            e = read_head(line, em);
-        } else {
-            if (*rest == ' ')
-                *rest = '\0';
-            if (len > 159 || rest == line + len ||
-                !read_line(line, rest + 1, &s)) {
-                err_set(em, "line %u cannot be read", n);
-                e = ERR_PARSE;
-            }
-        }
-        if (e != ERR_OK)
-            return e;
-    }
-    *out = s;
-    return ERR_OK;
-}
-
-/* ---- the file -----------------------------------------------------------*/
-
 enum err limits_read(const char *path, struct saved_limits *out,
                      struct errmsg *em)
 {
-    char text[MAX_BYTES + 1];
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t len;
+    struct saved_limits s = {.limits = out->limits};
+    enum err e;
 
-    if (fd < 0)
-        return err_from_errno(errno);
-    len = read(fd, text, sizeof text);
-    close(fd);
-    if (len < 0)
-        return err_from_errno(errno);
-    if (len == (ssize_t)sizeof text || memchr(text, '\0', (size_t)len) != NULL)
-        return ERR_PARSE;
-    text[len] = '\0';
-    return limits_parse(text, out, em);
+    inherit_all(&s.inherited);
+    e = statefile_read(&limits_file, path, &s, em);
+    if (e == ERR_OK)
+        *out = s;
+    return e == ERR_CORRUPT ? ERR_PARSE : e;
 }
 
 /* ---- the limits in force ------------------------------------------------*/
@@ -365,9 +314,7 @@ enum err node_limits_open(struct node *n, struct errmsg *em)
         apply_limits(n, &s);
         return ERR_OK;
     }
-    if (em->text[0] == '\0')
-        err_set(em, "%s", err_text(e));
-    err_wrap(em, "read %s (remove it to start with the settings)", path);
+    err_wrap(em, "load the saved limits (remove the file to use the settings)");
     return e;
 }
 

@@ -41,14 +41,8 @@ struct saved_limits {
 ERR_RESULT enum err limits_format(const struct saved_limits *s,
                                   struct buf *out);
 
-/* Inherited limits keep the value that they have in `out`.
- *   ERR_PARSE  `em` says where
- *   ERR_NEWER  made by a later version */
-ERR_RESULT enum err limits_parse(const char *text, struct saved_limits *out,
-                                 struct errmsg *em);
-
-/* ERR_NOT_FOUND: there is no such file. ERR_IO, ERR_ACCESS, ERR_TOO_LARGE and
- * those of limits_parse(). */
+/* Inherited limits keep the value that they have in `out`. Errors are those of
+ * statefile_read(), except that a malformed file gives ERR_PARSE. */
 ERR_RESULT enum err limits_read(const char *path, struct saved_limits *out,
                                 struct errmsg *em);
 

@@ -19,6 +19,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
+#include "base/statefile.h"
 #include "base/text.h"
 #include "documents/documents.h"
 #include "peers/peers.h"
@@ -131,8 +132,9 @@ static enum err take_founder(struct join_cluster *c, const char *text)
     return members_new(&id, &founder, &c->members);
 }
 
-static enum err take_line(struct join_cluster *c, char *line)
+static enum err parse_line(char *line, void *arg)
 {
+    struct join_cluster *c = arg;
     char *value = strchr(line, ' ');
 
     if (value == NULL)
@@ -152,60 +154,32 @@ static enum err take_line(struct join_cluster *c, char *line)
     return ERR_OK;
 }
 
-static enum err read_file(FILE *f, struct join_cluster *c)
-{
-    char *line = NULL;
-    size_t cap = 0;
-    ssize_t len = getline(&line, &cap, f);
-    unsigned version = 0;
-    enum err e = ERR_OK;
-
-    if (len < 0 || sscanf(line, MAGIC " %u", &version) != 1)
-        e = ERR_CORRUPT;
-    else if (version > FEATURE_LEVEL_MAX)
-        e = ERR_NEWER;
-    while (e == ERR_OK && (len = getline(&line, &cap, f)) > 0) {
-        if (line[len - 1] != '\n') {
-            e = ERR_CORRUPT;
-            break;
-        }
-        line[len - 1] = '\0';
-        e = take_line(c, line);
-    }
-    if (line != NULL)
-        explicit_bzero(line, cap);
-    free(line);
-    if (e == ERR_OK && ferror(f))
-        e = ERR_IO;
-    return e == ERR_OK && c->members == NULL ? ERR_CORRUPT : e;
-}
+static const struct statefile cluster_file = {
+    .magic = MAGIC,
+    .version = FEATURE_LEVEL_MAX,
+    .parse_line = parse_line,
+    .needs_final_newline = true,
+};
 
 static enum err load(struct node *n, struct errmsg *em)
 {
+    struct join_cluster *c = calloc(1, sizeof *c);
     char path[PATH_MAX + 16];
-    struct join_cluster *c;
     enum err e;
-    FILE *f;
 
+    if (c == NULL)
+        return ERR_NOMEM;
     path_of(n, path);
-    f = fopen(path, "re");
-    if (f == NULL && errno == ENOENT)
-        return ERR_OK;
-    if (f == NULL) {
-        e = err_from_errno(errno);
+    e = statefile_read(&cluster_file, path, c, em);
+    if (e == ERR_OK && c->members == NULL) {
+        e = ERR_CORRUPT;
         err_set(em, "read %s: %s", path, err_text(e));
-        return e;
     }
-    c = calloc(1, sizeof *c);
-    e = c == NULL ? ERR_NOMEM : read_file(f, c);
-    fclose(f);
-    if (e != ERR_OK) {
-        err_set(em, "read %s: %s", path, err_text(e));
+    if (e == ERR_OK)
+        n->cluster.now = c;
+    else
         free_cluster(c);
-        return e;
-    }
-    n->cluster.now = c;
-    return ERR_OK;
+    return e == ERR_NOT_FOUND ? ERR_OK : e;
 }
 
 /* ---- what others need ---------------------------------------------------*/

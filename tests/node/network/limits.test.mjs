@@ -139,7 +139,7 @@ test('changes at the same time are all kept', async (t) => {
 test('a damaged file of limits is not taken for none', async (t) => {
   const dir = tempDir(t);
   writeFileSync(join(dir, 'limits'), 'firn-limits 1\ntotal x y\n');
-  await assert.rejects(Firnd.start(t, { dir }), /line 2 cannot be read/);
+  await assert.rejects(Firnd.start(t, { dir }), /limits: .* damaged in line 2/);
 });
 
 test('the settings tell the ceilings in force, and where they come from',

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/io.h"
 #include "test.h"
 
 static void fill(struct saved_limits *s)
@@ -17,6 +18,16 @@ static void fill(struct saved_limits *s)
         s->schedule.at[i] = (struct schedule_entry){
             .days = 1 + i % 127, .from_min = 1439, .to_min = 1440};
     s->schedule.len = SCHEDULE_MAX;
+}
+
+static enum err read_text(const char *text, struct saved_limits *out,
+                          struct errmsg *em)
+{
+    char path[600];
+
+    snprintf(path, sizeof path, "%s/limits", test_dir());
+    CHECK_OK(io_save_bytes(path, IO_EXPORT, text, strlen(text)));
+    return limits_read(path, out, em);
 }
 
 #define CHECK_SAME(field)                                                      \
@@ -51,7 +62,7 @@ TEST(limits_file, lines_that_are_missing_change_nothing)
 {
     struct saved_limits got = {.limits.total = {7, 8}};
 
-    CHECK_OK(limits_parse("firn-limits 1\nlow 1 2\n", &got, NULL));
+    CHECK_OK(read_text("firn-limits 1\nlow 1 2\n", &got, NULL));
     CHECK_EQ_U64(got.limits.total[LIMIT_DOWN], 8);
     CHECK_EQ_U64(got.limits.per_priority[PRIORITY_LOW][LIMIT_DOWN], 2);
 }
@@ -60,7 +71,7 @@ TEST(limits_file, inherited_limits_keep_the_values_of_the_settings)
 {
     struct saved_limits got = {.limits.total = {7, 8}};
 
-    CHECK_OK(limits_parse("firn-limits 1\ntotal +1 0\n", &got, NULL));
+    CHECK_OK(read_text("firn-limits 1\ntotal +1 0\n", &got, NULL));
     CHECK_EQ_U64(got.limits.total[LIMIT_UP], 7);
     CHECK_EQ_U64(got.limits.total[LIMIT_DOWN], 0);
     CHECK(got.inherited.total[LIMIT_UP] && !got.inherited.total[LIMIT_DOWN]);
@@ -90,8 +101,8 @@ TEST(limits_file, damage_is_told_and_changes_nothing)
         struct saved_limits got = {.limits.total = {7, 8}};
         struct errmsg em = {0};
 
-        CHECK_ERR(limits_parse(bad[i], &got, &em), ERR_PARSE);
-        CHECK(strncmp(em.text, "line ", 5) == 0);
+        CHECK_ERR(read_text(bad[i], &got, &em), ERR_PARSE);
+        CHECK(strstr(em.text, " in line ") != NULL);
         CHECK_EQ_U64(got.limits.total[LIMIT_UP], 7);
     }
     buf_init(&many, 1 << 20);
@@ -99,9 +110,9 @@ TEST(limits_file, damage_is_told_and_changes_nothing)
     for (size_t i = 0; i <= SCHEDULE_MAX; i++)
         CHECK_OK(buf_printf(&many, "schedule 1 0 60 1 2\n"));
     CHECK_OK(buf_add_u8(&many, 0));
-    CHECK_ERR(limits_parse((char *)many.ptr, &(struct saved_limits){0}, NULL),
+    CHECK_ERR(read_text((char *)many.ptr, &(struct saved_limits){0}, NULL),
               ERR_PARSE);
     buf_clear(&many);
-    CHECK_ERR(limits_parse("firn-limits 2\n", &(struct saved_limits){0}, NULL),
+    CHECK_ERR(read_text("firn-limits 2\n", &(struct saved_limits){0}, NULL),
               ERR_NEWER);
 }
