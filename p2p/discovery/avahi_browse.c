@@ -444,7 +444,7 @@ struct instance {
     AvahiServiceResolver *resolver;
     uint64_t retry_ms; /* no resolver before */
     struct backoff backoff;
-    bool is_counted;   /* as one that found no free resolver */
+    bool is_counted; /* as one that found no free resolver */
     bool has_addr;
     struct addr addr;        /* where the entry leads to */
     struct txt txt;          /* has_id: it was resolved */

@@ -44,7 +44,7 @@ struct contents {
     struct list missing;   /* struct content_want: no node is asked */
     struct list transfers; /* struct content_want: large ones */
     size_t transfers_len;
-    uint64_t next_ms;  /* loop's time: ask a random neighbour again */
+    uint64_t next_ms; /* loop's time: ask a random neighbour again */
     struct backoff backoff;
     bool is_unsure;    /* more may be missing than are listed */
     struct list waits; /* struct content_wait: callers, in no order */

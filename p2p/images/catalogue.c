@@ -306,13 +306,10 @@ static void end_reading(struct catalogue *c, enum err e)
         c->known = c->changes;
     c->is_whole = false;
     /* A value that came while its entry was read was not seen. */
-    if (c->has_missing && !timer_is_active(c->timer)) {
-        timer_start(c->timer, c->pause_ms);
-        c->pause_ms =
-            c->pause_ms < PAUSE_MAX_MS ? 2 * c->pause_ms : PAUSE_MAX_MS;
-    }
+    if (c->has_missing && !timer_is_active(c->timer))
+        timer_start(c->timer, backoff_fail(&c->backoff, 0));
     if (!c->has_missing)
-        c->pause_ms = PAUSE_MIN_MS;
+        backoff_reset(&c->backoff);
     c->has_missing = false;
     tell_changed(c);
     answer_waits(c, ERR_OK);
@@ -1250,7 +1247,7 @@ enum err catalogue_new(const struct catalogue_config *cfg,
     }
     c->cfg = *cfg;
     docs_default_author(cfg->docs, &c->author);
-    c->pause_ms = PAUSE_MIN_MS;
+    backoff_init(&c->backoff, PAUSE_MIN_MS, PAUSE_MAX_MS);
     map_init(&c->by_key, HASH_SIZE, SIZE_MAX);
     map_init(&c->agreed, HASH_SIZE, SIZE_MAX);
     list_init(&c->queue);

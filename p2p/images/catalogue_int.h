@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/buf.h"
+#include "base/clock.h"
 #include "base/list.h"
 #include "base/loop.h"
 #include "base/map.h"
@@ -94,7 +95,7 @@ struct catalogue {
     bool is_changing;
     bool has_missing; /* values, in what was read since the last end */
     struct timer *timer;
-    uint64_t pause_ms;
+    struct backoff backoff;
     bool is_closing;
     size_t alive; /* calls to documents */
     struct defer defer;

@@ -143,7 +143,7 @@ static enum err write_part(int fd, uint64_t offset, const struct iovec *from,
 }
 
 static enum err write_vectors(int fd, uint64_t offset, const struct iovec *iov,
-                          size_t len)
+                              size_t len)
 {
     enum err e = ERR_OK;
 
@@ -248,7 +248,7 @@ enum err blob_write_parents(struct blob *b, uint64_t first_index,
     if (e != ERR_OK || parents == 0)
         return e;
     e = io_write_at(fd, bytes, parents * TREE_PARENT,
-                       first_index * TREE_PARENT);
+                    first_index * TREE_PARENT);
     store_note_write(b->store, e, false);
     return e;
 }

@@ -37,7 +37,7 @@ static enum err write_values(struct values *v)
     if (v->fd < 0)
         return err_from_errno(errno);
     e = io_write_at(v->fd, v->at, v->len * sizeof *v->at,
-                       v->in_file * sizeof *v->at);
+                    v->in_file * sizeof *v->at);
     if (e != ERR_OK)
         return e;
     v->in_file += v->len;

@@ -355,8 +355,8 @@ void config_allowed(const struct setting *s, char *out, size_t size)
         allowed_range(s, "a size (as 16MiB)", units_format_size, out, size);
         break;
     case SETTING_DURATION:
-        allowed_range(s, "a duration (as 1500ms, 30s, 5m, 1h)",
-                      units_format_ms, out, size);
+        allowed_range(s, "a duration (as 1500ms, 30s, 5m, 1h)", units_format_ms,
+                      out, size);
         break;
     case SETTING_CHOICE:
         allowed_choices(s, out, size);

@@ -21,7 +21,7 @@ struct damaged {
     struct hash hash;
     uint64_t transfer; /* the last one; 0: none yet */
     uint64_t next_ms;  /* no other transfer before; monotonic clock */
-    uint64_t pause_ms;
+    struct backoff backoff;
     size_t peers;  /* connected at the last check */
     bool is_asked; /* the store is looking at it */
 };
@@ -48,9 +48,7 @@ static void start_transfer(struct damaged *d)
     else
         log_warn(LOG_STORE, "blob %s: damaged, cannot be fetched again: %s",
                  name, err_text(e));
-    d->next_ms = clock_mono_ms() + d->pause_ms;
-    d->pause_ms =
-        d->pause_ms * 2 < PAUSE_MAX_MS ? d->pause_ms * 2 : PAUSE_MAX_MS;
+    d->next_ms = clock_mono_ms() + backoff_fail(&d->backoff, 0);
 }
 
 /* It may have been repaired or deleted since. */
@@ -133,7 +131,7 @@ static void on_lost(const struct hash *h, void *arg)
         return;
     d->owner = n;
     d->hash = *h;
-    d->pause_ms = PAUSE_FIRST_MS;
+    backoff_init(&d->backoff, PAUSE_FIRST_MS, PAUSE_MAX_MS);
     list_push_back(&n->mend.blobs, &d->node);
     n->mend.len++;
     timer_start(n->mend.timer, 0);
