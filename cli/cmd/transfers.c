@@ -10,10 +10,12 @@
 #include "cli/cmd/transfers.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
-#include "cli/util/files.h"
+#include "cli/util/human.h"
 #include "cli/util/opts.h"
+#include "cli/util/output.h"
 #include "cli/util/progress.h"
 #include "cli/util/table.h"
+#include "cli/util/when.h"
 
 /* ---- a transfer from its JSON ---- */
 
@@ -130,7 +132,7 @@ struct transfer_watch {
     bool is_over;
     struct errmsg *em; /* of the request that runs */
     uint64_t seen_ms;  /* when the node last said something */
-    uint32_t wait_ms;  /* before the next attempt */
+    struct backoff backoff;
 };
 
 /* A reader at the other end of a pipe wants the line now. */
@@ -169,7 +171,7 @@ static enum err on_bytes(void *arg, const void *bytes, size_t len)
     enum err e;
 
     w->seen_ms = clock_mono_ms();
-    w->wait_ms = WAIT_FIRST_MS;
+    backoff_reset(&w->backoff);
     e = sse_feed(&w->sse, bytes, len, on_event, w);
     /* The node ends the stream as well; this end does not wait for it. */
     return e == ERR_OK && w->is_over ? ERR_CLOSED : e;
@@ -223,7 +225,8 @@ static bool may_retry(const struct transfer_watch *w, enum err e)
 
 static void wait_a_little(struct transfer_watch *w)
 {
-    uint32_t ms = w->wait_ms > w->sse.retry_ms ? w->wait_ms : w->sse.retry_ms;
+    uint32_t wait_ms = (uint32_t)backoff_fail(&w->backoff, 0);
+    uint32_t ms = wait_ms > w->sse.retry_ms ? wait_ms : w->sse.retry_ms;
     struct timespec ts;
 
     if (ms > WAIT_MAX_MS)
@@ -231,7 +234,6 @@ static void wait_a_little(struct transfer_watch *w)
     ts = (struct timespec){ms / 1000, (long)(ms % 1000) * 1000000};
     /* Ctrl-C cuts the wait short, which is wanted. */
     nanosleep(&ts, NULL);
-    w->wait_ms = w->wait_ms * 2 < WAIT_MAX_MS ? w->wait_ms * 2 : WAIT_MAX_MS;
 }
 
 static enum err listen_to_end(struct cli *c, struct transfer_watch *w,
@@ -257,10 +259,10 @@ static enum err listen_to_end(struct cli *c, struct transfer_watch *w,
 enum err follow_transfer(struct cli *c, const struct follow *what,
                          json_t **last, struct errmsg *em)
 {
-    struct transfer_watch w = {
-        .what = what, .seen_ms = clock_mono_ms(), .wait_ms = WAIT_FIRST_MS};
+    struct transfer_watch w = {.what = what, .seen_ms = clock_mono_ms()};
     enum err e;
 
+    backoff_init(&w.backoff, WAIT_FIRST_MS, WAIT_MAX_MS);
     sse_init(&w.sse);
     progress_start(&w.bar, cli_shows_progress(c), what->label, 0,
                    PROGRESS_UNKNOWN, clock_mono_ms());
@@ -396,7 +398,8 @@ static enum err on_transfer(const json_t *v, void *arg)
     return ferror(stdout) ? ERR_IO : ERR_OK;
 }
 
-enum err cmd_transfers(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_transfers(struct cli *c, const struct opts *o,
+                              struct errmsg *em)
 {
     struct transfer_listing l = {.c = c, .is_tty = term_is_tty(stdout)};
     enum err e;
@@ -423,7 +426,8 @@ static enum err cancel_one(struct cli *c, const struct opts *o, const char *id,
     return thing_call(c, &t, NULL, NULL, em);
 }
 
-enum err cmd_cancel(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_cancel(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     return cli_each(c, o, 0, "cancel", cancel_one);
 }
@@ -448,7 +452,8 @@ static enum err pause_one(struct cli *c, const struct opts *o, const char *id,
     return patch(c, id, "state", "paused", em);
 }
 
-enum err cmd_pause(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_pause(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
 {
     return cli_each(c, o, 0, "pause", pause_one);
 }
@@ -459,12 +464,14 @@ static enum err resume_one(struct cli *c, const struct opts *o, const char *id,
     return patch(c, id, "state", "running", em);
 }
 
-enum err cmd_resume(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_resume(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     return cli_each(c, o, 0, "resume", resume_one);
 }
 
-enum err cmd_priority(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_priority(struct cli *c, const struct opts *o,
+                             struct errmsg *em)
 {
     enum err e = patch(c, opts_arg(o, 0), "priority", opts_arg(o, 1), em);
 
@@ -494,7 +501,8 @@ static enum err watch_one(struct cli *c, const char *id, struct errmsg *em)
     return e;
 }
 
-enum err cmd_watch(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_watch(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
 {
     const char *id = opts_arg(o, 0);
     const struct events_filter all = {0};
@@ -503,3 +511,73 @@ enum err cmd_watch(struct cli *c, const struct opts *o, struct errmsg *em)
     return cli_result(e, em, "watch%s%s", id != NULL ? " " : "",
                       id != NULL ? id : "");
 }
+
+/* ---- options and help ---- */
+
+const struct cmd transfers_commands[] = {
+    {.name = "transfers",
+     .synopsis = "",
+     .summary = "list downloads from other nodes",
+     .help =
+         "List running, waiting and finished transfers.\n"
+         "\n"
+         "In a pipe, the tab-separated fields are id, state, bytes done, size\n"
+         "(empty if unknown), hash, error, priority, bytes per second,\n"
+         "position in the queue, attempts and time of the next attempt.",
+     .exec = cmd_transfers},
+    {.name = "watch",
+     .synopsis = "[TRANSFER]",
+     .summary = "follow a download, or print all events",
+     .help =
+         "With TRANSFER, show the progress of that transfer until it ends;\n"
+         "the exit code reflects its result. Without TRANSFER, print each\n"
+         "event of the node until interrupted.\n"
+         "\n"
+         "With --json, each line is the transfer object or, without TRANSFER,\n"
+         "{\"event\":...,\"id\":...,\"data\":...}.",
+     .max_args = 1,
+     .complete = OPT_TRANSFERS,
+     .exec = cmd_watch},
+    {.name = "cancel",
+     .synopsis = "TRANSFER...",
+     .summary = "cancel downloads",
+     .help =
+         "Cancel each transfer. The node keeps the data that it has already\n"
+         "verified.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_TRANSFERS,
+     .exec = cmd_cancel},
+    {.name = "pause",
+     .synopsis = "TRANSFER...",
+     .summary = "pause downloads",
+     .help =
+         "Pause each transfer, so that the next one in the queue can start.\n"
+         "The node keeps the data that it has already verified. A transfer\n"
+         "stays paused across a restart of the node.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_TRANSFERS,
+     .exec = cmd_pause},
+    {.name = "resume",
+     .synopsis = "TRANSFER...",
+     .summary = "resume paused downloads",
+     .help = "Return each transfer to its previous position in the queue. A\n"
+             "transfer that is waiting to retry does so immediately.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_TRANSFERS,
+     .exec = cmd_resume},
+    {.name = "priority",
+     .synopsis = "TRANSFER LEVEL",
+     .summary = "change the priority of a download",
+     .help =
+         "LEVEL is low, normal, high or critical. Waiting transfers with a\n"
+         "higher priority start first, but do not interrupt running\n"
+         "transfers.",
+     .min_args = 2,
+     .max_args = 2,
+     .complete = OPT_TRANSFERS,
+     .exec = cmd_priority},
+    {0},
+};

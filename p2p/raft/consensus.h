@@ -3,7 +3,7 @@
  *     consensus_new -> consensus_enter -> writes and reads at any member
  *     -> consensus_close -> consensus_free
  *
- * A process of its own runs Raft (engine.h). Members send the messages of Raft, and what
+ * A process of its own runs Raft (process.h). Members send the messages of Raft, and what
  * only the leader can do, by `/firn/raft/1`: docs/protocol.md, "Consensus".
  *
  * A write is done when most voters have it on disk. While the leader changes, writes and
@@ -21,8 +21,8 @@
 #include "crypto/id.h"
 #include "crypto/node_addr.h"
 #include "quic/endpoint.h"
-#include "raft/engine.h"
 #include "raft/kv.h"
+#include "raft/process.h"
 #include "raft/voters.h"
 
 struct conn;
@@ -45,13 +45,13 @@ struct consensus_config {
     struct loop *loop; /* borrowed */
     struct node_id self;
     const char *dir; /* of its own; need not exist */
-    /* The program to run, which calls engine_run() with the descriptor that it gets as the
+    /* The program to run, which calls process_run() with the descriptor that it gets as the
      * last argument. NULL: a fork of this process does; only for tests without threads. */
     const char *program;
     struct consensus_members members;
     struct voters_config voters;
     /* Keys have changed. `c` is borrowed. */
-    void (*changed)(const struct engine_change *c, struct slice key,
+    void (*changed)(const struct consensus_change *c, struct slice key,
                     struct slice value, void *arg);
     void *arg;
 };
@@ -84,7 +84,7 @@ void consensus_leave(struct consensus *c, const struct node_id *id,
                      consensus_left_fn *done, void *arg);
 
 /* The majority of voters is gone for good: go on with what this member has.
- *   ERR_NOT_FOUND  this node is in no cluster
+ *   ERR_UNSUPPORTED  this node is in no cluster
  *   ERR_EXISTS     the cluster has a leader
  *   ERR_IO         Raft cannot run on this node */
 ERR_RESULT enum err consensus_recover(struct consensus *c, struct errmsg *em);
@@ -116,7 +116,7 @@ struct consensus_beats {
 
 struct consensus_info {
     enum consensus_state state;
-    /* What a write would meet now: ERR_OK, ERR_UNREACHABLE, ERR_NO_SPACE or ERR_NOT_FOUND. A
+    /* What a write would meet now: ERR_OK, ERR_UNREACHABLE, ERR_NO_SPACE or ERR_UNSUPPORTED. A
      * node whose process has failed forwards writes, so this may be ERR_OK there too. */
     enum err write;
     const char *why; /* "" or a sentence without its full stop; borrowed */
@@ -124,24 +124,27 @@ struct consensus_info {
     struct node_id leader;
     uint64_t term;
     uint64_t revision; /* of the last change that has come here */
-    const struct engine_server *servers; /* borrowed */
+    const struct consensus_server *servers; /* borrowed */
     size_t servers_len;
     struct consensus_beats beats; /* while this node led */
 };
 void consensus_get_info(const struct consensus *c, struct consensus_info *out);
 /* Did this member say something in the last two seconds? */
-bool consensus_hears(const struct consensus *c, const struct node_id *id);
+bool consensus_is_responsive(const struct consensus *c,
+                             const struct node_id *id);
 
 /* ---- keys -----------------------------------------------------------------*/
 
-/* ERR_OK: see result.
- *   ERR_UNREACHABLE  no leader in time: nothing was done
- *   ERR_TIMEOUT      a write may have been done, or may still be
- *   ERR_LIMIT        too many at a time
- *   ERR_NO_SPACE     on the disks of most voters
- *   ERR_NOT_FOUND    this node is in no such cluster
- *   ERR_CLOSED, ERR_NOMEM */
-typedef void consensus_done_fn(enum err e, const struct engine_result *result,
+/* `e` is the status of struct kv_result if the leader has processed the call, and otherwise:
+ *   ERR_UNREACHABLE  no leader was reached in time; nothing was done
+ *   ERR_TIMEOUT      the write may have been applied, or may still be applied
+ *   ERR_LIMIT        too many calls are pending
+ *   ERR_NO_SPACE     the disks of most voters are full
+ *   ERR_UNSUPPORTED  this node is not in a cluster with a member list
+ *   ERR_CLOSED, ERR_NOMEM
+ * A read of a missing key succeeds with no entries. */
+typedef void consensus_done_fn(enum err e,
+                               const struct consensus_result *result,
                                struct slice entries, void *arg);
 
 /* Carry out a command of kv.h; its session and numbers are filled in here. */
@@ -149,7 +152,7 @@ void consensus_write(struct consensus *c, const struct kv_command *command,
                      uint64_t timeout_ms, consensus_done_fn *done, void *arg);
 
 /* Read one key, or a list after `after`; key_len and after_len are filled in. */
-void consensus_read(struct consensus *c, const struct engine_read *r,
+void consensus_read(struct consensus *c, const struct consensus_query *r,
                     struct slice key, struct slice after, uint64_t timeout_ms,
                     consensus_done_fn *done, void *arg);
 
