@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/units.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
@@ -53,32 +54,12 @@ static enum err read_time(const struct opts *o, uint64_t *seconds,
                           struct errmsg *em)
 {
     const char *text = opts_value(o, "expires");
-    unsigned number;
-    char unit = 's', rest;
-    int n;
 
-    if (text == NULL)
+    if (text == NULL ||
+        (units_parse_seconds(text, seconds) && *seconds <= EXPIRES_MAX_S))
         return ERR_OK;
-    n = sscanf(text, "%9u%c%c", &number, &unit, &rest);
-    *seconds = number;
-    switch (n > 2 || n < 1 || number == 0 ? '\0' : unit) {
-    case 'd':
-        *seconds *= 24;
-        /* fall through */
-    case 'h':
-        *seconds *= 60;
-        /* fall through */
-    case 'm':
-        *seconds *= 60;
-        /* fall through */
-    case 's':
-        if (*seconds <= EXPIRES_MAX_S)
-            return ERR_OK;
-        /* fall through */
-    default:
-        err_set(em, "--expires takes a time like 30m, 1h or 7d, at most 365d");
-        return ERR_INVALID;
-    }
+    err_set(em, "--expires takes a time like 30m, 1h or 7d, at most 365d");
+    return ERR_INVALID;
 }
 
 /* Resolves "HOST" or "HOST:PORT" to one address, IPv4 if the name has one. */

@@ -25,6 +25,7 @@
 #include "base/base64.h"
 #include "base/clock.h"
 #include "base/file_tree.h"
+#include "base/io.h"
 #include "base/text.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/images.h"
@@ -676,24 +677,12 @@ struct file_job {
 static enum err write_piece(void *arg, const void *bytes, size_t len)
 {
     struct file_job *job = arg;
-    const char *p = bytes;
+    enum err e = io_write(job->fd, bytes, len);
 
+    if (e != ERR_OK)
+        err_set(job->em, "%s", strerror(errno));
     atomic_fetch_add(job->worker->done, len);
-    while (len > 0) {
-        ssize_t n = write(job->fd, p, len);
-
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n < 0) {
-            int errnum = errno;
-
-            err_set(job->em, "%s", strerror(errnum));
-            return err_from_errno(errnum);
-        }
-        p += n;
-        len -= (size_t)n;
-    }
-    return ERR_OK;
+    return e;
 }
 
 static enum err ask_file(struct file_job *job, const char *hash,

@@ -189,7 +189,7 @@ struct transfer_watch {
     bool is_over;
     struct errmsg *em; /* of the request that runs */
     uint64_t seen_ms;  /* when the node last said something */
-    uint32_t wait_ms;  /* before the next attempt */
+    struct backoff backoff;
 };
 
 /* A reader at the other end of a pipe wants the line now. */
@@ -228,7 +228,7 @@ static enum err on_bytes(void *arg, const void *bytes, size_t len)
     enum err e;
 
     w->seen_ms = clock_mono_ms();
-    w->wait_ms = WAIT_FIRST_MS;
+    backoff_reset(&w->backoff);
     e = sse_feed(&w->sse, bytes, len, on_event, w);
     /* The node ends the stream as well; this end does not wait for it. */
     return e == ERR_OK && w->is_over ? ERR_CLOSED : e;
@@ -282,7 +282,8 @@ static bool may_retry(const struct transfer_watch *w, enum err e)
 
 static void wait_a_little(struct transfer_watch *w)
 {
-    uint32_t ms = w->wait_ms > w->sse.retry_ms ? w->wait_ms : w->sse.retry_ms;
+    uint32_t wait_ms = (uint32_t)backoff_fail(&w->backoff, 0);
+    uint32_t ms = wait_ms > w->sse.retry_ms ? wait_ms : w->sse.retry_ms;
     struct timespec ts;
 
     if (ms > WAIT_MAX_MS)
@@ -290,7 +291,6 @@ static void wait_a_little(struct transfer_watch *w)
     ts = (struct timespec){ms / 1000, (long)(ms % 1000) * 1000000};
     /* Ctrl-C cuts the wait short, which is wanted. */
     nanosleep(&ts, NULL);
-    w->wait_ms = w->wait_ms * 2 < WAIT_MAX_MS ? w->wait_ms * 2 : WAIT_MAX_MS;
 }
 
 static enum err listen_to_end(struct cli *c, struct transfer_watch *w,
@@ -327,10 +327,10 @@ static void report_stop(const json_t *last, struct errmsg *em)
 enum err follow_transfer(struct cli *c, const struct follow *what,
                          json_t **last, struct errmsg *em)
 {
-    struct transfer_watch w = {
-        .what = what, .seen_ms = clock_mono_ms(), .wait_ms = WAIT_FIRST_MS};
+    struct transfer_watch w = {.what = what, .seen_ms = clock_mono_ms()};
     enum err e;
 
+    backoff_init(&w.backoff, WAIT_FIRST_MS, WAIT_MAX_MS);
     sse_init(&w.sse);
     progress_start(&w.bar, cli_shows_progress(c), what->label, 0,
                    PROGRESS_UNKNOWN, clock_mono_ms());

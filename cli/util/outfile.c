@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/io.h"
 #include "cli/util/output.h"
 
 /* ---- the target ---- */
@@ -237,29 +238,19 @@ bool outfile_is_stdout(const struct outfile *f)
 
 /* ---- writing ---- */
 
-static enum err write_all(int fd, const void *bytes, size_t len,
-                          const char *name, struct errmsg *em)
+static enum err write_output(int fd, const void *bytes, size_t len,
+                             const char *name, struct errmsg *em)
 {
-    const char *p = bytes;
-
-    while (len > 0) {
-        ssize_t n = write(fd, p, len);
-
-        if (n < 0 && errno == EINTR && !interrupt_seen())
-            continue;
-        if (n < 0)
-            return fail_output(em, "write", name);
-        p += n;
-        len -= (size_t)n;
-    }
+    if (io_write_until(fd, bytes, len, interrupt_seen) != ERR_OK)
+        return fail_output(em, "write", name);
     return ERR_OK;
 }
 
 enum err outfile_write(struct outfile *f, const void *bytes, size_t len,
                        struct errmsg *em)
 {
-    return write_all(f->fd, bytes, len,
-                     f->name != NULL ? f->name : "the output", em);
+    return write_output(f->fd, bytes, len,
+                        f->name != NULL ? f->name : "the output", em);
 }
 
 /* ---- the end ---- */
@@ -294,7 +285,7 @@ static enum err copy_bytes(const struct outfile *f, off_t size,
         if (n <= 0)
             e = fail_output(em, "read what was written for", f->name);
         else
-            e = write_all(f->old_fd, piece, (size_t)n, f->name, em);
+            e = write_output(f->old_fd, piece, (size_t)n, f->name, em);
         at += n;
     }
     free(piece);
