@@ -34,7 +34,7 @@
 /* One missing content. */
 struct content_want {
     struct doc *doc;
-    struct list node; /* in contents.missing or .transfers */
+    struct list node; /* in contents.missing */
     struct hash hash;
     uint64_t size;
     struct node_id
@@ -50,6 +50,7 @@ struct content_want {
     bool is_probe;     /* counts in contents.probing */
     bool is_doubted;   /* perhaps no entry names it any more */
     uint64_t transfer; /* its number; 0: none */
+    struct transfer_watch watch;
     struct list waits; /* struct content_wait */
 };
 
@@ -69,7 +70,6 @@ void contents_init(struct contents *c)
     *c = (struct contents){.is_unsure = true, .pause_ms = ASK_FIRST_MS};
     map_init(&c->by_hash, sizeof(struct hash), SIZE_MAX);
     list_init(&c->missing);
-    list_init(&c->transfers);
     list_init(&c->waits);
 }
 
@@ -80,6 +80,7 @@ void contents_clear(struct contents *c)
 
     while ((w = map_next(&c->by_hash, &it, NULL)) != NULL) {
         assert(list_is_empty(&w->waits));
+        transfer_unwatch(&w->watch);
         free(w);
     }
     map_clear(&c->by_hash);
@@ -122,8 +123,7 @@ static void want_drop(struct content_want *w)
 {
     struct doc *doc = w->doc;
 
-    if (w->transfer != 0)
-        doc->contents.transfers_len--;
+    assert(w->transfer == 0);
     list_remove(&w->node);
     map_remove(&doc->contents.by_hash, &w->hash);
     doc->docs->stats.contents_missing--;
@@ -189,32 +189,37 @@ static enum err ask_small(struct content_want *w, const struct node_id *from)
     return e;
 }
 
-/* check_transfers() notices the end. */
-static void on_ready(uint64_t id, void *arg)
+static void on_transfer_done(struct transfer_watch *watch, enum err e)
 {
-    (void)id;
-    (void)arg;
+    struct content_want *w = LIST_ENTRY(watch, struct content_want, watch);
+    struct doc *doc = w->doc;
+
+    doc->contents.transfers_len--;
+    w->transfer = 0;
+    doc_hold(doc); /* a waiting caller may delete the document */
+    want_ended(w, e);
+    docs_wake(doc->docs);
+    doc_drop(doc);
 }
 
 static enum err ask_transfer(struct content_want *w, const struct node_id *from)
 {
     struct contents *c = &w->doc->contents;
     struct node_addr at[ASKED_AT_ONCE + 1];
-    struct transfer_request rq = {.hash = w->hash, .sources = at};
+    struct transfer_request rq = {
+        .hash = w->hash, .sources = at, .watch = &w->watch};
     enum err e;
 
     if (c->transfers_len >= CONTENTS_TRANSFERS && list_is_empty(&w->waits))
         return ERR_LIMIT;
     node_addr_init(&at[0], from);
     rq.sources_len = 1 + partners_list(w->doc, at + 1, ASKED_AT_ONCE);
-    e = transfer_start(w->doc->docs->cfg.transfers, &rq, on_ready, NULL,
+    w->watch.done = on_transfer_done;
+    e = transfer_start(w->doc->docs->cfg.transfers, &rq, NULL, NULL,
                        &w->transfer);
-    if (e != ERR_OK)
-        return e;
-    c->transfers_len++;
-    list_push_back(&c->transfers, &w->node);
-    docs_wake(w->doc->docs);
-    return ERR_OK;
+    if (e == ERR_OK)
+        c->transfers_len++;
+    return e;
 }
 
 /* Is there another node to ask than the one that is asked now? */
@@ -633,30 +638,6 @@ static void review_missing(struct doc *doc)
 
 /* ---- delayed work ------------------------------------------------------*/
 
-static void check_transfers(struct doc *doc)
-{
-    struct contents *c = &doc->contents;
-    struct transfer_info *info = NULL;
-
-    if (!list_is_empty(&c->transfers))
-        info = malloc(sizeof *info);
-    if (info == NULL)
-        return;
-    LIST_FOREACH (it, next, &c->transfers) {
-        struct content_want *w = LIST_ENTRY(it, struct content_want, node);
-        enum err e = transfer_get(doc->docs->cfg.transfers, w->transfer, info);
-
-        if (e == ERR_OK && info->state < TRANSFER_COMPLETED)
-            continue;
-        if (e == ERR_OK && info->state != TRANSFER_COMPLETED)
-            e = info->err != ERR_OK ? info->err : ERR_CANCELLED;
-        c->transfers_len--;
-        w->transfer = 0;
-        want_ended(w, e);
-    }
-    free(info);
-}
-
 static void check_deadlines(struct doc *doc)
 {
     uint64_t now = loop_now_ms(doc->docs->cfg.loop);
@@ -685,27 +666,21 @@ bool contents_look(struct doc *doc)
 {
     struct contents *c = &doc->contents;
 
-    check_transfers(doc);
     check_deadlines(doc);
     if (!list_is_empty(&c->missing) || c->is_unsure)
         look_for_missing(doc);
-    return !list_is_empty(&c->transfers) || !list_is_empty(&c->waits) ||
-           !list_is_empty(&c->missing);
+    return !list_is_empty(&c->waits) || !list_is_empty(&c->missing);
 }
 
 void contents_close(struct doc *doc, bool is_deleted)
 {
     struct contents *c = &doc->contents;
+    const struct content_want *w;
+    size_t it = 0;
 
-    LIST_FOREACH (it, next, &c->transfers) {
-        const struct content_want *w =
-            LIST_ENTRY(it, struct content_want, node);
-
-        if (is_deleted &&
-            transfer_cancel(doc->docs->cfg.transfers, w->transfer) != ERR_OK)
-            continue; /* it has ended already */
-    }
-
+    while (is_deleted && (w = map_next(&c->by_hash, &it, NULL)) != NULL)
+        if (w->transfer != 0) /* it may have ended already */
+            (void)!transfer_cancel(doc->docs->cfg.transfers, w->transfer);
     while (!list_is_empty(&c->waits))
         content_wait_end(LIST_ENTRY(c->waits.next, struct content_wait, of_all),
                          ERR_CLOSED);

@@ -39,14 +39,13 @@ struct doc;
 #define CONTENTS_TRANSFERS 4 /* of a document at once */
 
 struct contents {
-    struct map by_hash;    /* struct content_want */
-    struct list missing;   /* struct content_want: no node is asked */
-    struct list transfers; /* struct content_want: large ones */
-    size_t transfers_len;
-    uint64_t next_ms;  /* loop's time: ask a random neighbour again */
-    uint64_t pause_ms; /* between the next time and the one after it */
-    bool is_unsure;    /* more may be missing than are listed */
-    struct list waits; /* struct content_wait: callers, in no order */
+    struct map by_hash;   /* struct content_want */
+    struct list missing;  /* struct content_want: no node is asked */
+    size_t transfers_len; /* running, for large contents */
+    uint64_t next_ms;     /* loop's time: ask a random neighbour again */
+    uint64_t pause_ms;    /* between the next time and the one after it */
+    bool is_unsure;       /* more may be missing than are listed */
+    struct list waits;    /* struct content_wait: callers, in no order */
     struct node_id
         probed; /* asked for some of the missing; if it has any, it is
                               asked for more */

@@ -169,10 +169,6 @@ void boots_come_first(const struct catalogue *c, const struct hash *hash,
         boot->len < TRANSFER_MAX_FIRST ? boot->len : TRANSFER_MAX_FIRST;
 }
 
-static void on_started(uint64_t id, void *arg)
-{
-}
-
 static void start_transfer(struct boots *b, const struct hash *hash,
                            const struct hash *base, enum priority priority)
 {
@@ -185,7 +181,7 @@ static void start_transfer(struct boots *b, const struct hash *hash,
 
     boots_come_first(b->cfg.catalogue, hash, &rq);
     /* Without it the read starts one of its own. */
-    (void)!transfer_start(b->cfg.transfers, &rq, on_started, b, &id);
+    (void)!transfer_start(b->cfg.transfers, &rq, NULL, NULL, &id);
 }
 
 /* A machine starts from this image, after a while in which none did. */

@@ -1,5 +1,6 @@
 #include "images/copies.h"
 
+#include <assert.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -53,7 +54,8 @@ struct own_copy {
     bool is_measured;  /* `size` is that of the store, not of the catalogue */
     uint64_t size;     /* bytes */
     struct store_presence presence; /* of a look-up that is running */
-    uint64_t transfer;              /* FETCHING */
+    uint64_t transfer;              /* FETCHING, as the next */
+    struct transfer_watch watch;
     struct backoff backoff;
     uint64_t retry_ms;       /* NONE: not before */
     uint64_t surplus_ms;     /* KEPT: since when it is not wanted; 0: it is */
@@ -637,8 +639,36 @@ static void hold(struct own_copy *o)
     store_look_up(k->cfg.store, &o->hash, 1, &o->presence, on_hold_measured, o);
 }
 
-static void on_started(uint64_t id, void *arg)
+/* A guest may turn out to be larger than its entry states. */
+static void on_fetch_sized(struct transfer_watch *w)
 {
+    struct own_copy *o = LIST_ENTRY(w, struct own_copy, watch);
+
+    if (w->size <= o->size)
+        return;
+    o->size = w->size;
+    if (!admit_replica(o))
+        (void)!transfer_cancel(o->copies->cfg.transfers, o->transfer);
+}
+
+static void on_fetch_done(struct transfer_watch *w, enum err e)
+{
+    struct own_copy *o = LIST_ENTRY(w, struct own_copy, watch);
+    struct copies *k = o->copies;
+
+    assert(o->state == OWN_FETCHING && k->fetching > 0);
+    on_fetch_sized(w);
+    k->fetching--;
+    o->state = OWN_NONE;
+    o->is_admitted = false;
+    if (e == ERR_OK) {
+        hold(o);
+        copies_look(k); /* the next fetch may start */
+    } else {
+        k->is_full |= e == ERR_NO_SPACE;
+        k->is_waiting = true;
+        try_later(o);
+    }
 }
 
 /* The other versions that may be here, to copy from. */
@@ -657,7 +687,8 @@ static void on_bases(enum err e, void *arg)
     struct transfer_request rq = {.hash = o->hash,
                                   .keep = TRANSFER_KEEP_CACHE,
                                   .has_priority = true,
-                                  .priority = PRIORITY_LOW};
+                                  .priority = PRIORITY_LOW,
+                                  .watch = &o->watch};
 
     for (size_t i = 0; i < b->len && e == ERR_OK && rq.base == NULL; i++)
         if (b->here[i].is_complete)
@@ -666,8 +697,10 @@ static void on_bases(enum err e, void *arg)
     if (is_back(k)) {
         k->fetching--;
         o->state = OWN_NONE;
-        if (transfer_start(k->cfg.transfers, &rq, on_started, k,
-                           &o->transfer) == ERR_OK) {
+        o->watch = (struct transfer_watch){.done = on_fetch_done,
+                                           .sized = on_fetch_sized};
+        if (transfer_start(k->cfg.transfers, &rq, NULL, NULL, &o->transfer) ==
+            ERR_OK) {
             o->state = OWN_FETCHING;
             k->fetching++;
         } else {
@@ -697,35 +730,6 @@ static void start_fetch(struct own_copy *o)
     k->fetching++;
     k->alive++;
     store_look_up(k->cfg.store, b->hashes, b->len, b->here, on_bases, b);
-}
-
-static void look_at_fetch(struct own_copy *o)
-{
-    struct copies *k = o->copies;
-    struct transfer_info *info = malloc(sizeof *info);
-    enum err e = info != NULL
-                     ? transfer_get(k->cfg.transfers, o->transfer, info)
-                     : ERR_NOMEM;
-
-    if (e == ERR_OK && info->size_known && info->size > o->size) {
-        o->size = info->size;
-        if (!admit_replica(o))
-            (void)!transfer_cancel(k->cfg.transfers, o->transfer);
-    }
-    if (e == ERR_NOMEM || (e == ERR_OK && info->state < TRANSFER_COMPLETED)) {
-        free(info);
-        return;
-    }
-    k->fetching--;
-    o->state = OWN_NONE;
-    o->is_admitted = false;
-    if (e == ERR_OK && info->state == TRANSFER_COMPLETED) {
-        hold(o);
-    } else {
-        k->is_full |= e == ERR_OK && info->err == ERR_NO_SPACE;
-        try_later(o);
-    }
-    free(info);
 }
 
 /* The space for guests may have grown. */
@@ -1273,7 +1277,8 @@ static void look_at_replica(struct copies *k, struct own_copy *o)
                !o->is_leaving) {
         drop_own(k, o);
     } else if (o->surplus_ms == 0 && !o->is_telling &&
-               (is_kept || (is_idle && o->has_tag && !is_listed(o)))) {
+               (is_kept || o->state == OWN_FETCHING ||
+                (is_idle && o->has_tag && !is_listed(o)))) {
         return;
     }
     k->is_waiting = true;
@@ -1285,8 +1290,6 @@ static void look_at_own(struct copies *k)
     size_t it = 0;
 
     while ((o = map_next(&k->own, &it, NULL)) != NULL) {
-        if (o->state == OWN_FETCHING)
-            look_at_fetch(o);
         /* The entry of the image may lack its value. */
         if (k->cfg.catalogue->is_guarded && is_listed(o))
             note_listed(o);
@@ -1422,6 +1425,7 @@ void copies_keep(struct copies *k, const char *name, const char *version,
     }
     if (o->state == OWN_FETCHING)
         k->fetching--;
+    transfer_unwatch(&o->watch);
     change_content(o, hash);
     o->done = done;
     o->arg = arg;
@@ -1642,12 +1646,15 @@ void copies_set_grace(struct copies *k, uint64_t ms)
 
 void copies_free(struct copies *k)
 {
+    struct own_copy *o;
     void *at;
 
     if (k == NULL)
         return;
     k->is_closing = true;
     store_unwatch(&k->watcher);
+    for (size_t it = 0; (o = map_next(&k->own, &it, NULL)) != NULL;)
+        transfer_unwatch(&o->watch);
     timer_free(k->timer);
     while (k->alive > 0)
         loop_run_once(k->cfg.loop, 100);

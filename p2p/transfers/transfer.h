@@ -33,6 +33,7 @@
 
 #include "base/addr.h"
 #include "base/err.h"
+#include "base/loop.h"
 #include "base/ranges.h"
 #include "crypto/hash.h"
 #include "crypto/id.h"
@@ -70,6 +71,27 @@ bool transfer_keep_parse(const char *name, enum transfer_keep *out);
 #define TRANSFER_MAX_SOURCES 32
 #define TRANSFER_MAX_FIRST 1024 /* a restart may forget those after the 64th */
 
+/* Callbacks for one transfer, in the memory of the caller that starts it. The caller zeroes
+ * the struct, sets the callbacks, and keeps it until `done` runs or it calls
+ * transfer_unwatch(). The callbacks run from the loop and never inside a function of this
+ * module, so they may start and cancel transfers. */
+struct transfer_watch {
+    /* The transfer has ended with ERR_OK, ERR_CANCELLED or the cause of its failure. The
+     * callback may free the watch or use it for another transfer. */
+    void (*done)(struct transfer_watch *w, enum err e);
+    /* `size` has grown while the transfer runs. May be NULL. */
+    void (*sized)(struct transfer_watch *w);
+    uint64_t size; /* as transfer_info.size; 0: unknown */
+
+    struct transfer
+        *transfer; /* private, as the next two; NULL: it has ended */
+    struct defer defer;
+    enum err err;
+};
+
+/* Stop the callbacks; the transfer continues. Does nothing if the watch is not in use. */
+void transfer_unwatch(struct transfer_watch *w);
+
 struct transfer_request {
     struct hash hash;
     bool is_sequence;                /* fetch the children as well */
@@ -90,6 +112,7 @@ struct transfer_request {
     const struct hash *base; /* an older version of the blob: what both share is
                                 copied from it (base_copy.h); or NULL; copied;
                                 raw blobs only */
+    struct transfer_watch *watch; /* may be NULL; unused if the start fails */
 };
 
 enum source_state {

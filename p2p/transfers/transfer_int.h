@@ -116,6 +116,7 @@ struct transfer {
     uint64_t deadline_ms;     /* wall clock; 0: none */
     transfer_ready_fn *ready; /* NULL once it has run */
     void *ready_arg;
+    struct transfer_watch *watch; /* borrowed; NULL: none */
 
     enum transfer_state state;
     bool has_place;          /* counted as active */
@@ -296,7 +297,7 @@ enum err transfer_explain_failure(struct transfer *t, enum err e,
 /* Wait for a place; run at once if one is free. */
 void transfers_enqueue(struct transfer *t);
 
-/* Tell the listener about a new state. */
+/* Report a new state or progress to the watch and the listener. */
 void transfers_notify(struct transfer *t);
 
 /* It has stopped: its place is free. */

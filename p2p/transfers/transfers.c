@@ -161,13 +161,57 @@ bool queue_move(struct transfer_queue *q, struct queue_entry *e,
     return rank_between(q, e);
 }
 
-/* ---- the listener -------------------------------------------------------*/
+/* ---- watches and the listener -------------------------------------------*/
+
+static void run_watch(struct defer *d)
+{
+    struct transfer_watch *w = LIST_ENTRY(d, struct transfer_watch, defer);
+
+    if (w->transfer == NULL)
+        w->done(w, w->err);
+    else if (w->sized != NULL)
+        w->sized(w);
+}
+
+static void attach_watch(struct transfer *t, struct transfer_watch *w)
+{
+    assert(w->transfer == NULL && !list_is_linked(&w->defer.node));
+    w->size = 0;
+    w->transfer = t;
+    w->defer.fn = run_watch;
+    t->watch = w;
+}
+
+void transfer_unwatch(struct transfer_watch *w)
+{
+    if (w->transfer != NULL)
+        w->transfer->watch = NULL;
+    w->transfer = NULL;
+    loop_defer_cancel(&w->defer);
+}
+
+static void notify_watch(struct transfer *t)
+{
+    struct transfer_watch *w = t->watch;
+
+    if (t->size_known && t->size > w->size) {
+        w->size = t->size;
+        loop_defer(t->transfers->cfg.loop, &w->defer);
+    }
+    if (t->state >= TRANSFER_COMPLETED) {
+        transfer_unwatch(w);
+        w->err = t->err;
+        loop_defer(t->transfers->cfg.loop, &w->defer);
+    }
+}
 
 void transfers_notify(struct transfer *t)
 {
     struct transfers *ts = t->transfers;
     struct transfer_info *info;
 
+    if (t->watch != NULL)
+        notify_watch(t);
     if (ts->listener == NULL)
         return;
     /* Too large for the stack. */
@@ -192,6 +236,8 @@ static void on_tick(struct timer *timer, void *arg)
         transfer_sample(t);
         if (t->shown != before || t->samples_len == 1)
             transfers_notify(t);
+        else if (t->watch != NULL)
+            notify_watch(t);
     }
 }
 
@@ -459,6 +505,8 @@ enum err transfer_start(struct transfers *ts, const struct transfer_request *rq,
     ts->last_id = t->id;
     t->turn.rank = queue_new_rank(&ts->queue);
     *id_out = t->id;
+    if (rq->watch != NULL)
+        attach_watch(t, rq->watch);
     transfers_watch_times(t);
     transfer_look_up(t);
     return ERR_OK;

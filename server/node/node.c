@@ -178,7 +178,7 @@ enum err node_open(const struct config *config, struct node **out,
     if (e == ERR_OK)
         e = node_access_open(n, em);
     if (e == ERR_OK)
-        e = node_mend_open(n);
+        e = node_repair_open(n);
     if (e == ERR_OK)
         e = open_blobs(n, em);
     if (e == ERR_OK)
@@ -206,7 +206,7 @@ void node_close(struct node *n)
     if (n->transfers != NULL)
         transfers_leave(n->transfers);
     node_level_close(n);
-    node_mend_close(n);
+    node_repair_close(n);
     node_report_close(n);
     node_p2p_close(n);
     node_docs_close(n);

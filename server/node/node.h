@@ -87,16 +87,16 @@ void node_sources_heard(const struct node_id *peer,
  * growing pause, for as long as the blob is here and damaged.
  *
  * Thread: the loop. */
-struct node_mend {
+struct node_repair {
     struct list blobs; /* struct damaged */
     size_t len;
     struct timer *timer;
 };
 
 /* After the store, before the loop turns. ERR_NOMEM */
-ERR_RESULT enum err node_mend_open(struct node *n);
+ERR_RESULT enum err node_repair_open(struct node *n);
 /* Before the store closes; also when it was never opened. */
-void node_mend_close(struct node *n);
+void node_repair_close(struct node *n);
 
 /* ---- its report (report.c) --------------------------------------------*/
 
@@ -221,7 +221,7 @@ struct node {
     struct node_cluster cluster;
     struct node_access access;
     struct node_report report;
-    struct node_mend mend;
+    struct node_repair repair;
     struct node_relays relays;
     struct node_watch watch;
     struct node_calls calls;

@@ -10,7 +10,8 @@
 #include "store/store.h"
 #include "transfers/transfer.h"
 
-#define MAX 1024 /* more are fetched when these are repaired, or on request */
+#define DAMAGED_MAX                                                            \
+    1024 /* more are fetched when these are repaired, or on request */
 #define TICK_MS 1000
 #define PAUSE_FIRST_MS 5000
 #define PAUSE_MAX_MS 3600000
@@ -19,29 +20,41 @@ struct damaged {
     struct list node;
     struct node *owner; /* NULL: the node closes */
     struct hash hash;
-    uint64_t transfer; /* the last one; 0: none yet */
-    uint64_t next_ms;  /* no other transfer before; monotonic clock */
+    struct transfer_watch watch;
+    uint64_t next_ms; /* no other transfer before; monotonic clock */
     uint64_t pause_ms;
-    size_t peers;  /* connected at the last check */
-    bool is_asked; /* the store is looking at it */
+    size_t peers;       /* connected at the last check */
+    bool is_looking_up; /* store_get() is running */
+    bool is_fetching;
+    bool is_cancelled; /* the operator has cancelled the repair */
 };
 
-static void forget(struct damaged *d)
+static void drop_damaged(struct damaged *d)
 {
     if (d->owner != NULL) {
         list_remove(&d->node);
-        d->owner->mend.len--;
+        d->owner->repair.len--;
     }
+    transfer_unwatch(&d->watch);
     free(d);
+}
+
+static void on_transfer_done(struct transfer_watch *w, enum err e)
+{
+    struct damaged *d = LIST_ENTRY(w, struct damaged, watch);
+
+    d->is_fetching = false;
+    d->is_cancelled = e == ERR_CANCELLED;
 }
 
 static void start_transfer(struct damaged *d)
 {
-    struct transfer_request rq = {.hash = d->hash};
+    struct transfer_request rq = {.hash = d->hash, .watch = &d->watch};
+    uint64_t id;
     char name[HASH_SHORT_SIZE];
-    enum err e =
-        transfer_start(d->owner->transfers, &rq, NULL, NULL, &d->transfer);
+    enum err e = transfer_start(d->owner->transfers, &rq, NULL, NULL, &id);
 
+    d->is_fetching = e == ERR_OK;
     hash_format_short(&d->hash, name);
     if (e == ERR_OK)
         log_info(LOG_STORE, "blob %s: damaged, fetched again", name);
@@ -54,55 +67,38 @@ static void start_transfer(struct damaged *d)
 }
 
 /* It may have been repaired or deleted since. */
-static void looked_up(enum err e, struct blob *b, void *arg)
+static void on_looked_up(enum err e, struct blob *b, void *arg)
 {
     struct damaged *d = arg;
     bool is_due = e == ERR_OK && !blob_is_complete(b);
 
     blob_unref(b);
-    d->is_asked = false;
+    d->is_looking_up = false;
     if (d->owner == NULL || !is_due)
-        forget(d);
+        drop_damaged(d);
     else
         start_transfer(d);
 }
 
-/* Has its last transfer ended? After a cancelled one there is no other. */
-static bool has_ended(struct damaged *d, bool *is_cancelled)
-{
-    struct transfer_info *info = calloc(1, sizeof *info);
-    enum err e = info != NULL
-                     ? transfer_get(d->owner->transfers, d->transfer, info)
-                     : ERR_NOMEM;
-    bool has_ended = e == ERR_NOT_FOUND ||
-                     (e == ERR_OK && info->state >= TRANSFER_COMPLETED);
-
-    *is_cancelled = e == ERR_OK && info->state == TRANSFER_CANCELLED;
-    free(info);
-    return has_ended;
-}
-
-static void look_at(struct damaged *d, size_t peers)
+static void check_damaged(struct damaged *d, size_t peers)
 {
     uint64_t soon_ms = clock_mono_ms() + TICK_MS;
-    bool is_cancelled = false;
 
     /* A peer that has just connected may have the blob. */
     if (peers > d->peers && d->next_ms > soon_ms)
         d->next_ms = soon_ms;
     d->peers = peers;
-    if (d->is_asked || clock_mono_ms() < d->next_ms ||
-        (d->transfer != 0 && !has_ended(d, &is_cancelled)))
+    if (d->is_looking_up || clock_mono_ms() < d->next_ms || d->is_fetching)
         return;
-    if (is_cancelled) {
-        forget(d);
+    if (d->is_cancelled) {
+        drop_damaged(d);
         return;
     }
-    d->is_asked = true;
-    store_get(d->owner->store, &d->hash, looked_up, d);
+    d->is_looking_up = true;
+    store_get(d->owner->store, &d->hash, on_looked_up, d);
 }
 
-static void tick(struct timer *t, void *arg)
+static void on_tick(struct timer *t, void *arg)
 {
     struct node *n = arg;
 
@@ -111,11 +107,11 @@ static void tick(struct timer *t, void *arg)
         struct core_stats s;
 
         core_get_stats(peers_core(n->peers), &s);
-        LIST_FOREACH (node, tmp, &n->mend.blobs)
-            look_at(LIST_ENTRY(node, struct damaged, node),
-                    s.peers[PEER_CONNECTED]);
+        LIST_FOREACH (node, tmp, &n->repair.blobs)
+            check_damaged(LIST_ENTRY(node, struct damaged, node),
+                          s.peers[PEER_CONNECTED]);
     }
-    if (n->mend.len > 0)
+    if (n->repair.len > 0)
         timer_start(t, TICK_MS);
 }
 
@@ -124,45 +120,46 @@ static void on_lost(const struct hash *h, void *arg)
     struct node *n = arg;
     struct damaged *d;
 
-    LIST_FOREACH (node, tmp, &n->mend.blobs) {
+    LIST_FOREACH (node, tmp, &n->repair.blobs) {
         if (hash_equal(&LIST_ENTRY(node, struct damaged, node)->hash, h))
             return;
     }
-    d = n->mend.len < MAX ? calloc(1, sizeof *d) : NULL;
+    d = n->repair.len < DAMAGED_MAX ? calloc(1, sizeof *d) : NULL;
     if (d == NULL)
         return;
     d->owner = n;
     d->hash = *h;
+    d->watch.done = on_transfer_done;
     d->pause_ms = PAUSE_FIRST_MS;
-    list_push_back(&n->mend.blobs, &d->node);
-    n->mend.len++;
-    timer_start(n->mend.timer, 0);
+    list_push_back(&n->repair.blobs, &d->node);
+    n->repair.len++;
+    timer_start(n->repair.timer, 0);
 }
 
-enum err node_mend_open(struct node *n)
+enum err node_repair_open(struct node *n)
 {
-    enum err e = timer_new(n->loop, tick, n, &n->mend.timer);
+    enum err e = timer_new(n->loop, on_tick, n, &n->repair.timer);
 
-    list_init(&n->mend.blobs);
+    list_init(&n->repair.blobs);
     if (e == ERR_OK)
         store_on_lost(n->store, on_lost, n);
     return e;
 }
 
-void node_mend_close(struct node *n)
+void node_repair_close(struct node *n)
 {
     struct list *node;
 
-    if (n->mend.timer == NULL)
+    if (n->repair.timer == NULL)
         return;
     store_on_lost(n->store, NULL, NULL);
-    timer_free(n->mend.timer);
-    n->mend.timer = NULL;
-    while ((node = list_pop_front(&n->mend.blobs)) != NULL) {
+    timer_free(n->repair.timer);
+    n->repair.timer = NULL;
+    while ((node = list_pop_front(&n->repair.blobs)) != NULL) {
         struct damaged *d = LIST_ENTRY(node, struct damaged, node);
 
         d->owner = NULL;
-        if (!d->is_asked)
-            forget(d);
+        if (!d->is_looking_up)
+            drop_damaged(d);
     }
 }
