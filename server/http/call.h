@@ -86,10 +86,6 @@ struct call {
     uint64_t discarded;
     uint64_t linger_until_ns;
 
-    bool is_disk; /* a machine reads its disk: see blob_get() */
-    bool has_base;
-    struct hash base; /* another version of that disk, which is here */
-
     void *job;            /* begins with a struct http_job; NULL: none */
     enum subject subject; /* of errors, for call_run() */
     call_fn *finish_good;

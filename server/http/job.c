@@ -64,6 +64,11 @@ static void answer_job(struct http_job *job, enum err e)
     job->done(job);
 }
 
+void job_clear_timeout(struct http_job *job)
+{
+    job->deadline_ms = UINT64_MAX;
+}
+
 void job_finish(struct http_job *job, enum err e)
 {
     answer_job(job, e);

@@ -81,6 +81,9 @@ bool job_is_open(const struct http_job *job);
  * reply_err() reports the refusal in its place. */
 bool job_may(struct http_job *job, enum acl_action action, enum acl_kind kind);
 
+/* [loop] Remove the timeout of a job whose next step has a timeout of its own. */
+void job_clear_timeout(struct http_job *job);
+
 /* [loop] The modules are done with the job. Answers it if that has not happened,
  * and releases the loop's share: the caller must not touch it afterwards. */
 void job_finish(struct http_job *job, enum err e);

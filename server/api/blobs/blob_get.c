@@ -1,11 +1,7 @@
 /* GET and HEAD of a blob's bytes.
  *
- *   handle_blob_get    run a job that opens the blob
- *   get_answered       the wanted bytes are here -> the answer
- *                      else, with fetch=peers or when the blob was here and is
- *                      damaged -> begin_pull()
- *   pull_answered      the size is proven; wait for the first byte
- *   first_answered     the answer; blob_reader.c waits for its further bytes */
+ * A complete blob that is open is served without the loop. Any other request runs one
+ * struct blob_open_job. blob_reader.c then waits for further bytes as the client reads. */
 #include "server/api/blobs/blobs.h"
 
 #include <inttypes.h>
@@ -13,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "crypto/tree.h"
 #include "server/api/blobs/blob_reader.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -26,89 +21,13 @@
 #define BLOB_CSP "default-src 'none'; sandbox"
 
 #define PULL_WAIT_MS 30000
-#define MEND_WAIT_MS 10000 /* for a client that did not ask to wait */
-#define DISK_WAIT_MS                                                           \
-    600000 /* a guest's system gives up the disk at the first error */
+#define REPAIR_WAIT_MS 10000 /* for a client that did not ask to wait */
+/* A guest's system gives up its disk at the first error. */
+#define DISK_WAIT_MS 600000
 #define PULL_WAIT_MIN_S 0.1
 #define PULL_WAIT_MAX_S 3600
 
-struct blob_get_job {
-    struct http_job job;
-    struct hash hash;
-    bool want_name;
-    /* ---- */
-    struct blob *blob;             /* the job's reference */
-    char name[STORE_NAME_MAX + 1]; /* the newest file name; "": none */
-};
-
-/* ---- on the loop --------------------------------------------------------*/
-
-static void get_done(enum err e, struct blob *b, void *arg)
-{
-    struct blob_get_job *get = arg;
-
-    if (job_is_open(&get->job))
-        get->blob = b;
-    else
-        blob_unref(b);
-    job_finish(&get->job, e);
-}
-
-static void get_blob(struct blob_get_job *get)
-{
-    struct store *store = get->job.node->store;
-    struct blob *b = store_peek(store, &get->hash);
-
-    /* An open blob needs no detour over the store thread. */
-    if (b != NULL)
-        get_done(ERR_OK, b, get);
-    else
-        store_get(store, &get->hash, get_done, get);
-}
-
-static void name_found(enum err e, const struct store_item *items, size_t len,
-                       bool more, void *arg)
-{
-    struct blob_get_job *get = arg;
-
-    if (!job_is_open(&get->job)) {
-        job_finish(&get->job, ERR_CLOSED);
-        return;
-    }
-    if (e == ERR_OK && items[0].names_len > 0)
-        memcpy(get->name, items[0].names[0].ptr, items[0].names[0].len);
-    get_blob(get);
-}
-
-static void get_run(void *arg)
-{
-    struct blob_get_job *get = arg;
-
-    if (get->want_name)
-        store_stat(get->job.node->store, &get->hash, name_found, get);
-    else
-        get_blob(get);
-}
-
-static void get_release(void *arg)
-{
-    blob_unref(((struct blob_get_job *)arg)->blob);
-}
-
 /* ---- http: bytes --------------------------------------------------------*/
-
-/* Are all bytes of these ranges here? */
-static bool bytes_are_held(const struct blob *b, const struct byte_ranges *r)
-{
-    for (size_t i = 0; i < r->len && !blob_is_complete(b); i++) {
-        uint64_t end = r->at[i].end;
-
-        if (!blob_has_groups(b, r->at[i].begin / TREE_GROUP,
-                             end / TREE_GROUP + (end % TREE_GROUP != 0)))
-            return false;
-    }
-    return true;
-}
 
 static void reply_partly(struct call *c, const struct blob *b, enum problem p)
 {
@@ -219,7 +138,7 @@ bool reply_bytes(struct call *c, struct blob *b, struct reading **reading,
     case BYTE_RANGES_SOME:
         break;
     }
-    if (reading == NULL && !bytes_are_held(b, &r)) {
+    if (reading == NULL && !blob_holds_ranges(b, &r)) {
         reply_partly(c, b, PROBLEM_RANGE_NOT_HELD);
         return false;
     }
@@ -290,95 +209,44 @@ void reply_attachment(struct call *c, const char *name)
 }
 
 /* Only an address that contains the hash always means the same bytes. */
-static const char *cache_control(const struct call *c, bool is_complete)
+static const char *cache_control(const struct call *c, bool is_complete,
+                                 bool is_fixed)
 {
     if (!is_complete)
         return "no-store";
-    if (c->is_disk && uri_param(&c->uri, "hash") == NULL)
+    if (!is_fixed)
         return call_has_login(c) ? "private, no-cache" : "no-cache";
     return call_has_login(c) ? "private, max-age=31536000, immutable"
                              : "public, max-age=31536000, immutable";
 }
 
-static void add_headers(struct call *c, const struct blob *b, const char *etag)
+/* `reading` is as in reply_bytes(). `is_fixed`: the address contains the hash. */
+static void reply_blob(struct call *c, struct blob *b, struct reading **reading,
+                       bool is_fixed)
 {
     const char *name = uri_param(&c->uri, "download");
-    bool is_complete = blob_is_complete(b);
+    char etag[ETAG_SIZE];
+    bool is_complete;
 
+    etag_format(blob_hash(b), etag);
+    if (!(blob_is_complete(b) &&
+          reply_not_modified(c, etag, blob_size(b, NULL))) &&
+        !reply_bytes(c, b, reading, etag))
+        return;
+    is_complete = blob_is_complete(b);
     reply_byte_headers(c, etag, is_complete);
-    reply_header(c, "Cache-Control", cache_control(c, is_complete));
+    reply_header(c, "Cache-Control", cache_control(c, is_complete, is_fixed));
     if (name != NULL && *name != '\0')
         reply_attachment(c, name);
 }
 
-/* A blob that is being fetched; the state of its call. */
-struct pulled {
-    struct blob *blob;       /* own reference */
-    struct reading *reading; /* NULL: none, or given away */
-};
-
-static void pulled_free(void *state)
-{
-    struct pulled *p = state;
-
-    reading_close(p->reading);
-    blob_unref(p->blob);
-    free(p);
-}
-
-/* From here on the call holds the blob; false: it was answered. */
-static bool hold_blob(struct call *c, struct blob *b)
-{
-    struct pulled *p = c->state;
-
-    if (p == NULL)
-        p = calloc(1, sizeof *p);
-    if (p == NULL) {
-        reply_err(c, ERR_NOMEM, SUBJECT_BLOB, NULL);
-        return false;
-    }
-    blob_ref(b);
-    blob_unref(p->blob);
-    p->blob = b;
-    c->state = p;
-    c->state_free = pulled_free;
-    return true;
-}
-
-static void reply_blob(struct call *c, struct blob *b)
-{
-    struct pulled *p = c->state;
-    char etag[ETAG_SIZE];
-
-    etag_format(blob_hash(b), etag);
-    if ((blob_is_complete(b) &&
-         reply_not_modified(c, etag, blob_size(b, NULL))) ||
-        reply_bytes(c, b, p != NULL && p->reading != NULL ? &p->reading : NULL,
-                    etag))
-        add_headers(c, b, etag);
-}
-
-/* ---- http: fetched while it is read -------------------------------------*/
-
-static bool wants_peers(const struct call *c)
-{
-    return c->is_disk || uri_param(&c->uri, "fetch") != NULL;
-}
+/* ---- http: the route ----------------------------------------------------*/
 
 static void reply_not_pulled(struct call *c, enum err e,
                              const struct errmsg *em)
 {
     const char *why = em->text[0] != '\0' ? em->text : err_text(e);
 
-    /* Damaged, and not mended yet: what is here can be had. */
-    if (!wants_peers(c)) {
-        struct pulled *p = c->state;
-
-        reading_close(p->reading);
-        p->reading = NULL;
-        reply_blob(c, p->blob);
-        return;
-    }
     switch (e) {
     case ERR_NOT_FOUND:
         reply_problem(c, PROBLEM_BLOB_NOT_FOUND, "%s", why);
@@ -401,184 +269,88 @@ static void reply_not_pulled(struct call *c, enum err e,
     }
 }
 
-/* What will be read first: the beginning, but for a range that says where. */
-static enum byte_ranges_kind ranges_of(const struct call *c,
-                                       const struct hash *h, uint64_t size,
-                                       struct byte_ranges *out)
+void blob_get_reply(struct call *c, bool is_fixed)
 {
-    char etag[ETAG_SIZE];
-
-    etag_format(h, etag);
-    return byte_ranges_parse(range_header(c, etag), size, out);
-}
-
-static void first_answered(struct call *c)
-{
-    const struct http_job *job = c->job;
-
-    if (job->err == ERR_OK)
-        reply_blob(c, ((struct pulled *)c->state)->blob);
-    else
-        reply_not_pulled(c, job->err, &job->em);
-}
-
-/* The first byte from there on that is not here. */
-static uint64_t first_missing(const struct blob *b, uint64_t from)
-{
-    uint64_t group = from / TREE_GROUP;
-    struct ranges held;
-
-    ranges_init(&held);
-    if (blob_held(b, &held) == ERR_OK) {
-        for (size_t i = 0; i < held.len; i++) {
-            if (held.at[i].begin <= group && group < held.at[i].end)
-                group = held.at[i].end;
-        }
-    }
-    ranges_clear(&held);
-    if (group * TREE_GROUP >= blob_size(b, NULL)) /* it has come meanwhile */
-        return from;
-    return group * TREE_GROUP > from ? group * TREE_GROUP : from;
-}
-
-/* Nothing is promised before the first byte is there; of a damaged blob, the
- * first byte that was lost. */
-static void wait_for_first(struct call *c, struct pulled *p)
-{
-    struct byte_ranges r;
-    enum byte_ranges_kind kind =
-        ranges_of(c, blob_hash(p->blob), blob_size(p->blob, NULL), &r);
-    struct blob_wait_job *wait;
-
-    if (c->is_head || kind == BYTE_RANGES_BEYOND) {
-        reply_blob(c, p->blob);
-        return;
-    }
-    wait = call_job(c, sizeof *wait, blob_wait_run, NULL);
-    if (wait == NULL)
-        return;
-    wait->job.timeout_ms = 0;
-    wait->reading = p->reading;
-    wait->at = kind == BYTE_RANGES_SOME ? r.at[0].begin : 0;
-    if (!wants_peers(c))
-        wait->at = first_missing(p->blob, wait->at);
-    call_run_any(c, first_answered);
-}
-
-static void pull_answered(struct call *c)
-{
-    struct blob_pull_job *pull = c->job;
-    struct pulled *p;
-
-    if (pull->is_off && wants_peers(c)) {
-        reply_err(c, ERR_UNREACHABLE, SUBJECT_BLOB, NULL);
-        return;
-    }
-    if (pull->job.err != ERR_OK) {
-        reply_not_pulled(c, pull->job.err, &pull->job.em);
-        return;
-    }
-    if (!hold_blob(c, pull->blob))
-        return;
-    p = c->state;
-    p->reading = pull->reading;
-    pull->reading = NULL;
-    if (blob_is_complete(p->blob)) {
-        reading_close(p->reading);
-        p->reading = NULL;
-        reply_blob(c, p->blob);
-    } else {
-        wait_for_first(c, p);
-    }
-}
-
-static void begin_pull(struct call *c, const struct hash *h)
-{
-    struct blob_pull_job *pull;
-    struct byte_ranges r;
-    uint64_t wait_ms = c->is_disk       ? DISK_WAIT_MS
-                       : wants_peers(c) ? PULL_WAIT_MS
-                                        : MEND_WAIT_MS;
-
-    if (!check_p2p(c) ||
-        !read_seconds(c, "timeout", PULL_WAIT_MIN_S, PULL_WAIT_MAX_S, &wait_ms))
-        return;
-    pull = call_job(c, sizeof *pull, blob_pull_run, blob_pull_release);
-    if (pull == NULL)
-        return;
-    pull->job.timeout_ms = 0;
-    pull->hash = *h;
-    pull->wait_ms = wait_ms;
-    pull->has_base = c->has_base;
-    pull->base = c->base;
-    pull->is_patient = c->is_disk || uri_param(&c->uri, "timeout") != NULL;
-    /* The size comes with any byte, and soonest with few. A range that counts from
-     * the end is unknown before the size is known. */
-    if (c->is_head)
-        pull->end = 1;
-    else if (ranges_of(c, h, INT64_MAX, &r) == BYTE_RANGES_SOME &&
-             r.at[0].begin < INT64_MAX / 2) {
-        pull->begin = r.at[0].begin;
-        pull->end = r.at[0].end;
-    }
-    call_run_any(c, pull_answered);
-}
-
-/* ---- http: the route ----------------------------------------------------*/
-
-/* Is all here that is asked for? */
-static bool is_enough(const struct call *c, const struct blob *b)
-{
-    bool is_proven;
-    uint64_t size = blob_size(b, &is_proven);
-    struct byte_ranges r;
-
-    if (blob_is_complete(b))
-        return true;
-    return is_proven &&
-           ranges_of(c, blob_hash(b), size, &r) == BYTE_RANGES_SOME &&
-           bytes_are_held(b, &r);
-}
-
-/* Then a reader waits for what comes, as if it had asked for that. */
-static bool is_being_mended(const struct call *c, const struct blob *b)
-{
-    return !c->is_head && blob_is_damaged(b) && c->config->p2p_enabled;
-}
-
-static void get_answered(struct call *c)
-{
-    const struct blob_get_job *get = c->job;
+    struct blob_open_job *get = c->job;
     enum err e = get->job.err;
 
-    if (wants_peers(c) && e == ERR_NOT_FOUND) {
-        begin_pull(c, &get->hash);
-    } else if (e != ERR_OK) {
-        reply_err(c, e, SUBJECT_BLOB, &get->job.em);
-    } else if (!is_enough(c, get->blob) &&
-               (wants_peers(c) || is_being_mended(c, get->blob))) {
-        if (hold_blob(c, get->blob))
-            begin_pull(c, &get->hash);
-    } else {
-        reply_blob(c, get->blob);
-        if (get->name[0] != '\0')
+    if (e == ERR_OK) {
+        reply_blob(c, get->blob, get->reading != NULL ? &get->reading : NULL,
+                   is_fixed);
+        if (get->name[0] != '\0' && !get->is_pulled)
             reply_attachment(c, get->name);
+    } else if (!get->is_pulled) {
+        reply_err(c, e, SUBJECT_BLOB, &get->job.em);
+    } else if (!get->wants_peers) {
+        /* The damaged blob is not repaired yet, but its intact parts can be read. */
+        reply_blob(c, get->blob, NULL, is_fixed);
+    } else if (!get->is_off) {
+        reply_not_pulled(c, e, &get->job.em);
+    } else if (check_p2p(c)) {
+        reply_err(c, ERR_UNREACHABLE, SUBJECT_BLOB, NULL);
     }
 }
 
-static bool check_fetch(struct call *c)
+static void on_opened(struct call *c)
+{
+    blob_get_reply(c, true);
+}
+
+/* "?timeout" replaces *wait_ms. False: replied. */
+static bool check_query(struct call *c, uint64_t *wait_ms)
 {
     const char *fetch = uri_param(&c->uri, "fetch");
-    uint64_t ms;
+    const char *download = uri_param(&c->uri, "download");
 
     if (fetch != NULL && strcmp(fetch, "peers") != 0) {
         reply_invalid(c, "?fetch", "peers is expected");
         return false;
     }
-    return read_seconds(c, "timeout", PULL_WAIT_MIN_S, PULL_WAIT_MAX_S, &ms);
+    if (!read_seconds(c, "timeout", PULL_WAIT_MIN_S, PULL_WAIT_MAX_S, wait_ms))
+        return false;
+    if (download != NULL && strlen(download) > 255) {
+        reply_invalid(c, "?download",
+                      "a name of at most 255 bytes is expected");
+        return false;
+    }
+    return true;
 }
 
-/* A complete blob that is open needs no detour over the loop. */
+/* "?download=" without a value requests the blob's own file name. */
+static bool wants_name(const struct call *c)
+{
+    const char *download = uri_param(&c->uri, "download");
+
+    return download != NULL && *download == '\0';
+}
+
+/* False: replied. */
+static bool copy_header(struct call *c, const char *name, char **out)
+{
+    const char *value = call_header(c, name);
+
+    if (value == NULL || (*out = strdup(value)) != NULL)
+        return true;
+    reply_err(c, ERR_NOMEM, SUBJECT_BLOB, NULL);
+    return false;
+}
+
+bool blob_get_prepare(struct call *c, struct blob_open_job *get, bool is_disk)
+{
+    get->is_head = c->is_head;
+    get->wants_name = wants_name(c);
+    get->wants_peers = is_disk || uri_param(&c->uri, "fetch") != NULL;
+    get->has_p2p = c->config->p2p_enabled;
+    get->is_patient = is_disk || uri_param(&c->uri, "timeout") != NULL;
+    get->wait_ms = is_disk            ? DISK_WAIT_MS
+                   : get->wants_peers ? PULL_WAIT_MS
+                                      : REPAIR_WAIT_MS;
+    return check_query(c, &get->wait_ms) &&
+           (c->is_head || (copy_header(c, "Range", &get->range) &&
+                           copy_header(c, "If-Range", &get->if_range)));
+}
+
+/* False: the request needs the loop. */
 static bool reply_open_blob(struct call *c, const struct hash *h,
                             const char *name)
 {
@@ -586,7 +358,7 @@ static bool reply_open_blob(struct call *c, const struct hash *h,
 
     if (b == NULL)
         return false;
-    reply_blob(c, b);
+    reply_blob(c, b, NULL, true);
     if (name != NULL)
         reply_attachment(c, name);
     blob_unref(b);
@@ -595,28 +367,23 @@ static bool reply_open_blob(struct call *c, const struct hash *h,
 
 void blob_get(struct call *c, const struct hash *h, const char *name)
 {
-    const char *download = uri_param(&c->uri, "download");
-    bool is_named = download != NULL && *download == '\0';
-    struct blob_get_job *get;
+    bool is_named = wants_name(c);
+    struct blob_open_job *get;
 
-    if (!check_fetch(c))
+    if (!check_query(c, &(uint64_t){0}))
         return;
-    if (download != NULL && strlen(download) > 255) {
-        reply_invalid(c, "?download",
-                      "a name of at most 255 bytes is expected");
-        return;
-    }
     if ((!is_named || name != NULL) &&
         reply_open_blob(c, h, is_named ? name : NULL))
         return;
-    get = call_job(c, sizeof *get, get_run, get_release);
-    if (get == NULL)
+    get = call_job(c, sizeof *get, blob_open_run, blob_open_release);
+    if (get == NULL || !blob_get_prepare(c, get, false))
         return;
     get->hash = *h;
-    get->want_name = is_named && name == NULL;
-    if (is_named && name != NULL)
+    if (is_named && name != NULL) {
+        get->wants_name = false;
         snprintf(get->name, sizeof get->name, "%s", name);
-    call_run_any(c, get_answered);
+    }
+    call_run_any(c, on_opened);
 }
 
 void handle_blob_get(struct call *c)

@@ -11,6 +11,7 @@
 #include "base/buf.h"
 #include "base/log.h"
 #include "crypto/tree.h"
+#include "server/http/reply.h"
 #include "server/http/server.h"
 #include "store/store.h"
 #include "transfers/pull.h"
@@ -32,6 +33,13 @@ struct reading {
 struct close_job {
     struct http_job job;
     struct reading *reading; /* the share of the http half */
+};
+
+/* Waits until the store has the byte `at`. */
+struct blob_wait_job {
+    struct http_job job;
+    struct reading *reading; /* borrowed */
+    uint64_t at;
 };
 
 /* ---- on the loop: the end of a reading ----------------------------------*/
@@ -93,96 +101,230 @@ void reading_close(struct reading *r)
     job_unref(&close->job);
 }
 
-/* ---- on the loop: its beginning -----------------------------------------*/
+/* ---- on the loop: opening a blob ----------------------------------------*/
 
-static enum err reading_new(struct blob_pull_job *job, struct reading **out)
+bool blob_holds_ranges(const struct blob *b, const struct byte_ranges *r)
+{
+    for (size_t i = 0; i < r->len && !blob_is_complete(b); i++) {
+        uint64_t end = r->at[i].end;
+
+        if (!blob_has_groups(b, r->at[i].begin / TREE_GROUP,
+                             end / TREE_GROUP + (end % TREE_GROUP != 0)))
+            return false;
+    }
+    return true;
+}
+
+/* With If-Range, the ranges apply only to the content that has this ETag. */
+static enum byte_ranges_kind parse_ranges(const struct blob_open_job *get,
+                                          uint64_t size,
+                                          struct byte_ranges *out)
+{
+    char etag[ETAG_SIZE];
+    bool applies;
+
+    etag_format(&get->hash, etag);
+    applies = get->if_range == NULL || strcmp(get->if_range, etag) == 0;
+    return byte_ranges_parse(applies ? get->range : NULL, size, out);
+}
+
+static bool holds_request(const struct blob_open_job *get)
+{
+    bool is_proven;
+    uint64_t size = blob_size(get->blob, &is_proven);
+    struct byte_ranges r;
+
+    return blob_is_complete(get->blob) ||
+           (is_proven && parse_ranges(get, size, &r) == BYTE_RANGES_SOME &&
+            blob_holds_ranges(get->blob, &r));
+}
+
+/* The first missing byte at or after `from`. */
+static uint64_t first_missing(const struct blob *b, uint64_t from)
+{
+    uint64_t group = from / TREE_GROUP;
+    struct ranges held;
+
+    ranges_init(&held);
+    if (blob_held(b, &held) == ERR_OK) {
+        for (size_t i = 0; i < held.len; i++) {
+            if (held.at[i].begin <= group && group < held.at[i].end)
+                group = held.at[i].end;
+        }
+    }
+    ranges_clear(&held);
+    if (group * TREE_GROUP >= blob_size(b, NULL)) /* it has arrived meanwhile */
+        return from;
+    return group * TREE_GROUP > from ? group * TREE_GROUP : from;
+}
+
+/* The HTTP thread gets a share of the reading only if it still has bytes to wait for. */
+static void finish_pull(enum err e, const struct errmsg *em, void *arg)
+{
+    struct blob_open_job *get = arg;
+    bool is_open = job_is_open(&get->job);
+
+    if (is_open && e != ERR_OK)
+        get->job.em = *em;
+    if (is_open && e == ERR_OK && !blob_is_complete(get->blob)) {
+        atomic_fetch_add(&get->reading->refs, 1);
+    } else {
+        end_pull(get->reading);
+        get->reading = NULL;
+    }
+    job_finish(&get->job, e);
+}
+
+/* The status line is not sent before the first byte has arrived. For a damaged blob, that is
+ * the first byte that was lost. */
+static void on_size(enum err e, const struct errmsg *em, void *arg)
+{
+    struct blob_open_job *get = arg;
+    enum byte_ranges_kind kind;
+    struct byte_ranges r;
+    uint64_t at;
+
+    if (e != ERR_OK || !job_is_open(&get->job)) {
+        finish_pull(e, em, get);
+        return;
+    }
+    blob_unref(get->blob);
+    get->blob = blob_ref(pull_blob(get->reading->pull));
+    kind = parse_ranges(get, blob_size(get->blob, NULL), &r);
+    if (blob_is_complete(get->blob) || get->is_head ||
+        kind == BYTE_RANGES_BEYOND) {
+        finish_pull(ERR_OK, em, get);
+        return;
+    }
+    at = kind == BYTE_RANGES_SOME ? r.at[0].begin : 0;
+    pull_wait(get->reading->pull,
+              get->wants_peers ? at : first_missing(get->blob, at), finish_pull,
+              get);
+}
+
+static enum err open_reading(struct blob_open_job *get)
 {
     struct reading *r = calloc(1, sizeof *r);
     struct pull_config cfg = {
-        .transfers = job->job.node->transfers,
-        .hash = job->hash,
-        .begin = job->begin,
-        .end = job->end,
-        .timeout_ms = job->wait_ms,
-        .base = job->has_base ? &job->base : NULL,
-        .is_patient = job->is_patient,
+        .transfers = get->job.node->transfers,
+        .hash = get->hash,
+        .timeout_ms = get->wait_ms,
+        .base = get->has_base ? &get->base : NULL,
+        .is_patient = get->is_patient,
         .gone = on_gone,
         .arg = r,
     };
+    struct byte_ranges ranges;
     enum err e = ERR_NOMEM;
 
     if (r == NULL)
         return e;
+    /* Any byte proves the size, so HEAD requests only one. A range that counts from the end
+     * cannot be placed before the size is known. */
+    if (get->is_head) {
+        cfg.end = 1;
+    } else if (parse_ranges(get, INT64_MAX, &ranges) == BYTE_RANGES_SOME &&
+               ranges.at[0].begin < INT64_MAX / 2) {
+        cfg.begin = ranges.at[0].begin;
+        cfg.end = ranges.at[0].end;
+    }
     atomic_init(&r->refs, 1);
-    r->daemon = job->job.daemon;
+    r->daemon = get->job.daemon;
     r->close = job_new(sizeof *r->close, close_run, close_release);
     if (r->close != NULL)
         e = pull_open(&cfg, &r->pull);
-    if (e != ERR_OK) {
+    if (e == ERR_OK)
+        get->reading = r;
+    else
         reading_unref(r);
-        return e;
-    }
-    *out = r;
-    return ERR_OK;
+    return e;
 }
 
-static void on_size(enum err e, const struct errmsg *em, void *arg)
+static void start_pull(struct blob_open_job *get)
 {
-    struct blob_pull_job *pull = arg;
-    struct reading *r = pull->reading;
-
-    if (e == ERR_OK && job_is_open(&pull->job)) {
-        pull->blob = blob_ref(pull_blob(r->pull));
-        atomic_fetch_add(&r->refs, 1);
-    } else {
-        if (em != NULL && job_is_open(&pull->job))
-            pull->job.em = *em;
-        pull->reading = NULL;
-        end_pull(r);
-    }
-    job_finish(&pull->job, e);
-}
-
-/* Without p2p only blobs that are here can be read. */
-static void on_local(enum err e, struct blob *b, void *arg)
-{
-    struct blob_pull_job *pull = arg;
-
-    if (e == ERR_OK && blob_is_complete(b) && job_is_open(&pull->job)) {
-        pull->blob = b;
-    } else {
-        blob_unref(b);
-        if (job_is_open(&pull->job) && (e == ERR_OK || e == ERR_NOT_FOUND)) {
-            pull->is_off = true;
-            e = ERR_UNREACHABLE;
-        }
-    }
-    job_finish(&pull->job, e);
-}
-
-void blob_pull_run(void *arg)
-{
-    struct blob_pull_job *pull = arg;
-    struct node *n = pull->job.node;
     enum err e;
 
-    if (n->quic == NULL) {
-        store_get(n->store, &pull->hash, on_local, pull);
+    get->is_pulled = true;
+    get->is_off = get->job.node->quic == NULL;
+    e = get->is_off ? ERR_UNREACHABLE : open_reading(get);
+    if (e != ERR_OK) {
+        job_finish(&get->job, e);
         return;
     }
-    e = reading_new(pull, &pull->reading);
-    if (e == ERR_OK)
-        pull_wait(pull->reading->pull, PULL_SIZE, on_size, pull);
-    else
-        job_finish(&pull->job, e);
+    job_clear_timeout(&get->job);
+    pull_wait(get->reading->pull, PULL_SIZE, on_size, get);
 }
 
-void blob_pull_release(void *arg)
+/* A client of a damaged blob waits for the repair even if it did not request a fetch. */
+static bool needs_pull(const struct blob_open_job *get, enum err e)
 {
-    struct blob_pull_job *pull = arg;
+    if (e != ERR_OK)
+        return e == ERR_NOT_FOUND && get->wants_peers;
+    return !holds_request(get) &&
+           (get->wants_peers ||
+            (!get->is_head && get->has_p2p && blob_is_damaged(get->blob)));
+}
 
-    blob_unref(pull->blob);
-    reading_close(pull->reading);
+static void on_blob(enum err e, struct blob *b, void *arg)
+{
+    struct blob_open_job *get = arg;
+
+    if (!job_is_open(&get->job)) {
+        blob_unref(b);
+        job_finish(&get->job, ERR_CLOSED);
+        return;
+    }
+    get->blob = b;
+    if (needs_pull(get, e))
+        start_pull(get);
+    else
+        job_finish(&get->job, e);
+}
+
+static void open_blob(struct blob_open_job *get)
+{
+    struct store *store = get->job.node->store;
+    struct blob *b = store_peek(store, &get->hash);
+
+    /* An open blob does not need the store thread. */
+    if (b != NULL)
+        on_blob(ERR_OK, b, get);
+    else
+        store_get(store, &get->hash, on_blob, get);
+}
+
+static void on_name(enum err e, const struct store_item *items, size_t len,
+                    bool more, void *arg)
+{
+    struct blob_open_job *get = arg;
+
+    if (!job_is_open(&get->job)) {
+        job_finish(&get->job, ERR_CLOSED);
+        return;
+    }
+    if (e == ERR_OK && items[0].names_len > 0)
+        memcpy(get->name, items[0].names[0].ptr, items[0].names[0].len);
+    open_blob(get);
+}
+
+void blob_open_run(void *arg)
+{
+    struct blob_open_job *get = arg;
+
+    if (get->wants_name)
+        store_stat(get->job.node->store, &get->hash, on_name, get);
+    else
+        open_blob(get);
+}
+
+void blob_open_release(void *arg)
+{
+    struct blob_open_job *get = arg;
+
+    free(get->range);
+    free(get->if_range);
+    blob_unref(get->blob);
+    reading_close(get->reading);
 }
 
 /* ---- on the loop: waiting for a byte ------------------------------------*/
@@ -196,7 +338,7 @@ static void on_byte(enum err e, const struct errmsg *em, void *arg)
     job_finish(job, e);
 }
 
-void blob_wait_run(void *arg)
+static void blob_wait_run(void *arg)
 {
     struct blob_wait_job *wait = arg;
 

@@ -19,6 +19,7 @@
 #include "server/http/job.h"
 #include "server/http/uri.h"
 #include "store/blob.h"
+#include "store/store.h"
 
 struct api;
 
@@ -48,31 +49,32 @@ struct MHD_Response *blob_multipart(struct MHD_Connection *conn, struct blob *b,
 ssize_t blob_break_off(struct MHD_Connection *conn, const struct hash *h,
                        const char *why);
 
-/* Begin a pull: a transfer is joined or started. Answered when the size is proven,
- * or the blob is complete. Errors as of pull.h. */
-struct blob_pull_job {
+/* Opens a blob for a response. If the requested bytes are missing and may be fetched, the
+ * job starts a pull and waits for the size and the first byte. That wait is limited by
+ * `wait_ms` instead of the job's timeout. */
+struct blob_open_job {
     struct http_job job;
     struct hash hash;
-    uint64_t begin;   /* the first byte that will be read, as far as known */
-    uint64_t end;     /* of what will be read; 0: that of the blob */
-    uint64_t wait_ms; /* for this, and for the bytes later */
-    bool has_base;
-    struct hash base; /* to copy from, as transfer_request.base */
+    char *range, *if_range; /* copies of the headers; NULL: none */
+    bool is_head;
+    bool wants_name;
+    bool wants_peers; /* false: only a damaged blob is fetched */
+    bool has_p2p;     /* p2p.enabled */
     bool is_patient;  /* see pull.h */
+    uint64_t wait_ms; /* for each wait of the pull */
+    bool has_base;
+    struct hash base; /* as transfer_request.base */
     /* ---- */
+    bool is_pulled;          /* peers were needed; an error is one of pull.h */
     bool is_off;             /* ERR_UNREACHABLE because p2p is off */
-    struct blob *blob;       /* the job's reference */
-    struct reading *reading; /* the job's, until it is taken */
+    struct blob *blob;       /* the job's reference; NULL: none */
+    struct reading *reading; /* valid after ERR_OK; NULL: none, or taken */
+    char name[STORE_NAME_MAX + 1]; /* the newest file name; "": none */
 };
-job_fn blob_pull_run, blob_pull_release;
+job_fn blob_open_run, blob_open_release;
 
-/* Wait until the byte `at` is held. */
-struct blob_wait_job {
-    struct http_job job;
-    struct reading *reading; /* borrowed */
-    uint64_t at;
-};
-job_fn blob_wait_run;
+/* [any] Does the store have all bytes of these ranges? */
+bool blob_holds_ranges(const struct blob *b, const struct byte_ranges *r);
 
 /* [any] End the reading; the transfer goes on. No wait may be under way. May be
  * NULL. */

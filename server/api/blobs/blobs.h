@@ -12,6 +12,7 @@
 #include "store/blob.h"
 #include "store/store.h"
 
+struct blob_open_job;
 struct reading;
 
 /* ---- a blob of a list (blobs.c) --------------------------------------------*/
@@ -36,9 +37,17 @@ json_t *json_file_name(const struct slice *name);
 /* All of them, or the ranges of the Range header. */
 
 /* Answer as GET /blobs/{hash} does, by the same query and headers. `name` is the file
- * name for "?download=", NULL: the newest that the blob has. With c->is_disk what is missing
- * is fetched from peers, and the reader waits for long. */
+ * name for "?download=", NULL: the newest that the blob has. */
 void blob_get(struct call *c, const struct hash *h, const char *name);
+
+/* The two halves of blob_get(), for a route whose job finds the hash on the loop and then
+ * calls blob_open_run().
+ *
+ * Fill the job from the query and the headers. With `is_disk`, missing bytes are fetched
+ * from peers with a long timeout. False: replied. */
+bool blob_get_prepare(struct call *c, struct blob_open_job *get, bool is_disk);
+/* Reply with the result in c->job. `is_fixed`: the address always means the same bytes. */
+void blob_get_reply(struct call *c, bool is_fixed);
 
 /* True: they were replied, with Content-Type and Content-Range; the other
  * headers are the caller's. False: a problem was replied, because the range does

@@ -1,11 +1,16 @@
-/* GET of the bytes of an image, by name: machines start from there. What is missing is fetched
- * from peers, first what machines read while they boot, and from another version that is here
- * what both share. images/leases.h decides which content an address serves. */
+/* GET of an image's bytes by name, which is how a VM reads its disk.
+ *
+ * Missing bytes are fetched from peers, beginning with the boot profile. Bytes that another
+ * local version shares are copied from that version. images/leases.h decides which content
+ * an address serves.
+ *
+ * Each read is one job, even for a complete disk, because only the loop may renew the lease
+ * and record the boot profile. */
 #include <stdio.h>
-#include <string.h>
 
 #include "images/boots.h"
 #include "images/leases.h"
+#include "server/api/blobs/blob_reader.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/images/images.h"
 #include "server/http/json.h"
@@ -13,54 +18,75 @@
 #include "server/http/routes.h"
 
 struct disk_job {
-    struct image_job image; /* by the path */
+    struct blob_open_job get;
     struct disk_address address;
-    bool is_head;
-    char range[100]; /* the header; "": none, or one with many ranges */
     /* ---- */
-    bool is_listed; /* the catalogue has this content, as image.image */
+    bool is_leased; /* an error is about the blob, not about the address */
+    bool is_listed; /* the catalogue has this content, as `image` */
+    struct image
+        image; /* without its strings; ERR_CONFLICT: the channel's version */
     struct hash
-        hashes[1 + IMAGE_OTHERS]; /* of the image, and of other versions */
-    struct store_presence here[1 + IMAGE_OTHERS];
-    size_t base; /* which other version is here; 0: none */
+        hashes[1 + IMAGE_OTHERS]; /* of the image, then of other versions */
+    struct store_presence presence[1 + IMAGE_OTHERS];
 };
 
 /* ---- on the loop --------------------------------------------------------*/
 
 static void note_read(struct disk_job *disk)
 {
-    const struct image *im = &disk->image.image;
-    const struct hash *base = disk->base > 0 ? &disk->hashes[disk->base] : NULL;
-    bool is_here = disk->here[0].size > 0;
-    struct boots *boots = disk->image.job.daemon->boots;
+    const struct blob_open_job *get = &disk->get;
+    const struct image *im = &disk->image;
+    const struct hash *base = get->has_base ? &get->base : NULL;
+    bool is_local = disk->presence[0].size > 0;
+    struct boots *boots = get->job.daemon->boots;
     struct byte_ranges r;
 
-    if (!disk->is_head &&
-        byte_ranges_parse(disk->range, im->size, &r) == BYTE_RANGES_SOME)
+    if (byte_ranges_parse(get->range, im->size, &r) == BYTE_RANGES_SOME)
         boots_read(boots, im, r.at[0].begin, r.at[0].end - r.at[0].begin,
-                   is_here, base);
-    else if (!is_here)
-        boots_read(boots, im, 0, 0, is_here, base);
+                   is_local, base);
+    else if (!is_local)
+        boots_read(boots, im, 0, 0, is_local, base);
 }
 
-static void looked_up(enum err e, void *arg)
+static void on_looked_up(enum err e, void *arg)
 {
     struct disk_job *disk = arg;
+    struct blob_open_job *get = &disk->get;
 
-    if (e == ERR_OK && job_is_open(&disk->image.job)) {
-        for (size_t i = IMAGE_OTHERS; i > 0; i--)
-            if (disk->here[i].is_complete)
-                disk->base = i;
-        if (disk->is_listed)
-            note_read(disk);
+    if (e != ERR_OK || !job_is_open(&get->job)) {
+        job_finish(&get->job, e);
+        return;
     }
-    job_finish(&disk->image.job, e);
+    for (size_t i = 1; i <= IMAGE_OTHERS && !get->has_base; i++) {
+        get->has_base = disk->presence[i].is_complete;
+        get->base = disk->hashes[i];
+    }
+    if (disk->is_listed)
+        note_read(disk);
+    disk->is_leased = true;
+    blob_open_run(get);
 }
 
-static void leased(enum err e, void *arg)
+/* A complete disk that is open needs neither a base nor the store thread. */
+static void look_up_versions(struct disk_job *disk, size_t len)
+{
+    struct store *store = disk->get.job.node->store;
+    struct blob *b = store_peek(store, &disk->get.hash);
+
+    if (b != NULL && blob_is_complete(b)) {
+        disk->presence[0].size = blob_size(b, NULL);
+        on_looked_up(ERR_OK, disk);
+    } else {
+        store_look_up(store, disk->hashes, len, disk->presence, on_looked_up,
+                      disk);
+    }
+    blob_unref(b);
+}
+
+static void on_leased(enum err e, void *arg)
 {
     struct disk_job *disk = arg;
-    struct http_job *job = &disk->image.job;
+    struct http_job *job = &disk->get.job;
     const struct disk_address *a = &disk->address;
     const struct image *im;
     size_t others = 0;
@@ -72,82 +98,71 @@ static void leased(enum err e, void *arg)
     im = catalogue_content(job->daemon->images, a->name, a->version, &a->hash);
     disk->is_listed = im != NULL;
     if (im != NULL) {
-        disk->image.image = *im;
+        disk->image = *im;
         others = catalogue_others(job->daemon->images, im, disk->hashes + 1,
                                   IMAGE_OTHERS);
     }
-    disk->hashes[0] = a->hash;
-    store_look_up(job->node->store, disk->hashes, 1 + others, disk->here,
-                  looked_up, disk);
+    disk->get.hash = disk->hashes[0] = a->hash;
+    look_up_versions(disk, 1 + others);
 }
 
-static void synced(enum err e, void *arg)
+static void on_synced(enum err e, void *arg)
 {
     struct disk_job *disk = arg;
-    struct image_job *job = &disk->image;
+    struct http_job *job = &disk->get.job;
+    struct disk_address *a = &disk->address;
 
-    if (e == ERR_OK && !job_is_open(&job->job))
+    if (e == ERR_OK && !job_is_open(job))
         e = ERR_CLOSED;
     if (e == ERR_OK)
-        e = leases_acquire(job->job.daemon->leases, &disk->address, leased,
-                           disk);
+        e = leases_acquire(job->daemon->leases, a, on_leased, disk);
     if (e == ERR_CONFLICT)
-        job->image = *catalogue_find(job->job.daemon->images, job->name,
-                                     job->word, &job->is_fixed);
+        disk->image = *catalogue_find(job->daemon->images, a->name, a->version,
+                                      &(bool){false});
     if (e != ERR_OK)
-        job_finish(&job->job, e);
+        job_finish(job, e);
 }
 
 static void disk_run(void *arg)
 {
     struct disk_job *disk = arg;
 
-    catalogue_sync(disk->image.job.daemon->images, synced, disk);
+    catalogue_sync(disk->get.job.daemon->images, on_synced, disk);
 }
 
 /* ---- http ---------------------------------------------------------------*/
 
-static void answered(struct call *c)
+static void reply_disk(struct call *c)
 {
     const struct disk_job *disk = c->job;
-    struct hash hash = disk->hashes[0];
+    enum err e = disk->get.job.err;
 
-    if (disk->image.job.err == ERR_CONFLICT) {
-        reply_problem(c, PROBLEM_IMAGE_CHANGES, "%s is %s now",
-                      disk->image.word, disk->image.image.version);
-        return;
-    }
-    if (disk->image.job.err == ERR_NOT_FOUND && disk->address.has_hash) {
+    if (disk->is_leased)
+        blob_get_reply(c, disk->address.has_hash);
+    else if (e == ERR_CONFLICT)
+        reply_problem(c, PROBLEM_IMAGE_CHANGES, "%s is %s now", c->args[1],
+                      disk->image.version);
+    else if (e == ERR_NOT_FOUND && disk->address.has_hash)
         reply_problem(c, PROBLEM_IMAGE_NOT_FOUND,
-                      "%s:%s has no content with this hash.", disk->image.name,
-                      disk->image.word);
-        return;
-    }
-    if (disk->image.job.err != ERR_OK) {
-        image_reply_err(c, &disk->image.job);
-        return;
-    }
-    c->is_disk = true;
-    c->has_base = disk->base > 0;
-    c->base = disk->hashes[disk->base];
-    blob_get(c, &hash, NULL);
+                      "%s:%s has no content with this hash.", c->args[0],
+                      c->args[1]);
+    else
+        image_reply_err(c, &disk->get.job);
 }
 
 void handle_image_disk(struct call *c)
 {
-    const char *range = call_header(c, "Range");
     const char *hash = uri_param(&c->uri, "hash");
     struct disk_job *disk =
-        image_job_open(c, sizeof *disk, disk_run, image_job_release);
+        call_job(c, sizeof *disk, disk_run, blob_open_release);
 
-    if (disk == NULL ||
-        (hash != NULL && !read_hash(c, hash, &disk->address.hash)))
+    if (disk == NULL || !image_check_name(c, "?name", c->args[0]) ||
+        !image_check_name(c, "?version", c->args[1]) ||
+        (hash != NULL && !read_hash(c, hash, &disk->address.hash)) ||
+        !blob_get_prepare(c, &disk->get, true))
         return;
     disk->address.has_hash = hash != NULL;
-    memcpy(disk->address.name, disk->image.name, IMAGE_NAME_SIZE);
-    memcpy(disk->address.version, disk->image.word, IMAGE_NAME_SIZE);
-    disk->is_head = c->is_head;
-    if (range != NULL && strlen(range) < sizeof disk->range)
-        snprintf(disk->range, sizeof disk->range, "%s", range);
-    call_run_any(c, answered);
+    snprintf(disk->address.name, IMAGE_NAME_SIZE, "%s", c->args[0]);
+    snprintf(disk->address.version, IMAGE_NAME_SIZE, "%s", c->args[1]);
+    call_run_any(c, reply_disk);
 }
