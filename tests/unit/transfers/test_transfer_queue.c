@@ -559,3 +559,52 @@ TEST(transfer_queue, who_asked_is_told_when_it_is_kept)
     close(d.fd);
     close_two();
 }
+
+struct watched {
+    struct transfer_watch watch;
+    unsigned ends;
+    enum err err;
+};
+
+static void on_watched_done(struct transfer_watch *watch, enum err e)
+{
+    struct watched *w = LIST_ENTRY(watch, struct watched, watch);
+
+    w->ends++;
+    w->err = e;
+}
+
+static uint64_t start_watched(const struct hash *h, struct watched *w)
+{
+    struct transfer_request rq = {
+        .hash = *h, .sources = &a.at, .sources_len = 1, .watch = &w->watch};
+    uint64_t id;
+
+    *w = (struct watched){.watch.done = on_watched_done};
+    CHECK_OK(transfer_start(b.transfers, &rq, NULL, NULL, &id));
+    return id;
+}
+
+TEST(transfer_queue, a_watch_reports_the_end_once_unless_it_is_removed)
+{
+    struct watched completed, cancelled, removed, removed_late;
+    struct hash h;
+
+    open_two(tune_one);
+    h = node_add_made(&a, 30000, 1);
+    CHECK_OK(transfer_cancel(b.transfers, start_watched(&h, &cancelled)));
+    CHECK_EQ_U64(cancelled.ends, 0); /* never inside a call */
+    CHECK_OK(transfer_cancel(b.transfers, start_watched(&h, &removed_late)));
+    transfer_unwatch(&removed_late.watch);
+    start_watched(&h, &removed);
+    transfer_unwatch(&removed.watch);
+    start_watched(&h, &completed);
+    RUN_UNTIL(world.loop, completed.ends > 0);
+    CHECK_OK(completed.err);
+    CHECK_EQ_U64(completed.watch.size, 30000);
+    CHECK_ERR(cancelled.err, ERR_CANCELLED);
+    close_two();
+    CHECK_EQ_U64(completed.ends, 1);
+    CHECK_EQ_U64(cancelled.ends, 1);
+    CHECK_EQ_U64(removed.ends + removed_late.ends, 0);
+}
