@@ -14,6 +14,7 @@
  * the document's records in catalogue_sort(). */
 #include "images/catalogue_int.h"
 
+#include <assert.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -184,6 +185,7 @@ static bool is_same_version(const struct image *a, const struct image *b)
 static enum err push_record(struct catalogue_record ***at, size_t *len,
                             size_t *cap, struct catalogue_record *r)
 {
+    assert(r->kind != ENTRY_OTHER && r->is_read); /* invariant 3 */
     if (*len == *cap) {
         size_t more = *cap * 2 + 16;
         struct catalogue_record **bigger = reallocarray(*at, more, sizeof **at);
@@ -1021,6 +1023,7 @@ static enum err prepare_put(struct catalogue_change *x)
     if (strcmp(x->version, IMAGE_LATEST) == 0 ||
         catalogue_channel(x->c, x->name, x->version) != NULL)
         return ERR_CONFLICT;
+    assert(im == NULL || hash_equal(&im->hash, &x->hash)); /* invariant 1 */
     e = make_writes(x, 1);
     hash_format(&x->hash, hash);
     snprintf(key, sizeof key, IMAGE_KEY "%s/%s/%s/", x->name, x->version, hash);

@@ -485,6 +485,7 @@ static void tell_copy(struct own_copy *o, bool is_kept)
     char key[CATALOGUE_KEY_MAX + 1], id[NODE_ID_HEX_SIZE];
     char hash[HASH_TEXT_SIZE], json[HASH_TEXT_SIZE + 40];
 
+    assert(!is_kept || (o->state == OWN_KEPT && o->has_tag)); /* invariant 5 */
     if (o->is_telling || !may_tell(k))
         return;
     node_id_hex(&k->cfg.self, id);
@@ -761,6 +762,10 @@ static void release(struct own_copy *o)
     struct copies *k = o->copies;
     struct store_tag tag;
 
+    assert(o->has_tag &&
+           (is_deleted(o) || o->surplus_ms != 0));    /* invariant 4 */
+    assert(o->was_listed || !k->has_changed_cluster); /* invariant 6 */
+    assert(!o->is_inherited);                         /* invariant 7 */
     make_tag(o, &tag);
     o->state = OWN_BUSY;
     o->is_wanted = false;
@@ -838,6 +843,7 @@ static void confirm_other_replica(const struct own_copy *o, confirmed_fn *done,
     }
     *q = (struct copies_query){.copies = k, .done = done, .arg = arg};
     make_tag(o, &q->tag);
+    assert(!copies_offers_tag(k, q->tag.name)); /* invariant 4 */
     k->alive++;
     k->cfg.find_tag(q->tag.name, q, k->cfg.arg);
 }

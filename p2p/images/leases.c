@@ -10,6 +10,7 @@
  *     -> tag the leased contents that the catalogue lacks, and untag others */
 #include "images/leases.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
@@ -493,6 +494,8 @@ enum err leases_acquire(struct leases *l, struct disk_address *a,
     }
     if (lease == NULL && (e = start_lease(l, a, &lease)) != ERR_OK)
         return e;
+    /* Invariant 2. */
+    assert(!a->has_hash || hash_equal(&a->hash, &lease->address.hash));
     a->hash = lease->address.hash;
     warn_if_replaced(l, lease);
     if (now >= lease->read_ms + RENEW_MS || !is_current(lease->read_ms)) {
