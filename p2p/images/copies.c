@@ -62,6 +62,11 @@ struct own_copy {
     bool is_telling;         /* its entry is being written */
     catalogue_done_fn *done; /* of copies_keep() */
     void *arg;
+    struct {
+        catalogue_done_fn *done; /* NULL: none */
+        void *arg;
+        struct hash hash;
+    } queued; /* a copies_keep() that waits for the end of OWN_BUSY */
 };
 
 /* When a node was there last, on the loop's clock. */
@@ -575,6 +580,27 @@ static void note_size(struct own_copy *o)
 }
 
 static void start_fetch(struct own_copy *o);
+static void hold(struct own_copy *o);
+
+static void run_queued_keep(struct own_copy *o)
+{
+    struct copies *k = o->copies;
+
+    if (o->queued.done == NULL || (o->state == OWN_BUSY && !k->is_closing))
+        return;
+    o->done = o->queued.done;
+    o->arg = o->queued.arg;
+    o->queued.done = NULL;
+    if (k->is_closing) {
+        answer_keep(o, ERR_CLOSED);
+        return;
+    }
+    if (o->state == OWN_FETCHING)
+        k->fetching--;
+    transfer_unwatch(&o->watch);
+    change_content(o, &o->queued.hash);
+    hold(o);
+}
 
 static void on_held(enum err e, void *arg)
 {
@@ -583,6 +609,7 @@ static void on_held(enum err e, void *arg)
 
     if (!is_back(k)) {
         answer_keep(o, ERR_CLOSED);
+        run_queued_keep(o);
         return;
     }
     o->state = e == ERR_OK ? OWN_KEPT : OWN_NONE;
@@ -600,6 +627,7 @@ static void on_held(enum err e, void *arg)
         try_later(o);
     }
     answer_keep(o, e);
+    run_queued_keep(o);
 }
 
 static void on_hold_probed(enum err e, void *arg)
@@ -710,6 +738,7 @@ static void on_bases(enum err e, void *arg)
         }
     }
     free(b);
+    run_queued_keep(o);
 }
 
 static void start_fetch(struct own_copy *o)
@@ -747,14 +776,17 @@ static void on_released(enum err e, void *arg)
 {
     struct own_copy *o = arg;
 
-    if (!is_back(o->copies))
+    if (!is_back(o->copies)) {
+        run_queued_keep(o);
         return;
+    }
     o->state = e == ERR_OK || e == ERR_NOT_FOUND ? OWN_NONE : OWN_KEPT;
     o->has_tag = o->state == OWN_KEPT;
     if (o->state == OWN_NONE) {
         tell_copy(o, false);
         retry_refused(o->copies);
     }
+    run_queued_keep(o);
 }
 
 static void release(struct own_copy *o)
@@ -1425,17 +1457,14 @@ void copies_keep(struct copies *k, const char *name, const char *version,
 {
     struct own_copy *o = make_own(k, name, version, hash);
 
-    if (o == NULL || o->done != NULL || o->state == OWN_BUSY) {
+    if (o == NULL || o->done != NULL || o->queued.done != NULL) {
         done(o == NULL ? ERR_NOMEM : ERR_BUSY, arg);
         return;
     }
-    if (o->state == OWN_FETCHING)
-        k->fetching--;
-    transfer_unwatch(&o->watch);
-    change_content(o, hash);
-    o->done = done;
-    o->arg = arg;
-    hold(o);
+    o->queued.done = done;
+    o->queued.arg = arg;
+    o->queued.hash = *hash;
+    run_queued_keep(o);
 }
 
 void copies_wish(struct copies *k, const struct image *im,
