@@ -50,7 +50,7 @@ struct content_want {
     bool is_probe;     /* counts in contents.probing */
     bool is_doubted;   /* perhaps no entry names it any more */
     uint64_t transfer; /* its number; 0: none */
-    struct transfer_watch watch;
+    struct transfer_watcher watch;
     struct list waits; /* struct content_wait */
 };
 
@@ -189,7 +189,7 @@ static enum err ask_small(struct content_want *w, const struct node_id *from)
     return e;
 }
 
-static void on_transfer_done(struct transfer_watch *watch, enum err e)
+static void on_transfer_done(struct transfer_watcher *watch, enum err e)
 {
     struct content_want *w = LIST_ENTRY(watch, struct content_want, watch);
     struct doc *doc = w->doc;

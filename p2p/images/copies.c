@@ -55,7 +55,7 @@ struct own_copy {
     uint64_t size;     /* bytes */
     struct store_presence presence; /* of a look-up that is running */
     uint64_t transfer;              /* FETCHING, as the next */
-    struct transfer_watch watch;
+    struct transfer_watcher watch;
     struct backoff backoff;
     uint64_t retry_ms;       /* NONE: not before */
     uint64_t surplus_ms;     /* KEPT: since when it is not wanted; 0: it is */
@@ -669,7 +669,7 @@ static void hold(struct own_copy *o)
 }
 
 /* A guest may turn out to be larger than its entry states. */
-static void on_fetch_sized(struct transfer_watch *w)
+static void on_fetch_sized(struct transfer_watcher *w)
 {
     struct own_copy *o = LIST_ENTRY(w, struct own_copy, watch);
 
@@ -680,7 +680,7 @@ static void on_fetch_sized(struct transfer_watch *w)
         (void)!transfer_cancel(o->copies->cfg.transfers, o->transfer);
 }
 
-static void on_fetch_done(struct transfer_watch *w, enum err e)
+static void on_fetch_done(struct transfer_watcher *w, enum err e)
 {
     struct own_copy *o = LIST_ENTRY(w, struct own_copy, watch);
     struct copies *k = o->copies;
@@ -726,8 +726,8 @@ static void on_bases(enum err e, void *arg)
     if (is_back(k)) {
         k->fetching--;
         o->state = OWN_NONE;
-        o->watch = (struct transfer_watch){.done = on_fetch_done,
-                                           .sized = on_fetch_sized};
+        o->watch = (struct transfer_watcher){.done = on_fetch_done,
+                                             .sized = on_fetch_sized};
         if (transfer_start(k->cfg.transfers, &rq, NULL, NULL, &o->transfer) ==
             ERR_OK) {
             o->state = OWN_FETCHING;

@@ -75,12 +75,12 @@ bool transfer_keep_parse(const char *name, enum transfer_keep *out);
  * the struct, sets the callbacks, and keeps it until `done` runs or it calls
  * transfer_unwatch(). The callbacks run from the loop and never inside a function of this
  * module, so they may start and cancel transfers. */
-struct transfer_watch {
+struct transfer_watcher {
     /* The transfer has ended with ERR_OK, ERR_CANCELLED or the cause of its failure. The
      * callback may free the watch or use it for another transfer. */
-    void (*done)(struct transfer_watch *w, enum err e);
+    void (*done)(struct transfer_watcher *w, enum err e);
     /* `size` has grown while the transfer runs. May be NULL. */
-    void (*sized)(struct transfer_watch *w);
+    void (*sized)(struct transfer_watcher *w);
     uint64_t size; /* as transfer_info.size; 0: unknown */
 
     struct transfer
@@ -90,7 +90,7 @@ struct transfer_watch {
 };
 
 /* Stop the callbacks; the transfer continues. Does nothing if the watch is not in use. */
-void transfer_unwatch(struct transfer_watch *w);
+void transfer_unwatch(struct transfer_watcher *w);
 
 struct transfer_request {
     struct hash hash;
@@ -112,7 +112,7 @@ struct transfer_request {
     const struct hash *base; /* an older version of the blob: what both share is
                                 copied from it (base_copy.h); or NULL; copied;
                                 raw blobs only */
-    struct transfer_watch *watch; /* may be NULL; unused if the start fails */
+    struct transfer_watcher *watch; /* may be NULL; unused if the start fails */
 };
 
 enum source_state {

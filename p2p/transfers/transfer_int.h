@@ -116,7 +116,7 @@ struct transfer {
     uint64_t deadline_ms;     /* wall clock; 0: none */
     transfer_ready_fn *ready; /* NULL once it has run */
     void *ready_arg;
-    struct transfer_watch *watch; /* borrowed; NULL: none */
+    struct transfer_watcher *watch; /* borrowed; NULL: none */
 
     enum transfer_state state;
     bool has_place;          /* counted as active */

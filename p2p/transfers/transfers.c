@@ -165,7 +165,7 @@ bool queue_move(struct transfer_queue *q, struct queue_entry *e,
 
 static void run_watch(struct defer *d)
 {
-    struct transfer_watch *w = LIST_ENTRY(d, struct transfer_watch, defer);
+    struct transfer_watcher *w = LIST_ENTRY(d, struct transfer_watcher, defer);
 
     if (w->transfer == NULL)
         w->done(w, w->err);
@@ -173,7 +173,7 @@ static void run_watch(struct defer *d)
         w->sized(w);
 }
 
-static void attach_watch(struct transfer *t, struct transfer_watch *w)
+static void attach_watch(struct transfer *t, struct transfer_watcher *w)
 {
     assert(w->transfer == NULL && !list_is_linked(&w->defer.node));
     w->size = 0;
@@ -182,7 +182,7 @@ static void attach_watch(struct transfer *t, struct transfer_watch *w)
     t->watch = w;
 }
 
-void transfer_unwatch(struct transfer_watch *w)
+void transfer_unwatch(struct transfer_watcher *w)
 {
     if (w->transfer != NULL)
         w->transfer->watch = NULL;
@@ -192,7 +192,7 @@ void transfer_unwatch(struct transfer_watch *w)
 
 static void notify_watch(struct transfer *t)
 {
-    struct transfer_watch *w = t->watch;
+    struct transfer_watcher *w = t->watch;
 
     if (t->size_known && t->size > w->size) {
         w->size = t->size;

@@ -20,7 +20,7 @@ struct damaged {
     struct list node;
     struct node *owner; /* NULL: the node closes */
     struct hash hash;
-    struct transfer_watch watch;
+    struct transfer_watcher watch;
     uint64_t next_ms; /* no other transfer before; monotonic clock */
     uint64_t pause_ms;
     size_t peers;       /* connected at the last check */
@@ -39,7 +39,7 @@ static void drop_damaged(struct damaged *d)
     free(d);
 }
 
-static void on_transfer_done(struct transfer_watch *w, enum err e)
+static void on_transfer_done(struct transfer_watcher *w, enum err e)
 {
     struct damaged *d = LIST_ENTRY(w, struct damaged, watch);
 

@@ -561,12 +561,12 @@ TEST(transfer_queue, who_asked_is_told_when_it_is_kept)
 }
 
 struct watched {
-    struct transfer_watch watch;
+    struct transfer_watcher watch;
     unsigned ends;
     enum err err;
 };
 
-static void on_watched_done(struct transfer_watch *watch, enum err e)
+static void on_watched_done(struct transfer_watcher *watch, enum err e)
 {
     struct watched *w = LIST_ENTRY(watch, struct watched, watch);
 
