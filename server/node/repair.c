@@ -22,7 +22,7 @@ struct damaged {
     struct hash hash;
     struct transfer_watcher watch;
     uint64_t next_ms; /* no other transfer before; monotonic clock */
-    uint64_t pause_ms;
+    struct backoff backoff;
     size_t peers;       /* connected at the last check */
     bool is_looking_up; /* store_get() is running */
     bool is_fetching;
@@ -61,9 +61,7 @@ static void start_transfer(struct damaged *d)
     else
         log_warn(LOG_STORE, "blob %s: damaged, cannot be fetched again: %s",
                  name, err_text(e));
-    d->next_ms = clock_mono_ms() + d->pause_ms;
-    d->pause_ms =
-        d->pause_ms * 2 < PAUSE_MAX_MS ? d->pause_ms * 2 : PAUSE_MAX_MS;
+    d->next_ms = clock_mono_ms() + backoff_fail(&d->backoff, 0);
 }
 
 /* It may have been repaired or deleted since. */
@@ -130,7 +128,7 @@ static void on_lost(const struct hash *h, void *arg)
     d->owner = n;
     d->hash = *h;
     d->watch.done = on_transfer_done;
-    d->pause_ms = PAUSE_FIRST_MS;
+    backoff_init(&d->backoff, PAUSE_FIRST_MS, PAUSE_MAX_MS);
     list_push_back(&n->repair.blobs, &d->node);
     n->repair.len++;
     timer_start(n->repair.timer, 0);

@@ -209,9 +209,10 @@ test('connect: what went wrong decides the code', async (t) => {
     const fake = await node(t, {
       'POST /api/v1/peers': problem(status, name, `it was ${name}`, 'Do this.'),
     });
-    const got = await firn(['connect', `${attic}@192.0.2.7:1`], { url: fake.url });
+    const got = await firn(['connect', `${attic}@192.0.2.7:1`, '--verbose'], { url: fake.url });
     assert.equal(got.code, want, name);
-    assert.match(got.err, new RegExp(`it was ${name}.*\\n +\\S`), name);
+    assert.match(got.err, /^firn: connect \S+ [A-Z].*\.\n +\S/, name);
+    assert.match(got.err, new RegExp(`it was ${name}`));
     assert.equal(got.out, '');
   }
 });
@@ -447,11 +448,11 @@ test('events: filtered, a line each, taken up after a break', async (t) => {
 
 test('events: a refusal ends it', async (t) => {
   const fake = await node(t, {
-    'GET /api/v1/events': problem(400, 'invalid_parameter', 'there is no event type foo'),
+    'GET /api/v1/events': problem(400, 'invalid_request', 'there is no event type foo'),
   });
   const got = await firn(['events', '--types', 'foo'], { url: fake.url });
   assert.equal(got.code, code.usage);
-  assert.match(got.err, /^firn: events: there is no event type foo/);
+  assert.match(got.err, /^firn: events: .*invalid value: there is no event type foo/);
 });
 
 test('words of peers cannot drive the terminal', async (t) => {

@@ -109,5 +109,5 @@ test('a node without room says what to do', async (t) => {
   writeFileSync(join(cwd, 'big'), 'x'.repeat(100_000));
   const got = await firn(['send', 'big'], { url: fake.url, cwd });
   assert.equal(got.code, code.failed);
-  assert.match(got.err, /no room for 5 GB .*\n +`firn prune` deletes/);
+  assert.match(got.err, /no room for 5 GB\.\n +`firn prune` deletes/);
 });
