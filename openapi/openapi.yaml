@@ -150,7 +150,7 @@ paths:
         | `[!]` | is degraded: it does a part of its work, names the reason, and retries. The node works, so this causes no `503` |
         | `[-]` | fails |
 
-        A working source of discovery may add `last trouble`, the last thing that it
+        A working source of discovery may add `last error`, the last thing that it
         could not do, for example look up one name of `discovery.static`.
       parameters:
         - {$ref: "#/components/parameters/Verbose"}

@@ -381,8 +381,8 @@ bool docs_compare_clock(struct docs *d, const struct node_id *author,
     if (sign == CLOCK_APART && docs_clock_fault(d, fault, sizeof fault)) {
         node_id_hex(author, id);
         log_warn(LOG_DOCS,
-                 "%s, that of author %s; until the wrong one is set, entries "
-                 "are refused",
+                 "%s (author %s); entries are refused until the wrong clock is "
+                 "corrected",
                  fault, id);
     }
     on_clock_sign(d, sign, 0);

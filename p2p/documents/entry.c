@@ -102,11 +102,11 @@ const char *entry_fault_text(enum entry_fault f)
 {
     static const char *const texts[ENTRY_FAULTS] = {
         [ENTRY_GOOD] = "",
-        [ENTRY_FOREIGN] = "it is of another document",
-        [ENTRY_FORGED] = "a signature is wrong",
-        [ENTRY_FUTURE] = "it is from the future",
-        [ENTRY_MALFORMED] = "its size and its hash contradict each other",
-        [ENTRY_LONG] = "its key is too long",
+        [ENTRY_FOREIGN] = "the entry belongs to another document",
+        [ENTRY_FORGED] = "a signature is invalid",
+        [ENTRY_FUTURE] = "the entry is dated in the future",
+        [ENTRY_MALFORMED] = "the entry's size contradicts its hash",
+        [ENTRY_LONG] = "the entry's key is too long",
         [ENTRY_DENIED] = "the peer may not write this document",
     };
 

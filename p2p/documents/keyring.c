@@ -226,7 +226,7 @@ enum err keyring_open(struct keyring *k, const char *dir, struct errmsg *em)
     if (e == ERR_OK)
         e = read_keys(k, em);
     if (e != ERR_OK) {
-        err_wrap(em, "keys of documents in %s", dir);
+        err_wrap(em, "document keys in %s", dir);
         keyring_close(k);
     }
     return e;

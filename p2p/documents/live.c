@@ -135,7 +135,7 @@ static void announce_ready(struct doc *doc)
             l->ready_at += sizeof m.hash;
     }
     if (e != ERR_OK && e != ERR_AGAIN)
-        log_debug(LOG_DOCS, "a content is not announced: %s", err_text(e));
+        log_debug(LOG_DOCS, "cannot announce a value: %s", err_text(e));
     if (l->ready_at > l->ready.len / 2) {
         buf_drop_front(&l->ready, l->ready_at);
         l->ready_at = 0;
@@ -149,7 +149,9 @@ void live_ready(struct doc *doc, const struct hash *h)
     if (!has_neighbors(doc))
         return;
     if (buf_add(&doc->live.ready, h, sizeof *h) != ERR_OK)
-        log_debug(LOG_DOCS, "a content is not announced: there are too many");
+        log_debug(
+            LOG_DOCS,
+            "cannot announce a value: too many announcements are pending");
     announce_ready(doc);
 }
 
@@ -280,7 +282,7 @@ void live_add_peer(struct doc *doc, const struct node_addr *peer)
 {
     if (doc->live.topic != NULL &&
         gossip_add_peer(doc->live.topic, peer) != ERR_OK)
-        log_debug(LOG_DOCS, "a peer of a document is left out: no memory");
+        log_debug(LOG_DOCS, "cannot add a peer to a document: out of memory");
 }
 
 void live_open(struct doc *doc)
@@ -292,8 +294,8 @@ void live_open(struct doc *doc)
     e = gossip_join(doc->docs->cfg.gossip, doc->row.id.b, &topic_ops, doc,
                     &doc->live.topic);
     if (e != ERR_OK)
-        log_warn(LOG_DOCS, "document %s is not shared live: %s", doc->row.name,
-                 err_text(e));
+        log_warn(LOG_DOCS, "cannot start live updates for document %s: %s",
+                 doc->row.name, err_text(e));
 }
 
 void live_check_access(struct doc *doc)

@@ -109,7 +109,7 @@ static void on_made(enum err e, void *arg)
         e = apply_making(m, &doc);
     if (e == ERR_EXISTS && doc_table_get(m->docs, &m->row.id) == NULL &&
         docs_find(m->docs, m->row.name) == NULL) {
-        err_set(&m->em, "it is being deleted; try again in a moment");
+        err_set(&m->em, "the document is being deleted; try again in a moment");
         e = ERR_BUSY;
     }
     finish_making(m, e, doc);
@@ -203,12 +203,13 @@ static enum err check_name(const char *name, struct errmsg *em)
     struct node_id id;
 
     if (len > DOC_NAME_MAX)
-        err_set(em, "a name has at most %d bytes", DOC_NAME_MAX);
+        err_set(em, "the name must have at most %d bytes", DOC_NAME_MAX);
     else if (!utf8_is_text(name, len) || strchr(name, '/') != NULL)
-        err_set(em, "a name is UTF-8 without slashes and control characters");
+        err_set(em,
+                "the name must be UTF-8 without slashes or control characters");
     else if (len == NODE_ID_HEX_SIZE - 1 &&
              node_id_parse(name, &id, NULL) != ERR_PARSE)
-        err_set(em, "a name must not look like an id");
+        err_set(em, "the name must not look like an id");
     else
         return ERR_OK;
     return ERR_INVALID;
@@ -220,7 +221,7 @@ static enum err check_room(const struct docs *d, struct errmsg *em)
         return ERR_CLOSED;
     if (d->len < d->cfg.max_docs)
         return ERR_OK;
-    err_set(em, "there are %zu documents already", d->len);
+    err_set(em, "this node already has the maximum of %zu documents", d->len);
     return ERR_LIMIT;
 }
 
@@ -404,7 +405,8 @@ static void on_deleted(enum err e, void *arg)
         keyring_drop(x->dir, KEYRING_DOC, &x->row.id);
     if (e != ERR_OK)
         log_error(LOG_DOCS,
-                  "delete a document: %s; the next start of the node continues",
+                  "cannot delete a document: %s; the deletion resumes when the "
+                  "node restarts",
                   err_text(e));
     finish_deleting(x, e);
 }

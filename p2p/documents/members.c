@@ -117,7 +117,8 @@ void docs_member(struct docs *d, const struct node_addr *peer, bool is_there)
         return;
     at = malloc(sizeof *at);
     if (at == NULL || map_set(&d->members, &peer->id, at) != ERR_OK) {
-        log_warn(LOG_DOCS, "a member of the cluster is left out: no memory");
+        log_warn(LOG_DOCS,
+                 "cannot add a cluster member to a document: out of memory");
         free(at);
         return;
     }
@@ -213,8 +214,9 @@ static void end_change(struct docs_change *x, enum err e)
     drop_both(x);
     if (x->left > 0)
         log_warn(LOG_DOCS,
-                 "%" PRIu64 " entries stay in the former documents only: their "
-                 "contents are not here",
+                 "%" PRIu64
+                 "entries were not copied from the former documents, because "
+                 "their values are not on this node",
                  x->left);
     x->docs->alive--;
     x->docs->is_changing = false;
@@ -339,7 +341,7 @@ static void on_made(enum err e, struct doc *doc, bool is_new,
 
     if (e != ERR_OK) {
         x->em = *em;
-        err_wrap(&x->em, "make the document %s",
+        err_wrap(&x->em, "create the document %s",
                  x->docs->cfg.shared[x->next].name);
         go_on(x, e);
         return;
@@ -399,8 +401,8 @@ static void free_name(struct docs_change *x, struct doc *doc)
     node_id_short(&doc->row.id, id);
     snprintf(name, sizeof name, "%.200s-%s", doc->row.name, id);
     log_info(LOG_DOCS,
-             "this node belongs to another cluster now: the former document %s "
-             "is %s",
+             "this node has joined another cluster: the former document %s is "
+             "renamed to %s",
              doc->row.name, name);
     doc_hold(doc);
     x->from = doc;

@@ -213,7 +213,7 @@ static void on_saved(enum err e, void *arg)
     struct doc *doc = s->doc;
 
     if (e != ERR_OK && !doc->is_gone)
-        log_warn(LOG_DOCS, "peers of document %s are not saved: %s",
+        log_warn(LOG_DOCS, "cannot save the peers of document %s: %s",
                  doc->row.name, err_text(e));
     free(s);
     doc_drop(doc);
@@ -574,7 +574,7 @@ size_t doc_sync_peers(const struct doc *doc, struct doc_sync_peer *out,
             out[len].is_syncing = p->out != NULL || p->in != NULL;
             if (partner_is_silent(p))
                 snprintf(out[len].error, sizeof out[len].error,
-                         "it does not answer; the sync goes on");
+                         "the peer is not responding; the sync continues");
         }
         len++;
     }

@@ -165,12 +165,13 @@ static void finish_renewal(struct renewal *r, enum err e)
 
     if (e != ERR_OK && e != ERR_CLOSED)
         log_error(LOG_DOCS,
-                  "document %s: entries dated ahead of the clock stay so: %s",
+                  "document %s: cannot correct entries that are dated in the "
+                  "future: %s",
                   doc->row.name, err_text(e));
     if (r->renewed > 0) {
         log_warn(LOG_DOCS,
-                 "document %s: %zu entries that were dated ahead of the clock "
-                 "have today's date now",
+                 "document %s: %zu entries that were dated in the future now "
+                 "have the current time",
                  doc->row.name, r->renewed);
         live_sync(doc);
     }

@@ -209,7 +209,7 @@ static void send_frame(struct session *s, struct frame *f)
         e = send_body(s, f);
     frame_clear(f);
     if (e != ERR_OK)
-        session_fail(s, e, "send an answer: %s", err_text(e));
+        session_fail(s, e, "send a response: %s", err_text(e));
 }
 
 static bool is_idle_for_long(struct session *s)
@@ -231,7 +231,7 @@ static void send_answer(struct session *s)
         session_finish(s);
     } else if (is_idle_for_long(s)) {
         frame_clear(&f);
-        session_fail(s, ERR_LIMIT, "%u messages brought nothing new",
+        session_fail(s, ERR_LIMIT, "the sync made no progress in %u messages",
                      IDLE_ROUNDS_MAX);
     } else {
         send_frame(s, &f);
@@ -383,7 +383,7 @@ static void on_ranges_checked(enum err e, void *arg)
 
     s->ahead.is_running = false;
     if (e != ERR_OK)
-        session_fail(s, e, "look for entries: %s", err_text(e));
+        session_fail(s, e, "find entries: %s", err_text(e));
     else if (s->ahead.is_empty && !s->is_decided)
         ask_for_all(s);
     forget_ranges(&s->ahead);
@@ -422,11 +422,12 @@ static const char *refusal_text(enum sync_refusal why)
 {
     switch (why) {
     case SYNC_NOT_FOUND:
-        return "the document is not known there, or not open for sync";
+        return "the peer does not have the document, or does not allow syncing "
+               "it";
     case SYNC_ALREADY:
-        return "a sync of the document with this peer runs already";
+        return "a sync of the document with this peer is already running";
     default:
-        return "an internal error there";
+        return "the peer had an internal error";
     }
 }
 
@@ -473,7 +474,9 @@ static void on_init(struct session *s, const struct node_id *id)
     int64_t doc = 0;
 
     if (s->result.was_dialled || s->has_begun) {
-        session_fail(s, ERR_PROTO, "the peer began a sync within a sync");
+        session_fail(
+            s, ERR_PROTO,
+            "the peer started a sync on a stream that already has one");
         return;
     }
     s->has_begun = true;
@@ -488,11 +491,11 @@ static void on_init(struct session *s, const struct node_id *id)
 static void on_message(struct session *s, const struct frame_part *p)
 {
     if (s->turn != TURN_PEER)
-        session_fail(s, ERR_PROTO, "the peer spoke out of turn");
+        session_fail(s, ERR_PROTO, "the peer sent a message out of turn");
     else if (p->kind == PART_INIT)
         on_init(s, &p->doc);
     else if (!s->has_begun)
-        session_fail(s, ERR_PROTO, "the peer did not say which document");
+        session_fail(s, ERR_PROTO, "the peer did not name a document");
     else if (p->kind == PART_ABORT && !s->result.was_dialled)
         session_fail(s, ERR_PROTO, "the peer refused its own sync");
     else if (p->kind == PART_ABORT)
@@ -543,7 +546,8 @@ static void end_message(struct session *s)
     s->turn = TURN_OURS;
     s->result.rounds++;
     if (s->result.rounds > SYNC_ROUNDS_MAX) {
-        session_fail(s, ERR_LIMIT, "no end after %u messages", SYNC_ROUNDS_MAX);
+        session_fail(s, ERR_LIMIT, "the sync did not finish within %u messages",
+                     SYNC_ROUNDS_MAX);
         return;
     }
     session_submit(s, true);
@@ -590,7 +594,7 @@ static void on_end(struct session *s)
     if (!s->is_decided && !frame_reader_is_idle(&s->reader))
         session_fail(s, ERR_TRUNCATED, "the stream ended within a message");
     else if (!s->is_decided && !s->has_begun)
-        session_fail(s, ERR_PROTO, "the peer did not say which document");
+        session_fail(s, ERR_PROTO, "the peer did not name a document");
 }
 
 static void on_data(struct stream *stream, const uint8_t *bytes, size_t len,
@@ -602,7 +606,8 @@ static void on_data(struct stream *stream, const uint8_t *bytes, size_t len,
     s->result.bytes_rx += len;
     s->raw += len;
     if (len > 0 && s->turn == TURN_NOBODY)
-        session_fail(s, ERR_PROTO, "the peer went on after the end");
+        session_fail(s, ERR_PROTO,
+                     "the peer sent data after the sync had ended");
     if (len > 0 && !s->is_decided)
         read_parts(s, bytes, len);
     if (fin)
@@ -619,7 +624,7 @@ static void on_data(struct stream *stream, const uint8_t *bytes, size_t len,
 static void on_reset(struct stream *stream, uint64_t code, void *arg)
 {
     (void)stream;
-    session_fail(arg, ERR_CLOSED, "the peer gave up (code %llu)",
+    session_fail(arg, ERR_CLOSED, "the peer aborted the sync (code %llu)",
                  (unsigned long long)code);
 }
 
@@ -627,7 +632,7 @@ static void on_stopped(struct stream *stream, uint64_t code, void *arg)
 {
     (void)stream;
     (void)code;
-    session_fail(arg, ERR_CLOSED, "the peer does not listen any more");
+    session_fail(arg, ERR_CLOSED, "the peer stopped reading");
 }
 
 static void on_stream_closed(struct stream *stream, enum err err, void *arg)
@@ -659,7 +664,7 @@ static void on_timer(struct timer *t, void *arg)
         s->progress_ms = now;
     s->unsent = unsent;
     if (now - s->progress_ms >= s->cfg.stall_ms)
-        session_fail(s, ERR_TIMEOUT, "nothing came for %llu ms",
+        session_fail(s, ERR_TIMEOUT, "the peer sent nothing for %llu ms",
                      (unsigned long long)s->cfg.stall_ms);
 }
 
@@ -765,7 +770,7 @@ bool session_is_silent(const struct session *s)
 void session_doubt(struct session *s)
 {
     if (session_is_silent(s))
-        session_fail(s, ERR_CLOSED, "the peer has begun anew");
+        session_fail(s, ERR_CLOSED, "the peer has started a new sync");
 }
 
 const struct node_id *session_peer(const struct session *s)

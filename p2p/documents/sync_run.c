@@ -270,7 +270,9 @@ void partner_dial(struct partner *p)
     begin_run(run, p);
     e = d->quic != NULL ? dial_peer(run) : ERR_CLOSED;
     if (e != ERR_OK)
-        fail_dial(run, e, e == ERR_UNREACHABLE ? "no address is known" : NULL);
+        fail_dial(run, e,
+                  e == ERR_UNREACHABLE ? "the peer has no known address"
+                                       : NULL);
 }
 
 static bool is_run_silent(const struct sync_run *run)

@@ -100,11 +100,11 @@ static enum err read_capability(struct cursor *c, struct doc_ticket *t,
     enum err e = ERR_PARSE;
 
     if (!cursor_varint(c, &layout) || !cursor_varint(c, &may)) {
-        err_set(em, "it is cut short");
+        err_set(em, "the ticket is truncated");
         return ERR_PARSE;
     }
     if (layout != 0 || may > MAY_READ) {
-        err_set(em, "its layout is newer than this program");
+        err_set(em, "the ticket's format is newer than this program");
         return ERR_UNSUPPORTED;
     }
     t->can_write = may == MAY_WRITE;
@@ -114,8 +114,8 @@ static enum err read_capability(struct cursor *c, struct doc_ticket *t,
         e = read_read_capability(c, t);
     if (e != ERR_OK)
         err_set(em, e == ERR_INVALID
-                        ? "its document is not a public key"
-                        : "it is cut short: it ends within the document's key");
+                        ? "the ticket's document id is not a public key"
+                        : "the ticket is truncated within the document's key");
     return e;
 }
 
@@ -164,7 +164,7 @@ static enum err read_ticket(struct cursor *c, struct doc_ticket *t,
     if (e != ERR_OK)
         e = read_nodes(*c, NODE_ADDR_1_X, t);
     if (e != ERR_OK)
-        err_set(em, "its list of nodes is cut short or damaged");
+        err_set(em, "the ticket's list of nodes is truncated or damaged");
     return e;
 }
 
@@ -196,7 +196,7 @@ static enum err read_word(const char *word, struct doc_ticket *t,
                           struct errmsg *em)
 {
     if (strncasecmp(word, PREFIX, PREFIX_LEN) != 0) {
-        err_set(em, "a document's ticket begins with \"" PREFIX "\"");
+        err_set(em, "a document ticket must begin with \"" PREFIX "\"");
         return ERR_PARSE;
     }
     return read_base32(word + PREFIX_LEN, strlen(word + PREFIX_LEN), t, em);
@@ -213,7 +213,8 @@ enum err doc_ticket_parse(const char *text, struct doc_ticket *out,
     if (e == ERR_OK)
         e = read_word(word, &t, em);
     else if (e == ERR_TOO_LARGE)
-        err_set(em, "longer than %d characters", DOC_TICKET_PARSE_MAX);
+        err_set(em, "the ticket is longer than %d characters",
+                DOC_TICKET_PARSE_MAX);
     else
         err_set(em, "%s", err_text(e));
     if (e == ERR_OK)

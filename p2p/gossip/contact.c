@@ -258,7 +258,7 @@ static void start_dial(struct contact *c)
     if (e == ERR_OK)
         return;
     c->dial = NULL;
-    log_dial_failure(c, e, "not tried");
+    log_dial_failure(c, e, "the dial did not start");
     on_not_reached(c);
 }
 

@@ -1,5 +1,5 @@
-/* The cluster: its members, the codes with which others come in, and who may read what
- * is on this node. */
+/* The cluster: its members, its invitations, and the rules for which nodes may read
+ * from this node. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,18 +23,18 @@
 struct cluster_job {
     struct http_job job;
     char name[CLUSTER_NAME_MAX + 1];
-    char code[JOIN_CODE_SIZE]; /* of join; of invite a result */
+    char code[JOIN_CODE_SIZE]; /* input of join; result of invite */
     uint64_t expires_ms;
     bool is_reusable;
-    bool stays_closed;       /* of leave */
-    struct join_addrs addrs; /* of join and invite */
-    struct node_id id;       /* of a member, or of a code */
+    bool stays_closed;       /* input of leave */
+    struct join_addrs addrs; /* for join and invite */
+    struct node_id id;       /* of a member or an invitation */
     /* ---- */
-    size_t withdrawn;
-    json_t *documents; /* names of those that the removed node has had */
+    size_t revoked;
+    json_t *documents; /* names of documents that the removed node synced */
 };
 
-/* Did this node ever sync it with the other one, since the start? */
+/* Return true if this node has synced the document with the given node since startup. */
 static bool has_synced(const struct doc *doc, const struct node_id *id)
 {
     struct doc_sync_peer at[64];
@@ -105,8 +105,8 @@ static void on_left(enum err e, const struct errmsg *em, void *arg)
     on_changed(e, em, job);
 }
 
-/* Its vote goes to another member first. If that does not work in time, the node leaves
- * all the same: removing must be possible at any time. */
+/* The node has tried to transfer its vote to another member. It leaves even if that
+ * failed, because leaving must always be possible. */
 static void leave_now(enum err e, void *arg)
 {
     struct cluster_job *job = arg;
@@ -120,7 +120,7 @@ static void leave_run(void *arg)
     struct node *n = job->job.node;
     enum err e = ERR_OK;
 
-    /* The rule is saved first, so that a crash in between leaves the node closed. */
+    /* Save the rule first, so that the node stays closed if it crashes while leaving. */
     if (job->stays_closed && n->cluster.now != NULL && opens_without_cluster(n))
         e = node_access_set(n, ACCESS_CLOSED, NULL, 0);
     if (e == ERR_OK)
@@ -152,8 +152,8 @@ static void remove_now(enum err e, void *arg)
     struct cluster_job *job = arg;
 
     job->documents = list_documents(job->job.node, &job->id);
-    job_finish(&job->job, cluster_remove(job->job.node, &job->id,
-                                         &job->withdrawn, &job->job.em));
+    job_finish(&job->job, cluster_remove(job->job.node, &job->id, &job->revoked,
+                                         &job->job.em));
 }
 
 static void remove_run(void *arg)
@@ -192,7 +192,7 @@ struct cluster_view_job {
     struct members_code *codes;
     size_t codes_len;
     struct consensus_info keys;
-    struct consensus_server *voters; /* of them; the rest follows */
+    struct consensus_server *voters; /* the other servers follow the voters */
     char why[CONSENSUS_WHY_SIZE];
 };
 
@@ -203,7 +203,7 @@ static bool is_connected(const struct node *n, const struct node_id *id)
     return p != NULL && p->state == PEER_CONNECTED;
 }
 
-/* By their list. */
+/* List the members from the member list. */
 static enum err view_list(const struct node *n, struct cluster_view_job *view)
 {
     const struct members *m = n->cluster.now->members;
@@ -229,7 +229,7 @@ static enum err view_list(const struct node *n, struct cluster_view_job *view)
     return ERR_OK;
 }
 
-/* Those that are connected and know the secret. */
+/* Without a member list, the members are the connected peers that know the secret. */
 static enum err view_connected(const struct node *n,
                                struct cluster_view_job *view)
 {
@@ -257,7 +257,7 @@ static enum err view_connected(const struct node *n,
     return ERR_OK;
 }
 
-/* The keys of the cluster, and who votes on them. */
+/* Read the state of the cluster keys and their voters. */
 static enum err view_keys(struct cluster_view_job *view)
 {
     struct consensus_info *k = &view->keys;
@@ -300,7 +300,7 @@ static void view_release(void *arg)
 
 struct access_job {
     struct http_job job;
-    enum access_rule rule; /* of PUT; of GET a result, as the next */
+    enum access_rule rule; /* input of PUT, result of GET; as the next */
     struct node_id *nodes;
     size_t nodes_len;
     struct hash id; /* of a ticket */
@@ -459,7 +459,7 @@ static struct cluster_job *new_job(struct call *c, job_fn *run)
     if (!check_p2p(c))
         return NULL;
     job = call_job(c, sizeof *job, run, cluster_release);
-    /* Documents are copied, or a node far away answers. */
+    /* Copying documents or waiting for a distant node can take a long time. */
     if (job != NULL)
         job->job.timeout_ms = JOIN_TIMEOUT_MS;
     return job;
@@ -516,8 +516,9 @@ void handle_cluster_join(struct call *c)
         return;
     code = json_in_text(&in, "code");
     if (code == NULL || strlen(code) >= sizeof job->code)
-        json_in_refuse(&in, "code",
-                       "a code of firn cluster invite is expected");
+        json_in_refuse(
+            &in, "code",
+            "an invitation code from firn cluster invite is required");
     else
         snprintf(job->code, sizeof job->code, "%s", code);
     read_addresses(&in, &job->addrs);
@@ -533,7 +534,7 @@ void handle_cluster_leave(struct call *c)
         call_run_any(c, changed_answered);
 }
 
-/* ---- http: codes and members --------------------------------------------*/
+/* ---- http: invitations and members --------------------------------------*/
 
 static json_t *json_code(const struct members_code *code)
 {
@@ -595,7 +596,7 @@ void handle_invitation_add(struct call *c)
     json_in_integer(&in, "expires_s", 1, 365 * DAY_S, &seconds);
     reusable = json_in_any(&in, "reusable");
     if (reusable != NULL && !json_is_boolean(reusable))
-        json_in_refuse(&in, "reusable", "true or false is expected");
+        json_in_refuse(&in, "reusable", "the value must be true or false");
     read_addresses(&in, &job->addrs);
     job->is_reusable = json_is_true(reusable);
     job->expires_ms = clock_wall_ms() + seconds * 1000;
@@ -629,7 +630,7 @@ static void remove_answered(struct call *c)
     if (job->job.err == ERR_OK)
         reply_json(c, 200,
                    json_pack("{s:o, s:O?}", "withdrawn_codes",
-                             json_u64(job->withdrawn), "documents",
+                             json_u64(job->revoked), "documents",
                              job->documents));
     else
         reply_cluster_err(c, &job->job);
@@ -726,8 +727,8 @@ void handle_access_set(struct call *c)
         return;
     if (!read_rule(json_in_any(&in, "peers"), job))
         json_in_refuse(&in, "peers",
-                       "\"anyone\", \"members\", null, or a list of at most %d "
-                       "ids is expected",
+                       "the value must be \"anyone\", \"members\", null, or a "
+                       "list of at most %d ids",
                        ACCESS_MAX_NODES);
     if (json_in_end(&in))
         call_run(c, SUBJECT_NODE, reply_no_content);

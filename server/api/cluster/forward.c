@@ -1,12 +1,12 @@
-/* Calls to other members of the cluster, at the entry node.
+/* Forwarding requests to other members of the cluster: the entry node's side.
  *
- *   1. forward_new: the http thread writes the head of the request into `up` and posts
- *   2. begin: the loop finds the member and dials it, or uses the connection there is
- *   3. send_more, on_data: bodies pass through `up` and `down`
- *   4. forward_leave: the http thread has gone, and the loop frees the call
+ *   1. forward_new: the http thread writes the request head into `up` and posts it
+ *   2. the loop finds the member, and dials it or reuses a connection
+ *   3. the request body flows through `up`, and the response through `down`
+ *   4. forward_leave: the http thread releases the call, and the loop frees it
  *
- * What can go wrong: the member or the way to it is lost (on_sweep sees silence), it
- * never answers, or the client leaves while its connection is suspended, which
+ * on_sweep() detects three failures: the member or the path to it is lost; the member
+ * never responds; or the client disconnects while its connection is suspended, which
  * libmicrohttpd does not notice. */
 #include "server/api/cluster/forward.h"
 
@@ -28,11 +28,10 @@
 
 #define SWEEP_MS 1000
 #define DIAL_MS 10000
-#define PROBE_MS 2000   /* a silent member is pinged */
-#define SILENT_MS 10000 /* and given up */
+#define PROBE_MS 2000   /* ping a silent member after this time */
+#define SILENT_MS 10000 /* give up on it after this time */
 #define ANSWER_MS                                                              \
-    600000 /* from the end of the request to the answer's head: as long as
-                            the slowest calls take, like the check of a large blob */
+    600000 /* until the response head; allows for slow requests such as verifying a large blob */
 #define UP_MAX (1u << 20)
 #define PREFIX_MIN 8 /* digits of an id */
 
@@ -42,19 +41,19 @@ struct forward {
     int client_fd;
     char to[256];
 
-    pthread_mutex_t lock; /* for all up to `matches_len` */
+    pthread_mutex_t lock; /* guards all up to `matches_len` */
     struct mail mail;
     bool is_posted;
-    bool is_left;    /* by the http thread */
-    bool sleeps;     /* the connection is suspended */
-    bool has_change; /* since the http thread last waited */
+    bool is_released;  /* the http thread has released the call */
+    bool is_suspended; /* the connection is suspended */
+    bool has_change;   /* since the http thread last waited */
     struct buf up;
-    bool has_all;    /* `up` gets no more */
-    bool is_deaf;    /* the member wants no more of the body */
-    struct buf head; /* what `reply` borrows from */
+    bool is_request_complete; /* the request is complete */
+    bool is_body_refused;     /* the member stopped reading the body */
+    struct buf head;          /* `reply` points into this */
     struct buf down;
-    size_t down_read; /* of `down`, by the client */
-    size_t down_owed; /* of that, not given back to the stream */
+    size_t down_read;       /* bytes of `down` that the client has read */
+    size_t down_uncredited; /* read bytes not yet credited to the stream */
     bool has_reply;
     struct forward_reply reply;
     enum forward_end end;
@@ -62,14 +61,14 @@ struct forward {
     struct node_id matches[FORWARD_MATCHES_MAX];
     size_t matches_len;
 
-    struct list node; /* for the loop alone, as all that follow */
+    struct list node; /* loop only, as all that follow */
     bool has_begun;
-    bool is_free; /* but for a dial that holds it */
+    bool is_free; /* released; a pending dial still holds it */
     struct node_id peer;
     struct dial *dial;
     struct conn *link;
     struct stream *stream;
-    uint64_t asked_ms; /* all was sent; 0: not yet */
+    uint64_t request_sent_ms; /* when the request was complete; 0: not yet */
 };
 
 struct forwards {
@@ -90,7 +89,7 @@ bool forward_is_member(const struct node *n, const struct node_id *id)
            node_is_member(n, &n->key.id) && (p == NULL || !p->is_banned);
 }
 
-/* ---- between the two sides --------------------------------------------------*/
+/* ---- between the threads ------------------------------------------------*/
 
 static void lock(struct forward *f)
 {
@@ -115,13 +114,13 @@ static void post(struct forward *f)
 static void wake(struct forward *f)
 {
     f->has_change = true;
-    if (!f->sleeps)
+    if (!f->is_suspended)
         return;
-    f->sleeps = false;
+    f->is_suspended = false;
     api_resume(f->home->api, f->conn);
 }
 
-/* ---- the loop: ends -----------------------------------------------------------*/
+/* ---- the loop: ending a call --------------------------------------------*/
 
 static void leave_member(struct forward *f)
 {
@@ -137,7 +136,7 @@ static void leave_member(struct forward *f)
     f->link = NULL;
 }
 
-/* The first end counts. */
+/* Only the first end of a call takes effect. */
 static void end_call(struct forward *f, enum forward_end end, const char *why)
 {
     lock(f);
@@ -150,7 +149,7 @@ static void end_call(struct forward *f, enum forward_end end, const char *why)
     leave_member(f);
 }
 
-/* The http thread has left. */
+/* Called after the http thread has released the call. */
 static void free_call(struct forward *f)
 {
     leave_member(f);
@@ -168,37 +167,39 @@ static void free_call(struct forward *f)
 
 /* ---- the loop: the stream -------------------------------------------------------*/
 
-/* What the client has sent, and what its reader has made room for. */
+/* Send the client's buffered bytes, and credit the stream for the bytes that it has
+ * read. */
 static void exchange(struct forward *f)
 {
     struct buf up = {0};
-    bool has_all;
+    bool is_request_complete;
     size_t owed;
 
     if (f->stream == NULL)
         return;
     lock(f);
-    owed = f->down_owed;
-    f->down_owed = 0;
+    owed = f->down_uncredited;
+    f->down_uncredited = 0;
     if (f->up.len > 0 && stream_unsent(f->stream) < STREAM_LOW_WATER) {
         up = f->up;
         buf_init(&f->up, SIZE_MAX);
         wake(f);
     }
-    has_all = f->has_all && f->up.len == 0;
+    is_request_complete = f->is_request_complete && f->up.len == 0;
     unlock(f);
     stream_consume(f->stream, owed);
     if (up.len > 0 &&
         stream_send(f->stream, up.ptr, up.len, free, up.ptr) != ERR_OK)
         free(up.ptr);
-    if (has_all && f->asked_ms == 0) {
-        f->asked_ms = loop_now_ms(f->home->node->loop);
+    if (is_request_complete && f->request_sent_ms == 0) {
+        f->request_sent_ms = loop_now_ms(f->home->node->loop);
         stream_finish(f->stream);
     }
 }
 
 /* [lock] */
-static enum err gather(struct forward *f, const uint8_t *bytes, size_t len)
+static enum err buffer_response(struct forward *f, const uint8_t *bytes,
+                                size_t len)
 {
     size_t used;
     enum err e;
@@ -223,21 +224,22 @@ static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
     enum err e;
 
     lock(f);
-    e = gather(f, bytes, len);
+    e = buffer_response(f, bytes, len);
     has_reply = f->has_reply;
     held = f->down.len;
     wake(f);
     unlock(f);
-    /* The head counts for nobody who could give it back. */
+    /* The client never reads the head, so its bytes are credited to the stream here. */
     if (!had_reply)
         stream_consume(s, has_reply ? len - held : len);
     stream_keep(s, len);
     if (e != ERR_OK)
-        end_call(f, FORWARD_UNREACHABLE, "its answer is malformed");
+        end_call(f, FORWARD_UNREACHABLE, "the node sent a malformed response");
     else if (fin && has_reply)
         end_call(f, FORWARD_DONE, "");
     else if (fin)
-        end_call(f, FORWARD_UNREACHABLE, "it ended without an answer");
+        end_call(f, FORWARD_UNREACHABLE,
+                 "the node ended the request without a response");
 }
 
 static void on_reset(struct stream *s, uint64_t code, void *arg)
@@ -245,27 +247,29 @@ static void on_reset(struct stream *s, uint64_t code, void *arg)
     struct forward *f = arg;
 
     if (code == FORWARD_NO_MEMBER)
-        end_call(f, FORWARD_REFUSED, "this node is no member of its cluster");
+        end_call(f, FORWARD_REFUSED,
+                 "this node is not a member of that node's cluster");
     else if (code == FORWARD_LIMIT)
-        end_call(f, FORWARD_TOO_MANY, "it has too many calls");
+        end_call(f, FORWARD_TOO_MANY,
+                 "the node has too many requests in progress");
     else if (code == FORWARD_NO_SERVICE)
-        end_call(f, FORWARD_UNREACHABLE, "it is stopping");
+        end_call(f, FORWARD_UNREACHABLE, "the node is stopping");
     else
-        end_call(f, FORWARD_UNREACHABLE, "its answer broke off");
+        end_call(f, FORWARD_UNREACHABLE, "the node's response was interrupted");
 }
 
-/* It has enough of the body: the answer says why, and is on its way. */
+/* The member stopped reading the body. Its response, which gives the reason, follows. */
 static void on_stopped(struct stream *s, uint64_t code, void *arg)
 {
     struct forward *f = arg;
 
     lock(f);
-    f->is_deaf = true;
+    f->is_body_refused = true;
     buf_clear(&f->up);
     wake(f);
     unlock(f);
-    if (f->asked_ms == 0)
-        f->asked_ms = loop_now_ms(f->home->node->loop);
+    if (f->request_sent_ms == 0)
+        f->request_sent_ms = loop_now_ms(f->home->node->loop);
 }
 
 static void on_writable(struct stream *s, void *arg)
@@ -279,7 +283,8 @@ static void on_closed(struct stream *s, enum err e, void *arg)
 
     f->stream = NULL;
     if (e == ERR_REFUSED)
-        end_call(f, FORWARD_REFUSED, "it takes no calls from this node");
+        end_call(f, FORWARD_REFUSED,
+                 "the node refuses requests from this node");
     else
         end_call(f, FORWARD_UNREACHABLE, "the connection was lost");
 }
@@ -314,10 +319,12 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
     if (e == ERR_OK)
         exchange(f);
     else if (e == ERR_AGAIN)
-        end_call(f, FORWARD_TOO_MANY, "it has too many calls");
+        end_call(f, FORWARD_TOO_MANY,
+                 "the node has too many requests in progress");
     else if (e == ERR_REFUSED)
         end_call(f, FORWARD_REFUSED,
-                 "it takes no calls from this node, or has an older version");
+                 "the node refuses requests from this node, or runs an older "
+                 "version");
     else
         end_call(f, FORWARD_UNREACHABLE,
                  em->text[0] != '\0' ? em->text : err_text(e));
@@ -337,9 +344,9 @@ static void dial(struct forward *f)
         end_call(f, FORWARD_UNREACHABLE, err_text(e));
 }
 
-/* A name, an id in any of its forms, or the first digits of one. */
-static bool is_called(const char *text, const struct node_id *id,
-                      const char *name)
+/* Match a node by its name, its id in any format, or a prefix of its id. */
+static bool matches_node(const char *text, const struct node_id *id,
+                         const char *name)
 {
     char hex[NODE_ID_HEX_SIZE];
     struct node_id whole;
@@ -353,9 +360,9 @@ static bool is_called(const char *text, const struct node_id *id,
     return len >= PREFIX_MIN && strncmp(hex, text, len) == 0;
 }
 
-/* Nodes with one name, and one that has it but is no member now. */
+/* The members that match a name, and any matching node that is not a member. */
 struct forward_named {
-    struct node_id *at; /* FORWARD_MATCHES_MAX of them */
+    struct node_id *at; /* has FORWARD_MATCHES_MAX elements */
     size_t len;
     const struct peer *known;
 };
@@ -372,10 +379,10 @@ static void find_matches(const struct node *n, const char *to,
     const struct peer *p;
     size_t it = 0;
 
-    if (is_called(to, &n->key.id, n->name))
+    if (matches_node(to, &n->key.id, n->name))
         add_match(m, &n->key.id);
     while (n->peers != NULL && (p = peers_next(n->peers, &it)) != NULL) {
-        if (!is_called(to, &p->id, p->name))
+        if (!matches_node(to, &p->id, p->name))
             continue;
         if (forward_is_member(n, &p->id))
             add_match(m, &p->id);
@@ -397,19 +404,20 @@ enum forward_end forward_find(const struct node *n, const char *to,
     *why = "several nodes have this name";
     if (m.len > 1)
         return FORWARD_AMBIGUOUS;
-    *why = "it is this node";
+    *why = "the target is this node itself";
     if (m.len == 1 && node_id_equal(at, &n->key.id))
         return FORWARD_SELF;
-    *why = "this node belongs to no cluster";
+    *why = "this node is not in a cluster";
     if (!node_has_cluster(n))
         return FORWARD_NO_CLUSTER;
     *why = "no member has this name or id";
     if (m.len == 0 && m.known == NULL)
         return FORWARD_NOT_FOUND;
-    *why = "it is no member of this cluster";
+    *why = "the node is not a member of this cluster";
     if (m.len == 0 && m.known->state == PEER_CONNECTED)
         return FORWARD_REFUSED;
-    *why = n->quic != NULL ? "it is not connected" : "p2p is off at this node";
+    *why = n->quic != NULL ? "the node is not connected"
+                           : "p2p is off on this node";
     if (member == NULL || member->state != PEER_CONNECTED)
         return FORWARD_UNREACHABLE;
     return FORWARD_RUNNING;
@@ -427,7 +435,7 @@ static size_t calls_to(const struct forwards *fs, const struct node_id *id)
     return len;
 }
 
-/* Why the call cannot be sent; FORWARD_RUNNING: it can. */
+/* Returns FORWARD_RUNNING if the request can be sent, and the reason otherwise. */
 static enum forward_end choose_member(struct forward *f, const char **why)
 {
     const struct forwards *fs = f->home;
@@ -438,7 +446,7 @@ static enum forward_end choose_member(struct forward *f, const char **why)
     unlock(f);
     if (end != FORWARD_RUNNING)
         return end;
-    *why = "this node has too many calls to it";
+    *why = "this node has too many forwarded requests in progress";
     if (fs->len > FORWARD_MAX ||
         calls_to(fs, f->matches) >= FORWARD_MAX_PER_NODE)
         return FORWARD_TOO_MANY;
@@ -466,30 +474,30 @@ static void begin(struct forward *f)
 static void on_mail(struct mail *m, void *arg)
 {
     struct forward *f = LIST_ENTRY(m, struct forward, mail);
-    bool is_left;
+    bool is_released;
 
     lock(f);
     f->is_posted = false;
-    is_left = f->is_left;
+    is_released = f->is_released;
     unlock(f);
     if (!f->has_begun)
         begin(f);
-    if (is_left)
+    if (is_released)
         free_call(f);
     else
         exchange(f);
 }
 
-/* ---- the loop: who has gone ----------------------------------------------------------*/
+/* ---- the loop: lost clients and members ---------------------------------*/
 
-/* The descriptor belongs to the connection as long as that is suspended. */
+/* The descriptor remains valid while the connection is suspended. */
 static bool has_client(struct forward *f)
 {
     struct pollfd fd = {.fd = f->client_fd, .events = POLLRDHUP};
     bool has_gone;
 
     lock(f);
-    has_gone = f->sleeps && poll(&fd, 1, 0) == 1 &&
+    has_gone = f->is_suspended && poll(&fd, 1, 0) == 1 &&
                (fd.revents & (POLLRDHUP | POLLHUP | POLLERR)) != 0;
     unlock(f);
     return !has_gone;
@@ -506,12 +514,12 @@ static void on_sweep(struct timer *t, void *arg)
         if (f->end != FORWARD_RUNNING)
             continue;
         if (!has_client(f))
-            end_call(f, FORWARD_CLOSED, "the client has gone");
+            end_call(f, FORWARD_CLOSED, "the client disconnected");
         else if (f->link != NULL && conn_heard_ms(f->link) + SILENT_MS < now)
-            end_call(f, FORWARD_UNREACHABLE, "contact was lost");
-        else if (f->asked_ms != 0 && !f->has_reply &&
-                 f->asked_ms + ANSWER_MS < now)
-            end_call(f, FORWARD_LATE, "it did not answer in time");
+            end_call(f, FORWARD_UNREACHABLE, "contact with the node was lost");
+        else if (f->request_sent_ms != 0 && !f->has_reply &&
+                 f->request_sent_ms + ANSWER_MS < now)
+            end_call(f, FORWARD_LATE, "the node did not respond in time");
     }
 }
 
@@ -550,7 +558,7 @@ void forwards_free(struct forwards *fs)
         return;
     if (fs->mailbox != NULL)
         (void)mailbox_drain(fs->mailbox);
-    /* Dials that were cancelled. */
+    /* Wait for the callbacks of cancelled dials. */
     while (fs->len > 0)
         loop_run_once(fs->node->loop, 100);
     timer_free(fs->sweep);
@@ -597,7 +605,7 @@ enum err forward_new(struct forwards *fs, const struct call *c, const char *to,
 void forward_leave(struct forward *f)
 {
     lock(f);
-    f->is_left = true;
+    f->is_released = true;
     post(f);
     unlock(f);
 }
@@ -607,7 +615,7 @@ bool forward_put(struct forward *f, const void *bytes, size_t len)
     bool has_room;
 
     lock(f);
-    has_room = f->is_deaf ||
+    has_room = f->is_body_refused ||
                (f->up.len < UP_MAX && buf_add(&f->up, bytes, len) == ERR_OK);
     post(f);
     unlock(f);
@@ -617,7 +625,7 @@ bool forward_put(struct forward *f, const void *bytes, size_t len)
 void forward_put_end(struct forward *f)
 {
     lock(f);
-    f->has_all = true;
+    f->is_request_complete = true;
     post(f);
     unlock(f);
 }
@@ -626,7 +634,7 @@ void forward_wait(struct forward *f, forward_suspend_fn *suspend, void *arg)
 {
     lock(f);
     if (!f->has_change)
-        f->sleeps = suspend(arg);
+        f->is_suspended = suspend(arg);
     f->has_change = false;
     unlock(f);
 }
@@ -681,8 +689,8 @@ size_t forward_take(struct forward *f, void *out, size_t max)
     if (len > 0)
         memcpy(out, f->down.ptr + f->down_read, len);
     f->down_read += len;
-    f->down_owed += len;
-    /* Each byte is moved once at most. */
+    f->down_uncredited += len;
+    /* Compact only when half of the buffer is read, which keeps the cost linear. */
     if (f->down_read > f->down.len / 2) {
         buf_drop_front(&f->down, f->down_read);
         f->down_read = 0;

@@ -1,14 +1,14 @@
-/* Calls that other members of the cluster send.
+/* Serving the requests that other members of the cluster forward.
  *
- *   1. on_stream: a stream is one call; its head is gathered
- *   2. open_call: the head becomes an HTTP/1.1 request in a socket pair, whose other end
- *      is given to libmicrohttpd
- *   3. the body follows as the socket takes it, and the answer comes back in the other
- *      direction, where answer_feed() takes it apart
- *   4. whoever ends first, the stream or the socket, ends the other one
+ *   1. on_stream: each stream carries one request, whose head is buffered
+ *   2. open_call: the head is written as HTTP/1.1 to a socket pair, whose other end is
+ *      given to libmicrohttpd
+ *   3. the body follows as fast as the socket accepts it; the response is read from the
+ *      socket, parsed, and sent on the stream
+ *   4. when the stream or the socket ends, the other is closed too
  *
- * Who calls stands in header fields of that request. Nobody else can write them, since
- * only this file reaches that daemon. */
+ * Header fields of the request identify the caller. They cannot be forged, because
+ * only this file connects to that libmicrohttpd instance. */
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -34,21 +34,21 @@
 #define CALLER_SCOPES "X-Firn-Caller-Scopes"
 #define CALLER_NODE "X-Firn-Caller-Node"
 #define CALLER_PEER                                                            \
-    "X-Firn-Caller-Peer" /* struct acl_peer, a digit for each member */
+    "X-Firn-Caller-Peer" /* struct acl_peer, one digit per field */
 
 #define SWEEP_MS 1000
 #define PIECE STREAM_COPY_MAX
-#define PIECES_AT_ONCE 16 /* then others have their turn */
+#define PIECES_AT_ONCE 16 /* before yielding to other calls */
 #define UNSENT_MAX (2 * (size_t)STREAM_LOW_WATER)
 
-/* ---- the answer of libmicrohttpd ------------------------------------------*/
+/* ---- the response of libmicrohttpd --------------------------------------*/
 
 enum answer_state {
     ANSWER_HEAD,
-    ANSWER_BYTES,      /* `left` of them */
+    ANSWER_BYTES,      /* `left` bytes of the body */
     ANSWER_CHUNK_SIZE, /* a line with hex digits */
     ANSWER_CHUNK,
-    ANSWER_CHUNK_END, /* the rest of its line */
+    ANSWER_CHUNK_END, /* the line end after a chunk */
     ANSWER_TRAILER,   /* lines up to an empty one */
     ANSWER_WHOLE,
     ANSWER_WRONG
@@ -58,40 +58,40 @@ struct http_answer {
     enum answer_state state;
     bool is_head; /* the request was HEAD */
     struct buf head;
-    uint64_t left; /* of the body or the chunk */
-    size_t line;   /* characters of the present line */
+    uint64_t left; /* bytes of the body or chunk */
+    size_t line;   /* length of the current line */
 };
 
-/* A call of another member. */
+/* A request from another member. */
 struct served {
     struct list node;
-    struct forward_server *home;
+    struct forward_server *server;
     struct stream *stream;
     struct node_id from;
     struct acl_peer peer; /* `from`, when the head was complete */
     int fd;               /* -1: the head is not complete */
     struct poller *poller;
-    struct buf in;   /* the head; then HTTP for the socket */
-    size_t in_sent;  /* of `in` */
-    size_t unread;   /* bytes of the stream in `in` */
-    uint64_t left;   /* of the announced body */
-    bool is_chunked; /* the length of the body is not known */
-    bool has_all;    /* the stream has no more */
-    bool is_deaf;    /* libmicrohttpd reads no more */
+    struct buf in;            /* first the head, then HTTP for the socket */
+    size_t in_sent;           /* of `in` */
+    size_t unread;            /* stream bytes in `in` */
+    uint64_t left;            /* of the announced body */
+    bool is_chunked;          /* the length of the body is not known */
+    bool is_request_complete; /* the stream has ended */
+    bool is_body_refused;     /* libmicrohttpd stopped reading */
     struct http_answer answer;
 };
 
 struct served_conn {
     struct list node;
-    struct forward_server *home;
+    struct forward_server *server;
     struct conn *conn;
 };
 
 struct forward_server {
     struct api *api;
     struct node *node;
-    struct addr here;          /* for call.c, which asks where a call came in */
-    struct MHD_Daemon *daemon; /* NULL: nobody has called yet */
+    struct addr here;          /* the local address that call.c sees */
+    struct MHD_Daemon *daemon; /* NULL until the first request */
     struct timer *sweep;
     struct list conns, calls;
     size_t calls_len;
@@ -101,7 +101,7 @@ struct forward_server {
 
 /* ---- the end of a call ------------------------------------------------------*/
 
-/* The stream goes on alone with what it has to send. */
+/* Free the call. The stream continues to send its queued bytes. */
 static void drop_call(struct served *c)
 {
     if (c->stream != NULL)
@@ -112,7 +112,7 @@ static void drop_call(struct served *c)
     buf_clear(&c->in);
     buf_clear(&c->answer.head);
     list_remove(&c->node);
-    c->home->calls_len--;
+    c->server->calls_len--;
     free(c);
 }
 
@@ -123,7 +123,7 @@ static void refuse_call(struct served *c, enum forward_code why)
     drop_call(c);
 }
 
-/* ---- the answer -------------------------------------------------------------*/
+/* ---- the response -------------------------------------------------------*/
 
 static struct slice text_of(const char *s, size_t len)
 {
@@ -150,7 +150,7 @@ static void read_header(const char *line, size_t len, struct forward_reply *r,
         *is_chunked = true;
 }
 
-/* The head ends with a zero byte. */
+/* The head is terminated by a zero byte. */
 static enum err send_head(struct served *c, const char *text)
 {
     struct http_answer *a = &c->answer;
@@ -184,7 +184,7 @@ static enum err send_head(struct served *c, const char *text)
     return e;
 }
 
-/* The number of bytes that belong to the head. */
+/* Returns the number of bytes that belong to the head. */
 static size_t feed_head(struct served *c, const uint8_t *bytes, size_t len)
 {
     struct buf *head = &c->answer.head;
@@ -221,7 +221,7 @@ static size_t feed_body(struct served *c, const uint8_t *bytes, size_t len)
     return len;
 }
 
-/* One character of the lines around chunks. */
+/* Consume one character of the chunk framing. */
 static void feed_line(struct http_answer *a, char ch)
 {
     static const char digits[] = "0123456789abcdef";
@@ -266,7 +266,7 @@ static void answer_feed(struct served *c, const uint8_t *bytes, size_t len)
     }
 }
 
-/* False: the call has ended. */
+/* Returns false if the call has ended. */
 static bool read_answer(struct served *c)
 {
     struct http_answer *a = &c->answer;
@@ -275,14 +275,14 @@ static bool read_answer(struct served *c)
     for (int i = 0; i < PIECES_AT_ONCE && got > 0 && a->state < ANSWER_WHOLE &&
                     stream_unsent(c->stream) < UNSENT_MAX;
          i++) {
-        got = recv(c->fd, c->home->piece, PIECE, MSG_DONTWAIT);
+        got = recv(c->fd, c->server->piece, PIECE, MSG_DONTWAIT);
         if (got > 0)
-            answer_feed(c, c->home->piece, (size_t)got);
+            answer_feed(c, c->server->piece, (size_t)got);
     }
     if (a->state == ANSWER_WHOLE || (got == 0 && a->state == ANSWER_BYTES &&
                                      a->left == FORWARD_SIZE_UNKNOWN)) {
         stream_finish(c->stream);
-        if (!c->has_all)
+        if (!c->is_request_complete)
             stream_stop(c->stream, FORWARD_OK);
         drop_call(c);
         return false;
@@ -297,10 +297,11 @@ static bool read_answer(struct served *c)
 
 /* ---- the request ------------------------------------------------------------*/
 
-/* What the socket does not take stays in `in`, and the caller's window closed. */
+/* Bytes that the socket does not accept stay in `in`, and the caller's flow control
+ * window stays closed. */
 static void write_request(struct served *c)
 {
-    while (c->in_sent < c->in.len && !c->is_deaf) {
+    while (c->in_sent < c->in.len && !c->is_body_refused) {
         ssize_t put = send(c->fd, c->in.ptr + c->in_sent,
                            c->in.len - c->in_sent, MSG_DONTWAIT | MSG_NOSIGNAL);
 
@@ -308,8 +309,8 @@ static void write_request(struct served *c)
             continue;
         if (put < 0 && errno == EAGAIN)
             return;
-        /* It refused the body; the answer says why. */
-        c->is_deaf = put < 0;
+        /* libmicrohttpd refused the body; its response gives the reason. */
+        c->is_body_refused = put < 0;
         c->in_sent += put > 0 ? (size_t)put : 0;
     }
     c->in.len = c->in_sent = 0;
@@ -349,17 +350,18 @@ static enum err put_piece(struct served *c, const uint8_t *bytes, size_t len)
     return e == ERR_OK && len > 0 ? buf_add(&c->in, "\r\n", 2) : e;
 }
 
-/* More of the body, or its end. False: the call has ended. */
+/* Accept body bytes, or the end of the body. Returns false if the call has ended. */
 static bool take_body(struct served *c, const uint8_t *bytes, size_t len)
 {
     enum err e = ERR_OK;
 
     c->unread += len;
-    if (!c->is_deaf)
+    if (!c->is_body_refused)
         e = put_piece(c, bytes, len);
-    if (e == ERR_OK && c->has_all && c->is_chunked)
+    if (e == ERR_OK && c->is_request_complete && c->is_chunked)
         e = buf_add(&c->in, "0\r\n\r\n", 5);
-    if (e != ERR_OK || (c->has_all && c->left > 0 && !c->is_deaf)) {
+    if (e != ERR_OK ||
+        (c->is_request_complete && c->left > 0 && !c->is_body_refused)) {
         refuse_call(c, FORWARD_PROTO);
         return false;
     }
@@ -418,13 +420,13 @@ static void on_log(void *cls, const char *fmt, va_list args)
 
     vsnprintf(line, sizeof line, fmt, args);
     line[strcspn(line, "\n")] = '\0';
-    /* Each write to a socket pair brings three lines about what only TCP has. */
+    /* Drop the messages about TCP options, which every write to a socket pair causes. */
     if (strstr(line, "TCP_") != NULL || strstr(line, "Failed to push") != NULL)
         return;
     log_debug(LOG_HTTP, "libmicrohttpd: %s", line);
 }
 
-/* As for clients of this node: uri.c decodes. */
+/* Keep percent escapes, as for local clients: uri.c decodes them. */
 static size_t keep_escapes(void *cls, struct MHD_Connection *conn, char *text)
 {
     return strlen(text);
@@ -443,7 +445,7 @@ static void *on_target(void *cls, const char *target,
     return c;
 }
 
-/* Its thread starts with the first call. */
+/* The http thread starts with the first request. */
 static enum err start_daemon(struct forward_server *s)
 {
     const struct config *c = api_config(s->api);
@@ -468,7 +470,7 @@ static enum err connect_call(struct served *c)
 {
     struct sockaddr_un nobody = {.sun_family = AF_UNIX};
     int pair[2];
-    enum err e = start_daemon(c->home);
+    enum err e = start_daemon(c->server);
 
     if (e != ERR_OK)
         return e;
@@ -476,14 +478,16 @@ static enum err connect_call(struct served *c)
                    pair) != 0)
         return err_from_errno(errno);
     c->fd = pair[0];
-    /* It closes its end also when it refuses. */
-    if (MHD_add_connection(c->home->daemon, pair[1], (struct sockaddr *)&nobody,
+    /* libmicrohttpd closes its end of the pair even if this fails. */
+    if (MHD_add_connection(c->server->daemon, pair[1],
+                           (struct sockaddr *)&nobody,
                            sizeof nobody) != MHD_YES)
         return ERR_LIMIT;
-    return poller_new(c->home->node->loop, c->fd, on_socket, c, &c->poller);
+    return poller_new(c->server->node->loop, c->fd, on_socket, c, &c->poller);
 }
 
-/* The head is complete. What follows it in `in` is the begin of the body. */
+/* Called when the head is complete. Any further bytes in `in` are the start of the
+ * body. */
 static void open_call(struct served *c, const struct forward_request *r,
                       size_t used)
 {
@@ -495,12 +499,12 @@ static void open_call(struct served *c, const struct forward_request *r,
         r->method.len == 4 && memcmp(r->method.ptr, "HEAD", 4) == 0;
     c->is_chunked = r->size == FORWARD_SIZE_UNKNOWN;
     c->left = c->is_chunked ? 0 : r->size;
-    /* The windows bound what a caller can send before the socket takes it. */
-    buf_init(&c->in, 2 * c->home->node->config->quic.max_stream_window +
+    /* Flow control limits how much a caller can send ahead of the socket. */
+    buf_init(&c->in, 2 * c->server->node->config->quic.max_stream_window +
                          4 * FORWARD_HEAD_MAX);
     c->unread = 0;
     stream_consume(c->stream, used);
-    c->peer = node_acl_peer(c->home->node, &c->from);
+    c->peer = node_acl_peer(c->server->node, &c->from);
     e = fits ? put_request(&c->in, r, &c->from, &c->peer) : ERR_PROTO;
     if (e == ERR_OK)
         e = connect_call(c);
@@ -520,13 +524,13 @@ static void gather_head(struct served *c, const uint8_t *bytes, size_t len)
     c->unread += len;
     if (e == ERR_OK)
         e = forward_read_request(c->in.ptr, c->in.len, &r, &used);
-    if (e == ERR_AGAIN && !c->has_all)
+    if (e == ERR_AGAIN && !c->is_request_complete)
         return;
     if (e != ERR_OK)
         refuse_call(c, FORWARD_PROTO);
-    else if (!forward_is_member(c->home->node, &c->from))
+    else if (!forward_is_member(c->server->node, &c->from))
         refuse_call(c, FORWARD_NO_MEMBER);
-    else if (c->home->is_closing)
+    else if (c->server->is_closing)
         refuse_call(c, FORWARD_NO_SERVICE);
     else
         open_call(c, &r, used);
@@ -539,14 +543,14 @@ static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
 {
     struct served *c = arg;
 
-    c->has_all = fin;
+    c->is_request_complete = fin;
     if (c->fd < 0)
         gather_head(c, bytes, len);
     else
         (void)take_body(c, bytes, len);
 }
 
-/* The caller has gone. */
+/* The caller has cancelled the request. */
 static void on_reset(struct stream *s, uint64_t code, void *arg)
 {
     refuse_call(arg, FORWARD_OK);
@@ -587,27 +591,27 @@ static size_t calls_of(const struct forward_server *s, const struct node_id *id)
 
 static void on_stream(struct conn *conn, struct stream *s, void *arg)
 {
-    struct forward_server *home = ((struct served_conn *)arg)->home;
+    struct forward_server *server = ((struct served_conn *)arg)->server;
     struct served *c = NULL;
 
-    if (home->calls_len < FORWARD_MAX &&
-        calls_of(home, conn_peer(conn)) < FORWARD_MAX_PER_NODE)
+    if (server->calls_len < FORWARD_MAX &&
+        calls_of(server, conn_peer(conn)) < FORWARD_MAX_PER_NODE)
         c = calloc(1, sizeof *c);
     if (c == NULL) {
         stream_reset(s, FORWARD_LIMIT);
         stream_stop(s, FORWARD_LIMIT);
         return;
     }
-    c->home = home;
+    c->server = server;
     c->stream = s;
     c->from = *conn_peer(conn);
     c->fd = -1;
-    /* Also what comes with the head's last bytes. */
+    /* The buffer also holds body bytes that arrive with the end of the head. */
     buf_init(&c->in,
-             home->node->config->quic.max_stream_window + FORWARD_HEAD_MAX);
+             server->node->config->quic.max_stream_window + FORWARD_HEAD_MAX);
     buf_init(&c->answer.head, FORWARD_HEAD_MAX + 2 * PIECE);
-    list_push_back(&home->calls, &c->node);
-    home->calls_len++;
+    list_push_back(&server->calls, &c->node);
+    server->calls_len++;
     stream_set_ops(s, &served_ops, c);
 }
 
@@ -643,7 +647,7 @@ static void on_accept(struct conn *c, void *arg)
     sc = calloc(1, sizeof *sc);
     if (sc == NULL)
         return;
-    sc->home = s;
+    sc->server = s;
     sc->conn = c;
     list_push_back(&s->conns, &sc->node);
     conn_set_ops(c, &served_conn_ops, sc);
@@ -701,7 +705,7 @@ void forward_find_caller(struct call *c)
     const char *node = call_header(c, CALLER_NODE);
     const char *peer = call_header(c, CALLER_PEER);
 
-    assert(peer != NULL && strlen(peer) == 4); /* put_request() wrote it */
+    assert(peer != NULL && strlen(peer) == 4); /* written by put_request() */
     *who = (struct caller){
         .kind = CALLER_MEMBER,
         .peer = {.cluster = (enum acl_cluster)(peer[0] - '0'),
@@ -711,14 +715,14 @@ void forward_find_caller(struct call *c)
     };
     snprintf(who->name, sizeof who->name, "%s", name != NULL ? name : "");
     snprintf(who->node, sizeof who->node, "%s", node != NULL ? node : "");
-    /* Never that of an admin: some handlers give secrets to it. */
+    /* Never grant the admin scope, because some handlers reveal secrets to it. */
     who->scopes =
         read_scopes(call_header(c, CALLER_SCOPES)) &
         scope_parse(c->config->access_calls == CALLS_VIEWER ? "viewer"
                                                             : "operator");
 }
 
-/* ---- life -----------------------------------------------------------------------*/
+/* ---- start and stop -----------------------------------------------------*/
 
 enum err forward_server_new(struct api *api, struct node *node,
                             struct forward_server **out)

@@ -29,10 +29,10 @@ unsigned forward_field_number(const char *name, size_t len)
     return 0;
 }
 
-/* ---- what a text may have -------------------------------------------------
+/* ---- validation ---------------------------------------------------------
  *
- * All of it becomes part of an HTTP/1.1 request or answer again. So nothing may end a
- * line there, or a word where only one word is expected. */
+ * These strings become part of an HTTP/1.1 message again, so none may contain a line
+ * break, and single tokens may not contain a space. */
 
 static bool is_method(struct slice s)
 {
@@ -79,7 +79,7 @@ static enum err put_text(struct buf *out, struct slice s)
     return e == ERR_OK ? buf_add(out, s.ptr, s.len) : e;
 }
 
-/* The size plus one, so that 0 can stand for an unknown one. */
+/* A size is encoded plus one, so that 0 can mean unknown. */
 static enum err put_size(struct buf *out, uint64_t size)
 {
     return buf_add_varint(out, size + 1);
@@ -101,7 +101,7 @@ static enum err put_fields(struct buf *out, const struct forward_fields *f)
     return e;
 }
 
-/* Takes over `head`. */
+/* Takes ownership of `head`. */
 static enum err put_head(struct buf *out, struct buf *head, enum err e)
 {
     size_t before = out->len;

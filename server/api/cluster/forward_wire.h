@@ -1,11 +1,11 @@
-/* Messages of `/firn/http/1`, by which members of a cluster call the REST interface of
- * each other: bytes to structs and back. docs/protocol.md, "Calls", is the specification.
+/* The codec of `/firn/http/1`, the protocol by which members of a cluster call each
+ * other's REST interface. docs/protocol.md is the specification.
  *
- * A stream is one call. Each side sends a head, which is its length as varint and its
- * content, then the body up to the end of the stream.
+ * A stream carries one call. Each side sends a head, prefixed by its length as a
+ * varint, and then the body up to the end of the stream.
  *
- * The result of a reader borrows from the bytes read. Unknown fields are ignored, because
- * later versions may have more.
+ * A parsed head points into the input bytes. Unknown fields are ignored, because later
+ * versions may add some.
  *
  * Thread: any; no state. */
 #pragma once
@@ -18,22 +18,22 @@
 #include "base/err.h"
 
 #define FORWARD_ALPN "/firn/http/1"
-#define FORWARD_HEAD_MAX 32768 /* bytes of a head without its length */
-#define FORWARD_VALUE_MAX 8192 /* bytes of a text in it */
+#define FORWARD_HEAD_MAX 32768 /* bytes of a head, excluding its length */
+#define FORWARD_VALUE_MAX 8192 /* bytes of one string in a head */
 #define FORWARD_SIZE_UNKNOWN UINT64_MAX
 
-/* Why a stream or a connection is ended before its time. */
+/* The error codes for aborting a stream or connection. */
 enum forward_code {
-    FORWARD_OK = 0,        /* the caller has gone */
-    FORWARD_NO_MEMBER = 1, /* the caller is no member of the cluster */
-    FORWARD_LIMIT = 2,     /* too many calls at a time */
+    FORWARD_OK = 0,        /* the caller cancelled */
+    FORWARD_NO_MEMBER = 1, /* the caller is not a member */
+    FORWARD_LIMIT = 2,     /* too many concurrent calls */
     FORWARD_PROTO = 3,     /* a malformed head */
-    FORWARD_BROKEN = 4,    /* the answer broke off */
+    FORWARD_BROKEN = 4,    /* the response was interrupted */
     FORWARD_NO_SERVICE =
         5, /* this node has no REST interface, or is stopping */
 };
 
-/* The header fields that travel; no others do. X(NUMBER, NAME, text) */
+/* Only these header fields are forwarded. X(NUMBER, NAME, text) */
 #define FORWARD_FIELD_LIST(X)                                                  \
     X(1, ACCEPT, "Accept")                                                     \
     X(2, CONTENT_TYPE, "Content-Type")                                         \
@@ -63,13 +63,13 @@ enum forward_field {
 };
 #define FORWARD_FIELD_END 21 /* one more than the highest */
 
-/* "Accept"; NULL: no such field. */
+/* The name of a field, such as "Accept"; NULL for an unknown number. */
 const char *forward_field_name(unsigned field);
 
-/* The field of a header; 0: it does not travel. */
+/* The field number of a header; 0 if the header is not forwarded. */
 unsigned forward_field_number(const char *name, size_t len);
 
-/* By the number of the field; `ptr` NULL: it is absent. */
+/* Values, indexed by field number. `ptr` is NULL for an absent field. */
 struct forward_fields {
     struct slice at[FORWARD_FIELD_END];
 };
@@ -77,8 +77,8 @@ struct forward_fields {
 struct forward_request {
     struct slice method; /* "GET" */
     struct slice target; /* "/api/v1/blobs?limit=10" */
-    struct slice caller; /* name of the login at the node that sends this */
-    struct slice scopes; /* what it may do: "node:read blobs:read" */
+    struct slice caller; /* the login name at the entry node */
+    struct slice scopes; /* the login's scopes: "node:read blobs:read" */
     uint64_t size;       /* of the body, or FORWARD_SIZE_UNKNOWN */
     struct forward_fields fields;
 };
@@ -86,22 +86,22 @@ struct forward_request {
 struct forward_reply {
     unsigned status; /* 200 to 599 */
     uint64_t
-        size; /* the same; after HEAD and with 304, of the body that GET has */
+        size; /* as above; for HEAD and 304, the size that GET would return */
     struct forward_fields fields;
 };
 
 /* Append a head with its length.
- *   ERR_INVALID  a part that a reader would refuse
+ *   ERR_INVALID  the reader would reject a part of it
  *   ERR_TOO_LARGE, ERR_NOMEM */
 ERR_RESULT enum err forward_write_request(struct buf *out,
                                           const struct forward_request *r);
 ERR_RESULT enum err forward_write_reply(struct buf *out,
                                         const struct forward_reply *r);
 
-/* Read a head; `*used` gets the bytes that it and its length take.
+/* Read a head. `*used` receives its size, including the length prefix.
  *   ERR_AGAIN      more bytes are needed
- *   ERR_TOO_LARGE  it has more than FORWARD_HEAD_MAX
- *   ERR_PROTO      it is malformed */
+ *   ERR_TOO_LARGE  the head exceeds FORWARD_HEAD_MAX
+ *   ERR_PROTO      the head is malformed */
 ERR_RESULT enum err forward_read_request(const uint8_t *bytes, size_t len,
                                          struct forward_request *out,
                                          size_t *used);

@@ -1,13 +1,13 @@
-/* The members of the cluster, and calls to them: what a client of this node wants from
- * another one.
+/* The list of cluster members, and client requests that are forwarded to a member.
  *
  *     headers      handle_node_call: checks the login, starts the call
- *     body         take: passes it on as there is room
- *     end of body  end: waits for the head of the answer
- *     answer       read_body, as the other node sends it
+ *     body         take: forwards it as buffer space allows
+ *     end of body  end: waits for the response head
+ *     response     read_body, as the member sends it
  *
- * What comes back was written by another machine, and a browser would take it for ours.
- * So only a few header fields pass, and nothing that a browser runs or shows. */
+ * Another node writes the response, but a browser attributes it to this node's origin.
+ * Therefore only a few header fields are forwarded, and no content type that a browser
+ * would execute or render. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,8 +23,8 @@
 #include "server/http/server.h"
 
 #define BLOCK_BYTES 65536
-#define STREAM_BLOCK_BYTES 2048 /* of a body of unknown length */
-#define EARLY_ANSWER_MAX 65536  /* to a body that is still coming */
+#define STREAM_BLOCK_BYTES 2048 /* for a body of unknown length */
+#define EARLY_ANSWER_MAX 65536  /* size of a response to an incomplete body */
 #define ANSWER_CSP "default-src 'none'; sandbox"
 
 /* ---- the list -----------------------------------------------------------*/
@@ -81,10 +81,10 @@ void handle_node_list(struct call *c)
         call_run(c, SUBJECT_NODE, list_reply);
 }
 
-/* ---- who calls ------------------------------------------------------------*/
+/* ---- the caller ---------------------------------------------------------*/
 
-/* Everybody on this machine may do everything here. That cannot be true for all other
- * machines, so there it takes a login. */
+/* Local access without a login does not extend to other nodes, so forwarding requires
+ * a login. */
 static bool has_login(struct call *c)
 {
     struct caller *who = &c->caller;
@@ -97,7 +97,7 @@ static bool has_login(struct call *c)
     if (who->kind != CALLER_NOBODY)
         return call_check_route(c);
     reply_problem(c, PROBLEM_LOGIN_ENDS_HERE, "%s: %s", c->args[0],
-                  has_token ? "the token is not valid, or no longer"
+                  has_token ? "the token is invalid or has expired"
                             : "the request has no login");
     return false;
 }
@@ -122,7 +122,7 @@ static void reply_ambiguous(struct call *c, const char *to,
 
     reply_problem_with(c, PROBLEM_NODE_AMBIGUOUS,
                        json_pack("{s:o}", "nodes", list),
-                       "%zu nodes are called %.255s", len, to);
+                       "%zu nodes have the name %.255s", len, to);
 }
 
 void reply_forward_end(struct call *c, const char *to, enum forward_end end,
@@ -156,7 +156,7 @@ static void reply_end(struct call *c, struct forward *f)
     reply_forward_end(c, c->args[0], end, em.text, at, len);
 }
 
-/* ---- the answer ---------------------------------------------------------------*/
+/* ---- the response -------------------------------------------------------*/
 
 static bool is_one_of(struct slice s, const char *const *words)
 {
@@ -182,7 +182,7 @@ static void add_field(struct call *c, const struct forward_reply *r,
     reply_header(c, forward_field_name(field), text);
 }
 
-/* Data has its type; all else is bytes to be saved. */
+/* Safe data formats keep their content type; anything else is served as a download. */
 static bool is_data(const struct forward_reply *r)
 {
     static const char *const types[] = {"application/json",
@@ -216,24 +216,24 @@ static void add_disposition(struct call *c, const struct forward_reply *r)
         reply_header(c, "Content-Disposition", "attachment");
 }
 
-/* The path of the request, "/api/v1/nodes/NODE/api/v1/blobs?limit=1". */
-static const char *whole_target(const struct call *c)
+/* The full request target, such as "/api/v1/nodes/NODE/api/v1/blobs?limit=1". */
+static const char *full_target(const struct call *c)
 {
     return *c->target == '/' ? c->target
                              : strchr(strstr(c->target, "://") + 3, '/');
 }
 
-/* What follows NODE in it. */
+/* The part of the request target after NODE. */
 static const char *inner_target(const struct call *c)
 {
-    const char *p = whole_target(c);
+    const char *p = full_target(c);
 
     for (int slashes = 0; slashes < 4; slashes++)
         p = strchr(p + 1, '/');
     return p;
 }
 
-/* All but the type. */
+/* Add the response's header fields, except for the content type. */
 static void add_fields(struct call *c, const struct forward_reply *r)
 {
     static const enum forward_field plain[] = {
@@ -242,16 +242,18 @@ static void add_fields(struct call *c, const struct forward_reply *r)
         FORWARD_FIRN_STATE,    FORWARD_FIRN_AUTHOR,   FORWARD_FIRN_HELD_BYTES};
     struct slice location = r->fields.at[FORWARD_LOCATION];
     struct slice link = r->fields.at[FORWARD_LINK];
-    const char *whole = whole_target(c);
-    char here[URI_MAX];
+    const char *full = full_target(c);
+    char node_prefix[URI_MAX];
 
     for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
         add_field(c, r, plain[i], "");
     add_disposition(c, r);
-    /* A path there is another one here. Links are relative to the request. */
-    snprintf(here, sizeof here, "%.*s", (int)(inner_target(c) - whole), whole);
+    /* Prefix the member's path with /nodes/NODE. Links are relative and need no
+     * prefix. */
+    snprintf(node_prefix, sizeof node_prefix, "%.*s",
+             (int)(inner_target(c) - full), full);
     if (location.len > 1 && location.ptr[0] == '/' && location.ptr[1] != '/')
-        add_field(c, r, FORWARD_LOCATION, here);
+        add_field(c, r, FORWARD_LOCATION, node_prefix);
     if (link.len > 2 && memcmp(link.ptr, "<?", 2) == 0)
         add_field(c, r, FORWARD_LINK, "");
     reply_header(c, "Cache-Control", "no-store");
@@ -259,7 +261,7 @@ static void add_fields(struct call *c, const struct forward_reply *r)
     reply_header(c, "Content-Security-Policy", ANSWER_CSP);
 }
 
-/* The body of an answer; its response owns it. */
+/* The state of a response body, owned by the response. */
 struct forward_body {
     struct api *api;
     struct MHD_Connection *conn;
@@ -276,9 +278,9 @@ static bool suspend_body(void *arg)
     return b->waits;
 }
 
-/* The client must see that the rest is missing. libmicrohttpd closes a connection that
- * was just resumed only when its time is up. */
-static ssize_t break_off(struct forward_body *b)
+/* Abort the response, so that the client sees that it is truncated. libmicrohttpd
+ * would close a connection that was just resumed only after its timeout. */
+static ssize_t abort_response(struct forward_body *b)
 {
     shutdown(MHD_get_connection_info(b->conn, MHD_CONNECTION_INFO_CONNECTION_FD)
                  ->connect_fd,
@@ -286,27 +288,28 @@ static ssize_t break_off(struct forward_body *b)
     return MHD_CONTENT_READER_END_WITH_ERROR;
 }
 
-/* It returns 0 only when the connection is suspended. */
+/* Returns 0 only if the connection is suspended. */
 static ssize_t read_body(void *cls, uint64_t pos, char *out, size_t max)
 {
     struct forward_body *b = cls;
 
     b->waits = false;
     while (!b->waits && !b->is_stopping) {
-        /* Asked first: what comes before the end is taken before it. */
+        /* Check for the end before reading, so that no bytes that precede the end are
+         * missed. */
         enum forward_end end = forward_ended(b->call, NULL);
         size_t len = forward_take(b->call, out, max);
 
         if (len > 0)
             return (ssize_t)len;
-        /* With a size, this function runs only while bytes are missing. */
+        /* If the size is known, this function runs only while bytes are missing. */
         if (end == FORWARD_DONE && !b->has_size)
             return MHD_CONTENT_READER_END_OF_STREAM;
         if (end != FORWARD_RUNNING)
-            return break_off(b);
+            return abort_response(b);
         forward_wait(b->call, suspend_body, b);
     }
-    return b->waits ? 0 : break_off(b);
+    return b->waits ? 0 : abort_response(b);
 }
 
 static void free_body(void *cls)
@@ -355,15 +358,17 @@ static bool suspend_call(void *arg)
     return call_wait(arg);
 }
 
-/* True: the connection waits, or the node stops, which is replied. */
+/* Returns true if the connection is suspended, or if the node is stopping, in which
+ * case an error was replied. */
 static bool waits(struct call *c, struct forward *f)
 {
     forward_wait(f, suspend_call, c);
     return c->is_waiting || c->response != NULL;
 }
 
-/* The other node has answered before it had all of the body: it refuses it. Such an
- * answer is a text, and whole before it is passed on. */
+/* The member responded before the body was complete, which means that it refuses the
+ * request. Such a response is short, and is buffered completely before it is
+ * forwarded. */
 static bool reply_early(struct call *c, struct forward *f)
 {
     enum forward_end end = forward_ended(f, NULL);
@@ -447,7 +452,7 @@ void handle_node_call(struct call *c)
     e = forward_new(api_forwards(c->api), c, c->args[0], &r, &f);
     if (e == ERR_INVALID) {
         reply_problem(c, PROBLEM_BAD_REQUEST,
-                      "the path or a header field cannot be sent on");
+                      "the path or a header field cannot be forwarded");
         return;
     }
     if (e != ERR_OK) {

@@ -1,4 +1,4 @@
-/* Settings: those of this node, and those that the machines of the cluster share. */
+/* The settings of this node, and the settings that the nodes of the cluster share. */
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -78,7 +78,7 @@ static json_t *setting_value(const struct setting *s, const void *field,
     }
 }
 
-/* `next`: its value from the next start on; NULL: the same. */
+/* `next` is the value that applies after a restart, or NULL if it is unchanged. */
 static json_t *setting(const struct config *c, size_t at, const char *next)
 {
     static const char *const sources[] = {
@@ -106,7 +106,7 @@ static json_t *setting(const struct config *c, size_t at, const char *next)
     return out;
 }
 
-/* Here and not in an http thread, because settings change while the node runs. */
+/* Runs on the loop, because settings can change while the node runs. */
 static void config_run(void *arg)
 {
     struct config_job *job = arg;
@@ -234,7 +234,7 @@ struct shared_change {
     bool is_removed;
 };
 
-/* All are checked before the first is written. */
+/* All changes are validated before the first is written. */
 struct change_job {
     struct http_job job;
     size_t len, done;
@@ -287,7 +287,7 @@ static void change_release(void *arg)
     free(((struct change_job *)arg)->at);
 }
 
-/* 4 and true are as good as "4" and "true". */
+/* The JSON values 4 and true are equivalent to the strings "4" and "true". */
 static bool read_value(const json_t *v, struct shared_change *out)
 {
     size_t size = sizeof out->value;
@@ -314,12 +314,12 @@ static bool read_change(struct json_in *in, const char *name, const json_t *v,
 
     snprintf(pointer, sizeof pointer, "/values/%.200s", name);
     if (!read_value(v, out)) {
-        json_in_refuse_at(in, pointer,
-                          "a text, a whole number, a boolean or null is "
-                          "expected");
+        json_in_refuse_at(
+            in, pointer,
+            "the value must be a string, an integer, a boolean or null");
         return false;
     }
-    /* What a later version has shared can still be taken back. */
+    /* A setting that only a later version knows can still be removed. */
     if (shared_check(name,
                      out->is_removed && at < config_settings_len
                          ? config_settings[at].initial
@@ -339,14 +339,15 @@ static bool read_changes(struct json_in *in, struct change_job *job)
     const char *label = json_in_text(in, "label"), *name;
 
     if (!json_is_object(values)) {
-        json_in_refuse(in, "values",
-                       "an object is expected: {\"log.level\": "
-                       "\"debug\"}");
+        json_in_refuse(
+            in, "values",
+            "the body must be an object such as {\"log.level\": \"debug\"}");
         return false;
     }
     if (label != NULL &&
         (strchr(label, '=') == NULL || strlen(label) >= SHARED_LABEL_SIZE)) {
-        json_in_refuse(in, "label", "KEY=VALUE is expected, as in node.labels");
+        json_in_refuse(in, "label",
+                       "the value must be KEY=VALUE, as in node.labels");
         return false;
     }
     job->at = calloc(json_object_size(values) + 1, sizeof *job->at);

@@ -149,7 +149,8 @@ void handle_author_get(struct call *c)
     if (get->has_secret &&
         caller_decide(&c->caller, ACL_GET_KEY, ACL_AUTHOR).verdict !=
             ACL_ALLOWED) {
-        reply_problem(c, PROBLEM_SCOPE_MISSING, "secrets need the scope admin");
+        reply_problem(c, PROBLEM_SCOPE_MISSING,
+                      "an author's secret key requires the scope admin");
         return;
     }
     if (node_id_parse(c->args[0], &get->id, &em) != ERR_OK)
@@ -181,7 +182,7 @@ void handle_author_add(struct call *c)
         return;
     text = json_in_text(&in, "secret");
     if (text != NULL && hash_parse(text, &seed) != ERR_OK)
-        json_in_refuse(&in, "secret", "64 hex digits are expected");
+        json_in_refuse(&in, "secret", "the value must be 64 hex digits");
     add->has_secret = text != NULL;
     memcpy(add->secret, seed.b, sizeof add->secret);
     explicit_bzero(&seed, sizeof seed);

@@ -1,5 +1,5 @@
-/* How a document gets here: its syncs with peers, and its policy, which says which
- * values are fetched. */
+/* Replication of a document: its syncs with peers, and its policy, which selects the
+ * values to download. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,17 +11,17 @@
 #include "server/http/reply.h"
 #include "server/http/routes.h"
 
-#define PEERS_MAX 1024 /* shown */
+#define PEERS_MAX 1024 /* in a response */
 
-/* In each job the parameters stand above the line, the results below it. */
+/* In each job, the parameters are above the line and the results below it. */
 
-/* The state of syncs; before that a sync, if `begins`. ERR_NOT_FOUND without
- * ref.is_known; else errors as of doc_sync(). */
+/* Get the sync state, after running a sync if `begins` is set. ERR_NOT_FOUND without
+ * ref.is_known means an unknown document; other errors are those of doc_sync(). */
 struct doc_sync_job {
     struct http_job job;
     struct doc_ref ref;
     bool begins;
-    bool has_peer; /* with this one alone */
+    bool has_peer; /* sync only with `peer` */
     struct node_addr peer;
     /* ---- */
     bool is_off; /* ERR_UNREACHABLE because p2p is off */
@@ -29,8 +29,8 @@ struct doc_sync_job {
     size_t len;
 };
 
-/* Get the policy, or set it first. ERR_MISMATCH: its version is not `only_if`;
- * `policy` and `version` are the present ones. */
+/* Get the policy, after setting it if `sets` is true. ERR_MISMATCH: the current
+ * version is not `only_if`; `policy` and `version` then hold the current values. */
 struct doc_policy_job {
     struct http_job job;
     struct doc_ref ref;
@@ -39,7 +39,7 @@ struct doc_policy_job {
     struct hash only_if;
     struct policy policy;
     /* ---- */
-    struct hash version; /* of its text */
+    struct hash version; /* hash of the policy's text */
 };
 
 /* ---- on the loop: syncs -------------------------------------------------*/
@@ -61,7 +61,7 @@ static void synced(enum err e, const struct errmsg *em, void *arg)
     struct doc *doc;
 
     if (job_is_open(&s->job)) {
-        /* It may have been deleted meanwhile. */
+        /* The document may have been deleted during the sync. */
         doc = doc_ref_find(&s->job, &s->ref, ACL_CALL);
         if (e != ERR_OK && em != NULL)
             s->job.em = *em;
@@ -71,7 +71,7 @@ static void synced(enum err e, const struct errmsg *em, void *arg)
     job_finish(&s->job, e);
 }
 
-/* Fill in the addresses of a peer that was named by its id alone. */
+/* Fill in the addresses of a peer that was given only by its id. */
 static void find_peer(const struct node *n, struct node_addr *peer)
 {
     struct node_addr known;
@@ -139,7 +139,6 @@ static void policy_run(void *arg)
 
 /* ---- http: syncs --------------------------------------------------------*/
 
-/* Syncs of a document: how they went, and one now. */
 static json_t *json_counts(const struct doc_sync_peer *p)
 {
     return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "syncs",
@@ -170,9 +169,10 @@ static void sync_answered(struct call *c)
 
     if (s->is_off) {
         if (check_p2p(c))
-            reply_problem(c, PROBLEM_P2P_STOPPED, "nobody can be reached");
+            reply_problem(c, PROBLEM_P2P_STOPPED,
+                          "p2p is off, so no peer is reachable");
     } else if (e != ERR_OK) {
-        /* A peer that does not have the document has refused. */
+        /* Report a peer that lacks the document as a refusal. */
         if (e == ERR_NOT_FOUND && s->ref.is_known)
             e = ERR_REFUSED;
         reply_err(c, e, s->ref.is_known ? SUBJECT_PEER : SUBJECT_DOC,
@@ -221,7 +221,7 @@ void handle_doc_sync_start(struct call *c)
     if (s == NULL || !read_start(c, s))
         return;
     s->begins = true;
-    s->job.timeout_ms = 0; /* syncs have timeouts of their own */
+    s->job.timeout_ms = 0; /* syncs have their own timeouts */
     call_run_any(c, sync_answered);
 }
 
@@ -260,7 +260,7 @@ static void policy_answered(struct call *c)
 
     etag_format(&p->version, etag);
     if (p->job.err == ERR_MISMATCH) {
-        reply_problem(c, PROBLEM_PRECONDITION_FAILED, "its ETag is %s now",
+        reply_problem(c, PROBLEM_PRECONDITION_FAILED, "the current ETag is %s",
                       etag);
     } else if (p->job.err != ERR_OK) {
         reply_err(c, p->job.err, SUBJECT_DOC, &p->job.em);
@@ -319,15 +319,16 @@ static void read_rule(struct json_in *in, size_t at, json_t *rule,
         e = add_rule(out, names[i], json_string_value(v),
                      json_string_length(v));
         if (e != ERR_OK)
-            json_in_refuse_at(in, pointer,
-                              e == ERR_PARSE
-                                  ? "it is not base64url"
-                                  : "the rules are too many, or too long");
+            json_in_refuse_at(
+                in, pointer,
+                e == ERR_PARSE
+                    ? "the value must be base64url"
+                    : "the policy has too many rules, or they are too long");
         return;
     }
     json_in_refuse_at(in, pointer,
-                      "an object with key, key_b64, prefix or prefix_b64 is "
-                      "expected");
+                      "a rule must be an object with one of key, key_b64, "
+                      "prefix or prefix_b64");
 }
 
 static void read_policy(struct json_in *in, struct policy *out)
@@ -338,12 +339,12 @@ static void read_policy(struct json_in *in, struct policy *out)
     *out = (struct policy){0};
     out->is_nothing = fetch != NULL && strcmp(fetch, "nothing") == 0;
     if (!out->is_nothing && (fetch == NULL || strcmp(fetch, "everything") != 0))
-        json_in_refuse(in, "fetch", "everything or nothing is expected");
+        json_in_refuse(in, "fetch", "the value must be everything or nothing");
     for (size_t i = 0; i < json_array_size(except) && !in->failed; i++)
         read_rule(in, i, json_array_get(except, i), out);
 }
 
-/* An ETag that is not ours stands for a policy that never was. */
+/* A malformed ETag matches no policy. */
 static void read_if_match(const struct call *c, struct doc_policy_job *p)
 {
     const char *text = call_header(c, "If-Match");

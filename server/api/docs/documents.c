@@ -1,4 +1,4 @@
-/* Documents as a whole: list, create, join, share, delete. */
+/* Documents: list, create, join, share and delete them, and format their entries. */
 #include "server/api/docs/documents.h"
 
 #include <inttypes.h>
@@ -17,20 +17,19 @@
 #include "server/http/reply.h"
 #include "server/http/routes.h"
 
-/* A document as it is shown. */
+/* A document as the API shows it. */
 struct doc_view {
-    struct doc_info info; /* `name` is the next */
+    struct doc_info info; /* its name is copied below */
     char name[DOC_NAME_MAX + 1];
     struct doc_sum sum;
 };
 
-/* In each job the parameters stand above the line, the results below it. */
+/* In each job, the parameters are above the line and the results below it. */
 
-/* By name; documents without a name follow by id. */
+/* List documents by name. Unnamed documents follow, sorted by id. */
 struct doc_list_job {
     struct http_job job;
-    char after[DOC_NAME_MAX + 1]; /* name, or id if it has none; "": from the
-                                     first */
+    char after[DOC_NAME_MAX + 1]; /* cursor: a name or id, or "" */
     size_t limit;
     struct doc_wait *waits; /* private, as the next two */
     size_t waiting;
@@ -41,7 +40,7 @@ struct doc_list_job {
     bool more;
 };
 
-/* Get or delete one. */
+/* Get or delete one document. */
 struct doc_job {
     struct http_job job;
     struct doc_ref ref;
@@ -49,8 +48,8 @@ struct doc_job {
     struct doc_view view;
 };
 
-/* Create, or join when there is a ticket. Errors as of docs_create() and
- * docs_join(). */
+/* Create a document, or join one if there is a ticket. The errors are those of
+ * docs_create() and docs_join(). */
 struct doc_make_job {
     struct http_job job;
     char name[DOC_NAME_MAX + 1]; /* "": none */
@@ -62,7 +61,7 @@ struct doc_make_job {
 
 struct doc_share_job {
     struct http_job job;
-    uint64_t expires_s; /* 0: as usual */
+    uint64_t expires_s; /* 0: the default */
     struct doc_ref ref;
     bool may_write;
     enum node_addr_layout layout;
@@ -72,7 +71,7 @@ struct doc_share_job {
     struct share result;
 };
 
-/* ---- which document -----------------------------------------------------*/
+/* ---- finding a document -------------------------------------------------*/
 
 void doc_ref_init(struct doc_ref *ref, const char *text)
 {
@@ -115,22 +114,23 @@ static void view_fill(struct doc_view *v, const struct doc *doc)
     v->info.name = v->name;
 }
 
-/* A document's place in the list, also of one that is gone. */
-struct doc_place {
+/* A document's sort key, which remains valid as a cursor after the document is
+ * deleted. */
+struct doc_sort_key {
     struct doc *doc;
-    char name[DOC_NAME_MAX + 1]; /* or its id */
+    char name[DOC_NAME_MAX + 1]; /* or the id, if unnamed */
     bool is_id;
 };
 
 static int place_compare(const void *a, const void *b)
 {
-    const struct doc_place *x = a, *y = b;
+    const struct doc_sort_key *x = a, *y = b;
 
     return x->is_id != y->is_id ? (int)x->is_id - (int)y->is_id
                                 : strcmp(x->name, y->name);
 }
 
-static void place_init(struct doc_place *p, struct doc *doc)
+static void place_init(struct doc_sort_key *p, struct doc *doc)
 {
     struct doc_info info;
 
@@ -143,15 +143,15 @@ static void place_init(struct doc_place *p, struct doc *doc)
         snprintf(p->name, sizeof p->name, "%s", info.name);
 }
 
-/* No name has 64 hex digits. */
-static void place_parse(struct doc_place *p, const char *after)
+/* A cursor of 64 hex digits is an id, because such names are not allowed. */
+static void sort_key_parse(struct doc_sort_key *p, const char *after)
 {
     snprintf(p->name, sizeof p->name, "%s", after);
     p->is_id = strlen(after) == NODE_ID_HEX_SIZE - 1 &&
                strspn(after, "0123456789abcdef") == NODE_ID_HEX_SIZE - 1;
 }
 
-static enum err places_of(const struct docs *docs, struct doc_place **out,
+static enum err places_of(const struct docs *docs, struct doc_sort_key **out,
                           size_t *len)
 {
     size_t it = 0, n = 0;
@@ -168,16 +168,16 @@ static enum err places_of(const struct docs *docs, struct doc_place **out,
     return ERR_OK;
 }
 
-/* Waits for the sum of one document. */
+/* A pending query for the totals of one document. */
 struct doc_wait {
     struct doc_list_job *list;
     struct doc_view *view;
 };
 
-/* The last answer finishes the job. */
-static void count_answer(struct doc_list_job *list, enum err e)
+/* The last result finishes the job. */
+static void count_result(struct doc_list_job *list, enum err e)
 {
-    /* A document that was deleted meanwhile is shown a last time, empty. */
+    /* A document that was deleted in the meantime is listed as empty. */
     if (e != ERR_OK && e != ERR_NOT_FOUND && e != ERR_CANCELLED)
         list->failed = e;
     if (--list->waiting == 0)
@@ -190,11 +190,11 @@ static void list_summed(enum err e, const struct doc_sum *sum, void *arg)
 
     if (e == ERR_OK && job_is_open(&w->list->job))
         w->view->sum = *sum;
-    count_answer(w->list, e);
+    count_result(w->list, e);
 }
 
 static enum err take_page(struct doc_list_job *list,
-                          const struct doc_place *from, size_t len)
+                          const struct doc_sort_key *from, size_t len)
 {
     list->more = len > list->limit;
     len = list->more ? list->limit : len;
@@ -215,21 +215,21 @@ static enum err take_page(struct doc_list_job *list,
 static void list_run(void *arg)
 {
     struct doc_list_job *list = arg;
-    struct doc_place *places = NULL, after = {0};
+    struct doc_sort_key *places = NULL, after = {0};
     size_t len = 0, begin = 0;
     enum err e = places_of(list->job.node->docs, &places, &len);
 
-    place_parse(&after, list->after);
+    sort_key_parse(&after, list->after);
     while (begin < len && list->after[0] != '\0' &&
            place_compare(&places[begin], &after) <= 0)
         begin++;
-    /* One for this function: sums may be answered before the last is asked for,
-     * and there may be none. */
+    /* This function holds one count itself, because a query may complete before the
+     * last one starts, and the list may be empty. */
     list->waiting = 1;
     if (e == ERR_OK)
         e = take_page(list, places + begin, len - begin);
     free(places);
-    count_answer(list, e);
+    count_result(list, e);
 }
 
 static void list_release(void *arg)
@@ -318,7 +318,7 @@ static void make_release(void *arg)
     free(((struct doc_make_job *)arg)->ticket);
 }
 
-/* Whoever knows the id of the document may read it from here until the ticket ends. */
+/* Allow any node that knows the document's id to read it until the ticket expires. */
 static enum err open_doc(struct doc_share_job *share, const struct doc *doc)
 {
     uint64_t seconds = share->expires_s;
@@ -414,7 +414,7 @@ bool doc_time_parse(const char *text, uint64_t *us)
     };
     made = tm;
     s = timegm(&made);
-    /* The 30th of February is another day, and so none. */
+    /* timegm() normalizes invalid dates such as February 30; reject them. */
     if (s < 0 || made.tm_mon != tm.tm_mon || made.tm_mday != tm.tm_mday ||
         made.tm_hour != tm.tm_hour || made.tm_min != tm.tm_min)
         return false;
@@ -627,7 +627,8 @@ void handle_doc_list(struct call *c)
     if (list == NULL || !read_limit(c, &list->limit))
         return;
     if (cursor != NULL && strlen(cursor) > DOC_NAME_MAX) {
-        reply_invalid(c, "?cursor", "it must be `next` of another page");
+        reply_invalid(c, "?cursor",
+                      "the cursor must be the `next` value of a previous page");
         return;
     }
     if (cursor != NULL)
@@ -651,7 +652,7 @@ static void reply_not_made(struct call *c, const struct doc_make_job *make)
     else if (is_invalid)
         reply_invalid(c, "/name", "%s", why);
     else
-        /* ERR_ACCESS is about the folder of keys, not about the document. */
+        /* ERR_ACCESS refers to the key directory, not to the document. */
         reply_err(c, e, e == ERR_ACCESS ? SUBJECT_NODE : SUBJECT_DOC, em);
 }
 
@@ -670,7 +671,7 @@ static void make_answered(struct call *c)
     reply_header(c, "Location", location);
 }
 
-/* The module of documents checks the name; here it only has to fit. */
+/* The documents module validates the name; only its length is checked here. */
 static void read_name(struct json_in *in, char out[static DOC_NAME_MAX + 1])
 {
     const char *name = json_in_text(in, "name");
@@ -678,7 +679,8 @@ static void read_name(struct json_in *in, char out[static DOC_NAME_MAX + 1])
     if (name == NULL)
         return;
     if (strlen(name) > DOC_NAME_MAX)
-        json_in_refuse(in, "name", "a name has at most %d bytes", DOC_NAME_MAX);
+        json_in_refuse(in, "name", "the name must have at most %d bytes",
+                       DOC_NAME_MAX);
     else
         snprintf(out, DOC_NAME_MAX + 1, "%s", name);
 }
@@ -694,7 +696,7 @@ static void make_doc(struct call *c, bool needs_ticket)
         return;
     ticket = needs_ticket ? json_in_text(&in, "ticket") : NULL;
     if (needs_ticket && ticket == NULL)
-        json_in_refuse(&in, "ticket", "a ticket is expected");
+        json_in_refuse(&in, "ticket", "a ticket is required");
     read_name(&in, make->name);
     make->ticket = ticket != NULL ? strdup(ticket) : NULL;
     if (!json_in_end(&in))
@@ -741,7 +743,7 @@ void handle_doc_delete(struct call *c)
     if (del == NULL)
         return;
     doc_ref_init(&del->ref, c->args[0]);
-    del->job.timeout_ms = 0; /* a large one takes long */
+    del->job.timeout_ms = 0; /* deleting a large document is slow */
     call_run(c, SUBJECT_DOC, reply_no_content);
 }
 
@@ -757,7 +759,7 @@ static void share_answered(struct call *c)
                         &share->result));
 }
 
-/* False: there is no such format. */
+/* Returns false for an unknown format. */
 static bool parse_format(const char *text, enum node_addr_layout *out)
 {
     bool is_newer = text != NULL && strcmp(text, "iroh-0.94") == 0;
@@ -779,11 +781,12 @@ void handle_doc_share(struct call *c)
     mode = json_in_text(&in, "mode");
     share->may_write = mode != NULL && strcmp(mode, "write") == 0;
     if (!share->may_write && (mode == NULL || strcmp(mode, "read") != 0))
-        json_in_refuse(&in, "mode", "read or write is expected");
+        json_in_refuse(&in, "mode", "the value must be read or write");
     json_in_integer(&in, "expires_s", 1, ACCESS_TICKET_MAX_S,
                     &share->expires_s);
     if (!parse_format(json_in_text(&in, "format"), &share->layout))
-        json_in_refuse(&in, "format", "iroh-0.35 or iroh-0.94 is expected");
+        json_in_refuse(&in, "format",
+                       "the value must be iroh-0.35 or iroh-0.94");
     if (json_in_end(&in))
         call_run(c, SUBJECT_DOC, share_answered);
 }

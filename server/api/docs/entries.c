@@ -1,9 +1,9 @@
-/* Reading the entries of a document: page by page, and one value.
+/* Reading a document: pages of entries, and single values.
  *
- *   handle_doc_value   run a job that finds the newest entry and opens its value
- *   value_answered     the value is here, or not needed -> the answer
- *                      else run a job that fetches it
- *   fetch_answered     the answer */
+ *   handle_doc_value   runs a job that finds the newest entry and opens its value
+ *   value_answered     replies if the value is local or not needed;
+ *                      otherwise runs a job that downloads the value
+ *   fetch_answered     replies */
 #include "server/api/docs/documents.h"
 
 #include <stdio.h>
@@ -22,21 +22,21 @@
 #define FETCH_WAIT_MS 10000
 #define FETCH_WAIT_MAX_S 3600
 
-/* Keys of other nodes may be long; a page ends early then. */
+/* Other nodes may write long keys. A page ends early when its keys reach this size. */
 #define PAGE_KEY_BYTES (1u << 20)
 
-/* They may even be longer than any request target. The cursor has the beginning of
- * such a key, and the next page continues after all keys with that beginning. */
+/* A key may even be too long for a request target. The cursor then holds a prefix of
+ * the key, and the next page continues after all keys with that prefix. */
 #define CURSOR_KEY_MAX 4096
 
-/* In each job the parameters stand above the line, the results below it.
- * ERR_NOT_FOUND is about the document unless ref.is_known. */
+/* In each job, the parameters are above the line and the results below it.
+ * ERR_NOT_FOUND refers to the document unless ref.is_known. */
 
 /* A page of entries. */
 struct doc_find_job {
     struct http_job job;
     struct doc_ref ref;
-    struct buf prefix, after; /* `after` counts with has_after */
+    struct buf prefix, after; /* `after` is valid if has_after */
     bool has_after;
     bool has_author;
     struct node_id author;
@@ -50,24 +50,24 @@ struct doc_find_job {
     bool more;
 };
 
-/* The newest entry of a key, and its value if that is here. */
+/* Get the newest entry of a key, and its value if that is local. */
 struct doc_value_job {
     struct http_job job;
     struct doc_ref ref;
     struct buf key;
     bool has_author;
     struct node_id author;
-    bool skips_value; /* not wanted */
+    bool skips_value; /* do not open the value */
     /* ---- */
     struct doc_item item; /* without its key */
-    struct blob *blob;    /* the job's reference; NULL: not all of it is here */
+    struct blob *blob;    /* the job's reference; NULL: incomplete */
 };
 
-/* A value that is not here yet. Errors as of doc_fetch(). */
+/* Download a value that is not local yet. The errors are those of doc_fetch(). */
 struct doc_fetch_job {
     struct http_job job;
     struct doc_ref ref;
-    struct doc_item item; /* whose; without its key */
+    struct doc_item item; /* the entry, without its key */
     uint64_t wait_ms;
     /* ---- */
     struct blob *blob; /* the job's reference */
@@ -80,7 +80,7 @@ static struct slice slice_of(const struct buf *b)
     return (struct slice){b->ptr, b->len};
 }
 
-/* How many of the items have room, and the bytes of their keys. */
+/* Count the items that fit into a page, and the bytes of their keys. */
 static size_t items_that_fit(const struct doc_page *page, size_t *bytes)
 {
     size_t n = 0;
@@ -165,7 +165,7 @@ static void value_opened(enum err e, struct blob *b, void *arg)
 {
     struct doc_value_job *v = arg;
 
-    /* Deleted since it was looked up, or not complete: as if it had not come. */
+    /* A value that is incomplete, or was deleted since the lookup, counts as missing. */
     if (e == ERR_OK && blob_is_complete(b) && job_is_open(&v->job))
         v->blob = b;
     else
@@ -309,7 +309,7 @@ static bool read_since(struct call *c, uint64_t *out)
     if (text == NULL || doc_time_parse(text, out))
         return true;
     reply_invalid(c, "?since",
-                  "a time as 2026-11-20T10:11:12.345Z is expected");
+                  "the value must be a time such as 2026-11-20T10:11:12.345Z");
     return false;
 }
 
@@ -385,9 +385,10 @@ static void fetch_answered(struct call *c)
         reply_doc_err(c, &f->ref, SUBJECT_DOC);
     } else if (e == ERR_TIMEOUT || e == ERR_NOT_FOUND || e == ERR_UNREACHABLE) {
         reply_problem(c, PROBLEM_DOC_VALUE_MISSING, "%s",
-                      e == ERR_TIMEOUT     ? "nobody has brought it in time"
-                      : e == ERR_NOT_FOUND ? "no peer that is there has it"
-                                           : "nobody is there to be asked");
+                      e == ERR_TIMEOUT ? "no peer delivered the value in time"
+                      : e == ERR_NOT_FOUND
+                          ? "no online peer has the value"
+                          : "no peer of the document is online");
     } else {
         reply_err(c, e, SUBJECT_BLOB, &f->job.em);
     }
@@ -401,7 +402,8 @@ static void fetch_value(struct call *c, const struct doc_item *it)
     if (!read_seconds(c, "timeout", 0, FETCH_WAIT_MAX_S, &wait_ms))
         return;
     if (wait_ms == 0) {
-        reply_problem(c, PROBLEM_DOC_VALUE_MISSING, "it is not here");
+        reply_problem(c, PROBLEM_DOC_VALUE_MISSING,
+                      "the value is not on this node");
         return;
     }
     f = call_job(c, sizeof *f, fetch_run, fetch_release);
@@ -414,7 +416,7 @@ static void fetch_value(struct call *c, const struct doc_item *it)
     call_run_any(c, fetch_answered);
 }
 
-/* To HEAD no byte is sent, so none has to be here. */
+/* A response to HEAD has no body, so the value need not be local. */
 static void reply_head(struct call *c, const struct doc_item *it)
 {
     reply_headers(c, 200, it->size);

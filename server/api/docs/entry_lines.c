@@ -1,14 +1,14 @@
-/* Many entries in one request, one a line.
+/* Writing many entries in one request, one entry per line.
  *
- *     http: take: lines of a piece -> batch -> post ----> loop: doc_write
- *           next piece meanwhile                               |
- *           too much under way: suspended <---- on_written ----+
- *     http: end: waits for all of them, replies
+ *     http: take: lines of a chunk -> batch -> post ----> loop: doc_write
+ *           reads the next chunk                               |
+ *           too much in flight: suspends <----- on_written ----+
+ *     http: end: waits for all batches, replies
  *
- * So each line is written as soon as it has come, and while one batch is signed and
- * stored the next is read. The memory under way is bounded, also for a body of any
- * length. Batches take effect in their order; a line that cannot be written does not
- * stop the others. */
+ * Each line is written as soon as it arrives, and the next batch is read while the
+ * previous one is signed and stored. The memory in flight is bounded for a body of any
+ * length. Batches take effect in order, and a line that fails does not stop the
+ * others. */
 #include "server/api/docs/entry_lines.h"
 
 #include <inttypes.h>
@@ -26,59 +26,63 @@
 #include "server/http/routes.h"
 #include "server/http/server.h"
 
-/* The longest key and value, all of it escaped. */
+/* The longest key and value, with every byte escaped. */
 #define LINE_MAX_BYTES (6 * (STORE_INLINE_MAX + DOC_WRITE_KEY_MAX) + 256)
-/* Shorter lines fill a batch earlier. */
+/* Sizes a batch. With shorter lines, a batch reaches its maximum count earlier. */
 #define LINE_USUAL_BYTES 64
 
-/* Memory of the batches under way: enough to sign the next ones during a commit. */
+/* The limit for batches in flight: enough to sign the next ones during a commit. */
 #define BUSY_BYTES (8u << 20)
 
 struct lines;
 
 /* Lines that are written together. */
 struct line_batch {
-    struct lines *lines; /* own share, from posting on */
+    struct lines *lines; /* a reference, taken when posted */
     struct doc_write_job *job;
     size_t used, size; /* of job->bytes */
-    size_t max;        /* writes */
+    size_t max;        /* capacity, in writes */
     size_t cost;
-    uint64_t numbers[]; /* the line of each write */
+    uint64_t numbers[]; /* line number of each write */
 };
 
 struct lines {
-    /* Of the http half alone. */
+    /* Only the http thread uses these fields. */
     const char *doc;
     const struct caller *caller;
     bool has_author;
     struct node_id author;
-    struct buf begun; /* of a line whose end has not come */
-    bool is_too_long; /* it is; the rest is passed over */
-    uint64_t number;  /* of the last line read */
+    struct buf partial; /* the incomplete current line */
+    bool is_too_long;   /* skip the rest of the current line */
+    uint64_t number;    /* of the last line read */
     struct line_batch *batch;
     bool has_posted;
 
     struct api *api;
     struct MHD_Connection *conn;
     pthread_mutex_t lock;
-    int holders; /* under the lock, as all that follows */
-    size_t busy; /* bytes of memory under way */
-    bool sleeps; /* the connection is suspended until they are fewer */
+    int refs;          /* under the lock, as all that follows */
+    size_t busy;       /* bytes of the batches in flight */
+    bool is_suspended; /* suspended until busy <= wakes_at */
     size_t wakes_at;
     struct line_report report;
-    enum err err; /* the first that went wrong with a whole batch */
+    enum err err; /* the first error of an entire batch */
     enum subject subject;
     struct errmsg em;
     struct decision denied;
 };
 
-/* ---- one line -----------------------------------------------------------*/
+/* ---- one line -----------------------------------------------------------
+ *
+ * Lines have their own parser because jansson needs over ten times the CPU time for
+ * one. That would add a fifth to the cost of writing entries with values of 1 KiB, and
+ * double it with values of 16 KiB. */
 
 struct line_reader {
     const char *at, *end;
-    uint8_t *room; /* what is free of it */
+    uint8_t *output; /* the unused part of the output */
     struct errmsg *em;
-    unsigned seen; /* fields, a bit for each */
+    unsigned seen; /* a bit for each field */
 };
 
 enum field { KEY, KEY_B64, VALUE, VALUE_B64, DELETE, PREFIX, FIELDS };
@@ -89,7 +93,7 @@ static const char *const names[FIELDS] = {
     [DELETE] = "delete", [PREFIX] = "prefix",
 };
 
-static enum err wrong(struct line_reader *r, const char *what)
+static enum err reject_line(struct line_reader *r, const char *what)
 {
     err_set(r->em, "%s", what);
     return ERR_PARSE;
@@ -102,8 +106,8 @@ static void skip_space(struct line_reader *r)
         r->at++;
 }
 
-/* One character that must come next; space around it is fine. */
-static bool takes(struct line_reader *r, char c)
+/* Consume `c`, and any white space around it, if `c` is next. */
+static bool consume_char(struct line_reader *r, char c)
 {
     skip_space(r);
     if (r->at == r->end || *r->at != c)
@@ -132,7 +136,7 @@ static bool read_hex(struct line_reader *r, uint32_t *out)
     return true;
 }
 
-/* Behind "\u". What lies beyond U+FFFF is written as two halves. */
+/* Read the code point after "\u". Above U+FFFF it is written as a surrogate pair. */
 static bool read_code(struct line_reader *r, uint32_t *out)
 {
     uint32_t low;
@@ -161,7 +165,7 @@ static size_t write_utf8(uint32_t code, uint8_t *out)
     return len;
 }
 
-/* Behind a backslash. */
+/* Read the escape sequence after a backslash. */
 static bool read_escape(struct line_reader *r, uint8_t **to)
 {
     static const char from[] = "\"\\/bfnrt", into[] = "\"\\/\b\f\n\r\t";
@@ -185,7 +189,7 @@ static bool read_escape(struct line_reader *r, uint8_t **to)
     return true;
 }
 
-/* The ASCII characters that come next and stand for themselves. */
+/* Count the following ASCII characters that need no decoding. */
 static size_t count_plain(const struct line_reader *r)
 {
     const char *at = r->at;
@@ -195,13 +199,13 @@ static size_t count_plain(const struct line_reader *r)
     return (size_t)(at - r->at);
 }
 
-/* Into the room, which is not used up by that. */
+/* Decode a string into the output buffer, without advancing the buffer. */
 static enum err read_text(struct line_reader *r, struct slice *out)
 {
-    uint8_t *to = r->room;
+    uint8_t *to = r->output;
 
     if (r->at == r->end || *r->at != '"')
-        return wrong(r, "a text in quotes is expected");
+        return reject_line(r, "a quoted string is required");
     r->at++;
     while (r->at < r->end && *r->at != '"') {
         size_t len = count_plain(r);
@@ -209,12 +213,13 @@ static enum err read_text(struct line_reader *r, struct slice *out)
         if (len == 0)
             len = utf8_len(r->at, (size_t)(r->end - r->at));
         if (len == 0 || (uint8_t)*r->at < 0x20)
-            return wrong(r, "a text is not UTF-8, or has a control character "
-                            "that is not escaped");
+            return reject_line(r, "a string is not UTF-8, or contains an "
+                                  "unescaped control character");
         if (*r->at == '\\') {
             r->at++;
             if (!read_escape(r, &to))
-                return wrong(r, "a backslash with something unknown behind it");
+                return reject_line(
+                    r, "a string contains an invalid escape sequence");
             continue;
         }
         memcpy(to, r->at, len);
@@ -222,9 +227,9 @@ static enum err read_text(struct line_reader *r, struct slice *out)
         r->at += len;
     }
     if (r->at == r->end)
-        return wrong(r, "a text does not end");
+        return reject_line(r, "a string has no closing quote");
     r->at++;
-    *out = (struct slice){r->room, (size_t)(to - r->room)};
+    *out = (struct slice){r->output, (size_t)(to - r->output)};
     return ERR_OK;
 }
 
@@ -234,7 +239,7 @@ static enum err read_json_flag(struct line_reader *r, bool *out)
 
     *out = left >= 4 && memcmp(r->at, "true", 4) == 0;
     if (!*out && (left < 5 || memcmp(r->at, "false", 5) != 0))
-        return wrong(r, "true or false is expected");
+        return reject_line(r, "delete and prefix must be true or false");
     r->at += *out ? 4 : 5;
     return ERR_OK;
 }
@@ -245,11 +250,11 @@ static enum err read_bytes(struct line_reader *r, bool is_base64,
     enum err e = read_text(r, out);
 
     if (e == ERR_OK && is_base64 &&
-        base64_parse((const char *)out->ptr, out->len, r->room, &out->len) !=
+        base64_parse((const char *)out->ptr, out->len, r->output, &out->len) !=
             ERR_OK)
-        return wrong(r, "a text is not base64");
+        return reject_line(r, "a string is not valid base64");
     if (e == ERR_OK)
-        r->room += out->len;
+        r->output += out->len;
     return e;
 }
 
@@ -266,9 +271,9 @@ static enum err read_name(struct line_reader *r, enum field *out)
             break;
     }
     if (*out == FIELDS)
-        return wrong(r, "there is a field that is not known");
+        return reject_line(r, "the line has an unknown field");
     if ((r->seen & 1u << *out) != 0)
-        return wrong(r, "a field is there twice");
+        return reject_line(r, "the line has a duplicate field");
     r->seen |= 1u << *out;
     return ERR_OK;
 }
@@ -280,8 +285,8 @@ static enum err read_field(struct line_reader *r, struct doc_line *out)
 
     if (e != ERR_OK)
         return e;
-    if (!takes(r, ':'))
-        return wrong(r, "a colon is missing");
+    if (!consume_char(r, ':'))
+        return reject_line(r, "a colon is missing");
     switch (f) {
     case KEY:
     case KEY_B64:
@@ -302,34 +307,36 @@ static enum err check_fields(struct line_reader *r, const struct doc_line *line)
     unsigned values = r->seen & (1u << VALUE | 1u << VALUE_B64);
 
     if (keys == 0 || (keys & (keys - 1)) != 0)
-        return wrong(r, "key or key_b64 is expected, one of them");
+        return reject_line(r,
+                           "the line must have exactly one of key and key_b64");
     if ((values & (values - 1)) != 0 || (values != 0) == line->deletes)
-        return wrong(r, "value, value_b64 or delete is expected, one of them");
+        return reject_line(
+            r, "the line must have exactly one of value, value_b64 and delete");
     return ERR_OK;
 }
 
-enum err doc_line_parse(const char *text, size_t len, uint8_t *room,
+enum err doc_line_parse(const char *text, size_t len, uint8_t *output,
                         size_t *used, struct doc_line *out, struct errmsg *em)
 {
     struct line_reader r = {
-        .at = text, .end = text + len, .room = room, .em = em};
+        .at = text, .end = text + len, .output = output, .em = em};
     struct doc_line line = {0};
     enum err e = ERR_OK;
 
-    if (!takes(&r, '{'))
-        return wrong(&r, "an object is expected");
+    if (!consume_char(&r, '{'))
+        return reject_line(&r, "the line must be a JSON object");
     do {
         e = read_field(&r, &line);
-    } while (e == ERR_OK && takes(&r, ','));
-    if (e == ERR_OK && !takes(&r, '}'))
-        e = wrong(&r, "a comma or the end of the object is missing");
+    } while (e == ERR_OK && consume_char(&r, ','));
+    if (e == ERR_OK && !consume_char(&r, '}'))
+        e = reject_line(&r, "a comma or the closing brace is missing");
     if (e == ERR_OK && r.at != r.end)
-        e = wrong(&r, "there is something behind the object");
+        e = reject_line(&r, "the line continues after the object");
     if (e == ERR_OK)
         e = check_fields(&r, &line);
     if (e != ERR_OK)
         return e;
-    *used = (size_t)(r.room - room);
+    *used = (size_t)(r.output - output);
     *out = line;
     return ERR_OK;
 }
@@ -355,22 +362,22 @@ void line_report_fail(struct line_report *r, uint64_t line, enum problem p,
     snprintf(r->errors[at].detail, sizeof r->errors[at].detail, "%s", detail);
 }
 
-static void refused(struct line_report *r, uint64_t line,
-                    const struct doc_write *w)
+static void report_failed_write(struct line_report *r, uint64_t line,
+                                const struct doc_write *w)
 {
     char detail[120];
 
     switch (w->err) {
     case ERR_CONFLICT:
         snprintf(detail, sizeof detail,
-                 "longer keys that begin like this one: %zu%s; "
-                 "\"prefix\":true removes them",
+                 "the key is a prefix of other keys (%zu%s); \"prefix\":true "
+                 "removes them",
                  w->below_len, w->below_len == DOC_BELOW_MAX ? " or more" : "");
         line_report_fail(r, line, PROBLEM_DOC_REMOVES_KEYS, detail);
         break;
     case ERR_NOT_FOUND:
         line_report_fail(r, line, PROBLEM_DOC_KEY_NOT_FOUND,
-                         "nothing to delete");
+                         "the key does not exist");
         break;
     case ERR_RANGE:
         line_report_fail(r, line, PROBLEM_INVALID_REQUEST,
@@ -392,7 +399,7 @@ void line_report_add(struct line_report *r, const struct doc_write *writes,
 {
     for (size_t i = 0; i < len; i++) {
         if (writes[i].err != ERR_OK)
-            refused(r, numbers[i], &writes[i]);
+            report_failed_write(r, numbers[i], &writes[i]);
         else if (writes[i].content == DOC_NOTHING)
             r->deleted++;
         else
@@ -422,7 +429,7 @@ static void lines_unref(struct lines *l)
     int left;
 
     pthread_mutex_lock(&l->lock);
-    left = --l->holders;
+    left = --l->refs;
     pthread_mutex_unlock(&l->lock);
     if (left > 0)
         return;
@@ -441,12 +448,12 @@ static void lines_free(void *state)
 {
     struct lines *l = state;
 
-    buf_clear(&l->begun);
+    buf_clear(&l->partial);
     batch_free(l->batch);
     lines_unref(l);
 }
 
-/* With the lock held. */
+/* The caller holds the lock. */
 static void note_results(struct lines *l, const struct line_batch *b)
 {
     const struct doc_write_job *w = b->job;
@@ -471,8 +478,8 @@ static void on_written(void *arg)
     pthread_mutex_lock(&l->lock);
     note_results(l, b);
     l->busy -= b->cost;
-    if (l->sleeps && l->busy <= l->wakes_at) {
-        l->sleeps = false;
+    if (l->is_suspended && l->busy <= l->wakes_at) {
+        l->is_suspended = false;
         api_resume(l->api, l->conn);
     }
     pthread_mutex_unlock(&l->lock);
@@ -482,7 +489,7 @@ static void on_written(void *arg)
 
 /* ---- http: batches ------------------------------------------------------*/
 
-/* For lines of so many bytes in all, or for as many of them as it takes. */
+/* Start a batch for lines with a total of `bytes`, up to DOC_WRITE_MAX writes. */
 static enum err begin_batch(struct lines *l, size_t bytes)
 {
     size_t max = bytes / LINE_USUAL_BYTES + 1;
@@ -512,7 +519,7 @@ static enum err begin_batch(struct lines *l, size_t bytes)
     return ERR_OK;
 }
 
-/* Without waiting for it. */
+/* Post the current batch without waiting for its result. */
 static void post_batch(struct lines *l)
 {
     struct line_batch *b = l->batch;
@@ -525,19 +532,19 @@ static void post_batch(struct lines *l)
     b->job->job.owner = b;
     b->job->job.done = on_written;
     pthread_mutex_lock(&l->lock);
-    l->holders++;
+    l->refs++;
     l->busy += b->cost;
     pthread_mutex_unlock(&l->lock);
     daemon_post(api_daemon(l->api), &b->job->job);
 }
 
-/* Suspend until no more than so much is under way. False: it is no more than
- * that, or the node stops, which is replied. */
+/* Suspend the connection until at most `bytes` are in flight. Returns false if no wait
+ * is needed, or if the node is stopping, in which case an error was replied. */
 static bool wait_for(struct call *c, struct lines *l, size_t bytes)
 {
     pthread_mutex_lock(&l->lock);
     l->wakes_at = bytes;
-    l->sleeps = l->busy > bytes && call_wait(c);
+    l->is_suspended = l->busy > bytes && call_wait(c);
     pthread_mutex_unlock(&l->lock);
     return c->is_waiting;
 }
@@ -574,7 +581,7 @@ static bool is_blank(const char *text, size_t len)
     return len == 0;
 }
 
-/* A whole line, and how much of the piece is left with it. */
+/* Process a complete line. `left` is the number of bytes that remain in the chunk. */
 static enum err end_line(struct lines *l, const char *text, size_t len,
                          size_t left)
 {
@@ -596,9 +603,9 @@ static enum err end_line(struct lines *l, const char *text, size_t len,
                        &line, &em) != ERR_OK) {
         fail_line(l, PROBLEM_INVALID_REQUEST, em.text);
     } else if (line.value.len > STORE_INLINE_MAX) {
-        fail_line(
-            l, PROBLEM_TOO_LARGE,
-            "a value in a line has at most 16384 bytes; PUT it by itself");
+        fail_line(l, PROBLEM_TOO_LARGE,
+                  "a value in a line must have at most 16384 bytes; write a "
+                  "larger one with PUT");
     } else {
         l->batch->used += used;
         add_write(l, &line);
@@ -606,33 +613,33 @@ static enum err end_line(struct lines *l, const char *text, size_t len,
     return ERR_OK;
 }
 
-/* A part of a line: kept until the rest comes, unless it is hopeless. */
+/* Buffer the start of a line until the rest arrives, unless the line is too long. */
 static enum err keep_part(struct lines *l, const char *text, size_t len)
 {
-    if (l->begun.len + len > LINE_MAX_BYTES) {
+    if (l->partial.len + len > LINE_MAX_BYTES) {
         l->is_too_long = true;
-        l->begun.len = 0;
+        l->partial.len = 0;
     }
-    return l->is_too_long ? ERR_OK : buf_add(&l->begun, text, len);
+    return l->is_too_long ? ERR_OK : buf_add(&l->partial, text, len);
 }
 
-/* The end of a line, whose beginning may have come before. */
+/* Process the end of a line, whose start may have arrived in an earlier chunk. */
 static enum err end_part(struct lines *l, const char *text, size_t len,
                          size_t left)
 {
     enum err e = ERR_OK;
 
-    if (l->begun.len == 0 && !l->is_too_long && len <= LINE_MAX_BYTES)
+    if (l->partial.len == 0 && !l->is_too_long && len <= LINE_MAX_BYTES)
         return end_line(l, text, len, left);
     e = keep_part(l, text, len);
     if (e == ERR_OK && !l->is_too_long)
-        e = end_line(l, (const char *)l->begun.ptr, l->begun.len, left);
+        e = end_line(l, (const char *)l->partial.ptr, l->partial.len, left);
     if (l->is_too_long) {
         l->number++;
         fail_line(l, PROBLEM_TOO_LARGE, "the line is too long");
     }
     l->is_too_long = false;
-    l->begun.len = 0;
+    l->partial.len = 0;
     return e;
 }
 
@@ -648,7 +655,7 @@ static bool has_failed(struct lines *l)
     return failed;
 }
 
-/* Nothing is under way any more. */
+/* No batch may be in flight. */
 static void reply_report(struct call *c, const struct lines *l)
 {
     const struct line_report *r = &l->report;
@@ -665,8 +672,8 @@ static void reply_report(struct call *c, const struct lines *l)
             l->doc, l->em.text[0] != '\0' ? l->em.text : err_text(l->err));
     else if (r->failed > 0)
         reply_problem_with(c, PROBLEM_DOC_LINES_FAILED, report,
-                           "%" PRIu64 " of %" PRIu64 " lines; the first is "
-                           "line %" PRIu64 ": %s",
+                           "%" PRIu64 " of %" PRIu64
+                           "lines failed; the first is line %" PRIu64 ": %s",
                            r->failed, l->number, r->errors[0].line,
                            r->errors[0].detail);
     else
@@ -703,10 +710,9 @@ static void end(struct call *c)
     struct lines *l = c->state;
     enum err e = ERR_OK;
 
-    if (l->begun.len > 0 || l->is_too_long)
+    if (l->partial.len > 0 || l->is_too_long)
         e = end_part(l, "", 0, 0);
-    /* That there is such a document is found out by asking, for nothing if
-     * need be. */
+    /* If the body had no lines, post an empty batch to check that the document exists. */
     if (e == ERR_OK && !l->has_posted && l->batch == NULL)
         e = begin_batch(l, 0);
     if (e != ERR_OK) {
@@ -733,9 +739,9 @@ void handle_doc_lines(struct call *c)
     l->conn = c->conn;
     l->doc = c->args[0];
     l->caller = &c->caller;
-    l->holders = 1;
+    l->refs = 1;
     pthread_mutex_init(&l->lock, NULL);
-    buf_init(&l->begun, LINE_MAX_BYTES);
+    buf_init(&l->partial, LINE_MAX_BYTES);
     c->state = l;
     c->state_free = lines_free;
     c->take = take;

@@ -19,16 +19,16 @@
  *
  * Thread: any; no state. */
 struct doc_line {
-    struct slice key, value; /* in `room` */
+    struct slice key, value; /* in `output` */
     bool deletes;
     bool may_remove;
 };
 
-/* `room`, of at least `len` + 2 bytes, gets key and value. *used tells how many
+/* `output`, of at least `len` + 2 bytes, gets key and value. *used tells how many
  * it took. ERR_PARSE: `em` says what is wrong. */
-ERR_RESULT enum err doc_line_parse(const char *text, size_t len, uint8_t *room,
-                                   size_t *used, struct doc_line *out,
-                                   struct errmsg *em);
+ERR_RESULT enum err doc_line_parse(const char *text, size_t len,
+                                   uint8_t *output, size_t *used,
+                                   struct doc_line *out, struct errmsg *em);
 
 /* The result of a batch of lines: counts, and the first that failed with
  * the reason.

@@ -2,10 +2,10 @@
  *
  *     handle_doc_put (headers) -> take ... -> end -> answered
  *
- * A small value travels with its entry, and both are one commit. A large one is
- * hashed and written as it comes, as blobs are, then finished in the store and named
- * by its entry. Before much of it is taken, a job finds out whether it may be written
- * at all. */
+ * A small value is committed together with its entry. A large value is hashed and
+ * written as it arrives, like a blob; the entry is written when the store has the
+ * complete value. Before a large body is accepted, a job checks that the write is
+ * allowed. */
 #include "server/api/docs/documents.h"
 
 #include <inttypes.h>
@@ -21,14 +21,14 @@
 #include "server/http/routes.h"
 #include "store/store.h"
 
-#define ANSWER_MAX 16384 /* a key of 1024 bytes, all of them escaped */
+#define ANSWER_MAX 16384 /* fits a fully escaped 1024-byte key */
 
 struct put {
     struct buf key;
     bool has_author;
     struct node_id author;
     struct doc_write write; /* conditions */
-    struct store_add *add;  /* NULL: it is small so far, and in c->body */
+    struct store_add *add;  /* NULL while the value is small and in c->body */
     uint64_t size;
 };
 
@@ -70,7 +70,7 @@ static void write_all(struct doc_write_job *w)
                   written, w);
         return;
     }
-    /* A blob that was added for this entry belongs to documents alone, and is
+    /* A blob that was added for this entry belongs only to documents, so it is
      * deleted. */
     if (w->len > 0 && w->writes[0].content == DOC_HELD)
         store_fetched(n->store, &w->writes[0].hash);
@@ -123,11 +123,11 @@ bool read_encoding(struct call *c, bool *is_base64)
     *is_base64 = enc != NULL && strcmp(enc, "base64url") == 0;
     if (enc == NULL || *is_base64)
         return true;
-    reply_invalid(c, "?enc", "base64url is expected");
+    reply_invalid(c, "?enc", "the value must be base64url");
     return false;
 }
 
-/* Append what `text` stands for; it only gets shorter. */
+/* Decode `text` and append the result, which is never longer than `text`. */
 static enum err decode(const char *text, bool is_base64, struct buf *out)
 {
     size_t len = strlen(text), got;
@@ -147,9 +147,10 @@ static bool replied_bytes(struct call *c, const char *pointer, bool is_base64,
     if (e == ERR_OK)
         return true;
     if (e == ERR_PARSE)
-        reply_invalid(c, pointer, "%s",
-                      is_base64 ? "it is not base64url"
-                                : "a percent sign without two hex digits");
+        reply_invalid(
+            c, pointer, "%s",
+            is_base64 ? "the value must be base64url"
+                      : "a percent sign must be followed by two hex digits");
     else
         reply_err(c, e, SUBJECT_NODE, NULL);
     return false;
@@ -161,11 +162,11 @@ bool read_doc_key(struct call *c, struct buf *out)
 
     if (!read_encoding(c, &is_base64))
         return false;
-    /* A script with an unset variable must not name, and so delete, all. */
+    /* Reject an empty key, or a script with an unset variable could delete all keys. */
     if (c->args[1][0] == '\0' && !is_base64) {
-        reply_invalid(c, "?key",
-                      "a key is expected; the empty one is named with "
-                      "?enc=base64url");
+        reply_invalid(
+            c, "?key",
+            "a key is required; to name the empty key, add ?enc=base64url");
         return false;
     }
     return replied_bytes(c, "?key", is_base64,
@@ -181,7 +182,7 @@ bool read_doc_bytes(struct call *c, const char *name, bool is_base64,
     if (text == NULL)
         return true;
     snprintf(pointer, sizeof pointer, "?%s", name);
-    /* Its percent signs are decoded already. */
+    /* Query parameters are already percent-decoded. */
     return replied_bytes(c, pointer, is_base64,
                          is_base64 ? decode(text, true, out)
                                    : buf_add(out, text, strlen(text)));
@@ -208,7 +209,7 @@ void entry_etag(const struct doc_etag *v, char out[static ENTRY_ETAG_SIZE])
     snprintf(out, ENTRY_ETAG_SIZE, "\"%" PRIu64 "-%s\"", v->timestamp, hash);
 }
 
-/* One that is not ours stands for a version that never was. */
+/* A malformed ETag matches no version. */
 static void parse_etag(const char *text, struct doc_etag *out)
 {
     struct doc_etag v = {0};
@@ -233,7 +234,9 @@ static bool read_condition(struct call *c, struct doc_write *out)
     if (text == NULL)
         return true;
     if ((match != NULL && none != NULL) || strchr(text, ',') != NULL) {
-        reply_invalid(c, "", "one ETag is taken, in If-Match or If-None-Match");
+        reply_invalid(c, "",
+                      "the request must have only one ETag, in If-Match or "
+                      "If-None-Match");
         return false;
     }
     parse_etag(text, &out->version);
@@ -246,7 +249,7 @@ static bool read_condition(struct call *c, struct doc_write *out)
 
 /* ---- http: the answer ---------------------------------------------------*/
 
-/* The document is here, and has no such key. */
+/* The document exists, but the key does not. */
 static void reply_no_key(struct call *c)
 {
     reply_problem(c, PROBLEM_DOC_KEY_NOT_FOUND, "%.255s has no key %.1024s",
@@ -287,7 +290,8 @@ static void reply_mismatch(struct call *c, const struct doc_write *w)
         return;
     }
     entry_etag(&w->written, etag);
-    reply_problem(c, PROBLEM_PRECONDITION_FAILED, "its ETag is %s", etag);
+    reply_problem(c, PROBLEM_PRECONDITION_FAILED, "the current ETag is %s",
+                  etag);
     reply_header(c, "ETag", etag);
 }
 
@@ -298,8 +302,8 @@ static void reply_clock(struct call *c, const struct doc_write *w)
     clock_rfc3339(w->written.timestamp / 1000, theirs);
     clock_rfc3339(clock_wall_ms(), ours);
     reply_problem(c, PROBLEM_DOC_CLOCK,
-                  "what this would replace was written at %s; by the clock of "
-                  "this node it is %s. Nothing was written",
+                  "the entry that this write would replace is dated %s, but "
+                  "this node's clock shows %s. Nothing was written",
                   theirs, ours);
 }
 
@@ -309,7 +313,7 @@ static void reply_refused(struct call *c, const struct doc_write *w)
     case ERR_CONFLICT:
         reply_problem_with(c, PROBLEM_DOC_REMOVES_KEYS,
                            json_pack("{s:o}", "keys", keys_below(w)),
-                           "longer keys that begin like this one: %zu%s",
+                           "the key is a prefix of other keys (%zu%s)",
                            w->below_len,
                            w->below_len == DOC_BELOW_MAX ? " or more" : "");
         break;
@@ -323,7 +327,7 @@ static void reply_refused(struct call *c, const struct doc_write *w)
         reply_clock(c, w);
         break;
     case ERR_RANGE:
-        reply_invalid(c, "?key", "a key has at most %d bytes",
+        reply_invalid(c, "?key", "the key must have at most %d bytes",
                       DOC_WRITE_KEY_MAX);
         break;
     case ERR_INVALID:
@@ -393,8 +397,8 @@ static struct doc_write_job *make_job(struct call *c, const struct put *p)
     return job;
 }
 
-/* One write, with copies of the key and of the value that was gathered. It never
- * times out, because nobody knows how long a disk takes to flush. */
+/* Run one write with copies of the key and the buffered value. The job has no timeout,
+ * because a disk flush can take arbitrarily long. */
 static void run_write(struct call *c, struct put *p)
 {
     struct doc_write_job *job = make_job(c, p);
@@ -434,7 +438,7 @@ static void put_free(void *state)
     free(p);
 }
 
-/* The state of the call. NULL: replied. */
+/* Create the state of the request. NULL: an error was replied. */
 static struct put *open_put(struct call *c)
 {
     struct put *p = calloc(1, sizeof *p);
@@ -455,7 +459,7 @@ static struct put *open_put(struct call *c)
                : NULL;
 }
 
-/* It may be written: take the rest as a blob. */
+/* If the write is allowed, receive the rest of the body as a blob. */
 static void may_answered(struct call *c)
 {
     const struct doc_write_job *job = c->job;

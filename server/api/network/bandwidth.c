@@ -1,13 +1,12 @@
-/* How fast the way to another member of the cluster is.
+/* The bandwidth test between this node and another member of the cluster.
  *
- *     1. handle_bandwidth_test: the only test of this node, for its client
- *     2. GET of bytes without meaning from the member: here it is measured how fast they
- *        arrive
- *     3. PUT of such bytes to the member: it measures the same, and answers with it
+ *     1. handle_bandwidth_test starts the test; a node runs one at a time
+ *     2. a GET downloads filler bytes from the member, and this node measures the rate
+ *     3. a PUT uploads filler bytes, and the member responds with the rate it measured
  *
- * Both are calls over /firn/http/1 (forward.h), but they are made on the loop, so that no
- * http thread is in the way. Whoever has measured for long enough ends the call, because
- * what is still queued for a slow path could take much longer. */
+ * Both requests use /firn/http/1 (forward.h), but run on the loop, so that no http
+ * thread limits the rate. The receiver ends each request when it has measured long
+ * enough, because draining the send queue of a slow path could take much longer. */
 #include "server/api/network/bandwidth.h"
 
 #include <inttypes.h>
@@ -32,7 +31,7 @@
 #define SECONDS_DEFAULT 3
 #define SECONDS_MAX 10
 #define DIAL_MS 10000
-#define SLACK_MS 10000 /* of a direction, for its begin and its answer */
+#define SLACK_MS 10000 /* extra time for each direction */
 #define LOOK_MS 200
 #define BLOCK_BYTES 65536
 #define UNSENT_MAX (2 * (size_t)STREAM_LOW_WATER)
@@ -52,7 +51,8 @@ bool speed_meter_add(struct speed_meter *m, uint64_t now_ns, uint64_t bytes)
     uint64_t skipped_ns =
         m->test_ns / 3 < CLOCK_NS_PER_S ? m->test_ns / 3 : CLOCK_NS_PER_S;
 
-    /* What came first was on its way before the time began. */
+    /* The first bytes were in transit before the measurement started, so they do not
+     * count. */
     if (m->first_ns == 0) {
         m->first_ns = m->last_ns = now_ns;
         return false;
@@ -80,11 +80,11 @@ uint64_t speed_meter_rate(const struct speed_meter *m)
 
 /* ---- one test at a time -------------------------------------------------*/
 
-/* Two tests would measure each other. The two calls of a test may overlap at the member,
- * which learns a little late that the first has ended. */
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* the next two */
-static char
-    tester[NODE_ID_HEX_SIZE]; /* the id of a request here, or of another node */
+/* Concurrent tests would distort each other. The two requests of one test may overlap
+ * at the member, which notices the end of the first one slightly late. */
+static pthread_mutex_t lock =
+    PTHREAD_MUTEX_INITIALIZER;        /* guards the next two */
+static char tester[NODE_ID_HEX_SIZE]; /* a local request id, or a node id */
 static unsigned tester_calls;
 
 static bool enter_test(struct call *c, const char *who)
@@ -130,13 +130,13 @@ struct bandwidth_job {
     struct stream *stream;
     struct buf head;
     bool has_reply;
-    struct buf answer; /* a text of the member */
+    struct buf answer; /* the member's response body */
     struct speed_meter meter;
     /* ---- */
-    enum forward_end end; /* FORWARD_DONE: all is well */
+    enum forward_end end; /* FORWARD_DONE: success */
     struct node_id matches[FORWARD_MATCHES_MAX];
     size_t matches_len;
-    unsigned status; /* of the member's last answer */
+    unsigned status; /* of the member's latest response */
     struct peer peer;
     uint64_t download, upload; /* bytes per second */
 };
@@ -151,7 +151,7 @@ static void leave_stream(struct bandwidth_job *b)
     b->stream = NULL;
 }
 
-/* Of a dial that was cancelled `on_dialled` finishes the job. */
+/* If a dial is cancelled here, on_dialled() finishes the job. */
 static void end_test(struct bandwidth_job *b, enum forward_end end,
                      const char *why)
 {
@@ -229,7 +229,7 @@ static void begin_phase(struct bandwidth_job *b, enum bandwidth_phase phase)
         end_test(b, FORWARD_UNREACHABLE, err_text(e));
 }
 
-/* ---- on the loop: the member's answers ----------------------------------*/
+/* ---- on the loop: the member's responses --------------------------------*/
 
 static void end_download(struct bandwidth_job *b)
 {
@@ -238,7 +238,7 @@ static void end_download(struct bandwidth_job *b)
     begin_phase(b, PHASE_UPLOAD);
 }
 
-/* The member has answered with a text: the speed, or why there is none. */
+/* Read the member's response body, which has the rate or an error. */
 static void read_answer(struct bandwidth_job *b)
 {
     json_t *doc =
@@ -250,12 +250,13 @@ static void read_answer(struct bandwidth_job *b)
         b->upload = (uint64_t)json_integer_value(rate);
         end_test(b, FORWARD_DONE, "");
     } else {
-        end_test(b, FORWARD_REFUSED, why != NULL ? why : "it has no reason");
+        end_test(b, FORWARD_REFUSED,
+                 why != NULL ? why : "the response gives no reason");
     }
     json_decref(doc);
 }
 
-/* Let `*bytes` begin behind the head of the answer. False: the head is malformed. */
+/* Advance `*bytes` past the response head. Returns false if the head is malformed. */
 static bool skip_head(struct bandwidth_job *b, const uint8_t **bytes,
                       size_t *len)
 {
@@ -287,14 +288,14 @@ static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
 
     stream_consume(s, len);
     if (!skip_head(b, &bytes, &len) || (fin && !b->has_reply)) {
-        end_test(b, FORWARD_UNREACHABLE, "its answer is malformed");
+        end_test(b, FORWARD_UNREACHABLE, "the node sent a malformed response");
     } else if (b->phase == PHASE_DOWNLOAD && b->status == 200) {
         if (len > 0 && speed_meter_add(&b->meter, clock_mono_ns(), len))
             is_enough = true;
         if (is_enough)
             end_download(b);
     } else if (buf_add(&b->answer, bytes, len) != ERR_OK) {
-        end_test(b, FORWARD_UNREACHABLE, "its answer is too long");
+        end_test(b, FORWARD_UNREACHABLE, "the node's response is too long");
     } else if (fin) {
         read_answer(b);
     }
@@ -303,8 +304,9 @@ static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
 static void on_reset(struct stream *s, uint64_t code, void *arg)
 {
     end_test(arg, FORWARD_UNREACHABLE,
-             code == FORWARD_LIMIT ? "it has too many calls"
-                                   : "its answer broke off");
+             code == FORWARD_LIMIT
+                 ? "the node has too many requests in progress"
+                 : "the node's response was interrupted");
 }
 
 static void on_writable(struct stream *s, void *arg)
@@ -323,7 +325,7 @@ static void on_closed(struct stream *s, enum err e, void *arg)
     end_test(b, FORWARD_UNREACHABLE, "the connection was lost");
 }
 
-/* A member that has enough of the body answers: nothing is to be done for `stopped`. */
+/* `stopped` needs no handler: a member that stops reading the body sends a response. */
 static const struct stream_ops bandwidth_ops = {
     .data = on_data,
     .reset = on_reset,
@@ -331,7 +333,7 @@ static const struct stream_ops bandwidth_ops = {
     .closed = on_closed,
 };
 
-/* ---- on the loop: begin and end -----------------------------------------*/
+/* ---- on the loop: start and end -----------------------------------------*/
 
 static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
                        void *arg)
@@ -349,21 +351,22 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
         begin_phase(b, PHASE_DOWNLOAD);
     else if (e == ERR_REFUSED)
         end_test(b, FORWARD_REFUSED,
-                 "it takes no calls from this node, or has an older version");
+                 "the node refuses requests from this node, or runs an older "
+                 "version");
     else
         end_test(b, FORWARD_UNREACHABLE,
                  em->text[0] != '\0' ? em->text : err_text(e));
 }
 
-/* The node may have stopped, or the member be silent. */
-static void on_look(struct timer *t, void *arg)
+/* End the test if this node is stopping or the member has timed out. */
+static void on_test_tick(struct timer *t, void *arg)
 {
     struct bandwidth_job *b = arg;
 
     if (!job_is_open(&b->job) || api_is_stopping(b->api))
         end_test(b, FORWARD_CLOSED, "this node is stopping");
     else if (loop_now_ms(b->job.node->loop) > b->until_ms)
-        end_test(b, FORWARD_LATE, "it did not answer in time");
+        end_test(b, FORWARD_LATE, "the node did not respond in time");
 }
 
 static void bandwidth_run(void *arg)
@@ -385,7 +388,7 @@ static void bandwidth_run(void *arg)
     b->until_ms = loop_now_ms(n->loop) + DIAL_MS + SLACK_MS;
     node_addr_init(&at, &b->peer.id);
     (void)peers_find(n->peers, &b->peer.id, &at);
-    e = timer_new(n->loop, on_look, b, &b->timer);
+    e = timer_new(n->loop, on_test_tick, b, &b->timer);
     if (e == ERR_OK) {
         timer_start_repeat(b->timer, LOOK_MS);
         e = quic_dial(n->quic, &b->peer.id, at.addrs, at.len, FORWARD_ALPN,
@@ -440,7 +443,7 @@ void handle_bandwidth_test(struct call *c)
     peer = json_in_text(&in, "peer");
     json_in_integer(&in, "seconds", 1, SECONDS_MAX, &seconds);
     if (peer == NULL || *peer == '\0' || strlen(peer) >= sizeof to)
-        json_in_refuse(&in, "peer", "the name or id of a node is expected");
+        json_in_refuse(&in, "peer", "the name or id of a node is required");
     else
         memcpy(to, peer, strlen(peer) + 1);
     if (!json_in_end(&in) || !enter_test(c, c->id))
@@ -458,7 +461,7 @@ void handle_bandwidth_test(struct call *c)
     call_run(c, SUBJECT_NODE, bandwidth_answered);
 }
 
-/* ---- http: what the member does -----------------------------------------*/
+/* ---- http: the member's side --------------------------------------------*/
 
 struct bandwidth_call {
     struct api *api;
@@ -472,7 +475,7 @@ static void bandwidth_call_free(void *state)
     free(state);
 }
 
-/* NULL: replied. */
+/* NULL: an error was replied. */
 static struct bandwidth_call *begin_call(struct call *c)
 {
     const char *text = uri_param(&c->uri, "seconds");
@@ -483,7 +486,7 @@ static struct bandwidth_call *begin_call(struct call *c)
     if (text != NULL &&
         (strspn(text, "0123456789") != strlen(text) || strlen(text) > 2 ||
          seconds < 1 || seconds > SECONDS_MAX)) {
-        reply_invalid(c, "?seconds", "a number from 1 to %d is expected",
+        reply_invalid(c, "?seconds", "the value must be a number from 1 to %d",
                       SECONDS_MAX);
         return NULL;
     }
@@ -521,7 +524,7 @@ void handle_bandwidth_get(struct call *c)
         return;
     r = MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, BLOCK_BYTES,
                                           read_zeros, b, bandwidth_call_free);
-    /* The pieces of a chunked body would be as small as the connection's memory. */
+    /* Avoid chunked encoding, whose chunks are limited by the connection's buffer. */
     if (r != NULL)
         MHD_set_response_options(r, MHD_RF_HTTP_1_0_COMPATIBLE_STRICT,
                                  MHD_RO_END);

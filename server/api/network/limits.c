@@ -112,7 +112,8 @@ static void on_saved(struct limits_wish *w, enum err e)
     if (e == ERR_OK && job_is_open(&l->job))
         e = read_state(l);
     else if (job_is_open(&l->job))
-        err_set(&l->job.em, "it is in force, but could not be saved: %s",
+        err_set(&l->job.em,
+                "the limits are in effect, but could not be saved: %s",
                 err_text(e));
     job_finish(&l->job, e);
 }
@@ -174,7 +175,7 @@ static void reply_state(struct call *c,
     const struct limits_job *l = c->job;
 
     if (l->job.err == ERR_CONFLICT) {
-        reply_problem(c, PROBLEM_PRECONDITION_FAILED, "its ETag is %s now",
+        reply_problem(c, PROBLEM_PRECONDITION_FAILED, "the current ETag is %s",
                       l->tag);
     } else if (l->job.err != ERR_OK) {
         reply_err(c, l->job.err, SUBJECT_NODE, &l->job.em);
@@ -196,8 +197,8 @@ static bool read_rate(struct json_in *in, const char *pointer, const json_t *v,
         return true;
     }
     snprintf(what, sizeof what,
-             "a whole number of bytes per second from 0 to %" PRIu64
-             " is expected",
+             "the rate must be an integer from 0 to %" PRIu64
+             "bytes per second",
              BUCKET_MAX_RATE);
     json_in_refuse_at(in, pointer, what);
     return false;
@@ -263,7 +264,7 @@ static void read_pair(struct json_in *in, const char *at, const json_t *v,
     if (v == NULL)
         return;
     if (!json_is_object(v) && !json_is_null(v)) {
-        json_in_refuse_at(in, at, "an object is expected");
+        json_in_refuse_at(in, at, "the value must be an object");
         return;
     }
     for (int d = 0; d < LIMIT_DIRS; d++) {
@@ -275,8 +276,8 @@ static void read_pair(struct json_in *in, const char *at, const json_t *v,
     }
     if (json_is_object(v) && json_object_size(v) != found)
         json_in_refuse_at(in, at,
-                          "upload_bytes_per_s and download_bytes_per_s are "
-                          "its fields");
+                          "only the fields upload_bytes_per_s and "
+                          "download_bytes_per_s are allowed");
 }
 
 static void read_priorities(struct json_in *in, json_t *v,
@@ -288,7 +289,7 @@ static void read_priorities(struct json_in *in, json_t *v,
     if (v == NULL)
         return;
     if (!json_is_object(v) && !json_is_null(v)) {
-        json_in_refuse_at(in, at, "an object is expected");
+        json_in_refuse_at(in, at, "the value must be an object");
         return;
     }
     for (int p = 0; p < PRIORITIES; p++) {
@@ -301,9 +302,9 @@ static void read_priorities(struct json_in *in, json_t *v,
         read_pair(in, pointer, one, out[p]);
     }
     if (json_is_object(v) && json_object_size(v) != found)
-        json_in_refuse_at(in, at,
-                          "low, normal, high and critical are its "
-                          "fields");
+        json_in_refuse_at(
+            in, at,
+            "only the fields low, normal, high and critical are allowed");
 }
 
 static void read_exempt(struct json_in *in, const json_t *v,
@@ -312,7 +313,7 @@ static void read_exempt(struct json_in *in, const json_t *v,
     if (v == NULL)
         return;
     if (!json_is_boolean(v) && !json_is_null(v)) {
-        json_in_refuse(in, "exempt_local", "true or false is expected");
+        json_in_refuse(in, "exempt_local", "the value must be true or false");
         return;
     }
     out->kind = json_is_null(v) ? PATCH_RESET : PATCH_SET;
@@ -443,20 +444,20 @@ static const char *read_entry(struct json_in *in, size_t i, const json_t *v,
         2 + (size_t)(up != NULL) + (size_t)(down != NULL) + (days != NULL);
 
     if (!json_is_object(v))
-        return "an object is expected";
+        return "a schedule entry must be an object";
     e->days = (uint8_t)read_days(days);
     if (e->days == 0)
-        return "`days` is a list of mon, tue, wed, thu, fri, sat, sun";
+        return "`days` must be a list of mon, tue, wed, thu, fri, sat, sun";
     if (!read_time(json_object_get(v, "from"), 0, SCHEDULE_DAY_MIN - 1,
                    &e->from_min))
-        return "`from` is a time from 00:00 to 23:59";
+        return "`from` must be a time from 00:00 to 23:59";
     if (!read_time(json_object_get(v, "to"), 0, SCHEDULE_DAY_MIN, &e->to_min))
-        return "`to` is a time from 00:00 to 24:00";
+        return "`to` must be a time from 00:00 to 24:00";
     /* Until midnight, that is: of this day. */
     if (e->to_min == 0)
         e->to_min = SCHEDULE_DAY_MIN;
     if (json_object_size(v) != known)
-        return "it has a field that is not known";
+        return "the schedule entry has an unknown field";
     read_entry_rate(in, i, "upload_bytes_per_s", up, &e->total[LIMIT_UP]);
     read_entry_rate(in, i, "download_bytes_per_s", down, &e->total[LIMIT_DOWN]);
     return NULL;
@@ -465,11 +466,11 @@ static const char *read_entry(struct json_in *in, size_t i, const json_t *v,
 static void read_items(struct json_in *in, json_t *items, struct schedule *out)
 {
     if (items == NULL) {
-        json_in_refuse(in, "items", "a list is expected");
+        json_in_refuse(in, "items", "the schedule must be a list");
         return;
     }
     if (json_array_size(items) > SCHEDULE_MAX) {
-        json_in_refuse(in, "items", "at most %d entries are taken",
+        json_in_refuse(in, "items", "at most %d entries are allowed",
                        SCHEDULE_MAX);
         return;
     }

@@ -1,5 +1,5 @@
-/* The network around this node: what each source of discovery sees, and the graph
- * of all nodes. */
+/* The network around this node: the results of each discovery source, and the
+ * topology. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +12,7 @@
 #include "server/http/reply.h"
 #include "server/http/routes.h"
 
-/* A sighting with its times on the wall clock. */
+/* A discovered node, with its times converted to the wall clock. */
 struct seen_node {
     struct sighting s;
     uint64_t since_wall_ms, last_wall_ms;
@@ -52,7 +52,7 @@ struct topology_job {
 
 /* ---- on the loop --------------------------------------------------------*/
 
-/* Two clocks at one moment. */
+/* Simultaneous readings of the loop's clock and the wall clock. */
 struct now {
     uint64_t loop_ms, wall_ms;
 };
@@ -122,7 +122,7 @@ static enum err copy_source(const struct node *n, enum discovery_kind k,
     return ERR_OK;
 }
 
-/* What other nodes say of themselves, passed on by peers. */
+/* Copy a record in which another node describes itself; peers forward such records. */
 static void copy_record(const struct node *n, const struct records_entry *e,
                         struct network_gathering *g)
 {

@@ -1,4 +1,4 @@
-/* What peers take from this node: GET /transfers?direction=upload. */
+/* Uploads from this node to peers: GET /transfers?direction=upload. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,21 +13,21 @@
 #include "store/store.h"
 #include "transfers/transfers.h"
 
-/* How the store calls the file of an upload. */
+/* The store's name for an uploaded file. */
 struct upload_name {
     struct upload_list_job *list;
-    char *text; /* NULL: not known */
+    char *text; /* NULL: unknown */
 };
 
-/* What peers take from this node, newest first. */
+/* List uploads, newest first. */
 struct upload_list_job {
     struct http_job job;
     uint64_t before; /* older than this id; 0: from the newest */
     size_t limit;
     /* ---- */
     struct upload_info *items;
-    struct upload_name *names; /* one for each */
-    size_t unnamed;            /* the store is asked */
+    struct upload_name *names; /* one for each item */
+    size_t unnamed;            /* pending name queries */
     size_t len;
     bool more;
 };
@@ -49,8 +49,8 @@ static void on_name(enum err e, const struct store_item *items, size_t len,
         job_finish(&list->job, ERR_OK);
 }
 
-/* The last answer ends the job. */
-static void ask_names(struct upload_list_job *list)
+/* Query the store for the names. The last result finishes the job. */
+static void query_names(struct upload_list_job *list)
 {
     size_t len = list->len;
 
@@ -80,7 +80,7 @@ static void uploads_run(void *arg)
                              list->before, list->items, list->limit + 1);
     list->more = list->len > list->limit;
     list->len -= list->more;
-    ask_names(list);
+    query_names(list);
 }
 
 static void uploads_release(void *arg)
@@ -137,7 +137,8 @@ static bool read_upload_cursor(struct call *c, struct upload_list_job *list)
         return true;
     if (!event_since_parse(text, c->daemon->boot, &at) || at.is_foreign ||
         at.number == 0) {
-        reply_invalid(c, "?cursor", "it must be `next` of another page");
+        reply_invalid(c, "?cursor",
+                      "the cursor must be the `next` value of a previous page");
         return false;
     }
     list->before = at.number;

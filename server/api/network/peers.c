@@ -255,13 +255,14 @@ static json_t *peer_address(const struct peer_addr *a)
 static json_t *path_reason(const struct peer *p)
 {
     if (quic_detour_id(&p->remote) != NULL)
-        return json_string("no address of it answers from here");
+        return json_string(
+            "none of the peer's addresses is directly reachable");
     if (!p->was_dialled)
-        return json_string("the peer opened the connection from there");
+        return json_string("the peer opened the connection from this address");
     if (p->addrs_len <= 1)
-        return json_string("it is the only address known");
-    return json_sprintf("of %zu known addresses it answered first; those that "
-                        "worked last are tried first",
+        return json_string("this is the peer's only known address");
+    return json_sprintf("this address responded first of the %zu known; "
+                        "addresses that worked recently are tried first",
                         p->addrs_len);
 }
 
@@ -526,7 +527,9 @@ static void read_add(struct json_in *in, struct peer_add_job *out)
     if (in->failed)
         return;
     if ((address != NULL) == (ticket != NULL))
-        json_in_refuse(in, "", "either `address` or `ticket` is expected");
+        json_in_refuse(
+            in, "",
+            "the request must have exactly one of `address` and `ticket`");
     else if (ticket != NULL)
         read_ticket(in, ticket, out);
     else
@@ -579,10 +582,11 @@ static void ping_answered(struct call *c)
     if (e == ERR_OK || (has_answers && (e == ERR_TIMEOUT || e == ERR_CLOSED)))
         reply_json(c, 200, json_ping(ping));
     else if (e == ERR_UNREACHABLE)
-        reply_problem(c, PROBLEM_PEER_NOT_CONNECTED, "there is no connection");
+        reply_problem(c, PROBLEM_PEER_NOT_CONNECTED,
+                      "this node has no connection to the peer");
     else if (e == ERR_CLOSED && !ping->is_off && ping->pings.sent > 0)
         reply_problem(c, PROBLEM_PEER_NOT_CONNECTED,
-                      "the connection was lost meanwhile");
+                      "the connection was lost during the ping");
     else
         reply_fault(c, &ping->job, ping->is_off);
 }
@@ -672,7 +676,7 @@ struct peer_list_job {
 
 /* ---- orders -------------------------------------------------------------*/
 
-/* Small comes first. */
+/* Lower numbers sort first. */
 static uint64_t number_of(const struct peer *p, enum peer_sort by)
 {
     const struct peer_quality *q = &p->quality;
@@ -767,7 +771,7 @@ enum err peer_cursor_parse(const char *text, enum peer_sort by,
     if (*text++ != 'a' + (char)by || !read_hex(&text, 16, &at.number) ||
         *text++ != '.' || !read_name(&text, at.name) || *text++ != '.')
         return ERR_PARSE;
-    /* An id that is no key is a place as good as any. */
+    /* The id is only a sort key, so it need not be a valid public key. */
     for (size_t i = 0; i < NODE_ID_LEN; i++) {
         uint64_t c;
 
@@ -800,7 +804,7 @@ static bool is_wanted(const struct peer_list_job *list, const struct peer *p)
            (!list->has_kind || list->kind == p->kind);
 }
 
-/* All wanted peers after the cursor. */
+/* Collect all peers after the cursor that match the filter. */
 static enum err collect(const struct peer_list_job *list, struct placed **out,
                         size_t *len)
 {
@@ -900,7 +904,7 @@ static bool read_states(struct call *c, unsigned *out)
         unsigned named = states_named(p, len);
 
         if (named == 0) {
-            reply_invalid(c, "?state", "there is no state '%.*s'",
+            reply_invalid(c, "?state", "unknown peer state '%.*s'",
                           len > 40 ? 40 : (int)len, p);
             return false;
         }
@@ -923,7 +927,7 @@ static bool read_kind(struct call *c, struct peer_list_job *list)
             return true;
         }
     }
-    reply_invalid(c, "?kind", "firn, iroh or unknown is expected");
+    reply_invalid(c, "?kind", "the value must be firn, iroh or unknown");
     return false;
 }
 
@@ -945,7 +949,7 @@ static bool read_sort(struct call *c, enum peer_sort *out)
         }
     }
     reply_invalid(c, "?sort",
-                  "id, score, rtt, goodput, since or name is expected");
+                  "the value must be id, score, rtt, goodput, since or name");
     return false;
 }
 
@@ -958,7 +962,8 @@ static bool read_cursor(struct call *c, struct peer_list_job *list)
         peer_cursor_parse(text, list->sort, &list->after) == ERR_OK)
         return true;
     reply_invalid(c, "?cursor",
-                  "it must be `next` of another page in the same order");
+                  "the cursor must be the `next` value of a previous page with "
+                  "the same sort order");
     return false;
 }
 

@@ -166,7 +166,8 @@ static void start_local(enum err e, const struct store_item *items, size_t len,
         return;
     }
     if (job_is_open(&start->job) && (e == ERR_OK || e == ERR_NOT_FOUND)) {
-        err_set(&start->job.em, "p2p is off, and not all of it is held here");
+        err_set(&start->job.em,
+                "p2p is off, and the content is not complete on this node");
         e = ERR_UNREACHABLE;
     }
     job_finish(&start->job, e);
@@ -409,7 +410,7 @@ static void read_peers(struct json_in *in, json_t *peers,
     size_t len = json_array_size(peers), at = out->request.sources_len;
 
     if (len + at > TRANSFER_MAX_SOURCES) {
-        json_in_refuse(in, "peers", "at most %d peers are taken",
+        json_in_refuse(in, "peers", "at most %d peers are allowed",
                        TRANSFER_MAX_SOURCES);
         return;
     }
@@ -418,7 +419,7 @@ static void read_peers(struct json_in *in, json_t *peers,
         struct errmsg em = {0};
 
         if (text == NULL)
-            json_in_refuse(in, "peers", "peer %zu is not a text", i);
+            json_in_refuse(in, "peers", "peer %zu must be a string", i);
         else if (node_addr_parse(text, &out->sources[at + i], &em) != ERR_OK)
             json_in_refuse(in, "peers", "peer %zu: %s", i, em.text);
     }
@@ -433,7 +434,7 @@ static void read_format(struct json_in *in, const char *format,
     if (strcmp(format, "hash_seq") == 0)
         *is_sequence = true;
     else if (strcmp(format, "raw") != 0)
-        json_in_refuse(in, "format", "raw or hash_seq is expected");
+        json_in_refuse(in, "format", "the value must be raw or hash_seq");
 }
 
 static void read_tag(struct json_in *in, const char *tag,
@@ -450,7 +451,7 @@ static void read_keep(struct json_in *in, const char *name,
                       enum transfer_keep *out)
 {
     if (name != NULL && (name[0] == '\0' || !transfer_keep_parse(name, out)))
-        json_in_refuse(in, "keep", "collection or cache is expected");
+        json_in_refuse(in, "keep", "the value must be collection or cache");
 }
 
 static void read_priority(struct json_in *in, const char *name,
@@ -458,7 +459,7 @@ static void read_priority(struct json_in *in, const char *name,
 {
     if (name != NULL && !priority_parse(name, out))
         json_in_refuse(in, "priority",
-                       "low, normal, high or critical is expected");
+                       "the value must be low, normal, high or critical");
 }
 
 static bool read_range(const json_t *pair, struct range *out)
@@ -480,13 +481,14 @@ static void read_ranges(struct json_in *in, const json_t *ranges,
     size_t len = json_array_size(ranges);
 
     if (len > RANGES_MAX) {
-        json_in_refuse(in, "ranges", "at most %d ranges are taken", RANGES_MAX);
+        json_in_refuse(in, "ranges", "at most %d ranges are allowed",
+                       RANGES_MAX);
         return;
     }
     for (size_t i = 0; i < len && !in->failed; i++) {
         if (!read_range(json_array_get(ranges, i), &out->first[i]))
             json_in_refuse(in, "ranges",
-                           "range %zu is not [begin, end] in bytes", i);
+                           "range %zu must be [begin, end] in bytes", i);
     }
     out->request.first_len = len;
 }
@@ -497,9 +499,9 @@ static void read_base(struct json_in *in, const char *hash,
     if (hash == NULL || in->failed)
         return;
     if (hash_parse(hash, &out->base) != ERR_OK)
-        json_in_refuse(in, "base", "a hash is expected");
+        json_in_refuse(in, "base", "the value must be a hash");
     else if (out->request.is_sequence)
-        json_in_refuse(in, "base", "only a blob of format raw has a base");
+        json_in_refuse(in, "base", "only a blob of format raw can have a base");
     out->request.base = &out->base;
 }
 
@@ -523,13 +525,14 @@ static void read_start(struct json_in *in, struct transfer_start_job *out)
     if (in->failed)
         return;
     if ((ticket != NULL) == (hash != NULL))
-        json_in_refuse(in, "", "either `ticket` or `hash` is expected");
+        json_in_refuse(
+            in, "", "the request must have exactly one of `ticket` and `hash`");
     else if (ticket != NULL && format != NULL)
-        json_in_refuse(in, "format", "the ticket tells the format");
+        json_in_refuse(in, "format", "the ticket already specifies the format");
     else if (ticket != NULL)
         read_ticket(in, ticket, out);
     else if (hash_parse(hash, &rq->hash) != ERR_OK)
-        json_in_refuse(in, "hash", "a hash is expected");
+        json_in_refuse(in, "hash", "the value must be a hash");
     if (in->failed)
         return;
     read_format(in, format, &rq->is_sequence);
@@ -580,7 +583,7 @@ bool read_transfer_id(struct call *c, uint64_t *out)
     if (parse_id(c, c->args[0], out))
         return true;
     reply_problem(c, PROBLEM_TRANSFER_NOT_FOUND,
-                  "no transfer of this node is '%.60s'", c->args[0]);
+                  "this node has no transfer '%.60s'", c->args[0]);
     return false;
 }
 
@@ -625,7 +628,7 @@ static void read_patch(struct json_in *in, struct transfer_patch *out)
     read_priority(in, priority, &out->priority);
     if (state != NULL && strcmp(state, "paused") != 0 &&
         strcmp(state, "running") != 0)
-        json_in_refuse(in, "state", "paused or running is expected");
+        json_in_refuse(in, "state", "the value must be paused or running");
     out->has_paused = state != NULL;
     out->is_paused = state != NULL && strcmp(state, "paused") == 0;
     out->has_priority = priority != NULL;
@@ -675,7 +678,7 @@ static bool read_state(struct call *c, struct transfer_list_job *list)
             return true;
         }
     }
-    reply_invalid(c, "?state", "there is no such state");
+    reply_invalid(c, "?state", "unknown transfer state");
     return false;
 }
 
@@ -685,7 +688,8 @@ static bool read_cursor(struct call *c, struct transfer_list_job *list)
 
     if (text == NULL || parse_id(c, text, &list->before))
         return true;
-    reply_invalid(c, "?cursor", "it must be `next` of another page");
+    reply_invalid(c, "?cursor",
+                  "the cursor must be the `next` value of a previous page");
     return false;
 }
 
@@ -699,7 +703,8 @@ static bool read_source(struct call *c, struct transfer_list_job *list)
         return true;
     if (len < 8 || len >= sizeof list->peer ||
         strspn(text, "0123456789abcdef") != len) {
-        reply_invalid(c, "?peer", "8 to 64 hex digits of its id are expected");
+        reply_invalid(c, "?peer",
+                      "the value must be 8 to 64 hex digits of a peer's id");
         return false;
     }
     memcpy(list->peer, text, len + 1);
@@ -725,7 +730,7 @@ void handle_transfer_list(struct call *c)
     else if (strcmp(text, "upload") == 0)
         handle_uploads(c);
     else
-        reply_invalid(c, "?direction", "download or upload is expected");
+        reply_invalid(c, "?direction", "the value must be download or upload");
 }
 
 /* ---- http: statistics, for charts ---------------------------------------*/

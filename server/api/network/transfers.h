@@ -1,4 +1,4 @@
-/* Transfers for the other resources.
+/* Helpers of transfers.c for other resources.
  *
  * Thread: any. */
 #pragma once
@@ -8,12 +8,12 @@
 #include "server/http/call.h"
 #include "transfers/transfer.h"
 
-/* As openapi/openapi.yaml describes it; `tag` is daemon_transfer_tag(). A new
- * reference, NULL when memory ran out. */
+/* A transfer as openapi/openapi.yaml describes it; `tag` is daemon_transfer_tag().
+ * Returns a new reference, or NULL if memory ran out. */
 json_t *json_transfer(const struct transfer_info *t, const char *tag);
 
-/* What peers take from this node, newest first (peer_uploads.c). */
+/* List the uploads to peers, newest first (peer_uploads.c). */
 void handle_uploads(struct call *c);
 
-/* The id of a transfer in the path. False: replied. */
+/* Read the transfer id from the request path. False: an error was replied. */
 bool read_transfer_id(struct call *c, uint64_t *out);

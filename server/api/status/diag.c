@@ -134,7 +134,7 @@ static void put_answer(struct diag_report *r, const struct call *c)
     const char *why = json_string_value(json_object_get(part, "detail"));
 
     if (part != NULL && c->status >= 300) {
-        put_failure(r, why != NULL ? why : "it has no reason");
+        put_failure(r, why != NULL ? why : "the response gives no reason");
         json_decref(part);
         return;
     }
@@ -183,9 +183,9 @@ static const char *part_fault(const struct call *c,
     if (route == NULL)
         return err_text(ERR_NOMEM);
     if (part->needs_loop && daemon_loop_age_ms(c->daemon) > STALLED_MS)
-        return "the event loop does not answer";
+        return "the event loop is not responding";
     if (caller_decide_route(&c->caller, route).verdict != ACL_ALLOWED)
-        return "this login may not read it";
+        return "this login may not read this section";
     return NULL;
 }
 
@@ -225,7 +225,7 @@ static bool begin_report(struct call *c)
     struct diag_report *r;
 
     if (name != NULL && strlen(name) > NAME_MAX_BYTES) {
-        reply_invalid(c, "?download", "a name of at most %d bytes is expected",
+        reply_invalid(c, "?download", "the name must have at most %d bytes",
                       NAME_MAX_BYTES);
         return false;
     }

@@ -52,8 +52,8 @@ static json_t *json_event(const struct event_facts *f, const char *tag)
     return NULL;
 }
 
-/* Without jansson, because a collection brings tens of thousands of these in a second.
- * No field needs escaping. */
+/* Formatted without jansson, because a collection can produce tens of thousands of
+ * these events per second. No field needs escaping. */
 static char *format_blob_event(const struct event_facts *f)
 {
     const char *quote = f->hash != NULL ? "\"" : "";
@@ -78,7 +78,7 @@ char *event_json(const struct event_facts *facts, const char *transfer_tag)
 
 /* ---- events of single documents -----------------------------------------*/
 
-/* `json` NULL: memory ran out, and no stream is better than one with a gap. */
+/* `json` is NULL if memory ran out. The stream then ends rather than skip an event. */
 static void send_record(struct doc_events *de, struct event_sink *sink,
                         const struct doc_record *r, const char *json)
 {
@@ -160,7 +160,7 @@ static void keep_record(struct doc_events *de, struct doc_record *r)
     replay_add(&de->history, r->head.number, copy, size);
 }
 
-/* Record and send. Quick when nobody listens. */
+/* Record the event and send it. JSON is rendered only if a client is subscribed. */
 static void doc_events_publish(struct doc_events *de, const struct doc_event *e)
 {
     struct doc_record r = record_of(e);
@@ -200,9 +200,7 @@ void doc_events_clear(struct doc_events *de)
 
 /* ---- the store ----------------------------------------------------------*/
 
-/* Where events come from: the listeners of store, blobs, docs, peers, the node.
- * What the store tells is also told to the peers. */
-/* Complete, unless an open handle says that it is not. */
+/* A blob counts as complete unless an open handle shows that it is partial. */
 static bool is_complete(struct daemon *daemon, const struct hash *h)
 {
     struct blob *b = store_peek(daemon->node->store, h);
@@ -212,19 +210,19 @@ static bool is_complete(struct daemon *daemon, const struct hash *h)
     return complete;
 }
 
-/* The store tells of a blob that was added whole that it appeared and that it
- * is complete; one event says both. */
-static bool is_told(struct event_feed *f, enum store_change change,
-                    const struct hash *h)
+/* For a blob that is added complete, the store reports both STORE_ADDED and
+ * STORE_COMPLETED. One event covers both, so the second report is redundant. */
+static bool is_redundant_change(struct event_feed *f, enum store_change change,
+                                const struct hash *h)
 {
-    bool told =
+    bool is_redundant =
         change == STORE_COMPLETED && f->is_fresh && hash_equal(&f->fresh, h);
 
     f->is_fresh = false;
-    return told;
+    return is_redundant;
 }
 
-static void added(struct event_feed *f, struct event_facts *e)
+static void describe_added_blob(struct event_feed *f, struct event_facts *e)
 {
     e->type = EVENT_BLOB_ADDED;
     e->is_complete = is_complete(f->daemon, e->hash);
@@ -232,9 +230,9 @@ static void added(struct event_feed *f, struct event_facts *e)
     f->fresh = *e->hash;
 }
 
-/* Peers who look for it learn that we have it, or no longer. */
-static void tell_peers(struct daemon *daemon, enum store_change change,
-                       const struct hash *h, uint64_t size)
+/* Announce to peers whether this node has the blob. */
+static void announce_blob(struct daemon *daemon, enum store_change change,
+                          const struct hash *h, uint64_t size)
 {
     struct peers *p = daemon->node->peers;
 
@@ -267,12 +265,12 @@ static void on_store_change(enum store_change change, const struct hash *h,
     struct event_feed *f = arg;
     struct event_facts e = {.hash = h, .size = size, .tag = tag};
 
-    tell_peers(f->daemon, change, h, size);
-    if (is_told(f, change, h))
+    announce_blob(f->daemon, change, h, size);
+    if (is_redundant_change(f, change, h))
         return;
     switch (change) {
     case STORE_ADDED:
-        added(f, &e);
+        describe_added_blob(f, &e);
         break;
     case STORE_COMPLETED:
         e.type = EVENT_BLOB_STATE;
@@ -322,8 +320,8 @@ static void on_peer(enum core_news news, const struct peer *peer, void *arg)
                                       });
 }
 
-/* A source also speaks up when it only counted something; who sends it
- * rubbish must not fill the history. */
+/* A discovery source also calls back when only a counter changed. Such calls are
+ * ignored, so that malformed packets cannot flood the history. */
 static void on_discovery(enum discovery_kind k, void *arg)
 {
     struct event_feed *f = arg;
@@ -370,8 +368,8 @@ static void on_p2p(void *arg)
                    });
 }
 
-/* What is rare enough to be told to all; entries are not. */
-static bool is_news(const struct doc_event *e)
+/* Only infrequent document events become node events; inserted entries do not. */
+static bool is_node_event(const struct doc_event *e)
 {
     switch (e->news) {
     case DOC_CREATED:
@@ -397,7 +395,7 @@ static void on_doc(const struct doc_event *e, void *arg)
     doc_events_publish(f->docs, e);
     if (e->news == DOC_SYNC_FINISHED && e->sync->error[0] != '\0')
         diag_told(f->daemon->diag, DIAG_DOC_SYNCS, e->sync->error);
-    if (!is_news(e))
+    if (!is_node_event(e))
         return;
     node_id_hex(e->doc, id);
     doc = docs_find(f->daemon->node->docs, id);

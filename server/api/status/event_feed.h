@@ -1,5 +1,5 @@
-/* Inside of events.h: where events come from, how they look, and the events of
- * single documents. For events.c alone.
+/* Internals of events.h: the listeners that produce events, the JSON of an event, and
+ * the events of single documents.
  *
  * Thread: the loop. */
 #pragma once
@@ -31,13 +31,13 @@ struct sinks {
     struct timer *heartbeat;
 };
 
-/* Tell it that no more will come; nothing when it has ended. */
+/* End the sink's stream. Does nothing if the stream has already ended. */
 void sinks_end(struct sinks *s, struct event_sink *sink);
-/* Send to one; it is ended when it is too slow. */
+/* Send an event to one sink. A sink that is too slow is ended. */
 void sinks_send(struct sinks *s, struct event_sink *sink,
                 const struct event_view *e);
-/* Whether the client asked for the events after `since` and `history` still has them all.
- * If some are lost, the client is sent a `reset`. */
+/* Return true if the client requested the events after `since` and `history` still has
+ * all of them. If some are lost, the client is sent a `reset`. */
 bool sinks_can_resume(struct sinks *s, struct event_sink *sink,
                       const struct replay *history,
                       const struct event_since *since);
@@ -59,20 +59,20 @@ struct doc_record {
     uint64_t size;         /* INSERT_* */
     uint64_t timestamp;
     uint64_t entries_in, entries_out; /* SYNC_FINISHED */
-    struct slice text;                /* the key, or what went wrong */
+    struct slice text;                /* the key, or the error */
 };
 
 struct doc_events {
     struct replay history; /* struct doc_record, each followed by its text */
-    struct sinks *sinks;   /* all; borrowed */
+    struct sinks *sinks;   /* borrowed */
     struct list listening; /* event_sink.of_doc */
 };
 
-/* On any result clear it. */
+/* Call doc_events_clear() even if this fails. ERR_NOMEM */
 ERR_RESULT enum err doc_events_init(struct doc_events *de, struct sinks *sinks);
 void doc_events_clear(struct doc_events *de);
 
-/* The sink listens from now on; the events that it missed are sent. */
+/* Subscribe the sink and send it the events that it missed. */
 void doc_events_join(struct doc_events *de, struct event_sink *sink,
                      const struct event_since *since);
 
@@ -82,13 +82,13 @@ struct event_feed {
     struct daemon *daemon;
     struct doc_events *docs;
     struct docs_listener listener;
-    /* The last event of each source of discovery. */
+    /* The latest reported state of each discovery source. */
     struct {
         enum discovery_state state;
         char error[256];
     } sources[DISCOVERY_KINDS];
-    bool is_fresh;     /* the last event was about a blob that came complete */
-    struct hash fresh; /* which */
+    bool is_fresh;     /* the previous event added a complete blob */
+    struct hash fresh; /* that blob */
 };
 void event_feed_start(struct event_feed *f, struct daemon *daemon,
                       struct doc_events *docs);

@@ -15,12 +15,12 @@
 #include "server/http/routes.h"
 #include "server/http/sse.h"
 
-#define RETRY_MS 2000 /* pause before a client reconnects */
+#define RETRY_MS 2000 /* client's reconnection delay */
 
 struct event {
     struct replay_record head;
     enum event_type type;
-    enum acl_kind about;       /* the kind of object that it reveals */
+    enum acl_kind about;       /* object kind that it reveals */
     uint64_t transfer;         /* TRANSFER: its id */
     enum transfer_state state; /* TRANSFER */
     char *json;
@@ -76,7 +76,7 @@ bool event_since_parse(const char *text, const char *boot,
 
 /* ---- on the loop: sinks -------------------------------------------------*/
 
-/* Forget it without telling it. */
+/* Unsubscribe the sink without calling its `end`. */
 static void sinks_drop(struct sinks *s, struct event_sink *sink)
 {
     if (!list_is_linked(&sink->node))
@@ -103,7 +103,7 @@ static void push(struct sinks *s, struct event_sink *sink, const char *frame,
         sinks_end(s, sink);
 }
 
-/* It may end at once, when it takes nothing. */
+/* The sink ends immediately if it rejects the first frame. */
 static void sinks_add(struct sinks *s, struct event_sink *sink)
 {
     char hello[64];
@@ -122,7 +122,7 @@ static void send_frame(struct sinks *s, struct event_sink *sink,
     int len = asprintf(&frame, "id: %s-%" PRIu64 "\nevent: %s\ndata: %s\n\n",
                        s->daemon->boot, e->number, e->type, e->json);
 
-    /* Better no stream than one with a hole. */
+    /* End the stream rather than skip an event. */
     if (len < 0) {
         sinks_end(s, sink);
         return;
@@ -144,11 +144,11 @@ static void send_reset(struct sinks *s, struct event_sink *sink,
                        uint64_t number)
 {
     char frame[256];
-    int len = snprintf(frame, sizeof frame,
-                       "id: %s-%" PRIu64 "\nevent: reset\ndata: "
-                       "{\"reason\":\"events were lost; read the lists "
-                       "anew\"}\n\n",
-                       s->daemon->boot, number);
+    int len =
+        snprintf(frame, sizeof frame,
+                 "id: %s-%" PRIu64 "\nevent: reset\ndata: {\"reason\":\"events "
+                 "were lost; read the lists again\"}\n\n",
+                 s->daemon->boot, number);
 
     if (sink->lost != NULL)
         sink->lost(sink);
@@ -210,7 +210,7 @@ static enum err sinks_init(struct sinks *s, struct daemon *daemon)
     return e;
 }
 
-/* ---- on the loop: which sink gets what ----------------------------------*/
+/* ---- on the loop: filters -----------------------------------------------*/
 
 static bool is_final(enum transfer_state s)
 {
@@ -348,15 +348,15 @@ static void replay_events(struct events *ev, struct event_sink *sink,
             send_event(ev, sink, e);
 }
 
-/* The event that tells how a transfer stands: from the history, else made
- * anew. `*made` is the caller's to free. */
+/* Find the event with the current state of a transfer in the history, or create one. A
+ * created event is also returned in `*created`, and the caller frees it. */
 static enum err transfer_event(struct events *ev, uint64_t id,
-                               struct event **out, struct event **made)
+                               struct event **out, struct event **created)
 {
     struct transfer_info *info;
     enum err e;
 
-    *made = NULL;
+    *created = NULL;
     *out = map_get(&ev->last, &id);
     if (*out != NULL)
         return ERR_OK;
@@ -365,14 +365,14 @@ static enum err transfer_event(struct events *ev, uint64_t id,
         return ERR_NOMEM;
     e = transfer_get(ev->daemon->node->transfers, id, info);
     if (e == ERR_OK) {
-        *made = event_new(ev, &(struct event_facts){.type = EVENT_TRANSFER,
-                                                    .transfer = info});
-        e = *made == NULL ? ERR_NOMEM : ERR_OK;
+        *created = event_new(ev, &(struct event_facts){.type = EVENT_TRANSFER,
+                                                       .transfer = info});
+        e = *created == NULL ? ERR_NOMEM : ERR_OK;
     }
     free(info);
     if (e == ERR_OK) {
-        (*made)->head.number = ev->history.newest;
-        *out = *made;
+        (*created)->head.number = ev->history.newest;
+        *out = *created;
     }
     return e;
 }
@@ -380,22 +380,22 @@ static enum err transfer_event(struct events *ev, uint64_t id,
 static enum err subscribe_transfer(struct events *ev, struct event_sink *sink,
                                    const struct event_since *since)
 {
-    struct event *now, *made;
-    enum err e = transfer_event(ev, sink->transfer, &now, &made);
+    struct event *now, *created;
+    enum err e = transfer_event(ev, sink->transfer, &now, &created);
     bool is_known;
 
     if (e != ERR_OK)
         return e;
-    is_known = since->is_given && !since->is_foreign && made == NULL &&
+    is_known = since->is_given && !since->is_foreign && created == NULL &&
                since->number >= now->head.number;
     if (is_known && is_final(now->state))
         return ERR_EXISTS;
     sinks_add(&ev->sinks, sink);
     if (!is_known && list_is_linked(&sink->node))
         send_event(ev, sink, now);
-    if (made != NULL) {
-        free(made->json);
-        free(made);
+    if (created != NULL) {
+        free(created->json);
+        free(created);
     }
     return ERR_OK;
 }
@@ -527,8 +527,8 @@ void events_free(struct events *ev)
 
 /* ---- on the loop: long poll ---------------------------------------------
  *
- * A poll is a sink that takes events until the loop comes round again, then
- * answers: so events that happen together are in one answer. */
+ * A poll is a sink that collects events until the current callback of the loop
+ * returns, so events that occur together arrive in one response. */
 
 static struct event_poll_job *poll_of(struct event_sink *sink)
 {
@@ -571,7 +571,7 @@ static void on_lost(struct event_sink *sink)
     long_poll_end_soon(&p->poll);
 }
 
-/* It is full, or the node stops: what there is, is answered. */
+/* The response is full or the node is stopping: send the events collected so far. */
 static void on_end(struct event_sink *sink)
 {
     long_poll_end_soon(&poll_of(sink)->poll);
@@ -601,7 +601,7 @@ void event_poll_release(void *arg)
 
 /* ---- http: long poll ----------------------------------------------------*/
 
-/* The events are JSON already. */
+/* The events are already formatted as JSON. */
 static void reply_events(struct call *c, const struct event_poll_job *poll)
 {
     struct buf text;
@@ -624,14 +624,15 @@ static void reply_events(struct call *c, const struct event_poll_job *poll)
     reply_header(c, "Cache-Control", "no-store");
 }
 
-/* `s` says what may not be found. */
+/* `s` is the subject that ERR_NOT_FOUND refers to. */
 static void reply_not_subscribed(struct call *c, enum subject s)
 {
     const struct http_job *job = c->job;
 
     if (job->err == ERR_LIMIT)
-        reply_problem(c, PROBLEM_TOO_BUSY,
-                      "events.max_clients are listening already");
+        reply_problem(
+            c, PROBLEM_TOO_BUSY,
+            "the limit of event clients (events.max_clients) is reached");
     else
         reply_err(c, job->err, s, &job->em);
 }
@@ -646,7 +647,7 @@ static void poll_answered(struct call *c)
         reply_not_subscribed(c, SUBJECT_DOC);
 }
 
-/* Header first: it is what a browser updates by itself. */
+/* The header takes precedence, because a browser updates it when it reconnects. */
 static bool read_since(struct call *c, bool is_number, struct event_since *out)
 {
     const char *header = call_header(c, "Last-Event-ID");
@@ -661,7 +662,7 @@ static bool read_since(struct call *c, bool is_number, struct event_since *out)
                   : event_since_parse(text, c->daemon->boot, out))
         return true;
     reply_invalid(c, text == param ? "?since" : "",
-                  "an event's id is expected");
+                  "the value must be an event id");
     return false;
 }
 
@@ -687,7 +688,7 @@ struct listen_job {
     struct event_since since;
 };
 
-/* On the loop. */
+/* Runs on the loop. */
 static void listen_run(void *arg)
 {
     struct listen_job *listen = arg;
@@ -696,7 +697,7 @@ static void listen_run(void *arg)
                subscribe_caller(&listen->job, listen->sink, &listen->since));
 }
 
-/* For a call that ends before its stream has begun. */
+/* Frees the state of a request that ends before its stream starts. */
 static void drop_stream(void *state)
 {
     sse_drop(state);
@@ -709,7 +710,7 @@ static void listen_answered(struct call *c)
     struct MHD_Response *r;
 
     if (listen->job.err == ERR_EXISTS) {
-        reply_empty(c, 204); /* for a browser: do not reconnect */
+        reply_empty(c, 204); /* tells a browser not to reconnect */
         return;
     }
     if (listen->job.err != ERR_OK && listen->sink->source != NULL) {
@@ -774,7 +775,7 @@ static bool read_types(struct call *c, unsigned *types)
         size_t len = strcspn(p, ",");
 
         if (!add_type(p, len, types)) {
-            reply_invalid(c, "?types", "there is no event type '%.*s'",
+            reply_invalid(c, "?types", "unknown event type '%.*s'",
                           len > 40 ? 40 : (int)len, p);
             return false;
         }

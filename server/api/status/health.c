@@ -176,7 +176,9 @@ static void add_sources(struct diag_rows *r, const struct node *n)
         t->runs = s.runs + r->failures[r->len - 1];
         if (t->errors > 0)
             snprintf(t->last_error, sizeof t->last_error, "%s",
-                     s.error[0] != '\0' ? s.error : "see its faults");
+                     s.error[0] != '\0'
+                         ? s.error
+                         : "see the fault counts of this discovery source");
     }
 }
 
@@ -376,14 +378,14 @@ static bool check_params(struct call *c)
 
     if (verbose == NULL || *verbose == '\0' || strcmp(verbose, "true") == 0)
         return true;
-    reply_invalid(c, "?verbose", "it takes no value");
+    reply_invalid(c, "?verbose", "the parameter takes no value");
     return false;
 }
 
 static const char *loop_fault(const struct call *c)
 {
     return daemon_loop_age_ms(c->daemon) > STALLED_MS
-               ? "it has not moved for 10 seconds"
+               ? "the event loop has been stalled for 10 seconds"
                : NULL;
 }
 
@@ -443,7 +445,7 @@ static void report_running(struct health_report *r, const char *name,
     if (trouble[0] == '\0' || is_excluded(r->call, name))
         report_add(r, name, NULL);
     else
-        (void)!buf_printf(&r->text, "[+]%s ok; last trouble: %s\n", name,
+        (void)!buf_printf(&r->text, "[+]%s ok; last error: %s\n", name,
                           trouble);
 }
 
@@ -501,8 +503,9 @@ static void report_keys(struct health_report *r, const struct stats_job *s)
     if (s->keys.write == ERR_OK && why[0] == '\0')
         report_add(r, "keys", NULL);
     else if (s->keys.state != CONSENSUS_NONE)
-        report_degraded(r, "keys",
-                        why[0] != '\0' ? why : "the other members are asked");
+        report_degraded(
+            r, "keys",
+            why[0] != '\0' ? why : "waiting for the other members to respond");
 }
 
 static void report_images(struct health_report *r, const struct copies_stats *s)
@@ -513,7 +516,8 @@ static void report_images(struct health_report *r, const struct copies_stats *s)
     if (count > 0 && !caller_may_read(&r->call->caller, ACL_IMAGE)) {
         report_degraded(r, "images", "some versions have too few replicas");
     } else if (count > 1) {
-        snprintf(why, sizeof why, "%s (%" PRIu64 " versions have too few)",
+        snprintf(why, sizeof why,
+                 "%s (%" PRIu64 " versions have too few replicas)",
                  s->shortage.worst, count);
         report_degraded(r, "images", why);
     } else if (count == 1) {
@@ -527,7 +531,7 @@ static void report_images(struct health_report *r, const struct copies_stats *s)
 static void report_store(struct health_report *r, const struct store_stats *s)
 {
     if (s->health == ERR_OK && s->is_db_damaged)
-        report_degraded(r, "store", "firn.db is damaged, see the log");
+        report_degraded(r, "store", "firn.db is damaged; see the log");
     else
         report_add(r, "store",
                    s->health != ERR_OK ? err_text(s->health) : NULL);
@@ -551,7 +555,8 @@ static void ready_answered(struct call *c)
 
     report_open(&r, c);
     report_add(&r, "loop",
-               e == ERR_TIMEOUT ? "it does not answer" : loop_fault(c));
+               e == ERR_TIMEOUT ? "the event loop is not responding"
+                                : loop_fault(c));
     if (e == ERR_OK) {
         report_store(&r, &s->store);
         report_docs(&r, s);

@@ -1,7 +1,9 @@
-/* The file has a head of HEAD_SIZE bytes, and then all places for minutes and for hours,
- * each with the numbers of a struct history_point, little-endian. A period has the place
- * `number` modulo their count, so a place tells whether it is of this round or of an
- * earlier one. */
+/* The history, its file, and GET /history.
+ *
+ * The file has a header of HEAD_SIZE bytes, followed by a ring of minutes and a ring
+ * of hours. Each slot holds the first five fields of a struct history_point,
+ * little-endian. A period uses the slot `number` modulo the ring's length, so the
+ * stored number shows whether a slot is current or stale. */
 #include "server/api/status/history.h"
 
 #include <errno.h>
@@ -32,7 +34,7 @@ static const struct {
     const char *name;
     uint32_t period_s;
     size_t len; /* periods that are kept */
-    off_t at;   /* in the file; 0: not there */
+    off_t at;   /* file offset; 0: not saved */
 } spans[HISTORY_SPANS] = {
     [HISTORY_RECENT] = {"10m", 2, 300, 0},
     [HISTORY_DAY] = {"24h", 60, HISTORY_DAY_POINTS, HEAD_SIZE},
@@ -40,13 +42,13 @@ static const struct {
                       HEAD_SIZE + HISTORY_DAY_POINTS *POINT_SIZE},
 };
 
-/* The last minute and hour on their way to the file. */
+/* The latest minute and hour, while a worker writes them to the file. */
 struct history_write {
     struct work work;
     int fd;
     int error; /* errno */
     bool is_running;
-    bool is_failing; /* and that was logged */
+    bool is_failing; /* the error was logged */
     struct history_point points[HISTORY_SPANS];
 };
 
@@ -54,9 +56,9 @@ struct history {
     struct loop *loop;
     struct workers *workers;
     struct history_point *at[HISTORY_SPANS];
-    struct history_point last; /* what was noted last */
-    uint64_t minute;           /* that of `last` */
-    uint64_t first_minute;     /* the earliest that this process has sampled */
+    struct history_point last; /* the latest sample */
+    uint64_t minute;           /* of that sample */
+    uint64_t first_minute;     /* earliest in this process */
     bool has_last;
     struct history_write write;
 };
@@ -89,7 +91,7 @@ static bool get_point(struct cursor *c, struct history_point *p)
            cursor_u64le(c, &p->peers);
 }
 
-/* Damaged places, and what an interrupted write left, do not count. */
+/* Damaged and partly written slots are ignored. */
 static void read_span(struct history *h, enum history_span s)
 {
     size_t size = spans[s].len * POINT_SIZE;
@@ -115,7 +117,7 @@ static void open_file(struct history *h, const char *dir)
     fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     h->write.fd = fd;
     if (fd < 0) {
-        log_warn(LOG_NODE, "the history is not kept: %s: %s", path,
+        log_warn(LOG_NODE, "cannot save the history: %s: %s", path,
                  strerror(errno));
         return;
     }
@@ -125,10 +127,10 @@ static void open_file(struct history *h, const char *dir)
         read_span(h, HISTORY_YEAR);
         return;
     }
-    /* A new file, or one of no use. */
+    /* The file is new or has an unknown format: start it again. */
     if (ftruncate(fd, 0) != 0 ||
         pwrite(fd, HEAD, HEAD_SIZE, 0) != (ssize_t)HEAD_SIZE)
-        log_warn(LOG_NODE, "the history is not kept: %s: %s", path,
+        log_warn(LOG_NODE, "cannot save the history: %s: %s", path,
                  strerror(errno));
 }
 
@@ -140,12 +142,12 @@ static void write_points(struct work *work)
     w->error = 0;
     for (int s = 0; s < HISTORY_SPANS; s++) {
         const struct history_point *p = &w->points[s];
-        off_t place = (off_t)(p->number % spans[s].len) * POINT_SIZE;
+        off_t offset = (off_t)(p->number % spans[s].len) * POINT_SIZE;
 
         if (spans[s].at == 0 || p->number == 0)
             continue;
         put_point(p, bytes);
-        if (pwrite(w->fd, bytes, sizeof bytes, spans[s].at + place) !=
+        if (pwrite(w->fd, bytes, sizeof bytes, spans[s].at + offset) !=
             (ssize_t)sizeof bytes)
             w->error = errno != 0 ? errno : EIO;
     }
@@ -157,8 +159,7 @@ static void on_written(struct work *work)
 
     w->is_running = false;
     if (w->error != 0 && !w->is_failing)
-        log_warn(LOG_NODE, "the history is not kept until this works: %s",
-                 strerror(w->error));
+        log_warn(LOG_NODE, "cannot save the history: %s", strerror(w->error));
     w->is_failing = w->error != 0;
 }
 
@@ -168,9 +169,9 @@ static struct history_point *find_point(const struct history *h,
     return &h->at[s][number % spans[s].len];
 }
 
-/* The minute of `last` and its hour. A disk that is busy for more than a minute loses
- * some. */
-static void save(struct history *h)
+/* Save the minute of the latest sample, and its hour. If the previous write is still
+ * running, this minute is not saved. */
+static void save_minute(struct history *h)
 {
     struct history_write *w = &h->write;
 
@@ -190,7 +191,7 @@ void history_add_sample(struct history *h, uint64_t wall_ms,
     uint64_t minute = wall_ms / 60000;
 
     if (h->has_last && minute != h->minute)
-        save(h);
+        save_minute(h);
     for (int s = 0; s < HISTORY_SPANS && h->has_last; s++) {
         uint64_t number = wall_ms / 1000 / spans[s].period_s;
         struct history_point *p = find_point(h, (enum history_span)s, number);
@@ -205,7 +206,7 @@ void history_add_sample(struct history *h, uint64_t wall_ms,
         p->peers = now->peers;
     }
     h->last = *now;
-    /* Blob bytes from before the first sample count towards the second. */
+    /* Blob bytes transferred before the first sample are added to the next sample. */
     if (!h->has_last)
         h->last.blobs_in = h->last.blobs_out = 0;
     if (!h->has_last || minute < h->first_minute)
@@ -285,7 +286,7 @@ void history_free(struct history *h)
         return;
     while (h->write.is_running)
         loop_run_once(h->loop, 100);
-    save(h);
+    save_minute(h);
     while (h->write.is_running)
         loop_run_once(h->loop, 100);
     if (h->write.fd >= 0)
@@ -347,7 +348,7 @@ static void history_release(void *arg)
 
 /* ---- http ---------------------------------------------------------------*/
 
-/* One number of each period; null for periods without any. */
+/* One field of each period, as an array; null for periods without samples. */
 static json_t *series(const struct history_job *job, size_t offset)
 {
     json_t *out = json_array();

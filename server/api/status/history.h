@@ -1,11 +1,11 @@
-/* What the node has done: received and sent bytes, stored bytes and connected peers, for
- * the last ten minutes, day and year. Each of these has a fixed number of periods, and
- * the oldest one makes room for the newest. Minutes and hours outlive a restart.
+/* The node's history: bytes received and sent, bytes stored, and connected peers, over
+ * the latest ten minutes, day and year. Each span has a fixed number of periods, and a
+ * new period replaces the oldest. Minutes and hours survive a restart.
  *
  *     history_new -> history_add_sample, every two seconds ... -> history_free
  *
- * Periods have the number of their length since 1970 by the wall clock. So a clock that
- * was wrong leaves a gap, or periods that do not count.
+ * A period is numbered by its wall-clock time divided by its length. A wrong clock
+ * therefore leaves a gap, or periods that are ignored.
  *
  * Thread: the loop. */
 #pragma once
@@ -29,27 +29,26 @@ uint32_t history_period_s(enum history_span s);
 
 /* One period. */
 struct history_point {
-    uint64_t number;         /* its time is this number of periods after 1970 */
-    uint64_t received, sent; /* bytes of UDP in it */
-    uint64_t stored;         /* bytes of blobs at its end, as the next */
-    uint64_t peers;          /* connected */
-    uint64_t blobs_in, blobs_out; /* bytes of blobs transferred; not saved */
+    uint64_t number;              /* periods since 1970 */
+    uint64_t received, sent;      /* UDP bytes in the period */
+    uint64_t stored;              /* blob bytes at the end of the period */
+    uint64_t peers;               /* connected at the end of the period */
+    uint64_t blobs_in, blobs_out; /* blob bytes transferred; not saved */
 };
 
-/* What there was in this folder is read at once, and written from then on once a minute
- * by the workers. A file that cannot be read or written costs only what it would have
- * kept. ERR_NOMEM */
+/* Read the history file in `dir`. The workers then update the file once a minute. If
+ * the file cannot be read or written, the history continues in memory. ERR_NOMEM */
 ERR_RESULT enum err history_new(struct loop *l, struct workers *w,
                                 const char *dir, struct history **out);
-/* Writes what is not written yet, and turns the loop. May be NULL. */
+/* Save the current minute, running the loop until the write completes. May be NULL. */
 void history_free(struct history *h);
 
-/* How things are now; `number` is ignored, and `received` and `sent` are all bytes since
- * the start of the program. */
+/* Add a sample. `number` is ignored; the bytes received, sent and transferred are
+ * totals since the process started. */
 void history_add_sample(struct history *h, uint64_t wall_ms,
                         const struct history_point *now);
 
-/* The periods of a span that are over, oldest first; returns how many. */
+/* Copy the completed periods of a span, oldest first, and return their count. */
 size_t history_list(const struct history *h, enum history_span s,
                     uint64_t wall_ms,
                     struct history_point out[static HISTORY_POINTS_MAX]);

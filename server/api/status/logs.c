@@ -1,5 +1,6 @@
-/* The last lines of the node's own log. They are read by the http thread, so that they
- * can be had while the loop hangs; only a call that waits for a line is a job. */
+/* GET /logs: the latest lines of the node's log. The http thread reads them itself, so
+ * they remain available while the loop is stalled. Only a request that waits for a
+ * line runs a job. */
 #include "base/log_ring.h"
 
 #include <stdio.h>
@@ -13,7 +14,7 @@
 #include "server/http/routes.h"
 
 struct log_filter {
-    enum log_level level; /* and all above it */
+    enum log_level level; /* the minimum */
     int subject;          /* enum log_subject; -1: any */
     struct caller reader;
 };
@@ -26,7 +27,8 @@ struct log_wait {
     struct long_poll poll;
 };
 
-/* Lines name blobs, documents and images, and those of a request quote its path. */
+/* Log lines can name blobs, documents and images; the lines of a request quote its
+ * path. */
 static bool may_read(const struct caller *who, const struct log_entry *e)
 {
     char id[CALL_ID_SIZE];
@@ -56,8 +58,8 @@ static bool passes(const struct log_filter *f, const struct log_entry *e)
            may_read(&f->reader, e);
 }
 
-/* The next line after `*since` that passes. `*since` becomes its number, or that of the
- * newest line when none passes. */
+/* Find the next line after `*since` that passes the filter. `*since` becomes the
+ * number of that line, or of the newest line if none passes. */
 static bool next_line(const struct log_filter *f, uint64_t *since,
                       struct log_entry *out)
 {
@@ -89,7 +91,7 @@ static void wait_run(void *arg)
 
 /* ---- http ---------------------------------------------------------------*/
 
-/* Bytes that JSON cannot have become question marks. */
+/* Bytes that are not valid UTF-8 become question marks. */
 static json_t *json_log_text(char *text)
 {
     size_t left = strlen(text), len;
@@ -104,7 +106,7 @@ static json_t *json_log_text(char *text)
     return json_string(text);
 }
 
-/* The call that a line belongs to; null: none. */
+/* The id of the request that logged the line, or null. */
 static json_t *json_request_id(const struct log_entry *e)
 {
     char id[CALL_ID_SIZE];
@@ -125,7 +127,8 @@ static json_t *json_log_entry(struct log_entry *e)
                      json_log_text(e->text), "request_id", request_id);
 }
 
-/* At most `limit` lines after `*since`, which becomes the number to continue after. */
+/* At most `limit` lines after `*since`. `*since` becomes the cursor for the next
+ * request. */
 static json_t *lines_after(const struct log_filter *f, size_t limit,
                            uint64_t *since)
 {
@@ -137,7 +140,7 @@ static json_t *lines_after(const struct log_filter *f, size_t limit,
     return items;
 }
 
-/* The last `limit` lines, and the number of the newest one. */
+/* The latest `limit` lines, and the number of the newest line. */
 static json_t *last_lines(const struct log_filter *f, size_t limit,
                           uint64_t *newest)
 {
@@ -175,7 +178,7 @@ static bool read_filter(struct call *c, struct log_filter *out)
             out->subject = i;
     if (subject == NULL || out->subject >= 0)
         return true;
-    reply_invalid(c, "?subject", "the log has no subject '%.40s'", subject);
+    reply_invalid(c, "?subject", "unknown log subject '%.40s'", subject);
     return false;
 }
 
@@ -217,7 +220,7 @@ void handle_logs(struct call *c)
         !long_poll_read_wait(c, &wait_ms))
         return;
     at = since;
-    /* The job of a call that has waited is still there. */
+    /* A request that already has a job has finished waiting. */
     if (wait_ms == 0 || c->job != NULL || next_line(&filter, &at, &e))
         reply_lines(c, &filter, limit, since);
     else

@@ -1,6 +1,6 @@
 /* GET /metrics in Prometheus' text format, version 0.0.4.
  *
- *     metrics_family(m, "firn_blobs", "gauge", "Blobs held.");
+ *     metrics_family(m, "firn_blobs", "gauge", "Blobs in the store.");
  *     metrics_add(m, "{state=\"complete\"} %d", 7);
  *
  * Names: `firn_`, base units, `_total` for counters; no ids as labels, except those
@@ -90,7 +90,7 @@ static void metrics_counter(struct metrics *m, const char *name,
  * for what only rises; no ids as labels. */
 static void add_node(struct metrics *m, const struct node *n)
 {
-    metrics_family(m, "firn_build_info", "gauge", "Version of the program.");
+    metrics_family(m, "firn_build_info", "gauge", "Version of firnd.");
     metrics_add(m, "{version=\"%s\"} 1", FIRN_VERSION);
     metrics_family(m, "firn_uptime_seconds", "gauge",
                    "Time since the node was started.");
@@ -100,26 +100,30 @@ static void add_node(struct metrics *m, const struct node *n)
 
 static void add_store(struct metrics *m, const struct store_stats *s)
 {
-    metrics_family(m, "firn_blobs", "gauge", "Blobs held.");
+    metrics_family(m, "firn_blobs", "gauge", "Blobs in the store.");
     metrics_add(m, "{state=\"complete\"} %" PRIu64, s->blobs_complete);
     metrics_add(m, "{state=\"partial\"} %" PRIu64, s->blobs_partial);
     metrics_family(m, "firn_blob_store_bytes", "gauge",
-                   "Bytes of blobs held and verified.");
+                   "Bytes of verified blob data in the store.");
     metrics_add(m, "{state=\"complete\"} %" PRIu64, s->bytes_complete);
     metrics_add(m, "{state=\"partial\"} %" PRIu64, s->bytes_partial);
     metrics_gauge(m, "firn_blob_store_quota_bytes",
-                  "Limit of all blobs together; 0: none.", s->quota);
-    metrics_gauge(m, "firn_blob_store_cache_bytes",
-                  "Blobs that are deleted when room is needed.",
-                  s->bytes_cached);
+                  "Quota for all blobs together, in bytes; 0 means no quota.",
+                  s->quota);
+    metrics_gauge(
+        m, "firn_blob_store_cache_bytes",
+        "Bytes of cached blobs, which are evicted when space is needed.",
+        s->bytes_cached);
     metrics_counter(m, "firn_gc_blobs_total",
-                    "Blobs deleted because room was needed.", s->freed_blobs);
-    metrics_counter(m, "firn_gc_freed_bytes_total", "Bytes of these.",
-                    s->freed_bytes);
+                    "Cached blobs evicted to free space.", s->freed_blobs);
+    metrics_counter(m, "firn_gc_freed_bytes_total",
+                    "Bytes freed by evicting cached blobs.", s->freed_bytes);
     metrics_gauge(m, "firn_tags", "Tags.", s->tags);
-    metrics_gauge(m, "firn_store_adds", "Blobs on their way in.", s->adds_open);
+    metrics_gauge(m, "firn_store_adds",
+                  "Blobs that are being added to the store.", s->adds_open);
     metrics_gauge(m, "firn_store_scans_waiting",
-                  "Blobs yet to be scanned after a crash.", s->scans_waiting);
+                  "Blobs waiting to be scanned after a crash.",
+                  s->scans_waiting);
     metrics_gauge(m, "firn_store_flushes_waiting",
                   "Complete blobs not yet flushed to disk.",
                   s->flushes_waiting);
@@ -134,46 +138,53 @@ static void add_store(struct metrics *m, const struct store_stats *s)
     metrics_counter(m, "firn_store_scrub_damaged_blobs_total",
                     "Blobs that the scrub has found damaged.",
                     s->scrub.damaged_blobs);
-    metrics_gauge(m, "firn_store_scrub_completed_timestamp_seconds",
-                  "End of the last complete pass of the scrub; 0: none yet.",
-                  s->scrub.ended_ms / 1000);
+    metrics_gauge(
+        m, "firn_store_scrub_completed_timestamp_seconds",
+        "Unix time at which the latest scrub pass completed; 0 if none has.",
+        s->scrub.ended_ms / 1000);
     metrics_counter(m, "firn_store_commits_total",
-                    "Transactions of the database.", s->commits);
+                    "Database transactions committed.", s->commits);
     metrics_gauge(m, "firn_store_healthy",
-                  "1 when the store takes writes, else 0.",
+                  "1 if the store accepts writes, otherwise 0.",
                   s->health == ERR_OK);
-    metrics_gauge(m, "firn_disk_free_bytes", "Free space where the data is.",
+    metrics_gauge(m, "firn_disk_free_bytes",
+                  "Free bytes on the file system of the data directory.",
                   s->disk_free);
-    metrics_gauge(m, "firn_disk_size_bytes", "Size of that file system.",
+    metrics_gauge(m, "firn_disk_size_bytes",
+                  "Size in bytes of the file system of the data directory.",
                   s->disk_total);
 }
 
 static void add_quic(struct metrics *m, const struct quic_stats *q)
 {
-    metrics_gauge(m, "firn_quic_connections", "Connections to other nodes.",
-                  q->conns_open);
+    metrics_gauge(m, "firn_quic_connections",
+                  "Open QUIC connections to other nodes.", q->conns_open);
     metrics_family(m, "firn_quic_handshakes_total", "counter",
-                   "QUIC handshakes, both directions.");
+                   "Incoming and outgoing QUIC handshakes, by result.");
     metrics_add(m, "{result=\"ok\"} %" PRIu64, q->handshakes_ok);
     metrics_add(m, "{result=\"failed\"} %" PRIu64, q->handshakes_failed);
-    metrics_family(m, "firn_quic_datagrams_total", "counter", "UDP datagrams.");
+    metrics_family(m, "firn_quic_datagrams_total", "counter",
+                   "UDP datagrams received and sent.");
     metrics_add(m, "{direction=\"in\"} %" PRIu64, q->datagrams_rx);
     metrics_add(m, "{direction=\"out\"} %" PRIu64, q->datagrams_tx);
     metrics_family(m, "firn_quic_bytes_total", "counter",
-                   "Bytes of UDP payload.");
+                   "Bytes of UDP payload received and sent.");
     metrics_add(m, "{direction=\"in\"} %" PRIu64, q->bytes_rx);
     metrics_add(m, "{direction=\"out\"} %" PRIu64, q->bytes_tx);
     metrics_counter(m, "firn_quic_packets_lost_total",
                     "QUIC packets declared lost.", q->packets_lost);
-    metrics_counter(m, "firn_quic_datagrams_dropped_total",
-                    "Datagrams that were not for us, malformed or too many.",
-                    q->datagrams_dropped);
+    metrics_counter(
+        m, "firn_quic_datagrams_dropped_total",
+        "Datagrams dropped as misdirected, malformed or over a limit.",
+        q->datagrams_dropped);
     metrics_counter(m, "firn_quic_retries_total",
-                    "Clients asked to prove their address.", q->retries_sent);
+                    "QUIC Retry packets sent to validate a client's address.",
+                    q->retries_sent);
     metrics_counter(m, "firn_quic_stateless_resets_total",
                     "Stateless resets sent.", q->stateless_resets_sent);
     metrics_counter(m, "firn_quic_limits_hit_total",
-                    "How often a ceiling was met.", q->limits_hit);
+                    "Times that a QUIC resource limit was reached.",
+                    q->limits_hit);
     metrics_family(m, "firn_disco_messages_total", "counter",
                    "DISCO messages received.");
     metrics_add(m, "{kind=\"ping\"} %" PRIu64, q->disco_pings_rx);
@@ -187,7 +198,7 @@ static void add_durations(struct metrics *m, const struct blobs_stats *b)
     uint64_t sum = 0;
 
     metrics_family(m, "firn_transfer_duration_seconds", "histogram",
-                   "Time that completed transfers took.");
+                   "Duration of completed transfers.");
     for (size_t i = 0; i < BLOBS_DURATION_BUCKETS; i++) {
         sum += b->duration_count[i];
         if (i + 1 < BLOBS_DURATION_BUCKETS)
@@ -202,33 +213,37 @@ static void add_durations(struct metrics *m, const struct blobs_stats *b)
 static void add_blobs(struct metrics *m, const struct blobs_stats *b)
 {
     metrics_family(m, "firn_transfer_bytes_total", "counter",
-                   "Content bytes moved between nodes.");
+                   "Content bytes transferred between nodes.");
     metrics_add(m, "{direction=\"in\",kind=\"verified\"} %" PRIu64,
                 b->bytes_rx);
     metrics_add(m, "{direction=\"in\",kind=\"wasted\"} %" PRIu64,
                 b->bytes_wasted);
     metrics_add(m, "{direction=\"out\",kind=\"verified\"} %" PRIu64,
                 b->bytes_tx);
-    metrics_counter(m, "firn_transfer_copied_bytes_total",
-                    "Bytes copied from the bases of blobs, not received.",
-                    b->bytes_copied);
-    metrics_family(m, "firn_transfers", "gauge", "Transfers under way.");
+    metrics_counter(
+        m, "firn_transfer_copied_bytes_total",
+        "Bytes copied from a local base blob instead of being downloaded.",
+        b->bytes_copied);
+    metrics_family(m, "firn_transfers", "gauge",
+                   "Unfinished transfers, by state.");
     metrics_add(m, "{state=\"queued\"} %" PRIu64, b->transfers_queued);
     metrics_add(m, "{state=\"running\"} %" PRIu64, b->transfers_running);
     metrics_add(m, "{state=\"paused\"} %" PRIu64, b->transfers_paused);
-    metrics_family(m, "firn_transfers_total", "counter", "Transfers ended.");
+    metrics_family(m, "firn_transfers_total", "counter",
+                   "Finished transfers, by result.");
     metrics_add(m, "{result=\"completed\"} %" PRIu64, b->transfers_completed);
     metrics_add(m, "{result=\"failed\"} %" PRIu64, b->transfers_failed);
     metrics_add(m, "{result=\"cancelled\"} %" PRIu64, b->transfers_cancelled);
     metrics_counter(m, "firn_transfer_retries_total",
-                    "Attempts of transfers that followed a failed one.",
+                    "Transfer attempts that followed a failed attempt.",
                     b->transfers_retried);
     add_durations(m, b);
     metrics_counter(m, "firn_verify_failures_total",
-                    "Wrong bytes sent by peers.", b->verify_failures);
+                    "Times that data from a peer failed hash verification.",
+                    b->verify_failures);
     metrics_family(m, "firn_blob_requests_total", "counter",
-                   "Wishes for blobs: of peers, by outcome, and of transfers "
-                   "that needed no peer.");
+                   "Blob requests from peers, by result, and local requests "
+                   "served without a peer.");
     metrics_add(m, "{source=\"peer\",result=\"ok\"} %" PRIu64,
                 b->requests_rx - b->requests_not_found - b->requests_limited);
     metrics_add(m, "{source=\"peer\",result=\"not_found\"} %" PRIu64,
@@ -241,47 +256,51 @@ static void add_blobs(struct metrics *m, const struct blobs_stats *b)
                 b->requests_bad);
     metrics_add(m, "{source=\"local\",result=\"ok\"} %" PRIu64, b->local_hits);
     metrics_counter(m, "firn_pulls_total",
-                    "Blobs read over HTTP while they were fetched.", b->pulls);
-    metrics_gauge(m, "firn_pulls", "The same, under way.", b->pulls_active);
-    metrics_gauge(m, "firn_serving", "Requests of peers being answered.",
-                  b->serving);
+                    "Blobs read over HTTP while they were being downloaded.",
+                    b->pulls);
+    metrics_gauge(m, "firn_pulls",
+                  "HTTP reads in progress of blobs that are being downloaded.",
+                  b->pulls_active);
+    metrics_gauge(m, "firn_serving",
+                  "Requests from peers that are being served.", b->serving);
 }
 
 static void add_limits(struct metrics *m, const struct limits_stats *l)
 {
     metrics_family(m, "firn_limit_waits_total", "counter",
-                   "How often bytes of blobs had to wait for a ceiling.");
+                   "Times that blob data was delayed by a speed limit.");
     metrics_add(m, "{direction=\"in\"} %" PRIu64, l->waits[LIMIT_DOWN]);
     metrics_add(m, "{direction=\"out\"} %" PRIu64, l->waits[LIMIT_UP]);
     metrics_family(m, "firn_rate_limited_bytes_total", "counter",
-                   "Bytes of blobs that went under a ceiling.");
+                   "Bytes of blob data transferred under a speed limit.");
     metrics_add(m, "{direction=\"in\"} %" PRIu64, l->taken[LIMIT_DOWN]);
     metrics_add(m, "{direction=\"out\"} %" PRIu64, l->taken[LIMIT_UP]);
 }
 
 static void add_images(struct metrics *m, const struct stats_job *s)
 {
-    metrics_gauge(m, "firn_images", "Versions of images in the catalogue.",
+    metrics_gauge(m, "firn_images", "Image versions in the catalogue.",
                   s->copies.images);
-    metrics_family(
-        m, "firn_image_copies", "gauge",
-        "Copies of images that this node keeps, or fetches for that.");
+    metrics_family(m, "firn_image_copies", "gauge",
+                   "Image replicas that this node keeps or is downloading.");
     metrics_add(m, "{state=\"kept\"} %" PRIu64, s->copies.kept);
     metrics_add(m, "{state=\"fetching\"} %" PRIu64, s->copies.fetching);
-    metrics_gauge(m, "firn_images_underreplicated",
-                  "Versions with fewer replicas online than wanted.",
-                  s->copies.shortage.underreplicated);
+    metrics_gauge(
+        m, "firn_images_underreplicated",
+        "Image versions with fewer replicas online than their policy requires.",
+        s->copies.shortage.underreplicated);
     metrics_gauge(m, "firn_images_unsatisfiable",
-                  "Versions whose policy wants more replicas than the nodes "
-                  "can hold.",
+                  "Image versions whose policy requires more replicas than the "
+                  "nodes can hold.",
                   s->copies.shortage.unsatisfiable);
     metrics_family(m, "firn_image_reads_total", "counter",
-                   "Reads of disks by name: miss, if nothing of the disk was "
-                   "here.");
+                   "Reads of image disks by name; a miss means that no part of "
+                   "the disk was local.");
     metrics_add(m, "{result=\"hit\"} %" PRIu64, s->boots.here);
     metrics_add(m, "{result=\"miss\"} %" PRIu64, s->boots.away);
     metrics_family(m, "firn_image_prefetches_total", "counter",
-                   "Images fetched ahead by habit, and those then used.");
+                   "Images prefetched by prediction, and how many of them were "
+                   "then used.");
     metrics_add(m, "{result=\"fetched\"} %" PRIu64, s->boots.ahead);
     metrics_add(m, "{result=\"used\"} %" PRIu64, s->boots.ahead_used);
 }
@@ -294,27 +313,28 @@ static void add_log(struct metrics *m)
     metrics_add(m, "{level=\"info\"} %llu", log_count(LOG_INFO));
     metrics_add(m, "{level=\"warn\"} %llu", log_count(LOG_WARN));
     metrics_add(m, "{level=\"error\"} %llu", log_count(LOG_ERROR));
-    metrics_counter(m, "firn_log_lines_dropped_total",
-                    "Lines logged that standard error did not take.",
-                    log_dropped());
+    metrics_counter(
+        m, "firn_log_lines_dropped_total",
+        "Log lines dropped because standard error did not accept them.",
+        log_dropped());
 }
 
 static void add_syncs(struct metrics *m, const struct docs_stats *s)
 {
     metrics_family(m, "firn_docs_syncs_total", "counter",
-                   "Syncs with a peer that ended; refused: of no document "
-                   "that is here.");
+                   "Finished document syncs, by result; refused means that the "
+                   "document is not on this node.");
     metrics_add(m, "{result=\"ok\"} %" PRIu64, s->syncs_ok);
     metrics_add(m, "{result=\"failed\"} %" PRIu64, s->syncs_failed);
     metrics_add(m, "{result=\"refused\"} %" PRIu64, s->syncs_refused);
     metrics_counter(m, "firn_docs_sync_rounds_total",
-                    "Messages received in syncs.", s->rounds);
+                    "Messages received in document syncs.", s->rounds);
     metrics_family(m, "firn_docs_sync_entries_total", "counter",
-                   "Entries moved by syncs.");
+                   "Entries received and sent in document syncs.");
     metrics_add(m, "{direction=\"in\"} %" PRIu64, s->entries_rx);
     metrics_add(m, "{direction=\"out\"} %" PRIu64, s->entries_tx);
     metrics_family(m, "firn_docs_sync_bytes_total", "counter",
-                   "Bytes of the messages of syncs.");
+                   "Bytes received and sent in document syncs.");
     metrics_add(m, "{direction=\"in\"} %" PRIu64, s->bytes_rx);
     metrics_add(m, "{direction=\"out\"} %" PRIu64, s->bytes_tx);
 }
@@ -322,20 +342,22 @@ static void add_syncs(struct metrics *m, const struct docs_stats *s)
 static void metrics_docs(struct metrics *m, const struct docs_stats *s)
 {
     metrics_gauge(m, "firn_docs", "Documents.", s->docs);
-    metrics_gauge(m, "firn_docs_syncing", "Syncs under way.", s->syncing);
+    metrics_gauge(m, "firn_docs_syncing", "Document syncs in progress.",
+                  s->syncing);
     metrics_gauge(m, "firn_docs_neighbors",
-                  "Nodes told of changes at once, over all documents.",
+                  "Neighbors that are notified of changes immediately, summed "
+                  "over all documents.",
                   s->neighbors);
     metrics_gauge(m, "firn_docs_values_missing",
-                  "Values that are wanted and not here yet.",
+                  "Document values that are waiting to be downloaded.",
                   s->contents_missing);
     metrics_family(m, "firn_docs_entries_total", "counter",
-                   "Entries stored, by who wrote them.");
+                   "Entries stored, by origin.");
     metrics_add(m, "{origin=\"local\"} %" PRIu64, s->entries_local);
     metrics_add(m, "{origin=\"remote\"} %" PRIu64, s->entries_remote);
     add_syncs(m, s);
     metrics_counter(m, "firn_docs_conflicts_total",
-                    "Entries received that were older than what was here.",
+                    "Entries received that were older than the local entry.",
                     s->conflicts);
     metrics_counter(m, "firn_docs_refused_total",
                     "Entries received that were forged or malformed.",
@@ -345,7 +367,8 @@ static void metrics_docs(struct metrics *m, const struct docs_stats *s)
     metrics_add(m, "{result=\"ok\"} %" PRIu64, s->contents_fetched);
     metrics_add(m, "{result=\"failed\"} %" PRIu64, s->contents_failed);
     metrics_family(m, "firn_docs_lag_seconds", "gauge",
-                   "From writing to arriving here, of the last live entry.");
+                   "Delay between the write of the latest live entry and its "
+                   "arrival at this node.");
     metrics_add(m, " %.6f", (double)s->lag_us / 1e6);
 }
 
@@ -433,28 +456,32 @@ static void add_certificate(struct metrics *m, struct http_tls *tls)
         return;
     http_tls_state(tls, &expires_ms, &problem);
     metrics_gauge(m, "firn_http_certificate_expires_timestamp_seconds",
-                  "When the certificate for TLS expires.", expires_ms / 1000);
+                  "Unix time at which the TLS certificate expires.",
+                  expires_ms / 1000);
 }
 
 static void metrics_http(struct metrics *m, struct http_stats *s)
 {
-    metrics_gauge(m, "firn_http_connections", "Connections of clients.",
+    metrics_gauge(m, "firn_http_connections", "Open HTTP client connections.",
                   atomic_load(&s->connections));
-    metrics_gauge(m, "firn_http_requests_running", "Calls being answered.",
+    metrics_gauge(m, "firn_http_requests_running", "HTTP requests in progress.",
                   atomic_load(&s->calls));
     metrics_counter(m, "firn_http_header_timeouts_total",
-                    "Clients that took too long to send a request.",
+                    "HTTP clients that timed out while sending a request.",
                     atomic_load(&s->header_timeouts));
     metrics_counter(m, "firn_http_idle_closed_total",
-                    "Idle connections closed to make room for others.",
+                    "Idle HTTP connections closed to admit new ones.",
                     atomic_load(&s->idle_closed));
-    metrics_counter(m, "firn_http_refused_total",
-                    "Calls refused for their Host or Origin.",
-                    atomic_load(&s->refused));
-    metrics_family(m, "firn_http_requests_total", "counter", "Calls answered.");
+    metrics_counter(
+        m, "firn_http_refused_total",
+        "HTTP requests rejected because of their Host or Origin header.",
+        atomic_load(&s->refused));
+    metrics_family(m, "firn_http_requests_total", "counter",
+                   "HTTP requests completed.");
     each(m, s, add_count);
     metrics_family(m, "firn_http_request_duration_seconds", "histogram",
-                   "Time from a call's first line to the end of its answer.");
+                   "Time from the first line of an HTTP request to the end of "
+                   "its response.");
     each(m, s, add_histogram);
 }
 
@@ -462,38 +489,38 @@ static void metrics_http(struct metrics *m, struct http_stats *s)
 
 static void add_table(struct metrics *m, const struct core_stats *s)
 {
-    metrics_family(m, "firn_peers", "gauge", "Peers known, by state.");
+    metrics_family(m, "firn_peers", "gauge", "Known peers, by state.");
     for (int i = 0; i < PEER_STATES; i++)
         metrics_add(m, "{state=\"%s\"} %" PRIu64,
                     peer_state_name((enum peer_state)i), s->peers[i]);
-    metrics_gauge(m, "firn_peers_banned", "Peers banned.", s->banned);
+    metrics_gauge(m, "firn_peers_banned", "Banned peers.", s->banned);
     metrics_counter(m, "firn_peer_reconnects_total",
-                    "Peers connected again after a loss.", s->reconnects);
+                    "Reconnections to peers after a lost connection.",
+                    s->reconnects);
     metrics_counter(m, "firn_peer_dials_total",
                     "Attempts to connect to a peer.", s->dials);
-    metrics_counter(m, "firn_peer_dials_failed_total", "Those that failed.",
-                    s->dials_failed);
+    metrics_counter(m, "firn_peer_dials_failed_total",
+                    "Failed attempts to connect to a peer.", s->dials_failed);
     metrics_counter(m, "firn_peer_deaths_total",
-                    "Connections given up because nothing was heard.", s->dead);
+                    "Connections closed because the peer stopped responding.",
+                    s->dead);
     metrics_counter(m, "firn_peer_duplicates_total",
-                    "Connections closed because another to the same peer was "
-                    "kept.",
+                    "Duplicate connections to a peer that were closed.",
                     s->duplicates);
     metrics_counter(m, "firn_peer_limits_hit_total",
-                    "How often a ceiling of the peer table was met.",
+                    "Times that a limit of the peer table was reached.",
                     s->limits_hit);
 }
 
 static void add_paths(struct metrics *m, const struct peers_stats *s)
 {
     metrics_family(m, "firn_path_selected_total", "counter",
-                   "Connections to peers, by the way they took.");
+                   "Connections established to peers, by path.");
     for (int i = 0; i < RECORD_PATHS; i++)
         metrics_add(m, "{path=\"%s\"} %" PRIu64,
                     record_path_name((enum record_path)i), s->path_selected[i]);
     metrics_family(m, "firn_path_fallbacks_total", "counter",
-                   "Connections for which an address failed and another one "
-                   "worked.");
+                   "Connections that fell back to another address or path.");
     metrics_add(m,
                 "{from=\"direct\",to=\"direct\",reason=\"no_answer\"} "
                 "%" PRIu64,
@@ -509,28 +536,32 @@ static void add_paths(struct metrics *m, const struct peers_stats *s)
 static void add_relay(struct metrics *m, const struct relay_stats *s)
 {
     metrics_counter(m, "firn_relay_bytes_total",
-                    "Bytes passed for others that reach each other through "
-                    "this node.",
+                    "Bytes that this node has relayed for other nodes.",
                     s->passed_bytes);
-    metrics_gauge(m, "firn_relay_streams", "Ways of others through this node.",
+    metrics_gauge(m, "firn_relay_streams",
+                  "Open relay circuits of other nodes through this node.",
                   s->passing);
-    metrics_family(m, "firn_relay_requests_total", "counter",
-                   "Requests of others for a way through this node.");
+    metrics_family(
+        m, "firn_relay_requests_total", "counter",
+        "Requests for a relay circuit through this node, by response.");
     metrics_add(m, "{answer=\"%s\"} %" PRIu64,
                 relay_answer_name(RELAY_ACCEPTED), s->passed_streams);
     for (int i = RELAY_ACCEPTED + 1; i < RELAY_ANSWERS; i++)
         metrics_add(m, "{answer=\"%s\"} %" PRIu64,
                     relay_answer_name((enum relay_answer)i), s->refused[i]);
-    metrics_counter(m, "firn_relay_ways_total",
-                    "Ways of this node through others.", s->ways_opened);
+    metrics_counter(
+        m, "firn_relay_ways_total",
+        "Relay circuits that this node has opened through other nodes.",
+        s->ways_opened);
     metrics_counter(m, "firn_relay_ways_lost_total",
-                    "Those that were lost while in use.", s->ways_lost);
+                    "Relay circuits of this node that were lost while in use.",
+                    s->ways_lost);
 }
 
 static void add_messages(struct metrics *m, const struct core_stats *s)
 {
     metrics_family(m, "firn_node_messages_total", "counter",
-                   "Messages of the node protocol.");
+                   "Node protocol messages, by type and direction.");
     for (int t = 1; t < NODE_MSG_TYPE_END; t++) {
         const char *name = node_msg_type_name((uint64_t)t);
 
@@ -540,21 +571,25 @@ static void add_messages(struct metrics *m, const struct core_stats *s)
                     s->frames_tx[t]);
     }
     metrics_counter(m, "firn_node_messages_unknown_total",
-                    "Messages of a type not known here.", s->frames_unknown);
+                    "Node protocol messages of an unknown type.",
+                    s->frames_unknown);
     metrics_counter(m, "firn_node_messages_malformed_total",
-                    "Messages that made no sense.", s->frames_malformed);
+                    "Malformed node protocol messages.", s->frames_malformed);
     metrics_counter(m, "firn_node_messages_limited_total",
-                    "Messages over a ceiling.", s->frames_limited);
+                    "Node protocol messages that exceeded a limit.",
+                    s->frames_limited);
     metrics_family(m, "firn_node_message_bytes_total", "counter",
-                   "Bytes of messages of the node protocol.");
+                   "Bytes of node protocol messages.");
     metrics_add(m, "{direction=\"in\"} %" PRIu64, s->bytes_rx);
     metrics_add(m, "{direction=\"out\"} %" PRIu64, s->bytes_tx);
-    metrics_gauge(m, "firn_records", "Signed records of nodes kept.",
-                  s->records);
-    metrics_gauge(m, "firn_record_bytes", "Bytes of them.", s->records_bytes);
-    metrics_counter(m, "firn_records_refused_total",
-                    "Records not taken: wrong signature, too old, too many.",
-                    s->records_refused);
+    metrics_gauge(m, "firn_records",
+                  "Signed node records that this node stores.", s->records);
+    metrics_gauge(m, "firn_record_bytes", "Bytes of the stored node records.",
+                  s->records_bytes);
+    metrics_counter(
+        m, "firn_records_refused_total",
+        "Node records rejected as wrongly signed, too old or over a limit.",
+        s->records_refused);
     metrics_gauge(m, "firn_holders", "Blobs that a peer is known to have.",
                   s->holders);
 }
@@ -562,13 +597,13 @@ static void add_messages(struct metrics *m, const struct core_stats *s)
 static void add_discovery(struct metrics *m, const struct stats_job *s)
 {
     metrics_family(m, "firn_discovered_peers_total", "counter",
-                   "Peers heard of for the first time, by how.");
+                   "Newly discovered peers, by discovery source.");
     for (int i = 0; i < PEER_SOURCE_COUNT; i++)
         metrics_add(m, "{method=\"%s\"} %" PRIu64,
                     peer_source_name((enum peer_source)i),
                     s->peers.core.discovered[i]);
     metrics_family(m, "firn_discovery_failures_total", "counter",
-                   "Failures of sources of discovery.");
+                   "Failures of discovery sources.");
     for (int k = 0; k < DISCOVERY_KINDS; k++)
         for (int f = 0; f < DISCOVERY_FAULT_COUNT; f++)
             metrics_add(m, "{method=\"%s\",reason=\"%s\"} %" PRIu64,
@@ -576,7 +611,7 @@ static void add_discovery(struct metrics *m, const struct stats_job *s)
                         discovery_fault_name((enum discovery_fault)f),
                         s->discovery[k].faults[f]);
     metrics_family(m, "firn_discovery_running", "gauge",
-                   "1 when a source works, else 0.");
+                   "1 if the discovery source is working, otherwise 0.");
     for (int k = 0; k < DISCOVERY_KINDS; k++)
         metrics_add(m, "{method=\"%s\"} %d",
                     discovery_kind_name((enum discovery_kind)k),
@@ -621,12 +656,12 @@ static double sent(const struct peer_quality *q)
 static void add_tasks(struct metrics *m, const struct stats_job *s)
 {
     metrics_family(m, "firn_task_runs_total", "counter",
-                   "Runs of work in the background.");
+                   "Runs of background tasks.");
     for (size_t i = 0; i < s->tasks_len; i++)
         metrics_add(m, "{task=\"%s\"} %" PRIu64, s->tasks[i].name,
                     s->tasks[i].state.runs);
     metrics_family(m, "firn_task_errors_total", "counter",
-                   "Those that failed.");
+                   "Failed runs of background tasks.");
     for (size_t i = 0; i < s->tasks_len; i++)
         metrics_add(m, "{task=\"%s\"} %" PRIu64, s->tasks[i].name,
                     s->tasks[i].state.errors);
@@ -637,8 +672,9 @@ static void add_beats(struct metrics *m, const struct consensus_beats *b)
     static const double bounds[] = CONSENSUS_BEAT_BOUNDS;
     uint64_t sum = 0;
 
-    metrics_family(m, "firn_raft_round_trip_seconds", "histogram",
-                   "Time until a voter answered a message of this leader.");
+    metrics_family(
+        m, "firn_raft_round_trip_seconds", "histogram",
+        "Time that a voter took to respond to a message from this leader.");
     for (size_t i = 0; i < CONSENSUS_BEAT_BUCKETS; i++) {
         sum += b->count[i];
         if (i + 1 < CONSENSUS_BEAT_BUCKETS)
@@ -655,13 +691,16 @@ static void metrics_keys(struct metrics *m, const struct stats_job *s)
     if (s->keys.state == CONSENSUS_NONE)
         return;
     metrics_family(m, "firn_keys_ready", "gauge",
-                   "1 when keys of the cluster can be written, else 0.");
+                   "1 if cluster keys can be written, otherwise 0.");
     metrics_add(m, " %d", s->keys.write == ERR_OK);
-    metrics_gauge(m, "firn_keys_revision", "Last change of a key that is here.",
-                  s->keys.revision);
-    metrics_gauge(m, "firn_raft_leader", "1 when this node leads, else 0.",
-                  s->leads);
-    metrics_gauge(m, "firn_raft_term", "Rises with each election.",
+    metrics_gauge(
+        m, "firn_keys_revision",
+        "Revision of the latest key change that this node has applied.",
+        s->keys.revision);
+    metrics_gauge(m, "firn_raft_leader",
+                  "1 if this node is the Raft leader, otherwise 0.", s->leads);
+    metrics_gauge(m, "firn_raft_term",
+                  "Current Raft term, which rises with each election.",
                   s->keys.term);
     add_beats(m, &s->keys.beats);
 }
@@ -669,7 +708,7 @@ static void metrics_keys(struct metrics *m, const struct stats_job *s)
 static void metrics_peers(struct metrics *m, const struct stats_job *s)
 {
     metrics_family(m, "firn_p2p_running", "gauge",
-                   "1 when the p2p engine runs, else 0.");
+                   "1 if p2p is running, otherwise 0.");
     metrics_add(m, " %d", s->p2p == P2P_RUNNING);
     add_tasks(m, s);
     metrics_counter(m, "firn_events_total", "Events recorded.", s->events);
@@ -682,11 +721,12 @@ static void metrics_peers(struct metrics *m, const struct stats_job *s)
     add_discovery(m, s);
     add_top(m, s, "firn_peer_rtt_seconds", "Round-trip time to a peer.", rtt);
     add_top(m, s, "firn_peer_loss_ratio",
-            "Share of what was sent to a peer lately that was lost.", loss);
+            "Fraction of the recent traffic to a peer that was lost.", loss);
     add_top(m, s, "firn_peer_receive_bytes_per_second",
-            "Bytes a second from a peer, over 10 seconds.", received);
+            "Bytes per second received from a peer, averaged over 10 seconds.",
+            received);
     add_top(m, s, "firn_peer_send_bytes_per_second",
-            "Bytes a second to a peer, over 10 seconds.", sent);
+            "Bytes per second sent to a peer, averaged over 10 seconds.", sent);
 }
 
 /* ---- the process --------------------------------------------------------
@@ -759,16 +799,17 @@ static void metrics_process(struct metrics *m)
     read_statm(&size, &resident);
     getrlimit(RLIMIT_NOFILE, &fds);
     metrics_family(m, "process_cpu_seconds_total", "counter",
-                   "User and system time used.");
+                   "User and system CPU time used, in seconds.");
     metrics_add(m, " %.3f", cpu_seconds());
-    metrics_gauge(m, "process_resident_memory_bytes", "Memory in use.",
-                  resident * page);
-    metrics_gauge(m, "process_virtual_memory_bytes", "Address space in use.",
-                  size * page);
-    metrics_gauge(m, "process_open_fds", "Open descriptors.", count_fds());
-    metrics_gauge(m, "process_max_fds", "Descriptors allowed.", fds.rlim_cur);
+    metrics_gauge(m, "process_resident_memory_bytes",
+                  "Resident memory, in bytes.", resident * page);
+    metrics_gauge(m, "process_virtual_memory_bytes",
+                  "Virtual memory, in bytes.", size * page);
+    metrics_gauge(m, "process_open_fds", "Open file descriptors.", count_fds());
+    metrics_gauge(m, "process_max_fds",
+                  "Maximum number of open file descriptors.", fds.rlim_cur);
     metrics_family(m, "process_start_time_seconds", "gauge",
-                   "Start of the process, seconds since 1970.");
+                   "Unix time at which the process started.");
     metrics_add(m, " %.2f", start_time());
 }
 
@@ -789,7 +830,7 @@ static void answered(struct call *c)
     add_images(&m, s);
     metrics_peers(&m, s);
     metrics_keys(&m, s);
-    metrics_gauge(&m, "firn_http_sse_clients", "Event streams open.",
+    metrics_gauge(&m, "firn_http_sse_clients", "Open event streams.",
                   s->event_clients);
     metrics_http(&m, api_stats(c->api));
     add_certificate(&m, api_tls(c->api));

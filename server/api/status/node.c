@@ -1,4 +1,4 @@
-/* The node as a whole: its addresses, settings and version; stop and start p2p. */
+/* The node itself: its addresses, version and counters, and starting and stopping p2p. */
 #include "server/api/status/node.h"
 
 #include <limits.h>
@@ -21,11 +21,11 @@
 
 #define OBSERVED_MAX 16
 
-/* Who and where this node is. */
+/* The identity and addresses of this node. */
 struct node_job {
     struct http_job job;
     /* ---- */
-    struct node_addr node; /* what to tell others */
+    struct node_addr node; /* as advertised to peers */
     struct addr bound[QUIC_MAX_SOCKETS];
     size_t bound_len;
     enum p2p_state p2p;
@@ -37,7 +37,7 @@ struct node_job {
     const char *cluster;       /* node_cluster_state() */
     char cluster_name[CLUSTER_NAME_MAX + 1];
     json_t *feature_level;
-    bool has_clone; /* another node has the key of this one: */
+    bool has_clone; /* another node uses this node's key */
     struct addr clone;
 };
 
@@ -236,7 +236,7 @@ static json_t *ticket(const struct node_addr *node, enum ticket_kind kind)
     return json_string(text);
 }
 
-/* "a: why; b: why" as a list. */
+/* Split "a: reason; b: reason" into a list. */
 static json_t *split(const char *text)
 {
     json_t *out = json_array();
@@ -270,7 +270,7 @@ static json_t *http_not_bound(const struct api *api)
     return out;
 }
 
-/* null: no address needs one. */
+/* Returns null if no listener needs a certificate. */
 static json_t *http_certificate(struct api *api)
 {
     struct http_tls *tls = api_tls(api);
@@ -284,7 +284,7 @@ static json_t *http_certificate(struct api *api)
                      json_text(problem.text));
 }
 
-/* How it can be reached, and by which peers it is. */
+/* The addresses of this node, and its connections to peers. */
 static json_t *network_info(const struct call *c, const struct node_job *job)
 {
     struct addr http[CONFIG_MAX_ADDRS];

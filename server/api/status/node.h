@@ -1,5 +1,4 @@
-/* All counters of the node at one moment, for /metrics, /readyz and
- * /diag/services. */
+/* A snapshot of the node's counters, for /metrics, /readyz and /diag/services. */
 #pragma once
 
 #include <jansson.h>
@@ -34,26 +33,26 @@ struct stats_job {
     struct copies_stats copies;
     struct boots_stats boots;
     struct consensus_info keys; /* without `servers` */
-    struct errmsg keys_missing; /* unless they can be read and written */
+    struct errmsg keys_missing; /* why keys are unavailable, or "" */
     bool leads;
     size_t event_clients;
-    uint64_t events; /* in all */
+    uint64_t events; /* published since the start */
     enum p2p_state p2p;
     char p2p_error[ERRMSG_MAX];
     char not_bound[ERRMSG_MAX];
-    uint64_t errors; /* of background work */
+    uint64_t errors; /* of background tasks */
     struct diag_task tasks[DIAG_MAX_TASKS];
     size_t tasks_len;
-    bool has_peers; /* p2p is not disabled; else the rest is zero */
+    bool has_peers; /* false: p2p is disabled, and the rest is zero */
     struct peers_stats peers;
-    bool has_clone; /* another node has the key of this one: */
+    bool has_clone; /* another node uses this node's key */
     struct addr clone;
     struct discovery_status discovery[DISCOVERY_KINDS];
-    struct peer_traffic *top; /* connected, the most traffic first */
+    struct peer_traffic *top; /* connected peers, busiest first */
     size_t top_len;
 };
 job_fn stats_run, stats_release;
 
-/* [loop] The schema FeatureLevel, for this node and for its cluster. NULL: out of
- * memory. */
+/* [loop] The feature levels of this node and its cluster (schema FeatureLevel). NULL:
+ * out of memory. */
 json_t *json_feature_level(const struct node *n);

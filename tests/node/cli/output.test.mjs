@@ -167,7 +167,7 @@ test('files, tickets and collections of a real node', async (t) => {
       [['tag', 'name', 'nonsense'], 'firn: tag name: nothing on this node has this name'],
       [['connect', stranger], 'its address with `firn connect ID@IP:PORT`'],
       [['connect', '127.0.0.1:1'], 'before it: ID@127.0.0.1:1'],
-      [['events', '--since', 'x'], "an event's id is expected.\n +Correct the command"],
+      [['events', '--since', 'x'], "the value must be an event id.\n +Correct the command"],
       [['rm', none], `^firn: rm ${none}: The file is not on this node.\n`],
       [['priority', 'x', 'high'], '^firn: priority x: The transfer does not exist'],
       [['docs', 'set', 'notes', 'a', ''], 'must not be empty'],

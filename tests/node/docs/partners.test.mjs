@@ -45,7 +45,7 @@ test('a sync with all does not wait for one that hangs', async (t) => {
     const of = (other) => result.items.find((p) => p.peer === other.node.id);
     assert.equal(of(living).error, null);
     assert.equal(of(hung).syncing, true);
-    assert.match(of(hung).error, /does not answer/);
+    assert.match(of(hung).error, /is not responding/);
     assert.equal(String(await doc.get('k')), 'v');
   });
   await until('it is synced with as soon as it goes on', async () =>

@@ -338,7 +338,7 @@ test('a name that cannot be looked up leaves a node that says so',
     await until('it names the entry', async () => {
       const { status, body } = await node.call('GET', '/readyz?verbose');
       assert.equal(status, 200);
-      return /^\[\+\]static ok; last trouble: .*"no\.such\.host\.invalid"/m
+      return /^\[\+\]static ok; last error: .*"no\.such\.host\.invalid"/m
         .test(String(body));
     });
   });

@@ -1,4 +1,4 @@
-// The log over HTTP, the report for whoever looks for a fault, and the speed between nodes.
+// The log over HTTP, the diagnostic report, and the bandwidth test.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -12,7 +12,7 @@ import { until } from '../lib/wait.mjs';
 
 const secret = 'diag.test.secret';
 
-test('what a request has caused is found by its id', async (t) => {
+test('the log lines of a request can be found by its id', async (t) => {
   const node = await Firnd.start(t, { args: ['--log.level=debug'] });
   const { headers } = await node.call('GET', '/api/v1/blobs/zz');
   const id = headers.get('x-request-id');
@@ -26,7 +26,7 @@ test('what a request has caused is found by its id', async (t) => {
   assert.deepEqual((await node.api('GET', '/logs?level=error')).items, []);
 });
 
-test('a client that waits gets the next line, and each line once', async (t) => {
+test('a long poll returns the next log line, and each line only once', async (t) => {
   const node = await Firnd.start(t);
   const { next } = await node.api('GET', '/logs');
   const later = node.api('GET', `/logs?since=${next}&wait=20`);
@@ -38,7 +38,7 @@ test('a client that waits gets the next line, and each line once', async (t) => 
   assert.deepEqual(items.filter(({ seq }) => seq <= last), []);
 });
 
-test('a report has what is needed, but no secrets', async (t) => {
+test('the diagnostic report has its sections and no secrets', async (t) => {
   const node = await Firnd.start(t, { cluster: secret });
   const { token } = await node.api('POST', '/tokens', { json: { name: 'x', scopes: ['admin'] } });
   const { headers, body } = await node.call('GET', '/api/v1/diag?download');
@@ -75,7 +75,7 @@ test('the client prints the log and the report', async (t) => {
   assert.equal(JSON.parse(out).node.id, node.id);
 });
 
-test('the client prints the log of all machines in the order of time', async (t) => {
+test('the client prints the log of all nodes in chronological order', async (t) => {
   const nodes = await startCluster(t, 3);
   const names = [];
   for (const node of nodes) names.push((await node.api('GET', '/node')).name);
@@ -90,7 +90,7 @@ test('the client prints the log of all machines in the order of time', async (t)
   assert.match(err, new RegExp(`${names[2]}: `), 'the one that does not answer is named');
 });
 
-test('the speed between two nodes is that of the path', { skip: netnsMissing() }, async (t) => {
+test('the bandwidth test measures the speed of the path between two nodes', { skip: netnsMissing() }, async (t) => {
   const spaces = [await Netns.create(t, 'a'), await Netns.create(t, 'b')];
   const mbit = 40;
   await Netns.wan(...spaces, { delay: 10, rate: mbit });

@@ -1,4 +1,4 @@
-// The rules for Prometheus and the dashboard for Grafana, with real nodes.
+// The Prometheus rules and the Grafana dashboard, tested with real nodes.
 
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
@@ -28,7 +28,7 @@ function missing() {
 
 const skip = missing();
 
-test('each alert fires when something provokes it, and only then', { skip }, () => {
+test('each alert fires under its condition, and only then', { skip }, () => {
   execFileSync('promtool', ['test', 'rules', at('tests/prometheus/alerts.yml')]);
 });
 
@@ -39,12 +39,12 @@ const get = async (path) => {
 const query = async (text) =>
   (await get(`/query?query=${encodeURIComponent(text)}`))?.result ?? [];
 
-/** What the panels of the dashboard ask for, of all nodes. */
+/** The queries of the dashboard panels, for all nodes. */
 const panels = () => JSON.parse(readFileSync(at('packaging/grafana/firn.json'), 'utf8')).panels
   .flatMap(({ title, targets }) => targets.map(({ expr }) => [title, expr
     .replaceAll('$__rate_interval', '10s').replaceAll('$instance', '.*')]));
 
-test('a busy network has data for everything', { skip }, async (t) => {
+test('a busy cluster provides data for every query', { skip }, async (t) => {
   const nodes = await Promise.all([1, 2, 3].map(() => Firnd.start(t, { cluster: 'metrics' })));
   const [a, b, c] = nodes;
   await a.connect(b.peer);

@@ -221,7 +221,7 @@ TEST(dates, both_sides_say_that_their_clocks_differ)
     CHECK_OK(put(&p.a, p.x, "k", "1"));
     CHECK_OK(put(&p.b, p.y, "l", "1"));
     RUN_UNTIL(p.w.loop, says(p.x, "ahead of another node's") &&
-                            says(p.y, "from the future"));
+                            says(p.y, "dated in the future"));
     close_pair(&p);
 }
 

@@ -137,8 +137,8 @@ TEST(doc_ticket, what_is_none_is_refused_with_a_reason)
 
     fill(&t, 1);
     doc_ticket_format(&t, text);
-    check_refused("blobaaaa", ERR_PARSE, "begins with");
-    check_refused("doc", ERR_PARSE, "cut short");
+    check_refused("blobaaaa", ERR_PARSE, "must begin with");
+    check_refused("doc", ERR_PARSE, "truncated");
     check_refused("doc0000", ERR_PARSE, "does not belong");
     check_refused("docaebq", ERR_UNSUPPORTED, "newer");
     text[strlen(text) - 8] = '\0';

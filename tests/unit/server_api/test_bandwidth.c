@@ -5,8 +5,8 @@
 
 #define MS CLOCK_NS_PER_MS
 
-/* Bytes every 10 ms: `slow` each time for the first second, then `fast`. Returns when it
- * was enough, in milliseconds from the first ones. */
+/* Deliver bytes every 10 ms: `slow` bytes each time during the first second, then
+ * `fast`. Returns the milliseconds until the meter had measured enough. */
 static uint64_t receive(struct speed_meter *m, uint64_t slow, uint64_t fast)
 {
     uint64_t at = 0;
@@ -16,7 +16,7 @@ static uint64_t receive(struct speed_meter *m, uint64_t slow, uint64_t fast)
     return at;
 }
 
-TEST(speed_meter, the_slow_begin_does_not_count)
+TEST(speed_meter, excludes_the_ramp_up)
 {
     struct speed_meter m;
 
@@ -25,7 +25,7 @@ TEST(speed_meter, the_slow_begin_does_not_count)
     CHECK(speed_meter_rate(&m) == 1000000);
 }
 
-TEST(speed_meter, few_bytes_count_from_the_first_on)
+TEST(speed_meter, a_short_transfer_is_measured_from_its_start)
 {
     struct speed_meter m;
 

@@ -67,30 +67,33 @@ TEST(doc_line, escapes_become_what_they_stand_for)
 
 TEST(doc_line, what_is_wrong_is_told)
 {
-    check_refused("", "an object is expected");
-    check_refused("[]", "an object is expected");
-    check_refused("{}", "a text in quotes is expected");
-    check_refused("{\"key\":1}", "a text in quotes is expected");
+    check_refused("", "the line must be a JSON object");
+    check_refused("[]", "the line must be a JSON object");
+    check_refused("{}", "a quoted string is required");
+    check_refused("{\"key\":1}", "a quoted string is required");
     check_refused("{\"key\"}", "a colon is missing");
-    check_refused("{\"key\":\"a", "a text does not end");
-    check_refused("{\"key\":\"a\"",
-                  "a comma or the end of the object is missing");
+    check_refused("{\"key\":\"a", "a string has no closing quote");
+    check_refused("{\"key\":\"a\"", "a comma or the closing brace is missing");
     check_refused("{\"key\":\"a\",\"value\":\"b\"}x",
-                  "there is something behind the object");
+                  "the line continues after the object");
     check_refused("{\"key\":\"a\",\"keys\":\"b\"}",
-                  "there is a field that is not known");
-    check_refused("{\"key\":\"a\",\"key\":\"b\"}", "a field is there twice");
-    check_refused("{\"key\":\"a\",\"delete\":1}", "true or false is expected");
+                  "the line has an unknown field");
+    check_refused("{\"key\":\"a\",\"key\":\"b\"}",
+                  "the line has a duplicate field");
+    check_refused("{\"key\":\"a\",\"delete\":1}",
+                  "delete and prefix must be true or false");
     check_refused("{\"key_b64\":\"!\",\"value\":\"b\"}",
-                  "a text is not base64");
+                  "a string is not valid base64");
     check_refused("{\"value\":\"b\"}",
-                  "key or key_b64 is expected, one of them");
+                  "the line must have exactly one of key and key_b64");
     check_refused("{\"key\":\"a\",\"key_b64\":\"YQ\",\"value\":\"b\"}",
-                  "key or key_b64 is expected, one of them");
-    check_refused("{\"key\":\"a\"}",
-                  "value, value_b64 or delete is expected, one of them");
-    check_refused("{\"key\":\"a\",\"value\":\"b\",\"delete\":true}",
-                  "value, value_b64 or delete is expected, one of them");
+                  "the line must have exactly one of key and key_b64");
+    check_refused(
+        "{\"key\":\"a\"}",
+        "the line must have exactly one of value, value_b64 and delete");
+    check_refused(
+        "{\"key\":\"a\",\"value\":\"b\",\"delete\":true}",
+        "the line must have exactly one of value, value_b64 and delete");
 }
 
 TEST(doc_line, texts_are_utf8)

@@ -27,7 +27,7 @@ static struct forward_request request(void)
     return r;
 }
 
-/* Put together by hand from docs/protocol.md. */
+/* Assembled from the specification in docs/protocol.md. */
 static const uint8_t request_bytes[] =
     "\x24\x03GET\x06/a?b=1\x02me\x09node:read\x01\x05\x09"
     "bytes=0-9";
@@ -76,8 +76,8 @@ TEST(forward_wire, a_reply_has_the_bytes_of_the_specification)
     buf_clear(&out);
 }
 
-/* Each would be another request, or another header field, at the other node. */
-TEST(forward_wire, no_text_can_end_a_line_or_a_word)
+/* Each case would inject a request or a header field at the other node. */
+TEST(forward_wire, rejects_line_breaks_and_spaces_that_would_alter_the_request)
 {
     static const char *const targets[] = {"", "a", "/a b", "/a\r\nHost: x",
                                           "http://x/"};
@@ -102,7 +102,7 @@ TEST(forward_wire, no_text_can_end_a_line_or_a_word)
     buf_clear(&out);
 }
 
-TEST(forward_wire, wrong_heads_are_refused)
+TEST(forward_wire, rejects_malformed_heads)
 {
     static const uint8_t large[] = "\x81\x80\x02";
     static const uint8_t endless[] = "\xff\xff\xff\xff";

@@ -36,7 +36,7 @@ static void stop(void)
     loop_free(loop);
 }
 
-/* Received 100 bytes a second and sent one, noted every two seconds. */
+/* Sample every two seconds, receiving 100 bytes per second and sending one. */
 static void run(uint64_t from_s, uint64_t to_s)
 {
     total.stored = 5000;
@@ -46,12 +46,12 @@ static void run(uint64_t from_s, uint64_t to_s)
         total.received += 200;
         total.sent += 2;
         total.blobs_in += 100;
-        /* A minute that is over is written. */
+        /* Let the worker save each completed minute. */
         loop_run_once(loop, s > from_s && s % 60 < 2 ? 1000 : 0);
     }
 }
 
-TEST(history, periods_have_what_was_received_in_them)
+TEST(history, each_period_counts_its_own_bytes)
 {
     start();
     run(NOW_S, NOW_S + 3 * 3600);
@@ -73,7 +73,7 @@ TEST(history, periods_have_what_was_received_in_them)
     stop();
 }
 
-TEST(history, outlives_a_restart_and_has_a_gap)
+TEST(history, survives_a_restart_and_shows_the_gap)
 {
     start();
     run(NOW_S, NOW_S + 600);
@@ -86,13 +86,13 @@ TEST(history, outlives_a_restart_and_has_a_gap)
     CHECK_EQ_U64(
         history_list(history, HISTORY_DAY, (NOW_S + 1200) * 1000, points), 20);
     CHECK_EQ_U64(points[9].received, 6000);
-    /* The minute of the restart has both parts. */
+    /* The minute of the restart includes the bytes from before and after it. */
     CHECK_EQ_U64(points[10].received, 3000);
     CHECK_EQ_U64(points[10].number, NOW_S / 60 + 10);
     stop();
 }
 
-TEST(history, a_clock_that_was_wrong_leaves_no_periods)
+TEST(history, ignores_periods_recorded_under_a_wrong_clock)
 {
     start();
     run(7, 600);
@@ -104,7 +104,7 @@ TEST(history, a_clock_that_was_wrong_leaves_no_periods)
     stop();
 }
 
-TEST(history, a_file_of_no_use_is_begun_anew)
+TEST(history, an_invalid_file_is_started_again)
 {
     char path[600];
     int fd;

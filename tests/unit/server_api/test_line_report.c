@@ -31,10 +31,11 @@ TEST(line_report, results_are_counted_and_failures_explained)
     r = (struct line_report){0};
     line_report_fail(&r, 7, PROBLEM_INVALID_REQUEST, "what");
     line_report_add(&r, writes, numbers, 3);
-    CHECK_STR(json(), "{\"lines\":9,\"written\":1,\"deleted\":1,\"failed\":2,"
-                      "\"errors\":[{\"line\":5,\"code\":\"doc_key_not_found\","
-                      "\"detail\":\"nothing to delete\"},{\"line\":7,\"code\":"
-                      "\"invalid_request\",\"detail\":\"what\"}]}");
+    CHECK_STR(json(),
+              "{\"lines\":9,\"written\":1,\"deleted\":1,\"failed\":2,"
+              "\"errors\":[{\"line\":5,\"code\":\"doc_key_not_found\","
+              "\"detail\":\"the key does not exist\"},{\"line\":7,\"code\":"
+              "\"invalid_request\",\"detail\":\"what\"}]}");
 }
 
 TEST(line_report, the_first_failures_are_kept_in_whatever_order_they_come)
