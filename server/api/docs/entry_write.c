@@ -247,7 +247,7 @@ static bool read_condition(struct call *c, struct doc_write *out)
     return true;
 }
 
-/* ---- http: the answer ---------------------------------------------------*/
+/* ---- http: the response -------------------------------------------------*/
 
 /* The document exists, but the key does not. */
 static void reply_no_key(struct call *c)

@@ -254,7 +254,7 @@ size_t history_blob_minutes(const struct history *h, uint64_t wall_ms,
     return (size_t)(end - begin);
 }
 
-/* ---- life ---------------------------------------------------------------------*/
+/* ---- open and close -----------------------------------------------------------*/
 
 enum err history_new(struct loop *l, struct workers *w, const char *dir,
                      struct history **out)
