@@ -515,7 +515,9 @@ static enum err say_unreachable(const struct http *h, struct errmsg *em)
 {
     if (h->socket != NULL && access(h->socket, R_OK | W_OK) != 0 &&
         errno == EACCES) {
-        err_set(em, "%s: permission denied; its owner and group may use it",
+        err_set(em,
+                "permission denied for the socket %s; only its owner and group "
+                "may use it",
                 h->socket);
         return ERR_UNREACHABLE;
     }
@@ -597,7 +599,7 @@ static enum err translate(struct http *h, CURLcode rc, struct errmsg *em)
     case CURLE_OPERATION_TIMEDOUT:
         if (never_connected(h->curl))
             return say_unreachable(h, em);
-        err_set(em, "the node at %s stopped answering", h->base);
+        err_set(em, "the node at %s stopped responding", h->base);
         return ERR_TIMEOUT;
     case CURLE_SEND_ERROR:
     case CURLE_RECV_ERROR:
@@ -606,18 +608,19 @@ static enum err translate(struct http *h, CURLcode rc, struct errmsg *em)
         err_set(em, "the node at %s closed the connection too early", h->base);
         return ERR_RESET;
     case CURLE_SSL_PINNEDPUBKEYNOTMATCH:
-        err_set(em,
-                "another node than that of the token is at %s, or the node has "
-                "a new certificate that does not verify for this address; name "
-                "its issuer in SSL_CERT_FILE, or run `firn login %s`",
-                h->base, h->base);
+        err_set(
+            em,
+            "the node at %s is not the one that issued the token, or it has a "
+            "new certificate that does not verify for this address; name "
+            "its issuer in SSL_CERT_FILE, or run `firn login %s`",
+            h->base, h->base);
         return ERR_AUTH;
     case CURLE_SSL_CACERT_BADFILE:
         err_set(em,
                 "cannot read the trusted certificates in %s; check "
                 "SSL_CERT_FILE",
                 authorities_file() != NULL ? authorities_file()
-                                           : "the store of the system");
+                                           : "the system's certificate store");
         return ERR_IO;
     case CURLE_PEER_FAILED_VERIFICATION:
         err_set(em,
@@ -767,7 +770,7 @@ enum err api_parse(const struct http_reply *r, json_t **out, struct errmsg *em)
     if (r->body.len > 0)
         v = json_loadb((const char *)r->body.ptr, r->body.len, 0, NULL);
     if (!json_is_object(v)) {
-        err_set(em, "the node's answer is not JSON; is it a firn node?");
+        err_set(em, "the response is not JSON; is it a firn node?");
         json_decref(v);
         return ERR_PROTO;
     }

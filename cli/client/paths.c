@@ -1,4 +1,4 @@
-/* Paths of requests, and lists that are read page by page. */
+/* Request paths, and paged lists. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -108,9 +108,9 @@ const char *path_text(struct path *p)
 
 /* ---- lists ---- */
 
-#define PAGE_LIMIT "1000" /* the most that a node gives */
+#define PAGE_LIMIT "1000" /* the largest page that a node returns */
 
-/* The same path with the cursor of one page. */
+/* Copies the path and adds the cursor of one page. */
 static void page_path(struct path *out, const struct path *base,
                       const char *cursor)
 {
@@ -134,8 +134,8 @@ static enum err each_item(const json_t *page, pages_fn *fn, void *arg)
     return e;
 }
 
-/* *next becomes the cursor for the page after, NULL at the end. One that does
- * not move would never end. */
+/* Sets *next to the cursor of the next page, or to NULL after the last page.
+ * A repeated cursor is an error, because the walk would never end. */
 static enum err take_cursor(const json_t *page, char **next, struct errmsg *em)
 {
     const char *after = api_str(page, "next");

@@ -1,4 +1,4 @@
-/* Names of things, looked up by GET /resolve. */
+/* Resolves names with GET /resolve. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -36,7 +36,7 @@ static const char *find_name(const json_t *match)
     return name != NULL ? name : "";
 }
 
-/* On standard error, before the message. */
+/* Prints the matches on standard error, before the error message. */
 static void print_matches(const json_t *matches)
 {
     struct table t;
@@ -62,9 +62,9 @@ static void print_matches(const json_t *matches)
     table_clear(&t);
 }
 
-/* "attic (ae58ff8833), cellar (17cb79fb2b)", from "id@address" of each. */
-static void list_machines(const json_t *peers, const json_t *names,
-                          struct buf *out)
+/* "attic (ae58ff8833), cellar (17cb79fb2b)", from a list of "id@address". */
+static void list_nodes(const json_t *peers, const json_t *names,
+                       struct buf *out)
 {
     const json_t *v;
     size_t i;
@@ -91,7 +91,7 @@ void resolve_note_senders(struct cli *c, const char *word,
         return;
     names = peer_names(c);
     buf_init(&senders, SIZE_MAX / 2);
-    list_machines(resolved->peers, names, &senders);
+    list_nodes(resolved->peers, names, &senders);
     if (buf_add_u8(&senders, 0) == ERR_OK)
         cli_note(c,
                  "%s comes from %s on the local network, not from a member of "
@@ -101,8 +101,8 @@ void resolve_note_senders(struct cli *c, const char *word,
     json_decref(names);
 }
 
-/* List matches on other machines, with whole hashes: this node cannot find a blob of
- * another machine by its first digits. */
+/* Lists the matches on other nodes with complete hashes, because a hash
+ * prefix resolves only to local blobs. */
 static enum err refuse_found(struct cli *c, const json_t *matches,
                              struct errmsg *em)
 {
@@ -121,24 +121,24 @@ static enum err refuse_found(struct cli *c, const json_t *matches,
         buf_init(&line, SIZE_MAX / 2);
         (void)!buf_printf(&line, "%s  %s  ", api_str(v, "hash"),
                           is_collection(v) ? "collection" : size);
-        list_machines(json_object_get(v, "peers"), names, &line);
+        list_nodes(json_object_get(v, "peers"), names, &line);
         if (buf_add_u8(&line, 0) == ERR_OK)
             term_line(stderr, (const char *)line.ptr);
         buf_clear(&line);
     }
     json_decref(names);
     err_set(em,
-            "%zu different things are called so on other machines\n"
+            "%zu different files or folders on other nodes have this name\n"
             "Get one by its hash: firn get %sHASH%s",
             json_array_size(matches), has_collection ? "[--sequence] " : "",
-            has_collection ? "; --sequence is for a collection" : " -o FILE");
+            has_collection ? "; --sequence is for a folder" : " -o FILE");
     return ERR_INVALID;
 }
 
-/* Is the collection `folder` nothing but this file? */
+/* Does the collection `folder` contain only `file`? */
 static bool has_only(struct cli *c, const json_t *folder, const json_t *file)
 {
-    struct errmsg unheard = {0};
+    struct errmsg ignored = {0};
     json_t *list = NULL;
     const json_t *items, *first;
     struct path p;
@@ -147,7 +147,7 @@ static bool has_only(struct cli *c, const json_t *folder, const json_t *file)
     path_start(&p, "/api/v1/collections/");
     path_segment(&p, api_str(folder, "hash"));
     path_query(&p, "limit", "2");
-    if (api_call(c, "GET", path_text(&p), NULL, &list, &unheard) == ERR_OK) {
+    if (api_call(c, "GET", path_text(&p), NULL, &list, &ignored) == ERR_OK) {
         items = json_object_get(list, "items");
         first = json_array_get(items, 0);
         is_same = json_array_size(items) == 1 &&
@@ -159,8 +159,9 @@ static bool has_only(struct cli *c, const json_t *folder, const json_t *file)
     return is_same;
 }
 
-/* A file that was both added and sent is there twice, as a blob and as the only file
- * of a collection. To get the file either will do, so the collection is dropped. */
+/* A file that was both added and sent matches twice: as a blob, and as the
+ * only file of a collection. Both have the same content, so the collection
+ * is dropped. */
 static void merge_sent(struct cli *c, json_t *matches)
 {
     for (size_t i = 0; json_array_size(matches) == 2 && i < 2; i++)
@@ -171,10 +172,10 @@ static void merge_sent(struct cli *c, json_t *matches)
             json_array_remove(matches, i);
 }
 
-static enum err choose_match(struct cli *c, const json_t *answer,
+static enum err choose_match(struct cli *c, const json_t *response,
                              struct resolved *out, struct errmsg *em)
 {
-    const json_t *matches = json_object_get(answer, "matches");
+    const json_t *matches = json_object_get(response, "matches");
     const json_t *v = json_array_get(matches, 0);
     size_t len = json_array_size(matches);
 
@@ -189,15 +190,15 @@ static enum err choose_match(struct cli *c, const json_t *answer,
     if (len > 1) {
         print_matches(matches);
         err_set(em,
-                "%zu things are called so; name one by the first digits of "
-                "its hash",
+                "%zu files or folders have this name; choose one by the first "
+                "digits of its hash",
                 len);
         return ERR_INVALID;
     }
     *out = (struct resolved){
         .is_collection = is_collection(v),
         .peers = json_incref(json_object_get(v, "peers")),
-        .is_foreign = json_is_false(json_object_get(answer, "from_members")),
+        .is_foreign = json_is_false(json_object_get(response, "from_members")),
     };
     snprintf(out->hash, sizeof out->hash, "%s", api_str(v, "hash"));
     snprintf(out->name, sizeof out->name, "%s", find_name(v));
@@ -217,20 +218,20 @@ enum err resolve_hash(struct cli *c, const char *word, struct resolved *out,
 enum err resolve_source(struct cli *c, const char *word, bool ask_peers,
                         struct resolved *out, struct errmsg *em)
 {
-    json_t *answer = NULL;
+    json_t *response = NULL;
     struct path p;
     enum err e;
 
     path_start(&p, "/api/v1/resolve");
     path_query(&p, "what", word);
     path_query(&p, "peers", ask_peers ? "true" : NULL);
-    e = api_call(c, "GET", path_text(&p), NULL, &answer, em);
+    e = api_call(c, "GET", path_text(&p), NULL, &response, em);
     path_clear(&p);
     if (e == ERR_OK && ask_peers)
-        merge_sent(c, json_object_get(answer, "matches"));
+        merge_sent(c, json_object_get(response, "matches"));
     if (e == ERR_OK)
-        e = choose_match(c, answer, out, em);
-    json_decref(answer);
+        e = choose_match(c, response, out, em);
+    json_decref(response);
     return e;
 }
 
@@ -249,11 +250,11 @@ enum err resolve_local(struct cli *c, const char *word, struct resolved *out,
 
 struct named {
     struct resolved resolved;
-    enum err e; /* of looking it up */
+    enum err e; /* result of the lookup */
 };
 
-/* All are looked up before anything is done. What is not here is told and left
- * out, what is ambiguous ends the command. */
+/* Resolves all arguments before the command changes anything. An unknown
+ * name is reported and skipped; an ambiguous name ends the command. */
 static enum err find_all(struct cli *c, const struct opts *o, size_t from,
                          const char *verb, struct named *all)
 {

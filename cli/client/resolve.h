@@ -1,5 +1,5 @@
-/* One way to name a thing in every command: by its hash, its tag, its file name or
- * the first 8 or more digits of its hash.
+/* Resolves an argument to a file or folder. Every command accepts a hash, a
+ * tag, a file name, or the first 8 or more digits of a hash.
  *
  * Thread: main. */
 #pragma once
@@ -15,19 +15,20 @@ struct resolved {
     char hash[HASH_TEXT_SIZE];
     bool is_collection;
     char name[256];  /* file name, "" if none is known; not cleaned */
-    json_t *peers;   /* who has it when it is not on this node, or NULL */
-    bool is_foreign; /* `peers` are not members of a cluster of this node */
+    json_t *peers;   /* the nodes that have it if it is not local, or NULL */
+    bool is_foreign; /* `peers` are not members of this node's cluster */
 };
 
-/* Find the hash that `word` names. Of a whole hash nothing else is found out.
- *   ERR_INVALID    several things; `em` lists them
- *   ERR_NOT_FOUND  nothing on this node */
+/* Finds the hash that `word` names. A complete hash is copied without a
+ * request, and the other fields stay empty.
+ *   ERR_INVALID    several match; they are listed on standard error
+ *   ERR_NOT_FOUND  nothing on this node matches */
 ERR_RESULT enum err resolve_hash(struct cli *c, const char *word,
                                  struct resolved *out, struct errmsg *em);
 
-/* The same for a full hash too: also what is known of it. With `ask_peers` the
- * members of the cluster are asked when nothing here fits; only then `peers` can be
- * set, for the caller to drop. */
+/* As what_find(), but also looks up the metadata of a complete hash. With
+ * `ask_peers`, other nodes are queried if nothing local matches. Only then
+ * can `peers` be set, and the caller releases it. */
 ERR_RESULT enum err resolve_source(struct cli *c, const char *word,
                                    bool ask_peers, struct resolved *out,
                                    struct errmsg *em);
@@ -41,8 +42,8 @@ void resolve_note_senders(struct cli *c, const char *word,
 ERR_RESULT enum err resolve_local(struct cli *c, const char *word,
                                   struct resolved *out, struct errmsg *em);
 
-/* As cli_each(), with the hash in place of each argument. When one of the
- * arguments means several things, nothing is done. */
+/* As cli_each(), with the hash in place of each argument. If any argument is
+ * ambiguous, `fn` is not called at all. */
 ERR_RESULT enum err resolve_each(struct cli *c, const struct opts *o,
                                  size_t from, const char *verb,
                                  cli_each_fn *fn);

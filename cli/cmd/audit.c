@@ -16,7 +16,7 @@ enum { LINES = 100, WAIT_MS = 1000, GIVE_UP_MS = 30000 };
 
 /* ---- a line -------------------------------------------------------------*/
 
-/* On a terminal in the time of this place. */
+/* A terminal shows local time. */
 static void put_time(struct table *t, const char *text, bool is_tty)
 {
     uint64_t ms = 0;
@@ -47,7 +47,7 @@ static void put_what(struct table *t, const json_t *line)
                     *why ? ": " : "", why);
 }
 
-/* The newest comes first in the list, and last here. */
+/* Prints `list` in reverse, so that the newest line comes last. */
 static enum err print_lines(const struct cli *c, const json_t *list,
                             bool is_tty)
 {
@@ -94,7 +94,7 @@ static enum err take_line(const json_t *line, void *arg)
 
     if (json_array_append(l->list, (json_t *)(uintptr_t)line) != 0)
         return ERR_NOMEM;
-    /* Ends the walk, and is no failure. */
+    /* ERR_EXISTS only ends the walk; it is not a failure. */
     return json_array_size(l->list) == l->max ? ERR_EXISTS : ERR_OK;
 }
 
@@ -134,7 +134,8 @@ static enum err read_since(const struct opts *o, uint64_t *out,
     return ERR_INVALID;
 }
 
-/* The id of the newest line, of whatever kind; unchanged when there is none. */
+/* Reads the id of the newest line, ignoring filters. An empty log leaves
+ * *out unchanged. */
 static enum err read_newest(struct cli *c, uint64_t *out, struct errmsg *em)
 {
     json_t *page = NULL;
@@ -167,7 +168,7 @@ static enum err print_new(struct cli *c, const struct opts *o, uint64_t *since,
     return e;
 }
 
-/* Until Ctrl-C. The node may be away for a while. */
+/* Runs until Ctrl-C, and retries while the node is unreachable. */
 static enum err follow(struct cli *c, const struct opts *o, uint64_t since,
                        struct errmsg *em)
 {

@@ -1,4 +1,5 @@
-/* Clusters: which nodes belong together, and who may read what is on this one. */
+/* firn cluster and firn access: membership, invitations, and read access to
+ * this node. */
 #include <inttypes.h>
 #include <netdb.h>
 #include <stdio.h>
@@ -47,7 +48,7 @@ static enum err explain_no_cluster(struct cli *c, enum err e, struct errmsg *em)
     return e;
 }
 
-/* ---- codes --------------------------------------------------------------*/
+/* ---- invitations --------------------------------------------------------*/
 
 /* "90s", "30m", "1h", "7d"; a number alone is seconds. */
 static enum err read_time(const struct opts *o, uint64_t *seconds,
@@ -172,9 +173,9 @@ static enum err invite(struct cli *c, const json_t *body, struct errmsg *em)
                api_str(code, "code"));
         cli_note(c, "%s",
                  is_reusable
-                     ? "Run this on each machine that shall belong to it."
-                     : "Run this on the other machine. It works for one; firn "
-                       "cluster invite makes the next.");
+                     ? "Run this command on each node that should join."
+                     : "Run this command on the other node. It works once; "
+                       "`firn cluster invite` creates another invitation.");
     }
     json_decref(code);
     return explain_no_cluster(c, e, em);
@@ -265,8 +266,8 @@ static enum err cmd_cluster_codes(struct cli *c, const struct opts *o,
     return e;
 }
 
-static enum err withdraw_one(struct cli *c, const struct opts *o,
-                             const char *id, struct errmsg *em)
+static enum err revoke_one(struct cli *c, const struct opts *o, const char *id,
+                           struct errmsg *em)
 {
     struct thing t = {.method = "DELETE", .prefix = CODES_PATH "/", .name = id};
 
@@ -276,7 +277,7 @@ static enum err withdraw_one(struct cli *c, const struct opts *o,
 static enum err cmd_cluster_withdraw(struct cli *c, const struct opts *o,
                                      struct errmsg *em)
 {
-    return cli_each(c, o, 0, "cluster withdraw", withdraw_one);
+    return cli_each(c, o, 0, "cluster withdraw", revoke_one);
 }
 
 /* ---- members ------------------------------------------------------------*/
@@ -303,7 +304,7 @@ static void report_join(struct cli *c, bool was_member)
     else if (connected == 0 && len > 1)
         cli_note(c,
                  "This node is already a member of %s, but no other member "
-                 "answers. Name the address of one with --address.",
+                 "responds. Give the address of one with --address.",
                  name);
     else
         cli_note(c,
@@ -368,7 +369,7 @@ static bool confirm(const char *question)
            (answer[0] == 'y' || answer[0] == 'Y');
 }
 
-/* If a request fails, the request to leave will report why. */
+/* Errors are ignored here, because the request to leave reports them. */
 static bool leaving_opens_files(struct cli *c)
 {
     json_t *cluster = get_cluster(c), *access = NULL;
@@ -431,8 +432,9 @@ static enum err print_members(const struct cli *c, const json_t *cluster)
     size_t i;
 
     if (strcmp(state, "none") == 0) {
-        cli_note(c, "There is no cluster: any node on the local network shares "
-                    "the documents. firn cluster new makes one.");
+        cli_note(c, "This node is not in a cluster, so it shares its documents "
+                    "with any node on the local network. `firn cluster new` "
+                    "creates a cluster.");
         return ERR_OK;
     }
     if (strcmp(state, "removed") == 0)
@@ -469,7 +471,7 @@ static enum err cmd_cluster_ls(struct cli *c, const struct opts *o,
     return e;
 }
 
-/* The id of the member that is called so, or whose id begins so. */
+/* Finds the member whose name is `text`, or whose id begins with `text`. */
 static enum err find_member(const json_t *members, const char *text,
                             const char **id, struct errmsg *em)
 {
@@ -487,19 +489,20 @@ static enum err find_member(const json_t *members, const char *text,
     if (found == 1)
         return ERR_OK;
     if (found == 0) {
-        err_set(em, "no member of the cluster is called so; firn cluster ls "
-                    "lists them");
+        err_set(em, "no member has that name or id; `firn cluster ls` lists "
+                    "the members");
         return ERR_NOT_FOUND;
     }
-    err_set(em, "%zu members are called so; use the id of one", found);
+    err_set(em, "%zu members have that name; use the id of one", found);
     return ERR_INVALID;
 }
 
-/* List what a removed machine still has, since it may have been stolen. */
-static void say_removed(const struct cli *c, const char *name,
-                        const json_t *answer)
+/* Lists the data that a removed node still has, since its machine may have
+ * been stolen. */
+static void report_removal(const struct cli *c, const char *name,
+                           const json_t *response)
 {
-    const json_t *documents = json_object_get(answer, "documents"), *one;
+    const json_t *documents = json_object_get(response, "documents"), *one;
     char text[400] = "";
     size_t i, len = 0;
 
@@ -512,11 +515,12 @@ static void say_removed(const struct cli *c, const char *name,
             break;
         len += (size_t)n;
     }
-    cli_note(c, "%s is out. It still knows:", name);
-    cli_note(c, "  the documents %s, as they are now", text);
-    cli_note(c, "  the blobs that it has stored");
-    cli_note(c,
-             "  tokens and logins that were stored there: see firn token ls");
+    cli_note(c, "%s was removed. It still has:", name);
+    cli_note(c, "  the current content of the documents %s", text);
+    cli_note(c, "  the files that it has stored");
+    cli_note(
+        c,
+        "  the tokens and logins that were stored on it; see `firn token ls`");
 }
 
 /* A removal revokes all reusable invitations; `before` lists the invitations
@@ -526,9 +530,8 @@ static void report_revoked(const struct cli *c, const json_t *before)
     const json_t *one;
     size_t i;
 
-    cli_note(
-        c,
-        "These reusable invitations were revoked, because it may know them:");
+    cli_note(c, "These reusable invitations were revoked, because the node may "
+                "know them:");
     json_array_foreach(json_object_get(before, "items"), i, one)
     {
         if (json_is_true(json_object_get(one, "reusable")))
@@ -542,22 +545,22 @@ static enum err remove_one(struct cli *c, const struct opts *o,
                            const char *name, struct errmsg *em)
 {
     struct thing t = {.method = "DELETE", .prefix = CLUSTER_PATH "/members/"};
-    json_t *cluster = NULL, *invitations = NULL, *answer = NULL;
+    json_t *cluster = NULL, *invitations = NULL, *response = NULL;
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
 
     if (e == ERR_OK)
         e = find_member(json_object_get(cluster, "members"), name, &t.name, em);
     if (e == ERR_OK) {
         (void)!api_call(c, "GET", CODES_PATH, NULL, &invitations, NULL);
-        e = thing_call(c, &t, NULL, &answer, em);
+        e = thing_call(c, &t, NULL, &response, em);
     }
     if (e == ERR_OK && c->json)
-        e = cli_print_json(answer);
+        e = cli_print_json(response);
     else if (e == ERR_OK)
-        say_removed(c, name, answer);
-    if (e == ERR_OK && api_u64(answer, "withdrawn_codes", 0) > 0)
+        report_removal(c, name, response);
+    if (e == ERR_OK && api_u64(response, "withdrawn_codes", 0) > 0)
         report_revoked(c, invitations);
-    json_decref(answer);
+    json_decref(response);
     json_decref(invitations);
     json_decref(cluster);
     return e;
@@ -571,7 +574,7 @@ static enum err cmd_cluster_remove(struct cli *c, const struct opts *o,
 
 /* ---- after the loss of a majority ---------------------------------------*/
 
-/* Who votes, and is not connected. */
+/* Prints the voters that are not connected. */
 static void print_lost(const json_t *cluster)
 {
     const json_t *members = json_object_get(cluster, "members"), *m, *v;
@@ -593,16 +596,17 @@ static void print_lost(const json_t *cluster)
     }
 }
 
-static enum err ask_to_recover(const json_t *cluster, struct errmsg *em)
+static enum err confirm_recovery(const json_t *cluster, struct errmsg *em)
 {
     fprintf(stderr,
-            "The keys go on as this machine has them (revision %" PRIu64
-            "). Changes that only these\nmachines had are given up:\n",
+            "The cluster will continue with this node's keys (revision %" PRIu64
+            "). Changes that only\nthese nodes have will be lost:\n",
             api_u64(json_object_get(cluster, "keys"), "revision", 0));
     print_lost(cluster);
-    if (confirm("Go on?"))
+    if (confirm("Continue?"))
         return ERR_OK;
-    err_set(em, "nothing was done; --yes does it without a question");
+    err_set(em,
+            "Nothing was changed. To recover without confirmation, use --yes.");
     return ERR_CANCELLED;
 }
 
@@ -613,7 +617,7 @@ static enum err cmd_cluster_recover(struct cli *c, const struct opts *o,
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
 
     if (e == ERR_OK && !opts_has(o, "yes"))
-        e = ask_to_recover(cluster, em);
+        e = confirm_recovery(cluster, em);
     if (e == ERR_OK)
         e = api_call(c, "POST", CLUSTER_PATH "/recover", NULL, NULL, em);
     json_decref(cluster);

@@ -1,4 +1,4 @@
-/* firn logs and firn diag: what the node says of itself when something is wrong. */
+/* firn logs and firn diag: the node's log and its diagnostic report. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +17,8 @@ enum { LINES = 100, LINES_MAX = 1000, GIVE_UP_MS = 30000 };
 
 /* ---- firn logs ----------------------------------------------------------*/
 
-/* As the node writes them, but safe for a terminal. With --all each has a `node`. */
+/* Prints log lines in the node's format, escaped for a terminal. With --all,
+ * each item has a field `node`. */
 static enum err print_log(const struct cli *c, const json_t *items)
 {
     const json_t *line;
@@ -38,11 +39,12 @@ static enum err print_log(const struct cli *c, const json_t *items)
     return output_flush();
 }
 
-/* The lines after `*since`, or the last `lines` if it is 0; `*since` becomes that of the
- * next call. `wait`: seconds, or NULL. */
-static enum err ask_log(struct cli *c, const struct opts *o, unsigned lines,
-                        const char *wait, uint64_t *since, json_t **items,
-                        struct errmsg *em)
+/* Reads the lines after `*since`, or the latest `lines` lines if `*since` is
+ * 0, and advances `*since`. `wait` is the long-poll time in seconds, or
+ * NULL. */
+static enum err request_log(struct cli *c, const struct opts *o, unsigned lines,
+                            const char *wait, uint64_t *since, json_t **items,
+                            struct errmsg *em)
 {
     char limit[16], after[24];
     json_t *doc = NULL;
@@ -61,7 +63,8 @@ static enum err ask_log(struct cli *c, const struct opts *o, unsigned lines,
     if (e == ERR_OK) {
         *since = api_u64(doc, "next", *since);
         if (json_is_true(json_object_get(doc, "lost")))
-            cli_note(c, "lines are missing: the node has written too many");
+            cli_note(c, "some lines are missing, because the node logged "
+                        "faster than they were read");
         *items = json_incref(json_object_get(doc, "items"));
     }
     json_decref(doc);
@@ -72,7 +75,7 @@ static enum err read_log(struct cli *c, const struct opts *o, unsigned lines,
                          const char *wait, uint64_t *since, struct errmsg *em)
 {
     json_t *items = NULL;
-    enum err e = ask_log(c, o, lines, wait, since, &items, em);
+    enum err e = request_log(c, o, lines, wait, since, &items, em);
 
     if (e == ERR_OK)
         e = print_log(c, items);
@@ -80,7 +83,7 @@ static enum err read_log(struct cli *c, const struct opts *o, unsigned lines,
     return e;
 }
 
-/* Until Ctrl-C. The node may be away for a while. */
+/* Runs until Ctrl-C, and retries while the node is unreachable. */
 static enum err follow_log(struct cli *c, const struct opts *o, uint64_t since,
                            struct errmsg *em)
 {
@@ -104,7 +107,7 @@ static enum err follow_log(struct cli *c, const struct opts *o, uint64_t since,
 
 /* ---- firn logs --all ------------------------------------------------------*/
 
-/* Add the new lines of one machine. One that does not answer is told once. */
+/* Adds the new lines of one node. An unreachable node is reported only once. */
 static void add_log(struct cli *c, const struct opts *o, json_t *node,
                     unsigned lines, json_t *all)
 {
@@ -117,7 +120,7 @@ static void add_log(struct cli *c, const struct opts *o, json_t *node,
     if (!json_is_true(json_object_get(node, "self")))
         e = http_choose_node(c->http, api_str(node, "id"));
     if (e == ERR_OK)
-        e = ask_log(c, o, lines, NULL, &since, &items, &em);
+        e = request_log(c, o, lines, NULL, &since, &items, &em);
     (void)!http_choose_node(c->http, NULL);
     if (e != ERR_OK && json_object_get(node, "told") == NULL)
         cli_note(c, "%s: %s", api_str(node, "name"),
@@ -142,7 +145,7 @@ static int compare_lines(const void *a, const void *b)
     return strcmp(api_str(*x, "time"), api_str(*y, "time"));
 }
 
-/* Times in UTC of one length, so text is enough. */
+/* The times are in UTC and have a fixed length, so they sort as strings. */
 static json_t *sort_lines(const json_t *all)
 {
     size_t len = json_array_size(all);
@@ -158,7 +161,7 @@ static json_t *sort_lines(const json_t *all)
     return sorted;
 }
 
-/* All machines of the cluster, their lines in the order of time. */
+/* Prints the lines of all members in chronological order. */
 static enum err read_all(struct cli *c, const struct opts *o, unsigned lines,
                          struct errmsg *em)
 {

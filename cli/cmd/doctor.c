@@ -290,9 +290,7 @@ static void check_health(struct doctor *d)
             continue;
         failing++;
         doctor_say(d, line[1] == '-' ? DOCTOR_FAIL : DOCTOR_WARN, "health",
-                   "See the log of the node; GET /readyz?verbose lists the "
-                   "components.",
-                   "%s", line + 3);
+                   "`firn logs` shows the details.", "%s", line + 3);
     }
     free(text);
     if (failing == 0)
@@ -338,17 +336,16 @@ static void check_certificate(struct doctor *d)
     uint64_t expires_ms, now = clock_wall_ms();
 
     if (*problem != '\0')
-        doctor_say(
-            d, DOCTOR_FAIL, "tls",
-            "Put a certificate and its key into the files; they are read "
-            "again by themselves.",
-            "http.tls_cert has changed and cannot be used: %s", problem);
+        doctor_say(d, DOCTOR_FAIL, "tls",
+                   "Put a valid certificate and its key into the files; the "
+                   "node reloads them automatically.",
+                   "http.tls_cert has changed and cannot be used: %s", problem);
     if (!when_parse(expires, &expires_ms))
         return;
     if (expires_ms <= now)
         doctor_say(d, DOCTOR_FAIL, "tls",
                    "Renew the files of http.tls_cert and http.tls_key.",
-                   "the certificate has expired at %s", expires);
+                   "the certificate expired at %s", expires);
     else if (expires_ms - now < EXPIRY_DAYS * UINT64_C(86400000))
         doctor_say(d, DOCTOR_WARN, "tls",
                    "Renew the files of http.tls_cert and http.tls_key.",
@@ -434,7 +431,7 @@ static void check_clock(struct doctor *d)
 static void check_disk(struct doctor *d)
 {
     static const char hint[] =
-        "Remove blobs with `firn rm`, or move data_dir to a larger disk.";
+        "Remove files with `firn rm`, or move data_dir to a larger disk.";
     const double mib = 1024.0 * 1024;
     enum doctor_verdict verdict = DOCTOR_OK;
     double left, size;
@@ -484,7 +481,7 @@ static void check_data(struct doctor *d)
         return;
     if (damaged > 0)
         doctor_say(d, DOCTOR_WARN, "data",
-                   "The disk may be failing: look at the kernel's log, then "
+                   "The disk may be failing: check the kernel log, then run "
                    "`firn ls -q | xargs firn verify`.",
                    "%.0f pieces of blobs on the disk did not match their hash",
                    damaged);
@@ -522,9 +519,9 @@ static void check_tasks(struct doctor *d)
             continue;
         failing++;
         doctor_say(d, DOCTOR_WARN, "tasks",
-                   "It is retried automatically; GET /api/v1/diag/errors lists "
-                   "the last errors.",
-                   "%s failed lately (%" PRIu64 " of %" PRIu64 " times): %s",
+                   "The node retries the task automatically; `firn diag` lists "
+                   "the latest errors.",
+                   "%s failed recently (%" PRIu64 " of %" PRIu64 " times): %s",
                    api_str(task, "name"), api_u64(task, "errors", 0),
                    api_u64(task, "runs", 0), api_str(task, "last_error"));
     }
@@ -592,7 +589,8 @@ static void doctor_p2p(struct doctor *d)
         doctor_say(d, DOCTOR_OK, "p2p", NULL,
                    "disabled by p2p.enabled; the node only serves HTTP");
     else if (strcmp(state, "stopped") == 0)
-        doctor_say(d, DOCTOR_WARN, "p2p", "POST /api/v1/p2p/start starts it.",
+        doctor_say(d, DOCTOR_WARN, "p2p",
+                   "Start it in the dashboard, or restart the node.",
                    "stopped by request; other nodes cannot reach this one");
     else
         doctor_say(d, DOCTOR_FAIL, "p2p",
@@ -622,16 +620,16 @@ static void doctor_cluster(struct doctor *d)
     const char *state = api_str(cluster, "state");
 
     if (strcmp(state, "none") == 0)
-        doctor_say(
-            d, DOCTOR_WARN, "cluster",
-            "`firn cluster new` makes one, and prints the command for the "
-            "other machines.",
-            "there is none: any node on the local network may write the "
-            "shared documents");
+        doctor_say(d, DOCTOR_WARN, "cluster",
+                   "`firn cluster new` creates one, and prints the command for "
+                   "the other nodes.",
+                   "this node is not in a cluster: any node on the local "
+                   "network may write the "
+                   "shared documents");
     else if (strcmp(state, "removed") == 0)
         doctor_say(d, DOCTOR_FAIL, "cluster",
-                   "On a member, `firn cluster invite` prints the command that "
-                   "brings this node back.",
+                   "On a member, `firn cluster invite` prints the command with "
+                   "which this node can rejoin.",
                    "this node was removed from the cluster %s",
                    api_str(cluster, "name"));
     else if (strcmp(state, "secret") == 0 && is_open_to_anyone(d))
@@ -737,15 +735,16 @@ static void say_observed(struct doctor *d, const json_t *own,
     else if (foreign > 0 &&
              strcmp(api_str(json_object_get(d->node, "cluster"), "state"),
                     "member") == 0)
-        doctor_say(d, DOCTOR_OK, "nat", NULL,
-                   "behind a router (NAT), at %s; nodes of the cluster connect "
-                   "directly once a node that both reach has introduced them",
-                   text);
+        doctor_say(
+            d, DOCTOR_OK, "nat", NULL,
+            "behind a router (NAT), at %s; nodes of the cluster connect "
+            "directly after a node that both can reach has introduced them",
+            text);
     else if (foreign > 0)
         doctor_say(d, DOCTOR_WARN, "nat", forward_port,
                    "behind a router (NAT): peers see this node at %s, which is "
-                   "none of its own addresses. Nodes outside cannot connect to "
-                   "it, but it can to them",
+                   "not one of its own addresses. It can connect to nodes "
+                   "outside, but they cannot connect to it",
                    text);
     else if (json_array_size(observed) > 0)
         doctor_say(d, DOCTOR_OK, "nat", NULL,
@@ -844,9 +843,9 @@ static const char *without_address(const char *text)
     return addr_parse(head, &a, NULL) == ERR_OK ? end + 2 : text;
 }
 
-static const char new_identity[] =
-    "One is a copy of the other. Stop one, run `firnd --new-identity` with its "
-    "settings, and start it again.";
+static const char new_identity[] = "One node is a clone of the other. Stop "
+                                   "one, run `firnd --new-identity` with its "
+                                   "settings, and start it again.";
 
 static void say_clones(struct doctor *d, const struct peer_view *p,
                        const json_t *v)
@@ -919,15 +918,16 @@ static void say_census(struct doctor *d, const struct census *n)
                    n->known);
     if (n->relayed > 0)
         doctor_say(d, DOCTOR_WARN, "peers",
-                   "`firn ping PEER` prints the way. It is as fast as the "
-                   "slowest node on it.",
-                   "%zu of them only through other nodes", n->relayed);
+                   "`firn ping PEER` prints the path. A relayed path is only "
+                   "as fast as its slowest node.",
+                   "the path to %zu of them leads through other nodes",
+                   n->relayed);
     if (n->failed > 0)
         doctor_say(d, DOCTOR_WARN, "peers",
                    "`firn peers --state failed` lists them, `firn disconnect "
                    "PEER` forgets one.",
-                   "%zu cannot be reached; most often (%lld): %s", n->failed,
-                   (long long)times, why);
+                   "%zu cannot be reached; the most frequent error (%lld): %s",
+                   n->failed, (long long)times, why);
 }
 
 static void say_own_clone(struct doctor *d)
@@ -1190,7 +1190,8 @@ static void say_unreadable(struct doctor *d, int why)
                    d->data_dir);
     else if (why == ENOENT)
         doctor_say(d, DOCTOR_OK, "data_dir", NULL,
-                   "%s is not there yet; the node creates it", d->data_dir);
+                   "%s does not exist yet; the node will create it",
+                   d->data_dir);
     else
         doctor_say(d, DOCTOR_WARN, "data_dir",
                    "It may belong to another user: run the command as that "
@@ -1426,7 +1427,7 @@ static enum err cmd_doctor(struct cli *c, const struct opts *o,
     }
     if (d.is_here)
         run(&d, of_machine, sizeof of_machine / sizeof *of_machine);
-    cli_note(c, "%zu ok, %zu to look at, %zu failed", d.counts[DOCTOR_OK],
+    cli_note(c, "%zu ok, %zu with warnings, %zu failed", d.counts[DOCTOR_OK],
              d.counts[DOCTOR_WARN], d.counts[DOCTOR_FAIL]);
     e = d.failed;
     /* The problems are already printed; this sets the exit code. */

@@ -21,11 +21,11 @@
 struct kv_call {
     const char *method; /* PUT, DELETE, or POST: renew */
     const char *key;
-    const char *value;    /* of PUT: text, or NULL for none */
-    size_t value_len;     /* 0: as long as the text */
+    const char *value;    /* for PUT: the value, or NULL for none */
+    size_t value_len;     /* 0: strlen(value) */
     const char *ttl;      /* seconds, or NULL */
-    uint64_t revision;    /* only if the key has this one; 0: any */
-    bool is_new;          /* only if there is no such key */
+    uint64_t revision;    /* required revision of the key; 0: any */
+    bool is_new;          /* the key must not exist yet */
     uint64_t deadline_ms; /* on clock_mono_ms(); 0: none */
 };
 
@@ -59,8 +59,8 @@ static enum err take_revision(const struct http_reply *r, uint64_t *revision,
     return e;
 }
 
-/* `*revision` is that of the key now; it may be NULL.
- *   ERR_CONFLICT  `revision` or `is_new` does not hold
+/* Sets `*revision`, if `revision` is not NULL, to the key's new revision.
+ *   ERR_CONFLICT  the condition `revision` or `is_new` is not met
  * or as http_send() and api_problem() */
 static enum err kv_change(struct cli *c, const struct kv_call *call,
                           uint64_t *revision, struct errmsg *em)
@@ -100,7 +100,7 @@ static enum err kv_change(struct cli *c, const struct kv_call *call,
     return e;
 }
 
-/* One page of keys that begin with `prefix`. */
+/* Reads one page of the keys that begin with `prefix`. */
 static enum err read_page(struct cli *c, const char *prefix, const char *cursor,
                           const char *limit, const char *consistency,
                           json_t **out, struct errmsg *em)
@@ -118,14 +118,14 @@ static enum err read_page(struct cli *c, const char *prefix, const char *cursor,
     return e;
 }
 
-/* The revision, and value as text, of a key. ERR_NOT_FOUND */
+/* Reads a key's revision and value. ERR_NOT_FOUND: the key does not exist. */
 static enum err kv_read(struct cli *c, const char *key, json_t **out,
                         struct errmsg *em)
 {
     json_t *page = NULL, *item;
     enum err e = read_page(c, key, NULL, "1", NULL, &page, em);
 
-    /* A key comes before all longer ones that begin with it. */
+    /* A key sorts before all longer keys that begin with it. */
     item = json_array_get(json_object_get(page, "items"), 0);
     if (e == ERR_OK && strcmp(api_str(item, "key"), key) != 0)
         e = ERR_NOT_FOUND;
@@ -135,8 +135,8 @@ static enum err kv_read(struct cli *c, const char *key, json_t **out,
     return e;
 }
 
-/* Wait for changes of keys that begin with `prefix`, after *since; *since becomes the
- * revision to continue after. `seconds`: at most. */
+/* Waits at most `seconds` for changes after revision *since to keys that
+ * begin with `prefix`, and advances *since. */
 static enum err kv_wait(struct cli *c, const char *prefix, unsigned seconds,
                         uint64_t *since, json_t **out, struct errmsg *em)
 {
@@ -164,7 +164,8 @@ static enum err on_value(void *arg, const void *bytes, size_t len)
     return fwrite(bytes, 1, len, stdout) == len ? ERR_OK : ERR_IO;
 }
 
-/* The bytes as they are, unless a terminal would be steered by them. */
+/* Prints the value unchanged, except that control characters are escaped on
+ * a terminal. */
 static enum err cmd_kv_get(struct cli *c, const struct opts *o,
                            struct errmsg *em)
 {
@@ -199,7 +200,7 @@ static enum err cmd_kv_get(struct cli *c, const struct opts *o,
                       opts_arg(o, 0));
 }
 
-/* A value of standard input. */
+/* Reads a value from standard input. */
 static enum err read_value(char **out, size_t *len, struct errmsg *em)
 {
     char *value = malloc(VALUE_MAX + 1);
@@ -209,9 +210,10 @@ static enum err read_value(char **out, size_t *len, struct errmsg *em)
     *len = fread(value, 1, VALUE_MAX + 1, stdin);
     if (ferror(stdin) || *len > VALUE_MAX) {
         free(value);
-        err_set(em, ferror(stdin) ? "standard input cannot be read"
-                                  : "a value has at most 64 KiB; add it as a "
-                                    "file, and set its hash");
+        err_set(em, ferror(stdin)
+                        ? "standard input cannot be read"
+                        : "a value has at most 64 KiB; add larger content as a "
+                          "file, and store its hash in the key");
         return ferror(stdin) ? ERR_IO : ERR_INVALID;
     }
     *out = value;
@@ -339,7 +341,8 @@ static enum err cmd_kv_watch(struct cli *c, const struct opts *o,
 
         e = kv_wait(c, opts_arg(o, 0), WAIT_S, &since, &doc, em);
         if (e == ERR_OK && json_is_true(json_object_get(doc, "lost")))
-            cli_note(c, "changes are missing; firn kv ls has all keys");
+            cli_note(c,
+                     "some changes were missed; `firn kv ls` lists all keys");
         if (e == ERR_OK)
             e = print_items(c, json_object_get(doc, "items"));
         json_decref(doc);
@@ -349,16 +352,17 @@ static enum err cmd_kv_watch(struct cli *c, const struct opts *o,
 
 /* ---- lock ---- */
 
-/* firn kv lock: a command that runs on one machine at a time.
+/* firn kv lock: runs a command on one node at a time.
  *
- * The lock is a key with a time to live. While the command runs, it is renewed. The
- * leader counts the time from when the renewal is written, this program from when it was
- * sent, which is earlier: so the command has ended before anybody else gets the lock. A
- * machine that was suspended counts that time too.
+ * The lock is a key with a time to live, which is renewed while the command
+ * runs. The leader measures the lease from the time it writes a renewal.
+ * This program measures it from the earlier time at which it sent the
+ * renewal, so the command ends before another node can take the lock. Time
+ * during which the machine is suspended counts too.
  *
- * A supervisor process (util/supervisor.h) enforces these times, also when this program is
- * killed. Programs that must be sure compare FIRN_LOCK_REVISION, which rises with each
- * holder. */
+ * A supervisor process (util/supervisor.h) enforces these times, also when
+ * this program is killed. For fencing, programs can compare
+ * FIRN_LOCK_REVISION, which increases with each holder. */
 
 #define TTL_S 15
 #define CALL_MS 2000
@@ -387,8 +391,8 @@ static void say_who(const struct cli *c, const struct kv_lock *l)
 
 static void give_back(struct kv_lock *l);
 
-/* ERR_CONFLICT: somebody has it, or may have it by now, because the answer was on its way
- * for so long. */
+/* ERR_CONFLICT: another process holds the lock, or the response took so long
+ * that the lease may have expired. */
 static enum err try_lock(struct kv_lock *l, const char *holder,
                          struct errmsg *em)
 {
@@ -418,7 +422,7 @@ static enum err wait_for_change(struct kv_lock *l, uint64_t *since,
     enum err e;
 
     if (now >= until_ms) {
-        err_set(em, "the lock is not free");
+        err_set(em, "another process holds the lock");
         return ERR_TIMEOUT;
     }
     e = kv_wait(l->c, l->key, left < 10 ? (unsigned)left : 10, since, &doc, em);
@@ -476,7 +480,7 @@ static enum err start_command(struct kv_lock *l, const struct opts *o,
     return e;
 }
 
-/* False: the lock is lost, or may be. */
+/* Returns false if the lock is lost or may be lost. */
 static bool renew_lock(struct kv_lock *l, uint64_t end_ms)
 {
     uint64_t sent = supervisor_now_ms(),
@@ -490,7 +494,7 @@ static bool renew_lock(struct kv_lock *l, uint64_t end_ms)
 
     if (e == ERR_OK)
         l->sure_ms = sent;
-    /* Another one has it, or nobody: it cannot come back. */
+    /* The lock has expired or has another holder, so a retry cannot succeed. */
     return e != ERR_CONFLICT && e != ERR_NOT_FOUND;
 }
 
@@ -536,7 +540,8 @@ static void give_back(struct kv_lock *l)
     interrupt_clear();
     call.deadline_ms = clock_mono_ms() + CALL_MS;
     if (kv_change(l->c, &call, NULL, &ignored) != ERR_OK)
-        cli_note(l->c, "the lock is free after %" PRIu64 " s",
+        cli_note(l->c,
+                 "the lock could not be released; it expires in %" PRIu64 " s",
                  l->ttl_ms / 1000);
 }
 
@@ -565,7 +570,7 @@ static enum err cmd_kv_lock(struct cli *c, const struct opts *o,
     l.ttl_ms = ttl_s * 1000;
     if ((size_t)snprintf(l.key, sizeof l.key, "locks/%s", opts_arg(o, 0)) >=
         sizeof l.key) {
-        err_set(em, "the name is too long");
+        err_set(em, "the name of the lock is too long");
         return ERR_INVALID;
     }
     e = get_lock(&l, supervisor_now_ms() + timeout_s * 1000, em);

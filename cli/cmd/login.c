@@ -1,11 +1,11 @@
-/* Login: passwords, and what this program stores so that it need not ask again.
+/* firn passwd, login, logout and user, and the stored logins.
  *
- * Which login a request gets, the first that there is:
+ * A request uses the first of these logins that exists:
  *
- *     FIRN_TOKEN                 by hand, for scripts
- *     FIRN_TOKEN_FILE            the same in a file
- *     ~/.config/firn/logins      of `firn login`: a line with URL and token for each
- *     DATA_DIR/owner             of a node on this machine, for root and its own user */
+ *     FIRN_TOKEN                 a token, for scripts
+ *     FIRN_TOKEN_FILE            a file that contains a token
+ *     ~/.config/firn/logins      from `firn login`; lines of "URL TOKEN"
+ *     DATA_DIR/owner             for root and the user of a local node */
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,7 +37,7 @@ static bool logins_path(char out[static PATH_MAX])
            snprintf(out, PATH_MAX, "%s/.config/firn/logins", home) < PATH_MAX;
 }
 
-/* The token in a line "URL TOKEN"; NULL: it is for another URL. */
+/* Returns the token of a line "URL TOKEN", or NULL if the URL is not `base`. */
 static char *token_of_line(char *line, const char *base)
 {
     size_t len = strlen(base);
@@ -67,12 +67,12 @@ static void make_folders(char *path)
 {
     for (char *p = path + 1; (p = strchr(p, '/')) != NULL; p++) {
         *p = '\0';
-        (void)mkdir(path, 0700); /* else the file cannot be written */
+        (void)mkdir(path, 0700); /* a failure shows when the file is written */
         *p = '/';
     }
 }
 
-/* Replaces the one of this URL. `token` NULL: only forget that. */
+/* Replaces the stored login for `base`. A NULL `token` removes the login. */
 static enum err store_login(const char *base, const char *token,
                             struct errmsg *em)
 {
@@ -103,10 +103,11 @@ static enum err store_login(const char *base, const char *token,
     return e == ERR_OK ? e : cli_result(e, em, "write %s", path);
 }
 
-/* ---- the owner of a node here -------------------------------------------*/
+/* ---- the owner of a local node ------------------------------------------*/
 
-/* Is this where the URL leads? A wildcard covers only its own address family: the same
- * port of the other family may belong to another user. */
+/* Does the listen address in `line` cover `here`? A wildcard covers only its
+ * own address family: the same port of the other family may belong to
+ * another user. */
 static bool is_address(const char *line, const struct addr *here)
 {
     struct addr a;
@@ -118,7 +119,8 @@ static bool is_address(const char *line, const struct addr *here)
             addr_port(&a) == addr_port(here));
 }
 
-/* The token goes only to addresses that the node itself has written into the file. */
+/* The token is sent only to addresses that the node itself wrote into the
+ * file. */
 static bool read_owner(const char *dir, const struct addr *here,
                        char out[static LINE_SIZE])
 {
@@ -185,7 +187,7 @@ enum err login_find(const char *base, const struct addr *here,
 
 /* ---- passwords ----------------------------------------------------------*/
 
-/* A line of standard input, without echo on a terminal. */
+/* Reads a line of standard input, without echo on a terminal. */
 static enum err read_secret(const char *prompt, char out[static TEXT_SIZE],
                             struct errmsg *em)
 {
@@ -208,9 +210,11 @@ static enum err read_secret(const char *prompt, char out[static TEXT_SIZE],
     if (interrupt_seen())
         return ERR_CANCELLED;
     if (got == NULL || *out == '\n' || strchr(out, '\n') == NULL) {
-        err_set(em, got == NULL || *out == '\n'
-                        ? "no password was given"
-                        : "the password is too long, or its line has no end");
+        err_set(
+            em,
+            got == NULL || *out == '\n'
+                ? "no password was given"
+                : "the password is too long, or does not end with a newline");
         return ERR_INVALID;
     }
     out[strcspn(out, "\r\n")] = '\0';
@@ -227,7 +231,7 @@ static enum err read_new_password(const char *user, char out[static TEXT_SIZE],
     e = read_secret(prompt, out, em);
     if (e != ERR_OK || !isatty(STDIN_FILENO))
         return e;
-    e = read_secret("The same again: ", again, em);
+    e = read_secret("Repeat the password: ", again, em);
     if (e == ERR_OK && strcmp(out, again) != 0) {
         err_set(em, "the passwords differ; nothing was changed");
         e = ERR_INVALID;
@@ -289,15 +293,16 @@ static enum err cmd_passwd(struct cli *c, const struct opts *o,
     e = thing_call(c, &t, body, NULL, em);
     json_decref(body);
     if (e == ERR_OK)
-        cli_note(c, "Requests to this node need a login from now on: in a "
-                    "browser, or by\n`firn login URL`. Tokens stay valid; "
+        cli_note(c, "This node now requires a login. Log in with a browser or "
+                    "with\n`firn login URL`. Tokens stay valid; "
                     "`firn token ls` lists them.");
     return e;
 }
 
 /* ---- login --------------------------------------------------------------*/
 
-/* Does the node show the certificate that people here know? */
+/* Compares the node's fingerprint with --fingerprint, or asks the user to
+ * confirm it. */
 static enum err confirm_pin(struct cli *c, const struct opts *o,
                             const char *pin, struct errmsg *em)
 {
@@ -307,29 +312,31 @@ static enum err confirm_pin(struct cli *c, const struct opts *o,
     if (expected != NULL && strcmp(expected, pin) == 0)
         return ERR_OK;
     if (expected != NULL) {
-        err_set(em, "another node is at %s: its fingerprint is %s",
+        err_set(em, "another node is at %s; its fingerprint is %s",
                 http_base(c->http), pin);
         return ERR_AUTH;
     }
-    fprintf(stderr,
-            "No authority vouches for %s. The fingerprint of its certificate:"
-            "\n\n  %s\n\n",
-            http_base(c->http), pin);
+    fprintf(
+        stderr,
+        "No trusted authority signed the certificate of %s. Its fingerprint is:"
+        "\n\n  %s\n\n",
+        http_base(c->http), pin);
     if (isatty(STDIN_FILENO)) {
-        fputs("Is it the one in the log of the node? [y/N] ", stderr);
+        fputs("Does it match the fingerprint in the node's log? [y/N] ",
+              stderr);
         if (fgets(answer, sizeof answer, stdin) != NULL &&
             (*answer == 'y' || *answer == 'Y'))
             return ERR_OK;
-        err_set(em, "nothing was sent");
+        err_set(em, "The login was cancelled, and no password was sent.");
         return ERR_CANCELLED;
     }
-    err_set(em, "compare it with the log of the node, then give it with "
-                "--fingerprint");
+    err_set(em, "Compare the fingerprint with the node's log, then pass it "
+                "with --fingerprint.");
     return ERR_AUTH;
 }
 
-/* Any certificate is taken to ask for the fingerprint, and only then: afterwards libcurl
- * itself compares the certificate with it. */
+/* Only the request for the fingerprint accepts any certificate. For all
+ * later requests, libcurl checks the certificate against that fingerprint. */
 static enum err pin_node(struct cli *c, const struct opts *o,
                          char pin[static 64], struct errmsg *em)
 {
@@ -344,10 +351,11 @@ static enum err pin_node(struct cli *c, const struct opts *o,
     snprintf(pin, 64, "%s", api_str(session, "fingerprint"));
     json_decref(session);
     if (*pin == '\0' || login_pin(pin, login->pin) != ERR_OK) {
-        err_set(em,
-                "no authority vouches for the certificate of %s, and it is "
-                "not the node's own; name the authority in SSL_CERT_FILE",
-                http_base(c->http));
+        err_set(
+            em,
+            "the certificate of %s is neither signed by a trusted authority "
+            "nor the node's own; name the authority in SSL_CERT_FILE",
+            http_base(c->http));
         return ERR_AUTH;
     }
     e = confirm_pin(c, o, pin, em);
@@ -364,7 +372,7 @@ static enum err send_password(struct cli *c, const struct opts *o, json_t **out,
 
     if (user == NULL)
         user = "admin";
-    snprintf(prompt, sizeof prompt, "Password of %.40s: ", user);
+    snprintf(prompt, sizeof prompt, "Password for %.40s: ", user);
     e = read_secret(prompt, password, em);
     if (e != ERR_OK)
         return e;
@@ -389,7 +397,9 @@ static enum err log_in(struct cli *c, const struct opts *o, struct errmsg *em)
 
     *http_login(c->http) = (struct http_login){0};
     if (strncmp(base, "https:", 6) != 0 && !http_is_here(c->http, &here)) {
-        err_set(em, "the password would be sent for all to read: use https://");
+        err_set(
+            em,
+            "the password would be sent unencrypted; use https:// in the URL");
         return ERR_INVALID;
     }
     e = api_call(c, "GET", SESSION_PATH, NULL, NULL, em);
@@ -417,7 +427,7 @@ static enum err log_out(struct cli *c, const struct opts *o, struct errmsg *em)
     enum err e, sent = ERR_OK;
 
     if (!find_stored(base, token)) {
-        err_set(em, "there is no login for %s", base);
+        err_set(em, "no login is stored for %s", base);
         return ERR_NOT_FOUND;
     }
     e = login_read(token, true, http_login(c->http), em);
@@ -426,12 +436,13 @@ static enum err log_out(struct cli *c, const struct opts *o, struct errmsg *em)
         sent = api_call(c, "DELETE", SESSION_PATH, NULL, NULL, em);
     e = store_login(base, NULL, em);
     if (e == ERR_OK && sent != ERR_OK)
-        return cli_result(sent, em,
-                          "the login is forgotten here, but still valid");
+        return cli_result(
+            sent, em,
+            "the stored login was removed, but it is still valid on the node");
     return e;
 }
 
-/* The URL may stand as an argument. */
+/* Calls `run` for the URL in the first argument, if there is one. */
 static enum err with_url(struct cli *c, const struct opts *o,
                          enum err (*run)(struct cli *c, const struct opts *o,
                                          struct errmsg *em),

@@ -30,7 +30,7 @@ static void print_addresses(const char *name, const json_t *list)
     }
 }
 
-/* Only what is not as it should be. */
+/* Prints only problems. */
 static void print_p2p(const json_t *p2p)
 {
     const char *state = api_str(p2p, "state");
@@ -125,9 +125,9 @@ static enum err cmd_nodes(struct cli *c, const struct opts *o,
 
 /* ---- firn version ---- */
 
-/* The version of the node; NULL when none answers, which is no failure:
- * this program has a version all the same. */
-static json_t *ask_node(struct cli *c)
+/* Returns the node's version, or NULL if no node responds. That is not an
+ * error, because the client's version can still be printed. */
+static json_t *read_node_version(struct cli *c)
 {
     json_t *v = NULL;
 
@@ -139,7 +139,7 @@ static json_t *ask_node(struct cli *c)
 static enum err cmd_version(struct cli *c, const struct opts *o,
                             struct errmsg *em)
 {
-    json_t *node = ask_node(c), *both;
+    json_t *node = read_node_version(c), *both;
     const char *version = api_str(node, "version");
     enum err e = ERR_OK;
 

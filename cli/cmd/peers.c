@@ -1,5 +1,5 @@
-/* firn peers, peer, ping, connect, disconnect, ban and unban; and how a peer is
- * read from JSON and found by what a user typed. */
+/* firn peers, peer, ping, connect, disconnect, ban and unban; also parses a
+ * peer from JSON, and finds a peer by name or id. */
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -25,7 +25,7 @@ static double number(const json_t *v, const char *key)
     return json_is_number(n) ? json_number_value(n) : -1;
 }
 
-/* Where it is now, else the first of the addresses known. */
+/* Returns the peer's current address, or else its first known address. */
 static const char *address_of(const json_t *v)
 {
     const json_t *list = json_object_get(v, "addresses");
@@ -127,9 +127,9 @@ void peer_rtt_text(double ms, char *out, size_t cap)
 
 struct peer_search {
     const char *text;
-    size_t by_name, by_id;                               /* how many */
-    char name_id[PEER_ID_SIZE], digits_id[PEER_ID_SIZE]; /* the first of each */
-    char others[160]; /* the ids of those called so */
+    size_t by_name, by_id;                               /* match counts */
+    char name_id[PEER_ID_SIZE], digits_id[PEER_ID_SIZE]; /* first matches */
+    char others[160]; /* ids of the peers with that name */
 };
 
 static void lower(const char *text, char *out, size_t cap)
@@ -181,8 +181,10 @@ static enum err choose_match(const struct peer_search *s,
         return ERR_INVALID;
     }
     if (s->by_id > 1) {
-        err_set(em, "the ids of %zu peers begin with it; give more digits",
-                s->by_id);
+        err_set(
+            em,
+            "the ids of %zu peers begin with these digits; give more digits",
+            s->by_id);
         return ERR_INVALID;
     }
     err_set(em, "no peer has that name or id; `firn peers` lists them");
@@ -196,7 +198,8 @@ enum err peer_resolve(struct cli *c, const char *text,
     size_t len = strlen(text);
     enum err e;
 
-    /* Fewer digits may be a name as well: machines are called so. */
+    /* Only a complete id skips the search, because a shorter hex string may
+     * be a name. */
     if (text_is_hash(text)) {
         lower(text, out, PEER_ID_SIZE);
         return ERR_OK;
@@ -287,7 +290,7 @@ static void put_row(struct table *t, const struct peer_view *p)
     table_cell(t, p->last_error);
 }
 
-/* A number that is not known is an empty field. */
+/* An unknown number becomes an empty field. */
 static void put_number(struct table *t, double v)
 {
     if (v < 0)
@@ -343,7 +346,7 @@ static void print_sum(const struct peer_listing *l, bool is_filtered)
         cli_note(l->c, "no matching peers");
     else
         cli_note(l->c, "no peers yet; `firn connect ID@IP:PORT` adds one, "
-                       "`firn doctor` finds out why none was discovered");
+                       "and `firn doctor` checks discovery");
 }
 
 static enum err cmd_peers(struct cli *c, const struct opts *o,
@@ -418,7 +421,7 @@ static void put_quality(const struct peer_view *p)
     }
 }
 
-/* Whether it has the documents that a cluster shares. */
+/* Prints whether the peer is a member, and so has the shared documents. */
 static void put_cluster(const json_t *v)
 {
     put("cluster", json_is_true(json_object_get(v, "member"))
@@ -426,7 +429,7 @@ static void put_cluster(const json_t *v)
                        : "not a member (see cluster.secret)");
 }
 
-/* Over 1, 10 and 60 seconds. */
+/* Prints the rates over 1, 10 and 60 seconds. */
 static void put_rates(const char *name, const json_t *windows)
 {
     char one[HUMAN_SIZE], ten[HUMAN_SIZE], sixty[HUMAN_SIZE], text[128];
@@ -535,13 +538,13 @@ static enum err read_number(const struct opts *o, const char *name,
     enum err e = opts_number(o, name, out, em);
 
     if (e == ERR_OK && *out > max) {
-        err_set(em, "--%s: at most %u", name, max);
+        err_set(em, "--%s must be at most %u", name, max);
         e = ERR_INVALID;
     }
     return e;
 }
 
-/* One ping follows the other, so many of them take their time. */
+/* Pings are sent one after another, so a large count takes long. */
 static enum err ping_json(const struct opts *o, json_t **out, struct errmsg *em)
 {
     unsigned count = COUNT, size = SIZE, timeout_s = 0;
@@ -567,8 +570,9 @@ static double rtt_of(const json_t *v, const char *key)
     return json_is_number(n) ? json_number_value(n) : 0;
 }
 
-/* "through berlin-2 (0.4 ms), attic (11.0 ms)", or the address. */
-static void print_way(struct cli *c, const char *who)
+/* Prints the path: "through berlin-2 (0.4 ms), attic (11.0 ms)", or the
+ * address. */
+static void print_path(struct cli *c, const char *who)
 {
     json_t *v = NULL, *hop;
     const json_t *path, *hops;
@@ -606,7 +610,7 @@ static void print_statistics(struct cli *c, const char *who, const json_t *v)
     term_put(stdout, who);
     fputs("  ", stdout);
     term_line(stdout, api_str(v, "peer"));
-    print_way(c, who);
+    print_path(c, who);
     if (is_quic)
         puts("a stock iroh endpoint does not answer pings; these are the "
              "measurements of QUIC");
@@ -622,14 +626,14 @@ static void print_statistics(struct cli *c, const char *who, const json_t *v)
                rtt_of(v, "mean"), rtt_of(v, "max"));
 }
 
-/* As ping(8): what came back decides. */
+/* As in ping(8), the command fails only if no reply was received. */
 static enum err check_received(const json_t *v, struct errmsg *em)
 {
     const char *why = api_str(v, "error");
 
     if (api_u64(v, "received", 0) > 0 || strcmp(api_str(v, "by"), "quic") == 0)
         return ERR_OK;
-    err_set(em, "%s", *why != '\0' ? why : "no answer");
+    err_set(em, "%s", *why != '\0' ? why : "the peer did not respond");
     return ERR_TIMEOUT;
 }
 
@@ -705,7 +709,8 @@ static json_t *connect_json(const char *key, const char *whom,
     return NULL;
 }
 
-/* Is it said where it is, or does the node have to know? */
+/* Decides whether `whom` includes an address, or names a peer that the node
+ * already knows. */
 static enum err choose_address(struct cli *c, const char *whom,
                                const char **key, const char **value,
                                char id[static PEER_ID_SIZE], struct errmsg *em)
@@ -767,7 +772,7 @@ static enum err connect_one(struct cli *c, const struct opts *o,
         return e;
     rq = connect_json(key, value, timeout_s);
     if (rq == NULL) {
-        err_set(em, "neither ID@IP:PORT nor a ticket");
+        err_set(em, "the argument is neither ID@IP:PORT nor a ticket");
         return ERR_INVALID;
     }
     e = api_call_slow(c, "POST", "/api/v1/peers", rq, &v, em);

@@ -1,4 +1,4 @@
-/* A peer as the node describes it, and the ways a person names one.
+/* A peer as the node describes it, and the lookup of a peer by name or id.
  *
  * Thread: main. */
 #pragma once
@@ -54,11 +54,11 @@ json_t *peer_names(struct cli *c);
 /* "0.42 ms", "12.3 ms", "1.20 s"; "-" when not measured. */
 void peer_rtt_text(double ms, char *out, size_t cap);
 
-/* The id for what a person typed: an id (64 hexadecimal digits or 52 letters
- * of base32), which nobody needs to know; else a
- * name, or the first digits of an id, of those that the node lists.
- *   ERR_NOT_FOUND  no peer is called so
- *   ERR_INVALID    several are; `em` says which
+/* Resolves `text` to a peer id. A complete id (64 hexadecimal digits or 52
+ * base32 letters) need not be known to the node. A name or an id prefix must
+ * match a peer that the node lists.
+ *   ERR_NOT_FOUND  no peer matches
+ *   ERR_INVALID    several match; `em` says which
  * or as pages_walk() */
 ERR_RESULT enum err peer_resolve(struct cli *c, const char *text,
                                  char out[static PEER_ID_SIZE],

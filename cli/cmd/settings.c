@@ -1,5 +1,5 @@
-/* firn config: the settings of the node, and those that the machines of the cluster
- * share. */
+/* firn config: the settings of the node, and the settings that the cluster
+ * shares. */
 #include <stdio.h>
 #include <string.h>
 
@@ -29,7 +29,7 @@ static void drop_unnamed(const struct opts *o, json_t *items)
             json_array_remove(items, i);
 }
 
-static bool is_asked(const struct opts *o, const json_t *setting)
+static bool matches_filter(const struct opts *o, const json_t *setting)
 {
     return opts_args(o) > 0 || opts_has(o, "defaults") ||
            strcmp(api_str(setting, "source"), "default") != 0 ||
@@ -76,13 +76,13 @@ static enum err print_settings(struct cli *c, const struct opts *o,
     {
         if (is_shared)
             put_shared(&t, item);
-        else if (is_asked(o, item))
+        else if (matches_filter(o, item))
             put_setting(&t, item);
     }
     if (table_rows(&t) == 0 && opts_args(o) > 0)
         cli_note(c, "no %ssetting has that name", is_shared ? "shared " : "");
     else if (table_rows(&t) == 0)
-        cli_note(c, is_shared ? "the machines of the cluster share no settings"
+        cli_note(c, is_shared ? "the cluster has no shared settings"
                               : "all settings have their defaults; --defaults "
                                 "lists them");
     e = table_print(&t);
@@ -111,7 +111,8 @@ static enum err cmd_config_ls(struct cli *c, const struct opts *o,
 
 /* ---- firn config set, rm ------------------------------------------------*/
 
-/* For which machines: null is all, and without an option this one. NULL: see `em`. */
+/* Returns the nodes to change: JSON null for all nodes, and this node if no
+ * option is given. Returns NULL and sets `em` on an error. */
 static json_t *read_label(struct cli *c, const struct opts *o,
                           struct errmsg *em)
 {
@@ -119,7 +120,7 @@ static json_t *read_label(struct cli *c, const struct opts *o,
     json_t *node = NULL, *out = NULL;
 
     if (label != NULL && opts_has(o, "all"))
-        err_set(em, "--all and --label exclude each other");
+        err_set(em, "--all and --label cannot be used together");
     else if (label != NULL)
         out = json_string(label);
     else if (opts_has(o, "all"))
@@ -153,7 +154,7 @@ static enum err change_settings(struct cli *c, const struct opts *o,
 
     for (i = 0; i < opts_args(o) && e == ERR_OK; i++)
         if (!add_change(values, opts_arg(o, i), is_removed)) {
-            err_set(em, "'%.80s': %s is expected", opts_arg(o, i),
+            err_set(em, "'%.80s' must be %s", opts_arg(o, i),
                     is_removed ? "the name of a setting" : "NAME=VALUE");
             e = ERR_INVALID;
         }
@@ -168,7 +169,7 @@ static enum err change_settings(struct cli *c, const struct opts *o,
         json_decref(body);
     }
     json_array_foreach(json_object_get(answer, "at_start"), i, name) cli_note(
-        c, "%s changes when firnd starts again", json_string_value(name));
+        c, "%s takes effect when firnd restarts", json_string_value(name));
     json_decref(label);
     json_decref(values);
     json_decref(answer);

@@ -1,5 +1,5 @@
-/* firn status: how the node is, on one screen, and the other machines
- * from the document in which each writes its state. */
+/* firn status: the state of the node on one screen. The state of the other
+ * nodes comes from a shared document that every node writes to. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +17,7 @@
 
 /* ---- health ---------------------------------------------------------------*/
 
-/* The components that do not work, or only in part: [{"component", "problem",
+/* Returns the failed and degraded components: [{"component", "problem",
  * "works"}]. GET /readyz has a line for each: "[-]store failed: ...". */
 static json_t *read_problems(char *text)
 {
@@ -39,7 +39,7 @@ static json_t *read_problems(char *text)
     return list;
 }
 
-static enum err ask_health(struct cli *c, json_t **out, struct errmsg *em)
+static enum err read_health(struct cli *c, json_t **out, struct errmsg *em)
 {
     struct http_request rq = {.method = "GET",
                               .path = "/readyz?verbose",
@@ -48,7 +48,7 @@ static enum err ask_health(struct cli *c, json_t **out, struct errmsg *em)
     struct http_reply reply;
     enum err e = http_send(c->http, &rq, &reply, em);
 
-    /* 503 says that something fails; the body says what. */
+    /* With 503, the body lists the failed components. */
     if (e == ERR_OK && reply.status != 503)
         e = api_problem(&reply, em);
     if (e == ERR_OK)
@@ -68,10 +68,7 @@ static void print_health(const char *name, const json_t *problems)
     json_array_foreach(problems, i, v) works &=
         json_is_true(json_object_get(v, "works"));
     term_put(stdout, name);
-    fputs(!works    ? " does not work"
-          : len > 0 ? " works in part"
-                    : " works",
-          stdout);
+    fputs(!works ? " is failing" : len > 0 ? " is degraded" : " works", stdout);
     json_array_foreach(problems, i, v)
     {
         fputs(i == 0 ? ": " : "; ", stdout);
@@ -87,7 +84,7 @@ static void print_health(const char *name, const json_t *problems)
 enum { SHOWN_MAX = 5 };
 
 struct activity {
-    json_t *running; /* the first ones */
+    json_t *running; /* at most SHOWN_MAX */
     uint64_t running_len, waiting, paused;
 };
 
@@ -150,13 +147,13 @@ struct status {
     struct activity activity;
 };
 
-static enum err ask_status(struct cli *c, struct status *s, struct errmsg *em)
+static enum err read_status(struct cli *c, struct status *s, struct errmsg *em)
 {
     enum err e = api_call(c, "GET", "/api/v1/node", NULL, &s->node, em);
 
     s->activity.running = json_array();
     if (e == ERR_OK)
-        e = ask_health(c, &s->problems, em);
+        e = read_health(c, &s->problems, em);
     if (e == ERR_OK)
         e = api_call(c, "GET", "/api/v1/storage", NULL, &s->storage, em);
     if (e == ERR_OK)
@@ -188,7 +185,8 @@ static void print_storage(const json_t *storage)
     if (cache == 0)
         return;
     human_size(cache, text);
-    printf("           %s of it can go when room is needed\n", text);
+    printf("           %s of that is cache, evicted when space is needed\n",
+           text);
 }
 
 static enum err print_json(const struct status *s)
@@ -209,7 +207,7 @@ static enum err print_json(const struct status *s)
     return e;
 }
 
-/* One line for each reason why members keep the cluster from new features. */
+/* Prints one line for each reason why the feature level cannot rise. */
 static void print_feature_level(const json_t *level)
 {
     static const struct {
@@ -305,7 +303,7 @@ static enum err take_state(void *arg, const void *bytes, size_t len)
     return buf_add(arg, bytes, len);
 }
 
-/* "running", or for how long nothing was heard. */
+/* Adds "running", or the time since the node last reported. */
 static void put_state(struct table *t, const json_t *v)
 {
     const char *state = api_str(v, "p2p");
@@ -342,7 +340,8 @@ static void put_machine(struct machines *m, const json_t *v)
     table_cell(&m->table, api_str(v, "id"));
 }
 
-/* An entry "ID/state". Other nodes wrote the value: what is none is passed over. */
+/* Handles an entry "ID/state". Other nodes wrote the value, so an invalid
+ * one is skipped. */
 static enum err on_entry(const json_t *entry, void *arg)
 {
     struct machines *m = arg;
@@ -398,7 +397,7 @@ static enum err cmd_status(struct cli *c, const struct opts *o,
 
     if (opts_has(o, "all"))
         return print_machines(c, em);
-    e = ask_status(c, &s, em);
+    e = read_status(c, &s, em);
     if (e == ERR_OK)
         e = print_status(c, &s);
     clear_status(&s);

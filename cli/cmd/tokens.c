@@ -1,4 +1,4 @@
-/* Tokens, with which programs and people use the node from other machines. */
+/* firn token, and the parsing of the token that this program sends. */
 #include <stdio.h>
 #include <string.h>
 
@@ -42,13 +42,13 @@ enum err login_read(const char *text, bool is_private, struct http_login *out,
     if (len == 0)
         return ERR_OK;
     if (!is_private) {
-        err_set(em, "FIRN_TOKEN would be sent for all to read: use https:// in "
+        err_set(em, "FIRN_TOKEN would be sent unencrypted; use https:// in "
                     "the URL");
         return ERR_INVALID;
     }
     if (len >= sizeof out->token ||
         (text[len] == '.' && login_pin(text + len + 1, out->pin) != ERR_OK)) {
-        err_set(em, "FIRN_TOKEN is not complete; copy all of it");
+        err_set(em, "FIRN_TOKEN is not complete; copy the entire token");
         return ERR_INVALID;
     }
     memcpy(out->token, text, len);
@@ -95,9 +95,10 @@ static enum err cmd_token_new(struct cli *c, const struct opts *o,
     } else if (e == ERR_OK) {
         term_put(stdout, api_str(token, "token"));
         putchar('\n');
-        cli_note(c, "It is shown only once. On another machine:\n"
-                    "  export FIRN_URL=https://THIS-MACHINE:8420 "
-                    "FIRN_TOKEN=...");
+        cli_note(c,
+                 "The token is shown only once. To use it on another machine:\n"
+                 "  export FIRN_URL=https://THIS-MACHINE:8420 "
+                 "FIRN_TOKEN=...");
     }
     json_decref(token);
     return e;

@@ -144,7 +144,7 @@ test('firn uses the token, and recognises the node by it', { skip }, async (t) =
   assert.match((await there(['node'])).out, new RegExp(node.id));
   assert.match((await there(['ls'], '')).err, /certificate/);
   const other = token.replace(/\..*/, `.${'A'.repeat(43)}`);
-  assert.match((await there(['node'], other)).err, /another node than/);
+  assert.match((await there(['node'], other)).err, /not the one that issued the token/);
   assert.match((await firn(['node'],
     { url: `http://${HOST}:8420`, env: { FIRN_TOKEN: token } })).err, /https/);
   assert.match((await there(['token', 'ls'])).err, /admin/);

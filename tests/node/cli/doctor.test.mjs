@@ -73,14 +73,14 @@ async function examine(t, { node = {}, discovery, peers, tasks, values, ready, a
   };
 }
 
-test('what is prepared here is what the interface promises', () => {
+test('the fixtures match the OpenAPI schemas', () => {
   const contract = new Contract();
   contract.checkData('Node', healthyNode);
   contract.checkData('DiscoverySource', source('mdns'));
   contract.checkData('DiagTask', task());
 });
 
-test('a node that is well', async (t) => {
+test('a healthy node passes all checks', async (t) => {
   const got = await examine(t);
   assert.deepEqual(got.wrong, []);
   assert.equal(got.code, code.ok);
@@ -93,7 +93,7 @@ test('a node that is well', async (t) => {
 
   const plain = await firn(['doctor'], { url: got.fake.url });
   assert.match(plain.out, /^ok {4}version {4}firn and firnd are /m);
-  assert.match(plain.err, /^\d+ ok, 0 to look at, 0 failed\n$/);
+  assert.match(plain.err, /^\d+ ok, 0 with warnings, 0 failed\n$/);
   const quiet = await firn(['doctor', '-q'], { url: got.fake.url });
   assert.equal(quiet.out + quiet.err, '');
 });
@@ -130,7 +130,7 @@ const troubles = [
     { node: { observed_addresses: ['203.0.113.5:40771', '203.0.113.5:40772'] } },
     [/^warn nat: .*\(symmetric NAT\), at 203\.0\.113\.5:40771 and 1 more;/]],
   ['peers behind others', { peers: [peer(1, { path: { kind: 'relay', addr: null, why: 'x' } })] },
-    [/^warn peers: 1 of them only through other nodes$/]],
+    [/^warn peers: the path to 1 of them leads through other nodes$/]],
   ['a source that fails', { discovery: [source('mdns', { state: 'failed', announced: false,
     error: 'avahi-daemon is not running' }), source('lan')] },
   [/^warn mdns: failed: avahi-daemon is not running$/]],
@@ -140,7 +140,7 @@ const troubles = [
   ['peers that fail', { peers: [peer(1),
     ...[2, 3].map((n) => peer(n, { state: 'failed', last_error: `192.0.2.${n}:1: no answer` })),
     peer(4, { state: 'failed', last_error: 'refused' })] },
-  [/^warn peers: 3 cannot be reached; most often \(2\): no answer$/]],
+  [/^warn peers: 3 cannot be reached; the most frequent error \(2\): no answer$/]],
   ['a full disk', { values: { firn_disk_free_bytes: 1e6 } }, [/^fail disk: 976 KiB free, 0% of/]],
   ['a disk that fills', { values: { firn_disk_free_bytes: 4e10 } }, [/^warn disk: 37\.2 GiB free, 4% of/]],
   ['damaged blobs', { values: { 'firn_store_damaged_groups_total{found_by="verify"}': 2 } },
@@ -156,7 +156,7 @@ const troubles = [
 ];
 
 for (const [name, trouble, want] of troubles) {
-  test(`${name} is said, with what to do`, async (t) => {
+  test(`${name} is reported with a hint`, async (t) => {
     const got = await examine(t, trouble);
     assert.equal(got.wrong.length, want.length, got.wrong.join('\n'));
     want.forEach((pattern, i) => assert.match(got.wrong[i], pattern));
@@ -168,7 +168,7 @@ for (const [name, trouble, want] of troubles) {
   });
 }
 
-test('what is long over, switched off, or on the way is no trouble', async (t) => {
+test('old errors, disabled features and pending work cause no warning', async (t) => {
   const got = await examine(t, {
     tasks: [task({ errors: 3, last_error: 'disk full', last_error_at: ago(3600) })],
     discovery: [source('mdns', { state: 'off', enabled: false }),
@@ -180,7 +180,7 @@ test('what is long over, switched off, or on the way is no trouble', async (t) =
   assert.equal(got.text('mdns'), 'disabled by the settings');
 });
 
-test('a node without p2p is not asked about the network', async (t) => {
+test('the network checks are skipped for a node without p2p', async (t) => {
   const got = await examine(t, { node: { addresses: [],
     p2p: { enabled: false, state: 'disabled', error: null, listening: [], not_bound: [] } },
   discovery: [source('mdns', { state: 'off' })], peers: [] });
@@ -189,7 +189,7 @@ test('a node without p2p is not asked about the network', async (t) => {
   assert.ok(!got.found.some((f) => ['addresses', 'mdns', 'peers'].includes(f.check)));
 });
 
-test('an older node, or one that refuses, is examined as far as it goes', async (t) => {
+test('an older node, or one that refuses, gets the checks that are possible', async (t) => {
   const fake = await fakeNode({
     'GET /api/v1/node': { json: { id: 'ab'.repeat(32), version, p2p: [] } },
     'GET /readyz': problem(500, 'internal', 'it broke'),
@@ -220,7 +220,7 @@ async function alone(t, { dir, env = {}, args = [] } = {}) {
     found.filter((f) => f.check === check).map((f) => `${f.verdict} ${f.text}`) };
 }
 
-test('no node: how to start one, and what is ready for it', async (t) => {
+test('without a node, doctor says how to start one and checks the machine', async (t) => {
   const dir = tempDir(t);
   const got = await alone(t, { dir });
   assert.equal(got.code, code.failed);
@@ -232,7 +232,7 @@ test('no node: how to start one, and what is ready for it', async (t) => {
     'ok UDP 127.0.0.1:0 is free']);
   assert.equal(got.say('disk').length, 1);
   const never = await alone(t, { dir: join(dir, 'a', 'b') });
-  assert.deepEqual(never.say('data_dir'), [`ok ${dir}/a/b is not there yet; the node creates it`]);
+  assert.deepEqual(never.say('data_dir'), [`ok ${dir}/a/b does not exist yet; the node will create it`]);
   assert.equal(never.say('disk').length, 1);
   const home = tempDir(t);
   const file = join(home, '.config', 'firn', 'firn.yaml');
@@ -242,7 +242,7 @@ test('no node: how to start one, and what is ready for it', async (t) => {
   assert.match((await alone(t, { env: { HOME: home } })).say('settings')[0],
     new RegExp(`^ok a node started here reads ${file};`));
   const other = await alone(t, { args: ['--data-dir', join(dir, 'c')] });
-  assert.match(other.say('data_dir')[0], /c is not there yet/);
+  assert.match(other.say('data_dir')[0], /c does not exist yet/);
 });
 
 test('no node at the URL, but its data is in use', async (t) => {
@@ -269,7 +269,7 @@ test('no node, and another program has the UDP port', async (t) => {
     'fail FIRN_P2P_LISTEN: "nonsense" is not ip:port']);
 });
 
-test('something else answers at the URL', async (t) => {
+test('doctor reports a server that is not a node', async (t) => {
   const server = createServer((socket) => socket.end('SSH-2.0-x\r\n'));
   await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.after(() => server.close());
@@ -283,7 +283,7 @@ test('something else answers at the URL', async (t) => {
     f.text === `TCP 127.0.0.1:${port} cannot be bound: Address already in use`));
 });
 
-test('a node elsewhere that does not answer says nothing of this machine', async () => {
+test('an unreachable remote node causes no checks of this machine', async () => {
   const got = await firn(['doctor', '--json'], { url: 'http://[::ffff:127.0.0.2]:1' });
   assert.equal(got.code, code.failed);
   const found = lines(got.out);

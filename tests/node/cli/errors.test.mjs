@@ -36,7 +36,7 @@ const accepts = (values) => (request, response) => {
   });
 };
 
-test('no node: said with the URL and what to do', async () => {
+test('an unreachable node is reported with its URL and a hint', async () => {
   const url = 'http://127.0.0.1:1';
   for (const args of [['node'], ['ls'], ['get', ticket], ['watch'],
     ['rm', hash], ['add', '/dev/null']]) {
@@ -48,7 +48,7 @@ test('no node: said with the URL and what to do', async () => {
   }
 });
 
-test('what answers is no node', async (t) => {
+test('a server that is not a node is reported', async (t) => {
   const server = createServer((socket) => socket.end('SSH-2.0-x\r\n'));
   await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.after(() => server.close());
@@ -65,7 +65,7 @@ test('what answers is no node', async (t) => {
   assert.match(page.err, /not JSON; is it a firn node/);
 });
 
-test('the command line is checked before anything is asked', async (t) => {
+test('the command line is checked before any request is sent', async (t) => {
   const fake = await node(t, {});
   const wrong = [
     [], ['foo'], ['get'], ['get', 'x', 'y'], ['get', '--foo', ticket],
@@ -100,7 +100,7 @@ test('an error names the command and its argument; an internal error names the r
     assert.match(ls.err, /A check failed\.\n[^]*under request abcdef-1\./);
   });
 
-test('words of others cannot drive the terminal', async (t) => {
+test('text from the node cannot control the terminal', async (t) => {
   const evil = '\u001b[2J\u001b]0;x\u0007\r\n\u202ereversed\u0085';
   const fake = await node(t, {
     'GET /api/v1/blobs': { json: { items: [
@@ -173,7 +173,7 @@ test('transfers: rate, time left, place and attempts where there are any',
       ['ID', 'STATE', 'DONE', 'SIZE', 'BLOB, OR WHAT FAILED']);
   });
 
-test('lists are read page by page, and a cursor that stands still is an error',
+test('lists are read page by page, and a repeated cursor is an error',
   async (t) => {
     const item = (n) => ({ hash: n.repeat(64), size: 1, state: 'complete',
       held_bytes: 1, tags: [] });
@@ -255,7 +255,7 @@ test('Ctrl-C and --timeout cancel the transfer', async (t) => {
   await until('both are cancelled', () => cancelled.length === 2);
 });
 
-test('a signal that comes twice at once still lets it tidy up', async (t) => {
+test('a duplicate signal does not prevent the cleanup', async (t) => {
   let cancelled = 0;
   const fake = await node(t, {
     'POST /api/v1/transfers': accepts({}),
@@ -316,7 +316,7 @@ test('Ctrl-C in a download leaves nothing behind', async (t) => {
   assert.deepEqual(readdirSync(dir), []);
 });
 
-test('a refusal before the body spares the sending of it', async (t) => {
+test('an early refusal stops the upload', async (t) => {
   const dir = tempDir(t);
   const file = join(dir, 'big');
   writeFileSync(file, Buffer.alloc(4 << 20));
@@ -349,7 +349,7 @@ test('some files fail, the others are added', async (t) => {
   assert.match(got.err, /^firn: add none: No such file or directory$/m);
 });
 
-test('many files are sent at once, and told in the order given', async (t) => {
+test('many files are sent at once, and reported in the order given', async (t) => {
   const dir = tempDir(t);
   const names = Array.from({ length: 100 }, (_, i) => `file${i}`);
   const good = names.filter((name) => name !== 'file50');

@@ -185,5 +185,5 @@ test('files, tickets and collections of a real node', async (t) => {
 test('a note has several lines', async (t) => {
   const node = await Firnd.start(t);
   const { err } = await firn(['token', 'new', 'laptop'], { url: node.url('') });
-  assert.match(err, /On another machine:\n {2}export FIRN_URL=/);
+  assert.match(err, /on another machine:\n {2}export FIRN_URL=/);
 });

@@ -79,7 +79,7 @@ function keeps(seen, answer) {
   };
 }
 
-test('what is prepared here is what the interface promises', () => {
+test('the fixtures match the OpenAPI schemas', () => {
   const contract = new Contract();
   for (const one of [peer(), lost, stock]) contract.checkData('Peer', one);
   contract.checkData('PeerDetail', detail);
@@ -157,7 +157,7 @@ test('a peer is found by name, by id, and by the first digits of its id',
     assert.match(both.err, /2 peers have that name: 7777777777, 0011aabb00; give the id/);
     const more = await ban('ae58');
     assert.equal(more.code, code.usage);
-    assert.match(more.err, /ids of 2 peers begin with it/);
+    assert.match(more.err, /ids of 2 peers begin with these digits/);
     const none = await ban('nobody', 'attic');
     assert.equal(none.code, code.notFound);
     assert.match(none.err, /^firn: ban nobody: no peer has that name or id; `firn peers` lists them\n$/);
@@ -198,7 +198,7 @@ test('connect: by address, by ticket, by name', async (t) => {
   assert.equal(quiet.out + quiet.err, attic + '\n');
 });
 
-test('connect: what went wrong decides the code', async (t) => {
+test('connect: the problem code determines the exit code', async (t) => {
   const cases = [
     [400, 'invalid_address', code.usage], [400, 'peer_is_self', code.failed],
     [403, 'peer_banned', code.failed], [422, 'peer_wrong_identity', code.failed],
@@ -217,7 +217,7 @@ test('connect: what went wrong decides the code', async (t) => {
   }
 });
 
-test('peer: what is known of it', async (t) => {
+test('peer prints the details of one peer', async (t) => {
   const failed = { ...lost, failures: 7, next_dial_in_s: 3.25 };
   const fake = await node(t, {
     'GET /api/v1/peers': list([peer(), lost]),
@@ -242,7 +242,7 @@ test('peer: what is known of it', async (t) => {
   assert.equal(none.code, code.notFound);
 });
 
-test('ping prints what came back, and ends by it', async (t) => {
+test('ping prints the replies, and fails without any', async (t) => {
   const seen = [];
   const ping = (answer) => ({
     'GET /api/v1/peers': list([peer()]),
@@ -387,13 +387,13 @@ test('topology --dot: Graphviz, whatever a node calls itself', async (t) => {
   });
 });
 
-test('providers: who has it, or 4', async (t) => {
+test('providers lists the nodes that have a blob, or exits with 4', async (t) => {
   const route = `GET /api/v1/blobs/${hash}/providers`;
   const fake = await node(t, { [route]: { json: { items: providers } },
     'GET /api/v1/peers': list([peer()]) });
   const { screen } = await onTerminal([program, '--url', fake.url, 'providers', hash],
     { columns: 130 });
-  assert.match(screen, new RegExp(`^attic +4\\.00 KiB +100% +0:0\\d +${attic}`, 'm'));
+  assert.match(screen, new RegExp(`^attic +4\\.00 KiB +100% +\\d+:\\d\\d +${attic}`, 'm'));
   assert.match(screen, new RegExp(`^- +\\? +0% +0:0\\d +${iroh}`, 'm'));
   const got = await firn(['providers', hash, '--timeout', '1'], { url: fake.url });
   assert.match(got.out, new RegExp(`^${attic}\tcomplete\t4096\t4096\t20`));
@@ -406,7 +406,7 @@ test('providers: who has it, or 4', async (t) => {
   assert.match(none.err, /no connected peer has it/);
 });
 
-test('events: filtered, a line each, taken up after a break', async (t) => {
+test('events: filtered, one per line, resumed after a disconnection', async (t) => {
   const asked = [];
   const fake = await node(t, {
     'GET /api/v1/events': (request, response, url) => {
@@ -455,7 +455,7 @@ test('events: a refusal ends it', async (t) => {
   assert.match(got.err, /^firn: events: .*invalid value: there is no event type foo/);
 });
 
-test('words of peers cannot drive the terminal', async (t) => {
+test('text from peers cannot control the terminal', async (t) => {
   const bad = peer({ name: evil, last_error: evil, state: evil, kind: evil,
     version: evil, path: { kind: evil, addr: evil, why: evil },
     addresses: [{ addr: evil, source: evil, last_ok: null }] });
@@ -478,7 +478,7 @@ test('words of peers cannot drive the terminal', async (t) => {
   }
 });
 
-test('an answer of another shape is survived', async (t) => {
+test('a response of an unexpected shape causes no crash', async (t) => {
   const odd = [{}, { items: 3 }, { items: [1, 'x', null, [], {}] },
     { sources: [7], nodes: [null, {}], links: ['x', {}], rtt_ms: 3 }];
   for (const json of odd) {
@@ -507,7 +507,7 @@ test('the shell is offered names and ids of peers', async (t) => {
   assert.match(states.out, /^connected\nconnecting\n/);
 });
 
-test('a node of another version has no such call, and that is said', async (t) => {
+test('an unsupported request is reported as a version difference', async (t) => {
   const fake = await node(t, {});
   const got = await firn(['discovery'], { url: fake.url });
   assert.equal(got.code, code.notFound);

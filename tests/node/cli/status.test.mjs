@@ -1,4 +1,4 @@
-// firn status, prune, ls on a terminal, and what is said about unknown commands.
+// firn status, prune, ls on a terminal, and the message for an unknown command.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { tempDir } from '../lib/scope.mjs';
 import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
-test('status, on one screen', async (t) => {
+test('status fits on one screen', async (t) => {
   const cluster = randomUUID();
   const [a, b] = await Promise.all(['attic', 'cellar'].map((name) =>
     Firnd.start(t, { cluster, args: [`--node.name=${name}`] })));
@@ -24,7 +24,7 @@ test('status, on one screen', async (t) => {
     return got.out;
   };
 
-  await t.test('of this node', async () => {
+  await t.test('it shows this node', async () => {
     const out = await run('status');
     assert.match(out, /^attic works\n/);
     assert.match(out, /^storage {4}3\.00 MiB used, \S+ [KMGT]iB free$/m);
@@ -34,8 +34,8 @@ test('status, on one screen', async (t) => {
     assert.deepEqual([v.id, v.problems, v.storage.used >= 3 << 20], [a.id, [], true]);
   });
 
-  await t.test('of all machines', async () => {
-    await until('both have told of themselves', async () =>
+  await t.test('it shows all nodes', async () => {
+    await until('both nodes have published their state', async () =>
       (await run('status', '--all')).trim().split('\n').length === 2);
     const rows = (await run('status', '--all')).trim().split('\n').map((l) => l.split('\t'));
     assert.deepEqual(rows.map((r) => [r[0], r[1], r[6]]).sort(),
@@ -43,7 +43,7 @@ test('status, on one screen', async (t) => {
   });
 });
 
-test('status tells what does not work', async (t) => {
+test('status reports failed components', async (t) => {
   const fake = await fakeNode({
     'GET /api/v1/node': { json: { id: 'ab', name: 'attic', peers: {} } },
     'GET /api/v1/storage': { json: { used: 0, free: 0 } },
@@ -54,11 +54,11 @@ test('status tells what does not work', async (t) => {
   });
   t.after(() => fake.close());
   const { out } = await firn(['status', '-q'], { url: fake.url });
-  assert.equal(out, 'attic does not work: store: the disk is gone\\x1B[2J; p2p: slow ' +
+  assert.equal(out, 'attic is failing: store: the disk is gone\\x1B[2J; p2p: slow ' +
     '(`firn doctor` explains it)\n');
 });
 
-test('prune deletes by-products, and with --untagged what has no tag', async (t) => {
+test('prune deletes cached files, and with --untagged also untagged files', async (t) => {
   const node = await Firnd.start(t);
   const url = node.url('');
   const cwd = tempDir(t);
@@ -78,7 +78,7 @@ test('prune deletes by-products, and with --untagged what has no tag', async (t)
   assert.deepEqual((await node.blobs()).items.map((x) => x.names), [['base']]);
 });
 
-test('ls on a terminal has names', async (t) => {
+test('ls shows names on a terminal', async (t) => {
   const node = await Firnd.start(t);
   const cwd = tempDir(t);
   writeFileSync(join(cwd, 'disk.img'), Buffer.alloc(2048));
@@ -90,7 +90,7 @@ test('ls on a terminal has names', async (t) => {
   assert.match(screen, /2\.00 KiB +100% +[0-9a-f]{12} +firn-test-\S+ \(1 file\)/);
 });
 
-test('an unknown command is answered with the one that was meant', async () => {
+test('an unknown command gets a suggestion', async () => {
   for (const [word, command] of [['lst', 'ls'], ['list', 'ls'], ['share', 'send'],
     ['download', 'get'], ['upload', 'add'], ['delete', 'rm'], ['statsu', 'status']]) {
     const got = await firn([word, 'x']);
@@ -100,7 +100,7 @@ test('an unknown command is answered with the one that was meant', async () => {
   }
 });
 
-test('a node without room says what to do', async (t) => {
+test('the error for a full disk says what to do', async (t) => {
   const fake = await fakeNode({
     'PUT /api/v1/blobs': problem(507, 'no_space', 'no room for 5 GB', 'Delete something.'),
   });

@@ -102,7 +102,7 @@ test('what is wrong or a matter of each machine is refused, and nothing is writt
 test('shared settings hold after a restart, also without the others', async (t) => {
   const [a, b, c] = await startCluster(t, 3);
   const said = await set(a, '--all', 'workers.threads=3', 'log.level=warn');
-  assert.match(said, /workers.threads changes when firnd starts again/);
+  assert.match(said, /workers.threads takes effect when firnd restarts/);
   for (const node of [b, c]) await untilSaved(node, 'workers.threads 3');
   await holds([a, b, c], 'log.level', 'warn');
   assert.deepEqual([(await setting(c, 'workers.threads')).text,

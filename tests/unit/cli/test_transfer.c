@@ -20,7 +20,7 @@ static void check_result(const char *text, enum err want, const char *words)
     json_t *v = read(text, &t);
 
     CHECK(transfer_is_over(&t));
-    CHECK_ERR(transfer_result(&t, &em), want);
+    CHECK_ERR(transfer_result(NULL, &t, &em), want);
     CHECK_STR(em.text, words);
     json_decref(v);
 }
