@@ -44,14 +44,14 @@ if(FIRN_PROGRAMS)
   firn_folder(server/kv firn_server_node firn_raft firn_images)
   firn_folder(server/nat firn_server_node PkgConfig::curl PkgConfig::gnutls PkgConfig::ldns
     PkgConfig::miniupnpc)
-  firn_folder(server/http firn_server_kv firn_server_api PkgConfig::microhttpd
-    PkgConfig::jansson)
+  firn_folder(server/http firn_server_node PkgConfig::microhttpd PkgConfig::jansson)
   firn_embed(firn_server_http)
-  firn_folder(server/api firn_server_http PkgConfig::archive)
-  set_target_properties(firn_server_api PROPERTIES LINK_INTERFACE_MULTIPLICITY 4)
+  firn_folder(server/api firn_server_http firn_server_kv PkgConfig::archive)
+  add_library(firn_daemon STATIC server/daemon.c server/signals.c)
+  target_link_libraries(firn_daemon PUBLIC firn_server_api firn_server_nat PkgConfig::systemd)
   firn_folder(cli firn_store PkgConfig::curl PkgConfig::jansson EXCEPT main.c)
 
-  firn_program(firnd server/main.c firn_server_api firn_server_nat PkgConfig::systemd)
+  firn_program(firnd server/main.c firn_daemon)
   firn_program(firn cli/main.c firn_cli)
 endif()
 

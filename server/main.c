@@ -1,7 +1,5 @@
-/* firnd: command line, signals, exit code. */
+/* firnd: the command line and the exit code. */
 #include <fcntl.h>
-#include <pthread.h>
-#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,26 +8,17 @@
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/log.h"
 #include "base/loop.h"
-#include "base/mailbox.h"
-#include "images/boots.h"
-#include "images/copies.h"
-#include "images/leases.h"
 #include "raft/engine.h"
 #include "server/auth/tokens.h"
 #include "server/auth/users.h"
 #include "server/config/config.h"
-#include "server/http/job.h"
+#include "server/daemon.h"
 #include "server/http/server.h"
-#include "server/kv/channels.h"
-#include "server/kv/kv.h"
-#include "server/kv/settings.h"
 #include "server/kv/shared_settings.h"
-#include "server/nat/reach.h"
-#include "server/nat/tunnels.h"
 #include "server/node/node.h"
+#include "server/signals.h"
 #include "store/store.h"
 
 enum exit_code { EXIT_OK = 0, EXIT_RUNTIME = 1, EXIT_USAGE = 2 };
@@ -63,25 +52,6 @@ struct options {
     bool check_only;
     bool new_identity;
     bool print_ready;
-};
-
-/* Everything that runs. */
-struct program {
-    struct config config;
-    struct node *node;
-    struct catalogue *images;
-    struct copies *copies;
-    struct boots *boots;
-    struct leases *leases;
-    struct node_kv *kv;
-    struct node_settings *settings;
-    struct node_channels *channels;
-    char *labels; /* of this machine: see copies.h */
-    struct daemon *daemon;
-    struct tunnels *tunnels;
-    struct reach *reach;
-    struct api *api;
-    struct signals *signals;
 };
 
 extern char **environ;
@@ -244,173 +214,6 @@ static void raise_descriptors(void)
     }
 }
 
-/* ---- signals and the service manager ---------------------------------------*/
-
-/* The signals that end the process are mail to the loop: the first asks for a graceful
- * stop, a second SIGTERM or SIGINT ends the process at once.
- *
- *     SIGTERM, SIGINT   stop
- *     SIGHUP            stop: the terminal has closed. Ignored when it was so
- *                       at the start, as nohup wants it
- *     SIGXCPU           stop: the soft limit on CPU time is reached
- *     SIGUSR1, SIGUSR2  ignored; other daemons reopen their logs on them
- *     SIGPIPE           ignored: a client that goes away is an error of a write
- *     SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL
- *                       the log is written to its end first
- *
- * A thread waits for those that stop with sigwait(), so nothing of the node
- * ever runs in a signal handler. */
-
-/* timeout(1) and some supervisors signal the process and then its group, so the
- * same request arrives twice. */
-#define SAME_REQUEST_MS 500
-
-typedef void signals_fn(int signum, void *arg);
-
-struct signals {
-    struct mail mail;
-    struct mailbox *mailbox;
-    pthread_t thread;
-    int signum;
-    signals_fn *fn;
-    void *arg;
-};
-
-static void stopping_signals(sigset_t *set)
-{
-    struct sigaction hangup;
-
-    sigemptyset(set);
-    sigaddset(set, SIGTERM);
-    sigaddset(set, SIGINT);
-    sigaddset(set, SIGXCPU);
-    /* sigwait() would take an ignored signal as well, once it is blocked. */
-    if (sigaction(SIGHUP, NULL, &hangup) != 0 || hangup.sa_handler != SIG_IGN)
-        sigaddset(set, SIGHUP);
-}
-
-/* Set up all signals, for this thread and all that it will start. */
-static void signals_block(void)
-{
-    sigset_t set;
-
-    stopping_signals(&set);
-    pthread_sigmask(SIG_BLOCK, &set, NULL);
-    signal(SIGPIPE, SIG_IGN);
-    signal(SIGUSR1, SIG_IGN);
-    signal(SIGUSR2, SIG_IGN);
-    /* A file beyond `ulimit -f` is an error of its write. */
-    signal(SIGXFSZ, SIG_IGN);
-    log_catch_crashes();
-}
-
-static int wait_for_signal(void)
-{
-    sigset_t set;
-    int signum;
-
-    stopping_signals(&set);
-    while (sigwait(&set, &signum) != 0)
-        continue;
-    return signum;
-}
-
-static void *wait_for_signals(void *arg)
-{
-    struct signals *s = arg;
-    uint64_t first_ms;
-    int signum;
-
-    s->signum = wait_for_signal();
-    first_ms = clock_mono_ms();
-    mailbox_post(s->mailbox, &s->mail);
-
-    /* A terminal that closes, and systemd with SendSIGHUP=, send more than one
-     * signal without being in a hurry. */
-    do
-        signum = wait_for_signal();
-    while ((signum != SIGTERM && signum != SIGINT) ||
-           clock_mono_ms() - first_ms < SAME_REQUEST_MS);
-    /* A second request ends the process at once. What was promised is on disk
-     * already. */
-    log_drain(LOG_CRASH_MS);
-    _exit(128 + signum);
-}
-
-static void on_mail(struct mail *m, void *arg)
-{
-    struct signals *s = arg;
-
-    s->fn(s->signum, s->arg);
-}
-
-/* From now on `fn` runs on the loop when the node is to stop. */
-static enum err signals_start(struct loop *loop, signals_fn *fn, void *arg,
-                              struct signals **out)
-{
-    struct signals *s = calloc(1, sizeof *s);
-    enum err e;
-
-    if (s == NULL)
-        return ERR_NOMEM;
-    s->fn = fn;
-    s->arg = arg;
-    e = mailbox_new_loop(loop, on_mail, s, &s->mailbox);
-    if (e == ERR_OK &&
-        pthread_create(&s->thread, NULL, wait_for_signals, s) != 0)
-        e = ERR_LIMIT;
-    if (e != ERR_OK) {
-        mailbox_free(s->mailbox);
-        free(s);
-        return e;
-    }
-    *out = s;
-    return ERR_OK;
-}
-
-static void signals_stop(struct signals *s)
-{
-    if (s == NULL)
-        return;
-    /* sigwait() is where it waits and where it may be cancelled. */
-    pthread_cancel(s->thread);
-    pthread_join(s->thread, NULL);
-    mailbox_free(s->mailbox);
-    free(s);
-}
-
-/* Word to the service manager: serving; `status` is one line for people. */
-static void notify_ready(const char *status)
-{
-    /* Without a manager that asked for it this does nothing. */
-    (void)sd_notifyf(0, "READY=1\nSTATUS=%s", status);
-}
-
-static void notify_stopping(void)
-{
-    (void)sd_notify(0, "STOPPING=1");
-}
-
-/* ---- stopping -----------------------------------------------------------*/
-
-static void on_api_stopped(void *arg)
-{
-    struct program *p = arg;
-
-    loop_stop(p->node->loop);
-}
-
-static void on_signal(int signum, void *arg)
-{
-    struct program *p = arg;
-
-    log_info(LOG_NODE, "stop: %s", strsignal(signum));
-    notify_stopping();
-    api_stop(p->api, on_api_stopped, p);
-}
-
-/* ---- running ------------------------------------------------------------*/
-
 static void add_address(char *out, size_t size, const struct addr *a,
                         bool is_first)
 {
@@ -422,286 +225,59 @@ static void add_address(char *out, size_t size, const struct addr *a,
 }
 
 /* Addresses and ids have nothing that JSON would want escaped. */
-static void print_ready(const struct program *p)
+static void print_ready(const struct daemon *d)
 {
     struct addr bound[QUIC_MAX_SOCKETS], http;
     char id[NODE_ID_HEX_SIZE], list[QUIC_MAX_SOCKETS * ADDR_TEXT_SIZE] = "";
     char http_text[CONFIG_SOCKET_SIZE + 8];
-    size_t len = node_p2p_bound(p->node, bound, QUIC_MAX_SOCKETS);
+    size_t len = node_p2p_bound(d->node, bound, QUIC_MAX_SOCKETS);
 
     for (size_t i = 0; i < len; i++)
         add_address(list, sizeof list, &bound[i], i == 0);
-    if (api_bound(p->api, &http, 1) == 1)
+    if (api_bound(d->api, &http, 1) == 1)
         addr_format(&http, http_text);
     else
-        snprintf(http_text, sizeof http_text, "unix:%s", api_socket(p->api));
-    node_id_hex(&p->node->key.id, id);
+        snprintf(http_text, sizeof http_text, "unix:%s", api_socket(d->api));
+    node_id_hex(&d->node->key.id, id);
     printf("{\"ready\":true,\"id\":\"%s\",\"http\":\"%s\",\"p2p\":[%s]}\n", id,
            http_text, list);
     fflush(stdout);
 }
 
-static void log_ready(const struct program *p)
+static void on_signal(int signum, void *arg)
 {
-    struct addr a[CONFIG_MAX_ADDRS];
-    char text[ADDR_TEXT_SIZE], id[NODE_ID_HEX_SIZE];
-    size_t len = api_bound(p->api, a, CONFIG_MAX_ADDRS);
-
-    node_id_hex(&p->node->key.id, id);
-    log_info(LOG_NODE, "firnd %s: node %s, data in %s", FIRN_VERSION, id,
-             p->node->data_dir);
-    for (size_t i = 0; i < len; i++) {
-        addr_format(&a[i], text);
-        log_info(LOG_HTTP, "serving on http%s://%s/",
-                 api_is_guarded(p->api, &a[i]) ? "s" : "", text);
-    }
-    if (*api_socket(p->api) != '\0')
-        log_info(LOG_HTTP, "serving on unix:%s", api_socket(p->api));
-    len = node_p2p_bound(p->node, a, CONFIG_MAX_ADDRS);
-    for (size_t i = 0; i < len; i++) {
-        addr_format(&a[i], text);
-        log_info(LOG_QUIC, "listening on %s", text);
-    }
+    log_info(LOG_NODE, "stop: %s", strsignal(signum));
+    (void)sd_notify(0, "STOPPING=1");
+    daemon_stop(arg);
 }
 
-/* How people get in: the owner of the node by a file, others by a password, and as long
- * as there is none by a code that only the log has. */
-static void prepare_login(const struct program *p)
+static enum exit_code run(const struct config *c, const struct options *o)
 {
-    struct access *access = api_access(p->api);
-    struct addr a[CONFIG_MAX_ADDRS], open = {0};
-    size_t len = api_bound(p->api, a, CONFIG_MAX_ADDRS);
-    char code[USERS_CODE_SIZE], text[ADDR_TEXT_SIZE];
+    struct daemon *d = NULL;
+    struct signals *signals = NULL;
     struct errmsg em = {0};
-    const char *pin = "";
-    enum err e = ERR_OK;
-
-    for (size_t i = 0; i < len; i++)
-        if (api_is_guarded(p->api, &a[i]))
-            open = a[i];
-    if (open.sa.sa_family != AF_UNSPEC)
-        e = api_tls_pin(p->api, &pin, &em);
-    if (e == ERR_OK)
-        e = access_open_owner(access, a, len, pin);
-    if (e != ERR_OK)
-        log_warn(LOG_HTTP,
-                 "write the file owner in %s: %s; `firn` needs a "
-                 "token on this machine once there is a password",
-                 p->node->data_dir, err_text(e));
-    if (*pin != '\0')
-        log_info(LOG_HTTP, "fingerprint of the certificate: %s", pin);
-    if (open.sa.sa_family == AF_UNSPEC || users_any(access_users(access)))
-        return;
-    addr_format(&open, text);
-    users_make_code(access_users(access), code);
-    log_secret(LOG_HTTP,
-               "there is no password yet: run `firn passwd`, or open "
-               "https://%s/ and use the code %s",
-               text, code);
-}
-
-/* ---- images ---------------------------------------------------------------*/
-
-static void on_images_changed(void *arg)
-{
-    struct program *p = arg;
-
-    if (p->leases != NULL)
-        leases_reconcile(p->leases);
-    if (p->copies != NULL)
-        copies_look(p->copies);
-}
-
-static bool is_there(const struct node_id *id, void *arg)
-{
-    return node_is_there(((struct program *)arg)->node, id);
-}
-
-/* Without a list of members, who can write to the catalogue is one. */
-static bool is_member(const struct node_id *id, void *arg)
-{
-    const struct node *n = ((struct program *)arg)->node;
-
-    return n->cluster.now == NULL || node_is_member(n, id);
-}
-
-static bool trusts_writers(void *arg)
-{
-    return node_trusts_image_writers(((struct program *)arg)->node);
-}
-
-static size_t count_members(void *arg)
-{
-    const struct node *n = ((struct program *)arg)->node;
-
-    return n->cluster.now != NULL ? members_len(n->cluster.now->members) : 0;
-}
-
-static void on_tag_found(const struct peers_match *at, size_t len, void *arg)
-{
-    struct hash found[NODE_MATCHES_MAX];
-
-    for (size_t i = 0; i < len; i++)
-        found[i] = at[i].hash;
-    copies_end_query(arg, found, len);
-}
-
-static void find_tag(const char *tag, struct copies_query *q, void *arg)
-{
-    struct peers *peers = ((struct program *)arg)->node->peers;
-
-    if (peers != NULL)
-        peers_find_name(peers, tag, COPIES_CONFIRM_MS, on_tag_found, q);
-    else
-        copies_end_query(q, NULL, 0);
-}
-
-/* A node that stops confirms no replica. */
-static bool offers_tag(const char *tag, void *arg)
-{
-    const struct copies *k = ((struct program *)arg)->copies;
-
-    return k != NULL && copies_offers_tag(k, tag);
-}
-
-static enum err join_labels(struct program *p)
-{
-    const struct config_texts *t = &p->config.node_labels;
-    struct buf text;
-    enum err e = ERR_OK;
-
-    buf_init(&text, 65536);
-    for (size_t i = 0; i < t->len && e == ERR_OK; i++)
-        e = buf_printf(&text, "%s\n", t->at[i]);
-    if (e == ERR_OK)
-        e = buf_add_u8(&text, '\0');
-    p->labels = (char *)text.ptr;
-    return e;
-}
-
-static enum err open_images(struct program *p)
-{
-    struct catalogue_config cfg = {.loop = p->node->loop,
-                                   .docs = p->node->docs,
-                                   .document = NODE_DOC_IMAGES,
-                                   .changed = on_images_changed,
-                                   .trusts_writers = trusts_writers,
-                                   .arg = p};
-    struct copies_config copies = {.loop = p->node->loop,
-                                   .store = p->node->store,
-                                   .transfers = p->node->transfers,
-                                   .self = p->node->key.id,
-                                   .grace_ms = p->config.images_grace_ms,
-                                   .is_there = is_there,
-                                   .is_member = is_member,
-                                   .count_members = count_members,
-                                   .find_tag = find_tag,
-                                   .arg = p};
-    struct boots_config boots = {.loop = p->node->loop,
-                                 .fetches_ahead = p->config.images_prefetch,
-                                 .store = p->node->store,
-                                 .transfers = p->node->transfers};
-    enum err e = join_labels(p);
-
-    if (e == ERR_OK)
-        e = catalogue_new(&cfg, &p->images);
-    boots.catalogue = copies.catalogue = p->images;
-    copies.labels = p->labels;
-    if (e == ERR_OK)
-        e = copies_new(&copies, &p->copies);
-    if (p->node->peers != NULL)
-        peers_filter_tags(p->node->peers, offers_tag, p);
-    if (e == ERR_OK)
-        e = leases_new(&(struct leases_config){.loop = p->node->loop,
-                                               .workers = p->node->workers,
-                                               .store = p->node->store,
-                                               .catalogue = p->images,
-                                               .data_dir = p->node->data_dir,
-                                               .self = p->node->key.id},
-                       &p->leases);
-    return e == ERR_OK ? boots_new(&boots, &p->boots) : e;
-}
-
-/* ---- the program ------------------------------------------------------------*/
-
-static enum err start(struct program *p, struct errmsg *em)
-{
     enum err e = log_start();
 
     if (e == ERR_OK)
-        e = node_open(&p->config, &p->node, em);
+        e = daemon_new(c, &d, &em);
     if (e == ERR_OK)
-        e = tunnels_new(p->node, &p->tunnels);
+        e = daemon_open_services(d, &em);
     if (e == ERR_OK)
-        e = reach_new(p->node, &p->reach, em);
+        e = daemon_serve(d, &em);
     if (e == ERR_OK)
-        e = open_images(p);
-    if (e == ERR_OK)
-        e = node_kv_new(p->node, &p->kv);
-    if (e == ERR_OK)
-        e = node_settings_new(
-            &(struct node_settings_config){p->node, p->kv, p->copies, p->boots},
-            &p->settings);
-    if (e == ERR_OK)
-        e = node_channels_new(p->kv, p->images, &p->channels);
-    if (e == ERR_OK)
-        e = daemon_new(p->node, &p->daemon);
+        e = signals_start(d->node->loop, on_signal, d, &signals);
     if (e == ERR_OK) {
-        p->daemon->images = p->images;
-        p->daemon->copies = p->copies;
-        p->daemon->boots = p->boots;
-        p->daemon->leases = p->leases;
-        p->daemon->kv = p->kv;
-        p->daemon->settings = p->settings;
-        p->daemon->channels = p->channels;
-    }
-    if (e == ERR_OK)
-        e = api_start(&p->config, p->daemon, &p->api, em);
-    if (e == ERR_OK)
-        e = signals_start(p->node->loop, on_signal, p, &p->signals);
-    if (e != ERR_OK && em->text[0] == '\0')
-        err_set(em, "%s", err_text(e));
-    return e;
-}
-
-static void stop(struct program *p)
-{
-    signals_stop(p->signals);
-    api_free(p->api);
-    if (p->daemon != NULL)
-        daemon_close(p->daemon);
-    node_channels_free(p->channels);
-    node_settings_free(p->settings);
-    node_kv_free(p->kv);
-    leases_free(p->leases);
-    p->leases = NULL; /* the catalogue may still report changes */
-    boots_free(p->boots);
-    copies_free(p->copies);
-    p->copies = NULL; /* members may still ask for tags */
-    catalogue_free(p->images);
-    free(p->labels);
-    daemon_free(p->daemon);
-    reach_free(p->reach);
-    tunnels_free(p->tunnels);
-    node_close(p->node);
-}
-
-static enum exit_code run(struct program *p, const struct options *o)
-{
-    struct errmsg em = {0};
-    enum err e = start(p, &em);
-
-    if (e == ERR_OK) {
-        log_ready(p);
-        prepare_login(p);
+        daemon_announce(d);
         if (o->print_ready)
-            print_ready(p);
-        notify_ready("serving");
-        loop_run(p->node->loop);
+            print_ready(d);
+        (void)sd_notify(0, "READY=1\nSTATUS=serving");
+        loop_run(d->node->loop);
     } else {
-        log_error(LOG_NODE, "cannot start: %s", em.text);
+        log_error(LOG_NODE, "cannot start: %s",
+                  em.text[0] != '\0' ? em.text : err_text(e));
     }
-    stop(p);
+    signals_stop(signals);
+    daemon_free(d);
     if (e == ERR_OK)
         log_info(LOG_NODE, "stopped");
     log_stop();
@@ -737,7 +313,7 @@ static enum exit_code renew_identity(const struct config *c)
 
 int main(int argc, char **argv)
 {
-    struct program p = {0};
+    struct config config = {0};
     struct options o = {0};
     struct config_warnings warnings = {0};
     struct errmsg em = {0};
@@ -748,7 +324,7 @@ int main(int argc, char **argv)
     answer_questions(argc, argv);
     if (!fill_standard_streams())
         return EXIT_RUNTIME;
-    e = read_settings(&p.config, &o, argc, argv, &warnings, &em);
+    e = read_settings(&config, &o, argc, argv, &warnings, &em);
     if (e != ERR_OK) {
         fprintf(stderr, "firnd: %s\n",
                 em.text[0] != '\0' ? em.text : err_text(e));
@@ -758,17 +334,17 @@ int main(int argc, char **argv)
             fprintf(stderr, "firnd: %s\n", warnings.at[i].text);
         puts("settings are good");
     } else if (o.new_identity) {
-        code = renew_identity(&p.config);
+        code = renew_identity(&config);
     } else {
-        log_setup((enum log_level)p.config.log_level,
-                  (enum log_format)p.config.log_format);
+        log_setup((enum log_level)config.log_level,
+                  (enum log_format)config.log_format);
         for (size_t i = 0; i < warnings.len; i++)
             log_warn(LOG_NODE, "%s", warnings.at[i].text);
         signals_block();
         raise_descriptors();
         store_tune_process();
-        code = run(&p, &o);
+        code = run(&config, &o);
     }
-    config_clear(&p.config);
+    config_clear(&config);
     finish_with(code);
 }

@@ -26,6 +26,16 @@
 #define HEAD_MAX 8192
 #define DRAIN_BYTES (1u << 20)
 
+static const struct route_table *routes_of(const struct call *c)
+{
+    return api_context(c->api)->routes;
+}
+
+static const struct api_hooks *hooks_of(const struct call *c)
+{
+    return api_context(c->api)->hooks;
+}
+
 const char *call_header(const struct call *c, const char *name)
 {
     return MHD_lookup_connection_value(c->conn, MHD_HEADER_KIND, name);
@@ -81,7 +91,7 @@ void call_run_any(struct call *c, call_fn *finish)
     job->done = on_answer;
     /* The connection is suspended first: the answer may come at once. */
     if (wait_for(c, finish))
-        daemon_post(c->daemon, job);
+        job_post(api_context(c->api)->jobs, job);
 }
 
 static void finish_good(struct call *c)
@@ -403,7 +413,7 @@ static void reply_options(struct call *c)
 {
     char allow[ROUTE_ALLOW_SIZE];
 
-    route_allow(&c->uri, allow);
+    route_allow(routes_of(c), &c->uri, allow);
     if (allow[0] == '\0') {
         reply_problem(c, PROBLEM_ROUTE_NOT_FOUND, "%.200s", c->target);
         return;
@@ -445,11 +455,11 @@ static bool find_route(struct call *c, const char *method)
 {
     char allow[ROUTE_ALLOW_SIZE];
 
-    switch (route_find(&c->uri, method, &c->route, c->args)) {
+    switch (route_find(routes_of(c), &c->uri, method, &c->route, c->args)) {
     case ROUTE_FOUND:
         return check_query(c);
     case ROUTE_NO_METHOD:
-        route_allow(&c->uri, allow);
+        route_allow(routes_of(c), &c->uri, allow);
         reply_problem(c, PROBLEM_METHOD_NOT_ALLOWED, "%.20s is not among %s",
                       method, allow);
         reply_header(c, "Allow", allow);
@@ -535,7 +545,7 @@ static void begin(struct call *c, const char *method, const char *version)
         return;
     if (strcmp(method, "OPTIONS") == 0)
         reply_options(c);
-    else if (!find_route(c, method) || !call_is_allowed(c) ||
+    else if (!find_route(c, method) || !hooks_of(c)->is_allowed(c) ||
              !check_is_whole(c))
         return;
     else if (takes_json(c))
@@ -599,7 +609,7 @@ static void linger_start(struct call *c)
     int fd = socket_of(c);
     struct buf head;
 
-    call_audit(c);
+    hooks_of(c)->audit(c);
     c->linger_until_ns = clock_mono_ns() + LINGER_NS;
     if (api_is_guarded(c->api, c->listen))
         return;
@@ -718,7 +728,7 @@ static enum MHD_Result answer(struct call *c)
     if (c->response != NULL && call_has_login(c) &&
         MHD_get_response_header(c->response, "Cache-Control") == NULL)
         reply_header(c, "Cache-Control", "private");
-    call_audit(c);
+    hooks_of(c)->audit(c);
     add_cors(c);
     if (!may_stay(c) || is_qemu(c))
         reply_header(c, "Connection", "close");
@@ -863,7 +873,8 @@ void *call_on_target(struct api *api, const struct addr *listen,
     c->listen = listen;
     c->is_by_socket = is_by_socket(conn);
     c->started_ns = clock_mono_ns();
-    snprintf(c->id, sizeof c->id, "%s-%" PRIu64, c->daemon->boot, number);
+    snprintf(c->id, sizeof c->id, "%s-%" PRIu64, api_context(api)->boot,
+             number);
     c->target = strdup(target);
     return c;
 }
@@ -888,16 +899,16 @@ enum MHD_Result call_on_request(void *cls, struct MHD_Connection *conn,
 
 static void count_call(struct call *c)
 {
-    unsigned route = (unsigned)routes_len;
+    unsigned route = (unsigned)routes_of(c)->len;
     uint64_t took = clock_mono_ns() - c->started_ns;
 
     if (c->status == 0)
         return;
     if (c->route != NULL)
-        route = (unsigned)(c->route - routes);
+        route = (unsigned)(c->route - routes_of(c)->at);
     http_stats_count(api_stats(c->api), route, c->status, took);
     /* Or whoever follows the log would always find a line of his own. */
-    if (c->route == NULL || c->route->handle != handle_logs)
+    if (c->route == NULL || c->route->handle != hooks_of(c)->unlogged_handler)
         log_debug(LOG_HTTP, CALL_LOG "%s: %u in %.3f ms", c->id, c->target,
                   c->status, (double)took / 1e6);
 }
@@ -910,7 +921,7 @@ void call_on_completed(void *cls, struct MHD_Connection *conn, void **context,
     *context = NULL;
     if (c == NULL)
         return;
-    call_audit(c);
+    hooks_of(c)->audit(c);
     count_call(c);
     if (c->state_free != NULL)
         c->state_free(c->state);

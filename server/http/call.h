@@ -24,10 +24,10 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "crypto/id.h"
-#include "server/api/caller.h"
 #include "server/auth/tokens.h"
 #include "server/auth/users.h"
 #include "server/config/config.h"
+#include "server/http/caller.h"
 #include "server/http/job.h"
 #include "server/http/problem.h"
 #include "server/http/uri.h"
@@ -111,27 +111,8 @@ struct call {
 /* The value of a request header, NULL when absent. */
 const char *call_header(const struct call *c, const char *name);
 
-/* May this client call this route? Where a login is needed, it must have the scope of
- * the route. False: replied. See tokens.c. */
-bool call_is_allowed(struct call *c);
-
 /* Did the caller present a login? Then no shared cache may keep the response. */
 bool call_has_login(const struct call *c);
-
-/* Write the call and its status to the audit if it changes something or is refused. To be
- * called before the answer is sent, and at the end of a call that got none; again it does
- * nothing. See audit.c. */
-void call_audit(struct call *c);
-
-/* Is the login of this caller still valid? forward_serve.c watches forwarded callers.
- * [any thread] */
-bool caller_is_valid(struct api *api, const struct addr *listen,
-                     const struct caller *who);
-
-/* The IP address of the client. For one on this machine, which may be a proxy, the one
- * that it tells in X-Forwarded-For. */
-#define CALL_CLIENT_SIZE 46
-void call_client(const struct call *c, char out[static CALL_CLIENT_SIZE]);
 
 /* Make the job of this call, which frees it: see job_new(). Its time limit is
  * http.request_timeout unless the caller sets another one. NULL: out of memory,

@@ -339,7 +339,8 @@ void clients_check_logins(struct clients *cs)
         struct client *p = LIST_ENTRY(it, struct client, node);
 
         if (p->listen != NULL && !p->is_ending &&
-            !caller_is_valid(cs->api, p->listen, &p->caller))
+            !api_context(cs->api)->hooks->login_is_valid(cs->api, p->listen,
+                                                         &p->caller))
             end_client(p);
     }
     pthread_mutex_unlock(&cs->lock);

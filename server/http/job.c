@@ -1,21 +1,17 @@
 #include "server/http/job.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
 
-#include "base/clock.h"
 #include "base/loop.h"
-#include "base/rng.h"
-#include "server/api/status/events.h"
-#include "server/api/status/health.h"
-#include "server/api/status/timeline.h"
-#include "transfers/transfer.h"
-#include "transfers/transfers.h"
 
-#define TICK_MS 500
-#define TICKS_PER_LOOK 2
-#define TICKS_PER_NOTE 4
+struct job_queue {
+    struct node *node;
+    struct daemon *daemon;
+    struct mailbox *mailbox;
+    struct list open; /* jobs that are not completed, in no order */
+    atomic_bool is_closed;
+};
 
 /* ---- a job --------------------------------------------------------------*/
 
@@ -75,123 +71,82 @@ void job_done(enum err e, void *job)
     job_finish(job, e);
 }
 
-/* ---- all of them --------------------------------------------------------*/
+/* ---- the queue ----------------------------------------------------------*/
 
 static void on_post(struct mail *m, void *arg)
 {
-    struct daemon *daemon = arg;
+    struct job_queue *q = arg;
     struct http_job *job = LIST_ENTRY(m, struct http_job, mail);
 
-    assert(loop_is_here(daemon->node->loop));
-    job->daemon = daemon;
-    job->node = daemon->node;
-    if (atomic_load(&daemon->is_closing)) {
+    assert(loop_is_here(q->node->loop));
+    job->daemon = q->daemon;
+    job->node = q->node;
+    if (job_queue_is_closed(q)) {
         job_finish(job, ERR_CLOSED);
         return;
     }
     job->deadline_ms = job->timeout_ms == 0
                            ? UINT64_MAX
-                           : loop_now_ms(daemon->node->loop) + job->timeout_ms;
-    list_push_back(&daemon->open, &job->open);
+                           : loop_now_ms(q->node->loop) + job->timeout_ms;
+    list_push_back(&q->open, &job->open);
     job->run(job);
 }
 
-static void on_tick(struct timer *t, void *arg)
+enum err job_queue_new(struct node *node, struct daemon *daemon,
+                       struct job_queue **out)
 {
-    struct daemon *daemon = arg;
-    uint64_t now = loop_now_ms(daemon->node->loop);
+    struct job_queue *q = calloc(1, sizeof *q);
+    enum err e;
 
-    atomic_store(&daemon->seen_ms, clock_mono_ms());
-    LIST_FOREACH (it, tmp, &daemon->open) {
+    if (q == NULL)
+        return ERR_NOMEM;
+    q->node = node;
+    q->daemon = daemon;
+    list_init(&q->open);
+    e = mailbox_new_loop(node->loop, on_post, q, &q->mailbox);
+    if (e != ERR_OK) {
+        free(q);
+        return e;
+    }
+    *out = q;
+    return ERR_OK;
+}
+
+void job_post(struct job_queue *q, struct http_job *job)
+{
+    atomic_fetch_add(&job->refs, 1);
+    mailbox_post(q->mailbox, &job->mail);
+}
+
+void job_queue_expire(struct job_queue *q)
+{
+    uint64_t now = loop_now_ms(q->node->loop);
+
+    LIST_FOREACH (it, tmp, &q->open) {
         struct http_job *job = LIST_ENTRY(it, struct http_job, open);
 
         if (job->deadline_ms <= now)
             answer_job(job, ERR_TIMEOUT);
     }
-    logs_look(daemon, false);
-    if (++daemon->ticks % TICKS_PER_NOTE == 0)
-        timeline_look(daemon);
-    if (daemon->ticks % TICKS_PER_LOOK != 0)
+}
+
+void job_queue_close(struct job_queue *q)
+{
+    atomic_store(&q->is_closed, true);
+    while (!list_is_empty(&q->open))
+        answer_job(LIST_ENTRY(q->open.next, struct http_job, open), ERR_CLOSED);
+}
+
+bool job_queue_is_closed(const struct job_queue *q)
+{
+    return atomic_load(&q->is_closed);
+}
+
+void job_queue_free(struct job_queue *q)
+{
+    if (q == NULL)
         return;
-    diag_look(daemon->diag);
-    transfers_tick(daemon->node->transfers);
-}
-
-enum err daemon_new(struct node *node, struct daemon **out)
-{
-    struct daemon *daemon = calloc(1, sizeof *daemon);
-    enum err e;
-
-    if (daemon == NULL)
-        return ERR_NOMEM;
-    daemon->node = node;
-    list_init(&daemon->open);
-    list_init(&daemon->log_waits);
-    atomic_init(&daemon->seen_ms, clock_mono_ms());
-    snprintf(daemon->boot, sizeof daemon->boot, "%06x",
-             (unsigned)rng_below(1u << 24));
-
-    e = mailbox_new_loop(node->loop, on_post, daemon, &daemon->mailbox);
-    if (e == ERR_OK)
-        e = timer_new(node->loop, on_tick, daemon, &daemon->tick);
-    if (e == ERR_OK)
-        e = diag_new(daemon, &daemon->diag);
-    if (e == ERR_OK)
-        e = events_new(daemon, &daemon->events);
-    if (e == ERR_OK)
-        e = timeline_new(node->loop, node->workers, node->data_dir,
-                         &daemon->timeline);
-    if (e != ERR_OK) {
-        daemon_free(daemon);
-        return e;
-    }
-    timer_start_repeat(daemon->tick, TICK_MS);
-    *out = daemon;
-    return ERR_OK;
-}
-
-void daemon_close(struct daemon *daemon)
-{
-    atomic_store(&daemon->is_closing, true);
-    while (!list_is_empty(&daemon->open))
-        answer_job(LIST_ENTRY(daemon->open.next, struct http_job, open),
-                   ERR_CLOSED);
-    logs_look(daemon, true);
-    events_close(daemon->events);
-}
-
-void daemon_free(struct daemon *daemon)
-{
-    if (daemon == NULL)
-        return;
-    assert(list_is_empty(&daemon->open));
-    /* Mail that the http threads posted last may still be on its way. */
-    loop_run_once(daemon->node->loop, 0);
-    timeline_free(daemon->timeline);
-    events_free(daemon->events);
-    timer_free(daemon->tick);
-    diag_free(daemon->diag);
-    mailbox_free(daemon->mailbox);
-    free(daemon);
-}
-
-void daemon_post(struct daemon *daemon, struct http_job *job)
-{
-    atomic_fetch_add(&job->refs, 1);
-    mailbox_post(daemon->mailbox, &job->mail);
-}
-
-const char *daemon_transfer_tag(const struct daemon *daemon)
-{
-    return transfer_tag(daemon->node->transfers);
-}
-
-uint64_t daemon_loop_age_ms(const struct daemon *daemon)
-{
-    return clock_mono_ms() - atomic_load(&daemon->seen_ms);
-}
-
-bool daemon_is_closing(const struct daemon *daemon)
-{
-    return atomic_load(&daemon->is_closing);
+    assert(list_is_empty(&q->open));
+    mailbox_free(q->mailbox);
+    free(q);
 }

@@ -3,7 +3,7 @@
  * Only the loop may call the modules of p2p/. So an http thread makes a job with
  * copies of all parameters, and the loop runs it:
  *
- *     http: make the job, suspend the connection, daemon_post()
+ *     http: make the job, suspend the connection, job_post()
  *     loop: `run` calls the modules; their callback stores the results and calls
  *           job_finish(), which resumes the connection by `done`
  *     http: reads the results, job_unref()
@@ -15,7 +15,7 @@
  * a callback stores results only while job_is_open(). Therefore a job has two
  * owners, and is freed when both have released it.
  *
- * Threads: as each function says; between daemon_post() and `done` a job belongs to
+ * Threads: as each function says; between job_post() and `done` a job belongs to
  * the loop. */
 #pragma once
 
@@ -27,21 +27,11 @@
 #include "base/err.h"
 #include "base/list.h"
 #include "base/mailbox.h"
-#include "server/api/caller.h"
+#include "server/http/caller.h"
 #include "server/node/node.h"
 
-struct boots;
-struct catalogue;
-struct copies;
-struct diag;
-struct leases;
-struct node_kv;
-struct node_settings;
-struct node_channels;
-struct events;
-struct timeline;
 struct daemon;
-struct timer;
+struct job_queue;
 
 /* `job` is the struct that begins with a struct http_job. */
 typedef void job_fn(void *job);
@@ -88,59 +78,21 @@ void job_finish(struct http_job *job, enum err e);
 /* The same as callback of a module; `job` begins with a struct http_job. */
 void job_done(enum err e, void *job);
 
-/* What runs the jobs: one for each node.
- *
- *     daemon_new -> daemon_post (any thread) ... -> daemon_close -> daemon_free
- *
- * daemon_close() answers all open jobs with ERR_CLOSED, and every later one too, so
- * that the http threads can be stopped without a connection that waits. */
-#define DAEMON_BOOT_SIZE 7
+/* [loop] The queue that runs jobs on the loop of `node`. It hands `daemon` to each job and
+ * never reads it. ERR_NOMEM, ERR_LIMIT */
+ERR_RESULT enum err job_queue_new(struct node *node, struct daemon *daemon,
+                                  struct job_queue **out);
 
-struct daemon {
-    struct node *node;
-    struct events *events; /* for the loop, as the next */
-    struct diag *diag;
-    struct timeline *timeline;
-    struct catalogue
-        *images; /* borrowed, and set before the first job, as the next */
-    struct copies *copies;
-    struct boots *boots;
-    struct leases *leases;
-    struct node_kv *kv;
-    struct node_settings *settings;
-    struct node_channels *channels;
-    char boot
-        [DAEMON_BOOT_SIZE]; /* six hex digits, new at each start: a part of the
-                                 ids that are valid in one process only */
+/* [any] Queue the job. The queue takes its own reference. */
+void job_post(struct job_queue *q, struct http_job *job);
 
-    struct mailbox *mailbox; /* private, as all that follow */
-    struct timer *tick;
-    unsigned ticks;
-    struct list open;      /* unanswered jobs, in no order */
-    struct list log_waits; /* of logs.c */
-    atomic_bool is_closing;
-    atomic_ullong seen_ms; /* clock at the last tick */
-};
+/* [loop] Complete overdue jobs with ERR_TIMEOUT. The owner calls this periodically. */
+void job_queue_expire(struct job_queue *q);
 
-/* [loop] */
-ERR_RESULT enum err daemon_new(struct node *node, struct daemon **out);
-void daemon_close(struct daemon *daemon);
-/* [loop] No callback of a module may be outstanding. May be NULL. */
-void daemon_free(struct daemon *daemon);
+/* [loop] Complete all open and future jobs with ERR_CLOSED, so that no connection remains
+ * suspended. */
+void job_queue_close(struct job_queue *q);
+bool job_queue_is_closed(const struct job_queue *q); /* [any] */
 
-/* [loop] Note how things are now, every two seconds. */
-void timeline_look(struct daemon *daemon);
-
-/* [loop] Answer the calls that wait for lines of the log, if there are any; `all`: in any
- * case, because the node stops. */
-void logs_look(struct daemon *daemon, bool all);
-
-/* [any] Takes a share of its own of the job. */
-void daemon_post(struct daemon *daemon, struct http_job *job);
-
-/* [any] The first part of the ids of transfers; the same after a restart. */
-const char *daemon_transfer_tag(const struct daemon *daemon);
-
-/* [any] Milliseconds since the last round of the loop: grows while it hangs. */
-uint64_t daemon_loop_age_ms(const struct daemon *daemon);
-bool daemon_is_closing(const struct daemon *daemon);
+/* [loop] No job may be open or queued. May be NULL. */
+void job_queue_free(struct job_queue *q);

@@ -3,17 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define V1 "/api/v1"
-
-const struct route routes[] = {
-#define ROUTE(method, path, id, query, body, scope, handle)                    \
-    {method, path, id, query, body, scope, handle},
-#include "server/api/routes.inc.h"
-#undef ROUTE
-};
-
-const size_t routes_len = sizeof routes / sizeof *routes;
-
 static bool matches(const struct route *r, const struct uri *u,
                     const char *args[CALL_MAX_PATH_ARGS])
 {
@@ -45,8 +34,8 @@ static bool matches(const struct route *r, const struct uri *u,
     return u->rest != NULL;
 }
 
-enum route_match route_find(const struct uri *u, const char *method,
-                            const struct route **out,
+enum route_match route_find(const struct route_table *t, const struct uri *u,
+                            const char *method, const struct route **out,
                             const char *args[CALL_MAX_PATH_ARGS])
 {
     enum route_match result = ROUTE_NO_PATH;
@@ -55,30 +44,31 @@ enum route_match route_find(const struct uri *u, const char *method,
         method = "GET";
     if (u->is_asterisk)
         return ROUTE_NO_PATH;
-    for (size_t i = 0; i < routes_len; i++) {
-        if (!matches(&routes[i], u, args))
+    for (size_t i = 0; i < t->len; i++) {
+        if (!matches(&t->at[i], u, args))
             continue;
         result = ROUTE_NO_METHOD;
-        if (strcmp(routes[i].method, method) == 0) {
-            *out = &routes[i];
+        if (strcmp(t->at[i].method, method) == 0) {
+            *out = &t->at[i];
             return ROUTE_FOUND;
         }
     }
     return result;
 }
 
-void route_allow(const struct uri *u, char out[static ROUTE_ALLOW_SIZE])
+void route_allow(const struct route_table *t, const struct uri *u,
+                 char out[static ROUTE_ALLOW_SIZE])
 {
     const char *args[CALL_MAX_PATH_ARGS];
     size_t len = 0;
 
     out[0] = '\0';
-    for (size_t i = 0; i < routes_len && !u->is_asterisk; i++) {
-        if (!matches(&routes[i], u, args))
+    for (size_t i = 0; i < t->len && !u->is_asterisk; i++) {
+        if (!matches(&t->at[i], u, args))
             continue;
         len += (size_t)snprintf(
-            out + len, ROUTE_ALLOW_SIZE - len, "%s%s, ", routes[i].method,
-            strcmp(routes[i].method, "GET") == 0 ? ", HEAD" : "");
+            out + len, ROUTE_ALLOW_SIZE - len, "%s%s, ", t->at[i].method,
+            strcmp(t->at[i].method, "GET") == 0 ? ", HEAD" : "");
     }
     if (len > 0 || u->is_asterisk)
         snprintf(out + len, ROUTE_ALLOW_SIZE - len, "OPTIONS");

@@ -1,5 +1,4 @@
-/* What the REST interface consists of: the table of routes (routes.inc.h), and the
- * handler of each.
+/* Routes, and how a request is matched against a table of them.
  *
  * Thread: any; constant. Handlers: the http thread of the call. */
 #pragma once
@@ -31,13 +30,10 @@ struct route {
     call_fn *handle;
 };
 
-extern const struct route routes[];
-extern const size_t routes_len;
-
-/* void handle_...(struct call *c), for each route */
-#define ROUTE(method, path, id, query, body, scope, handle) call_fn handle;
-#include "server/api/routes.inc.h"
-#undef ROUTE
+struct route_table {
+    const struct route *at;
+    size_t len;
+};
 
 enum route_match {
     ROUTE_FOUND,
@@ -46,13 +42,14 @@ enum route_match {
 };
 
 /* Find the route; HEAD finds that of GET. `args` gets the texts for {...}. */
-enum route_match route_find(const struct uri *u, const char *method,
-                            const struct route **out,
+enum route_match route_find(const struct route_table *t, const struct uri *u,
+                            const char *method, const struct route **out,
                             const char *args[CALL_MAX_PATH_ARGS]);
 
 /* "GET, HEAD, OPTIONS": the methods of a path; "" for an unknown path. */
 #define ROUTE_ALLOW_SIZE 64
-void route_allow(const struct uri *u, char out[static ROUTE_ALLOW_SIZE]);
+void route_allow(const struct route_table *t, const struct uri *u,
+                 char out[static ROUTE_ALLOW_SIZE]);
 
 /* Is this parameter in the route's list? */
 bool route_takes(const struct route *r, const char *param);

@@ -7,7 +7,7 @@
  *     are stopped --> STOPPED
  *
  * MHD_stop_daemon() must not meet a suspended connection. CLOSING makes sure of it:
- * a call that wants to wait is refused, and daemon_close() has answered those that
+ * a call that wants to wait is refused, and the hook `drained` has answered those that
  * wait. */
 #include "server/http/server.h"
 
@@ -27,14 +27,10 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/mailbox.h"
-#include "server/api/blobs/collection_open.h"
-#include "server/api/cluster/forward.h"
-#include "server/api/status/events.h"
 #include "server/auth/tokens.h"
 #include "server/http/call.h"
 #include "server/http/clients.h"
 
-#define SWEEP_MS 1000
 #define BACKLOG 1024
 
 enum state { SERVING, DRAINING, CLOSING, STOPPED };
@@ -42,26 +38,22 @@ enum state { SERVING, DRAINING, CLOSING, STOPPED };
 struct listener {
     struct api *api;
     struct addr addr; /* of a Unix socket: 127.0.0.1:0 */
-    struct MHD_Daemon *daemon;
+    struct MHD_Daemon *mhd;
     struct clients *clients;
     int fd;
 };
 
 struct api {
     const struct config *config;
-    struct daemon *daemon;
+    struct api_context context;
     struct listener listeners[CONFIG_MAX_ADDRS + 1];
     size_t listeners_len;
     bool has_socket; /* the last listener is the Unix socket */
     ino_t socket_inode;
     struct errmsg not_bound[CONFIG_MAX_ADDRS + 1];
     size_t not_bound_len;
-    struct timer *sweep;
-    struct collection_cache *collections;
     struct access *access;
     struct http_tls *tls; /* of guarded listeners; NULL: none was needed yet */
-    struct forwards *forwards;
-    struct forward_server *forward_server;
     struct http_stats stats;
     atomic_ullong number; /* of the last call */
 
@@ -75,8 +67,6 @@ struct api {
     struct mail drained;
     struct mail stopped;
     pthread_t stopper;
-    api_stopped_fn *stopped_fn;
-    void *stopped_arg;
 };
 
 /* ---- counters -----------------------------------------------------------*/
@@ -118,6 +108,11 @@ void http_stats_count(struct http_stats *s, unsigned route, unsigned status,
 
 /* ---- calls --------------------------------------------------------------*/
 
+const struct api_context *api_context(const struct api *api)
+{
+    return &api->context;
+}
+
 const struct config *api_config(const struct api *api)
 {
     return api->config;
@@ -125,22 +120,12 @@ const struct config *api_config(const struct api *api)
 
 struct daemon *api_daemon(const struct api *api)
 {
-    return api->daemon;
-}
-
-struct collection_cache *api_collections(const struct api *api)
-{
-    return api->collections;
+    return api->context.daemon;
 }
 
 struct access *api_access(const struct api *api)
 {
     return api->access;
-}
-
-struct forwards *api_forwards(const struct api *api)
-{
-    return api->forwards;
 }
 
 bool api_is_guarded(const struct api *api, const struct addr *listen)
@@ -154,7 +139,7 @@ enum err api_tls_pin(struct api *api, const char **out, struct errmsg *em)
 
     pthread_mutex_lock(&api->lock);
     if (api->tls == NULL)
-        e = http_tls_open(api->config, api->daemon->node->data_dir, &api->tls,
+        e = http_tls_open(api->config, api->context.node->data_dir, &api->tls,
                           em);
     pthread_mutex_unlock(&api->lock);
     if (e == ERR_OK)
@@ -294,14 +279,11 @@ static void on_connection(void *cls, struct MHD_Connection *conn,
     }
 }
 
-static void on_sweep(struct timer *t, void *arg)
+void api_sweep(struct api *api)
 {
-    struct api *api = arg;
-
     for (size_t i = 0; i < api->listeners_len; i++)
         clients_sweep(api->listeners[i].clients);
     api_check_logins(api);
-    collection_cache_sweep(api->collections);
 }
 
 /* ---- a listening socket -------------------------------------------------*/
@@ -502,17 +484,17 @@ static void wait_for_calls(struct api *api)
                  (unsigned long long)api->config->http_drain_timeout_ms);
 }
 
-static void stop_daemons(struct api *api)
+static void close_listeners(struct api *api)
 {
     remove_socket(api);
     for (size_t i = 0; i < api->listeners_len; i++) {
         struct listener *l = &api->listeners[i];
 
-        if (l->daemon != NULL)
-            MHD_stop_daemon(l->daemon);
+        if (l->mhd != NULL)
+            MHD_stop_daemon(l->mhd);
         else
             close(l->fd);
-        l->daemon = NULL;
+        l->mhd = NULL;
     }
 }
 
@@ -527,8 +509,8 @@ static void *stop_thread(void *arg)
     while (api->suspended > 0)
         pthread_cond_wait(&api->changed, &api->lock);
     pthread_mutex_unlock(&api->lock);
-    stop_daemons(api);
-    forward_server_stop(api->forward_server);
+    close_listeners(api);
+    api->context.hooks->stop_threads(api->context.daemon);
     mailbox_post(api->mailbox, &api->stopped);
     return NULL;
 }
@@ -538,25 +520,20 @@ static void on_mail(struct mail *m, void *arg)
     struct api *api = arg;
 
     if (m == &api->drained) {
-        daemon_close(api->daemon);
-        forwards_close(api->forwards);
+        api->context.hooks->drained(api->context.daemon);
         return;
     }
     pthread_join(api->stopper, NULL);
     api->state = STOPPED;
-    api->stopped_fn(api->stopped_arg);
+    api->context.hooks->stopped(api->context.daemon);
 }
 
-void api_stop(struct api *api, api_stopped_fn *stopped, void *arg)
+void api_stop(struct api *api)
 {
-    api->stopped_fn = stopped;
-    api->stopped_arg = arg;
     pthread_mutex_lock(&api->lock);
     api->state = DRAINING;
     pthread_mutex_unlock(&api->lock);
-    events_close(api->daemon->events);
-    logs_look(api->daemon, true);
-    forward_server_close(api->forward_server);
+    api->context.hooks->draining(api->context.daemon);
     if (pthread_create(&api->stopper, NULL, stop_thread, api) != 0) {
         log_error(LOG_HTTP, "stop: no thread for it");
         abort();
@@ -635,7 +612,7 @@ static enum err serve(struct listener *l, struct errmsg *em)
         {MHD_OPTION_HTTPS_PRIORITIES, 0, priorities},
         {MHD_OPTION_END, 0, NULL}};
 
-    l->daemon = MHD_start_daemon(
+    l->mhd = MHD_start_daemon(
         MHD_USE_EPOLL_INTERNAL_THREAD | MHD_USE_ERROR_LOG |
             MHD_ALLOW_SUSPEND_RESUME | MHD_USE_TURBO |
             (is_tls ? MHD_USE_TLS : 0),
@@ -650,7 +627,7 @@ static enum err serve(struct listener *l, struct errmsg *em)
         MHD_OPTION_URI_LOG_CALLBACK, on_target, l, MHD_OPTION_NOTIFY_COMPLETED,
         call_on_completed, NULL, MHD_OPTION_NOTIFY_CONNECTION, on_connection, l,
         MHD_OPTION_ARRAY, tls, MHD_OPTION_END);
-    if (l->daemon == NULL) {
+    if (l->mhd == NULL) {
         err_set(em, "start the http threads: not enough threads, memory or "
                     "descriptors");
         return ERR_LIMIT;
@@ -709,47 +686,33 @@ static enum err listen_on_all(struct api *api, struct errmsg *em)
 static enum err set_up(struct api *api, struct errmsg *em)
 {
     enum err e =
-        mailbox_new_loop(api->daemon->node->loop, on_mail, api, &api->mailbox);
+        mailbox_new_loop(api->context.node->loop, on_mail, api, &api->mailbox);
     const char *pin;
 
     if (e == ERR_OK)
-        e = timer_new(api->daemon->node->loop, on_sweep, api, &api->sweep);
-    if (e == ERR_OK)
-        e = collection_cache_new(&api->collections);
-    if (e == ERR_OK)
-        e = forwards_new(api, api->daemon->node, &api->forwards);
-    if (e == ERR_OK)
         e = listen_on_all(api, em);
     if (e == ERR_OK)
-        e = access_open(api->daemon->node->data_dir, &api->access, em);
+        e = access_open(api->context.node->data_dir, &api->access, em);
     for (size_t i = 0; i < api->listeners_len && e == ERR_OK; i++)
         if (api_is_guarded(api, &api->listeners[i].addr))
             e = api_tls_pin(api, &pin, em);
-    /* All are bound before the first serves. */
-    for (size_t i = 0; i < api->listeners_len && e == ERR_OK; i++)
-        e = serve(&api->listeners[i], em);
-    if (e == ERR_OK)
-        e = forward_server_new(api, api->daemon->node, &api->forward_server);
-    if (e == ERR_OK)
-        timer_start_repeat(api->sweep, SWEEP_MS);
     return e;
 }
 
-enum err api_start(const struct config *config, struct daemon *daemon,
-                   struct api **out, struct errmsg *em)
+enum err api_new(const struct api_context *context, struct api **out,
+                 struct errmsg *em)
 {
     struct api *api = calloc(1, sizeof *api);
     enum err e;
 
     if (api == NULL)
         return ERR_NOMEM;
-    api->config = config;
-    api->daemon = daemon;
+    api->config = context->node->config;
+    api->context = *context;
     pthread_mutex_init(&api->lock, NULL);
     pthread_cond_init(&api->changed, NULL);
     e = set_up(api, em);
     if (e != ERR_OK) {
-        stop_daemons(api);
         api_free(api);
         return e;
     }
@@ -757,17 +720,24 @@ enum err api_start(const struct config *config, struct daemon *daemon,
     return ERR_OK;
 }
 
+enum err api_start(struct api *api, struct errmsg *em)
+{
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; i < api->listeners_len && e == ERR_OK; i++)
+        e = serve(&api->listeners[i], em);
+    return e;
+}
+
 void api_free(struct api *api)
 {
     if (api == NULL)
         return;
+    if (api->state != STOPPED)
+        close_listeners(api);
     assert(api->suspended == 0 && api->running == 0);
-    forward_server_free(api->forward_server);
-    forwards_free(api->forwards);
     for (size_t i = 0; i < api->listeners_len; i++)
         clients_free(api->listeners[i].clients);
-    timer_free(api->sweep);
-    collection_cache_free(api->collections);
     access_free(api->access);
     http_tls_free(api->tls);
     mailbox_free(api->mailbox);

@@ -40,14 +40,14 @@ struct http_stats {
     atomic_ullong refused;     /* by Host or Origin */
 };
 
-/* `route` is the index in the table, or routes_len for none. */
+/* `route` is the index in the table, or the length of the table for none. */
 void http_stats_count(struct http_stats *s, unsigned route, unsigned status,
                       uint64_t duration_ns);
 
 /* The http half of the REST interface: libmicrohttpd on its own threads. The
  * front door of the folder.
  *
- *     api_start -> (serves) -> api_stop -> stopped callback -> api_free
+ *     api_new -> api_start -> api_stop -> (hook `stopped`) -> api_free
  *
  * Stopping: accept no more; end the event streams; let running calls go on for
  * http.drain_timeout; answer what still waits for the loop; stop the threads,
@@ -56,20 +56,56 @@ void http_stats_count(struct http_stats *s, unsigned route, unsigned status,
  * Threads: as each function says. */
 struct access;
 struct api;
-struct collection_cache;
-struct forwards;
+struct route_table;
 
-/* [loop] Bind all addresses, then serve; those that cannot be bound are left
- * out. None could be: ERR_BUSY, ERR_ACCESS, ERR_INVALID, and `em` says which
- * address and what to do. */
-ERR_RESULT enum err api_start(const struct config *config,
-                              struct daemon *daemon, struct api **out,
-                              struct errmsg *em);
+/* The parts of the layer above that the server calls. */
+struct api_hooks {
+    /* [http] Authenticate and authorize a call. On false, the hook has replied. */
+    bool (*is_allowed)(struct call *c);
+    /* [http] Runs before the response is sent, and again when the call ends. */
+    void (*audit)(struct call *c);
+    /* [any] See api_watch_login(). */
+    bool (*login_is_valid)(struct api *api, const struct addr *listen,
+                           const struct caller *who);
+    /* Calls of this handler are not written to the debug log. */
+    void (*unlogged_handler)(struct call *c);
 
-/* [loop] `stopped` runs once from the loop; then no http thread is left. */
-typedef void api_stopped_fn(void *arg);
-void api_stop(struct api *api, api_stopped_fn *stopped, void *arg);
-void api_free(struct api *api); /* after `stopped`; may be NULL */
+    /* The steps of api_stop(), in order. */
+    void (*draining)(
+        struct daemon *d); /* [loop] end the calls that never finish */
+    void (*drained)(
+        struct daemon *d); /* [loop] resume every suspended connection */
+    void (*stop_threads)(
+        struct daemon *d); /* [any] stop other threads that run calls */
+    void (*stopped)(struct daemon *d); /* [loop] no HTTP thread is left */
+};
+
+/* All pointers are borrowed. */
+struct api_context {
+    struct daemon *daemon; /* opaque in this folder; for hooks and handlers */
+    struct node *node;
+    struct job_queue *jobs;
+    const char *boot; /* the prefix of request ids */
+    const struct route_table *routes;
+    const struct api_hooks *hooks;
+};
+
+/* [loop] Bind the addresses of http.listen, skipping those that fail, and load the tokens
+ * and the certificate. If no address can be bound: ERR_BUSY, ERR_ACCESS or ERR_INVALID,
+ * with the address and advice in `em`. */
+ERR_RESULT enum err api_new(const struct api_context *context, struct api **out,
+                            struct errmsg *em);
+
+/* [loop] Start the HTTP threads. ERR_LIMIT */
+ERR_RESULT enum err api_start(struct api *api, struct errmsg *em);
+
+/* [loop] Close timed-out connections and calls whose login has ended. The owner calls
+ * this every second. */
+void api_sweep(struct api *api);
+
+/* [loop] Begin to stop; the hooks report the progress. */
+void api_stop(struct api *api);
+void api_free(struct api *api); /* not while stopping; may be NULL */
 
 /* [any] The addresses served, ports filled in. */
 size_t api_bound(const struct api *api, struct addr *out, size_t max);
@@ -83,16 +119,12 @@ const char *api_not_bound(const struct api *api, size_t at);
 
 /* ---- for the calls ------------------------------------------------------*/
 
-/* [any] What the calls work with. */
+/* [any] The context that api_new() received, and two shortcuts into it. */
+const struct api_context *api_context(const struct api *api);
 const struct config *api_config(const struct api *api);
-/* [any] The other half. */
 struct daemon *api_daemon(const struct api *api);
-/* [any] The collections that calls have read. */
-struct collection_cache *api_collections(const struct api *api);
 /* [any] The tokens of the node. */
 struct access *api_access(const struct api *api);
-/* [any] The calls to other members of the cluster. */
-struct forwards *api_forwards(const struct api *api);
 /* [any] Is this an address that others reach, and http.insecure is off? Then it is
  * served by TLS, and requests need a token. */
 bool api_is_guarded(const struct api *api, const struct addr *listen);

@@ -6,7 +6,6 @@
 
 #include "crypto/hash.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "server/http/static_files.h"
 
 #define PAGE_CSP                                                               \
@@ -92,7 +91,7 @@ static void add_security(struct call *c)
     reply_header(c, "X-Frame-Options", "DENY");
 }
 
-static void reply_embedded(struct call *c, const char *path)
+void reply_embedded(struct call *c, const char *path)
 {
     const struct embedded *plain = embedded_find(path), *form;
     char etag[ETAG_SIZE];
@@ -117,7 +116,7 @@ static void reply_embedded(struct call *c, const char *path)
     add_security(c);
 }
 
-void handle_dashboard(struct call *c)
+void reply_dashboard(struct call *c)
 {
     if (embedded_find("/index.html") != NULL) {
         reply_embedded(c, "/index.html");
@@ -125,17 +124,4 @@ void handle_dashboard(struct call *c)
     }
     reply_static(c, "text/html; charset=utf-8", no_page, sizeof no_page - 1);
     add_security(c);
-}
-
-void handle_asset(struct call *c)
-{
-    char path[256];
-
-    snprintf(path, sizeof path, "/assets/%.200s", c->args[0]);
-    reply_embedded(c, path);
-}
-
-void handle_openapi(struct call *c)
-{
-    reply_embedded(c, "/openapi.json");
 }

@@ -17,3 +17,10 @@ extern const size_t embedded_files_len;
 
 /* NULL when there is none. */
 const struct embedded *embedded_find(const char *path);
+
+/* [http] Reply with an embedded file, or with status 404. */
+struct call;
+void reply_embedded(struct call *c, const char *path);
+
+/* [http] Reply with the dashboard, or with a placeholder if the build has none. */
+void reply_dashboard(struct call *c);

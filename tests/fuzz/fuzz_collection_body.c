@@ -1,4 +1,4 @@
-/* links: firn_server_api */
+/* links: firn_daemon */
 /* The body of POST /collections, which is parsed in place and entry by entry. The node
  * accepts only what jansson reads as one document, with the same entries and safe paths. */
 #include <jansson.h>

@@ -1,4 +1,4 @@
-/* links: firn_server_api */
+/* links: firn_daemon */
 /* The response of another member to a forwarded call, up to the bytes that the client
  * gets. The member can set no other header fields than the permitted ones, and can send
  * nothing that a browser would run.

@@ -1,4 +1,4 @@
-/* links: firn_server_api */
+/* links: firn_daemon */
 /* A forwarded call at the member that serves it: the stream becomes an HTTP request, and
  * the HTTP response becomes the stream again. The caller can add no line to the request,
  * and the result does not depend on how the bytes are split.

@@ -1,12 +1,13 @@
-/* links: firn_server_api */
+/* links: firn_daemon */
 /* The bytes of an HTTP connection, through libmicrohttpd and call.c. A request reaches
  * the access check only if every reader would agree on where its body ends. */
 #include <strings.h>
 
 #include "real_node.inc.h"
+#include "server/api/auth/login.h"
+#include "server/api/routes.h"
 #include "server/http/call.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 
 struct framing_counts {
     unsigned hosts, lengths, encodings;

@@ -1,4 +1,4 @@
-/* links: firn_server_api */
+/* links: firn_daemon */
 /* The parameters `cursor` and `since` of the lists and event feeds. Any value gets a page
  * or a client error, as well-formed JSON.
  *

@@ -1,4 +1,4 @@
-/* links: firn_server_api */
+/* links: firn_daemon */
 /* The small files of the data directory. A node refuses a damaged file or reads it; what it
  * has read and saved, it reads again with the same result.
  *

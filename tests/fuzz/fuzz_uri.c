@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "server/http/routes.h"
+#include "server/api/routes.h"
 #include "server/http/uri.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
@@ -32,8 +32,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
             check(u.params[i].name);
             check(u.params[i].value);
         }
-        route_allow(&u, allow);
-        if (route_find(&u, "GET", &r, args) == ROUTE_FOUND &&
+        route_allow(&routes, &u, allow);
+        if (route_find(&routes, &u, "GET", &r, args) == ROUTE_FOUND &&
             strstr(allow, "GET") == NULL)
             abort();
         uri_clear(&u);

@@ -10,6 +10,7 @@
 #include <sys/un.h>
 
 #include "fuzz.h"
+#include "server/daemon.h"
 #include "server/http/server.h"
 #include "server/node/node.h"
 
@@ -38,19 +39,11 @@ int __wrap_fdatasync(int fd)
     return 0;
 }
 
-static inline void on_api_stopped(void *arg)
-{
-    loop_stop(real.node->loop);
-}
-
 static inline void real_close(void)
 {
-    api_stop(real.api, on_api_stopped, NULL);
+    daemon_stop(real.daemon);
     loop_run(real.node->loop);
-    api_free(real.api);
-    daemon_close(real.daemon);
     daemon_free(real.daemon);
-    node_close(real.node);
     config_clear(&real.config);
 }
 
@@ -78,9 +71,10 @@ static inline bool real_open(const char *flag)
     REQUIRE_OK(config_init(&real.config));
     for (size_t i = 0; i < sizeof flags / sizeof *flags; i++)
         REQUIRE_OK(config_read_flag(&real.config, flags[i], &em));
-    REQUIRE_OK(node_open(&real.config, &real.node, &em));
-    REQUIRE_OK(daemon_new(real.node, &real.daemon));
-    REQUIRE_OK(api_start(&real.config, real.daemon, &real.api, &em));
+    REQUIRE_OK(daemon_new(&real.config, &real.daemon, &em));
+    REQUIRE_OK(daemon_serve(real.daemon, &em));
+    real.node = real.daemon->node;
+    real.api = real.daemon->api;
     buf_init(&real.request, SIZE_MAX);
     buf_init(&real.response, SIZE_MAX);
     REQUIRE(atexit(real_close) == 0);

@@ -37,14 +37,17 @@ ARROWS: dict[str, set[str]] = {
     "server/node": {*P2P, "server/config", "server/auth"},
     "server/nat": NODE,
     "server/kv": {*NODE, "images", "raft"},
-    "server/http": {*NODE, "images", "raft", "server/kv", "server/api"},
-    "server/api": {*NODE, "images", "raft", "server/kv", "server/http"},
+    "server/http": NODE,
+    "server/daemon.h": {*NODE, "server/http"},  # the struct that handlers read
+    "server/api": {*NODE, "images", "raft", "server/kv", "server/http",
+                   "server/daemon.h"},
     "server": {*NODE, "images", "raft", "server/kv", "server/nat",
-               "server/http", "server/api"},
+               "server/http", "server/daemon.h", "server/api"},
     "lib": NODE,
     "cli": {*LOW, "store"},  # store/backup.h: a directory, not a node
 }
 
+FOLDER_MAX_FILES = 35  # .c files; subfolders count separately
 LONG_LINES = 1500  # of a .c file: a longer one may have a second subject
 
 # (how the header's name begins, files that may include it)
@@ -110,6 +113,9 @@ TEXT = re.compile(r"\.(c|h|md|txt|cmake|py|sh|mjs|js|css|html|ya?ml|json|in|"
 QUOTED_PATH = re.compile(r"`((?:[\w.-]+/)*[\w.-]+/?)`")
 PLACEHOLDER = re.compile(r"(?<![A-Za-z])(?!README)[A-Z]{2,}(?![a-z])")
 
+# A source file in the README of its folder; the group omits the extension.
+NAMED_FILE = re.compile(r"`(\w+(?:\.inc)?)(?:\.[ch]|\.\[ch\])?`")
+
 # Tests on a page: `node/cluster/cluster` "one title", "another title".
 CITED_TESTS = re.compile(r'`((?:node|unit)/[\w/-]+)`((?:,? "[^"]+")*)')
 
@@ -173,6 +179,8 @@ class Tree:
 
 def module_of(path):
     """p2p/base/err.h: base. server/kv/kv.c: server/kv. tests/...: None."""
+    if path in ARROWS:
+        return path
     parts = path.split("/")
     if parts[0] == "p2p":
         return parts[1]
@@ -317,20 +325,46 @@ def check_headers(tree):
             tree.problem(path, 1, "no #pragma once")
 
 
+def source_folders(tree):
+    """The names of the C files in each folder of p2p/, server/ and cli/."""
+    folders: dict[str, list[str]] = {}
+    for path, _ in tree.sources("p2p", "server", "cli"):
+        folder, _, name = path.rpartition("/")
+        folders.setdefault(folder, []).append(name)
+    return folders
+
+
 def check_readmes(tree):
-    folders = {"/".join(p.split("/")[:2]) for p, _ in tree.sources("p2p")}
-    for folder in sorted(folders):
-        if folder + "/README.md" not in tree.texts:
+    """The README of a folder names each file in backquotes. `x`, `x.c`, `x.h`
+    and `x.[ch]` each stand for both x.c and x.h; a wildcard names no file."""
+    for folder, names in source_folders(tree).items():
+        page = folder + "/README.md"
+        if page not in tree.texts:
             tree.problem(folder, 1, "no README.md")
+            continue
+        named = set(NAMED_FILE.findall(tree.texts[page]))
+        for name in names:
+            if name[:-2] not in named:
+                tree.problem(page, 1, f"{name} is missing")
+
+
+def check_folder_sizes(tree):
+    for folder, names in source_folders(tree).items():
+        count = sum(name.endswith(".c") for name in names)
+        if count > FOLDER_MAX_FILES:
+            tree.problem(folder, 1, f"{count} .c files; a folder may have "
+                         f"{FOLDER_MAX_FILES}")
 
 
 def check_test_list(tree):
-    """The page about the tests in Node.js names each of their files."""
-    page = "tests/node/README.md"
-    named = re.findall(r"`([\w*-]+\.test\.mjs)`", tree.texts.get(page, ""))
-    for path in sorted(tree.texts):
-        folder, _, name = path.rpartition("/")
-        if folder == "tests/node" and name.endswith(".test.mjs") and \
+    """The README of the tests in Node.js names each test file, by its path
+    below tests/node/."""
+    top = "tests/node/"
+    page = top + "README.md"
+    named = re.findall(r"`([\w*/-]+\.test\.mjs)`", tree.texts.get(page, ""))
+    for path in tree.texts:
+        name = path.removeprefix(top)
+        if path.startswith(top) and name.endswith(".test.mjs") and \
                 not any(fnmatch(name, pattern) for pattern in named):
             tree.problem(page, 1, f"{name} is missing")
 
@@ -452,7 +486,7 @@ def report_longest(tree):
 
 
 CHECKS = [check_includes, check_cycles, check_calls, check_prototypes,
-          check_headers, check_names, check_readmes,
+          check_headers, check_names, check_readmes, check_folder_sizes,
           check_test_list, check_security_page, check_page_paths, check_places]
 
 

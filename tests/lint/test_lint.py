@@ -11,20 +11,17 @@ import unittest
 import lint
 
 GOOD = {
-    "p2p/base/README.md": "base\n",
     "p2p/base/err.h": "#pragma once\n#include <stddef.h>\n\n"
                       "/* Text of a code. */\nconst char *err_text(int e);\n",
     "p2p/base/err.c": '#include "base/err.h"\n\n#include <uv.h>\n\n'
                       "const char *err_text(int e)\n{\n"
                       '    return "strcpy(a, b)"; /* gets(x) */\n}\n',
-    "p2p/quic/README.md": "quic\n",
     "p2p/quic/quic.h": '#pragma once\n#include "base/err.h"\n\n'
                        "struct quic;\nstruct quic_ops {\n"
                        "    void (*closed)(struct quic *q);\n};\n",
     "p2p/quic/quic_int.h": "#pragma once\n",
     "p2p/quic/udp_io.c": '#include <sys/socket.h>\n#include <uv.h>\n'
                          '#include "quic/quic_int.h"\n',
-    "p2p/store/README.md": "store\n",
     "p2p/store/store.h": "#pragma once\n",
     "server/node/node.h": '#pragma once\n#include "quic/quic.h"\n',
     "server/api/route.c": '#include <microhttpd.h>\n'
@@ -37,11 +34,23 @@ GOOD = {
 }
 
 
+def readmes(files):
+    """For each folder, a README that names all its C files."""
+    pages: dict[str, str] = {}
+    for path in files:
+        folder, _, name = path.rpartition("/")
+        if name.endswith((".c", ".h")):
+            page = folder + "/README.md"
+            pages[page] = pages.get(page, "") + f"`{name}`\n"
+    return pages
+
+
 def problems(changes):
     """Output of lint.py for the good tree with `changes`; None removes a file.
     """
     with tempfile.TemporaryDirectory() as root:
-        for path, text in {**GOOD, **changes}.items():
+        files = GOOD | changes
+        for path, text in (readmes(files) | files).items():
             if text is None:
                 continue
             full = os.path.join(root, path)
@@ -80,9 +89,20 @@ class Lint(unittest.TestCase):
         self.sees({"p2p/quic/a.c": '#include "server/node/node.h"\n'},
                   "quic may not include server")
 
-    def test_the_server_does_not_know_the_api(self):
-        self.sees({"server/a.c": '#include "server/api/x.h"\n'},
-                  "server may not include server/api")
+    def test_lower_folders_of_the_server_may_not_include_the_api(self):
+        for folder in ("server/node", "server/http"):
+            self.sees({f"{folder}/a.c": '#include "server/api/x.h"\n'},
+                      f"{folder} may not include server/api")
+
+    def test_the_api_may_include_only_daemon_h_from_the_top(self):
+        top = {"server/daemon.h": "#pragma once\n",
+               "server/signals.h": "#pragma once\n"}
+        daemon = '#include "server/daemon.h"\n'
+        self.passes(top | {"server/api/a.c": daemon})
+        self.sees(top | {"server/http/a.c": daemon},
+                  "server/http may not include server/daemon.h")
+        self.sees(top | {"server/api/a.c": '#include "server/signals.h"\n'},
+                  "server/api may not include server ")
 
     def test_two_structs_of_one_name(self):
         self.sees({"p2p/quic/a.c": "struct part {\n    int a;\n};\n",
@@ -173,12 +193,32 @@ class Lint(unittest.TestCase):
 
     def test_a_folder_without_its_page(self):
         self.sees({"p2p/quic/README.md": None}, "p2p/quic:1: no README.md")
+        self.sees({"cli/README.md": None}, "cli:1: no README.md")
+        self.sees({"server/api/a/b.c": "", "server/api/a/README.md": None},
+                  "server/api/a:1: no README.md")
+
+    def test_a_readme_names_every_file_of_its_folder(self):
+        for name in ("err", "err.c", "err.h", "err.[ch]"):
+            self.passes({"p2p/base/README.md": f"`{name}`\n"})
+        for text in ("", "store.h", "`st*.h`", "`store_int`"):
+            self.sees({"p2p/store/README.md": text},
+                      "p2p/store/README.md:1: store.h is missing")
+
+    def test_a_folder_has_at_most_35_c_files(self):
+        files = {f"p2p/store/a{i}.c": "" for i in range(35)}
+        self.passes(files | {"p2p/store/more/b.c": ""})
+        self.sees(files | {"p2p/store/b.c": ""}, "p2p/store:1: 36 .c files")
 
     def test_lists_of_tests(self):
         page = {"tests/node/README.md": "| `a*.test.mjs` | |\n"}
         self.passes(page | {"tests/node/a-b.test.mjs": ""})
         self.sees(page | {"tests/node/b.test.mjs": ""},
                   "tests/node/README.md:1: b.test.mjs is missing")
+        page = {"tests/node/README.md": "`http/a.test.mjs`\n",
+                "tests/node/http/a.test.mjs": ""}
+        self.passes(page)
+        self.sees(page | {"tests/node/cli/a.test.mjs": ""},
+                  "cli/a.test.mjs is missing")
 
     def test_the_security_page_names_tests_that_exist(self):
         def page(cell):
@@ -200,15 +240,15 @@ class Lint(unittest.TestCase):
     def test_a_page_that_names_a_file_that_is_gone(self):
         for name in ("p2p/quic/gone", "quic/gone.h", "gone.c", "docs/gone.md"):
             with self.subTest(name=name):
-                self.sees({"server/README.md": f"\nSee `{name}`.\n"},
-                          f"server/README.md:2: no file {name}")
+                self.sees({"server/a.md": f"\nSee `{name}`.\n"},
+                          f"server/a.md:2: no file {name}")
 
     def test_a_page_names_files_from_the_top_its_folder_or_p2p(self):
-        self.passes({"server/README.md":
-                     "`server/node/node.h` `node.h` `api/x.h` `quic/quic.h`"})
+        self.passes({"server/a.md":
+                     "`server/node/node.h` `main.c` `api/x.h` `quic/quic.h`"})
 
     def test_what_is_no_path_of_the_tree_may_stand_on_a_page(self):
-        self.passes({"server/README.md":
+        self.passes({"server/a.md":
                      "`api/NOUN.c` `http_*.c` `/etc/x.h` `a/b` `node/http/contract` "
                      "`text/html` `http://a/b.md` `cp a/b.c d` `.c`"})
 

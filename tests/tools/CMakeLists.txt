@@ -24,7 +24,7 @@ target_link_libraries(evil_doc_peer PRIVATE firn_documents)
 
 # The daemon itself, with functions replaced.
 add_executable(evil_node evil_node.c ${PROJECT_SOURCE_DIR}/server/main.c)
-target_link_libraries(evil_node PRIVATE firn_server_api firn_server_nat PkgConfig::systemd)
+target_link_libraries(evil_node PRIVATE firn_daemon)
 target_link_options(evil_node PRIVATE
   -Wl,--wrap=record_write_links,--wrap=stream_send_copy)
 

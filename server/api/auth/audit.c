@@ -7,9 +7,10 @@
 #include <sys/socket.h>
 
 #include "base/redact.h"
+#include "server/api/auth/login.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "server/node/audit.h"
 
 /* ---- a call -------------------------------------------------------------*/

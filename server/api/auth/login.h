@@ -11,6 +11,25 @@
 /* Pages of this node send it with each request; pages of other sites cannot. */
 #define PAGE_HEADER "X-Firn-Page"
 
+/* May this client call this route? Where a login is needed, it must have the scope of
+ * the route. False: replied. */
+bool call_is_allowed(struct call *c);
+
+/* Write the call and its status to the audit if it changes something or is refused. To be
+ * called before the answer is sent, and at the end of a call that got none; again it does
+ * nothing. See audit.c. */
+void call_audit(struct call *c);
+
+/* Is the login of this caller still valid? forward_serve.c watches forwarded callers.
+ * [any thread] */
+bool caller_is_valid(struct api *api, const struct addr *listen,
+                     const struct caller *who);
+
+/* The IP address of the client. For one on this machine, which may be a proxy, the one
+ * that it tells in X-Forwarded-For. */
+#define CALL_CLIENT_SIZE 46
+void call_client(const struct call *c, char out[static CALL_CLIENT_SIZE]);
+
 /* Fill in c->caller. call_is_allowed() does it, but for routes without a scope. */
 void call_find_caller(struct call *c);
 

@@ -13,12 +13,12 @@
 #include "base/log.h"
 #include "base/workers.h"
 #include "server/api/auth/login.h"
+#include "server/api/routes.h"
 #include "server/auth/throttle.h"
 #include "server/auth/tokens.h"
 #include "server/auth/users.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "server/http/server.h"
 
 #define LABEL_MAX 30 /* of the name of a machine */

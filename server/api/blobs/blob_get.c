@@ -15,9 +15,9 @@
 
 #include "crypto/tree.h"
 #include "server/api/blobs/blob_reader.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "store/store.h"
 
 #define DISPOSITION_MAX 2048

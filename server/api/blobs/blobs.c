@@ -16,10 +16,10 @@
 #include "server/api/auth/login.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/collection_open.h"
+#include "server/api/routes.h"
 #include "server/api/share.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "server/http/server.h"
 #include "store/store.h"
 
@@ -691,7 +691,7 @@ static void ticket_answered(struct call *c)
 
     /* The size is optional, and not worth reading a million rows for. */
     if (t->is_named && ticket.is_hashseq)
-        (void)collection_cache_bytes(api_collections(c->api), &ticket.hash,
+        (void)collection_cache_bytes(c->daemon->collections, &ticket.hash,
                                      &ticket.bytes);
     ticket_format(&ticket, text);
     reply_json(c, 200,

@@ -21,10 +21,10 @@
 #include "blobs/collection.h"
 #include "crypto/hash.h"
 #include "server/api/blobs/blobs.h"
+#include "server/api/routes.h"
 #include "server/http/call.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "store/store.h"
 
 /* The longest path and target, all of their letters escaped, fit. */

@@ -366,7 +366,7 @@ static void add_sizes(struct call *c)
 
     open->is_sized = collection_held_bytes(c->job, &open->bytes);
     if (open->is_sized)
-        collection_cache_set_bytes(api_collections(c->api), &open->view->hash,
+        collection_cache_set_bytes(c->daemon->collections, &open->view->hash,
                                    open->bytes);
     open->opened(c);
 }
@@ -378,7 +378,7 @@ static void find_sizes(struct call *c)
     const struct collection_view *v = open->view;
 
     open->is_sized =
-        collection_cache_bytes(api_collections(c->api), &v->hash, &open->bytes);
+        collection_cache_bytes(c->daemon->collections, &v->hash, &open->bytes);
     if (open->is_sized)
         open->opened(c);
     else if (collection_held_job(c, v->children, v->list.files) != NULL)
@@ -424,7 +424,7 @@ static void metadata_found(struct call *c)
     if (e == ERR_OK)
         e = collection_view_new(find->sequence, find->blob, &open->view);
     if (e == ERR_OK) {
-        collection_cache_put(api_collections(c->api), open->view);
+        collection_cache_put(c->daemon->collections, open->view);
         find_sizes(c);
     } else if (e == ERR_NOT_FOUND || e == ERR_PARSE) {
         reply_none(c, e == ERR_PARSE ? "this blob is no collection"
@@ -486,7 +486,7 @@ void collection_open(struct call *c, call_fn *opened)
     if (find == NULL || open == NULL || !read_hash(c, c->args[0], &find->hash))
         return;
     open->opened = opened;
-    open->view = collection_cache_get(api_collections(c->api), &find->hash);
+    open->view = collection_cache_get(c->daemon->collections, &find->hash);
     find->is_known = open->view != NULL;
     call_run_any(c, sequence_found);
 }

@@ -21,9 +21,9 @@
 #include "server/api/blobs/archive.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/collection_open.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "server/http/server.h"
 #include "store/store.h"
 
@@ -175,7 +175,7 @@ static void files_counted(struct call *c)
 
     row->is_sized = collection_held_bytes(c->job, &row->bytes);
     if (row->is_sized)
-        collection_cache_set_bytes(api_collections(c->api), &row->item.hash,
+        collection_cache_set_bytes(c->daemon->collections, &row->item.hash,
                                    row->bytes);
     next_size(c);
 }
@@ -203,7 +203,7 @@ static void sequence_read(struct call *c)
 static void next_size(struct call *c)
 {
     struct collection_list *list = c->state;
-    struct collection_cache *cache = api_collections(c->api);
+    struct collection_cache *cache = c->daemon->collections;
     struct sequence_job *job;
 
     for (; list->at < list->len; list->at++) {

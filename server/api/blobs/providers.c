@@ -6,9 +6,9 @@
 #include "base/loop.h"
 #include "peers/core.h"
 #include "peers/peers.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 
 #define PROVIDERS_TIMEOUT_MS 2000
 #define PROVIDERS_TIMEOUT_MIN_S 0.1

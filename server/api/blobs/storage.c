@@ -3,9 +3,9 @@
 #include <stdlib.h>
 
 #include "server/api/blobs/blobs.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "store/store.h"
 
 /* In each job the parameters stand above the line, the results below it. */

@@ -8,9 +8,9 @@
 #include "images/copies.h"
 #include "images/leases.h"
 #include "server/api/blobs/blobs.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "store/store.h"
 
 /* In each job the parameters stand above the line, the results below it. */

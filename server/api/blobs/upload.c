@@ -13,9 +13,9 @@
 #include <strings.h>
 
 #include "base/base64.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "store/store.h"
 
 #define FILE_NAME "1 to 255 bytes without a slash"

@@ -8,10 +8,10 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "documents/documents.h"
+#include "server/api/routes.h"
 #include "server/api/status/node.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "server/kv/kv.h"
 
 #define DAY_S UINT64_C(86400)

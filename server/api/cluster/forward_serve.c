@@ -26,8 +26,8 @@
 #include "quic/conn.h"
 #include "quic/stream.h"
 #include "server/api/cluster/forward.h"
+#include "server/api/routes.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "server/http/server.h"
 
 #define CALLER_NAME "X-Firn-Caller-Name"

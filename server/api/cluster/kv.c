@@ -10,10 +10,10 @@
 #include "base/base64.h"
 #include "base/loop.h"
 #include "base/text.h"
+#include "server/api/routes.h"
 #include "server/api/status/events.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "server/kv/kv.h"
 
 #define WRITE_MS 10000

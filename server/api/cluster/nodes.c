@@ -17,9 +17,9 @@
 #include "peers/peers.h"
 #include "server/api/auth/login.h"
 #include "server/api/cluster/forward.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "server/http/server.h"
 
 #define BLOCK_BYTES 65536
@@ -444,7 +444,7 @@ void handle_node_call(struct call *c)
         if (value != NULL)
             r.fields.at[i] = slice_of(value);
     }
-    e = forward_new(api_forwards(c->api), c, c->args[0], &r, &f);
+    e = forward_new(c->daemon->forwards, c, c->args[0], &r, &f);
     if (e == ERR_INVALID) {
         reply_problem(c, PROBLEM_BAD_REQUEST,
                       "the path or a header field cannot be sent on");

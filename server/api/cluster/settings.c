@@ -6,10 +6,10 @@
 
 #include "base/redact.h"
 #include "server/api/cluster/kv.h"
+#include "server/api/routes.h"
 #include "server/config/config.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "server/kv/kv.h"
 #include "server/kv/settings.h"
 #include "server/kv/shared_settings.h"

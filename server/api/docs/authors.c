@@ -5,9 +5,9 @@
 
 #include "crypto/key.h"
 #include "documents/documents.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 
 /* In each job the parameters stand above the line, the results below it. */
 struct author_list_job {

@@ -7,9 +7,9 @@
 #include "base/base64.h"
 #include "crypto/node_addr.h"
 #include "server/api/docs/documents.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 
 #define PEERS_MAX 1024 /* shown */
 

@@ -10,11 +10,11 @@
 #include "base/base64.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "server/api/routes.h"
 #include "server/api/share.h"
 #include "server/api/status/event_feed.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 
 /* A document as it is shown. */
 struct doc_view {

@@ -13,9 +13,9 @@
 
 #include "base/base64.h"
 #include "server/api/blobs/blobs.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "store/blob.h"
 #include "store/store.h"
 

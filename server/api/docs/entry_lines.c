@@ -21,9 +21,9 @@
 #include "base/text.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/docs/documents.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "server/http/server.h"
 
 /* The longest key and value, all of it escaped. */

@@ -16,9 +16,9 @@
 #include "base/base64.h"
 #include "base/clock.h"
 #include "server/api/blobs/blobs.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "store/store.h"
 
 #define ANSWER_MAX 16384 /* a key of 1024 bytes, all of them escaped */

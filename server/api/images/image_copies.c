@@ -7,9 +7,9 @@
 #include "images/copies.h"
 #include "images/labels.h"
 #include "server/api/images/images.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 
 #define PLACES_MAX 1000
 #define REPLICAS_MAX 1000

@@ -8,9 +8,9 @@
 #include "images/leases.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/images/images.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 
 struct disk_job {
     struct image_job image; /* by the path */

@@ -15,9 +15,9 @@
 #include "images/copies.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/images/images.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "server/kv/channels.h"
 
 #define TEXT_MAX 1000 /* bytes of a description */

@@ -10,9 +10,9 @@
 #include "server/api/blobs/blobs.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/images/images.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "server/kv/channels.h"
 #include "store/store.h"
 

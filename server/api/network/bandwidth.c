@@ -24,9 +24,9 @@
 #include "quic/stream.h"
 #include "server/api/cluster/forward.h"
 #include "server/api/network/peers.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "server/http/server.h"
 
 #define SECONDS_DEFAULT 3

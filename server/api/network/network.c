@@ -8,9 +8,9 @@
 #include "base/loop.h"
 #include "discovery/discovery.h"
 #include "peers/peers.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 
 /* A sighting with its times on the wall clock. */
 struct seen_node {

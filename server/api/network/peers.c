@@ -10,9 +10,9 @@
 #include "base/loop.h"
 #include "crypto/ticket.h"
 #include "peers/peers.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 
 /* The module of peers keeps the time itself; the limit of the job is the safety
  * net. */

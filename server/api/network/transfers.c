@@ -14,10 +14,10 @@
 #include "blobs/history.h"
 #include "crypto/ticket.h"
 #include "server/api/blobs/blobs.h"
+#include "server/api/routes.h"
 #include "server/api/status/events.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "store/store.h"
 #include "transfers/transfers.h"
 

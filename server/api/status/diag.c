@@ -18,9 +18,9 @@
 
 #include "base/clock.h"
 #include "server/api/blobs/blobs.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 
 #define STALLED_MS 10000
 #define NAME_MAX_BYTES 255
@@ -197,7 +197,7 @@ static void run_part(struct call *c)
     const struct route *route = NULL;
 
     if (uri_parse(part->target, &r->uri, NULL) == ERR_OK)
-        (void)route_find(&r->uri, "GET", &route, args);
+        (void)route_find(&routes, &r->uri, "GET", &route, args);
     fault = part_fault(c, part, route);
     if (route == NULL || fault != NULL) {
         put_failure(r, fault);

@@ -8,12 +8,12 @@
 
 #include "base/map.h"
 #include "server/api/network/transfers.h"
+#include "server/api/routes.h"
 #include "server/api/status/event_feed.h"
 #include "server/api/status/health.h"
+#include "server/api/status/sse.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
-#include "server/http/sse.h"
 
 #define RETRY_MS 2000 /* pause before a client reconnects */
 #define WAIT_MAX_S 600

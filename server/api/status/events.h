@@ -27,6 +27,7 @@
 #include "crypto/hash.h"
 #include "peers/core.h"
 #include "server/api/docs/documents.h"
+#include "server/daemon.h"
 #include "server/http/job.h"
 
 struct events;
@@ -188,6 +189,10 @@ struct event_poll_job {
     bool is_reset;
 };
 job_fn event_poll_run, event_poll_release;
+
+/* Complete the calls that wait for log lines, if new lines exist. With `all`, complete
+ * them in any case, because the node stops. */
+void logs_look(struct daemon *daemon, bool all);
 
 /* ---- http ----------------------------------------------------------------*/
 

@@ -11,11 +11,11 @@
 #include "base/clock.h"
 #include "documents/documents.h"
 #include "server/api/auth/login.h"
+#include "server/api/routes.h"
 #include "server/api/status/events.h"
 #include "server/api/status/node.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "server/http/server.h"
 #include "transfers/transfers.h"
 

@@ -8,9 +8,9 @@
 
 #include "base/loop.h"
 #include "base/text.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 
 #define WAIT_MAX_S 600
 

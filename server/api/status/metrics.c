@@ -19,9 +19,9 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "documents/documents.h"
+#include "server/api/routes.h"
 #include "server/api/status/node.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "server/http/server.h"
 
 struct metrics {
@@ -355,12 +355,12 @@ static void metrics_docs(struct metrics *m, const struct docs_stats *s)
 
 static const char *route_path(unsigned route)
 {
-    return route < routes_len ? routes[route].path : "none";
+    return route < routes.len ? routes.at[route].path : "none";
 }
 
 static const char *route_method(unsigned route)
 {
-    return route < routes_len ? routes[route].method : "any";
+    return route < routes.len ? routes.at[route].method : "any";
 }
 
 static void labels(unsigned route, unsigned code, char out[static LABELS_MAX])

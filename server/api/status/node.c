@@ -10,10 +10,10 @@
 #include "base/feature_level.h"
 #include "crypto/ticket.h"
 #include "server/api/cluster/kv.h"
+#include "server/api/routes.h"
 #include "server/api/status/events.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "server/http/server.h"
 #include "server/kv/kv.h"
 #include "server/node/level.h"
@@ -318,8 +318,8 @@ static void node_answered(struct call *c)
     json_t *doc = json_pack(
         "{s:o, s:s, s:s, s:s, s:s, s:o, s:o}", "id", json_node_id(&n->key.id),
         "name", n->name, "version", FIRN_VERSION, "state",
-        daemon_is_closing(c->daemon) ? "stopping" : "running", "data_dir",
-        n->data_dir, "uptime_s",
+        job_queue_is_closed(c->daemon->jobs) ? "stopping" : "running",
+        "data_dir", n->data_dir, "uptime_s",
         json_u64((clock_mono_ms() - n->started_mono_ms) / 1000), "started",
         json_time(n->started_wall_ms));
 

@@ -55,3 +55,7 @@ void timeline_note(struct timeline *h, uint64_t wall_ms,
 size_t timeline_list(const struct timeline *h, enum timeline_span s,
                      uint64_t wall_ms,
                      struct timeline_point out[static TIMELINE_POINTS_MAX]);
+
+/* [loop] Record the current state of the node. Call this every two seconds. */
+struct daemon;
+void timeline_look(struct daemon *daemon);

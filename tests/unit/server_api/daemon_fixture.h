@@ -1,4 +1,4 @@
-/* A real node without peers, and the loop half on top of it. */
+/* A real daemon without peers, services or HTTP server. */
 #pragma once
 
 #include <stdio.h>
@@ -6,7 +6,7 @@
 
 #include "base/loop.h"
 #include "server/api/status/events.h"
-#include "server/http/job.h"
+#include "server/daemon.h"
 #include "server/node/node.h"
 #include "test.h"
 
@@ -35,15 +35,13 @@ static inline void fixture_open(struct daemon_fixture *f, const char *flag)
         CHECK_OK(config_read_flag(&f->config, flags[i], &em));
     if (flag != NULL)
         CHECK_OK(config_read_flag(&f->config, flag, &em));
-    CHECK_OK(node_open(&f->config, &f->node, &em));
-    CHECK_OK(daemon_new(f->node, &f->daemon));
+    CHECK_OK(daemon_new(&f->config, &f->daemon, &em));
+    f->node = f->daemon->node;
 }
 
 static inline void fixture_close(struct daemon_fixture *f)
 {
-    daemon_close(f->daemon);
     daemon_free(f->daemon);
-    node_close(f->node);
     config_clear(&f->config);
 }
 

@@ -1,4 +1,4 @@
-#include "server/http/routes.h"
+#include "server/api/routes.h"
 
 #include <ctype.h>
 #include <jansson.h>
@@ -19,7 +19,7 @@ static const char *found(const char *method, const char *target)
     enum route_match m;
 
     CHECK_OK(uri_parse(target, &u, &em));
-    m = route_find(&u, method, &r, args);
+    m = route_find(&routes, &u, method, &r, args);
     uri_clear(&u);
     return m == ROUTE_FOUND     ? r->id
            : m == ROUTE_NO_PATH ? "no path"
@@ -32,7 +32,7 @@ static const char *allowed(const char *target)
     struct uri u;
 
     CHECK_OK(uri_parse(target, &u, &em));
-    route_allow(&u, text);
+    route_allow(&routes, &u, text);
     uri_clear(&u);
     return text;
 }
@@ -69,7 +69,7 @@ static const char *key_of(const char *target)
     struct uri u;
 
     CHECK_OK(uri_parse(target, &u, &em));
-    CHECK_EQ_U64(route_find(&u, "GET", &r, args), ROUTE_FOUND);
+    CHECK_EQ_U64(route_find(&routes, &u, "GET", &r, args), ROUTE_FOUND);
     CHECK_STR(r->id, "getDocValue");
     CHECK_STR(args[0], "x");
     snprintf(text, sizeof text, "%s", args[1]);
@@ -101,7 +101,7 @@ TEST(route, parameters_are_listed)
     struct uri u;
 
     CHECK_OK(uri_parse("/api/v1/blobs", &u, &em));
-    CHECK_EQ_U64(route_find(&u, "GET", &r, args), ROUTE_FOUND);
+    CHECK_EQ_U64(route_find(&routes, &u, "GET", &r, args), ROUTE_FOUND);
     CHECK(route_takes(r, "cursor"));
     CHECK(route_takes(r, "tag"));
     CHECK(!route_takes(r, "ta"));
@@ -113,7 +113,7 @@ TEST(route, parameters_are_listed)
 
 TEST(route, the_counters_have_room_for_all)
 {
-    CHECK(routes_len < HTTP_STATS_ROUTES);
+    CHECK(routes.len < HTTP_STATS_ROUTES);
 }
 
 /* ---- the table against openapi.yaml -------------------------------------*/
@@ -143,10 +143,10 @@ static bool is_path(const char *route, const char *path)
 
 static const struct route *route_of(const char *path, const char *method)
 {
-    for (size_t i = 0; i < routes_len; i++) {
-        if (is_path(routes[i].path, path) &&
-            strcasecmp(routes[i].method, method) == 0)
-            return &routes[i];
+    for (size_t i = 0; i < routes.len; i++) {
+        if (is_path(routes.at[i].path, path) &&
+            strcasecmp(routes.at[i].method, method) == 0)
+            return &routes.at[i];
     }
     return NULL;
 }
@@ -206,7 +206,7 @@ TEST(route, every_described_operation_exists_and_every_route_is_described)
             check_query(doc, operation, r);
         }
     }
-    CHECK_EQ_U64(operations, routes_len);
+    CHECK_EQ_U64(operations, routes.len);
     json_decref(doc);
 }
 

@@ -16,7 +16,6 @@
 #include "server/node/acl.h"
 
 struct call;
-struct route;
 
 struct caller {
     enum {
@@ -45,9 +44,10 @@ struct decision {
 struct decision caller_decide(const struct caller *who, enum acl_action action,
                               enum acl_kind kind);
 
-/* May it enter the route, and use the kind of object that the route serves? */
-struct decision caller_decide_route(const struct caller *who,
-                                    const struct route *r);
+/* The same for one object. */
+struct decision caller_decide_object(const struct caller *who,
+                                     enum acl_action action,
+                                     const struct acl_object *object);
 
 /* For lists and streams, which omit what their caller may not read. */
 bool caller_may_read(const struct caller *who, enum acl_kind kind);

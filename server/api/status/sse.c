@@ -1,4 +1,4 @@
-#include "server/http/sse.h"
+#include "server/api/status/sse.h"
 
 #include <pthread.h>
 #include <stdint.h>

@@ -1,0 +1,261 @@
+#include "server/api/auth/login.h"
+
+#include <arpa/inet.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "server/api/cluster/forward.h"
+#include "server/api/routes.h"
+#include "server/auth/throttle.h"
+#include "server/auth/tokens.h"
+#include "server/auth/users.h"
+#include "server/http/reply.h"
+#include "server/http/server.h"
+
+#define KEYS_PATH "/api/v1/cluster/"
+
+/* ---- the client ---------------------------------------------------------*/
+
+void call_client(const struct call *c, char out[static CALL_CLIENT_SIZE])
+{
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(c->conn, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
+    const char *list = call_header(c, "X-Forwarded-For"), *last;
+    char text[ADDR_TEXT_SIZE];
+    struct in6_addr ip;
+    struct addr from;
+
+    snprintf(out, CALL_CLIENT_SIZE, "local");
+    if (info == NULL || info->client_addr == NULL ||
+        addr_from_sockaddr(info->client_addr, &from) != ERR_OK)
+        return;
+    inet_ntop(from.sa.sa_family,
+              addr_is_v6(&from) ? (void *)&from.in6.sin6_addr
+                                : (void *)&from.in.sin_addr,
+              out, CALL_CLIENT_SIZE);
+    if (!addr_is_loopback(&from) || list == NULL)
+        return;
+    /* What stands before the last comma the client may have sent itself. */
+    last = strrchr(list, ',');
+    last = last != NULL ? last + 1 : list;
+    last += strspn(last, " ");
+    snprintf(text, sizeof text, "%.*s", (int)strcspn(last, " "), last);
+    if (inet_pton(AF_INET, text, &ip) == 1 ||
+        inet_pton(AF_INET6, text, &ip) == 1)
+        snprintf(out, CALL_CLIENT_SIZE, "%.45s", text);
+}
+
+/* ---- the check ----------------------------------------------------------*/
+
+/* Wrong tokens from one address, before it is told to wait. They cannot be guessed: this
+ * is for the log, and for who tries. A valid token is never refused. */
+static const struct attempts_rule token_rule = {.free = 20, .max_ms = 60000};
+
+static bool needs_no_login(struct api *api, const struct addr *listen)
+{
+    const struct config *config = api_config(api);
+
+    if (addr_is_loopback(listen) && config->http_local_trust)
+        return true;
+    return !api_is_guarded(api, listen) &&
+           !users_any(access_users(api_access(api)));
+}
+
+bool caller_is_valid(struct api *api, const struct addr *listen,
+                     const struct caller *who)
+{
+    struct access *access = api_access(api);
+    struct user user;
+
+    switch (who->kind) {
+    case CALLER_HERE:
+        return needs_no_login(api, listen);
+    case CALLER_TOKEN:
+        return access_is_valid(access, &who->token);
+    case CALLER_SESSION:
+        return session_find(access_users(access), who->session,
+                            api_config(api)->http_session_timeout_ms, false,
+                            &user);
+    default:
+        return who->kind != CALLER_NOBODY;
+    }
+}
+
+static bool find_session_caller(struct call *c)
+{
+    struct caller *who = &c->caller;
+    const char *id = session_cookie(c);
+    struct user user;
+
+    if (id == NULL || strlen(id) >= sizeof who->session ||
+        !session_find(access_users(api_access(c->api)), id,
+                      c->config->http_session_timeout_ms, true, &user))
+        return false;
+    who->kind = CALLER_SESSION;
+    who->scopes = scope_parse(user.role);
+    snprintf(who->name, sizeof who->name, "%s", user.name);
+    snprintf(who->session, sizeof who->session, "%s", id);
+    return true;
+}
+
+void call_find_login(struct call *c)
+{
+    const char *given = call_header(c, "Authorization");
+    struct caller *who = &c->caller;
+
+    *who = (struct caller){.kind = CALLER_TOKEN};
+    who->scopes = access_check(api_access(c->api), given, who->name);
+    if (who->scopes != 0)
+        (void)access_token_id(given, &who->token);
+    else if (!find_session_caller(c))
+        who->kind = CALLER_NOBODY;
+}
+
+void call_find_caller(struct call *c)
+{
+    struct access *access = api_access(c->api);
+    const char *given = call_header(c, "Authorization");
+    struct caller *who = &c->caller;
+
+    if (c->is_forwarded)
+        return; /* forward_find_caller() has done it */
+    *who = (struct caller){.kind = CALLER_HERE, .scopes = SCOPE_ALL};
+    /* The mode of the Unix socket says who may open it. */
+    if (c->is_by_socket || (given != NULL && access_is_owner(access, given))) {
+        who->kind = CALLER_OWNER;
+        return;
+    }
+    if (!needs_no_login(c->api, c->listen))
+        call_find_login(c);
+}
+
+/* A page asks for the password itself; for others the browser does. Programs learn what
+ * is wanted. */
+static void add_challenge(struct call *c)
+{
+    const char *mode = call_header(c, "Sec-Fetch-Mode");
+    const char *accept = call_header(c, "Accept");
+    bool is_page = call_header(c, PAGE_HEADER) != NULL ||
+                   (mode != NULL && strcmp(mode, "navigate") != 0) ||
+                   (accept != NULL && strcmp(accept, "text/event-stream") == 0);
+
+    reply_header(c, "WWW-Authenticate",
+                 is_page ? "Bearer realm=\"firn\""
+                         : "Basic realm=\"firn\", charset=\"UTF-8\"");
+}
+
+void reply_wait(struct call *c, uint64_t wait_ms, const char *what)
+{
+    unsigned seconds = (unsigned)((wait_ms + 999) / 1000);
+    char client[CALL_CLIENT_SIZE], text[16];
+
+    call_client(c, client);
+    reply_problem(c, PROBLEM_TOO_MANY_FAILURES,
+                  "too many wrong %s from %s: wait %u s", what, client,
+                  seconds);
+    snprintf(text, sizeof text, "%u", seconds);
+    reply_header(c, "Retry-After", text);
+}
+
+static void refuse_nobody(struct call *c)
+{
+    const char *given = call_header(c, "Authorization");
+    char client[CALL_CLIENT_SIZE], subject[CALL_CLIENT_SIZE + 8];
+    uint64_t wait = 0;
+
+    if (given != NULL && c->caller.name[0] == '\0') {
+        call_client(c, client);
+        snprintf(subject, sizeof subject, "token %s", client);
+        wait = attempts_try(access_attempts(api_access(c->api)), subject,
+                            &token_rule, clock_mono_ms());
+    }
+    if (wait > 0) {
+        reply_wait(c, wait, "tokens");
+        return;
+    }
+    if (given == NULL)
+        reply_problem(c, PROBLEM_TOKEN_REQUIRED, "the request has no login");
+    else if (c->caller.name[0] != '\0')
+        reply_problem(c, PROBLEM_TOKEN_REQUIRED, "the token \"%s\" has expired",
+                      c->caller.name);
+    else
+        reply_problem(c, PROBLEM_TOKEN_REQUIRED,
+                      "the token is not valid, or no longer");
+    add_challenge(c);
+}
+
+/* False: a page of another site may have sent it, as it has a session's cookie alone. */
+static bool call_is_by_page(const struct call *c)
+{
+    return c->caller.kind != CALLER_SESSION ||
+           strcmp(c->route->method, "GET") == 0 ||
+           call_header(c, PAGE_HEADER) != NULL;
+}
+
+/* Routes that cannot be forwarded although they do not require the scope admin: logins, the
+ * dashboard, calls to a third node, and stopping p2p, which carries the call. */
+static bool is_local_only(const struct route *r)
+{
+    return (r->scope == SCOPE_NONE && strcmp(r->method, "GET") != 0) ||
+           r->handle == handle_dashboard || r->handle == handle_asset ||
+           r->handle == handle_node_call || r->handle == handle_p2p_stop;
+}
+
+/* May the caller enter the route, and use the kind of object that the route serves? */
+static struct decision decide_route(const struct caller *who,
+                                    const struct route *r)
+{
+    static const enum acl_kind stored[] = {ACL_BLOB, ACL_DOCUMENT, ACL_IMAGE};
+    struct decision d = caller_decide_object(
+        who, ACL_CALL,
+        &(struct acl_object){.kind = ACL_ROUTE,
+                             .scope = r->scope,
+                             .is_local_only = is_local_only(r)});
+
+    /* Keys have the scopes of documents, but access.peers does not apply to them: every
+     * member holds all keys. */
+    if (d.verdict != ACL_ALLOWED ||
+        strncmp(r->path, KEYS_PATH, strlen(KEYS_PATH)) == 0)
+        return d;
+    /* The scope of a route names the kind of object that the route serves. */
+    for (size_t i = 0; i < sizeof stored / sizeof *stored; i++) {
+        struct decision read = caller_decide(who, ACL_READ, stored[i]);
+        struct decision write = caller_decide(who, ACL_WRITE, stored[i]);
+
+        if (read.scope == r->scope)
+            return read;
+        if (write.scope == r->scope)
+            return write;
+    }
+    return d;
+}
+
+bool call_check_route(struct call *c)
+{
+    struct decision d = decide_route(&c->caller, c->route);
+
+    if (d.verdict == ACL_ALLOWED && call_is_by_page(c))
+        return true;
+    if (d.verdict != ACL_ALLOWED && c->caller.kind != CALLER_NOBODY) {
+        reply_denied(c, d);
+        return false;
+    }
+    atomic_fetch_add(&api_stats(c->api)->refused, 1);
+    if (c->caller.kind == CALLER_NOBODY)
+        refuse_nobody(c);
+    else
+        reply_problem(c, PROBLEM_PAGE_HEADER_MISSING,
+                      "the request has a cookie alone");
+    return false;
+}
+
+bool call_is_allowed(struct call *c)
+{
+    c->caller = (struct caller){.kind = CALLER_NOBODY};
+    if (c->is_forwarded)
+        forward_find_caller(c);
+    else if (c->route->scope != SCOPE_NONE)
+        call_find_caller(c);
+    return call_check_route(c);
+}

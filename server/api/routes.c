@@ -1,0 +1,36 @@
+#include "server/api/routes.h"
+
+#include <stdio.h>
+
+#include "server/http/static_files.h"
+
+#define V1 "/api/v1"
+
+static const struct route table[] = {
+#define ROUTE(method, path, id, query, body, scope, handle)                    \
+    {method, path, id, query, body, scope, handle},
+#include "server/api/routes.inc.h"
+#undef ROUTE
+};
+
+const struct route_table routes = {table, sizeof table / sizeof *table};
+
+/* The routes whose responses are compiled into the program. */
+
+void handle_dashboard(struct call *c)
+{
+    reply_dashboard(c);
+}
+
+void handle_asset(struct call *c)
+{
+    char path[256];
+
+    snprintf(path, sizeof path, "/assets/%.200s", c->args[0]);
+    reply_embedded(c, path);
+}
+
+void handle_openapi(struct call *c)
+{
+    reply_embedded(c, "/openapi.json");
+}

@@ -1,0 +1,15 @@
+/* The route table of the REST API and the prototypes of its handlers, both generated from
+ * routes.inc.h.
+ *
+ * Thread: any. A handler runs on the HTTP thread of its call. */
+#pragma once
+
+#include "server/daemon.h"
+#include "server/http/routes.h"
+
+extern const struct route_table routes;
+
+/* void handle_...(struct call *c), for each route */
+#define ROUTE(method, path, id, query, body, scope, handle) call_fn handle;
+#include "server/api/routes.inc.h"
+#undef ROUTE

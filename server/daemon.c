@@ -1,0 +1,391 @@
+#include "server/daemon.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/log.h"
+#include "base/loop.h"
+#include "base/rng.h"
+#include "images/boots.h"
+#include "images/copies.h"
+#include "images/leases.h"
+#include "server/api/auth/login.h"
+#include "server/api/blobs/collection_open.h"
+#include "server/api/cluster/forward.h"
+#include "server/api/routes.h"
+#include "server/api/status/events.h"
+#include "server/api/status/health.h"
+#include "server/api/status/timeline.h"
+#include "server/http/server.h"
+#include "server/kv/channels.h"
+#include "server/kv/kv.h"
+#include "server/kv/settings.h"
+#include "server/nat/reach.h"
+#include "server/nat/tunnels.h"
+#include "transfers/transfers.h"
+
+#define TICK_MS 500
+#define TICKS_PER_SECOND 2
+#define TICKS_PER_SAMPLE 4 /* of the history */
+
+static void on_tick(struct timer *t, void *arg)
+{
+    struct daemon *d = arg;
+
+    atomic_store(&d->last_tick_ms, clock_mono_ms());
+    job_queue_expire(d->jobs);
+    logs_look(d, false);
+    if (++d->ticks % TICKS_PER_SAMPLE == 0)
+        timeline_look(d);
+    if (d->ticks % TICKS_PER_SECOND != 0)
+        return;
+    diag_look(d->diag);
+    transfers_tick(d->node->transfers);
+    collection_cache_sweep(d->collections);
+    if (d->api != NULL)
+        api_sweep(d->api);
+}
+
+enum err daemon_new(const struct config *config, struct daemon **out,
+                    struct errmsg *em)
+{
+    struct daemon *d = calloc(1, sizeof *d);
+    enum err e;
+
+    if (d == NULL)
+        return ERR_NOMEM;
+    list_init(&d->log_waits);
+    snprintf(d->boot, sizeof d->boot, "%06x", (unsigned)rng_below(1u << 24));
+    e = node_open(config, &d->node, em);
+    atomic_init(&d->last_tick_ms, clock_mono_ms());
+    if (e == ERR_OK)
+        e = job_queue_new(d->node, d, &d->jobs);
+    if (e == ERR_OK)
+        e = timer_new(d->node->loop, on_tick, d, &d->tick);
+    if (e == ERR_OK)
+        e = diag_new(d, &d->diag);
+    if (e == ERR_OK)
+        e = events_new(d, &d->events);
+    if (e == ERR_OK)
+        e = timeline_new(d->node->loop, d->node->workers, d->node->data_dir,
+                         &d->timeline);
+    if (e == ERR_OK)
+        e = collection_cache_new(&d->collections);
+    if (e != ERR_OK) {
+        daemon_free(d);
+        return e;
+    }
+    timer_start_repeat(d->tick, TICK_MS);
+    *out = d;
+    return ERR_OK;
+}
+
+/* ---- services -------------------------------------------------------------*/
+
+static void on_images_changed(void *arg)
+{
+    struct daemon *d = arg;
+
+    if (d->leases != NULL)
+        leases_reconcile(d->leases);
+    if (d->copies != NULL)
+        copies_look(d->copies);
+}
+
+static bool is_there(const struct node_id *id, void *arg)
+{
+    return node_is_there(((struct daemon *)arg)->node, id);
+}
+
+/* Without a list of members, who can write to the catalogue is one. */
+static bool is_member(const struct node_id *id, void *arg)
+{
+    const struct node *n = ((struct daemon *)arg)->node;
+
+    return n->cluster.now == NULL || node_is_member(n, id);
+}
+
+static bool trusts_writers(void *arg)
+{
+    return node_trusts_image_writers(((struct daemon *)arg)->node);
+}
+
+static size_t count_members(void *arg)
+{
+    const struct node *n = ((struct daemon *)arg)->node;
+
+    return n->cluster.now != NULL ? members_len(n->cluster.now->members) : 0;
+}
+
+static void on_tag_found(const struct peers_match *at, size_t len, void *arg)
+{
+    struct hash found[NODE_MATCHES_MAX];
+
+    for (size_t i = 0; i < len; i++)
+        found[i] = at[i].hash;
+    copies_end_query(arg, found, len);
+}
+
+static void find_tag(const char *tag, struct copies_query *q, void *arg)
+{
+    struct peers *peers = ((struct daemon *)arg)->node->peers;
+
+    if (peers != NULL)
+        peers_find_name(peers, tag, COPIES_CONFIRM_MS, on_tag_found, q);
+    else
+        copies_end_query(q, NULL, 0);
+}
+
+/* A node that stops confirms no replica. */
+static bool offers_tag(const char *tag, void *arg)
+{
+    const struct copies *k = ((struct daemon *)arg)->copies;
+
+    return k != NULL && copies_offers_tag(k, tag);
+}
+
+static enum err join_labels(struct daemon *d)
+{
+    const struct config_texts *t = &d->node->config->node_labels;
+    struct buf text;
+    enum err e = ERR_OK;
+
+    buf_init(&text, 65536);
+    for (size_t i = 0; i < t->len && e == ERR_OK; i++)
+        e = buf_printf(&text, "%s\n", t->at[i]);
+    if (e == ERR_OK)
+        e = buf_add_u8(&text, '\0');
+    d->labels = (char *)text.ptr;
+    return e;
+}
+
+static enum err open_images(struct daemon *d)
+{
+    struct catalogue_config cfg = {.loop = d->node->loop,
+                                   .docs = d->node->docs,
+                                   .document = NODE_DOC_IMAGES,
+                                   .changed = on_images_changed,
+                                   .trusts_writers = trusts_writers,
+                                   .arg = d};
+    struct copies_config copies = {.loop = d->node->loop,
+                                   .store = d->node->store,
+                                   .transfers = d->node->transfers,
+                                   .self = d->node->key.id,
+                                   .grace_ms = d->node->config->images_grace_ms,
+                                   .is_there = is_there,
+                                   .is_member = is_member,
+                                   .count_members = count_members,
+                                   .find_tag = find_tag,
+                                   .arg = d};
+    struct boots_config boots = {.loop = d->node->loop,
+                                 .fetches_ahead =
+                                     d->node->config->images_prefetch,
+                                 .store = d->node->store,
+                                 .transfers = d->node->transfers};
+    enum err e = join_labels(d);
+
+    if (e == ERR_OK)
+        e = catalogue_new(&cfg, &d->images);
+    boots.catalogue = copies.catalogue = d->images;
+    copies.labels = d->labels;
+    if (e == ERR_OK)
+        e = copies_new(&copies, &d->copies);
+    if (d->node->peers != NULL)
+        peers_filter_tags(d->node->peers, offers_tag, d);
+    if (e == ERR_OK)
+        e = leases_new(&(struct leases_config){.loop = d->node->loop,
+                                               .workers = d->node->workers,
+                                               .store = d->node->store,
+                                               .catalogue = d->images,
+                                               .data_dir = d->node->data_dir,
+                                               .self = d->node->key.id},
+                       &d->leases);
+    return e == ERR_OK ? boots_new(&boots, &d->boots) : e;
+}
+
+enum err daemon_open_services(struct daemon *d, struct errmsg *em)
+{
+    enum err e = tunnels_new(d->node, &d->tunnels);
+
+    if (e == ERR_OK)
+        e = reach_new(d->node, &d->reach, em);
+    if (e == ERR_OK)
+        e = open_images(d);
+    if (e == ERR_OK)
+        e = node_kv_new(d->node, &d->kv);
+    if (e == ERR_OK)
+        e = node_settings_new(
+            &(struct node_settings_config){d->node, d->kv, d->copies, d->boots},
+            &d->settings);
+    if (e == ERR_OK)
+        e = node_channels_new(d->kv, d->images, &d->channels);
+    return e;
+}
+
+/* ---- the HTTP server --------------------------------------------------------*/
+
+static void on_draining(struct daemon *d)
+{
+    events_close(d->events);
+    logs_look(d, true);
+    forward_server_close(d->forward_server);
+}
+
+static void on_drained(struct daemon *d)
+{
+    daemon_close(d);
+    forwards_close(d->forwards);
+}
+
+static void stop_forward_server(struct daemon *d)
+{
+    forward_server_stop(d->forward_server);
+}
+
+static void on_stopped(struct daemon *d)
+{
+    loop_stop(d->node->loop);
+}
+
+static const struct api_hooks hooks = {
+    .is_allowed = call_is_allowed,
+    .audit = call_audit,
+    .login_is_valid = caller_is_valid,
+    .unlogged_handler = handle_logs,
+    .draining = on_draining,
+    .drained = on_drained,
+    .stop_threads = stop_forward_server,
+    .stopped = on_stopped,
+};
+
+enum err daemon_serve(struct daemon *d, struct errmsg *em)
+{
+    const struct api_context context = {.daemon = d,
+                                        .node = d->node,
+                                        .jobs = d->jobs,
+                                        .boot = d->boot,
+                                        .routes = &routes,
+                                        .hooks = &hooks};
+    enum err e = api_new(&context, &d->api, em);
+
+    if (e == ERR_OK)
+        e = forwards_new(d->api, d->node, &d->forwards);
+    if (e == ERR_OK)
+        e = forward_server_new(d->api, d->node, &d->forward_server);
+    return e == ERR_OK ? api_start(d->api, em) : e;
+}
+
+static void log_addresses(const struct daemon *d)
+{
+    struct addr a[CONFIG_MAX_ADDRS];
+    char text[ADDR_TEXT_SIZE], id[NODE_ID_HEX_SIZE];
+    size_t len = api_bound(d->api, a, CONFIG_MAX_ADDRS);
+
+    node_id_hex(&d->node->key.id, id);
+    log_info(LOG_NODE, "firnd %s: node %s, data in %s", FIRN_VERSION, id,
+             d->node->data_dir);
+    for (size_t i = 0; i < len; i++) {
+        addr_format(&a[i], text);
+        log_info(LOG_HTTP, "serving on http%s://%s/",
+                 api_is_guarded(d->api, &a[i]) ? "s" : "", text);
+    }
+    if (*api_socket(d->api) != '\0')
+        log_info(LOG_HTTP, "serving on unix:%s", api_socket(d->api));
+    len = node_p2p_bound(d->node, a, CONFIG_MAX_ADDRS);
+    for (size_t i = 0; i < len; i++) {
+        addr_format(&a[i], text);
+        log_info(LOG_QUIC, "listening on %s", text);
+    }
+}
+
+/* How people get in: the owner of the node by a file, others by a password, and as long
+ * as there is none by a code that only the log has. */
+static void prepare_login(const struct daemon *d)
+{
+    struct access *access = api_access(d->api);
+    struct addr a[CONFIG_MAX_ADDRS], open = {0};
+    size_t len = api_bound(d->api, a, CONFIG_MAX_ADDRS);
+    char code[USERS_CODE_SIZE], text[ADDR_TEXT_SIZE];
+    struct errmsg em = {0};
+    const char *pin = "";
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; i < len; i++)
+        if (api_is_guarded(d->api, &a[i]))
+            open = a[i];
+    if (open.sa.sa_family != AF_UNSPEC)
+        e = api_tls_pin(d->api, &pin, &em);
+    if (e == ERR_OK)
+        e = access_open_owner(access, a, len, pin);
+    if (e != ERR_OK)
+        log_warn(LOG_HTTP,
+                 "write the file owner in %s: %s; `firn` needs a "
+                 "token on this machine once there is a password",
+                 d->node->data_dir, err_text(e));
+    if (*pin != '\0')
+        log_info(LOG_HTTP, "fingerprint of the certificate: %s", pin);
+    if (open.sa.sa_family == AF_UNSPEC || users_any(access_users(access)))
+        return;
+    addr_format(&open, text);
+    users_make_code(access_users(access), code);
+    log_secret(LOG_HTTP,
+               "there is no password yet: run `firn passwd`, or open "
+               "https://%s/ and use the code %s",
+               text, code);
+}
+
+void daemon_announce(const struct daemon *d)
+{
+    log_addresses(d);
+    prepare_login(d);
+}
+
+/* ---- stopping -----------------------------------------------------------*/
+
+void daemon_stop(struct daemon *d)
+{
+    api_stop(d->api);
+}
+
+void daemon_close(struct daemon *d)
+{
+    job_queue_close(d->jobs);
+    logs_look(d, true);
+    events_close(d->events);
+}
+
+void daemon_free(struct daemon *d)
+{
+    if (d == NULL)
+        return;
+    timer_free(d->tick);
+    forward_server_free(d->forward_server);
+    forwards_free(d->forwards);
+    api_free(d->api);
+    if (d->events != NULL)
+        daemon_close(d);
+
+    node_channels_free(d->channels);
+    node_settings_free(d->settings);
+    node_kv_free(d->kv);
+    leases_free(d->leases);
+    d->leases = NULL; /* the catalogue may still report changes */
+    boots_free(d->boots);
+    copies_free(d->copies);
+    d->copies = NULL; /* members may still query tags */
+    catalogue_free(d->images);
+    free(d->labels);
+
+    /* Deliver the last messages that the HTTP threads posted. */
+    if (d->node != NULL)
+        loop_run_once(d->node->loop, 0);
+    collection_cache_free(d->collections);
+    timeline_free(d->timeline);
+    events_free(d->events);
+    diag_free(d->diag);
+    job_queue_free(d->jobs);
+    reach_free(d->reach);
+    tunnels_free(d->tunnels);
+    node_close(d->node);
+    free(d);
+}
