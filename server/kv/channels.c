@@ -99,13 +99,18 @@ static void on_entry(enum err e, void *arg)
     free(x);
 }
 
-static void on_agreed(enum err e, const struct engine_result *r,
+static void on_agreed(enum err e, const struct consensus_result *r,
                       struct slice entries, void *arg)
 {
     struct channel_change *x = arg;
 
-    if (e == ERR_OK && r->write.status != KV_DONE)
-        e = r->write.status == KV_FULL ? ERR_NO_SPACE : ERR_TIMEOUT;
+    /* The caller expects the errors of the catalogue. */
+    if (e == ERR_TOO_LARGE)
+        e = ERR_NO_SPACE;
+    else if (e == ERR_RANGE || e == ERR_PARSE)
+        e = ERR_TIMEOUT;
+    else if (e == ERR_UNSUPPORTED)
+        e = ERR_NOT_FOUND;
     if (e != ERR_OK) {
         x->done(e, x->arg);
         free(x);
@@ -159,7 +164,7 @@ void node_channels_set(struct node_channels *ch, const char *name,
     write_key(ch, x->name, x->channel, x->version, on_agreed, x);
 }
 
-static void on_dropped(enum err e, const struct engine_result *r,
+static void on_dropped(enum err e, const struct consensus_result *r,
                        struct slice entries, void *arg)
 {
 }

@@ -40,11 +40,11 @@ static void end_read(struct kv_follow *f, enum err e)
         free(f);
     else if (f->is_stale)
         begin_read(f);
-    else if (e == ERR_OK || e == ERR_NOT_FOUND)
+    else if (e == ERR_OK || e == ERR_UNSUPPORTED)
         f->cfg.end(f->cfg.arg);
 }
 
-static void on_page(enum err e, const struct engine_result *r,
+static void on_page(enum err e, const struct consensus_result *r,
                     struct slice entries, void *arg)
 {
     struct kv_follow *f = arg;
@@ -69,7 +69,7 @@ static struct slice slice_of(const char *text)
 
 static void read_page(struct kv_follow *f)
 {
-    struct engine_read r = {.is_list = true, .limit = PAGE};
+    struct consensus_query r = {.is_list = true, .limit = PAGE};
 
     consensus_read(node_kv_consensus(f->cfg.kv), &r, slice_of(f->cfg.prefix),
                    slice_of(f->after), READ_MS, on_page, f);

@@ -202,8 +202,7 @@ static bool is_local_only(const struct route *r)
            r->handle == handle_node_call || r->handle == handle_p2p_stop;
 }
 
-/* May the caller enter the route, and use the kind of object that the route serves? */
-static struct decision decide_route(const struct caller *who,
+struct decision caller_decide_route(const struct caller *who,
                                     const struct route *r)
 {
     static const enum acl_kind stored[] = {ACL_BLOB, ACL_DOCUMENT, ACL_IMAGE};
@@ -233,7 +232,7 @@ static struct decision decide_route(const struct caller *who,
 
 bool call_check_route(struct call *c)
 {
-    struct decision d = decide_route(&c->caller, c->route);
+    struct decision d = caller_decide_route(&c->caller, c->route);
 
     if (d.verdict == ACL_ALLOWED && call_is_by_page(c))
         return true;

@@ -36,6 +36,10 @@ void call_find_caller(struct call *c);
 /* The same, but an address that needs no login is none. */
 void call_find_login(struct call *c);
 
+/* May the caller enter the route, and use the kind of object that the route serves? */
+struct decision caller_decide_route(const struct caller *who,
+                                    const struct route *r);
+
 /* May c->caller call the route? False: replied. */
 bool call_check_route(struct call *c);
 

@@ -1,4 +1,5 @@
 #include "server/api/blobs/blob_reader.h"
+#include "server/daemon.h"
 
 #include <fcntl.h>
 #include <inttypes.h>

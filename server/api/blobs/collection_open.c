@@ -1,4 +1,5 @@
 #include "server/api/blobs/collection_open.h"
+#include "server/daemon.h"
 
 #include <pthread.h>
 #include <stdlib.h>

@@ -17,6 +17,7 @@
 #include <sys/utsname.h>
 
 #include "base/clock.h"
+#include "server/api/auth/login.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"

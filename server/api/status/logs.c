@@ -9,6 +9,7 @@
 #include "base/loop.h"
 #include "base/text.h"
 #include "server/api/routes.h"
+#include "server/api/status/events.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
