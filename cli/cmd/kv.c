@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/units.h"
 #include "cli/commands.h"
 #include "cli/util/opts.h"
 #include "cli/util/output.h"
@@ -16,25 +17,6 @@
 #define CHANGES_PATH "/api/v1/cluster/changes"
 #define VALUE_MAX (64u << 10)
 #define WAIT_S 30
-
-/* "90s", "30m", "1h", "7d"; a number alone is seconds. False: it is no such time. */
-static bool kv_seconds(const char *text, uint64_t *out)
-{
-    static const struct {
-        char unit;
-        unsigned seconds;
-    } units[] = {{'s', 1}, {'m', 60}, {'h', 3600}, {'d', 86400}};
-    unsigned number;
-    char unit = 's', rest;
-    int n = sscanf(text, "%9u%c%c", &number, &unit, &rest);
-
-    for (size_t i = 0; n > 0 && n < 3 && number > 0 && i < 4; i++)
-        if (units[i].unit == unit) {
-            *out = (uint64_t)number * units[i].seconds;
-            return true;
-        }
-    return false;
-}
 
 struct kv_call {
     const char *method; /* PUT, DELETE, or POST: renew */
@@ -202,12 +184,17 @@ static enum err cmd_kv_get(struct cli *c, const struct opts *o,
     e = http_send(c->http, &rq, &reply, em);
     if (e == ERR_OK)
         e = api_problem(&reply, em);
+    problem_read_code(&reply, c->problem);
     if (e == ERR_OK && is_screen)
         e = buf_add_u8(&reply.body, '\0');
     if (e == ERR_OK && is_screen)
         term_line(stdout, (const char *)reply.body.ptr);
     http_reply_clear(&reply);
     path_clear(&p);
+    if (strcmp(c->problem, "kv_not_found") == 0) {
+        err_set(em, "No key \"%.256s\". See `firn kv ls`.", opts_arg(o, 0));
+        return e;
+    }
     return cli_result(e == ERR_OK ? output_flush() : e, em, "kv get %s",
                       opts_arg(o, 0));
 }
@@ -253,7 +240,7 @@ static enum err cmd_kv_set(struct cli *c, const struct opts *o,
     char *typed = NULL, text[24];
     enum err e = read_revision(o, &call, em);
 
-    if (e == ERR_OK && ttl != NULL && !kv_seconds(ttl, &seconds)) {
+    if (e == ERR_OK && ttl != NULL && !units_parse_seconds(ttl, &seconds)) {
         err_set(em, "--ttl takes a time like 30s, 10m or 1h");
         e = ERR_INVALID;
     }
@@ -558,7 +545,7 @@ static bool read_time(const struct opts *o, const char *name, uint64_t *seconds,
 {
     const char *text = opts_value(o, name);
 
-    if (text == NULL || kv_seconds(text, seconds))
+    if (text == NULL || units_parse_seconds(text, seconds))
         return true;
     err_set(em, "--%s takes a time like 30s, 10m or 1h", name);
     return false;
