@@ -12,10 +12,11 @@
 #include "server/api/auth/login.h"
 #include "server/api/blobs/collection_open.h"
 #include "server/api/cluster/forward.h"
+#include "server/api/long_poll.h"
 #include "server/api/routes.h"
 #include "server/api/status/events.h"
 #include "server/api/status/health.h"
-#include "server/api/status/timeline.h"
+#include "server/api/status/history.h"
 #include "server/http/server.h"
 #include "server/kv/channels.h"
 #include "server/kv/kv.h"
@@ -34,9 +35,9 @@ static void on_tick(struct timer *t, void *arg)
 
     atomic_store(&d->last_tick_ms, clock_mono_ms());
     job_queue_expire(d->jobs);
-    logs_look(d, false);
+    long_polls_check(d, false);
     if (++d->ticks % TICKS_PER_SAMPLE == 0)
-        timeline_look(d);
+        history_sample(d);
     if (d->ticks % TICKS_PER_SECOND != 0)
         return;
     diag_look(d->diag);
@@ -54,7 +55,7 @@ enum err daemon_new(const struct config *config, struct daemon **out,
 
     if (d == NULL)
         return ERR_NOMEM;
-    list_init(&d->log_waits);
+    list_init(&d->long_polls);
     snprintf(d->boot, sizeof d->boot, "%06x", (unsigned)rng_below(1u << 24));
     e = node_open(config, &d->node, em);
     atomic_init(&d->last_tick_ms, clock_mono_ms());
@@ -67,8 +68,8 @@ enum err daemon_new(const struct config *config, struct daemon **out,
     if (e == ERR_OK)
         e = events_new(d, &d->events);
     if (e == ERR_OK)
-        e = timeline_new(d->node->loop, d->node->workers, d->node->data_dir,
-                         &d->timeline);
+        e = history_new(d->node->loop, d->node->workers, d->node->data_dir,
+                        &d->history);
     if (e == ERR_OK)
         e = collection_cache_new(&d->collections);
     if (e != ERR_OK) {
@@ -227,7 +228,7 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
 static void on_draining(struct daemon *d)
 {
     events_close(d->events);
-    logs_look(d, true);
+    long_polls_check(d, true);
     forward_server_close(d->forward_server);
 }
 
@@ -350,7 +351,7 @@ void daemon_stop(struct daemon *d)
 void daemon_close(struct daemon *d)
 {
     job_queue_close(d->jobs);
-    logs_look(d, true);
+    long_polls_check(d, true);
     events_close(d->events);
 }
 
@@ -380,7 +381,7 @@ void daemon_free(struct daemon *d)
     if (d->node != NULL)
         loop_run_once(d->node->loop, 0);
     collection_cache_free(d->collections);
-    timeline_free(d->timeline);
+    history_free(d->history);
     events_free(d->events);
     diag_free(d->diag);
     job_queue_free(d->jobs);

@@ -30,9 +30,9 @@ struct daemon {
     struct job_queue *jobs;
     struct events *events;
     struct diag *diag;
-    struct timeline *timeline;
+    struct history *history;
     struct collection_cache *collections;
-    struct list log_waits; /* see api/status/logs.c */
+    struct list long_polls; /* struct long_poll */
     struct timer *tick;
     unsigned ticks;
     atomic_ullong last_tick_ms; /* monotonic clock */

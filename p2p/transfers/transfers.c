@@ -15,8 +15,8 @@
 #include "base/clock.h"
 #include "base/rng.h"
 #include "blobs/blobs_limits.h"
-#include "blobs/history.h"
 #include "blobs/provider.h"
+#include "blobs/traffic.h"
 #include "blobs/tree_provider.h"
 #include "blobs/tree_wire.h"
 #include "limits/limits.h"
@@ -161,13 +161,57 @@ bool queue_move(struct transfer_queue *q, struct queue_entry *e,
     return rank_between(q, e);
 }
 
-/* ---- the listener -------------------------------------------------------*/
+/* ---- watches and the listener -------------------------------------------*/
+
+static void run_watch(struct defer *d)
+{
+    struct transfer_watcher *w = LIST_ENTRY(d, struct transfer_watcher, defer);
+
+    if (w->transfer == NULL)
+        w->done(w, w->err);
+    else if (w->sized != NULL)
+        w->sized(w);
+}
+
+static void attach_watch(struct transfer *t, struct transfer_watcher *w)
+{
+    assert(w->transfer == NULL && !list_is_linked(&w->defer.node));
+    w->size = 0;
+    w->transfer = t;
+    w->defer.fn = run_watch;
+    t->watch = w;
+}
+
+void transfer_unwatch(struct transfer_watcher *w)
+{
+    if (w->transfer != NULL)
+        w->transfer->watch = NULL;
+    w->transfer = NULL;
+    loop_defer_cancel(&w->defer);
+}
+
+static void notify_watch(struct transfer *t)
+{
+    struct transfer_watcher *w = t->watch;
+
+    if (t->size_known && t->size > w->size) {
+        w->size = t->size;
+        loop_defer(t->transfers->cfg.loop, &w->defer);
+    }
+    if (t->state >= TRANSFER_COMPLETED) {
+        transfer_unwatch(w);
+        w->err = t->err;
+        loop_defer(t->transfers->cfg.loop, &w->defer);
+    }
+}
 
 void transfers_notify(struct transfer *t)
 {
     struct transfers *ts = t->transfers;
     struct transfer_info *info;
 
+    if (t->watch != NULL)
+        notify_watch(t);
     if (ts->listener == NULL)
         return;
     /* Too large for the stack. */
@@ -192,6 +236,8 @@ static void on_tick(struct timer *timer, void *arg)
         transfer_sample(t);
         if (t->shown != before || t->samples_len == 1)
             transfers_notify(t);
+        else if (t->watch != NULL)
+            notify_watch(t);
     }
 }
 
@@ -459,6 +505,8 @@ enum err transfer_start(struct transfers *ts, const struct transfer_request *rq,
     ts->last_id = t->id;
     t->turn.rank = queue_new_rank(&ts->queue);
     *id_out = t->id;
+    if (rq->watch != NULL)
+        attach_watch(t, rq->watch);
     transfers_watch_times(t);
     transfer_look_up(t);
     return ERR_OK;
@@ -685,8 +733,8 @@ enum err transfers_new(const struct transfers_config *cfg,
         e = limits_new(cfg->loop, &ts->limits);
     pc.limits = ts->limits;
     if (e == ERR_OK)
-        e = history_new(loop_now_ms(cfg->loop), &ts->history);
-    pc.history = ts->history;
+        e = traffic_new(loop_now_ms(cfg->loop), &ts->traffic);
+    pc.traffic = ts->traffic;
     if (e == ERR_OK)
         e = uploads_new(cfg->loop, &ts->uploads);
     pc.uploads = ts->uploads;
@@ -718,7 +766,7 @@ void transfers_free(struct transfers *ts)
     provider_free(ts->provider);
     tree_provider_free(ts->trees);
     uploads_free(ts->uploads);
-    history_free(ts->history);
+    traffic_free(ts->traffic);
     limits_free(ts->limits);
     run_pool_clear(&ts->runs);
     free(ts);
@@ -798,10 +846,10 @@ void transfers_get_stats(const struct transfers *ts, struct blobs_stats *out)
 
 void transfers_tick(struct transfers *ts)
 {
-    history_tick(ts->history, loop_now_ms(ts->cfg.loop));
+    traffic_tick(ts->traffic, loop_now_ms(ts->cfg.loop));
 }
 
-void transfers_get_history(const struct transfers *ts, struct history_view *out)
+void transfers_get_traffic(const struct transfers *ts, struct traffic_view *out)
 {
-    history_view(ts->history, out);
+    traffic_view(ts->traffic, out);
 }
