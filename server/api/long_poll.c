@@ -1,4 +1,5 @@
 #include "server/api/long_poll.h"
+#include "server/daemon.h"
 
 #include "server/http/job.h"
 #include "server/http/json.h"
