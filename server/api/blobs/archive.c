@@ -1,4 +1,5 @@
 #include "server/api/blobs/archive.h"
+#include "server/daemon.h"
 
 #include <archive.h>
 #include <archive_entry.h>
