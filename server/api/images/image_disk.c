@@ -13,9 +13,9 @@
 #include "server/api/blobs/blob_reader.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/images/images.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 
 struct disk_job {
     struct blob_open_job get;
