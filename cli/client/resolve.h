@@ -33,12 +33,12 @@ ERR_RESULT enum err resolve_source(struct cli *c, const char *word,
                                    bool ask_peers, struct resolved *out,
                                    struct errmsg *em);
 
-/* If `resolved` is foreign, name its senders on standard error. */
+/* If `resolved` is foreign, prints its senders on standard error. */
 void resolve_note_senders(struct cli *c, const char *word,
                           const struct resolved *resolved);
 
-/* As resolve_hash(), and whether it is a collection. Of a whole hash that is not here, or
- * with a node that cannot say it, it is none. */
+/* As resolve_hash(), but also sets `is_collection` for a complete hash. The
+ * field is false if the node does not know the hash. */
 ERR_RESULT enum err resolve_local(struct cli *c, const char *word,
                                   struct resolved *out, struct errmsg *em);
 

@@ -41,7 +41,8 @@ bool transfer_left(const struct transfer_view *t, uint64_t *out_s);
 bool transfer_is_over(const struct transfer_view *t);
 
 /* ERR_OK for a completed one, else why it is not: ERR_CANCELLED,
- * ERR_NOT_FOUND, ERR_MISMATCH, ERR_TIMEOUT, or ERR_REFUSED for the rest. */
+ * ERR_NOT_FOUND, ERR_MISMATCH, ERR_TIMEOUT, or ERR_REFUSED for the rest.
+ * `c` is used only to look up the name of a source that failed. */
 ERR_RESULT enum err transfer_result(struct cli *c,
                                     const struct transfer_view *t,
                                     struct errmsg *em);

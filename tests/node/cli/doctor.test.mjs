@@ -148,7 +148,7 @@ const troubles = [
   ['few descriptors', { values: { process_max_fds: 1024 } }, [/^warn files: 60 of 1024/]],
   ['no descriptors left', { values: { process_open_fds: 65000 } }, [/^fail files: 65000 of 65536/]],
   ['work that fails', { tasks: [task({ name: 'peers.save', errors: 3, last_error: 'disk full',
-    last_error_at: ago(5) })] }, [/^warn tasks: peers\.save failed lately \(3 of 10 times\): disk full$/]],
+    last_error_at: ago(5) })] }, [/^warn tasks: peers\.save failed recently \(3 of 10 times\): disk full$/]],
   ['a clock that is ahead', { aheadS: 90 },
     [/^warn clock: the node's clock is [6-9]\d\.\d s ahead of this one$/]],
   ['a clock that is behind', { aheadS: -3600 },
