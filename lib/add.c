@@ -279,7 +279,7 @@ static enum err run_hash(struct hash_call *h, const char *text)
     enum err e = text != NULL ? hash_parse(text, &h->hash) : ERR_PARSE;
 
     if (e != ERR_OK) {
-        err_set(&h->call.em, "a hash of 64 hex digits is expected");
+        err_set(&h->call.em, "the hash must have 64 hex digits");
         return e;
     }
     return call_run(&h->call);

@@ -31,7 +31,7 @@ static enum err check_doc(const char *doc, struct errmsg *em)
 {
     if (doc != NULL && *doc != '\0')
         return ERR_OK;
-    err_set(em, "an id or a name of a document is expected");
+    err_set(em, "the id or name of a document is required");
     return ERR_INVALID;
 }
 
@@ -355,7 +355,7 @@ static enum err write_key(struct write_call *c, const char *key)
     enum err e = check_doc(c->doc, &c->call.em);
 
     if (e == ERR_OK && (key == NULL || *key == '\0')) {
-        err_set(&c->call.em, "a key is expected");
+        err_set(&c->call.em, "a key is required");
         e = ERR_INVALID;
     }
     if (e != ERR_OK)
@@ -378,7 +378,7 @@ enum firn_status firn_doc_put(struct firn_node *node, const char *doc,
     enum err e = ERR_OK;
 
     if (len == 0) {
-        err_set(&c.call.em, "a value has 1 byte or more");
+        err_set(&c.call.em, "a value must not be empty");
         e = ERR_INVALID;
     } else if (len > STORE_INLINE_MAX) {
         e = store_bytes(node, value, len, &c.add);
@@ -425,7 +425,8 @@ static void on_fetched(enum err e, void *arg)
         return;
     c->patient = NULL;
     if (e != ERR_OK) {
-        err_set(&c->call.em, "the value is not here, and no node brings it: %s",
+        err_set(&c->call.em,
+                "the value is not on this node and could not be fetched: %s",
                 err_text(e));
         call_finish(&c->call, e);
         return;

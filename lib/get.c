@@ -254,7 +254,7 @@ enum firn_status firn_export(struct firn_node *node, const char *hash,
 
     if (e == ERR_OK &&
         (path == NULL || hash == NULL || hash_parse(hash, &h) != ERR_OK)) {
-        err_set(&em, "a hash of 64 hex digits and a path are expected");
+        err_set(&em, "a hash of 64 hex digits and a path are required");
         e = ERR_INVALID;
     }
     if (e == ERR_OK)
@@ -321,7 +321,7 @@ static enum err check_peers(const struct node *n,
     size_t it = 0;
 
     if (n->quic == NULL) {
-        err_set(em, "not all of it is here, and p2p is off");
+        err_set(em, "the file is not complete on this node, and p2p is off");
         return ERR_UNREACHABLE;
     }
     if (rq->sources_len > 0 || peers_next(n->peers, &it) != NULL)
@@ -329,7 +329,7 @@ static enum err check_peers(const struct node *n,
     for (int k = 0; k < DISCOVERY_KINDS; k++)
         if (node_discovery_is_on(n, (enum discovery_kind)k))
             return ERR_OK;
-    err_set(em, "not all of it is here, and no peer is known");
+    err_set(em, "the file is not complete on this node, and no peer is known");
     return ERR_NOT_FOUND;
 }
 

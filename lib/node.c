@@ -272,11 +272,12 @@ static enum err read_setting(struct config *c, const char *text,
              (int)(value != NULL ? (size_t)(value - text) : strlen(text)),
              text);
     if (value == NULL) {
-        err_set(em, "'%s' is no setting; settings are NAME=VALUE", name);
+        err_set(em, "'%s' is not a setting; a setting must be NAME=VALUE",
+                name);
         return ERR_INVALID;
     }
     if (is_foreign(name)) {
-        err_set(em, "%s is a setting of firnd alone", name);
+        err_set(em, "%s applies only to firnd", name);
         return ERR_INVALID;
     }
     return set(c, name, value + 1, em);
@@ -454,7 +455,7 @@ static enum err open_once(struct firn_node *node, struct errmsg *em)
 
     init_wait(&o.call);
     if (start_thread(&o) != 0) {
-        err_set(em, "no more threads");
+        err_set(em, "cannot start a thread");
         return ERR_LIMIT;
     }
     while (!call_wait(&o.call, MINUTE_MS))

@@ -329,7 +329,7 @@ static void finish_answer(struct answer *a, enum err e)
         char h[HASH_SHORT_SIZE];
 
         hash_format_short(&a->request.hash, h);
-        log_error(LOG_BLOBS, "answer %s with %s: %s", a->conn->name, h,
+        log_error(LOG_BLOBS, "serve peer %s with %s: %s", a->conn->name, h,
                   err_text(e));
         stream_reset(a->stream, ANSWER_BROKEN);
     }
@@ -524,7 +524,8 @@ static void check_progress(struct answer *a, uint64_t now_ms)
     a->unsent = unsent;
     if (now_ms - a->moved_ms < ANSWER_STALL_MS)
         return;
-    log_warn(LOG_BLOBS, "answer %s: took nothing for %d s, given up",
+    log_warn(LOG_BLOBS,
+             "serve peer %s: aborted, because it read nothing for %d s",
              a->conn->name, ANSWER_STALL_MS / 1000);
     refuse_for_limit(a);
 }
@@ -603,7 +604,7 @@ static void on_request(struct answer *a)
         return;
     }
     stats(a)->requests_bad++;
-    log_debug(LOG_BLOBS, "answer %s: bad request: %s", a->conn->name,
+    log_debug(LOG_BLOBS, "serve peer %s: bad request: %s", a->conn->name,
               err_text(e));
     if (e == ERR_TOO_LARGE || e == ERR_NOMEM) {
         refuse_for_limit(a);

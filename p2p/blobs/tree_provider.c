@@ -119,7 +119,7 @@ static void finish_answer(struct tree_answer *a, enum err e)
         send_answer(a);
         return;
     }
-    log_warn(LOG_BLOBS, "answer with a part of a hash tree: %s", err_text(e));
+    log_warn(LOG_BLOBS, "serve part of a hash tree: %s", err_text(e));
     refuse(a, ANSWER_BROKEN);
 }
 

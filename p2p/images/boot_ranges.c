@@ -21,8 +21,8 @@ bool boot_ranges_is_over(const struct boot_ranges *b, uint64_t now_ms)
                             b->count >= BOOT_MAX_BYTES / TREE_GROUP);
 }
 
-/* Add a read to the run that it continues, or begin one; returns the length of the
- * run. Parts may be read again, and the next read may overtake another. */
+/* Add a read to the run that it continues, or begin a new run. Returns the length of
+ * the run. Reads within a run may overlap or arrive out of order. */
 static uint64_t follow_run(struct boot_ranges *b, uint64_t begin, uint64_t end)
 {
     struct boot_run *run = NULL, *oldest = &b->runs[0];
@@ -66,8 +66,8 @@ enum err boot_ranges_read(struct boot_ranges *b, uint64_t now_ms,
     return e;
 }
 
-/* The smallest gap that must stay, so that at most `max` ranges are left: half of
- * the possible sizes are excluded in each step. */
+/* Binary search for the smallest gap size such that merging all smaller gaps leaves at
+ * most `max` ranges. */
 static uint64_t least_gap(const struct ranges *r, size_t max)
 {
     uint64_t low = 1, high = UINT64_MAX;

@@ -1,13 +1,12 @@
-/* Boot ranges: the parts of a disk image that a machine reads while it boots. Other nodes
- * fetch them first.
+/* Records the boot profile of one disk: the parts that a VM reads while it boots.
  *
  *     boot_ranges_init -> boot_ranges_read ... -> boot_ranges_list -> clear
  *
- * Reads count for BOOT_MS from the first one. A run of reads in order counts up to
- * BOOT_RUN_MAX: longer ones are copies or checks of the disk, and need no list to be
- * read ahead.
+ * Recording lasts BOOT_MS from the first read. A run of sequential reads is recorded
+ * only up to BOOT_RUN_MAX bytes. A longer run is a copy or a check of the disk, which
+ * ordinary read-ahead handles.
  *
- * Thread: none of its own. */
+ * Thread: any, one at a time. */
 #pragma once
 
 #include <stdbool.h>
@@ -20,34 +19,35 @@
 #define BOOT_MS 120000
 #define BOOT_MAX_BYTES (256u << 20)
 #define BOOT_RUN_MAX (8u << 20)
-#define BOOT_RUNS 16 /* that are followed at the same time */
+#define BOOT_RUNS 16 /* runs that are tracked concurrently */
 
 struct boot_run {
-    uint64_t begin, end; /* bytes; the same: none */
+    uint64_t begin, end; /* bytes; equal if the slot is unused */
     uint64_t last_read;  /* number of the last read that belongs to it */
 };
 
 struct boot_ranges {
     struct ranges groups; /* of TREE_GROUP bytes */
-    uint64_t count;       /* of them */
+    uint64_t count;       /* number of groups */
     uint64_t begin_ms;
     bool has_begun;
     struct boot_run runs[BOOT_RUNS];
-    uint64_t reads; /* so far */
+    uint64_t reads; /* number of reads */
 };
 
 void boot_ranges_init(struct boot_ranges *b);
 void boot_ranges_clear(struct boot_ranges *b);
 
-/* `len` bytes were read at `offset`. ERR_NOMEM: this read is not remembered. */
+/* Record a read of `len` bytes at `offset`. ERR_NOMEM: the read is not recorded. */
 ERR_RESULT enum err boot_ranges_read(struct boot_ranges *b, uint64_t now_ms,
                                      uint64_t offset, uint64_t len);
 
-/* No further read will count. */
+/* Has the recording reached its time or size limit? */
 bool boot_ranges_is_over(const struct boot_ranges *b, uint64_t now_ms);
 
-/* The bytes as at most `max` (1 or more) ranges in order, which `out` gets. If there
- * are more, those with the smallest gaps between them are joined. Ends are multiples
- * of TREE_GROUP, so the last may be after the end of the image. ERR_NOMEM */
+/* Store the profile in `out` as at most `max` sorted byte ranges; `max` must be at
+ * least 1. If there are more, the ranges with the smallest gaps between them are
+ * merged. Each range ends at a multiple of TREE_GROUP, so the last one may extend past
+ * the end of the image. ERR_NOMEM */
 ERR_RESULT enum err boot_ranges_list(const struct boot_ranges *b, size_t max,
                                      struct ranges *out);

@@ -16,21 +16,21 @@
 #include "store/store.h"
 #include "transfers/transfer.h"
 
-#define LOOK_MS 5000
-#define MACHINES_MAX 64 /* images that are watched at the same time */
+#define TICK_MS 5000
+#define RECORDINGS_MAX 64 /* images that are recorded concurrently */
 #define START_AGAIN_MS 60000
 #define EARLY_MS 10000
 #define STAY_MS (UINT64_C(24) * 3600 * 1000)
 
-/* An image from which a machine boots. */
+/* An image from which a VM is booting. */
 struct watched_boot {
     struct hash hash;
     struct boot_ranges ranges;
-    uint64_t started_ms; /* the last transfer; 0: none */
-    bool is_known;       /* the catalogue had its ranges */
+    uint64_t started_ms; /* start of the last transfer; 0: none */
+    bool is_known;       /* the catalogue already had a profile */
     uint64_t since_ms;
-    uint64_t told; /* ranges.count of what the catalogue was told */
-    bool stays;    /* for a day from now on */
+    uint64_t published; /* ranges.count when it was last published */
+    bool is_retained;   /* the store keeps the disk for STAY_MS */
 };
 
 struct boots {
@@ -38,7 +38,7 @@ struct boots {
     struct timer *timer;
     struct map images; /* hash -> struct watched_boot */
     struct habits habits;
-    size_t alive; /* calls to the catalogue */
+    size_t alive; /* running calls to the catalogue */
     struct boots_stats stats;
 };
 
@@ -48,11 +48,11 @@ static void free_boot(struct watched_boot *w)
     free(w);
 }
 
-static struct watched_boot *watch(struct boots *b, const struct hash *hash)
+static struct watched_boot *watch_boot(struct boots *b, const struct hash *hash)
 {
     struct watched_boot *w = map_get(&b->images, hash);
 
-    if (w != NULL || b->images.len >= MACHINES_MAX)
+    if (w != NULL || b->images.len >= RECORDINGS_MAX)
         return w;
     w = calloc(1, sizeof *w);
     if (w == NULL || map_set(&b->images, hash, w) != ERR_OK) {
@@ -66,17 +66,17 @@ static struct watched_boot *watch(struct boots *b, const struct hash *hash)
     return w;
 }
 
-/* ---- what was read ------------------------------------------------------------*/
+/* ---- publishing profiles --------------------------------------------------*/
 
-static void on_told(enum err e, void *arg)
+static void on_published(enum err e, void *arg)
 {
     struct boots *b = arg;
 
-    (void)e; /* the next machine is watched again */
+    (void)e; /* the next boot is recorded again */
     b->alive--;
 }
 
-/* See parse_boot() in catalogue_entry.c. ERR_TOO_LARGE */
+/* Encode the ranges for parse_boot() in catalogue_entry.c. ERR_TOO_LARGE */
 static enum err write_ranges(const struct ranges *r, struct buf *out)
 {
     uint64_t end = 0;
@@ -93,8 +93,8 @@ static enum err write_ranges(const struct ranges *r, struct buf *out)
     return e == ERR_OK ? buf_add(out, "]}", sizeof "]}") : e;
 }
 
-/* As exactly as there is room for. */
-static enum err describe(const struct watched_boot *w, struct buf *out)
+/* Encode the profile, merging ranges until it fits into an entry. */
+static enum err encode_profile(const struct watched_boot *w, struct buf *out)
 {
     struct ranges ranges;
     enum err e = ERR_TOO_LARGE;
@@ -110,7 +110,7 @@ static enum err describe(const struct watched_boot *w, struct buf *out)
     return e;
 }
 
-static void tell(struct boots *b, const struct watched_boot *w)
+static void publish_profile(struct boots *b, const struct watched_boot *w)
 {
     char key[sizeof BOOT_KEY + HASH_TEXT_SIZE], hash[HASH_TEXT_SIZE];
     struct buf text;
@@ -118,15 +118,15 @@ static void tell(struct boots *b, const struct watched_boot *w)
     buf_init(&text, IMAGE_JSON_MAX);
     hash_format(&w->hash, hash);
     snprintf(key, sizeof key, BOOT_KEY "%s/", hash);
-    if (w->ranges.count > 0 && describe(w, &text) == ERR_OK) {
+    if (w->ranges.count > 0 && encode_profile(w, &text) == ERR_OK) {
         b->alive++;
-        catalogue_write(b->cfg.catalogue, key, (const char *)text.ptr, on_told,
-                        b);
+        catalogue_write(b->cfg.catalogue, key, (const char *)text.ptr,
+                        on_published, b);
     }
     buf_clear(&text);
 }
 
-static void on_time(struct timer *t, void *arg)
+static void on_tick(struct timer *t, void *arg)
 {
     struct boots *b = arg;
     uint64_t now = loop_now_ms(b->cfg.loop);
@@ -135,16 +135,16 @@ static void on_time(struct timer *t, void *arg)
     bool is_over;
 
     while ((w = map_next(&b->images, &it, NULL)) != NULL) {
-        if (!w->stays) {
-            w->stays = true;
+        if (!w->is_retained) {
+            w->is_retained = true;
             store_keep_until(b->cfg.store, &w->hash, clock_wall_ms() + STAY_MS);
         }
         is_over = boot_ranges_is_over(&w->ranges, now);
-        /* Once when most has been read, so that others can start, and at the end. */
-        if (!w->is_known && w->told != w->ranges.count &&
-            (is_over || (w->told == 0 && now - w->since_ms >= EARLY_MS))) {
-            w->told = w->ranges.count;
-            tell(b, w);
+        /* Publish once early, so that other nodes benefit soon, and again at the end. */
+        if (!w->is_known && w->published != w->ranges.count &&
+            (is_over || (w->published == 0 && now - w->since_ms >= EARLY_MS))) {
+            w->published = w->ranges.count;
+            publish_profile(b, w);
         }
         if (!is_over)
             continue;
@@ -155,7 +155,7 @@ static void on_time(struct timer *t, void *arg)
         timer_stop(t);
 }
 
-/* ---- a machine reads -------------------------------------------------------------*/
+/* ---- reads by VMs ---------------------------------------------------------*/
 
 void boots_come_first(const struct catalogue *c, const struct hash *hash,
                       struct transfer_request *rq)
@@ -180,11 +180,11 @@ static void start_transfer(struct boots *b, const struct hash *hash,
     uint64_t id;
 
     boots_come_first(b->cfg.catalogue, hash, &rq);
-    /* Without it the read starts one of its own. */
+    /* If this fails, the read starts a transfer of its own. */
     (void)!transfer_start(b->cfg.transfers, &rq, NULL, NULL, &id);
 }
 
-/* A machine starts from this image, after a while in which none did. */
+/* A VM starts from an image that was not being recorded. */
 static void note_start(struct boots *b, const struct hash *hash)
 {
     struct hash next;
@@ -199,26 +199,26 @@ static void note_start(struct boots *b, const struct hash *hash)
 }
 
 void boots_read(struct boots *b, const struct image *im, uint64_t offset,
-                uint64_t len, bool is_here, const struct hash *base)
+                uint64_t len, bool is_local, const struct hash *base)
 {
     bool is_first = map_get(&b->images, &im->hash) == NULL;
-    struct watched_boot *w = watch(b, &im->hash);
+    struct watched_boot *w = watch_boot(b, &im->hash);
     uint64_t now = loop_now_ms(b->cfg.loop);
 
-    b->stats.here += is_here;
-    b->stats.away += !is_here;
+    b->stats.here += is_local;
+    b->stats.away += !is_local;
     if (w == NULL)
         return;
     if (is_first)
         note_start(b, &im->hash);
     if (!timer_is_active(b->timer))
-        timer_start_repeat(b->timer, LOOK_MS);
-    if (!is_here &&
+        timer_start_repeat(b->timer, TICK_MS);
+    if (!is_local &&
         (w->started_ms == 0 || now - w->started_ms >= START_AGAIN_MS)) {
         w->started_ms = now;
         start_transfer(b, &im->hash, base, PRIORITY_HIGH);
     }
-    /* Without memory this read is fetched in its turn elsewhere. */
+    /* If memory runs out, the profile only lacks this read. */
     (void)!boot_ranges_read(&w->ranges, now, offset, len);
 }
 
@@ -238,7 +238,7 @@ enum err boots_new(const struct boots_config *cfg, struct boots **out)
     b->cfg = *cfg;
     map_init(&b->images, HASH_SIZE, SIZE_MAX);
     habits_init(&b->habits);
-    e = timer_new(cfg->loop, on_time, b, &b->timer);
+    e = timer_new(cfg->loop, on_tick, b, &b->timer);
     if (e == ERR_OK)
         *out = b;
     else

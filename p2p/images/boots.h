@@ -1,6 +1,7 @@
-/* Machines that boot from images: what the first one reads is noted in the catalogue, and
- * fetched first where the next one starts. A disk that was read stays here for a day, since
- * the machine may start again.
+/* Boot profiles: this module records which parts of an image the first VM reads while
+ * it boots, and publishes them in the catalogue. Other nodes then fetch those parts
+ * first. A disk that was read stays on the node for a day, because the VM may start
+ * again.
  *
  * Thread: the loop. */
 #pragma once
@@ -18,37 +19,37 @@ struct transfer_request;
 struct transfers;
 
 struct boots_config {
-    struct loop *loop; /* borrowed, as all here */
+    struct loop *loop; /* borrowed, like all pointers here */
     struct catalogue *catalogue;
     struct store *store;
     struct transfers *transfers;
-    /* When a machine starts, fetch the image from which one usually starts next. */
+    /* When a VM starts, prefetch the image that usually starts next (prediction.h). */
     bool fetches_ahead;
 };
 
-/* Makes the transfer fetch the boot ranges of this image first, if they are known. `rq`
- * then borrows them until the loop turns. */
+/* Make the transfer fetch the image's boot profile first, if there is one. `rq` borrows
+ * the ranges until the next loop iteration. */
 void boots_come_first(const struct catalogue *c, const struct hash *hash,
                       struct transfer_request *rq);
 
 /* ERR_NOMEM */
 ERR_RESULT enum err boots_new(const struct boots_config *cfg,
                               struct boots **out);
-/* As boots_config.fetches_ahead, from now on. */
+/* Change boots_config.fetches_ahead. */
 void boots_set_ahead(struct boots *b, bool fetches_ahead);
-/* Before the catalogue. May be NULL. */
+/* Call it before catalogue_free(). `b` may be NULL. */
 void boots_free(struct boots *b);
 
-/* Reads by machines since boots_new(). */
+/* Counters since boots_new(). */
 struct boots_stats {
-    uint64_t here;       /* of disks that were here, at least in part */
-    uint64_t away;       /* of others */
-    uint64_t ahead;      /* images that were fetched ahead */
-    uint64_t ahead_used; /* of these, those from which a machine started then */
+    uint64_t here;       /* reads of disks that were at least partly local */
+    uint64_t away;       /* reads of other disks */
+    uint64_t ahead;      /* images that were prefetched */
+    uint64_t ahead_used; /* prefetched images from which a VM then started */
 };
 void boots_get_stats(const struct boots *b, struct boots_stats *out);
 
-/* A machine reads `len` bytes of its disk. If nothing of it `is_here`, a transfer begins,
- * with `base` (or NULL) as in transfer.h; the read itself needs no more than that. */
+/* Record that a VM reads `len` bytes of its disk. Unless some of the disk `is_local`,
+ * start a transfer with `base` as in transfer.h; `base` may be NULL. */
 void boots_read(struct boots *b, const struct image *im, uint64_t offset,
-                uint64_t len, bool is_here, const struct hash *base);
+                uint64_t len, bool is_local, const struct hash *base);

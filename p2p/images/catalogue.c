@@ -1,17 +1,17 @@
-/* The entries that are read after each event:
+/* The catalogue follows its document by reading entries after each event:
  *
- *     opened, or another document  ->  all entries, page by page
- *     an entry has changed         ->  its key is queued, and read again
- *     many have changed            ->  all entries
+ *     start, or another document  ->  all entries, page by page (a "full read")
+ *     one entry has changed       ->  its key is queued and read again
+ *     many entries have changed   ->  all entries
  *
- * A guarded catalogue makes each of these reads twice: for the entries of this node, and
- * then for the newest ones of all authors.
+ * A guarded catalogue makes each read twice: first for this node's entries, and then
+ * for the newest entries of all authors.
  *
- * Writes run one at a time, each after all earlier changes have been read, so two clients
- * that add the same version on this node cannot create a conflict.
+ * Writes run one at a time, each after all earlier changes have been read, so two
+ * clients that add the same version on this node cannot create a conflict.
  *
- * Channels that are stored in Raft are records in a separate map. They take precedence over
- * the document's records in catalogue_sort(). */
+ * Channels that are stored in Raft are records in a separate map. They take precedence
+ * over the document's records in catalogue_sort(). */
 #include "images/catalogue_int.h"
 
 #include <assert.h>
@@ -26,10 +26,10 @@
 #include "images/placement.h"
 
 #define PAGE 1000
-/* Above this number of changed keys it is faster to read all. */
+/* With more changed keys than this, a full read is faster. */
 #define QUEUE_MAX 100
 
-/* Until values that are missing are looked for again. */
+/* The backoff between reads while values are missing. */
 #define PAUSE_MIN_MS 100
 #define PAUSE_MAX_MS 60000
 
@@ -41,7 +41,7 @@ struct changed_key {
 
 struct catalogue_wait {
     struct list list;
-    uint64_t number; /* of the last change that it waits for */
+    uint64_t number; /* the last change that it waits for */
     catalogue_done_fn *done;
     void *arg;
 };
@@ -69,7 +69,7 @@ static void clear_records(struct map *records)
     map_clear(records);
 }
 
-/* Out of the map, and of the order. */
+/* Remove the record from the map. The next sort removes it from the lists. */
 static void drop_record(struct catalogue *c, struct catalogue_record *r)
 {
     struct hash id;
@@ -105,8 +105,8 @@ static bool can_be_guarded(enum entry_kind kind)
     return kind != ENTRY_WISH && kind != ENTRY_BOOT;
 }
 
-/* An entry as it is now. */
-static enum err take_item(struct catalogue *c, const struct doc_item *item)
+/* Update the record of an entry that was read from the document. */
+static enum err update_record(struct catalogue *c, const struct doc_item *item)
 {
     bool is_own = node_id_equal(&item->author, &c->author);
     struct catalogue_record *r;
@@ -115,7 +115,7 @@ static enum err take_item(struct catalogue *c, const struct doc_item *item)
 
     if (item->key.len > CATALOGUE_KEY_MAX ||
         memchr(item->key.ptr, '\0', item->key.len) != NULL)
-        return ERR_OK; /* not one of ours */
+        return ERR_OK; /* not a catalogue key */
     hash_bytes(item->key.ptr, item->key.len, &id);
     r = map_get(&c->by_key, &id);
     if (r == NULL)
@@ -124,7 +124,7 @@ static enum err take_item(struct catalogue *c, const struct doc_item *item)
         return e;
     if (c->reads_own && !can_be_guarded(r->kind))
         return ERR_OK;
-    if (c->is_whole && r->is_guarded && r->seen == c->reading)
+    if (c->is_full_read && r->is_guarded && r->seen == c->reading)
         return ERR_OK;
     r->seen = c->reading;
     r->is_own = is_own;
@@ -142,7 +142,7 @@ static enum err take_item(struct catalogue *c, const struct doc_item *item)
     return ERR_OK;
 }
 
-/* ---- order ------------------------------------------------------------------*/
+/* ---- sorting --------------------------------------------------------------*/
 
 static int compare_images(const void *a, const void *b)
 {
@@ -223,7 +223,8 @@ void catalogue_sort(struct catalogue *c)
             e = push_record(&c->channels, &c->channels_len, &c->channels_cap,
                             r);
     if (e != ERR_OK)
-        log_warn(LOG_DOCS, "some images are left out: %s", err_text(e));
+        log_warn(LOG_DOCS, "some images are missing from the catalogue: %s",
+                 err_text(e));
     if (c->images_len > 0)
         qsort(c->images, c->images_len, sizeof *c->images, compare_images);
     if (c->channels_len > 0)
@@ -244,14 +245,14 @@ void catalogue_sort(struct catalogue *c)
 
 /* ---- reading the document -----------------------------------------------------*/
 
-static void tell_changed(struct catalogue *c)
+static void notify_changed(struct catalogue *c)
 {
     if (c->cfg.changed != NULL)
         c->cfg.changed(c->cfg.arg);
 }
 
-/* Answer those who wait for what is known now. */
-static void answer_waits(struct catalogue *c, enum err e)
+/* Complete the waits whose changes have been read, or all waits after an error. */
+static void finish_waits(struct catalogue *c, enum err e)
 {
     LIST_FOREACH (it, tmp, &c->waits) {
         struct catalogue_wait *w = LIST_ENTRY(it, struct catalogue_wait, list);
@@ -291,35 +292,35 @@ static void clear_queue(struct catalogue *c)
     c->queue_len = 0;
 }
 
-/* All entries were read, or the last of the changed ones. After an error all are read again
- * when somebody asks for them. */
+/* A full read has ended, or the queue of changed keys is empty. After an error, the
+ * next catalogue_sync() starts a full read. */
 static void end_reading(struct catalogue *c, enum err e)
 {
     if (e != ERR_OK) {
-        log_warn(LOG_DOCS, "read the images: %s", err_text(e));
-        c->is_whole = false;
+        log_warn(LOG_DOCS, "cannot read the image catalogue: %s", err_text(e));
+        c->is_full_read = false;
         c->is_due = true;
-        answer_waits(c, e);
+        finish_waits(c, e);
         return;
     }
-    if (c->is_whole)
-        c->known = c->asked;
+    if (c->is_full_read)
+        c->known = c->changes_at_start;
     else if (!c->is_due)
         c->known = c->changes;
-    c->is_whole = false;
-    /* A value that came while its entry was read was not seen. */
+    c->is_full_read = false;
+    /* The event for a value is missed if it arrives while its entry is being read. */
     if (c->has_missing && !timer_is_active(c->timer))
         timer_start(c->timer, backoff_fail(&c->backoff, 0));
     if (!c->has_missing)
         backoff_reset(&c->backoff);
     c->has_missing = false;
-    tell_changed(c);
-    answer_waits(c, ERR_OK);
+    notify_changed(c);
+    finish_waits(c, ERR_OK);
     read_next(c);
 }
 
-/* Something was read. True: it is of no use any more. */
-static bool was_in_vain(struct catalogue *c)
+/* Account for a finished query. Returns true if its result must be discarded. */
+static bool end_query(struct catalogue *c)
 {
     bool is_stale = c->is_stale;
 
@@ -334,10 +335,10 @@ static void on_page(enum err e, const struct doc_page *page, void *arg)
 {
     struct catalogue *c = arg;
 
-    if (was_in_vain(c))
+    if (end_query(c))
         return;
     for (size_t i = 0; i < page->len && e == ERR_OK; i++)
-        e = take_item(c, &page->items[i]);
+        e = update_record(c, &page->items[i]);
     c->after.len = 0;
     if (e == ERR_OK && page->more)
         e = buf_add(&c->after, page->next.ptr, page->next.len);
@@ -358,11 +359,11 @@ static void read_page(struct catalogue *c, struct doc *doc)
                          .limit = PAGE,
                          .has_values = true};
 
-    if (!c->is_whole) {
-        c->is_whole = true;
+    if (!c->is_full_read) {
+        c->is_full_read = true;
         c->is_due = false;
         c->reading++;
-        c->asked = c->changes;
+        c->changes_at_start = c->changes;
         clear_queue(c);
         c->is_guarded =
             c->cfg.trusts_writers != NULL && !c->cfg.trusts_writers(c->cfg.arg);
@@ -388,12 +389,12 @@ static void on_key(enum err e, const struct doc_page *page, void *arg)
     struct hash id;
 
     c->key = NULL;
-    if (was_in_vain(c)) {
+    if (end_query(c)) {
         free(k);
         return;
     }
     if (is_found)
-        e = take_item(c, &page->items[0]);
+        e = update_record(c, &page->items[0]);
     hash_bytes(k->key, k->len, &id);
     r = map_get(&c->by_key, &id);
     if (e == ERR_OK && c->reads_own && doc != NULL &&
@@ -411,8 +412,8 @@ static void on_key(enum err e, const struct doc_page *page, void *arg)
         read_next(c);
 }
 
-/* Keys end with "/", so that none begins with another one: the first one that begins with
- * this key is this key. */
+/* Keys end with "/", so no key is a prefix of another. The first match of the prefix is
+ * therefore the key itself. */
 static void find_changed_key(struct catalogue *c, struct doc *doc,
                              struct changed_key *k)
 {
@@ -436,7 +437,8 @@ static void read_key(struct catalogue *c, struct doc *doc)
         LIST_ENTRY(list_pop_front(&c->queue), struct changed_key, list));
 }
 
-/* The document, and whether it is another one than before: then all is read anew. */
+/* Return the cluster's document. If it has changed, drop all records and schedule a
+ * full read. */
 static struct doc *find_document(struct catalogue *c)
 {
     struct doc *doc = docs_shared(c->cfg.docs, c->cfg.document);
@@ -449,7 +451,7 @@ static struct doc *find_document(struct catalogue *c)
         c->has_doc = true;
         c->doc = info.id;
         c->is_due = true;
-        c->is_whole = false;
+        c->is_full_read = false;
         c->is_stale = c->is_reading;
         c->changes++;
         c->after.len = 0;
@@ -467,8 +469,8 @@ static void read_next(struct catalogue *c)
         return;
     doc = find_document(c);
     if (doc == NULL)
-        answer_waits(c, ERR_NOT_FOUND);
-    else if (c->is_due || c->is_whole)
+        finish_waits(c, ERR_NOT_FOUND);
+    else if (c->is_due || c->is_full_read)
         read_page(c, doc);
     else if (!list_is_empty(&c->queue))
         read_key(c, doc);
@@ -479,7 +481,7 @@ static void on_defer(struct defer *d)
     read_next(LIST_ENTRY(d, struct catalogue, defer));
 }
 
-static void wake(struct catalogue *c)
+static void schedule_read(struct catalogue *c)
 {
     c->defer.fn = on_defer;
     loop_defer(c->cfg.loop, &c->defer);
@@ -490,7 +492,7 @@ static void queue_changed_key(struct catalogue *c, struct slice key)
     struct changed_key *k = NULL;
 
     c->changes++;
-    wake(c);
+    schedule_read(c);
     if (c->is_due || key.len > CATALOGUE_KEY_MAX)
         return;
     if (c->queue_len < QUEUE_MAX)
@@ -505,7 +507,7 @@ static void queue_changed_key(struct catalogue *c, struct slice key)
     c->queue_len++;
 }
 
-/* Of an entry that came before its value. */
+/* Does an entry that arrived before its value wait for this hash? */
 static bool lacks_value(const struct catalogue *c, const struct hash *value)
 {
     struct catalogue_record *r;
@@ -530,12 +532,13 @@ static void on_doc(const struct doc_event *e, void *arg)
                lacks_value(c, e->hash)) {
         c->changes++;
         c->is_due = true;
-        wake(c);
+        schedule_read(c);
     }
 }
 
-/* Events of the new document are ignored until find_document() has seen it. If it was read
- * during the change, trusts_writers() has answered for the former cluster. */
+/* Events of the new document are ignored until find_document() has seen it. A full read
+ * is needed in any case, because a read during the change used the former cluster's
+ * result of trusts_writers(). */
 static void on_cluster_changed(void *arg)
 {
     struct catalogue *c = arg;
@@ -543,18 +546,18 @@ static void on_cluster_changed(void *arg)
     (void)find_document(c);
     c->changes++;
     c->is_due = true;
-    wake(c);
-    tell_changed(c);
+    schedule_read(c);
+    notify_changed(c);
 }
 
-static void on_time(struct timer *t, void *arg)
+static void on_retry_timer(struct timer *t, void *arg)
 {
     struct catalogue *c = arg;
 
     (void)t;
     c->changes++;
     c->is_due = true;
-    wake(c);
+    schedule_read(c);
 }
 
 void catalogue_sync(struct catalogue *c, catalogue_done_fn *done, void *arg)
@@ -577,7 +580,7 @@ void catalogue_sync(struct catalogue *c, catalogue_done_fn *done, void *arg)
     *w =
         (struct catalogue_wait){.number = c->changes, .done = done, .arg = arg};
     list_push_back(&c->waits, &w->list);
-    wake(c);
+    schedule_read(c);
 }
 
 /* ---- looking up ------------------------------------------------------------*/
@@ -622,14 +625,14 @@ const struct image *catalogue_version(struct catalogue *c, const char *name,
     size_t at = catalogue_after(c, name, version);
     const struct image *found = NULL;
 
-    /* Of a conflict the first one. */
+    /* The first entry of a conflict is the winner. */
     while (at-- > 0 && strcmp(c->images[at]->image.name, name) == 0 &&
            strcmp(c->images[at]->image.version, version) == 0)
         found = &c->images[at]->image;
     return found;
 }
 
-/* A version that is finished, if there is one. */
+/* The newest version, preferring one that is not a prerelease. */
 static const struct image *find_latest(struct catalogue *c, const char *name)
 {
     const struct image *newest = NULL;
@@ -708,7 +711,7 @@ const char *catalogue_next_channel(const struct catalogue *c, size_t *it,
     return NULL;
 }
 
-/* ---- copies -----------------------------------------------------------------*/
+/* ---- records by key -------------------------------------------------------*/
 
 static const struct catalogue_record *find_key(const struct catalogue *c,
                                                const char *key)
@@ -855,12 +858,12 @@ void catalogue_agreed(struct catalogue *c)
     }
     c->agreeing++;
     if (!c->is_sorted)
-        tell_changed(c);
+        notify_changed(c);
 }
 
 /* ---- writing ------------------------------------------------------------*/
 
-/* A call that writes. */
+/* A queued write to the catalogue. */
 struct catalogue_change {
     struct list list;
     struct catalogue *c;
@@ -925,7 +928,7 @@ static void on_written(enum err e, void *arg)
     catalogue_sync(c, on_applied, x);
 }
 
-/* Room for `len` writes. ERR_NOMEM */
+/* Allocate space for `len` writes. ERR_NOMEM */
 static enum err make_writes(struct catalogue_change *x, size_t len)
 {
     size_t cap = x->c->is_guarded ? 2 * len : len; /* see add_write() */
@@ -948,8 +951,8 @@ static void append_write(struct catalogue_change *x, const char *key,
     x->len++;
 }
 
-/* doc_write() skips the deletion of a key that another author has deleted, and the guarded
- * entry would stay. So the key first gets a value that means nothing. */
+/* doc_write() skips the deletion of a key that another author has deleted, so the
+ * guarded entry would remain. The key therefore first gets a placeholder value. */
 static void add_write(struct catalogue_change *x, const char *key,
                       const char *value)
 {
@@ -959,7 +962,7 @@ static void add_write(struct catalogue_change *x, const char *key,
 }
 
 /* Members of `patch` replace those of `to`, and remove them where they are null. */
-static int merge(json_t *to, const json_t *patch)
+static int merge_patch(json_t *to, const json_t *patch)
 {
     const char *key;
     json_t *value;
@@ -972,15 +975,17 @@ static int merge(json_t *to, const json_t *patch)
         if (json_is_null(value))
             (void)json_object_del(to, key);
         else if (json_is_object(value) && json_is_object(old))
-            failed |= merge(old, value);
+            failed |= merge_patch(old, value);
         else
             failed |= json_object_set(to, key, value);
     }
     return failed;
 }
 
-/* The new description of the version. The date and the node of its adding stay. */
-static enum err make_facts(struct catalogue_change *x, const struct image *im)
+/* Merge the patch into the version's metadata. The fields "added" and "node" keep their
+ * original values. */
+static enum err make_metadata(struct catalogue_change *x,
+                              const struct image *im)
 {
     static const char *const fixed[] = {"added", "node", "name", "version",
                                         "hash"};
@@ -991,7 +996,7 @@ static enum err make_facts(struct catalogue_change *x, const struct image *im)
     /* The last three are in the key. */
     for (size_t i = 0; i < 5 && im != NULL; i++)
         (void)json_object_del(i < 2 ? patch : all, fixed[i]);
-    if (patch != NULL && all != NULL && merge(all, patch) == 0)
+    if (patch != NULL && all != NULL && merge_patch(all, patch) == 0)
         text = json_dumps(all, JSON_COMPACT);
     json_decref(patch);
     json_decref(all);
@@ -1014,7 +1019,7 @@ static enum err prepare_put(struct catalogue_change *x)
         x->hash = im->hash;
     if (im != NULL && !hash_equal(&im->hash, &x->hash))
         return ERR_EXISTS;
-    e = make_facts(x, im);
+    e = make_metadata(x, im);
     if (e != ERR_OK)
         return e;
     if (strcmp(x->version, IMAGE_LATEST) == 0 ||
@@ -1029,8 +1034,8 @@ static enum err prepare_put(struct catalogue_change *x)
     return e;
 }
 
-static bool is_to_go(const struct catalogue_change *x,
-                     const struct catalogue_record *r)
+static bool matches_deletion(const struct catalogue_change *x,
+                             const struct catalogue_record *r)
 {
     return strcmp(r->image.name, x->name) == 0 &&
            strcmp(r->image.version, x->version) == 0 &&
@@ -1038,48 +1043,48 @@ static bool is_to_go(const struct catalogue_change *x,
             (r->kind == ENTRY_IMAGE && hash_equal(&r->image.hash, &x->hash)));
 }
 
-static size_t count_to_go(const struct catalogue_change *x,
-                          struct catalogue_record *const *at, size_t len)
+static size_t count_deletions(const struct catalogue_change *x,
+                              struct catalogue_record *const *at, size_t len)
 {
     size_t n = 0;
 
     for (size_t i = 0; i < len; i++)
-        n += is_to_go(x, at[i]);
+        n += matches_deletion(x, at[i]);
     return n;
 }
 
-static void delete_all(struct catalogue_change *x,
-                       struct catalogue_record *const *at, size_t len)
+static void add_deletions(struct catalogue_change *x,
+                          struct catalogue_record *const *at, size_t len)
 {
     for (size_t i = 0; i < len; i++)
-        if (is_to_go(x, at[i]))
+        if (matches_deletion(x, at[i]))
             add_write(x, at[i]->key, NULL);
 }
 
 static enum err prepare_delete(struct catalogue_change *x)
 {
-    const struct catalogue_record *wish = NULL;
+    const struct catalogue_record *policy = NULL;
     struct catalogue *c = x->c;
     struct image im;
     size_t images;
     enum err e;
 
     catalogue_sort(c);
-    images = count_to_go(x, c->images, c->images_len);
+    images = count_deletions(x, c->images, c->images_len);
     if (images == 0)
         return ERR_NOT_FOUND;
     snprintf(im.name, sizeof im.name, "%s", x->name);
     snprintf(im.version, sizeof im.version, "%s", x->version);
     if (!x->has_hash)
-        wish = catalogue_wish(c, &im);
-    e = make_writes(x,
-                    images + count_to_go(x, c->channels, c->channels_len) + 1);
+        policy = catalogue_wish(c, &im);
+    e = make_writes(
+        x, images + count_deletions(x, c->channels, c->channels_len) + 1);
     if (e != ERR_OK)
         return e;
-    delete_all(x, c->images, c->images_len);
-    delete_all(x, c->channels, c->channels_len);
-    if (wish != NULL)
-        add_write(x, wish->key, NULL);
+    add_deletions(x, c->images, c->images_len);
+    add_deletions(x, c->channels, c->channels_len);
+    if (policy != NULL)
+        add_write(x, policy->key, NULL);
     return ERR_OK;
 }
 
@@ -1151,7 +1156,7 @@ static void run_change(struct catalogue *c)
                    LIST_ENTRY(c->todo.next, struct catalogue_change, list));
 }
 
-/* NULL: it was answered. */
+/* Returns NULL after calling `done` with an error. */
 static struct catalogue_change *new_change(struct catalogue *c,
                                            const char *name,
                                            catalogue_done_fn *done, void *arg)
@@ -1243,7 +1248,7 @@ enum err catalogue_new(const struct catalogue_config *cfg,
 
     if (c == NULL)
         return ERR_NOMEM;
-    e = timer_new(cfg->loop, on_time, c, &c->timer);
+    e = timer_new(cfg->loop, on_retry_timer, c, &c->timer);
     if (e != ERR_OK) {
         free(c);
         return e;
@@ -1260,7 +1265,7 @@ enum err catalogue_new(const struct catalogue_config *cfg,
     c->listener = (struct docs_listener){
         .fn = on_doc, .cluster_changed = on_cluster_changed, .arg = c};
     docs_listen(cfg->docs, &c->listener);
-    wake(c);
+    schedule_read(c);
     *out = c;
     return ERR_OK;
 }
@@ -1271,7 +1276,7 @@ void catalogue_free(struct catalogue *c)
         return;
     c->is_closing = true;
     docs_unlisten(&c->listener);
-    answer_waits(c, ERR_CLOSED);
+    finish_waits(c, ERR_CLOSED);
     while (c->alive > 0)
         loop_run_once(c->cfg.loop, 100);
     while (!list_is_empty(&c->todo))

@@ -1,25 +1,27 @@
-/* The images of a cluster: names and versions for files, usually disks of virtual machines.
+/* The catalogue of a cluster's images: names and versions for files, usually VM disks.
  *
- * They are entries of a document that all nodes of the cluster have. In documents a key
- * removes the same author's longer keys that begin with it, so all keys end with "/", which
- * no name contains:
+ * The catalogue is a document that every node of the cluster replicates. In a document,
+ * a key removes the same author's longer keys that begin with it. All keys therefore
+ * end with "/", which no name contains:
  *
  *     image/NAME/VERSION/HASH/    JSON: size, format, os ...
  *     channel/NAME/CHANNEL/       JSON: version
  *
- * The hash is a part of the key: two nodes that make the same version of different content
- * at once make two entries, which is shown as a conflict. The one added first counts.
+ * The hash is part of the key. If two nodes concurrently add one version with different
+ * content, the result is two entries, which are shown as a conflict. The entry that was
+ * added first wins.
  *
- * Without a cluster every node on the local network can write to the document. The catalogue
- * is then "guarded": an entry that this node has written counts even if another node has
- * replaced or deleted it, and it wins a conflict. The document keeps the entries of each
- * author, so this needs no state of its own. Policies and boot profiles are not guarded.
+ * Without a cluster, every node on the local network can write to the document. The
+ * catalogue is then "guarded": an entry that this node wrote stays in effect even if
+ * another node replaces or deletes it, and it wins a conflict. This needs no extra
+ * state, because the document keeps each author's entries. Policies and boot profiles
+ * are not guarded.
  *
- * This module keeps all of them in memory, in order. When the node founds, joins or leaves
- * a cluster, the module reads the document of the new cluster.
+ * This module keeps all entries in memory, sorted. When the node founds, joins or
+ * leaves a cluster, the module reads the document of the new cluster.
  *
- * Thread: the loop. Callbacks run from the loop, and inside the call only where it says so.
- * Pointers to images are valid until the loop turns. */
+ * Thread: the loop. Callbacks run from the loop, unless a function says that they may
+ * run inside the call. A pointer to an image is valid until the next loop iteration. */
 #pragma once
 
 #include <stdbool.h>
@@ -36,7 +38,7 @@ struct catalogue;
 struct docs;
 struct loop;
 
-#define IMAGE_JSON_MAX 8192 /* bytes of the facts about an image */
+#define IMAGE_JSON_MAX 8192 /* bytes of an image's metadata */
 #define IMAGE_WORD_SIZE 65
 
 struct image {
@@ -44,54 +46,55 @@ struct image {
     struct hash hash;
     uint64_t size;
     enum image_format format;
-    char added
-        [CLOCK_RFC3339_SIZE]; /* by the clock of the node that added it; "" */
+    /* When it was added, by the adding node's clock; "": unknown. */
+    char added[CLOCK_RFC3339_SIZE];
     char os[IMAGE_WORD_SIZE], arch[IMAGE_WORD_SIZE]; /* "": unknown */
     const char *description;                         /* "": none */
     const char *labels; /* "KEY=VALUE\n" for each */
     bool is_conflict;   /* another entry of this version has other content */
-    const char *
-        json; /* an object: all of the above but is_conflict, and what people have
-                         said of it */
+    /* A JSON object with all metadata, including the fields above except is_conflict. */
+    const char *json;
 };
 
 struct catalogue_config {
-    struct loop *loop; /* borrowed, as the next two */
+    struct loop *loop; /* borrowed, like the next two fields */
     struct docs *docs;
     const char *document; /* see docs_shared() */
-    /* Something has changed. Must not call functions that change images. May be NULL. */
+    /* Called when the catalogue has changed. It must not modify the catalogue. May be
+     * NULL. */
     void (*changed)(void *arg);
-    /* May the other writers of the document change this node's images? Called whenever the
-     * whole document is read, as after a change of cluster. NULL: they may. */
+    /* Returns whether other writers of the document may change this node's images.
+     * Called before each full read of the document, such as after a change of cluster.
+     * NULL means that they may. */
     bool (*trusts_writers)(void *arg);
     void *arg;
 };
 
-/* Reading begins at once; see catalogue_sync(). ERR_NOMEM */
+/* Starts reading the document; catalogue_sync() waits for the result. ERR_NOMEM */
 ERR_RESULT enum err catalogue_new(const struct catalogue_config *cfg,
                                   struct catalogue **out);
-/* Open calls are answered with ERR_CLOSED from within. Documents must be open. May be
- * NULL. */
+/* Pending calls complete with ERR_CLOSED inside this call. The documents module must
+ * still be open. `c` may be NULL. */
 void catalogue_free(struct catalogue *c);
 
 typedef void catalogue_done_fn(enum err e, void *arg);
 
-/* Wait until all entries that this node has now are in memory. `done` may run inside the
- * call. ERR_NOT_FOUND: this node has no such document. */
+/* Wait until every entry that this node has received is in memory. `done` may run
+ * inside the call. ERR_NOT_FOUND: this node does not have the document. */
 void catalogue_sync(struct catalogue *c, catalogue_done_fn *done, void *arg);
 
 /* ---- reading ------------------------------------------------------------*/
 
-/* By name, then by version, the oldest first; of a conflict the one that counts is first.
- * *it begins with 0. NULL: the end. */
+/* Iterate over the images by name, then from the oldest version to the newest. The
+ * winner of a conflict comes first. Start with *it = 0. Returns NULL at the end. */
 const struct image *catalogue_next(struct catalogue *c, size_t *it);
 size_t catalogue_len(struct catalogue *c);
 /* The position of the first image after this name and version, for catalogue_next(). */
 size_t catalogue_after(struct catalogue *c, const char *name,
                        const char *version);
 
-/* `word` is a version, a channel or "latest". *is_fixed: it is a version, which always
- * means the same content. NULL: there is none. */
+/* Find an image by `word`, which is a version, a channel or "latest". *is_fixed is set
+ * if it is a version, whose content never changes. Returns NULL if there is no match. */
 const struct image *catalogue_find(struct catalogue *c, const char *name,
                                    const char *word, bool *is_fixed);
 
@@ -100,52 +103,57 @@ const struct image *catalogue_content(struct catalogue *c, const char *name,
                                       const char *version,
                                       const struct hash *hash);
 
-/* Other versions of this image, those before it first and the closest ones before others.
- * A new version often shares most of its bytes with them. At most `max`; returns how many. */
+/* Copy the hashes of up to `max` other versions of this image to `out`, and return
+ * their number. Older versions come first, nearest first, because a new version often
+ * shares most of its bytes with them. */
 #define IMAGE_OTHERS 8
 size_t catalogue_others(struct catalogue *c, const struct image *im,
                         struct hash *out, size_t max);
 
-/* Channels of a name that stand for this version, in order. *it begins with 0. */
+/* Iterate, in order of name, over the channels that point to this version. Start with
+ * *it = 0. */
 const char *catalogue_next_channel(const struct catalogue *c, size_t *it,
                                    const struct image *image);
 
-/* ---- writing: on disk, and in memory here, when `done` runs -----------------*/
+/* ---- writing: `done` runs when the change is on disk and in memory --------*/
 
-/* Add a version, or change what is said of it: `json` is an object whose members replace
- * those of before, and remove them where they are null (as RFC 7396 has it). Copied.
- * `hash` NULL: only if there is this version.
+/* Add a version, or change its metadata. `json` is a merge patch (RFC 7396): its
+ * members replace the existing ones, and null removes a member. It is copied. If `hash`
+ * is NULL, the version must already exist.
  *   ERR_NOT_FOUND  there is no such version
- *   ERR_EXISTS     the version has other content
+ *   ERR_EXISTS     the version has different content
  *   ERR_CONFLICT   a channel has this name
- *   ERR_TOO_LARGE  more than IMAGE_JSON_MAX bytes
- * or as doc_write(). */
+ *   ERR_TOO_LARGE  the metadata exceeds IMAGE_JSON_MAX bytes
+ * Other errors are those of doc_write(). */
 void catalogue_put(struct catalogue *c, const char *name, const char *version,
                    const struct hash *hash, const char *json,
                    catalogue_done_fn *done, void *arg);
 
-/* `hash` NULL: all content of this version. Channels that name it go too.
- * ERR_NOT_FOUND, or as doc_write() */
+/* Delete the version with this content. If `hash` is NULL, delete both sides of a
+ * conflict, the policy, and the channels that point to the version. Returns
+ * ERR_NOT_FOUND or an error of doc_write(). */
 void catalogue_delete(struct catalogue *c, const char *name,
                       const char *version, const struct hash *hash,
                       catalogue_done_fn *done, void *arg);
 
-/* What the members of the cluster have agreed on for channels: it counts instead of the
- * entries. Tell all of them, then call catalogue_agreed(): others are no longer agreed on.
- * `version` "": there is no such channel. ERR_INVALID, ERR_NOMEM */
+/* Report a channel that is stored in Raft; it overrides the document's entry. The
+ * caller reports every such channel and then calls catalogue_agreed(), which drops
+ * those that were not reported. An empty `version` means that the channel was deleted.
+ * ERR_INVALID, ERR_NOMEM */
 ERR_RESULT enum err catalogue_agree(struct catalogue *c, const char *name,
                                     const char *channel, const char *version);
 void catalogue_agreed(struct catalogue *c);
 
-/* Can the channel stand for this version? Errors as below. */
+/* Check whether the channel can point to this version. The errors are those of
+ * catalogue_set_channel(). */
 ERR_RESULT enum err catalogue_check_channel(struct catalogue *c,
                                             const char *name,
                                             const char *channel,
                                             const char *version);
-/* The channel stands for this version from now on; NULL: delete it.
+/* Point the channel to this version, or delete the channel if `version` is NULL.
  *   ERR_NOT_FOUND  there is no such version, or no such channel
- *   ERR_CONFLICT   there is a version of this name, or it is "latest"
- * or as doc_write(). */
+ *   ERR_CONFLICT   the channel's name is that of a version, or is "latest"
+ * Other errors are those of doc_write(). */
 void catalogue_set_channel(struct catalogue *c, const char *name,
                            const char *channel, const char *version,
                            catalogue_done_fn *done, void *arg);

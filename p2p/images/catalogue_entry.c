@@ -1,5 +1,5 @@
-/* Entries of the catalogue: what a key and its value say. Any member may have written them,
- * in any way. */
+/* Parses the keys and values of catalogue entries. Any member can write them, so they
+ * are untrusted. */
 #include "images/catalogue_int.h"
 
 #include <jansson.h>
@@ -20,7 +20,7 @@ void entry_free(struct catalogue_record *r)
     free(r);
 }
 
-/* The next part of a key; false: there is none, or it is too long. */
+/* Copy the next component of a key. Returns false if it is missing or too long. */
 static bool take_part(const char **at, char *out, size_t size)
 {
     const char *end = strchr(*at, '/');
@@ -66,14 +66,14 @@ static bool parse_node_key(const char **at, struct catalogue_record *r)
     return take_node(at, &r->node);
 }
 
-static bool parse_wish_key(const char **at, struct catalogue_record *r)
+static bool parse_version_key(const char **at, struct catalogue_record *r)
 {
     return take_name(at, r->image.name) && take_name(at, r->image.version);
 }
 
 static bool parse_copy_key(const char **at, struct catalogue_record *r)
 {
-    return parse_wish_key(at, r) && take_node(at, &r->node);
+    return parse_version_key(at, r) && take_node(at, &r->node);
 }
 
 static bool parse_lease_key(const char **at, struct catalogue_record *r)
@@ -95,7 +95,7 @@ static const struct {
 } entry_keys[] = {[ENTRY_IMAGE] = {IMAGE_KEY, parse_image_key},
                   [ENTRY_CHANNEL] = {CHANNEL_KEY, parse_channel_key},
                   [ENTRY_NODE] = {NODE_KEY, parse_node_key},
-                  [ENTRY_WISH] = {WISH_KEY, parse_wish_key},
+                  [ENTRY_WISH] = {WISH_KEY, parse_version_key},
                   [ENTRY_COPY] = {COPY_KEY, parse_copy_key},
                   [ENTRY_LEASE] = {LEASE_KEY, parse_lease_key},
                   [ENTRY_BOOT] = {BOOT_KEY, parse_boot_key}};
@@ -112,8 +112,8 @@ void entry_parse_key(struct catalogue_record *r)
     }
 }
 
-/* Text that other nodes may have written in any way becomes text of this program. */
-static char *make_json(const struct image *im, json_t *facts)
+/* Serialize the metadata again, so that clients never receive another node's raw JSON. */
+static char *make_json(const struct image *im, json_t *metadata)
 {
     char hash[HASH_TEXT_SIZE], *text = NULL;
     json_t *all;
@@ -121,41 +121,42 @@ static char *make_json(const struct image *im, json_t *facts)
     hash_format(&im->hash, hash);
     all = json_pack("{s:s, s:s, s:s}", "name", im->name, "version", im->version,
                     "hash", hash);
-    if (all != NULL && json_object_update_missing(all, facts) == 0)
+    if (all != NULL && json_object_update_missing(all, metadata) == 0)
         text = json_dumps(all, JSON_COMPACT);
     json_decref(all);
     return text;
 }
 
-static void copy_word(const json_t *facts, const char *name,
+static void copy_word(const json_t *metadata, const char *name,
                       char out[static IMAGE_WORD_SIZE])
 {
-    const char *text = json_string_value(json_object_get(facts, name));
+    const char *text = json_string_value(json_object_get(metadata, name));
 
     snprintf(out, IMAGE_WORD_SIZE, "%s", text != NULL ? text : "");
 }
 
-static bool copy_texts(struct catalogue_record *r, json_t *facts)
+static bool copy_strings(struct catalogue_record *r, json_t *metadata)
 {
-    const char *text = json_string_value(json_object_get(facts, "description"));
+    const char *text =
+        json_string_value(json_object_get(metadata, "description"));
 
     free(r->json);
     free(r->description);
     free(r->labels);
-    r->image.json = r->json = make_json(&r->image, facts);
+    r->image.json = r->json = make_json(&r->image, metadata);
     r->image.description = r->description = strdup(text != NULL ? text : "");
     r->image.labels = r->labels =
-        labels_from_json(json_object_get(facts, "labels"));
+        labels_from_json(json_object_get(metadata, "labels"));
     return r->json != NULL && r->description != NULL && r->labels != NULL;
 }
 
-static bool parse_image(struct catalogue_record *r, json_t *facts)
+static bool parse_image(struct catalogue_record *r, json_t *metadata)
 {
     struct image *im = &r->image;
-    const json_t *size = json_object_get(facts, "size");
-    const char *format = json_string_value(json_object_get(facts, "format"));
-    const char *added = json_string_value(json_object_get(facts, "added"));
-    const char *node = json_string_value(json_object_get(facts, "node"));
+    const json_t *size = json_object_get(metadata, "size");
+    const char *format = json_string_value(json_object_get(metadata, "format"));
+    const char *added = json_string_value(json_object_get(metadata, "added"));
+    const char *node = json_string_value(json_object_get(metadata, "node"));
 
     if (!json_is_integer(size) || json_integer_value(size) < 0 ||
         format == NULL || image_format_parse(format) == IMAGE_FORMAT_COUNT)
@@ -165,14 +166,15 @@ static bool parse_image(struct catalogue_record *r, json_t *facts)
     snprintf(im->added, sizeof im->added, "%s", added != NULL ? added : "");
     if (node == NULL || node_id_parse(node, &r->node, NULL) != ERR_OK)
         r->node = (struct node_id){0};
-    copy_word(facts, "os", im->os);
-    copy_word(facts, "arch", im->arch);
-    return copy_texts(r, facts);
+    copy_word(metadata, "os", im->os);
+    copy_word(metadata, "arch", im->arch);
+    return copy_strings(r, metadata);
 }
 
-static bool parse_channel(struct catalogue_record *r, json_t *facts)
+static bool parse_channel(struct catalogue_record *r, json_t *metadata)
 {
-    const char *version = json_string_value(json_object_get(facts, "version"));
+    const char *version =
+        json_string_value(json_object_get(metadata, "version"));
 
     if (version == NULL || !image_name_is_valid(version))
         return false;
@@ -187,51 +189,53 @@ static bool take_labels(struct catalogue_record *r, const json_t *labels)
     return r->labels != NULL;
 }
 
-static bool parse_node(struct catalogue_record *r, json_t *facts)
+static bool parse_node(struct catalogue_record *r, json_t *metadata)
 {
-    const char *day = json_string_value(json_object_get(facts, "day"));
+    const char *day = json_string_value(json_object_get(metadata, "day"));
 
-    r->weight = (uint8_t)json_integer_value(json_object_get(facts, "weight"));
-    r->is_full = json_is_true(json_object_get(facts, "full"));
+    r->weight =
+        (uint8_t)json_integer_value(json_object_get(metadata, "weight"));
+    r->is_full = json_is_true(json_object_get(metadata, "full"));
     snprintf(r->day, sizeof r->day, "%s", day != NULL ? day : "");
-    return take_labels(r, json_object_get(facts, "labels"));
+    return take_labels(r, json_object_get(metadata, "labels"));
 }
 
-static bool parse_wish(struct catalogue_record *r, json_t *facts)
+static bool parse_policy(struct catalogue_record *r, json_t *metadata)
 {
-    const json_t *replicas = json_object_get(facts, "replicas");
-    const char *hash = json_string_value(json_object_get(facts, "hash"));
+    const json_t *replicas = json_object_get(metadata, "replicas");
+    const char *hash = json_string_value(json_object_get(metadata, "hash"));
 
     if (hash == NULL || hash_parse(hash, &r->image.hash) != ERR_OK)
         r->image.hash = (struct hash){0};
-    copy_word(facts, "spread", r->spread);
+    copy_word(metadata, "spread", r->spread);
     r->replicas = json_is_integer(replicas) && json_integer_value(replicas) > 0
                       ? (size_t)json_integer_value(replicas)
                       : PLACEMENT_ALL;
     return (json_is_integer(replicas) || json_is_string(replicas)) &&
-           take_labels(r, json_object_get(facts, "where"));
+           take_labels(r, json_object_get(metadata, "where"));
 }
 
-static bool parse_copy(struct catalogue_record *r, json_t *facts)
+static bool parse_copy(struct catalogue_record *r, json_t *metadata)
 {
-    const char *hash = json_string_value(json_object_get(facts, "hash"));
+    const char *hash = json_string_value(json_object_get(metadata, "hash"));
 
-    r->is_inherited = json_is_true(json_object_get(facts, "inherited"));
+    r->is_inherited = json_is_true(json_object_get(metadata, "inherited"));
     return hash != NULL && hash_parse(hash, &r->image.hash) == ERR_OK;
 }
 
-static bool parse_lease(struct catalogue_record *r, json_t *facts)
+static bool parse_lease(struct catalogue_record *r, json_t *metadata)
 {
-    json_int_t read_ms = json_integer_value(json_object_get(facts, "read_ms"));
+    json_int_t read_ms =
+        json_integer_value(json_object_get(metadata, "read_ms"));
 
     r->read_ms = (uint64_t)read_ms;
     return read_ms > 0;
 }
 
-/* Groups that are skipped, groups that are read, and so on. */
-static bool parse_boot(struct catalogue_record *r, json_t *facts)
+/* The array alternates between a count of skipped groups and a count of read groups. */
+static bool parse_boot(struct catalogue_record *r, json_t *metadata)
 {
-    const json_t *groups = json_object_get(facts, "groups");
+    const json_t *groups = json_object_get(metadata, "groups");
     uint64_t end = 0;
 
     ranges_clear(&r->boot);
@@ -251,17 +255,18 @@ static bool parse_boot(struct catalogue_record *r, json_t *facts)
 
 bool entry_parse_value(struct catalogue_record *r, const struct slice *value)
 {
-    static bool (*const parse[])(struct catalogue_record *r, json_t *facts) = {
+    static bool (*const parse[])(struct catalogue_record *r,
+                                 json_t *metadata) = {
         [ENTRY_IMAGE] = parse_image, [ENTRY_CHANNEL] = parse_channel,
-        [ENTRY_NODE] = parse_node,   [ENTRY_WISH] = parse_wish,
+        [ENTRY_NODE] = parse_node,   [ENTRY_WISH] = parse_policy,
         [ENTRY_COPY] = parse_copy,   [ENTRY_BOOT] = parse_boot,
         [ENTRY_LEASE] = parse_lease};
-    json_t *facts = value->len > 0 && value->len <= IMAGE_JSON_MAX
-                        ? json_loadb((const char *)value->ptr, value->len,
-                                     JSON_REJECT_DUPLICATES, NULL)
-                        : NULL;
-    bool is_good = json_is_object(facts) && parse[r->kind](r, facts);
+    json_t *metadata = value->len > 0 && value->len <= IMAGE_JSON_MAX
+                           ? json_loadb((const char *)value->ptr, value->len,
+                                        JSON_REJECT_DUPLICATES, NULL)
+                           : NULL;
+    bool is_valid = json_is_object(metadata) && parse[r->kind](r, metadata);
 
-    json_decref(facts);
-    return is_good;
+    json_decref(metadata);
+    return is_valid;
 }

@@ -15,29 +15,29 @@
 #include "store/store.h"
 #include "transfers/transfer.h"
 
-#define LOOK_MS 1000
+#define TICK_MS 1000
 #define RETRY_FIRST_MS 2000
 #define RETRY_MAX_MS 600000
 #define QUIET_MS                                                               \
-    30000 /* after an entry that could not be written, as on a full disk */
-#define FETCHES 4 /* at once */
-#define SLICE 200 /* images in one turn of the loop */
-/* A node that has not written its entry for so long is none any more. */
+    30000 /* writing pauses this long after a failure, as on a full disk */
+#define FETCHES 4 /* concurrent transfers */
+#define SLICE 200 /* images checked per loop iteration */
+/* A node that has not refreshed its entry for this long is ignored. */
 #define FORGET_DAYS 7
 #define PROBE_MS 5000 /* between two checks that files of replicas exist */
 #define PROBES 64     /* replicas in one such check */
-/* A new version is in the catalogue a moment before its first replica is. */
+/* A new version appears in the catalogue shortly before its first replica is reported. */
 #define NEW_IMAGE_MS 5000
 #define TAG "image:"
 
 enum own_state {
     OWN_NONE,
-    OWN_BUSY, /* the store or a document is asked */
+    OWN_BUSY, /* a call to the store is running */
     OWN_FETCHING,
     OWN_KEPT
 };
 
-/* What this node does about a version. */
+/* This node's state for one version. */
 struct own_copy {
     struct copies *copies;
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
@@ -45,21 +45,21 @@ struct own_copy {
     enum own_state state;
     bool was_listed;   /* the image was in the catalogue of this cluster */
     bool has_tag;      /* with state NONE: the replica is damaged */
-    bool is_wanted;    /* the node is to fetch it if need be */
+    bool is_wanted;    /* the node must fetch it if it is missing */
     bool is_probing;   /* KEPT: the store checks its files */
-    bool is_leaving;   /* other nodes are asked to confirm their replicas */
-    bool is_inherited; /* guarded: the replica is older than its listing */
+    bool is_leaving;   /* a query for another replica is running */
+    bool is_inherited; /* guarded: the replica predates its catalogue entry */
     bool is_admitted;  /* it is being fetched or tagged */
     bool is_refused;   /* a guest for which there was no space */
     bool is_measured;  /* `size` is that of the store, not of the catalogue */
     uint64_t size;     /* bytes */
-    struct store_presence presence; /* of a look-up that is running */
-    uint64_t transfer;              /* FETCHING, as the next */
+    struct store_presence presence; /* result of a running look-up */
+    uint64_t transfer;              /* FETCHING, like `watch` */
     struct transfer_watcher watch;
     struct backoff backoff;
-    uint64_t retry_ms;       /* NONE: not before */
-    uint64_t surplus_ms;     /* KEPT: since when it is not wanted; 0: it is */
-    bool is_telling;         /* its entry is being written */
+    uint64_t retry_ms;       /* NONE: time of the next attempt */
+    uint64_t surplus_ms;     /* KEPT: when it became surplus; 0: it is not */
+    bool is_publishing;      /* its entry is being written */
     catalogue_done_fn *done; /* of copies_keep() */
     void *arg;
     struct {
@@ -69,10 +69,10 @@ struct own_copy {
     } queued; /* a copies_keep() that waits for the end of OWN_BUSY */
 };
 
-/* When a node was there last, on the loop's clock. */
+/* When a node was last seen online, on the loop's clock. */
 struct node_sighting {
     struct node_id id;
-    uint64_t there_ms;
+    uint64_t seen_ms;
 };
 
 struct copies {
@@ -80,38 +80,38 @@ struct copies {
     struct timer *timer;
     struct defer defer;
     struct store_watcher watcher;
-    struct node_id
-        doc;         /* of the catalogue, as of the last look; zero at first */
-    struct map own;  /* the hash of "NAME/VERSION" -> struct own_copy */
-    struct map seen; /* node id -> struct node_sighting */
+    /* The catalogue's document at the last pass; zero at first. */
+    struct node_id doc;
+    struct map own;       /* the hash of "NAME/VERSION" -> struct own_copy */
+    struct map seen;      /* node id -> struct node_sighting */
     struct list removals; /* struct removal */
-    size_t position;      /* in the catalogue: the next to be looked at */
-    bool is_due;          /* all are to be looked at */
-    bool has_tags;        /* those of earlier runs were read */
+    size_t position;      /* the next image of the running pass */
+    bool is_due;          /* a pass is scheduled or running */
+    bool has_tags;        /* the tags of earlier runs have been read */
     bool has_majority;
     bool has_changed_cluster; /* since the start */
-    bool is_waiting;   /* something happens with time alone: look again soon */
-    uint64_t outlook;  /* sum of which nodes are there, as of the last look */
-    uint64_t quiet_ms; /* no entries are written before */
-    uint64_t probe_ms; /* when the next replicas are probed */
-    size_t probe_it;   /* in `own`: the next to be probed */
-    struct copies_shortage shortage; /* as of the last complete look */
-    struct copies_shortage counted;  /* by the look that is running */
-    bool is_full, is_telling;
+    bool needs_pass;          /* the next tick must start another pass */
+    uint64_t fingerprint;     /* membership_fingerprint() at the last pass */
+    uint64_t quiet_ms;        /* no entry is written before this time */
+    uint64_t probe_ms;        /* when the next replicas are probed */
+    size_t probe_it;          /* iterator of `own` for the next probe */
+    struct copies_shortage shortage; /* result of the last complete pass */
+    struct copies_shortage counted;  /* accumulated by the running pass */
+    bool is_full, is_publishing;
     bool is_closing;
     size_t fetching;
-    size_t alive; /* calls to the store and the catalogue */
-    /* Of the nodes that count, for placement_order(). */
+    size_t alive; /* running calls to the store and catalogue */
+    /* The nodes that take part in placement, as input for placement_order(). */
     struct placement_node *nodes;
     const struct catalogue_record **records;
     size_t *order;
     size_t nodes_len, nodes_cap;
 };
 
-/* ---- which nodes there are ---------------------------------------------------*/
+/* ---- the nodes of the cluster ---------------------------------------------*/
 
-/* A clock may begin in 1970. */
-static void today(char out[static 11], uint64_t days_ago)
+/* The subtraction is clamped, because an unset clock starts in 1970. */
+static void format_day(char out[static 11], uint64_t days_ago)
 {
     uint64_t now_ms = clock_wall_ms(), ago_ms = days_ago * 86400000;
     char now[CLOCK_RFC3339_SIZE];
@@ -130,7 +130,8 @@ static bool is_there(const struct copies *k, const struct node_id *id)
     return is_self(k, id) || k->cfg.is_there(id, k->cfg.arg);
 }
 
-static struct node_sighting *see(struct copies *k, const struct node_id *id)
+static struct node_sighting *get_sighting(struct copies *k,
+                                          const struct node_id *id)
 {
     struct node_sighting *s = map_get(&k->seen, id);
 
@@ -141,12 +142,11 @@ static struct node_sighting *see(struct copies *k, const struct node_id *id)
         free(s);
         return NULL;
     }
-    *s =
-        (struct node_sighting){.id = *id, .there_ms = loop_now_ms(k->cfg.loop)};
+    *s = (struct node_sighting){.id = *id, .seen_ms = loop_now_ms(k->cfg.loop)};
     return s;
 }
 
-static enum err make_room(struct copies *k, size_t len)
+static enum err reserve_nodes(struct copies *k, size_t len)
 {
     struct placement_node *nodes;
     const struct catalogue_record **records;
@@ -169,16 +169,16 @@ static enum err make_room(struct copies *k, size_t len)
     return ERR_OK;
 }
 
-/* The members of the cluster that can have copies. */
+/* List the members that can hold replicas. */
 static void list_nodes(struct copies *k)
 {
     struct catalogue *c = k->cfg.catalogue;
     char oldest[11];
 
     catalogue_sort(c);
-    today(oldest, FORGET_DAYS);
+    format_day(oldest, FORGET_DAYS);
     k->nodes_len = 0;
-    if (make_room(k, c->nodes_len) != ERR_OK)
+    if (reserve_nodes(k, c->nodes_len) != ERR_OK)
         return;
     for (size_t i = 0; i < c->nodes_len; i++) {
         const struct catalogue_record *r = c->nodes[i];
@@ -192,34 +192,36 @@ static void list_nodes(struct copies *k)
     }
 }
 
-/* The time without a majority does not count: this node may be the one that is gone. */
-static void look_at_nodes(struct copies *k)
+/* Update when each node was last seen. Time without a majority does not count as
+ * absence, because this node may be the one that is cut off. */
+static void update_nodes(struct copies *k)
 {
     uint64_t now = loop_now_ms(k->cfg.loop);
-    size_t there = 0;
+    size_t online = 0;
 
     list_nodes(k);
     for (size_t i = 0; i < k->nodes_len; i++)
-        there += is_there(k, &k->nodes[i].id);
-    k->has_majority = 2 * there > k->nodes_len;
+        online += is_there(k, &k->nodes[i].id);
+    k->has_majority = 2 * online > k->nodes_len;
     for (size_t i = 0; i < k->nodes_len; i++) {
-        struct node_sighting *s = see(k, &k->nodes[i].id);
+        struct node_sighting *s = get_sighting(k, &k->nodes[i].id);
 
         if (s != NULL && (!k->has_majority || is_there(k, &s->id)))
-            s->there_ms = now;
+            s->seen_ms = now;
     }
 }
 
-static bool is_gone(const struct copies *k, const struct node_id *id)
+static bool is_past_grace(const struct copies *k, const struct node_id *id)
 {
     const struct node_sighting *s = map_get(&k->seen, id);
 
     return s != NULL &&
-           loop_now_ms(k->cfg.loop) - s->there_ms >= k->cfg.grace_ms;
+           loop_now_ms(k->cfg.loop) - s->seen_ms >= k->cfg.grace_ms;
 }
 
-/* Changes with the nodes that count, that are there, and that are gone. */
-static uint64_t outlook_of(const struct copies *k)
+/* A value that changes when a node is added, removed, goes online or offline, or
+ * exceeds the grace period. */
+static uint64_t membership_fingerprint(const struct copies *k)
 {
     uint64_t sum = k->has_majority + 2 * k->cfg.count_members(k->cfg.arg);
 
@@ -229,41 +231,41 @@ static uint64_t outlook_of(const struct copies *k)
 
         memcpy(&one, id->b, sizeof one);
         sum += one * (1 + 2 * (uint64_t)is_there(k, id) +
-                      4 * (uint64_t)is_gone(k, id));
+                      4 * (uint64_t)is_past_grace(k, id));
     }
     return sum;
 }
 
 /* ---- the entry of this node -----------------------------------------------------*/
 
-static bool may_tell(const struct copies *k)
+static bool may_publish(const struct copies *k)
 {
     return loop_now_ms(k->cfg.loop) >= k->quiet_ms;
 }
 
-/* An entry was written, or is tried again later. */
-static void note_told(struct copies *k, enum err e)
+/* Account for a finished write. After a failure, writing pauses for QUIET_MS. */
+static void end_publish(struct copies *k, enum err e)
 {
     k->alive--;
     if (e != ERR_OK && e != ERR_CANCELLED)
         k->quiet_ms = loop_now_ms(k->cfg.loop) + QUIET_MS;
 }
 
-static void on_told(enum err e, void *arg)
+static void on_node_published(enum err e, void *arg)
 {
     struct copies *k = arg;
 
-    note_told(k, e);
-    k->is_telling = false;
+    end_publish(k, e);
+    k->is_publishing = false;
 }
 
-/* Write an entry; takes `facts`. */
-static void write_facts(struct copies *k, const char *key, json_t *facts,
+/* Write an entry. Takes the reference to `metadata`. */
+static void write_entry(struct copies *k, const char *key, json_t *metadata,
                         catalogue_done_fn *done, void *arg)
 {
-    char *json = facts != NULL ? json_dumps(facts, JSON_COMPACT) : NULL;
+    char *json = metadata != NULL ? json_dumps(metadata, JSON_COMPACT) : NULL;
 
-    json_decref(facts);
+    json_decref(metadata);
     if (json != NULL)
         catalogue_write(k->cfg.catalogue, key, json, done, arg);
     else
@@ -271,7 +273,7 @@ static void write_facts(struct copies *k, const char *key, json_t *facts,
     free(json);
 }
 
-static void tell_node(struct copies *k)
+static void publish_node(struct copies *k)
 {
     const struct catalogue_record *r = NULL;
     char key[sizeof NODE_KEY + NODE_ID_HEX_SIZE], id[NODE_ID_HEX_SIZE];
@@ -281,26 +283,26 @@ static void tell_node(struct copies *k)
 
     store_get_stats(k->cfg.store, &st);
     weight = placement_weight(st.quota != 0 ? st.quota : st.disk_total);
-    today(day, 0);
+    format_day(day, 0);
     for (size_t i = 0; i < k->nodes_len; i++)
         if (is_self(k, &k->nodes[i].id))
             r = k->records[i];
-    if (k->is_telling || !may_tell(k) ||
+    if (k->is_publishing || !may_publish(k) ||
         (r != NULL && r->weight == weight && r->is_full == k->is_full &&
          strcmp(r->day, day) == 0 && strcmp(r->labels, k->cfg.labels) == 0))
         return;
     node_id_hex(&k->cfg.self, id);
     snprintf(key, sizeof key, NODE_KEY "%s/", id);
-    k->is_telling = true;
+    k->is_publishing = true;
     k->alive++;
-    write_facts(k, key,
+    write_entry(k, key,
                 json_pack("{s:s, s:i, s:b, s:o}", "day", day, "weight", weight,
                           "full", k->is_full, "labels",
                           labels_to_json(k->cfg.labels)),
-                on_told, k);
+                on_node_published, k);
 }
 
-/* ---- this node's copies -----------------------------------------------------------*/
+/* ---- this node's replicas -------------------------------------------------*/
 
 static void version_id(const char *name, const char *version, struct hash *out)
 {
@@ -356,7 +358,7 @@ static void try_later(struct own_copy *o)
         loop_now_ms(o->copies->cfg.loop) + backoff_fail(&o->backoff, rng_u64());
 }
 
-/* For the lookups of the catalogue. */
+/* Build a key for look-ups in the catalogue. */
 static struct image image_of(const struct own_copy *o)
 {
     struct image im = {.hash = o->hash};
@@ -374,8 +376,8 @@ static bool is_listed(const struct own_copy *o)
     return catalogue_has_entry(o->copies->cfg.catalogue, &im);
 }
 
-/* The entry that says that this node keeps a replica. NULL: there is none, or a non-member
- * has written it. */
+/* The entry that reports this node's replica. Returns NULL if there is none, or if a
+ * non-member wrote it. */
 static const struct catalogue_record *find_report(const struct copies *k,
                                                   const struct image *im)
 {
@@ -392,7 +394,7 @@ static const struct catalogue_record *find_entry(const struct own_copy *o)
     return find_report(o->copies, &im);
 }
 
-static bool is_told(const struct own_copy *o)
+static bool is_published(const struct own_copy *o)
 {
     return find_entry(o) != NULL;
 }
@@ -404,14 +406,15 @@ static bool is_added_here(const struct own_copy *o)
     return catalogue_guards(o->copies->cfg.catalogue, &im);
 }
 
-/* Is the replica out of the reach of non-members? */
+/* Is the replica protected from changes by non-members? */
 static bool is_guarded(const struct own_copy *o)
 {
     return o->is_inherited || is_added_here(o);
 }
 
-/* The image is in the catalogue. A non-member could list the replica of a former cluster
- * only to delete it, so the entry of such a replica has a mark that outlasts a restart. */
+/* Record that the image is in the catalogue. A non-member could add an entry for a
+ * former cluster's replica and then delete it to force a release. Such a replica is
+ * therefore marked as inherited, and its entry keeps the mark across restarts. */
 static void note_listed(struct own_copy *o)
 {
     if (!o->was_listed && o->copies->cfg.catalogue->is_guarded) {
@@ -423,9 +426,10 @@ static void note_listed(struct own_copy *o)
     o->was_listed = true;
 }
 
-/* Images of a former cluster are not listed either, but they keep their replicas. The entry
- * of a replica shows that its image was listed before this start. It shows nothing after a
- * join, when it may arrive before the entry of its image. */
+/* Was the image deleted? Images of a former cluster are also missing from the
+ * catalogue, but they keep their replicas. A replica's entry proves that its image was
+ * listed before this start. After a join it proves nothing, because it may arrive
+ * before the image's entry. */
 static bool is_deleted(const struct own_copy *o)
 {
     const struct catalogue_record *r;
@@ -438,8 +442,8 @@ static bool is_deleted(const struct own_copy *o)
     return r != NULL && !r->is_inherited && !o->copies->has_changed_cluster;
 }
 
-/* The version has other content from now on, and its tag will move there. The image of a
- * former cluster remains as a file, since this node may have its only copy. */
+/* Switch the version to different content, to which its tag will move. The content from
+ * a former cluster is kept as a file, because this node may have its only copy. */
 static void change_content(struct own_copy *o, const struct hash *hash)
 {
     if (hash_equal(&o->hash, hash))
@@ -468,42 +472,43 @@ static void make_tag(const struct own_copy *o, struct store_tag *out)
     snprintf(out->name, sizeof out->name, TAG "%s:%s", o->name, o->version);
 }
 
-/* A call of this node's copies is over. False: the module closes. */
-static bool is_back(struct copies *k)
+/* Account for a finished call. Returns false if the module is closing. */
+static bool end_call(struct copies *k)
 {
     k->alive--;
     return !k->is_closing;
 }
 
-static void on_entry(enum err e, void *arg)
+static void on_replica_published(enum err e, void *arg)
 {
     struct own_copy *o = arg;
 
-    note_told(o->copies, e);
-    o->is_telling = false;
+    end_publish(o->copies, e);
+    o->is_publishing = false;
 }
 
-/* What the others read: this node keeps a copy, or does not. */
-static void tell_copy(struct own_copy *o, bool is_kept)
+/* Publish or delete the entry that reports this node's replica. */
+static void publish_replica(struct own_copy *o, bool is_kept)
 {
     struct copies *k = o->copies;
     char key[CATALOGUE_KEY_MAX + 1], id[NODE_ID_HEX_SIZE];
     char hash[HASH_TEXT_SIZE], json[HASH_TEXT_SIZE + 40];
 
     assert(!is_kept || (o->state == OWN_KEPT && o->has_tag)); /* invariant 5 */
-    if (o->is_telling || !may_tell(k))
+    if (o->is_publishing || !may_publish(k))
         return;
     node_id_hex(&k->cfg.self, id);
     hash_format(&o->hash, hash);
     snprintf(key, sizeof key, COPY_KEY "%s/%s/%s/", o->name, o->version, id);
     snprintf(json, sizeof json, "{\"hash\":\"%s\"%s}", hash,
              o->is_inherited ? ",\"inherited\":true" : "");
-    o->is_telling = true;
+    o->is_publishing = true;
     k->alive++;
-    catalogue_write(k->cfg.catalogue, key, is_kept ? json : NULL, on_entry, o);
+    catalogue_write(k->cfg.catalogue, key, is_kept ? json : NULL,
+                    on_replica_published, o);
 }
 
-static void answer_keep(struct own_copy *o, enum err e)
+static void finish_keep(struct own_copy *o, enum err e)
 {
     catalogue_done_fn *done = o->done;
 
@@ -516,26 +521,26 @@ static void answer_keep(struct own_copy *o, enum err e)
 static bool is_guest(const struct own_copy *o)
 {
     const struct catalogue *c = o->copies->cfg.catalogue;
-    const struct catalogue_record *wish;
+    const struct catalogue_record *policy;
     struct image im;
 
-    if (!c->is_guarded || is_guarded(o) || !(o->was_listed || is_told(o)))
+    if (!c->is_guarded || is_guarded(o) || !(o->was_listed || is_published(o)))
         return false;
     im = image_of(o);
-    wish = catalogue_wish(c, &im);
+    policy = catalogue_wish(c, &im);
     /* Policies of earlier versions do not name the content. */
-    return wish == NULL || !wish->is_own ||
-           !(hash_equal(&wish->image.hash, &o->hash) ||
-             hash_equal(&wish->image.hash, &(struct hash){0}));
+    return policy == NULL || !policy->is_own ||
+           !(hash_equal(&policy->image.hash, &o->hash) ||
+             hash_equal(&policy->image.hash, &(struct hash){0}));
 }
 
-/* Guests may have half of the space that they use and that is still available. So the node's
- * own files always find as much space as the guests have taken. */
+/* Guests may use half of the sum of the free space and their own size. At least as much
+ * space as they occupy thus remains for the node's own files. */
 static bool has_space_for_guest(const struct own_copy *o)
 {
     struct copies *k = o->copies;
     const struct own_copy *other;
-    uint64_t kept = 0, coming = 0, half;
+    uint64_t kept = 0, incoming = 0, half;
 
     for (size_t it = 0; (other = map_next(&k->own, &it, NULL)) != NULL;) {
         if (other == o || !(other->has_tag || other->is_admitted) ||
@@ -543,13 +548,14 @@ static bool has_space_for_guest(const struct own_copy *o)
             continue;
         if (other->has_tag && !other->is_measured)
             return false;
-        *(other->has_tag ? &kept : &coming) += other->size;
+        *(other->has_tag ? &kept : &incoming) += other->size;
     }
     half = (store_room(k->cfg.store) + kept) / 2;
-    return o->size <= half && kept + coming <= half - o->size;
+    return o->size <= half && kept + incoming <= half - o->size;
 }
 
-/* May the node take the replica, of `size` bytes? One that it has may be repaired. */
+/* May the node accept a replica of `o->size` bytes? The repair of an existing replica
+ * is always allowed. */
 static bool admit_replica(struct own_copy *o)
 {
     bool was_refused = o->is_refused;
@@ -558,11 +564,10 @@ static bool admit_replica(struct own_copy *o)
         o->has_tag || o->done != NULL || !is_guest(o) || has_space_for_guest(o);
     o->is_refused = !o->is_admitted;
     if (o->is_refused && !was_refused)
-        log_warn(
-            LOG_BLOBS,
-            "image %s:%s: this node takes no replica, because replicas for "
-            "non-members may use only half of its space",
-            o->name, o->version);
+        log_warn(LOG_BLOBS,
+                 "image %s:%s: this node refuses the replica, because replicas "
+                 "for non-members may use only half of its space",
+                 o->name, o->version);
     return o->is_admitted;
 }
 
@@ -580,7 +585,7 @@ static void note_size(struct own_copy *o)
 }
 
 static void start_fetch(struct own_copy *o);
-static void hold(struct own_copy *o);
+static void hold_replica(struct own_copy *o);
 
 static void run_queued_keep(struct own_copy *o)
 {
@@ -592,14 +597,14 @@ static void run_queued_keep(struct own_copy *o)
     o->arg = o->queued.arg;
     o->queued.done = NULL;
     if (k->is_closing) {
-        answer_keep(o, ERR_CLOSED);
+        finish_keep(o, ERR_CLOSED);
         return;
     }
     if (o->state == OWN_FETCHING)
         k->fetching--;
     transfer_unwatch(&o->watch);
     change_content(o, &o->queued.hash);
-    hold(o);
+    hold_replica(o);
 }
 
 static void on_held(enum err e, void *arg)
@@ -607,26 +612,26 @@ static void on_held(enum err e, void *arg)
     struct own_copy *o = arg;
     struct copies *k = o->copies;
 
-    if (!is_back(k)) {
-        answer_keep(o, ERR_CLOSED);
+    if (!end_call(k)) {
+        finish_keep(o, ERR_CLOSED);
         run_queued_keep(o);
         return;
     }
     o->state = e == ERR_OK ? OWN_KEPT : OWN_NONE;
     o->surplus_ms = 0;
     o->is_admitted = false;
-    k->is_waiting = true;
+    k->needs_pass = true;
     if (e == ERR_OK) {
         o->has_tag = true;
         backoff_reset(&o->backoff);
-        if (is_listed(o) && !is_told(o))
-            tell_copy(o, true);
+        if (is_listed(o) && !is_published(o))
+            publish_replica(o, true);
     } else if (e == ERR_NOT_FOUND && o->done == NULL && o->is_wanted) {
         start_fetch(o);
     } else {
         try_later(o);
     }
-    answer_keep(o, e);
+    finish_keep(o, e);
     run_queued_keep(o);
 }
 
@@ -659,7 +664,7 @@ static void on_hold_measured(enum err e, void *arg)
 }
 
 /* Keep the blob if it is complete, else fetch it if it is wanted. */
-static void hold(struct own_copy *o)
+static void hold_replica(struct own_copy *o)
 {
     struct copies *k = o->copies;
 
@@ -691,20 +696,20 @@ static void on_fetch_done(struct transfer_watcher *w, enum err e)
     o->state = OWN_NONE;
     o->is_admitted = false;
     if (e == ERR_OK) {
-        hold(o);
+        hold_replica(o);
         copies_look(k); /* the next fetch may start */
     } else {
         k->is_full |= e == ERR_NO_SPACE;
-        k->is_waiting = true;
+        k->needs_pass = true;
         try_later(o);
     }
 }
 
-/* The other versions that may be here, to copy from. */
+/* A search for a local version that the transfer can use as its base. */
 struct base_search {
     struct own_copy *own;
     struct hash hashes[IMAGE_OTHERS];
-    struct store_presence here[IMAGE_OTHERS];
+    struct store_presence presence[IMAGE_OTHERS];
     size_t len;
 };
 
@@ -720,10 +725,10 @@ static void on_bases(enum err e, void *arg)
                                   .watch = &o->watch};
 
     for (size_t i = 0; i < b->len && e == ERR_OK && rq.base == NULL; i++)
-        if (b->here[i].is_complete)
+        if (b->presence[i].is_complete)
             rq.base = &b->hashes[i];
     boots_come_first(k->cfg.catalogue, &o->hash, &rq);
-    if (is_back(k)) {
+    if (end_call(k)) {
         k->fetching--;
         o->state = OWN_NONE;
         o->watch = (struct transfer_watcher){.done = on_fetch_done,
@@ -759,7 +764,7 @@ static void start_fetch(struct own_copy *o)
     o->is_admitted = true;
     k->fetching++;
     k->alive++;
-    store_look_up(k->cfg.store, b->hashes, b->len, b->here, on_bases, b);
+    store_look_up(k->cfg.store, b->hashes, b->len, b->presence, on_bases, b);
 }
 
 /* The space for guests may have grown. */
@@ -776,20 +781,20 @@ static void on_released(enum err e, void *arg)
 {
     struct own_copy *o = arg;
 
-    if (!is_back(o->copies)) {
+    if (!end_call(o->copies)) {
         run_queued_keep(o);
         return;
     }
     o->state = e == ERR_OK || e == ERR_NOT_FOUND ? OWN_NONE : OWN_KEPT;
     o->has_tag = o->state == OWN_KEPT;
     if (o->state == OWN_NONE) {
-        tell_copy(o, false);
+        publish_replica(o, false);
         retry_refused(o->copies);
     }
     run_queued_keep(o);
 }
 
-static void release(struct own_copy *o)
+static void release_replica(struct own_copy *o)
 {
     struct copies *k = o->copies;
     struct store_tag tag;
@@ -805,11 +810,11 @@ static void release(struct own_copy *o)
     store_tag_delete(k->cfg.store, tag.name, on_released, o);
 }
 
-/* ---- the last replica stays ---------------------------------------------------------
- *
- * The catalogue may be out of date, so a node that wants to give up a replica first stops
- * offering it, and then asks the members for its tag. Of nodes that do so at the same time,
- * the last one to begin gets no confirmation from the others. */
+/* ---- the last replica is never released -----------------------------------*/
+
+/* The catalogue may be out of date. A node that wants to release a replica therefore
+ * first stops offering it, and then queries the members for its tag. If all holders do
+ * this concurrently, the last one to begin gets no confirmation and keeps its replica. */
 
 /* A forced deletion of a blob, which may be the replica of several versions. */
 struct removal {
@@ -857,7 +862,7 @@ void copies_end_query(struct copies_query *q, const struct hash *found,
 
     for (size_t i = 0; i < len; i++)
         is_confirmed |= hash_equal(&found[i], &q->tag.hash);
-    q->done(is_back(q->copies) && is_confirmed, q->tag.name + strlen(TAG),
+    q->done(end_call(q->copies) && is_confirmed, q->tag.name + strlen(TAG),
             q->arg);
     free(q);
 }
@@ -887,10 +892,10 @@ static void on_surplus_confirmed(bool is_confirmed, const char *ref, void *arg)
 
     o->is_leaving = false;
     if (is_confirmed && o->state == OWN_KEPT && o->surplus_ms != 0)
-        release(o);
+        release_replica(o);
     else
         o->surplus_ms = 0; /* the next attempt follows another grace time */
-    o->copies->is_waiting = true;
+    o->copies->needs_pass = true;
 }
 
 static void end_removal(enum err e, void *arg)
@@ -983,7 +988,7 @@ static void on_probed(enum err e, void *arg)
     struct own_copy *o = arg;
 
     o->is_probing = false;
-    if (is_back(o->copies) && e == ERR_NOT_FOUND)
+    if (end_call(o->copies) && e == ERR_NOT_FOUND)
         lose_replica(o);
 }
 
@@ -1048,7 +1053,7 @@ static void note_blob_state(struct copies *k, const struct hash *h,
     }
 }
 
-/* A deleted blob loses its tags first. */
+/* Deletions need no case here, because the store removes a blob's tags first. */
 static void on_store_change(enum store_change change, const struct hash *h,
                             uint64_t size, const char *tag, void *arg)
 {
@@ -1058,11 +1063,11 @@ static void on_store_change(enum store_change change, const struct hash *h,
         note_untagged(k, h, tag);
     else if (change == STORE_DAMAGED)
         note_blob_state(k, h, false);
-    else if (change == STORE_COMPLETED && k->is_waiting)
+    else if (change == STORE_COMPLETED && k->needs_pass)
         note_blob_state(k, h, true);
 }
 
-/* ---- what should be -----------------------------------------------------------------*/
+/* ---- reconciling with the policy ------------------------------------------*/
 
 bool copies_get_wish(const struct copies *k, const struct image *im,
                      struct placement_wish *out)
@@ -1076,8 +1081,9 @@ bool copies_get_wish(const struct copies *k, const struct image *im,
     return true;
 }
 
-/* The node's part in the copies of an image. `chosen` counts the nodes that should have one,
- * `kept` those of them that do. */
+/* The placement state of one node; call it for the nodes in order of preference.
+ * `chosen` counts the nodes that should hold a replica, and `kept` counts those that
+ * hold one and are online. */
 static enum copies_state state_of(const struct copies *k,
                                   const struct image *im, size_t node,
                                   size_t replicas, size_t *chosen, size_t *kept)
@@ -1085,7 +1091,7 @@ static enum copies_state state_of(const struct copies *k,
     const struct node_id *id = &k->nodes[node].id;
     bool has = catalogue_has_copy(k->cfg.catalogue, im, id);
 
-    if (*chosen >= replicas || is_gone(k, id) ||
+    if (*chosen >= replicas || is_past_grace(k, id) ||
         (k->records[node]->is_full && !has))
         return has ? COPY_SURPLUS : COPY_NONE;
     ++*chosen;
@@ -1115,9 +1121,9 @@ static bool is_origin(const struct image *im, const struct node_id *id)
 }
 
 static bool is_excluded_holder(const struct copies *k, const struct image *im,
-                               size_t node, const struct placement_wish *wish)
+                               size_t node, const struct placement_wish *policy)
 {
-    return !labels_have(k->nodes[node].labels, wish->where) &&
+    return !labels_have(k->nodes[node].labels, policy->where) &&
            catalogue_has_copy(k->cfg.catalogue, im, &k->nodes[node].id);
 }
 
@@ -1140,41 +1146,41 @@ static void survey_without_policy(const struct copies *k,
     out->is_short = holders == 0 && !is_new_image(k, im);
 }
 
-/* Uses the nodes of the last look_at_nodes(). */
+/* Uses the nodes of the last update_nodes(). */
 static struct image_survey survey_image(struct copies *k,
                                         const struct image *im)
 {
     struct image_survey s = {.own = COPY_NONE};
     struct copies_count *count = &s.count;
-    struct placement_wish wish;
+    struct placement_wish policy;
     size_t len, chosen = 0, kept = 0, remaining = 0;
     size_t members = k->cfg.count_members(k->cfg.arg);
 
-    count->has_policy = copies_get_wish(k, im, &wish);
+    count->has_policy = copies_get_wish(k, im, &policy);
     if (!count->has_policy) {
         survey_without_policy(k, im, count);
         return s;
     }
-    len = placement_order(k->nodes, k->nodes_len, &wish, &im->hash, k->order);
+    len = placement_order(k->nodes, k->nodes_len, &policy, &im->hash, k->order);
     for (size_t i = 0; i < len; i++) {
         const struct node_id *id = &k->nodes[k->order[i]].id;
         enum copies_state state =
-            state_of(k, im, k->order[i], wish.replicas, &chosen, &kept);
+            state_of(k, im, k->order[i], policy.replicas, &chosen, &kept);
 
         if (is_self(k, id))
             s.own = state;
-        remaining += !is_gone(k, id);
+        remaining += !is_past_grace(k, id);
         count->online +=
             (state == COPY_KEPT || state == COPY_SURPLUS) && is_there(k, id);
     }
-    count->wanted = wish.replicas != PLACEMENT_ALL ? wish.replicas
-                    : remaining > 0                ? remaining
-                                                   : 1;
+    count->wanted = policy.replicas != PLACEMENT_ALL ? policy.replicas
+                    : remaining > 0                  ? remaining
+                                                     : 1;
     for (size_t i = 0; i < k->nodes_len; i++)
-        count->excluded += is_excluded_holder(k, im, i, &wish);
+        count->excluded += is_excluded_holder(k, im, i, &policy);
     count->unreported = members > k->nodes_len ? members - k->nodes_len : 0;
     count->possible = chosen;
-    count->has_no_match = len == 0 && wish.where[0] != '\0';
+    count->has_no_match = len == 0 && policy.where[0] != '\0';
     count->is_short = count->online < count->wanted;
     s.is_placed = kept == chosen && chosen > 0;
     return s;
@@ -1217,8 +1223,8 @@ static void count_shortage(struct copies *k, const struct image *im,
 {
     struct copies_shortage *s = &k->counted;
 
-    /* A new image without a replica becomes a shortage with time alone. */
-    k->is_waiting |= count->online == 0 && is_new_image(k, im);
+    /* A new image without a replica counts as a shortage after NEW_IMAGE_MS. */
+    k->needs_pass |= count->online == 0 && is_new_image(k, im);
     if (!count->is_short)
         return;
     if (s->underreplicated == 0 || count->online < s->worst_online) {
@@ -1239,11 +1245,12 @@ static void fetch_or_keep(struct copies *k, struct own_copy *o)
         o->retry_ms = 0;
     }
     if (o->state == OWN_NONE && now >= o->retry_ms && k->fetching < FETCHES)
-        hold(o);
+        hold_replica(o);
 }
 
-/* Enough others have had theirs for a while. */
-static void let_go(struct copies *k, struct own_copy *o, bool is_enough)
+/* Start to release a surplus replica once the chosen nodes have held theirs for the
+ * grace period. */
+static void check_surplus(struct copies *k, struct own_copy *o, bool is_enough)
 {
     uint64_t now = loop_now_ms(k->cfg.loop);
 
@@ -1257,21 +1264,21 @@ static void let_go(struct copies *k, struct own_copy *o, bool is_enough)
     }
 }
 
-/* Can the node's record of a version be used for the content of `im`? In a conflict the node
- * stays with the content that it has. The replica of a deleted image is released first. */
+/* May the node switch this version to different content? In a conflict the node keeps
+ * the content that it has. The replica of a deleted image is released first. */
 static bool can_change_content(const struct own_copy *o)
 {
     return (o->state == OWN_NONE || o->state == OWN_KEPT) && !is_listed(o) &&
            !is_deleted(o);
 }
 
-static void look_at_image(struct copies *k, const struct image *im)
+static void reconcile_image(struct copies *k, const struct image *im)
 {
     struct own_copy *o = find_own(k, im->name, im->version);
     struct image_survey s = survey_image(k, im);
     bool is_chosen = s.own == COPY_KEPT || s.own == COPY_WANTED;
     bool is_known = o != NULL && hash_equal(&o->hash, &im->hash);
-    /* The tag may be gone, or the entry may be from an earlier time in this cluster. */
+    /* The entry may be stale: the tag was lost, or the node has left and rejoined. */
     bool is_unconfirmed = !is_known && find_report(k, im) != NULL;
 
     if (im == catalogue_version(k->cfg.catalogue, im->name, im->version))
@@ -1292,37 +1299,37 @@ static void look_at_image(struct copies *k, const struct image *im)
     if (o->is_wanted)
         fetch_or_keep(k, o);
     else if (is_unconfirmed)
-        hold(o);
+        hold_replica(o);
     else if (o->state == OWN_KEPT && s.count.has_policy && !is_guarded(o))
-        let_go(k, o, s.is_placed);
+        check_surplus(k, o, s.is_placed);
     else
         o->surplus_ms = 0;
 }
 
-/* Bring the tag and the entry of a replica in line with its state. Unless the replica is
- * settled another look follows, which may take other content of the same version. */
-static void look_at_replica(struct copies *k, struct own_copy *o)
+/* Make the tag and the entry of a replica match its state. Unless the replica is
+ * stable, schedule another pass, which may switch the version to different content. */
+static void reconcile_replica(struct copies *k, struct own_copy *o)
 {
     bool is_kept = o->state == OWN_KEPT, is_idle = o->state == OWN_NONE;
     bool is_needed = is_listed(o) ? o->is_wanted || o->has_tag : o->has_tag;
 
     if ((is_kept || is_idle) && o->has_tag && is_deleted(o)) {
-        release(o);
-    } else if (is_kept ? is_listed(o) && !is_told(o)
-                       : o->state != OWN_BUSY && is_told(o)) {
-        tell_copy(o, is_kept);
-    } else if (is_idle && !is_needed && !o->is_telling && !o->is_probing &&
+        release_replica(o);
+    } else if (is_kept ? is_listed(o) && !is_published(o)
+                       : o->state != OWN_BUSY && is_published(o)) {
+        publish_replica(o, is_kept);
+    } else if (is_idle && !is_needed && !o->is_publishing && !o->is_probing &&
                !o->is_leaving) {
         drop_own(k, o);
-    } else if (o->surplus_ms == 0 && !o->is_telling &&
+    } else if (o->surplus_ms == 0 && !o->is_publishing &&
                (is_kept || o->state == OWN_FETCHING ||
                 (is_idle && o->has_tag && !is_listed(o)))) {
         return;
     }
-    k->is_waiting = true;
+    k->needs_pass = true;
 }
 
-static void look_at_own(struct copies *k)
+static void reconcile_replicas(struct copies *k)
 {
     struct own_copy *o;
     size_t it = 0;
@@ -1331,14 +1338,14 @@ static void look_at_own(struct copies *k)
         /* The entry of the image may lack its value. */
         if (k->cfg.catalogue->is_guarded && is_listed(o))
             note_listed(o);
-        look_at_replica(k, o);
+        reconcile_replica(k, o);
     }
 }
 
-/* ---- when ------------------------------------------------------------------------------*/
+/* ---- scheduling passes ----------------------------------------------------*/
 
-/* During a change of the cluster the catalogue may have the entry of a replica before that
- * of its image, which would look like a deletion. */
+/* A pass must not run during a change of cluster: the catalogue may then have a
+ * replica's entry without its image's entry, which would look like a deletion. */
 static bool is_ready(const struct copies *k)
 {
     const struct catalogue *c = k->cfg.catalogue;
@@ -1347,7 +1354,7 @@ static bool is_ready(const struct copies *k)
            !docs_is_changing(c->cfg.docs);
 }
 
-/* A node that has come online may have what could not be fetched before. */
+/* A node that has come online may have the blobs that could not be fetched before. */
 static void retry_fetches(struct copies *k)
 {
     struct own_copy *o;
@@ -1357,7 +1364,7 @@ static void retry_fetches(struct copies *k)
         o->retry_ms = 0;
 }
 
-/* What the node has learned in its former cluster does not apply in this one. */
+/* Reset the state that applied only to the former cluster. */
 static void note_cluster(struct copies *k)
 {
     struct node_sighting *s;
@@ -1369,15 +1376,16 @@ static void note_cluster(struct copies *k)
     k->doc = k->cfg.catalogue->doc;
     k->quiet_ms = 0;
     for (size_t it = 0; (s = map_next(&k->seen, &it, NULL)) != NULL;)
-        s->there_ms = loop_now_ms(k->cfg.loop);
+        s->seen_ms = loop_now_ms(k->cfg.loop);
     for (size_t it = 0; (o = map_next(&k->own, &it, NULL)) != NULL;) {
         o->was_listed = o->is_wanted = o->is_inherited = false;
         o->surplus_ms = o->retry_ms = 0;
     }
 }
 
-/* A few images in each turn of the loop, then the others. */
-static void look_on(struct copies *k)
+/* Continue the pass with the next SLICE images. After the last image, reconcile this
+ * node's replicas. */
+static void continue_pass(struct copies *k)
 {
     const struct image *im;
 
@@ -1385,11 +1393,11 @@ static void look_on(struct copies *k)
         return;
     if (k->position == 0) {
         note_cluster(k);
-        look_at_nodes(k);
-        if (outlook_of(k) != k->outlook)
+        update_nodes(k);
+        if (membership_fingerprint(k) != k->fingerprint)
             retry_fetches(k);
-        k->outlook = outlook_of(k);
-        k->is_waiting = false;
+        k->fingerprint = membership_fingerprint(k);
+        k->needs_pass = false;
         k->counted = (struct copies_shortage){0};
     }
     for (size_t n = 0; n < SLICE; n++) {
@@ -1398,18 +1406,18 @@ static void look_on(struct copies *k)
             k->position = 0;
             k->is_due = false;
             k->shortage = k->counted;
-            look_at_own(k);
-            tell_node(k);
+            reconcile_replicas(k);
+            publish_node(k);
             return;
         }
-        look_at_image(k, im);
+        reconcile_image(k, im);
     }
     loop_defer(k->cfg.loop, &k->defer);
 }
 
 static void on_defer(struct defer *d)
 {
-    look_on(LIST_ENTRY(d, struct copies, defer));
+    continue_pass(LIST_ENTRY(d, struct copies, defer));
 }
 
 void copies_look(struct copies *k)
@@ -1424,33 +1432,35 @@ static void ignore_result(enum err e, void *arg)
 {
 }
 
-/* A node with thousands of images has nothing to do as long as nothing changes. */
-static void on_time(struct timer *t, void *arg)
+/* The timer starts a pass only if something has changed, so that a node with thousands
+ * of images can stay idle. */
+static void on_tick(struct timer *t, void *arg)
 {
     struct copies *k = arg;
     struct store_stats st;
 
     (void)t;
-    /* After an error the catalogue is read again when somebody asks for it. */
+    /* After an error, only catalogue_sync() makes the catalogue read its document
+     * again. */
     if (k->has_tags && !is_ready(k))
         catalogue_sync(k->cfg.catalogue, ignore_result, NULL);
     if (!is_ready(k) || k->is_due)
         return;
     probe_next_replicas(k);
     store_get_stats(k->cfg.store, &st);
-    /* Room for more has to be worth a change of places. */
+    /* Clear the full flag only above 5 % free space, so that placement does not flap. */
     if (k->is_full && store_room(k->cfg.store) > st.disk_total / 20) {
         k->is_full = false;
-        k->is_waiting = true;
+        k->needs_pass = true;
     }
-    look_at_nodes(k);
-    if (k->is_waiting || outlook_of(k) != k->outlook)
+    update_nodes(k);
+    if (k->needs_pass || membership_fingerprint(k) != k->fingerprint)
         copies_look(k);
     else
-        tell_node(k);
+        publish_node(k);
 }
 
-/* ---- calls -------------------------------------------------------------------------------*/
+/* ---- public functions -----------------------------------------------------*/
 
 void copies_keep(struct copies *k, const char *name, const char *version,
                  const struct hash *hash, catalogue_done_fn *done, void *arg)
@@ -1468,23 +1478,23 @@ void copies_keep(struct copies *k, const char *name, const char *version,
 }
 
 void copies_wish(struct copies *k, const struct image *im,
-                 const struct placement_wish *wish, catalogue_done_fn *done,
+                 const struct placement_wish *policy, catalogue_done_fn *done,
                  void *arg)
 {
     char key[CATALOGUE_KEY_MAX + 1], hash[HASH_TEXT_SIZE];
 
     snprintf(key, sizeof key, WISH_KEY "%s/%s/", im->name, im->version);
     hash_format(&im->hash, hash);
-    if (wish == NULL)
+    if (policy == NULL)
         catalogue_write(k->cfg.catalogue, key, NULL, done, arg);
     else
-        write_facts(k, key,
+        write_entry(k, key,
                     json_pack("{s:s, s:o, s:s, s:o}", "hash", hash, "replicas",
-                              wish->replicas == PLACEMENT_ALL
+                              policy->replicas == PLACEMENT_ALL
                                   ? json_string("all")
-                                  : json_integer((json_int_t)wish->replicas),
-                              "spread", wish->spread, "where",
-                              labels_to_json(wish->where)),
+                                  : json_integer((json_int_t)policy->replicas),
+                              "spread", policy->spread, "where",
+                              labels_to_json(policy->where)),
                     done, arg);
 }
 
@@ -1504,7 +1514,7 @@ void copies_get_stats(const struct copies *k, struct copies_stats *out)
 void copies_count(struct copies *k, const struct image *im,
                   struct copies_count *out)
 {
-    look_at_nodes(k);
+    update_nodes(k);
     *out = survey_image(k, im).count;
 }
 
@@ -1549,22 +1559,22 @@ static struct copies_place make_place(const struct copies *k,
 size_t copies_places(struct copies *k, const struct image *im,
                      struct copies_place *out, size_t max)
 {
-    struct placement_wish wish = {0, "", ""};
-    bool has_wish = copies_get_wish(k, im, &wish);
+    struct placement_wish policy = {0, "", ""};
+    bool has_policy = copies_get_wish(k, im, &policy);
     size_t matching, len, chosen = 0, kept = 0;
 
-    look_at_nodes(k);
+    update_nodes(k);
     len = matching =
-        placement_order(k->nodes, k->nodes_len, &wish, &im->hash, k->order);
+        placement_order(k->nodes, k->nodes_len, &policy, &im->hash, k->order);
     for (size_t i = 0; i < k->nodes_len; i++)
-        if (is_excluded_holder(k, im, i, &wish))
+        if (is_excluded_holder(k, im, i, &policy))
             k->order[len++] = i;
     for (size_t i = 0; i < len && i < max; i++) {
         size_t at = k->order[i];
         enum copies_state state = state_of(
-            k, im, at, i < matching ? wish.replicas : 0, &chosen, &kept);
+            k, im, at, i < matching ? policy.replicas : 0, &chosen, &kept);
 
-        if (!has_wish && state == COPY_SURPLUS)
+        if (!has_policy && state == COPY_SURPLUS)
             state = COPY_KEPT;
         out[i] = make_place(k, im, at, state);
         out[i].is_excluded = i >= matching;
@@ -1589,7 +1599,7 @@ static void on_size(enum err e, void *arg)
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
     struct own_copy *o = NULL;
 
-    if (is_back(q->copies) && e == ERR_OK &&
+    if (end_call(q->copies) && e == ERR_OK &&
         copies_parse_tag(q->tag.name, name, version))
         o = find_own(q->copies, name, version);
     if (o != NULL && hash_equal(&o->hash, &q->tag.hash)) {
@@ -1610,7 +1620,7 @@ static void measure_replica(struct copies *k, const struct store_tag *tag)
     store_look_up(k->cfg.store, &q->tag.hash, 1, &q->presence, on_size, q);
 }
 
-/* Those of earlier runs. */
+/* Restore the replicas of earlier runs from their tags. */
 static void on_tags(enum err e, const struct store_tag *tags, size_t len,
                     bool more, void *arg)
 {
@@ -1618,7 +1628,7 @@ static void on_tags(enum err e, const struct store_tag *tags, size_t len,
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
     bool is_over = !more;
 
-    if (!is_back(k))
+    if (!end_call(k))
         return;
     for (size_t i = 0; i < len && !is_over; i++)
         is_over = strncmp(tags[i].name, TAG, strlen(TAG)) > 0;
@@ -1639,7 +1649,7 @@ static void on_tags(enum err e, const struct store_tag *tags, size_t len,
         return;
     }
     if (e != ERR_OK)
-        log_warn(LOG_BLOBS, "read the tags of images: %s", err_text(e));
+        log_warn(LOG_BLOBS, "cannot read the tags of images: %s", err_text(e));
     k->has_tags = e == ERR_OK;
     copies_look(k);
 }
@@ -1661,15 +1671,15 @@ enum err copies_new(const struct copies_config *cfg, struct copies **out)
     list_init(&k->removals);
     map_init(&k->own, HASH_SIZE, SIZE_MAX);
     map_init(&k->seen, NODE_ID_LEN, SIZE_MAX);
-    e = timer_new(cfg->loop, on_time, k, &k->timer);
+    e = timer_new(cfg->loop, on_tick, k, &k->timer);
     if (e != ERR_OK) {
         free(k);
         return e;
     }
-    timer_start_repeat(k->timer, LOOK_MS);
+    timer_start_repeat(k->timer, TICK_MS);
     k->watcher = (struct store_watcher){.fn = on_store_change, .arg = k};
     store_watch(cfg->store, &k->watcher);
-    read_tags(k, "image"); /* "image:" comes after it */
+    read_tags(k, "image"); /* sorts just before "image:" */
     *out = k;
     return ERR_OK;
 }

@@ -1,26 +1,25 @@
-/* The copies of images: which this node has, and should have.
+/* The replicas of images: which ones this node holds, and which it should hold.
  *
- *     an image is added here      the node keeps it, by a tag
- *     copies are wanted           the nodes that placement.h chooses fetch and keep it
- *     a copy is not wanted here   it becomes a by-product, as soon as enough nodes that
- *                                 were chosen before this one say that they keep theirs
- *                                 and one node confirms it when it is asked
+ *     an image is added here      the node keeps it with a tag
+ *     a policy is set             the nodes that placement.h chooses fetch and keep it
+ *     a replica is surplus        it becomes a cached file when all chosen nodes report
+ *                                 their replicas and one node confirms its replica
  *     there is no policy          every holder keeps its replica
- *     the image is deleted        the replica becomes a by-product at once
- *     the blob is damaged, or     the node no longer counts as a holder until it has
+ *     the image is deleted        the replica becomes a cached file at once
+ *     the blob is damaged, or     the node does not count as a holder until it has
  *     its file is removed         fetched the blob again
- *     the node changes clusters   it keeps the replicas of the former one
+ *     the node changes clusters   it keeps the replicas of the former cluster
  *
- * While the catalogue is guarded (catalogue.h), non-members write it. Then:
+ * While the catalogue is guarded (catalogue.h), non-members can write it. Then:
  *
- *   - The node never gives up the replica of an image that was added here, or one from a
- *     former cluster.
- *   - A replica that only another node has requested is a "guest". The node takes a new
- *     guest only if all guests then use at most half of the space that it could give them.
+ *   - The node never releases the replica of an image that was added here, or a replica
+ *     from a former cluster.
+ *   - A replica that only another node has requested is a "guest". The node accepts a new
+ *     guest only if all guests together use at most half of the available space.
  *
- * Each node decides for itself, from the catalogue and from which nodes are there. A node
- * that was gone for the grace time is replaced. A node that sees half of the others or fewer
- * changes nothing, since it may be the one that is cut off.
+ * Each node decides for itself, based on the catalogue and on which nodes are online. A
+ * node that stays offline for the grace period is replaced. A node that sees no majority
+ * changes nothing, because it may be the one that is cut off.
  *
  * Thread: the loop. */
 #pragma once
@@ -42,21 +41,22 @@ struct store;
 struct transfers;
 
 struct copies_config {
-    struct loop *loop; /* borrowed, as all here; must outlive */
+    /* Borrowed, like all pointers here; must outlive the module. */
+    struct loop *loop;
     struct catalogue *catalogue;
     struct store *store;
     struct transfers *transfers;
     struct node_id self;
-    uint64_t grace_ms;  /* a node that is gone for so long is replaced */
+    uint64_t grace_ms;  /* a node that is offline this long is replaced */
     const char *labels; /* of this node: "KEY=VALUE\n" for each */
-    /* Is this node connected to that one, or to one that is? */
+    /* Is `node` connected to this node, directly or through a neighbour? */
     bool (*is_there)(const struct node_id *node, void *arg);
-    /* Does it belong to the cluster? */
+    /* Does `node` belong to the cluster? */
     bool (*is_member)(const struct node_id *node, void *arg);
-    /* Ask the connected members which blobs they have under this tag, and call
+    /* Query the connected members for the blobs that they have under this tag. Call
      * copies_end_query() once, within COPIES_CONFIRM_MS. */
     void (*find_tag)(const char *tag, struct copies_query *q, void *arg);
-    /* Including this node; 0: there is no list of members. */
+    /* Returns the number of members including this node, or 0 without a member list. */
     size_t (*count_members)(void *arg);
     void *arg;
 };
@@ -64,46 +64,48 @@ struct copies_config {
 /* ERR_NOMEM */
 ERR_RESULT enum err copies_new(const struct copies_config *cfg,
                                struct copies **out);
-/* Before the catalogue. May be NULL. */
+/* Call it before catalogue_free(). `k` may be NULL. */
 void copies_free(struct copies *k);
 
-/* As copies_config.grace_ms, from now on. */
+/* Change copies_config.grace_ms. */
 void copies_set_grace(struct copies *k, uint64_t ms);
 
-/* The catalogue has changed. */
+/* Schedule a pass over all images. Call it when the catalogue has changed. */
 void copies_look(struct copies *k);
 
-/* This node keeps a copy of a new image, whose blob it has. ERR_NOT_FOUND: not all of it */
+/* Keep a local blob as the replica of a new image. ERR_NOT_FOUND: the blob is not
+ * complete. ERR_BUSY: another call for this version is running. */
 void copies_keep(struct copies *k, const char *name, const char *version,
                  const struct hash *hash, catalogue_done_fn *done, void *arg);
 
-/* So many copies are wanted from now on; NULL removes the policy. Errors of
- * catalogue_write(). */
+/* Set the placement policy of a version, or remove it if `policy` is NULL. The errors
+ * are those of catalogue_write(). */
 void copies_wish(struct copies *k, const struct image *im,
-                 const struct placement_wish *wish, catalogue_done_fn *done,
+                 const struct placement_wish *policy, catalogue_done_fn *done,
                  void *arg);
-/* False: nothing was said. Borrowed until the loop turns. */
+/* Returns false if the version has no policy. The strings in `out` are valid until the
+ * next loop iteration. */
 bool copies_get_wish(const struct copies *k, const struct image *im,
                      struct placement_wish *out);
 
 enum copies_state {
-    COPY_KEPT,    /* it has a copy, and keeps it */
-    COPY_WANTED,  /* it will have one */
-    COPY_SURPLUS, /* it has one, and lets it go as soon as others have theirs */
-    COPY_NONE     /* it may have one when others are gone */
+    COPY_KEPT,    /* the node has a replica and keeps it */
+    COPY_WANTED,  /* the node is chosen and will fetch a replica */
+    COPY_SURPLUS, /* the node has a replica but is not chosen */
+    COPY_NONE     /* the node has no replica and is not chosen */
 };
 
 struct copies_place {
     struct node_id node;
-    const char *labels; /* borrowed until the loop turns */
+    const char *labels; /* valid until the next loop iteration */
     enum copies_state state;
     bool is_there;
-    bool is_full;     /* it has no room, and is passed over */
-    bool is_origin;   /* the image was added there */
+    bool is_full;     /* it has no free space and is skipped */
+    bool is_origin;   /* the image was added on this node */
     bool is_excluded; /* it lacks the labels of the policy */
-    bool is_damaged;  /* its replica is; known of this node only */
-    bool is_guarded;  /* its replica is never surplus; likewise */
-    bool is_refused;  /* it has no space for this guest; likewise */
+    bool is_damaged;  /* this node only: its replica is damaged */
+    bool is_guarded;  /* this node only: its replica is never surplus */
+    bool is_refused;  /* this node only: it has no space for this guest */
 };
 
 /* The replicas of one version. With a policy, only nodes with its labels count. */
@@ -115,13 +117,14 @@ struct copies_count {
     size_t unreported; /* members that have no entry in the catalogue */
     bool has_policy;
     bool has_no_match; /* no node has the labels of the policy */
-    bool is_short; /* too few are online; without a policy: no node has one */
+    /* Too few replicas are online; without a policy, no node has one. */
+    bool is_short;
 };
 void copies_count(struct copies *k, const struct image *im,
                   struct copies_count *out);
 
-/* For a count that `is_short`: "debian:12 has 2 of 3 replicas", with the cause if the policy
- * cannot be met. Any thread. */
+/* Describe a count that `is_short`, as in "debian:12 has 2 of 3 replicas", and add the
+ * cause if the policy cannot be met. Thread: any. */
 #define COPIES_TEXT_SIZE (2 * IMAGE_NAME_SIZE + 320)
 void copies_describe(const struct image *im, const struct copies_count *count,
                      char out[static COPIES_TEXT_SIZE]);
@@ -129,9 +132,10 @@ void copies_describe(const struct image *im, const struct copies_count *count,
 /* Versions that have too few replicas. */
 struct copies_shortage {
     uint64_t underreplicated;
-    uint64_t unsatisfiable; /* of these: too few nodes can hold a replica */
-    char worst
-        [COPIES_TEXT_SIZE]; /* describes the one with the fewest; "": none */
+    /* Those for which too few nodes can hold a replica. */
+    uint64_t unsatisfiable;
+    /* Describes the version with the fewest replicas; "": none. */
+    char worst[COPIES_TEXT_SIZE];
     size_t worst_online;
 };
 
@@ -151,11 +155,11 @@ typedef void copies_deleted_fn(enum err e, const char *last_of, void *arg);
 void copies_delete_blob(struct copies *k, const struct hash *hash,
                         copies_deleted_fn *done, void *arg);
 
-/* The result of copies_config.find_tag(); frees `q`. */
+/* Deliver the result of copies_config.find_tag(). Frees `q`. */
 void copies_end_query(struct copies_query *q, const struct hash *found,
                       size_t len);
-/* May a member that asks for this tag be told of it? False for a replica that is damaged or
- * about to be given up. */
+/* May the node confirm this tag to a member that queries it? Returns false for a
+ * replica that is damaged or about to be released. */
 bool copies_offers_tag(const struct copies *k, const char *tag);
 
 /* Is this the tag "image:NAME:VERSION", by which a node keeps a replica? Only this module
@@ -167,13 +171,14 @@ bool copies_needs_tag(const struct copies *k, const char *tag);
 
 struct copies_stats {
     uint64_t images;   /* versions in the catalogue */
-    uint64_t kept;     /* of these, the copies that this node keeps */
-    uint64_t fetching; /* and those that it fetches to keep them */
+    uint64_t kept;     /* replicas that this node keeps */
+    uint64_t fetching; /* replicas that this node is fetching */
     struct copies_shortage shortage;
 };
 void copies_get_stats(const struct copies *k, struct copies_stats *out);
 
-/* All nodes that may have copies, the first choice first; then those that have one without
- * the labels of the policy. Returns how many there are; at most `max` are filled in. */
+/* List the nodes that may hold a replica, in order of preference, followed by the
+ * holders that lack the policy's labels. Fills in at most `max` and returns the total
+ * number. */
 size_t copies_places(struct copies *k, const struct image *im,
                      struct copies_place *out, size_t max);

@@ -3,17 +3,18 @@
 #include <stdlib.h>
 
 #define PAIRS_MAX 1024
-#define APART_MS (UINT64_C(3600) * 1000) /* longest time between both */
-#define TIMES 3
+/* The longest time between two starts that form a sequence. */
+#define APART_MS (UINT64_C(3600) * 1000)
+#define TIMES_MIN 3
 
 struct habit_key {
-    struct hash first, then;
+    struct hash first, next;
 };
 
 struct habit {
-    struct hash then;
+    struct hash next;
     uint64_t times;
-    bool is_given; /* by habits_next(), and not used since */
+    bool is_predicted; /* predicted, and not started since */
 };
 
 void habits_init(struct habits *h)
@@ -32,22 +33,22 @@ void habits_clear(struct habits *h)
     map_clear(&h->pairs);
 }
 
-static void note_pair(struct habits *h, const struct hash *then)
+static void note_pair(struct habits *h, const struct hash *next)
 {
-    struct habit_key key = {h->last, *then};
-    struct habit *one = map_get(&h->pairs, &key);
+    struct habit_key key = {h->last, *next};
+    struct habit *pair = map_get(&h->pairs, &key);
 
-    if (one == NULL) {
-        one = calloc(1, sizeof *one);
-        if (one == NULL || map_set(&h->pairs, &key, one) != ERR_OK) {
-            free(one);
+    if (pair == NULL) {
+        pair = calloc(1, sizeof *pair);
+        if (pair == NULL || map_set(&h->pairs, &key, pair) != ERR_OK) {
+            free(pair);
             return;
         }
-        one->then = *then;
+        pair->next = *next;
     }
-    one->times++;
-    h->used += one->is_given;
-    one->is_given = false;
+    pair->times++;
+    h->used += pair->is_predicted;
+    pair->is_predicted = false;
 }
 
 void habits_start(struct habits *h, uint64_t now_ms, const struct hash *image)
@@ -62,17 +63,18 @@ void habits_start(struct habits *h, uint64_t now_ms, const struct hash *image)
 
 bool habits_next(struct habits *h, struct hash *out)
 {
-    struct habit *one, *best = NULL;
+    struct habit *pair, *best = NULL;
     const void *key;
     size_t it = 0;
 
-    while ((one = map_next(&h->pairs, &it, &key)) != NULL)
+    while ((pair = map_next(&h->pairs, &it, &key)) != NULL)
         if (hash_equal(&((const struct habit_key *)key)->first, &h->last) &&
-            one->times >= TIMES && (best == NULL || one->times > best->times))
-            best = one;
-    if (best == NULL || best->is_given)
+            pair->times >= TIMES_MIN &&
+            (best == NULL || pair->times > best->times))
+            best = pair;
+    if (best == NULL || best->is_predicted)
         return false;
-    best->is_given = true;
-    *out = best->then;
+    best->is_predicted = true;
+    *out = best->next;
     return true;
 }

@@ -1,6 +1,7 @@
-/* Habits: from which image machines usually start after they started from another one. Pure.
+/* Prefetch prediction: learns which image VMs usually start from after a given image.
+ * It does no I/O and reads no clock.
  *
- * Thread: none of its own. */
+ * Thread: any, one at a time. */
 #pragma once
 
 #include <stdbool.h>
@@ -10,19 +11,21 @@
 #include "crypto/hash.h"
 
 struct habits {
-    struct map pairs; /* both hashes -> struct habit */
+    struct map pairs; /* pair of hashes -> struct habit */
     struct hash last;
     uint64_t last_ms;
     bool has_last;
-    uint64_t used; /* images that habits_next() gave, and that came next */
+    uint64_t used; /* predictions that turned out correct */
 };
 
 void habits_init(struct habits *h);
 void habits_clear(struct habits *h);
 
-/* A machine starts from this image. Without memory it is not remembered. */
+/* Record that a VM starts from this image. If memory runs out, the sequence is not
+ * counted. */
 void habits_start(struct habits *h, uint64_t now_ms, const struct hash *image);
 
-/* The image that came next three times or more, and most often, after the last one. False:
- * there is none, or it was given already and has not come since. */
+/* Predict the image that has most often followed the last one, at least three times.
+ * Returns false if there is none, or if it was already predicted and has not started
+ * since. */
 bool habits_next(struct habits *h, struct hash *out);

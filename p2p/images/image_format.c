@@ -10,7 +10,7 @@
 
 #define SECTOR 512
 #define DESCRIPTOR_MAX                                                         \
-    (64u << 10) /* bytes of text in a VMDK; usual are 1,500 */
+    (64u << 10) /* bytes of a VMDK descriptor, which usually has about 1,500 */
 
 struct image_file {
     image_read_fn *read;
@@ -83,31 +83,31 @@ static enum err refuse(const struct image_file *f, const char *why)
 
 static enum err refuse_damaged(const struct image_file *f)
 {
-    return refuse(f, "the file is cut short or damaged; copy or download it "
-                     "again");
+    return refuse(
+        f, "the file is truncated or damaged; copy or download it again");
 }
 
-/* The file must extend over these bytes. */
+/* Refuse the file unless it contains this range. */
 static enum err check_range(const struct image_file *f, uint64_t at,
                             uint64_t len)
 {
     if (at > f->size || len > f->size - at)
-        return refuse(f, "the file is cut short; copy or download it again");
+        return refuse(f, "the file is truncated; copy or download it again");
     return ERR_OK;
 }
 
-/* The file must have these bytes. */
-static enum err need(const struct image_file *f, uint64_t at, void *out,
-                     size_t len)
+/* Read these bytes, or refuse the file if it is too short. */
+static enum err read_required(const struct image_file *f, uint64_t at,
+                              void *out, size_t len)
 {
     enum err e = check_range(f, at, len);
 
     return e == ERR_OK ? f->read(f->arg, at, out, len) : e;
 }
 
-/* Zeros stand for what is beyond the end. */
-static enum err peek(const struct image_file *f, uint64_t at, void *out,
-                     size_t len)
+/* Read these bytes, with zeros for those beyond the end of the file. */
+static enum err read_padded(const struct image_file *f, uint64_t at, void *out,
+                            size_t len)
 {
     memset(out, 0, len);
     if (at >= f->size)
@@ -117,13 +117,13 @@ static enum err peek(const struct image_file *f, uint64_t at, void *out,
     return f->read(f->arg, at, out, len);
 }
 
-/* The text that begins at `at`, up to a NUL, `max` bytes or the end of the file. The
- * caller frees it, also after an error. */
-static enum err peek_text(const struct image_file *f, uint64_t at, size_t max,
-                          char **out)
+/* Read the string at `at`, up to a NUL, `max` bytes or the end of the file. The caller
+ * frees it, even after an error. */
+static enum err read_string(const struct image_file *f, uint64_t at, size_t max,
+                            char **out)
 {
     *out = calloc(1, max + 1);
-    return *out != NULL ? peek(f, at, *out, max) : ERR_NOMEM;
+    return *out != NULL ? read_padded(f, at, *out, max) : ERR_NOMEM;
 }
 
 /* A cursor over an allocation table. */
@@ -143,14 +143,15 @@ static void table_start(struct image_table *t, uint64_t at, uint64_t entries,
     t->pos = t->len = 0;
 }
 
-/* The next entry; there must be one. The tables of a sound file do not overlap, so
- * together they are smaller than the file. That bounds the work for a crafted one. */
+/* Read the next entry, which must exist. The tables of a valid file do not overlap, so
+ * together they are smaller than the file. That limit bounds the work for a crafted
+ * file. */
 static enum err table_next(struct image_file *f, struct image_table *t,
                            const uint8_t **out)
 {
     if (t->pos == t->len) {
         size_t len = (size_t)min_u64(t->left, sizeof t->bytes);
-        enum err e = need(f, t->at, t->bytes, len);
+        enum err e = read_required(f, t->at, t->bytes, len);
 
         assert(len >= t->entry_size);
         if (e != ERR_OK)
@@ -178,7 +179,8 @@ static uint64_t count_blocks(struct block_layout b)
     return divide_up(b.disk_bytes, b.block_bytes);
 }
 
-/* Block number `index` of the disk is stored at `at`. The last one may be short. */
+/* Check that the file contains block `index` of the disk at offset `at`. The last block
+ * may be short. */
 static enum err check_block(const struct image_file *f, struct block_layout b,
                             uint64_t index, uint64_t at)
 {
@@ -191,16 +193,16 @@ static enum err check_block(const struct image_file *f, struct block_layout b,
 /* ---- qcow2 ------------------------------------------------------------------*/
 
 #define QCOW2_CORRUPT 2       /* incompatible features */
-#define QCOW2_EXTERNAL_DATA 4 /* as well, and the next */
+#define QCOW2_EXTERNAL_DATA 4 /* likewise */
 #define QCOW2_LARGE_ENTRIES 16
-#define QCOW2_ZERO 1 /* in an entry of a table, as the next two */
+#define QCOW2_ZERO 1 /* this and the next two are bits of a table entry */
 #define QCOW2_OFFSET UINT64_C(0x00fffffffffffe00)
 #define QCOW2_COMPRESSED (UINT64_C(1) << 62)
 #define QCOW2_SUBCLUSTERS 32
 
 struct qcow2_layout {
     struct block_layout clusters;
-    unsigned bits;     /* of an offset within a cluster */
+    unsigned bits;     /* log2 of the cluster size */
     size_t entry_size; /* in a second-level table: 16 with subclusters, or 8 */
 };
 
@@ -269,7 +271,7 @@ static enum err read_qcow2(struct image_file *f, uint64_t *virtual_size)
 {
     uint8_t h[104];
     uint64_t version, features, bits, l1_end;
-    enum err e = need(f, 0, h, 72);
+    enum err e = read_required(f, 0, h, 72);
 
     if (e != ERR_OK)
         return e;
@@ -278,9 +280,9 @@ static enum err read_qcow2(struct image_file *f, uint64_t *virtual_size)
         return refuse(f, "this version of qcow is not supported; convert it: "
                          "qemu-img convert -O qcow2 OLD NEW");
     if (get_be(h + 8, 8) != 0)
-        return refuse(f, "it has a backing file, which other machines do not "
-                         "have; make one file of both: qemu-img convert -O "
-                         "qcow2 OLD NEW");
+        return refuse(f,
+                      "the image has a backing file, which other nodes do not "
+                      "have; merge them: qemu-img convert -O qcow2 OLD NEW");
     bits = get_be(h + 20, 4);
     l1_end = get_be(h + 40, 8);
     if (bits < 9 || bits > 21 || l1_end > f->size ||
@@ -289,15 +291,16 @@ static enum err read_qcow2(struct image_file *f, uint64_t *virtual_size)
     *virtual_size = get_be(h + 24, 8);
     if (version == 2)
         return check_clusters(f, h, 8);
-    e = need(f, 72, h + 72, sizeof h - 72);
+    e = read_required(f, 72, h + 72, sizeof h - 72);
     if (e != ERR_OK)
         return e;
     features = get_be(h + 72, 8);
     if (features & QCOW2_EXTERNAL_DATA)
-        return refuse(f, "its data are in another file; make one file of "
-                         "both: qemu-img convert -O qcow2 OLD NEW");
+        return refuse(f, "the image keeps its data in another file; merge "
+                         "them: qemu-img convert -O qcow2 OLD NEW");
     if (features & QCOW2_CORRUPT)
-        return refuse(f, "it is marked as damaged; try qemu-img check -r all");
+        return refuse(
+            f, "the image is marked as corrupt; try qemu-img check -r all");
     return check_clusters(f, h, features & QCOW2_LARGE_ENTRIES ? 16 : 8);
 }
 
@@ -307,14 +310,14 @@ static enum err read_qcow2(struct image_file *f, uint64_t *virtual_size)
 #define VMDK_TABLES_AT_END UINT64_MAX
 #define VMDK_MARKER 12 /* bytes before a compressed grain: sector, length */
 #define VMDK_FOOTER_MARKER 3
-/* qemu searches these bytes after the header for a parent, wherever the header says that
- * the descriptor is. */
+/* qemu searches these bytes after the header for a parent, even if the header places
+ * the descriptor elsewhere. */
 #define VMDK_USUAL_DESCRIPTOR (20 * (size_t)SECTOR)
 #define VMDK_TEXT_MAX (1u << 20) /* what qemu reads of a descriptor file */
 
 static const char vmdk_others[] =
-    "it names other files, which other machines do not have; make one file of "
-    "all: qemu-img convert -O vmdk OLD NEW";
+    "the image refers to other files, which other nodes do not have; merge "
+    "them: qemu-img convert -O vmdk OLD NEW";
 
 /* The value of a line NAME=VALUE, without quotes; "" when there is none. */
 static void find_value(const char *text, const char *name, char *out,
@@ -388,15 +391,15 @@ static enum err check_descriptor(const struct image_file *f, const uint8_t *h)
     enum err e;
 
     if (at == 0 || len == 0 || get_le(h + 12, 8) == 0)
-        return refuse(f, "it is one of several files of a disk; make one file "
-                         "of all: qemu-img convert -O vmdk OLD NEW");
+        return refuse(f, "the file is one of several parts of a disk; merge "
+                         "them: qemu-img convert -O vmdk OLD NEW");
     if (at > f->size / SECTOR || len > DESCRIPTOR_MAX / SECTOR)
         return refuse_damaged(f);
     e = check_range(f, at * SECTOR, len * SECTOR);
     if (e == ERR_OK)
-        e = peek_text(f, at * SECTOR, len * SECTOR, &text);
+        e = read_string(f, at * SECTOR, len * SECTOR, &text);
     if (e == ERR_OK)
-        e = peek_text(f, SECTOR, VMDK_USUAL_DESCRIPTOR, &usual);
+        e = read_string(f, SECTOR, VMDK_USUAL_DESCRIPTOR, &usual);
     if (e == ERR_OK && (!is_self_contained(text) || names_parent(usual)))
         e = refuse(f, vmdk_others);
     free(text);
@@ -410,8 +413,8 @@ static enum err read_footer(const struct image_file *f,
                             uint8_t h[static SECTOR])
 {
     uint8_t end[3][SECTOR];
-    enum err e =
-        need(f, f->size - min_u64(f->size, sizeof end), end, sizeof end);
+    enum err e = read_required(f, f->size - min_u64(f->size, sizeof end), end,
+                               sizeof end);
 
     if (e != ERR_OK)
         return e;
@@ -425,7 +428,7 @@ static enum err read_footer(const struct image_file *f,
 static enum err check_compressed_grain(const struct image_file *f, uint64_t at)
 {
     uint8_t marker[VMDK_MARKER];
-    enum err e = need(f, at, marker, sizeof marker);
+    enum err e = read_required(f, at, marker, sizeof marker);
 
     return e == ERR_OK
                ? check_range(f, at + sizeof marker, get_le(marker + 8, 4))
@@ -473,7 +476,7 @@ static enum err check_grains(struct image_file *f, const uint8_t *h)
 static enum err read_vmdk(struct image_file *f, uint64_t *virtual_size)
 {
     uint8_t h[SECTOR];
-    enum err e = need(f, 0, h, sizeof h);
+    enum err e = read_required(f, 0, h, sizeof h);
 
     if (e == ERR_OK)
         e = check_descriptor(f, h);
@@ -486,8 +489,8 @@ static enum err read_vmdk(struct image_file *f, uint64_t *virtual_size)
     return e;
 }
 
-/* A descriptor in a file of its own. Its title is only a comment: qemu recognizes it by
- * a line with the version, and needs a createType. */
+/* Refuse a descriptor that is a separate file. Its title is only a comment: qemu
+ * recognizes it by its version line and requires a createType. */
 static enum err check_not_descriptor(const struct image_file *f,
                                      const char *head)
 {
@@ -498,7 +501,7 @@ static enum err check_not_descriptor(const struct image_file *f,
         return refuse(f, vmdk_others);
     if (!begins_with(head, "version=") && strstr(head, "\nversion=") == NULL)
         return ERR_OK;
-    e = peek_text(f, 0, VMDK_TEXT_MAX, &text);
+    e = read_string(f, 0, VMDK_TEXT_MAX, &text);
     if (e == ERR_OK && strstr(text, "createType") != NULL)
         e = refuse(f, vmdk_others);
     free(text);
@@ -533,14 +536,14 @@ static const uint8_t vhdx_disk_size[16] = {0x24, 0x42, 0xa5, 0x2f, 0x1b, 0xcd,
                                            0x76, 0x48, 0xb2, 0x11, 0x5d, 0xbe,
                                            0xd8, 0x3b, 0xf4, 0xb8};
 
-/* The entry with this GUID of a table at `at`, whose number of entries is two bytes at
- * `count_at`; the entries begin at `first`. */
+/* Find the entry with this GUID in the table at `at`. The table has a two-byte count of
+ * entries at `count_at`, and its entries begin at `first`. */
 static enum err find_vhdx(const struct image_file *f, uint64_t at,
                           size_t count_at, size_t first, const uint8_t *guid,
                           uint8_t out[static VHDX_ENTRY])
 {
     uint8_t table[32 + VHDX_MAX_ENTRIES * VHDX_ENTRY];
-    enum err e = need(f, at, table, sizeof table);
+    enum err e = read_required(f, at, table, sizeof table);
     uint64_t n;
 
     if (e != ERR_OK)
@@ -554,11 +557,10 @@ static enum err find_vhdx(const struct image_file *f, uint64_t at,
             return ERR_OK;
         }
     }
-    return refuse(f, "the file is damaged: a part of its description is "
-                     "missing");
+    return refuse(f, "the file is damaged: part of its metadata is missing");
 }
 
-/* Where a region of the file is. */
+/* Find the offset of a region in the file. */
 static enum err find_region(const struct image_file *f, const uint8_t *guid,
                             uint64_t *at)
 {
@@ -571,7 +573,7 @@ static enum err find_region(const struct image_file *f, const uint8_t *guid,
     return check_range(f, *at, get_le(region + 24, 4));
 }
 
-/* An item of `len` bytes, at most 8, from the metadata region at `at`. */
+/* Read an item of `len` bytes, at most 8, from the metadata region at `at`. */
 static enum err read_item(const struct image_file *f, uint64_t at,
                           const uint8_t *guid, size_t len, uint64_t *out)
 {
@@ -579,7 +581,7 @@ static enum err read_item(const struct image_file *f, uint64_t at,
     enum err e = find_vhdx(f, at, 10, 32, guid, item);
 
     if (e == ERR_OK)
-        e = need(f, at + get_le(item + 16, 4), value, len);
+        e = read_required(f, at + get_le(item + 16, 4), value, len);
     if (e == ERR_OK)
         *out = get_le(value, len);
     return e;
@@ -623,9 +625,8 @@ static enum err read_vhdx(struct image_file *f, uint64_t *virtual_size)
     if (e != ERR_OK)
         return e;
     if ((parameters >> 32) & VHDX_HAS_PARENT)
-        return refuse(f, "it has a parent, which other machines do not have; "
-                         "make one file of both: qemu-img convert -O vhdx OLD "
-                         "NEW");
+        return refuse(f, "the image has a parent, which other nodes do not "
+                         "have; merge them: qemu-img convert -O vhdx OLD NEW");
     e = read_item(f, at, vhdx_disk_size, 8, virtual_size);
     if (e == ERR_OK)
         e = read_item(f, at, vhdx_sector_size, 4, &sector);
@@ -650,7 +651,7 @@ static enum err read_iso(const struct image_file *f, enum image_format *format)
     for (uint64_t i = 0; i < ISO_MAX_DESCRIPTORS; i++) {
         uint64_t at = ISO_AT + i * ISO_DESCRIPTOR;
         uint8_t d[132];
-        enum err e = peek(f, at, d, sizeof d);
+        enum err e = read_padded(f, at, d, sizeof d);
 
         if (e != ERR_OK)
             return e;
@@ -663,7 +664,7 @@ static enum err read_iso(const struct image_file *f, enum image_format *format)
     return ERR_OK;
 }
 
-/* ---- which it is --------------------------------------------------------------*/
+/* ---- detecting the format -------------------------------------------------*/
 
 struct image_magic {
     size_t at, len;
@@ -734,9 +735,9 @@ static enum err read_other(const struct image_file *f, const char *head,
         e = read_iso(f, &out->format);
     if (e != ERR_OK || f->size <= sizeof footer)
         return e;
-    e = need(f, f->size - sizeof footer, footer, sizeof footer);
+    e = read_required(f, f->size - sizeof footer, footer, sizeof footer);
     if (e == ERR_OK && begins_with(footer, "conectix"))
-        return refuse_unsupported(f, "VHD"); /* of fixed size */
+        return refuse_unsupported(f, "VHD"); /* a fixed-size VHD */
     return e;
 }
 
@@ -745,7 +746,7 @@ enum err image_format_read(image_read_fn *read, void *arg, uint64_t size,
 {
     struct image_file f = {.read = read, .arg = arg, .size = size, .em = em};
     char head[IMAGE_MAGIC_BYTES + 1] = "";
-    enum err e = peek(&f, 0, head, IMAGE_MAGIC_BYTES);
+    enum err e = read_padded(&f, 0, head, IMAGE_MAGIC_BYTES);
 
     *out =
         (struct image_format_facts){.format = IMAGE_RAW, .virtual_size = size};

@@ -1,8 +1,8 @@
-/* The format of a disk image, read from its bytes.
+/* Detects the format of a disk image from its bytes.
  *
- * Formats that name other files are refused: whoever starts the image would read those
- * files of the machine, and they would be missing on every other one. Truncated files are
- * refused too, because qemu reads zeros where their data are missing.
+ * An image that refers to other files is refused: a VM that starts from it would read
+ * those files on its host, and other hosts would not have them. A truncated file is also
+ * refused, because qemu reads zeros where data is missing.
  *
  * Thread: any; no state. */
 #pragma once
@@ -12,7 +12,7 @@
 
 #include "base/err.h"
 
-/* X(NAME, text, what people call it) */
+/* X(NAME, name in the API, name in messages) */
 #define IMAGE_FORMATS(X)                                                       \
     X(RAW, "raw", "a raw image")                                               \
     X(QCOW2, "qcow2", "qcow2")                                                 \
@@ -27,29 +27,30 @@ enum image_format {
         IMAGE_FORMAT_COUNT
 };
 
-/* "qcow2" */
+/* The name in the API, such as "qcow2". */
 const char *image_format_text(enum image_format f);
-/* IMAGE_FORMAT_COUNT: it is none. */
+/* Returns IMAGE_FORMAT_COUNT for an unknown name. */
 enum image_format image_format_parse(const char *text);
 
 struct image_format_facts {
     enum image_format format;
     uint64_t virtual_size; /* bytes of the disk that a guest sees */
-    /* A raw file that must be unpacked before a VM can start from it: "ova", "tar",
-     * "zip", "7z", "gzip", "bzip2", "xz" or "zstd". NULL: it is no archive. */
+    /* The type of a raw file that must be unpacked before a VM can start from it:
+     * "ova", "tar", "zip", "7z", "gzip", "bzip2", "xz" or "zstd". NULL if the file is
+     * not an archive. */
     const char *archive;
 };
 
 /* These first bytes of a file identify every format but ISO 9660. */
 #define IMAGE_MAGIC_BYTES 512
 
-/* Exactly `len` bytes from `at` on, which lie within the file. Any error ends the reading
- * of the format and is its result. */
+/* Read exactly `len` bytes at offset `at`; they lie within the file. An error aborts
+ * image_format_read(), which returns it. */
 typedef enum err image_read_fn(void *arg, uint64_t at, void *out, size_t len);
 
-/* Read the headers and allocation tables of a file of `size` bytes. Everything that is no
- * other format is raw. The work is at most proportional to `size`.
- *   ERR_INVALID  it cannot be used alone, or is damaged; `em` has the reason */
+/* Read the headers and allocation tables of a file of `size` bytes. A file that matches
+ * no other format is raw. The work is at most proportional to `size`.
+ *   ERR_INVALID  the file is damaged or depends on other files; `em` has the reason */
 ERR_RESULT enum err image_format_read(image_read_fn *read, void *arg,
                                       uint64_t size,
                                       struct image_format_facts *out,

@@ -17,7 +17,7 @@ bool image_name_is_valid(const char *text)
 
 /* ---- versions -----------------------------------------------------------*/
 
-/* A version is a row of parts: numbers, words, and nothing between them but signs. */
+/* A version is a sequence of numbers and words. Punctuation only separates them. */
 struct version_part {
     const char *text;
     size_t len;
@@ -45,8 +45,8 @@ static bool next_part(const char **at, struct version_part *out)
     return true;
 }
 
-/* Words that say that a version is not finished. */
-static bool is_early(const struct version_part *p)
+/* Does this word mark a prerelease? */
+static bool is_prerelease(const struct version_part *p)
 {
     static const char *const words[] = {"alpha",   "beta", "dev",     "pre",
                                         "preview", "rc",   "snapshot"};
@@ -58,7 +58,7 @@ static bool is_early(const struct version_part *p)
     return false;
 }
 
-/* Of any length: 20261224093000 is a number as well. */
+/* Numbers are compared as strings, because they can have any length. */
 static int compare_numbers(struct version_part a, struct version_part b)
 {
     for (; a.len > 1 && *a.text == '0'; a.len--)
@@ -81,15 +81,15 @@ static int compare_words(const struct version_part *a,
     return order;
 }
 
-/* The place of a part among others at the same position: an unfinished version comes
- * before the end of the text, and a word before a number. */
-static int rank_of(bool is_there, const struct version_part *p)
+/* Parts at the same position sort in this order: a prerelease word, the end of the
+ * string, another word, a number. */
+static int rank_of(bool exists, const struct version_part *p)
 {
-    if (!is_there)
+    if (!exists)
         return 1;
     if (p->is_number)
         return 3;
-    return is_early(p) ? 0 : 2;
+    return is_prerelease(p) ? 0 : 2;
 }
 
 int image_version_compare(const char *a, const char *b)
@@ -117,7 +117,7 @@ bool image_version_is_early(const char *version)
     struct version_part p;
 
     while (next_part(&version, &p))
-        if (is_early(&p))
+        if (is_prerelease(&p))
             return true;
     return false;
 }

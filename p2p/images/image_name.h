@@ -9,22 +9,23 @@
 #define IMAGE_NAME_MAX 100 /* bytes of a name, a version or a channel */
 #define IMAGE_NAME_SIZE (IMAGE_NAME_MAX + 1)
 
-/* The version that stands for the newest one. */
+/* The alias for the newest version. */
 #define IMAGE_LATEST "latest"
 
-/* What image_name_is_valid() wants, for messages. */
+/* The rule of image_name_is_valid(), for error messages. */
 #define IMAGE_NAME_RULE                                                        \
-    "1 to 100 of a-z, A-Z, 0-9 and . _ - + ~ are expected, a letter or digit " \
-    "first"
+    "a name must have 1 to 100 of the characters a-z A-Z 0-9 . _ - + ~ and "   \
+    "begin with a letter or digit"
 bool image_name_is_valid(const char *text);
 
-/* Order as people expect: 1.9 before 1.10, 2.0-rc1 before 2.0, 2.0 before 2.0-1. Negative:
- * `a` comes first; 0 only for equal texts. */
+/* Compare versions in natural order: 1.9 before 1.10, 2.0-rc1 before 2.0, 2.0 before
+ * 2.0-1. The result is negative if `a` comes first, and 0 only for equal strings. */
 int image_version_compare(const char *a, const char *b);
-/* "2.0-rc1", "1.0~beta" */
+/* Is this a prerelease, such as "2.0-rc1" or "1.0~beta"? */
 bool image_version_is_early(const char *version);
 
-/* "debian:12" into "debian" and "12", "debian" into "debian" and "latest". Names may be
- * invalid; false: a part is longer than IMAGE_NAME_MAX or empty. */
+/* Split "debian:12" into "debian" and "12", and "debian" into "debian" and "latest".
+ * The parts are not validated. Returns false if a part is empty or longer than
+ * IMAGE_NAME_MAX. */
 bool image_name_split(const char *text, char name[static IMAGE_NAME_SIZE],
                       char version[static IMAGE_NAME_SIZE]);

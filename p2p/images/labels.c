@@ -5,7 +5,7 @@
 
 #include "base/buf.h"
 
-#define LABELS_MAX (16u << 10) /* bytes of all together */
+#define LABELS_MAX (16u << 10) /* bytes of all labels together */
 #define KEY_SIZE 65
 
 char *labels_from_json(const json_t *labels)

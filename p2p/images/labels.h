@@ -1,5 +1,5 @@
-/* Labels of machines and images as text, "KEY=VALUE\n" for each, so that a search reads no
- * JSON. Values have no line breaks.
+/* Labels of nodes and images as one string with a line "KEY=VALUE\n" for each label, so
+ * that a search need not parse JSON. Values contain no line breaks.
  *
  * Thread: any; no state. */
 #pragma once
@@ -8,13 +8,14 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* From an object with texts, allocated; other members are left out. `labels` may be NULL.
- * NULL: no memory. */
+/* Convert a JSON object, skipping members that are not strings. `labels` may be NULL.
+ * The caller frees the result, which is NULL if memory runs out. */
 char *labels_from_json(const json_t *labels);
-/* A new reference. */
+/* Returns a new reference. */
 json_t *labels_to_json(const char *labels);
 
-/* The value of a label, with its length; NULL: there is none. */
+/* Returns the value of a label and sets its length, or returns NULL if the label is
+ * missing. */
 const char *labels_find(const char *labels, const char *key, size_t *len);
-/* Are all of these labels among the others? */
+/* Does `labels` contain every label in `wanted`? */
 bool labels_have(const char *labels, const char *wanted);

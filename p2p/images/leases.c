@@ -32,10 +32,10 @@
 #define LINE_SIZE 400
 
 struct lease {
-    struct disk_address address; /* with `hash` in any case */
+    struct disk_address address; /* `hash` is set even without `has_hash` */
     uint64_t read_ms;            /* wall clock */
-    uint64_t change;             /* the value of leases.changes that made it */
-    uint64_t quiet_ms; /* loop clock: it is not published again before */
+    uint64_t change;             /* leases.changes when it was created */
+    uint64_t quiet_ms; /* loop clock: earliest time to publish it again */
     bool has_warned;
 };
 
@@ -52,17 +52,17 @@ struct leases {
     char path[PATH_MAX + 16];
     struct map own; /* address_id() -> struct lease */
 
-    uint64_t changes;    /* of `own`, since the start */
-    uint64_t saving;     /* of these, the ones in `text` */
-    uint64_t attempted;  /* of these, the ones whose save has ended */
+    uint64_t changes;    /* counter of changes to `own` */
+    uint64_t saving;     /* changes that `text` includes */
+    uint64_t attempted;  /* changes whose save has ended */
     struct list waiters; /* struct lease_waiter */
     struct work save;
-    struct buf text;   /* belongs to the worker while it saves, as the next */
+    struct buf text;   /* the worker owns this and `save_err` during a save */
     enum err save_err; /* of the latest save */
 
     struct timer *timer;
     struct defer defer;
-    size_t calls;      /* of the running pass, to the catalogue and the store */
+    size_t calls;      /* running calls to the catalogue and the store */
     bool is_due;       /* another pass follows the running one */
     bool is_sweep_due; /* the next pass deletes expired entries */
     bool is_closing;
@@ -264,8 +264,9 @@ static void write_entry(struct leases *l, const char *key, const char *json)
     catalogue_write(l->cfg.catalogue, key, json, end_call, l);
 }
 
-/* The addresses with and without hash share an entry, which has the later time. Each
- * write causes another pass, so one that has no effect must not be repeated at once. */
+/* The addresses with and without a hash share one entry, which has the later time. Each
+ * write causes another pass, so a write that has no effect must not be repeated at
+ * once. */
 static void publish_lease(struct leases *l, struct lease *lease)
 {
     const struct disk_address *a = &lease->address;
@@ -309,8 +310,9 @@ static void publish_leases(struct leases *l)
 
 /* ---- protecting removed contents ----------------------------------------- */
 
-/* The set of leased contents that the catalogue lacks. Its values mean nothing. The leases
- * of non-members do not count, or they could fill the store with removed images. */
+/* Collect the leased contents that the catalogue lacks; only the keys of `out` matter.
+ * The leases of non-members are ignored, or they could fill the store with removed
+ * images. */
 static enum err find_removed(struct leases *l, struct map *out)
 {
     const struct catalogue_record *r;
@@ -421,9 +423,9 @@ static enum err resolve_name(struct leases *l, struct disk_address *a)
     return is_version ? ERR_OK : ERR_CONFLICT;
 }
 
-/* A client that may read images must not read every file whose hash it knows.
- * If only another version has the content, `a` becomes the address of that one,
- * so that clients cannot make leases for arbitrary names. */
+/* The hash must belong to an image, so that a client that may read images cannot read
+ * any file whose hash it knows. If only another version has the content, `a` becomes
+ * that version's address, so that clients cannot create leases for arbitrary names. */
 static enum err resolve_hash(struct leases *l, struct disk_address *a)
 {
     struct catalogue *c = l->cfg.catalogue;

@@ -1,4 +1,4 @@
-/* Leases: the promise that a VM can continue to read the disk that it has read.
+/* A lease guarantees that a VM can continue to read the disk that it started with.
  *
  * Each read of an image's address starts or renews a lease that lasts at least
  * LEASE_MS. While a lease lasts:
@@ -6,10 +6,10 @@
  *   - The address serves the same bytes, even if the version is removed, is
  *     added again with other content, or loses a conflict. The node saves its
  *     leases in a file, so this holds across restarts and changes of cluster.
- *   - The catalogue names the node as a reader of that content.
- *   - If the content is no longer in the catalogue, every node that has all of
- *     it protects it with the tag LEASE_TAG HASH. The reader may lack parts.
- *     Without a cluster only the reader does.
+ *   - The catalogue lists the node as a reader of that content.
+ *   - If the content is no longer in the catalogue, every node that has the
+ *     complete blob protects it with the tag LEASE_TAG HASH, because the reader
+ *     may lack parts. Without a cluster, only the reader sets the tag.
  *
  * Thread: the loop. */
 #pragma once
@@ -32,7 +32,8 @@ struct store;
 struct workers;
 
 struct leases_config {
-    struct loop *loop; /* borrowed, as all pointers here; must outlive */
+    /* Borrowed, like all pointers here; must outlive the module. */
+    struct loop *loop;
     struct workers *workers;
     struct store *store;
     struct catalogue *catalogue;
@@ -47,7 +48,7 @@ ERR_RESULT enum err leases_new(const struct leases_config *cfg,
 /* Waits for running writes. Call it before catalogue_free(). May be NULL. */
 void leases_free(struct leases *l);
 
-/* The catalogue has changed. */
+/* Schedule a pass over the leases. Call it when the catalogue has changed. */
 void leases_reconcile(struct leases *l);
 
 /* The address of a disk. */
@@ -77,8 +78,9 @@ struct lease_reader {
     uint64_t read_ms; /* wall clock; the latest read is up to an hour later */
 };
 
-/* The readers of any content of this version, in no order. *it begins with 0.
- * False: the end. The loop must not turn during the walk. */
+/* Iterate over the readers of any content of this version, in no particular order.
+ * Start with *it = 0. Returns false at the end. The iteration must finish within one
+ * loop callback. */
 bool leases_next_reader(const struct leases *l, const char *name,
                         const char *version, size_t *it,
                         struct lease_reader *out);

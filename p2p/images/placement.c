@@ -5,7 +5,7 @@
 
 #include "images/labels.h"
 
-/* Smallest and largest weight that count: 1 GiB and 32 PiB. */
+/* Weights are clamped to the range from 1 GiB to 32 PiB. */
 #define WEIGHT_MIN 30
 #define WEIGHT_MAX 55
 
@@ -20,12 +20,12 @@ uint8_t placement_weight(uint64_t bytes)
 
 /* ---- the order ------------------------------------------------------------*/
 
-/* A node's number for an image. */
+/* A node's rank for one image. */
 struct placement_choice {
     uint64_t cost;
     size_t node;
-    size_t
-        before; /* nodes before it with the same value of the label to spread over */
+    /* The number of cheaper nodes that have the same value of the spread label. */
+    size_t before;
 };
 
 static uint64_t mix(uint64_t z)
@@ -44,34 +44,34 @@ static uint64_t first_bytes(const uint8_t *at)
     return v;
 }
 
-/* -log2(x / 2^64) with 32 bits behind the point. Integers, so that all machines agree on the
- * last bit. */
+/* -log2(x / 2^64) with 32 fractional bits. Integer arithmetic gives every node exactly
+ * the same result. */
 static uint64_t minus_log2(uint64_t x)
 {
-    uint64_t whole = 0, part = 0;
+    uint64_t integer = 0, fraction = 0;
 
     x |= 1;
     while (x >> 63 == 0) {
         x <<= 1;
-        whole++;
+        integer++;
     }
     /* x / 2^63 is in [1, 2): each squaring gives a bit of its logarithm. */
     for (int i = 0; i < 32; i++) {
         unsigned __int128 square = (unsigned __int128)x * x;
 
-        part <<= 1;
+        fraction <<= 1;
         if (square >> 127 != 0) {
-            part |= 1;
+            fraction |= 1;
             x = (uint64_t)(square >> 64);
         } else {
             x = (uint64_t)(square >> 63);
         }
     }
-    return ((whole + 1) << 32) - part;
+    return ((integer + 1) << 32) - fraction;
 }
 
-/* Exponentially distributed, with the weight as the rate: the lowest of all nodes is at each
- * of them as often as its weight says. */
+/* The cost is exponentially distributed with the capacity as its rate, so a node's
+ * chance of having the lowest cost is proportional to its capacity. */
 static uint64_t cost_of(const struct placement_node *n,
                         const struct hash *image)
 {
@@ -83,7 +83,7 @@ static uint64_t cost_of(const struct placement_node *n,
     return minus_log2(random) << (WEIGHT_MAX - weight);
 }
 
-static int compare(const void *a, const void *b)
+static int compare_choices(const void *a, const void *b)
 {
     const struct placement_choice *x = a, *y = b;
 
@@ -94,7 +94,7 @@ static int compare(const void *a, const void *b)
     return x->node < y->node ? -1 : 1;
 }
 
-static bool has_same(const char *a, const char *b, const char *key)
+static bool has_same_label(const char *a, const char *b, const char *key)
 {
     size_t a_len = 0, b_len = 0;
     const char *x = labels_find(a, key, &a_len);
@@ -104,35 +104,36 @@ static bool has_same(const char *a, const char *b, const char *key)
            (x == NULL || memcmp(x, y, a_len) == 0);
 }
 
-/* The first of each value come first, then the second ones, and so on. */
+/* Reorder the nodes so that the cheapest node for each value of the label comes first,
+ * then the second cheapest for each value, and so on. */
 static void spread(const struct placement_node *nodes, const char *key,
                    struct placement_choice *at, size_t len)
 {
     for (size_t i = 0; i < len; i++)
         for (size_t k = i; k-- > 0;)
-            if (has_same(nodes[at[i].node].labels, nodes[at[k].node].labels,
-                         key)) {
+            if (has_same_label(nodes[at[i].node].labels,
+                               nodes[at[k].node].labels, key)) {
                 at[i].before = at[k].before + 1;
                 break;
             }
-    qsort(at, len, sizeof *at, compare);
+    qsort(at, len, sizeof *at, compare_choices);
 }
 
 size_t placement_order(const struct placement_node *nodes, size_t len,
-                       const struct placement_wish *wish,
+                       const struct placement_wish *policy,
                        const struct hash *image, size_t *out)
 {
     struct placement_choice *at = calloc(len + 1, sizeof *at);
     size_t n = 0;
 
     for (size_t i = 0; i < len && at != NULL; i++)
-        if (labels_have(nodes[i].labels, wish->where))
+        if (labels_have(nodes[i].labels, policy->where))
             at[n++] = (struct placement_choice){
                 .cost = cost_of(&nodes[i], image), .node = i};
     if (n > 0)
-        qsort(at, n, sizeof *at, compare);
-    if (n > 0 && wish->spread[0] != '\0')
-        spread(nodes, wish->spread, at, n);
+        qsort(at, n, sizeof *at, compare_choices);
+    if (n > 0 && policy->spread[0] != '\0')
+        spread(nodes, policy->spread, at, n);
     for (size_t i = 0; i < n; i++)
         out[i] = at[i].node;
     free(at);

@@ -1,9 +1,9 @@
-/* The machines that should have copies of an image.
+/* Chooses the nodes that should hold the replicas of an image.
  *
- * Every node computes the same from the same table of nodes, so nobody has to be asked.
- * Each node gets a number for each image, from both ids and the node's weight (weighted
- * rendezvous hashing), and the lowest numbers win. So a node that comes or goes moves only
- * its own share, and images spread by weight.
+ * Every node computes the same result from the same table of nodes, so placement needs no
+ * coordination. Each node gets a cost from its id, its weight and the image's hash
+ * (weighted rendezvous hashing), and the lowest costs win. Images thus spread by weight,
+ * and a node that joins or leaves moves only its own share.
  *
  * Thread: any; pure. */
 #pragma once
@@ -19,27 +19,28 @@
 
 struct placement_node {
     struct node_id id;
-    uint8_t
-        weight; /* the binary logarithm of its bytes for images: it changes rarely,
-                       and so do places */
+    /* The binary logarithm of the node's capacity. It rarely changes, which keeps
+     * placement stable. */
+    uint8_t weight;
     const char *labels; /* "KEY=VALUE\n" for each; borrowed */
 };
 
-/* Which nodes may have copies, and how many are wanted. */
+/* Which nodes may hold replicas, and how many replicas are required. */
 struct placement_wish {
     size_t replicas; /* or PLACEMENT_ALL */
-    const char
-        *where; /* labels that a node must have, in the same form; "": any */
-    const char *
-        spread; /* copies go to nodes with different values of this label, as far as
-                           there are any; "": it does not matter */
+    /* The labels that a node must have, in the form above; "": none. */
+    const char *where;
+    /* Replicas go to nodes with different values of this label where possible; "": no
+     * such label. */
+    const char *spread;
 };
 
-/* The weight of a node with so many bytes. */
+/* The weight of a node with this capacity. */
 uint8_t placement_weight(uint64_t bytes);
 
-/* All nodes that may have copies, the first choice first, as positions in `nodes`; `out` has
- * room for `len`. Of these the first `replicas` that can take a copy should have one. */
+/* Write the indexes of the eligible nodes to `out` in order of preference, and return
+ * their number. `out` must have `len` elements. The first `replicas` of these nodes
+ * that are available should hold a replica. */
 size_t placement_order(const struct placement_node *nodes, size_t len,
-                       const struct placement_wish *wish,
+                       const struct placement_wish *policy,
                        const struct hash *image, size_t *out);

@@ -121,11 +121,11 @@ enum err schedule_check(const struct schedule *s, struct errmsg *em)
         const char *wrong = NULL;
 
         if (e->days == 0 || e->days > SCHEDULE_ALL_DAYS)
-            wrong = "no day of the week";
+            wrong = "must include a day of the week";
         else if (e->from_min >= SCHEDULE_DAY_MIN)
-            wrong = "begins after the end of the day";
+            wrong = "must begin within the day";
         else if (e->to_min == 0 || e->to_min > SCHEDULE_DAY_MIN)
-            wrong = "ends outside of the day";
+            wrong = "must end within the day";
         if (wrong == NULL)
             continue;
         err_set(em, "entry %zu: %s", i + 1, wrong);
@@ -623,7 +623,8 @@ static void check_schedule(struct limits *l)
     if (memcmp(before, l->total, sizeof before) == 0)
         return;
     log_info(LOG_BLOBS,
-             "limits: by schedule %" PRIu64 " B/s up, %" PRIu64 " B/s down",
+             "limits: the schedule now allows %" PRIu64 " B/s up, %" PRIu64
+             " B/s down",
              l->total[LIMIT_UP], l->total[LIMIT_DOWN]);
     apply_settings(l);
 }

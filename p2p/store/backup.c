@@ -264,7 +264,7 @@ static enum err make_dir(struct backup_work *w, int at, const char *name)
         return errno == EEXIST ? ERR_OK : failed(w, "create", name);
     if (geteuid() == 0 &&
         fchownat(at, name, w->owner.st_uid, w->owner.st_gid, 0) != 0)
-        return failed(w, "give away", name);
+        return failed(w, "change the owner of", name);
     return ERR_OK;
 }
 
@@ -314,13 +314,13 @@ static enum err check_contents(struct backup_work *w)
         if (strcmp(ent->d_name, "lock") == 0 ||
             strcmp(ent->d_name, "reserve") == 0)
             err_set(w->em,
-                    "a node has used %s as its data directory; give "
-                    "another one",
+                    "a node has used %s as its data directory; choose another "
+                    "directory",
                     w->b->to);
         else
             err_set(w->em,
-                    "%s has other files in it (%.80s); give a new or "
-                    "empty directory",
+                    "%s contains other files (%.80s); choose a new or empty "
+                    "directory",
                     w->b->to, ent->d_name);
     }
     closedir(d);
@@ -349,7 +349,7 @@ static enum err check_node(struct backup_work *w)
     if (is_same)
         return ERR_OK;
     err_set(w->em,
-            "%s holds the backup of another node; give another directory",
+            "%s holds the backup of another node; choose another directory",
             w->b->to);
     return ERR_INVALID;
 }
@@ -365,7 +365,7 @@ static enum err open_from(struct backup_work *w)
     if (faccessat(w->from, "firn.db", R_OK, 0) != 0) {
         e = failed(w, "read", "firn.db");
         if (e == ERR_NOT_FOUND) {
-            err_set(w->em, "%s is no data directory: it has no firn.db",
+            err_set(w->em, "%s is not a data directory: it has no firn.db",
                     w->b->from);
             e = ERR_INVALID;
         }
@@ -680,7 +680,7 @@ static enum err replace_db(struct backup_work *w)
     (void)unlinkat(w->to, "firn.db-shm", 0);
     if (geteuid() == 0 &&
         fchownat(w->to, DB_NEW, w->owner.st_uid, w->owner.st_gid, 0) != 0)
-        return failed(w, "give away", DB_NEW);
+        return failed(w, "change the owner of", DB_NEW);
     if (syncfs(w->to) != 0)
         return failed(w, "flush", w->b->to);
     if (renameat(w->to, DB_NEW, w->to, "firn.db") != 0)

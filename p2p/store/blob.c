@@ -443,7 +443,7 @@ static enum err open_complete(struct blob *b, const struct row *row)
     if (e != ERR_CORRUPT)
         return e;
     hash_format_short(&b->hash, name);
-    log_warn(LOG_STORE, "blob %s: scan: files are missing or cut short", name);
+    log_warn(LOG_STORE, "blob %s: scan: files are missing or truncated", name);
     unshape_blob(b);
     b->is_proven = row->is_proven;
     b->is_unsure = true;

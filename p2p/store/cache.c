@@ -505,7 +505,8 @@ void cache_save(struct store *s)
     if (e == ERR_OK)
         e = db_commit(&s->db);
     if (e != ERR_OK)
-        log_warn(LOG_STORE, "store: uses of by-products: %s", err_text(e));
+        log_warn(LOG_STORE, "store: cannot record the use of cached files: %s",
+                 err_text(e));
 }
 
 void cache_free(struct store *s)

@@ -68,8 +68,8 @@ enum err db_log_check(struct db *db, struct errmsg *em)
 
     if (!has_log(db) || !is_copy(db))
         return ERR_OK;
-    log_info(LOG_STORE,
-             "store: checking the database, which is a copy with a log");
+    log_info(LOG_STORE, "store: checking the database, because it was copied "
+                        "together with its write-ahead log");
     if (query_first(db, "PRAGMA quick_check(1)", &number, text, sizeof text) &&
         strcmp(text, "ok") == 0)
         return ERR_OK;
@@ -84,9 +84,9 @@ void db_log_keep(struct db *db, enum err e, struct errmsg *em)
     sqlite3_db_config(db->sql, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
     if (e == ERR_CORRUPT)
         err_set(em,
-                "firn.db and its log firn.db-wal do not fit together, as in a "
-                "copy made file by file while a node was writing; use a backup "
-                "made by `firn backup`, or a copy of a stopped node");
+                "firn.db and its log firn.db-wal do not match, as in a copy "
+                "made file by file while a node was writing; use a backup made "
+                "by `firn backup`, or a copy of a stopped node");
 }
 
 enum err db_log_settle(struct db *db, struct errmsg *em)
@@ -140,7 +140,7 @@ static void pages_checked(struct job *j)
     if (in->fault[0] != '\0') {
         atomic_store(&j->store->is_db_damaged, true);
         log_error(LOG_STORE,
-                  "store: firn.db is damaged: %s; lists may lack something: "
+                  "store: firn.db is damaged: %s; lists may be incomplete: "
                   "check the disk and restore firn.db from a backup",
                   in->fault);
     }

@@ -537,7 +537,9 @@ static void lot_found(struct job *j)
     }
     job_end(j);
     if (e != ERR_OK) {
-        log_warn(LOG_STORE, "store: contents of documents: %s", err_text(e));
+        log_warn(LOG_STORE,
+                 "store: cannot clean up the contents of documents: %s",
+                 err_text(e));
         f->has_left = true;
     }
     if (e != ERR_OK || f->len == 0) {

@@ -186,8 +186,8 @@ static void drop_content(const struct files *f, const struct hash *h)
     hash_format_short(h, name);
     if (ftruncate(fd, 0) == 0)
         log_warn(LOG_STORE,
-                 "blob %s: its fetched part is deleted, since the disk is full "
-                 "and the database needs room",
+                 "blob %s: deleting the partial download, because the disk is "
+                 "full and the database needs space",
                  name);
     close(fd);
 }

@@ -545,7 +545,8 @@ static enum err recover(struct store *s, struct errmsg *em)
     }
     s->tally = db->sure;
     if (clean == 0)
-        log_info(LOG_STORE, "store: the last end was not clean, to scan: %llu",
+        log_info(LOG_STORE,
+                 "store: the last shutdown was not clean; blobs to scan: %llu",
                  (unsigned long long)s->scans_waiting);
     return ERR_OK;
 }
@@ -668,7 +669,7 @@ static enum err open_db_with_room(struct store *s, const char *dir,
     e = open_db(s, dir, em);
     if (e == ERR_NO_SPACE)
         err_set(em, "no space left on the device, not even for the database; "
-                    "make 1 MiB of room, then start again");
+                    "free 1 MiB, then start again");
     return e;
 }
 
@@ -780,7 +781,8 @@ static void mark_clean(struct store *s)
     if (e == ERR_OK)
         e = db_commit(&s->db);
     if (e != ERR_OK)
-        log_warn(LOG_STORE, "store: cannot mark as clean: %s", err_text(e));
+        log_warn(LOG_STORE, "store: cannot record a clean shutdown: %s",
+                 err_text(e));
 }
 
 void store_close(struct store *s)

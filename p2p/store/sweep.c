@@ -246,14 +246,13 @@ static void log_found(const struct sweep *sw)
     if (n[ADOPT_WHOLE] + n[ADOPT_PART] + n[ADOPT_DAMAGED] == 0)
         return;
     log_warn(LOG_STORE,
-             "store: blobs that firn.db did not know were found in blobs/ and "
-             "taken in again: %" PRIu64 " whole (%" PRIu64 " bytes), %" PRIu64
-             " in part; left alone as damaged: %" PRIu64,
+             "store: recovered blobs from blobs/ that were missing in firn.db: "
+             "%" PRIu64 " complete (%" PRIu64 " bytes), %" PRIu64
+             " partial; skipped as damaged: %" PRIu64,
              n[ADOPT_WHOLE], sw->found_bytes, n[ADOPT_PART], n[ADOPT_DAMAGED]);
-    log_warn(LOG_STORE,
-             "store: if firn.db was lost or replaced: tags, "
-             "documents and blobs of at most 16 KiB were only in it, "
-             "and come back from a backup or from peers");
+    log_warn(LOG_STORE, "store: tags, documents and blobs of at most 16 KiB "
+                        "are stored only in firn.db; if it was lost or "
+                        "replaced, restore them from a backup or from peers");
 }
 
 static void blob_opened(enum err e, struct blob *b, void *arg)
@@ -292,7 +291,8 @@ static void lot_found(struct job *j)
     struct sweep *sw = to_sweep(j);
 
     if (j->err != ERR_OK)
-        log_warn(LOG_STORE, "store: check of files: %s", err_text(j->err));
+        log_warn(LOG_STORE, "store: cannot check the files in blobs/: %s",
+                 err_text(j->err));
     job_end(j);
     if (sw->fan == FANS && sw->to_open.len == 0)
         return;
@@ -394,8 +394,9 @@ static void answer_adopt(struct job *j)
 
     hash_format_short(&op->hash, name);
     if (j->err != ERR_OK && j->err != ERR_CLOSED)
-        log_warn(LOG_STORE, "blob %s: files without a row: %s", name,
-                 err_text(j->err));
+        log_warn(LOG_STORE,
+                 "blob %s: cannot recover files that firn.db does not list: %s",
+                 name, err_text(j->err));
     note_adoption(j->store, what, op->row.size);
     ranges_clear(&op->scan.valid);
     blob_free(op->blob);

@@ -463,7 +463,7 @@ static void accuse_source(struct base_copy *bc)
     log_info(LOG_BLOBS, "fetch: %s", s->info.error);
     if (ts->peers.did != NULL)
         ts->peers.did(&s->node.id, ERR_MISMATCH, ts->peers.arg);
-    drop_source(bc, "it is wrong");
+    drop_source(bc, "it sent wrong hashes");
 }
 
 /* ---- answers ------------------------------------------------------------*/
@@ -541,7 +541,7 @@ static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
     stream_consume(s, len);
     timer_start(bc->timer, module_of(bc)->cfg.stall_timeout_ms);
     if (len > 0 && buf_add(&bc->answer, bytes, len) != ERR_OK) {
-        leave_source(bc, "its answer is too long");
+        leave_source(bc, "its response is too long");
         return;
     }
     if (!fin)
@@ -571,7 +571,7 @@ static void on_closed(struct stream *s, enum err err, void *arg)
 
 static void on_timer(struct timer *t, void *arg)
 {
-    leave_source(arg, "it does not answer");
+    leave_source(arg, "it does not respond");
 }
 
 static const struct stream_ops tree_ops = {

@@ -321,7 +321,7 @@ static void finish_without_room(struct blob_fetch *bf)
 
     err_set(&em,
             "no space left on the device: %" PRIu64 " of %" PRIu64
-            " bytes are still to come, there is room for %" PRIu64,
+            " bytes remain to be fetched, but the free space is only %" PRIu64,
             bytes_to_come(bf), bf->size,
             store_room(bf->cfg.transfers->cfg.store));
     finish_fetch(bf, ERR_NO_SPACE, &em);

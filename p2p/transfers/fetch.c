@@ -754,7 +754,7 @@ static void explain_source(struct source *s, enum err e)
 {
     if (s->info.error[0] == '\0')
         source_fail(s, e,
-                    e == ERR_NOT_FOUND ? "does not have what is missing"
+                    e == ERR_NOT_FOUND ? "does not have the missing parts"
                                        : err_text(e));
     s->info.state = SOURCE_FAILED;
     if (s->info.err == ERR_OK)

@@ -233,9 +233,9 @@ static void on_timer(struct timer *timer, void *arg)
     if (t != NULL && t->error[0] != '\0')
         fail_pull(p, ERR_TIMEOUT, t->error);
     else if (t != NULL && t->state == TRANSFER_QUEUED)
-        fail_pull(p, ERR_TIMEOUT, "its transfer still waits for its turn");
+        fail_pull(p, ERR_TIMEOUT, "the transfer is still queued");
     else
-        fail_pull(p, ERR_TIMEOUT, "no peer brought it in time");
+        fail_pull(p, ERR_TIMEOUT, "no peer delivered the data in time");
 }
 
 void pulls_on_progress(struct transfers *ts, struct blob *blob)
@@ -385,7 +385,7 @@ void pull_close(struct pull *p)
 
 void pulls_clear(struct transfers *ts)
 {
-    struct errmsg em = {.text = "the node stops"};
+    struct errmsg em = {.text = "the node is shutting down"};
 
     while (!list_is_empty(&ts->pulls)) {
         struct pull *p = LIST_ENTRY(ts->pulls.next, struct pull, node);

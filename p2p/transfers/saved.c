@@ -127,7 +127,9 @@ static void write_row(const struct transfer *t, struct store_transfer *row,
 
 static void warn_not_kept(uint64_t id, enum err e)
 {
-    log_warn(LOG_BLOBS, "transfer %" PRIu64 " is not kept over a restart: %s",
+    log_warn(LOG_BLOBS,
+             "transfer %" PRIu64
+             " cannot be saved and will not survive a restart: %s",
              id, err_text(e));
 }
 

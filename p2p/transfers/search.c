@@ -256,12 +256,12 @@ enum err transfer_explain_failure(struct transfer *t, enum err e,
             continue;
         all->at[all->len - 1]->is_asked_only = true;
         source_fail(all->at[all->len - 1], is_no ? ERR_NOT_FOUND : ERR_TIMEOUT,
-                    is_no ? "says that it does not have it"
-                          : "was asked and did not answer");
+                    is_no ? "reports that it does not have it"
+                          : "did not respond to the query");
     }
     if (all->len > 0)
         sources_describe_errors(all, e, em);
     else
-        err_set(em, "no peer was given, and none is known to fetch it from");
+        err_set(em, "no peer was given, and no known peer has the file");
     return e;
 }

@@ -89,7 +89,7 @@ static void fail_peer(struct smalls_peer *p, enum err e)
 {
     struct list all;
 
-    log_debug(LOG_BLOBS, "small blobs: %zu given up: %s", p->wants,
+    log_debug(LOG_BLOBS, "small blobs: %zu requests failed: %s", p->wants,
               err_text(e));
     list_init(&all);
     list_splice_back(&all, &p->running);

@@ -195,7 +195,8 @@ static void describe_fault(const struct receiver_fault *f, char *out,
                      ? "sent a wrong hash, or a wrong size of %" PRIu64
                        " bytes, at group %" PRIu64 " (offset %" PRIu64 ")"
                      : "sent wrong bytes, claiming %" PRIu64
-                       " in all, in group %" PRIu64 " (offset %" PRIu64 ")",
+                       " bytes in total, in group %" PRIu64 " (offset %" PRIu64
+                       ")",
                  f->size, f->offset / TREE_GROUP, f->offset);
         break;
     case ERR_TOO_LARGE:
@@ -206,7 +207,7 @@ static void describe_fault(const struct receiver_fault *f, char *out,
     default:
         snprintf(out, size,
                  "claims a size of %" PRIu64
-                 " bytes, which contradicts what is held",
+                 " bytes, which contradicts the stored data",
                  f->size);
     }
 }
@@ -215,7 +216,8 @@ static void describe_stop(const struct getter_end *end, char *out, size_t size)
 {
     if (end->err == ERR_RESET)
         snprintf(out, size,
-                 "reset its answer (code %" PRIu64 ") after %" PRIu64 " bytes",
+                 "reset its response (code %" PRIu64 ") after %" PRIu64
+                 " bytes",
                  end->code, end->bytes);
     else if (end->err == ERR_CLOSED)
         snprintf(out, size, "connection lost after %" PRIu64 " bytes: %s",
@@ -233,7 +235,7 @@ static void describe_end(const struct getter_end *end, char *out, size_t size)
         describe_fault(&end->fault, out, size);
         break;
     case ERR_PROTO:
-        snprintf(out, size, "answered with chunks that were not asked for");
+        snprintf(out, size, "sent chunks that were not requested");
         break;
     case ERR_NOT_FOUND:
         snprintf(out, size, "does not have it");
@@ -242,7 +244,7 @@ static void describe_end(const struct getter_end *end, char *out, size_t size)
         snprintf(out, size, "refused the request");
         break;
     case ERR_LIMIT:
-        snprintf(out, size, "is too busy to answer");
+        snprintf(out, size, "is too busy to respond");
         break;
     default:
         describe_stop(end, out, size);
@@ -359,7 +361,7 @@ static void fail_dial(struct fetch *f, size_t source, enum err e,
     if (node_addr_explain_relay(&s->node, e, &relay))
         em = &relay;
     if (e == ERR_AUTH)
-        snprintf(what, sizeof what, "answered as another node: %.150s",
+        snprintf(what, sizeof what, "identified itself as another node: %.150s",
                  dial_error(f, e, em));
     else
         snprintf(what, sizeof what, "cannot connect: %.150s",

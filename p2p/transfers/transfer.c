@@ -201,7 +201,7 @@ static void on_listed(enum err e, const struct hash *missing, void *arg)
         return;
     t->listing = NULL;
     if (e != ERR_OK)
-        fail_for_good(t, e, "note the children");
+        fail_for_good(t, e, "record the children");
     else if (!t->has_children &&
              !ranges_is_empty(children_missing(t->children)))
         fetch_or_wait(t);
@@ -224,7 +224,7 @@ static void list_children(struct transfer *t)
     }
     put = calloc(1, sizeof *put);
     if (put == NULL) {
-        fail_for_good(t, ERR_NOMEM, "note the children");
+        fail_for_good(t, ERR_NOMEM, "record the children");
         return;
     }
     put->transfer = t;
@@ -238,7 +238,7 @@ static void on_children(enum err e, void *arg)
     struct transfer *t = arg;
 
     if (e == ERR_PARSE) {
-        struct errmsg em = {.text = "the blob is no hash sequence: its size "
+        struct errmsg em = {.text = "the blob is not a hash sequence: its size "
                                     "is not a multiple of 32"};
 
         transfer_end(t, TRANSFER_FAILED, e, &em);
@@ -286,7 +286,7 @@ static void on_looked_up(enum err e, struct blob *b, void *arg)
     if (b != NULL)
         pulls_on_progress(t->transfers, b);
     if (e != ERR_OK && e != ERR_NOT_FOUND)
-        fail_for_good(t, e, "look into the store");
+        fail_for_good(t, e, "query the store");
     else if (b != NULL && blob_is_complete(b))
         on_root_held(t);
     else
@@ -302,7 +302,7 @@ void transfer_look_up(struct transfer *t)
                      &t->want);
 
     if (e != ERR_OK)
-        fail_for_good(t, e, "look into the store");
+        fail_for_good(t, e, "query the store");
 }
 
 /* Only what the store says is complete is complete. */
@@ -491,8 +491,8 @@ void transfer_run(struct transfer *t)
 /* A part is missing. */
 static void fetch_or_wait(struct transfer *t)
 {
-    struct errmsg em = {.text = "not all of it is held here, and no peer was "
-                                "given to fetch it from"};
+    struct errmsg em = {.text = "the file is not complete on this node, and no "
+                                "peer was given to fetch it from"};
 
     t->is_fresh = true;
     if (t->sources.len == 0 && t->transfers->peers.holders == NULL) {
@@ -714,8 +714,8 @@ static void log_retry(const struct transfer *t, uint64_t pause)
 
     hash_format_short(&t->hash, h);
     log_info(LOG_BLOBS,
-             "transfer %" PRIu64 " of %s: attempt %u failed, again in %" PRIu64
-             " ms: %s",
+             "transfer %" PRIu64
+             " of %s: attempt %u failed, retrying in %" PRIu64 " ms: %s",
              t->id, h, t->attempts, pause, t->error);
 }
 

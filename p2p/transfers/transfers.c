@@ -315,11 +315,11 @@ void transfers_watch_times(struct transfer *t)
 
 static void check_times(struct transfer *t, uint64_t now, uint64_t wall)
 {
-    struct errmsg em = {.text = "its deadline has passed"};
+    struct errmsg em = {.text = "the deadline has passed"};
 
     if (t->deadline_ms != 0 && wall >= t->deadline_ms) {
         if (t->error[0] != '\0')
-            err_set(&em, "its deadline has passed; before that: %s", t->error);
+            err_set(&em, "the deadline has passed; last error: %s", t->error);
         transfer_end(t, TRANSFER_FAILED, ERR_TIMEOUT, &em);
     } else if (t->retry_ms != 0 && now >= t->retry_ms) {
         t->transfers->retrying_len--;

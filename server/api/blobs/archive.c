@@ -13,15 +13,15 @@
 #include "server/http/server.h"
 #include "store/store.h"
 
-#define PIECE_BYTES (128u << 10) /* of a file, written at once */
-#define BLOCK_BYTES (256u << 10) /* handed out at once, at most */
+#define PIECE_BYTES (128u << 10) /* bytes of a file per write */
+#define BLOCK_BYTES (256u << 10) /* maximum bytes per read callback */
 #define OPEN_AHEAD 32            /* files opened by one job */
 
 /* ---- on the loop: open the next files -------------------------------------*/
 
 struct open_file {
     struct open_files_job *owner;
-    struct blob *blob; /* own reference; NULL: left out, or given away */
+    struct blob *blob; /* own reference; NULL: omitted or taken */
 };
 
 struct open_files_job {
@@ -77,9 +77,10 @@ static void open_files_release(void *arg)
 
 /* ---- http: the archive ----------------------------------------------------*/
 
-/* Links come after the files, so that none is written through a link. In tar, folders
- * come last, since their modes may forbid writing. In zip they come first, because
- * unzip sets the mode and time only of a folder that its own entry has created. */
+/* Links come after the files, so that no file is written through a link. In tar,
+ * folders come last, because their modes may forbid writing. In zip they come first,
+ * because unzip sets the mode and time of a folder only if the folder's own entry
+ * creates it. */
 enum archive_part {
     PART_ZIP_FOLDERS,
     PART_FILES,
@@ -96,20 +97,21 @@ struct archive_reader {
     enum archive_format format;
     time_t time;
     struct zip_writer zip;
-    locale_t text; /* for tar, as the next two; libarchive needs UTF-8 */
+    /* For tar, like the next two fields; libarchive needs UTF-8. */
+    locale_t text;
     struct archive *archive;
     struct archive_entry *entry;
 
-    struct buf out;  /* what was written */
-    size_t out_at;   /* what of it was handed out */
-    bool is_dropped; /* nobody reads the rest */
+    struct buf out;  /* output of the archive writer */
+    size_t out_at;   /* bytes of `out` already sent */
+    bool is_dropped; /* the remaining output is discarded */
 
     enum archive_part part;
-    size_t next;                 /* entry of this part to look at */
+    size_t next;                 /* the next entry to check in this part */
     struct open_files_job *open; /* NULL: none */
-    bool is_waiting;             /* for `open` */
+    bool is_waiting;             /* suspended until `open` finishes */
     struct blob *blob;           /* the file being written; NULL: none */
-    uint64_t at, checked_to;     /* in it */
+    uint64_t at, checked_to;     /* offsets in `blob` */
     uint8_t piece[PIECE_BYTES];
 };
 
@@ -132,8 +134,8 @@ static void archive_reader_free(void *cls)
     blob_unref(r->blob);
     collection_view_unref(r->view);
     archive_entry_free(r->entry);
-    /* libarchive would write the rest of an unfinished file as zeros. It stops when the
-     * first of them is refused; archive_write_fail() would leak memory. */
+    /* libarchive would pad an unfinished file with zeros. Refusing its first write
+     * stops that, whereas archive_write_fail() would leak memory. */
     r->is_dropped = true;
     archive_write_free(r->archive);
     if (r->text != (locale_t)0)
@@ -143,8 +145,8 @@ static void archive_reader_free(void *cls)
     free(r);
 }
 
-/* Compression would cost more time than the network in most cases, and large files
- * mostly are compressed. */
+/* The archive is not compressed: compression is usually slower than the network, and
+ * most large files are compressed already. */
 static bool open_archive(struct archive_reader *r)
 {
     struct archive *a;
@@ -165,7 +167,7 @@ static bool open_archive(struct archive_reader *r)
 
 /* ---- http: entries --------------------------------------------------------*/
 
-/* Some programs on Windows take "\" for "/", and "c:" for a disk. */
+/* Some Windows programs treat "\" as a separator and "c:" as a drive. */
 static bool is_safe_in_zip(const struct slice *path)
 {
     uint8_t text[MANIFEST_PATH_MAX];
@@ -218,7 +220,7 @@ static bool write_header(struct archive_reader *r,
     before = uselocale(r->text);
     result = archive_write_header(r->archive, r->entry);
     uselocale(before);
-    /* ARCHIVE_WARN: the name is no text, and was written as it is. */
+    /* ARCHIVE_WARN means that the name is not valid UTF-8 and was written unchanged. */
     return result == ARCHIVE_OK || result == ARCHIVE_WARN;
 }
 
@@ -243,7 +245,7 @@ static bool finish_archive(struct archive_reader *r)
     return archive_write_close(r->archive) == ARCHIVE_OK;
 }
 
-/* A step writes something, or passes over an entry. */
+/* Each step writes output or skips an entry. */
 enum archive_step { STEP_ON, STEP_WAIT, STEP_OVER, STEP_FAILED };
 
 static void next_part(struct archive_reader *r)
@@ -274,7 +276,8 @@ static enum archive_step write_other(struct archive_reader *r)
 
 /* ---- http: files ----------------------------------------------------------*/
 
-/* On the loop. From the resumption on the reader belongs to its http thread. */
+/* Runs on the loop. Once the connection is resumed, the reader belongs to its HTTP
+ * thread. */
 static void on_opened(void *arg)
 {
     struct http_job *job = arg;
@@ -297,7 +300,7 @@ static enum archive_step open_files(struct archive_reader *r)
     open->job.owner = r;
     open->job.done = on_opened;
     r->open = open;
-    /* The connection is suspended first: the answer may come at once. */
+    /* Suspend the connection first, because the job may finish immediately. */
     if (!api_suspend(r->api, r->conn))
         return STEP_FAILED;
     r->is_waiting = true;

@@ -1,11 +1,11 @@
-/* A collection as one tar or zip file, which is made while the client reads it.
+/* Streams a collection as one tar or zip file, which is generated while the client
+ * reads it.
  *
- *     file by file: open the next blobs (loop) -> header -> bytes, a piece each time
- *     that the socket takes more
+ *     for each file: open the next blobs (loop) -> header -> one piece of content
+ *     whenever the socket accepts more
  *
- * Nothing is done while the client does not read. What has a fault is left out, and
- * so are links that lead out of the folder: wherever the archive is unpacked,
- * nothing is written elsewhere.
+ * No work is done while the client does not read. Invalid entries and links that lead
+ * out of the folder are omitted, so unpacking the archive never writes elsewhere.
  *
  * Thread: the http thread of the response. */
 #pragma once
@@ -20,8 +20,8 @@ struct api;
 
 enum archive_format { ARCHIVE_TAR, ARCHIVE_ZIP };
 
-/* All files are held. Takes its own reference of `v`. Each file gets the time
- * `wall_ms`. NULL: out of memory. */
+/* All files must be complete on this node. Takes its own reference to `v`. `wall_ms` is
+ * the default modification time. Returns NULL if memory runs out. */
 struct MHD_Response *archive_response(struct api *api,
                                       struct MHD_Connection *conn,
                                       struct collection_view *v,

@@ -34,7 +34,7 @@ static void reply_partly(struct call *c, const struct blob *b, enum problem p)
     char held[24];
 
     snprintf(held, sizeof held, "%" PRIu64, blob_held_bytes(b));
-    reply_problem(c, p, "%s bytes of this blob are held", held);
+    reply_problem(c, p, "only %s bytes of this blob are on this node", held);
     reply_header(c, "X-Firn-State", "partial");
     reply_header(c, "X-Firn-Held-Bytes", held);
 }
@@ -303,14 +303,14 @@ static bool check_query(struct call *c, uint64_t *wait_ms)
     const char *download = uri_param(&c->uri, "download");
 
     if (fetch != NULL && strcmp(fetch, "peers") != 0) {
-        reply_invalid(c, "?fetch", "peers is expected");
+        reply_invalid(c, "?fetch", "fetch must be peers");
         return false;
     }
     if (!read_seconds(c, "timeout", PULL_WAIT_MIN_S, PULL_WAIT_MAX_S, wait_ms))
         return false;
     if (download != NULL && strlen(download) > 255) {
         reply_invalid(c, "?download",
-                      "a name of at most 255 bytes is expected");
+                      "the name must be at most 255 bytes long");
         return false;
     }
     return true;

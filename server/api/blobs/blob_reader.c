@@ -484,7 +484,7 @@ ssize_t blob_break_off(struct MHD_Connection *conn, const struct hash *h,
     char hash[HASH_SHORT_SIZE];
 
     hash_format_short(h, hash);
-    log_warn(LOG_BLOBS, "get %s: broken off: %s", hash, why);
+    log_warn(LOG_BLOBS, "get %s: response aborted: %s", hash, why);
     if (info != NULL)
         shutdown(info->connect_fd, SHUT_RDWR);
     return MHD_CONTENT_READER_END_WITH_ERROR;
@@ -503,7 +503,7 @@ static ssize_t on_read(void *cls, uint64_t pos, char *out, size_t max)
     ssize_t got;
 
     if (!has_waited_well(r))
-        return break_off(r, "the peers do not bring the rest");
+        return break_off(r, "no peer delivered the remaining bytes");
     while (r->at < r->len && r->offset == piece_len(&r->pieces[r->at])) {
         r->at++;
         r->offset = 0;
@@ -526,7 +526,7 @@ static ssize_t on_read(void *cls, uint64_t pos, char *out, size_t max)
     }
     if (got < 0)
         return break_off(r, r->feed.reading != NULL
-                                ? "its bytes cannot be read or waited for"
+                                ? "the next bytes could not be read or fetched"
                                 : "its bytes on disk are damaged");
     r->offset += (uint64_t)got;
     return got;

@@ -532,9 +532,9 @@ static void list_by_hash(struct call *c)
 static void search_answered(struct call *c)
 {
     if (((struct http_job *)c->job)->err == ERR_INVALID)
-        reply_invalid(c, "?cursor",
-                      "it must be `next` of another page of the "
-                      "same search");
+        reply_invalid(
+            c, "?cursor",
+            "the cursor must be `next` of another page of the same search");
     else if (((struct http_job *)c->job)->err != ERR_OK)
         reply_err(c, ((struct http_job *)c->job)->err, SUBJECT_NODE, NULL);
     else
@@ -555,7 +555,8 @@ static bool copy_param(struct call *c, const char *name, char *out, size_t size)
         return true;
     }
     snprintf(pointer, sizeof pointer, "?%s", name);
-    reply_invalid(c, pointer, "it is longer than %zu bytes", size - 1);
+    reply_invalid(c, pointer, "the value must be at most %zu bytes long",
+                  size - 1);
     return false;
 }
 
@@ -583,8 +584,8 @@ static void list_by_search(struct call *c)
     list->search.is_descending = order == 1;
     if (uri_param(&c->uri, "tag") != NULL)
         reply_invalid(c, "?tag",
-                      "it finds one blob, so it cannot be used with "
-                      "q, sort or order");
+                      "this parameter selects one blob, so it cannot be "
+                      "combined with q, sort or order");
     else
         call_run_any(c, search_answered);
 }
@@ -729,7 +730,7 @@ void handle_blob_ticket(struct call *c)
     if (format != NULL && strcmp(format, "endpoint") == 0)
         t->ticket.kind = TICKET_ENDPOINT;
     else if (format != NULL && strcmp(format, "blob") != 0)
-        reply_invalid(c, "?format", "blob or endpoint is expected");
+        reply_invalid(c, "?format", "the value must be blob or endpoint");
     if (c->response == NULL)
         call_run(c, SUBJECT_BLOB, ticket_answered);
 }
@@ -822,7 +823,7 @@ void handle_resolve(struct call *c)
     if (r == NULL)
         return;
     if (what == NULL || *what == '\0' || strlen(what) > STORE_NAME_MAX) {
-        reply_invalid(c, "?what", "a text of 1 to %d bytes is expected",
+        reply_invalid(c, "?what", "the value must be a string of 1 to %d bytes",
                       STORE_NAME_MAX);
         return;
     }

@@ -15,29 +15,29 @@
 struct blob_open_job;
 struct reading;
 
-/* ---- a blob of a list (blobs.c) --------------------------------------------*/
+/* ---- list items (blobs.c) -------------------------------------------------*/
 
-/* Copied on the loop, written as JSON by an http thread. */
+/* An item is copied on the loop and written as JSON by an HTTP thread. */
 
-/* A copy with tags and names of its own; zeroed memory may be cleared too.
- * ERR_NOMEM: `to` is zeroed. */
+/* Make a deep copy, including tags and names. After ERR_NOMEM, `to` is zeroed.
+ * blob_item_clear() also accepts a zeroed item. */
 ERR_RESULT enum err blob_item_copy(struct store_item *to,
                                    const struct store_item *from);
 void blob_item_clear(struct store_item *item);
 
-/* A Blob of openapi.yaml. */
+/* The item as the schema Blob of openapi.yaml. */
 json_t *json_blob(const struct store_item *item);
 
 json_t *json_tag_name(char *const *tag);
-/* A file name; U+FFFD stands for each byte that is not UTF-8. */
+/* A file name as a JSON string. U+FFFD replaces each byte that is not valid UTF-8. */
 json_t *json_file_name(const struct slice *name);
 
-/* ---- the bytes of a blob as an answer (blob_get.c) -------------------------*/
+/* ---- the bytes of a blob as a response (blob_get.c) -----------------------*/
 
-/* All of them, or the ranges of the Range header. */
+/* A response has the complete blob or the ranges of the Range header. */
 
-/* Answer as GET /blobs/{hash} does, by the same query and headers. `name` is the file
- * name for "?download=", NULL: the newest that the blob has. */
+/* Respond like GET /blobs/{hash}, using the same query parameters and headers. `name`
+ * is the file name for "?download="; NULL selects the blob's newest name. */
 void blob_get(struct call *c, const struct hash *h, const char *name);
 
 /* The two halves of blob_get(), for a route whose job finds the hash on the loop and then
@@ -49,29 +49,31 @@ bool blob_get_prepare(struct call *c, struct blob_open_job *get, bool is_disk);
 /* Reply with the result in c->job. `is_fixed`: the address always means the same bytes. */
 void blob_get_reply(struct call *c, bool is_fixed);
 
-/* True: they were replied, with Content-Type and Content-Range; the other
- * headers are the caller's. False: a problem was replied, because the range does
- * not exist or is not held completely. Of a blob that is being fetched `*reading`
- * is taken over, and bytes that are not held yet follow; else `reading` is NULL. */
+/* Reply with the bytes, Content-Type and Content-Range, and return true; the caller
+ * adds the other headers. If the range does not exist or is not fully stored, reply
+ * with a problem and return false. For a blob that is being fetched, the response takes
+ * over `*reading` and waits for missing bytes. Otherwise `reading` is NULL. */
 bool reply_bytes(struct call *c, struct blob *b, struct reading **reading,
                  const char *etag);
 
-/* Browsers save the reply under this name. */
+/* Make browsers save the response under this name. */
 void reply_attachment(struct call *c, const char *name);
 
-/* ETag and the other headers of bytes that somebody sent; also for a 304. */
+/* Add the ETag and the other headers for user-supplied content. A 304 response needs
+ * them too. */
 void reply_byte_headers(struct call *c, const char *etag, bool is_complete);
 
-/* ---- bytes that are sent to the node (upload.c) ----------------------------*/
+/* ---- uploads (upload.c) ---------------------------------------------------*/
 
-/* Checks of every body that is content: a blob, or a value of a document. */
+/* These functions apply to every body that is content: a blob, or a document's value. */
 
-/* By the headers: is it the bytes themselves, not too many, and is there room?
- * False: replied. */
+/* Check from the headers that the body is raw content, is within the size limits, and
+ * fits on the disk. False: replied. */
 bool upload_is_welcome(struct call *c);
 
-/* A blob on its way in; other jobs may begin with it. It never times out, because nobody
- * knows how long a disk takes to flush. ERR_MISMATCH: the content is `added.hash`. */
+/* An upload in progress; other jobs may embed it as their first member. It has no
+ * timeout, because a flush can take arbitrarily long. After ERR_MISMATCH, `added.hash`
+ * is the hash of the content that arrived. */
 struct upload_job {
     struct http_job job;
     struct store_add *add;
@@ -79,33 +81,37 @@ struct upload_job {
     bool has_expected;
     struct hash expected;
     char tag[STORE_TAG_MAX + 1]; /* "": none */
-    /* Sees the first piece of the content, and may refuse it by a reply. NULL: nothing. */
+    /* Inspects the first piece of the content, and may refuse the upload by replying.
+     * May be NULL. */
     void (*begun)(struct call *c, const char *bytes, size_t len);
-    /* Loop: what to do with `added`, which finishes the job. NULL: nothing. */
+    /* Runs on the loop once `added` is set, and must finish the job. May be NULL. */
     void (*then)(struct upload_job *u);
-    call_fn *answered; /* makes the reply, also after an error */
+    call_fn *answered; /* makes the reply, even after an error */
     /* ---- */
     struct store_added added;
 };
 
-/* From the handler of a BODY_STREAM route: take the body as a blob, and then run `answered`.
- * `size` is that of a struct that begins with a struct upload_job. NULL: replied. */
+/* Store the body as a blob, then run `answered`. Call it from the handler of a
+ * BODY_STREAM route. `size` is the size of a struct that begins with a struct
+ * upload_job. NULL: replied. */
 void *upload_begin(struct call *c, size_t size, call_fn *answered);
 
-/* Keep the file name that the query has, if any. It may reply that there can be no such
- * name. */
+/* Store the file name from the query, if there is one. Replies with an error if the
+ * name is invalid. */
 void upload_take_name(struct call *c, struct store_add *add);
 
-/* A by-product, if the query says so. It may reply that it says something else. */
+/* Mark the blob as a cached file if the query has keep=cache. Replies with an error for
+ * any other value. */
 void upload_take_keep(struct call *c, struct store_add *add);
 
-/* Is this size within the limits? For the bytes that have come. False: replied. */
+/* Check the number of bytes received so far against the limits. False: replied. */
 bool upload_fits(struct call *c, uint64_t size);
 
-/* Answer with an error of store_add_write(), and its cause. */
+/* Reply with an error of store_add_write() and its cause. */
 void upload_reply_failed(struct call *c, enum err e);
 
-/* job_finish() with the result of store_add_finish(), and the cause of an error. Loop. */
+/* [loop] Finish the job with the result of store_add_finish() and the cause of an
+ * error. */
 void upload_finish_job(struct http_job *job, enum err e);
 
 /* [any] Is this the tag of a replica or of a lease? In tags.c. */

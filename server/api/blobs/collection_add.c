@@ -1,13 +1,13 @@
-/* POST /collections: the body becomes the metadata; its hash and those of the files
- * become the hash sequence, whose hash is that of the collection.
+/* POST /collections. The body becomes the metadata blob. The hashes of the metadata and
+ * of the files form the hash sequence, whose hash identifies the collection.
  *
- *   http  read the body, write both blobs up to their end
- *   loop  are all files held? -> finish the metadata, a by-product until the
- *         collection takes it -> finish the sequence -> register its children -> name
- *         the files -> set the tag
+ *   http  read the body; write both blobs without finishing them
+ *   loop  check that all files are complete -> finish the metadata, which is a cached
+ *         file until the collection owns it -> finish the sequence -> register its
+ *         children -> name the files -> set the tag
  *
- * The body is {"entries": [...]}, up to JSON_LARGE_MAX bytes. Its entries are read one by
- * one, because the whole as a JSON document takes ten times the memory of its text. */
+ * The body is {"entries": [...]}, up to JSON_LARGE_MAX bytes. Its entries are parsed one
+ * at a time, because a parsed JSON document takes ten times the memory of its text. */
 #include <assert.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -27,32 +27,34 @@
 #include "server/http/routes.h"
 #include "store/store.h"
 
-/* The longest path and target, all of their letters escaped, fit. */
+/* This is enough for the longest path and target with every character escaped. */
 #define ENTRY_MAX_BYTES (64u << 10)
 #define CHILDREN_MAX (SEQUENCE_MAX_BYTES / HASH_SIZE)
 
 struct collection_body {
-    struct manifest_entry
-        *entries; /* without faults; their bytes are in c->body */
+    struct manifest_entry *entries; /* validated; their bytes are in c->body */
     size_t len;
-    struct hash *children; /* the first is left free for the metadata; then the
-                              hashes of the files, in the order of `entries` */
+    /* The first element is reserved for the metadata; the hashes of the files follow in
+     * the order of `entries`. */
+    struct hash *children;
     size_t children_len;
 };
 
 struct collection_add_job {
     struct http_job job;
     struct hash *children; /* the first is the metadata */
-    struct hash *sorted;   /* the same, the files in order of hash: the database
-                              finds them faster so */
+    /* `children` with the files sorted by hash, which speeds up the database look-up. */
+    struct hash *sorted;
     size_t len;
     struct store_add *metadata, *sequence;
-    struct store_tag tag;       /* name "": none; the hash is a result */
-    struct store_naming *names; /* of name_files(), with their bytes */
+    struct store_tag tag; /* an empty name means no tag; the hash is a result */
+    /* Allocated by name_files(), together with the names' bytes. */
+    struct store_naming *names;
     size_t names_len;
     /* ---- */
-    struct store_presence *held; /* of `sorted`; of the metadata nothing */
-    bool is_missing;             /* one of the files is not held */
+    /* Parallel to `sorted`; unused for the metadata. */
+    struct store_presence *held;
+    bool is_missing; /* a file is not complete on this node */
 };
 
 static int compare_hashes(const void *a, const void *b)
@@ -60,7 +62,7 @@ static int compare_hashes(const void *a, const void *b)
     return hash_compare(a, b);
 }
 
-/* Is this file held? */
+/* Find the look-up result for this file. */
 static struct store_presence *find_held(const struct collection_add_job *add,
                                         const struct hash *h)
 {
@@ -87,7 +89,7 @@ static void children_set(enum err e, const struct hash *missing, void *arg)
     struct collection_add_job *add = arg;
 
     if (e == ERR_OK && missing != NULL && job_is_open(&add->job)) {
-        /* Deleted since files_found(). */
+        /* The file was deleted after files_found(). */
         struct store_presence *held = find_held(add, missing);
 
         if (held != NULL)
@@ -172,19 +174,19 @@ struct body_reader {
     struct call *call;
     struct collection_body *out;
     char *at, *end;
-    char *free; /* where the next path goes: over the text that was read */
+    char *free; /* where the next path is stored, overwriting parsed text */
     size_t entries_cap, children_cap;
 };
 
-/* ---- http: faults of the body ----------------------------------------------*/
+/* ---- http: errors in the body ---------------------------------------------*/
 
 static bool refuse_body(struct body_reader *r, const char *what)
 {
-    reply_invalid(r->call, "", "the body is not as expected: %s", what);
+    reply_invalid(r->call, "", "the body is invalid: %s", what);
     return false;
 }
 
-/* `field` of the present entry; "" for all of it. */
+/* Refuse `field` of the current entry, or the entire entry if `field` is "". */
 static bool refuse_entry(struct body_reader *r, const char *field,
                          const char *what)
 {
@@ -220,7 +222,7 @@ static bool skip_char(struct body_reader *r, char ch)
     return true;
 }
 
-/* The next value of any type; NULL: `error` says why. */
+/* Parse the next JSON value. Returns NULL and sets `error` on failure. */
 static json_t *read_value(struct body_reader *r, json_error_t *error)
 {
     size_t left = (size_t)(r->end - r->at);
@@ -236,7 +238,7 @@ static json_t *read_value(struct body_reader *r, json_error_t *error)
 
 /* ---- http: one entry -------------------------------------------------------*/
 
-/* The texts of an entry's fields, NULL when absent. */
+/* The strings in an entry's fields; NULL when a field is absent. */
 struct entry_fields {
     const char *path, *path_b64, *kind, *hash, *mode, *target, *target_b64;
     const char *mtime;
@@ -267,7 +269,7 @@ static bool read_fields(struct body_reader *r, json_t *entry,
     json_t *v;
 
     if (!json_is_object(entry))
-        return refuse_entry(r, "", "an object is expected");
+        return refuse_entry(r, "", "the entry must be an object");
     json_object_foreach(entry, name, v)
     {
         const char **field = find_field(out, name);
@@ -275,14 +277,14 @@ static bool read_fields(struct body_reader *r, json_t *entry,
         if (field == NULL)
             return refuse_entry(r, name, "there is no such field");
         if (!json_is_string(v))
-            return refuse_entry(r, name, "a text is expected");
+            return refuse_entry(r, name, "the value must be a string");
         *field = json_string_value(v);
     }
     return true;
 }
 
-/* Copy a text over the text of the body that was read already, which is always
- * longer. */
+/* Copy a string into the part of the body that was already parsed, which is always long
+ * enough. */
 static bool keep_text(struct body_reader *r, const char *text,
                       const char *base64, struct slice *out)
 {
@@ -308,9 +310,10 @@ static bool read_path(struct body_reader *r, const struct entry_fields *f,
     const char *fault;
 
     if ((f->path == NULL) == (f->path_b64 == NULL))
-        return refuse_entry(r, "path", "either path or path_b64 is expected");
+        return refuse_entry(r, "path",
+                            "the entry must have either path or path_b64");
     if (!keep_text(r, f->path, f->path_b64, &out->path))
-        return refuse_entry(r, name, "base64 is expected");
+        return refuse_entry(r, name, "the value must be base64");
     fault = manifest_path_fault(&out->path);
     return fault == NULL || refuse_entry(r, name, fault);
 }
@@ -325,14 +328,13 @@ static bool read_target(struct body_reader *r, const struct entry_fields *f,
                refuse_entry(r, name, "only a link has a target");
     if ((f->target == NULL) == (f->target_b64 == NULL))
         return refuse_entry(r, "target",
-                            "either target or target_b64 is expected");
+                            "a link must have either target or target_b64");
     if (!keep_text(r, f->target, f->target_b64, &out->target))
-        return refuse_entry(r, name, "base64 is expected");
+        return refuse_entry(r, name, "the value must be base64");
     if (out->target.len == 0 || out->target.len > MANIFEST_PATH_MAX ||
         memchr(out->target.ptr, '\0', out->target.len) != NULL)
         return refuse_entry(r, name,
-                            "1 to 4095 bytes, none of them zero, are "
-                            "expected");
+                            "the target must have 1 to 4095 bytes and no NUL");
     return true;
 }
 
@@ -346,7 +348,7 @@ static bool read_kind(struct body_reader *r, const struct entry_fields *f,
     else if (strcmp(f->kind, "link") == 0)
         out->kind = MANIFEST_LINK;
     else
-        return refuse_entry(r, "kind", "file, folder or link is expected");
+        return refuse_entry(r, "kind", "the type must be file, folder or link");
     return true;
 }
 
@@ -365,7 +367,8 @@ static bool read_mode(struct body_reader *r, const struct entry_fields *f,
         return true;
     if (len < 3 || len > 4 || strspn(text, "01234567") != len ||
         (len == 4 && *text != '0'))
-        return refuse_entry(r, "mode", "octal digits as \"0644\" are expected");
+        return refuse_entry(r, "mode",
+                            "the mode must be octal digits, such as \"0644\"");
     out->mode = (unsigned)strtoul(text, NULL, 8);
     return true;
 }
@@ -384,7 +387,7 @@ static bool read_mtime(struct body_reader *r, const struct entry_fields *f,
 
 /* ---- http: all entries -----------------------------------------------------*/
 
-/* Room for one more element of `size` bytes. */
+/* Reserve space for one more element of `size` bytes. */
 static bool grow(struct body_reader *r, void *array, size_t len, size_t *cap,
                  size_t size)
 {
@@ -408,7 +411,7 @@ static bool add_child(struct body_reader *r, const char *hash)
 
     if (hash == NULL ||
         hash_parse(hash, &out->children[out->children_len]) != ERR_OK)
-        return refuse_entry(r, "hash", "a hash is expected");
+        return refuse_entry(r, "hash", "the value must be a hash");
     out->children_len++;
     return true;
 }
@@ -458,7 +461,7 @@ static bool read_entries(struct body_reader *r)
     bool ok = true;
 
     if (!skip_char(r, '['))
-        return refuse_body(r, "`entries` is no list");
+        return refuse_body(r, "`entries` must be an array");
     if (skip_char(r, ']'))
         return true;
     do {
@@ -466,7 +469,7 @@ static bool read_entries(struct body_reader *r)
     } while (ok && skip_char(r, ','));
     if (!ok)
         return false;
-    return skip_char(r, ']') || refuse_body(r, "the list has no end");
+    return skip_char(r, ']') || refuse_body(r, "the array is not closed");
 }
 
 /* {"entries": [...]} */
@@ -477,26 +480,26 @@ static bool read_object(struct body_reader *r)
     bool is_known;
 
     if (!skip_char(r, '{'))
-        return refuse_body(r, "it is no object");
+        return refuse_body(r, "it must be an object");
     if (next_char(r) != '"')
         return refuse_body(r, "`entries` is missing");
     name = read_value(r, &error);
     is_known = name != NULL && strcmp(json_string_value(name), "entries") == 0;
     json_decref(name);
     if (!is_known)
-        return refuse_body(r, "its only field is `entries`");
+        return refuse_body(r, "`entries` must be its only field");
     if (!skip_char(r, ':'))
         return refuse_body(r, "`entries` has no value");
     if (!read_entries(r))
         return false;
     if (!skip_char(r, '}'))
-        return refuse_body(r, "its only field is `entries`");
+        return refuse_body(r, "`entries` must be its only field");
     return next_char(r) == '\0' && r->at == r->end
                ? true
-               : refuse_body(r, "something follows the object");
+               : refuse_body(r, "there is data after the object");
 }
 
-/* Each path is fine by itself; are they all together? */
+/* Each path is valid by itself; check that the paths do not conflict. */
 static bool check_entries(struct body_reader *r)
 {
     struct collection_body *out = r->out;
@@ -513,7 +516,7 @@ static bool check_entries(struct body_reader *r)
     return true;
 }
 
-/* False: the fault was replied, with a pointer to it. */
+/* Returns false after replying with an error that points to the invalid field. */
 static bool parse_body(struct call *c, struct collection_body *out)
 {
     struct body_reader r = {
@@ -530,7 +533,7 @@ static bool parse_body(struct call *c, struct collection_body *out)
            read_object(&r) && check_entries(&r);
 }
 
-/* ---- http: the answer -----------------------------------------------------*/
+/* ---- http: the response ---------------------------------------------------*/
 
 /* The position in `entries` of the file that is child `child` (from 1). */
 static size_t find_entry(const struct collection_body *b, size_t child)
@@ -543,7 +546,7 @@ static size_t find_entry(const struct collection_body *b, size_t child)
     return i;
 }
 
-/* Name the first that is missing. */
+/* Reply with the first file that is missing. */
 static void reply_missing(struct call *c)
 {
     const struct collection_add_job *add = c->job;
@@ -560,7 +563,7 @@ static void reply_missing(struct call *c)
                        (const char *)path->ptr);
 }
 
-/* As the query has it. */
+/* The collection's name from the query. */
 static json_t *json_own_name(const struct call *c)
 {
     const char *name = uri_param(&c->uri, "name");
@@ -669,15 +672,15 @@ static enum err take_children(struct collection_add_job *add,
     return ERR_OK;
 }
 
-/* Is it a file that lies in no folder? */
+/* Is this a file at the top level, outside any folder? */
 static bool is_loose(const struct manifest_entry *e)
 {
     return e->kind == MANIFEST_FILE &&
            memchr(e->path.ptr, '/', e->path.len) == NULL;
 }
 
-/* Files that were sent together, and not in a folder, are found by their own names
- * too. A file alone needs none: its collection has the name. */
+/* Top-level files get their own names, so that a search finds each of them. A single
+ * file needs none, because its collection has its name. */
 static enum err name_files(struct collection_add_job *add,
                            const struct collection_body *body)
 {

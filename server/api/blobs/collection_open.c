@@ -14,11 +14,11 @@
 #include "server/http/server.h"
 
 #define CACHE_VIEWS 8
-#define CACHE_BYTES ((size_t)64 << 20) /* the newest may be larger */
+#define CACHE_BYTES ((size_t)64 << 20) /* the newest view may exceed this */
 #define CACHE_IDLE_MS 30000
 #define CACHE_SIZES 10000
 
-/* ---- a collection as it is read --------------------------------------------*/
+/* ---- views ----------------------------------------------------------------*/
 
 static void *copy_bytes(const uint8_t *bytes, size_t len)
 {
@@ -69,19 +69,19 @@ void collection_view_unref(struct collection_view *v)
     free(v);
 }
 
-/* ---- the collections that were read last -----------------------------------*/
+/* ---- the cache ------------------------------------------------------------*/
 
 struct cached_view {
     struct collection_view *view;
     uint64_t used_ms;
 };
 
-/* Ordered by use, the last first. */
+/* The views are ordered by use, most recent first. */
 struct collection_cache {
     pthread_mutex_t lock;
     size_t len;
     struct cached_view at[CACHE_VIEWS];
-    struct map bytes; /* hash to the size of all files plus 1 */
+    struct map bytes; /* hash -> total size of the files, plus 1 */
 };
 
 enum err collection_cache_new(struct collection_cache **out)
@@ -112,7 +112,7 @@ void collection_cache_free(struct collection_cache *cache)
     free(cache);
 }
 
-/* Move to the front what is at `i`. */
+/* Move the view at index `i` to the front. */
 static void use_view(struct collection_cache *cache, size_t i)
 {
     struct cached_view used = {cache->at[i].view, clock_mono_ms()};
@@ -192,7 +192,7 @@ void collection_cache_set_bytes(struct collection_cache *cache,
         map_clear(&cache->bytes);
         map_init(&cache->bytes, HASH_SIZE, CACHE_SIZES);
     }
-    /* Without memory it is found out again. */
+    /* If memory runs out, the size is computed again later. */
     (void)!map_set(&cache->bytes, hash, (void *)(uintptr_t)(bytes + 1));
     pthread_mutex_unlock(&cache->lock);
 }
@@ -213,7 +213,7 @@ void collection_cache_sweep(struct collection_cache *cache)
 struct find_sequence_job {
     struct http_job job;
     struct hash hash;
-    bool is_known; /* its content is not needed */
+    bool is_known; /* its view is cached */
     /* ---- */
     struct blob *blob;      /* own reference */
     struct store_item item; /* a copy */
@@ -221,7 +221,7 @@ struct find_sequence_job {
 
 struct find_metadata_job {
     struct http_job job;
-    struct blob *sequence; /* own reference, as the next */
+    struct blob *sequence; /* own reference, like `blob` */
     struct hash hash;
     /* ---- */
     struct blob *blob;
@@ -371,7 +371,7 @@ static void add_sizes(struct call *c)
     open->opened(c);
 }
 
-/* The sizes of the files are known to the store alone. */
+/* Only the store knows the sizes of the files. */
 static void find_sizes(struct call *c)
 {
     struct open_collection *open = c->state;
@@ -391,19 +391,20 @@ static void reply_none(struct call *c, const char *why)
                   why);
 }
 
-/* May all of this blob be read now? Else it was replied why not. */
+/* Is the blob complete, verified and at most `max` bytes long? False: replied. */
 static bool is_readable(struct call *c, struct blob *b, uint64_t max)
 {
     uint64_t size = blob_size(b, NULL), groups = tree_groups(size);
     enum err e = ERR_OK;
 
     if (size > max) {
-        reply_none(c, "it is too large for a collection");
+        reply_none(c, "this blob is too large to be a collection");
         return false;
     }
     if (!blob_is_complete(b)) {
-        reply_problem(c, PROBLEM_BLOB_PARTIAL,
-                      "the list of its files is not complete");
+        reply_problem(
+            c, PROBLEM_BLOB_PARTIAL,
+            "the collection's list of files is incomplete on this node");
         return false;
     }
     if (size > 0 && !blob_is_checked(b, 0, groups))
@@ -427,8 +428,9 @@ static void metadata_found(struct call *c)
         collection_cache_put(api_collections(c->api), open->view);
         find_sizes(c);
     } else if (e == ERR_NOT_FOUND || e == ERR_PARSE) {
-        reply_none(c, e == ERR_PARSE ? "this blob is no collection"
-                                     : "the names of its files are not here");
+        reply_none(c, e == ERR_PARSE
+                          ? "this blob is not a collection"
+                          : "the collection's file names are not on this node");
     } else {
         reply_err(c, e, SUBJECT_BLOB, NULL);
     }
@@ -453,7 +455,7 @@ static void sequence_found(struct call *c)
     uint64_t size;
 
     if (find->job.err == ERR_NOT_FOUND) {
-        reply_none(c, "this blob is not here");
+        reply_none(c, "this blob is not on this node");
         return;
     }
     if (find->job.err != ERR_OK) {
@@ -467,7 +469,7 @@ static void sequence_found(struct call *c)
     } else if (is_readable(c, find->blob, SEQUENCE_MAX_BYTES)) {
         size = blob_size(find->blob, NULL);
         if (size == 0 || size % HASH_SIZE != 0)
-            reply_none(c, "this blob is no collection");
+            reply_none(c, "this blob is not a collection");
         else
             find_metadata(c, find->blob);
     }

@@ -1,13 +1,12 @@
-/* A collection that is held here: its hash sequence and its names, read and
- * checked.
+/* Opens a local collection: reads and verifies its hash sequence and its metadata.
  *
  *     handler            collection_open(c, opened)
  *     loop, http thread  find the sequence -> find its metadata -> parse
  *     opened(c)          c->state is a struct open_collection
  *
- * If there is none, a problem was replied and `opened` does not run.
+ * If the collection cannot be opened, the call gets an error and `opened` does not run.
  *
- * Thread: the http thread of the call; views and their cache: any. */
+ * Thread: the http thread of the call. Any thread may use views and their cache. */
 #pragma once
 
 #include <stdatomic.h>
@@ -22,22 +21,23 @@
 #include "store/blob.h"
 #include "store/store.h"
 
-/* ---- its files by name, and the hash of each -------------------------------*/
+/* ---- views: the names and hashes of the files -----------------------------*/
 
-/* Counted and constant. It holds no blob, so the collection may be deleted
- * meanwhile. */
+/* A view is immutable and reference-counted. It holds no blob, so the collection may be
+ * deleted while the view exists. */
 struct collection_view {
     atomic_int refs;
     struct hash hash; /* of the sequence */
     struct hash
         *children; /* of the files: entry i is a file if i < list.files */
     struct collection list;
-    uint8_t *metadata; /* where the names are */
-    size_t size;       /* memory that it takes */
+    uint8_t *metadata; /* contains the names */
+    size_t size;       /* bytes of memory */
 };
 
-/* Both blobs are complete and checked; `sequence` has whole hashes, at least one.
- *   ERR_PARSE  this is no collection
+/* Both blobs must be complete and verified. `sequence` must consist of one or more
+ * complete hashes.
+ *   ERR_PARSE  the blobs are not a collection
  *   ERR_NOMEM */
 ERR_RESULT enum err collection_view_new(const struct blob *sequence,
                                         const struct blob *metadata,
@@ -45,8 +45,8 @@ ERR_RESULT enum err collection_view_new(const struct blob *sequence,
 struct collection_view *collection_view_ref(struct collection_view *v);
 void collection_view_unref(struct collection_view *v); /* may be NULL */
 
-/* The collections that were read last. Reading one of 100,000 files takes 50 ms,
- * and who reads one page of it mostly reads the next. */
+/* A cache of recently read collections. Parsing 100,000 files takes 50 ms, and a client
+ * that reads one page usually reads the next. */
 struct collection_cache;
 
 /* ERR_NOMEM */
@@ -59,13 +59,13 @@ struct collection_view *collection_cache_get(struct collection_cache *cache,
 /* Takes a reference of its own. */
 void collection_cache_put(struct collection_cache *cache,
                           struct collection_view *v);
-/* The size of all files of a collection together. It never changes, but only the rows
- * of all files tell it. False: not known. */
+/* Get the total size of a collection's files. It is cached because it never changes,
+ * and computing it reads every file's row. Returns false if it is not cached. */
 bool collection_cache_bytes(struct collection_cache *cache,
                             const struct hash *hash, uint64_t *out);
 void collection_cache_set_bytes(struct collection_cache *cache,
                                 const struct hash *hash, uint64_t bytes);
-/* Forget what nobody has read for a while. */
+/* Drop the collections that have not been read recently. */
 void collection_cache_sweep(struct collection_cache *cache);
 
 /* ---- opening ---------------------------------------------------------------*/
@@ -73,18 +73,18 @@ void collection_cache_sweep(struct collection_cache *cache);
 struct open_collection {
     struct collection_view *view; /* own reference */
     struct store_item item;       /* the sequence as a blob: its names, tags */
-    bool is_sized;                /* all files were held at least once */
-    uint64_t bytes;               /* of all files together, if is_sized */
+    bool is_sized;                /* all files were complete at some time */
+    uint64_t bytes;               /* total size, if is_sized */
     call_fn *opened;
 };
 
-/* The path's first part names the collection. */
+/* Open the collection whose hash is the first argument of the path. */
 void collection_open(struct call *c, call_fn *opened);
 
-/* Forget c->state, so that the call may use it for something else. */
+/* Free c->state, so that the call can reuse the field. */
 void collection_close(struct call *c);
 
-/* A job that looks up which files are held. */
+/* A job that looks up which files are complete on this node. */
 struct collection_held_job {
     struct http_job job;
     struct hash *hashes;
@@ -98,6 +98,6 @@ struct collection_held_job {
 struct collection_held_job *
 collection_held_job(struct call *c, const struct hash *hashes, size_t len);
 
-/* The size of all; false: some are not held. */
+/* Sum the sizes of the files. Returns false if a file is not complete. */
 bool collection_held_bytes(const struct collection_held_job *held,
                            uint64_t *out);

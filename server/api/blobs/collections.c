@@ -1,14 +1,13 @@
 /* GET of collections.
  *
- * The list: the rows of a page, then the size of each collection.
+ * The list reads one page of rows, and then the size of each collection:
  *
- *   store_list()  the sequences, by hash
- *   next_size()   for each whose size is not known yet: read the sequence, look up its
- *                 files
+ *   store_list()  lists the sequences by hash
+ *   next_size()   reads each sequence whose size is not cached, and looks up its files
  *   reply_list()
  *
- * One: collection_open.c reads it; then follows a page of its files, one file
- * (blob_get.c), or all of them (archive.c). */
+ * For a single collection, collection_open.c opens it. The response is then a page of its
+ * files, one file (blob_get.c), or an archive of all files (archive.c). */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,8 +26,8 @@
 #include "server/http/server.h"
 #include "store/store.h"
 
-/* A collection of 100,000 files takes some 200 ms once. Sizes that are not known after
- * this time are left for the next request. */
+/* Computing the size of 100,000 files takes about 200 ms. Sizes that are still unknown
+ * after this limit are left for the next request. */
 #define SIZES_NS (300 * CLOCK_NS_PER_MS)
 
 struct collection_row {
@@ -42,7 +41,7 @@ struct collection_list {
     struct collection_row *rows;
     size_t len;
     bool more;
-    size_t at; /* the row whose size is being found */
+    size_t at; /* the row whose size is being computed */
 };
 
 struct collection_list_job {
@@ -136,7 +135,7 @@ static void sequence_release(void *arg)
 
 /* ---- the list: http --------------------------------------------------------*/
 
-/* The first hash is that of the names. */
+/* The first hash of a sequence is that of the metadata. */
 static uint64_t count_files(const struct store_item *item)
 {
     return item->size >= HASH_SIZE ? item->size / HASH_SIZE - 1 : 0;
@@ -180,7 +179,7 @@ static void files_counted(struct call *c)
     next_size(c);
 }
 
-/* A sequence that cannot be read has no size; the others have. */
+/* A sequence that cannot be read is listed without a size. */
 static void sequence_read(struct call *c)
 {
     const struct sequence_job *job = c->job;
@@ -250,8 +249,8 @@ void handle_collection_list(struct call *c)
 
 /* ---- one collection --------------------------------------------------------*/
 
-/* Bytes as `name`, or as base64 in `name_b64` when a JSON text cannot say them
- * or programs in C would cut it. */
+/* Store the bytes in the member `name`. If they are not valid UTF-8 or contain a NUL,
+ * store them as base64 in `name_b64`. */
 static json_t *put_bytes(json_t *object, const char *name, const char *name_b64,
                          const struct slice *bytes)
 {
@@ -302,7 +301,7 @@ static json_t *json_entry(const struct manifest_entry *e)
     return object;
 }
 
-/* Entries [begin, end); of those that are files, `held` knows. */
+/* The entries [begin, end) as JSON. `held` has the local state of the files among them. */
 static json_t *json_entries(const struct collection_view *v, size_t begin,
                             size_t end, const struct store_presence *held)
 {
@@ -322,7 +321,7 @@ struct entry_page {
     size_t begin, end;
 };
 
-/* The cursor is the number of an entry: the list never changes. */
+/* The cursor is an entry's index, which is stable because a collection never changes. */
 static bool read_page(struct call *c, size_t len, struct entry_page *out)
 {
     const char *cursor = uri_param(&c->uri, "cursor");
@@ -336,7 +335,8 @@ static bool read_page(struct call *c, size_t len, struct entry_page *out)
         if (strlen(cursor) > 9 || *cursor == '\0' ||
             strspn(cursor, "0123456789") != strlen(cursor) ||
             out->begin > len) {
-            reply_invalid(c, "?cursor", "it must be `next` of another page");
+            reply_invalid(c, "?cursor",
+                          "the cursor must be `next` of another page");
             return false;
         }
     }
@@ -392,7 +392,7 @@ static bool read_format(struct call *c, enum archive_format *out)
     if (strcmp(format, "zip") == 0)
         *out = ARCHIVE_ZIP;
     else if (strcmp(format, "tar") != 0)
-        reply_invalid(c, "?format", "tar or zip is expected");
+        reply_invalid(c, "?format", "the format must be tar or zip");
     return c->response == NULL;
 }
 
@@ -433,7 +433,7 @@ static void reply_archive(struct call *c)
         return;
     if (!open->is_sized) {
         reply_problem(c, PROBLEM_BLOB_PARTIAL,
-                      "some files of this collection are not here");
+                      "some files of this collection are not on this node");
         return;
     }
     hash_format_short(&open->view->hash, hash);
@@ -460,7 +460,7 @@ void handle_collection_get(struct call *c)
 
 /* ---- one file of it --------------------------------------------------------*/
 
-/* Of several with this path the first counts, as everywhere. */
+/* If several files have this path, the first one wins, as it does everywhere else. */
 static const struct hash *find_file(const struct collection_view *v,
                                     const struct slice *path)
 {
@@ -485,7 +485,7 @@ static void get_file(struct call *c)
 
     if (uri_bytes(c->args[1], bytes, &path.len) != ERR_OK) {
         reply_problem(c, PROBLEM_BAD_REQUEST,
-                      "a percent sign without two hex digits");
+                      "a percent sign must be followed by two hex digits");
         return;
     }
     found = find_file(open->view, &path);
@@ -495,7 +495,7 @@ static void get_file(struct call *c)
     }
     hash = *found;
     collection_close(c);
-    c->args[0] = c->args[1]; /* what errors are about */
+    c->args[0] = c->args[1]; /* errors name the file */
     bytes[path.len] = '\0';
     slash = memrchr(bytes, '/', path.len);
     blob_get(c, &hash, (const char *)(slash != NULL ? slash + 1 : bytes));

@@ -255,7 +255,8 @@ static bool read_hashes(struct call *c, struct holders_job *h)
             return true;
         at++;
     }
-    reply_invalid(c, "?hashes", "1 to %d hashes with commas are expected",
+    reply_invalid(c, "?hashes",
+                  "the value must be 1 to %d hashes, separated by commas",
                   HASHES_MAX);
     return false;
 }

@@ -1,5 +1,4 @@
-/* Storage: what the blobs are here for, how much room is left, and deleting those that
- * nobody needs. */
+/* The storage routes: usage by category, free space, and pruning of unneeded blobs. */
 #include <stdlib.h>
 
 #include "server/api/blobs/blobs.h"
@@ -8,7 +7,7 @@
 #include "server/http/routes.h"
 #include "store/store.h"
 
-/* In each job the parameters stand above the line, the results below it. */
+/* In each job, the parameters are above the dashed line and the results below it. */
 struct storage_job {
     struct http_job job;
     /* ---- */
@@ -136,7 +135,7 @@ static void read_choice(struct json_in *in, const char *name, bool *out)
     const json_t *v = json_in_any(in, name);
 
     if (v != NULL && !json_is_boolean(v))
-        json_in_refuse(in, name, "true or false is expected");
+        json_in_refuse(in, name, "the value must be true or false");
     *out = json_is_true(v);
 }
 

@@ -230,10 +230,10 @@ static void read_tag(struct json_in *in, struct store_tag *out)
     const char *format = json_in_text(in, "format");
 
     if (hash == NULL || hash_parse(hash, &out->hash) != ERR_OK)
-        json_in_refuse(in, "hash", "a hash is expected");
+        json_in_refuse(in, "hash", "the value must be a hash");
     if (format != NULL && strcmp(format, "raw") != 0 &&
         strcmp(format, "hash_seq") != 0)
-        json_in_refuse(in, "format", "raw or hash_seq is expected");
+        json_in_refuse(in, "format", "the format must be raw or hash_seq");
     out->is_sequence = format != NULL && strcmp(format, "hash_seq") == 0;
 }
 

@@ -98,15 +98,15 @@ static bool check_type(struct call *c)
 
     if (type != NULL && strncasecmp(type, "multipart/form-data", 19) == 0) {
         reply_problem(c, PROBLEM_UNSUPPORTED_MEDIA_TYPE,
-                      "a form is not the blob itself; use curl -T FILE, not "
-                      "-F");
+                      "the body must be the file itself, not a form; use curl "
+                      "-T FILE, not -F");
         return false;
     }
     if (coding != NULL && strcasecmp(coding, "identity") != 0) {
-        reply_problem(c, PROBLEM_UNSUPPORTED_MEDIA_TYPE,
-                      "Content-Encoding %.40s is not taken; send the bytes "
-                      "as they are",
-                      coding);
+        reply_problem(
+            c, PROBLEM_UNSUPPORTED_MEDIA_TYPE,
+            "Content-Encoding %.40s is not supported; send the bytes unencoded",
+            coding);
         return false;
     }
     return true;
@@ -117,12 +117,15 @@ bool upload_fits(struct call *c, uint64_t size)
     const struct config *cfg = c->config;
 
     if (cfg->http_max_upload_bytes != 0 && size > cfg->http_max_upload_bytes) {
-        reply_problem(c, PROBLEM_TOO_LARGE, "http.max_upload_bytes is %" PRIu64,
-                      cfg->http_max_upload_bytes);
+        reply_problem(
+            c, PROBLEM_TOO_LARGE,
+            "the upload exceeds http.max_upload_bytes, which is %" PRIu64,
+            cfg->http_max_upload_bytes);
         return false;
     }
     if (cfg->blobs_max_size != 0 && size > cfg->blobs_max_size) {
-        reply_problem(c, PROBLEM_TOO_LARGE, "blobs.max_size is %" PRIu64,
+        reply_problem(c, PROBLEM_TOO_LARGE,
+                      "the upload exceeds blobs.max_size, which is %" PRIu64,
                       cfg->blobs_max_size);
         return false;
     }
@@ -137,7 +140,8 @@ static bool has_space(struct call *c)
     if (c->body_len <= left)
         return true;
     reply_problem(c, PROBLEM_NO_SPACE,
-                  "%" PRIu64 " bytes are to come, there is room for %" PRIu64,
+                  "the upload needs %" PRIu64
+                  " bytes, but the free space is only %" PRIu64,
                   c->body_len, left);
     return false;
 }
@@ -245,11 +249,12 @@ void upload_take_name(struct call *c, struct store_add *add)
         if (base64_parse(base64, strlen(base64), bytes, &len) == ERR_OK &&
             store_add_name(add, bytes, len) == ERR_OK)
             return;
-        reply_invalid(c, "?name_b64",
-                      "a file name in base64 is expected: " FILE_NAME);
+        reply_invalid(
+            c, "?name_b64",
+            "the value must be the base64 encoding of a file name: " FILE_NAME);
     } else if (name != NULL &&
                store_add_name(add, name, strlen(name)) != ERR_OK) {
-        reply_invalid(c, "?name", "a file name is expected: " FILE_NAME);
+        reply_invalid(c, "?name", "the value must be a file name: " FILE_NAME);
     }
 }
 
@@ -262,7 +267,7 @@ void upload_take_keep(struct call *c, struct store_add *add)
     if (strcmp(keep, "cache") == 0)
         store_add_keep(add, STORE_KEEP_CACHE);
     else
-        reply_invalid(c, "?keep", "cache is expected");
+        reply_invalid(c, "?keep", "keep must be cache");
 }
 
 void *upload_begin(struct call *c, size_t size, call_fn *answered)

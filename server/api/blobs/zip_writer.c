@@ -114,14 +114,14 @@ static uint64_t stored_size(const struct zip_writer *z)
     return z->size + (is_deflated(z) ? blocks * BLOCK_HEADER : 0);
 }
 
-/* Readers of streams expect 64-bit sizes in the descriptor in exactly this case. */
+/* Streaming readers expect 64-bit sizes in the descriptor exactly when this is true. */
 static bool is_large(const struct zip_writer *z)
 {
     return stored_size(z) > UINT32_MAX;
 }
 
-/* The fields from the version to the lengths, which both headers of an entry have.
- * `extra_64` is the size of the header's zip64 field, or 0. */
+/* Write the fields from the version to the lengths, which are the same in both headers
+ * of an entry. `extra_64` is the size of the header's zip64 field, or 0. */
 static void put_common(struct zip_writer *z, struct buf *to, size_t extra_64)
 {
     const struct slice *path = &z->entry->path;
@@ -196,7 +196,7 @@ enum err zip_write(struct zip_writer *z, const uint8_t *bytes, size_t len)
             uint64_t left = z->size - z->done;
             uint64_t block = left < BLOCK_MAX ? left : BLOCK_MAX;
 
-            put_number(z, z->out, 1, block == left); /* is it the final one? */
+            put_number(z, z->out, 1, block == left); /* final-block flag */
             put_number(z, z->out, 2, block);
             put_number(z, z->out, 2, block ^ 0xffff);
         }

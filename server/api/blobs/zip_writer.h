@@ -21,13 +21,14 @@
 #include "base/manifest.h"
 
 struct zip_writer {
-    struct buf *out;      /* private, as all members */
+    struct buf *out;      /* private, like all members */
     struct buf directory; /* the central directory so far */
     uint64_t offset;      /* bytes written */
     uint64_t entries;
     enum err err; /* the first failure */
 
-    const struct manifest_entry *entry; /* being written, as all that follow */
+    /* The current entry, which the remaining fields describe. */
+    const struct manifest_entry *entry;
     time_t time;
     uint64_t header_at, size, done;
     uint32_t crc;

@@ -1,5 +1,5 @@
-/* How many copies of an image are wanted, and which nodes have them: GET, PUT and DELETE of
- * its placement. */
+/* GET, PUT and DELETE of an image's placement: its policy, and the nodes that hold
+ * replicas. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,16 +14,16 @@
 #define PLACES_MAX 1000
 #define REPLICAS_MAX 1000
 
-/* In each job the parameters stand above the line, the results below it. */
+/* In the job, the parameters are above the dashed line and the results below it. */
 
 struct placement_job {
-    struct image_job image; /* by the path */
+    struct image_job image; /* the image in the path */
     bool is_delete;
     size_t replicas;
     struct buf where; /* as in struct placement_wish */
     char spread[IMAGE_WORD_SIZE];
     /* ---- */
-    bool has_wish;
+    bool has_policy;
     json_t *items;
     struct copies_count count;
     char warning[COPIES_TEXT_SIZE]; /* "": there are enough replicas */
@@ -45,54 +45,55 @@ static bool is_holder(const struct copies_place *p)
     return p->state == COPY_KEPT || p->state == COPY_SURPLUS;
 }
 
-static const char *reason_of_holder(const struct copies_place *p, bool has_wish)
+static const char *reason_of_holder(const struct copies_place *p,
+                                    bool has_policy)
 {
     if (!p->is_there)
         return "it is offline; it had a replica when it was last seen";
-    if (p->is_guarded && has_wish)
-        return "without a cluster, it keeps its own replica whatever the "
-               "policy says";
+    if (p->is_guarded && has_policy)
+        return "without a cluster, it keeps its own replica regardless of the "
+               "policy";
     if (p->is_excluded)
         return "it lacks the labels, but keeps its replica until the chosen "
                "nodes have theirs";
-    if (has_wish)
-        return p->state == COPY_KEPT
-                   ? "it is one of the first choices, and has a copy"
-                   : "enough others are before it; it lets its copy go when "
-                     "they have theirs";
+    if (has_policy)
+        return p->state == COPY_KEPT ? "it is chosen and has a replica"
+                                     : "other nodes are chosen; it releases "
+                                       "its replica when they have theirs";
     return p->is_origin ? "the image was added here"
                         : "without a policy, existing replicas stay";
 }
 
-/* Why a node has this part in it. `has_source`: a node that is online has a replica. */
-static const char *reason_of(const struct copies_place *p, bool has_wish,
+/* Explain the node's placement state. `has_source` is true if an online node has a
+ * replica. */
+static const char *reason_of(const struct copies_place *p, bool has_policy,
                              bool has_source)
 {
     if (is_holder(p))
-        return reason_of_holder(p, has_wish);
+        return reason_of_holder(p, has_policy);
     if (p->is_refused)
         return "replicas for non-members may take only half of its space";
     if (p->is_damaged)
-        return has_source ? "its replica is damaged, and it fetches it again"
+        return has_source ? "its replica is damaged and is being fetched again"
                           : "its replica is damaged, and no node that is "
                             "online has another";
     if (!p->is_there)
         return p->state == COPY_WANTED
-                   ? "it is offline, and is replaced if it does not come back"
+                   ? "it is offline, and will be replaced if it does not return"
                    : "it is offline";
     if (p->state == COPY_WANTED)
         return has_source
-                   ? "it is one of the first choices, and fetches a copy"
+                   ? "it is chosen and is fetching a replica"
                    : "it is chosen, but no node that is online has a replica";
-    if (!has_wish)
+    if (!has_policy)
         return p->is_origin && !has_source
                    ? "it added the image, but has no intact replica"
-                   : "no policy asks for a replica here";
-    return p->is_full ? "it has no room" : "enough others are before it";
+                   : "no policy requires a replica here";
+    return p->is_full ? "it has no free space" : "other nodes are chosen";
 }
 
 static json_t *json_place(const struct node *n, const struct copies_place *p,
-                          bool has_wish, bool has_source)
+                          bool has_policy, bool has_source)
 {
     static const char *const states[] = {[COPY_KEPT] = "kept",
                                          [COPY_WANTED] = "wanted",
@@ -104,25 +105,25 @@ static json_t *json_place(const struct node *n, const struct copies_place *p,
                      json_text(name_of(n, &p->node)), "labels",
                      labels_to_json(p->labels), "state", states[p->state],
                      "connected", (int)p->is_there, "full", (int)p->is_full,
-                     "reason", reason_of(p, has_wish, has_source));
+                     "reason", reason_of(p, has_policy, has_source));
 }
 
 static enum err read_places(struct placement_job *p, const struct image *im)
 {
     struct copies *k = p->image.job.daemon->copies;
     struct copies_place *at = calloc(PLACES_MAX, sizeof *at);
-    struct placement_wish wish;
+    struct placement_wish policy;
     bool has_source = false;
     size_t len;
 
     if (at == NULL)
         return ERR_NOMEM;
-    p->has_wish = copies_get_wish(k, im, &wish);
-    if (p->has_wish) {
-        p->replicas = wish.replicas;
-        snprintf(p->spread, sizeof p->spread, "%s", wish.spread);
-        if (buf_add(&p->where, wish.where, strlen(wish.where)) != ERR_OK)
-            p->has_wish = false;
+    p->has_policy = copies_get_wish(k, im, &policy);
+    if (p->has_policy) {
+        p->replicas = policy.replicas;
+        snprintf(p->spread, sizeof p->spread, "%s", policy.spread);
+        if (buf_add(&p->where, policy.where, strlen(policy.where)) != ERR_OK)
+            p->has_policy = false;
     }
     copies_count(k, im, &p->count);
     if (p->count.is_short)
@@ -133,7 +134,7 @@ static enum err read_places(struct placement_job *p, const struct image *im)
     p->items = json_array();
     for (size_t i = 0; i < len && i < PLACES_MAX; i++)
         p->items = json_push(p->items, json_place(p->image.job.node, &at[i],
-                                                  p->has_wish, has_source));
+                                                  p->has_policy, has_source));
     free(at);
     return p->items != NULL ? ERR_OK : ERR_NOMEM;
 }
@@ -165,9 +166,9 @@ static void put_synced(enum err e, void *arg)
 {
     struct placement_job *p = arg;
     struct image_job *job = &p->image;
-    struct placement_wish wish = {.replicas = p->replicas,
-                                  .where = (const char *)p->where.ptr,
-                                  .spread = p->spread};
+    struct placement_wish policy = {.replicas = p->replicas,
+                                    .where = (const char *)p->where.ptr,
+                                    .spread = p->spread};
     const struct image *im = NULL;
 
     if (e == ERR_OK)
@@ -176,7 +177,7 @@ static void put_synced(enum err e, void *arg)
     if (im == NULL)
         job_finish(&job->job, e != ERR_OK ? e : ERR_NOT_FOUND);
     else
-        copies_wish(job->job.daemon->copies, im, p->is_delete ? NULL : &wish,
+        copies_wish(job->job.daemon->copies, im, p->is_delete ? NULL : &policy,
                     job_done, p);
 }
 
@@ -208,7 +209,7 @@ static struct placement_job *make_job(struct call *c, job_fn *run)
     return p;
 }
 
-static void get_answered(struct call *c)
+static void reply_placement(struct call *c)
 {
     struct placement_job *p = c->job;
     json_t *items = p->items, *replicas = json_null(), *where = json_null();
@@ -221,7 +222,7 @@ static void get_answered(struct call *c)
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
         return;
     }
-    if (p->has_wish) {
+    if (p->has_policy) {
         replicas = p->replicas == PLACEMENT_ALL ? json_string("all")
                                                 : json_u64(p->replicas);
         where = labels_to_json((const char *)p->where.ptr);
@@ -238,18 +239,18 @@ static void get_answered(struct call *c)
     reply_header(c, "Cache-Control", "no-store");
 }
 
-static void show(struct call *c)
+static void show_placement(struct call *c)
 {
     if (make_job(c, get_run) != NULL)
-        call_run_any(c, get_answered);
+        call_run_any(c, reply_placement);
 }
 
 void handle_placement_get(struct call *c)
 {
-    show(c);
+    show_placement(c);
 }
 
-static void put_answered(struct call *c)
+static void reply_policy_changed(struct call *c)
 {
     const struct placement_job *p = c->job;
 
@@ -258,7 +259,7 @@ static void put_answered(struct call *c)
     else if (p->is_delete)
         reply_no_content(c);
     else
-        show(c);
+        show_placement(c);
 }
 
 static void read_replicas(struct json_in *in, size_t *out)
@@ -272,8 +273,7 @@ static void read_replicas(struct json_in *in, size_t *out)
         *out = (size_t)json_integer_value(v);
     else
         json_in_refuse(in, "replicas",
-                       "a number from 1 to %d, or \"all\", is "
-                       "expected",
+                       "replicas must be a number from 1 to %d, or \"all\"",
                        REPLICAS_MAX);
 }
 
@@ -284,7 +284,7 @@ static void read_where(struct json_in *in, struct buf *out)
     enum err e = ERR_OK;
 
     if (where != NULL && !json_is_null(where) && !json_is_object(where))
-        json_in_refuse(in, "where", "an object is expected");
+        json_in_refuse(in, "where", "`where` must be an object");
     json_object_foreach(where, key, value)
     {
         const char *text = json_string_value(value);
@@ -292,14 +292,16 @@ static void read_where(struct json_in *in, struct buf *out)
         if (*key == '\0' || strlen(key) >= IMAGE_WORD_SIZE ||
             strchr(key, '=') != NULL || !uri_is_text(key) || text == NULL ||
             strlen(text) > 255 || !uri_is_text(text))
-            json_in_refuse(in, "where", "labels with texts are expected");
+            json_in_refuse(in, "where",
+                           "each label must have a valid key and a string of "
+                           "at most 255 bytes as its value");
         else if (e == ERR_OK)
             e = buf_printf(out, "%s=%s\n", key, text);
     }
     if (e == ERR_OK)
         e = buf_add_u8(out, '\0');
     if (e != ERR_OK)
-        json_in_refuse(in, "where", "that is too much");
+        json_in_refuse(in, "where", "the labels are too large");
 }
 
 void handle_placement_put(struct call *c)
@@ -314,11 +316,11 @@ void handle_placement_put(struct call *c)
     read_where(&in, &p->where);
     spread = json_in_text(&in, "spread");
     if (spread != NULL && strlen(spread) >= sizeof p->spread)
-        json_in_refuse(&in, "spread", "the name of a label is expected");
+        json_in_refuse(&in, "spread", "spread must be the key of a label");
     else if (spread != NULL)
         snprintf(p->spread, sizeof p->spread, "%s", spread);
     if (json_in_end(&in))
-        call_run_any(c, put_answered);
+        call_run_any(c, reply_policy_changed);
 }
 
 void handle_placement_delete(struct call *c)
@@ -328,5 +330,5 @@ void handle_placement_delete(struct call *c)
     if (p == NULL)
         return;
     p->is_delete = true;
-    call_run_any(c, put_answered);
+    call_run_any(c, reply_policy_changed);
 }

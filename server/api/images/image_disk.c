@@ -21,10 +21,10 @@ struct disk_job {
     struct blob_open_job get;
     struct disk_address address;
     /* ---- */
-    bool is_leased; /* an error is about the blob, not about the address */
+    bool is_leased; /* any error concerns the blob, not the address */
     bool is_listed; /* the catalogue has this content, as `image` */
-    struct image
-        image; /* without its strings; ERR_CONFLICT: the channel's version */
+    /* Without its strings. After ERR_CONFLICT it is the channel's target. */
+    struct image image;
     struct hash
         hashes[1 + IMAGE_OTHERS]; /* of the image, then of other versions */
     struct store_presence presence[1 + IMAGE_OTHERS];
@@ -140,7 +140,8 @@ static void reply_disk(struct call *c)
     if (disk->is_leased)
         blob_get_reply(c, disk->address.has_hash);
     else if (e == ERR_CONFLICT)
-        reply_problem(c, PROBLEM_IMAGE_CHANGES, "%s is %s now", c->args[1],
+        reply_problem(c, PROBLEM_IMAGE_CHANGES,
+                      "%s currently points to version %s", c->args[1],
                       disk->image.version);
     else if (e == ERR_NOT_FOUND && disk->address.has_hash)
         reply_problem(c, PROBLEM_IMAGE_NOT_FOUND,

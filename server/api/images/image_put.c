@@ -1,10 +1,10 @@
-/* Adding images, and changing what is said of them.
+/* The routes that add images and change their metadata.
  *
- *     PUT of a file       upload.c takes it -> the blob is opened -> put_blob()
+ *     PUT of a file       upload.c stores it -> the blob is opened -> put_blob()
  *     PUT of a hash       the blob is opened -> put_blob()
- *     put_blob()          its format is read -> catalogue, and a tag that keeps it here
- *     PUT of a version    a channel stands for it from now on
- *     PATCH               catalogue */
+ *     put_blob()          detects the format, writes the catalogue, keeps a replica
+ *     PUT of a version    points a channel to that version
+ *     PATCH               changes the metadata in the catalogue */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -70,22 +70,22 @@ static void patch_run(void *arg)
                   patch->json, job_done, patch);
 }
 
-/* ---- http: what is said of an image -----------------------------------------------*/
+/* ---- http: metadata -------------------------------------------------------*/
 
 static bool is_word(const char *text)
 {
     return strlen(text) < IMAGE_WORD_SIZE && uri_is_text(text);
 }
 
-/* From a query or a JSON body: members for catalogue_put(). NULL deletes one. */
-static void put_word(json_t *facts, const char *name, const char *text)
+/* Set a member of the patch for catalogue_put(). NULL or "" deletes the member. */
+static void put_word(json_t *metadata, const char *name, const char *text)
 {
-    (void)json_object_set_new(facts, name,
+    (void)json_object_set_new(metadata, name,
                               text != NULL && *text != '\0' ? json_string(text)
                                                             : json_null());
 }
 
-static bool read_query_word(struct call *c, json_t *facts, const char *name,
+static bool read_query_word(struct call *c, json_t *metadata, const char *name,
                             size_t max)
 {
     const char *text = uri_param(&c->uri, name);
@@ -94,16 +94,16 @@ static bool read_query_word(struct call *c, json_t *facts, const char *name,
     if (text == NULL)
         return true;
     if (strlen(text) <= max) {
-        put_word(facts, name, text);
+        put_word(metadata, name, text);
         return true;
     }
     snprintf(pointer, sizeof pointer, "?%s", name);
-    reply_invalid(c, pointer, "at most %zu bytes are expected", max);
+    reply_invalid(c, pointer, "the value must be at most %zu bytes long", max);
     return false;
 }
 
-/* "KEY=VALUE,KEY=VALUE" */
-static bool read_query_labels(struct call *c, json_t *facts)
+/* The parameter has the form "KEY=VALUE,KEY=VALUE". */
+static bool read_query_labels(struct call *c, json_t *metadata)
 {
     const char *at = uri_param(&c->uri, "labels");
     json_t *labels;
@@ -117,8 +117,9 @@ static bool read_query_labels(struct call *c, json_t *facts)
 
         if (key == 0 || key >= sizeof name || at[key] != '=' ||
             len - key > 256 || json_object_size(labels) == LABELS_MAX) {
-            reply_invalid(c, "?labels",
-                          "KEY=VALUE is expected, with commas between them");
+            reply_invalid(
+                c, "?labels",
+                "labels must be KEY=VALUE pairs, separated by commas");
             json_decref(labels);
             return false;
         }
@@ -128,23 +129,23 @@ static bool read_query_labels(struct call *c, json_t *facts)
         at += len;
         at += *at == ',';
     }
-    return json_object_set_new(facts, "labels", labels) == 0;
+    return json_object_set_new(metadata, "labels", labels) == 0;
 }
 
-static json_t *facts_of_query(struct call *c)
+static json_t *metadata_of_query(struct call *c)
 {
-    json_t *facts = json_object();
+    json_t *metadata = json_object();
 
-    if (read_query_word(c, facts, "os", IMAGE_WORD_SIZE - 1) &&
-        read_query_word(c, facts, "arch", IMAGE_WORD_SIZE - 1) &&
-        read_query_word(c, facts, "description", TEXT_MAX) &&
-        read_query_labels(c, facts))
-        return facts;
-    json_decref(facts);
+    if (read_query_word(c, metadata, "os", IMAGE_WORD_SIZE - 1) &&
+        read_query_word(c, metadata, "arch", IMAGE_WORD_SIZE - 1) &&
+        read_query_word(c, metadata, "description", TEXT_MAX) &&
+        read_query_labels(c, metadata))
+        return metadata;
+    json_decref(metadata);
     return NULL;
 }
 
-static void read_member(struct json_in *in, json_t *facts, const char *name,
+static void read_member(struct json_in *in, json_t *metadata, const char *name,
                         size_t max)
 {
     json_t *v = json_in_any(in, name);
@@ -154,13 +155,13 @@ static void read_member(struct json_in *in, json_t *facts, const char *name,
     if (!json_is_null(v) &&
         (!json_is_string(v) || json_string_length(v) > max ||
          strlen(json_string_value(v)) != json_string_length(v)))
-        json_in_refuse(in, name, "a text of at most %zu bytes is expected",
-                       max);
+        json_in_refuse(in, name,
+                       "the value must be a string of at most %zu bytes", max);
     else
-        put_word(facts, name, json_string_value(v));
+        put_word(metadata, name, json_string_value(v));
 }
 
-static void read_labels(struct json_in *in, json_t *facts)
+static void read_labels(struct json_in *in, json_t *metadata)
 {
     json_t *labels = json_in_any(in, "labels"), *value;
     const char *key;
@@ -170,7 +171,7 @@ static void read_labels(struct json_in *in, json_t *facts)
     if (!json_is_null(labels) &&
         (!json_is_object(labels) || json_object_size(labels) > LABELS_MAX)) {
         json_in_refuse(in, "labels",
-                       "an object of at most %d members is expected",
+                       "labels must be an object with at most %d members",
                        LABELS_MAX);
         return;
     }
@@ -181,34 +182,34 @@ static void read_labels(struct json_in *in, json_t *facts)
                                       !uri_is_text(json_string_value(value)) ||
                                       json_string_length(value) > 255)))
             json_in_refuse(in, "labels",
-                           "keys without = and comma, and texts of one line, "
-                           "are expected");
+                           "each label must have a key without = or comma, and "
+                           "a one-line string as its value");
     }
-    (void)json_object_set(facts, "labels", labels);
+    (void)json_object_set(metadata, "labels", labels);
 }
 
-static json_t *facts_of_body(struct json_in *in)
+static json_t *metadata_of_body(struct json_in *in)
 {
-    json_t *facts = json_object();
+    json_t *metadata = json_object();
 
-    read_member(in, facts, "os", IMAGE_WORD_SIZE - 1);
-    read_member(in, facts, "arch", IMAGE_WORD_SIZE - 1);
-    read_member(in, facts, "description", TEXT_MAX);
-    read_labels(in, facts);
-    return facts;
+    read_member(in, metadata, "os", IMAGE_WORD_SIZE - 1);
+    read_member(in, metadata, "arch", IMAGE_WORD_SIZE - 1);
+    read_member(in, metadata, "description", TEXT_MAX);
+    read_labels(in, metadata);
+    return metadata;
 }
 
 void handle_image_patch(struct call *c)
 {
     struct image_job *patch = image_job_new(c, patch_run);
     struct json_in in;
-    json_t *facts;
+    json_t *metadata;
 
     if (patch == NULL || !json_in_open(&in, c))
         return;
-    facts = facts_of_body(&in);
-    patch->json = json_dumps(facts, JSON_COMPACT);
-    json_decref(facts);
+    metadata = metadata_of_body(&in);
+    patch->json = json_dumps(metadata, JSON_COMPACT);
+    json_decref(metadata);
     if (!json_in_end(&in))
         return;
     if (patch->json == NULL)
@@ -217,9 +218,9 @@ void handle_image_patch(struct call *c)
         call_run_any(c, image_changed);
 }
 
-/* ---- http: adding a file that is here ---------------------------------------------*/
+/* ---- http: adding a local file --------------------------------------------*/
 
-/* Bytes of a blob for image_format_read(). */
+/* Read verified bytes of a blob for image_format_read(). */
 static enum err read_bytes(void *arg, uint64_t at, void *out, size_t len)
 {
     struct blob *b = arg;
@@ -240,18 +241,19 @@ static enum err read_bytes(void *arg, uint64_t at, void *out, size_t len)
     return e;
 }
 
-static void refuse_format(struct call *c, enum image_format said,
-                          enum image_format is)
+static void refuse_format(struct call *c, enum image_format declared,
+                          enum image_format detected)
 {
-    reply_problem(
-        c, PROBLEM_IMAGE_REFUSED, "%s was announced, and the file is %s",
-        image_format_text(said),
-        is == IMAGE_RAW ? "of no known format" : image_format_text(is));
+    reply_problem(c, PROBLEM_IMAGE_REFUSED,
+                  "the format was given as %s, but the file is %s",
+                  image_format_text(declared),
+                  detected == IMAGE_RAW ? "of no known format"
+                                        : image_format_text(detected));
 }
 
-/* What the file itself says goes into the facts. False: replied. */
-static bool read_file(struct call *c, struct blob *b, enum image_format said,
-                      json_t *facts)
+/* Add the file's size and format to the metadata. False: replied. */
+static bool read_file(struct call *c, struct blob *b,
+                      enum image_format declared, json_t *metadata)
 {
     char now[CLOCK_RFC3339_SIZE];
     struct image_format_facts f;
@@ -267,35 +269,35 @@ static bool read_file(struct call *c, struct blob *b, enum image_format said,
         reply_err(c, e, SUBJECT_BLOB, &em);
         return false;
     }
-    if (said != IMAGE_FORMAT_COUNT && said != f.format) {
-        refuse_format(c, said, f.format);
+    if (declared != IMAGE_FORMAT_COUNT && declared != f.format) {
+        refuse_format(c, declared, f.format);
         return false;
     }
     clock_rfc3339(clock_wall_ms(), now);
-    json_put(facts, "size", json_u64(size));
-    json_put(facts, "format", json_string(image_format_text(f.format)));
-    json_put(facts, "virtual_size", json_u64(f.virtual_size));
+    json_put(metadata, "size", json_u64(size));
+    json_put(metadata, "format", json_string(image_format_text(f.format)));
+    json_put(metadata, "virtual_size", json_u64(f.virtual_size));
     if (f.archive != NULL)
-        json_put(facts, "archive", json_string(f.archive));
-    json_put(facts, "added", json_string(now));
-    json_put(facts, "node", json_node_id(&c->daemon->node->key.id));
+        json_put(metadata, "archive", json_string(f.archive));
+    json_put(metadata, "added", json_string(now));
+    json_put(metadata, "node", json_node_id(&c->daemon->node->key.id));
     return true;
 }
 
-/* The last step; takes `facts`. */
-static void put_blob(struct call *c, struct blob *b, enum image_format said,
-                     json_t *facts)
+/* Add the blob to the catalogue. Takes the reference to `metadata`. */
+static void put_blob(struct call *c, struct blob *b, enum image_format declared,
+                     json_t *metadata)
 {
     struct hash hash = *blob_hash(b);
     struct image_job *put;
     char *json = NULL;
 
-    if (read_file(c, b, said, facts)) {
-        json = json_dumps(facts, JSON_COMPACT);
+    if (read_file(c, b, declared, metadata)) {
+        json = json_dumps(metadata, JSON_COMPACT);
         if (json == NULL)
             reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
     }
-    json_decref(facts);
+    json_decref(metadata);
     if (json == NULL)
         return;
     put = image_job_new(c, put_run);
@@ -309,9 +311,9 @@ static void put_blob(struct call *c, struct blob *b, enum image_format said,
     call_run_any(c, image_changed);
 }
 
-/* A file comes, or is here: the next step needs its blob. */
+/* Opens the blob of an upload or of a given hash. */
 struct image_file_job {
-    struct upload_job up; /* of a hash: its `job` alone */
+    struct upload_job up; /* for a hash, only `up.job` is used */
     struct hash hash;
     struct blob *blob; /* the job's reference */
 };
@@ -338,8 +340,8 @@ static bool is_image(struct catalogue *c, const struct hash *hash)
     return false;
 }
 
-/* An image makes its blob readable, so the caller must be able to read that content
- * already: as a blob, or as another image. */
+/* Adding an image makes its blob readable, so the caller must already be able to read
+ * that content, either as a blob or as another image. */
 static void open_if_allowed(enum err e, void *arg)
 {
     struct image_file_job *file = arg;
@@ -368,7 +370,7 @@ static void file_added(struct upload_job *u)
     store_get(u->job.node->store, &u->added.hash, file_opened, u);
 }
 
-/* The call lives on, and its job does not. */
+/* Take the blob from the job, which the call's next job will replace. */
 static struct blob *take_blob(struct image_file_job *file)
 {
     struct blob *b = file->blob;
@@ -409,11 +411,11 @@ static bool is_json_sent_as_form(const struct call *c, struct blob *b)
     return is_request;
 }
 
-static void file_answered(struct call *c)
+static void on_file_uploaded(struct call *c)
 {
     struct image_file_job *file = c->job;
-    enum image_format said;
-    json_t *facts;
+    enum image_format declared;
+    json_t *metadata;
     struct blob *b;
 
     if (file->up.job.err != ERR_OK) {
@@ -425,31 +427,33 @@ static void file_answered(struct call *c)
         reply_problem(c, PROBLEM_UNSUPPORTED_MEDIA_TYPE,
                       "The body is a JSON request, but it was sent as a form. "
                       "Send it with Content-Type: application/json.");
-    else if (image_read_format(c, &said) && (facts = facts_of_query(c)) != NULL)
-        put_blob(c, b, said, facts);
+    else if (image_read_format(c, &declared) &&
+             (metadata = metadata_of_query(c)) != NULL)
+        put_blob(c, b, declared, metadata);
     blob_unref(b);
 }
 
 /* ---- http: a hash, or a version for a channel ---------------------------------------*/
 
-static void hash_answered(struct call *c)
+static void on_hash_opened(struct call *c)
 {
     struct image_file_job *file = c->job;
     struct blob *b = file->blob;
-    enum image_format said;
+    enum image_format declared;
     struct json_in in;
-    json_t *facts;
+    json_t *metadata;
 
     if (file->up.job.err != ERR_OK) {
         reply_err(c, file->up.job.err, SUBJECT_BLOB, &file->up.job.em);
     } else if (!blob_is_complete(b)) {
-        reply_problem(c, PROBLEM_BLOB_PARTIAL, "all of it must be here");
-    } else if (image_read_format(c, &said) &&
-               json_in_open(&in, c)) { /* it was read before */
-        facts = facts_of_body(&in);
+        reply_problem(c, PROBLEM_BLOB_PARTIAL,
+                      "the file must be complete on this node");
+        /* Already validated. */
+    } else if (image_read_format(c, &declared) && json_in_open(&in, c)) {
+        metadata = metadata_of_body(&in);
         json_decref(in.root);
         take_blob(file);
-        put_blob(c, b, said, facts);
+        put_blob(c, b, declared, metadata);
         blob_unref(b);
     }
 }
@@ -462,7 +466,7 @@ static void run_hash(struct call *c, const struct hash *h)
     if (file == NULL)
         return;
     file->hash = *h;
-    call_run_any(c, hash_answered);
+    call_run_any(c, on_hash_opened);
 }
 
 static void run_channel(struct call *c, const char *version)
@@ -490,11 +494,11 @@ static void json_arrived(struct call *c)
     version_text = json_in_text(&in, "version");
     is_hash = hash_text != NULL;
     if (is_hash == (version_text != NULL))
-        json_in_refuse(&in, "", "either hash or version is expected");
+        json_in_refuse(&in, "", "the body must have either hash or version");
     else if (is_hash && hash_parse(hash_text, &hash) != ERR_OK)
-        json_in_refuse(&in, "hash", "a hash is expected");
+        json_in_refuse(&in, "hash", "the value must be a hash");
     else if (is_hash)
-        json_decref(facts_of_body(&in));
+        json_decref(metadata_of_body(&in));
     else
         snprintf(version, sizeof version, "%s", version_text);
     if (!json_in_end(&in))
@@ -508,7 +512,8 @@ static void json_arrived(struct call *c)
 static size_t take_json(struct call *c, const char *bytes, size_t len)
 {
     if (buf_add(&c->body, bytes, len) != ERR_OK)
-        reply_problem(c, PROBLEM_TOO_LARGE, "http.max_json_bytes is %zu",
+        reply_problem(c, PROBLEM_TOO_LARGE,
+                      "the body exceeds http.max_json_bytes, which is %zu",
                       c->body.max);
     return len;
 }
@@ -524,35 +529,36 @@ static enum err read_begin(void *arg, uint64_t at, void *out, size_t len)
     const struct image_begin *b = arg;
 
     if (at > b->len || len > b->len - at)
-        return ERR_BUSY; /* it is yet to come */
+        return ERR_BUSY; /* these bytes have not arrived yet */
     memcpy(out, b->bytes + at, len);
     return ERR_OK;
 }
 
-/* Most files that are refused are so by their first bytes: gigabytes need not be sent. */
-static void look_at_begin(struct call *c, const char *bytes, size_t len)
+/* Most unusable files can be recognized by their first bytes, which saves the client
+ * from sending gigabytes. */
+static void check_first_bytes(struct call *c, const char *bytes, size_t len)
 {
     struct image_begin begin = {bytes, len};
     struct image_format_facts f;
-    enum image_format said;
+    enum image_format declared;
     struct errmsg em = {0};
     enum err e = image_format_read(
         read_begin, &begin, c->is_chunked ? INT64_MAX : c->body_len, &f, &em);
 
     if (e == ERR_INVALID)
         reply_problem(c, PROBLEM_IMAGE_REFUSED, "%s", em.text);
-    else if (len >= IMAGE_MAGIC_BYTES && image_read_format(c, &said) &&
-             said != IMAGE_FORMAT_COUNT && said != f.format &&
-             (e == ERR_OK || said != IMAGE_ISO))
-        refuse_format(c, said, f.format);
+    else if (len >= IMAGE_MAGIC_BYTES && image_read_format(c, &declared) &&
+             declared != IMAGE_FORMAT_COUNT && declared != f.format &&
+             (e == ERR_OK || declared != IMAGE_ISO))
+        refuse_format(c, declared, f.format);
 }
 
 void handle_image_put(struct call *c)
 {
     const char *type = call_header(c, "Content-Type");
     struct image_file_job *file;
-    enum image_format said;
-    json_t *facts;
+    enum image_format declared;
+    json_t *metadata;
 
     if (!image_check_name(c, "?name", c->args[0]) ||
         !image_check_name(c, "?version", c->args[1]))
@@ -563,13 +569,14 @@ void handle_image_put(struct call *c)
         c->end = json_arrived;
         return;
     }
-    if (!image_read_format(c, &said) || (facts = facts_of_query(c)) == NULL)
+    if (!image_read_format(c, &declared) ||
+        (metadata = metadata_of_query(c)) == NULL)
         return;
-    json_decref(facts);
-    file = upload_begin(c, sizeof *file, file_answered);
+    json_decref(metadata);
+    file = upload_begin(c, sizeof *file, on_file_uploaded);
     if (file == NULL)
         return;
-    file->up.begun = look_at_begin;
+    file->up.begun = check_first_bytes;
     file->up.then = file_added;
     file->up.job.release = file_release;
     store_add_keep(file->up.add, STORE_KEEP_CACHE);

@@ -1,4 +1,4 @@
-/* Images: files with a name and a version. The list, one of them, its bytes, and its end. */
+/* The routes that list, show and delete images. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,10 +19,10 @@
 #define PAGE_BYTES (16u << 20)
 #define CURSOR_SIZE (2 * IMAGE_NAME_SIZE)
 
-/* In each job the parameters stand above the line, the results below it. */
+/* In each job, the parameters are above the dashed line and the results below it. */
 
 struct image_filter {
-    char name[IMAGE_NAME_SIZE]; /* "": any, as all here */
+    char name[IMAGE_NAME_SIZE]; /* "" matches any value, in all fields */
     char os[IMAGE_WORD_SIZE], arch[IMAGE_WORD_SIZE];
     char label[256];          /* "KEY" or "KEY=VALUE" */
     char *text;               /* part of the name or the description */
@@ -35,17 +35,17 @@ struct image_list_job {
     char after[CURSOR_SIZE]; /* "NAME:VERSION" */
     size_t limit;
     /* ---- */
-    struct buf text; /* of all items, each without what `here` says */
-    size_t *ends;    /* of each in `text` */
+    struct buf text; /* all items, without their local state */
+    size_t *ends;    /* the end of each item in `text` */
     struct hash *hashes;
-    struct store_presence *here;
+    struct store_presence *presence;
     size_t len;
     char next[CURSOR_SIZE]; /* "": no more */
 };
 
-/* ---- on the loop: how an image looks ---------------------------------------------*/
+/* ---- on the loop: an image as JSON ----------------------------------------*/
 
-/* An object without its end: what is here of it follows. */
+/* Append the image as a JSON object that is still open; add_presence() closes it. */
 static enum err add_image(struct buf *out, struct catalogue *c,
                           const struct image *im)
 {
@@ -125,7 +125,7 @@ static void get_synced(enum err e, void *arg)
     if (e == ERR_OK)
         e = add_readers(&get->text, &get->job, im);
     if (e == ERR_OK)
-        store_look_up(get->job.node->store, &get->image.hash, 1, &get->here,
+        store_look_up(get->job.node->store, &get->image.hash, 1, &get->presence,
                       job_done, get);
     else
         job_finish(&get->job, e);
@@ -156,7 +156,7 @@ static bool has_label(const struct image *im, const char *label)
     return false;
 }
 
-static bool is_wanted(const struct image_filter *f, const struct image *im)
+static bool matches_filter(const struct image_filter *f, const struct image *im)
 {
     return (f->name[0] == '\0' || strcmp(f->name, im->name) == 0) &&
            (f->os[0] == '\0' || strcasecmp(f->os, im->os) == 0) &&
@@ -187,9 +187,10 @@ static enum err add_items(struct image_list_job *list)
     if (list->after[0] != '\0' && image_name_split(list->after, name, version))
         it = catalogue_after(c, name, version);
     while (e == ERR_OK && (im = catalogue_next(c, &it)) != NULL) {
-        if (!is_wanted(&list->filter, im))
+        if (!matches_filter(&list->filter, im))
             continue;
-        /* Those of a conflict stay on one page, or the next would begin behind them. */
+        /* Both sides of a conflict must be on one page, because the cursor skips the
+         * entire version. */
         if (last != NULL && list->len >= list->limit &&
             (strcmp(last->name, im->name) != 0 ||
              strcmp(last->version, im->version) != 0)) {
@@ -215,14 +216,14 @@ static void list_synced(enum err e, void *arg)
     if (e == ERR_OK) {
         list->ends = calloc(max, sizeof *list->ends);
         list->hashes = calloc(max, sizeof *list->hashes);
-        list->here = calloc(max, sizeof *list->here);
-        e = list->ends != NULL && list->hashes != NULL && list->here != NULL
+        list->presence = calloc(max, sizeof *list->presence);
+        e = list->ends != NULL && list->hashes != NULL && list->presence != NULL
                 ? add_items(list)
                 : ERR_NOMEM;
     }
     if (e == ERR_OK && list->len > 0)
         store_look_up(list->job.node->store, list->hashes, list->len,
-                      list->here, job_done, list);
+                      list->presence, job_done, list);
     else
         job_finish(&list->job, e);
 }
@@ -241,7 +242,7 @@ static void list_release(void *arg)
     free(list->filter.text);
     free(list->ends);
     free(list->hashes);
-    free(list->here);
+    free(list->presence);
     buf_clear(&list->text);
 }
 
@@ -304,7 +305,6 @@ bool image_check_name(struct call *c, const char *pointer, const char *text)
     return false;
 }
 
-/* A job about what the path names. NULL: replied. */
 void *image_job_open(struct call *c, size_t size, job_fn *run, job_fn *release)
 {
     struct image_job *job = call_job(c, size, run, release);
@@ -329,18 +329,20 @@ void image_reply_err(struct call *c, const struct http_job *job)
 
     switch (job->err) {
     case ERR_NOT_FOUND:
-        reply_problem(c, PROBLEM_IMAGE_NOT_FOUND, "%s has no %s", name, word);
+        reply_problem(c, PROBLEM_IMAGE_NOT_FOUND,
+                      "%s has no version or channel %s", name, word);
         break;
     case ERR_EXISTS:
         reply_problem(c, PROBLEM_IMAGE_EXISTS,
-                      "%s:%s is there, with other content", name, word);
+                      "%s:%s already exists with different content", name,
+                      word);
         break;
     case ERR_CONFLICT:
-        reply_problem(c, PROBLEM_IMAGE_WORD_TAKEN, "%s:%s is there already",
-                      name, word);
+        reply_problem(c, PROBLEM_IMAGE_WORD_TAKEN, "%s:%s already exists", name,
+                      word);
         break;
     case ERR_TOO_LARGE:
-        reply_problem(c, PROBLEM_TOO_LARGE, "the labels take too much room");
+        reply_problem(c, PROBLEM_TOO_LARGE, "the labels are too large");
         break;
     case ERR_UNREACHABLE:
     case ERR_TIMEOUT:
@@ -352,7 +354,7 @@ void image_reply_err(struct call *c, const struct http_job *job)
     }
 }
 
-static void get_answered(struct call *c)
+static void reply_image(struct call *c)
 {
     struct image_job *get = c->job;
     enum err e;
@@ -361,7 +363,7 @@ static void get_answered(struct call *c)
         image_reply_err(c, &get->job);
         return;
     }
-    e = add_presence(&get->text, &get->here);
+    e = add_presence(&get->text, &get->presence);
     if (e == ERR_OK)
         e = buf_add_u8(&get->text, '\n');
     if (e != ERR_OK) {
@@ -373,36 +375,35 @@ static void get_answered(struct call *c)
     reply_header(c, "Cache-Control", "no-store");
 }
 
-/* Reply with the image as it is now. */
-static void show(struct call *c, bool is_new)
+/* Reply with the current state of the image. */
+static void show_image(struct call *c, bool is_new)
 {
     struct image_job *get = image_job_new(c, get_run);
 
     if (get == NULL)
         return;
     get->is_new = is_new;
-    call_run_any(c, get_answered);
+    call_run_any(c, reply_image);
 }
 
 void handle_image_get(struct call *c)
 {
-    show(c, false);
+    show_image(c, false);
 }
 
-/* After a change. */
 void image_changed(struct call *c)
 {
     const struct image_job *job = c->job;
 
     if (job->job.err == ERR_OK)
-        show(c, job->is_new);
+        show_image(c, job->is_new);
     else
         image_reply_err(c, &job->job);
 }
 
 /* ---- http: the list --------------------------------------------------------------*/
 
-static void list_answered(struct call *c)
+static void reply_image_list(struct call *c)
 {
     const struct image_list_job *list = c->job;
     struct buf out;
@@ -417,7 +418,7 @@ static void list_answered(struct call *c)
         if (e == ERR_OK)
             e = buf_add(&out, list->text.ptr + at, list->ends[i] - at);
         if (e == ERR_OK)
-            e = add_presence(&out, &list->here[i]);
+            e = add_presence(&out, &list->presence[i]);
         at = list->ends[i];
     }
     if (e == ERR_OK)
@@ -431,7 +432,7 @@ static void list_answered(struct call *c)
     buf_clear(&out);
 }
 
-/* A parameter of limited length; false: replied. */
+/* Copy a query parameter of limited length. False: replied. */
 static bool read_word(struct call *c, const char *name, char *out, size_t size)
 {
     const char *text = uri_param(&c->uri, name);
@@ -444,7 +445,8 @@ static bool read_word(struct call *c, const char *name, char *out, size_t size)
         return true;
     }
     snprintf(pointer, sizeof pointer, "?%s", name);
-    reply_invalid(c, pointer, "at most %zu bytes are expected", size - 1);
+    reply_invalid(c, pointer, "the value must be at most %zu bytes long",
+                  size - 1);
     return false;
 }
 
@@ -455,7 +457,8 @@ bool image_read_format(struct call *c, enum image_format *out)
     *out = text != NULL ? image_format_parse(text) : IMAGE_FORMAT_COUNT;
     if (text == NULL || *out != IMAGE_FORMAT_COUNT)
         return true;
-    reply_invalid(c, "?format", "raw, qcow2, vmdk, vhdx or iso is expected");
+    reply_invalid(c, "?format",
+                  "the format must be raw, qcow2, vmdk, vhdx or iso");
     return false;
 }
 
@@ -486,12 +489,13 @@ void handle_image_list(struct call *c)
         !read_word(c, "cursor", list->after, sizeof list->after))
         return;
     if (list->after[0] != '\0' && !image_name_split(list->after, name, version))
-        reply_invalid(c, "?cursor", "`next` of a page is expected");
+        reply_invalid(c, "?cursor",
+                      "the cursor must be `next` of another page");
     else
-        call_run(c, SUBJECT_NODE, list_answered);
+        call_run(c, SUBJECT_NODE, reply_image_list);
 }
 
-static void delete_answered(struct call *c)
+static void reply_deleted(struct call *c)
 {
     const struct image_job *del = c->job;
 
@@ -510,5 +514,5 @@ void handle_image_delete(struct call *c)
         return;
     del->has_hash = hash != NULL;
     if (hash == NULL || read_hash(c, hash, &del->hash))
-        call_run_any(c, delete_answered);
+        call_run_any(c, reply_deleted);
 }

@@ -1,5 +1,4 @@
-/* Images for the two files of this resource: images.c reads, and image_put.c adds and
- * changes.
+/* The jobs and checks that the image routes share.
  *
  * Thread: as each function says. */
 #pragma once
@@ -12,38 +11,40 @@
 #include "server/http/call.h"
 #include "store/store.h"
 
-/* One image by its name and a word: a version, a channel or "latest". */
+/* A job about one image, identified by its name and a word: a version, a channel or
+ * "latest". */
 struct image_job {
     struct http_job job;
     char name[IMAGE_NAME_SIZE], word[IMAGE_NAME_SIZE];
     bool has_hash; /* delete, put */
     struct hash hash;
-    char version[IMAGE_NAME_SIZE]; /* put: of a channel */
+    char version[IMAGE_NAME_SIZE]; /* put: the channel's target */
     char *json;                    /* put, patch */
     /* ---- */
-    struct image image; /* get; without its texts */
+    struct image image; /* get; without its strings */
     bool is_fixed, is_new, is_channel;
     struct buf text;
     struct store_presence here;
 };
 
-/* [http] A job about what the path names. NULL: replied. */
+/* [http] Create a job for the image in the path. NULL: replied. */
 struct image_job *image_job_new(struct call *c, job_fn *run);
 
-/* [http] The same for a struct of `size` bytes that begins with a struct image_job; its
- * `release` calls image_job_release(). */
+/* [http] Like image_job_new(), for a struct of `size` bytes that begins with a struct
+ * image_job. Its `release` must call image_job_release(). */
 void *image_job_open(struct call *c, size_t size, job_fn *run, job_fn *release);
 job_fn image_job_release;
-/* [loop] For node_channels_set(): ends the job. */
+/* [loop] The callback for node_channels_set(); it finishes the job. */
 catalogue_done_fn image_channel_set;
-/* [http] The job about an image has failed. */
+/* [http] Reply with the error of a failed job about an image. */
 void image_reply_err(struct call *c, const struct http_job *job);
 
-/* [http] For call_run_any() with a struct image_job that changes something: reply with the
- * image as it is then. */
+/* [http] For call_run_any() with a struct image_job that changes an image: replies with
+ * the changed image. */
 call_fn image_changed;
 
-/* [http] "?format"; IMAGE_FORMAT_COUNT: any. False: replied. */
+/* [http] Read "?format", which gives IMAGE_FORMAT_COUNT if it is absent. False:
+ * replied. */
 bool image_read_format(struct call *c, enum image_format *out);
-/* [http] A name, version or channel. False: replied. */
+/* [http] Validate a name, version or channel. False: replied. */
 bool image_check_name(struct call *c, const char *pointer, const char *text);

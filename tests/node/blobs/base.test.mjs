@@ -74,7 +74,7 @@ test('5 % of the image changed: at most 7 % of its size is received',
     await assertHas(node, hashes[1], images[1]);
   });
 
-test('a node that is killed while it copies goes on after the next start',
+test('a node that is killed while it copies continues after a restart',
   async (t) => {
     const node = await Firnd.start(t);
     await node.addFile(images[0]);
@@ -91,7 +91,7 @@ test('a node that is killed while it copies goes on after the next start',
     await assertHas(node, hashes[1], images[1]);
   });
 
-test('a larger image', async (t) => {
+test('a version that is larger than its base is fetched correctly', async (t) => {
   const larger = join(tempDir(t), 'larger');
   copyFileSync(images[1], larger);
   const fd = openSync(larger, 'r+');
@@ -106,7 +106,7 @@ test('a larger image', async (t) => {
   await assertHas(node, hash, larger);
 });
 
-test('from stock iroh, or without the older version, all of it is fetched',
+test('the complete file is fetched from stock iroh, or when the base is missing',
   async (t) => {
     const [node, iroh] = await Promise.all([
       Firnd.start(t), Iroh035.start(t)]);
@@ -129,8 +129,8 @@ test('a collection has no base', async () => {
   assert.match(answer.body.detail, /base/);
 });
 
-// As people use it: `firn send` makes a collection of the file.
-test('firn get --base', async (t) => {
+// This is the usual case: `firn send` makes a collection of the file.
+test('firn get --base copies from the older version', async (t) => {
   const node = await Firnd.start(t);
   const [there, here] = [publisher, node].map((n) => `http://${n.http}`);
   const cwd = tempDir(t);

@@ -46,7 +46,7 @@ const list = async (hash, query = '') =>
   (await expect(200, 'getCollection', `${API}/collections/${hash}${query}`))
     .body;
 
-test('a folder comes back as it was given', async () => {
+test('a folder is returned as it was added', async () => {
   const files = [
     { path: 'a/one.txt', hash: one, mode: '0644' },
     { path: 'a/ü ☃ 日本.txt', hash: two, mode: '0755' },
@@ -76,7 +76,7 @@ test('a folder comes back as it was given', async () => {
     made.hash);
 });
 
-test('entries that cannot be are refused, each with its place', async () => {
+test('invalid entries are refused with a pointer to the field', async () => {
   const file = { path: 'a', hash: one };
   for (const [entries, pointer] of [
     [[file, { path: '../x', hash: one }], '/entries/1/path'],
@@ -116,7 +116,7 @@ test('entries that cannot be are refused, each with its place', async () => {
     `${API}/collections?name=a%2Fb`, { json: { entries: [] } });
 });
 
-test('a file that is not here is named', async () => {
+test('the error names a missing file', async () => {
   const problem = await refused(409, 'file_missing', 'addCollection',
     `${API}/collections`, { json: { entries: [
       { path: 'x', kind: 'folder' }, { path: 'a', hash: one },
@@ -126,7 +126,7 @@ test('a file that is not here is named', async () => {
   assert.match(problem.detail, /b\/missing/);
 });
 
-test('what is no collection is not read as one', async () => {
+test('a blob that is not a collection is not read as one', async () => {
   const random = (await node.addBytes(Buffer.alloc(64, 7))).hash;
   const claim = (await node.addBytes(Buffer.from(one + two, 'hex'))).hash;
   for (const hash of [NOWHERE, one, random, claim]) {
@@ -136,8 +136,8 @@ test('what is no collection is not read as one', async () => {
   await refused(400, 'invalid_hash', 'getCollection', `${API}/collections/x`);
 });
 
-test('names that somebody else wrote are marked, not changed', async () => {
-  // As iroh writes them: any text.
+test('invalid names from other programs are flagged but not changed', async () => {
+  // iroh allows any string as a name.
   const names = ['../x', '/etc/x', 'a//b', 'a', 'a', 'a/b', 'ok'];
   const metadata = Buffer.concat([Buffer.from('CollectionV0.'),
     Buffer.from([names.length]), ...names.map((name) =>
@@ -149,14 +149,14 @@ test('names that somebody else wrote are marked, not changed', async () => {
   assert.deepEqual(items.map((item) => item.path), names);
   const good = items.filter((item) => !item.fault).map((item) => item.path);
   assert.deepEqual(good, ['a/b', 'ok']);
-  // An archive has what can be written, and nothing else.
+  // An archive contains only the valid entries.
   const { body } = await node.call('GET',
     `${API}/collections/${sequence.hash}?format=tar`);
   const inside = execFileSync('tar', ['-tf', '-'], { input: body });
   assert.equal(String(inside), good.join('\n') + '\n');
 });
 
-test('the list, page by page', async () => {
+test('the list of collections is paginated', async () => {
   const fresh = await Firnd.start(scope);
   const add = async (text) => (await fresh.addBytes(Buffer.from(text))).hash;
   const [a, b, c] = await Promise.all(['a', 'bb', 'ccc'].map(add));
@@ -184,7 +184,7 @@ test('the list, page by page', async () => {
     `${API}/collections?cursor=x`);
 });
 
-test('the files of a collection go with it', async () => {
+test('deleting a collection deletes its files', async () => {
   const fresh = await Firnd.start(scope);
   const { hash: own } = await fresh.addBytes(Buffer.from('own'));
   const { hash } = await fresh.api('POST', '/blobs?keep=cache',
@@ -202,7 +202,7 @@ test('the files of a collection go with it', async () => {
     `${API}/collections/${made.hash}`);
 });
 
-test('a zip file has no name that leads out on Windows', async () => {
+test('a zip file omits names that escape the folder on Windows', async () => {
   const { hash } = await collect(['..\\x', 'a\\..\\..\\x', 'c:x', 'a\\b', 'ok']
     .map((path) => ({ path, hash: one })));
   const { body } = await node.call('GET',
@@ -213,7 +213,7 @@ test('a zip file has no name that leads out on Windows', async () => {
     'a\\b\nok\n');
 });
 
-test('a file by its path', async () => {
+test('a file can be read by its path', async () => {
   const latin1 = [0x62, 0xe9];
   const { hash } = await collect([
     { path: 'a/ü ☃%.txt', hash: two }, { path: 'one', hash: one },
@@ -243,7 +243,7 @@ test('a file by its path', async () => {
   await refused(400, 'bad_request', 'getCollectionFile', `${file}/a%zz`);
 });
 
-test('a file that is not here yet comes from peers', async () => {
+test('a missing file is fetched from peers', async () => {
   const cluster = randomUUID();
   const [here, there] = await Promise.all([
     Firnd.start(scope, { cluster }), Firnd.start(scope, { cluster })]);
@@ -271,7 +271,7 @@ test('a file that is not here yet comes from peers', async () => {
     (await here.call('GET', path)).body.bytes === bytes.length);
 });
 
-test('as tar and as zip file', async () => {
+test('a collection can be downloaded as tar and as zip', async () => {
   const big = randomBytes(3_000_001);
   const { hash: large } = await node.addBytes(big);
   const { hash: empty } = await node.addBytes(Buffer.alloc(0));
@@ -319,13 +319,13 @@ test('as tar and as zip file', async () => {
     `${API}/collections/${hash}?format=rar`);
 });
 
-test('readers that stop reading hold nobody up', async () => {
+test('stalled readers do not block other clients', async () => {
   const dir = tempDir(scope);
   writeRandom(`${dir}/big`, 50_000_000);
   const { hash: big } = await node.addFile(`${dir}/big`);
   const { hash } = await collect([{ path: 'big', hash: big }]);
   const used = node.anonymous();
-  // More than there are http threads; none of them reads its answer.
+  // There are more clients than HTTP threads, and none reads its response.
   const stalled = await Promise.all(Array.from({ length: 20 }, async () => {
     const sent = request(node.url(`${API}/collections/${hash}?format=tar`),
       { agent: false }).end();
@@ -379,7 +379,7 @@ test('Firn reads a collection that stock iroh made', async (t) => {
   assert.ok(body.equals(readFileSync(`${dir}/large`)));
 });
 
-test(`${MANY} files at once`, async () => {
+test(`a collection can have ${MANY} files`, async () => {
   const hashes = [];
   const entries = [];
   for (let i = 0; i < 1000; i++) {

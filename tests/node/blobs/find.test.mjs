@@ -1,4 +1,4 @@
-// Files of other nodes, found by their names: by members of the cluster only.
+// Finding files of other nodes by name, which only members of the cluster may do.
 
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
@@ -68,14 +68,14 @@ test('a file keeps its name when it is fetched by its hash', async () => {
   assert.equal(items.find((u) => u.hash === hash).name, 'Grüße 2026.odt');
 });
 
-test('a file gets its name also if the transfer ends first', async () => {
+test('a file gets its name even if the transfer ends first', async () => {
   const hash = await add(cellar, 'bytes under a name', 'name=small.txt');
   await here.fetch({ hash, peers: [cellar.peer] });
   await until('the file has the name', async () =>
     (await here.status(hash)).names[0] === 'small.txt');
 });
 
-test('a collection is found as one', async () => {
+test('a collection is found and reported as a collection', async () => {
   const file = await add(attic, 'a photo', 'keep=cache');
   const { hash } = await attic.api('POST', '/collections?name=photos',
     { json: { entries: [{ path: 'photos/1.jpg', hash: file }] } });
@@ -83,13 +83,13 @@ test('a collection is found as one', async () => {
   assert.deepEqual(matches.map((match) => [match.hash, match.format]), [[hash, 'hash_seq']]);
 });
 
-test('files that were sent together are found one by one', async (t) => {
+test('files that were sent together can be found individually', async (t) => {
   const dir = tempDir(t);
   mkdirSync(join(dir, 'album'));
   for (const name of ['loose.img', 'other.img', 'album/inner.img'])
     writeFileSync(join(dir, name), `content of ${name}`);
   const paths = ['loose.img', 'other.img', 'album'].map((name) => join(dir, name));
-  // The second time, the files are there already.
+  // The second time, the node already has the files.
   for (let i = 0; i < 2; i++)
     assert.equal((await firn(['send', ...paths], { url: attic.url('') })).code, 0);
   const { matches } = await find(here, 'loose.img');
@@ -98,7 +98,7 @@ test('files that were sent together are found one by one', async (t) => {
   assert.equal((await find(here, 'inner.img')).matches.length, 0);
 });
 
-test('different files of one name are all listed, equal ones once', async () => {
+test('all different files with one name are listed, and duplicates only once', async () => {
   const one = await add(attic, 'one', 'name=notes.txt');
   const two = await add(cellar, 'two', 'name=notes.txt');
   const both = await add(attic, 'the same', 'name=same.txt');
@@ -111,7 +111,7 @@ test('different files of one name are all listed, equal ones once', async () => 
   assert.deepEqual(same[0].peers.sort(), [attic.peer, cellar.peer].sort());
 });
 
-test('what is here is not asked for, and without peers=true nobody is asked', async () => {
+test('peers are queried only with peers=true, and only if there is no local match', async () => {
   await add(attic, 'theirs', 'name=mine.txt');
   assert.deepEqual(await here.api('GET', '/resolve?what=mine.txt'),
     { what: 'mine.txt', level: null, matches: [] });
@@ -121,7 +121,7 @@ test('what is here is not asked for, and without peers=true nobody is asked', as
   assert.deepEqual(matches.map((match) => match.hash), [mine]);
 });
 
-test('a node without the secret finds nothing, and is not asked', async () => {
+test('a node without the secret finds nothing, and is not queried', async () => {
   await add(attic, 'private', 'name=private.txt');
   await add(stranger, 'bait', 'name=bait.txt');
   assert.ok(await stranger.isConnectedTo(attic.id));
@@ -131,7 +131,7 @@ test('a node without the secret finds nothing, and is not asked', async () => {
   }
 });
 
-test('firn get writes a file of another machine under the name that was typed', async (t) => {
+test('firn get writes a file of another node under the name that was typed', async (t) => {
   const cwd = tempDir(t);
   const run = (...args) => firn(['get', ...args], { url: here.url(''), cwd });
   await add(attic, 'a plan', 'name=plan.txt');
@@ -148,7 +148,7 @@ test('firn get writes a file of another machine under the name that was typed', 
   assert.equal((await run('nowhere.txt')).code, code.notFound);
 });
 
-test('firn get writes a folder of another machine', async (t) => {
+test('firn get writes a folder of another node', async (t) => {
   const cwd = tempDir(t);
   const file = await add(cellar, 'a song', 'keep=cache');
   await cellar.api('POST', '/collections?name=music',
@@ -158,7 +158,7 @@ test('firn get writes a folder of another machine', async (t) => {
   assert.equal(readFileSync(join(cwd, 'music', '1.ogg'), 'utf8'), 'a song');
 });
 
-test('firn get lists different files of one name with their machines', async (t) => {
+test('firn get lists different files with the same name, and their nodes', async (t) => {
   const cwd = tempDir(t);
   const run = (...args) => firn(['get', ...args], { url: here.url(''), cwd });
   const one = await add(attic, 'first', 'name=both.txt');
@@ -172,7 +172,7 @@ test('firn get lists different files of one name with their machines', async (t)
   assert.equal(readFileSync(join(cwd, 'mine.txt'), 'utf8'), 'second');
 });
 
-test('a folder of such a list is written by its hash', async (t) => {
+test('firn get writes a folder with an ambiguous name when given its hash', async (t) => {
   const cwd = tempDir(t);
   const env = { FIRN_URL: here.url('') };
   const file = await add(attic, 'a page', 'keep=cache');

@@ -38,7 +38,7 @@ test('a blob lists its names, newest first', async () => {
   assert.deepEqual(latin.names, ['caf\ufffd']);
 });
 
-test('a name that no file can have is refused, and nothing is stored', async () => {
+test('an invalid file name is refused, and nothing is stored', async () => {
   for (const query of ['name=a/b', 'name=', 'name=..', `name=${'x'.repeat(256)}`,
     'name_b64=***', 'name_b64=YS9i']) {
     const { status, body } = await node.call('POST', `/api/v1/blobs?${query}`,
@@ -50,14 +50,14 @@ test('a name that no file can have is refused, and nothing is stored', async () 
   assert.equal((await list('')).length, 4);
 });
 
-test('search by a part of a name, of a tag, and by the first digits', async () => {
+test('search matches part of a name, part of a tag, or a hash prefix', async () => {
   assert.deepEqual(await list('q=ÜMLAUT'), [hashes.disk]);
   assert.deepEqual(await list('q=LATE'), [hashes.notes]);
   assert.deepEqual(await list(`q=${hashes.plain.slice(0, 6)}`), [hashes.plain]);
   assert.deepEqual(await list('q=%25'), []);
 });
 
-test('sorted lists go on page by page', async () => {
+test('sorted lists are paginated', async () => {
   const wanted = [hashes.plain, hashes.disk, hashes.latin, hashes.notes];
   assert.deepEqual(await list('sort=size&order=desc'), wanted);
   const seen = [];
@@ -70,7 +70,7 @@ test('sorted lists go on page by page', async () => {
   assert.deepEqual((await list('sort=name')).at(-1), hashes.plain);
 });
 
-test('wrong parameters are named', async () => {
+test('the error names an invalid parameter', async () => {
   for (const [query, pointer] of [['sort=colour', '?sort'], ['order=up', '?order'],
     ['sort=size&cursor=x', '?cursor'], ['q=a&tag=b', '?tag'], ['state=x', '?state']]) {
     const { status, body } = await node.call('GET', `/api/v1/blobs?${query}`);
@@ -79,7 +79,7 @@ test('wrong parameters are named', async () => {
   }
 });
 
-test('a hash, a tag, a name and the first digits lead to the blob', async () => {
+test('a hash, a tag, a name and a hash prefix all resolve to the blob', async () => {
   for (const [what, level, hash] of [
     [hashes.plain, 'hash', hashes.plain], ['latest', 'tag', hashes.notes],
     ['Disk Ümlaut.img', 'name', hashes.disk],
@@ -92,7 +92,7 @@ test('a hash, a tag, a name and the first digits lead to the blob', async () => 
   }
 });
 
-test('a collection says that it is one', async () => {
+test('a collection is reported as a collection', async () => {
   const { hash } = await node.api('POST', '/collections?name=album',
     { json: { entries: [{ path: 'one/notes.txt', hash: hashes.notes }] } });
   const { matches } = await resolve('album');
@@ -102,7 +102,7 @@ test('a collection says that it is one', async () => {
   await node.api('DELETE', `/blobs/${hash}`);
 });
 
-test('two files of one name are both listed, and a tag of that name wins', async () => {
+test('two files with the same name are both listed, and a tag of that name wins', async () => {
   const first = await add('first', 'name=twice.txt');
   const second = await add('second', 'name=twice.txt');
   const both = await resolve('twice.txt');
@@ -113,7 +113,7 @@ test('two files of one name are both listed, and a tag of that name wins', async
     [first]);
 });
 
-test('what is not here: no match, or a hash without a blob', async () => {
+test('an unknown name has no match, and an unknown hash resolves without a blob', async () => {
   for (const what of ['nothing', hashes.disk.slice(0, 7), '00000000']) {
     assert.deepEqual(await resolve(what), { what, level: null, matches: [] });
   }

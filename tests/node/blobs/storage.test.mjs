@@ -1,4 +1,4 @@
-// How long blobs stay: files of collections, by-products, and the end of the storage.
+// The lifetime of blobs: files of collections, cached files, and a full store.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -58,7 +58,7 @@ test('files that a transfer keeps as a collection are deleted with it', async ()
   }
 });
 
-test('a collection that was just deleted comes back whole', async () => {
+test('a collection that was just deleted can be fetched again completely', async () => {
   for (let i = 0; i < 10; i++) {
     await fetchAll({ keep: 'collection' });
     for (const hash of files) await node.getBytes(hash);
@@ -78,7 +78,7 @@ test('without `keep` every file is a blob of its own', async () => {
   for (const hash of files) await node.remove(hash);
 });
 
-test('a transfer remembers over a restart what to keep', async () => {
+test('the `keep` of a transfer survives a restart', async () => {
   await source.stop();
   const { id } = await node.startTransfer(
     { hash: all, format: 'hash_seq', keep: 'cache', peers: [source.peer] });
@@ -93,7 +93,7 @@ test('a transfer remembers over a restart what to keep', async () => {
   await gone(files);
 });
 
-test('`keep` that nobody knows is refused', async () => {
+test('an unknown value of `keep` is refused', async () => {
   const { status } = await node.call('POST', '/api/v1/blobs?keep=forever',
     { body: 'x' });
   assert.equal(status, 400);
@@ -108,14 +108,14 @@ const MB = 1_000_000;
 const QUOTA = 50 * MB;
 let number = 0;
 
-/** Bytes that nothing else has. */
+/** Unique content. */
 function fresh(size) {
   const bytes = pattern(size);
   bytes.writeUInt32LE(++number, 0);
   return bytes;
 }
 
-/** A node whose quota `kept` and four by-products of 8 MB almost fill. */
+/** A node whose quota is almost filled by `kept` and four cached files of 8 MB. */
 async function almostFull(own, t, args = []) {
   const disk = SmallDisk.create(own, 64 << 20);
   if (!disk) {
@@ -144,7 +144,7 @@ async function read(at, hash) {
 
 const storage = (at) => at.api('GET', '/storage');
 
-test('by-products go in order of their last use, and everything else stays', (t) =>
+test('only cached files are evicted, least recently used first', (t) =>
   scoped(async (own) => {
     const made = await almostFull(own, t);
     if (!made) return;
@@ -162,7 +162,7 @@ test('by-products go in order of their last use, and everything else stays', (t)
     for (const goes of [b, c]) assert.ok(!await isHeld(small, goes));
     assert.ok((await storage(small)).used <= QUOTA);
 
-    // A transfer makes room too.
+    // A transfer also evicts cached files.
     await small.connect(source.peer);
     const more = (await source.addBytes(fresh(15 * MB))).hash;
     const { id } = await small.startTransfer({ hash: more, peers: [source.peer] });
@@ -172,7 +172,7 @@ test('by-products go in order of their last use, and everything else stays', (t)
     assert.ok(await small.metric('firn_gc_freed_bytes_total') >= 16 * MB);
   }));
 
-test('with store.eviction=lfu those that were used least often go first', (t) =>
+test('with store.eviction=lfu the least frequently used files are evicted first', (t) =>
   scoped(async (own) => {
     const made = await almostFull(own, t, ['--store.eviction=lfu']);
     if (!made) return;
@@ -185,7 +185,7 @@ test('with store.eviction=lfu those that were used least often go first', (t) =>
     for (const goes of [c, d]) assert.ok(!await isHeld(small, goes));
   }));
 
-test('what cannot fit is refused before its bytes are sent', (t) =>
+test('an upload that cannot fit is refused before its bytes are sent', (t) =>
   scoped(async (own) => {
     const made = await almostFull(own, t);
     if (!made) return;
@@ -201,7 +201,7 @@ test('what cannot fit is refused before its bytes are sent', (t) =>
     req.destroy();
     for (const hash of [kept, ...cached]) assert.ok(await isHeld(small, hash));
 
-    // Without a length it is refused on the way; then reading and deleting go on.
+    // An upload without a length is refused midway. Reading and deleting still work.
     const body = new Blob([fresh(45 * MB)]).stream();
     const answer = await fetch(small.url('/api/v1/blobs'),
       { method: 'POST', body, duplex: 'half' }).catch(() => undefined);
@@ -225,7 +225,7 @@ test('an upload may take nearly all that is reported as free', (t) =>
     assert.equal((await small.addBytes(fresh(size))).size, size);
   }));
 
-test('prune deletes by-products, and with `untagged` what has no tag', async () => {
+test('prune deletes cached files, and with `untagged` also blobs without a tag', async () => {
   const own = await Firnd.start(scope);
   const prune = (json) => own.api('POST', '/storage/prune', { json });
   await own.connect(source.peer);
@@ -238,7 +238,7 @@ test('prune deletes by-products, and with `untagged` what has no tag', async () 
   assert.equal((await own.api('POST', '/storage/prune')).blobs, 1);
   assert.deepEqual(await listed(own), [plain, tagged].sort());
 
-  // A collection with a tag keeps its files, one without does not.
+  // A collection with a tag keeps its files; one without a tag does not.
   for (const tag of ['y', undefined]) {
     const { id } = await own.startTransfer({ hash: all, format: 'hash_seq', tag,
       keep: 'collection', peers: [source.peer] });

@@ -45,7 +45,7 @@ function readStream(zip) {
   return entries;
 }
 
-test('a reader of streams gets every entry of a zip file', async (t) => {
+test('a streaming reader gets every entry of a zip file', async (t) => {
   const node = await Firnd.start(t);
   const cwd = tempDir(t);
   const files = Object.fromEntries([0, 1, 65_534, 65_535, 65_536, 131_070, 400_000]

@@ -1,5 +1,5 @@
-// The operations of openapi.yaml on images, with good and with bad input, on a running
-// daemon: each answer must be one that is described.
+// Calls each image operation of openapi.yaml with valid and invalid input on a running
+// daemon: every response must match the description.
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -83,7 +83,7 @@ test('images: JSON that is sent as a form does not become a disk', async () => {
   for (const [i, file] of files.entries()) await expect(201, 'putImage', `${IMAGES}/file/${i}`, file);
 });
 
-test('images: the disk, and where copies are', async () => {
+test('images: disk and placement', async () => {
   await expect(200, 'getImageDisk', `${IMAGE}/disk`);
   await expect(206, 'getImageDisk', `${IMAGE}/disk`, { headers: { range: 'bytes=0-9' } });
   await refused(416, 'range_not_satisfiable', 'getImageDisk', `${IMAGE}/disk`,

@@ -94,7 +94,7 @@ test('an address keeps its bytes when the node moves to another cluster', async 
   await moved.stop();
 });
 
-test('the side of a conflict that loses stays under its VMs', async (t) => {
+test('VMs keep reading the losing side of a conflict', async (t) => {
   const [a, b] = await startPair(t);
   const winner = await add(a, 'twice/1', NEW);
   const loser = await add(b, 'twice/1', OLD);
@@ -107,7 +107,7 @@ test('the side of a conflict that loses stays under its VMs', async (t) => {
   await assertServes(NEW, b, 'twice/1', winner);
 });
 
-test('rm names the nodes that read a version, and its bytes stay for them', async (t) => {
+test('rm lists the nodes that read a version, and they can still read it', async (t) => {
   const [a, b] = await startPair(t);
   await a.connect(b.peer);
   const hash = await add(a, 'base/1', OLD);

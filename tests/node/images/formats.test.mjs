@@ -110,7 +110,7 @@ test('a VMDK descriptor is recognized without its title', async () => {
   await assertAccepted(Buffer.from('version=1\n'), 'raw', 10);
 });
 
-test('other disk formats do not pass as raw', { skip }, async () => {
+test('other disk formats are not accepted as raw', { skip }, async () => {
   for (const how of ['parallels', 'vdi', 'qed', 'vpc', 'vpc -o subformat=fixed'])
     await assertRefused(convert(how), /is not supported; convert it/);
 });

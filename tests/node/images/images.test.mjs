@@ -1,4 +1,4 @@
-// Images of a cluster: names and versions everywhere, and copies where they are wanted.
+// Images of a cluster: every node lists them, and the chosen nodes hold replicas.
 
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
@@ -11,7 +11,7 @@ import { until } from '../lib/wait.mjs';
 
 const API = '/api/v1/images';
 
-/** Nodes of one cluster, all connected with the first one. */
+/** Nodes of one cluster, all connected to the first node. */
 async function openCluster(t, names, args = []) {
   const cluster = randomUUID();
   const nodes = await Promise.all(names.map((name) => Firnd.start(t, {
@@ -27,7 +27,7 @@ async function listed(node, query = '') {
   return (await node.api('GET', `/images${query}`)).items;
 }
 
-test('an image that was added on one node is there by name on all', async (t) => {
+test('an image that was added on one node is available by name on all nodes', async (t) => {
   const [a, b] = await openCluster(t, ['a', 'b']);
   const bytes = Buffer.alloc(1_000_000, pattern(251));
   const made = await put(a, 'debian/12.9', bytes, '?os=linux&arch=amd64&labels=tier=test');
@@ -70,7 +70,7 @@ test('the content of a version never changes, and channels have no disk', async 
     async () => (await sql(a, 'SELECT name FROM tags')).length === 0);
 });
 
-test('versions that were added twice at once are shown as a conflict', async (t) => {
+test('a version that two nodes add concurrently is shown as a conflict', async (t) => {
   const cluster = randomUUID();
   const [a, b] = await Promise.all([Firnd.start(t, { cluster }), Firnd.start(t, { cluster })]);
   const first = await put(a, 'x/1', pattern(1000));
@@ -86,13 +86,13 @@ test('versions that were added twice at once are shown as a conflict', async (t)
   assert.equal((await listed(a))[0].conflict, false);
 });
 
-/** Add an image; gives what hasReplica() takes. */
+/** Add an image; returns the argument for hasReplica(). */
 async function addImage(node, ref, bytes) {
   const { body: { hash } } = await put(node, ref.replace(':', '/'), bytes);
   return { ref, hash, bytes };
 }
 
-test('three copies are made, and made again', async (t) => {
+test('three replicas are created, and a lost one is replaced', async (t) => {
   const nodes = await openCluster(t, ['a', 'b', 'c', 'd', 'e'], ['--images.grace=3s',
     '--peers.dead_after=2s', '--peers.ping_interval=500ms', '--topology.interval=500ms']);
   const [a] = nodes;
@@ -112,7 +112,7 @@ test('three copies are made, and made again', async (t) => {
   await until('the original placement applies again', areHolders([first, second, third]), 60_000);
 });
 
-test('a new version costs what has changed in it', async (t) => {
+test('fetching a new version transfers only the changed parts', async (t) => {
   const [a, b, c] = await openCluster(t, ['a', 'b', 'c']);
   const old = await addImage(a, 'x:1', randomBytes(3_000_000));
   await a.api('PUT', '/images/x/1/placement', { json: { replicas: 'all' } });
@@ -121,7 +121,7 @@ test('a new version costs what has changed in it', async (t) => {
   const copied = async (node) => (await node.api('GET', '/transfers')).items
     .filter((i) => i.hash === image.hash).reduce((sum, i) => sum + i.bytes_copied, 0);
 
-  // One reads it, the other one keeps it.
+  // One node reads the image, and the other keeps a replica.
   await until('the second is listed', async () => (await get(c, 'x/2')).status === 200);
   assert.deepEqual((await get(c, 'x/2/disk')).body, image.bytes);
   assert.ok(await copied(c) > 2_900_000, `${await copied(c)}`);
@@ -130,7 +130,7 @@ test('a new version costs what has changed in it', async (t) => {
   assert.ok(await copied(b) > 2_900_000, `${await copied(b)}`);
 });
 
-test('what the first machine read while it booted is fetched first for the next', async (t) => {
+test('the boot profile of the first VM is fetched first for the next VM', async (t) => {
   const [a, b] = await openCluster(t, ['a', 'b']);
   const size = 20_000_000;
   const far = 10 * 2 ** 20; // read at boot

@@ -1,4 +1,4 @@
-// Copies of images on machines that lose each other.
+// Replicas of images during a network partition.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -13,7 +13,7 @@ const GRACE_S = 3;
 const ARGS = [`--images.grace=${GRACE_S}s`, '--peers.dead_after=2s', '--peers.ping_interval=500ms',
   '--topology.interval=500ms', '--peers.retry_max=1s'];
 
-test('a site that is cut off neither copies nor drops anything', {
+test('a site that is cut off neither creates nor releases replicas', {
   skip: netnsMissing(), timeout: 180_000 }, async (t) => {
   const hosts = await Netns.lan(t, 5);
   const nodes = [];
@@ -26,7 +26,7 @@ test('a site that is cut off neither copies nor drops anything', {
   const bytes = Buffer.alloc(200_000, pattern(251));
   const { hash } = await origin.api('PUT', '/images/x/1', { body: bytes });
   const image = { ref: 'x:1', hash, bytes };
-  // A node that does not know all others yet may take a replica that is not its own.
+  // A node that does not know all others yet may fetch a replica that belongs elsewhere.
   for (const node of nodes) {
     await until('each node has the entries of all', async () => (await sql(node,
       `SELECT DISTINCT hex(key) FROM doc_entries JOIN blobs USING (hash)

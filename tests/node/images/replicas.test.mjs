@@ -1,5 +1,5 @@
-// Replicas of images in clusters that are made as the manual says. No test calls a node that
-// is expected to act: it looks at that node's disk, or at another node.
+// Replicas of images in clusters that are set up as in the manual. No test calls a node that
+// is expected to act: it inspects that node's disk, or at another node.
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -148,7 +148,7 @@ describe('replicas', TOGETHER, () => {
       await until('one replica is left', async () => (await holdersOf(nodes, image)).length === 1);
     });
 
-  test('an offline holder is shown as offline, and is no source', async (t) => {
+  test('an offline holder is shown as offline, and is not used as a source', async (t) => {
     const [a, b] = await startCluster(t, 'ab');
     const image = await addImage(b, 'x:1');
     await until('the other node knows the replica', async () =>
@@ -160,7 +160,7 @@ describe('replicas', TOGETHER, () => {
     assert.match(await table(a, image), /^a\tmissing\t.*no node that is online has a replica/m);
   });
 
-  test('a released node is named as unreported, and confirms a replica', { skip: old.skip },
+  test('a node of the released version is shown as unreported, and confirms a replica', { skip: old.skip },
     async (t) => {
       const [a] = await startNodes(t, 'a');
       const [founder, b] = await Promise.all([1, 2].map(() =>
@@ -293,7 +293,7 @@ describe('replicas', TOGETHER, () => {
     await counts(a, image, 1);
   });
 
-  test('prefetch reaches all nodes, or those that are named', async (t) => {
+  test('prefetch reaches all nodes, or only the named ones', async (t) => {
     const nodes = await startCluster(t, 'abc');
     const [a, b, c] = nodes;
     const [first, second] = [await addImage(a, 'x:1'), await addImage(a, 'x:2')];

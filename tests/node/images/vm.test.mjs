@@ -28,7 +28,7 @@ const LINK = { delay: 10, rate: RATE, buffer: 200 };
 
 const skip = netnsMissing() || guestMissing();
 
-/** A node with a disk, and behind a slow link a host without it. */
+/** A node that has a disk, and a host that lacks it, connected by a slow link. */
 async function site(t, disk) {
   const a = await Netns.create(t, 'provider');
   const b = await Netns.create(t, 'host');
@@ -49,7 +49,7 @@ async function site(t, disk) {
   return { provider, host, hash, boot };
 }
 
-/** A disk, and what guests read of it. */
+/** A disk, and the parts of it that guests read. */
 function makeDisk(t) {
   const disk = writeRandom(join(tempDir(t), 'disk'), SIZE);
   const reads = scatter({ size: SIZE, bytes: isBenchmark ? BYTES : BYTES / 4,
@@ -57,7 +57,7 @@ function makeDisk(t) {
   return { disk, reads };
 }
 
-/** Boots on the host that has nothing of the disk. A benchmark compares the times with
+/** Boots a guest on the host that lacks the disk. A benchmark compares the times with
  * those of the link, and of a guest that has the file itself. */
 async function bootThere(t, { host, hash, boot }, { disk, reads }, label) {
   const remote = await boot(reads).ended;
@@ -73,7 +73,7 @@ async function bootThere(t, { host, hash, boot }, { disk, reads }, label) {
     `of which the link needs ${s(link)} s; ${s(reads.bytes / MB)} MB read, ` +
     `${s(held / MB)} MB fetched`);
   record(`${label}: reading / time of the link`, remote.reading / link);
-  // Its kernel starts meanwhile, in a time that depends on what else runs here.
+  // Its kernel starts meanwhile, which takes longer on a busy machine.
   record('boot / (1.3 times the link + 2 local boots)',
     remote.seconds / (1.3 * link + 2 * local.seconds));
 }
@@ -95,7 +95,7 @@ test('the next guest boots with the boot profile of the first', { skip }, async 
   await bootThere(t, there, here, 'next guest');
 });
 
-test('a guest goes on when its source is back', { skip }, async (t) => {
+test('a guest continues when its source comes back online', { skip }, async (t) => {
   const disk = writeRandom(join(tempDir(t), 'disk'), SIZE);
   const reads = scatter({ size: SIZE, bytes: BYTES, piece: 128 << 10,
     readers: 4 });

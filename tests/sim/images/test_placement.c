@@ -1,4 +1,4 @@
-/* Places of images in random clusters of 3 to 300 nodes. */
+/* Placement of images in random clusters of 3 to 300 nodes. */
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -32,7 +32,7 @@ static void make_bytes(uint8_t out[static 32])
 struct cluster {
     struct placement_node nodes[NODES];
     size_t len;
-    double weights; /* of all together */
+    double weights; /* sum over all nodes */
 };
 
 static void make_cluster(struct cluster *c)
@@ -59,7 +59,8 @@ static size_t order(const struct cluster *c, const struct placement_wish *w,
     return n;
 }
 
-/* Enough images for 700 copies at the smallest node: 20 % are five standard deviations. */
+/* Use enough images for 700 replicas on the smallest node, so that 20 % is five
+ * standard deviations. */
 static size_t count_images(const struct cluster *c)
 {
     double least = c->weights;
@@ -69,8 +70,8 @@ static size_t count_images(const struct cluster *c)
     return (size_t)(PLACES * c->weights / least);
 }
 
-/* One copy of each image: the loads follow the weights, and without one node only what it
- * had has moved. */
+/* With one replica per image, the loads follow the weights, and removing a node moves
+ * only that node's replicas. */
 static void check_cluster(const struct cluster *c, bool counts_loads)
 {
     struct placement_wish one = {1, "", ""};
@@ -88,7 +89,7 @@ static void check_cluster(const struct cluster *c, bool counts_loads)
         order(&less, &one, &image, after);
         load[at[0]]++;
         moved += at[0] != after[0];
-        /* The others keep their order. */
+        /* The remaining nodes keep their order. */
         for (size_t k = 0, l = 0; k < c->len && i < 5; k++)
             if (at[k] != gone)
                 CHECK_EQ_U64(at[k], after[l++]);
@@ -115,9 +116,9 @@ TEST(placement, images_spread_by_weight_and_move_only_with_their_node)
     free(c);
 }
 
-TEST(placement, copies_go_to_different_racks)
+TEST(placement, replicas_go_to_different_racks)
 {
-    struct placement_wish wish = {4, "", "rack"};
+    struct placement_wish policy = {4, "", "rack"};
     struct cluster *c = malloc(sizeof *c);
     size_t at[NODES];
 
@@ -128,7 +129,7 @@ TEST(placement, copies_go_to_different_racks)
 
         make_cluster(c);
         make_bytes(image.b);
-        order(c, &wish, &image, at);
+        order(c, &policy, &image, at);
         for (size_t k = 0; k < c->len; k++)
             there |= 1u << (c->nodes[k].labels[5] - 'a');
         for (int k = 0; k < 4; k++)
@@ -147,11 +148,11 @@ TEST(placement, only_nodes_with_the_labels_are_chosen)
         {{{2}}, 40, "site=berlin2\n"},
         {{{3}}, 40, ""},
         {{{4}}, 40, "rack=b\nsite=berlin"}};
-    struct placement_wish wish = {PLACEMENT_ALL, "site=berlin\n", ""};
+    struct placement_wish policy = {PLACEMENT_ALL, "site=berlin\n", ""};
     struct hash image = {{7}};
     size_t at[4], len;
 
-    CHECK_EQ_U64(placement_order(nodes, 4, &wish, &image, at), 2);
+    CHECK_EQ_U64(placement_order(nodes, 4, &policy, &image, at), 2);
     CHECK(at[0] + at[1] == 3 && at[0] * at[1] == 0);
     CHECK(labels_find(nodes[3].labels, "site", &len) != NULL && len == 6);
     CHECK(labels_find(nodes[3].labels, "sit", &len) == NULL);

@@ -47,7 +47,7 @@ TEST(boot_ranges, scattered_reads_are_merged_and_in_order)
     clear();
 }
 
-TEST(boot_ranges, the_first_two_minutes_count)
+TEST(boot_ranges, only_the_first_two_minutes_are_recorded)
 {
     boot_ranges_init(&boot);
     read_at(1000, 0, 512);
@@ -60,7 +60,7 @@ TEST(boot_ranges, the_first_two_minutes_count)
     clear();
 }
 
-TEST(boot_ranges, a_disk_that_is_copied_does_not_fill_the_list)
+TEST(boot_ranges, a_sequential_copy_does_not_fill_the_profile)
 {
     boot_ranges_init(&boot);
     for (uint64_t at = 0; at < 100 * MIB; at += 128 * KIB) {
@@ -74,7 +74,7 @@ TEST(boot_ranges, a_disk_that_is_copied_does_not_fill_the_list)
     clear();
 }
 
-TEST(boot_ranges, there_is_a_limit)
+TEST(boot_ranges, recording_stops_at_the_size_limit)
 {
     boot_ranges_init(&boot);
     for (uint64_t i = 0; i < 1000; i++)
@@ -84,7 +84,7 @@ TEST(boot_ranges, there_is_a_limit)
     clear();
 }
 
-TEST(boot_ranges, a_short_list_joins_what_is_close)
+TEST(boot_ranges, a_short_list_merges_the_closest_ranges)
 {
     boot_ranges_init(&boot);
     read_at(0, 0, 16 * KIB);

@@ -12,7 +12,7 @@ static void start(struct habits *h, const struct hash *image)
     habits_start(h, now, image);
 }
 
-TEST(habits, three_times_make_one)
+TEST(habits, a_sequence_is_predicted_after_three_occurrences)
 {
     struct habits h;
     struct hash next;
@@ -32,7 +32,7 @@ TEST(habits, three_times_make_one)
     habits_clear(&h);
 }
 
-TEST(habits, what_came_most_often_counts_and_only_if_it_came_soon)
+TEST(habits, the_most_frequent_successor_within_an_hour_is_predicted)
 {
     struct habits h;
     struct hash next;

@@ -4,7 +4,7 @@
 
 #include "test.h"
 
-TEST(image_name, versions_are_in_the_order_that_people_expect)
+TEST(image_name, versions_sort_in_natural_order)
 {
     static const char *const in_order[] = {
         "0.9",      "1",     "1.0~beta2", "1.0-rc1",   "1.0-rc2",
@@ -23,7 +23,7 @@ TEST(image_name, versions_are_in_the_order_that_people_expect)
         }
 }
 
-TEST(image_name, a_name_is_a_word)
+TEST(image_name, names_are_validated_and_split)
 {
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
 
