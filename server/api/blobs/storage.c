@@ -2,9 +2,9 @@
 #include <stdlib.h>
 
 #include "server/api/blobs/blobs.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "store/store.h"
 
 /* In each job, the parameters are above the dashed line and the results below it. */

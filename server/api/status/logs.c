@@ -9,9 +9,9 @@
 
 #include "base/text.h"
 #include "server/api/long_poll.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 
 struct log_filter {
     enum log_level level; /* the minimum */
