@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
-#include "images/boots.h"
+#include "images/boot_profiles.h"
 #include "images/copies.h"
 #include "images/leases.h"
 #include "server/api/auth/login.h"
@@ -90,7 +90,7 @@ static void on_images_changed(void *arg)
     if (d->leases != NULL)
         leases_reconcile(d->leases);
     if (d->copies != NULL)
-        copies_look(d->copies);
+        copies_reconcile(d->copies);
 }
 
 static bool is_there(const struct node_id *id, void *arg)
@@ -173,21 +173,21 @@ static enum err open_images(struct daemon *d)
                                    .transfers = d->node->transfers,
                                    .self = d->node->key.id,
                                    .grace_ms = d->node->config->images_grace_ms,
-                                   .is_there = is_there,
+                                   .is_online = is_there,
                                    .is_member = is_member,
                                    .count_members = count_members,
                                    .find_tag = find_tag,
                                    .arg = d};
-    struct boots_config boots = {.loop = d->node->loop,
-                                 .fetches_ahead =
-                                     d->node->config->images_prefetch,
-                                 .store = d->node->store,
-                                 .transfers = d->node->transfers};
+    struct boot_profiles_config profiles = {
+        .loop = d->node->loop,
+        .prefetches = d->node->config->images_prefetch,
+        .store = d->node->store,
+        .transfers = d->node->transfers};
     enum err e = join_labels(d);
 
     if (e == ERR_OK)
         e = catalogue_new(&cfg, &d->images);
-    boots.catalogue = copies.catalogue = d->images;
+    profiles.catalogue = copies.catalogue = d->images;
     copies.labels = d->labels;
     if (e == ERR_OK)
         e = copies_new(&copies, &d->copies);
@@ -201,7 +201,7 @@ static enum err open_images(struct daemon *d)
                                                .data_dir = d->node->data_dir,
                                                .self = d->node->key.id},
                        &d->leases);
-    return e == ERR_OK ? boots_new(&boots, &d->boots) : e;
+    return e == ERR_OK ? boot_profiles_new(&profiles, &d->profiles) : e;
 }
 
 enum err daemon_open_services(struct daemon *d, struct errmsg *em)
@@ -215,9 +215,10 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
     if (e == ERR_OK)
         e = node_kv_new(d->node, &d->kv);
     if (e == ERR_OK)
-        e = node_settings_new(
-            &(struct node_settings_config){d->node, d->kv, d->copies, d->boots},
-            &d->settings);
+        e = node_settings_new(&(struct node_settings_config){d->node, d->kv,
+                                                             d->copies,
+                                                             d->profiles},
+                              &d->settings);
     if (e == ERR_OK)
         e = node_channels_new(d->kv, d->images, &d->channels);
     return e;
@@ -371,7 +372,7 @@ void daemon_free(struct daemon *d)
     node_kv_free(d->kv);
     leases_free(d->leases);
     d->leases = NULL; /* the catalogue may still report changes */
-    boots_free(d->boots);
+    boot_profiles_free(d->profiles);
     copies_free(d->copies);
     d->copies = NULL; /* members may still query tags */
     catalogue_free(d->images);

@@ -45,7 +45,7 @@ struct daemon {
     struct catalogue *images;
     char *labels; /* of this node; see copies.h */
     struct copies *copies;
-    struct boots *boots;
+    struct boot_profiles *profiles;
     struct leases *leases;
     struct node_kv *kv;
     struct node_settings *settings;

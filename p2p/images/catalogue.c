@@ -102,7 +102,7 @@ static enum err add_record(struct catalogue *c, const struct hash *id,
 
 static bool can_be_guarded(enum entry_kind kind)
 {
-    return kind != ENTRY_WISH && kind != ENTRY_BOOT;
+    return kind != ENTRY_POLICY && kind != ENTRY_BOOT;
 }
 
 /* Update the record of an entry that was read from the document. */
@@ -643,7 +643,7 @@ static const struct image *find_latest(struct catalogue *c, const char *name)
 
         if (strcmp(im->name, name) != 0)
             continue;
-        if (!image_version_is_early(im->version))
+        if (!image_version_is_prerelease(im->version))
             return catalogue_version(c, name, im->version);
         if (newest == NULL)
             newest = im;
@@ -755,12 +755,12 @@ bool catalogue_has_hash(struct catalogue *c, const struct hash *hash)
     return false;
 }
 
-const struct catalogue_record *catalogue_wish(const struct catalogue *c,
-                                              const struct image *im)
+const struct catalogue_record *catalogue_policy(const struct catalogue *c,
+                                                const struct image *im)
 {
     char key[CATALOGUE_KEY_MAX + 1];
 
-    snprintf(key, sizeof key, WISH_KEY "%s/%s/", im->name, im->version);
+    snprintf(key, sizeof key, POLICY_KEY "%s/%s/", im->name, im->version);
     return find_key(c, key);
 }
 
@@ -1076,7 +1076,7 @@ static enum err prepare_delete(struct catalogue_change *x)
     snprintf(im.name, sizeof im.name, "%s", x->name);
     snprintf(im.version, sizeof im.version, "%s", x->version);
     if (!x->has_hash)
-        policy = catalogue_wish(c, &im);
+        policy = catalogue_policy(c, &im);
     e = make_writes(
         x, images + count_deletions(x, c->channels, c->channels_len) + 1);
     if (e != ERR_OK)

@@ -95,7 +95,7 @@ static const struct {
 } entry_keys[] = {[ENTRY_IMAGE] = {IMAGE_KEY, parse_image_key},
                   [ENTRY_CHANNEL] = {CHANNEL_KEY, parse_channel_key},
                   [ENTRY_NODE] = {NODE_KEY, parse_node_key},
-                  [ENTRY_WISH] = {WISH_KEY, parse_version_key},
+                  [ENTRY_POLICY] = {POLICY_KEY, parse_version_key},
                   [ENTRY_COPY] = {COPY_KEY, parse_copy_key},
                   [ENTRY_LEASE] = {LEASE_KEY, parse_lease_key},
                   [ENTRY_BOOT] = {BOOT_KEY, parse_boot_key}};
@@ -258,7 +258,7 @@ bool entry_parse_value(struct catalogue_record *r, const struct slice *value)
     static bool (*const parse[])(struct catalogue_record *r,
                                  json_t *metadata) = {
         [ENTRY_IMAGE] = parse_image, [ENTRY_CHANNEL] = parse_channel,
-        [ENTRY_NODE] = parse_node,   [ENTRY_WISH] = parse_policy,
+        [ENTRY_NODE] = parse_node,   [ENTRY_POLICY] = parse_policy,
         [ENTRY_COPY] = parse_copy,   [ENTRY_BOOT] = parse_boot,
         [ENTRY_LEASE] = parse_lease};
     json_t *metadata = value->len > 0 && value->len <= IMAGE_JSON_MAX

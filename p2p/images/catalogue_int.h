@@ -18,7 +18,7 @@
 #define CHANNEL_KEY "channel/"
 
 #define NODE_KEY "node/"
-#define WISH_KEY "replicas/"
+#define POLICY_KEY "replicas/"
 #define COPY_KEY "copy/"
 #define BOOT_KEY "boot/"
 #define LEASE_KEY "lease/"
@@ -27,11 +27,11 @@ enum entry_kind {
     ENTRY_OTHER,
     ENTRY_IMAGE,
     ENTRY_CHANNEL,
-    ENTRY_NODE,  /* a node that can hold replicas */
-    ENTRY_WISH,  /* how many replicas a version needs, and where */
-    ENTRY_COPY,  /* a node holds a replica */
-    ENTRY_LEASE, /* a node has served this content to a VM: leases.h */
-    ENTRY_BOOT   /* the boot profile of an image */
+    ENTRY_NODE,   /* a node that can hold replicas */
+    ENTRY_POLICY, /* how many replicas a version needs, and where */
+    ENTRY_COPY,   /* a node holds a replica */
+    ENTRY_LEASE,  /* a node has served this content to a VM: leases.h */
+    ENTRY_BOOT    /* the boot profile of an image */
 };
 
 /* An entry of the document. */
@@ -127,8 +127,8 @@ bool catalogue_guards(const struct catalogue *c, const struct image *im);
 bool catalogue_has_hash(struct catalogue *c, const struct hash *hash);
 
 /* The placement policy of a version, or NULL if it has none. */
-const struct catalogue_record *catalogue_wish(const struct catalogue *c,
-                                              const struct image *im);
+const struct catalogue_record *catalogue_policy(const struct catalogue *c,
+                                                const struct image *im);
 /* The entry in which a node reports its replica, or NULL. */
 const struct catalogue_record *catalogue_copy(const struct catalogue *c,
                                               const struct image *im,

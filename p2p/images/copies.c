@@ -9,7 +9,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/rng.h"
-#include "images/boots.h"
+#include "images/boot_profiles.h"
 #include "images/catalogue_int.h"
 #include "images/labels.h"
 #include "store/store.h"
@@ -125,9 +125,9 @@ static bool is_self(const struct copies *k, const struct node_id *id)
     return node_id_equal(&k->cfg.self, id);
 }
 
-static bool is_there(const struct copies *k, const struct node_id *id)
+static bool is_online(const struct copies *k, const struct node_id *id)
 {
-    return is_self(k, id) || k->cfg.is_there(id, k->cfg.arg);
+    return is_self(k, id) || k->cfg.is_online(id, k->cfg.arg);
 }
 
 static struct node_sighting *get_sighting(struct copies *k,
@@ -201,12 +201,12 @@ static void update_nodes(struct copies *k)
 
     list_nodes(k);
     for (size_t i = 0; i < k->nodes_len; i++)
-        online += is_there(k, &k->nodes[i].id);
+        online += is_online(k, &k->nodes[i].id);
     k->has_majority = 2 * online > k->nodes_len;
     for (size_t i = 0; i < k->nodes_len; i++) {
         struct node_sighting *s = get_sighting(k, &k->nodes[i].id);
 
-        if (s != NULL && (!k->has_majority || is_there(k, &s->id)))
+        if (s != NULL && (!k->has_majority || is_online(k, &s->id)))
             s->seen_ms = now;
     }
 }
@@ -230,7 +230,7 @@ static uint64_t membership_fingerprint(const struct copies *k)
         uint64_t one;
 
         memcpy(&one, id->b, sizeof one);
-        sum += one * (1 + 2 * (uint64_t)is_there(k, id) +
+        sum += one * (1 + 2 * (uint64_t)is_online(k, id) +
                       4 * (uint64_t)is_past_grace(k, id));
     }
     return sum;
@@ -527,7 +527,7 @@ static bool is_guest(const struct own_copy *o)
     if (!c->is_guarded || is_guarded(o) || !(o->was_listed || is_published(o)))
         return false;
     im = image_of(o);
-    policy = catalogue_wish(c, &im);
+    policy = catalogue_policy(c, &im);
     /* Policies of earlier versions do not name the content. */
     return policy == NULL || !policy->is_own ||
            !(hash_equal(&policy->image.hash, &o->hash) ||
@@ -697,7 +697,7 @@ static void on_fetch_done(struct transfer_watcher *w, enum err e)
     o->is_admitted = false;
     if (e == ERR_OK) {
         hold_replica(o);
-        copies_look(k); /* the next fetch may start */
+        copies_reconcile(k); /* the next fetch may start */
     } else {
         k->is_full |= e == ERR_NO_SPACE;
         k->needs_pass = true;
@@ -727,7 +727,7 @@ static void on_bases(enum err e, void *arg)
     for (size_t i = 0; i < b->len && e == ERR_OK && rq.base == NULL; i++)
         if (b->presence[i].is_complete)
             rq.base = &b->hashes[i];
-    boots_come_first(k->cfg.catalogue, &o->hash, &rq);
+    boot_profiles_prioritize(k->cfg.catalogue, &o->hash, &rq);
     if (end_call(k)) {
         k->fetching--;
         o->state = OWN_NONE;
@@ -980,7 +980,7 @@ static void lose_replica(struct own_copy *o)
     o->state = OWN_NONE;
     /* The store can often repair the blob from its own disk meanwhile. */
     try_later(o);
-    copies_look(o->copies);
+    copies_reconcile(o->copies);
 }
 
 static void on_probed(enum err e, void *arg)
@@ -1032,7 +1032,7 @@ static void note_untagged(struct copies *k, const struct hash *h,
         return;
     o->has_tag = false;
     lose_replica(o);
-    copies_look(k);
+    copies_reconcile(k);
 }
 
 static void note_blob_state(struct copies *k, const struct hash *h,
@@ -1046,7 +1046,7 @@ static void note_blob_state(struct copies *k, const struct hash *h,
             continue;
         if (is_complete) {
             o->retry_ms = 0;
-            copies_look(k);
+            copies_reconcile(k);
         } else {
             lose_replica(o);
         }
@@ -1069,14 +1069,14 @@ static void on_store_change(enum store_change change, const struct hash *h,
 
 /* ---- reconciling with the policy ------------------------------------------*/
 
-bool copies_get_wish(const struct copies *k, const struct image *im,
-                     struct placement_wish *out)
+bool copies_get_policy(const struct copies *k, const struct image *im,
+                       struct placement_policy *out)
 {
-    const struct catalogue_record *r = catalogue_wish(k->cfg.catalogue, im);
+    const struct catalogue_record *r = catalogue_policy(k->cfg.catalogue, im);
 
     if (r == NULL)
         return false;
-    *out = (struct placement_wish){
+    *out = (struct placement_policy){
         .replicas = r->replicas, .where = r->labels, .spread = r->spread};
     return true;
 }
@@ -1095,7 +1095,7 @@ static enum copies_state state_of(const struct copies *k,
         (k->records[node]->is_full && !has))
         return has ? COPY_SURPLUS : COPY_NONE;
     ++*chosen;
-    *kept += has && is_there(k, id);
+    *kept += has && is_online(k, id);
     return has ? COPY_KEPT : COPY_WANTED;
 }
 
@@ -1121,7 +1121,8 @@ static bool is_origin(const struct image *im, const struct node_id *id)
 }
 
 static bool is_excluded_holder(const struct copies *k, const struct image *im,
-                               size_t node, const struct placement_wish *policy)
+                               size_t node,
+                               const struct placement_policy *policy)
 {
     return !labels_have(k->nodes[node].labels, policy->where) &&
            catalogue_has_copy(k->cfg.catalogue, im, &k->nodes[node].id);
@@ -1140,7 +1141,7 @@ static void survey_without_policy(const struct copies *k,
         if (!catalogue_has_copy(k->cfg.catalogue, im, id))
             continue;
         holders++;
-        out->online += is_there(k, id);
+        out->online += is_online(k, id);
     }
     out->wanted = out->possible = 1;
     out->is_short = holders == 0 && !is_new_image(k, im);
@@ -1152,11 +1153,11 @@ static struct image_survey survey_image(struct copies *k,
 {
     struct image_survey s = {.own = COPY_NONE};
     struct copies_count *count = &s.count;
-    struct placement_wish policy;
+    struct placement_policy policy;
     size_t len, chosen = 0, kept = 0, remaining = 0;
     size_t members = k->cfg.count_members(k->cfg.arg);
 
-    count->has_policy = copies_get_wish(k, im, &policy);
+    count->has_policy = copies_get_policy(k, im, &policy);
     if (!count->has_policy) {
         survey_without_policy(k, im, count);
         return s;
@@ -1171,7 +1172,7 @@ static struct image_survey survey_image(struct copies *k,
             s.own = state;
         remaining += !is_past_grace(k, id);
         count->online +=
-            (state == COPY_KEPT || state == COPY_SURPLUS) && is_there(k, id);
+            (state == COPY_KEPT || state == COPY_SURPLUS) && is_online(k, id);
     }
     count->wanted = policy.replicas != PLACEMENT_ALL ? policy.replicas
                     : remaining > 0                  ? remaining
@@ -1420,7 +1421,7 @@ static void on_defer(struct defer *d)
     continue_pass(LIST_ENTRY(d, struct copies, defer));
 }
 
-void copies_look(struct copies *k)
+void copies_reconcile(struct copies *k)
 {
     k->is_due = true;
     k->position = 0;
@@ -1455,7 +1456,7 @@ static void on_tick(struct timer *t, void *arg)
     }
     update_nodes(k);
     if (k->needs_pass || membership_fingerprint(k) != k->fingerprint)
-        copies_look(k);
+        copies_reconcile(k);
     else
         publish_node(k);
 }
@@ -1477,13 +1478,13 @@ void copies_keep(struct copies *k, const char *name, const char *version,
     run_queued_keep(o);
 }
 
-void copies_wish(struct copies *k, const struct image *im,
-                 const struct placement_wish *policy, catalogue_done_fn *done,
-                 void *arg)
+void copies_set_policy(struct copies *k, const struct image *im,
+                       const struct placement_policy *policy,
+                       catalogue_done_fn *done, void *arg)
 {
     char key[CATALOGUE_KEY_MAX + 1], hash[HASH_TEXT_SIZE];
 
-    snprintf(key, sizeof key, WISH_KEY "%s/%s/", im->name, im->version);
+    snprintf(key, sizeof key, POLICY_KEY "%s/%s/", im->name, im->version);
     hash_format(&im->hash, hash);
     if (policy == NULL)
         catalogue_write(k->cfg.catalogue, key, NULL, done, arg);
@@ -1548,7 +1549,7 @@ static struct copies_place make_place(const struct copies *k,
     return (struct copies_place){.node = *id,
                                  .labels = k->nodes[node].labels,
                                  .state = is_damaged ? COPY_WANTED : state,
-                                 .is_there = is_there(k, id),
+                                 .is_online = is_online(k, id),
                                  .is_full = k->records[node]->is_full,
                                  .is_origin = is_origin(im, id),
                                  .is_damaged = is_damaged,
@@ -1559,8 +1560,8 @@ static struct copies_place make_place(const struct copies *k,
 size_t copies_places(struct copies *k, const struct image *im,
                      struct copies_place *out, size_t max)
 {
-    struct placement_wish policy = {0, "", ""};
-    bool has_policy = copies_get_wish(k, im, &policy);
+    struct placement_policy policy = {0, "", ""};
+    bool has_policy = copies_get_policy(k, im, &policy);
     size_t matching, len, chosen = 0, kept = 0;
 
     update_nodes(k);
@@ -1651,7 +1652,7 @@ static void on_tags(enum err e, const struct store_tag *tags, size_t len,
     if (e != ERR_OK)
         log_warn(LOG_BLOBS, "cannot read the tags of images: %s", err_text(e));
     k->has_tags = e == ERR_OK;
-    copies_look(k);
+    copies_reconcile(k);
 }
 
 static void read_tags(struct copies *k, const char *after)

@@ -50,7 +50,7 @@ struct copies_config {
     uint64_t grace_ms;  /* a node that is offline this long is replaced */
     const char *labels; /* of this node: "KEY=VALUE\n" for each */
     /* Is `node` connected to this node, directly or through a neighbour? */
-    bool (*is_there)(const struct node_id *node, void *arg);
+    bool (*is_online)(const struct node_id *node, void *arg);
     /* Does `node` belong to the cluster? */
     bool (*is_member)(const struct node_id *node, void *arg);
     /* Query the connected members for the blobs that they have under this tag. Call
@@ -71,7 +71,7 @@ void copies_free(struct copies *k);
 void copies_set_grace(struct copies *k, uint64_t ms);
 
 /* Schedule a pass over all images. Call it when the catalogue has changed. */
-void copies_look(struct copies *k);
+void copies_reconcile(struct copies *k);
 
 /* Keep a local blob as the replica of a new image. ERR_NOT_FOUND: the blob is not
  * complete. ERR_BUSY: another call for this version is running. */
@@ -80,13 +80,13 @@ void copies_keep(struct copies *k, const char *name, const char *version,
 
 /* Set the placement policy of a version, or remove it if `policy` is NULL. The errors
  * are those of catalogue_write(). */
-void copies_wish(struct copies *k, const struct image *im,
-                 const struct placement_wish *policy, catalogue_done_fn *done,
-                 void *arg);
+void copies_set_policy(struct copies *k, const struct image *im,
+                       const struct placement_policy *policy,
+                       catalogue_done_fn *done, void *arg);
 /* Returns false if the version has no policy. The strings in `out` are valid until the
  * next loop iteration. */
-bool copies_get_wish(const struct copies *k, const struct image *im,
-                     struct placement_wish *out);
+bool copies_get_policy(const struct copies *k, const struct image *im,
+                       struct placement_policy *out);
 
 enum copies_state {
     COPY_KEPT,    /* the node has a replica and keeps it */
@@ -99,7 +99,7 @@ struct copies_place {
     struct node_id node;
     const char *labels; /* valid until the next loop iteration */
     enum copies_state state;
-    bool is_there;
+    bool is_online;
     bool is_full;     /* it has no free space and is skipped */
     bool is_origin;   /* the image was added on this node */
     bool is_excluded; /* it lacks the labels of the policy */

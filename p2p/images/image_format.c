@@ -719,7 +719,7 @@ static enum err refuse_unsupported(const struct image_file *f, const char *name)
 }
 
 static enum err read_other(const struct image_file *f, const char *head,
-                           struct image_format_facts *out)
+                           struct image_format_info *out)
 {
     const char *name = match_magic(unsupported, head);
     uint8_t footer[SECTOR];
@@ -742,14 +742,14 @@ static enum err read_other(const struct image_file *f, const char *head,
 }
 
 enum err image_format_read(image_read_fn *read, void *arg, uint64_t size,
-                           struct image_format_facts *out, struct errmsg *em)
+                           struct image_format_info *out, struct errmsg *em)
 {
     struct image_file f = {.read = read, .arg = arg, .size = size, .em = em};
     char head[IMAGE_MAGIC_BYTES + 1] = "";
     enum err e = read_padded(&f, 0, head, IMAGE_MAGIC_BYTES);
 
     *out =
-        (struct image_format_facts){.format = IMAGE_RAW, .virtual_size = size};
+        (struct image_format_info){.format = IMAGE_RAW, .virtual_size = size};
     if (e != ERR_OK)
         return e;
     if (begins_with(head, "QFI\xfb")) {

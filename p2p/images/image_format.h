@@ -32,7 +32,7 @@ const char *image_format_text(enum image_format f);
 /* Returns IMAGE_FORMAT_COUNT for an unknown name. */
 enum image_format image_format_parse(const char *text);
 
-struct image_format_facts {
+struct image_format_info {
     enum image_format format;
     uint64_t virtual_size; /* bytes of the disk that a guest sees */
     /* The type of a raw file that must be unpacked before a VM can start from it:
@@ -53,5 +53,5 @@ typedef enum err image_read_fn(void *arg, uint64_t at, void *out, size_t len);
  *   ERR_INVALID  the file is damaged or depends on other files; `em` has the reason */
 ERR_RESULT enum err image_format_read(image_read_fn *read, void *arg,
                                       uint64_t size,
-                                      struct image_format_facts *out,
+                                      struct image_format_info *out,
                                       struct errmsg *em);

@@ -112,7 +112,7 @@ int image_version_compare(const char *a, const char *b)
     }
 }
 
-bool image_version_is_early(const char *version)
+bool image_version_is_prerelease(const char *version)
 {
     struct version_part p;
 

@@ -22,7 +22,7 @@ bool image_name_is_valid(const char *text);
  * 2.0-1. The result is negative if `a` comes first, and 0 only for equal strings. */
 int image_version_compare(const char *a, const char *b);
 /* Is this a prerelease, such as "2.0-rc1" or "1.0~beta"? */
-bool image_version_is_early(const char *version);
+bool image_version_is_prerelease(const char *version);
 
 /* Split "debian:12" into "debian" and "12", and "debian" into "debian" and "latest".
  * The parts are not validated. Returns false if a part is empty or longer than

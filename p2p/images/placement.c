@@ -120,7 +120,7 @@ static void spread(const struct placement_node *nodes, const char *key,
 }
 
 size_t placement_order(const struct placement_node *nodes, size_t len,
-                       const struct placement_wish *policy,
+                       const struct placement_policy *policy,
                        const struct hash *image, size_t *out)
 {
     struct placement_choice *at = calloc(len + 1, sizeof *at);

@@ -26,7 +26,7 @@ struct placement_node {
 };
 
 /* Which nodes may hold replicas, and how many replicas are required. */
-struct placement_wish {
+struct placement_policy {
     size_t replicas; /* or PLACEMENT_ALL */
     /* The labels that a node must have, in the form above; "": none. */
     const char *where;
@@ -42,5 +42,5 @@ uint8_t placement_weight(uint64_t bytes);
  * their number. `out` must have `len` elements. The first `replicas` of these nodes
  * that are available should hold a replica. */
 size_t placement_order(const struct placement_node *nodes, size_t len,
-                       const struct placement_wish *policy,
+                       const struct placement_policy *policy,
                        const struct hash *image, size_t *out);

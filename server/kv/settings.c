@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
-#include "images/boots.h"
+#include "images/boot_profiles.h"
 #include "images/copies.h"
 #include "peers/peers.h"
 #include "server/kv/follow.h"
@@ -56,7 +56,7 @@ static void put_into_force(struct node_settings *s)
                    now->store.policy);
     store_set_scrub_interval(n->store, now->store.scrub_interval_ms);
     copies_set_grace(s->cfg.copies, now->images_grace_ms);
-    boots_set_ahead(s->cfg.boots, now->images_prefetch);
+    boot_profiles_set_prefetch(s->cfg.profiles, now->images_prefetch);
     node_limits_configure(n, &now->limits);
 }
 

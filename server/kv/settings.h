@@ -12,7 +12,7 @@
 #include "base/err.h"
 #include "server/config/config.h"
 
-struct boots;
+struct boot_profiles;
 struct copies;
 struct node;
 struct node_kv;
@@ -22,7 +22,7 @@ struct node_settings_config {
     struct node *node; /* borrowed, as all here; must outlive */
     struct node_kv *kv;
     struct copies *copies;
-    struct boots *boots;
+    struct boot_profiles *profiles;
 };
 
 ERR_RESULT enum err node_settings_new(const struct node_settings_config *cfg,

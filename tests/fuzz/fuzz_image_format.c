@@ -28,7 +28,7 @@ static enum err read_input(void *arg, uint64_t at, void *out, size_t len)
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
     struct image_input in = {bytes, len, 8 * len};
-    struct image_format_facts f;
+    struct image_format_info f;
     struct errmsg em = {0};
     enum err e = image_format_read(read_input, &in, len, &f, &em);
 

@@ -23,7 +23,7 @@
 /* The store writes this many bytes at once. */
 #define ROOM_AHEAD ((size_t)256 << 10)
 
-/* Waits until by-products were deleted. Meanwhile the other job is in c->state. */
+/* Waits until cached files have been evicted. Meanwhile the other job is in c->state. */
 struct upload_room_job {
     struct http_job job;
     uint64_t bytes; /* beyond the announced ones */
@@ -163,7 +163,7 @@ static void room_made(struct call *c)
         reply_err(c, e, SUBJECT_NODE, NULL);
 }
 
-/* True: the connection waits until by-products were deleted, or was answered. */
+/* True: the connection waits until cached files have been evicted, or was answered. */
 static bool waits_for_room(struct call *c, size_t len)
 {
     uint64_t bytes = c->is_chunked ? len + ROOM_AHEAD : 0;

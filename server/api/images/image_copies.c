@@ -20,7 +20,7 @@ struct placement_job {
     struct image_job image; /* the image in the path */
     bool is_delete;
     size_t replicas;
-    struct buf where; /* as in struct placement_wish */
+    struct buf where; /* as in struct placement_policy */
     char spread[IMAGE_WORD_SIZE];
     /* ---- */
     bool has_policy;
@@ -48,7 +48,7 @@ static bool is_holder(const struct copies_place *p)
 static const char *reason_of_holder(const struct copies_place *p,
                                     bool has_policy)
 {
-    if (!p->is_there)
+    if (!p->is_online)
         return "it is offline; it had a replica when it was last seen";
     if (p->is_guarded && has_policy)
         return "without a cluster, it keeps its own replica regardless of the "
@@ -77,7 +77,7 @@ static const char *reason_of(const struct copies_place *p, bool has_policy,
         return has_source ? "its replica is damaged and is being fetched again"
                           : "its replica is damaged, and no node that is "
                             "online has another";
-    if (!p->is_there)
+    if (!p->is_online)
         return p->state == COPY_WANTED
                    ? "it is offline, and will be replaced if it does not return"
                    : "it is offline";
@@ -104,7 +104,7 @@ static json_t *json_place(const struct node *n, const struct copies_place *p,
                      json_node_id(&p->node), "name",
                      json_text(name_of(n, &p->node)), "labels",
                      labels_to_json(p->labels), "state", states[p->state],
-                     "connected", (int)p->is_there, "full", (int)p->is_full,
+                     "connected", (int)p->is_online, "full", (int)p->is_full,
                      "reason", reason_of(p, has_policy, has_source));
 }
 
@@ -112,13 +112,13 @@ static enum err read_places(struct placement_job *p, const struct image *im)
 {
     struct copies *k = p->image.job.daemon->copies;
     struct copies_place *at = calloc(PLACES_MAX, sizeof *at);
-    struct placement_wish policy;
+    struct placement_policy policy;
     bool has_source = false;
     size_t len;
 
     if (at == NULL)
         return ERR_NOMEM;
-    p->has_policy = copies_get_wish(k, im, &policy);
+    p->has_policy = copies_get_policy(k, im, &policy);
     if (p->has_policy) {
         p->replicas = policy.replicas;
         snprintf(p->spread, sizeof p->spread, "%s", policy.spread);
@@ -130,7 +130,7 @@ static enum err read_places(struct placement_job *p, const struct image *im)
         copies_describe(im, &p->count, p->warning);
     len = copies_places(k, im, at, PLACES_MAX);
     for (size_t i = 0; i < len && i < PLACES_MAX; i++)
-        has_source |= is_holder(&at[i]) && at[i].is_there;
+        has_source |= is_holder(&at[i]) && at[i].is_online;
     p->items = json_array();
     for (size_t i = 0; i < len && i < PLACES_MAX; i++)
         p->items = json_push(p->items, json_place(p->image.job.node, &at[i],
@@ -166,9 +166,9 @@ static void put_synced(enum err e, void *arg)
 {
     struct placement_job *p = arg;
     struct image_job *job = &p->image;
-    struct placement_wish policy = {.replicas = p->replicas,
-                                    .where = (const char *)p->where.ptr,
-                                    .spread = p->spread};
+    struct placement_policy policy = {.replicas = p->replicas,
+                                      .where = (const char *)p->where.ptr,
+                                      .spread = p->spread};
     const struct image *im = NULL;
 
     if (e == ERR_OK)
@@ -177,8 +177,8 @@ static void put_synced(enum err e, void *arg)
     if (im == NULL)
         job_finish(&job->job, e != ERR_OK ? e : ERR_NOT_FOUND);
     else
-        copies_wish(job->job.daemon->copies, im, p->is_delete ? NULL : &policy,
-                    job_done, p);
+        copies_set_policy(job->job.daemon->copies, im,
+                          p->is_delete ? NULL : &policy, job_done, p);
 }
 
 static void put_run(void *arg)

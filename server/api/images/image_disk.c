@@ -8,7 +8,7 @@
  * and record the boot profile. */
 #include <stdio.h>
 
-#include "images/boots.h"
+#include "images/boot_profiles.h"
 #include "images/leases.h"
 #include "server/api/blobs/blob_reader.h"
 #include "server/api/blobs/blobs.h"
@@ -38,14 +38,14 @@ static void note_read(struct disk_job *disk)
     const struct image *im = &disk->image;
     const struct hash *base = get->has_base ? &get->base : NULL;
     bool is_local = disk->presence[0].size > 0;
-    struct boots *boots = get->job.daemon->boots;
+    struct boot_profiles *profiles = get->job.daemon->profiles;
     struct byte_ranges r;
 
     if (byte_ranges_parse(get->range, im->size, &r) == BYTE_RANGES_SOME)
-        boots_read(boots, im, r.at[0].begin, r.at[0].end - r.at[0].begin,
-                   is_local, base);
+        boot_profiles_read(profiles, im, r.at[0].begin,
+                           r.at[0].end - r.at[0].begin, is_local, base);
     else if (!is_local)
-        boots_read(boots, im, 0, 0, is_local, base);
+        boot_profiles_read(profiles, im, 0, 0, is_local, base);
 }
 
 static void on_looked_up(enum err e, void *arg)

@@ -256,7 +256,7 @@ static bool read_file(struct call *c, struct blob *b,
                       enum image_format declared, json_t *metadata)
 {
     char now[CLOCK_RFC3339_SIZE];
-    struct image_format_facts f;
+    struct image_format_info f;
     struct errmsg em = {0};
     uint64_t size = blob_size(b, NULL);
     enum err e = image_format_read(read_bytes, b, size, &f, &em);
@@ -539,7 +539,7 @@ static enum err read_begin(void *arg, uint64_t at, void *out, size_t len)
 static void check_first_bytes(struct call *c, const char *bytes, size_t len)
 {
     struct image_begin begin = {bytes, len};
-    struct image_format_facts f;
+    struct image_format_info f;
     enum image_format declared;
     struct errmsg em = {0};
     enum err e = image_format_read(

@@ -24,7 +24,7 @@ struct image_job {
     struct image image; /* get; without its strings */
     bool is_fixed, is_new, is_channel;
     struct buf text;
-    struct store_presence here;
+    struct store_presence presence;
 };
 
 /* [http] Create a job for the image in the path. NULL: replied. */

@@ -296,13 +296,13 @@ static void add_images(struct metrics *m, const struct stats_job *s)
     metrics_family(m, "firn_image_reads_total", "counter",
                    "Reads of image disks by name; a miss means that no part of "
                    "the disk was local.");
-    metrics_add(m, "{result=\"hit\"} %" PRIu64, s->boots.here);
-    metrics_add(m, "{result=\"miss\"} %" PRIu64, s->boots.away);
+    metrics_add(m, "{result=\"hit\"} %" PRIu64, s->profiles.hits);
+    metrics_add(m, "{result=\"miss\"} %" PRIu64, s->profiles.misses);
     metrics_family(m, "firn_image_prefetches_total", "counter",
                    "Images prefetched by prediction, and how many of them were "
                    "then used.");
-    metrics_add(m, "{result=\"fetched\"} %" PRIu64, s->boots.ahead);
-    metrics_add(m, "{result=\"used\"} %" PRIu64, s->boots.ahead_used);
+    metrics_add(m, "{result=\"fetched\"} %" PRIu64, s->profiles.prefetched);
+    metrics_add(m, "{result=\"used\"} %" PRIu64, s->profiles.prefetches_used);
 }
 
 static void add_log(struct metrics *m)

@@ -200,7 +200,7 @@ void stats_run(void *arg)
     limits_get_stats(transfers_limits(n->transfers), &stats->limits);
     docs_get_stats(n->docs, &stats->docs);
     copies_get_stats(daemon->copies, &stats->copies);
-    boots_get_stats(daemon->boots, &stats->boots);
+    boot_profiles_get_stats(daemon->profiles, &stats->profiles);
     consensus_get_info(node_kv_consensus(daemon->kv), &stats->keys);
     if (stats->keys.write == ERR_OK)
         err_set(&stats->keys_missing, "%s", stats->keys.why);

@@ -4,7 +4,7 @@
 #include <jansson.h>
 
 #include "documents/documents.h"
-#include "images/boots.h"
+#include "images/boot_profiles.h"
 #include "images/copies.h"
 #include "limits/limits.h"
 #include "quic/endpoint.h"
@@ -31,7 +31,7 @@ struct stats_job {
     struct relay_stats relay;
     struct docs_stats docs;
     struct copies_stats copies;
-    struct boots_stats boots;
+    struct boot_profiles_stats profiles;
     struct consensus_info keys; /* without `servers` */
     struct errmsg keys_missing; /* why keys are unavailable, or "" */
     bool leads;

@@ -148,7 +148,7 @@ const refs = async (node) =>
 const untilListed = (node, ref) => until(`${ref} is listed`, async () => (await refs(node)).includes(ref));
 const untilKept = (node, image) => until(`${image.ref} is kept`, () => hasReplica(node, image));
 const untilRefused = (node, ref) => until(`${ref} is refused`,
-  () => node.log.includes(`image ${ref}: this node takes no replica`));
+  () => node.log.includes(`image ${ref}: this node refuses the replica`));
 const tagsOnDisk = async (node) => (await sql(node, 'SELECT name FROM tags')).flat().sort();
 const writeEntry = (node, key, value) => node.api('PUT',
   `/docs/image-catalogue/entries/${encodeURIComponent(key)}`, { body: Buffer.from(JSON.stringify(value)) });

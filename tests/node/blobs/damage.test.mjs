@@ -142,7 +142,7 @@ test('blobs come back when firn.db is lost, deleted ones do not', async (t) => {
   await node.restart();
   assert.ok((await node.getBytes(hash)).equals(content));
   await until('the log tells how many', () =>
-    /taken in again: 1 whole \(1000003 bytes\)/.test(node.log));
+    /missing in firn\.db: 1 complete \(1000003 bytes\)/.test(node.log));
   assert.deepEqual((await node.blobs()).items.map((b) => b.hash), [hash]);
 });
 

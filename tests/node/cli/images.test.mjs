@@ -139,14 +139,14 @@ test('a channel stands for a version until it is moved', async () => {
 
 test('what cannot be an image is refused with a solution', async () => {
   file('page.qcow2', '<!DOCTYPE html><title>404</title>'.padEnd(70_000));
-  await refused(code.failed, /qcow2 was announced, and the file is of no known format/,
+  await refused(code.failed, /given as qcow2, but the file is of no known format/,
     'add', 'page:1', 'page.qcow2');
   file('layer.qcow2', qcow2(GIB, '/etc/passwd'));
-  await refused(code.failed, /it has a backing file.*qemu-img convert/,
+  await refused(code.failed, /image has a backing file.*qemu-img convert/,
     'add', 'layer:1', 'layer.qcow2');
   const { hash } = await here.addBytes(readFileSync(join(cwd, 'page.qcow2')),
     { tag: 'saved.qcow2' });
-  await refused(code.failed, /qcow2 was announced/, 'add', 'page:1', 'saved.qcow2');
+  await refused(code.failed, /given as qcow2/, 'add', 'page:1', 'saved.qcow2');
   assert.match(hash, /^[0-9a-f]{64}$/);
   await refused(code.usage, /\. is a folder/, 'add', 'page:1', '.');
   await refused(code.notFound, /there is no file none\.img, neither here nor on the node/,
@@ -241,7 +241,7 @@ test('what is typed may vary', async () => {
   await refused(code.usage, /this image is called alpine: firn images add alpine:4 raw\.img/,
     'add', 'Alpine:4', 'raw.img');
   for (const name of ['a b:1', 'ü:1', 'a:b:c', '-:1'])
-    await refused(code.usage, /a-z, A-Z, 0-9/, 'add', '--', name, 'raw.img');
+    await refused(code.usage, /a-z A-Z 0-9/, 'add', '--', name, 'raw.img');
   for (const name of ['', ':', ':1', 'a:', ' :1', '\u001b[2J:1'])
     await refused(code.usage, /an image is named like debian:12\.4/, 'get', name);
   await refused(code.usage, /KEY=VALUE/, 'add', 'a:1', 'raw.img', '--label', 'plain');

@@ -53,7 +53,7 @@ for (const how of ['qcow2', 'qcow2 -c', 'qcow2 -o extended_l2=on', 'qcow2 -o clu
     // The disk has no zero bytes, so those at the end of the file are padding.
     const end = bytes.findLastIndex((byte) => byte !== 0);
     for (const length of [end - SECTOR, end >> 1, 2 * SECTOR])
-      await assertRefused(bytes.subarray(0, length), /cut short/);
+      await assertRefused(bytes.subarray(0, length), /truncated/);
   });
 }
 
@@ -67,7 +67,7 @@ test('a VMDK with its tables at the end needs its footer', { skip }, async () =>
   writeFileSync(join(cwd, 'stream'), stream);
   execFileSync('qemu-img', ['compare', 'stream', 'disk'], { cwd });
   await assertAccepted(stream, 'vmdk');
-  await assertRefused(stream.subarray(0, -SECTOR), /cut short/);
+  await assertRefused(stream.subarray(0, -SECTOR), /truncated/);
 });
 
 test('an ISO file must be as long as its volume', async () => {
@@ -78,8 +78,8 @@ test('an ISO file must be as long as its volume', async () => {
   iso.writeUInt16LE(2048, 17 * 2048 + 128);
   await assertAccepted(iso, 'iso', iso.length);
   await assertAccepted(Buffer.concat([iso, Buffer.alloc(SECTOR)]), 'iso', iso.length + SECTOR);
-  await assertRefused(iso.subarray(0, -1), /cut short/);
-  await assertRefused(iso.subarray(0, 16 * 2048 + 200), /cut short/);
+  await assertRefused(iso.subarray(0, -1), /truncated/);
+  await assertRefused(iso.subarray(0, 16 * 2048 + 200), /truncated/);
 });
 
 test('a VMDK that names another file is refused', { skip }, async () => {
@@ -94,19 +94,19 @@ test('a VMDK that names another file is refused', { skip }, async () => {
   assert.match(text, /parentCID=ffffffff/);
   for (const descriptor of [text + hint, `${text}# ${hint}`, `${text}  RW\t8 FLAT "other" 0\n`,
     text.replace(/SPARSE ".*"/, 'FLAT "other" 0')])
-    await assertRefused(withText(descriptor), /names other files/);
+    await assertRefused(withText(descriptor), /refers to other files/);
 
   // The header points to a harmless descriptor, but qemu searches the usual place.
   const moved = withText(hint);
   moved.write(text, 10 * SECTOR, 'latin1');
   moved.writeBigUInt64LE(10n, 28);
   moved.writeBigUInt64LE(10n, 36);
-  await assertRefused(moved, /names other files/);
+  await assertRefused(moved, /refers to other files/);
 });
 
 test('a VMDK descriptor is recognized without its title', async () => {
   await assertRefused(Buffer.from('# x\nversion=1\ncreateType="monolithicFlat"\nRW 8 FLAT "other" 0\n'),
-    /names other files/);
+    /refers to other files/);
   await assertAccepted(Buffer.from('version=1\n'), 'raw', 10);
 });
 

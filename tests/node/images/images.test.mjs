@@ -146,7 +146,7 @@ test('the boot profile of the first VM is fetched first for the next VM', async 
   const read = await b.call('GET', `${API}/x/1/disk`, { headers: { range: 'bytes=0-99' } });
   assert.equal(read.status, 206, JSON.stringify(read.body));
   const { held_bytes: early } = await b.status(hash);
-  assert.ok(early < length / 2, `what a machine reads now does not wait for it: ${early}`);
+  assert.ok(early < length / 2, `a read of a VM does not wait for the boot profile: ${early}`);
   const holds = ({ held }) => held.some(({ begin, end }) => begin <= far && end >= far + length);
   const status = await until('that part is here', async () => {
     const now = await b.status(hash);

@@ -180,13 +180,13 @@ test('what is no place for a backup is left alone', async (t) => {
   await refused(node.dir, /a node has used .* as its data directory/);
   mkdirSync(join(dir, 'mine'));
   writeFileSync(join(dir, 'mine', 'thesis.txt'), 'text');
-  await refused(join(dir, 'mine'), /has other files in it \(thesis\.txt\)/);
+  await refused(join(dir, 'mine'), /contains other files \(thesis\.txt\)/);
   await backup(other, join(dir, 'other'));
   await refused(join(dir, 'other'), /the backup of another node/);
 
   const got = await firn(['backup', join(dir, 'new'), '--data-dir', join(dir, 'mine')]);
   assert.equal(got.code, code.usage);
-  assert.match(got.err, /no data directory: it has no firn\.db/);
+  assert.match(got.err, /not a data directory: it has no firn\.db/);
 });
 
 const batch = (node, name) => node.api('POST', '/docs/notes/entries', {
@@ -221,7 +221,7 @@ test('a copy made file by file is good, or refused with a way out', async (t) =>
   const log = readFileSync(join(dir, 'firn.db-wal'));
   const { code: end, text } = await startInVain(dir);
   assert.equal(end, 1);
-  assert.match(text, /firn\.db and its log .* do not fit together.*`firn backup`/);
+  assert.match(text, /firn\.db and its log .* do not match.*`firn backup`/);
   assert.ok(readFileSync(join(dir, 'firn.db')).equals(early));
   assert.ok(readFileSync(join(dir, 'firn.db-wal')).equals(log));
 });

@@ -26,7 +26,7 @@ test('nothing is lost and nothing stuck on a full disk', (t) =>
   }));
 
 const SIZE = 24 << 20;
-const MISSING = /\d+ of \d+ bytes are still to come, there is room for \d+/;
+const MISSING = /\d+ of \d+ bytes remain to be fetched, but the free space is only \d+/;
 
 /** A node on a small disk fetches a blob, and something else fills the disk. */
 async function fetchAndFill(scope, t, args) {

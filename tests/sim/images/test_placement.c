@@ -50,7 +50,7 @@ static void make_cluster(struct cluster *c)
     }
 }
 
-static size_t order(const struct cluster *c, const struct placement_wish *w,
+static size_t order(const struct cluster *c, const struct placement_policy *w,
                     const struct hash *image, size_t *out)
 {
     size_t n = placement_order(c->nodes, c->len, w, image, out);
@@ -74,7 +74,7 @@ static size_t count_images(const struct cluster *c)
  * only that node's replicas. */
 static void check_cluster(const struct cluster *c, bool counts_loads)
 {
-    struct placement_wish one = {1, "", ""};
+    struct placement_policy one = {1, "", ""};
     size_t load[NODES] = {0}, at[NODES], after[NODES], moved = 0;
     size_t images = counts_loads ? count_images(c) : 50;
     struct cluster less = *c;
@@ -118,7 +118,7 @@ TEST(placement, images_spread_by_weight_and_move_only_with_their_node)
 
 TEST(placement, replicas_go_to_different_racks)
 {
-    struct placement_wish policy = {4, "", "rack"};
+    struct placement_policy policy = {4, "", "rack"};
     struct cluster *c = malloc(sizeof *c);
     size_t at[NODES];
 
@@ -148,7 +148,7 @@ TEST(placement, only_nodes_with_the_labels_are_chosen)
         {{{2}}, 40, "site=berlin2\n"},
         {{{3}}, 40, ""},
         {{{4}}, 40, "rack=b\nsite=berlin"}};
-    struct placement_wish policy = {PLACEMENT_ALL, "site=berlin\n", ""};
+    struct placement_policy policy = {PLACEMENT_ALL, "site=berlin\n", ""};
     struct hash image = {{7}};
     size_t at[4], len;
 

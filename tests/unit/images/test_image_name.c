@@ -38,5 +38,6 @@ TEST(image_name, names_are_validated_and_split)
     CHECK_STR(version, "latest");
     CHECK(!image_name_split(":12", name, version));
     CHECK(!image_name_split("debian:", name, version));
-    CHECK(image_version_is_early("2.0-RC1") && !image_version_is_early("2.0"));
+    CHECK(image_version_is_prerelease("2.0-RC1") &&
+          !image_version_is_prerelease("2.0"));
 }

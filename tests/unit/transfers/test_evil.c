@@ -131,7 +131,8 @@ static void then_good(enum evil_mode mode, uint64_t n, uint64_t from_evil)
 TEST(evil, a_wrong_byte_is_found_in_its_group)
 {
     alone(EVIL_WRONG_BYTE, 200000, ERR_MISMATCH,
-          "sent wrong bytes, claiming 1000003 in all, in group 12 (offset "
+          "sent wrong bytes, claiming 1000003 bytes in total, in group 12 "
+          "(offset "
           "196608)",
           196608);
     then_good(EVIL_WRONG_BYTE, 200000, 196608);
@@ -166,7 +167,7 @@ TEST(evil, a_wrong_hash_is_found)
 
 TEST(evil, a_wrong_size_is_found)
 {
-    alone(EVIL_WRONG_SIZE, 5, ERR_MISMATCH, "claiming 5 in all", 0);
+    alone(EVIL_WRONG_SIZE, 5, ERR_MISMATCH, "claiming 5 bytes in total", 0);
     alone(EVIL_WRONG_SIZE, 2000000, ERR_MISMATCH, "2000000", 0);
     alone(EVIL_WRONG_SIZE, UINT64_MAX, ERR_TOO_LARGE,
           "claims a size of 18446744073709551615 bytes, above the limit", 0);
@@ -185,7 +186,7 @@ TEST(evil, what_came_before_the_end_is_kept)
     then_good(EVIL_STOP_AFTER, 500000, 475136);
     alone(EVIL_STOP_AFTER, 4, ERR_NOT_FOUND, "stopped after 4 bytes", 0);
     alone(EVIL_RESET_AFTER, 500000, ERR_RESET,
-          "reset its answer (code 3) after 500000 bytes", 475136);
+          "reset its response (code 3) after 500000 bytes", 475136);
     then_good(EVIL_RESET_AFTER, 500000, 475136);
 }
 
@@ -298,7 +299,7 @@ TEST(evil, another_node_at_the_address_is_not_asked)
     info = node_wait(&node, id);
     CHECK_EQ_U64(info->state, TRANSFER_FAILED);
     CHECK_ERR(info->err, ERR_AUTH);
-    CHECK(strstr(info->error, "answered as another node") != NULL);
+    CHECK(strstr(info->error, "identified itself as another node") != NULL);
     CHECK_EQ_U64(evil.requests, 0);
     free(info);
     close_all(true);

@@ -225,7 +225,7 @@ TEST(sequence, what_is_no_sequence_is_refused)
     info = node_wait(&b, node_start(&b, &h, true, &from, 1));
     CHECK_EQ_U64(info->state, TRANSFER_FAILED);
     CHECK_ERR(info->err, ERR_PARSE);
-    CHECK(strstr(info->error, "no hash sequence") != NULL);
+    CHECK(strstr(info->error, "not a hash sequence") != NULL);
     free(info);
     close_nodes();
 }

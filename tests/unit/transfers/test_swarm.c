@@ -481,8 +481,8 @@ TEST(swarm, where_nobody_has_it_each_is_named_with_what_it_said)
     info = fails();
     CHECK_ERR(info->err, ERR_NOT_FOUND);
     CHECK_EQ_U64(info->sources_len, 3);
-    CHECK(strstr(info->error, "says that it does not have it") != NULL);
-    CHECK(strstr(info->error, "did not answer") != NULL);
+    CHECK(strstr(info->error, "reports that it does not have it") != NULL);
+    CHECK(strstr(info->error, "did not respond") != NULL);
     CHECK(strstr(info->error, ": does not have it") != NULL);
     free(info);
     close_good(GOOD);

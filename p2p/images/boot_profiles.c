@@ -1,4 +1,4 @@
-#include "images/boots.h"
+#include "images/boot_profiles.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -10,9 +10,9 @@
 #include "base/loop.h"
 #include "base/map.h"
 #include "crypto/tree.h"
-#include "images/boot_ranges.h"
+#include "images/boot_recorder.h"
 #include "images/catalogue_int.h"
-#include "images/habits.h"
+#include "images/prediction.h"
 #include "store/store.h"
 #include "transfers/transfer.h"
 
@@ -23,34 +23,35 @@
 #define STAY_MS (UINT64_C(24) * 3600 * 1000)
 
 /* An image from which a VM is booting. */
-struct watched_boot {
+struct recorded_boot {
     struct hash hash;
-    struct boot_ranges ranges;
+    struct boot_recorder recorder;
     uint64_t started_ms; /* start of the last transfer; 0: none */
     bool is_known;       /* the catalogue already had a profile */
     uint64_t since_ms;
-    uint64_t published; /* ranges.count when it was last published */
+    uint64_t published; /* recorder.count when it was last published */
     bool is_retained;   /* the store keeps the disk for STAY_MS */
 };
 
-struct boots {
-    struct boots_config cfg;
+struct boot_profiles {
+    struct boot_profiles_config cfg;
     struct timer *timer;
-    struct map images; /* hash -> struct watched_boot */
-    struct habits habits;
+    struct map images; /* hash -> struct recorded_boot */
+    struct prediction prediction;
     size_t alive; /* running calls to the catalogue */
-    struct boots_stats stats;
+    struct boot_profiles_stats stats;
 };
 
-static void free_boot(struct watched_boot *w)
+static void free_boot(struct recorded_boot *w)
 {
-    boot_ranges_clear(&w->ranges);
+    boot_recorder_clear(&w->recorder);
     free(w);
 }
 
-static struct watched_boot *watch_boot(struct boots *b, const struct hash *hash)
+static struct recorded_boot *watch_boot(struct boot_profiles *b,
+                                        const struct hash *hash)
 {
-    struct watched_boot *w = map_get(&b->images, hash);
+    struct recorded_boot *w = map_get(&b->images, hash);
 
     if (w != NULL || b->images.len >= RECORDINGS_MAX)
         return w;
@@ -62,7 +63,7 @@ static struct watched_boot *watch_boot(struct boots *b, const struct hash *hash)
     w->hash = *hash;
     w->since_ms = loop_now_ms(b->cfg.loop);
     w->is_known = catalogue_boot(b->cfg.catalogue, hash) != NULL;
-    boot_ranges_init(&w->ranges);
+    boot_recorder_init(&w->recorder);
     return w;
 }
 
@@ -70,7 +71,7 @@ static struct watched_boot *watch_boot(struct boots *b, const struct hash *hash)
 
 static void on_published(enum err e, void *arg)
 {
-    struct boots *b = arg;
+    struct boot_profiles *b = arg;
 
     (void)e; /* the next boot is recorded again */
     b->alive--;
@@ -94,7 +95,7 @@ static enum err write_ranges(const struct ranges *r, struct buf *out)
 }
 
 /* Encode the profile, merging ranges until it fits into an entry. */
-static enum err encode_profile(const struct watched_boot *w, struct buf *out)
+static enum err encode_profile(const struct recorded_boot *w, struct buf *out)
 {
     struct ranges ranges;
     enum err e = ERR_TOO_LARGE;
@@ -102,7 +103,7 @@ static enum err encode_profile(const struct watched_boot *w, struct buf *out)
     ranges_init(&ranges);
     for (size_t max = TRANSFER_MAX_FIRST; e == ERR_TOO_LARGE && max > 0;
          max /= 2) {
-        e = boot_ranges_list(&w->ranges, max, &ranges);
+        e = boot_recorder_list(&w->recorder, max, &ranges);
         if (e == ERR_OK)
             e = write_ranges(&ranges, out);
     }
@@ -110,7 +111,8 @@ static enum err encode_profile(const struct watched_boot *w, struct buf *out)
     return e;
 }
 
-static void publish_profile(struct boots *b, const struct watched_boot *w)
+static void publish_profile(struct boot_profiles *b,
+                            const struct recorded_boot *w)
 {
     char key[sizeof BOOT_KEY + HASH_TEXT_SIZE], hash[HASH_TEXT_SIZE];
     struct buf text;
@@ -118,7 +120,7 @@ static void publish_profile(struct boots *b, const struct watched_boot *w)
     buf_init(&text, IMAGE_JSON_MAX);
     hash_format(&w->hash, hash);
     snprintf(key, sizeof key, BOOT_KEY "%s/", hash);
-    if (w->ranges.count > 0 && encode_profile(w, &text) == ERR_OK) {
+    if (w->recorder.count > 0 && encode_profile(w, &text) == ERR_OK) {
         b->alive++;
         catalogue_write(b->cfg.catalogue, key, (const char *)text.ptr,
                         on_published, b);
@@ -128,9 +130,9 @@ static void publish_profile(struct boots *b, const struct watched_boot *w)
 
 static void on_tick(struct timer *t, void *arg)
 {
-    struct boots *b = arg;
+    struct boot_profiles *b = arg;
     uint64_t now = loop_now_ms(b->cfg.loop);
-    struct watched_boot *w;
+    struct recorded_boot *w;
     size_t it = 0;
     bool is_over;
 
@@ -139,11 +141,11 @@ static void on_tick(struct timer *t, void *arg)
             w->is_retained = true;
             store_keep_until(b->cfg.store, &w->hash, clock_wall_ms() + STAY_MS);
         }
-        is_over = boot_ranges_is_over(&w->ranges, now);
+        is_over = boot_recorder_is_over(&w->recorder, now);
         /* Publish once early, so that other nodes benefit soon, and again at the end. */
-        if (!w->is_known && w->published != w->ranges.count &&
+        if (!w->is_known && w->published != w->recorder.count &&
             (is_over || (w->published == 0 && now - w->since_ms >= EARLY_MS))) {
-            w->published = w->ranges.count;
+            w->published = w->recorder.count;
             publish_profile(b, w);
         }
         if (!is_over)
@@ -157,8 +159,9 @@ static void on_tick(struct timer *t, void *arg)
 
 /* ---- reads by VMs ---------------------------------------------------------*/
 
-void boots_come_first(const struct catalogue *c, const struct hash *hash,
-                      struct transfer_request *rq)
+void boot_profiles_prioritize(const struct catalogue *c,
+                              const struct hash *hash,
+                              struct transfer_request *rq)
 {
     const struct ranges *boot = catalogue_boot(c, hash);
 
@@ -169,7 +172,7 @@ void boots_come_first(const struct catalogue *c, const struct hash *hash,
         boot->len < TRANSFER_MAX_FIRST ? boot->len : TRANSFER_MAX_FIRST;
 }
 
-static void start_transfer(struct boots *b, const struct hash *hash,
+static void start_transfer(struct boot_profiles *b, const struct hash *hash,
                            const struct hash *base, enum priority priority)
 {
     struct transfer_request rq = {.hash = *hash,
@@ -179,34 +182,35 @@ static void start_transfer(struct boots *b, const struct hash *hash,
                                   .priority = priority};
     uint64_t id;
 
-    boots_come_first(b->cfg.catalogue, hash, &rq);
+    boot_profiles_prioritize(b->cfg.catalogue, hash, &rq);
     /* If this fails, the read starts a transfer of its own. */
     (void)!transfer_start(b->cfg.transfers, &rq, NULL, NULL, &id);
 }
 
 /* A VM starts from an image that was not being recorded. */
-static void note_start(struct boots *b, const struct hash *hash)
+static void note_start(struct boot_profiles *b, const struct hash *hash)
 {
     struct hash next;
 
-    habits_start(&b->habits, loop_now_ms(b->cfg.loop), hash);
+    prediction_record(&b->prediction, loop_now_ms(b->cfg.loop), hash);
     /* The predicted image may have been deleted, or belong to a former cluster. */
-    if (!b->cfg.fetches_ahead || !habits_next(&b->habits, &next) ||
+    if (!b->cfg.prefetches || !prediction_next(&b->prediction, &next) ||
         !catalogue_has_hash(b->cfg.catalogue, &next))
         return;
-    b->stats.ahead++;
+    b->stats.prefetched++;
     start_transfer(b, &next, NULL, PRIORITY_LOW);
 }
 
-void boots_read(struct boots *b, const struct image *im, uint64_t offset,
-                uint64_t len, bool is_local, const struct hash *base)
+void boot_profiles_read(struct boot_profiles *b, const struct image *im,
+                        uint64_t offset, uint64_t len, bool is_local,
+                        const struct hash *base)
 {
     bool is_first = map_get(&b->images, &im->hash) == NULL;
-    struct watched_boot *w = watch_boot(b, &im->hash);
+    struct recorded_boot *w = watch_boot(b, &im->hash);
     uint64_t now = loop_now_ms(b->cfg.loop);
 
-    b->stats.here += is_local;
-    b->stats.away += !is_local;
+    b->stats.hits += is_local;
+    b->stats.misses += !is_local;
     if (w == NULL)
         return;
     if (is_first)
@@ -219,25 +223,27 @@ void boots_read(struct boots *b, const struct image *im, uint64_t offset,
         start_transfer(b, &im->hash, base, PRIORITY_HIGH);
     }
     /* If memory runs out, the profile only lacks this read. */
-    (void)!boot_ranges_read(&w->ranges, now, offset, len);
+    (void)!boot_recorder_read(&w->recorder, now, offset, len);
 }
 
-void boots_get_stats(const struct boots *b, struct boots_stats *out)
+void boot_profiles_get_stats(const struct boot_profiles *b,
+                             struct boot_profiles_stats *out)
 {
     *out = b->stats;
-    out->ahead_used = b->habits.used;
+    out->prefetches_used = b->prediction.used;
 }
 
-enum err boots_new(const struct boots_config *cfg, struct boots **out)
+enum err boot_profiles_new(const struct boot_profiles_config *cfg,
+                           struct boot_profiles **out)
 {
-    struct boots *b = calloc(1, sizeof *b);
+    struct boot_profiles *b = calloc(1, sizeof *b);
     enum err e;
 
     if (b == NULL)
         return ERR_NOMEM;
     b->cfg = *cfg;
     map_init(&b->images, HASH_SIZE, SIZE_MAX);
-    habits_init(&b->habits);
+    prediction_init(&b->prediction);
     e = timer_new(cfg->loop, on_tick, b, &b->timer);
     if (e == ERR_OK)
         *out = b;
@@ -246,14 +252,14 @@ enum err boots_new(const struct boots_config *cfg, struct boots **out)
     return e;
 }
 
-void boots_set_ahead(struct boots *b, bool fetches_ahead)
+void boot_profiles_set_prefetch(struct boot_profiles *b, bool prefetches)
 {
-    b->cfg.fetches_ahead = fetches_ahead;
+    b->cfg.prefetches = prefetches;
 }
 
-void boots_free(struct boots *b)
+void boot_profiles_free(struct boot_profiles *b)
 {
-    struct watched_boot *w;
+    struct recorded_boot *w;
     size_t it = 0;
 
     if (b == NULL)
@@ -264,6 +270,6 @@ void boots_free(struct boots *b)
     while ((w = map_next(&b->images, &it, NULL)) != NULL)
         free_boot(w);
     map_clear(&b->images);
-    habits_clear(&b->habits);
+    prediction_clear(&b->prediction);
     free(b);
 }

@@ -1,4 +1,4 @@
-#include "images/habits.h"
+#include "images/prediction.h"
 
 #include <stdlib.h>
 
@@ -7,23 +7,23 @@
 #define APART_MS (UINT64_C(3600) * 1000)
 #define TIMES_MIN 3
 
-struct habit_key {
+struct image_pair {
     struct hash first, next;
 };
 
-struct habit {
+struct image_sequence {
     struct hash next;
     uint64_t times;
     bool is_predicted; /* predicted, and not started since */
 };
 
-void habits_init(struct habits *h)
+void prediction_init(struct prediction *h)
 {
-    *h = (struct habits){0};
-    map_init(&h->pairs, sizeof(struct habit_key), PAIRS_MAX);
+    *h = (struct prediction){0};
+    map_init(&h->pairs, sizeof(struct image_pair), PAIRS_MAX);
 }
 
-void habits_clear(struct habits *h)
+void prediction_clear(struct prediction *h)
 {
     void *at;
     size_t it = 0;
@@ -33,10 +33,10 @@ void habits_clear(struct habits *h)
     map_clear(&h->pairs);
 }
 
-static void note_pair(struct habits *h, const struct hash *next)
+static void note_pair(struct prediction *h, const struct hash *next)
 {
-    struct habit_key key = {h->last, *next};
-    struct habit *pair = map_get(&h->pairs, &key);
+    struct image_pair key = {h->last, *next};
+    struct image_sequence *pair = map_get(&h->pairs, &key);
 
     if (pair == NULL) {
         pair = calloc(1, sizeof *pair);
@@ -51,7 +51,8 @@ static void note_pair(struct habits *h, const struct hash *next)
     pair->is_predicted = false;
 }
 
-void habits_start(struct habits *h, uint64_t now_ms, const struct hash *image)
+void prediction_record(struct prediction *h, uint64_t now_ms,
+                       const struct hash *image)
 {
     if (h->has_last && now_ms - h->last_ms <= APART_MS &&
         !hash_equal(&h->last, image))
@@ -61,14 +62,14 @@ void habits_start(struct habits *h, uint64_t now_ms, const struct hash *image)
     h->last_ms = now_ms;
 }
 
-bool habits_next(struct habits *h, struct hash *out)
+bool prediction_next(struct prediction *h, struct hash *out)
 {
-    struct habit *pair, *best = NULL;
+    struct image_sequence *pair, *best = NULL;
     const void *key;
     size_t it = 0;
 
     while ((pair = map_next(&h->pairs, &it, &key)) != NULL)
-        if (hash_equal(&((const struct habit_key *)key)->first, &h->last) &&
+        if (hash_equal(&((const struct image_pair *)key)->first, &h->last) &&
             pair->times >= TIMES_MIN &&
             (best == NULL || pair->times > best->times))
             best = pair;

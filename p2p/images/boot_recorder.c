@@ -1,21 +1,21 @@
-#include "images/boot_ranges.h"
+#include "images/boot_recorder.h"
 
 #include <assert.h>
 
 #include "crypto/tree.h"
 
-void boot_ranges_init(struct boot_ranges *b)
+void boot_recorder_init(struct boot_recorder *b)
 {
-    *b = (struct boot_ranges){0};
+    *b = (struct boot_recorder){0};
     ranges_init(&b->groups);
 }
 
-void boot_ranges_clear(struct boot_ranges *b)
+void boot_recorder_clear(struct boot_recorder *b)
 {
     ranges_clear(&b->groups);
 }
 
-bool boot_ranges_is_over(const struct boot_ranges *b, uint64_t now_ms)
+bool boot_recorder_is_over(const struct boot_recorder *b, uint64_t now_ms)
 {
     return b->has_begun && (now_ms - b->begin_ms >= BOOT_MS ||
                             b->count >= BOOT_MAX_BYTES / TREE_GROUP);
@@ -23,7 +23,8 @@ bool boot_ranges_is_over(const struct boot_ranges *b, uint64_t now_ms)
 
 /* Add a read to the run that it continues, or begin a new run. Returns the length of
  * the run. Reads within a run may overlap or arrive out of order. */
-static uint64_t follow_run(struct boot_ranges *b, uint64_t begin, uint64_t end)
+static uint64_t follow_run(struct boot_recorder *b, uint64_t begin,
+                           uint64_t end)
 {
     struct boot_run *run = NULL, *oldest = &b->runs[0];
 
@@ -44,13 +45,14 @@ static uint64_t follow_run(struct boot_ranges *b, uint64_t begin, uint64_t end)
     return run->end - run->begin;
 }
 
-enum err boot_ranges_read(struct boot_ranges *b, uint64_t now_ms,
-                          uint64_t offset, uint64_t len)
+enum err boot_recorder_read(struct boot_recorder *b, uint64_t now_ms,
+                            uint64_t offset, uint64_t len)
 {
     uint64_t begin = offset / TREE_GROUP, end, most;
     enum err e;
 
-    if (len == 0 || len > UINT64_MAX - offset || boot_ranges_is_over(b, now_ms))
+    if (len == 0 || len > UINT64_MAX - offset ||
+        boot_recorder_is_over(b, now_ms))
         return ERR_OK;
     if (!b->has_begun)
         b->begin_ms = now_ms;
@@ -86,8 +88,8 @@ static uint64_t least_gap(const struct ranges *r, size_t max)
     return low;
 }
 
-enum err boot_ranges_list(const struct boot_ranges *b, size_t max,
-                          struct ranges *out)
+enum err boot_recorder_list(const struct boot_recorder *b, size_t max,
+                            struct ranges *out)
 {
     const struct ranges *r = &b->groups;
     uint64_t gap = least_gap(r, max);

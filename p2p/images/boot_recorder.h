@@ -1,6 +1,6 @@
 /* Records the boot profile of one disk: the parts that a VM reads while it boots.
  *
- *     boot_ranges_init -> boot_ranges_read ... -> boot_ranges_list -> clear
+ *     boot_recorder_init -> boot_recorder_read ... -> boot_recorder_list -> clear
  *
  * Recording lasts BOOT_MS from the first read. A run of sequential reads is recorded
  * only up to BOOT_RUN_MAX bytes. A longer run is a copy or a check of the disk, which
@@ -26,7 +26,7 @@ struct boot_run {
     uint64_t last_read;  /* number of the last read that belongs to it */
 };
 
-struct boot_ranges {
+struct boot_recorder {
     struct ranges groups; /* of TREE_GROUP bytes */
     uint64_t count;       /* number of groups */
     uint64_t begin_ms;
@@ -35,19 +35,19 @@ struct boot_ranges {
     uint64_t reads; /* number of reads */
 };
 
-void boot_ranges_init(struct boot_ranges *b);
-void boot_ranges_clear(struct boot_ranges *b);
+void boot_recorder_init(struct boot_recorder *b);
+void boot_recorder_clear(struct boot_recorder *b);
 
 /* Record a read of `len` bytes at `offset`. ERR_NOMEM: the read is not recorded. */
-ERR_RESULT enum err boot_ranges_read(struct boot_ranges *b, uint64_t now_ms,
-                                     uint64_t offset, uint64_t len);
+ERR_RESULT enum err boot_recorder_read(struct boot_recorder *b, uint64_t now_ms,
+                                       uint64_t offset, uint64_t len);
 
 /* Has the recording reached its time or size limit? */
-bool boot_ranges_is_over(const struct boot_ranges *b, uint64_t now_ms);
+bool boot_recorder_is_over(const struct boot_recorder *b, uint64_t now_ms);
 
 /* Store the profile in `out` as at most `max` sorted byte ranges; `max` must be at
  * least 1. If there are more, the ranges with the smallest gaps between them are
  * merged. Each range ends at a multiple of TREE_GROUP, so the last one may extend past
  * the end of the image. ERR_NOMEM */
-ERR_RESULT enum err boot_ranges_list(const struct boot_ranges *b, size_t max,
-                                     struct ranges *out);
+ERR_RESULT enum err boot_recorder_list(const struct boot_recorder *b,
+                                       size_t max, struct ranges *out);
