@@ -993,7 +993,7 @@ static enum err make_metadata(struct catalogue_change *x,
     json_t *all = im != NULL ? json_loads(im->json, 0, NULL) : json_object();
     char *text = NULL;
 
-    /* The last three are in the key. */
+    /* The name, version and hash are stored in the key instead. */
     for (size_t i = 0; i < 5 && im != NULL; i++)
         (void)json_object_del(i < 2 ? patch : all, fixed[i]);
     if (patch != NULL && all != NULL && merge_patch(all, patch) == 0)

@@ -57,7 +57,7 @@ struct image {
 };
 
 struct catalogue_config {
-    struct loop *loop; /* borrowed, like the next two fields */
+    struct loop *loop; /* borrowed, as are `docs` and `document` */
     struct docs *docs;
     const char *document; /* see docs_shared() */
     /* Called when the catalogue has changed. It must not modify the catalogue. May be
@@ -102,6 +102,9 @@ const struct image *catalogue_find(struct catalogue *c, const char *name,
 const struct image *catalogue_content(struct catalogue *c, const char *name,
                                       const char *version,
                                       const struct hash *hash);
+
+/* Is this blob the content of any version? Linear in the number of versions. */
+bool catalogue_has_hash(struct catalogue *c, const struct hash *hash);
 
 /* Copy the hashes of up to `max` other versions of this image to `out`, and return
  * their number. Older versions come first, nearest first, because a new version often

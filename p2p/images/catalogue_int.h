@@ -49,11 +49,11 @@ struct catalogue_record {
     char *json, *description; /* owned; `image` points to them */
     /* Labels of an image or a node, or those that a policy requires. */
     char *labels;
-    /* NODE, COPY, LEASE; IMAGE: the node that added it, or zero. */
+    /* NODE, COPY, LEASE: the node in the key. IMAGE: the node that added it, or zero. */
     struct node_id node;
-    uint8_t weight;  /* NODE: see placement.h */
-    size_t replicas; /* POLICY, like `spread` */
-    char spread[IMAGE_WORD_SIZE];
+    uint8_t weight;                /* NODE: see placement.h */
+    size_t replicas;               /* POLICY: the number of replicas */
+    char spread[IMAGE_WORD_SIZE];  /* POLICY */
     bool is_full;                  /* NODE: it has no space for more replicas */
     char day[11];                  /* NODE: date of the entry, "2026-12-24" */
     struct ranges boot;            /* BOOT */
@@ -123,8 +123,6 @@ catalogue_channel(struct catalogue *c, const char *name, const char *channel);
 bool catalogue_has_entry(const struct catalogue *c, const struct image *im);
 /* Is the catalogue guarded, and was this version added or edited on this node? */
 bool catalogue_guards(const struct catalogue *c, const struct image *im);
-/* Is this blob the content of any version? Linear in the number of versions. */
-bool catalogue_has_hash(struct catalogue *c, const struct hash *hash);
 
 /* The placement policy of a version, or NULL if it has none. */
 const struct catalogue_record *catalogue_policy(const struct catalogue *c,

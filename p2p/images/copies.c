@@ -18,8 +18,8 @@
 #define TICK_MS 1000
 #define RETRY_FIRST_MS 2000
 #define RETRY_MAX_MS 600000
-#define QUIET_MS                                                               \
-    30000 /* writing pauses this long after a failure, as on a full disk */
+/* Writing pauses this long after a failure, as on a full disk. */
+#define QUIET_MS 30000
 #define FETCHES 4 /* concurrent transfers */
 #define SLICE 200 /* images checked per loop iteration */
 /* A node that has not refreshed its entry for this long is ignored. */
@@ -54,13 +54,13 @@ struct own_copy {
     bool is_measured;  /* `size` is that of the store, not of the catalogue */
     uint64_t size;     /* bytes */
     struct store_presence presence; /* result of a running look-up */
-    uint64_t transfer;              /* FETCHING, like `watch` */
+    uint64_t transfer;              /* FETCHING: the transfer's id */
     struct transfer_watcher watch;
     struct backoff backoff;
     uint64_t retry_ms;       /* NONE: time of the next attempt */
     uint64_t surplus_ms;     /* KEPT: when it became surplus; 0: it is not */
     bool is_publishing;      /* its entry is being written */
-    catalogue_done_fn *done; /* of copies_keep() */
+    catalogue_done_fn *done; /* callback of the running copies_keep() */
     void *arg;
     struct {
         catalogue_done_fn *done; /* NULL: none */
@@ -528,7 +528,7 @@ static bool is_guest(const struct own_copy *o)
         return false;
     im = image_of(o);
     policy = catalogue_policy(c, &im);
-    /* Policies of earlier versions do not name the content. */
+    /* Policies that older releases wrote do not name the content. */
     return policy == NULL || !policy->is_own ||
            !(hash_equal(&policy->image.hash, &o->hash) ||
              hash_equal(&policy->image.hash, &(struct hash){0}));
@@ -799,10 +799,10 @@ static void release_replica(struct own_copy *o)
     struct copies *k = o->copies;
     struct store_tag tag;
 
-    assert(o->has_tag &&
-           (is_deleted(o) || o->surplus_ms != 0));    /* invariant 4 */
-    assert(o->was_listed || !k->has_changed_cluster); /* invariant 6 */
-    assert(!o->is_inherited);                         /* invariant 7 */
+    /* Invariants 4, 6 and 7. */
+    assert(o->has_tag && (is_deleted(o) || o->surplus_ms != 0));
+    assert(o->was_listed || !k->has_changed_cluster);
+    assert(!o->is_inherited);
     make_tag(o, &tag);
     o->state = OWN_BUSY;
     o->is_wanted = false;
@@ -894,7 +894,7 @@ static void on_surplus_confirmed(bool is_confirmed, const char *ref, void *arg)
     if (is_confirmed && o->state == OWN_KEPT && o->surplus_ms != 0)
         release_replica(o);
     else
-        o->surplus_ms = 0; /* the next attempt follows another grace time */
+        o->surplus_ms = 0; /* retry after another grace period */
     o->copies->needs_pass = true;
 }
 
@@ -955,7 +955,8 @@ void copies_delete_blob(struct copies *k, const struct hash *hash,
         done(k->has_tags ? ERR_NOMEM : ERR_BUSY, "", arg);
         return;
     }
-    /* This function holds one count, so that the removal outlives the loop. */
+    /* This function holds one count of `pending`, so that a callback cannot free the
+     * removal during the `for` loop below. */
     *r = (struct removal){
         .copies = k, .hash = *hash, .pending = 1, .done = done, .arg = arg};
     list_push_back(&k->removals, &r->node);

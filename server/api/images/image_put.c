@@ -329,17 +329,6 @@ static void file_opened(enum err e, struct blob *b, void *arg)
     job_finish(&file->up.job, e);
 }
 
-static bool is_image(struct catalogue *c, const struct hash *hash)
-{
-    const struct image *im;
-    size_t it = 0;
-
-    while ((im = catalogue_next(c, &it)) != NULL)
-        if (hash_equal(&im->hash, hash))
-            return true;
-    return false;
-}
-
 /* Adding an image makes its blob readable, so the caller must already be able to read
  * that content, either as a blob or as another image. */
 static void open_if_allowed(enum err e, void *arg)
@@ -349,7 +338,7 @@ static void open_if_allowed(enum err e, void *arg)
 
     if (e == ERR_OK &&
         !(caller_may_read(&job->caller, ACL_IMAGE) &&
-          is_image(job->daemon->images, &file->hash)) &&
+          catalogue_has_hash(job->daemon->images, &file->hash)) &&
         !job_may(job, ACL_READ, ACL_BLOB))
         e = ERR_ACCESS;
     if (e == ERR_OK)
@@ -448,8 +437,8 @@ static void on_hash_opened(struct call *c)
     } else if (!blob_is_complete(b)) {
         reply_problem(c, PROBLEM_BLOB_PARTIAL,
                       "the file must be complete on this node");
-        /* Already validated. */
     } else if (image_read_format(c, &declared) && json_in_open(&in, c)) {
+        /* json_arrived() has already validated the body. */
         metadata = metadata_of_body(&in);
         json_decref(in.root);
         take_blob(file);
