@@ -98,7 +98,7 @@ static bool is_there(const struct node_id *id, void *arg)
     return node_is_there(((struct daemon *)arg)->node, id);
 }
 
-/* Without a list of members, who can write to the catalogue is one. */
+/* Without a member list, any node that can write to the catalogue counts as a member. */
 static bool is_member(const struct node_id *id, void *arg)
 {
     const struct node *n = ((struct daemon *)arg)->node;
@@ -137,7 +137,7 @@ static void find_tag(const char *tag, struct copies_query *q, void *arg)
         copies_end_query(q, NULL, 0);
 }
 
-/* A node that stops confirms no replica. */
+/* A node that is stopping confirms no replica. */
 static bool offers_tag(const char *tag, void *arg)
 {
     const struct copies *k = ((struct daemon *)arg)->copies;
@@ -299,8 +299,8 @@ static void log_addresses(const struct daemon *d)
     }
 }
 
-/* How people get in: the owner of the node by a file, others by a password, and as long
- * as there is none by a code that only the log has. */
+/* The owner of the node authenticates with the file `owner`, and other users with a
+ * password. Until a password exists, a setup code in the log takes its place. */
 static void prepare_login(const struct daemon *d)
 {
     struct access *access = api_access(d->api);
@@ -320,8 +320,8 @@ static void prepare_login(const struct daemon *d)
         e = access_open_owner(access, a, len, pin);
     if (e != ERR_OK)
         log_warn(LOG_HTTP,
-                 "write the file owner in %s: %s; `firn` needs a "
-                 "token on this machine once there is a password",
+                 "cannot write %s/owner: %s; `firn` needs a "
+                 "token on this machine once a password is set",
                  d->node->data_dir, err_text(e));
     if (*pin != '\0')
         log_info(LOG_HTTP, "fingerprint of the certificate: %s", pin);
@@ -330,7 +330,7 @@ static void prepare_login(const struct daemon *d)
     addr_format(&open, text);
     users_make_code(access_users(access), code);
     log_secret(LOG_HTTP,
-               "there is no password yet: run `firn passwd`, or open "
+               "no password is set: run `firn passwd`, or open "
                "https://%s/ and use the code %s",
                text, code);
 }

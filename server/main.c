@@ -24,28 +24,28 @@
 enum exit_code { EXIT_OK = 0, EXIT_RUNTIME = 1, EXIT_USAGE = 2 };
 
 static const char usage[] =
-    "firnd: a node that keeps blobs by their hash and exchanges them with\n"
+    "firnd: a node that stores files by their hash and exchanges them with\n"
     "other nodes.\n"
     "\n"
     "usage: firnd [--config=FILE] [--SETTING=VALUE ...]\n"
     "\n"
-    "  --data_dir=DIR         where key, database and blobs are\n"
-    "  --http.listen=IP:PORT  REST and the page for browsers\n"
+    "  --data_dir=DIR         directory for the key, database and files\n"
+    "  --http.listen=IP:PORT  address of the REST API and the dashboard\n"
     "                         (default 127.0.0.1:8420)\n"
-    "  --p2p.listen=IP:PORT   other nodes (default port 8421)\n"
+    "  --p2p.listen=IP:PORT   address for other nodes (default port 8421)\n"
     "  --log.level=LEVEL      debug, info, warn, error or off\n"
     "\n"
-    "  --config=FILE          settings in YAML; else ~/.config/firn/firn.yaml\n"
-    "                         or /etc/firn/firn.yaml when there is one\n"
-    "  --check-config         read all settings, then stop\n"
-    "  --new-identity         make a new key, then stop: for a copied machine\n"
-    "  --print-ready          print one line of JSON when serving\n"
-    "  --help-settings        list all settings (=markdown: as a page)\n"
+    "  --config=FILE          YAML file (default ~/.config/firn/firn.yaml\n"
+    "                         or /etc/firn/firn.yaml, if it exists)\n"
+    "  --check-config         validate the settings and exit\n"
+    "  --new-identity         give a cloned machine a new node key and exit\n"
+    "  --print-ready          print one line of JSON when the node is ready\n"
+    "  --help-settings        list all settings (=markdown: as Markdown)\n"
     "  --version, --help\n"
     "\n"
-    "Every setting is also a variable: --http.listen is FIRN_HTTP_LISTEN.\n"
-    "SIGTERM, SIGINT or SIGHUP stops the node gracefully, a second SIGTERM or\n"
-    "SIGINT at once. Started with nohup, it ignores SIGHUP.\n";
+    "Each setting is also an environment variable, such as FIRN_HTTP_LISTEN.\n"
+    "SIGTERM, SIGINT or SIGHUP stops the node gracefully; a second SIGTERM or\n"
+    "SIGINT stops it at once. Under nohup, the node ignores SIGHUP.\n";
 
 struct options {
     const char *config_file;
@@ -64,13 +64,13 @@ static const char *flag_value(const char *flag, const char *name)
                                                              : NULL;
 }
 
-static _Noreturn void finish_with(enum exit_code code)
+static _Noreturn void exit_with(enum exit_code code)
 {
     exit(fflush(stdout) == 0 ? (int)code : EXIT_RUNTIME);
 }
 
-/* Is it one of the program's own flags? The rest are settings. */
-static bool take_option(const char *flag, struct options *o)
+/* Returns false for a flag that names a setting. */
+static bool parse_option(const char *flag, struct options *o)
 {
     const char *file = flag_value(flag, "--config");
 
@@ -87,14 +87,14 @@ static bool take_option(const char *flag, struct options *o)
     return true;
 }
 
-/* The node has started this process itself: see consensus_config.program. */
+/* The node starts this program again as its Raft process; see consensus_config.program. */
 static void run_raft(int argc, char **argv)
 {
     if (argc == 3 && strcmp(argv[1], PROCESS_FLAG) == 0)
         _exit((int)process_run((int)strtol(argv[2], NULL, 10)));
 }
 
-static void answer_questions(int argc, char **argv)
+static void handle_info_flags(int argc, char **argv)
 {
     for (int i = 1; i < argc; i++) {
         const char *form = flag_value(argv[i], "--help-settings");
@@ -109,11 +109,11 @@ static void answer_questions(int argc, char **argv)
             config_help_markdown(stdout);
         else
             continue;
-        finish_with(EXIT_OK);
+        exit_with(EXIT_OK);
     }
 }
 
-static enum err read_standard_file(struct config *c, struct errmsg *em)
+static enum err read_default_file(struct config *c, struct errmsg *em)
 {
     const char *home = getenv("HOME");
     char path[4096];
@@ -136,13 +136,14 @@ static enum err read_flags(struct config *c, int argc, char **argv,
     for (int i = 1; i < argc && e == ERR_OK; i++) {
         struct options ignored;
 
-        if (!take_option(argv[i], &ignored))
+        if (!parse_option(argv[i], &ignored))
             e = config_read_flag(c, argv[i], em);
     }
     return e;
 }
 
-/* A file that cannot be read is no reason not to start: the cluster has what is in it. */
+/* An unreadable file does not prevent the start, because the cluster holds the same
+ * settings. */
 static enum err read_shared(struct config *c, const char *dir,
                             struct config_warnings *warnings)
 {
@@ -154,8 +155,8 @@ static enum err read_shared(struct config *c, const char *dir,
     } else if (e != ERR_NOMEM) {
         if (warnings->len < CONFIG_MAX_WARNINGS)
             err_set(&warnings->at[warnings->len++],
-                    "the settings of the cluster in %s/settings are passed "
-                    "over until it is reached: %s",
+                    "the shared settings in %s/settings are ignored "
+                    "until the cluster is reachable: %s",
                     dir, err_text(e));
         e = ERR_OK;
     }
@@ -171,10 +172,10 @@ static enum err read_settings(struct config *c, struct options *o, int argc,
     char dir[PATH_MAX];
 
     for (int i = 1; i < argc; i++)
-        (void)take_option(argv[i], o);
+        (void)parse_option(argv[i], o);
     if (e == ERR_OK)
         e = o->config_file != NULL ? config_read_file(c, o->config_file, em)
-                                   : read_standard_file(c, em);
+                                   : read_default_file(c, em);
     if (e == ERR_OK)
         e = config_read_env(c, (const char *const *)environ, warnings, em);
     if (e == ERR_OK)
@@ -191,9 +192,8 @@ static enum err read_settings(struct config *c, struct options *o, int argc,
     return e;
 }
 
-/* A program may be started with its standard streams closed. The first files to
- * be opened would then get their numbers, and a line of the log would land in
- * the database. */
+/* If the program starts with its standard streams closed, the first files that it opens
+ * get their descriptors, and log lines could end up in the database. */
 static bool fill_standard_streams(void)
 {
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
@@ -203,8 +203,8 @@ static bool fill_standard_streams(void)
     return true;
 }
 
-/* Every connection and every blob in use takes a descriptor. */
-static void raise_descriptors(void)
+/* Each connection and each open blob needs a descriptor. */
+static void raise_descriptor_limit(void)
 {
     struct rlimit r;
 
@@ -224,7 +224,7 @@ static void add_address(char *out, size_t size, const struct addr *a,
     snprintf(out + len, size - len, "%s\"%s\"", is_first ? "" : ",", text);
 }
 
-/* Addresses and ids have nothing that JSON would want escaped. */
+/* Addresses and ids contain no characters that JSON must escape. */
 static void print_ready(const struct daemon *d)
 {
     struct addr bound[QUIC_MAX_SOCKETS], http;
@@ -293,7 +293,7 @@ static enum exit_code renew_identity(const struct config *c)
     enum err e = identity_renew(c, &old_id, &new_id, kept, &em);
 
     if (e != ERR_OK) {
-        fprintf(stderr, "firnd: new identity: %s\n",
+        fprintf(stderr, "firnd: cannot create a new identity: %s\n",
                 em.text[0] != '\0' ? em.text : err_text(e));
         return EXIT_RUNTIME;
     }
@@ -304,9 +304,9 @@ static enum exit_code renew_identity(const struct config *c)
         "new id  %s\n"
         "\n"
         "The old key is kept as %s in the data directory. Blobs, tags,\n"
-        "documents and their authors stay. To other nodes this is a new node:\n"
-        "tickets, lists of peers and bans that name the old id do not mean it\n"
-        "any more. Start it again.\n",
+        "documents and authors are unchanged. Other nodes now see a new node:\n"
+        "tickets, peer lists and bans with the old id no longer refer to it.\n"
+        "You can start the node now.\n",
         old_text, new_text, kept);
     return EXIT_OK;
 }
@@ -321,7 +321,7 @@ int main(int argc, char **argv)
     enum err e;
 
     run_raft(argc, argv);
-    answer_questions(argc, argv);
+    handle_info_flags(argc, argv);
     if (!fill_standard_streams())
         return EXIT_RUNTIME;
     e = read_settings(&config, &o, argc, argv, &warnings, &em);
@@ -341,10 +341,10 @@ int main(int argc, char **argv)
         for (size_t i = 0; i < warnings.len; i++)
             log_warn(LOG_NODE, "%s", warnings.at[i].text);
         signals_block();
-        raise_descriptors();
+        raise_descriptor_limit();
         store_tune_process();
         code = run(&config, &o);
     }
     config_clear(&config);
-    finish_with(code);
+    exit_with(code);
 }

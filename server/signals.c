@@ -30,7 +30,7 @@ static void stopping_signals(sigset_t *set)
     sigaddset(set, SIGTERM);
     sigaddset(set, SIGINT);
     sigaddset(set, SIGXCPU);
-    /* sigwait() would take an ignored signal as well, once it is blocked. */
+    /* Once a signal is blocked, sigwait() receives it even if it is ignored. */
     if (sigaction(SIGHUP, NULL, &hangup) != 0 || hangup.sa_handler != SIG_IGN)
         sigaddset(set, SIGHUP);
 }
@@ -44,7 +44,7 @@ void signals_block(void)
     signal(SIGPIPE, SIG_IGN);
     signal(SIGUSR1, SIG_IGN);
     signal(SIGUSR2, SIG_IGN);
-    /* A file beyond `ulimit -f` is an error of its write. */
+    /* A write beyond `ulimit -f` then fails with an error. */
     signal(SIGXFSZ, SIG_IGN);
     log_catch_crashes();
 }
@@ -70,14 +70,14 @@ static void *wait_for_signals(void *arg)
     first_ms = clock_mono_ms();
     mailbox_post(s->mailbox, &s->mail);
 
-    /* A terminal that closes, and systemd with SendSIGHUP=, send more than one
-     * signal without being in a hurry. */
+    /* A closing terminal, and systemd with SendSIGHUP=, send several signals for one
+     * graceful stop. */
     do
         signum = wait_for_signal();
     while ((signum != SIGTERM && signum != SIGINT) ||
            clock_mono_ms() - first_ms < SAME_REQUEST_MS);
-    /* A second request ends the process at once. What was promised is on disk
-     * already. */
+    /* A second request ends the process at once. All acknowledged data is already on
+     * disk. */
     log_drain(LOG_CRASH_MS);
     _exit(128 + signum);
 }
@@ -116,7 +116,7 @@ void signals_stop(struct signals *s)
 {
     if (s == NULL)
         return;
-    /* sigwait() is where it waits and where it may be cancelled. */
+    /* The thread waits in sigwait(), which is a cancellation point. */
     pthread_cancel(s->thread);
     pthread_join(s->thread, NULL);
     mailbox_free(s->mailbox);

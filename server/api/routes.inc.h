@@ -1,10 +1,10 @@
-/* The REST interface, one line for each operation of openapi/openapi.yaml, by the same
- * id; a test compares both. Included by routes.h and routes.c, which define ROUTE().
+/* The REST API: one line for each operation in openapi/openapi.yaml, with the same id.
+ * A test compares the two. Included by routes.h and routes.c, which define ROUTE().
  *
  *     ROUTE(method, path, operationId, query parameters, body, scope, handler)
  *
- * To add a route: a line here, its operation in openapi.yaml, and the handler in the
- * file of the resource. */
+ * The first matching line wins, so a literal path must precede a path with {...} that
+ * also matches. server/README.md explains how to add a route. */
 ROUTE("GET", "/", "getDashboard", "node", BODY_NONE, SCOPE_NONE,
       handle_dashboard)
 ROUTE("GET", "/assets/{file}", "getAsset", "", BODY_NONE, SCOPE_NONE,

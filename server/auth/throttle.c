@@ -16,7 +16,7 @@ void attempts_clear(struct attempts *a)
     pthread_mutex_destroy(&a->lock);
 }
 
-/* [lock] NULL: there is none. */
+/* [lock] Returns NULL for an unknown subject. */
 static struct guess *find_guess(struct attempts *a, const struct hash *subject)
 {
     for (size_t i = 0; i < a->len; i++)
@@ -25,8 +25,8 @@ static struct guess *find_guess(struct attempts *a, const struct hash *subject)
     return NULL;
 }
 
-/* [lock] Room for one more. */
-static struct guess *take_guess(struct attempts *a)
+/* [lock] Returns a free slot, or evicts the least recently used subject. */
+static struct guess *allocate_guess(struct attempts *a)
 {
     struct guess *oldest = &a->at[0];
 
@@ -59,7 +59,7 @@ uint64_t attempts_try(struct attempts *a, const char *subject,
     pthread_mutex_lock(&a->lock);
     t = find_guess(a, &h);
     if (t == NULL) {
-        t = take_guess(a);
+        t = allocate_guess(a);
         *t = (struct guess){.subject = h};
     }
     if (now_ms < t->until_ms) {

@@ -21,23 +21,24 @@
 #include "server/auth/throttle.h"
 #include "server/auth/users.h"
 
-/* The file: a line with the version, then one for each token, oldest first:
+/* The file has a version line, then one line for each token, oldest first:
  *
  *     firn-tokens 1
- *     HASH SCOPES CREATED EXPIRES USED NAME        times in ms, scopes with commas
+ *     HASH SCOPES CREATED EXPIRES USED NAME
  *
- * The token of a login has "login" among its scopes. */
+ * Times are in milliseconds, and scopes are separated by commas. A login token has
+ * "login" among its scopes. */
 #define FILE_MAX (1u << 20)
 #define LOGIN "login"
 #define PREFIX "firn_"
 #define SECRET_BYTES 32
 
-/* A later use is saved with the next change, or after this time. */
+/* The time of last use is saved with the next change, or after this interval. */
 #define SAVE_USE_MS 3600000
 
 struct entry {
     struct access_token token;
-    struct hash hash; /* of the whole text */
+    struct hash hash; /* of the secret, with its prefix */
 };
 
 struct access {
@@ -45,7 +46,7 @@ struct access {
     char path[PATH_MAX + 16];
     struct users *users;
     struct attempts attempts;
-    pthread_mutex_t lock; /* for all that follows */
+    pthread_mutex_t lock; /* protects the fields below */
     struct hash owner;    /* of the owner's token */
     struct entry *at;
     size_t len;
@@ -54,7 +55,7 @@ struct access {
 
 /* ---- scopes -------------------------------------------------------------*/
 
-static const char *const texts[] = {
+static const char *const scope_names[] = {
 #define SCOPE_TEXT(name, text, help) text,
     SCOPE_LIST(SCOPE_TEXT)
 #undef SCOPE_TEXT
@@ -64,7 +65,7 @@ const char *scope_text(enum scope one)
 {
     for (size_t i = 0; i < SCOPES; i++)
         if (one == 1u << i)
-            return texts[i];
+            return scope_names[i];
     return "";
 }
 
@@ -81,7 +82,7 @@ unsigned scope_parse(const char *word)
     if (strcmp(word, "admin") == 0)
         return SCOPE_ALL;
     for (size_t i = 0; i < SCOPES; i++)
-        if (strcmp(word, texts[i]) == 0)
+        if (strcmp(word, scope_names[i]) == 0)
             return 1u << i;
     return 0;
 }
@@ -103,8 +104,9 @@ static enum err put_entry(struct buf *out, const struct entry *e)
     for (size_t i = 0; i < SCOPES; i++)
         if ((t->scopes & 1u << i) != 0)
             len += (size_t)snprintf(scopes + len, sizeof scopes - len, "%s%s",
-                                    len > 0 ? "," : "", texts[i]);
-    /* The field must not be empty if all its scopes were of a later version. */
+                                    len > 0 ? "," : "", scope_names[i]);
+    /* The field must not be empty, even if this version knows none of the token's
+     * scopes. */
     if (len == 0)
         len = (size_t)snprintf(scopes, sizeof scopes, "none");
     if (t->is_login)
@@ -123,9 +125,9 @@ static void parse_scopes(char *list, struct access_token *t)
 
     for (char *w = strtok_r(list, ",", &rest); w != NULL;
          w = strtok_r(NULL, ",", &rest)) {
-        /* Here "admin" is the scope alone. */
+        /* In the file, "admin" means the single scope, not the role. */
         for (size_t i = 0; i < SCOPES; i++)
-            if (strcmp(w, texts[i]) == 0)
+            if (strcmp(w, scope_names[i]) == 0)
                 t->scopes |= 1u << i;
         t->is_login |= strcmp(w, LOGIN) == 0;
     }
@@ -147,7 +149,7 @@ static bool parse_entry(char *line, struct entry *out)
     return hash_parse(hash, &out->hash) == ERR_OK;
 }
 
-static enum err grow(struct access *a)
+static enum err grow_entries(struct access *a)
 {
     struct entry *more = reallocarray(a->at, a->len + 1, sizeof *more);
 
@@ -160,7 +162,7 @@ static enum err grow(struct access *a)
 static enum err parse_token(char *line, void *arg)
 {
     struct access *a = arg;
-    enum err e = a->len < ACCESS_MAX_TOKENS ? grow(a) : ERR_CORRUPT;
+    enum err e = a->len < ACCESS_MAX_TOKENS ? grow_entries(a) : ERR_CORRUPT;
 
     if (e == ERR_OK && !parse_entry(line, &a->at[a->len]))
         e = ERR_CORRUPT;
@@ -176,7 +178,7 @@ static const struct statefile tokens_file = {
 };
 
 /* [lock] */
-static enum err save(struct access *a)
+static enum err save_tokens(struct access *a)
 {
     struct buf text;
     enum err e;
@@ -212,7 +214,7 @@ enum err access_open(const char *data_dir, struct access **out,
         return ERR_NOMEM;
     pthread_mutex_init(&a->lock, NULL);
     attempts_init(&a->attempts);
-    rng_bytes(&a->owner, sizeof a->owner); /* nobody */
+    rng_bytes(&a->owner, sizeof a->owner); /* matches no token */
     snprintf(a->dir, sizeof a->dir, "%s", data_dir);
     path_of(data_dir, a->path);
     e = statefile_read(&tokens_file, a->path, a, em);
@@ -233,9 +235,11 @@ void access_free(struct access *a)
 {
     if (a == NULL)
         return;
-    if (a->len > 0 && save(a) != ERR_OK)
-        log_warn(LOG_HTTP, "save %s: failed; the last uses of tokens are lost",
-                 a->path);
+    if (a->len > 0 && save_tokens(a) != ERR_OK)
+        log_warn(
+            LOG_HTTP,
+            "cannot save %s; the times when tokens were last used are lost",
+            a->path);
     users_free(a->users);
     attempts_clear(&a->attempts);
     pthread_mutex_destroy(&a->lock);
@@ -273,7 +277,7 @@ static bool is_name(const char *name)
            strpbrk(name, "\r\n\t") == NULL;
 }
 
-/* The next login from the same machine. */
+/* A new login replaces the previous login of the same user and machine. */
 static enum err replace_entry(struct access *a, struct entry *at,
                               const struct entry *new)
 {
@@ -283,7 +287,7 @@ static enum err replace_entry(struct access *a, struct entry *at,
     if (!old.token.is_login || !new->token.is_login)
         return ERR_EXISTS;
     *at = *new;
-    e = save(a);
+    e = save_tokens(a);
     if (e != ERR_OK)
         *at = old;
     return e;
@@ -298,11 +302,11 @@ static enum err add_entry(struct access *a, const struct entry *new)
         return replace_entry(a, &a->at[i], new);
     if (a->len == ACCESS_MAX_TOKENS)
         return ERR_LIMIT;
-    e = grow(a);
+    e = grow_entries(a);
     if (e != ERR_OK)
         return e;
     a->at[a->len++] = *new;
-    e = save(a);
+    e = save_tokens(a);
     a->len -= e != ERR_OK;
     return e;
 }
@@ -337,19 +341,19 @@ enum err access_add(struct access *a, const struct access_token *t,
 
 static enum err remove_entry(struct access *a, size_t i)
 {
-    struct entry gone;
+    struct entry removed;
     enum err e;
 
     if (i == a->len)
         return ERR_NOT_FOUND;
-    gone = a->at[i];
-    memmove(&a->at[i], &a->at[i + 1], (a->len - i - 1) * sizeof gone);
+    removed = a->at[i];
+    memmove(&a->at[i], &a->at[i + 1], (a->len - i - 1) * sizeof removed);
     a->len--;
-    e = save(a);
+    e = save_tokens(a);
     if (e == ERR_OK)
         return ERR_OK;
-    memmove(&a->at[i + 1], &a->at[i], (a->len - i) * sizeof gone);
-    a->at[i] = gone;
+    memmove(&a->at[i + 1], &a->at[i], (a->len - i) * sizeof removed);
+    a->at[i] = removed;
     a->len++;
     return e;
 }
@@ -364,7 +368,7 @@ enum err access_remove(struct access *a, const char *name)
     return e;
 }
 
-/* Is it the token of a login of this user? */
+/* Is `t` a login token of `user`? */
 static bool is_login_of(const struct access_token *t, const char *user)
 {
     size_t len = strlen(user);
@@ -407,28 +411,29 @@ struct access_token *access_list(struct access *a, size_t *len)
 
 /* ---- checks -------------------------------------------------------------*/
 
-/* The token in a header's value, into `room`, which has room for as much. */
-static size_t read_token(const char *value, char *room)
+/* Copy the token from a header value to `out`, which must be as large as the value.
+ * Returns the length of the token. */
+static size_t read_token(const char *value, char *out)
 {
     size_t len = strlen(value);
     const char *colon;
 
     if (strncasecmp(value, "Bearer ", 7) == 0) {
-        memcpy(room, value + 7, len - 7);
+        memcpy(out, value + 7, len - 7);
         return len - 7;
     }
     if (strncasecmp(value, "Basic ", 6) != 0 ||
-        base64_parse(value + 6, len - 6, (uint8_t *)room, &len) != ERR_OK)
+        base64_parse(value + 6, len - 6, (uint8_t *)out, &len) != ERR_OK)
         return 0;
-    colon = memchr(room, ':', len);
+    colon = memchr(out, ':', len);
     if (colon == NULL)
         return 0;
-    len -= (size_t)(colon + 1 - room);
-    memmove(room, colon + 1, len);
+    len -= (size_t)(colon + 1 - out);
+    memmove(out, colon + 1, len);
     return len;
 }
 
-/* Clients may send what was shown to people: the token, a dot, and the pin of the node. */
+/* Clients may send the token as it was displayed: followed by a dot and the node's pin. */
 static size_t without_pin(const char *text, size_t len)
 {
     const char *dot = memchr(text, '.', len);
@@ -436,7 +441,7 @@ static size_t without_pin(const char *text, size_t len)
     return dot != NULL ? (size_t)(dot - text) : len;
 }
 
-/* [lock] All are compared, so that the time tells nothing. */
+/* [lock] Compares every entry, so that the timing reveals nothing. */
 static struct entry *find_hash(struct access *a, const struct hash *h)
 {
     struct entry *found = NULL;
@@ -453,7 +458,7 @@ static bool has_expired(const struct access_token *t)
 }
 
 /* [lock] */
-static unsigned use(struct access *a, struct entry *e)
+static unsigned record_use(struct access *a, struct entry *e)
 {
     uint64_t now = clock_wall_ms();
 
@@ -461,9 +466,10 @@ static unsigned use(struct access *a, struct entry *e)
         return 0;
     e->token.used_ms = now;
     if (clock_mono_ms() - a->saved_ms > SAVE_USE_MS) {
-        /* On a full disk not each request may try it again. */
+        /* Set the time first, so that a full disk does not cause a write for every
+         * request. */
         a->saved_ms = clock_mono_ms();
-        (void)!save(a);
+        (void)!save_tokens(a);
     }
     return e->token.scopes;
 }
@@ -493,7 +499,7 @@ unsigned access_check(struct access *a, const char *authorization,
         return 0;
     pthread_mutex_lock(&a->lock);
     found = find_hash(a, &h);
-    scopes = use(a, found);
+    scopes = record_use(a, found);
     if (found != NULL)
         memcpy(name, found->token.name, ACCESS_NAME_SIZE);
     pthread_mutex_unlock(&a->lock);

@@ -1,8 +1,8 @@
-/* Who may do what over HTTP, where a token is needed.
+/* API tokens and their scopes.
  *
- * A token is a random text that a program or a person sends with each request. It has a
- * name, scopes, and perhaps an end. The file "tokens" in the data directory has the hash
- * of each one, so that a token itself is shown once and never again.
+ * A token is a random string that a client sends with each request. It has a name,
+ * scopes and an optional expiry time. The file "tokens" in the data directory stores
+ * only the hash of each token, so a token can be displayed only when it is created.
  *
  * Thread: any. */
 #pragma once
@@ -13,7 +13,7 @@
 
 #include "base/err.h"
 
-/* X(NAME, text, what it allows): a bit each. The text is that of the interface. */
+/* X(NAME, name in the API, what the scope allows). Each scope is one bit. */
 #define SCOPE_LIST(X)                                                          \
     X(METRICS_READ, "metrics:read", "GET /metrics")                            \
     X(NODE_READ, "node:read", "the state of the node, its log, peers, events") \
@@ -41,23 +41,22 @@ enum scope {
         SCOPE_ALL = (1 << SCOPES) - 1
 };
 
-/* "blobs:read" */
+/* The name of one scope, such as "blobs:read". */
 const char *scope_text(enum scope one);
 
-/* The scopes that a word means: that of one, or a role. "viewer" may read everything,
- * "operator" write as well, and "admin" all. 0: it is none. */
+/* The scopes for the name of a scope or a role; 0 for an unknown name. The role "viewer"
+ * may read, "operator" may also write, and "admin" may do everything. */
 unsigned scope_parse(const char *word);
 
 #define ACCESS_NAME_SIZE 65
 
 struct access_token {
-    char name
-        [ACCESS_NAME_SIZE]; /* 1 to 64 bytes of text without control characters */
-    unsigned scopes;        /* enum scope */
-    uint64_t created_ms;    /* wall clock */
-    uint64_t expires_ms;    /* 0: never */
-    uint64_t used_ms;       /* 0: not yet. Saved from time to time */
-    bool is_login;          /* of `firn login`, named USER@MACHINE */
+    char name[ACCESS_NAME_SIZE]; /* 1 to 64 bytes, no control characters */
+    unsigned scopes;             /* enum scope */
+    uint64_t created_ms;         /* wall clock */
+    uint64_t expires_ms;         /* 0: never */
+    uint64_t used_ms;            /* 0: never used; saved lazily */
+    bool is_login; /* created by `firn login`; named USER@MACHINE */
 };
 
 struct access;
@@ -66,65 +65,70 @@ struct attempts;
 struct hash;
 struct users;
 
-/* Was a token ever made for the node with this directory? Also when all are deleted, so
- * that the next start opens the same addresses, and lets nobody in. */
+/* Was a token ever created in this data directory? The result stays true after all
+ * tokens are deleted, so that the next start opens the same addresses and still requires
+ * a login. */
 bool access_has_tokens(const char *data_dir);
 
-/* ERR_CORRUPT: a file is not one of tokens or users; ERR_IO, ERR_ACCESS, ERR_NOMEM */
+/* Load the tokens and the users. ERR_CORRUPT: one of the two files is malformed. ERR_IO,
+ * ERR_ACCESS, ERR_NOMEM */
 ERR_RESULT enum err access_open(const char *data_dir, struct access **out,
                                 struct errmsg *em);
 void access_free(struct access *a); /* may be NULL */
 
-/* Who may log in with a password, and how often that was tried. */
+/* The users of the node, and the counts of failed attempts. Both are borrowed. */
 struct users *access_users(struct access *a);
 struct attempts *access_attempts(struct access *a);
 
-/* The text of a new token, "firn_" and 43 letters. */
+/* A secret consists of "firn_" and 43 characters. */
 #define ACCESS_SECRET_SIZE 49
 
-/* `t` has the name, the scopes and the end. On disk when this returns.
- *   ERR_EXISTS  there is one of this name; that of a login is replaced by the next
- *   ERR_LIMIT   there are ACCESS_MAX_TOKENS
- *   ERR_INVALID the name
+/* Create a token with the name, scopes and expiry time in `t`, and save it.
+ *   ERR_EXISTS   the name is in use (but a login token replaces an earlier one)
+ *   ERR_LIMIT    the node already has ACCESS_MAX_TOKENS
+ *   ERR_INVALID  the name is invalid
  *   ERR_IO, ERR_NO_SPACE, ERR_NOMEM */
 #define ACCESS_MAX_TOKENS 1000
 ERR_RESULT enum err access_add(struct access *a, const struct access_token *t,
                                char secret[static ACCESS_SECRET_SIZE]);
 
-/* It is refused from now on. ERR_NOT_FOUND, ERR_IO, ERR_NO_SPACE */
+/* Revoke a token at once. ERR_NOT_FOUND, ERR_IO, ERR_NO_SPACE */
 ERR_RESULT enum err access_remove(struct access *a, const char *name);
 
-/* End the logins of this user, or with `name` that one alone, if it is a login. */
+/* Revoke all login tokens of `user`. If `name` is not NULL, revoke only the login token
+ * with that name. */
 ERR_RESULT enum err access_end_logins(struct access *a, const char *user,
                                       const char *name);
 
-/* A copy of all, oldest first, for the caller to free. NULL: there is no memory. */
+/* A copy of all tokens, oldest first, which the caller frees. NULL: out of memory. */
 struct access_token *access_list(struct access *a, size_t *len);
 
-/* What the value of an Authorization header allows: "Bearer TOKEN", or "Basic" with the
- * token as password and any user. NULL: there is none. 0: no valid token. `name` gets
- * that of the token, also of one that has expired. */
+/* The scopes that an Authorization header grants; 0 if the header is NULL or has no
+ * valid token. The header is "Bearer TOKEN", or "Basic" with any user and the token as
+ * password. `name` receives the token's name, even if the token has expired. */
 unsigned access_check(struct access *a, const char *authorization,
                       char name[static ACCESS_NAME_SIZE]);
 
-/* The identity of the token in an Authorization header. Unlike its name, no later token has
- * it. False: `authorization` is NULL or too long. */
+/* The id of the token in an Authorization header. Unlike a name, an id is never reused.
+ * Returns false if `authorization` is NULL or too long. */
 bool access_token_id(const char *authorization, struct hash *out);
 
-/* Does this token still exist, and has it not expired? */
+/* Returns false once the token is revoked or has expired. */
 bool access_is_valid(struct access *a, const struct hash *id);
 
 /* ---- the owner of the node ------------------------------------------------*/
 
-/* The file "owner" in the data directory has a token that allows everything, new at each
- * start, and the addresses where it is valid. So the node knows root and its own user
- * without a login, and they know which node they talk to. */
+/* The file "owner" in the data directory holds a token with all scopes, which is
+ * replaced at each start, and the addresses at which it is valid. Root and the node's
+ * own user can read the file, so they need no login and can verify which node they
+ * connect to. */
 #define ACCESS_OWNER_FILE "owner"
 #define ACCESS_OWNER_HEAD "firn-owner 1\n"
 
-/* `pin` as in tokens that people get, "": none. ERR_IO, ERR_NO_SPACE, ERR_ACCESS */
+/* Create the owner token and write the file. `pin` is the certificate pin, or "".
+ * ERR_IO, ERR_NO_SPACE, ERR_ACCESS */
 ERR_RESULT enum err access_open_owner(struct access *a, const struct addr *at,
                                       size_t len, const char *pin);
 
-/* Does an Authorization header have it? */
+/* Does the Authorization header contain the owner token? */
 bool access_is_owner(struct access *a, const char *authorization);

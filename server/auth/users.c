@@ -16,38 +16,40 @@
 #include "base/statefile.h"
 #include "crypto/hash.h"
 
-/* The file: a line with the version, then one for each user:
+/* The file has a version line, then one line for each user:
  *
  *     firn-users 1
- *     NAME ROLE CHANGED HASH          the time in ms, the hash as text */
+ *     NAME ROLE CHANGED HASH
+ *
+ * CHANGED is a time in milliseconds. */
 #define FILE_MAX (64u << 10)
 
 #define CHECKS_MAX 4
 #define SESSIONS_MAX 1000
 #define SESSION_MAX_MS (UINT64_C(30) * 24 * 3600 * 1000)
 
-/* A hash that takes as long to compare as any other. */
-#define NOBODY                                                                 \
+/* The hash for unknown users. Checking it takes as long as checking a real hash. */
+#define DUMMY_HASH                                                             \
     "$argon2id$v=19$m=32768,t=3,p=1$AAAAAAAAAAAAAAAAAAAAAA"                    \
     "$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
 
-struct person {
+struct user_record {
     struct user user;
     char hash[PASSWORD_HASH_SIZE];
 };
 
 struct login_session {
-    struct hash id; /* hash of the text that the browser has */
+    struct hash id; /* hash of the cookie value */
     char user[USER_NAME_SIZE];
-    uint64_t begun_ms, used_ms; /* monotonic */
+    uint64_t created_ms, used_ms; /* monotonic */
 };
 
 struct users {
     char path[PATH_MAX + 16];
     atomic_bool any;
-    atomic_int checks;    /* passwords that are being compared */
-    pthread_mutex_t lock; /* for all that follows */
-    struct person at[USERS_MAX];
+    atomic_int checks;    /* password checks in progress */
+    pthread_mutex_t lock; /* protects the fields below */
+    struct user_record at[USERS_MAX];
     size_t len;
     struct login_session sessions[SESSIONS_MAX];
     size_t sessions_len;
@@ -78,7 +80,7 @@ static bool is_role(const char *role)
 static enum err parse_user(char *line, void *arg)
 {
     struct users *u = arg;
-    struct person *p = &u->at[u->len];
+    struct user_record *p = &u->at[u->len];
 
     if (u->len == USERS_MAX ||
         sscanf(line, "%32s %11s %" SCNu64 " %127s", p->user.name, p->user.role,
@@ -101,7 +103,7 @@ static enum err save_users(struct users *u)
     buf_init(&text, FILE_MAX);
     e = statefile_header(&users_file, &text);
     for (size_t i = 0; i < u->len && e == ERR_OK; i++) {
-        const struct person *p = &u->at[i];
+        const struct user_record *p = &u->at[i];
 
         e = buf_printf(&text, "%s %s %" PRIu64 " %s\n", p->user.name,
                        p->user.role, p->user.changed_ms, p->hash);
@@ -156,8 +158,8 @@ bool users_any(const struct users *u)
 
 /* ---- users --------------------------------------------------------------*/
 
-/* [lock] NULL: there is none. */
-static struct person *find_person(struct users *u, const char *name)
+/* [lock] Returns NULL for an unknown user. */
+static struct user_record *find_record(struct users *u, const char *name)
 {
     for (size_t i = 0; i < u->len; i++)
         if (strcmp(u->at[i].user.name, name) == 0)
@@ -179,10 +181,10 @@ static void end_sessions_of(struct users *u, const char *name)
 }
 
 /* [lock] */
-static enum err set_person(struct users *u, const struct person *new)
+static enum err set_record(struct users *u, const struct user_record *new)
 {
-    struct person *p = find_person(u, new->user.name);
-    struct person before;
+    struct user_record *p = find_record(u, new->user.name);
+    struct user_record before;
     bool is_new = p == NULL;
     enum err e;
 
@@ -207,7 +209,7 @@ static enum err set_person(struct users *u, const struct person *new)
 enum err users_set(struct users *u, const char *name, const char *role,
                    const char *password_hash)
 {
-    struct person new = {.user.changed_ms = clock_wall_ms()};
+    struct user_record new = {.user.changed_ms = clock_wall_ms()};
     enum err e;
 
     if (!is_user_name(name) || !is_role(role))
@@ -216,28 +218,28 @@ enum err users_set(struct users *u, const char *name, const char *role,
     snprintf(new.user.role, sizeof new.user.role, "%s", role);
     snprintf(new.hash, sizeof new.hash, "%s", password_hash);
     pthread_mutex_lock(&u->lock);
-    e = set_person(u, &new);
+    e = set_record(u, &new);
     pthread_mutex_unlock(&u->lock);
     return e;
 }
 
 /* [lock] */
-static enum err remove_person(struct users *u, struct person *p)
+static enum err remove_record(struct users *u, struct user_record *p)
 {
-    struct person gone;
+    struct user_record removed;
     enum err e;
 
     if (p == NULL)
         return ERR_NOT_FOUND;
-    gone = *p;
+    removed = *p;
     *p = u->at[--u->len];
     e = save_users(u);
     if (e != ERR_OK) {
         u->at[u->len++] = *p;
-        *p = gone;
+        *p = removed;
         return e;
     }
-    end_sessions_of(u, gone.user.name);
+    end_sessions_of(u, removed.user.name);
     u->any = u->len > 0;
     return ERR_OK;
 }
@@ -247,7 +249,7 @@ enum err users_remove(struct users *u, const char *name)
     enum err e;
 
     pthread_mutex_lock(&u->lock);
-    e = remove_person(u, find_person(u, name));
+    e = remove_record(u, find_record(u, name));
     pthread_mutex_unlock(&u->lock);
     return e;
 }
@@ -255,13 +257,13 @@ enum err users_remove(struct users *u, const char *name)
 bool users_find(struct users *u, const char *name, struct user *out,
                 char hash[static PASSWORD_HASH_SIZE])
 {
-    const struct person *p;
+    const struct user_record *p;
 
     pthread_mutex_lock(&u->lock);
-    p = find_person(u, name);
+    p = find_record(u, name);
     if (p != NULL)
         *out = p->user;
-    snprintf(hash, PASSWORD_HASH_SIZE, "%s", p != NULL ? p->hash : NOBODY);
+    snprintf(hash, PASSWORD_HASH_SIZE, "%s", p != NULL ? p->hash : DUMMY_HASH);
     pthread_mutex_unlock(&u->lock);
     return p != NULL;
 }
@@ -342,8 +344,8 @@ bool users_code_matches(struct users *u, const char *code)
 
 /* ---- sessions -----------------------------------------------------------*/
 
-/* [lock] Room for one more. */
-static struct login_session *take_session(struct users *u)
+/* [lock] Returns a free slot, or evicts the least recently used session. */
+static struct login_session *allocate_session(struct users *u)
 {
     struct login_session *oldest = &u->sessions[0];
 
@@ -359,7 +361,7 @@ enum err session_new(struct users *u, const char *name, const char *hash,
                      char id[static SESSION_ID_SIZE])
 {
     uint8_t bytes[32];
-    struct person *p;
+    struct user_record *p;
     struct login_session *s;
     enum err e = ERR_AUTH;
 
@@ -367,19 +369,19 @@ enum err session_new(struct users *u, const char *name, const char *hash,
     base64_format(bytes, sizeof bytes, id);
     explicit_bzero(bytes, sizeof bytes);
     pthread_mutex_lock(&u->lock);
-    p = find_person(u, name);
+    p = find_record(u, name);
     if (p != NULL && strcmp(p->hash, hash) == 0) {
-        s = take_session(u);
+        s = allocate_session(u);
         hash_bytes(id, strlen(id), &s->id);
         snprintf(s->user, sizeof s->user, "%s", name);
-        s->begun_ms = s->used_ms = clock_mono_ms();
+        s->created_ms = s->used_ms = clock_mono_ms();
         e = ERR_OK;
     }
     pthread_mutex_unlock(&u->lock);
     return e;
 }
 
-/* [lock] All are compared, so that the time tells nothing. */
+/* [lock] Compares every session, so that the timing reveals nothing. */
 static struct login_session *find_session(struct users *u, const char *id)
 {
     struct login_session *found = NULL;
@@ -406,15 +408,15 @@ bool session_find(struct users *u, const char *id, uint64_t idle_ms,
 
     pthread_mutex_lock(&u->lock);
     s = find_session(u, id);
-    if (s != NULL &&
-        (now - s->used_ms >= idle_ms || now - s->begun_ms >= SESSION_MAX_MS)) {
+    if (s != NULL && (now - s->used_ms >= idle_ms ||
+                      now - s->created_ms >= SESSION_MAX_MS)) {
         drop_session(u, s);
         s = NULL;
     }
     if (s != NULL) {
         if (is_use)
             s->used_ms = now;
-        *out = find_person(u, s->user)->user;
+        *out = find_record(u, s->user)->user;
     }
     pthread_mutex_unlock(&u->lock);
     return s != NULL;

@@ -1,7 +1,7 @@
-/* People who log in with a name and a password, and their sessions in browsers.
+/* Users, who log in with a name and a password, and their browser sessions.
  *
- * The file "users" in the data directory has the name, the role and the hash of the
- * password of each. Sessions are kept in memory: a restart ends them.
+ * The file "users" in the data directory stores the name, role and password hash of each
+ * user. Sessions are kept in memory, so a restart ends them.
  *
  * Thread: any. */
 #pragma once
@@ -15,55 +15,55 @@
 
 #define USER_NAME_SIZE 33
 #define USERS_MAX 100
-#define USERS_FIRST "admin" /* the name where none is given */
+#define USERS_FIRST "admin" /* the default user name */
 
 struct user {
-    char name[USER_NAME_SIZE]; /* of a-z, 0-9, ".", "_", "-" */
-    char role[12];             /* a role of scope_parse() */
-    uint64_t changed_ms;       /* wall clock, of the password or the role */
+    char name[USER_NAME_SIZE]; /* a-z, 0-9, ".", "_" and "-" */
+    char role[12];             /* see scope_parse() */
+    uint64_t changed_ms;       /* wall clock; last change of password or role */
 };
 
 struct users;
 
-/* Had anybody a password when the node last ran? */
+/* Does the data directory contain the file "users"? */
 bool users_exist(const char *data_dir);
 
-/* ERR_CORRUPT: the file is not one of users; ERR_IO, ERR_ACCESS, ERR_NOMEM */
+/* ERR_CORRUPT: the file is malformed. ERR_IO, ERR_ACCESS, ERR_NOMEM */
 ERR_RESULT enum err users_open(const char *data_dir, struct users **out,
                                struct errmsg *em);
 void users_free(struct users *u); /* may be NULL */
 
-/* Has anybody a password? Cheap. */
+/* Does any user exist? Takes no lock. */
 bool users_any(const struct users *u);
 
-/* Add a user, or change the password and the role of one, which ends all sessions of
- * that user. On disk when this returns.
- *   ERR_INVALID  the name or the role
- *   ERR_LIMIT    there are USERS_MAX
+/* Add a user, or change a user's password and role, and save the file. A change ends all
+ * sessions of that user.
+ *   ERR_INVALID  the name or the role is invalid
+ *   ERR_LIMIT    the node already has USERS_MAX users
  *   ERR_IO, ERR_NO_SPACE, ERR_NOMEM */
 ERR_RESULT enum err users_set(struct users *u, const char *name,
                               const char *role, const char *password_hash);
 
-/* ERR_NOT_FOUND; the others as above */
+/* Remove a user and the user's sessions. ERR_NOT_FOUND, ERR_IO, ERR_NO_SPACE, ERR_NOMEM */
 ERR_RESULT enum err users_remove(struct users *u, const char *name);
 
-/* False: there is no such user. Then `hash` gets one that no password has, so that the
- * check takes as long. */
+/* Returns false for an unknown user. `hash` then receives a dummy that matches no
+ * password, so that the check takes the usual time. */
 bool users_find(struct users *u, const char *name, struct user *out,
                 char hash[static PASSWORD_HASH_SIZE]);
 
-/* Few passwords may be compared at once, since each takes memory and time. False: others
- * are; try again soon. */
+/* Limit the number of concurrent password checks, which cost memory and time.
+ * users_begin_check() returns false when the limit is reached. */
 bool users_begin_check(struct users *u);
 void users_end_check(struct users *u);
 
-/* By name, allocated; NULL: out of memory. */
+/* All users, sorted by name; the caller frees the array. NULL: out of memory. */
 struct user *users_list(struct users *u, size_t *len);
 
 /* ---- the first password ---------------------------------------------------*/
 
-/* Whoever reads the log of the node may set the first password in a browser. The code
- * is valid until there is a password, or until the node stops. */
+/* The setup code lets anyone who can read the node's log set the first password in a
+ * browser. It is valid until a password is set or the node stops. */
 #define USERS_CODE_SIZE 15 /* "abcd-efgh-ijkl" */
 void users_make_code(struct users *u, char out[static USERS_CODE_SIZE]);
 bool users_has_code(struct users *u);
@@ -71,16 +71,18 @@ bool users_code_matches(struct users *u, const char *code);
 
 /* ---- sessions -------------------------------------------------------------*/
 
-#define SESSION_ID_SIZE 44 /* 43 letters of base64 for URLs */
+#define SESSION_ID_SIZE 44 /* 43 characters of base64url */
 
-/* `hash` is what the password was compared with: ERR_AUTH when another one was set
- * meanwhile. Above 1000 sessions the one ends that was not used for the longest time. */
+/* Start a session. `hash` is the hash that the password was checked against; the result
+ * is ERR_AUTH if the password has changed since. Beyond 1000 sessions, the least
+ * recently used session ends. */
 ERR_RESULT enum err session_new(struct users *u, const char *name,
                                 const char *hash,
                                 char id[static SESSION_ID_SIZE]);
 
-/* Whose session is it? False: it is none, or has ended: after `idle_ms` without a use,
- * and after 30 days. `is_use`: this is one. */
+/* Find the user of a session; returns false if the session is unknown or has expired. A
+ * session expires after `idle_ms` without use, and after 30 days at the latest. `is_use`
+ * restarts the idle period. */
 bool session_find(struct users *u, const char *id, uint64_t idle_ms,
                   bool is_use, struct user *out);
 void session_end(struct users *u, const char *id);

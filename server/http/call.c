@@ -19,7 +19,7 @@
 #define FRAMING_MAX_HEADERS 100
 #define FRAMING_MAX_BYTES 32768
 
-/* A body this small is read to its end and answered in the normal way. */
+/* A body of at most this size is read completely before a refusal is sent. */
 #define LINGER_SMALL 65536
 #define LINGER_NS (5 * CLOCK_NS_PER_S)
 #define LINGER_BYTES (UINT64_C(256) << 20)
@@ -74,8 +74,8 @@ static bool wait_for(struct call *c, call_fn *finish)
     return true;
 }
 
-/* On the loop. From the resumption on the call belongs to its http thread. */
-static void on_answer(void *arg)
+/* Runs on the loop. Once resumed, the call belongs to its HTTP thread again. */
+static void on_job_done(void *arg)
 {
     struct http_job *job = arg;
     struct call *c = job->owner;
@@ -88,8 +88,8 @@ void call_run_any(struct call *c, call_fn *finish)
     struct http_job *job = c->job;
 
     job->owner = c;
-    job->done = on_answer;
-    /* The connection is suspended first: the answer may come at once. */
+    job->done = on_job_done;
+    /* Suspend before posting, because the job may complete at once. */
     if (wait_for(c, finish))
         job_post(api_context(c->api)->jobs, job);
 }
@@ -122,8 +122,8 @@ bool call_wait(struct call *c)
 
 /* ---- framing ------------------------------------------------------------
  *
- * Does every reader understand the headers of a request alike? If two readers saw
- * different bodies, a request could be smuggled past a proxy inside another. */
+ * Every HTTP parser must agree on where a request ends. Otherwise one request could be
+ * smuggled past a proxy in the body of another. */
 
 struct headers {
     struct call *call;
@@ -132,7 +132,7 @@ struct headers {
     unsigned hosts, lengths, encodings;
     const char *length;
     const char *encoding;
-    const char *bad_name; /* of a header that is not well formed */
+    const char *bad_name; /* name of a malformed header */
 };
 
 static bool is_token(const char *s, size_t len)
@@ -202,8 +202,8 @@ static bool read_length(const char *text, uint64_t *out)
     return true;
 }
 
-/* What is wrong, NULL when nothing is. */
-static const char *body_fault(const struct headers *h, bool is_http_1_0)
+/* Returns a description of the error, or NULL. */
+static const char *find_body_error(const struct headers *h, bool is_http_1_0)
 {
     if (h->lengths > 1)
         return "Content-Length is given more than once";
@@ -214,29 +214,30 @@ static const char *body_fault(const struct headers *h, bool is_http_1_0)
     if (h->encodings > 0 && is_http_1_0)
         return "HTTP/1.0 has no Transfer-Encoding";
     if (h->encodings > 0 && strcasecmp(h->encoding, "chunked") != 0)
-        return "the only Transfer-Encoding taken is chunked";
+        return "Transfer-Encoding must be chunked";
     if (h->lengths > 0 &&
         (*h->length == '\0' || !read_length(h->length, &h->call->body_len)))
         return "Content-Length is not a number";
     return NULL;
 }
 
-static const char *fault(const struct headers *h, const char *version)
+static const char *find_header_error(const struct headers *h,
+                                     const char *version)
 {
     bool is_http_1_0 = strcmp(version, "HTTP/1.0") == 0;
 
     if (h->bad_name != NULL)
-        return "a header field is not well formed";
+        return "a header field is malformed";
     if (h->hosts > 1)
         return "Host is given more than once";
     if (h->hosts == 0 && !is_http_1_0)
         return "Host is missing";
-    return body_fault(h, is_http_1_0);
+    return find_body_error(h, is_http_1_0);
 }
 
-/* Fills in host, origin, body_len, is_chunked and expects_100. False when the
- * call was answered with a refusal; the connection then ends, because where
- * the next request would begin is not sure. */
+/* Sets host, origin, body_len, is_chunked and expects_100. Returns false after replying
+ * with a refusal. The connection then closes, because the start of the next request is
+ * uncertain. */
 static bool framing_check(struct call *c, const char *version)
 {
     struct headers h = {.call = c};
@@ -247,11 +248,12 @@ static bool framing_check(struct call *c, const char *version)
     c->closes = true;
     if (h.len > FRAMING_MAX_HEADERS || h.bytes > FRAMING_MAX_BYTES) {
         reply_problem(c, PROBLEM_HEADERS_TOO_LARGE,
-                      "at most %d fields of together %d bytes are taken",
+                      "a request may have at most %d header fields with %d "
+                      "bytes in total",
                       FRAMING_MAX_HEADERS, FRAMING_MAX_BYTES);
         return false;
     }
-    what = fault(&h, version);
+    what = find_header_error(&h, version);
     if (what != NULL) {
         reply_problem(c, PROBLEM_BAD_REQUEST, "%s", what);
         return false;
@@ -318,7 +320,7 @@ bool host_is_allowed(const struct origin_rules *r, const char *host)
     return is_listen_address(r->listen, host);
 }
 
-/* Is it in the list? Then the page may read the answer as well (CORS). */
+/* A page from a listed origin may also read the response (CORS). */
 static bool origin_is_listed(const struct origin_rules *r, const char *origin)
 {
     for (size_t i = 0; i < r->origins->len; i++) {
@@ -328,7 +330,7 @@ static bool origin_is_listed(const struct origin_rules *r, const char *origin)
     return false;
 }
 
-/* TLS may end in front of this node, so both schemes are ours. */
+/* A proxy may terminate TLS, so both schemes are accepted. */
 static bool is_same_host(const char *origin, const char *host)
 {
     if (strncasecmp(origin, "http://", 7) == 0)
@@ -369,11 +371,11 @@ static bool check_origin(struct call *c)
     const struct origin_rules rules = rules_of(c);
     const char *host = c->uri.authority != NULL ? c->uri.authority : c->host;
     const char *mode = call_header(c, "Sec-Fetch-Mode");
-    /* Following a link to the page is harmless: it only shows it. */
+    /* Following a link to the dashboard is harmless, because it changes nothing. */
     bool is_visit = c->uri.segments_len == 0 && mode != NULL &&
                     strcmp(mode, "navigate") == 0 && c->origin == NULL;
 
-    /* HTTP/1.0 may leave Host out; no browser speaks it, nor to the Unix socket. */
+    /* HTTP/1.0 may omit Host. Browsers use neither HTTP/1.0 nor the Unix socket. */
     if (host != NULL && !c->is_by_socket && !host_is_allowed(&rules, host)) {
         reply_problem(c, PROBLEM_HOST_NOT_ALLOWED, "Host is %.100s", host);
     } else if (!origin_is_allowed(&rules, c->origin, host ? host : "") ||
@@ -407,8 +409,7 @@ static bool parse_target(struct call *c)
     return false;
 }
 
-/* What may be done here; also what a browser asks before it lets a page of
- * an allowed origin call. */
+/* Reply with the methods of the path. This also serves CORS preflight requests. */
 static void reply_options(struct call *c)
 {
     char allow[ROUTE_ALLOW_SIZE];
@@ -437,13 +438,14 @@ static bool check_query(struct call *c)
 
         snprintf(pointer, sizeof pointer, "?%.70s", name);
         if (!route_takes(c->route, name)) {
-            reply_invalid(c, pointer, "there is no such query parameter");
+            reply_invalid(c, pointer, "the query parameter is unknown");
             return false;
         }
         for (size_t j = 0; j < i; j++) {
             if (strcmp(c->uri.params[j].name, name) == 0 &&
                 strcmp(name, "exclude") != 0) {
-                reply_invalid(c, pointer, "it is given more than once");
+                reply_invalid(c, pointer,
+                              "the parameter is given more than once");
                 return false;
             }
         }
@@ -460,7 +462,8 @@ static bool find_route(struct call *c, const char *method)
         return check_query(c);
     case ROUTE_NO_METHOD:
         route_allow(routes_of(c), &c->uri, allow);
-        reply_problem(c, PROBLEM_METHOD_NOT_ALLOWED, "%.20s is not among %s",
+        reply_problem(c, PROBLEM_METHOD_NOT_ALLOWED,
+                      "the method is %.20s, but the path allows only %s",
                       method, allow);
         reply_header(c, "Allow", allow);
         return false;
@@ -470,9 +473,9 @@ static bool find_route(struct call *c, const char *method)
     }
 }
 
-/* A client that sends the rest of a file, as `curl -C 1000 -T FILE` does, says
- * so by Content-Range alone. */
-static bool check_is_whole(struct call *c)
+/* Only Content-Range reveals that a client sends part of a file, as `curl -C 1000 -T
+ * FILE` does. */
+static bool check_content_range(struct call *c)
 {
     const char *range = call_header(c, "Content-Range");
 
@@ -524,29 +527,29 @@ static void open_json(struct call *c)
         reply_json_too_large(c);
 }
 
-static bool check_room(struct call *c, bool has_room)
+static bool check_capacity(struct call *c, bool has_capacity)
 {
-    if (has_room)
+    if (has_capacity)
         return true;
     reply_problem(c, PROBLEM_TOO_BUSY,
-                  "there are too many connections, and none is idle");
+                  "the node has too many connections, and none is idle");
     reply_header(c, "Connection", "close");
     return false;
 }
 
 static void begin(struct call *c, const char *method, const char *version)
 {
-    bool has_room = api_call_has_headers(c->api, c->conn);
+    bool has_capacity = api_call_has_headers(c->api, c->conn);
 
     c->has_begun = true;
     c->is_head = strcmp(method, "HEAD") == 0;
-    if (!framing_check(c, version) || !check_room(c, has_room) ||
+    if (!framing_check(c, version) || !check_capacity(c, has_capacity) ||
         !parse_target(c) || !check_origin(c))
         return;
     if (strcmp(method, "OPTIONS") == 0)
         reply_options(c);
     else if (!find_route(c, method) || !hooks_of(c)->is_allowed(c) ||
-             !check_is_whole(c))
+             !check_content_range(c))
         return;
     else if (takes_json(c))
         open_json(c);
@@ -559,13 +562,12 @@ static void begin(struct call *c, const char *method, const char *version)
         api_watch_login(c->conn, c->listen, &c->caller);
 }
 
-/* ---- an answer to a client that is still sending ------------------------
+/* ---- responding to a client that is still sending ------------------------
  *
- * libmicrohttpd can answer after the headers or after the body, not between;
- * and when it closes a connection with unread bytes, the kernel's reset can
- * overtake the answer. So a refusal in the middle of an upload is written to
- * the socket at once, and the rest that the client sends is read and thrown
- * away until the client closes, within limits. */
+ * libmicrohttpd can respond after the headers or after the body, but not in between. If
+ * it closes a connection with unread bytes, the kernel's reset can overtake the
+ * response. A refusal during an upload is therefore written directly to the socket. The
+ * rest of the body is then discarded until the client closes or a limit is reached. */
 
 static int socket_of(const struct call *c)
 {
@@ -582,7 +584,7 @@ static enum MHD_Result add_header(void *cls, enum MHD_ValueKind kind,
                                                                 : MHD_NO;
 }
 
-/* What libmicrohttpd would write. */
+/* Format the response headers as libmicrohttpd would. */
 static enum err make_head(struct call *c, struct buf *head)
 {
     time_t now = time(NULL);
@@ -602,8 +604,8 @@ static enum err make_head(struct call *c, struct buf *head)
     return e;
 }
 
-/* The call has a reply and its client sends on: answer now. By TLS this program cannot
- * write itself: the answer follows the body. */
+/* Send the reply while the client is still sending. A TLS connection cannot be written
+ * directly, so its response follows the body. */
 static void linger_start(struct call *c)
 {
     int fd = socket_of(c);
@@ -617,8 +619,8 @@ static void linger_start(struct call *c)
     if (fd < 0)
         return;
     buf_init(&head, HEAD_MAX);
-    /* The send buffer of a connection on which nothing was sent yet takes
-     * this; if it does not, the client went away. */
+    /* The empty send buffer has space for the response, so a write fails only if the
+     * client has disconnected. */
     if (make_head(c, &head) == ERR_OK) {
         (void)!send(fd, head.ptr, head.len,
                     MSG_DONTWAIT | MSG_NOSIGNAL | MSG_MORE);
@@ -629,7 +631,7 @@ static void linger_start(struct call *c)
     shutdown(fd, SHUT_WR);
 }
 
-/* What was received and not read would make the kernel send a reset. */
+/* Unread bytes would make the kernel send a reset when the socket closes. */
 static void drain(int fd)
 {
     char piece[16384];
@@ -642,8 +644,7 @@ static void drain(int fd)
     } while (got > 0 && sum < DRAIN_BYTES);
 }
 
-/* Answer now and close without reading on, because where the request ends is
- * not sure. */
+/* Respond and close at once, because the end of the request is uncertain. */
 static void linger_close(struct call *c)
 {
     int fd = socket_of(c);
@@ -653,20 +654,21 @@ static void linger_close(struct call *c)
         drain(fd);
 }
 
-/* More of the body came. False: enough, close. */
-static bool linger_goes_on(struct call *c, size_t len)
+/* Count `len` discarded bytes. Returns false when the connection should close. */
+static bool linger_continues(struct call *c, size_t len)
 {
     c->discarded += len;
     return c->discarded <= LINGER_BYTES && clock_mono_ns() < c->linger_until_ns;
 }
 
-/* ---- answering ----------------------------------------------------------*/
+/* ---- responding -----------------------------------------------------------*/
 
 static void add_cors(struct call *c)
 {
     const struct origin_rules rules = rules_of(c);
 
-    /* Also where none was sent: a cache may keep that answer for a page. */
+    /* Vary is needed even without Origin, because a cache may reuse the response for a
+     * page. */
     if (rules.origins->len > 0)
         reply_header(c, "Vary", "Origin");
     if (c->origin == NULL || !origin_is_listed(&rules, c->origin))
@@ -691,18 +693,18 @@ static enum MHD_Result queue_response(struct call *c)
     return ok;
 }
 
-/* qemu sends no User-Agent. It must not use a connection twice: with the libcurl of an up to
- * date Debian 12 (7.88.1-10+deb12u15) it then waits for ever for some of the answers, and
- * so does its machine. */
+/* qemu, which sends no User-Agent, must not reuse a connection. With libcurl
+ * 7.88.1-10+deb12u15 of Debian 12, it would wait forever for some responses, and its VM
+ * would hang. */
 static bool is_qemu(const struct call *c)
 {
     return call_header(c, "User-Agent") == NULL &&
            (c->is_head || call_header(c, "Range") != NULL);
 }
 
-/* libmicrohttpd fills the buffer of a connection with zeros between requests,
- * and so makes all of it resident: few may wait so. */
-static bool may_stay(const struct call *c)
+/* libmicrohttpd zeroes the buffer of a connection between requests, which makes the
+ * buffer resident. The number of idle connections is therefore limited. */
+static bool may_keep_alive(const struct call *c)
 {
     return !api_is_stopping(c->api) &&
            atomic_load(&api_stats(c->api)->connections) <=
@@ -714,14 +716,14 @@ static bool is_change(const struct call *c)
     return c->route != NULL && strcmp(c->route->method, "GET") != 0;
 }
 
-/* Only an admin, a login and a logout can end logins. */
+/* Only admin routes, login and logout can end a login. */
 static bool may_have_ended_logins(const struct call *c)
 {
     return is_change(c) && c->status < 300 &&
            (c->route->scope == SCOPE_ADMIN || c->route->scope == SCOPE_NONE);
 }
 
-static enum MHD_Result answer(struct call *c)
+static enum MHD_Result send_reply(struct call *c)
 {
     if (may_have_ended_logins(c))
         api_check_logins(c->api);
@@ -730,29 +732,29 @@ static enum MHD_Result answer(struct call *c)
         reply_header(c, "Cache-Control", "private");
     hooks_of(c)->audit(c);
     add_cors(c);
-    if (!may_stay(c) || is_qemu(c))
+    if (!may_keep_alive(c) || is_qemu(c))
         reply_header(c, "Connection", "close");
     return queue_response(c);
 }
 
-/* A refusal although the body is still to come. */
-static enum MHD_Result answer_early(struct call *c)
+/* Refuse a request whose body has not arrived yet. */
+static enum MHD_Result send_early_reply(struct call *c)
 {
     bool has_body = c->is_chunked || c->body_len > 0;
 
     if (c->closes && api_is_guarded(c->api, c->listen)) {
         reply_header(c, "Connection", "close");
-        return answer(c);
+        return send_reply(c);
     }
     if (c->closes) {
         add_cors(c);
         linger_close(c);
         return MHD_NO;
     }
-    /* A client that waits with its body is answered before it; that ends the
+    /* A client that waits for 100 Continue gets the refusal instead, which ends the
      * connection. */
     if (has_body && c->expects_100)
-        return answer(c);
+        return send_reply(c);
     c->discards = true;
     if (!has_body)
         return MHD_YES;
@@ -763,26 +765,27 @@ static enum MHD_Result answer_early(struct call *c)
     return MHD_YES;
 }
 
-/* The loop has answered. */
-static void take_answer(struct call *c)
+/* Continue the call after its job has completed. */
+static void resume_after_job(struct call *c)
 {
-    struct http_job *answered = c->job;
+    struct http_job *completed = c->job;
 
     c->is_waiting = false;
     c->finish(c);
-    /* It may have made another job. */
-    if (c->job == answered)
+    /* `finish` may have started another job. */
+    if (c->job == completed)
         c->job = NULL;
-    job_unref(answered);
+    job_unref(completed);
 }
 
-static void gather(struct call *c, const char *data, size_t len)
+static void buffer_body(struct call *c, const char *data, size_t len)
 {
     if (takes_json(c) && buf_add(&c->body, data, len) != ERR_OK)
         reply_json_too_large(c);
 }
 
-/* *len becomes what is left of the piece: it comes again after an answer. */
+/* Sets *len to the number of unconsumed bytes, which libmicrohttpd delivers again after
+ * the job. */
 static enum MHD_Result take_body(struct call *c, const char *data, size_t *len)
 {
     size_t left = 0;
@@ -791,18 +794,18 @@ static enum MHD_Result take_body(struct call *c, const char *data, size_t *len)
         size_t all = *len;
 
         *len = 0;
-        return linger_goes_on(c, all) ? MHD_YES : MHD_NO;
+        return linger_continues(c, all) ? MHD_YES : MHD_NO;
     }
     if (c->is_waiting)
-        take_answer(c);
+        resume_after_job(c);
     if (c->discards) {
-        bool goes_on = c->linger_until_ns == 0 || linger_goes_on(c, *len);
+        bool continues = c->linger_until_ns == 0 || linger_continues(c, *len);
 
         *len = 0;
-        return goes_on ? MHD_YES : MHD_NO;
+        return continues ? MHD_YES : MHD_NO;
     }
     if (c->route->body != BODY_STREAM)
-        gather(c, data, *len);
+        buffer_body(c, data, *len);
     else if (c->response == NULL)
         left = *len - c->take(c, data, *len);
     if (c->response != NULL) {
@@ -817,8 +820,8 @@ static enum MHD_Result take_body(struct call *c, const char *data, size_t *len)
 
 static void handle(struct call *c)
 {
-    /* A change that has arrived completely takes effect, so its client gets the response,
-     * also if the change ends the client's own login. */
+    /* A change that has arrived completely takes effect, so its client gets the
+     * response, even if the change ends the client's own login. */
     if (is_change(c))
         api_watch_login(c->conn, NULL, NULL);
     if (c->route->body == BODY_STREAM) {
@@ -829,7 +832,7 @@ static void handle(struct call *c)
     }
 }
 
-/* The request is complete, or the loop has answered. */
+/* Runs when the request is complete, and again after each job. */
 static enum MHD_Result proceed(struct call *c)
 {
     if (c->is_answered_raw)
@@ -837,16 +840,16 @@ static enum MHD_Result proceed(struct call *c)
     if (c->caller.scopes == 0)
         api_call_owes_body(c->api, c->conn, false);
     if (c->is_waiting)
-        take_answer(c);
-    /* An answer to a piece of the body is no reply yet. */
+        resume_after_job(c);
+    /* A job that processed a piece of the body leaves the call without a reply. */
     if (c->response == NULL && !c->is_waiting)
         handle(c);
     if (c->is_waiting)
         return MHD_YES;
-    return answer(c);
+    return send_reply(c);
 }
 
-/* ---- libmicrohttpd's side -----------------------------------------------*/
+/* ---- callbacks of libmicrohttpd -------------------------------------------*/
 
 static bool is_by_socket(struct MHD_Connection *conn)
 {
@@ -892,7 +895,7 @@ enum MHD_Result call_on_request(void *cls, struct MHD_Connection *conn,
         begin(c, method, version);
         if (c->caller.scopes == 0)
             api_call_owes_body(c->api, c->conn, true);
-        return c->response != NULL ? answer_early(c) : MHD_YES;
+        return c->response != NULL ? send_early_reply(c) : MHD_YES;
     }
     return *len > 0 ? take_body(c, data, len) : proceed(c);
 }
@@ -907,7 +910,8 @@ static void count_call(struct call *c)
     if (c->route != NULL)
         route = (unsigned)(c->route - routes_of(c)->at);
     http_stats_count(api_stats(c->api), route, c->status, took);
-    /* Or whoever follows the log would always find a line of his own. */
+    /* A client that follows the log would otherwise always receive a line about its own
+     * request. */
     if (c->route == NULL || c->route->handle != hooks_of(c)->unlogged_handler)
         log_debug(LOG_HTTP, CALL_LOG "%s: %u in %.3f ms", c->id, c->target,
                   c->status, (double)took / 1e6);

@@ -1,18 +1,16 @@
-/* One HTTP call, from its headers to its answer.
+/* One HTTP call, from its headers to its response.
  *
- *     headers      checks, route; the handler of a BODY_STREAM route runs
- *     body         gathered, or given to c->take piece by piece, which may run a
- *                  job before it takes more
- *     end of body  the route's handler, or c->end: replies, or runs a job
- *     job          the connection is suspended while the loop runs it; then the
- *                  `finish` given to call_run() makes the reply
- *     completed    everything is freed, in every case
+ *     headers      the request is checked and routed; a BODY_STREAM handler runs
+ *     body         the body is buffered, or passed to c->take in pieces
+ *     end of body  the handler or c->end replies, or runs a job
+ *     job          the connection is suspended while the loop runs the job; then
+ *                  the `finish` function of call_run() replies
+ *     completed    the call is freed, whatever its outcome
  *
- * A handler gives exactly one reply (reply.h), or runs exactly one job before
- * that. A call belongs to its http thread, but no thread touches it while it is
- * suspended.
+ * A handler either replies exactly once (reply.h) or runs exactly one job. A call
+ * belongs to its HTTP thread, and no thread touches it while it is suspended.
  *
- * Thread: the http thread of the connection. */
+ * Thread: the HTTP thread of the connection. */
 #pragma once
 
 #include <microhttpd.h>
@@ -37,19 +35,21 @@ struct call;
 struct route;
 
 typedef void call_fn(struct call *c);
-/* A piece of the body. It may reply, or run one job, and returns how much of the
- * piece it took. It must take less than all if it runs a job or waits, and only
- * then: the rest comes again afterwards. (libmicrohttpd 0.9.75 continues with the
- * next chunk, suspended or not, when nothing is left of this one.) */
+/* Receives a piece of the body and returns the number of bytes consumed. The function
+ * may reply or run one job. It must leave bytes unconsumed if, and only if, it runs a
+ * job or waits; those bytes are delivered again afterwards. (If a chunk is consumed
+ * completely, libmicrohttpd 0.9.75 delivers the next chunk even to a suspended
+ * connection.) */
 typedef size_t call_take_fn(struct call *c, const char *bytes, size_t len);
 
-/* Bytes of a body whose size grows with what it describes. All others may have
+/* The size limit of a BODY_JSON_LARGE body. Other JSON bodies are limited by
  * http.max_json_bytes. */
 #define JSON_LARGE_MAX (64u << 20)
 
 #define CALL_ID_SIZE 32
 
-/* How a line of the log begins that belongs to a call, and how GET /logs finds the id. */
+/* The prefix of a log line about a call, and the pattern by which GET /logs extracts the
+ * id. */
 #define CALL_LOG "request %s: "
 #define CALL_LOG_SCAN "request %31[0-9a-f-]:"
 #define CALL_MAX_PATH_ARGS 2
@@ -59,14 +59,14 @@ struct call {
     struct daemon *daemon;
     const struct config *config;
     struct MHD_Connection *conn;
-    const struct addr *listen; /* where it came in */
-    bool is_by_socket;         /* by the Unix socket */
-    bool is_forwarded;         /* by another node: forward_serve.c */
-    char *target;              /* as it came */
+    const struct addr *listen; /* address of the listener */
+    bool is_by_socket;         /* arrived on the Unix socket */
+    bool is_forwarded;         /* arrived from another node */
+    char *target;              /* not decoded */
     char id[CALL_ID_SIZE];     /* X-Request-Id */
     uint64_t started_ns;
 
-    bool has_begun;    /* headers were seen */
+    bool has_begun;    /* the headers have arrived */
     bool is_head;      /* HEAD */
     bool expects_100;  /* the client waits before it sends the body */
     bool is_chunked;   /* body of unknown length */
@@ -76,13 +76,13 @@ struct call {
     const char *origin; /* NULL: none */
     const struct route *route;
     struct caller caller;
-    const char *args[CALL_MAX_PATH_ARGS]; /* of "{...}" in the path */
+    const char *args[CALL_MAX_PATH_ARGS]; /* values of "{...}" in the path */
 
     struct buf body;    /* JSON routes */
     call_take_fn *take; /* BODY_STREAM: set by the handler, as is `end` */
     call_fn *end;
-    bool discards;        /* the rest of the body is thrown away */
-    bool is_answered_raw; /* the answer was sent already; see linger_start() */
+    bool discards;        /* the rest of the body is discarded */
+    bool is_answered_raw; /* the response is sent; see linger_start() */
     uint64_t discarded;
     uint64_t linger_until_ns;
 
@@ -90,41 +90,39 @@ struct call {
     enum subject subject; /* of errors, for call_run() */
     call_fn *finish_good;
     call_fn *finish;
-    bool is_waiting; /* suspended for it */
+    bool is_waiting; /* suspended for the job */
 
-    void *state; /* of the handler */
+    void *state; /* owned by the handler */
     void (*state_free)(void *state);
 
     struct MHD_Response *response;
-    const char *text; /* the response's body, if it is text of this program */
+    const char *text; /* the response body, if it is a string in memory */
     size_t text_len;
     unsigned status;
     bool is_change; /* set by the handler of a GET that must be audited */
     bool is_audited;
-    bool closes; /* where the request ends is not sure */
+    bool closes; /* the end of the request is uncertain */
 };
 
 /* The value of a request header, NULL when absent. */
 const char *call_header(const struct call *c, const char *name);
 
-/* Did the caller present a login? Then no shared cache may keep the response. */
+/* Did the caller present a login? If so, no shared cache may keep the response. */
 bool call_has_login(const struct call *c);
 
-/* Make the job of this call, which frees it: see job_new(). Its time limit is
- * http.request_timeout unless the caller sets another one. NULL: out of memory,
- * which is replied. */
+/* Create the job of this call; see job_new(). The call frees the job. The timeout
+ * defaults to http.request_timeout. Returns NULL after replying that memory ran out. */
 void *call_job(struct call *c, size_t size, job_fn *run, job_fn *release);
 
-/* Run the job on the loop. After success `finish` makes the reply from the results
- * in c->job; an error is replied as one about `s`. */
+/* Run the job on the loop. On success, `finish` replies with the results in c->job. An
+ * error is replied as a problem about the subject `s`. */
 void call_run(struct call *c, enum subject s, call_fn *finish);
 
-/* The same, but `finish` runs after an error too. */
+/* Like call_run(), but `finish` also runs after an error. */
 void call_run_any(struct call *c, call_fn *finish);
 
-/* Suspend until the connection is resumed by api_resume(). From `take`: the rest
- * of the piece comes then. From `end`: it runs again. False: the node stops, which
- * is replied. */
+/* Suspend the connection until api_resume(). Afterwards, `take` receives the rest of its
+ * piece, or `end` runs again. Returns false after replying that the node is stopping. */
 bool call_wait(struct call *c);
 
 /* Called by libmicrohttpd; see serve() in server.c. */
@@ -137,33 +135,32 @@ enum MHD_Result call_on_request(void *cls, struct MHD_Connection *conn,
 void call_on_completed(void *cls, struct MHD_Connection *conn, void **context,
                        enum MHD_RequestTerminationCode why);
 
-/* ---- which pages and names may call ---------------------------------------
+/* ---- Host and Origin ------------------------------------------------------
  *
- * A browser on this machine reaches the loopback addresses for every page it
- * shows, so the address alone proves nothing. Two headers that pages cannot forge
- * do:
+ * Any page in a browser on this machine can reach the loopback addresses, so the client
+ * address proves nothing. The node checks headers that a page cannot forge:
  *
- *   Host    names the node as the page knows it. A foreign name that somebody
- *           made resolve to 127.0.0.1 (DNS rebinding) is not allowed.
- *   Origin  names the page that calls; it must be a page of this node.
- *           Sec-Fetch-Site says the same in newer browsers, also where Origin is
- *           not sent.
+ *   Host    The name that the page uses for the node. A foreign name that resolves
+ *           to 127.0.0.1 (DNS rebinding) is refused.
+ *   Origin  The calling page, which must belong to this node. Newer browsers also
+ *           send Sec-Fetch-Site, even when they omit Origin.
  *
- * Other programs send a Host and no Origin.
+ * Other programs send Host but no Origin.
  *
  * Thread: any; no state. */
 struct origin_rules {
-    const struct addr *listen; /* where the request came in */
+    const struct addr *listen; /* address of the listener */
     const struct config_texts *hosts;
     const struct config_texts *origins;
 };
 
-/* On a loopback listener: localhost, 127.0.0.1, [::1] or the listening
- * address, alone or with the listening port; or a name of `hosts`, with any
- * port when it is listed without. On other listeners: any. */
+/* A loopback listener accepts localhost, 127.0.0.1, [::1] and its own address, alone or
+ * with its port. It also accepts the names in `hosts`; a name listed without a port
+ * matches any port. Other listeners accept any host. */
 bool host_is_allowed(const struct origin_rules *r, const char *host);
 
-/* `origin` may be NULL (not sent). Same host as `host`, or in `origins`. */
+/* Accepts an origin that is NULL (not sent), has the host `host`, or is listed in
+ * `origins`. */
 bool origin_is_allowed(const struct origin_rules *r, const char *origin,
                        const char *host);
 

@@ -9,13 +9,13 @@ struct decision caller_decide_object(const struct caller *who,
                                      enum acl_action action,
                                      const struct acl_object *object)
 {
-    const struct acl_who facts = {
+    const struct acl_who subject = {
         .peer = who->kind == CALLER_MEMBER ? &who->peer : NULL,
         .is_caller = true,
         .scopes = who->scopes,
     };
 
-    return (struct decision){.verdict = acl_check(&facts, action, object),
+    return (struct decision){.verdict = acl_check(&subject, action, object),
                              .scope = acl_scope(action, object)};
 }
 
@@ -38,8 +38,8 @@ void reply_denied(struct call *c, struct decision d)
     assert(d.verdict != ACL_ALLOWED);
     atomic_fetch_add(&api_stats(c->api)->refused, 1);
     if (d.verdict == ACL_DENIED_SCOPE)
-        reply_problem(c, PROBLEM_SCOPE_MISSING, "it needs the scope %s",
-                      scope_text(d.scope));
+        reply_problem(c, PROBLEM_SCOPE_MISSING,
+                      "the request needs the scope %s", scope_text(d.scope));
     else if (d.verdict == ACL_DENIED_FORWARDED)
         reply_problem(c, PROBLEM_ONLY_HERE,
                       "%s does not accept this request through another node.",

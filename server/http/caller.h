@@ -1,8 +1,8 @@
 /* The caller of a request, and what it may do.
  *
- * The functions here collect the facts for acl_check(), which decides. A route is checked
- * before its handler runs. A handler that can reach an object of another kind than that of
- * its route checks that object as well.
+ * These functions prepare the input of acl_check(), which decides. A route is checked
+ * before its handler runs. If a handler can reach a different kind of object than its
+ * route serves, the handler must check that object as well.
  *
  * Thread: any, unless a function says otherwise. */
 #pragma once
@@ -19,14 +19,14 @@ struct call;
 
 struct caller {
     enum {
-        CALLER_HERE,  /* whoever reaches an address that needs no login */
-        CALLER_OWNER, /* may read the data directory, or open the Unix socket */
-        CALLER_TOKEN, /* `name` is that of the token */
-        CALLER_SESSION, /* a browser; `name` is that of the user */
+        CALLER_HERE,    /* any client of an address that needs no login */
+        CALLER_OWNER,   /* has the owner token, or uses the Unix socket */
+        CALLER_TOKEN,   /* `name` is the token's name */
+        CALLER_SESSION, /* a browser; `name` is the user's name */
         CALLER_MEMBER,  /* logged in at another node, as `name` */
         CALLER_NOBODY   /* no valid login */
     } kind;
-    char name[ACCESS_NAME_SIZE];   /* "": HERE, OWNER, NOBODY */
+    char name[ACCESS_NAME_SIZE];   /* "" for HERE, OWNER and NOBODY */
     unsigned scopes;               /* enum scope */
     struct hash token;             /* TOKEN: see access_token_id() */
     char session[SESSION_ID_SIZE]; /* SESSION */
@@ -34,7 +34,7 @@ struct caller {
     struct acl_peer peer;          /* MEMBER: that node, when the call began */
 };
 
-/* A verdict of acl_check(). A zeroed one allows. */
+/* A verdict of acl_check(). A zeroed struct means "allowed". */
 struct decision {
     enum acl_verdict verdict;
     enum scope scope; /* that the action requires */
@@ -44,7 +44,7 @@ struct decision {
 struct decision caller_decide(const struct caller *who, enum acl_action action,
                               enum acl_kind kind);
 
-/* The same for one object. */
+/* May the caller perform the action on this object? */
 struct decision caller_decide_object(const struct caller *who,
                                      enum acl_action action,
                                      const struct acl_object *object);

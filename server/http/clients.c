@@ -57,7 +57,7 @@ static size_t max_connections(const struct config *c)
         return most;
     log_info(LOG_HTTP,
              "http.max_connections is %" PRIu64 ", but the limit on open "
-             "files (ulimit -n) leaves room for %llu",
+             "files (ulimit -n) allows only %llu",
              most, (unsigned long long)r.rlim_cur);
     return r.rlim_cur;
 }
@@ -112,13 +112,13 @@ static void warn_of_limit(struct clients *cs, const struct addr *from,
     cs->warned_ms = now;
     addr_format(from, text);
     *strrchr(text, ':') = '\0';
-    log_warn(LOG_HTTP, "%zu connections%s%s, as many as %s allows: %s",
+    log_warn(LOG_HTTP, "%zu connections%s%s have reached the limit %s: %s",
              is_per_ip ? cs->max_per_ip : cs->max, is_per_ip ? " from " : "",
              is_per_ip ? text : "",
              is_per_ip ? "http.max_connections_per_ip" : "http.max_connections",
-             has_idle ? "for each new one the one idle for longest is closed"
-                      : "none is idle, beyond a few more they are answered "
-                        "with 503");
+             has_idle ? "each new connection evicts the longest idle one"
+                      : "none is idle, so after a small reserve, new "
+                        "connections get status 503");
 }
 
 /* Event streams never wait for a request. They have a limit of their own, so that

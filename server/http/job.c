@@ -38,7 +38,7 @@ void job_unref(struct http_job *job)
 
 bool job_is_open(const struct http_job *job)
 {
-    return !job->is_answered;
+    return !job->is_complete;
 }
 
 bool job_may(struct http_job *job, enum acl_action action, enum acl_kind kind)
@@ -50,11 +50,11 @@ bool job_may(struct http_job *job, enum acl_action action, enum acl_kind kind)
     return d.verdict == ACL_ALLOWED;
 }
 
-static void answer_job(struct http_job *job, enum err e)
+static void complete_job(struct http_job *job, enum err e)
 {
-    if (job->is_answered)
+    if (job->is_complete)
         return;
-    job->is_answered = true;
+    job->is_complete = true;
     job->err = e;
     list_remove(&job->open);
     job->done(job);
@@ -67,7 +67,7 @@ void job_clear_timeout(struct http_job *job)
 
 void job_finish(struct http_job *job, enum err e)
 {
-    answer_job(job, e);
+    complete_job(job, e);
     job_unref(job);
 }
 
@@ -131,7 +131,7 @@ void job_queue_expire(struct job_queue *q)
         struct http_job *job = LIST_ENTRY(it, struct http_job, open);
 
         if (job->deadline_ms <= now)
-            answer_job(job, ERR_TIMEOUT);
+            complete_job(job, ERR_TIMEOUT);
     }
 }
 
@@ -139,7 +139,8 @@ void job_queue_close(struct job_queue *q)
 {
     atomic_store(&q->is_closed, true);
     while (!list_is_empty(&q->open))
-        answer_job(LIST_ENTRY(q->open.next, struct http_job, open), ERR_CLOSED);
+        complete_job(LIST_ENTRY(q->open.next, struct http_job, open),
+                     ERR_CLOSED);
 }
 
 bool job_queue_is_closed(const struct job_queue *q)

@@ -1,22 +1,21 @@
-/* Jobs: what an http thread wants done on the loop.
+/* Jobs: work that an HTTP thread hands to the loop.
  *
- * Only the loop may call the modules of p2p/. So an http thread makes a job with
- * copies of all parameters, and the loop runs it:
+ * Only the loop may call the modules of p2p/. An HTTP thread therefore copies all
+ * parameters into a job, and the loop runs the job:
  *
- *     http: make the job, suspend the connection, job_post()
+ *     http: creates the job, suspends the connection, calls job_post()
  *     loop: `run` calls the modules; their callback stores the results and calls
- *           job_finish(), which resumes the connection by `done`
- *     http: reads the results, job_unref()
+ *           job_finish(); `done` resumes the connection
+ *     http: reads the results, calls job_unref()
  *
- * Routes use call_job() and call_run() of call.h, which do the http part.
+ * Handlers use call_job() and call_run() of call.h for the HTTP side.
  *
- * Every job is answered exactly once: by the modules, with ERR_TIMEOUT when its
- * time is up, or with ERR_CLOSED when the node stops. A later result is dropped:
- * a callback stores results only while job_is_open(). Therefore a job has two
- * owners, and is freed when both have released it.
+ * Every job completes exactly once: with the result of the modules, with ERR_TIMEOUT, or
+ * with ERR_CLOSED when the node stops. A late result is dropped, so a callback may store
+ * results only while job_is_open(). The HTTP thread and the loop each hold a reference.
  *
- * Threads: as each function says; between job_post() and `done` a job belongs to
- * the loop. */
+ * Threads: as each function says. Between job_post() and `done`, a job belongs to the
+ * loop. */
 #pragma once
 
 #include <stdatomic.h>
@@ -33,52 +32,52 @@
 struct daemon;
 struct job_queue;
 
-/* `job` is the struct that begins with a struct http_job. */
+/* `job` points to a struct that begins with a struct http_job. */
 typedef void job_fn(void *job);
 
 struct http_job {
-    struct mail mail; /* private, as all up to `is_answered` */
+    struct mail mail; /* private, up to `is_complete` */
     struct list open;
     uint64_t deadline_ms;
     atomic_int refs;
-    bool is_answered;
+    bool is_complete;
 
-    struct daemon *daemon; /* valid from `run` on, as the next */
-    struct node *node;     /* whose modules to call */
-    job_fn *run;           /* loop: do it */
+    struct daemon *daemon; /* set before `run` */
+    struct node *node;     /* set before `run` */
+    job_fn *run;           /* runs on the loop */
     job_fn *release;       /* frees what the job holds; may be NULL */
-    job_fn *done;          /* loop: it is answered; set before posting */
-    void *owner;           /* of `done` */
-    uint64_t timeout_ms;   /* 0: as long as it takes */
-    struct caller caller;  /* for job_may() */
+    job_fn *done; /* runs on the loop at completion; set before posting */
+    void *owner;  /* for use by `done` */
+    uint64_t timeout_ms;  /* 0: no timeout */
+    struct caller caller; /* for job_may() */
 
-    struct decision denied; /* of job_may() */
-    enum err err;           /* the answer */
-    struct errmsg em;       /* more about it, or "" */
+    struct decision denied; /* set by job_may() */
+    enum err err;           /* the result */
+    struct errmsg em;       /* details of the error, or "" */
 };
 
-/* A zeroed struct of `size` bytes that begins with a struct http_job, owned by
- * the caller. NULL: out of memory. */
+/* Allocate a zeroed struct of `size` bytes that begins with a struct http_job. The
+ * caller holds one reference. NULL: out of memory. */
 void *job_new(size_t size, job_fn *run, job_fn *release);
 
 /* [any] May be NULL. */
 void job_unref(struct http_job *job);
 
-/* [loop] Is the job not answered yet? */
+/* [loop] Returns false once the job has completed. */
 bool job_is_open(const struct http_job *job);
 
-/* [loop] May the caller of the job do this? If not, finish the job with any error:
- * reply_err() reports the refusal in its place. */
+/* [loop] May the caller of the job perform this action? If not, finish the job with any
+ * error; reply_err() reports the refusal instead. */
 bool job_may(struct http_job *job, enum acl_action action, enum acl_kind kind);
 
 /* [loop] Remove the timeout of a job whose next step has a timeout of its own. */
 void job_clear_timeout(struct http_job *job);
 
-/* [loop] The modules are done with the job. Answers it if that has not happened,
- * and releases the loop's share: the caller must not touch it afterwards. */
+/* [loop] Complete the job, unless it has already completed, and release the loop's
+ * reference. The caller must not use the job afterwards. */
 void job_finish(struct http_job *job, enum err e);
 
-/* The same as callback of a module; `job` begins with a struct http_job. */
+/* job_finish() with the signature of a module's callback. */
 void job_done(enum err e, void *job);
 
 /* [loop] The queue that runs jobs on the loop of `node`. It hands `daemon` to each job and

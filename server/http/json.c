@@ -11,12 +11,12 @@
 #include "server/http/routes.h"
 #include "store/store.h"
 
-/* Measurements are never more exact. */
+/* No measurement has more than nine significant digits. */
 #define DUMP_FLAGS (JSON_COMPACT | JSON_REAL_PRECISION(9))
 
 #define LIMIT_DEFAULT 100
 #define LIMIT_MAX 1000
-#define LINK_MAX 16384 /* a target in it, escaped */
+#define LINK_MAX 16384 /* bytes of a Link header */
 
 /* ---- in -----------------------------------------------------------------*/
 
@@ -25,7 +25,7 @@ bool json_in_open(struct json_in *in, struct call *c)
     json_error_t error = {0};
 
     *in = (struct json_in){.call = c};
-    /* No body means an object without fields, where the route allows that. */
+    /* If the body is optional, a missing body counts as an empty object. */
     in->root =
         c->route != NULL && c->route->body == BODY_JSON_OPTIONAL &&
                 c->body.len == 0
@@ -43,12 +43,12 @@ bool json_in_open(struct json_in *in, struct call *c)
     return false;
 }
 
-/* "~" and "/" have a meaning in pointers (RFC 6901). */
+/* A JSON pointer escapes "~" and "/" (RFC 6901). */
 static void write_pointer(const char *name, char *out, size_t size)
 {
     size_t len = 0;
 
-    /* The whole document's pointer is empty. */
+    /* The pointer to the root of the document is empty. */
     if (*name != '\0')
         out[len++] = '/';
     for (; *name != '\0' && len + 3 < size; name++) {
@@ -88,7 +88,7 @@ void json_in_refuse_at(struct json_in *in, const char *pointer,
 
 json_t *json_in_any(struct json_in *in, const char *name)
 {
-    in->asked[in->asked_len++] = name;
+    in->known[in->known_len++] = name;
     return in->failed ? NULL : json_object_get(in->root, name);
 }
 
@@ -106,11 +106,11 @@ const char *json_in_text(struct json_in *in, const char *name)
     if (v == NULL)
         return NULL;
     if (!json_is_string(v)) {
-        json_in_refuse(in, name, "a text is expected");
+        json_in_refuse(in, name, "the value must be a string");
         return NULL;
     }
     if (strlen(json_string_value(v)) != json_string_length(v)) {
-        json_in_refuse(in, name, "it has a zero byte");
+        json_in_refuse(in, name, "the value must not contain a zero byte");
         return NULL;
     }
     return json_string_value(v);
@@ -121,7 +121,7 @@ json_t *json_in_array(struct json_in *in, const char *name)
     json_t *v = find_field(in, name);
 
     if (v != NULL && !json_is_array(v)) {
-        json_in_refuse(in, name, "a list is expected");
+        json_in_refuse(in, name, "the value must be an array");
         return NULL;
     }
     return v;
@@ -136,8 +136,8 @@ void json_in_number(struct json_in *in, const char *name, double min,
     if (v == NULL)
         return;
     if (!json_is_number(v) || !(number >= min && number <= max))
-        json_in_refuse(in, name, "a number from %g to %g is expected", min,
-                       max);
+        json_in_refuse(in, name, "the value must be a number from %g to %g",
+                       min, max);
     else
         *out = number;
 }
@@ -153,8 +153,8 @@ void json_in_integer(struct json_in *in, const char *name, uint64_t min,
     if (!json_is_integer(v) || number < (json_int_t)min ||
         number > (json_int_t)max)
         json_in_refuse(in, name,
-                       "a whole number from %" PRIu64 " to %" PRIu64
-                       " is expected",
+                       "the value must be an integer from %" PRIu64
+                       " to %" PRIu64,
                        min, max);
     else
         *out = (uint64_t)number;
@@ -167,12 +167,12 @@ bool json_in_end(struct json_in *in)
 
     json_object_foreach(in->root, name, v)
     {
-        bool is_asked = false;
+        bool is_known = false;
 
-        for (size_t i = 0; i < in->asked_len && !is_asked; i++)
-            is_asked = strcmp(in->asked[i], name) == 0;
-        if (!is_asked)
-            json_in_refuse(in, name, "there is no such field");
+        for (size_t i = 0; i < in->known_len && !is_known; i++)
+            is_known = strcmp(in->known[i], name) == 0;
+        if (!is_known)
+            json_in_refuse(in, name, "the field is unknown");
     }
     json_decref(in->root);
     return !in->failed;
@@ -234,8 +234,8 @@ json_t *json_addresses(const struct addr *addrs, size_t len)
     return json_list(addrs, len, json_address);
 }
 
-/* The result of a function of jansson that changed `v`. */
-static json_t *changed(json_t *v, int result)
+/* Return `v` if the jansson call that changed it succeeded; otherwise release `v`. */
+static json_t *keep_if_ok(json_t *v, int result)
 {
     if (result == 0)
         return v;
@@ -245,17 +245,17 @@ static json_t *changed(json_t *v, int result)
 
 json_t *json_push(json_t *array, json_t *v)
 {
-    return changed(array, json_array_append_new(array, v));
+    return keep_if_ok(array, json_array_append_new(array, v));
 }
 
 json_t *json_put(json_t *object, const char *name, json_t *v)
 {
-    return changed(object, json_object_set_new(object, name, v));
+    return keep_if_ok(object, json_object_set_new(object, name, v));
 }
 
 json_t *json_merge(json_t *object, json_t *more)
 {
-    return changed(object, json_object_update_new(object, more));
+    return keep_if_ok(object, json_object_update_new(object, more));
 }
 
 char *json_format(json_t *doc)
@@ -301,7 +301,7 @@ bool read_limit(struct call *c, size_t *out)
     for (const char *p = text; *p >= '0' && *p <= '9' && v <= LIMIT_MAX; p++)
         v = v * 10 + (size_t)(*p - '0');
     if (strspn(text, "0123456789") != strlen(text) || v < 1 || v > LIMIT_MAX) {
-        reply_invalid(c, "?limit", "a number from 1 to %d is expected",
+        reply_invalid(c, "?limit", "the limit must be a number from 1 to %d",
                       LIMIT_MAX);
         return false;
     }
@@ -316,7 +316,8 @@ bool read_hash_cursor(struct call *c, bool *is_given, struct hash *out)
     *is_given = text != NULL;
     if (text == NULL || hash_parse(text, out) == ERR_OK)
         return true;
-    reply_invalid(c, "?cursor", "it must be `next` of another page");
+    reply_invalid(c, "?cursor",
+                  "the cursor must be the `next` value of a previous page");
     return false;
 }
 
@@ -329,7 +330,7 @@ bool read_flag(struct call *c, const char *name, bool *out)
     if (text == NULL || *out || strcmp(text, "false") == 0)
         return true;
     snprintf(pointer, sizeof pointer, "?%s", name);
-    reply_invalid(c, pointer, "true or false is expected");
+    reply_invalid(c, pointer, "the value must be true or false");
     return false;
 }
 
@@ -347,7 +348,7 @@ bool read_line_number(struct call *c, const char *name, uint64_t *out)
     }
     snprintf(pointer, sizeof pointer, "?%s", name);
     reply_invalid(c, pointer,
-                  "the number of a line, or a time in ms, is expected");
+                  "the value must be a line number or a time in ms");
     return false;
 }
 
@@ -376,7 +377,8 @@ bool read_seconds(struct call *c, const char *name, double min, double max,
         return true;
     }
     snprintf(pointer, sizeof pointer, "?%s", name);
-    reply_invalid(c, pointer, "seconds from %g to %g are expected", min, max);
+    reply_invalid(c, pointer, "the value must be from %g to %g seconds", min,
+                  max);
     return false;
 }
 
@@ -393,7 +395,7 @@ bool check_tag(struct call *c, const char *pointer, const char *name)
     if (*name != '\0' && strlen(name) <= STORE_TAG_MAX && uri_is_text(name))
         return true;
     reply_invalid(c, pointer,
-                  "a tag has 1 to %d bytes of UTF-8 without control "
+                  "a tag must be 1 to %d bytes of UTF-8 without control "
                   "characters",
                   STORE_TAG_MAX);
     return false;
@@ -435,8 +437,8 @@ static enum err add_escaped(struct buf *b, const char *s)
     return e;
 }
 
-/* The same request with another cursor. It is relative to this one, whose path
- * a proxy may have changed. */
+/* Add a link to the same request with the next cursor. The link is relative, because a
+ * proxy may have changed the path. */
 static void add_link(struct call *c, const char *next)
 {
     struct buf link;
@@ -506,6 +508,6 @@ bool read_enum(struct call *c, const char *name, const char *const *words,
     if (text == NULL)
         return true;
     snprintf(pointer, sizeof pointer, "?%s", name);
-    reply_invalid(c, pointer, "%s is expected", expected);
+    reply_invalid(c, pointer, "the value must be %s", expected);
     return false;
 }

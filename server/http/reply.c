@@ -13,7 +13,7 @@
 
 #define DETAIL_MAX 512
 
-/* There is no memory for a JSON document. */
+/* The response when no memory is left for a JSON document. */
 static struct MHD_Response *out_of_memory(void)
 {
     static char text[] = "{\"type\":\"urn:firn:problem:too_busy\"}";
@@ -57,7 +57,7 @@ void reply_no_content(struct call *c)
     reply_empty(c, 204);
 }
 
-/* Takes over `text`. */
+/* Takes ownership of `text`. */
 static void reply_owned(struct call *c, unsigned status, const char *type,
                         char *text, size_t len)
 {
@@ -177,7 +177,7 @@ void etag_format(const struct hash *h, char out[static ETAG_SIZE])
     snprintf(out, ETAG_SIZE, "\"%s\"", text);
 }
 
-/* A list of ETags, weak ones included: for GET both compare alike. */
+/* Weak ETags match too, because GET uses weak comparison. */
 static bool is_in_list(const char *list, const char *etag)
 {
     size_t len = strlen(etag);
@@ -252,9 +252,9 @@ bool problem_is_retryable(enum problem p)
     return kinds[p].retryable;
 }
 
-/* The text may contain bytes that a client sent, cut anywhere. JSON takes only UTF-8,
- * so all other bytes become question marks. */
-static void clean(const char *text, char *out, size_t size)
+/* The string may contain arbitrary bytes from a client. JSON requires UTF-8, so invalid
+ * bytes become question marks. */
+static void sanitize_utf8(const char *text, char *out, size_t size)
 {
     size_t len = 0;
 
@@ -278,9 +278,10 @@ char *problem_document(enum problem p, const char *detail, const char *pointer,
     char clean_detail[TEXT_MAX], clean_pointer[TEXT_MAX];
     json_t *doc;
 
-    clean(detail, clean_detail, sizeof clean_detail);
+    sanitize_utf8(detail, clean_detail, sizeof clean_detail);
     redact(clean_detail, sizeof clean_detail);
-    clean(pointer != NULL ? pointer : "", clean_pointer, sizeof clean_pointer);
+    sanitize_utf8(pointer != NULL ? pointer : "", clean_pointer,
+                  sizeof clean_pointer);
     doc = json_pack("{s:o, s:s, s:i, s:s, s:s, s:s, s:o, s:s, s:b}", "type",
                     json_sprintf("urn:firn:problem:%s", k->code), "title",
                     k->title, "status", (int)k->status, "detail", clean_detail,
@@ -324,7 +325,7 @@ static enum problem conflict(enum subject s)
     return s == SUBJECT_TRANSFER ? PROBLEM_TRANSFER_ENDED : PROBLEM_BLOB_TAGGED;
 }
 
-/* Nearly all other errors are about binding the addresses. */
+/* Nearly all errors other than these two come from binding an address. */
 static enum problem p2p_problem(enum err e)
 {
     switch (e) {
@@ -337,7 +338,7 @@ static enum problem p2p_problem(enum err e)
     }
 }
 
-/* An error about a peer that is named, asked or connected to. */
+/* The problem for an error in finding, querying or connecting to a peer. */
 static enum problem peer_problem(enum err e)
 {
     switch (e) {
@@ -371,7 +372,7 @@ static enum problem peer_problem(enum err e)
     }
 }
 
-/* Errors with another meaning for documents. False: the general one. */
+/* Some errors have a special meaning for documents. Returns false for all other errors. */
 static bool doc_problem(enum err e, enum problem *out)
 {
     switch (e) {

@@ -16,7 +16,7 @@ static bool matches(const struct route *r, const struct uri *u,
         if (len == 0)
             return false;
         if (*p == '{') {
-            /* An empty name names nothing. */
+            /* A path argument must not be empty. */
             if (*s == '\0')
                 return false;
             args[n++] = s;
@@ -29,7 +29,7 @@ static bool matches(const struct route *r, const struct uri *u,
     if (*p == '\0' || u->rest == NULL)
         return *p == '\0' && u->rest == NULL;
     if (strncmp(p, "{+", 2) != 0)
-        return strcmp(u->rest, p) == 0; /* "disk" */
+        return strcmp(u->rest, p) == 0; /* a literal, such as "disk" */
     args[n] = u->rest;
     return u->rest != NULL;
 }

@@ -1,14 +1,15 @@
-/* The threads of HTTP, and what all calls share.
+/* The listeners, their threads, and the state that all calls share.
  *
- * The states of stopping, each reached under the lock:
+ * Stopping passes through these states:
  *
- *     SERVING --api_stop--> DRAINING --no call left, or time is up-->
- *     CLOSING (no call may suspend) --no connection suspended--> the daemons
- *     are stopped --> STOPPED
+ *     SERVING   until api_stop()
+ *     DRAINING  until no call is left or http.drain_timeout expires
+ *     CLOSING   until no connection is suspended and the threads have stopped
+ *     STOPPED
  *
- * MHD_stop_daemon() must not meet a suspended connection. CLOSING makes sure of it:
- * a call that wants to wait is refused, and the hook `drained` has answered those that
- * wait. */
+ * MHD_stop_daemon() must not run while a connection is suspended. In CLOSING,
+ * api_suspend() therefore fails, and the hook `drained` resumes the suspended
+ * connections. */
 #include "server/http/server.h"
 
 #include <assert.h>
@@ -37,7 +38,7 @@ enum state { SERVING, DRAINING, CLOSING, STOPPED };
 
 struct listener {
     struct api *api;
-    struct addr addr; /* of a Unix socket: 127.0.0.1:0 */
+    struct addr addr; /* 127.0.0.1:0 for the Unix socket */
     struct MHD_Daemon *mhd;
     struct clients *clients;
     int fd;
@@ -53,9 +54,9 @@ struct api {
     struct errmsg not_bound[CONFIG_MAX_ADDRS + 1];
     size_t not_bound_len;
     struct access *access;
-    struct http_tls *tls; /* of guarded listeners; NULL: none was needed yet */
+    struct http_tls *tls; /* NULL until the certificate is needed */
     struct http_stats stats;
-    atomic_ullong number; /* of the last call */
+    atomic_ullong number; /* number of the latest call */
 
     pthread_mutex_t lock;
     pthread_cond_t changed;
@@ -300,7 +301,7 @@ static enum err err_from_bind(int errnum)
     }
 }
 
-static const char *advice(enum err e)
+static const char *bind_advice(enum err e)
 {
     switch (e) {
     case ERR_BUSY:
@@ -333,11 +334,11 @@ static enum err listener_set_up(int fd, const struct addr *a,
     return addr_from_sockaddr((struct sockaddr *)&name, bound);
 }
 
-/* Bind and listen; `bound` gets the address with its port. The caller closes
- * the descriptor.
+/* Bind and listen. `bound` receives the address with its port. The caller closes the
+ * descriptor.
  *   ERR_BUSY     the address is in use
- *   ERR_ACCESS   the port may not be bound
- *   ERR_INVALID  the address is not this machine's
+ *   ERR_ACCESS   the process may not bind the port
+ *   ERR_INVALID  this machine does not have the address
  *   ERR_LIMIT, ERR_IO */
 static enum err listener_open(const struct addr *a, int *fd_out,
                               struct addr *bound, struct errmsg *em)
@@ -349,7 +350,7 @@ static enum err listener_open(const struct addr *a, int *fd_out,
 
     if (e != ERR_OK) {
         addr_format(a, text);
-        err_set(em, "http.listen: listen on %s: %s", text, advice(e));
+        err_set(em, "http.listen: listen on %s: %s", text, bind_advice(e));
         if (fd >= 0)
             close(fd);
         return e;
@@ -367,7 +368,8 @@ static void name_socket(struct sockaddr_un *un, const char *path,
     snprintf(un->sun_path, sizeof un->sun_path, "%s%s", path, tail);
 }
 
-/* May the file be replaced? A node that was killed leaves one to which nobody listens. */
+/* Returns ERR_OK if `path` is free or a stale socket, such as a killed node leaves
+ * behind. */
 static enum err check_stale(const char *path)
 {
     struct sockaddr_un un;
@@ -389,7 +391,8 @@ static enum err check_stale(const char *path)
     return why == ECONNREFUSED ? ERR_OK : err_from_errno(why);
 }
 
-/* It gets its name when its mode is right, so that nobody else can open it before. */
+/* The socket is renamed into place after chmod(), so no client can connect before its
+ * mode is set. */
 static enum err bind_socket(int fd, const char *path, ino_t *inode)
 {
     struct sockaddr_un un;
@@ -414,9 +417,9 @@ static const char *socket_advice(enum err e)
 {
     switch (e) {
     case ERR_BUSY:
-        return "another program listens there";
+        return "another program is listening on it";
     case ERR_EXISTS:
-        return "there is a file that is no socket";
+        return "the file exists and is not a socket";
     case ERR_NOT_FOUND:
         return "its directory is missing; create it, or let systemd do that "
                "with RuntimeDirectory=";
@@ -425,7 +428,7 @@ static const char *socket_advice(enum err e)
     }
 }
 
-/* Errors as listener_open() */
+/* Errors as for listener_open(). */
 static enum err socket_open(const char *path, int *fd_out, ino_t *inode,
                             struct errmsg *em)
 {
@@ -444,7 +447,7 @@ static enum err socket_open(const char *path, int *fd_out, ino_t *inode,
     return e;
 }
 
-/* Unless another node has made its own meanwhile. */
+/* The socket file stays if another node has replaced it. */
 static void remove_socket(const struct api *api)
 {
     const char *path = api_socket(api);
@@ -474,12 +477,12 @@ static struct timespec deadline_in(uint64_t ms)
 static void wait_for_calls(struct api *api)
 {
     struct timespec until = deadline_in(api->config->http_drain_timeout_ms);
-    int late = 0;
+    int timed_out = 0;
 
-    while (api->running > 0 && late == 0)
-        late = pthread_cond_timedwait(&api->changed, &api->lock, &until);
+    while (api->running > 0 && timed_out == 0)
+        timed_out = pthread_cond_timedwait(&api->changed, &api->lock, &until);
     if (api->running > 0)
-        log_warn(LOG_HTTP, "stop: %zu calls cut off after %llu ms",
+        log_warn(LOG_HTTP, "stop: %zu requests were cut off after %llu ms",
                  api->running,
                  (unsigned long long)api->config->http_drain_timeout_ms);
 }
@@ -535,7 +538,8 @@ void api_stop(struct api *api)
     pthread_mutex_unlock(&api->lock);
     api->context.hooks->draining(api->context.daemon);
     if (pthread_create(&api->stopper, NULL, stop_thread, api) != 0) {
-        log_error(LOG_HTTP, "stop: no thread for it");
+        log_error(LOG_HTTP,
+                  "stop: cannot create the thread that stops the HTTP server");
         abort();
     }
 }
@@ -552,7 +556,7 @@ static void on_log(void *cls, const char *fmt, va_list args)
     char line[512];
     int len = vsnprintf(line, sizeof line, fmt, args);
 
-    /* Nearly all of it is clients that went away. */
+    /* Most of these messages report clients that disconnected. */
     while (len > 0 && (size_t)len < sizeof line && line[len - 1] == '\n')
         line[--len] = '\0';
     log_debug(LOG_HTTP, "libmicrohttpd: %s", line);
@@ -563,7 +567,7 @@ static void on_log(void *cls, const char *fmt, va_list args)
         nanosleep(&(struct timespec){.tv_nsec = ACCEPT_PAUSE_NS}, NULL);
 }
 
-/* Targets are decoded in uri.c, strictly; here they stay as they are. */
+/* Leave the target encoded; uri.c decodes it strictly. */
 static size_t keep_escapes(void *cls, struct MHD_Connection *conn, char *text)
 {
     return strlen(text);
@@ -577,8 +581,8 @@ static void *on_target(void *cls, const char *target,
     return call_on_target(l->api, &l->addr, target, conn);
 }
 
-/* While we stop nobody is let in any more. MHD_quiesce_daemon() would be the way,
- * but aborts when a thread of the pool turns to the socket at that moment. */
+/* Refuse new connections while stopping. MHD_quiesce_daemon() is meant for this, but it
+ * aborts if a pool thread uses the socket at the same moment. */
 static enum MHD_Result on_accept(void *cls, const struct sockaddr *addr,
                                  socklen_t len)
 {
@@ -591,10 +595,10 @@ static enum MHD_Result on_accept(void *cls, const struct sockaddr *addr,
     return is_serving ? MHD_YES : MHD_NO;
 }
 
-/* libmicrohttpd refuses without a word, and gives each of its threads a part of
- * the limit, which one can reach before the others. clients.c keeps the number
- * below: this is for what it has closed and libmicrohttpd not yet. */
-static unsigned connections_of_library(const struct config *c)
+/* libmicrohttpd drops connections silently at its limit, and divides the limit among its
+ * threads. Its limit is therefore set too high to be reached: clients.c enforces the
+ * real limit, and the margin covers connections that are still closing. */
+static unsigned mhd_connection_limit(const struct config *c)
 {
     return (unsigned)(c->http_threads * (c->http_max_connections + 256));
 }
@@ -605,7 +609,7 @@ static enum err serve(struct listener *l, struct errmsg *em)
     unsigned threads = (unsigned)c->http_threads;
     bool is_tls = api_is_guarded(l->api, &l->addr);
     static char priorities[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2";
-    /* Without TLS the list of options ends where these begin. */
+    /* Without TLS, the first item ends the list. */
     struct MHD_OptionItem tls[] = {
         {is_tls ? MHD_OPTION_HTTPS_CERT_CALLBACK : MHD_OPTION_END, 0,
          http_tls_callback()},
@@ -619,7 +623,7 @@ static enum err serve(struct listener *l, struct errmsg *em)
         0, on_accept, l->api, call_on_request, NULL, MHD_OPTION_EXTERNAL_LOGGER,
         on_log, NULL, MHD_OPTION_LISTEN_SOCKET, l->fd,
         MHD_OPTION_THREAD_POOL_SIZE, threads > 1 ? threads : 0,
-        MHD_OPTION_CONNECTION_LIMIT, connections_of_library(c),
+        MHD_OPTION_CONNECTION_LIMIT, mhd_connection_limit(c),
         MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)c->http_connection_memory,
         MHD_OPTION_CONNECTION_TIMEOUT,
         (unsigned)((c->http_idle_timeout_ms + 999) / 1000),
@@ -628,14 +632,16 @@ static enum err serve(struct listener *l, struct errmsg *em)
         call_on_completed, NULL, MHD_OPTION_NOTIFY_CONNECTION, on_connection, l,
         MHD_OPTION_ARRAY, tls, MHD_OPTION_END);
     if (l->mhd == NULL) {
-        err_set(em, "start the http threads: not enough threads, memory or "
-                    "descriptors");
+        err_set(em,
+                "cannot start the HTTP threads: not enough threads, memory or "
+                "descriptors");
         return ERR_LIMIT;
     }
     return ERR_OK;
 }
 
-/* The next listener, for the address at `i`, or the Unix socket behind the last. */
+/* Open the listener for address `i`. The index after the last address means the Unix
+ * socket. */
 static enum err listen_on(struct api *api, size_t i, struct errmsg *why)
 {
     const struct config_addrs *want = &api->config->http_listen;
@@ -652,7 +658,8 @@ static enum err listen_on(struct api *api, size_t i, struct errmsg *why)
     return e;
 }
 
-/* One that cannot be bound is left out, and told, as long as one can be. */
+/* An address that cannot be bound is skipped with a warning, provided that another
+ * address can be bound. */
 static enum err listen_on_all(struct api *api, struct errmsg *em)
 {
     const struct config_addrs *want = &api->config->http_listen;

@@ -14,13 +14,13 @@
 /* Counts and durations of HTTP calls, by route and status.
  *
  * Thread: any. */
-#define HTTP_STATS_ROUTES 128 /* the table's, and one for "no route" */
+#define HTTP_STATS_ROUTES 128 /* all routes, plus one for "no route" */
 
-/* Upper bounds in seconds; a last bucket has none. */
+/* Upper bounds in seconds. The last bucket is unbounded. */
 #define HTTP_STATS_BOUNDS {0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10, 60}
 #define HTTP_STATS_BUCKETS 9
 
-/* Statuses counted one by one; the last stands for all others. */
+/* The statuses that are counted separately. The last entry counts all other statuses. */
 #define HTTP_STATS_CODES                                                       \
     {200, 201, 202, 204, 206, 304, 400, 401, 403, 404, 405, 409,               \
      412, 413, 415, 416, 421, 422, 500, 503, 504, 507, 0}
@@ -36,22 +36,21 @@ struct http_stats {
     atomic_ullong connections; /* now open */
     atomic_ullong calls;       /* now running */
     atomic_ullong header_timeouts;
-    atomic_ullong idle_closed; /* connections, to make room */
-    atomic_ullong refused;     /* by Host or Origin */
+    atomic_ullong idle_closed; /* idle connections that were evicted */
+    atomic_ullong refused;     /* requests refused for Host, Origin or login */
 };
 
 /* `route` is the index in the table, or the length of the table for none. */
 void http_stats_count(struct http_stats *s, unsigned route, unsigned status,
                       uint64_t duration_ns);
 
-/* The http half of the REST interface: libmicrohttpd on its own threads. The
- * front door of the folder.
+/* The HTTP server: libmicrohttpd on its own threads.
  *
  *     api_new -> api_start -> api_stop -> (hook `stopped`) -> api_free
  *
- * Stopping: accept no more; end the event streams; let running calls go on for
- * http.drain_timeout; answer what still waits for the loop; stop the threads,
- * with no connection suspended. The loop runs on meanwhile.
+ * To stop, the server refuses new connections and lets running calls continue for
+ * http.drain_timeout. It then completes the waiting calls and stops its threads. The
+ * loop must keep running meanwhile.
  *
  * Threads: as each function says. */
 struct access;
@@ -70,14 +69,16 @@ struct api_hooks {
     /* Calls of this handler are not written to the debug log. */
     void (*unlogged_handler)(struct call *c);
 
-    /* The steps of api_stop(), in order. */
-    void (*draining)(
-        struct daemon *d); /* [loop] end the calls that never finish */
-    void (*drained)(
-        struct daemon *d); /* [loop] resume every suspended connection */
-    void (*stop_threads)(
-        struct daemon *d); /* [any] stop other threads that run calls */
-    void (*stopped)(struct daemon *d); /* [loop] no HTTP thread is left */
+    /* api_stop() calls the following hooks in order. */
+
+    /* [loop] End the calls that never finish, such as event streams. */
+    void (*draining)(struct daemon *d);
+    /* [loop] Resume every suspended connection. */
+    void (*drained)(struct daemon *d);
+    /* [any] Stop any other threads that run calls. */
+    void (*stop_threads)(struct daemon *d);
+    /* [loop] No HTTP thread is left. */
+    void (*stopped)(struct daemon *d);
 };
 
 /* All pointers are borrowed. */
@@ -107,14 +108,14 @@ void api_sweep(struct api *api);
 void api_stop(struct api *api);
 void api_free(struct api *api); /* not while stopping; may be NULL */
 
-/* [any] The addresses served, ports filled in. */
+/* [any] The bound addresses, with their actual ports. */
 size_t api_bound(const struct api *api, struct addr *out, size_t max);
 
-/* [any] The path of the Unix socket served; "" when there is none. */
+/* [any] The path of the Unix socket, or "". */
 const char *api_socket(const struct api *api);
 
-/* [any] The addresses that could not be bound, each with the reason; NULL
- * behind the last. */
+/* [any] The error message for the address number `at` that could not be bound; NULL
+ * after the last one. */
 const char *api_not_bound(const struct api *api, size_t at);
 
 /* ---- for the calls ------------------------------------------------------*/
@@ -125,80 +126,80 @@ const struct config *api_config(const struct api *api);
 struct daemon *api_daemon(const struct api *api);
 /* [any] The tokens of the node. */
 struct access *api_access(const struct api *api);
-/* [any] Is this an address that others reach, and http.insecure is off? Then it is
- * served by TLS, and requests need a token. */
+/* [any] An address is guarded if it is not a loopback address and http.insecure is off.
+ * A guarded address uses TLS and requires a login. */
 bool api_is_guarded(const struct api *api, const struct addr *listen);
-/* [any] What clients of such an address can recognise the node by: the SHA-256 of its
- * public key in base64, or "" when its certificate comes from http.tls_cert. The node's
- * own certificate is made if there is none. Errors as http_tls_open() */
+/* [any] The pin by which clients verify the node; see http_tls_pin(). Creates the node's
+ * certificate if necessary. Errors as for http_tls_open(). */
 ERR_RESULT enum err api_tls_pin(struct api *api, const char **out,
                                 struct errmsg *em);
-/* [any] Counters to add to. */
+/* [any] The counters, which callers may increment. */
 struct http_stats *api_stats(struct api *api);
 
-/* [http] Suspend a connection; false when the node stops and nobody may wait
- * any more. [any] Wake it. */
+/* [http] Suspend a connection; returns false if the node is closing. api_resume() may be
+ * called from any thread. */
 bool api_suspend(struct api *api, struct MHD_Connection *conn);
 void api_resume(struct api *api, struct MHD_Connection *conn);
 
 /* [any] */
 bool api_is_stopping(const struct api *api);
 
-/* [http] A call begins and ends; its headers are complete. False: there are too
- * many connections for it. */
+/* [http] Report the progress of a call. api_call_begins() returns the number of the
+ * call. api_call_has_headers() returns false if the connection exceeds the limit. */
 uint64_t api_call_begins(struct api *api, struct MHD_Connection *conn);
 bool api_call_has_headers(struct api *api, struct MHD_Connection *conn);
-/* The body of a call without a login is outstanding, or has arrived. */
+/* Report whether the body of an unauthenticated call is outstanding. */
 void api_call_owes_body(struct api *api, struct MHD_Connection *conn,
                         bool owes);
 void api_call_ends(struct api *api, struct MHD_Connection *conn);
 
-/* [http] An upload begins, or all of it has come. In between it is watched
- * whether the client is still there. */
+/* [http] Report the start or end of an upload. During an upload, the server checks
+ * whether the client has disconnected. */
 void api_call_takes_body(struct api *api, struct MHD_Connection *conn,
                          bool takes);
 
-/* [http] Until the call ends, its connection is closed if the login of `who` (copied) ends.
- * `who` NULL: stop watching. */
+/* [http] Until the call ends, close its connection if the login of `who` ends. `who` is
+ * copied; NULL stops the watch. */
 void api_watch_login(struct MHD_Connection *conn, const struct addr *listen,
                      const struct caller *who);
-/* [any] Close those connections now. This also happens every second, because logins
- * expire. */
+/* [any] Close the connections whose login has ended. api_sweep() also does this, because
+ * logins expire. */
 void api_check_logins(struct api *api);
 
-/* [http] Of which a connection is. NULL: there was no memory to remember it. */
+/* [http] The server of a connection; NULL if memory ran out when it was accepted. */
 struct api *api_of_connection(struct MHD_Connection *conn);
-/* [any] The certificate; NULL: none was needed yet. */
+/* [any] The certificate; NULL until it is needed. */
 struct http_tls *api_tls(struct api *api);
 
 /* ---- the certificate --------------------------------------------------------*/
 
-/* By which a node shows browsers and programs who it is. Without http.tls_cert the node
- * makes its own at the first use: http.key and http.crt in its data directory. No browser
- * knows it; the client firn recognises it by the pin, which tokens carry.
+/* The certificate of the HTTPS listeners. Without http.tls_cert, the node creates a
+ * self-signed certificate on first use and stores it in the data directory as http.key
+ * and http.crt. Browsers do not trust that certificate; `firn` verifies it by the pin
+ * that tokens carry.
  *
- * The files of http.tls_cert and http.tls_key are read again when they have changed. The
- * next connection gets the new certificate; while the files are not in order, that is
- * told, and the old one stays.
+ * The files http.tls_cert and http.tls_key are reloaded when they change, and new
+ * connections get the new certificate. If the files are invalid, the node logs a warning
+ * and keeps the old certificate.
  *
  * Thread: any. */
 struct http_tls;
 
-/* `config` is borrowed. ERR_INVALID: the files of the settings are not a certificate and
- * its key; ERR_NOT_FOUND, ERR_ACCESS, ERR_IO, ERR_NO_SPACE, ERR_NOMEM */
+/* `config` is borrowed. ERR_INVALID: the files are not a certificate and its key.
+ * ERR_NOT_FOUND, ERR_ACCESS, ERR_IO, ERR_NO_SPACE, ERR_NOMEM */
 ERR_RESULT enum err http_tls_open(const struct config *config,
                                   const char *data_dir, struct http_tls **out,
                                   struct errmsg *em);
 void http_tls_free(struct http_tls *t); /* may be NULL */
 
-/* SHA-256 of the public key in base64 for URLs; "": the certificate is from files of the
- * settings. */
+/* The SHA-256 hash of the public key in base64url, or "" if the certificate comes from
+ * http.tls_cert. */
 const char *http_tls_pin(const struct http_tls *t);
 
-/* When it ends, on the wall clock; and what is wrong with the files since they have
- * changed, or "". */
+/* Get the expiry time (wall clock) and the error of the latest reload, or "". */
 void http_tls_state(struct http_tls *t, uint64_t *expires_ms,
                     struct errmsg *problem);
 
-/* What libmicrohttpd calls for each connection: a gnutls_certificate_retrieve_function2. */
+/* The gnutls_certificate_retrieve_function2 that libmicrohttpd calls for each
+ * connection. */
 void *http_tls_callback(void);

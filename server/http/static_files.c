@@ -16,9 +16,9 @@
 static const char no_page[] =
     "<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\">"
     "<title>Firn</title>\n<h1>Firn</h1>\n<p>A Firn node is running here; it "
-    "was built without its page. <a href=\"api/v1/node\">The node</a>, "
+    "was built without the dashboard. <a href=\"api/v1/node\">The node</a>, "
     "<a href=\"api/v1/blobs\">its blobs</a>, "
-    "<a href=\"openapi.json\">the interface</a>.</p></html>\n";
+    "<a href=\"openapi.json\">the API description</a>.</p></html>\n";
 
 const struct embedded *embedded_find(const char *path)
 {
@@ -99,7 +99,8 @@ void reply_embedded(struct call *c, const char *path)
     size_t len;
 
     if (plain == NULL) {
-        reply_problem(c, PROBLEM_ASSET_NOT_FOUND, "there is no %.100s", path);
+        reply_problem(c, PROBLEM_ASSET_NOT_FOUND,
+                      "the file %.100s does not exist", path);
         return;
     }
     form = choose_form(c, path, plain);

@@ -20,15 +20,16 @@
 #include "server/config/config.h"
 
 #define PEM_MAX (256u * 1024)
-#define CERTS_MAX 10 /* with those of the issuers */
-#define LOOK_MS 1000
+#define CERTS_MAX 10 /* including the issuers */
+#define CHECK_MS 1000
 
-/* As text. */
+/* A certificate and its key as strings. */
 struct tls_identity {
     char *cert, *key; /* PEM */
 };
 
-/* As GnuTLS wants it. A connection may still use one that was replaced, so all stay. */
+/* A certificate and its key in the form of GnuTLS. Replaced keys are kept, because a
+ * connection may still use them. */
 struct tls_keys {
     struct tls_keys *older;
     gnutls_pcert_st certs[CERTS_MAX];
@@ -37,7 +38,7 @@ struct tls_keys {
     uint64_t expires_ms;
 };
 
-/* Which version of the two files it is. */
+/* Identifies one version of the certificate file and the key file. */
 struct tls_files {
     struct {
         struct timespec changed;
@@ -49,13 +50,13 @@ struct tls_files {
 struct http_tls {
     const struct config *config;
     char pin[44];
-    pthread_mutex_t lock; /* for all that follows */
+    pthread_mutex_t lock; /* protects the fields below */
     struct tls_keys *keys;
-    struct tls_files files;   /* from which `keys` are */
-    struct tls_files refused; /* that were tried last, and are not in order */
-    uint64_t looked_ms;       /* monotonic */
+    struct tls_files files;   /* the source of `keys` */
+    struct tls_files refused; /* the latest invalid version */
+    uint64_t checked_ms;      /* monotonic */
     uint64_t refused_ms;
-    bool is_told;
+    bool is_logged;
     struct errmsg problem;
 };
 
@@ -75,10 +76,10 @@ static enum err read_file(const char *path, char **out, struct errmsg *em)
     return access(path, F_OK) == 0 ? ERR_ACCESS : ERR_NOT_FOUND;
 }
 
-/* ---- a certificate of our own -------------------------------------------*/
+/* ---- the self-signed certificate ------------------------------------------*/
 
-/* As PEM, allocated. */
-static enum err make_own(struct tls_identity *out)
+/* The caller frees the strings in `out`. */
+static enum err create_self_signed(struct tls_identity *out)
 {
     gnutls_x509_privkey_t key = NULL;
     gnutls_x509_crt_t crt = NULL;
@@ -105,9 +106,9 @@ static enum err make_own(struct tls_identity *out)
                                                    : ERR_NOMEM;
 }
 
-/* The key is written first: a certificate without its key would be of no use. */
-static enum err open_own(const char *data_dir, struct tls_identity *out,
-                         struct errmsg *em)
+/* The key is written first, because a certificate without its key is useless. */
+static enum err open_self_signed(const char *data_dir, struct tls_identity *out,
+                                 struct errmsg *em)
 {
     char cert[PATH_MAX + 16], key[PATH_MAX + 16];
     enum err e;
@@ -118,19 +119,20 @@ static enum err open_own(const char *data_dir, struct tls_identity *out,
         e = read_file(cert, &out->cert, em);
         return e == ERR_OK ? read_file(key, &out->key, em) : e;
     }
-    e = make_own(out);
+    e = create_self_signed(out);
     if (e == ERR_OK)
         e = io_save_bytes(key, IO_REPLACE, out->key, strlen(out->key));
     if (e == ERR_OK)
         e = io_save_bytes(cert, IO_REPLACE, out->cert, strlen(out->cert));
     if (e != ERR_OK)
-        err_set(em, "make a certificate in %s: %s", data_dir, err_text(e));
+        err_set(em, "cannot create a certificate in %s: %s", data_dir,
+                err_text(e));
     return e;
 }
 
 /* ---- checks -------------------------------------------------------------*/
 
-/* Do both belong together? */
+/* Check that the key matches the certificate. */
 static enum err check_pair(const struct tls_identity *t, struct errmsg *em)
 {
     gnutls_datum_t cert = {(unsigned char *)t->cert, (unsigned)strlen(t->cert)};
@@ -145,7 +147,8 @@ static enum err check_pair(const struct tls_identity *t, struct errmsg *em)
     gnutls_certificate_free_credentials(cred);
     if (rc >= 0)
         return ERR_OK;
-    err_set(em, "the certificate and its key: %s", gnutls_strerror(rc));
+    err_set(em, "the certificate or its key is invalid: %s",
+            gnutls_strerror(rc));
     return ERR_INVALID;
 }
 
@@ -179,7 +182,7 @@ static void clear_identity(struct tls_identity *t)
     *t = (struct tls_identity){0};
 }
 
-/* ---- what connections get -------------------------------------------------*/
+/* ---- keys for GnuTLS ------------------------------------------------------*/
 
 static void free_keys(struct tls_keys *k)
 {
@@ -229,7 +232,7 @@ static enum err use_identity(struct http_tls *t,
     rc = import_keys(k, from);
     if (rc != 0) {
         free_keys(k);
-        err_set(em, "the certificate: %s", gnutls_strerror(rc));
+        err_set(em, "the certificate is invalid: %s", gnutls_strerror(rc));
         return ERR_INVALID;
     }
     k->older = t->keys;
@@ -237,14 +240,14 @@ static enum err use_identity(struct http_tls *t,
     return ERR_OK;
 }
 
-/* ---- files of the settings ------------------------------------------------*/
+/* ---- configured files -----------------------------------------------------*/
 
 static const char *key_path(const struct config *c)
 {
     return *c->http_tls_key != '\0' ? c->http_tls_key : c->http_tls_cert;
 }
 
-static struct tls_files look_at_files(const struct config *c)
+static struct tls_files stat_files(const struct config *c)
 {
     const char *const paths[] = {c->http_tls_cert, key_path(c)};
     struct tls_files f;
@@ -269,7 +272,7 @@ static bool is_same(const struct tls_files *a, const struct tls_files *b)
 /* [lock] */
 static enum err read_files(struct http_tls *t, struct errmsg *em)
 {
-    struct tls_files files = look_at_files(t->config);
+    struct tls_files files = stat_files(t->config);
     struct tls_identity id = {0};
     enum err e = read_file(t->config->http_tls_cert, &id.cert, em);
 
@@ -285,35 +288,35 @@ static enum err read_files(struct http_tls *t, struct errmsg *em)
     return e;
 }
 
-/* [lock] Files that do not fit together may be half replaced: they are told when they are
- * still so the next time. */
+/* [lock] Mismatched files may be in the middle of a replacement, so the warning waits
+ * until a later check finds the same files. */
 static void refuse_files(struct http_tls *t, const struct tls_files *files,
                          uint64_t now)
 {
     if (!is_same(files, &t->refused)) {
         t->refused = *files;
         t->refused_ms = now;
-        t->is_told = false;
-    } else if (!t->is_told && now - t->refused_ms >= LOOK_MS) {
-        t->is_told = true;
+        t->is_logged = false;
+    } else if (!t->is_logged && now - t->refused_ms >= CHECK_MS) {
+        t->is_logged = true;
         log_warn(LOG_HTTP,
                  "http.tls_cert has changed and cannot be used: %s; the old "
-                 "certificate stays",
+                 "certificate stays in use",
                  t->problem.text);
     }
 }
 
 /* [lock] */
-static void refresh(struct http_tls *t)
+static void reload_if_changed(struct http_tls *t)
 {
     uint64_t now = clock_mono_ms();
     struct tls_files files;
     enum err e;
 
-    if (*t->config->http_tls_cert == '\0' || now - t->looked_ms < LOOK_MS)
+    if (*t->config->http_tls_cert == '\0' || now - t->checked_ms < CHECK_MS)
         return;
-    t->looked_ms = now;
-    files = look_at_files(t->config);
+    t->checked_ms = now;
+    files = stat_files(t->config);
     if (is_same(&files, &t->files)) {
         t->problem.text[0] = '\0';
         return;
@@ -326,7 +329,8 @@ static void refresh(struct http_tls *t)
         return;
     }
     t->problem.text[0] = '\0';
-    log_info(LOG_HTTP, "http.tls_cert has changed and is used from now on");
+    log_info(LOG_HTTP,
+             "http.tls_cert has changed; the new certificate is in use");
 }
 
 /* ---- for the listeners ----------------------------------------------------*/
@@ -335,7 +339,7 @@ static enum err open_identity(struct http_tls *t, const char *data_dir,
                               struct errmsg *em)
 {
     struct tls_identity id = {0};
-    enum err e = open_own(data_dir, &id, em);
+    enum err e = open_self_signed(data_dir, &id, em);
 
     if (e == ERR_OK)
         e = check_pair(&id, em);
@@ -392,7 +396,7 @@ void http_tls_state(struct http_tls *t, uint64_t *expires_ms,
                     struct errmsg *problem)
 {
     pthread_mutex_lock(&t->lock);
-    refresh(t);
+    reload_if_changed(t);
     *expires_ms = t->keys->expires_ms;
     *problem = t->problem;
     pthread_mutex_unlock(&t->lock);
@@ -409,7 +413,7 @@ static int on_hello(gnutls_session_t session, const gnutls_datum_t *issuers,
     if (t == NULL)
         return -1;
     pthread_mutex_lock(&t->lock);
-    refresh(t);
+    reload_if_changed(t);
     *certs = t->keys->certs;
     *certs_len = t->keys->certs_len;
     *key = t->keys->key;

@@ -83,12 +83,12 @@ static enum err decode(char *s, bool plus_is_space, struct errmsg *em)
             *p = ' ';
     }
     if (uri_bytes(s, (uint8_t *)s, &len) != ERR_OK) {
-        err_set(em, "a percent sign without two hex digits");
+        err_set(em, "the target has a percent sign without two hex digits");
         return ERR_PARSE;
     }
     s[len] = '\0';
     if (strlen(s) != len) {
-        err_set(em, "a zero byte in the target");
+        err_set(em, "the target contains a zero byte");
         return ERR_PARSE;
     }
     if (!uri_is_text(s)) {
@@ -140,7 +140,8 @@ static enum err split_query(struct uri *u, char *query, struct errmsg *em)
         if (e != ERR_OK)
             return e;
         if (u->params_len == URI_MAX_PARAMS) {
-            err_set(em, "more than %d query parameters", URI_MAX_PARAMS);
+            err_set(em, "the target has more than %d query parameters",
+                    URI_MAX_PARAMS);
             return ERR_PARSE;
         }
         u->params[u->params_len++] =

@@ -1,4 +1,4 @@
-/* The audit of HTTP: which calls get a line in it, and the list of them. */
+/* Records HTTP calls in the audit log, and serves GET /audit. */
 #include <ctype.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -17,30 +17,30 @@
 
 #define TARGET_SIZE 1024
 
-/* The user who has opened the Unix socket. */
+/* The name of the Unix user who opened the socket. */
 static void client_user(const struct call *c, char out[static ACCESS_NAME_SIZE])
 {
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(c->conn, MHD_CONNECTION_INFO_CONNECTION_FD);
     struct ucred cred;
     socklen_t len = sizeof cred;
-    struct passwd room, *user = NULL;
+    struct passwd entry, *user = NULL;
     char text[2048];
 
     if (info == NULL ||
         getsockopt(info->connect_fd, SOL_SOCKET, SO_PEERCRED, &cred, &len) != 0)
         return;
-    if (getpwuid_r(cred.uid, &room, text, sizeof text, &user) == 0 &&
+    if (getpwuid_r(cred.uid, &entry, text, sizeof text, &user) == 0 &&
         user != NULL)
         snprintf(out, ACCESS_NAME_SIZE, "%s", user->pw_name);
     else
         snprintf(out, ACCESS_NAME_SIZE, "uid %u", (unsigned)cred.uid);
 }
 
-/* The names in it as users wrote them. Parameters of a call that was refused are left
- * out: somebody may have put a secret there. */
-static void show_target(const struct call *c, bool has_params,
-                        char out[static TARGET_SIZE])
+/* Decode the target, so that names appear as users wrote them. The parameters of a
+ * refused call are omitted, because they may contain a secret. */
+static void decode_target(const struct call *c, bool has_params,
+                          char out[static TARGET_SIZE])
 {
     const char *p = c->target;
     size_t len = 0;
@@ -67,8 +67,8 @@ static void show_target(const struct call *c, bool has_params,
     redact(out, TARGET_SIZE);
 }
 
-/* For `by`; NULL: not recognised. */
-static const char *caller_word(const struct caller *who)
+/* The value of the field `by`; NULL for an unauthenticated caller. */
+static const char *caller_kind_name(const struct caller *who)
 {
     if (who->scopes == 0)
         return NULL;
@@ -107,10 +107,10 @@ void call_audit(struct call *c)
         client_user(c, name);
     else
         call_client(c, address);
-    show_target(c, is_change, target);
+    decode_target(c, is_change, target);
     audit_add(c->daemon->node->audit,
               &(struct audit_entry){
-                  .by = caller_word(who),
+                  .by = caller_kind_name(who),
                   .name = name,
                   .address = who->kind == CALLER_MEMBER ? who->node : address,
                   .status = c->status,
@@ -125,8 +125,8 @@ void call_audit(struct call *c)
 
 /* ---- the list -----------------------------------------------------------*/
 
-/* Lines that one call looks at, so that it does not hold up others for long. */
-#define LOOK_MAX 20000
+/* A call scans at most this many lines, so that it does not delay other calls for long. */
+#define SCAN_MAX 20000
 
 struct audit_list {
     uint64_t since;
@@ -134,19 +134,20 @@ struct audit_list {
     bool has_refused, refused;
     size_t limit;
     json_t *items;
-    size_t looked;
-    uint64_t last; /* id of the last line that was looked at */
+    size_t scanned;
+    uint64_t last; /* id of the last scanned line */
     bool has_more;
 };
 
-static bool is_text(const json_t *line, const char *member, const char *want)
+static bool field_matches(const json_t *line, const char *member,
+                          const char *want)
 {
     const char *text = json_string_value(json_object_get(line, member));
 
     return want == NULL || (text != NULL && strcmp(text, want) == 0);
 }
 
-/* The token of `firn login` is named USER@MACHINE; its lines are the user's too. */
+/* A token of `firn login` is named USER@MACHINE, and its lines also match USER. */
 static bool has_name(const json_t *line, const char *want)
 {
     const char *name = json_string_value(json_object_get(line, "name"));
@@ -156,21 +157,21 @@ static bool has_name(const json_t *line, const char *want)
                             (name[len] == '\0' || name[len] == '@'));
 }
 
-static bool is_wanted(const struct audit_list *list, const json_t *line)
+static bool matches_filter(const struct audit_list *list, const json_t *line)
 {
     const char *target = json_string_value(json_object_get(line, "target"));
     json_int_t status = json_integer_value(json_object_get(line, "status"));
     bool is_refused = status == 401 || status == 403 || status == 429;
 
     return has_name(line, list->name) &&
-           is_text(line, "address", list->address) &&
-           is_text(line, "action", list->action) &&
+           field_matches(line, "address", list->address) &&
+           field_matches(line, "action", list->action) &&
            (list->target == NULL ||
             (target != NULL && strstr(target, list->target) != NULL)) &&
            (!list->has_refused || is_refused == list->refused);
 }
 
-static bool take_line(uint64_t id, const char *text, size_t len, void *arg)
+static bool scan_line(uint64_t id, const char *text, size_t len, void *arg)
 {
     struct audit_list *list = arg;
     json_t *line;
@@ -178,14 +179,14 @@ static bool take_line(uint64_t id, const char *text, size_t len, void *arg)
     if (id <= list->since)
         return false;
     if (json_array_size(list->items) == list->limit ||
-        list->looked == LOOK_MAX) {
+        list->scanned == SCAN_MAX) {
         list->has_more = true;
         return false;
     }
-    list->looked++;
+    list->scanned++;
     list->last = id;
     line = json_loadb(text, len, 0, NULL);
-    if (line != NULL && is_wanted(list, line))
+    if (line != NULL && matches_filter(list, line))
         list->items = json_push(list->items, json_incref(line));
     json_decref(line);
     return list->items != NULL;
@@ -209,7 +210,7 @@ void handle_audit(struct call *c)
         !read_flag(c, "refused", &list.refused))
         return;
     list.items = json_array();
-    e = audit_walk(c->daemon->node->audit, before, take_line, &list);
+    e = audit_walk(c->daemon->node->audit, before, scan_line, &list);
     if (e != ERR_OK) {
         json_decref(list.items);
         reply_err(c, e, SUBJECT_NODE, NULL);

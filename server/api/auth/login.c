@@ -36,7 +36,7 @@ void call_client(const struct call *c, char out[static CALL_CLIENT_SIZE])
               out, CALL_CLIENT_SIZE);
     if (!addr_is_loopback(&from) || list == NULL)
         return;
-    /* What stands before the last comma the client may have sent itself. */
+    /* Only the last entry comes from the proxy; the client may have forged the others. */
     last = strrchr(list, ',');
     last = last != NULL ? last + 1 : list;
     last += strspn(last, " ");
@@ -48,8 +48,8 @@ void call_client(const struct call *c, char out[static CALL_CLIENT_SIZE])
 
 /* ---- the check ----------------------------------------------------------*/
 
-/* Wrong tokens from one address, before it is told to wait. They cannot be guessed: this
- * is for the log, and for who tries. A valid token is never refused. */
+/* The backoff for wrong tokens from one address. Tokens cannot be guessed, so it only
+ * limits noise in the log and discourages probing. A valid token is never refused. */
 static const struct attempts_rule token_rule = {.free = 20, .max_ms = 60000};
 
 static bool needs_no_login(struct api *api, const struct addr *listen)
@@ -119,9 +119,9 @@ void call_find_caller(struct call *c)
     struct caller *who = &c->caller;
 
     if (c->is_forwarded)
-        return; /* forward_find_caller() has done it */
+        return; /* forward_find_caller() has set c->caller */
     *who = (struct caller){.kind = CALLER_HERE, .scopes = SCOPE_ALL};
-    /* The mode of the Unix socket says who may open it. */
+    /* The file mode of the Unix socket controls who may open it. */
     if (c->is_by_socket || (given != NULL && access_is_owner(access, given))) {
         who->kind = CALLER_OWNER;
         return;
@@ -130,8 +130,8 @@ void call_find_caller(struct call *c)
         call_find_login(c);
 }
 
-/* A page asks for the password itself; for others the browser does. Programs learn what
- * is wanted. */
+/* A Basic challenge makes the browser prompt for a password. The dashboard has its own
+ * login form, so its requests get a Bearer challenge. */
 static void add_challenge(struct call *c)
 {
     const char *mode = call_header(c, "Sec-Fetch-Mode");
@@ -152,13 +152,13 @@ void reply_wait(struct call *c, uint64_t wait_ms, const char *what)
 
     call_client(c, client);
     reply_problem(c, PROBLEM_TOO_MANY_FAILURES,
-                  "too many wrong %s from %s: wait %u s", what, client,
+                  "too many wrong %s came from %s; wait %u s", what, client,
                   seconds);
     snprintf(text, sizeof text, "%u", seconds);
     reply_header(c, "Retry-After", text);
 }
 
-static void refuse_nobody(struct call *c)
+static void refuse_anonymous(struct call *c)
 {
     const char *given = call_header(c, "Authorization");
     char client[CALL_CLIENT_SIZE], subject[CALL_CLIENT_SIZE + 8];
@@ -175,18 +175,20 @@ static void refuse_nobody(struct call *c)
         return;
     }
     if (given == NULL)
-        reply_problem(c, PROBLEM_TOKEN_REQUIRED, "the request has no login");
+        reply_problem(c, PROBLEM_TOKEN_REQUIRED,
+                      "the request has no token or session");
     else if (c->caller.name[0] != '\0')
         reply_problem(c, PROBLEM_TOKEN_REQUIRED, "the token \"%s\" has expired",
                       c->caller.name);
     else
         reply_problem(c, PROBLEM_TOKEN_REQUIRED,
-                      "the token is not valid, or no longer");
+                      "the token is invalid or was revoked");
     add_challenge(c);
 }
 
-/* False: a page of another site may have sent it, as it has a session's cookie alone. */
-static bool call_is_by_page(const struct call *c)
+/* Returns false if a change has a session cookie but no PAGE_HEADER, because another
+ * site may have sent such a request (CSRF). */
+static bool passes_csrf_check(const struct call *c)
 {
     return c->caller.kind != CALLER_SESSION ||
            strcmp(c->route->method, "GET") == 0 ||
@@ -234,7 +236,7 @@ bool call_check_route(struct call *c)
 {
     struct decision d = caller_decide_route(&c->caller, c->route);
 
-    if (d.verdict == ACL_ALLOWED && call_is_by_page(c))
+    if (d.verdict == ACL_ALLOWED && passes_csrf_check(c))
         return true;
     if (d.verdict != ACL_ALLOWED && c->caller.kind != CALLER_NOBODY) {
         reply_denied(c, d);
@@ -242,10 +244,11 @@ bool call_check_route(struct call *c)
     }
     atomic_fetch_add(&api_stats(c->api)->refused, 1);
     if (c->caller.kind == CALLER_NOBODY)
-        refuse_nobody(c);
+        refuse_anonymous(c);
     else
         reply_problem(c, PROBLEM_PAGE_HEADER_MISSING,
-                      "the request has a cookie alone");
+                      "the request has a session cookie but no " PAGE_HEADER
+                      " header");
     return false;
 }
 

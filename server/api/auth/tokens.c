@@ -55,13 +55,14 @@ static bool read_scopes(struct json_in *in, unsigned *out)
         unsigned scopes = text != NULL ? scope_parse(text) : 0;
 
         if (scopes == 0)
-            json_in_refuse(in, "scopes",
-                           "each is viewer, operator, admin, or a scope like "
-                           "blobs:read");
+            json_in_refuse(
+                in, "scopes",
+                "each item must be viewer, operator, admin, or a scope such as "
+                "blobs:read");
         *out |= scopes;
     }
     if (*out == 0)
-        json_in_refuse(in, "scopes", "one at least is expected");
+        json_in_refuse(in, "scopes", "at least one scope is required");
     return !in->failed;
 }
 
@@ -73,14 +74,15 @@ static void reply_failure(struct call *c, enum err e,
         reply_problem(c, PROBLEM_TOKEN_NAME_TAKEN, "%s", t->name);
         break;
     case ERR_INVALID:
-        reply_invalid(c, "/name",
-                      "1 to 64 bytes without control characters are expected");
+        reply_invalid(
+            c, "/name",
+            "the name must be 1 to 64 bytes without control characters");
         break;
     case ERR_NOT_FOUND:
         reply_problem(c, PROBLEM_TOKEN_NOT_FOUND, "%s", t->name);
         break;
     case ERR_LIMIT:
-        reply_problem(c, PROBLEM_TOO_LARGE, "a node has at most %d tokens",
+        reply_problem(c, PROBLEM_TOO_LARGE, "a node can have at most %d tokens",
                       ACCESS_MAX_TOKENS);
         break;
     default:
@@ -88,7 +90,7 @@ static void reply_failure(struct call *c, enum err e,
     }
 }
 
-/* The pin lets the client firn recognise the node, wherever it is. */
+/* The pin in the token lets `firn` verify the node's certificate from any machine. */
 static void add_token(struct call *c, const struct access_token *t)
 {
     char secret[ACCESS_SECRET_SIZE], text[ACCESS_SECRET_SIZE + 48];
@@ -105,7 +107,7 @@ static void add_token(struct call *c, const struct access_token *t)
         reply_failure(c, e, t);
         return;
     }
-    log_info(LOG_HTTP, "token \"%s\" was made", t->name);
+    log_info(LOG_HTTP, "token \"%s\" was created", t->name);
     snprintf(text, sizeof text, "%s%s%s", secret, *pin != '\0' ? "." : "", pin);
     reply_json(c, 201,
                json_pack("{s:s, s:o, s:s}", "name", t->name, "scopes",
@@ -125,7 +127,7 @@ void handle_token_add(struct call *c)
         return;
     name = json_in_text(&in, "name");
     if (name == NULL || strlen(name) >= sizeof t.name)
-        json_in_refuse(&in, "name", "1 to 64 bytes are expected");
+        json_in_refuse(&in, "name", "the name must be 1 to 64 bytes long");
     else
         snprintf(t.name, sizeof t.name, "%s", name);
     json_in_integer(&in, "expires_s", 1, 36500 * DAY_S, &seconds);

@@ -1,9 +1,10 @@
-/* Users: login and logout, and the routes that manage passwords.
+/* The routes for login, logout and users.
  *
- * A password is compared by the workers, since that takes long on purpose:
+ * Password hashing is deliberately slow, so it runs on a worker:
  *
- *     http: read, count the attempt -> loop -> worker: compare, hash -> loop
- *     -> http: answer with a session, or with a token for `firn login` */
+ *     HTTP thread  reads the request and counts the attempt
+ *     worker       checks the password and hashes a new one
+ *     HTTP thread  replies with a session, or with a token for `firn login` */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,21 +22,20 @@
 #include "server/http/reply.h"
 #include "server/http/server.h"
 
-#define LABEL_MAX 30 /* of the name of a machine */
+#define MACHINE_NAME_MAX 30 /* bytes of a machine name */
 
 struct password_job {
     struct http_job job;
     struct work work;
-    struct users *users; /* counts the check */
+    struct users *users; /* for users_end_check() */
     char name[USER_NAME_SIZE];
-    char role[12];   /* "": as it was */
-    bool is_checked; /* `password` must fit `hash` */
+    char role[12];   /* "": unchanged */
+    bool is_checked; /* check `password` against `hash` */
     char password[PASSWORD_MAX + 1];
     char hash[PASSWORD_HASH_SIZE];
     char new_password[PASSWORD_MAX + 1]; /* "": none */
-    char machine[LABEL_MAX + 1];         /* that gets a token; "": a browser */
-    /* ---- */
-    enum err result; /* ERR_AUTH: the password is wrong */
+    char machine[MACHINE_NAME_MAX + 1];  /* name for the token; "": a browser */
+    enum err result;                     /* ERR_AUTH: the password is wrong */
 };
 
 /* ---- on a worker --------------------------------------------------------*/
@@ -45,7 +45,7 @@ static void compare_password(struct work *w)
     struct password_job *p = LIST_ENTRY(w, struct password_job, work);
 
     p->result = p->is_checked ? password_check(p->password, p->hash) : ERR_OK;
-    /* A new hash replaces the old one: it is what sessions are made with. */
+    /* The new hash replaces the old one, because session_new() needs the current hash. */
     if (p->result == ERR_OK && p->new_password[0] != '\0')
         p->result = password_hash(p->new_password, p->hash);
 }
@@ -75,14 +75,15 @@ static void password_release(void *arg)
     explicit_bzero(p->new_password, sizeof p->new_password);
 }
 
-/* NULL: replied. */
+/* Returns NULL after replying with an error. */
 static struct password_job *new_password_job(struct call *c)
 {
     struct users *users = access_users(api_access(c->api));
     struct password_job *p;
 
     if (!users_begin_check(users)) {
-        reply_problem(c, PROBLEM_TOO_BUSY, "other passwords are being checked");
+        reply_problem(c, PROBLEM_TOO_BUSY,
+                      "the node is checking too many other passwords");
         return NULL;
     }
     p = call_job(c, sizeof *p, password_run, password_release);
@@ -95,12 +96,12 @@ static struct password_job *new_password_job(struct call *c)
     return p;
 }
 
-/* ---- how often ----------------------------------------------------------*/
+/* ---- throttling -----------------------------------------------------------*/
 
 #define FREE_PER_LOGIN 5    /* wrong passwords of one user from one address */
 #define FREE_PER_ADDRESS 10 /* of all user names from one address */
 #define DELAY_MAX_MS 900000
-/* A proxy that does not tell its clients apart is one address for all of them. */
+/* Behind a proxy without X-Forwarded-For, all clients share the loopback address. */
 #define LOOPBACK_DELAY_MAX_MS 30000
 
 static const struct attempts_rule rule_user = {.free = 20, .max_ms = 60000};
@@ -109,11 +110,11 @@ static const struct attempts_rule rule_none = {.free = UINT32_MAX};
 struct subjects {
     char login[120]; /* this user from this address */
     char address[80], user[80];
-    char place[120]; /* where this user has logged in before */
+    char known_address[120]; /* marks an address of an earlier login */
     bool is_loopback;
 };
 
-/* An IPv6 client has as many addresses as it likes in its network. */
+/* IPv6 clients are counted by /64 prefix, because a client can use any address in it. */
 static void name_subjects(const struct call *c, const char *user,
                           struct subjects *out)
 {
@@ -130,7 +131,8 @@ static void name_subjects(const struct call *c, const char *user,
     snprintf(out->login, sizeof out->login, "login %s %s", user, client);
     snprintf(out->address, sizeof out->address, "address %s", client);
     snprintf(out->user, sizeof out->user, "user %s", user);
-    snprintf(out->place, sizeof out->place, "place %s %s", user, client);
+    snprintf(out->known_address, sizeof out->known_address, "place %s %s", user,
+             client);
     out->is_loopback =
         strncmp(client, "127.", 4) == 0 || strncmp(client, "[::]", 4) == 0;
 }
@@ -152,9 +154,9 @@ static uint64_t try_password(struct call *c, const char *user)
     } counts[] = {{s.address, {FREE_PER_ADDRESS, max_ms}},
                   {s.login, {FREE_PER_LOGIN, max_ms}},
                   {s.user, rule_user}};
-    size_t len = attempts_has(a, s.place) ? 2 : 3;
+    size_t len = attempts_has(a, s.known_address) ? 2 : 3;
 
-    /* An attempt that one count delays must not raise the others. */
+    /* An attempt that one counter delays must not increase the other counters. */
     for (size_t i = 0; i < len; i++) {
         uint64_t one = attempts_wait_ms(a, counts[i].subject, now);
 
@@ -165,8 +167,8 @@ static uint64_t try_password(struct call *c, const char *user)
     return wait;
 }
 
-/* A login excuses only the failures of its own user. Otherwise any user could reset
- * the delay between guesses at the passwords of others. */
+/* A login clears only the failures of its own user. Otherwise any user could reset the
+ * delay between guesses at the passwords of others. */
 static void forgive_attempts(struct call *c, const char *user)
 {
     struct attempts *a = access_attempts(api_access(c->api));
@@ -175,10 +177,10 @@ static void forgive_attempts(struct call *c, const char *user)
     name_subjects(c, user, &s);
     attempts_refund(a, s.address, attempts_forgive(a, s.login));
     attempts_forgive(a, s.user);
-    (void)attempts_try(a, s.place, &rule_none, clock_mono_ms());
+    (void)attempts_try(a, s.known_address, &rule_none, clock_mono_ms());
 }
 
-/* A password that the node could not check is no failure. */
+/* An attempt does not count as a failure if the node could not check the password. */
 static void refund_attempt(struct call *c, const char *user)
 {
     struct attempts *a = access_attempts(api_access(c->api));
@@ -187,13 +189,14 @@ static void refund_attempt(struct call *c, const char *user)
     name_subjects(c, user, &s);
     attempts_refund(a, s.address, 1);
     attempts_refund(a, s.login, 1);
-    if (!attempts_has(a, s.place))
+    if (!attempts_has(a, s.known_address))
         attempts_refund(a, s.user, 1);
 }
 
 /* ---- the cookie ---------------------------------------------------------*/
 
-/* Browsers keep cookies by host, whatever the port: the name tells nodes apart. */
+/* Browsers share cookies among all ports of a host, so the cookie name includes the node
+ * id. */
 #define COOKIE_SIZE 40
 
 static void cookie_name(const struct call *c, bool is_secure,
@@ -218,7 +221,8 @@ const char *session_cookie(const struct call *c)
     return MHD_lookup_connection_value(c->conn, MHD_COOKIE_KIND, name);
 }
 
-/* `id` "": forget it. A page by TLS says so in Origin, also behind a proxy. */
+/* An empty `id` deletes the cookie. Behind a proxy, Origin shows whether the page uses
+ * TLS. */
 static void set_cookie(struct call *c, const char *id)
 {
     bool is_secure =
@@ -235,7 +239,7 @@ static void set_cookie(struct call *c, const char *id)
 
 /* ---- login --------------------------------------------------------------*/
 
-static const char *login_way(const struct call *c)
+static const char *login_method(const struct call *c)
 {
     struct users *users = access_users(api_access(c->api));
 
@@ -259,7 +263,7 @@ static void reply_caller(struct call *c)
                json_pack("{s:s, s:o, s:o, s:o, s:o}", "kind", kinds[who->kind],
                          "name", json_text(who->name), "scopes",
                          json_scopes(who->scopes), "login",
-                         json_text(login_way(c)), "fingerprint",
+                         json_text(login_method(c)), "fingerprint",
                          json_text(pin)));
 }
 
@@ -278,7 +282,8 @@ void handle_session_end(struct call *c)
     if (c->caller.kind == CALLER_SESSION &&
         call_header(c, PAGE_HEADER) == NULL) {
         reply_problem(c, PROBLEM_PAGE_HEADER_MISSING,
-                      "the request has a cookie alone");
+                      "the request has a session cookie but no " PAGE_HEADER
+                      " header");
         return;
     }
     if (c->caller.kind == CALLER_SESSION)
@@ -293,7 +298,8 @@ void handle_session_end(struct call *c)
     set_cookie(c, "");
 }
 
-/* For `firn login`: a token that stays until it is deleted, or the password changes. */
+/* Reply to `firn login` with a token, which is valid until it is deleted or the password
+ * changes. */
 static void reply_token(struct call *c, const struct password_job *p,
                         const struct user *user)
 {
@@ -307,7 +313,8 @@ static void reply_token(struct call *c, const struct password_job *p,
     if (e == ERR_EXISTS)
         reply_problem(c, PROBLEM_TOKEN_NAME_TAKEN, "%s", t.name);
     else if (e == ERR_INVALID)
-        reply_invalid(c, "/machine", "it has control characters");
+        reply_invalid(c, "/machine",
+                      "the machine name must not contain control characters");
     else if (e != ERR_OK)
         reply_err(c, e, SUBJECT_NODE, NULL);
     else
@@ -324,7 +331,7 @@ static void reply_session(struct call *c, const struct password_job *p,
 
     if (session_new(p->users, user->name, p->hash, id) != ERR_OK) {
         reply_problem(c, PROBLEM_LOGIN_FAILED,
-                      "the password was changed at this moment");
+                      "the password was changed during the login");
         return;
     }
     c->caller = (struct caller){.kind = CALLER_SESSION,
@@ -335,7 +342,7 @@ static void reply_session(struct call *c, const struct password_job *p,
     explicit_bzero(id, sizeof id);
 }
 
-/* Whoever logged in by the old password is logged out. */
+/* Saving a password ends all logins of the user. */
 static enum err save_password(struct call *c, const struct password_job *p)
 {
     struct access *access = api_access(c->api);
@@ -358,7 +365,9 @@ static void login_finished(struct call *c)
     call_client(c, client);
     if (p->result == ERR_AUTH) {
         log_warn(LOG_HTTP, "login from %s: wrong name or password", client);
-        reply_problem(c, PROBLEM_LOGIN_FAILED, "for the user %s", p->name);
+        reply_problem(c, PROBLEM_LOGIN_FAILED,
+                      "the password is wrong, or the user %s does not exist",
+                      p->name);
         return;
     }
     if (p->result != ERR_OK) {
@@ -384,7 +393,7 @@ static void login_finished(struct call *c)
         reply_session(c, p, &user);
 }
 
-/* A field into `out`, whose size is `max` + 1. */
+/* Copy a string field to `out`, which holds `max` + 1 bytes. */
 static void read_text(struct json_in *in, const char *name, size_t min,
                       size_t max, char *out)
 {
@@ -393,16 +402,18 @@ static void read_text(struct json_in *in, const char *name, size_t min,
     if (text == NULL)
         return;
     if (strlen(text) < min || strlen(text) > max)
-        json_in_refuse(in, name, "%zu to %zu bytes are expected", min, max);
+        json_in_refuse(in, name, "the value must be %zu to %zu bytes long", min,
+                       max);
     else
         memcpy(out, text, strlen(text) + 1);
 }
 
-/* With the code of the log: the password is a new one. */
-static bool take_code(struct call *c, struct password_job *p, const char *code)
+/* With a valid setup code, the given password becomes the first password of admin. */
+static bool accept_setup_code(struct call *c, struct password_job *p,
+                              const char *code)
 {
     if (!users_code_matches(p->users, code)) {
-        reply_problem(c, PROBLEM_LOGIN_FAILED, "the code is not valid");
+        reply_problem(c, PROBLEM_LOGIN_FAILED, "the setup code is not valid");
         return false;
     }
     memcpy(p->new_password, p->password, sizeof p->new_password);
@@ -416,7 +427,7 @@ static bool find_user(struct call *c, struct password_job *p)
     struct user user = {0};
 
     if (!users_any(p->users)) {
-        reply_problem(c, PROBLEM_NO_PASSWORD, "nobody has a password");
+        reply_problem(c, PROBLEM_NO_PASSWORD, "the node has no users yet");
         return false;
     }
     p->is_checked = true;
@@ -432,7 +443,7 @@ static void start_login(struct call *c, const char *code)
 
     if (wait > 0)
         reply_wait(c, wait, "passwords");
-    else if (*code != '\0' ? take_code(c, p, code) : find_user(c, p))
+    else if (*code != '\0' ? accept_setup_code(c, p, code) : find_user(c, p))
         call_run(c, SUBJECT_NODE, login_finished);
 }
 
@@ -450,9 +461,9 @@ void handle_login(struct call *c)
     read_text(&in, "password", *code != '\0' ? PASSWORD_MIN : 0, PASSWORD_MAX,
               p->password);
     read_text(&in, "new_password", PASSWORD_MIN, PASSWORD_MAX, p->new_password);
-    read_text(&in, "machine", 1, LABEL_MAX, p->machine);
+    read_text(&in, "machine", 1, MACHINE_NAME_MAX, p->machine);
     if (*code != '\0' && p->password[0] == '\0')
-        json_in_refuse(&in, "password", "a new one is expected");
+        json_in_refuse(&in, "password", "a new password is required");
     if (json_in_end(&in))
         start_login(c, code);
     explicit_bzero(code, sizeof code);
@@ -478,8 +489,8 @@ void handle_user_list(struct call *c)
     free(list);
 }
 
-/* Not whoever comes first, although he may do all else: he would lock out the others.
- * The first password is for the owner alone. */
+/* A caller without a login may do everything else, but must not set passwords, because
+ * that would lock out the other callers. Only the owner may set the first password. */
 static bool may_set_passwords(struct call *c)
 {
     bool is_first = !users_any(access_users(api_access(c->api)));
@@ -488,12 +499,13 @@ static bool may_set_passwords(struct call *c)
         (c->caller.kind != CALLER_HERE && !is_first))
         return true;
     reply_problem(c, PROBLEM_OWNER_REQUIRED, "%s",
-                  is_first ? "it is the first password"
-                           : "the request has no login");
+                  is_first
+                      ? "only the owner of the node may set the first password"
+                      : "managing users requires a login");
     return false;
 }
 
-static void user_set(struct call *c)
+static void finish_user_put(struct call *c)
 {
     const struct password_job *p = c->job;
     enum err e = p->result == ERR_OK ? save_password(c, p) : p->result;
@@ -501,9 +513,10 @@ static void user_set(struct call *c)
     if (e == ERR_INVALID)
         reply_invalid(
             c, "?name",
-            "1 to 32 of a-z, 0-9, \".\", \"_\" and \"-\" are expected");
+            "the name must be 1 to 32 characters from a-z, 0-9, \".\", \"_\" "
+            "and \"-\"");
     else if (e == ERR_LIMIT)
-        reply_problem(c, PROBLEM_TOO_LARGE, "a node has at most %d users",
+        reply_problem(c, PROBLEM_TOO_LARGE, "a node can have at most %d users",
                       USERS_MAX);
     else if (e != ERR_OK)
         reply_err(c, e, SUBJECT_NODE, NULL);
@@ -519,7 +532,8 @@ static void read_role(struct json_in *in, struct password_job *p)
         return;
     if (strcmp(role, "viewer") != 0 && strcmp(role, "operator") != 0 &&
         strcmp(role, "admin") != 0)
-        json_in_refuse(in, "role", "viewer, operator or admin is expected");
+        json_in_refuse(in, "role",
+                       "the role must be viewer, operator or admin");
     else
         snprintf(p->role, sizeof p->role, "%s", role);
 }
@@ -542,7 +556,7 @@ void handle_user_put(struct call *c)
     read_text(&in, "password", PASSWORD_MIN, PASSWORD_MAX, p->new_password);
     read_role(&in, p);
     if (!is_known && p->new_password[0] == '\0')
-        json_in_refuse(&in, "password", "a new user needs one");
+        json_in_refuse(&in, "password", "a new user needs a password");
     if (!json_in_end(&in))
         return;
     if (p->role[0] == '\0')
@@ -551,9 +565,9 @@ void handle_user_put(struct call *c)
                  : strcmp(p->name, USERS_FIRST) == 0 ? "admin"
                                                      : "viewer");
     if (strlen(c->args[0]) >= sizeof p->name)
-        reply_invalid(c, "?name", "it is too long");
+        reply_invalid(c, "?name", "the name is too long");
     else
-        call_run(c, SUBJECT_NODE, user_set);
+        call_run(c, SUBJECT_NODE, finish_user_put);
 }
 
 void handle_user_delete(struct call *c)

@@ -110,3 +110,8 @@ void upload_finish_job(struct http_job *job, enum err e);
 
 /* [any] Is this the tag of a replica or of a lease? In tags.c. */
 bool is_image_tag(const char *tag);
+
+/* [http] Like check_tag() and read_tag_param(), for a tag that the client wants to set:
+ * the tags of images are refused. Defined in tags.c. */
+bool check_new_tag(struct call *c, const char *pointer, const char *name);
+bool read_new_tag_param(struct call *c, char *out);

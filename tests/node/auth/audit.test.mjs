@@ -1,4 +1,4 @@
-// Who changed what: the audit over HTTP, in the file and by the client.
+// The audit log: through the API, in its file and through the CLI.
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ import { until } from '../lib/wait.mjs';
 
 const audit = async (node, query = '') => (await node.api('GET', `/audit${query}`)).items;
 
-test('each change has a line, with who, what and how it ended', async (t) => {
+test('each change is recorded with its caller, action and status', async (t) => {
   const node = await Firnd.start(t);
   const { hash } = await node.api('POST', '/blobs?tag=my%20tag', { body: 'firn' });
   await node.api('GET', '/blobs');
@@ -37,7 +37,7 @@ test('each change has a line, with who, what and how it ended', async (t) => {
   assert.ok(!readFileSync(join(node.dir, 'audit'), 'utf8').includes(hash));
 });
 
-test('a client that leaves before the answer has a line too', async (t) => {
+test('a call is recorded even if its client disconnects before the response', async (t) => {
   const node = await Firnd.start(t);
   const port = node.http.split(':')[1];
   const keys = Array.from({ length: 20 }, (_, i) => `key ${i}`);
@@ -51,7 +51,7 @@ test('a client that leaves before the answer has a line too', async (t) => {
     (await audit(node)).filter(({ target }) => target.includes('/key ')).length === keys.length);
 });
 
-test('a kill loses no line', async (t) => {
+test('a killed node loses no audit line', async (t) => {
   const dir = tempDir(t);
   const node = await Firnd.start(t, { dir });
   for (let i = 0; i < 20; i++) await node.api('PUT', `/docs/cluster-config/entries/${i}`, { body: 'x' });
@@ -62,7 +62,7 @@ test('a kill loses no line', async (t) => {
     Array.from({ length: 20 }, (_, i) => String(19 - i)));
 });
 
-test('refused pages have a line, a flood of them few', async (t) => {
+test('refused origins are recorded, and a flood of them is summarized', async (t) => {
   const node = await Firnd.start(t);
   const refuse = () => node.call('POST', '/api/v1/blobs?secret=x',
     { headers: { origin: 'http://evil.example' }, body: 'x' });
@@ -75,7 +75,7 @@ test('refused pages have a line, a flood of them few', async (t) => {
   assert.equal(lines(text).at(-1).count, 49);
 });
 
-test('firn audit prints the last lines, and new ones as they come', async (t) => {
+test('firn audit prints the latest lines and follows new ones', async (t) => {
   const node = await Firnd.start(t);
   const url = node.url('');
   await node.api('POST', '/blobs?tag=one', { body: '1' });

@@ -1,5 +1,6 @@
-// What API callers may do: each role and scope, direct and forwarded, with each kind of object;
-// what each of them sees in events and logs; and calls whose login ends while they run.
+// What API callers may do, for each role and scope and each kind of object, directly and
+// forwarded. The tests also cover what callers see in events and logs, and calls whose
+// login ends while they run.
 
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
@@ -22,7 +23,8 @@ const ROLES = {
 
 const bearer = (token) => ({ authorization: `Bearer ${token}` });
 
-/** Calls with these headers, to the node itself or through it to the member `to`. */
+/** Returns a function that calls the node with these headers, or the member `to` through
+ * it. */
 const client = (node, headers, to) => (method, path, options) =>
   node.call(method, `/api/v1${to ? `/nodes/${to}/api/v1` : ''}${path}`,
     { ...options, headers: { ...headers, ...options?.headers } });
@@ -61,11 +63,9 @@ async function startPair(t) {
   return { alder, birch };
 }
 
-/**
- * One request for each way to an object. `needs`: all scopes that it requires. `local`: it cannot
- * be forwarded. `stored`: access.peers applies to it. `allowed`: its status when it is allowed,
- * if that is no success.
- */
+/** One request for each route to an object. `needs` lists the required scopes. `local`
+ * marks a request that cannot be forwarded, and `stored` one to which access.peers
+ * applies. `allowed` is the expected status of an allowed request that does not succeed. */
 async function requests(node, outsider) {
   const { hash: file } = await node.admin('POST', '/blobs', { body: 'a file' });
   const { hash: disk } = await node.admin('PUT', '/images/base/1', { body: pattern(40_000) });
@@ -99,7 +99,7 @@ async function requests(node, outsider) {
     stored(['images:read'], 'GET', '/images/base/1/disk'),
     stored(['images:write'], 'PUT', '/images/new/1', { body: 'a disk' }),
     stored(['images:write', 'blobs:read'], 'PUT', '/images/file/1', { json: { hash: file } }),
-    // It is the last replica, and the tag is in use.
+    // The node has the last replica, and the tag is in use.
     { ...stored(['blobs:write', 'images:write'], 'DELETE', `/blobs/${disk}?force=true`),
       allowed: 409 },
     { ...stored(['blobs:write', 'images:write'], 'DELETE', '/tags/image:base:1'), allowed: 409 },
@@ -127,18 +127,20 @@ async function requests(node, outsider) {
   ];
 }
 
-// The narrow callers come first: afterwards the file is an image, which needs no blobs:read.
+// Callers with one scope come first, because a later caller turns the file into an
+// image, which is readable without blobs:read.
 const CALLERS = [...READS, ...WRITES].map((scope) => [scope]).concat([
   ['images:read', 'images:write'], ['docs:read', 'docs:write', 'images:read', 'images:write'],
   ['viewer'], ['operator'], ['admin'],
 ]);
 
-test('each role and scope, direct and forwarded, with each object', async (t) => {
+test('each role and scope reaches only its objects, directly and forwarded', async (t) => {
   const { alder, birch } = await startPair(t);
   const outsider = await Firnd.start(t);
   const table = await requests(birch, outsider.id);
 
-  /** `isPossible(row)`: the way of the call allows the row to an admin. */
+  /** `isPossible(row)` says whether an admin could make the request on this path, direct
+   * or forwarded. */
   async function check(callers, clientOf, isPossible) {
     const wrong = [];
     for (const words of callers) {
@@ -263,10 +265,8 @@ test('no shared cache may keep a response that needed a login', async (t) => {
   }
 });
 
-/**
- * Start an event stream, a long poll, a download that is not read and an endless
- * upload. Returns a function that waits until the node has broken off all of them.
- */
+/** Start an event stream, a long poll, a download that is not read and an endless upload.
+ * Returns a function that waits until the node has aborted all of them. */
 async function startCalls(entry, target, headers, prefix = '') {
   const { hash } = await target.admin('POST', '/blobs', { body: pattern(48_000_000) });
   const listeners = async () => Number(/^firn_http_sse_clients (\d+)/m.exec(

@@ -1,4 +1,4 @@
-// Passwords, sessions, and who may do what with each kind of login.
+// Passwords, sessions, and the permissions of each kind of login.
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -18,15 +18,15 @@ const NODE = '/api/v1/node';
 const SESSION = '/api/v1/session';
 const status = async (...args) => (await call(...args)).status;
 
-test('a password closes the loopback addresses, but not for the owner', async (t) => {
+test('with a password, loopback clients other than the owner must log in', async (t) => {
   const node = await Firnd.start(t);
   const here = (args, env = {}) => firn(args, { url: node.url(''), env });
   const owner = { FIRN_DATA_DIR: node.dir };
 
-  // Whoever comes first may not set it.
-  const stranger = await firn(['passwd'], { url: node.url(''), input: 'mine mine\n' });
-  assert.equal(stranger.code, 1);
-  assert.match(stranger.err, /needs root or the user of the node/);
+  // A caller without a login may not set the first password.
+  const anonymous = await firn(['passwd'], { url: node.url(''), input: 'mine mine\n' });
+  assert.equal(anonymous.code, 1);
+  assert.match(anonymous.err, /needs root or the user of the node/);
   assert.equal((await node.call('PUT', '/api/v1/users/admin',
     { json: { password: 'mine mine' } })).body.code, 'owner_required');
   assert.equal((await here(['node'])).code, 0);
@@ -47,7 +47,7 @@ test('a password closes the loopback addresses, but not for the owner', async (t
   assert.equal((await here(['node'])).code, 0);
 });
 
-test('http.local_trust leaves them open', async (t) => {
+test('with http.local_trust, loopback clients need no login', async (t) => {
   const node = await Firnd.start(t, { args: ['--http.local_trust=true'] });
   await setPassword(node);
   assert.equal((await node.call('GET', NODE)).status, 200);
@@ -55,7 +55,7 @@ test('http.local_trust leaves them open', async (t) => {
     { json: { password: 'mine mine' } })).body.code, 'owner_required');
 });
 
-test('with http.insecure a password closes the other addresses too', { skip }, async (t) => {
+test('with http.insecure and a password, remote clients must log in', { skip }, async (t) => {
   const node = await Firnd.start(t, { args: [LISTEN, '--http.insecure=true'] });
   const open = () => fetch(`http://${HOST}:8420${NODE}`);
   assert.equal((await (await open()).json()).http_protected, false);
@@ -63,7 +63,7 @@ test('with http.insecure a password closes the other addresses too', { skip }, a
   assert.equal((await open()).status, 401);
 });
 
-test('the first password with the code of the log, and only once', { skip }, async (t) => {
+test('the setup code in the log sets the first password only once', { skip }, async (t) => {
   const node = await openNode(t, { before: (n) => n.api('POST', '/tokens',
     { json: { name: 'x', scopes: ['viewer'] } }) });
   const [, code] = await until('the log has a code', () => /the code (\S+)/.exec(node.log));
@@ -78,7 +78,7 @@ test('the first password with the code of the log, and only once', { skip }, asy
   await logIn();
 });
 
-test('a session: its cookie, its end, a new password', { skip }, async (t) => {
+test('a session uses a cookie, and ends at logout or with a new password', { skip }, async (t) => {
   const node = await openNode(t);
   const answer = await call('POST', SESSION, { json: { password: PASSWORD } });
   assert.match(answer.headers['set-cookie'][0],
@@ -88,7 +88,7 @@ test('a session: its cookie, its end, a new password', { skip }, async (t) => {
   assert.ok(await works(one) && await works(two));
   assert.equal((await call('GET', SESSION, { cookie: one })).body.kind, 'session');
 
-  // A stream of events ends with its session.
+  // An event stream ends with its session.
   const stream = call('GET', '/api/v1/events', { cookie: one });
   assert.equal(await status('DELETE', SESSION, { cookie: one }), 403);
   assert.equal(await status('DELETE', SESSION, { cookie: one, headers: PAGE }), 204);
@@ -104,7 +104,7 @@ test('a session: its cookie, its end, a new password', { skip }, async (t) => {
   assert.ok(!await works(changed));
 });
 
-test('a session that is not used ends', { skip }, async (t) => {
+test('an idle session expires', { skip }, async (t) => {
   await openNode(t, { args: ['--http.session_timeout=1s'] });
   const cookie = await logIn();
   assert.equal(await status('GET', NODE, { cookie }), 200);
@@ -116,7 +116,7 @@ test('a session that is not used ends', { skip }, async (t) => {
   });
 });
 
-test('wrong passwords are slowed down, good tokens are not', { skip }, async (t) => {
+test('wrong passwords are throttled, but valid tokens are not', { skip }, async (t) => {
   const node = await openNode(t);
   const { token } = await node.api('POST', '/tokens', {
     json: { name: 'x', scopes: ['viewer'] },
@@ -129,14 +129,14 @@ test('wrong passwords are slowed down, good tokens are not', { skip }, async (t)
   assert.equal(refused.body.code, 'too_many_failures');
   assert.ok(Number(refused.headers['retry-after']) >= 1);
   assert.match(refused.body.detail, new RegExp(`from ${HOST}`));
-  // The right one waits as well, or guessing would go on.
+  // The correct password is delayed too; otherwise an attacker could keep guessing.
   assert.equal((await tried({}, PASSWORD)).status, 429);
   assert.equal(await status('GET', NODE, { token }), 200);
   for (let i = 0; i < 30 && refused.status !== 401; i++) refused = await call('GET', NODE, { token: 'x' });
   while (refused.status === 401) refused = await call('GET', NODE, { token: 'x' });
   assert.equal(refused.status, 429);
   assert.equal(await status('GET', NODE, { token }), 200);
-  // Elsewhere the same user can log in: a proxy on this machine tells where that is.
+  // The same user can log in from another address, which a local proxy reports.
   const elsewhere = await node.call('POST', SESSION,
     { json: { password: PASSWORD }, headers: { 'x-forwarded-for': '198.51.100.9' } });
   assert.equal(elsewhere.status, 200);
@@ -145,11 +145,12 @@ test('wrong passwords are slowed down, good tokens are not', { skip }, async (t)
 
 // ---- the matrix ---------------------------------------------------------------
 
-// A stream would not end, or have too many bytes, and others change who may do what.
+// These routes are skipped, because they never end, return too much data, or change
+// permissions.
 const untried = new Set(['getEvents', 'getDocEvents', 'getTransferEvents', 'getBandwidthBytes',
   'stopP2p', 'logout']);
 
-test('each route with each kind of login', { skip }, async (t) => {
+test('each route checks each kind of login', { skip }, async (t) => {
   const all = operations();
   const scopes = [...new Set(all.map(({ scope }) => scope).filter(Boolean))];
   const roles = {
@@ -255,7 +256,7 @@ test('behind nginx on the same machine visitors need the password', { skip: noNg
   assert.match(refused.body.detail, new RegExp(`from ${HOST}`), 'not what the client said');
 });
 
-test('an address in the settings opens when somebody has a password', { skip }, async (t) => {
+test('a configured remote address opens once a password is set', { skip }, async (t) => {
   const dir = tempDir(t);
   const check = () => execFileSync(process.env.FIRND,
     [`--data_dir=${dir}`, LISTEN, '--check-config'], { encoding: 'utf8', stdio: 'pipe' });

@@ -41,7 +41,7 @@ test('guesses with many user names from one address are delayed', async (t) => {
   assert.ok(await guessesUntilDelay(logIn, (i) => `user${i}`) > 10);
 });
 
-test('a login excuses the mistakes of its own user', async (t) => {
+test('a login clears the failures of its own user', async (t) => {
   const { logIn } = await start(t);
   for (let round = 0; round < 3; round++) {
     for (let i = 0; i < 4; i++) assert.equal(await logIn('anna', 'typo'), 401);
@@ -52,7 +52,7 @@ test('a login excuses the mistakes of its own user', async (t) => {
 const skip = /lib[at]san|__[at]san_init/.test(readFileSync(process.env.FIRND, 'latin1'))
   && 'a sanitizer cannot run with a limit on memory';
 
-test('a password that cannot be checked for lack of memory is not a wrong one', { skip }, async (t) => {
+test('a password check that runs out of memory does not count as a failure', { skip }, async (t) => {
   const { node, logIn } = await start(t);
   const limit = (bytes) => execFileSync('prlimit', [`--pid=${node.pid}`, `--data=${bytes}:`]);
   const [, kib] = /VmData:\s*(\d+)/.exec(readFileSync(`/proc/${node.pid}/status`, 'utf8'));

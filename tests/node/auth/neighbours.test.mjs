@@ -54,7 +54,7 @@ const modeOf = (...path) => statSync(join(...path)).mode & 0o7777;
 const tree = (dir) => readdirSync(dir, { recursive: true }).sort();
 
 describe('firn get NAME', { concurrency: 2 }, () => {
-  test('a neighbour writes only below NAME, and is named', async (t) => {
+  test('a download from a neighbour stays below NAME and reports its source', async (t) => {
     const [me, other] = await startNeighbours(t);
     const from = makeFolder(t, { '.ssh/keys': 'k', '.profile': 'p' });
     chmodSync(join(from, '.ssh'), 0o777);
@@ -63,7 +63,7 @@ describe('firn get NAME', { concurrency: 2 }, () => {
     const cwd = tempDir(t);
     mkdirSync(join(cwd, '.ssh'), 0o700);
 
-    // The second time the node has the collection already.
+    // In the second round, the node already has the collection.
     for (let i = 0; i < 2; i++) {
       const { err } = await succeed(me, ['get', 'report.pdf'], { cwd });
       assert.match(err, new RegExp(`comes from other \\(${other.id.slice(0, 10)}\\)`));
@@ -78,7 +78,7 @@ describe('firn get NAME', { concurrency: 2 }, () => {
     assert.deepEqual(readdirSync(join(cwd, 'chosen')).sort(), ['.profile', '.ssh']);
   });
 
-  test('NAME as the only top entry is written as it is, without links to its siblings',
+  test('a single top-level entry NAME is written directly, without links to its siblings',
     async (t) => {
       const [me, other] = await startNeighbours(t);
       const from = makeFolder(t, { 'photos/a': 'a', 'note.txt': 'n' });
@@ -95,7 +95,7 @@ describe('firn get NAME', { concurrency: 2 }, () => {
 
       await succeed(me, ['get', 'note.txt'], { cwd });
       await succeed(me, ['get', 'alias'], { cwd });
-      // The name must not have become one of this node.
+      // The node must not have adopted the name.
       await succeed(me, ['get', 'alias'], { cwd });
       const photos = await run(me, ['get', 'photos'], { cwd });
       assert.equal(photos.code, code.failed);
@@ -124,7 +124,7 @@ describe('firn get NAME', { concurrency: 2 }, () => {
     assert.deepEqual(modes(), [0o755, 0o755]);
   });
 
-  test('a neighbour does not name the file of a hash, and is named by images add', async (t) => {
+  test('a neighbour cannot choose the file name for a hash, and images add reports the source', async (t) => {
     const [me, other] = await startNeighbours(t);
     const { hash } = await other.api('POST', '/blobs?name=.profile', { body: Buffer.from('p') });
     const cwd = tempDir(t);
@@ -153,7 +153,7 @@ const tagsOnDisk = async (node) => (await sql(node, 'SELECT name FROM tags')).fl
 const writeEntry = (node, key, value) => node.api('PUT',
   `/docs/image-catalogue/entries/${encodeURIComponent(key)}`, { body: Buffer.from(JSON.stringify(value)) });
 
-/** An image of `other` of which `me` has a replica. */
+/** Adds an image on `other` and waits until `me` has a replica. */
 async function pushImage(me, other, ref, size) {
   const image = await addImage(other, ref, size);
   await succeed(other, ['images', 'copies', ref, 'all']);
@@ -214,7 +214,8 @@ describe('images', { concurrency: 4 }, () => {
   test('replicas for neighbours take at most half of the space', async (t) => {
     const [me, other] = await startNeighbours(t, { args: [`--store.quota=${10 * MB}`] });
     const first = await pushImage(me, other, 'a:1', 3 * MB);
-    // Neither a restart nor a false size makes the node forget what it has given.
+    // Neither a restart nor a false size resets the space that the node has granted to
+    // neighbours.
     await writeEntry(other, `image/a/1/${first.hash}/`, { size: 1, format: 'raw' });
     await me.stop();
     const bytes = randomBytes(3 * MB);
@@ -240,7 +241,7 @@ describe('images', { concurrency: 4 }, () => {
     await untilKept(me, third);
   });
 
-  test('cluster new takes along only the images of this node', async (t) => {
+  test('cluster new keeps only the images of this node', async (t) => {
     const [me, other] = await startNeighbours(t);
     const own = await addImage(me, 'x:1');
     await untilListed(other, 'x:1');

@@ -1,5 +1,5 @@
-// What other nodes may read and write: each kind of peer, in each kind of cluster, under each
-// access rule; and what happens to open connections when the answer changes.
+// What other nodes may read and write, for each kind of peer, kind of cluster and access
+// rule. The tests also cover open connections whose access changes.
 
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
@@ -79,17 +79,17 @@ const COLUMNS = [
       return canFetch(peer, host, hash);
     },
   ], [
-    // A document without a ticket: read, write, read a value.
+    // A document without a ticket: reading it, writing it, and reading a value.
     ({ host, closed }, peer) => arrives(closed, host, peer, peer),
     ({ host, closed }, peer) => arrives(closed, peer, host, peer),
     async ({ host, closed }, peer) => canFetch(peer, host, (await put(host, closed)).hash),
   ], [
-    // The same with a ticket.
+    // A document with a ticket: the same three operations.
     ({ host, open }, peer) => arrives(open, host, peer, peer),
     ({ host, open }, peer) => arrives(open, peer, host, peer),
     async ({ host, open }, peer) => canFetch(peer, host, (await put(host, open)).hash),
   ], [
-    // A system document with a write ticket: read, write.
+    // A system document with a write ticket: reading it and writing it.
     ({ host, system }, peer) => arrives(system, host, peer, peer),
     ({ host, system }, peer) => arrives(system, peer, host, peer),
   ], [
@@ -282,7 +282,7 @@ test('a guest does not open a blob by writing an entry with its hash', async (t)
 const openBoth = (host, doc, hash, seconds) => Promise.all(
   [share(host, doc, { expires_s: seconds }), host.ticket(hash, { expires: seconds })]);
 
-/** Each ends the access of a guest that the rule admits at first. */
+/** Each function ends the access of a peer that the rule admits at first. */
 const ENDINGS = {
   async revocation(host, doc, hash) {
     await openBoth(host, doc, hash, 3600);
@@ -303,7 +303,7 @@ describe('open connections', { concurrency: true }, () => {
         await Promise.all([startCluster(t, 0, ['--limits.upload=64KiB']), start(t)]);
       const [doc, hash] = [await newDoc(host), await addBlob(host, randomBytes(8 << 20))];
       const neighbours = async () => (await guest.api('GET', `/docs/${doc}`)).peers;
-      await host.ticket(await addBlob(host)); // unrelated, and it stays open
+      await host.ticket(await addBlob(host)); // an unrelated share, which stays open
       await cli(host, 'access', guest.id);
       await joinDoc(guest, await share(host, doc));
       await revoke(host, doc);

@@ -44,7 +44,7 @@ test('with localhost, the owner token goes only to the address of the node', { s
   const { tokens, port } = await otherServer(t, Number(portOf(node)));
   const owner = asOwner(node, `http://localhost:${port}`);
   await succeed(['user', 'ls'], owner);
-  // Now every version of libcurl would continue with [::1].
+  // With the node stopped, every version of libcurl would fall back to [::1].
   await node.kill9();
   assert.notEqual((await firn(['user', 'ls'], owner)).code, code.ok);
   assert.deepEqual(tokens, []);

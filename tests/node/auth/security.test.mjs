@@ -1,5 +1,5 @@
-// The statements of docs/security.md that no test of another subject checks: encryption,
-// the files that hold secrets, and the procedures that replace a secret.
+// Checks the statements of docs/security.md that no other test covers: encryption, the
+// files that hold secrets, and the procedures that replace a secret.
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -92,7 +92,8 @@ async function forwardUdp(t, node, seen) {
   return front.address().port;
 }
 
-/** The same for the TCP tunnel. It ends TLS as a company's proxy does, and so sees the frames. */
+/** Forwards the TCP tunnel to `node`. It terminates TLS like a corporate proxy, and
+ * appends the frames to `seen`. */
 async function forwardTls(t, node, seen) {
   const pem = execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt',
     'ec_paramgen_curve:P-256', '-nodes', '-subj', '/CN=proxy', '-keyout', '-'], { stdio: 'pipe' });
@@ -107,8 +108,8 @@ async function forwardTls(t, node, seen) {
   return server.address().port;
 }
 
-/** Joins `near` to `far` through `port` and exchanges one object of each kind. Gives the
- * captured bytes, after checking that they reveal none of these objects. */
+/** Joins `near` to `far` through `port` and exchanges one object of each kind. Checks
+ * that the captured bytes reveal none of these objects, and returns the bytes. */
 async function assertEncrypted({ near, far }, port, seen) {
   const markers = Object.fromEntries(['cluster', 'content', 'name', 'key', 'value']
     .map((kind) => [kind, `${kind}-${randomBytes(6).toString('hex')}`]));
@@ -321,7 +322,7 @@ test('a restart replaces the owner token', async (t) => {
 const fingerprintOf = async (node) => (await until('the log has the fingerprint',
   () => /fingerprint of the certificate: (\S+)/.exec(node.log)))[1];
 
-/** Runs `firn login` in a new home directory. Gives a function that runs `firn` there. */
+/** Runs `firn login` in a new home directory. Returns a function that runs `firn` there. */
 async function loggedInClient(t, node) {
   const options = { url: `https://${HOST}:8420`, env: { HOME: tempDir(t) } };
   const done = await firn(['login', '--fingerprint', await fingerprintOf(node)],
@@ -406,7 +407,7 @@ test('a removed node keeps its blobs and documents', async (t) => {
   assert.equal(String(await metadata(b).get('plans')), 'old');
 });
 
-test('a removed node can remove a member through one that missed its removal', async (t) => {
+test('a removed node can remove a member through a node that missed its removal', async (t) => {
   const [a, stale, removed, victim] = await cluster(t, 4);
   for (const node of [stale, removed]) {
     await until('the list is complete', async () => (await memberIds(node)).length === 4);

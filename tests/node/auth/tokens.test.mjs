@@ -13,7 +13,8 @@ import { operations } from '../lib/operations.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
-/** { status, headers, body } of a request by TLS. `token`: a Bearer token. */
+/** Sends a request over TLS and returns { status, headers, body }. `token` is a Bearer
+ * token. */
 function call(method, path, { token, headers = {}, body, agent } = {}) {
   return new Promise((resolve, reject) => {
     const r = request({
@@ -29,7 +30,7 @@ function call(method, path, { token, headers = {}, body, agent } = {}) {
   });
 }
 
-/** A node with tokens of these scopes, open to others. */
+/** Starts a node that other machines can reach, with tokens of these scopes. */
 async function open(t, ...scopes) {
   const dir = tempDir(t);
   const before = await Firnd.start(t, { dir, cluster: '' });
@@ -44,7 +45,7 @@ async function open(t, ...scopes) {
   return { node, tokens };
 }
 
-test('the port opens for others once there is a token', { skip }, async (t) => {
+test('the port accepts remote clients once a token exists', { skip }, async (t) => {
   const { node, tokens } = await open(t, 'operator');
   await until('the log has the address', () =>
     node.log.includes(`serving on https://${HOST}:8420/`));
@@ -63,11 +64,11 @@ test('the port opens for others once there is a token', { skip }, async (t) => {
   const basic = Buffer.from(`anybody:${token}`).toString('base64');
   assert.equal((await call('GET', '/', { headers: { authorization: `Basic ${basic}` } })).status,
     200);
-  // On this machine nothing has changed.
+  // Loopback clients still need no token.
   assert.equal((await node.api('GET', '/tokens')).items[0].name, 'for operator');
 });
 
-test('a blob goes up and down by TLS, and an upload that is refused ends', { skip }, async (t) => {
+test('a blob is uploaded and downloaded over TLS, and a refused upload ends', { skip }, async (t) => {
   const { tokens } = await open(t, 'operator', 'viewer');
   const bytes = Buffer.alloc(3_000_000, 'firn ');
   const added = await call('POST', '/api/v1/blobs', { token: tokens.operator, body: bytes });
@@ -80,7 +81,7 @@ test('a blob goes up and down by TLS, and an upload that is refused ends', { ski
   assert.match(refused.body, /blobs:write/);
 });
 
-test('each route needs the scope that openapi.yaml says', { skip }, async (t) => {
+test('each route requires the scope that openapi.yaml specifies', { skip }, async (t) => {
   const all = operations();
   const scopes = [...new Set(all.map(({ scope }) => scope).filter(Boolean))];
   const { tokens } = await open(t, ...scopes.filter((s) => s !== 'admin'), 'admin');
@@ -89,7 +90,7 @@ test('each route needs the scope that openapi.yaml says', { skip }, async (t) =>
   const wrong = [];
   for (const { id, method, path, scope } of all) {
     const expect = async (what, token, allowed) => {
-      // A stream would not end; whether it begins is tested elsewhere.
+      // A stream would never end; other tests check that it starts.
       if (allowed && (streams.has(id) || id === 'stopP2p')) return;
       const { status } = await call(method, path, { token });
       if ((status !== 401 && status !== 403) !== allowed) wrong.push(`${id}, ${what}: ${status}`);
@@ -115,7 +116,7 @@ test('an expired and a deleted token are refused at once', { skip }, async (t) =
   assert.equal(await status(tokens.viewer), 401);
 });
 
-test('tokens survive a restart, and the file does not have them', { skip }, async (t) => {
+test('tokens survive a restart, and their file contains no secret', { skip }, async (t) => {
   const { node, tokens } = await open(t, 'viewer');
   const text = readFileSync(join(node.dir, 'tokens'), 'utf8');
   assert.ok(!text.includes(tokens.viewer.slice(5, 40)));
@@ -126,14 +127,14 @@ test('tokens survive a restart, and the file does not have them', { skip }, asyn
   const { items: [one] } = await again.api('GET', '/tokens');
   assert.ok(Date.parse(one.used) >= Date.parse(one.created));
 
-  // Without any token the node still starts, and lets nobody in.
+  // After all tokens are deleted, the node still starts and refuses every remote client.
   await again.api('DELETE', `/tokens/${encodeURIComponent(one.name)}`);
   await again.stop();
   await Firnd.start(t, { dir: node.dir, args: [LISTEN] });
   assert.equal((await call('GET', '/api/v1/node', { token: tokens.viewer })).status, 401);
 });
 
-test('firn uses the token, and recognises the node by it', { skip }, async (t) => {
+test('firn sends the token and verifies the node by its pin', { skip }, async (t) => {
   const { node } = await open(t, 'viewer');
   const here = { url: node.url('') };
   const made = await firn(['token', 'new', 'laptop', '--scope', 'viewer', '-q'], here);

@@ -1,4 +1,4 @@
-// Clients without a key or a login do not keep others from a listener.
+// Clients without a key or a login cannot lock other clients out of a listener.
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -21,7 +21,7 @@ function hold(t, socket) {
   return socket.on('error', () => {});
 }
 
-/** A tunnel in which no key is proved. */
+/** Opens a tunnel that never authenticates. */
 async function idleTunnel(t, node, localAddress) {
   const socket = hold(t, connectTls({
     host: '127.0.0.1', port: p2pPort(node), localAddress, rejectUnauthorized: false,
@@ -31,7 +31,7 @@ async function idleTunnel(t, node, localAddress) {
   return socket.resume();
 }
 
-/** A TCP port without UDP that leads to the node, and the connections through it. */
+/** Forwards a TCP port, but no UDP, to the node, and tracks the connections. */
 async function tcpOnly(t, node) {
   const sockets = [];
   const server = createServer((client) => {
@@ -95,6 +95,6 @@ describe('listeners', { concurrency: true }, () => {
       assert.match(String(await once(socket, 'data')), /^HTTP\/1.1 100/);
     }
     assert.equal((await node.node()).id, node.id);
-    for (const socket of held) socket.destroy(); // the node would wait for them when it stops
+    for (const socket of held) socket.destroy(); // they would delay the node's stop
   });
 });

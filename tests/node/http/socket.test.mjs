@@ -1,4 +1,4 @@
-// The Unix socket: who may open the file may do everything.
+// The Unix socket: a client that can open it has full access.
 
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
@@ -13,14 +13,14 @@ import { firn } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
 
-/** A node on an address and on a socket in a folder of its own. */
+/** Starts a node that listens on a TCP address and on a socket in a private directory. */
 async function open(t) {
   const socket = join(tempDir(t), 'firn.sock');
   const node = await Firnd.start(t, { args: [`--http.listen=127.0.0.1:0,unix:${socket}`] });
   return { node, socket };
 }
 
-test('curl and firn use the socket, and the audit knows the user', async (t) => {
+test('curl and firn use the socket, and the audit log names the user', async (t) => {
   const { node, socket } = await open(t);
   assert.equal(statSync(socket).mode & 0o777, 0o660);
   const curl = (...args) => execFileSync('curl', ['-sS', '--unix-socket', socket, ...args]);
@@ -37,7 +37,7 @@ test('curl and firn use the socket, and the audit knows the user', async (t) => 
   assert.match(err, /no node answers at unix:/);
 });
 
-test('a file left by a killed node is replaced, one in use is not', async (t) => {
+test('a stale socket is replaced, but a socket in use is not', async (t) => {
   const { node, socket } = await open(t);
   const url = `unix:${socket}`;
   await node.kill9();
@@ -51,7 +51,7 @@ test('a file left by a killed node is replaced, one in use is not', async (t) =>
   assert.match((await firn(['node'], { url })).out, new RegExp(node.id));
 });
 
-// A folder /run of its own, and on port 8420 a node that wants a login.
+// The script mounts a private /run and starts a node on port 8420 that requires a login.
 const SCRIPT = `
   mount -t tmpfs tmpfs /run && mkdir /run/firn || exit 77
   RUNTIME_DIRECTORY=/run/firn "$FIRND" --data_dir="$1" --p2p.enabled=false --print-ready \\
@@ -60,7 +60,7 @@ const SCRIPT = `
   "$FIRN" node --json; kill $!; wait $!
 `;
 
-test('without a URL, firn uses the socket where the address wants a login', async (t) => {
+test('without a URL, firn uses the socket if the TCP address requires a login', async (t) => {
   const server = createServer((request, answer) => answer.writeHead(401).end());
   server.listen(8420, '127.0.0.1');
   t.after(() => server.close());

@@ -13,7 +13,7 @@ import { HOST, LISTEN, noHost as skip } from '../lib/login.mjs';
 import { guard, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
-/** A node with a token, open to others; gives both. */
+/** Starts a node that other machines can reach. Returns the node and a token. */
 async function open(t, scope, args = []) {
   const dir = tempDir(t);
   const before = await Firnd.start(t, { dir, cluster: '' });
@@ -22,7 +22,7 @@ async function open(t, scope, args = []) {
   return { token, node: await Firnd.start(t, { dir, cluster: '', args: [LISTEN, ...args] }) };
 }
 
-/** A new certificate and its key in one file. */
+/** Writes a new certificate and its key to one file. */
 function certify(dir, name, days = 90, ip = HOST) {
   const path = join(dir, `${name}.pem`);
   execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt',
@@ -33,7 +33,7 @@ function certify(dir, name, days = 90, ip = HOST) {
   return path;
 }
 
-/** The name in the certificate that a connection of `agent` has seen. */
+/** The name in the certificate that a connection of `agent` received. */
 function nameSeen(agent = new Agent()) {
   return new Promise((resolve, reject) => {
     const r = request({ host: HOST, port: 8420, path: '/livez', agent, rejectUnauthorized: false },
@@ -45,7 +45,7 @@ function nameSeen(agent = new Agent()) {
   });
 }
 
-test('a new certificate is used without a restart, a broken one is told', { skip }, async (t) => {
+test('a new certificate is used without a restart, and an invalid one is reported', { skip }, async (t) => {
   const dir = tempDir(t);
   const path = join(dir, 'node.pem');
   const replace = (from) => {
@@ -73,7 +73,7 @@ test('a new certificate is used without a restart, a broken one is told', { skip
   assert.equal((await node.node()).http_certificate.problem, null);
 });
 
-test('an earlier token works with a new certificate if, and only if, that verifies', { skip }, async (t) => {
+test('an existing token works with a new certificate only if the certificate verifies', { skip }, async (t) => {
   const dir = tempDir(t);
   const [right, foreign] = [certify(dir, 'right'), certify(dir, 'foreign', 90, '192.0.2.99')];
   const { node, token } = await open(t, 'operator', [`--http.tls_cert=${right}`]);
@@ -97,7 +97,7 @@ test('an earlier token works with a new certificate if, and only if, that verifi
   assert.match((await add({ SSL_CERT_FILE: `${foreign}.crt` })).err, /does not verify/);
 });
 
-/** The settings of Prometheus that the page shows. */
+/** The Prometheus configuration from the manual. */
 function documented() {
   const page = readFileSync(new URL('../../../docs/monitoring.md', import.meta.url), 'utf8');
   return page.match(/^ {4}scrape_configs:\n(?: {4}.*\n)+/m)[0].replace(/^ {4}/gm, '');

@@ -28,7 +28,7 @@ TEST(attempts, delays_grow_up_to_the_limit)
     attempts_clear(&all);
 }
 
-TEST(attempts, an_hour_of_silence_is_forgiven)
+TEST(attempts, failures_expire_after_an_idle_hour)
 {
     uint64_t now = 5000000;
 
@@ -42,7 +42,7 @@ TEST(attempts, an_hour_of_silence_is_forgiven)
     attempts_clear(&all);
 }
 
-TEST(attempts, the_quietest_makes_room)
+TEST(attempts, the_least_recently_used_subject_is_evicted)
 {
     uint64_t now = 5000000;
     char name[16];

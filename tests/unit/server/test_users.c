@@ -17,7 +17,7 @@ static struct users *open_users(void)
     return u;
 }
 
-TEST(users, a_user_is_there_after_a_restart)
+TEST(users, a_user_survives_a_restart)
 {
     struct users *u = open_users();
     char hash[PASSWORD_HASH_SIZE], found[PASSWORD_HASH_SIZE];
@@ -35,7 +35,7 @@ TEST(users, a_user_is_there_after_a_restart)
     CHECK_STR(user.role, "viewer");
     CHECK_OK(password_check("correct horse", found));
     CHECK_ERR(password_check("correct horses", found), ERR_AUTH);
-    /* Also for a name that nobody has there is something to compare. */
+    /* An unknown name also yields a hash to compare. */
     CHECK(!users_find(u, "bert", &user, found));
     CHECK_ERR(password_check("", found), ERR_AUTH);
     CHECK_OK(users_remove(u, "anna"));
@@ -59,7 +59,7 @@ TEST(users, a_damaged_file_is_refused)
     CHECK(strstr(em.text, path) != NULL);
 }
 
-TEST(users, sessions_end_with_the_password)
+TEST(users, a_new_password_ends_the_sessions)
 {
     struct users *u = open_users();
     char one[SESSION_ID_SIZE], two[SESSION_ID_SIZE];
@@ -81,7 +81,7 @@ TEST(users, sessions_end_with_the_password)
     users_free(u);
 }
 
-TEST(users, the_code_is_valid_until_there_is_a_password)
+TEST(users, the_setup_code_is_valid_until_a_password_is_set)
 {
     struct users *u = open_users();
     char code[USERS_CODE_SIZE];
