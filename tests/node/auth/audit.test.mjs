@@ -25,7 +25,7 @@ test('each change is recorded with its caller, action and status', async (t) => 
   assert.deepEqual([blob.by, blob.address, blob.method, blob.action, blob.target, blob.status],
     ['local', '127.0.0.1', 'POST', 'addBlob', '/api/v1/blobs?tag=my tag', 201]);
   assert.deepEqual([none.action, none.status, none.address], ['deleteTag', 404, '203.0.113.9'],
-    'a proxy on this machine tells the address of its client');
+    'a local proxy reports the address of its client');
   assert.equal(token.target, '/api/v1/tokens');
   assert.ok(token.id > none.id && none.id > blob.id);
   assert.ok(Math.abs(Date.parse(blob.time) - Date.now()) < 60_000);
@@ -47,7 +47,7 @@ test('a call is recorded even if its client disconnects before the response', as
     const client = connect(port, '127.0.0.1', () => client.write(text, () => client.destroy()));
     client.once('close', resolve);
   })));
-  await until('all are there', async () =>
+  await until('all lines are written', async () =>
     (await audit(node)).filter(({ target }) => target.includes('/key ')).length === keys.length);
 });
 

@@ -109,7 +109,7 @@ test('an idle session expires', { skip }, async (t) => {
   const cookie = await logIn();
   assert.equal(await status('GET', NODE, { cookie }), 200);
   let pause = 200;
-  await until('it has ended', async () => {
+  await until('the session has ended', async () => {
     pause += 200;
     await new Promise((resolve) => { setTimeout(resolve, pause); });
     return await status('GET', NODE, { cookie }) === 401;
@@ -200,7 +200,7 @@ test('firn login stores a token, firn logout ends it', { skip }, async (t) => {
   const home = tempDir(t);
   const url = `https://${HOST}:8420`;
   const there = (args, input) => firn(args, { url, env: { HOME: home }, input });
-  const [, pin] = await until('the log has it', () =>
+  const [, pin] = await until('the log has the line', () =>
     /fingerprint of the certificate: (\S+)/.exec(node.log));
 
   assert.match((await there(['node'])).err, new RegExp(`firn login ${url}`));
@@ -253,7 +253,7 @@ test('behind nginx on the same machine visitors need the password', { skip: noNg
   let refused;
   do refused = await there('POST', SESSION, { json: { password: 'wrong' }, headers: { 'x-forwarded-for': '203.0.113.1' } });
   while (refused.status === 401);
-  assert.match(refused.body.detail, new RegExp(`from ${HOST}`), 'not what the client said');
+  assert.match(refused.body.detail, new RegExp(`from ${HOST}`), 'the address that the client claims is ignored');
 });
 
 test('a configured remote address opens once a password is set', { skip }, async (t) => {

@@ -136,7 +136,7 @@ test('send, ticket and docs share say who can download, and how to revoke it', a
   assert.equal((await succeed(node, ['ticket', hash, '-q'])).err, '');
 });
 
-test('cluster leave', async (t) => {
+test('cluster leave warns that the node opens, or keeps it closed', async (t) => {
   const [node, neighbour] = await Promise.all([startFounder(t), start(t)]);
   const hash = await addFile(node);
   const stateOf = async (of) => (await of.api('GET', '/cluster')).state;

@@ -46,7 +46,7 @@ test('a stale socket is replaced, but a socket in use is not', async (t) => {
   assert.match((await firn(['node'], { url })).out, new RegExp(node.id));
 
   const other = await Firnd.start(t, { args: [`--http.listen=127.0.0.1:0,${url}`] });
-  assert.match((await other.node()).http_not_bound[0], /another program listens/);
+  assert.match((await other.node()).http_not_bound[0], /another program is listening/);
   await other.stop();
   assert.match((await firn(['node'], { url })).out, new RegExp(node.id));
 });

@@ -60,12 +60,12 @@ test('a new certificate is used without a restart, and an invalid one is reporte
 
   replace(certify(dir, 'second', 3));
   await until('the new one is used', async () => await nameSeen() === 'second');
-  assert.equal(await nameSeen(old), 'first', 'an open connection goes on');
+  assert.equal(await nameSeen(old), 'first', 'an open connection keeps its certificate');
   const doctor = async () => (await firn(['doctor'], { url: node.url('') })).out;
   assert.match(await doctor(), /warn\s+tls\s+the certificate expires at/);
 
   writeFileSync(path, readFileSync(`${path.replace('node', 'first')}.crt`));
-  await until('the log tells it', async () =>
+  await until('the log has a warning', async () =>
     await nameSeen() === 'second' && node.log.includes('the old certificate stays'));
   assert.match(await doctor(), /fail\s+tls\s+http\.tls_cert has changed/);
   replace(certify(dir, 'third'));
@@ -130,7 +130,7 @@ test('Prometheus scrapes by TLS, with a token that can do nothing else', {
     const answer = await fetch(url).then((r) => r.ok && r.json(), () => undefined);
     return answer && answer.data.result[0]?.value[1];
   };
-  await until('it has scraped the node', async () => await value('up{job="firn"}') === '1');
+  await until('Prometheus has scraped the node', async () => await value('up{job="firn"}') === '1');
   assert.equal(await value('firn_build_info'), '1');
   assert.ok(await value('firn_http_certificate_expires_timestamp_seconds') > Date.now() / 1000);
 
