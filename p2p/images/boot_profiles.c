@@ -1,0 +1,275 @@
+#include "images/boot_profiles.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/buf.h"
+#include "base/clock.h"
+#include "base/loop.h"
+#include "base/map.h"
+#include "crypto/tree.h"
+#include "images/boot_recorder.h"
+#include "images/catalogue_int.h"
+#include "images/prediction.h"
+#include "store/store.h"
+#include "transfers/transfer.h"
+
+#define TICK_MS 5000
+#define RECORDINGS_MAX 64 /* images that are recorded concurrently */
+#define START_AGAIN_MS 60000
+#define EARLY_MS 10000
+#define STAY_MS (UINT64_C(24) * 3600 * 1000)
+
+/* An image from which a VM is booting. */
+struct recorded_boot {
+    struct hash hash;
+    struct boot_recorder recorder;
+    uint64_t started_ms; /* start of the last transfer; 0: none */
+    bool is_known;       /* the catalogue already had a profile */
+    uint64_t since_ms;
+    uint64_t published; /* recorder.count when it was last published */
+    bool is_retained;   /* the store keeps the disk for STAY_MS */
+};
+
+struct boot_profiles {
+    struct boot_profiles_config cfg;
+    struct timer *timer;
+    struct map images; /* hash -> struct recorded_boot */
+    struct prediction prediction;
+    size_t alive; /* running calls to the catalogue */
+    struct boot_profiles_stats stats;
+};
+
+static void free_boot(struct recorded_boot *w)
+{
+    boot_recorder_clear(&w->recorder);
+    free(w);
+}
+
+static struct recorded_boot *watch_boot(struct boot_profiles *b,
+                                        const struct hash *hash)
+{
+    struct recorded_boot *w = map_get(&b->images, hash);
+
+    if (w != NULL || b->images.len >= RECORDINGS_MAX)
+        return w;
+    w = calloc(1, sizeof *w);
+    if (w == NULL || map_set(&b->images, hash, w) != ERR_OK) {
+        free(w);
+        return NULL;
+    }
+    w->hash = *hash;
+    w->since_ms = loop_now_ms(b->cfg.loop);
+    w->is_known = catalogue_boot(b->cfg.catalogue, hash) != NULL;
+    boot_recorder_init(&w->recorder);
+    return w;
+}
+
+/* ---- publishing profiles --------------------------------------------------*/
+
+static void on_published(enum err e, void *arg)
+{
+    struct boot_profiles *b = arg;
+
+    (void)e; /* the next boot is recorded again */
+    b->alive--;
+}
+
+/* Encode the ranges for parse_boot() in catalogue_entry.c. ERR_TOO_LARGE */
+static enum err write_ranges(const struct ranges *r, struct buf *out)
+{
+    uint64_t end = 0;
+    enum err e;
+
+    out->len = 0;
+    e = buf_printf(out, "{\"groups\":[");
+    for (size_t i = 0; i < r->len && e == ERR_OK; i++) {
+        e = buf_printf(out, "%s%" PRIu64 ",%" PRIu64, i > 0 ? "," : "",
+                       (r->at[i].begin - end) / TREE_GROUP,
+                       (r->at[i].end - r->at[i].begin) / TREE_GROUP);
+        end = r->at[i].end;
+    }
+    return e == ERR_OK ? buf_add(out, "]}", sizeof "]}") : e;
+}
+
+/* Encode the profile, merging ranges until it fits into an entry. */
+static enum err encode_profile(const struct recorded_boot *w, struct buf *out)
+{
+    struct ranges ranges;
+    enum err e = ERR_TOO_LARGE;
+
+    ranges_init(&ranges);
+    for (size_t max = TRANSFER_MAX_FIRST; e == ERR_TOO_LARGE && max > 0;
+         max /= 2) {
+        e = boot_recorder_list(&w->recorder, max, &ranges);
+        if (e == ERR_OK)
+            e = write_ranges(&ranges, out);
+    }
+    ranges_clear(&ranges);
+    return e;
+}
+
+static void publish_profile(struct boot_profiles *b,
+                            const struct recorded_boot *w)
+{
+    char key[sizeof BOOT_KEY + HASH_TEXT_SIZE], hash[HASH_TEXT_SIZE];
+    struct buf text;
+
+    buf_init(&text, IMAGE_JSON_MAX);
+    hash_format(&w->hash, hash);
+    snprintf(key, sizeof key, BOOT_KEY "%s/", hash);
+    if (w->recorder.count > 0 && encode_profile(w, &text) == ERR_OK) {
+        b->alive++;
+        catalogue_write(b->cfg.catalogue, key, (const char *)text.ptr,
+                        on_published, b);
+    }
+    buf_clear(&text);
+}
+
+static void on_tick(struct timer *t, void *arg)
+{
+    struct boot_profiles *b = arg;
+    uint64_t now = loop_now_ms(b->cfg.loop);
+    struct recorded_boot *w;
+    size_t it = 0;
+    bool is_over;
+
+    while ((w = map_next(&b->images, &it, NULL)) != NULL) {
+        if (!w->is_retained) {
+            w->is_retained = true;
+            store_keep_until(b->cfg.store, &w->hash, clock_wall_ms() + STAY_MS);
+        }
+        is_over = boot_recorder_is_over(&w->recorder, now);
+        /* Publish once early, so that other nodes benefit soon, and again at the end. */
+        if (!w->is_known && w->published != w->recorder.count &&
+            (is_over || (w->published == 0 && now - w->since_ms >= EARLY_MS))) {
+            w->published = w->recorder.count;
+            publish_profile(b, w);
+        }
+        if (!is_over)
+            continue;
+        map_remove(&b->images, &w->hash);
+        free_boot(w);
+    }
+    if (b->images.len == 0)
+        timer_stop(t);
+}
+
+/* ---- reads by VMs ---------------------------------------------------------*/
+
+void boot_profiles_prioritize(const struct catalogue *c,
+                              const struct hash *hash,
+                              struct transfer_request *rq)
+{
+    const struct ranges *boot = catalogue_boot(c, hash);
+
+    if (boot == NULL)
+        return;
+    rq->first = boot->at;
+    rq->first_len =
+        boot->len < TRANSFER_MAX_FIRST ? boot->len : TRANSFER_MAX_FIRST;
+}
+
+static void start_transfer(struct boot_profiles *b, const struct hash *hash,
+                           const struct hash *base, enum priority priority)
+{
+    struct transfer_request rq = {.hash = *hash,
+                                  .base = base,
+                                  .keep = TRANSFER_KEEP_CACHE,
+                                  .has_priority = true,
+                                  .priority = priority};
+    uint64_t id;
+
+    boot_profiles_prioritize(b->cfg.catalogue, hash, &rq);
+    /* If this fails, the read starts a transfer of its own. */
+    (void)!transfer_start(b->cfg.transfers, &rq, NULL, NULL, &id);
+}
+
+/* A VM starts from an image that was not being recorded. */
+static void note_start(struct boot_profiles *b, const struct hash *hash)
+{
+    struct hash next;
+
+    prediction_record(&b->prediction, loop_now_ms(b->cfg.loop), hash);
+    /* The predicted image may have been deleted, or belong to a former cluster. */
+    if (!b->cfg.prefetches || !prediction_next(&b->prediction, &next) ||
+        !catalogue_has_hash(b->cfg.catalogue, &next))
+        return;
+    b->stats.prefetched++;
+    start_transfer(b, &next, NULL, PRIORITY_LOW);
+}
+
+void boot_profiles_read(struct boot_profiles *b, const struct image *im,
+                        uint64_t offset, uint64_t len, bool is_local,
+                        const struct hash *base)
+{
+    bool is_first = map_get(&b->images, &im->hash) == NULL;
+    struct recorded_boot *w = watch_boot(b, &im->hash);
+    uint64_t now = loop_now_ms(b->cfg.loop);
+
+    b->stats.hits += is_local;
+    b->stats.misses += !is_local;
+    if (w == NULL)
+        return;
+    if (is_first)
+        note_start(b, &im->hash);
+    if (!timer_is_active(b->timer))
+        timer_start_repeat(b->timer, TICK_MS);
+    if (!is_local &&
+        (w->started_ms == 0 || now - w->started_ms >= START_AGAIN_MS)) {
+        w->started_ms = now;
+        start_transfer(b, &im->hash, base, PRIORITY_HIGH);
+    }
+    /* If memory runs out, the profile only lacks this read. */
+    (void)!boot_recorder_read(&w->recorder, now, offset, len);
+}
+
+void boot_profiles_get_stats(const struct boot_profiles *b,
+                             struct boot_profiles_stats *out)
+{
+    *out = b->stats;
+    out->prefetches_used = b->prediction.used;
+}
+
+enum err boot_profiles_new(const struct boot_profiles_config *cfg,
+                           struct boot_profiles **out)
+{
+    struct boot_profiles *b = calloc(1, sizeof *b);
+    enum err e;
+
+    if (b == NULL)
+        return ERR_NOMEM;
+    b->cfg = *cfg;
+    map_init(&b->images, HASH_SIZE, SIZE_MAX);
+    prediction_init(&b->prediction);
+    e = timer_new(cfg->loop, on_tick, b, &b->timer);
+    if (e == ERR_OK)
+        *out = b;
+    else
+        free(b);
+    return e;
+}
+
+void boot_profiles_set_prefetch(struct boot_profiles *b, bool prefetches)
+{
+    b->cfg.prefetches = prefetches;
+}
+
+void boot_profiles_free(struct boot_profiles *b)
+{
+    struct recorded_boot *w;
+    size_t it = 0;
+
+    if (b == NULL)
+        return;
+    timer_free(b->timer);
+    while (b->alive > 0)
+        loop_run_once(b->cfg.loop, 100);
+    while ((w = map_next(&b->images, &it, NULL)) != NULL)
+        free_boot(w);
+    map_clear(&b->images);
+    prediction_clear(&b->prediction);
+    free(b);
+}
