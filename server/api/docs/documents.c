@@ -11,11 +11,11 @@
 #include "base/clock.h"
 #include "base/escape.h"
 #include "base/text.h"
+#include "server/api/routes.h"
 #include "server/api/share.h"
 #include "server/api/status/event_feed.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 
 /* A document as the API shows it. */
 struct doc_view {

@@ -19,9 +19,9 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "documents/documents.h"
+#include "server/api/routes.h"
 #include "server/api/status/node.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "server/http/server.h"
 
 struct metrics {
@@ -296,13 +296,13 @@ static void add_images(struct metrics *m, const struct stats_job *s)
     metrics_family(m, "firn_image_reads_total", "counter",
                    "Reads of image disks by name; a miss means that no part of "
                    "the disk was local.");
-    metrics_add(m, "{result=\"hit\"} %" PRIu64, s->boots.here);
-    metrics_add(m, "{result=\"miss\"} %" PRIu64, s->boots.away);
+    metrics_add(m, "{result=\"hit\"} %" PRIu64, s->profiles.hits);
+    metrics_add(m, "{result=\"miss\"} %" PRIu64, s->profiles.misses);
     metrics_family(m, "firn_image_prefetches_total", "counter",
                    "Images prefetched by prediction, and how many of them were "
                    "then used.");
-    metrics_add(m, "{result=\"fetched\"} %" PRIu64, s->boots.ahead);
-    metrics_add(m, "{result=\"used\"} %" PRIu64, s->boots.ahead_used);
+    metrics_add(m, "{result=\"fetched\"} %" PRIu64, s->profiles.prefetched);
+    metrics_add(m, "{result=\"used\"} %" PRIu64, s->profiles.prefetches_used);
 }
 
 static void add_log(struct metrics *m)
@@ -378,12 +378,12 @@ static void metrics_docs(struct metrics *m, const struct docs_stats *s)
 
 static const char *route_path(unsigned route)
 {
-    return route < routes_len ? routes[route].path : "none";
+    return route < routes.len ? routes.at[route].path : "none";
 }
 
 static const char *route_method(unsigned route)
 {
-    return route < routes_len ? routes[route].method : "any";
+    return route < routes.len ? routes.at[route].method : "any";
 }
 
 static void labels(unsigned route, unsigned code, char out[static LABELS_MAX])
