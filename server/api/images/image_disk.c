@@ -8,7 +8,7 @@
  * and record the boot profile. */
 #include <stdio.h>
 
-#include "images/boots.h"
+#include "images/boot_profiles.h"
 #include "images/leases.h"
 #include "server/api/blobs/blob_reader.h"
 #include "server/api/blobs/blobs.h"
@@ -21,10 +21,10 @@ struct disk_job {
     struct blob_open_job get;
     struct disk_address address;
     /* ---- */
-    bool is_leased; /* an error is about the blob, not about the address */
+    bool is_leased; /* any error concerns the blob, not the address */
     bool is_listed; /* the catalogue has this content, as `image` */
-    struct image
-        image; /* without its strings; ERR_CONFLICT: the channel's version */
+    /* Without its strings. After ERR_CONFLICT it is the channel's target. */
+    struct image image;
     struct hash
         hashes[1 + IMAGE_OTHERS]; /* of the image, then of other versions */
     struct store_presence presence[1 + IMAGE_OTHERS];
@@ -38,14 +38,14 @@ static void note_read(struct disk_job *disk)
     const struct image *im = &disk->image;
     const struct hash *base = get->has_base ? &get->base : NULL;
     bool is_local = disk->presence[0].size > 0;
-    struct boots *boots = get->job.daemon->boots;
+    struct boot_profiles *profiles = get->job.daemon->profiles;
     struct byte_ranges r;
 
     if (byte_ranges_parse(get->range, im->size, &r) == BYTE_RANGES_SOME)
-        boots_read(boots, im, r.at[0].begin, r.at[0].end - r.at[0].begin,
-                   is_local, base);
+        boot_profiles_read(profiles, im, r.at[0].begin,
+                           r.at[0].end - r.at[0].begin, is_local, base);
     else if (!is_local)
-        boots_read(boots, im, 0, 0, is_local, base);
+        boot_profiles_read(profiles, im, 0, 0, is_local, base);
 }
 
 static void on_looked_up(enum err e, void *arg)
@@ -140,7 +140,8 @@ static void reply_disk(struct call *c)
     if (disk->is_leased)
         blob_get_reply(c, disk->address.has_hash);
     else if (e == ERR_CONFLICT)
-        reply_problem(c, PROBLEM_IMAGE_CHANGES, "%s is %s now", c->args[1],
+        reply_problem(c, PROBLEM_IMAGE_CHANGES,
+                      "%s currently points to version %s", c->args[1],
                       disk->image.version);
     else if (e == ERR_NOT_FOUND && disk->address.has_hash)
         reply_problem(c, PROBLEM_IMAGE_NOT_FOUND,

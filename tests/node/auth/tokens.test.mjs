@@ -145,7 +145,7 @@ test('firn sends the token and verifies the node by its pin', { skip }, async (t
   assert.match((await there(['node'])).out, new RegExp(node.id));
   assert.match((await there(['ls'], '')).err, /certificate/);
   const other = token.replace(/\..*/, `.${'A'.repeat(43)}`);
-  assert.match((await there(['node'], other)).err, /another node than/);
+  assert.match((await there(['node'], other)).err, /not the one that issued the token/);
   assert.match((await firn(['node'],
     { url: `http://${HOST}:8420`, env: { FIRN_TOKEN: token } })).err, /https/);
   assert.match((await there(['token', 'ls'])).err, /admin/);
