@@ -31,7 +31,7 @@ const listen = async (node) => {
 };
 
 for (const [limit, words] of [
-  ['http.max_connections_per_ip', /20 connections from 127\.0\.0\.1, .*_per_ip/],
+  ['http.max_connections_per_ip', /20 connections from 127\.0\.0\.1 have reached .*_per_ip/],
   ['http.max_connections', /20 connections have reached the limit http\.max_connections: /],
 ]) {
   test(`leaked connections lock nobody out: ${limit}`, async (t) => {
