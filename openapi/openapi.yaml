@@ -2,44 +2,44 @@ openapi: 3.1.0
 info:
   title: Firn
   version: 0.1.0
-  summary: Content-addressed blobs on this node, and their exchange with other nodes.
+  summary: Store content-addressed blobs on this node and exchange them with other nodes.
   license:
     name: Apache-2.0
     identifier: Apache-2.0
   description: |
-    The REST interface of one Firn node.
+    The REST API of one Firn node.
 
-    * Sizes are bytes; times are RFC 3339 in UTC; hashes are BLAKE3, 64
-      lower-case hex digits. On input 52 base32 letters are accepted as well.
-    * Hashes and tickets may be in upper case and contain white space and line
-      breaks anywhere, as after copying.
-    * Every answer that is not 2xx or 3xx has a body of type
-      `application/problem+json` (RFC 9457). `code` is stable and meant for
-      programs; `detail` describes what happened, `hint` a solution. Only bytes
-      that are not an HTTP request are refused with plain text.
-    * Request bodies are strict: an unknown field or a wrong type is refused,
-      with a JSON pointer to it.
+    * Sizes are in bytes; times are RFC 3339 in UTC; hashes are BLAKE3, 64 lower-case hex
+      digits. On input, 52 base32 letters are accepted as well.
+    * Hashes and tickets may be in upper case and contain white space and line breaks anywhere,
+      so that pasted text works.
+    * Every response that is not 2xx or 3xx has a body of type `application/problem+json` (RFC
+      9457). `code` is stable and meant for programs; `detail` describes what happened, and `hint`
+      suggests a solution for REST clients. Only input that is not an HTTP request is rejected
+      with a plain-text response.
+    * Request bodies are strict: an unknown field or a wrong type is rejected, with a JSON
+      pointer to it.
     * Lists are paged: use `next` of one page as `cursor` of the next request.
     * `HEAD` works wherever `GET` does, `OPTIONS` everywhere.
-    * Every answer contains `X-Request-Id`; the log names it as well.
-    * A request to a loopback address needs an allowed `Host`; a browser's
-      request needs an allowed `Origin`.
+    * Every response contains `X-Request-Id`, which also appears in the log.
+    * A request to a loopback address needs an allowed `Host`; a browser's request needs an
+      allowed `Origin`.
 servers:
   - url: .
-    description: This node, at the path of this document
+    description: This node, relative to the path of this document
 tags:
   - name: node
-    description: Identity, health, settings, measurements
+    description: Identity, health, settings and metrics
   - name: blobs
-    description: Content by hash
+    description: Content addressed by hash
   - name: collections
-    description: Files and folders by their names
+    description: Named files and folders
   - name: tags
     description: Names for blobs; a blob with a tag is kept
   - name: images
-    description: Disks of machines, and other large files with versions
+    description: VM disks and other large files, with versions and replicas
   - name: docs
-    description: Documents, sets of keys and values shared by many nodes
+    description: Documents, which are sets of keys replicated among nodes
   - name: transfers
     description: Fetching blobs from other nodes
   - name: limits
@@ -47,19 +47,19 @@ tags:
   - name: peers
     description: Other nodes, their discovery, and the quality of connections
   - name: diag
-    description: The log, background tasks and their errors, and a report of it all
+    description: The log, background tasks and their errors, and a diagnostic report
   - name: events
-    description: Notifications about changes
+    description: Change notifications
   - name: tokens
-    description: Who may use the node from other machines
+    description: Tokens for API access
   - name: cluster
-    description: Which nodes belong together, and who may read what is here
+    description: Membership, invitations, consistent keys, cluster-wide settings and read access
   - name: audit
-    description: Who changed what
+    description: The audit log
   - name: nodes
-    description: Other members of the cluster, called through this node
+    description: Requests forwarded to other members of the cluster
   - name: users
-    description: Passwords, and logins in browsers
+    description: Users, passwords and browser sessions
 paths:
   /:
     get:
@@ -70,7 +70,7 @@ paths:
       parameters:
         - name: node
           in: query
-          description: The page shows this member of the cluster, through this node.
+          description: Show this member of the cluster, reached through this node.
           schema: {type: string}
       responses:
         "200":
@@ -90,7 +90,7 @@ paths:
         - name: file
           in: path
           required: true
-          description: Name as used in the dashboard.
+          description: File name, as referenced by the dashboard.
           schema: {type: string}
           example: app.js
       responses:
@@ -121,8 +121,10 @@ paths:
       operationId: getLivez
       security: []
       tags: [node]
-      summary: Check whether the process works
-      description: Fails when the loop thread has not responded for ten seconds. Then restart the process.
+      summary: Check whether the process is alive
+      description: |
+        Fails if the event loop has not responded for ten seconds. In that case, restart the
+        process.
       parameters:
         - {$ref: "#/components/parameters/Verbose"}
         - {$ref: "#/components/parameters/Exclude"}
@@ -135,23 +137,22 @@ paths:
       operationId: getReadyz
       security: []
       tags: [node]
-      summary: Check whether the node can do its work
+      summary: Check whether the node is ready
       description: |
-        Checks each component: `loop`, `store` (can it write), `docs` (including
-        problems of syncs in the last ten minutes), `keys` (in a cluster: does a
-        majority of the voters agree), `p2p` (are the sockets bound;
-        stopped by request or switched off counts as working), `http`, and each
-        source of discovery. The answer is `503` if a component fails that is not
-        excluded.
+        Checks each component: `loop`, `store` (is writable), `docs` (including sync problems in
+        the last ten minutes), `keys` (in a cluster, a majority of the voters is available),
+        `p2p` (the sockets are bound; stopped on request or disabled counts as healthy), `http`,
+        and each discovery source. The response is `503` if a component that is not excluded has
+        failed.
 
-        | Line begins with | The component |
+        | Line prefix | State of the component |
         |---|---|
-        | `[+]` | works |
-        | `[!]` | is degraded: it does a part of its work, names the reason, and retries. The node works, so this causes no `503` |
-        | `[-]` | fails |
+        | `[+]` | healthy |
+        | `[!]` | degraded: the line gives the reason, and the component retries. This does not cause a `503` |
+        | `[-]` | failed |
 
-        A working source of discovery may add `last trouble`, the last thing that it
-        could not do, for example look up one name of `discovery.static`.
+        The line of a healthy discovery source may include its most recent error, such as a
+        failed lookup of one name in `discovery.static`.
       parameters:
         - {$ref: "#/components/parameters/Verbose"}
         - {$ref: "#/components/parameters/Exclude"}
@@ -233,14 +234,14 @@ paths:
       operationId: startP2p
       security: [{token: ["node:write"]}]
       tags: [node]
-      summary: Start the p2p engine
+      summary: Start peer-to-peer networking
       description: |
-        Binds the same addresses as before, including ports that the system chose,
-        and serves and fetches again, with the same identity. If p2p already runs,
-        nothing changes. If it cannot be started (`p2p_cannot_start`, for example
-        because another program uses the port), the node continues without it;
-        `/readyz` fails, and the node retries with growing pauses. With
-        `p2p.enabled=false` it cannot be started (`p2p_disabled`).
+        Binds the same addresses as before, including ports that the system chose, and resumes
+        serving and fetching with the same identity. If p2p is already running, nothing changes.
+
+        If p2p cannot start (`p2p_cannot_start`), for example because another program uses the
+        port, the node continues without it, `/readyz` fails, and the node retries with backoff.
+        With `p2p.enabled=false`, the request fails with `p2p_disabled`.
       responses:
         "200": {$ref: "#/components/responses/P2p"}
         "503": {$ref: "#/components/responses/Problem"}
@@ -250,13 +251,12 @@ paths:
       operationId: stopP2p
       security: [{token: ["node:write"]}]
       tags: [node]
-      summary: Stop the p2p engine
+      summary: Stop peer-to-peer networking
       description: |
-        Closes all connections and the UDP sockets, then answers. Running transfers
-        become `queued` and continue after the next start. New transfers are refused
-        (`p2p_stopped`) unless the blob is complete here. Blobs, tags and uploads
-        still work. If p2p is already stopped, nothing changes. A restart of the
-        process starts it again.
+        Closes all connections and the UDP sockets, then responds. Running transfers become
+        `queued` and continue after the next start. New transfers are refused (`p2p_stopped`)
+        unless the blob is complete on this node. Blobs, tags and uploads still work. If p2p is
+        already stopped, nothing changes. Restarting the process starts p2p again.
       responses:
         "200": {$ref: "#/components/responses/P2p"}
         "503": {$ref: "#/components/responses/Problem"}
@@ -266,14 +266,13 @@ paths:
       operationId: getConfig
       security: [{token: ["node:read"]}]
       tags: [node]
-      summary: Every setting with its value and the origin of that value
+      summary: All settings, with their values and sources
       responses:
         "200":
           description: |
-            All settings, in the order of the reference page, with their current
-            values. A limit that was changed by `PATCH /api/v1/limits` has the
-            file `limits` in `data_dir` as its origin, where such changes are
-            stored.
+            All settings, in the order of the reference page, with their current values. A limit
+            changed by `PATCH /api/v1/limits` is stored in the file `limits` in `data_dir`, and
+            reports that file as its source.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
@@ -298,40 +297,38 @@ paths:
       tags: [events]
       summary: All changes, as server-sent events or by long poll
       description: |
-        Events about blobs, tags and transfers are sent only to a caller with `blobs:read`,
-        and events about documents only to one with `docs:read`. The node closes the connection
-        when the login ends.
+        Events about blobs, tags and transfers are sent only to a caller with `blobs:read`, and
+        events about documents only to one with `docs:read`. The node closes the connection when
+        the login ends.
 
         Event types and their data (JSON):
 
         | type | data |
         |---|---|
-        | `blob_added` | `{"hash","size","state"}` of a blob that is new here |
-        | `blob_state` | the same of a blob that became complete, or is damaged and partial again |
+        | `blob_added` | `{"hash","size","state"}` of a blob that was added to this node |
+        | `blob_state` | the same fields, for a blob that became complete, or became partial because of damage |
         | `blob_removed` | `{"hash"}` |
         | `tag` | `{"name","hash"}`; `hash` is null if the tag was removed |
         | `transfer` | the transfer, on every change, and at least four times a second while it receives bytes |
         | `peer` | `{"news","id","name","kind","state","reason"}`; `news` is `discovered`, `state`, `banned`, `unbanned`, `addresses`, `member` (it proved that it knows the cluster's secret) or `forgotten` |
         | `discovery` | `{"source","state","error"}`: the state of a source changed, or it had a failure |
-        | `p2p` | `{"state","error"}` of the p2p engine |
+        | `p2p` | `{"state","error"}` of peer-to-peer networking |
         | `access` | `{"peer","kind","id"}`: this peer may not read the blob or document |
         | `task_error` | `{"task","text"}`: a background task failed |
         | `doc` | `{"news","id","name","peer","error"}` of a document; `news` is `created`, `deleted`, `sync_finished` (if it transferred entries or failed), `neighbor_up` or `neighbor_down`. `/api/v1/docs/{doc}/events` reports single entries |
         | `reset` | `{"reason"}`: events between the last one received and the next were lost; read the lists again |
 
-        Each event has an `id`. A client that reconnects with `Last-Event-ID` (or
-        `?since=`) gets the events that it missed, as far as the node still has
-        them; of several `transfer` events of one transfer only the last is kept.
-        A comment line is sent every 15 seconds (`events.heartbeat`). A client
-        that reads too slowly is disconnected and may reconnect. The stream is
-        not compressed and not buffered.
+        Each event has an `id`. A client that reconnects with `Last-Event-ID` (or `?since=`)
+        gets the events that it missed, if the node still has them; only the latest `transfer`
+        event of each transfer is kept. A comment line is sent every 15 seconds
+        (`events.heartbeat`). A client that reads too slowly is disconnected and may reconnect.
+        The stream is not compressed and not buffered.
 
-        Long poll: with `wait`, or with `application/json` in `Accept`, the answer
-        is one JSON document. It is sent as soon as there is an event after
-        `since`, or without events after `wait` seconds. Use `next` as the
-        `since` of the next request. Without `since` the request waits for the
-        next new event; `wait=0` returns `next` at once. `reset` is true if
-        events were lost.
+        Long poll: with `wait`, or with `application/json` in `Accept`, the response is one JSON
+        document. It is sent as soon as there is an event after `since`, or without events after
+        `wait` seconds. Use `next` as the `since` of the next request. Without `since` the
+        request waits for the next new event; `wait=0` returns `next` at once. `reset` is true
+        if events were lost.
       parameters:
         - name: types
           in: query
@@ -366,16 +363,16 @@ paths:
       operationId: listBlobs
       security: [{token: ["blobs:read"]}]
       tags: [blobs]
-      summary: Blobs held here
-      description: Blobs that are here only as values of documents are not listed.
+      summary: List the blobs on this node
+      description: Blobs that are stored only as document values are not listed.
       parameters:
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Limit"}
         - name: q
           in: query
-          description: >-
-            Only blobs with this text in a file name or a tag, in upper or lower
-            case, and blobs whose hash begins with it.
+          description: |
+            Only blobs whose file name or tag contains this string (case-insensitive), or whose
+            hash begins with it.
           schema: {type: string, maxLength: 255}
           example: disk
         - name: sort
@@ -419,12 +416,12 @@ paths:
       tags: [blobs]
       summary: Add a blob
       description: |
-        The body is the content, of any size, with a length or chunked. It is hashed
-        while it arrives, and is on disk when the request is answered. For content
-        that is already here the answer is `200` with `created: false`. A part of a
-        file (a request with `Content-Range`, as from a client that resumes an
-        upload) is refused with `400` (`partial_upload`), here and for all other
-        uploads.
+        The body is the content. It may have any size, and may use `Content-Length` or chunked
+        encoding. The node hashes the content as it arrives and responds once it is on disk. If
+        the content already exists, the response is `200` with `created: false`.
+
+        This and all other upload operations reject a request with `Content-Range`, such as a
+        resumed upload, with `400` (`partial_upload`).
       parameters:
         - {$ref: "#/components/parameters/TagQuery"}
         - {$ref: "#/components/parameters/NameQuery"}
@@ -466,35 +463,34 @@ paths:
       operationId: getBlob
       security: [{token: ["blobs:read"]}]
       tags: [blobs]
-      summary: The bytes of a blob
+      summary: Download a blob
       description: |
-        `Range` with one range is answered with `206`, with several ranges with
-        `206` as `multipart/byteranges`; more than 32 ranges are ignored. The hash is
-        a strong `ETag`. The content never changes, and the answer may be cached for
-        good.
+        A `Range` with one range returns `206`. Several ranges return `206` as
+        `multipart/byteranges`; a header with more than 32 ranges is ignored. The hash is a
+        strong `ETag`. The content never changes, so the response may be cached indefinitely.
 
-        Of a partial blob you can read the ranges that are here. A range that is not
-        complete here, or the whole of a partial blob, is refused with `409`
-        (`range_not_held`, `blob_partial`) and `X-Firn-Held-Bytes`; `status` lists
-        the ranges that are here.
+        The stored ranges of a partial blob can be read. A request for a range that is not
+        completely stored, or for all of a partial blob, fails with `409` (`range_not_held`,
+        `blob_partial`) and `X-Firn-Held-Bytes`. `GET /blobs/{hash}/status` lists the stored
+        ranges.
 
-        With `fetch=peers` missing bytes are fetched from the connected peers that
-        have them, and returned while they arrive: in order, verified, and stored.
-        The transfer is listed with the others (priority `high`). It continues to the
-        end of the blob if the client disconnects, until it is cancelled. With `Range`
-        the requested bytes are fetched first, and the answer waits only for them.
-        Several short ranges at the same time are fetched side by side. With a
-        `timeout` a request for a blob of which some bytes are here outlives failures
-        of peers: a virtual machine can have its disk here, even if the peer that has
-        it restarts. A blob that was not here before is a by-product, which the node deletes when it
-        needs room.
+        With `fetch=peers`, the node fetches missing bytes from connected peers, verifies and
+        stores them, and streams them in order. The fetch appears as a transfer with priority
+        `high`. If the client disconnects, the transfer continues until the blob is complete or
+        the transfer is cancelled. With `Range`, the requested bytes are fetched first and the
+        response waits only for them. Concurrent requests for short ranges are fetched in
+        parallel.
 
-        | Failure | Answer |
+        With `timeout`, a request for a partly stored blob survives peer failures, so a VM can
+        keep reading its disk while the source peer restarts. A blob that was not previously on
+        this node is stored as a cached file, which the node evicts when it needs space.
+
+        | Failure | Response |
         |---|---|
         | no peer has the blob | `404` |
-        | no peer is connected, answers, or sends it within `timeout` | `504` |
-        | the peers that have it fail | `502` |
-        | a failure after the first byte | the connection is closed; `error` of the transfer names the reason. A new request continues with the bytes that arrived |
+        | no peer is connected, responds, or sends the blob within `timeout` | `504` |
+        | all peers that have the blob fail | `502` |
+        | a failure after the first byte | the connection is closed, and `error` of the transfer gives the reason. A new request reuses the bytes already fetched |
       parameters:
         - name: fetch
           in: query
@@ -503,15 +499,14 @@ paths:
           example: peers
         - name: timeout
           in: query
-          description: >-
-            Seconds to wait for the first byte, and later for each further part.
+          description: Seconds to wait for the first byte, and for each later part.
           schema: {type: number, minimum: 0.1, maximum: 3600, default: 30}
           example: 30
         - name: download
           in: query
-          description: >-
-            Name under which browsers and `curl -OJ` save the bytes. Empty (`?download`):
-            the newest file name of the blob.
+          description: |
+            File name under which browsers and `curl -OJ` save the content. If empty
+            (`?download`), the newest file name of the blob is used.
           schema: {type: string, maxLength: 255}
           example: disk.qcow2
         - name: Range
@@ -520,7 +515,7 @@ paths:
           example: bytes=0-99
         - name: If-Range
           in: header
-          description: Use `Range` only if the ETag is this one.
+          description: Apply `Range` only if this ETag matches.
           schema: {type: string}
         - name: If-None-Match
           in: header
@@ -580,10 +575,11 @@ paths:
       parameters:
         - name: force
           in: query
-          description: Also delete a blob that has tags, with its tags, or that an
-            entry of a document refers to. The replica of an image is refused with
-            `last_replica` unless another node that is online has one, and deleting it also
-            needs the scope `images:write`.
+          description: |
+            Delete the blob even if it has tags, which are removed with it, or if a document
+            entry refers to it. Deleting an image replica also requires the scope
+            `images:write`, and fails with `last_replica` unless another online node has a
+            replica.
           schema: {type: boolean, default: false}
       responses:
         "204": {$ref: "#/components/responses/Done"}
@@ -636,13 +632,13 @@ paths:
       operationId: getBlobTicket
       security: [{token: ["blobs:read"]}]
       tags: [blobs]
-      summary: Create a ticket, with which another node can fetch the blob
+      summary: Create a ticket that lets another node fetch the blob
       description: |
-        With the scope `blobs:write` the call opens a share and is audited: until the share
-        expires or is revoked (`DELETE /api/v1/access/tickets/{hash}`), everybody who has the
-        ticket or the hash can download the blob. With `blobs:read` alone the ticket opens
-        nothing, and `opened` is false. The same applies to `HEAD`, and to a login cookie
-        without the header `X-Firn-Page`.
+        With the scope `blobs:write` the request creates a share and is audited: until the share
+        expires or is revoked (`DELETE /api/v1/access/tickets/{hash}`), anyone who has the
+        ticket or the hash can download the blob. With `blobs:read` alone no share is created,
+        and `opened` is false. The same applies to `HEAD`, and to a login cookie without the
+        header `X-Firn-Page`.
       parameters:
         - name: format
           in: query
@@ -661,11 +657,13 @@ paths:
           schema: {type: boolean, default: false}
         - name: expires
           in: query
-          description: "Seconds. Where only members may read (`GET /api/v1/access`), the ticket opens the blob to everybody for this time."
+          description: |
+            Lifetime of the share in seconds. If read access is restricted (`GET
+            /api/v1/access`), anyone with the ticket can download the blob for this long.
           schema: {type: number, minimum: 1, maximum: 315360000, default: 604800}
         - name: open
           in: query
-          description: "`false`: open nothing, and report the share that exists."
+          description: "`false`: do not create a share; only report an existing one."
           schema: {type: boolean, default: true}
       responses:
         "200":
@@ -692,15 +690,15 @@ paths:
       operationId: getBlobProviders
       security: [{token: ["blobs:read"]}]
       tags: [blobs, peers]
-      summary: Which peers have a blob
+      summary: List the peers that have a blob
       description: |
-        Asks every connected Firn node, and adds the blobs that peers announced
-        before. A peer that does not answer within `timeout` is left out. The answer
-        of a peer is a hint; only a transfer proves it.
+        Queries every connected Firn node, and includes earlier announcements from peers. A peer
+        that does not respond within `timeout` is omitted. A peer's response is only a claim; a
+        transfer verifies it.
       parameters:
         - name: timeout
           in: query
-          description: Seconds to wait for answers.
+          description: Seconds to wait for responses.
           schema: {type: number, minimum: 0.1, maximum: 30, default: 2}
           example: 2
       responses:
@@ -725,26 +723,26 @@ paths:
       operationId: getProviders
       security: [{token: ["blobs:read"]}]
       tags: [blobs, peers]
-      summary: Which peers have each of many blobs
+      summary: List the peers that have each of several blobs
       description: |
-        One question to every connected Firn node for all of them. Peers that have only a part
-        of a blob are left out, as those that do not answer within `timeout`. The answer of a
-        peer is a hint; only a transfer proves it.
+        Sends one query for all hashes to every connected Firn node. Peers that have only part
+        of a blob, or that do not respond within `timeout`, are omitted. A peer's response is
+        only a claim; a transfer verifies it.
       parameters:
         - name: hashes
           in: query
           required: true
-          description: 1 to 100 hashes, with commas between them.
+          description: "1 to 100 hashes, separated by commas."
           schema: {type: string, pattern: "^[0-9a-f]{64}(,[0-9a-f]{64}){0,99}$"}
           example: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262
         - name: timeout
           in: query
-          description: Seconds to wait for answers.
+          description: Seconds to wait for responses.
           schema: {type: number, minimum: 0.1, maximum: 30, default: 2}
           example: 2
       responses:
         "200":
-          description: The peers that have all of each blob, in the order of the question.
+          description: For each hash, in request order, the peers that have the complete blob.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
@@ -771,10 +769,10 @@ paths:
       operationId: listCollections
       security: [{token: ["blobs:read"]}]
       tags: [collections]
-      summary: Collections held here, in order of hash
-      description: >-
-        Those that were made here, those that were fetched as a collection, and hash
-        sequences with a tag that says so.
+      summary: List the collections on this node, in order of hash
+      description: |
+        Includes collections created on this node, blobs fetched as collections, and blobs
+        tagged as hash sequences.
       parameters:
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Limit"}
@@ -802,15 +800,14 @@ paths:
       operationId: addCollection
       security: [{token: ["blobs:write"]}]
       tags: [collections]
-      summary: Make a collection of blobs that are here
+      summary: Create a collection from local blobs
       description: |
-        A collection gives blobs names, as a folder does with files. It is a blob
-        itself: a sequence of hashes, the first of which is that of the list of names.
-        iroh reads and writes the same format. The same entries in the same order have
-        the same hash.
+        A collection assigns names to blobs, like a folder. The collection is itself a blob that
+        contains a sequence of hashes. The first hash refers to the list of names. iroh reads
+        and writes the same format. The same entries in the same order have the same hash.
 
-        Add the files first, with `POST /blobs`. The body may have 64 MiB, which is
-        enough for some 400,000 files.
+        Add the files first, with `POST /blobs`. The body may be up to 64 MiB, which is enough
+        for about 400,000 files.
       parameters:
         - {$ref: "#/components/parameters/NameQuery"}
         - {$ref: "#/components/parameters/NameBase64Query"}
@@ -861,17 +858,17 @@ paths:
       operationId: getCollection
       security: [{token: ["blobs:read"]}]
       tags: [collections]
-      summary: The files and folders of a collection
+      summary: List a collection, or download it as an archive
       description: |
-        With `format` the answer is all of it as one file, which is made while it is
-        sent: all files must be here. What has a `fault` is left out, and links that
-        lead out of the folder. The files have no compression. An entry without `mtime`
-        gets the time at which the collection came here.
+        With `format`, the response is an uncompressed archive of the collection, generated as
+        it is sent. All files must be on this node. Entries with a `fault`, and links that point
+        outside the folder, are omitted. An entry without `mtime` gets the time at which the
+        collection was added to this node.
 
-        Without `format`:
-        files in the order of the collection, then folders and links. Folders are
-        listed only if they are empty, have an `mtime`, or a mode other than `0755`. The names are
-        what somebody has written: an entry with a `fault` must not be written to a disk.
+        Without `format`, the response lists the files in collection order, then folders and
+        links. A folder is listed only if it is empty, has an `mtime`, or has a mode other than
+        `0755`. The names are untrusted: a client must not write an entry with a `fault` to
+        disk.
       parameters:
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Limit"}
@@ -892,8 +889,8 @@ paths:
                 properties:
                   hash: {$ref: "#/components/schemas/Hash"}
                   names: {$ref: "#/components/schemas/FileNames"}
-                  files: {type: integer, minimum: 0, description: All files, not only those of this page.}
-                  bytes: {type: [integer, "null"], minimum: 0, description: Size of all files together. Null while some of them are not here.}
+                  files: {type: integer, minimum: 0, description: "Number of all files, not only those of this page."}
+                  bytes: {type: [integer, "null"], minimum: 0, description: Total size of all files; null while some files are missing.}
                   items: {type: array, items: {$ref: "#/components/schemas/CollectionEntry"}}
                   next: {$ref: "#/components/schemas/Next"}
               example:
@@ -917,9 +914,9 @@ paths:
       - name: path
         in: path
         required: true
-        description: >-
-          Path of the file, percent-encoded where necessary. `/` may be encoded or not;
-          bytes that are not UTF-8 are encoded as they are.
+        description: |
+          Path of the file, percent-encoded where necessary. `/` may be encoded or not; bytes
+          that are not UTF-8 are percent-encoded unchanged.
         schema: {type: string}
         example: photos/1.jpg
     get:
@@ -927,7 +924,7 @@ paths:
       security: [{token: ["blobs:read"]}]
       tags: [collections]
       summary: A file of a collection
-      description: The answer is that of `GET /blobs/{hash}` for the hash of the file.
+      description: The response is the same as for `GET /blobs/{hash}` with the hash of the file.
       parameters:
         - name: fetch
           in: query
@@ -935,14 +932,13 @@ paths:
           schema: {type: string, enum: [peers]}
         - name: timeout
           in: query
-          description: >-
-            Seconds to wait for the first byte, and later for each further part.
+          description: Seconds to wait for the first byte, and for each later part.
           schema: {type: number, minimum: 0.1, maximum: 3600, default: 30}
         - name: download
           in: query
-          description: >-
-            Name under which browsers save the bytes; without a value, the last part of
-            `path`.
+          description: |
+            File name under which browsers save the content. If empty, the last component of
+            `path` is used.
           schema: {type: string, maxLength: 255}
         - name: Range
           in: header
@@ -979,15 +975,17 @@ paths:
       operationId: getHistory
       security: [{token: ["node:read"]}]
       tags: [node]
-      summary: What the node has done, for diagrams
+      summary: Traffic, storage and peer history, for charts
       description: |
-        Ten minutes in periods of two seconds, a day in minutes, or a year in hours; only
-        periods that are over. Minutes and hours outlive a restart.
+        Returns ten minutes in two-second periods, a day in minutes, or a year in hours. Only
+        completed periods are included. The minute and hour series survive a restart.
       parameters:
         - {name: span, in: query, schema: {type: string, enum: [10m, 24h, 1y], default: 10m}}
       responses:
         "200":
-          description: The oldest period first. `null` stands for a period without the node.
+          description: |
+            The oldest period comes first. `null` marks a period in which the node was not
+            running.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
@@ -1007,17 +1005,18 @@ paths:
       operationId: getStorage
       security: [{token: ["node:read"]}]
       tags: [blobs]
-      summary: What the blobs take, and what is left
+      summary: Used and free storage
       description: |
-        The end of the storage is `store.quota` or `store.min_free`, whichever comes
-        first. A blob that needs more room than there is first makes the node delete
-        by-products, the least recently used first, and is then refused with `507`
-        (`no_space`). By-products are blobs of `GET /blobs/{hash}?fetch=peers`, and
-        what was uploaded or fetched with `keep: cache`. Whatever is in use, has a tag,
-        or is needed by a document or a collection stays.
+        Storage is limited by `store.quota` or `store.min_free`, whichever is reached first. If
+        a blob does not fit, the node evicts cached files, the least recently used first. If the
+        blob still does not fit, it is rejected with `507` (`no_space`).
+
+        Cached files are blobs fetched by `GET /blobs/{hash}?fetch=peers`, and blobs uploaded or
+        fetched with `keep: cache`. The node never evicts a blob that is in use, has a tag, or
+        is referenced by a document or a collection.
       responses:
         "200":
-          description: In bytes.
+          description: All sizes are in bytes.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
@@ -1041,11 +1040,11 @@ paths:
       operationId: pruneStorage
       security: [{token: ["blobs:write"]}]
       tags: [blobs]
-      summary: Delete blobs that nobody needs
+      summary: Delete unneeded blobs
       description: |
-        Deletes all by-products; with `untagged` also every other blob without a tag
-        that no document and no collection with a tag needs. Blobs in use stay. The
-        files of deleted collections follow after the answer.
+        Deletes all cached files. With `untagged`, also deletes every untagged blob that is not
+        referenced by a document or a tagged collection. Blobs in use are kept. The files of
+        deleted collections are deleted after the response.
       requestBody:
         required: false
         content:
@@ -1054,7 +1053,7 @@ paths:
             example: {dry_run: true, untagged: false}
       responses:
         "200":
-          description: What was deleted, or would be.
+          description: The blobs that were deleted, or that would be deleted in a dry run.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
@@ -1138,10 +1137,10 @@ paths:
       operationId: deleteTag
       security: [{token: ["blobs:write"]}]
       tags: [tags]
-      summary: Remove a tag; the blob stays
+      summary: Remove a tag and keep the blob
       description: |
-        The tag of a lease is refused with `tag_reserved`, and so is the tag of a replica
-        while its image exists.
+        Removing the tag of a lease fails with `tag_reserved`. The same applies to the tag of a
+        replica while its image exists.
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "404": {$ref: "#/components/responses/Problem"}
@@ -1154,8 +1153,8 @@ paths:
       tags: [images]
       summary: Images, in order of name and version
       description: |
-        All nodes of a cluster have the same list. Versions are in the order that people
-        expect: `1.9`, `1.10`, `2.0-rc1`, `2.0`.
+        All nodes of a cluster have the same list. Versions are sorted in version order: `1.9`,
+        `1.10`, `2.0-rc1`, `2.0`.
       parameters:
         - name: name
           in: query
@@ -1164,7 +1163,7 @@ paths:
           example: debian
         - name: q
           in: query
-          description: Part of the name or the description, in any case.
+          description: Substring of the name or the description (case-insensitive).
           schema: {type: string}
         - name: os
           in: query
@@ -1210,8 +1209,8 @@ paths:
       tags: [images]
       summary: One version of an image
       description: |
-        `version` is a version, a channel, or `latest`: the highest version, without
-        unfinished ones (`-rc1`, `-beta`) if there are others.
+        `version` is a version, a channel, or `latest`. `latest` is the highest version;
+        pre-releases (`-rc1`, `-beta`) count only if there is no other version.
       responses:
         "200":
           description: The image.
@@ -1229,21 +1228,21 @@ paths:
       description: |
         The body is one of:
 
-        * the file (`curl -T disk.qcow2 .../images/debian/12.4`); what is said of it is in
-          the query
-        * `{"hash"}` and what is said of it, for a blob that is complete on this node. This also
-          needs `blobs:read`, or `images:read` if the blob is already an image
-        * `{"version"}`: this channel stands for that version from now on
+        * the file (`curl -T disk.qcow2 .../images/debian/12.4`); the metadata is in the query
+        * `{"hash"}` and the metadata, for a blob that is complete on this node. This also needs
+          `blobs:read`, or `images:read` if the blob is already an image
+        * `{"version"}`: points the channel to that version
 
-        The content of a version never changes: other bytes are refused with `409`
-        (`image_exists`). The same bytes again only change what is said of it. Two nodes
-        that add a version with different content at the same moment make a conflict:
-        both are listed, with `conflict`, and the name stands for the one added first.
-        `DELETE` with `hash` ends it.
+        The content of a version never changes: different content is rejected with `409`
+        (`image_exists`). Sending the same content again updates only the metadata. If two nodes
+        concurrently add one version with different content, both are listed with `conflict`,
+        and the name resolves to the one added first. `DELETE` with `hash` resolves the
+        conflict.
 
-        The format is read from the file. Files that cannot be used alone are refused with
-        `422` (`image_refused`): a qcow2 with a backing file or with data in another file, a
-        VMDK or VHDX that names others, and a truncated qcow2, VMDK, VHDX or ISO file.
+        The format is detected from the file. Files that are not self-contained are rejected
+        with `422` (`image_refused`): a qcow2 with a backing file or with data in another file,
+        a VMDK or VHDX that refers to other files, and a truncated qcow2, VMDK, VHDX or ISO
+        file.
 
         JSON needs `Content-Type: application/json`. A body that is sent as a form (`curl -d`)
         and is a JSON object with `hash` or `version` is refused with `415`.
@@ -1268,7 +1267,7 @@ paths:
           schema: {type: string, maxLength: 1000}
         - name: labels
           in: query
-          description: "`KEY=VALUE`, with commas between them."
+          description: "`KEY=VALUE` pairs, separated by commas."
           schema: {type: string}
           example: site=berlin,tier=test
       requestBody:
@@ -1280,7 +1279,7 @@ paths:
             example: {version: "12.4"}
       responses:
         "200":
-          description: The image, which was there before.
+          description: The image, which already existed.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Image"}}
@@ -1301,8 +1300,10 @@ paths:
       operationId: patchImage
       security: [{token: ["images:write"]}]
       tags: [images]
-      summary: Change what is said of a version
-      description: What is not in the body stays, and `null` deletes, also single labels.
+      summary: Change the metadata of a version
+      description: |
+        Fields that are absent from the body are unchanged. `null` deletes a field or an
+        individual label.
       requestBody:
         required: true
         content:
@@ -1326,12 +1327,12 @@ paths:
       tags: [images]
       summary: Delete a version or a channel
       description: |
-        Files of a deleted version become by-products, which nodes delete when they need
-        room. A content that has `readers` stays until a day after its latest read.
+        The files of a deleted version become cached files, which nodes evict when they need
+        space. Content that has `readers` is kept until a day after its latest read.
       parameters:
         - name: hash
           in: query
-          description: Only this content, of a version in conflict.
+          description: If the version is in conflict, delete only this content.
           schema: {$ref: "#/components/schemas/Hash"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
@@ -1346,15 +1347,15 @@ paths:
       operationId: getImageDisk
       security: [{token: ["images:read"]}]
       tags: [images]
-      summary: The bytes of an image
+      summary: Read the disk of an image
       description: |
-        As `GET /blobs/{hash}?fetch=peers`: what is not here is fetched from peers while it is
-        read. A machine can start from this address before the image has arrived.
+        Like `GET /blobs/{hash}?fetch=peers`, this fetches missing bytes from peers as they are
+        read. A VM can boot from this URL before the download is complete.
 
-        An address with `hash` serves that content or fails, and its response is `immutable`.
-        An address without `hash` that was read on this node in the last day serves the same
-        bytes as before or fails, even if the version was deleted, added again or lost a
-        conflict. Its response is `no-cache`, and `ETag` has the hash.
+        A URL with `hash` serves that content or fails, and its response is `immutable`. A URL
+        without `hash` that was read on this node in the last day serves the same bytes as
+        before or fails, even if the version was deleted, added again or lost a conflict. Its
+        response is `no-cache`, and `ETag` has the hash.
 
         Without `hash`, channels and `latest` are refused with `409` (`image_changes`).
       parameters:
@@ -1366,9 +1367,9 @@ paths:
           schema: {$ref: "#/components/schemas/Hash"}
         - name: timeout
           in: query
-          description: >-
-            Seconds to wait for the first byte, and later for each further part. The system
-            of a guest takes an error for a broken disk.
+          description: |
+            Seconds to wait for the first byte, and for each later part. A guest operating
+            system treats a timeout as a disk failure.
           schema: {type: number, minimum: 0.1, maximum: 3600, default: 600}
         - name: download
           in: query
@@ -1413,14 +1414,14 @@ paths:
       operationId: getImagePlacement
       security: [{token: ["images:read"]}]
       tags: [images]
-      summary: Which machines have copies, and which will
+      summary: Current and planned replicas of an image
       description: |
-        All machines that may have a copy, the first choice first. Every node computes the
-        same order, from the ids of the image and of the machines and from the size of their
-        disks.
+        Lists all nodes that are eligible for a replica, in order of preference. Every node
+        computes the same order from the id of the image and the ids and disk sizes of the
+        nodes.
       responses:
         "200":
-          description: What is wanted, and what each machine has.
+          description: The placement policy and the state of each node.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Placement"}}
@@ -1431,14 +1432,14 @@ paths:
       operationId: putImagePlacement
       security: [{token: ["images:write"]}]
       tags: [images]
-      summary: Set how many copies there should be
+      summary: Set the desired number of replicas
       description: |
-        Machines that are chosen fetch the image and keep it. One that is gone for
-        `images.grace` is replaced, one without room is passed over. A copy that is not
-        wanted any more becomes a by-product when enough others have theirs.
+        The selected nodes fetch the image and keep it. A node that has been offline for
+        `images.grace` is replaced, and a node without free space is skipped. A surplus replica
+        becomes a cached file once enough other nodes have their replicas.
 
-        A node that is connected with half of the machines or fewer neither replaces others
-        nor gives up its own copies.
+        A node that is connected to half of the nodes or fewer neither replaces other nodes nor
+        releases its own replicas.
       requestBody:
         required: true
         content:
@@ -1460,7 +1461,7 @@ paths:
       operationId: deleteImagePlacement
       security: [{token: ["images:write"]}]
       tags: [images]
-      summary: Leave the copies as they are
+      summary: Remove the placement policy and keep the existing replicas
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -1501,13 +1502,12 @@ paths:
       tags: [docs]
       summary: Create a document
       description: |
-        If this node has a document with that name, the answer is that document
-        (`200`), unchanged. The name is valid on this node only; other nodes know the
-        document by its id.
+        If this node has a document with that name, the response is that document (`200`),
+        unchanged. The name is valid on this node only; other nodes know the document by its id.
 
-        `metadata`, `node-state` and `cluster-config` exist from the first start. All
-        nodes with the same `cluster.secret` share them; nodes without a secret share
-        them on the local network only.
+        `metadata`, `node-state` and `cluster-config` exist from the first start. All nodes with
+        the same `cluster.secret` share them; nodes without a secret share them on the local
+        network only.
       requestBody:
         required: true
         content:
@@ -1529,9 +1529,9 @@ paths:
       tags: [docs]
       summary: Join a document of another node
       description: |
-        Needs a ticket of Firn or stock iroh. The request is answered at once, and
-        the first sync runs in the background. For a document that is already here
-        (`200`) the ticket may add the right to write.
+        Requires a ticket from Firn or stock iroh. The node responds immediately, and the first
+        sync runs in the background. If the document already exists on this node (`200`), the
+        ticket may add write access.
       requestBody:
         required: true
         content:
@@ -1568,9 +1568,8 @@ paths:
       tags: [docs]
       summary: Delete a document from this node
       description: |
-        Deletes entries, name and the right to write on this node. Other nodes keep
-        the document. Documents of the cluster cannot be deleted (`409`,
-        `doc_shared`).
+        Deletes the entries, the name and write access on this node. Other nodes keep the
+        document. Documents of the cluster cannot be deleted (`409`, `doc_shared`).
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "404": {$ref: "#/components/responses/Problem"}
@@ -1583,11 +1582,11 @@ paths:
       operationId: shareDoc
       security: [{token: ["docs:write"]}]
       tags: [docs]
-      summary: Create a ticket, with which another node can join the document
+      summary: Create a ticket that lets another node join the document
       description: |
-        A ticket for writing contains the secret of the document: everybody who sees
-        it can write, and that cannot be withdrawn. The answer is `403`
-        (`doc_read_only`) if this node may only read.
+        A write ticket contains the secret of the document. Anyone who has the ticket can write,
+        and this access cannot be revoked. The response is `403` (`doc_read_only`) if this node
+        has only read access.
       requestBody:
         required: true
         content:
@@ -1626,13 +1625,13 @@ paths:
       tags: [docs]
       summary: Entries by key, without their values
       description: |
-        Lists for each key the newest entry of all authors, or of one. Keys that are
-        added or removed between two pages cause no duplicates and no gaps. A page
-        may be shorter than `limit`, or empty, and still have a `next`.
+        Lists the newest entry for each key, across all authors or for one author. Keys that are
+        added or removed between two pages cause no duplicates and no gaps. A page may be
+        shorter than `limit`, or empty, and still have a `next`.
       parameters:
         - name: prefix
           in: query
-          description: Only keys that begin with this text.
+          description: Only keys that begin with this prefix.
           schema: {type: string}
           example: node/
         - {$ref: "#/components/parameters/AuthorQuery"}
@@ -1684,15 +1683,15 @@ paths:
         | `{"key":"a","delete":true}` | deletes a key |
         | with `"prefix":true` | writes or deletes even if that removes longer keys that begin with this key |
 
-        Lines are processed in order, each when it arrives, so a body of any
-        length needs little memory. The request is answered when all entries are
-        on disk. A value has at most 16 KiB here; `PUT` accepts larger ones.
+        Lines are processed in order, each when it arrives, so a body of any length needs little
+        memory. The node responds when all entries are on disk. A value may be at most 16 KiB in
+        this operation; `PUT` accepts larger ones.
 
-        If some lines cannot be written, all others are, and the answer is `422`
-        (`doc_lines_failed`). It has the same members as a successful answer: the
-        number of written entries, and number and reason of the first 100 failed
-        lines. These members are also present when something else ends the
-        request, for example a full disk: no line after `lines` was written.
+        If some lines cannot be written, the other lines are still written, and the response is
+        `422` (`doc_lines_failed`). That response has the same members as a successful one: the
+        number of entries written, and the line number and reason for the first 100 failures.
+        These members are also present when another error ends the request, for example a full
+        disk: no line after `lines` was written.
       parameters:
         - {$ref: "#/components/parameters/AuthorQuery"}
       requestBody:
@@ -1728,10 +1727,10 @@ paths:
       tags: [docs]
       summary: The value of a key
       description: |
-        Returns the newest value of all authors, or of one. `Range` works as for
-        blobs. A value that is not here yet is fetched from peers; if it does not
-        arrive within `timeout`, the answer is `504` (`doc_value_missing`). `HEAD`
-        never fetches: `X-Firn-State` shows whether the value is here.
+        Returns the newest value, across all authors or for one author. `Range` works as for
+        blobs. A value that is not yet on this node is fetched from peers; if it does not arrive
+        within `timeout`, the response is `504` (`doc_value_missing`). `HEAD` never fetches:
+        `X-Firn-State` shows whether the value is stored locally.
       parameters:
         - {$ref: "#/components/parameters/KeyEncoding"}
         - {$ref: "#/components/parameters/AuthorQuery"}
@@ -1746,7 +1745,7 @@ paths:
           example: bytes=0-99
         - name: If-Range
           in: header
-          description: Use `Range` only if the ETag is this one.
+          description: Apply `Range` only if this ETag matches.
           schema: {type: string}
         - name: If-None-Match
           in: header
@@ -1784,20 +1783,19 @@ paths:
       tags: [docs]
       summary: Write a value
       description: |
-        The body is the value, of at least one byte and any size, with a length or
-        chunked. It is on disk when the request is answered, and other nodes are
-        notified at once.
+        The body is the value, which must be at least one byte. It may use `Content-Length` or
+        chunked encoding. The node responds once the value is on disk, and notifies other nodes
+        immediately.
 
-        The value replaces the current one on this node, whatever the clocks of other
-        nodes show. If that requires a date more than ten minutes ahead of this
-        node's clock, which other nodes would refuse, the answer is `409`
-        (`doc_clock`), and nothing is written.
+        The value replaces the current one on this node, regardless of the clocks of other
+        nodes. If that requires a timestamp more than ten minutes ahead of this node's clock,
+        which other nodes would refuse, the response is `409` (`doc_clock`), and nothing is
+        written.
 
-        An entry removes older entries of its author whose keys begin with its key: a
-        new `a` would remove `a/b` and `abc`. In that case the answer is `409`
-        (`doc_removes_keys`) with the first such `keys`, and nothing is written,
-        unless `prefix=true`. A key that has a value can always be changed; the longer
-        keys stay.
+        An entry removes older entries of its author whose keys begin with its key: a new `a`
+        would remove `a/b` and `abc`. In that case the response is `409` (`doc_removes_keys`)
+        with the first affected keys in `keys`, and nothing is written, unless `prefix=true`. A
+        key that has a value can always be changed; the longer keys are kept.
       parameters:
         - {$ref: "#/components/parameters/KeyEncoding"}
         - {$ref: "#/components/parameters/AuthorQuery"}
@@ -1806,7 +1804,9 @@ paths:
         - {$ref: "#/components/parameters/IfNoneMatchEntry"}
       requestBody:
         required: true
-        description: The bytes of the value. Any media type except that of a form (`multipart/form-data`), which would add other bytes.
+        description: |
+          The bytes of the value. Any media type except that of a form (`multipart/form-data`),
+          whose framing would become part of the value.
         content:
           application/octet-stream: {schema: {type: string, format: binary}}
       responses:
@@ -1827,9 +1827,9 @@ paths:
       tags: [docs]
       summary: Delete a key
       description: |
-        Deletes the key on all nodes, by a deletion mark that is sent to them. Longer
-        keys that begin with this key are deleted only with `prefix=true`. As for
-        `PUT`, the answer is `409` (`doc_clock`) if a clock is wrong.
+        Deletes the key on all nodes by replicating a tombstone. Longer keys that begin with
+        this key are deleted only with `prefix=true`. As for `PUT`, the response is `409`
+        (`doc_clock`) if a clock is wrong.
       parameters:
         - {$ref: "#/components/parameters/KeyEncoding"}
         - {$ref: "#/components/parameters/AuthorQuery"}
@@ -1859,7 +1859,7 @@ paths:
         | type | data |
         |---|---|
         | `insert_local` | `{"key","author","hash","size","timestamp","peer"}` of an entry written on this node. `size` 0: the key was deleted. `key_b64` as in lists. `peer` is null |
-        | `insert_remote` | the same of an entry that came from `peer` |
+        | `insert_remote` | the same fields, for an entry received from `peer` |
         | `content_ready` | `{"hash"}`: a value has arrived |
         | `sync_started` | `{"peer"}` |
         | `sync_finished` | `{"peer","entries_in","entries_out","error"}`; `error` is null after a success. The counts are totals since the start of the node |
@@ -1867,9 +1867,9 @@ paths:
         | `deleted` | `{}`: the document was deleted from this node; the stream ends |
         | `reset` | `{"reason"}`: events between the last one received and the next were lost; read the entries again |
 
-        Reconnecting, long poll, `next` and `reset` work as for `/api/v1/events`.
-        The events of all documents share one limited history. `/api/v1/events`
-        reports only the rare events of a document (`doc`), not each entry.
+        Reconnecting, long poll, `next` and `reset` work as for `/api/v1/events`. The events of
+        all documents share one limited history. `/api/v1/events` reports only the rare events
+        of a document (`doc`), not each entry.
       parameters:
         - {$ref: "#/components/parameters/Since"}
         - name: wait
@@ -1913,11 +1913,11 @@ paths:
       tags: [docs]
       summary: Sync now
       description: |
-        Syncs with one peer, or with all peers that are known to have the document.
-        The request is answered when both sides have the newer entries of either.
-        Values may still be on their way. When syncing with all peers, the answer does
-        not wait for peers that have been silent for a second once another peer is in
-        sync: they are `syncing`, and their `error` says so.
+        Syncs with one peer, or with all peers that are known to have the document. The node
+        responds when both sides have exchanged their newer entries; values may still be in
+        transit. When syncing with all peers, the node stops waiting for peers that have been
+        silent for a second, once any other peer is in sync. Those peers are reported as
+        `syncing`, with an `error`.
       requestBody:
         content:
           application/json:
@@ -1940,7 +1940,7 @@ paths:
       operationId: getDocPolicy
       security: [{token: ["docs:read"]}]
       tags: [docs]
-      summary: Which values are fetched automatically
+      summary: Get the policy for fetching values automatically
       responses:
         "200": {$ref: "#/components/responses/DocPolicy"}
         "404": {$ref: "#/components/responses/Problem"}
@@ -1949,11 +1949,11 @@ paths:
       operationId: putDocPolicy
       security: [{token: ["docs:write"]}]
       tags: [docs]
-      summary: Choose which values are fetched automatically
+      summary: Set the policy for fetching values automatically
       description: |
-        Entries are always received; the policy is about their values. Missing values
-        that are now wanted are fetched. Values that are already here stay. A value
-        that is read is always fetched.
+        Entries are always replicated; the policy applies only to their values. Missing values
+        that match the new policy are fetched, and stored values are kept. Reading a value
+        always fetches it.
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
       requestBody:
@@ -1975,7 +1975,7 @@ paths:
       operationId: listAuthors
       security: [{token: ["docs:read"]}]
       tags: [docs]
-      summary: Authors as which this node can write
+      summary: List the authors that this node can write as
       responses:
         "200":
           description: All authors, the default one first.
@@ -2024,7 +2024,7 @@ paths:
           example: 9f3a1c5be0d2847766554433221100ffeeddccbbaa99887766554433221100ff
         - name: secret
           in: query
-          description: Include the secret. Everybody who knows it can write as this author.
+          description: Include the secret. Anyone who knows it can write as this author.
           schema: {type: boolean, default: false}
       responses:
         "200":
@@ -2052,14 +2052,13 @@ paths:
       tags: [limits]
       summary: Change speed limits
       description: |
-        A merge patch (RFC 7396): limits that are not named stay, and after `null` a limit
-        follows the settings of the node and the cluster again. The change applies at once, also to bytes that are
-        already waiting. It is saved before the request is answered. Only the limits
-        that were set here take precedence over the settings, also after a restart.
+        A merge patch (RFC 7396): omitted limits are unchanged, and `null` resets a limit to the
+        settings of the node and the cluster. The change applies immediately, also to queued
+        data, and is saved before the response. Only limits set through this operation override
+        the settings; they persist across restarts.
 
-        If several transfers wait for one limit, those with the highest priority
-        always go first; transfers of equal priority take turns. Messages between
-        nodes other than blobs are not limited.
+        If several transfers share a limit, those with the highest priority always go first, and
+        transfers of equal priority take turns. Traffic other than blobs is not limited.
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
       requestBody:
@@ -2080,7 +2079,7 @@ paths:
       operationId: getSchedules
       security: [{token: ["node:read"]}]
       tags: [limits]
-      summary: Speed limits by time of the week
+      summary: The weekly schedule of speed limits
       responses:
         "200": {$ref: "#/components/responses/Schedules"}
         default: {$ref: "#/components/responses/Problem"}
@@ -2088,12 +2087,11 @@ paths:
       operationId: putSchedules
       security: [{token: ["node:write"]}]
       tags: [limits]
-      summary: Replace all entries
+      summary: Replace the schedule
       description: |
-        While an entry applies, its two limits replace those of the whole node. If
-        several entries apply, the first one counts. Times are in the node's local
-        time, and follow its changes between summer and winter. The entries are saved
-        before the request is answered.
+        While an entry is active, its two limits replace the total limits of the node. If
+        entries overlap, the first one applies. Times are in the node's local time zone,
+        including daylight saving time. The entries are saved before the response.
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
       requestBody:
@@ -2116,7 +2114,7 @@ paths:
       tags: [transfers]
       summary: Transfers, newest first
       description: |
-        Running, waiting and paused transfers, and the last ended ones
+        Running, waiting and paused transfers, and the most recently finished ones
         (`transfers.history`). Transfers and their ids survive a restart.
       parameters:
         - {$ref: "#/components/parameters/Cursor"}
@@ -2127,11 +2125,13 @@ paths:
           schema: {$ref: "#/components/schemas/TransferState"}
         - name: peer
           in: query
-          description: Only transfers with this peer as a source. Id of the peer, or its first hex digits.
+          description: Only transfers with this peer as a source, given as an id or an id prefix.
           schema: {type: string, pattern: "^[0-9a-f]{8,64}$"}
         - name: direction
           in: query
-          description: "`upload`: blobs that peers fetch from this node, including the last 1024 ended ones; `state` and `peer` then have no effect."
+          description: |
+            `upload`: blobs that peers fetch from this node, including the latest 1024 finished
+            uploads; `state` and `peer` then have no effect.
           schema: {type: string, enum: [download, upload], default: download}
       responses:
         "200":
@@ -2160,26 +2160,25 @@ paths:
       tags: [transfers]
       summary: Fetch a blob
       description: |
-        Fetches a blob by ticket, or by hash and peers. Parts that are already here
-        are not fetched again. For a complete blob the answer is `completed` at once,
-        without a connection, so `peers` is not needed. Whether a peer has the blob is
-        known later: see `error` of the transfer. While p2p is stopped, only a blob
-        that is complete here is accepted (`p2p_stopped`).
+        Fetches a blob by ticket, or by hash and peers. Parts that are already stored are not
+        fetched again. For a complete blob the transfer is `completed` immediately, without a
+        connection, so `peers` is not needed. If no peer has the blob, the transfer fails later
+        with an `error`. While p2p is stopped, only a blob that is complete on this node is
+        accepted (`p2p_stopped`).
 
-        At most `transfers.max_concurrent` transfers run at once; the others wait, by
-        priority and then in order of arrival. An accepted transfer survives a restart
-        and continues without a request. Verified parts are kept, so a later transfer
-        fetches only the rest.
+        At most `transfers.max_concurrent` transfers run at once; the others wait, by priority
+        and then in order of arrival. An accepted transfer survives a restart and continues
+        without a request. Verified parts are kept, so a later transfer fetches only the rest.
 
         | Failure | What happens |
         |---|---|
         | no peer is reached, connections are lost, or another program takes the disk space for the blob | the transfer is `queued` again with an `error` and `next_attempt`, up to `transfers.max_attempts` times |
         | the blob does not fit on the disk from the start | the transfer fails at once (`no_space`) |
 
-        With `base`, a new version of a disk image costs what changed: parts of 16 KiB that
-        are the same at the same place are copied from the older version. That helps for raw
-        images that were written in place. It does not help for compressed or rebuilt files,
-        nor after a place where bytes were inserted.
+        With `base`, only the changed parts of a new version are fetched: each 16 KiB block that
+        is identical at the same offset is copied from the older version. That helps for raw
+        images that were written in place. It does not help for compressed or rebuilt files, or
+        for data that follows an insertion.
       requestBody:
         required: true
         content:
@@ -2215,9 +2214,9 @@ paths:
       tags: [transfers]
       summary: Transferred bytes, in total and for each peer, with points for charts
       description: |
-        Content of blobs since the start of the daemon: received and verified bytes,
-        and sent bytes. Lists at most 256 peers, those with the most bytes. Rates are
-        of about the last second.
+        Counts the blob bytes received (and verified) and sent since the daemon started. Lists
+        at most 256 peers, those with the most traffic. Rates cover approximately the last
+        second.
       responses:
         "200":
           description: The statistics, at most a second old.
@@ -2282,12 +2281,11 @@ paths:
       operationId: patchTransfer
       security: [{token: ["blobs:write"]}]
       tags: [transfers]
-      summary: Pause or resume a transfer, or change its place in the queue
+      summary: Pause or resume a transfer, or change its position in the queue
       description: |
-        Changes only the given fields. A paused transfer keeps its verified parts,
-        lets the next transfer run, and stays paused after a restart. The answer is
-        `409` if the transfer has ended, or if `position` is given and the transfer
-        does not wait in the queue.
+        Changes only the given fields. A paused transfer keeps its verified parts, lets the next
+        transfer run, and stays paused after a restart. The response is `409` if the transfer
+        has ended, or if `position` is given and the transfer is not queued.
       requestBody:
         required: true
         content:
@@ -2313,7 +2311,7 @@ paths:
       security: [{token: ["blobs:write"]}]
       tags: [transfers]
       summary: Cancel a transfer
-      description: Verified parts stay. The answer is `409` if the transfer has already ended.
+      description: Verified parts are kept. The response is `409` if the transfer has already ended.
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "404": {$ref: "#/components/responses/Problem"}
@@ -2347,17 +2345,16 @@ paths:
       operationId: resolve
       security: [{token: ["blobs:read"]}]
       tags: [blobs]
-      summary: The blob that is meant by a name
-      description: >-
-        Tries in this order: a full hash, a tag, a file name, the first 8 or more digits
-        of a hash. The answer has all blobs of the first level where any was found, at
-        most 20. No match is an empty list.
+      summary: Resolve a name to a blob
+      description: |
+        Tries, in this order: a full hash, a tag, a file name, and a hash prefix of at least 8
+        digits. The response contains up to 20 blobs from the first level that matches. If
+        nothing matches, the list is empty.
 
-
-        With `peers=true`, when nothing on this node fits, the connected members of the
-        cluster are asked for a tag or a file name, for up to 2 seconds. The level is then
-        `peer`, and each match names the `peers` that have the blob. They are also asked
-        for the name and the format of a full hash that is absent; the level stays `hash`.
+        With `peers=true` and no local match, the node queries the connected members of the
+        cluster for a tag or file name, for up to 2 seconds. The level is then `peer`, and each
+        match lists the `peers` that have the blob. For a full hash that is not on this node,
+        the node queries the members for its name and format; the level remains `hash`.
       parameters:
         - name: what
           in: query
@@ -2366,7 +2363,7 @@ paths:
           example: disk.qcow2
         - name: peers
           in: query
-          description: Ask the members of the cluster when nothing on this node fits.
+          description: Query the members of the cluster if nothing on this node matches.
           schema: {type: boolean, default: false}
       responses:
         "200":
@@ -2380,7 +2377,7 @@ paths:
                 properties:
                   what: {type: string}
                   level: {type: [string, "null"], enum: [hash, tag, name, prefix, peer, null]}
-                  from_members: {type: boolean, description: "Only with matches from other nodes. False: this node has no cluster, so any node on the local network may have chosen the names and the content."}
+                  from_members: {type: boolean, description: "Present only for matches from other nodes. If false, this node has no cluster, so any node on the local network may have supplied the names and the content."}
                   matches: {type: array, maxItems: 20, items: {$ref: "#/components/schemas/Match"}}
               example:
                 what: disk.qcow2
@@ -2396,12 +2393,12 @@ paths:
       tags: [peers]
       summary: Peers that are connected or known
       description: |
-        Every node that is connected, was found by discovery, was added by an
-        operator, or is banned. Nodes that are not connected are listed for
-        `peers.forget_after`, at most the last thousand of them.
+        Every node that is connected, was found by discovery, was added by an operator, or is
+        banned. Nodes that are not connected are listed for `peers.forget_after`, up to a limit
+        of the latest 1,000.
 
-        The pages contain no peer twice, and omit none whose place in the order did
-        not change.
+        Paging never repeats a peer, and never omits a peer whose position in the order is
+        unchanged.
       parameters:
         - name: state
           in: query
@@ -2472,21 +2469,20 @@ paths:
       tags: [peers]
       summary: Connect to a peer and stay connected
       description: |
-        The request is answered after the handshake: with `201` for a new connection,
-        with `200` if the peer is already connected, or within `timeout_s` with an
-        error:
+        The node responds after the handshake: with `201` for a new connection, with `200` if
+        the peer is already connected, or within `timeout_s` with an error:
 
         | Code | Status | Reason |
         |---|---|---|
         | `invalid_address`, `invalid_ticket` | 400 | malformed |
         | `peer_is_self` | 400 | the address is that of this node |
         | `peer_banned` | 403 | the peer is banned here; remove the ban first |
-        | `peer_wrong_identity` | 422 | another node answered at that address |
+        | `peer_wrong_identity` | 422 | a different node responded at that address |
         | `peer_refused` | 424 | the peer closed the connection, or has no protocol in common |
         | `peer_unreachable` | 504 | no address is known, or none can be reached |
-        | `peer_timeout` | 504 | there was no answer |
+        | `peer_timeout` | 504 | the peer did not respond |
 
-        The peer is then pinned: the node connects to it again after every loss.
+        The peer is then pinned: the node reconnects whenever the connection is lost.
       requestBody:
         required: true
         content:
@@ -2591,10 +2587,10 @@ paths:
       tags: [peers]
       summary: Ping a connected peer
       description: |
-        Sends `count` pings, one after the other, and waits for each answer. A stock
-        iroh endpoint does not answer pings; the round-trip time is then the one that
-        QUIC measures (`by` is `quic`). If the time runs out after some answers,
-        `error` says so and the measurements of these are returned.
+        Sends `count` pings sequentially and waits for each reply. A stock iroh endpoint does
+        not reply to pings, so the node reports the round-trip time measured by QUIC (`by` is
+        `quic`). If the timeout expires after some replies, the response contains their
+        measurements and an `error`.
       requestBody:
         required: false
         content:
@@ -2633,8 +2629,8 @@ paths:
       operationId: banPeer
       security: [{token: ["node:write"]}]
       tags: [peers]
-      summary: Disconnect from a peer and refuse it
-      description: The ban survives a restart. An id that this node does not know must be complete.
+      summary: Disconnect from a peer and ban it
+      description: The ban survives a restart. To ban an unknown node, give its full id.
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -2660,7 +2656,7 @@ paths:
       operationId: getDiscovery
       security: [{token: ["node:read"]}]
       tags: [peers]
-      summary: Nodes found by each source of discovery
+      summary: Nodes found by each discovery source
       description: |
         | Source | Finds nodes by |
         |---|---|
@@ -2671,7 +2667,7 @@ paths:
         | `exchange` | records that peers pass on |
       responses:
         "200":
-          description: All sources, including those that are switched off.
+          description: All sources, including disabled ones.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
@@ -2702,10 +2698,10 @@ paths:
       tags: [peers]
       summary: All known nodes and the links between them
       description: |
-        Every Firn node publishes its links, so every node knows the whole graph,
-        itself included. Each link is listed once, from the lower id to the higher.
-        Its measurements are those of `from`, if that node publishes any. The answer
-        may be cached for a second.
+        Every Firn node publishes its links, so every node knows the complete graph, itself
+        included. Each link is listed once, from the lower id to the higher. Its measurements
+        are those of `from`, if that node publishes any. The response may be cached for a
+        second.
       responses:
         "200":
           description: The graph.
@@ -2729,39 +2725,41 @@ paths:
       operationId: getLogs
       security: [{token: ["node:read"]}]
       tags: [diag]
-      summary: The last lines of the node's log
+      summary: The latest lines of the node's log
       description: |
-        The node keeps its last 2,000 lines in memory, at most 1 MiB. Lines below `log.level` are
-        not written, and so not kept.
+        The node keeps its latest 2,000 lines in memory, at most 1 MiB. Lines below `log.level`
+        are not written or kept.
 
-        Lines of the subjects `store` and `blobs` need `blobs:read`, of `docs` `docs:read`, and of
-        `images` `images:read`. Lines about a request need all three. The node omits the others.
+        The subjects `store` and `blobs` require `blobs:read`, `docs` requires `docs:read`, and
+        `images` requires `images:read`. Lines about a request require all three scopes. The
+        node omits lines that the caller may not read.
 
-        Any member of a cluster has those of the others: `/api/v1/nodes/NODE/api/v1/logs`.
+        To read the log of another member, use `/api/v1/nodes/NODE/api/v1/logs`.
 
-        Without `since` these are the last `limit` lines, with it the first `limit` lines after
-        it. Use `next` as the `since` of the next request to get what comes later.
+        Without `since`, the response contains the latest `limit` lines. With `since`, it
+        contains the first `limit` lines after that point. To follow the log, pass `next` as
+        `since` in the next request.
       parameters:
         - name: level
           in: query
           description: Only lines of this level and above.
           schema: {type: string, enum: [debug, info, warn, error], default: debug}
-        - {name: subject, in: query, description: Only lines of this part of the node., schema: {$ref: "#/components/schemas/LogSubject"}}
+        - {name: subject, in: query, description: Only lines from this component., schema: {$ref: "#/components/schemas/LogSubject"}}
         - name: since
           in: query
           description: |
-            Only lines with a larger `seq`. That is the time in milliseconds since 1970, or a
-            little more, so a time works as well.
+            Only lines with a larger `seq`. A `seq` is approximately the Unix time in
+            milliseconds, so a timestamp also works.
           schema: {type: string, pattern: "^[0-9]{1,18}$"}
         - {$ref: "#/components/parameters/Limit"}
         - name: wait
           in: query
-          description: If there is no such line, wait this many seconds for one.
+          description: If no line matches, wait this many seconds for one.
           schema: {type: number, minimum: 0, maximum: 600}
           example: 30
       responses:
         "200":
-          description: The newest line last.
+          description: The lines, oldest first.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
@@ -2779,19 +2777,23 @@ paths:
       operationId: getDiag
       security: [{token: ["node:read"]}]
       tags: [diag]
-      summary: All that a report of a fault needs
+      summary: A diagnostic report for troubleshooting
       description: |
-        One document for whoever looks for the cause of a fault. Most of its members are the
-        answers of other operations. Passwords, tokens, keys and `cluster.secret` are not in it,
-        but names and addresses of nodes are.
+        Combines the responses of several other operations in one document. The report contains
+        no passwords, tokens, keys or `cluster.secret`, but it does contain node names and
+        addresses.
       parameters:
         - name: download
           in: query
-          description: Name under which browsers save it; without a value `firn-NAME.json`, with the name of the node.
+          description: |
+            File name under which browsers save the report. If empty, the name is
+            `firn-NAME.json`, where NAME is the node's name.
           schema: {type: string, maxLength: 255}
       responses:
         "200":
-          description: The report. What could not be read is missing, with the reason in `failed`.
+          description: |
+            The report. Sections that could not be read are omitted, with the reason in
+            `failed`.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
@@ -2805,10 +2807,10 @@ paths:
       tags: [diag]
       summary: Measure the speed between this node and another member of its cluster
       description: |
-        Bytes without meaning are sent for `seconds` in each direction, one after the other, as
-        fast as the path allows: speed limits do not apply. The time that the connection needs to
-        become fast does not count. It is no transfer, and nothing is stored. A node takes part
-        in one test at a time (`bandwidth_test_runs`).
+        Sends filler data for `seconds` in each direction in turn, as fast as the path allows.
+        Speed limits do not apply, and the ramp-up time of the connection is excluded. The test
+        creates no transfer and stores nothing. A node runs one test at a time
+        (`bandwidth_test_runs`).
       requestBody:
         required: true
         content:
@@ -2842,8 +2844,10 @@ paths:
       operationId: getBandwidthBytes
       security: [{token: ["node:read"]}]
       tags: [diag]
-      summary: Receive bytes without meaning for some seconds
-      description: What a bandwidth test calls at the other node. It also shows the speed of HTTP to a client.
+      summary: Download filler data for a bandwidth test
+      description: |
+        A bandwidth test calls this operation on the other node. A client can also use it to
+        measure HTTP throughput.
       parameters:
         - name: seconds
           in: query
@@ -2861,9 +2865,9 @@ paths:
       operationId: putBandwidthBytes
       security: [{token: ["node:read"]}]
       tags: [diag]
-      summary: Send bytes without meaning, and learn how fast they arrived
+      summary: Upload filler data for a bandwidth test
       description: |
-        The same in the other direction. The answer comes after `seconds`, or when the body ends.
+        Measures the upload speed. The node responds after `seconds`, or when the body ends.
       parameters:
         - name: seconds
           in: query
@@ -2874,7 +2878,7 @@ paths:
           application/octet-stream: {schema: {type: string, format: binary}}
       responses:
         "200":
-          description: The bytes are thrown away.
+          description: The measurement. The data is discarded.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
@@ -2913,10 +2917,10 @@ paths:
       operationId: getDiagErrors
       security: [{token: ["node:read"]}]
       tags: [diag]
-      summary: The last errors of background tasks, newest first
+      summary: The latest errors of background tasks, newest first
       responses:
         "200":
-          description: At most 200 errors. `total` counts all since the start.
+          description: At most 200 errors. `total` counts all errors since startup.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
@@ -2978,7 +2982,7 @@ paths:
       operationId: addToken
       security: [{token: ["admin"]}]
       tags: [tokens]
-      summary: Make a token
+      summary: Create a token
       requestBody:
         required: true
         content:
@@ -2987,7 +2991,7 @@ paths:
             example: {name: prometheus, scopes: ["metrics:read"]}
       responses:
         "201":
-          description: The token. It is shown only here.
+          description: The token. This is the only time that its secret is returned.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
@@ -3000,8 +3004,9 @@ paths:
                   token:
                     type: string
                     description: |
-                      The secret. With the node's own certificate a dot and the SHA-256 of its
-                      public key follow, in base64; clients may send them or leave them out.
+                      The secret. If the node uses its self-signed certificate, the secret is
+                      followed by a dot and the base64 SHA-256 of the certificate's public key.
+                      Clients may include or omit this suffix.
               example: {name: prometheus, scopes: ["metrics:read"], token: firn_vZ0Z3p9WqJx7c1kq2mB8rYt5uQ4sD6fG0hJ2kL4mN6p}
         "400": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
@@ -3013,7 +3018,7 @@ paths:
       operationId: deleteToken
       security: [{token: ["admin"]}]
       tags: [tokens]
-      summary: Delete a token; it is refused at once
+      summary: Revoke a token immediately
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}, example: prometheus}
       responses:
@@ -3039,9 +3044,8 @@ paths:
       operationId: newCluster
       security: [{token: ["admin"]}]
       tags: [cluster]
-      summary: Make a cluster of this node
-      description: |
-        What is in the shared documents is taken along.
+      summary: Create a cluster with this node as its first member
+      description: The new cluster keeps the contents of the node's shared documents.
       requestBody:
         required: false
         content:
@@ -3068,10 +3072,10 @@ paths:
       parameters:
         - name: stay_closed
           in: query
-          description: >-
-            Admit no other node while this node has no cluster, and only members once it has one
-            again. A list of nodes in `peers`, and open shares, stay in force.
-            `PUT /api/v1/access` ends this state.
+          description: |
+            Deny read access to all other nodes while this node has no cluster, and allow only
+            members after it joins one again. A list of nodes in `peers` and existing shares
+            remain in effect. `PUT /api/v1/access` clears this state.
           schema: {type: boolean, default: false}
       responses:
         "204": {$ref: "#/components/responses/Done"}
@@ -3085,12 +3089,13 @@ paths:
       operationId: joinCluster
       security: [{token: ["admin"]}]
       tags: [cluster]
-      summary: Enter a cluster with a code
+      summary: Join a cluster with an invitation
       description: |
-        A member answers `403` with the reason when the code does not let this node in.
+        If the cluster rejects the invitation, the response is `403` with the reason.
 
         A node that is already a member of that cluster reconnects to the addresses of the code,
-        even if the code is used or expired, and answers `204` whether or not a member is reached.
+        even if the code is used or expired, and responds with `204` whether or not a member is
+        reached.
       requestBody:
         required: true
         content:
@@ -3115,17 +3120,17 @@ paths:
       tags: [cluster]
       summary: Remove a member
       description: |
-        All members refuse it at once. Only a later invitation brings it back. Reusable codes are
-        withdrawn, because the removed node may know them.
+        All members reject the node immediately. It can rejoin only with an invitation created
+        later. Reusable invitations are revoked, because the removed node may know them.
       parameters:
         - {name: id, in: path, required: true, description: Id of the node., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
       responses:
         "200":
-          description: It is out.
+          description: The member was removed.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
-              schema: {type: object, required: [withdrawn_codes, documents], properties: {withdrawn_codes: {type: integer}, documents: {type: array, description: "Documents that the removed node has, by name; it keeps what it knows of them.", items: {type: string}}}}
+              schema: {type: object, required: [withdrawn_codes, documents], properties: {withdrawn_codes: {type: integer}, documents: {type: array, description: Names of the documents that the removed node has. That node keeps its copies., items: {type: string}}}}
               example: {withdrawn_codes: 1, documents: [metadata, node-state, cluster-config]}
         "403": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
@@ -3136,10 +3141,10 @@ paths:
       operationId: listInvitations
       security: [{token: ["admin"]}]
       tags: [cluster]
-      summary: Codes that still work
+      summary: List the valid invitations
       responses:
         "200":
-          description: The codes, without their secrets.
+          description: The invitations, without their secrets.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
@@ -3150,10 +3155,11 @@ paths:
       operationId: addInvitation
       security: [{token: ["admin"]}]
       tags: [cluster]
-      summary: Make a code with which a node can enter
+      summary: Create an invitation
       description: |
-        A code belongs to the first node that uses it, and works at the node that made it. A reusable
-        one works for any number of nodes, at every member.
+        A single-use invitation is bound to the first node that uses it, and must be redeemed at
+        the node that created it. A reusable invitation admits any number of nodes through any
+        member.
       requestBody:
         required: false
         content:
@@ -3162,7 +3168,7 @@ paths:
             example: {expires_s: 3600, reusable: false}
       responses:
         "201":
-          description: The code. It is shown only here.
+          description: The invitation. This is the only time that its code is returned.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
@@ -3181,9 +3187,9 @@ paths:
       operationId: deleteInvitation
       security: [{token: ["admin"]}]
       tags: [cluster]
-      summary: Withdraw a code
+      summary: Revoke an invitation
       parameters:
-        - {name: id, in: path, required: true, description: Id of the code., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+        - {name: id, in: path, required: true, description: Id of the invitation., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "403": {$ref: "#/components/responses/Problem"}
@@ -3195,18 +3201,18 @@ paths:
       operationId: listKeys
       security: [{token: ["docs:read"]}]
       tags: [cluster]
-      summary: Keys that all members agree on
+      summary: List the consistent keys
       description: |
-        These keys are the same on all members, or not written at all: a change counts when most
-        voters have it on disk. They need a cluster with a list of members (`newCluster`).
+        These keys are strongly consistent: a change is committed when a majority of the voters
+        has it on disk. The keys require a cluster with a member list (`newCluster`).
       parameters:
-        - {name: prefix, in: query, description: Only keys that begin like this., schema: {type: string, maxLength: 512}, example: app/}
-        - {name: cursor, in: query, description: "`next` of the page before.", schema: {type: string}}
+        - {name: prefix, in: query, description: Only keys that begin with this prefix., schema: {type: string, maxLength: 512}, example: app/}
+        - {name: cursor, in: query, description: "`next` of the previous page.", schema: {type: string}}
         - {$ref: "#/components/parameters/Limit"}
         - {$ref: "#/components/parameters/Consistency"}
       responses:
         "200":
-          description: Keys in their order, by bytes.
+          description: The keys, in byte order.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
@@ -3218,7 +3224,7 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/cluster/kv/{key}:
     parameters:
-      - {name: key, in: path, required: true, description: "Text of at most 512 bytes. A slash in it is `%2F`.", schema: {type: string}, example: app%2Freleased}
+      - {name: key, in: path, required: true, description: A string of at most 512 bytes. Encode a slash as `%2F`., schema: {type: string}, example: app%2Freleased}
     get:
       operationId: getKey
       security: [{token: ["docs:read"]}]
@@ -3243,13 +3249,16 @@ paths:
       tags: [cluster]
       summary: Write a key
       description: |
-        With `If-Match` only if the key has this ETag (`*`: if there is such a key), with
-        `If-None-Match: *` only if there is none. The answer comes when most voters have the
-        change on disk. `503`: nothing was written. `504`: perhaps it was, so read it again.
+        With `If-Match`, the write succeeds only if the key has that ETag (`*`: if the key
+        exists). With `If-None-Match: *`, it succeeds only if the key does not exist. The node
+        responds when a majority of the voters has the change on disk.
+
+        After `503`, nothing was written. After `504`, the outcome is unknown; read the key
+        again.
       parameters:
         - {name: ttl, in: query, description: Delete the key after this many seconds unless it is renewed with `renewKey`., schema: {type: number, minimum: 1, maximum: 86400}, example: 15}
-        - {name: If-Match, in: header, description: "Answer 412 unless the key has this ETag.", schema: {type: string}, example: "\"17\""}
-        - {name: If-None-Match, in: header, description: "`*`: answer 412 if there is such a key.", schema: {type: string}, example: "*"}
+        - {name: If-Match, in: header, description: Fail with 412 unless the key has this ETag., schema: {type: string}, example: "\"17\""}
+        - {name: If-None-Match, in: header, description: "`*`: fail with 412 if the key exists.", schema: {type: string}, example: "*"}
       requestBody:
         description: The value, at most 64 KiB.
         required: false
@@ -3257,7 +3266,7 @@ paths:
           application/octet-stream: {schema: {type: string, format: binary}}
       responses:
         "200":
-          description: It is written.
+          description: The key was written.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json:
@@ -3277,7 +3286,7 @@ paths:
       tags: [cluster]
       summary: Delete a key
       parameters:
-        - {name: If-Match, in: header, description: "Answer 412 unless the key has this ETag.", schema: {type: string}, example: "*"}
+        - {name: If-Match, in: header, description: Fail with 412 unless the key has this ETag., schema: {type: string}, example: "*"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -3290,13 +3299,13 @@ paths:
       operationId: renewKey
       security: [{token: ["docs:write"]}]
       tags: [cluster]
-      summary: Let a key with a ttl live on
-      description: Its time begins anew. Value and revision stay.
+      summary: Renew the TTL of a key
+      description: Restarts the TTL. The value and the revision are unchanged.
       parameters:
-        - {name: If-Match, in: header, description: "Answer 412 unless the key has this ETag.", schema: {type: string}, example: "*"}
+        - {name: If-Match, in: header, description: Fail with 412 unless the key has this ETag., schema: {type: string}, example: "*"}
       responses:
         "200":
-          description: It lives on.
+          description: The TTL was renewed.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json:
@@ -3313,13 +3322,14 @@ paths:
       operationId: getKeyChanges
       security: [{token: ["docs:read"]}]
       tags: [cluster]
-      summary: Changes of keys in their order, as server-sent events or by long poll
+      summary: Key changes in order, as server-sent events or by long poll
       description: |
-        Each `key` event has the revision as its `id` and a change as its data. The node keeps the
-        last 4,096 changes, at most 8 MiB. `reset`, or in a long poll `lost`, says that some after
-        `since` are no longer there: read the keys anew, and continue after `next`.
+        Each `key` event has the revision as its `id` and a change as its data. The node keeps
+        the latest 4,096 changes, at most 8 MiB. A `reset` event (`lost` in a long poll) means
+        that some changes after `since` are no longer available. In that case, read the keys
+        again and continue from `next`.
       parameters:
-        - {name: prefix, in: query, description: Only keys that begin like this., schema: {type: string, maxLength: 512}, example: app/}
+        - {name: prefix, in: query, description: Only keys that begin with this prefix., schema: {type: string, maxLength: 512}, example: app/}
         - {name: since, in: query, description: Only changes after this revision., schema: {type: string, pattern: "^[0-9]{1,18}$"}, example: "17"}
         - {name: wait, in: query, description: "Use a long poll and wait this many seconds for a change.", schema: {type: number, minimum: 0, maximum: 600}, example: 30}
         - {$ref: "#/components/parameters/LastEventId"}
@@ -3340,9 +3350,8 @@ paths:
       operationId: listSharedSettings
       security: [{token: ["node:read"]}]
       tags: [cluster]
-      summary: Settings that the machines of the cluster share
-      description: |
-        `getConfig` of a node shows which of them hold there.
+      summary: List the cluster-wide settings
+      description: "`getConfig` shows which of these settings are in effect on a node."
       responses:
         "200":
           description: The settings, by name.
@@ -3361,14 +3370,15 @@ paths:
       operationId: changeSharedSettings
       security: [{token: ["admin"]}]
       tags: [cluster]
-      summary: Change settings of all machines of the cluster, or of some
+      summary: Change settings on all nodes of the cluster, or on nodes with a label
       description: |
-        All values are checked before the first one is written. Each machine takes them within a
-        second; what its file, environment or flags say is stronger. A machine that loses all
-        others within two minutes goes back to its old settings, and `getConfig` says so there.
+        All values are validated before any is written. Each node applies them within a second;
+        its own file, environment and flags take precedence. A node that loses contact with all
+        other nodes within two minutes reverts to its previous settings, and reports this in
+        `getConfig`.
 
-        `data_dir` and all of `node`, `cluster`, `http`, `p2p`, `discovery` and `access` are set on
-        each machine.
+        `data_dir` and the groups `node`, `cluster`, `http`, `p2p`, `discovery` and `access` can
+        only be set locally.
       requestBody:
         required: true
         content:
@@ -3378,15 +3388,15 @@ paths:
               required: [values]
               additionalProperties: false
               properties:
-                label: {type: [string, "null"], maxLength: 303, description: "Only machines that have this in `node.labels`; `id=` and the id of a node means that one. `null`: all."}
+                label: {type: [string, "null"], maxLength: 303, description: "Only nodes with this label in `node.labels`. `id=NODE_ID` selects one node, and `null` selects all."}
                 values:
                   type: object
-                  description: By name; `null` takes a value back.
+                  description: Values by setting name; `null` removes a value.
                   additionalProperties: {type: [string, integer, boolean, "null"]}
             example: {label: rack=a, values: {log.level: debug}}
       responses:
         "200":
-          description: They are written.
+          description: The settings were written.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
@@ -3394,7 +3404,7 @@ paths:
                 type: object
                 required: [at_start]
                 properties:
-                  at_start: {type: array, items: {type: string}, description: Those that change when a node starts again.}
+                  at_start: {type: array, items: {type: string}, description: Settings that take effect only after a restart.}
               example: {at_start: []}
         "400": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
@@ -3404,11 +3414,12 @@ paths:
       operationId: recoverKeys
       security: [{token: ["admin"]}]
       tags: [cluster]
-      summary: Go on with the keys after most voters are lost for good
+      summary: Recover the keys after a majority of the voters is permanently lost
       description: |
-        The keys go on as this node has them. Changes that only the lost voters had are given up;
-        `voters` and `members` of `getCluster` say who that is. The other members join this node
-        as soon as they reach it. Call it on one node only.
+        The cluster continues from this node's copy of the keys. Changes that only the lost
+        voters had are discarded; `voters` and `members` of `getCluster` identify those voters.
+        The other members join this node as soon as they reach it. Call this operation on one
+        node only.
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "409": {$ref: "#/components/responses/Problem"}
@@ -3418,10 +3429,10 @@ paths:
       operationId: getAccess
       security: [{token: ["admin"]}]
       tags: [cluster]
-      summary: Who may read the blobs and documents of this node
+      summary: Get the read access rule for blobs and documents
       responses:
         "200":
-          description: The rule, and the tickets that open more to everybody.
+          description: The rule, and the shares that grant additional access.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
@@ -3432,9 +3443,10 @@ paths:
       operationId: setAccess
       security: [{token: ["admin"]}]
       tags: [cluster]
-      summary: Change who may read
+      summary: Change the read access rule
       description: |
-        It takes effect at once, also on open connections, and is kept across restarts.
+        The change takes effect immediately, also on open connections, and persists across
+        restarts.
       requestBody:
         required: true
         content:
@@ -3452,9 +3464,9 @@ paths:
       operationId: withdrawTicket
       security: [{token: ["admin"]}]
       tags: [cluster]
-      summary: End the tickets for a blob or a document
+      summary: Revoke the share of a blob or a document
       parameters:
-        - {name: id, in: path, required: true, description: Hash of the blob, or id of the document., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+        - {name: id, in: path, required: true, description: "Hash of the blob, or id of the document.", schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -3465,28 +3477,30 @@ paths:
       operationId: getAudit
       security: [{token: ["admin"]}]
       tags: [audit]
-      summary: Who changed what, and who was refused
+      summary: Read the audit log
       description: |
-        A line for each call that changes something, whatever its answer, and for calls that
-        were refused with 401, 403 or 429. Of repeated refusals of one caller only the first
-        has a line of its own; the others are counted in `count` of a later line.
+        The log has a line for each modifying request, whatever its outcome, and for requests
+        rejected with 401, 403 or 429. If one caller is rejected repeatedly, only the first
+        rejection gets its own line; the others are counted in `count` of a later line.
       parameters:
         - {$ref: "#/components/parameters/Limit"}
         - {$ref: "#/components/parameters/Cursor"}
         - name: since
           in: query
           description: |
-            Only lines with a larger id. An id is the time in milliseconds since 1970, or a
-            little more, so a time works as well.
+            Only lines with a larger id. An id is approximately the Unix time in milliseconds,
+            so a timestamp also works.
           schema: {type: string, pattern: "^[0-9]{1,18}$"}
         - {name: name, in: query, description: "Only this token, user or peer. A user includes the tokens named USER@MACHINE.", schema: {type: string}}
         - {name: address, in: query, description: Only this client address., schema: {type: string}}
         - {name: action, in: query, description: Only this `operationId`., schema: {type: string}}
-        - {name: target, in: query, description: Only targets with this text in them., schema: {type: string}}
-        - {name: refused, in: query, description: "Only lines of refused calls, or only the others.", schema: {type: boolean}}
+        - {name: target, in: query, description: Only targets that contain this string., schema: {type: string}}
+        - {name: refused, in: query, description: "`true`: only rejected requests. `false`: only the others.", schema: {type: boolean}}
       responses:
         "200":
-          description: The newest line first. A page may have less than `limit` items, or none, and a `next`.
+          description: |
+            The lines, newest first. A page may have fewer than `limit` items, or none, and
+            still have a `next`.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
@@ -3507,13 +3521,13 @@ paths:
       operationId: listNodes
       security: [{token: ["node:read"]}]
       tags: [nodes]
-      summary: The nodes that can be called through this one
+      summary: List the nodes that can be reached through this node
       description: |
-        This node, and each member of its cluster that it knows. Without a cluster it is this
-        node alone.
+        Lists this node and each known member of its cluster. Without a cluster, the list
+        contains only this node.
       responses:
         "200":
-          description: This node first.
+          description: The nodes, beginning with this node.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
@@ -3531,35 +3545,34 @@ paths:
       - name: node
         in: path
         required: true
-        description: Name or id of the node, or the first digits of the id, 8 at least.
+        description: Name or id of the node, or an id prefix of at least 8 digits.
         schema: {type: string, minLength: 1}
         example: atlas
       - name: path
         in: path
         required: true
         description: |
-          The path at that node without its first slash, like `api/v1/blobs` or `metrics`.
+          The path on that node without the leading slash, such as `api/v1/blobs` or `metrics`.
         schema: {type: string}
         example: api/v1/node
     get:
       operationId: getFromNode
       security: [{token: ["node:read"]}]
       tags: [nodes]
-      summary: Call another member of the cluster
+      summary: Forward a GET request to another member
       description: |
-        The request goes to that node, which answers as to a client of its own: uploads,
-        ranges and event streams work as well. Its operations need the scopes that they need
-        everywhere.
+        This node forwards the request, and the target handles it like a request from a direct
+        client. Uploads, ranges and event streams are supported. Each operation requires its
+        usual scopes.
 
         * The request needs a login, also at a loopback address (`login_ends_here`).
-        * Tokens, bans and other access of a node are only changed there, and only there is a
-          document shared for writing (`only_here`).
+        * Changing tokens, bans or access rules, and sharing a document for writing, require a
+          direct request to the node (`only_here`).
         * A node whose `access.peers` does not admit this node refuses operations on blobs,
           documents and images (`only_here`).
-        * Content other than JSON, events and plain text comes as
-          `application/octet-stream`, to be saved.
-        * If several nodes have the name, `nodes` of the error has their ids
-          (`node_ambiguous`).
+        * Content other than JSON, events and plain text is returned as an
+          `application/octet-stream` download.
+        * If several nodes have the name, `nodes` of the error has their ids (`node_ambiguous`).
       parameters:
         - {$ref: "#/components/parameters/AnyQuery"}
       responses:
@@ -3571,7 +3584,7 @@ paths:
       operationId: postToNode
       security: [{token: ["node:read"]}]
       tags: [nodes]
-      summary: The same with POST
+      summary: Forward a POST request to another member
       parameters:
         - {$ref: "#/components/parameters/AnyQuery"}
       requestBody:
@@ -3589,7 +3602,7 @@ paths:
       operationId: putToNode
       security: [{token: ["node:read"]}]
       tags: [nodes]
-      summary: The same with PUT
+      summary: Forward a PUT request to another member
       parameters:
         - {$ref: "#/components/parameters/AnyQuery"}
       requestBody:
@@ -3606,7 +3619,7 @@ paths:
       operationId: patchAtNode
       security: [{token: ["node:read"]}]
       tags: [nodes]
-      summary: The same with PATCH
+      summary: Forward a PATCH request to another member
       parameters:
         - {$ref: "#/components/parameters/AnyQuery"}
       requestBody:
@@ -3622,7 +3635,7 @@ paths:
       operationId: deleteFromNode
       security: [{token: ["node:read"]}]
       tags: [nodes]
-      summary: The same with DELETE
+      summary: Forward a DELETE request to another member
       parameters:
         - {$ref: "#/components/parameters/AnyQuery"}
       responses:
@@ -3634,7 +3647,7 @@ paths:
       operationId: getSession
       security: []
       tags: [users]
-      summary: Who calls, and how to log in
+      summary: Identify the caller and the available login method
       responses:
         "200":
           description: The login of this request.
@@ -3650,8 +3663,9 @@ paths:
       tags: [users]
       summary: Log in with a password
       description: |
-        After some wrong attempts the node answers 429 for a time that grows. The cookie is
-        for pages of this node: changes need the header `X-Firn-Page: 1` beside it.
+        After several failed attempts, the node responds with 429 for an increasing period. The
+        cookie is intended for this node's dashboard: a modifying request must also send the
+        header `X-Firn-Page: 1`.
       requestBody:
         required: true
         content:
@@ -3667,7 +3681,9 @@ paths:
               schema: {$ref: "#/components/schemas/Session"}
               example: {kind: session, name: admin, scopes: [admin], login: password, fingerprint: null}
         "201":
-          description: A token, because `machine` was given. It is shown only here.
+          description: |
+            A token, because `machine` was given. This is the only time that its secret is
+            returned.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
@@ -3690,7 +3706,7 @@ paths:
       operationId: logout
       security: []
       tags: [users]
-      summary: End this session, or the token of this login
+      summary: End this session, or revoke the token of this login
       responses:
         "204": {$ref: "#/components/responses/Done"}
         default: {$ref: "#/components/responses/Problem"}
@@ -3699,7 +3715,7 @@ paths:
       operationId: listUsers
       security: [{token: ["admin"]}]
       tags: [users]
-      summary: Who has a password
+      summary: List the users
       responses:
         "200":
           description: All users, by name.
@@ -3724,9 +3740,9 @@ paths:
       tags: [users]
       summary: Set the password or the role of a user
       description: |
-        Ends all logins of this user. An address without a login does not allow it: the
-        first password needs the token in the file `owner` of the data directory, which
-        `firn passwd` reads.
+        Ends all logins of this user. This operation is not available through local access
+        without a login. Setting the first password requires the token in the file `owner` in
+        the data directory, which `firn passwd` reads.
       requestBody:
         required: true
         content:
@@ -3756,10 +3772,9 @@ components:
       type: http
       scheme: bearer
       description: |
-        Needed at addresses that other machines can reach, unless `http.insecure` is true, and
-        once there is a password everywhere, unless `http.local_trust` is true.
-        `Authorization: Basic` with the token as password works as well, and so does the
-        cookie of a session.
+        Required on non-loopback addresses, unless `http.insecure` is true. Once a password is
+        set, it is required on all addresses, unless `http.local_trust` is true. `Authorization:
+        Basic` with the token as password works as well, and so does the cookie of a session.
   parameters:
     ImageName:
       name: name
@@ -3773,11 +3788,11 @@ components:
       required: true
       schema: {$ref: "#/components/schemas/ImageWord"}
       example: "12.4"
-    IfMatch: {name: If-Match, in: header, description: "Answer 412 unless the current ETag is this one.", schema: {type: string}, example: "*"}
+    IfMatch: {name: If-Match, in: header, description: Fail with 412 unless this is the current ETag., schema: {type: string}, example: "*"}
     AnyQuery:
       name: query
       in: query
-      description: All parameters go to that node.
+      description: All parameters are forwarded to the target node.
       style: form
       explode: true
       schema: {type: object, additionalProperties: {type: string}}
@@ -3824,12 +3839,15 @@ components:
     IfMatchEntry:
       name: If-Match
       in: header
-      description: "Answer 412 unless the newest value of the key has this ETag; `*`: unless the key has a value."
+      description: |
+        Fail with 412 unless the newest value of the key has this ETag. `*` matches any value.
       schema: {type: string}
     IfNoneMatchEntry:
       name: If-None-Match
       in: header
-      description: "`*`: answer 412 if the key has a value. An ETag: answer 412 if the newest value has this ETag."
+      description: |
+        `*`: fail with 412 if the key has a value. An ETag: fail with 412 if the newest value
+        has this ETag.
       schema: {type: string}
     TransferId:
       name: id
@@ -3853,8 +3871,8 @@ components:
       name: consistency
       in: query
       description: |
-        `linearizable`: as of now, which only the leader knows. `local`: as this node has it,
-        perhaps not the newest; it works without a majority.
+        `linearizable`: the current state, confirmed by the leader. `local`: this node's copy,
+        which may be stale but is available without a majority.
       schema: {type: string, enum: [linearizable, local], default: linearizable}
     Limit:
       name: limit
@@ -3870,15 +3888,15 @@ components:
     NameBase64Query:
       name: name_b64
       in: query
-      description: The same for a name that is not UTF-8.
+      description: Alternative to `name` for a name that is not UTF-8.
       schema: {type: string, minLength: 1, maxLength: 340}
     KeepQuery:
       name: keep
       in: query
-      description: >-
-        `cache`: the blob is a by-product. The node deletes by-products when it needs
-        room, the least recently used first, but not in the first hour. A tag, a
-        document or a collection that needs the blob keeps it.
+      description: |
+        `cache`: store the blob as a cached file. When the node needs space, it evicts cached
+        files older than an hour, the least recently used first. A reference from a tag, a
+        document or a collection prevents eviction.
       schema: {type: string, enum: [cache]}
       example: cache
     TagQuery:
@@ -3909,9 +3927,9 @@ components:
       schema: {$ref: "#/components/schemas/EventId"}
   headers:
     RequestId: {description: Identifies this request in the log., required: true, schema: {type: string}}
-    CacheControl: {description: How long the answer may be cached., required: true, schema: {type: string}}
+    CacheControl: {description: How long the response may be cached., required: true, schema: {type: string}}
     ETag: {description: "The hash, in quotes.", schema: {type: string}}
-    Version: {description: Use it as `If-Match` of a change., required: true, schema: {type: string}}
+    Version: {description: Pass this value as `If-Match` in a change., required: true, schema: {type: string}}
     EntryETag: {description: "Time and hash of this entry, in quotes.", required: true, schema: {type: string}}
     LastModified: {description: Time when the entry was written., required: true, schema: {type: string}}
     Author: {description: Author of the entry., required: true, schema: {$ref: "#/components/schemas/AuthorId"}}
@@ -3921,7 +3939,9 @@ components:
   requestBodies:
     Content:
       required: true
-      description: The bytes of the blob. Any media type except that of a form (`multipart/form-data`), which would add other bytes.
+      description: |
+        The bytes of the blob. Any media type except that of a form (`multipart/form-data`),
+        whose framing would become part of the blob.
       content:
         application/octet-stream: {schema: {type: string, format: binary}}
   responses:
@@ -3954,7 +3974,7 @@ components:
           schema: {$ref: "#/components/schemas/Schedules"}
           example: {items: [{days: [sat, sun], from: "22:00", to: "06:00", upload_bytes_per_s: 0, download_bytes_per_s: 5000000}]}
     Added:
-      description: "`201`: added. `200`: the content was already here."
+      description: "`201`: added. `200`: the content already existed."
       headers:
         X-Request-Id: {$ref: "#/components/headers/RequestId"}
         Location: {$ref: "#/components/headers/Location"}
@@ -4018,7 +4038,7 @@ components:
           schema: {$ref: "#/components/schemas/Author"}
           example: {id: 9f3a1c5be0d2847766554433221100ffeeddccbbaa99887766554433221100ff, default: false}
     Done:
-      description: Done. The answer has no body.
+      description: Success. The response has no body.
       headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
     EventStream:
       description: Server-sent events, UTF-8.
@@ -4049,13 +4069,13 @@ components:
         application/json:
           schema: {$ref: "#/components/schemas/Peer"}
     FromNode:
-      description: The answer of that node.
+      description: The response of the target node.
       headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
       content:
         "*/*":
           schema: {}
     FromNode204:
-      description: The answer of that node, without content.
+      description: The response of the target node, without a body.
       headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
     Problem:
       description: The error (RFC 9457).
@@ -4065,11 +4085,11 @@ components:
           schema: {$ref: "#/components/schemas/Problem"}
           example:
             type: "urn:firn:problem:blob_not_found"
-            title: There is no such blob
+            title: The file is not on this node
             status: 404
             detail: nothing of blob af1349b9f5 is held here
             code: blob_not_found
-            hint: Add it, or fetch it from a node that has it with POST /api/v1/transfers.
+            hint: Add the blob, or fetch it from another node with POST /api/v1/transfers.
             instance: "urn:firn:request:5f03a1-000000000017"
             request_id: 5f03a1-000000000017
             retryable: false
@@ -4082,10 +4102,10 @@ components:
           type: string
           enum: [none, secret, member, removed]
           description: |
-            `none`: every node on the local network shares the documents. `secret`: who knows
-            `cluster.secret` belongs to it. `removed`: this node was removed.
+            `none`: every node on the local network shares the documents. `secret`: every node
+            that knows `cluster.secret` is a member. `removed`: this node was removed.
         name: {type: [string, "null"]}
-        founder: {type: [string, "null"], description: Node that made it.}
+        founder: {type: [string, "null"], description: The node that created the cluster.}
         members: {type: array, items: {$ref: "#/components/schemas/Member"}}
         keys: {$ref: "#/components/schemas/ClusterKeys"}
         feature_level: {$ref: "#/components/schemas/FeatureLevel"}
@@ -4096,7 +4116,7 @@ components:
       type: [object, "null"]
       required: [current, supported, held_back_by]
       properties:
-        current: {type: integer, minimum: 1, description: The level of the cluster. It never falls.}
+        current: {type: integer, minimum: 1, description: The level of the cluster. It never decreases.}
         supported: {type: integer, minimum: 1, description: The highest level that this node supports.}
         held_back_by:
           type: array
@@ -4111,10 +4131,11 @@ components:
                 type: string
                 enum: [offline, setting, older_version, unsupported]
                 description: |
-                  `offline`: its version is unknown. `setting`: its `cluster.max_feature_level`.
-                  `unsupported`: its version does not support `current`, so it has no keys.
+                  `offline`: the member's version is unknown. `setting`: the member's
+                  `cluster.max_feature_level` is lower. `unsupported`: the member's version does
+                  not support `current`, so it has no keys.
     ClusterKeys:
-      description: The keys that all members agree on, and who votes on their changes.
+      description: The state of the consistent keys and their voters.
       type: object
       required: [state, error, leader, voters, term, revision]
       properties:
@@ -4122,31 +4143,32 @@ components:
           type: string
           enum: [none, waiting, no_leader, ready, failed]
           description: |
-            `none`: there is no list of members. `waiting`: for other members; `error` says why.
-            `no_leader`: most voters are missing, or they elect. `failed`: Raft cannot run here;
-            calls are forwarded to the leader.
-        error: {type: [string, "null"], description: "Why Raft waits or has failed, or what else is wrong, such as full disks."}
-        leader: {type: [string, "null"], description: Node through which changes go.}
+            `none`: the cluster has no member list. `waiting`: this node is waiting for other
+            members; `error` gives the reason. `no_leader`: a majority of the voters is
+            unreachable, or an election is in progress. `failed`: Raft cannot run on this node;
+            requests are forwarded to the leader.
+        error: {type: [string, "null"], description: "Why Raft is waiting or has failed, or another problem such as full disks."}
+        leader: {type: [string, "null"], description: The Raft leader.}
         voters: {type: array, items: {type: string}}
-        term: {type: integer, description: Number of the election.}
-        revision: {type: integer, description: The last change that has come here.}
+        term: {type: integer, description: The Raft term.}
+        revision: {type: integer, description: The latest revision that this node has received.}
     Key:
       type: object
       required: [key, value, revision, created, ttl_s]
       properties:
         key: {type: string}
-        value: {type: [string, "null"], description: "`null` if it is not text."}
-        value_b64: {type: string, description: Such a value as base64url.}
-        revision: {type: integer, description: Its last change.}
-        created: {type: integer, description: The revision that made it.}
-        ttl_s: {type: [number, "null"], description: It is deleted when it is not renewed for this many seconds.}
+        value: {type: [string, "null"], description: "`null` if the value is not text."}
+        value_b64: {type: string, description: "The value as base64url, if it is not text."}
+        revision: {type: integer, description: The revision of the key's latest change.}
+        created: {type: integer, description: The revision that created the key.}
+        ttl_s: {type: [number, "null"], description: The key is deleted if it is not renewed for this many seconds.}
     KeyList:
       type: object
       required: [items, next, revision]
       properties:
         items: {type: array, items: {$ref: "#/components/schemas/Key"}}
         next: {type: [string, "null"], description: The `cursor` of the next page.}
-        revision: {type: integer, description: Of all keys; the `since` for changes after this list.}
+        revision: {type: integer, description: The revision of the key store. Pass it as `since` to get the changes after this list.}
     KeyWritten:
       type: object
       required: [key, revision]
@@ -4167,7 +4189,7 @@ components:
       required: [name, label, value, revision]
       properties:
         name: {type: string}
-        label: {type: [string, "null"], description: "Machines that have it in `node.labels`, or `id=` and the id of a node; `null`: all."}
+        label: {type: [string, "null"], description: "The label in `node.labels` that selects nodes, or `id=NODE_ID`. `null` selects all nodes."}
         value: {type: string, description: As written in the settings file.}
         revision: {type: integer, minimum: 1}
     KeyChanges:
@@ -4186,7 +4208,7 @@ components:
         since: {type: [string, "null"], format: date-time}
         added_by: {type: [string, "null"]}
         connected: {type: boolean}
-        self: {type: boolean, description: It is this node.}
+        self: {type: boolean, description: The member is this node.}
     ClusterNew:
       type: object
       additionalProperties: false
@@ -4197,7 +4219,7 @@ components:
       additionalProperties: false
       required: [code]
       properties:
-        code: {type: string, description: As `firn cluster invite` printed it.}
+        code: {type: string, description: "The invitation, as printed by `firn cluster invite`."}
         addresses:
           type: array
           maxItems: 3
@@ -4242,14 +4264,16 @@ components:
               expires: {type: string, format: date-time}
     ShareOpened:
       type: boolean
-      description: This call has opened or renewed a share. False if the caller may not share, or if anyone may read already.
+      description: |
+        This request created or renewed a share. False if the caller may not share, or if anyone
+        can already read.
     ShareReaders:
       type: string
       enum: [anyone, ticket, members, listed]
       description: |
         Who can download with the ticket. `anyone`: every node, without a time limit, because
         `peers` of `GET /api/v1/access` is `anyone`. `ticket`: every node, until `expires`.
-        `members`, `listed`: it has no share of its own, and `peers` applies.
+        `members`, `listed`: no share exists, and `peers` applies.
     ShareExpires:
       type: [string, "null"]
       format: date-time
@@ -4265,7 +4289,7 @@ components:
       required: [peers]
       properties:
         peers:
-          description: "`null`: as the setting `access.peers` says."
+          description: "`null`: use the setting `access.peers`."
           oneOf:
             - {$ref: "#/components/schemas/AccessPeers"}
             - {type: "null"}
@@ -4277,12 +4301,12 @@ components:
           type: string
           enum: [local, owner, token, session, member, nobody]
           description: "`local`: this address needs no login."
-        name: {type: [string, "null"], description: Of the token or the user.}
+        name: {type: [string, "null"], description: Name of the token or the user.}
         scopes: {type: array, items: {$ref: "#/components/schemas/Scope"}}
         login:
           type: [string, "null"]
           enum: [password, code, null]
-          description: "`code`: nobody has a password; the code in the log allows to set one."
+          description: "`code`: no password exists yet; the code in the log can be used to set one."
         fingerprint:
           type: [string, "null"]
           description: SHA-256 of the public key of the node's own certificate, in base64.
@@ -4294,8 +4318,8 @@ components:
         user: {type: string, minLength: 1, maxLength: 32, default: admin}
         password: {type: string, maxLength: 256}
         new_password: {type: string, minLength: 8, maxLength: 256, description: Replaces the password.}
-        code: {type: string, description: "From the log: `password` becomes that of admin."}
-        machine: {type: string, minLength: 1, maxLength: 30, description: "Answer with a token named USER@MACHINE, not with a session."}
+        code: {type: string, description: "The code from the log. With it, `password` becomes the password of admin."}
+        machine: {type: string, minLength: 1, maxLength: 30, description: Return a token named USER@MACHINE instead of a session.}
     User:
       type: object
       required: [name, role, changed]
@@ -4308,7 +4332,7 @@ components:
       type: object
       additionalProperties: false
       properties:
-        password: {type: string, minLength: 8, maxLength: 256, description: A new user needs one.}
+        password: {type: string, minLength: 8, maxLength: 256, description: Required for a new user.}
         role: {$ref: "#/components/schemas/Role"}
     Scope:
       type: string
@@ -4319,7 +4343,7 @@ components:
       properties:
         id: {$ref: "#/components/schemas/NodeId"}
         name: {type: string}
-        self: {type: boolean, description: It is the node that answers.}
+        self: {type: boolean, description: This is the responding node.}
         connected: {type: boolean}
     Token:
       type: object
@@ -4335,37 +4359,37 @@ components:
       required: [name, scopes]
       additionalProperties: false
       properties:
-        name: {type: string, minLength: 1, maxLength: 64, description: Who has it.}
+        name: {type: string, minLength: 1, maxLength: 64, description: A name that identifies the holder.}
         scopes:
           type: array
           minItems: 1
           items:
             anyOf:
               - {$ref: "#/components/schemas/Scope"}
-              - {enum: [viewer, operator, admin], description: "viewer: all that read; operator: those that write as well; admin: all."}
-        expires_s: {type: integer, minimum: 1, description: Seconds until it is refused; absent means never.}
+              - {enum: [viewer, operator, admin], description: "viewer: all read scopes; operator: all read and write scopes; admin: all scopes."}
+        expires_s: {type: integer, minimum: 1, description: "Seconds until the token expires. If absent, the token never expires."}
     AuditLine:
       type: object
       required: [id, time]
       properties:
-        id: {type: integer, description: Rises from line to line.}
+        id: {type: integer, description: Increases with each line.}
         time: {$ref: "#/components/schemas/Time"}
         by:
           type: string
           description: |
-            How the caller was recognised: `local`: on this machine, with `name` by the Unix
-            socket; `token`, `user`; `member`: by another node of the cluster, whose id is
-            `address`; `peer`; `node`: the node itself; `others`: many addresses; absent: not at
-            all.
-        name: {type: string, description: "Of the token or the user, or the id of the peer."}
+            How the caller was identified. `local`: a client on this machine, with `name` if it
+            used the Unix socket. `token`, `user`, `peer`: by the identity in `name`. `member`:
+            through another member, whose id is in `address`. `node`: the node itself. `others`:
+            a summary of many addresses. Absent if the caller was not identified.
+        name: {type: string, description: "Name of the token or the user, or the id of the peer."}
         address: {type: string, description: "IP address of the client, or `unix`, or the id of a node."}
-        status: {type: integer, description: HTTP status of the answer.}
+        status: {type: integer, description: HTTP status of the response.}
         method: {type: string}
-        action: {type: string, description: "`operationId` of the call, or a name like it."}
-        target: {type: string, description: The path of the call as its user wrote it.}
-        request: {type: string, description: "`X-Request-Id` of the answer."}
+        action: {type: string, description: "`operationId` of the request, or a similar name."}
+        target: {type: string, description: "The request path, as the client sent it."}
+        request: {type: string, description: "`X-Request-Id` of the response."}
         reason: {type: string}
-        count: {type: integer, description: "This line stands for so many, since the last line about the same caller."}
+        count: {type: integer, description: "Number of requests that this line represents, since the previous line about the same caller."}
     Rate: {type: integer, minimum: 0, maximum: 17179869184, description: "Bytes per second; 0: no limit."}
     Rates:
       type: object
@@ -4399,7 +4423,7 @@ components:
         exempt_local: {type: boolean, description: "Peers at private, link-local and loopback addresses have no limits."}
         now:
           allOf: [{$ref: "#/components/schemas/Rates"}]
-          description: Current limits of the whole node, including the schedule.
+          description: Current total limits of the node, with the schedule applied.
     LimitsPatch:
       type: object
       properties:
@@ -4429,7 +4453,7 @@ components:
           description: Days on which the period begins. Absent means every day.
           items: {type: string, enum: [mon, tue, wed, thu, fri, sat, sun]}
         from: {type: string, pattern: "^[0-2][0-9]:[0-5][0-9]$"}
-        to: {type: string, pattern: "^[0-2][0-9]:[0-5][0-9]$", description: "If it is not after `from`, it means the next day. `24:00` is the end of the day."}
+        to: {type: string, pattern: "^[0-2][0-9]:[0-5][0-9]$", description: "A time that is not after `from` refers to the next day. `24:00` is the end of the day."}
         upload_bytes_per_s: {$ref: "#/components/schemas/Rate"}
         download_bytes_per_s: {$ref: "#/components/schemas/Rate"}
     Hash: {type: string, pattern: "^[0-9a-f]{64}$"}
@@ -4492,7 +4516,7 @@ components:
           required: [connected, known]
           properties:
             connected: {type: integer, minimum: 0}
-            known: {type: integer, minimum: 0, description: Connected peers and others.}
+            known: {type: integer, minimum: 0, description: "Number of known peers, connected or not."}
         http: {$ref: "#/components/schemas/Address"}
         http_listening:
           type: array
@@ -4509,11 +4533,11 @@ components:
         http_socket: {type: [string, "null"], description: Path of the Unix socket that serves this interface.}
         http_certificate:
           type: [object, "null"]
-          description: "The certificate for TLS. null: no address needs one."
+          description: The TLS certificate; null if no address uses TLS.
           required: [expires, problem]
           properties:
             expires: {$ref: "#/components/schemas/Time"}
-            problem: {type: [string, "null"], description: "The files of `http.tls_cert` have changed, and why they cannot be used: the old certificate stays."}
+            problem: {type: [string, "null"], description: Why the changed files of `http.tls_cert` cannot be used. The previous certificate remains in use.}
         http_protected:
           type: boolean
           description: Requests need a login at addresses that other machines can reach.
@@ -4536,7 +4560,7 @@ components:
       enum: [unknown, firn, iroh]
       description: "`iroh`: a stock iroh endpoint, which does not speak `/firn/node/1`."
     PeerSource: {type: string, enum: [manual, ticket, static, mdns, lan, dns, exchange, inbound]}
-    PathKind: {type: string, enum: [unknown, ipv4, ipv6, relay, https], description: "`relay`: through other nodes. `https`: by the HTTPS port of the other node, because UDP does not get through."}
+    PathKind: {type: string, enum: [unknown, ipv4, ipv6, relay, https], description: "`relay`: through other nodes. `https`: through an HTTPS tunnel to the peer, because UDP is blocked."}
     PeerPath:
       type: object
       description: The address in use, and why it was chosen.
@@ -4558,7 +4582,7 @@ components:
       properties:
         id: {$ref: "#/components/schemas/NodeId"}
         name: {type: [string, "null"], description: Name that the peer gives itself.}
-        agent: {type: [string, "null"], description: "Program and version, as `firn/0.1.0`."}
+        agent: {type: [string, "null"], description: "Program and version, such as `firn/0.1.0`."}
         kind: {$ref: "#/components/schemas/PeerKind"}
         version: {type: [string, "null"]}
         state: {$ref: "#/components/schemas/PeerState"}
@@ -4573,7 +4597,7 @@ components:
           oneOf: [{type: "null"}, {$ref: "#/components/schemas/PeerPath"}]
         rtt_ms: {type: [number, "null"], minimum: 0, description: Null if not measured.}
         rtt_var_ms: {type: [number, "null"], minimum: 0}
-        loss: {type: [number, "null"], minimum: 0, maximum: 1, description: Share of recently sent packets that were lost; null if not connected.}
+        loss: {type: [number, "null"], minimum: 0, maximum: 1, description: Fraction of recently sent packets that were lost; null if not connected.}
         rx_bps: {type: integer, minimum: 0, description: "Bytes received per second, mean of 10 seconds."}
         tx_bps: {type: integer, minimum: 0, description: "Bytes sent per second, mean of 10 seconds."}
         score:
@@ -4592,7 +4616,7 @@ components:
       properties:
         id: {$ref: "#/components/schemas/NodeId"}
         name: {type: [string, "null"], description: Name that the peer gives itself.}
-        agent: {type: [string, "null"], description: "Program and version, as `firn/0.1.0`."}
+        agent: {type: [string, "null"], description: "Program and version, such as `firn/0.1.0`."}
         kind: {$ref: "#/components/schemas/PeerKind"}
         version: {type: [string, "null"]}
         state: {$ref: "#/components/schemas/PeerState"}
@@ -4607,7 +4631,7 @@ components:
           oneOf: [{type: "null"}, {$ref: "#/components/schemas/PeerPath"}]
         rtt_ms: {type: [number, "null"], minimum: 0, description: Null if not measured.}
         rtt_var_ms: {type: [number, "null"], minimum: 0}
-        loss: {type: [number, "null"], minimum: 0, maximum: 1, description: Share of recently sent packets that were lost; null if not connected.}
+        loss: {type: [number, "null"], minimum: 0, maximum: 1, description: Fraction of recently sent packets that were lost; null if not connected.}
         rx_bps: {type: integer, minimum: 0, description: "Bytes received per second, mean of 10 seconds."}
         tx_bps: {type: integer, minimum: 0, description: "Bytes sent per second, mean of 10 seconds."}
         score:
@@ -4623,14 +4647,14 @@ components:
         hops:
           type: array
           maxItems: 4
-          description: Nodes through which the peer is reached, the nearest first; empty if there is none between.
+          description: The relays on the path to the peer, nearest first; empty for a direct path.
           items:
             type: object
             required: [id, name, rtt_ms]
             properties:
               id: {$ref: "#/components/schemas/NodeId"}
               name: {type: [string, "null"]}
-              rtt_ms: {type: [number, "null"], minimum: 0, description: Round trip from the one before.}
+              rtt_ms: {type: [number, "null"], minimum: 0, description: Round-trip time from the previous hop.}
         direction: {type: [string, "null"], enum: [in, out, null], description: "`in`: opened by the peer. `out`: opened by this node. Null if not connected."}
         relay: {type: [string, "null"]}
         first_seen: {$ref: "#/components/schemas/Time"}
@@ -4695,7 +4719,7 @@ components:
         sent: {type: integer, minimum: 0}
         received: {type: integer, minimum: 0}
         lost: {type: integer, minimum: 0}
-        in_order: {type: boolean, description: The answers arrived in the order of the pings.}
+        in_order: {type: boolean, description: The replies arrived in the order of the pings.}
         rtt_ms:
           type: object
           required: [min, mean, max]
@@ -4703,7 +4727,7 @@ components:
             min: {type: number, minimum: 0}
             mean: {type: number, minimum: 0}
             max: {type: number, minimum: 0}
-        error: {type: [string, "null"], description: Why some answers are missing.}
+        error: {type: [string, "null"], description: Why some replies are missing.}
     Provider:
       type: object
       required: [peer, state, size, held_bytes, heard]
@@ -4727,13 +4751,15 @@ components:
     DiscoveryState:
       type: string
       enum: ["off", starting, running, failed]
-      description: "`failed`: `error` contains the reason and a solution; the source retries. `mdns` is `off`, although enabled, until avahi-daemon runs."
+      description: |
+        `failed`: `error` contains the reason and a solution, and the source retries. Even if
+        enabled, `mdns` is `off` until avahi-daemon is running.
     DiscoverySource:
       type: object
       required: [name, enabled, state, since, error, announced, runs, discovered, faults, sightings]
       properties:
         name: {$ref: "#/components/schemas/DiscoveryName"}
-        enabled: {type: boolean, description: Switched on in the settings.}
+        enabled: {type: boolean, description: The source is enabled in the settings.}
         state: {$ref: "#/components/schemas/DiscoveryState"}
         since: {type: [string, "null"], format: date-time}
         error: {type: [string, "null"], description: "Why the source failed, or the last problem with a single entry."}
@@ -4753,12 +4779,12 @@ components:
           type: string
           enum: [self, connected, reachable, lost]
           description: "`connected`: to this node. `reachable`: only to other nodes. `lost`: it has no links, or no longer publishes them; it is removed after a minute."
-        version: {type: [string, "null"], description: "Program and version, as `firn/0.1.0`."}
+        version: {type: [string, "null"], description: "Program and version, such as `firn/0.1.0`."}
         uptime_s: {type: [integer, "null"], minimum: 0}
         blobs: {type: [integer, "null"], minimum: 0}
         bytes: {type: [integer, "null"], minimum: 0}
-        free: {type: [integer, "null"], minimum: 0, description: Bytes that it can still store.}
-        site: {type: [string, "null"], description: "Its label `site`, or else `rack`."}
+        free: {type: [integer, "null"], minimum: 0, description: Bytes of free storage on the node.}
+        site: {type: [string, "null"], description: "The node's label `site`, otherwise its label `rack`."}
     TopologyLink:
       type: object
       required: [from, to, rtt_ms, loss, rx_bps, tx_bps, path, since]
@@ -4783,12 +4809,12 @@ components:
       type: object
       required: [seq, time, level, subject, text, request_id]
       properties:
-        seq: {type: integer, minimum: 0, description: "Rises from line to line, also over a restart."}
+        seq: {type: integer, minimum: 0, description: "Increases with each line, also across restarts."}
         time: {$ref: "#/components/schemas/Time"}
         level: {type: string, enum: [debug, info, warn, error]}
         subject: {$ref: "#/components/schemas/LogSubject"}
         text: {type: string}
-        request_id: {type: [string, "null"], description: "`X-Request-Id` of the answer that the line is about."}
+        request_id: {type: [string, "null"], description: "`X-Request-Id` of the request that the line refers to."}
     LogLines:
       type: object
       required: [items, next, lost]
@@ -4828,7 +4854,7 @@ components:
           properties:
             total: {type: integer, minimum: 0}
             items: {type: array, items: {$ref: "#/components/schemas/DiagError"}}
-        log: {$ref: "#/components/schemas/LogLines", description: The last 200 warnings and errors.}
+        log: {$ref: "#/components/schemas/LogLines", description: The latest 200 warnings and errors.}
         metrics: {type: array, items: {type: string}, description: Lines of `/metrics` without comments.}
         failed:
           type: object
@@ -4845,13 +4871,13 @@ components:
         cpus: {type: integer, minimum: 1}
         memory_bytes: {$ref: "#/components/schemas/Bytes"}
         swap_bytes: {$ref: "#/components/schemas/Bytes"}
-        uptime_s: {type: integer, minimum: 0, description: Since the machine was started.}
-        max_open_files: {type: integer, minimum: 0, description: Open files that the node may have.}
+        uptime_s: {type: integer, minimum: 0, description: Seconds since the machine booted.}
+        max_open_files: {type: integer, minimum: 0, description: The node's limit on open files.}
     BandwidthRequest:
       type: object
       required: [peer]
       properties:
-        peer: {type: string, minLength: 1, description: "Name or id of the node, or the first digits of the id, 8 at least."}
+        peer: {type: string, minLength: 1, description: "Name or id of the node, or an id prefix of at least 8 digits."}
         seconds: {type: integer, minimum: 1, maximum: 10, default: 3, description: Duration of each direction.}
     Bandwidth:
       type: object
@@ -4895,7 +4921,7 @@ components:
               name: {type: string}
               rx: {type: integer, minimum: 0}
               tx: {type: integer, minimum: 0}
-        unknown: {type: integer, minimum: 0, description: Number of messages of unknown types. They are answered and ignored.}
+        unknown: {type: integer, minimum: 0, description: Number of messages of unknown types. The node replies to them and otherwise ignores them.}
         malformed: {type: integer, minimum: 0}
         limited: {type: integer, minimum: 0, description: Number of messages above a limit.}
     EventPoll:
@@ -4945,7 +4971,7 @@ components:
       required: [items, trouble]
       properties:
         items: {type: array, items: {$ref: "#/components/schemas/Setting"}}
-        trouble: {type: [string, "null"], description: Why the settings of the cluster do not hold on this node.}
+        trouble: {type: [string, "null"], description: Why the cluster-wide settings are not in effect on this node.}
     Setting:
       type: object
       required: [name, type, value, text, default, source, where, next, help]
@@ -4959,8 +4985,8 @@ components:
         text: {type: string, description: The value as written in the settings file.}
         default: {type: string}
         source: {type: string, enum: [default, cluster, file, env, flag]}
-        where: {type: [string, "null"], description: "File and line, variable, or flag; of `cluster` the label."}
-        next: {type: [string, "null"], description: "The value from the next start of the node on; `null`: the same."}
+        where: {type: [string, "null"], description: "The file and line, the variable, or the flag. For the source `cluster`, the label."}
+        next: {type: [string, "null"], description: The value that applies after the next restart; `null` if it is unchanged.}
         help: {type: string}
     BlobState: {type: string, enum: [complete, partial]}
     Blob:
@@ -4970,11 +4996,11 @@ components:
         hash: {$ref: "#/components/schemas/Hash"}
         format:
           $ref: "#/components/schemas/Format"
-          description: "`hash_seq`: a collection, or a tag says that it is a sequence of hashes."
+          description: "`hash_seq`: the blob is a collection, or is tagged as a hash sequence."
         size:
           type: [integer, "null"]
           minimum: 0
-          description: Null until it is proven.
+          description: Null until the size is verified.
         state: {$ref: "#/components/schemas/BlobState"}
         held_bytes: {$ref: "#/components/schemas/Bytes"}
         tags: {type: array, items: {$ref: "#/components/schemas/TagName"}}
@@ -4985,39 +5011,41 @@ components:
       required: [blobs, bytes]
       properties:
         blobs: {type: integer, minimum: 0}
-        bytes: {$ref: "#/components/schemas/Bytes", description: Verified bytes that are held.}
+        bytes: {$ref: "#/components/schemas/Bytes", description: Verified bytes stored on this node.}
     History:
       type: object
       required: [span, from, step_s, in, out, stored, peers]
       properties:
         span: {type: string, enum: [10m, 24h, 1y]}
-        from: {type: [string, "null"], format: date-time, description: "Begin of the first period; `null` if there is none."}
+        from: {type: [string, "null"], format: date-time, description: Start of the first period; `null` if there is none.}
         step_s: {type: integer, minimum: 1, description: Seconds of each period.}
         in: {$ref: "#/components/schemas/HistorySeries", description: "Bytes received from all peers together."}
-        out: {$ref: "#/components/schemas/HistorySeries", description: Bytes sent to them.}
+        out: {$ref: "#/components/schemas/HistorySeries", description: Bytes sent to all peers together.}
         stored: {$ref: "#/components/schemas/HistorySeries", description: Bytes of all blobs at the end of the period.}
-        peers: {$ref: "#/components/schemas/HistorySeries", description: Peers connected at its end.}
+        peers: {$ref: "#/components/schemas/HistorySeries", description: Peers connected at the end of the period.}
     HistorySeries: {type: array, maxItems: 8784, items: {type: [integer, "null"], minimum: 0}}
     Storage:
       type: object
       required: [used, free, quota, min_free, disk, blobs, by]
       properties:
         used: {$ref: "#/components/schemas/Bytes", description: All blobs together.}
-        free: {$ref: "#/components/schemas/Bytes", description: "What can be added, by-products deleted."}
+        free: {$ref: "#/components/schemas/Bytes", description: "Bytes available for new blobs, including the space of cached files."}
         quota: {$ref: "#/components/schemas/Bytes", description: "`store.quota`; 0: no limit."}
         min_free: {$ref: "#/components/schemas/Bytes", description: Bytes of the disk that blobs leave free.}
         disk: {$ref: "#/components/schemas/Bytes", description: Size of the disk.}
         blobs: {$ref: "#/components/schemas/StoragePart", description: All blobs together.}
         by:
           type: object
-          description: What they are here for. Each blob is in one of these.
+          description: |
+            Usage by the reason for keeping a blob. Each blob is counted in exactly one
+            category.
           required: [kept, cache, documents, collections, partial]
           properties:
-            kept: {$ref: "#/components/schemas/StoragePart", description: Until somebody deletes them.}
-            cache: {$ref: "#/components/schemas/StoragePart", description: "By-products, and the files of collections that are by-products."}
-            documents: {$ref: "#/components/schemas/StoragePart", description: As long as a document needs them.}
-            collections: {$ref: "#/components/schemas/StoragePart", description: As long as their collection is here.}
-            partial: {$ref: "#/components/schemas/StoragePart", description: Blobs of which a part is missing.}
+            kept: {$ref: "#/components/schemas/StoragePart", description: Blobs kept until a user deletes them.}
+            cache: {$ref: "#/components/schemas/StoragePart", description: "Cached files, including the files of cached collections."}
+            documents: {$ref: "#/components/schemas/StoragePart", description: Blobs kept while a document refers to them.}
+            collections: {$ref: "#/components/schemas/StoragePart", description: Blobs kept while their collection is on this node.}
+            partial: {$ref: "#/components/schemas/StoragePart", description: Incomplete blobs.}
     PruneRequest:
       type: object
       additionalProperties: false
@@ -5030,7 +5058,7 @@ components:
       properties:
         blobs: {type: integer, minimum: 0}
         bytes: {$ref: "#/components/schemas/Bytes"}
-        items: {type: array, maxItems: 100, description: "The first ones, as they were.", items: {$ref: "#/components/schemas/Blob"}}
+        items: {type: array, maxItems: 100, description: "The first deleted blobs, in their state before deletion.", items: {$ref: "#/components/schemas/Blob"}}
     Match:
       type: object
       required: [hash, format, size, state, held_bytes, tags, names, added]
@@ -5038,7 +5066,7 @@ components:
         hash: {$ref: "#/components/schemas/Hash"}
         format: {$ref: "#/components/schemas/Format"}
         size: {type: [integer, "null"], minimum: 0, description: Null while it is not known.}
-        state: {type: string, enum: [complete, partial, absent], description: "`absent`: only its hash or tag is known here."}
+        state: {type: string, enum: [complete, partial, absent], description: "`absent`: this node knows only the hash or the tag."}
         held_bytes: {$ref: "#/components/schemas/Bytes"}
         tags: {type: array, items: {$ref: "#/components/schemas/TagName"}}
         names: {$ref: "#/components/schemas/FileNames"}
@@ -5057,7 +5085,7 @@ components:
         names: {$ref: "#/components/schemas/FileNames"}
         tags: {type: array, items: {$ref: "#/components/schemas/TagName"}}
         files: {type: integer, minimum: 0}
-        bytes: {type: [integer, "null"], minimum: 0, description: "Size of all files together. Null while some are not here, and until it was counted: ask again."}
+        bytes: {type: [integer, "null"], minimum: 0, description: "Total size of all files. Null while some files are missing, or until the size has been computed; repeat the request in that case."}
         added: {$ref: "#/components/schemas/Time"}
     EntryKind: {type: string, enum: [file, folder, link], default: file}
     EntryMode: {type: string, pattern: "^0?[0-7]{3}$", description: Permission bits in octal digits., example: "0644"}
@@ -5068,32 +5096,32 @@ components:
         path:
           type: string
           maxLength: 4095
-          description: >-
-            Below the folder that the collection is written to, with `/` between its
-            parts. Each part has 1 to 255 bytes and is neither `.` nor `..`; control
-            characters are refused. Files, folders and links have different paths.
-        path_b64: {type: string, format: byte, description: "Instead of `path`, for bytes that are not UTF-8: base64, also in the alphabet for URLs."}
+          description: |
+            Path relative to the root of the collection, with `/` as the separator. Each
+            component has 1 to 255 bytes and is neither `.` nor `..`; control characters are
+            refused. Files, folders and links have different paths.
+        path_b64: {type: string, format: byte, description: "Alternative to `path` for bytes that are not UTF-8, in base64 or base64url."}
         kind: {$ref: "#/components/schemas/EntryKind"}
-        hash: {$ref: "#/components/schemas/Hash", description: Of a file.}
-        mode: {$ref: "#/components/schemas/EntryMode", description: "Of a file or folder; `0644` and `0755` if absent."}
+        hash: {$ref: "#/components/schemas/Hash", description: Hash of a file.}
+        mode: {$ref: "#/components/schemas/EntryMode", description: Mode of a file or folder; the defaults are `0644` and `0755`.}
         mtime: {type: string, format: date-time, description: "Modification time in UTC, with at most nine digits of fraction: `2019-07-01T12:00:00Z`. It is part of the collection's hash."}
-        target: {type: string, minLength: 1, maxLength: 4095, description: Where a link leads.}
-        target_b64: {type: string, format: byte, description: Instead of `target`.}
+        target: {type: string, minLength: 1, maxLength: 4095, description: Target of a link.}
+        target_b64: {type: string, format: byte, description: Alternative to `target`.}
     CollectionEntry:
       type: object
       required: [kind]
       properties:
         path: {type: string}
-        path_b64: {type: string, description: "Instead of `path`, if it is not UTF-8 or has control characters: base64 in the alphabet for URLs."}
+        path_b64: {type: string, description: Replaces `path` if the path is not UTF-8 or contains control characters; base64url.}
         kind: {$ref: "#/components/schemas/EntryKind"}
-        mode: {$ref: "#/components/schemas/EntryMode", description: Of a file or folder.}
+        mode: {$ref: "#/components/schemas/EntryMode", description: Mode of a file or folder.}
         mtime: {type: string, format: date-time, description: "Modification time, if the collection has one."}
-        hash: {$ref: "#/components/schemas/Hash", description: "Of a file, like the following two."}
+        hash: {$ref: "#/components/schemas/Hash", description: "Hash of a file. Only files have `hash`, `size` and `held`."}
         size: {type: [integer, "null"], minimum: 0, description: Null while it is unknown.}
-        held: {type: boolean, description: The whole file is here.}
-        target: {type: string, description: Of a link.}
-        target_b64: {type: string, description: Instead of `target`.}
-        fault: {type: string, description: "Why this entry must be left out, for example a path that leads out of the folder. Absent if all is well."}
+        held: {type: boolean, description: The complete file is on this node.}
+        target: {type: string, description: Target of a link.}
+        target_b64: {type: string, description: Alternative to `target`.}
+        fault: {type: string, description: "Why this entry must be skipped, for example because its path leads outside the folder. Absent for a valid entry."}
     FileNames:
       type: array
       description: >-
@@ -5135,7 +5163,7 @@ components:
           description: Bytes that were found damaged or missing, now or earlier, and have not been fetched again.
         missing_bytes:
           allOf: [{$ref: "#/components/schemas/Bytes"}]
-          description: Bytes that are not here, as far as the size of the blob is known.
+          description: Bytes that are not on this node, as far as the size of the blob is known.
     Format:
       type: string
       enum: [raw, hash_seq]
@@ -5147,7 +5175,7 @@ components:
     ImageFormat:
       type: string
       enum: [raw, qcow2, vmdk, vhdx, iso]
-      description: "`raw` is everything that is none of the others."
+      description: "`raw` is any file that is not in one of the other formats."
     PlacementPut:
       type: object
       additionalProperties: false
@@ -5160,13 +5188,13 @@ components:
         where:
           type: [object, "null"]
           additionalProperties: {type: string, maxLength: 255}
-          description: Labels that a machine must have (`node.labels`).
+          description: Labels that a node must have (`node.labels`).
         spread:
           type: [string, "null"]
           maxLength: 64
-          description: >-
-            Label over which copies are spread: `rack` puts them into different racks, as far
-            as there are any.
+          description: |
+            The label across which replicas are spread. For example, `rack` places them in
+            different racks where possible.
     Placement:
       type: object
       required: [replicas, where, spread, items]
@@ -5185,29 +5213,29 @@ components:
           description: Whether enough nodes can hold a replica.
         warning:
           type: [string, "null"]
-          description: Says that there are too few replicas, and why; otherwise `null`.
+          description: Why there are too few replicas; `null` if there are enough.
         items:
           type: array
           items:
             type: object
             required: [node, name, labels, state, connected, full, reason]
             properties:
-              node: {type: string, description: Id of the machine.}
+              node: {type: string, description: Id of the node.}
               name: {type: [string, "null"]}
               labels: {type: object, additionalProperties: {type: string}}
               state:
                 type: string
                 enum: [kept, wanted, surplus, none]
                 description: |
-                  | | |
+                  | State | Meaning |
                   |---|---|
-                  | `kept` | it has a copy, and keeps it |
-                  | `wanted` | it will have one |
-                  | `surplus` | it has one, and lets it go when others have theirs; also a holder without the labels of `where` |
-                  | `none` | it may have one when others are gone |
+                  | `kept` | the node has a replica and keeps it |
+                  | `wanted` | the node is assigned a replica |
+                  | `surplus` | the node releases its replica once the assigned nodes have theirs; this includes a holder without the labels of `where` |
+                  | `none` | the node has no replica, but may be assigned one if other nodes go offline |
               connected: {type: boolean, description: "`false`: the node is offline, and `state` is the last one known."}
-              full: {type: boolean, description: It has no room for more.}
-              reason: {type: string, description: The same in words.}
+              full: {type: boolean, description: The node has no space for more replicas.}
+              reason: {type: string, description: A human-readable explanation of the state.}
     ImageFacts:
       type: object
       additionalProperties: false
@@ -5222,7 +5250,7 @@ components:
     ImagePut:
       type: object
       additionalProperties: false
-      description: Either `hash`, with any of the others but `version`, or `version` alone.
+      description: Either `version` alone, or `hash` with any fields other than `version`.
       properties:
         hash: {$ref: "#/components/schemas/Hash"}
         version: {$ref: "#/components/schemas/ImageWord"}
@@ -5251,11 +5279,11 @@ components:
         node: {type: string, description: Id of the node that added it.}
         conflict:
           type: boolean
-          description: Another node added this version with other content at the same moment.
+          description: Another node concurrently added this version with different content.
         channels:
           type: array
           items: {$ref: "#/components/schemas/ImageWord"}
-          description: Those that stand for this version.
+          description: The channels that point to this version.
         archive:
           type: string
           description: >-
@@ -5280,7 +5308,7 @@ components:
         state:
           type: string
           enum: [complete, partial, absent]
-          description: What this node has of the file.
+          description: The state of the file on this node.
     Tag:
       type: object
       required: [name, hash, format]
@@ -5311,11 +5339,11 @@ components:
         keep:
           type: string
           enum: [collection, cache]
-          description: >-
-            Without it every blob is one of its own. `collection`: the files belong to
-            their collection, are not listed among the blobs, and are deleted with it.
-            `cache`: the same, and the collection or blob is a by-product, which the node
-            deletes when it needs room; with `tag` it stays.
+          description: |
+            If absent, each blob is stored independently. `collection`: the files belong to
+            their collection, are not listed among the blobs, and are deleted with the
+            collection. `cache`: like `collection`, and the collection or blob is a cached file,
+            which the node evicts when it needs space unless `tag` is set.
         priority: {$ref: "#/components/schemas/Priority"}
         max_bps: {type: integer, minimum: 0, description: "Speed limit of this transfer in bytes per second; 0: none."}
         deadline_s: {type: number, minimum: 0.001, maximum: 31622400, description: "Seconds after which an incomplete transfer becomes `failed`."}
@@ -5326,10 +5354,10 @@ components:
           items: {type: array, minItems: 2, maxItems: 2, items: {type: integer, minimum: 0}}
         base:
           $ref: "#/components/schemas/Hash"
-          description: >-
-            An older version of a raw blob. Parts of 16 KiB that are the same at the same
-            place are copied from it, and only the others are fetched. This needs a peer
-            that runs Firn; without one, or if this node does not have the older version,
+          description: |
+            An older version of a raw blob. Each 16 KiB block that is identical at the same
+            offset is copied from that version, and only the others are fetched. This needs a
+            peer that runs Firn; without one, or if this node does not have the older version,
             everything is fetched.
       oneOf:
         - {required: [ticket], not: {anyOf: [{required: [hash]}, {required: [format]}]}}
@@ -5341,7 +5369,7 @@ components:
         state: {type: string, enum: [paused, running], description: "`running`: put a paused transfer back into the queue, or start the next attempt now."}
         priority: {$ref: "#/components/schemas/Priority"}
         max_bps: {type: integer, minimum: 0, description: "Speed limit in bytes per second; 0: none."}
-        position: {type: integer, minimum: 1, maximum: 1000000, description: "Place in the queue. Transfers of higher priority stay before it."}
+        position: {type: integer, minimum: 1, maximum: 1000000, description: Position in the queue. Transfers of higher priority remain ahead.}
     DocName:
       type: string
       maxLength: 255
@@ -5365,7 +5393,7 @@ components:
       required: [mode]
       properties:
         mode: {$ref: "#/components/schemas/DocCapability"}
-        expires_s: {type: integer, minimum: 1, maximum: 315360000, default: 604800, description: "Where only members may read, the ticket opens the document to everybody for this time."}
+        expires_s: {type: integer, minimum: 1, maximum: 315360000, default: 604800, description: "Lifetime of the share in seconds. If read access is restricted, anyone with the ticket can read the document for this long."}
         format: {type: string, enum: [iroh-0.35, iroh-0.94], default: iroh-0.35, description: "Release of iroh that will read the ticket. From 0.94 on iroh finds the addresses only in its own format. Firn reads both."}
     Doc:
       type: object
@@ -5377,7 +5405,7 @@ components:
         shared: {type: boolean, description: The document belongs to the cluster and cannot be deleted.}
         entries: {type: integer, minimum: 0, description: "Number of entries with a value. Entries of two authors for one key count twice."}
         bytes: {$ref: "#/components/schemas/Bytes", description: Total size of all values.}
-        missing: {type: integer, minimum: 0, description: "Number of wanted values that are not here yet."}
+        missing: {type: integer, minimum: 0, description: Number of values that match the policy but have not been fetched yet.}
         peers: {type: integer, minimum: 0, description: Number of nodes that are notified of changes at once.}
         syncing: {type: integer, minimum: 0, description: Number of running syncs.}
         created: {$ref: "#/components/schemas/Time"}
@@ -5427,7 +5455,7 @@ components:
         detail: {type: string}
     DocKeyName:
       type: object
-      description: Contains one of the two.
+      description: Contains either `key` or `key_b64`.
       properties:
         key: {type: string}
         key_b64: {$ref: "#/components/schemas/Base64Url"}
@@ -5450,13 +5478,13 @@ components:
         entries_out: {type: integer, minimum: 0}
         bytes_in: {$ref: "#/components/schemas/Bytes"}
         bytes_out: {$ref: "#/components/schemas/Bytes"}
-        conflicts: {type: integer, minimum: 0, description: Number of entries from the peer that were older than the ones here.}
+        conflicts: {type: integer, minimum: 0, description: Number of entries from the peer that were older than the local entries.}
         refused: {type: integer, minimum: 0, description: Number of forged or malformed entries from the peer.}
         last: {type: [string, "null"], format: date-time}
         last_ok: {type: [string, "null"], format: date-time}
         last_took_ms: {type: integer, minimum: 0}
-        lag_ms: {type: number, minimum: 0, description: "Time from writing on the peer to arrival here, of the last entry that was sent at once."}
-        error: {type: [string, "null"], description: "Error of the last sync, or of the running one if the peer does not answer."}
+        lag_ms: {type: number, minimum: 0, description: "Time from a write on the peer to its arrival on this node, for the latest entry that the peer pushed."}
+        error: {type: [string, "null"], description: "Error of the latest sync, or of the running sync if the peer is not responding."}
     DocPolicy:
       type: object
       additionalProperties: false
@@ -5501,7 +5529,7 @@ components:
       required: [code, detail]
       properties:
         code: {type: string, description: "Stable name, for example `not_found`, `timeout`, `unreachable`, `auth`, `mismatch`, `no_space`."}
-        detail: {type: string, description: "Description for people, including the peer."}
+        detail: {type: string, description: "Human-readable description, which names the peer."}
     Source:
       type: object
       required: [peer, state, bytes, rate_bps, error]
@@ -5525,18 +5553,18 @@ components:
         rate_bps: {type: integer, minimum: 0, description: Bytes per second.}
         sources: {type: array, items: {$ref: "#/components/schemas/Source"}}
         tag: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/TagName"}]}
-        name: {type: [string, "null"], description: "Name of the file, as this node or another member of the cluster calls it."}
-        keep: {type: [string, "null"], enum: [collection, cache, null], description: As it was started.}
+        name: {type: [string, "null"], description: Name of the file on this node or on another member of the cluster.}
+        keep: {type: [string, "null"], enum: [collection, cache, null], description: The value given when the transfer was started.}
         error: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Failure"}], description: "Why the transfer failed; while `next_attempt` is set, why the last attempt failed."}
         direction: {const: download}
         priority: {$ref: "#/components/schemas/Priority"}
-        position: {type: [integer, "null"], minimum: 1, description: Place in the queue; null if it does not wait there.}
+        position: {type: [integer, "null"], minimum: 1, description: Position in the queue; null if the transfer is not queued.}
         max_bps: {type: integer, minimum: 0, description: "Speed limit in bytes per second; 0: none."}
         deadline: {type: [string, "null"], format: date-time}
         attempts: {type: integer, minimum: 0, description: Number of attempts since the last one that received data.}
         next_attempt: {type: [string, "null"], format: date-time}
         requests: {type: integer, minimum: 0, description: Number of open requests to its sources.}
-        base: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Hash"}], description: As it was started.}
+        base: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Hash"}], description: The value given when the transfer was started.}
         bytes_copied: {$ref: "#/components/schemas/Bytes", description: "Bytes copied from `base`; `bytes_fetched` does not contain them."}
         created: {$ref: "#/components/schemas/Time"}
         started: {type: [string, "null"], format: date-time}
@@ -5589,10 +5617,12 @@ components:
         minutes: {$ref: "#/components/schemas/Points", description: "The last day, at most 1440 points."}
     Points:
       type: object
-      description: Bytes of each complete step, oldest first. There are fewer points after a start.
+      description: |
+        Bytes in each completed step, oldest first. Shortly after startup there are fewer
+        points.
       required: [from, step_s, in, out]
       properties:
-        from: {$ref: "#/components/schemas/Time", description: Begin of the first step.}
+        from: {$ref: "#/components/schemas/Time", description: Start of the first step.}
         step_s: {type: integer, minimum: 1, description: Seconds.}
         in: {type: array, maxItems: 1440, items: {$ref: "#/components/schemas/Bytes"}}
         out: {type: array, maxItems: 1440, items: {$ref: "#/components/schemas/Bytes"}}
@@ -5605,7 +5635,7 @@ components:
         status: {type: integer, minimum: 400, maximum: 599}
         detail: {type: string}
         code: {$ref: "#/components/schemas/ProblemCode"}
-        hint: {type: string, description: A solution.}
+        hint: {type: string, description: A suggested solution for REST clients.}
         instance: {type: string, format: uri}
         request_id: {type: string}
         retryable: {type: boolean, description: The same request may succeed later.}
@@ -5616,8 +5646,8 @@ components:
           description: Affected keys, for `doc_removes_keys`.
           items: {$ref: "#/components/schemas/DocKeyName"}
         nodes: {type: array, maxItems: 16, description: "Ids, for `node_ambiguous`.", items: {$ref: "#/components/schemas/NodeId"}}
-        hash: {$ref: "#/components/schemas/Hash", description: "Of the file, for `file_missing`."}
-        lines: {type: integer, minimum: 0, description: "This member and the following describe how many entries were written."}
+        hash: {$ref: "#/components/schemas/Hash", description: "Hash of the file, for `file_missing`."}
+        lines: {type: integer, minimum: 0, description: This member and the following ones report the progress of a bulk write.}
         written: {type: integer, minimum: 0}
         deleted: {type: integer, minimum: 0}
         failed: {type: integer, minimum: 0}
