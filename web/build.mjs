@@ -11,8 +11,9 @@ const dist = path.join(here, 'dist');
 const budget = 100 * 1024; // bytes, gzipped, all files together
 
 /**
- * Without the indentation of templates, which is a twelfth of the bundle. It means nothing in
- * HTML, and no other text in src/ goes over several lines.
+ * Removes what htm ignores in templates: the indentation, which is a twelfth of the bundle, line
+ * breaks between tags, and the names in closing tags. No other string in src/ spans several lines
+ * or contains a tag.
  * @type {import('esbuild').Plugin}
  */
 const flat = {
@@ -20,7 +21,8 @@ const flat = {
   setup(of) {
     const src = path.join(here, 'src') + path.sep;
     of.onLoad({ filter: /\.js$/ }, async ({ path: file }) => (file.startsWith(src)
-      ? { contents: (await readFile(file, 'utf8')).replace(/^ +/gm, '') } : undefined));
+      ? { contents: (await readFile(file, 'utf8')).replace(/^ +/gm, '')
+        .replace(/<\/(\w+|\$\{\w+\})>/g, '</>').replace(/([>`])\n(?=<)/g, '$1') } : undefined));
   },
 };
 

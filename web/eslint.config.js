@@ -34,12 +34,12 @@ export default [
   },
   {
     // Functions in these files are sent to a browser and run there.
-    files: ['tests/node/browser*', 'tests/node/lib/browser.mjs', 'tests/bench/page.mjs'],
+    files: ['tests/node/browser/*', 'tests/node/lib/browser.mjs', 'tests/bench/page.mjs'],
     languageOptions: { globals: globals.browser },
   },
   {
     // The output of the client is searched for escape sequences.
-    files: ['tests/node/cli*'],
+    files: ['tests/node/cli/*'],
     rules: { 'no-control-regex': 'off' },
   },
 ];

@@ -23,14 +23,14 @@ import { Images } from './pages/images.js';
 import { Limits } from './pages/limits.js';
 import { Log } from './pages/log.js';
 import { Login } from './pages/login.js';
-import { Machines } from './pages/machines.js';
+import { Nodes } from './pages/machines.js';
 import { ThisMachine } from './pages/node.js';
 import { Overview } from './pages/overview.js';
 import { Transfers } from './pages/transfers.js';
 
 /** @type {Record<string, () => unknown>} by the names in state/page.js */
 const shown = {
-  overview: Overview, files: Files, images: Images, transfers: Transfers, machines: Machines,
+  overview: Overview, files: Files, images: Images, transfers: Transfers, machines: Nodes,
   docs: Documents, node: ThisMachine, limits: Limits, events: Events, log: Log, api: Api,
 };
 
@@ -45,7 +45,7 @@ const skip = (event) => {
 };
 
 const App = () => wantedLogin.value ? html`<${Login} />` : html`
-  <a class="skip" href="#main" onClick=${skip}>Skip to the content</a>
+  <a class="skip" href="#main" onClick=${skip}>Skip to content</a>
   <${Header} />
   <${shown[route.value.page.name]} />
   <${Notices} />

@@ -32,7 +32,7 @@ test('the page of a real node', { skip: missing }, async (t) => {
     assert.equal(answer.headers.get('content-security-policy'), policy);
     assert.equal(answer.headers.get('x-content-type-options'), 'nosniff');
     assert.match(answer.headers.get('content-type'), /^text\/html/);
-    await goTo(page, 'This machine');
+    await goTo(page, 'This node');
     await page.locator('.node-card', { hasText: a.id }).waitFor();
     await goTo(page, 'Files');
   });
@@ -47,10 +47,10 @@ test('the page of a real node', { skip: missing }, async (t) => {
   });
 
   await t.test('tells a newcomer what to do', async () => {
-    await page.getByText('There is no file here yet').waitFor();
+    await page.getByText('No files yet').waitFor();
     await goTo(page, 'Overview');
     await page.getByText('Nothing has been fetched yet').waitFor();
-    assert.match(await page.textContent('.verdict'), /All well: 1 machine, .* free/);
+    assert.match(await page.textContent('.verdict'), /Healthy: 1 node, .* free/);
     await goTo(page, 'Files');
   });
 
@@ -140,7 +140,7 @@ test('the page of a real node', { skip: missing }, async (t) => {
     await one.waitFor();
     await until('the bar moves', () => page.evaluate(() => window.seen.some((v) => v > 0)));
     await limit(0);
-    await page.locator('.happened', { hasText: 'from b arrived, 38.1 MiB' }).waitFor();
+    await page.locator('.happened', { hasText: 'from b was fetched, 38.1 MiB' }).waitFor();
     const seen = await page.evaluate(() => window.seen);
     assert.ok(seen.some((v) => v > 0 && v < 100), `bar: ${seen}`);
     assert.ok(seen.every((v, i) => i === 0 || v >= seen[i - 1]), `bar: ${seen}`);
@@ -211,24 +211,24 @@ test('the page of a real node', { skip: missing }, async (t) => {
     });
     await page.click('text=Previous');
     await page.selectOption('#filter-state', 'partial');
-    await page.waitForSelector('text=No file is like that');
+    await page.waitForSelector('text=No files match');
     await page.click('text=Show all');
   });
 
-  await t.test('had nothing to complain about, all the time', () => {
+  await t.test('the console shows no errors', () => {
     assertCalm(page);
   });
 
   await t.test('says when the node hangs, and when it is gone', async () => {
     const mark = page.getByRole('alert');
     const state = page.locator('[data-p2p]');
-    await goTo(page, 'This machine');
+    await goTo(page, 'This node');
     await until('it runs', async () => await state.innerText() === 'Running');
     a.freeze(true);
     await mark.waitFor();
     assert.match(await mark.innerText(), /No contact with .* since/);
     assert.equal(await state.innerText(), 'Unknown');
-    assert.equal(await page.getByText('All parts are well').count(), 0);
+    assert.equal(await page.getByText('All components are healthy').count(), 0);
     assert.match(await page.title(), /^No contact/);
     a.freeze(false);
     await mark.waitFor({ state: 'detached' });

@@ -21,8 +21,8 @@ const filesIn = (dir) => Object.fromEntries(readdirSync(dir, { recursive: true }
   .filter((path) => statSync(join(dir, path)).isFile())
   .map((path) => [path, readFileSync(join(dir, path), 'hex')]));
 
-/** A folder that holds one thing to send. Its content is new, so no node has it yet. */
-function makeThing(t, name, isFolder) {
+/** A folder that holds one item to send. Its content is new, so no node has it yet. */
+function makeItem(t, name, isFolder) {
   const dir = tempDir(t);
   const paths = isFolder ? [`${name}/one.txt`, `${name}/inner/größe & 2.bin`] : [name];
   for (const path of paths) {
@@ -78,7 +78,7 @@ async function paste(page, node, text) {
   return transfer.hash;
 }
 
-/** Each gives what a person would pass on: a ticket, or the line of `firn send`. */
+/** Each returns what a user would pass on: a ticket, or the line of `firn send`. */
 const adders = {
   client: ({ node }, { dir, name }) => client(node, dir, 'send', name),
 
@@ -105,7 +105,7 @@ const adders = {
   },
 };
 
-/** Each leaves the thing in `dir`. Only the test's own checks use `name`. */
+/** Each stores the item in `dir`. Only the test's own checks use `name`. */
 const fetchers = {
   client: ({ node }, text, dir) => client(node, dir, 'get', ticketIn(text)),
 
@@ -142,38 +142,38 @@ test('files and folders cross the clients', { skip: missing }, async (t) => {
         await t.test(`a ${isFolder ? 'folder' : 'file'} from ${adder} to ${fetcher}`, async (tt) => {
           // No name is a part of another, because rows are found by their text.
           const name = `${adder} & ${fetcher}${isFolder ? ' folder' : '.pdf'}`;
-          const thing = makeThing(tt, name, isFolder);
+          const item = makeItem(tt, name, isFolder);
           const dir = tempDir(tt);
-          await fetch(to, await add(from, thing), dir, thing);
-          assert.deepEqual(filesIn(dir), filesIn(thing.dir));
+          await fetch(to, await add(from, item), dir, item);
+          assert.deepEqual(filesIn(dir), filesIn(item.dir));
         });
 
   /** A ticket as iroh and older nodes make it. */
-  async function sendUnnamed(thing) {
-    const { hash } = JSON.parse(await client(from.node, thing.dir, 'send', '--json', thing.name));
+  async function sendUnnamed(item) {
+    const { hash } = JSON.parse(await client(from.node, item.dir, 'send', '--json', item.name));
     return from.node.ticket(hash, { sequence: true });
   }
 
   await t.test('a collection whose ticket has no name is named by its content', async (tt) => {
-    for (const thing of [makeThing(tt, 'unnamed.pdf', false), makeThing(tt, 'unnamed', true)]) {
+    for (const item of [makeItem(tt, 'unnamed.pdf', false), makeItem(tt, 'unnamed', true)]) {
       const dir = tempDir(tt);
-      await fetchers.page(to, await sendUnnamed(thing), dir, thing);
-      assert.deepEqual(filesIn(dir), filesIn(thing.dir));
+      await fetchers.page(to, await sendUnnamed(item), dir, item);
+      assert.deepEqual(filesIn(dir), filesIn(item.dir));
     }
     assert.match(await rowOf(to.page, 'unnamed.pdf').innerText(), /19\.5 KiB/);
   });
 
-  await t.test('the drawer gives the file of a collection that was fetched without keep', async (tt) => {
-    const thing = makeThing(tt, 'loose.pdf', false);
+  await t.test('the drawer downloads the file of a collection that was fetched without keep', async (tt) => {
+    const item = makeItem(tt, 'loose.pdf', false);
     const dir = tempDir(tt);
-    const { hash } = await to.node.fetch({ ticket: await sendUnnamed(thing) });
+    const { hash } = await to.node.fetch({ ticket: await sendUnnamed(item) });
     await show(to.page, `#/files/${hash}`);
     await download(to.page, dir, () => to.page.getByRole('link', { name: 'Download' }).click());
-    assert.deepEqual(filesIn(dir), filesIn(thing.dir));
+    assert.deepEqual(filesIn(dir), filesIn(item.dir));
     await to.page.keyboard.press('Escape');
   });
 
-  await t.test('an archive of several has the files of collections, not their lists', async (tt) => {
+  await t.test('an archive contains the files of collections, not their hash lists', async (tt) => {
     const dir = tempDir(tt);
     for (const name of ['unnamed.pdf', 'unnamed']) await rowOf(to.page, name).getByRole('checkbox').check();
     await download(to.page, dir, () => to.page.getByText('Download as an archive').click());
@@ -184,20 +184,20 @@ test('files and folders cross the clients', { skip: missing }, async (t) => {
   });
 
   await t.test('an entry that cannot be stored does not stop the upload of its folder', async (tt) => {
-    const thing = makeThing(tt, 'from a Mac', true);
+    const item = makeItem(tt, 'from a Mac', true);
     const dir = tempDir(tt);
-    const expected = filesIn(thing.dir);
-    writeFileSync(join(thing.dir, thing.name, 'Icon\r'), '');
-    await fetchers.client(to, await adders.page(from, thing), dir);
+    const expected = filesIn(item.dir);
+    writeFileSync(join(item.dir, item.name, 'Icon\r'), '');
+    await fetchers.client(to, await adders.page(from, item), dir);
     assert.deepEqual(filesIn(dir), expected);
-    await from.page.getByText(/Left out.*Icon/s).waitFor();
+    await from.page.getByText(/Skipped.*Icon/s).waitFor();
   });
 
   assertCalm(from.page);
   assertCalm(to.page);
 });
 
-test('a collection stays one between members', { skip: missing }, async (t) => {
+test('a collection remains a collection on another member', { skip: missing }, async (t) => {
   const cluster = randomUUID();
   const [attic, cellar] = await Promise.all(['attic', 'cellar'].map((name) =>
     Firnd.start(t, { cluster, args: [`--node.name=${name}`] })));
@@ -211,16 +211,16 @@ test('a collection stays one between members', { skip: missing }, async (t) => {
   const page = await openPage(context, attic.url('/#/files'));
 
   await t.test('when its hash is pasted', async (tt) => {
-    const thing = makeThing(tt, 'report.pdf', false);
+    const item = makeItem(tt, 'report.pdf', false);
     const dir = tempDir(tt);
-    const { hash } = JSON.parse(await client(cellar, thing.dir, 'send', '--json', thing.name));
-    await fetchers.page({ node: attic, page }, hash, dir, thing);
-    assert.deepEqual(filesIn(dir), filesIn(thing.dir));
+    const { hash } = JSON.parse(await client(cellar, item.dir, 'send', '--json', item.name));
+    await fetchers.page({ node: attic, page }, hash, dir, item);
+    assert.deepEqual(filesIn(dir), filesIn(item.dir));
   });
 
   await t.test('when the page sends it', async (tt) => {
-    const thing = makeThing(tt, 'photos', true);
-    const hash = await client(attic, thing.dir, 'add', '-q', thing.name);
+    const item = makeItem(tt, 'photos', true);
+    const hash = await client(attic, item.dir, 'add', '-q', item.name);
     await rowOf(page, 'photos').getByRole('button', { name: /^More/ }).click();
     await page.getByRole('menuitem', { name: 'Send to…' }).click();
     await page.getByLabel('cellar').check();

@@ -64,7 +64,7 @@ test('names, keys and values of others are text', { skip: missing }, async (t) =
   const browser = await openBrowser(t);
   const page = await openPage(await browser.newContext(), fake.url);
 
-  await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: 'Shared settings' }).click();
+  await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: 'Documents' }).click();
   await page.locator('.docs').getByRole('link', { name: evil }).click();
   const value = async (name) => {
     await key(page, name).click();
@@ -123,7 +123,7 @@ test('a hundred thousand keys are a page of them', { skip: missing }, async (t) 
   await first('host/0/0');
   await page.fill('#key-prefix', 'host/499/');
   await first('host/499/10499');
-  await press(page.getByRole('navigation', { name: 'Keys that begin alike' }), 'host/');
+  await press(page.getByRole('navigation', { name: 'Key prefixes' }), 'host/');
   await first('host/0/0');
   assertCalm(page);
 });
@@ -149,7 +149,7 @@ test('a value is written, unless it would cost more than was meant', { skip: mis
     notes.put('b', 'theirs', { timestamp: '2030-01-01T00:00:00Z' });
     await page.fill('#new-value', 'mine');
     await press(card(page), 'Save');
-    await card(page).getByText('Somebody else has written').waitFor();
+    await card(page).getByText('Someone else changed this key').waitFor();
     assert.equal(text('b'), 'theirs');
     await press(card(page), 'Cancel');
     await card(page).locator('pre').getByText('theirs').waitFor();
@@ -227,7 +227,7 @@ test('changes are seen as they come, only while somebody looks', { skip: missing
   await key(page, 'z').waitFor();
 
   await key(page, 'far').click();
-  await card(page).getByText('This value is not here yet').waitFor();
+  await card(page).getByText('This value has not been fetched yet').waitFor();
   notes.entries.get('far').held = true;
   await press(card(page), 'Fetch it now');
   await card(page).locator('pre').getByText('x').waitFor();
@@ -249,16 +249,16 @@ test('documents are created, joined, shared, removed', { skip: missing }, async 
   await page.fill('#doc-name', 'notes');
   await press(page, 'Create');
   await page.getByRole('heading', { name: 'notes' }).waitFor();
-  await press(page, 'Copy ticket to read');
+  await press(page, 'Copy read ticket');
   await until('the ticket is copied', async () => (await clipboard()).startsWith('docread'));
-  await press(page, 'Copy ticket to write…');
-  await page.locator('dialog').getByText('for good').waitFor();
+  await press(page, 'Copy write ticket…');
+  await page.locator('dialog').getByText('cannot be revoked').waitFor();
   await press(page.locator('dialog'), 'Copy the ticket');
   await until('the ticket is copied', async () => (await clipboard()).startsWith('docwrite'));
 
   await press(page, 'Remove…');
   await press(page.locator('dialog'), 'Remove');
-  await page.getByText('There is no document here yet').waitFor();
+  await page.getByText('No documents yet').waitFor();
   assert.equal(docs.length, 0);
   await page.fill('#doc-ticket', 'docaaacb');
   await press(page, 'Join');
@@ -299,7 +299,7 @@ test('two real nodes write one document', { skip: missing }, async (t) => {
   const context = await browser.newContext({ permissions: ['clipboard-read', 'clipboard-write'] });
   const [a, b] = await Promise.all(nodes.map((n) => openPage(context, n.url('/'))));
   const inDocs = (page) => page.getByRole('navigation', { name: 'Pages' })
-    .getByRole('link', { name: 'Shared settings' }).click();
+    .getByRole('link', { name: 'Documents' }).click();
   const put = async (page, name, value) => {
     await press(page, 'New key');
     await page.fill('#new-key', name);
@@ -325,7 +325,7 @@ test('two real nodes write one document', { skip: missing }, async (t) => {
   await card(a).locator('pre').getByText('hi there').waitFor();
   await a.locator(`.sync-card [data-id="${nodes[1].id}"]`).getByText('Live').waitFor();
   await a.selectOption('#policy-fetch', 'nothing');
-  await a.locator('.notice', { hasText: 'The policy is changed' }).waitFor();
+  await a.locator('.notice', { hasText: 'The policy was changed' }).waitFor();
   assert.equal((await nodes[0].api('GET', '/docs/notes/policy')).fetch, 'nothing');
 
   await press(card(b), 'Delete…');

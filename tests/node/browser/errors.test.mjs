@@ -147,10 +147,10 @@ test('the page', { skip: missing }, async (t) => {
         it.count('GET /api/v1/blobs') > before);
     });
 
-  await t.test('tells refusals in the words of the node', async (tt) => {
+  await t.test('shows the title of a problem, its own advice, and the cause under Details', async (tt) => {
     const it = await fake(tt, {
       [`DELETE /api/v1/blobs/${byte(2)}`]:
-        problem(409, 'blob_busy', `busy ${evil}`, 'Wait a little.'),
+        problem(409, 'blob_busy', 'The file is being written', `busy ${evil}`),
     });
     const page = await open(tt, it);
     const row = page.locator(`.blob[data-hash="${byte(2)}"]`);
@@ -159,8 +159,11 @@ test('the page', { skip: missing }, async (t) => {
     await page.getByRole('button', { name: 'Delete', exact: true }).click();
     const notice = page.locator('.notice.error');
     await notice.waitFor();
-    assert.match(await notice.textContent(),
-      /Deleting: busy <img.*Wait a little\./);
+    assert.match(await notice.innerText(),
+      /^Deleting failed\. The file is being written\.\s+Wait for its transfer[^.]*\.\s+Details\s*$/);
+    await notice.getByText('Details').click();
+    assert.match(await notice.innerText(), /busy <img.*\(blob_busy, request abcdef-1\)/);
+    assert.doesNotMatch(await notice.textContent(), /api\/v1/);
     await notice.getByRole('button', { name: 'Dismiss' }).click();
     await notice.waitFor({ state: 'detached' });
   });
@@ -184,7 +187,7 @@ test('the page', { skip: missing }, async (t) => {
     it.send('transfer', transfer(6, 'running'));
     await page.waitForSelector(`.transfer[data-hash="${byte(6)}"]`);
     assert.equal(await row.count(), 0);
-    await page.locator('.happened', { hasText: 'arrived, 953 MiB' }).waitFor();
+    await page.locator('.happened', { hasText: 'was fetched, 953 MiB' }).waitFor();
     assertCalm(page);
   });
 

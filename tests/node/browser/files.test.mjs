@@ -1,4 +1,4 @@
-// Files, images, shared settings and the API on the page, with real daemons.
+// Files, images, documents and the API on the page, with real daemons.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { until } from '../lib/wait.mjs';
 
 const formula = '=HYPERLINK("x","y")<b>\u0007';
 
-/** Other bytes for each number. */
+/** Different content for each number. */
 const content = (n, size = 50_000) => {
   const bytes = pattern(size);
   bytes.writeUInt32LE(n);
@@ -38,20 +38,20 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
   const row = (hash) => page.locator(`.blob[data-hash="${hash}"]`);
   const press = (name) => page.getByRole('button', { name, exact: true }).click();
 
-  await t.test('a file is sent to another machine, with its name', async () => {
+  await t.test('a file is sent to another node, with its name', async () => {
     await row(notes).getByText('on 1 of 3').waitFor();
     await row(notes).getByRole('checkbox').check();
     await press('Send to…');
     await page.getByLabel('cellar').check();
     await press('Send');
-    await page.locator('.notice', { hasText: 'cellar fetches it now' }).waitFor();
+    await page.locator('.notice', { hasText: 'cellar is fetching the file' }).waitFor();
     await until('it is there', async () => (await cellar.blobs()).items[0]?.names[0] === 'notes.pdf');
     await row(notes).getByRole('link').click();
     await page.locator('.drawer').getByRole('link', { name: 'cellar' }).waitFor();
     await page.keyboard.press('Escape');
   });
 
-  await t.test('several become one archive, and odd names stay text', async () => {
+  await t.test('selected files download as one archive, and unusual names are not interpreted', async () => {
     await row(odd).getByRole('checkbox').check();
     const [download] = await Promise.all([
       page.waitForEvent('download'), press('Download as an archive')]);
@@ -64,7 +64,7 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
     assert.equal(await page.locator('main b').count(), 0);
   });
 
-  await t.test('several are tagged and deleted', async () => {
+  await t.test('selected files are tagged and deleted', async () => {
     await press('Tag…');
     await page.fill('#tag-name', 'papers');
     await press('Set tag');
@@ -76,7 +76,7 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
     await page.locator('.bulk').waitFor({ state: 'detached' });
   });
 
-  await t.test('the search finds files, machines and settings', async () => {
+  await t.test('the search finds files and nodes', async () => {
     await add('report 2026.odt', 3);
     await page.keyboard.press('/');
     await page.keyboard.type('2026');
@@ -89,18 +89,18 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
     await page.keyboard.press('Escape');
   });
 
-  await t.test('an image shows who has which version', async () => {
+  await t.test('an image shows which node holds each version', async () => {
     const { hash } = await add('disk.raw', 4);
     await attic.api('PUT', '/images/debian/12.5', { json: { hash } });
     await goTo(page, 'Files');
     await page.getByRole('link', { name: 'Images' }).click();
     await page.locator('.matrix', { hasText: '12.5' }).waitFor();
     await page.getByRole('button', { name: 'More for debian/12.5' }).click();
-    await page.getByRole('menuitem', { name: 'Copies…' }).click();
+    await page.getByRole('menuitem', { name: 'Replicas…' }).click();
     await page.fill('#copies', 'all');
     await press('Save');
     await until('all have it', async () => /3 of 3/.test(await page.locator('.matrix').innerText()));
-    assert.equal(await page.getByTitle(/has a copy$/).count(), 3);
+    assert.equal(await page.getByTitle(/has a replica$/).count(), 3);
     await page.getByRole('button', { name: 'More for debian/12.5' }).click();
     await page.getByRole('menuitem', { name: 'Channel…' }).click();
     await page.fill('#channel', 'stable');
@@ -108,14 +108,14 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
     await page.locator('.matrix .state', { hasText: 'stable' }).waitFor();
   });
 
-  await t.test('a value of YAML is checked, and the conflict of two is shown', async () => {
+  await t.test('a YAML value is validated, and a write conflict is shown', async () => {
     const doc = await attic.api('POST', '/docs', { json: { name: 'backup' } });
     const { ticket } = await attic.api('POST', `/docs/${doc.id}/share`, { json: { mode: 'write' } });
     await cellar.api('POST', '/docs/join', { json: { ticket, name: 'backup' } });
     await attic.api('PUT', `/docs/${doc.id}/entries/plan.yaml`, { body: 'keep: 3\n' });
     await until('it is there', async () => (await cellar.api('GET', '/docs/backup')).entries === 1);
     await cellar.api('PUT', '/docs/backup/entries/plan.yaml', { body: 'keep: [3\n' });
-    await until('it came back', async () =>
+    await until('the write is replicated', async () =>
       String(await attic.api('GET', '/docs/backup/entries/plan.yaml')) === 'keep: [3\n');
     await page.goto(attic.url(`/#/docs/${doc.id}`));
     await page.getByRole('button', { name: 'plan.yaml' }).click();
@@ -127,20 +127,20 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
     await page.getByText(/This is not valid YAML/).waitFor({ state: 'detached' });
   });
 
-  await t.test('the API is tried out', async () => {
+  await t.test('the API page sends a request', async () => {
     await goTo(page, 'API');
     await page.fill('#api-search', 'getNode');
     await page.getByRole('button', { name: /^GET \/api\/v1\/node / }).click();
     await press('Python');
     await page.locator('.code-box pre', { hasText: 'urllib.request' }).waitFor();
     await press('Try it');
-    await page.getByLabel('Answer').getByText(`"id": "${attic.id}"`).waitFor();
+    await page.getByLabel('Response').getByText(`"id": "${attic.id}"`).waitFor();
   });
 
-  await t.test('log and settings are there', async () => {
+  await t.test('the log and the settings are shown', async () => {
     await goTo(page, 'Log');
     await page.locator('.event', { hasText: 'serving on' }).waitFor();
-    await goTo(page, 'This machine');
+    await goTo(page, 'This node');
     await page.locator('.settings', { hasText: 'site=attic' }).waitFor();
     assertCalm(page);
   });

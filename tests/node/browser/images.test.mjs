@@ -30,5 +30,5 @@ test('the page copies an address with the hash, and warns before it deletes a di
     await page.getByRole('dialog').getByText(/read it in the last day on attic/).waitFor();
     assertCalm(page);
     await page.getByRole('button', { name: 'Delete', exact: true }).click();
-    await page.getByText('There is no image yet.').waitFor();
+    await page.getByText('No images yet.').waitFor();
   });

@@ -1,5 +1,5 @@
-// What an operator of twelve machines does, by keyboard alone; and that nothing on any page
-// goes beyond its window or its column.
+// Common tasks in a cluster of twelve nodes, by keyboard alone. Also checks that no page
+// overflows its window or a column.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
@@ -11,7 +11,7 @@ import { until } from '../lib/wait.mjs';
 const MACHINES = 12;
 const MANY_TABS = 150;
 
-/** The name of what has the focus, as a screen reader says it. */
+/** The accessible name of the focused element. */
 const focused = (page) => page.evaluate(() => {
   const it = document.activeElement;
   return (it.getAttribute('aria-label') || it.labels?.[0]?.textContent || it.textContent || '')
@@ -35,7 +35,7 @@ const press = async (page, name) => {
   await page.keyboard.press('Enter');
 };
 
-/** In the menu that has just been opened. */
+/** Selects an item in the open menu. */
 async function choose(page, item) {
   await until('the menu is open', () => page.locator('.menu-list').isVisible());
   while (await focused(page) !== item) await page.keyboard.press('ArrowDown');
@@ -68,7 +68,7 @@ async function menusOutside(page) {
   return outside;
 }
 
-test('a cluster of twelve machines', { skip: missing }, async (t) => {
+test('a cluster of twelve nodes', { skip: missing }, async (t) => {
   const nodes = await Promise.all(Array.from({ length: MACHINES }, (_, i) =>
     Firnd.start(t, { cluster: 'twelve', args: [`--node.name=m${i + 1}`] })));
   const [first, second] = nodes;
@@ -82,11 +82,11 @@ test('a cluster of twelve machines', { skip: missing }, async (t) => {
   const page = await openPage(context, first.url('/'));
   const notice = (text) => page.locator('.notice', { hasText: text }).waitFor();
 
-  await t.test('is all well?', async () => {
-    await page.locator('.verdict', { hasText: /All well: 12 machines, .* free/ }).waitFor();
+  await t.test('the overview reports a healthy cluster', async () => {
+    await page.locator('.verdict', { hasText: /Healthy: 12 nodes, .* free/ }).waitFor();
   });
 
-  await t.test('a file is found, and sent to another machine', async () => {
+  await t.test('a file is found, and sent to another node', async () => {
     await page.keyboard.press('/');
     await page.keyboard.type('report');
     await page.locator('.find-list a').waitFor();
@@ -98,19 +98,19 @@ test('a cluster of twelve machines', { skip: missing }, async (t) => {
     await tabTo(page, 'm7');
     await page.keyboard.press('Space');
     await press(page, 'Send');
-    await notice('m7 fetches it now');
+    await notice('m7 is fetching the file');
     await until('it is there', async () => (await nodes[6].blobs()).items.length === 1);
     await page.keyboard.press('Escape');
     await page.locator('.drawer').waitFor({ state: 'detached' });
   });
 
-  await t.test('a machine is looked at, and asked for an answer', async () => {
-    await press(page, 'Machines');
+  await t.test('a node is inspected and pinged', async () => {
+    await press(page, 'Nodes');
     await page.locator('.peers a', { hasText: 'm9' }).waitFor();
     await press(page, 'm9');
     await page.locator('.drawer .spark').first().waitFor();
     await press(page, 'Ping');
-    await notice('4 of 4 came back');
+    await notice('4 of 4 replies');
     await page.keyboard.press('Escape');
   });
 
@@ -118,10 +118,10 @@ test('a cluster of twelve machines', { skip: missing }, async (t) => {
     await press(page, 'More pages and settings');
     await choose(page, 'Limits and schedule');
     await page.locator('.limits-now').waitFor();
-    await tabTo(page, 'The whole node, receiving');
+    await tabTo(page, 'Node total, receiving');
     await page.keyboard.type('2 MB/s');
     await page.keyboard.press('Enter');
-    await notice('The limits hold from now on');
+    await notice('The limits were saved');
     const { hash } = await second.addBytes(pattern(12_000_000));
     await press(page, 'Overview');
     await tabTo(page, 'Ticket or hash');
@@ -134,30 +134,30 @@ test('a cluster of twelve machines', { skip: missing }, async (t) => {
       (await first.api('GET', '/transfers?state=paused')).items.length === 1);
   });
 
-  await t.test('a machine that went is told of first, by its name', async () => {
+  await t.test('an offline node is listed first, by name', async () => {
     await nodes[2].stop();
     await press(page, 'Overview');
-    await page.locator('.verdict', { hasText: 'm3 does not answer.' }).waitFor();
-    await press(page, 'See the machines');
-    await page.locator('.drawer .problem', { hasText: /m3 .*Is the node running/s }).waitFor();
+    await page.locator('.verdict', { hasText: 'm3 is offline.' }).waitFor();
+    await press(page, 'View nodes');
+    await page.locator('.drawer .problem', { hasText: /m3 .*Check that it is running/s }).waitFor();
     await page.keyboard.press('Escape');
     assert.match(await page.locator('.peers tbody tr').nth(1).innerText(), /^m3/);
   });
 
   for (const width of [1440, 1024, 390])
-    await t.test(`everything is in its place: ${width} pixels`, async () => {
+    await t.test(`nothing overflows: ${width} pixels`, async () => {
       await page.setViewportSize({ width, height: 850 });
       for (const place of ['', 'files', 'images', 'transfers', 'machines', `machines/${second.id}`,
         'docs', 'node', 'limits', 'events', 'log', 'api']) {
         await page.goto(first.url(`/#/${place}`));
         await page.locator('.card').first().waitFor();
         await until(`${place}: nothing is being read`, async () =>
-          (await page.getByText('Reading…').count()) === 0);
+          (await page.getByText('Loading…').count()) === 0);
         assert.equal(await overflow(page), 0, place);
         assert.deepEqual(await misfits(page), [], place);
         if (!place.includes('/')) assert.deepEqual(await menusOutside(page), [], place);
       }
     });
 
-  await t.test('had nothing to complain about, all the time', () => assertCalm(page));
+  await t.test('the console shows no errors', () => assertCalm(page));
 });

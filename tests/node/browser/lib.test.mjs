@@ -20,8 +20,9 @@ import { connectTo, isPeer, parseParts, parseTime, recognise, splitPeers }
 import { daysText, hoursText, parseSpeed, speedText, whatText, whenText }
   from '../../../web/src/lib/limits.js';
 import { languages, operationsOf, pathOf } from '../../../web/src/lib/openapi.js';
+import { describeProblem } from '../../../web/src/lib/problems.js';
 import { coloured, faultOf, syntaxOf } from '../../../web/src/lib/syntax.js';
-import { summaryOf, troublesOf } from '../../../web/src/lib/verdict.js';
+import { summaryOf, issuesOf } from '../../../web/src/lib/verdict.js';
 import { awayPeer, killed, mesh, nodeId, peer, ring, topologyLink, topologyNode }
   from '../lib/fake_network.mjs';
 
@@ -60,7 +61,7 @@ test('what was pasted is recognised', () => {
   assert.equal(recognise('endpoint' + 'a2'.repeat(40)).kind, 'node');
   const ticket = 'blob' + 'a2'.repeat(40);
   for (const text of [`firn get ${ticket}`, `$ sudo firn --node attic get -f '${ticket}' -o out`,
-    `a.pdf: 1 file, 4 MiB. To get it on another machine:\nfirn get ${ticket}\nme@attic:~$`,
+    `a.pdf: 1 file, 4 MiB. To get it on another node:\nfirn get ${ticket}\nme@attic:~$`,
     `firn get ${ticket.replace(/.{30}/g, '$&\r\n  ')}`, ticket.replace(/.{30}/g, '$& ')])
     assert.deepEqual(recognise(text), { kind: 'ticket', value: ticket }, text);
   assert.equal(recognise(`firn get ${hex} -o out`).value, hex.toLowerCase());
@@ -200,10 +201,10 @@ test('a peer that is not well comes with what to do', () => {
   assert.equal(advice(peer(1, { last_error: 'timed out' })), '');
   for (const state of ['failed', 'connecting'])
     assert.match(advice(awayPeer(2, 'x: timed out', { state })), /firewall/);
-  assert.match(advice(awayPeer(2, 'the peer is not who it should be')), /present id/);
+  assert.match(advice(awayPeer(2, 'the peer is not who it should be')), /current id/);
   assert.match(advice(awayPeer(2, null, { addresses: [] })), /No address/);
   assert.match(advice(awayPeer(2, 'x', { banned: true })), /Unban/);
-  assert.match(advice(awayPeer(2, 'never seen before')), /tried again/);
+  assert.match(advice(awayPeer(2, 'never seen before')), /retried/);
 });
 
 test('what to connect to is recognised', () => {
@@ -258,8 +259,8 @@ test('an entry of the week in words', () => {
   assert.equal(hoursText({ from: '22:00', to: '06:00' }), '22:00 to 06:00 of the next day');
   assert.equal(whenText({ from: '08:00', to: '18:00' }), 'Every day, 08:00 to 18:00');
   assert.equal(whatText({ upload_bytes_per_s: 1e6 }),
-    'sends at most 1 MB/s, receives as fast as it can');
-  assert.equal(whatText({}), 'sends and receives as fast as it can');
+    'sends at most 1 MB/s, receives without a limit');
+  assert.equal(whatText({}), 'sends and receives without a limit');
   assert.equal(whatText({ upload_bytes_per_s: 1e6, download_bytes_per_s: 1e6 }, true),
     'sends and receives at most 8 Mbit/s each');
 });
@@ -324,32 +325,42 @@ const well = {
 };
 
 test('the first line says that all is well, or the worst first', () => {
-  assert.deepEqual(troublesOf(well), []);
-  assert.equal(summaryOf(well), '2 machines, 1 transfer, 90.0 GiB free');
+  assert.deepEqual(issuesOf(well), []);
+  assert.equal(summaryOf(well), '2 nodes, 1 transfer, 90.0 GiB free');
   const lost = { ...well.machines[1], connected: false };
   const failed = { state: 'failed', hash: 'ab'.repeat(32), name: 'x.iso', ended: '2026-12-24T09:30:00Z',
     error: { code: 'not_found', detail: 'peer 1 says no; peer 2 says no' } };
-  const troubles = troublesOf({ ...well, machines: [well.machines[0], lost], transfers: [failed],
+  const troubles = issuesOf({ ...well, machines: [well.machines[0], lost], transfers: [failed],
     storage: { ...well.storage, used: 99, free: 1 },
     parts: [{ name: 'store', state: 'failed', text: 'disk full' }] });
-  assert.deepEqual(troubles.map((it) => it.text), ['store: disk full', 'Almost full: 1 B free.',
-    'barn does not answer.', 'x.iso did not arrive: no machine has it.']);
-  assert.equal(troublesOf({ ...well, transfers: [{ ...failed, ended: '2026-12-24T08:00:00Z' }] }).length, 0);
+  assert.deepEqual(troubles.map((it) => it.text), ['store: disk full', 'Storage is almost full: 1 B free.',
+    'barn is offline.', 'x.iso could not be fetched: no node has the file.']);
+  assert.equal(issuesOf({ ...well, transfers: [{ ...failed, ended: '2026-12-24T08:00:00Z' }] }).length, 0);
   const [first, second] = ['2026-12-24T09:00:00Z', '2026-12-24T09:40:00Z'];
-  assert.deepEqual(troublesOf({ ...well, transfers: [{ ...failed, created: first },
+  assert.deepEqual(issuesOf({ ...well, transfers: [{ ...failed, created: first },
     { hash: failed.hash, state: 'running', created: second }] }), [], 'it is fetched again');
   const open = { ...well.node, http_protected: false, http_listening: ['127.0.0.1:80', '0.0.0.0:80'] };
-  const at = (host, node = open) => troublesOf({ ...well, node, host }).length;
+  const at = (host, node = open) => issuesOf({ ...well, node, host }).length;
   assert.deepEqual([at('nas.lan'), at('localhost'), at('127.0.0.1'), at('[::1]'),
     at('nas.lan', { ...open, http_protected: true }),
     at('nas.lan', { ...open, http_listening: ['127.0.0.1:80'] })], [1, 0, 0, 0, 0, 0]);
 });
 
 test('the first line names an image with too few replicas, and leads to the images', () => {
-  const troubles = (line) => troublesOf({ ...well, parts: parseReadyz(line) });
+  const troubles = (line) => issuesOf({ ...well, parts: parseReadyz(line) });
   assert.deepEqual(troubles('[+]images ok'), []);
   assert.deepEqual(troubles('[!]images degraded: x:1 has 1 of 2 replicas')
     .map(({ text, href }) => [text, href]), [['The image x:1 has 1 of 2 replicas.', '#/images']]);
+});
+
+test('a problem becomes a sentence with advice for the dashboard, never the REST hint', () => {
+  const fields = { detail: 'a cause', hint: 'Send POST /api/v1/p2p/start.', request_id: 'r-1' };
+  assert.deepEqual(describeProblem({ ...fields, code: 'p2p_stopped', title: 'It is stopped' }), {
+    message: 'It is stopped.', hint: 'Start it under “This node”.',
+    details: 'a cause (p2p_stopped, request r-1)',
+  });
+  assert.deepEqual(describeProblem({ ...fields, code: 'invalid_request', title: 'It is invalid' }),
+    { message: 'It is invalid: a cause.', hint: '', details: '(invalid_request, request r-1)' });
 });
 
 test('what happened is told once, the latest first', () => {
@@ -365,7 +376,8 @@ test('what happened is told once, the latest first', () => {
       added: '2026-12-24T10:00:00Z' })),
     nameOf: () => 'garage',
   }, 9).map((it) => `${it.who} ${it.text}`);
-  assert.deepEqual(told, ['barn is gone', 'a.iso arrived, 2.00 KiB', 'garage took b.iso', '3.bin was added']);
+  assert.deepEqual(told,
+    ['barn went offline', 'a.iso was fetched, 2.00 KiB', 'garage downloaded b.iso', '3.bin was added']);
 });
 
 test('files that were added together are one line', () => {

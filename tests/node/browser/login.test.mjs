@@ -32,16 +32,16 @@ async function submit(page, fields) {
   await page.click('.login button[type=submit]');
 }
 
-/** In the menu of whoever is logged in. A tab in the background is slow. */
+/** Selects an item in the user menu. A background tab is slow, so the tab is raised first. */
 async function choose(page, item) {
   await page.bringToFront();
-  await page.click('[aria-label="Login of admin"]');
+  await page.click('[aria-label="Logged in as admin"]');
   await page.click(`text=${item}`);
 }
 
 const errorOf = async (page) => (await page.locator('.form-error').first().textContent()).trim();
 
-test('the first login with the code of the log', { skip }, async (t) => {
+test('the first login uses the code from the log', { skip }, async (t) => {
   const node = await openNode(t, { before: (n) => n.api('POST', '/tokens',
     { json: { name: 'x', scopes: ['viewer'] } }) });
   const [, code] = await until('the log has a code', () => /the code (\S+)/.exec(node.log));
@@ -49,7 +49,7 @@ test('the first login with the code of the log', { skip }, async (t) => {
   await submit(page, { code: 'abcd-abcd-abcd', password: PASSWORD, again: PASSWORD });
   assert.equal(await errorOf(page), 'The code is wrong.');
   await submit(page, { code, password: PASSWORD, again: 'another one' });
-  await page.waitForSelector('text=The two passwords differ.');
+  await page.waitForSelector('text=The passwords do not match.');
   await submit(page, { code, password: PASSWORD, again: PASSWORD });
   await page.waitForSelector('.verdict, .troubles');
   await page.waitForSelector('.pill.good');
@@ -60,18 +60,18 @@ test('login, all tabs, logout', { skip }, async (t) => {
   const context = await openContext(t);
   const page = await openForm(context);
 
-  await t.test('wrong passwords are told, then slowed down', async () => {
+  await t.test('wrong passwords are reported, then throttled', async () => {
     const button = page.locator('.login button[type=submit]');
     await submit(page, { password: 'wrong' });
-    assert.equal(await errorOf(page), 'The name or the password is wrong.');
+    assert.equal(await errorOf(page), 'The user name or password is wrong.');
     await until('the button says how long to wait', async () => {
       if (await button.isEnabled()) await submit(page, { password: 'wrong' });
       return /Wait \d+ s/.test(await button.textContent());
     });
-    assert.equal(await errorOf(page), 'Too many wrong attempts.');
+    assert.equal(await errorOf(page), 'Too many login attempts have failed.');
   });
 
-  await t.test('the right one opens the page, also after a reload', async () => {
+  await t.test('the correct password opens the page, and the session survives a reload', async () => {
     await page.waitForSelector('.login button[type=submit]:enabled');
     await submit(page, { password: PASSWORD });
     await page.waitForSelector('.verdict, .troubles');
@@ -101,7 +101,7 @@ test('login, all tabs, logout', { skip }, async (t) => {
     await page.waitForSelector('.pill.good');
   });
 
-  await t.test('logout ends it in all tabs', async () => {
+  await t.test('logout ends the session in all tabs', async () => {
     await choose(page, 'Log out');
     for (const tab of [page, second]) {
       await tab.waitForSelector('.login form');
@@ -109,7 +109,7 @@ test('login, all tabs, logout', { skip }, async (t) => {
     }
   });
 
-  await t.test('a session that ends while the page is open', async () => {
+  await t.test('the login form appears when the session ends', async () => {
     await submit(page, { password: changed });
     await page.waitForSelector('.verdict, .troubles');
     await setPassword(node, 'a new password');
@@ -184,7 +184,7 @@ test('pages of other sites can neither read nor write', { skip }, async (t) => {
   await checkOtherSites(t, context, page, home);
 });
 
-test('the same behind nginx on the same machine',
+test('other sites have no access behind a local nginx either',
   { skip: skip || (existsSync('/usr/sbin/nginx') ? false : 'no nginx here') }, async (t) => {
     const node = await Firnd.start(t, { args: [`--http.allowed_hosts=${HOST}`] });
     await setPassword(node);

@@ -106,21 +106,21 @@ test('the network on the page', { skip: missing }, async (t) => {
     return page;
   };
 
-  await t.test('machines: all of them in a picture, their links also as a table', async (tt) => {
-    const page = await open(tt, await fake(tt), 'Machines');
+  await t.test('nodes: all of them in a picture, their links also as a table', async (tt) => {
+    const page = await open(tt, await fake(tt), 'Nodes');
     await page.waitForSelector('.picture canvas');
     assert.match(await page.locator('canvas').getAttribute('aria-label'),
-      /5 machines, 10 links; 4 connected/);
-    assert.match(await row(page, 0).innerText(), /attic-0\s+This machine\s+3\.72 GiB/);
+      /5 nodes, 10 links; 4 connected/);
+    assert.match(await row(page, 0).innerText(), /attic-0\s+This node\s+3\.72 GiB/);
     await press(page, 'Links (10)');
     assert.equal(await links(page).count(), 10);
     assert.match(await page.locator('.links-table tbody').innerText(), /130 ms/);
     assertCalm(page);
   });
 
-  await t.test('machines: one is chosen by mouse or by keyboard', async (tt) => {
+  await t.test('nodes: one is chosen by mouse or by keyboard', async (tt) => {
     const it = await fake(tt);
-    const page = await open(tt, it, 'Machines');
+    const page = await open(tt, it, 'Nodes');
     const at = await overNode(page);
     await page.waitForSelector('.tip');
     await page.mouse.click(at.x, at.y);
@@ -142,9 +142,9 @@ test('the network on the page', { skip: missing }, async (t) => {
     assertCalm(page);
   });
 
-  await t.test('machines: links of a killed one are marked, then vanish', async (tt) => {
+  await t.test('nodes: links of a killed one are marked, then vanish', async (tt) => {
     const it = await fake(tt);
-    const page = await open(tt, it, 'Machines');
+    const page = await open(tt, it, 'Nodes');
     await press(page, 'Links (10)');
     await it.listening();
     it.topology = killed(mesh(5), 4);
@@ -156,9 +156,9 @@ test('the network on the page', { skip: missing }, async (t) => {
     assertCalm(page);
   });
 
-  await t.test('machines: one reading for many events, none while paused', async (tt) => {
+  await t.test('nodes: one reading for many events, none while paused', async (tt) => {
     const it = await fake(tt);
-    const page = await open(tt, it, 'Machines');
+    const page = await open(tt, it, 'Nodes');
     await page.waitForSelector('.picture canvas');
     await it.listening();
     const before = it.count('GET /api/v1/topology');
@@ -174,13 +174,13 @@ test('the network on the page', { skip: missing }, async (t) => {
     it.send('transfer', { id: 'abcdef-1', hash: nodeId(9), state: 'running', sources: [] });
     await until('the title tells of it', async () => /↓/.test(await page.title()));
     await page.getByRole('button', { name: 'Links (10)' }).waitFor();
-    await press(page, 'Go on');
+    await press(page, 'Resume');
     await page.getByRole('button', { name: 'Links (15)' }).waitFor();
   });
 
-  await t.test('machines: search by name and by id', async (tt) => {
+  await t.test('nodes: search by name and by id', async (tt) => {
     const it = await fake(tt);
-    const page = await open(tt, it, 'Machines');
+    const page = await open(tt, it, 'Nodes');
     const shown = page.locator('.peers tr[data-id]');
     await row(page, 4).waitFor();
     await page.fill('#topology-search', 'LOFT');
@@ -188,14 +188,14 @@ test('the network on the page', { skip: missing }, async (t) => {
     await page.fill('#topology-search', nodeId(1).slice(0, 8));
     await row(page, 1).waitFor();
     await page.fill('#topology-search', 'nobody');
-    await page.waitForSelector('text=No machine is like that');
+    await page.waitForSelector('text=No nodes match');
   });
 
-  await t.test('machines: names of others are shown, not run', async (tt) => {
+  await t.test('nodes: names of others are shown, not run', async (tt) => {
     const it = await fake(tt);
     it.topology = { ...mesh(2),
       nodes: [topologyNode(0), topologyNode(1, { name: evil, version: evil, site: evil })] };
-    const page = await open(tt, it, 'Machines');
+    const page = await open(tt, it, 'Nodes');
     await press(page, 'Links (1)');
     await links(page).getByRole('button', { name: evil }).click();
     await page.waitForSelector('.drawer >> text=<img');
@@ -231,14 +231,14 @@ test('the network on the page', { skip: missing }, async (t) => {
       });
     });
     const page = await openPage(context, it.url);
-    await goTo(page, 'Machines');
+    await goTo(page, 'Nodes');
     await page.waitForSelector('canvas[data-moving=true]');
     await page.waitForSelector('canvas[data-moving=false]');
     const frames = await page.evaluate(() => window.frames500);
     const seconds = (frames.at(-1) - frames[0]) / 1000;
     tt.diagnostic(`${it.topology.links.length} links: ${frames.length} frames in ` +
       `${seconds.toFixed(1)} s, ${(frames.length / seconds).toFixed(0)} a second`);
-    assert.match(await page.locator('canvas').getAttribute('aria-label'), /500 machines/);
+    assert.match(await page.locator('canvas').getAttribute('aria-label'), /500 nodes/);
     await page.getByRole('button', { name: /^Links/ }).click();
     await page.getByRole('button', { name: /^Show more/ }).click();
     await until('more rows', async () => (await links(page).count()) > 50);
@@ -246,16 +246,16 @@ test('the network on the page', { skip: missing }, async (t) => {
   });
 
   await t.test('peers: states in words, reasons and what to do', async (tt) => {
-    const page = await open(tt, await fake(tt), 'Machines');
+    const page = await open(tt, await fake(tt), 'Nodes');
     await row(page, 4).waitFor();
     assert.match(await row(page, 1).innerText(), /Connected[\s\S]*5\.0 ms/);
     assert.match(await row(page, 6).innerText(), /Banned/);
     const text = await page.locator('.peers').innerText();
     assert.match(text, /192\.0\.2\.4:8421: timed out.*firewall/);
-    assert.match(text, /No address of it is known/);
+    assert.match(text, /No address is known for this node/);
     assert.ok(text.includes(evil));
     assert.equal(await page.locator('img').count(), 0);
-    await press(page, 'How they are found');
+    await press(page, 'Discovery');
     const mdns = await page.locator('.source[data-name=mdns]').innerText();
     assert.match(mdns, /Failed[\s\S]*no daemon 3×[\s\S]*start it/);
     assert.match(await page.locator('.source[data-name=dns]').innerText(),
@@ -264,7 +264,7 @@ test('the network on the page', { skip: missing }, async (t) => {
   });
 
   await t.test('peers: filtered and sorted', async (tt) => {
-    const page = await open(tt, await fake(tt), 'Machines');
+    const page = await open(tt, await fake(tt), 'Nodes');
     await row(page, 4).waitFor();
     const ids = () => page.locator('.peers tr[data-id]:not([data-state=self])')
       .evaluateAll((all) => all.map((r) => r.dataset.id));
@@ -276,25 +276,25 @@ test('the network on the page', { skip: missing }, async (t) => {
     await page.selectOption('#peer-state', 'failed');
     await until('one is left', async () => (await ids()).join() === nodeId(4));
     await page.selectOption('#peer-state', 'connecting');
-    await page.waitForSelector('text=No machine is like that');
+    await page.waitForSelector('text=No nodes match');
     await page.getByRole('button', { name: 'Show all' }).click();
     assert.equal((await ids()).length, peers.length);
   });
 
   await t.test('peers: details with the last minute', async (tt) => {
-    const page = await open(tt, await fake(tt), 'Machines');
+    const page = await open(tt, await fake(tt), 'Nodes');
     await row(page, 3).getByRole('link').click();
     const details = page.locator('.drawer');
     await details.locator('.spark').first().waitFor();
     assert.equal(await details.locator('.spark svg').count(), 4);
     assert.match(await details.getByRole('img', { name: /^RTT/ })
-      .getAttribute('aria-label'), /of the last minute: .* ms now, .* at most/);
+      .getAttribute('aria-label'), /in the last minute: .* ms now, .* at most/);
     const text = await details.innerText();
-    for (const part of ['192.0.2.3:8421', 'mdns', 'never', 'we dialled', '203.0.113.5'])
+    for (const part of ['192.0.2.3:8421', 'mdns', 'never', 'outgoing', '203.0.113.5'])
       assert.ok(text.includes(part), part);
     await page.keyboard.press('Escape');
     await row(page, 4).getByRole('link').click();
-    await details.getByText('Tried again in').waitFor();
+    await details.getByText('Next attempt in').waitFor();
     assert.match(await details.innerText(), /Last error: .*timed out/);
     await page.goto(page.url().replace(nodeId(4), nodeId(77)));
     await details.getByText('there is no such route').waitFor();
@@ -311,12 +311,12 @@ test('the network on the page', { skip: missing }, async (t) => {
       [`POST /api/v1/peers/${nodeId(1)}/ban`]: done,
       [`POST /api/v1/peers/${nodeId(6)}/unban`]: done,
       [`DELETE /api/v1/peers/${nodeId(2)}`]: done,
-      'POST /api/v1/peers': problem(504, 'peer_timeout', 'nobody answered',
-        'Is it running?'),
+      'POST /api/v1/peers': problem(504, 'peer_timeout', 'The peer did not respond',
+        'dial: timed out'),
     });
-    const page = await open(tt, it, 'Machines');
+    const page = await open(tt, it, 'Nodes');
     await choose(page, 1, 'Ping');
-    await page.locator('.notice', { hasText: '4 of 4 came back in 0.3 ms' }).waitFor();
+    await page.locator('.notice', { hasText: '4 of 4 replies in 0.3 ms' }).waitFor();
     await choose(page, 1, 'Ban…');
     await press(page, 'Cancel');
     await page.waitForSelector('dialog', { state: 'detached' });
@@ -332,27 +332,28 @@ test('the network on the page', { skip: missing }, async (t) => {
     await until('gone', () => it.count(`DELETE /api/v1/peers/${nodeId(2)}`) === 1);
     await page.fill('#connect-to', 'nonsense');
     await press(page, 'Connect');
-    await page.waitForSelector('.form-error >> text=neither id@ip:port');
+    await page.waitForSelector('.form-error >> text=Enter id@ip:port');
     await page.fill('#connect-to', `${nodeId(9)}@192.0.2.9:8421`);
     await press(page, 'Connect');
-    await page.waitForSelector('.form-error >> text=nobody answered Is it running?');
+    await page.locator('.form-error',
+      { hasText: /The peer did not respond\.\s*Check that the node is running/ }).waitFor();
   });
 
   await t.test('peers: an empty list and one that is refused', async (tt) => {
     const it = await fake(tt);
     it.peers = [];
-    const page = await open(tt, it, 'Machines');
-    await page.waitForSelector('text=No other machine is known yet');
-    const no = problem(503, 'p2p_disabled', 'p2p is switched off', 'Set p2p.enabled.');
+    const page = await open(tt, it, 'Nodes');
+    await page.waitForSelector('text=No other nodes are known yet');
+    const no = problem(503, 'p2p_disabled', 'p2p is switched off');
     const off = await fake(tt, {
       'GET /api/v1/peers': no, 'GET /api/v1/discovery': no, 'GET /api/v1/topology': no,
     });
-    const other = await open(tt, off, 'Machines');
+    const other = await open(tt, off, 'Nodes');
     await other.waitForSelector('.problem >> text=p2p is switched off');
-    await other.waitForSelector('.problem >> text=Reading the topology');
+    await other.waitForSelector('.problem >> text=Loading the topology');
   });
 
-  await t.test('this machine: what is degraded, and the switch of p2p', async (tt) => {
+  await t.test('this node: what is degraded, and the switch of p2p', async (tt) => {
     let state = 'running';
     const it = await fake(tt, {
       'GET /api/v1/node': (q, r) => it.answer(r, { json: { ...node, p2p_state: state } }),
@@ -361,9 +362,9 @@ test('the network on the page', { skip: missing }, async (t) => {
         it.answer(r, { json: { running: false, p2p: [] } });
       },
       'POST /api/v1/p2p/start': (q, r) => it.answer(r, problem(503,
-        'p2p_cannot_start', 'port 8421 is taken', 'Free it.')),
+        'p2p_cannot_start', 'Networking cannot start', 'port 8421 is taken')),
     });
-    const page = await open(tt, it, 'This machine');
+    const page = await open(tt, it, 'This node');
     const card = page.locator('.health-card');
     await card.locator('.part[data-name=mdns]').waitFor();
     assert.match(await card.innerText(),
@@ -394,14 +395,14 @@ test('the network on the page', { skip: missing }, async (t) => {
     it.send('transfer', { id: 'abcdef-1', hash: nodeId(9), state: 'running', sources: [] });
     await until('the title tells of it', async () => /↓/.test(await page.title()));
     assert.equal(await events.count(), 3);
-    await press(page, 'Go on');
+    await press(page, 'Resume');
     await until('the list goes on', async () => (await events.count()) === 5);
     for (const bytes_done of [1, 2, 3])
       it.send('transfer', { id: 'abcdef-1', hash: nodeId(9), state: 'running', size: 4, bytes_done, sources: [] });
     await events.first().getByText('running, 75 %').waitFor();
     assert.equal(await events.count(), 5, 'progress is one event');
     await press(page, 'Clear');
-    await page.waitForSelector('text=Nothing of this kind');
+    await page.waitForSelector('text=No matching events');
     assertCalm(page);
   });
 

@@ -1,4 +1,4 @@
-// The dashboard of one node shows another machine of the cluster.
+// The dashboard of one node shows another node of the cluster.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
@@ -12,7 +12,7 @@ import { until } from '../lib/wait.mjs';
 const named = (t, name) =>
   Firnd.start(t, { cluster: 'browser-nodes.test', args: [`--node.name=${name}`] });
 
-test('the menu of machines', { skip: missing }, async (t) => {
+test('the node menu', { skip: missing }, async (t) => {
   const [alder, birch] = await Promise.all([named(t, 'alder'), named(t, 'birch')]);
   await alder.connect(birch.peer);
   await until('they are one cluster', async () =>
@@ -26,11 +26,11 @@ test('the menu of machines', { skip: missing }, async (t) => {
     extraHTTPHeaders: { authorization: `Bearer ${token}` } });
   const page = await openPage(context, alder.url('/#/files'));
   const choose = async (name) => {
-    await page.getByRole('button', { name: /show another machine/ }).click();
+    await page.getByRole('button', { name: /show another node/ }).click();
     await page.getByRole('menuitem', { name }).click();
   };
 
-  await t.test('the search finds a file on another machine', async () => {
+  await t.test('the search finds a file on another node', async () => {
     await page.waitForSelector('.pill.good');
     await page.keyboard.press('/');
     await page.keyboard.type('only-');
@@ -41,7 +41,7 @@ test('the menu of machines', { skip: missing }, async (t) => {
     await page.goto(alder.url('/#/files'));
   });
 
-  await t.test('shows another machine, marked with its name', async () => {
+  await t.test('shows another node, marked with its name', async () => {
     await page.waitForSelector('.pill.good');
     assert.equal(await page.locator('.machine-mark').count(), 0);
     await choose('birch');
@@ -51,17 +51,17 @@ test('the menu of machines', { skip: missing }, async (t) => {
     assert.match(await page.title(), /birch/);
   });
 
-  await t.test('its events arrive, and its other pages are there', async () => {
+  await t.test('the events and pages of the other node are shown', async () => {
     await birch.addBytes(pattern(2_000), { tag: 'just-now' });
     await page.waitForSelector('.blob >> text=just-now');
-    await goTo(page, 'This machine');
+    await goTo(page, 'This node');
     await page.locator('.node-card', { hasText: birch.id }).waitFor();
-    await goTo(page, 'Machines');
+    await goTo(page, 'Nodes');
     await page.waitForSelector('main >> text=alder');
     assert.match(page.url(), /\?node=birch#\/machines$/);
   });
 
-  await t.test('a file goes there', async () => {
+  await t.test('an upload goes to the other node', async () => {
     await goTo(page, 'Overview');
     await page.setInputFiles('input[type=file]',
       { name: 'new.bin', mimeType: 'application/octet-stream', buffer: Buffer.from(pattern(300_000)) });
@@ -71,39 +71,39 @@ test('the menu of machines', { skip: missing }, async (t) => {
     assertCalm(page);
   });
 
-  await t.test('lost contact is said, and its end', async () => {
+  await t.test('lost contact is shown until the node returns', async () => {
     await birch.stop();
     await page.waitForSelector('.machine-mark.lost >> text=No contact with birch');
     await birch.restart({ samePort: true });
     await page.waitForSelector('.machine-mark:not(.lost)', { timeout: 30_000 });
   });
 
-  await t.test('and back', async () => {
+  await t.test('the menu switches back to the serving node', async () => {
     await choose('alder');
-    await goTo(page, 'This machine');
+    await goTo(page, 'This node');
     await page.locator('.node-card', { hasText: alder.id }).waitFor();
     assert.equal(await page.locator('.machine-mark').count(), 0);
   });
 });
 
-test('the login of the first machine is that for the others', { skip: missing }, async (t) => {
+test('a login on the serving node applies to other nodes', { skip: missing }, async (t) => {
   const [alder, birch] = await Promise.all([named(t, 'alder'), named(t, 'birch')]);
   await alder.connect(birch.peer);
   await until('they are one cluster', async () =>
     (await alder.api('GET', '/nodes')).items.length === 2);
   const context = await (await openBrowser(t)).newContext();
 
-  // Without a password this machine is open to its users, and others are not.
+  // Local access without a login does not extend to other nodes.
   const page = await context.newPage();
   await page.goto(alder.url('/?node=birch#/'));
-  await page.waitForSelector('.machine-mark.lost >> text=the request has no login');
+  await page.waitForSelector('.machine-mark.lost >> text=requires a login');
 
   await setPassword(alder);
   await page.goto(alder.url('/'));
   await page.fill('[name=password]', PASSWORD);
   await page.click('.login button[type=submit]');
   await page.waitForSelector('.verdict');
-  await page.getByRole('button', { name: /show another machine/ }).click();
+  await page.getByRole('button', { name: /show another node/ }).click();
   await page.getByRole('menuitem', { name: 'birch' }).click();
   await page.waitForSelector('.machine-mark >> text=birch');
   await page.waitForSelector('.pill.good');
@@ -113,7 +113,7 @@ test('the login of the first machine is that for the others', { skip: missing },
   assert.equal((await birch.blobs()).items.length, 1);
 });
 
-test('settings are changed on the page, here or everywhere', { skip: missing }, async (t) => {
+test('settings are changed on the page, for one node or for all', { skip: missing }, async (t) => {
   const nodes = await startCluster(t, 2, { options: { args: ['--images.grace=7m'] } });
   const context = await (await openBrowser(t)).newContext();
   const page = await openPage(context, nodes[0].url('/#/node'));
@@ -133,13 +133,13 @@ test('settings are changed on the page, here or everywhere', { skip: missing }, 
   await page.locator('.settings', { hasText: 'images.grace' }).waitFor();
   for (const name of ['images.grace', 'http.listen'])
     assert.equal(await page.getByRole('button', { name: `Change ${name}` }).count(), 0, name);
-  await change('log.level', 'debug', 'this machine');
+  await change('log.level', 'debug', 'this node');
   await holds('debug', 1);
-  await change('log.level', 'loud', 'this machine');
+  await change('log.level', 'loud', 'this node');
   await page.locator('.notice.error', { hasText: /log.level: .*loud/ }).waitFor();
-  await change('log.level', '', 'this machine');
+  await change('log.level', '', 'this node');
   await holds('info', 2);
-  await change('log.level', 'warn', 'all machines of the cluster');
+  await change('log.level', 'warn', 'all nodes of the cluster');
   await holds('warn', 2);
   await page.locator('.settings tr', { hasText: 'log.level' }).getByText('warn', { exact: true }).waitFor();
   assert.match(page.complaints.join(), /^error: [^,]* 400 \(Bad Request\)$/, 'the refusal only');

@@ -6,7 +6,7 @@ import { assertCalm, goTo, missing, openBrowser, openPage } from '../lib/browser
 import { Firnd } from '../lib/firnd.mjs';
 import { until } from '../lib/wait.mjs';
 
-// The nodes are connected by hand: other nodes on this machine do not matter.
+// The nodes are connected by hand: other nodes on this node do not matter.
 const args = ['mdns', 'lan'].map((source) => `--discovery.${source}.enabled=false`);
 
 test('the network of real nodes', { skip: missing }, async (t) => {
@@ -21,7 +21,7 @@ test('the network of real nodes', { skip: missing }, async (t) => {
   };
 
   await t.test('connects by address, and says why when it cannot', async () => {
-    await go('Machines');
+    await go('Nodes');
     for (const other of [b, c]) {
       await connect(other.peer);
       await row(other).getByText('Connected').waitFor();
@@ -34,17 +34,17 @@ test('the network of real nodes', { skip: missing }, async (t) => {
   await t.test('measures a peer, minute by minute', async () => {
     await row(b).getByRole('link').click();
     const details = page.locator('.drawer');
-    await details.getByRole('img', { name: /^RTT of the last minute/ }).waitFor();
+    await details.getByRole('img', { name: /^RTT in the last minute/ }).waitFor();
     assert.ok((await details.innerText()).includes(b.p2p[0]));
     await details.getByRole('button', { name: 'Ping' }).click();
-    await page.locator('.notice', { hasText: '4 of 4 came back' }).waitFor();
+    await page.locator('.notice', { hasText: '4 of 4 replies' }).waitFor();
     await page.keyboard.press('Escape');
   });
 
   await t.test('draws every node, and marks one that was killed', async () => {
     await page.getByRole('button', { name: 'Links (2)' }).waitFor();
-    assert.match(await page.locator('canvas').getAttribute('aria-label'), /^3 machines, 2 links/);
-    assert.match(await row(a).innerText(), /This machine/);
+    assert.match(await page.locator('canvas').getAttribute('aria-label'), /^3 nodes, 2 links/);
+    assert.match(await row(a).innerText(), /This node/);
     await c.kill9();
     await until('it is marked', async () =>
       /1 lost/.test(await page.locator('canvas').getAttribute('aria-label')));
@@ -58,7 +58,7 @@ test('the network of real nodes', { skip: missing }, async (t) => {
   });
 
   await t.test('bans and unbans', async () => {
-    await go('Machines');
+    await go('Nodes');
     const choose = async (name) => {
       await row(b).getByRole('button', { name: /^More/ }).click();
       await page.getByRole('menuitem', { name }).click();
@@ -71,7 +71,7 @@ test('the network of real nodes', { skip: missing }, async (t) => {
   });
 
   await t.test('stops and starts p2p', async () => {
-    await go('This machine');
+    await go('This node');
     const card = page.locator('.health-card');
     await card.getByRole('button', { name: 'Stop p2p' }).click();
     await page.locator('dialog').getByRole('button', { name: 'Stop p2p' }).click();
@@ -81,7 +81,7 @@ test('the network of real nodes', { skip: missing }, async (t) => {
     await card.locator('[data-p2p=running]').waitFor();
   });
 
-  await t.test('had nothing to complain about, all the time', () => {
+  await t.test('the console shows no errors', () => {
     // The browser itself reports the one connection that was refused.
     page.complaints = page.complaints.filter((text) =>
       !/status of 400/.test(text));

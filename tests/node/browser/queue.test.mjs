@@ -28,9 +28,9 @@ test('the queue and the ceilings of a real node', { skip: missing }, async (t) =
 
   await t.test('a ceiling is set and holds', async () => {
     await go('Limits and schedule');
-    await page.getByLabel('The whole node, receiving').fill('200 kB/s');
+    await page.getByLabel('Node total, receiving').fill('200 kB/s');
     await press('Save');
-    await page.locator('.notice', { hasText: 'hold from now on' }).waitFor();
+    await page.locator('.notice', { hasText: 'limits were saved' }).waitFor();
     assert.equal((await limits()).download_bytes_per_s, 200_000);
     await page.locator('.limits-now', { hasText: 'receives at most 200 kB/s' }).waitFor();
   });
@@ -43,11 +43,11 @@ test('the queue and the ceilings of a real node', { skip: missing }, async (t) =
       await row(hash).waitFor();
     }
     await inState(first, 'running');
-    await row(second).getByText('place 1').waitFor();
+    await row(second).getByText('position 1').waitFor();
     await row(third).locator('.fold-button').click();
     await row(third).getByLabel(/^Priority/).selectOption('critical');
-    await row(third).getByText('place 1').waitFor();
-    await row(second).getByText('place 2').waitFor();
+    await row(third).getByText('position 1').waitFor();
+    await row(second).getByText('position 2').waitFor();
   });
 
   await t.test('a pause makes room, and its bytes are kept', async () => {
@@ -64,7 +64,7 @@ test('the queue and the ceilings of a real node', { skip: missing }, async (t) =
 
   await t.test('without the ceiling all of them end well', async () => {
     await go('Limits and schedule');
-    await page.getByLabel('The whole node, receiving').fill('');
+    await page.getByLabel('Node total, receiving').fill('');
     await press('Save');
     await until('it is gone', async () => (await limits()).download_bytes_per_s === 0);
     await go('Transfers');
@@ -79,7 +79,7 @@ test('the queue and the ceilings of a real node', { skip: missing }, async (t) =
     const upload = other.locator('.upload-to', { hasText: second.slice(0, 10) });
     await upload.getByText('3.81 MiB').waitFor();
     assert.equal(await upload.getByRole('link').getAttribute('href'), `#/machines/${b.id}`);
-    await other.getByRole('img', { name: /^In and out of the last 2 minutes/ }).waitFor();
+    await other.getByRole('img', { name: /^Traffic in the last 2 minutes/ }).waitFor();
     const sent = /0 B\s+([\d.]+) MiB/.exec(await other.locator('.totals .all').innerText());
     // And the bytes that the pause cut off on their way.
     assert.ok(sent && Number(sent[1]) >= 11.4, String(sent));
@@ -99,11 +99,11 @@ test('the queue and the ceilings of a real node', { skip: missing }, async (t) =
     }]);
     await b.api('PUT', '/schedules', { json: { items: [] } });
     await form.getByRole('button', { name: 'Add' }).click();
-    await page.locator('.notice.error', { hasText: 'somebody else changed it' }).waitFor();
-    await page.getByText('No entry').waitFor();
+    await page.locator('.notice.error', { hasText: 'Someone else changed it' }).waitFor();
+    await page.getByText('The schedule is empty').waitFor();
   });
 
-  await t.test('had nothing to complain about, all the time', () => {
+  await t.test('the console shows no errors', () => {
     // The browser itself reports the one change that was refused.
     page.complaints = page.complaints.filter((text) => !/status of 412/.test(text));
     assertCalm(page);

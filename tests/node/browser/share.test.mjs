@@ -12,7 +12,7 @@ import { PASSWORD, setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
-/** Each page has a file of its name, so a new page is visited too. */
+/** Derived from the file names, so that a new page is visited automatically. */
 const pageNames = readdirSync(new URL('../../../web/src/pages', import.meta.url))
   .map((file) => file.replace('.js', '').replace('documents', 'docs'))
   .filter((name) => name !== 'login');
@@ -66,7 +66,7 @@ test('the dashboard, as admin', { skip: missing }, async (t) => {
     return pending.size === 0;
   }).catch(() => assert.fail(`no response to ${[...pending].map((it) => it.url()).join(' ')}`));
 
-  /** Shows `address`, waits for `selector`, and unfolds what the view has folded. */
+  /** Shows `address`, waits for `selector`, and expands all collapsed sections. */
   async function view(address, selector = 'main') {
     await page.evaluate((to) => { location.hash = to; }, `#/${address}`);
     await page.waitForSelector(selector);
@@ -91,7 +91,7 @@ test('the dashboard, as admin', { skip: missing }, async (t) => {
     assertCalm(page);
   });
 
-  await t.test('Share opens the file and says until when; Revoke closes it', async () => {
+  await t.test('Share opens the file and says until when; Revoke closes it', async (tt) => {
     await page.goto(a.url(`/#/files/${hash}`));
     await drawer.getByRole('button', { name: 'Share' }).click();
     await page.locator('.notice', { hasText: `firn access --withdraw ${hash}` }).waitFor();
@@ -100,6 +100,16 @@ test('the dashboard, as admin', { skip: missing }, async (t) => {
     assert.match(await page.evaluate(() => navigator.clipboard.readText()), /^blob/);
     assert.match(await cli(a, 'access'), new RegExp(hash));
     assert.match(await cli(a, 'audit', '--json'), /getBlobTicket/);
+    await tt.test('an operator sees the share, but no Revoke button', async () => {
+      const { token } = await (await context.request.post(a.url('/api/v1/tokens'),
+        { data: { name: 'operator', scopes: ['operator'] }, headers: { 'X-Firn-Page': '1' } })).json();
+      const other = await openPage(await context.browser().newContext(
+        { extraHTTPHeaders: { authorization: `Bearer ${token}` } }), a.url(`/#/files/${hash}`));
+      await other.getByText(/Anyone with the ticket can download until/).waitFor();
+      assert.equal(await other.getByRole('button', { name: 'Revoke' }).count(), 0);
+      await other.close();
+    });
+
     await drawer.getByRole('button', { name: 'Revoke' }).click();
     await drawer.getByRole('button', { name: 'Share' }).waitFor();
     assert.equal(await cli(a, 'access'), before[0]);

@@ -132,12 +132,12 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     assert.deepEqual(await ids(page, 'queued'), [8, 7, 6]);
     assert.deepEqual(await ids(page, 'paused'), [5]);
     assert.match(await row(page, 9).innerText(), /50 %\s+1\.00 GiB\s+25\.0 MiB\/s\s+20 s left/);
-    assert.match(await row(page, 8).innerText(), /place 1/);
+    assert.match(await row(page, 8).innerText(), /position 1/);
     for (const n of [9, 6, 5]) await unfold(page, n);
     assert.match(await row(page, 9).innerText(),
       /512 MiB of 1\.00 GiB · 25\.0 MiB\/s · 20 s left · .*at most 50 MB\/s/);
-    assert.match(await row(page, 6).innerText(), /no peer was reached[\s\S]*2 tried, again in 50 s/);
-    assert.match(await row(page, 5).innerText(), /to be done in 2 h 0 min/);
+    assert.match(await row(page, 6).innerText(), /no peer was reached[\s\S]*2 attempts, retrying in 50 s/);
+    assert.match(await row(page, 5).innerText(), /deadline in 2 h 0 min/);
     assert.equal(await row(page, 9).getByLabel('Priority of images/base').inputValue(), 'high');
     await tab(page, /Done/);
     await row(page, 4).waitFor();
@@ -199,7 +199,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     await unfold(page, 7);
     await row(page, 7).getByLabel(/^Priority/).selectOption('low');
     await last('5f03a1-7', { priority: 'low' });
-    await choose(page, 7, 'First in the queue');
+    await choose(page, 7, 'Move to the front');
     await last('5f03a1-7', { position: 1 });
     await choose(page, 6, 'Try again now');
     await last('5f03a1-6', { state: 'running' });
@@ -219,7 +219,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     const it = await fake(tt);
     const page = await openTransfers(tt, it);
     await tab(page, /Failed/);
-    await row(page, 3).getByText('no machine has it').waitFor();
+    await row(page, 3).getByText('no node has the file').waitFor();
     await row(page, 3).getByRole('button', { name: 'Try again' }).click();
     await row(page, 20).waitFor();
     assert.deepEqual(it.asked, [['POST', { hash: hashOf(3), format: 'raw', priority: 'normal',
@@ -229,11 +229,11 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
 
   await t.test('transfers: a refusal is told in the node’s words', async (tt) => {
     const it = await fake(tt, {
-      'PATCH /api/v1/transfers/5f03a1-9': problem(409, 'transfer_ended', 'it has ended'),
+      'PATCH /api/v1/transfers/5f03a1-9': problem(409, 'transfer_ended', 'The transfer has already ended'),
     });
     const page = await openTransfers(tt, it);
     await press(page, 'Pause the transfer of images/base');
-    await page.locator('.notice.error', { hasText: 'Pausing: it has ended' }).waitFor();
+    await page.locator('.notice.error', { hasText: 'Pausing failed. The transfer has already ended.' }).waitFor();
     assert.deepEqual(await ids(page, 'running'), [9]);
   });
 
@@ -253,11 +253,11 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     const it = await fake(tt);
     const page = await openTransfers(tt, it);
     await page.fill('#fetch-what', hashOf(78));
-    await page.getByText('Speed, time, first parts').click();
+    await page.getByText('More options').click();
     await page.fill('#fetch-cap', '10 MB/s');
     await page.fill('#fetch-time', 'soon');
     await press(page, 'Fetch');
-    await page.getByText('A time is written like').waitFor();
+    await page.getByText('Enter a duration such as').waitFor();
     await page.fill('#fetch-time', '10 min');
     await page.fill('#fetch-first', '0-16 MiB');
     await press(page, 'Fetch');
@@ -304,7 +304,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     await page.getByRole('button', { name: 'Show more (50 left)' }).waitFor();
     await press(page, 'Show more (50 left)');
     assert.equal(await page.locator('.transfer').count(), 100);
-    await page.getByText('Older ones are listed by').waitFor();
+    await page.getByText('To list older transfers').waitFor();
   });
 
   await t.test('uploads: who takes what, those that go on first', async (tt) => {
@@ -314,12 +314,12 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     const rows = page.locator('.upload-to');
     await rows.first().getByText(evil).waitFor();
     assert.match(await rows.first().innerText(),
-      / takes [\s\S]*30\.0 MiB · 3\.00 MiB\/s · for 1 min 5 s/);
+      / is downloading [\s\S]*30\.0 MiB · 3\.00 MiB\/s · for 1 min 5 s/);
     assert.deepEqual(await rows.evaluateAll((all) => all.map((r) => r.dataset.state)),
       ['running', 'running', 'completed']);
-    assert.match(await rows.last().innerText(), / took [\s\S]*30\.0 MiB · .* ago/);
+    assert.match(await rows.last().innerText(), / downloaded [\s\S]*30\.0 MiB · .* ago/);
     it.uploads = [];
-    await page.getByText('Nobody has taken a file').waitFor();
+    await page.getByText('No node has downloaded a file').waitFor();
     assert.equal(await page.locator('img').count(), 0);
     assertCalm(page);
   });
@@ -332,17 +332,17 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     const card = page.locator('.traffic-card');
     const totals = page.locator('.totals-card');
     const chart = (name) => card.getByRole('img', { name });
-    await chart(/^In and out of the last 2 minutes: 7\.00 MiB\/s in, .* out now, (29\.9|30\.0) MiB\/s at most/)
+    await chart(/^Traffic in the last 2 minutes: 7\.00 MiB\/s in, .* out now, (29\.9|30\.0) MiB\/s at most/)
       .waitFor();
     await press(card, '24 h');
-    await chart(/^In and out of the last 24 hours: 5\.00 MiB\/s in/).waitFor();
+    await chart(/^Traffic in the last 24 hours: 5\.00 MiB\/s in/).waitFor();
     assert.match(await totals.locator('.all').innerText(), /700 MiB\s+90\.0 MiB/);
     assert.match(await totals.locator(`tr[data-id="${nodeId(2)}"]`).innerText(),
       /<img[\s\S]*100 MiB\s+20\.0 MiB/);
     await totals.getByText('and 2 more').waitFor();
     it.stats.seconds = { ...it.stats.seconds, in: [], out: [] };
     await press(card, '2 min');
-    await chart(/^In and out of the last 2 minutes: – in, – out now/).waitFor();
+    await chart(/^Traffic in the last 2 minutes: – in, – out now/).waitFor();
     assertCalm(page);
   });
 
@@ -351,51 +351,51 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     const page = await open(tt, it, 'Limits and schedule');
     await page.locator('.limits-now').waitFor();
     assert.match(await page.locator('.limits-now').innerText(),
-      /sends at most 1 MB\/s and receives as fast as it can, as the schedule says/);
-    assert.equal(await page.getByLabel('The whole node, sending').inputValue(), '10 MB/s');
+      /sends at most 1 MB\/s and receives without a limit, according to the schedule/);
+    assert.equal(await page.getByLabel('Node total, sending').inputValue(), '10 MB/s');
     assert.equal(await page.getByLabel('Priority low, receiving').inputValue(), '1 MiB/s');
     assert.ok(await page.getByRole('button', { name: 'Save' }).isDisabled());
-    await page.getByLabel('The whole node, sending').fill('fast');
+    await page.getByLabel('Node total, sending').fill('fast');
     await press(page, 'Save');
     await page.locator('.form-error', { hasText: '10 MB/s or 80 Mbit/s' }).waitFor();
     assert.equal(it.asked.length, 0);
-    await page.getByLabel('The whole node, sending').fill('80 Mbit/s');
+    await page.getByLabel('Node total, sending').fill('80 Mbit/s');
     assert.ok(await page.getByRole('button', { name: 'Save' }).isDisabled());
-    await page.getByLabel('The whole node, sending').fill('20 MB/s');
+    await page.getByLabel('Node total, sending').fill('20 MB/s');
     await page.getByLabel('Priority low, receiving').fill('');
-    await page.getByLabel('Each peer, sending').fill('5 Mbit/s');
-    await page.getByLabel(/^Peers on local networks/).check();
+    await page.getByLabel('Per remote node, sending').fill('5 Mbit/s');
+    await page.getByLabel(/^Nodes on local networks/).check();
     await press(page, 'Save');
     await until('asked', () => it.asked.length === 1);
     assert.deepEqual(it.asked[0], ['limits', {
       upload_bytes_per_s: 20_000_000, per_priority: { low: { download_bytes_per_s: 0 } },
       per_peer: { upload_bytes_per_s: 625_000 }, exempt_local: true,
     }]);
-    await page.locator('.notice', { hasText: 'hold from now on' }).waitFor();
-    assert.equal(await page.getByLabel('The whole node, sending').inputValue(), '20 MB/s');
+    await page.locator('.notice', { hasText: 'limits were saved' }).waitFor();
+    assert.equal(await page.getByLabel('Node total, sending').inputValue(), '20 MB/s');
     assertCalm(page);
   });
 
   await t.test('limits: what is typed stays while the node is read again', async (tt) => {
     const it = await fake(tt);
     const page = await open(tt, it, 'Limits and schedule');
-    await page.getByLabel('Each peer, receiving').fill('3 MB/s');
+    await page.getByLabel('Per remote node, receiving').fill('3 MB/s');
     const before = it.count('GET /api/v1/limits');
     it.limits.now.upload_bytes_per_s = 10_000_000;
     await until('it is read again', () => it.count('GET /api/v1/limits') > before);
     await until('it is shown', async () =>
       /at most 10 MB\/s/.test(await page.locator('.limits-now').innerText()));
-    assert.equal(await page.getByLabel('Each peer, receiving').inputValue(), '3 MB/s');
+    assert.equal(await page.getByLabel('Per remote node, receiving').inputValue(), '3 MB/s');
   });
 
   await t.test('limits: back to the settings is asked about first', async (tt) => {
     const it = await fake(tt);
     const page = await open(tt, it, 'Limits and schedule');
-    await press(page, 'Back to the settings…');
+    await press(page, 'Reset to the settings…');
     await press(page.locator('dialog'), 'Cancel');
     assert.equal(it.asked.length, 0);
-    await press(page, 'Back to the settings…');
-    await press(page, 'Go back');
+    await press(page, 'Reset to the settings…');
+    await press(page, 'Reset');
     await until('asked', () => it.asked.length === 1);
     assert.deepEqual(it.asked[0][1], {
       upload_bytes_per_s: null, download_bytes_per_s: null, per_peer: null,
@@ -409,7 +409,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     const entries = page.locator('.schedule-entry');
     await entries.first().waitFor();
     assert.match(await entries.nth(0).innerText(),
-      /Mon to Fri, 08:00 to 18:00 sends at most 1 MB\/s, receives as fast as it can/);
+      /Mon to Fri, 08:00 to 18:00 sends at most 1 MB\/s, receives without a limit/);
     assert.match(await entries.nth(1).innerText(),
       /Sat and Sun, 22:00 to 06:00 of the next day/);
     const form = page.getByRole('form', { name: 'New entry' });
@@ -441,7 +441,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     it.version++;
     it.schedule = schedule().slice(1);
     await press(page, 'Add');
-    await page.locator('.notice.error', { hasText: 'somebody else changed it' }).waitFor();
+    await page.locator('.notice.error', { hasText: 'Someone else changed it' }).waitFor();
     await until('the new one is shown', async () =>
       (await page.locator('.schedule-entry').count()) === 1);
     assert.deepEqual(it.schedule, schedule().slice(1));

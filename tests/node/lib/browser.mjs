@@ -41,7 +41,7 @@ export async function openPage(context, url) {
   });
   await page.goto(url);
   // The name of the node, when it is known.
-  await page.waitForSelector('.menu-face:not(:text-is("this machine"))');
+  await page.waitForSelector('.menu-face:not(:text-is("this node"))');
   return page;
 }
 

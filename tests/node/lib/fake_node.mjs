@@ -31,11 +31,12 @@ const types = {
   '.svg': 'image/svg+xml',
 };
 
-export const problem = (status, code, detail, hint = '') => ({
+export const problem = (status, code, title, detail = '') => ({
   status,
   type: 'application/problem+json',
   json: {
-    type: `urn:firn:problem:${code}`, title: code, status, detail, code, hint,
+    type: `urn:firn:problem:${code}`, title, status, detail, code,
+    hint: 'Send GET /api/v1/node.',
     instance: 'urn:firn:request:abcdef-1', request_id: 'abcdef-1',
     retryable: false,
   },

@@ -1,16 +1,18 @@
 // Calls of the REST interface. Every failed call throws a Problem.
+import { describeProblem } from '../lib/problems.js';
 /** @import { Path } from './routes.js' */
 
-/** An error of the node in its own words, or of the connection to it. */
+/** An error that the node reported, or a failure of the connection to it. */
 export class Problem extends Error {
   /** @param {number} status @param {Partial<Rest.Problem>} document */
   constructor(status, document) {
-    super(document.detail || document.title || `HTTP status ${status}`);
+    const { message, hint, details } = describeProblem(document);
+    super(message || `The server responded with HTTP status ${status}.`);
     this.status = status; // 0: there was no answer
     /** @type {string} */
     this.code = document.code || '';
-    this.hint = document.hint || '';
-    this.requestId = document.request_id || '';
+    this.hint = hint;
+    this.details = details;
     this.keys = document.keys ?? []; // that doc_removes_keys is about
     this.waitS = 0; // too_many_failures: until the next attempt
   }
@@ -23,18 +25,16 @@ export class Problem extends Error {
 export function asProblem(error) {
   if (error instanceof Problem) return error;
   const { message, hint } = Object(error);
-  return new Problem(0, { detail: message ?? String(error), hint });
+  return localProblem('', message ?? String(error), hint);
 }
 
 /** @param {string} code @param {string} detail @param {string} [hint] */
-function localProblem(code, detail, hint) {
-  const problem = new Problem(0, { detail, hint });
-  problem.code = code;
-  return problem;
+function localProblem(code, detail, hint = '') {
+  return Object.assign(new Problem(0, { detail }), { code, hint });
 }
 
-const noAnswer = () => localProblem('unreachable', 'The node does not answer.',
-  'Is firnd still running? This page continues automatically when it is back.');
+const noAnswer = () => localProblem('unreachable', 'The node is not responding.',
+  'Check that firnd is running. This page reconnects automatically.');
 
 // Pages of other sites cannot send it: with the cookie alone a node changes nothing.
 const ownPage = { 'X-Firn-Page': '1' };
@@ -105,7 +105,7 @@ async function jsonOf(response) {
     return await response.json();
   } catch {
     throw new Problem(response.status, {
-      detail: 'The answer was cut off or is not JSON.',
+      detail: 'The response was incomplete or not valid JSON.',
     });
   }
 }
@@ -207,8 +207,8 @@ export const answers = (path, ms) =>
 const isReadable = (file) =>
   file.slice(0, 1).arrayBuffer().then(() => true, () => false);
 
-const unreadable = () => localProblem('unreadable', 'The browser cannot read it.',
-  'Is it a folder, or was it changed or removed since it was chosen?');
+const unreadable = () => localProblem('unreadable', 'The browser cannot read the file.',
+  'It may be a folder, or it may have changed since you selected it.');
 
 /**
  * Sends a file by XMLHttpRequest, since fetch() does not report progress.

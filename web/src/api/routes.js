@@ -45,7 +45,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {(hash: string) => Path<never, Rest.Verified>} blobVerify
  * @property {(filter: Query) => Path<{ items: { hash: string, peers: string[] }[] }>} providers
  * @property {(hash: string) => Path<{ items: Rest.Provider[] }>} blobProviders
- * @property {(node: string) => Path<never, Rest.Transfer>} transfersOf of another machine
+ * @property {(node: string) => Path<never, Rest.Transfer>} transfersOf of another node
  * @property {(node: string, filter: Query) => Path<Page<Rest.Blob>>} blobsOf the same
  * @property {() => Path<{ items: Rest.Setting[] }>} config
  * @property {() => Path<never, { at_start: string[] }>} sharedSettings

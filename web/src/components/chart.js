@@ -24,7 +24,7 @@ function pathOf(values, most) {
   }).join('');
 }
 
-/** 1, 2 or 5 times a power of ten, or of two for bytes: the end of the scale. */
+/** The top of the scale: 1, 2 or 5 times a power of ten (of two for bytes). */
 /** @type {(value: number, inBits: boolean) => number} */
 function roundUp(value, inBits) {
   const base = inBits ? 1000 / 8 : 1024;
@@ -38,7 +38,7 @@ function roundUp(value, inBits) {
 const mostOf = (values) => Math.max(0, ...values.map((v) => v ?? 0));
 
 /**
- * Both directions on one scale. A limit is a dashed line as far as the scale has it.
+ * Both directions on one scale. A limit within the scale is drawn as a dashed line.
  * @param {{ received: Series, sent: Series, span: string, limit?: number,
  *   isSmall?: boolean }} props `span`: "the last 2 minutes"
  */
@@ -52,7 +52,7 @@ export function TrafficChart({ received, sent, span, limit = 0, isSmall }) {
   return html`
     <figure class=${`traffic ${isSmall ? 'is-small' : ''}`}>
       <svg viewBox=${`0 0 ${width} ${height}`} preserveAspectRatio="none" role="img"
-        aria-label=${`In and out of ${span}: ${text(received.at(-1))} in, ${
+        aria-label=${`Traffic in ${span}: ${text(received.at(-1))} in, ${
           text(sent.at(-1))} out now, ${text(most)} at most`}>
         ${!isSmall && [0.5, 1].map((part) => html`
           <path class="traffic-line" d=${`M0 ${height - 1 - part * (height - 4)}H${width}`} />`)}
@@ -74,12 +74,12 @@ export function TrafficChart({ received, sent, span, limit = 0, isSmall }) {
 }
 
 /**
- * Rates out of a series of the node. While the node is younger than the span, the chart
+ * Converts a series to rates. If the node's uptime is shorter than the span, the chart
  * begins with a gap: the newest value is always at the right edge.
- * @type {(series: Rest.Points | Rest.History, way: 'in' | 'out', points: number) => Series}
+ * @type {(series: Rest.Points | Rest.History, direction: 'in' | 'out', points: number) => Series}
  */
-export function ratesOf(series, way, points) {
-  const values = series[way].slice(-points)
+export function ratesOf(series, direction, points) {
+  const values = series[direction].slice(-points)
     .map((bytes) => (bytes == null ? null : bytes / series.step_s));
   return [...Array(Math.max(0, points - values.length)).fill(null), ...values];
 }

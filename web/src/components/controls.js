@@ -49,7 +49,7 @@ export const Logo = () => html`
 
 /**
  * Copies through a selected field: browsers have no clipboard API on pages of plain
- * HTTP from another machine.
+ * HTTP from another node.
  * @param {string} text
  */
 function copyBySelection(text) {
@@ -81,7 +81,7 @@ export async function copy(text, what, hint) {
   if (await copyText(text)) say(`${what} copied`, hint);
   else
     complain(
-      new Error('the browser does not allow it; select the text instead'),
+      new Error('The browser does not allow it. Select the text instead.'),
       `Copying ${what.toLowerCase()}`);
 }
 
@@ -285,19 +285,24 @@ export function Dialog() {
 
 // ---- errors -----------------------------------------------------------------
 
-/** @typedef {{ message: string, hint?: string }} FormError */
+/** @typedef {{ message: string, hint?: string, details?: string }} FormError */
 
 /**
- * An error in a part of the page, in the node's words.
+ * The advice for an error, and its technical cause behind "Details".
+ * @param {{ of: { hint?: string, details?: string } }} props
+ */
+export const Advice = ({ of: { hint, details } }) => html`
+  ${hint && html`<p class="muted">${hint}</p>`}
+  ${details && html`<details class="cause"><summary>Details</summary>${visible(details)}</details>`}`;
+
+/**
+ * An error in a part of the page. `doing` names the action that failed.
  * @param {{ problem: Problem, doing: string, onRetry?: () => void }} props
  */
 export const ProblemBox = ({ problem, doing, onRetry }) => html`
   <div class="problem" role="alert">
-    <p><strong>${doing}</strong> ${visible(problem.message)}</p>
-    ${problem.hint && html`<p class="muted">${problem.hint}</p>`}
-    ${problem.requestId && problem.status >= 500 && html`
-      <p class="muted">The node’s log has more under request${' '}
-        <code>${problem.requestId}</code>.</p>`}
+    <p><strong>${doing} failed.</strong> ${visible(problem.message)}</p>
+    <${Advice} of=${problem} />
     ${onRetry && html`
       <button type="button" class="button small" onClick=${onRetry}>
         Try again</button>`}
@@ -308,8 +313,8 @@ export const ProblemBox = ({ problem, doing, onRetry }) => html`
  * @param {{ error: FormError | null, id?: string }} props
  */
 export const FormErrorText = ({ error, id }) => error && html`
-  <p class="form-error" id=${id} role="alert">
-    ${error.message}${error.hint && html` <span>${error.hint}</span>`}</p>`;
+  <div class="form-error" id=${id} role="alert">
+    ${visible(error.message)}<${Advice} of=${error} /></div>`;
 
 // ---- lists ------------------------------------------------------------------
 
@@ -411,7 +416,7 @@ export function Sparkline({ name, values, format, tone = '', span = 'the last mi
         <span class="muted num">at most ${format(most)}</span></figcaption>
       <svg class=${`spark-line ${tone}`} viewBox=${`0 0 ${width} ${height}`}
         preserveAspectRatio="none" role="img"
-        aria-label=${`${name} of ${span}: ${last} now, ${format(most)} at most`}>
+        aria-label=${`${name} in ${span}: ${last} now, ${format(most)} at most`}>
         <path class="spark-base" d=${`M0 ${height - 1}H${width}`} />
         <path d=${path} />
       </svg>

@@ -1,4 +1,4 @@
-// How machines find each other: the sources of discovery.
+// The discovery sources and their states.
 import { html } from 'htm/preact';
 import { ago, count, shortHash, visible } from '../lib/format.js';
 import { now } from '../state/node.js';
@@ -7,17 +7,17 @@ import { sources, sourcesProblem } from '../state/peers.js';
 import { ProblemBox } from './controls.js';
 
 const aboutSource = {
-  static: 'the list in the settings',
+  static: 'the static list in the settings',
   mdns: 'DNS-SD by Avahi',
   lan: 'iroh’s multicast',
   dns: '_iroh TXT records',
-  exchange: 'addresses from other peers',
+  exchange: 'addresses from other nodes',
 };
 const sourceStates = {
   off: 'Off', starting: 'Starting', running: 'Running', failed: 'Failed',
 };
-/** @type {Partial<Record<Rest.DiscoveryName, string>>} of a source that is switched on */
-const idleText = { static: 'no nodes are named in discovery.static' };
+/** @type {Partial<Record<Rest.DiscoveryName, string>>} for an enabled source that is idle */
+const idleText = { static: 'discovery.static is empty' };
 /** @type {Partial<Record<Rest.DiscoveryState, string>>} */
 const sourceTones = { running: 'good', failed: 'bad', starting: 'busy' };
 
@@ -46,7 +46,7 @@ function Source({ source: s }) {
         ${s.announced && 'announces this node · '}found ${count(s.discovered, 'node')} ·
         ${' '}ran ${count(s.runs, 'time')}${faults.length > 0 && ` · ${faults.join(', ')}`}</p>`
         : html`<p class="facts-line">${idleText[s.name] ??
-            `switched off by discovery.${s.name}.enabled`}</p>`}
+            `disabled by discovery.${s.name}.enabled`}</p>`}
       ${s.error && html`<p class="transfer-error">${visible(s.error)}</p>`}
       ${s.sightings.length > 0 && html`
         <details class="sources"><summary>sees ${count(s.sightings.length, 'node')}</summary>
@@ -58,8 +58,8 @@ function Source({ source: s }) {
 export function DiscoveryList() {
   if (sourcesProblem.value)
     return html`<${ProblemBox} problem=${sourcesProblem.value}
-      doing="Reading the sources:" />`;
-  if (!sources.value) return html`<p class="muted">Reading…</p>`;
+      doing="Loading the sources" />`;
+  if (!sources.value) return html`<p class="muted">Loading…</p>`;
   return html`
     <ul class="source-list">${sources.value.map((s) => html`
       <${Source} key=${s.name} source=${s} />`)}</ul>`;

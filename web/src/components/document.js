@@ -4,6 +4,7 @@ import { html } from 'htm/preact';
 import { keyText } from '../lib/documents.js';
 import { ago, exact, milliseconds, numberText, shortHash, size, visible } from '../lib/format.js';
 import { shareText } from '../lib/share.js';
+import { changedElsewhere } from '../lib/problems.js';
 import { asProblem } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
 import {
@@ -44,11 +45,11 @@ const shareToRead = (doc) => copyTicket(doc, 'read');
 /** @param {Rest.Doc} doc */
 async function shareToWrite(doc) {
   const sure = await ask({
-    title: 'Let others write?',
+    title: 'Share with write access?',
     confirm: 'Copy the ticket',
     body: html`<${AboutDoc} doc=${doc} />
-      <p>Everyone with this ticket can write into the document for good: the ticket
-        cannot be revoked.</p>`,
+      <p>Anyone with this ticket can write to the document. The access is permanent:
+        the ticket cannot be revoked.</p>`,
   });
   if (sure) await copyTicket(doc, 'write');
 }
@@ -60,14 +61,14 @@ async function removeDoc(doc) {
     confirm: 'Remove',
     danger: true,
     body: html`<${AboutDoc} doc=${doc} />
-      <p>All its entries are deleted on this node. Other nodes keep theirs, and with a
-        ticket of one of them this node can join again.</p>`,
+      <p>All its keys are deleted on this node. Other nodes keep their copies, and this
+        node can join again with a ticket from one of them.</p>`,
   });
   if (!sure) return;
   if (route.value.id === doc.id) go('docs'); // its page has nothing left to read
   try {
     await forgetDoc(doc);
-    say(`${docName(doc)} is removed`);
+    say(`${docName(doc)} was removed`);
   } catch (problem) {
     complain(problem, `Removing ${docName(doc)}`);
   }
@@ -75,12 +76,12 @@ async function removeDoc(doc) {
 
 /** @type {(doc: Rest.Doc) => MenuItem[]} */
 export const docActions = (doc) => [
-  { label: 'Copy ticket to read', run: () => shareToRead(doc) },
+  { label: 'Copy read ticket', run: () => shareToRead(doc) },
   ...(doc.capability === 'write'
-    ? [{ label: 'Copy ticket to write…', run: () => shareToWrite(doc) }] : []),
+    ? [{ label: 'Copy write ticket…', run: () => shareToWrite(doc) }] : []),
   { label: 'Copy id', run: () => copy(doc.id, 'Document id') },
   {
-    label: 'Copy curl: entries',
+    label: 'Copy curl: list keys',
     run: () => copy(curl('GET', routes.docEntries(doc.id)), 'Curl command'),
   },
   ...(doc.shared ? []
@@ -93,11 +94,11 @@ const mostRemoved = 20; // the node names at most 20 keys
 
 /** @param {{ entry: Key, list: Key[] }} props */
 const RemovedKeys = ({ entry, list }) => html`
-  <p>An entry removes all longer keys that begin with its own key.
+  <p>Changing a key removes all longer keys that begin with it.
     <strong class="file-name"> ${keyText(entry)} </strong>would remove:</p>
   <ul class="key-names">${list.map((k) => html`
     <li><code class="wrap">${keyText(k)}</code></li>`)}</ul>
-  ${list.length >= mostRemoved && html`<p>and perhaps more.</p>`}`;
+  ${list.length >= mostRemoved && html`<p>More keys may be affected.</p>`}`;
 
 /**
  * Calls `work`. When it would remove other keys, asks first and calls it again with
@@ -135,13 +136,13 @@ export async function removeKey(entry) {
     confirm: 'Delete',
     danger: true,
     body: html`<p class="file-name"><strong>${keyText(entry)}</strong></p>
-      <p>It is deleted on all nodes that have the document.</p>`,
+      <p>The key is deleted on all nodes that have the document.</p>`,
   });
   if (!sure) return;
   try {
     if (await unlessOthersGo(entry, 'Delete all of them',
       (more) => deleteKey(entry, more)))
-      say('The key is deleted');
+      say('The key was deleted');
   } catch (problem) {
     complain(problem, `Deleting ${keyText(entry)}`);
   }
@@ -153,10 +154,10 @@ export async function removeKey(entry) {
 const DocActions = ({ d }) => html`
   <div class="action-row">
     <button type="button" class="button small" onClick=${() => shareToRead(d)}>
-      Copy ticket to read</button>
+      Copy read ticket</button>
     ${d.capability === 'write' && html`
       <button type="button" class="button small" onClick=${() => shareToWrite(d)}>
-        Copy ticket to write…</button>`}
+        Copy write ticket…</button>`}
     <${CopyButton} text=${curl('GET', routes.doc(d.id))} what="Curl command" label="curl" />
     ${!d.shared && html`
       <button type="button" class="button small" onClick=${() => removeDoc(d)}>Remove…</button>`}
@@ -166,9 +167,9 @@ export function DocFacts() {
   const d = shownDoc.value;
   if (docProblem.value)
     return html`<${ProblemBox} problem=${docProblem.value}
-      doing="Reading the document:" onRetry=${loadDoc} />
+      doing="Loading the document" onRetry=${loadDoc} />
       <p><a href=${hrefOf('docs')}>All documents</a></p>`;
-  if (!d) return html`<p class="muted">Reading…</p>`;
+  if (!d) return html`<p class="muted">Loading…</p>`;
 
   return html`
     <div class="card-head">
@@ -181,10 +182,10 @@ export function DocFacts() {
     </div>
     <dl class="facts tight doc-facts">
       <${Fact} name="Id"><${Copied} text=${d.id} what="Document id" /></${Fact}>
-      <${Fact} name="Entries">${numberText(d.entries)}</${Fact}>
+      <${Fact} name="Keys">${numberText(d.entries)}</${Fact}>
       <${Fact} name="Size"><span title=${exact(d.bytes)}>${size(d.bytes)}</span></${Fact}>
-      <${Fact} name="Values not here yet">${numberText(d.missing)}</${Fact}>
-      <${Fact} name="Neighbours">${numberText(d.peers)}</${Fact}>
+      <${Fact} name="Missing values">${numberText(d.missing)}</${Fact}>
+      <${Fact} name="Live nodes">${numberText(d.peers)}</${Fact}>
       <${Fact} name="Last sync">${ago(d.last_sync, now.value)}</${Fact}>
     </dl>
     <${DocActions} d=${d} />`;
@@ -198,7 +199,7 @@ export function DocFacts() {
 const SyncState = ({ p }) => {
   if (p.syncing) return html`<span class="state busy">Syncing</span>`;
   if (p.error) return html`<span class="state bad">Failed</span>`;
-  return p.neighbor ? html`<span class="state good" title="It is notified of changes at once">Live</span>`
+  return p.neighbor ? html`<span class="state good" title="Receives changes immediately">Live</span>`
     : html`<span class="state">Known</span>`;
 };
 
@@ -211,13 +212,13 @@ const SyncRow = ({ p }) => html`
     <td class="num">${ago(p.last_ok, now.value)}</td>
     <td class="num" title=${`${size(p.bytes_in)} in ${numberText(p.rounds)} messages`}>${numberText(p.entries_in)}</td>
     <td class="num" title=${size(p.bytes_out)}>${numberText(p.entries_out)}</td>
-    <td class="num extra" title="Time from the write there to its arrival here">${
+    <td class="num extra" title="Time from a write on that node to its arrival here">${
       p.lag_ms ? milliseconds(p.lag_ms) : '–'}</td>
   </tr>
   ${(p.error || p.refused > 0 || p.conflicts > 0) && html`
     <tr class="trouble"><td colspan="6">
       ${p.error && html`<span class="transfer-error">${visible(p.error)}</span> `}
-      ${p.conflicts > 0 && html`<span class="muted">${numberText(p.conflicts)} older than what was here. </span>`}
+      ${p.conflicts > 0 && html`<span class="muted">${numberText(p.conflicts)} older than the local value. </span>`}
       ${p.refused > 0 && html`<span class="transfer-error">${numberText(p.refused)} forged or malformed.</span>`}
     </td></tr>`}`;
 
@@ -247,15 +248,15 @@ export const DocSyncCard = () => html`
     </div>
     ${docPeers.value.length ? html`
       <table class="table dense">
-        <caption class="offscreen">Peers that have this document</caption>
-        <thead><tr><th scope="col">Peer</th><th scope="col">State</th>
-          <th scope="col" class="num">Last</th>
-          <th scope="col" class="num" title="Entries from it">In</th>
-          <th scope="col" class="num" title="Entries to it">Out</th>
+        <caption class="offscreen">Nodes that have this document</caption>
+        <thead><tr><th scope="col">Node</th><th scope="col">State</th>
+          <th scope="col" class="num">Last sync</th>
+          <th scope="col" class="num" title="Keys received">In</th>
+          <th scope="col" class="num" title="Keys sent">Out</th>
           <th scope="col" class="num extra">Lag</th></tr></thead>
         <tbody>${docPeers.value.map((p) => html`<${SyncRow} key=${p.peer} p=${p} />`)}</tbody>
       </table>` : html`
-      <p class="muted">This node knows no other node with this document. Another node
+      <p class="muted">No other node is known to have this document. Another node
         can join with a ticket.</p>`}
   </section>`;
 
@@ -267,11 +268,11 @@ export const DocSyncCard = () => html`
 async function changePolicy(value) {
   try {
     await putPolicy({ fetch: 'everything', ...policy.value, ...value });
-    say('The policy is changed');
+    say('The policy was changed');
     return true;
   } catch (error) {
     complain(asProblem(error).code === 'precondition_failed'
-      ? { message: 'somebody else changed it meanwhile; it was read again' }
+      ? { message: changedElsewhere }
       : error, 'Changing the policy');
     return false;
   }
@@ -316,8 +317,8 @@ function Policy() {
   const p = policy.value;
   if (policyProblem.value && !p)
     return html`<${ProblemBox} problem=${policyProblem.value}
-      doing="Reading the policy:" onRetry=${loadPolicy} />`;
-  if (!p) return html`<p class="muted">Reading…</p>`;
+      doing="Loading the policy" onRetry=${loadPolicy} />`;
+  if (!p) return html`<p class="muted">Loading…</p>`;
   const rules = p.except ?? [];
   return html`
     <div class="rule-form">
@@ -337,12 +338,12 @@ function Policy() {
 export const DocPolicyCard = () => html`
   <section class="card policy-card" aria-labelledby="policy-title">
     <div class="card-head">
-      <h2 id="policy-title">Values kept here</h2>
+      <h2 id="policy-title">Values stored on this node</h2>
       <span class="spring"></span>
       <${CopyButton} text=${curl('GET', routes.docPolicy(route.value.id))}
         what="Curl command" label="curl" />
     </div>
     <${Policy} />
-    <p class="muted small-print">This node has all keys in any case, and fetches every
-      value that somebody reads here.</p>
+    <p class="muted small-print">This node always stores all keys. It fetches any other
+        value when that value is read.</p>
   </section>`;

@@ -61,7 +61,7 @@ const KeyRow = ({ entry, isChosen, isFresh, isStop }) => html`
       aria-pressed=${String(isChosen)} tabindex=${isStop ? 0 : -1}
       onClick=${() => chooseKey(entry)}>${keyText(entry)}</button></th>
     <td class="num" title=${exact(entry.size)}>${size(entry.size)}
-      ${!entry.held && html`<br /><span class="state warn">not here yet</span>`}</td>
+      ${!entry.held && html`<br /><span class="state warn">not fetched yet</span>`}</td>
     <td class="num second">${ago(entry.timestamp, now.value)}</td>
     <td class="extra"><${Author} id=${entry.author} /></td>
   </tr>`;
@@ -77,7 +77,7 @@ function Folders({ list }) {
   /** @param {string} path */
   const last = (path) => visible(path.slice(path.lastIndexOf('/', path.length - 2) + 1));
   return html`
-    <nav class="folders" aria-label="Keys that begin alike">
+    <nav class="folders" aria-label="Key prefixes">
       ${above.map((path) => html`
         <button type="button" class="link-button" key=${path}
           aria-current=${path === keyPrefix.value ? 'true' : undefined}
@@ -88,7 +88,7 @@ function Folders({ list }) {
     </nav>`;
 }
 
-// The list is read when typing has stopped, not for every letter.
+// Debounced: the list is reloaded when typing pauses.
 let typing = 0;
 const typePrefix = withText((text) => {
   clearTimeout(typing);
@@ -118,12 +118,12 @@ function KeysOfPage() {
   const list = keys.items.value;
   if (keys.problem.value && !list)
     return html`<${ProblemBox} problem=${keys.problem.value}
-      doing="Reading the keys:" onRetry=${keys.load} />`;
-  if (!list) return html`<p class="muted">Reading…</p>`;
+      doing="Loading the keys" onRetry=${keys.load} />`;
+  if (!list) return html`<p class="muted">Loading…</p>`;
   return html`
     <${Folders} list=${list} />
     ${list.length ? html`<${KeyTable} list=${list} />` : html`
-      <div class="empty"><p><strong>${keyPrefix.value ? 'No key begins with this.'
+      <div class="empty"><p><strong>${keyPrefix.value ? 'No key has this prefix.'
         : 'This document is empty.'}</strong></p></div>`}
     <${Pager} list=${keys} label="Pages of keys" />`;
 }
@@ -210,11 +210,11 @@ function ValueText({ v }) {
       </div>
       <span class="facts-line" title=${exact(v.total)}>${size(v.total)}</span>
     </div>
-    ${fault && html`<p class="note"><span class="state warn">Check it</span> ${fault}</p>`}
+    ${fault && html`<p class="note"><span class="state warn">Invalid</span> ${fault}</p>`}
     <pre class="value" tabindex="0" aria-label="Value">${form === 'Hex' ? text()
       : html`<${Coloured} text=${text()} name=${key} />`}</pre>
     ${v.total > v.bytes.length && html`
-      <p class="muted">The first ${size(shownBytes)} of ${size(v.total)}. Download it to
+      <p class="muted">Showing the first ${size(shownBytes)} of ${size(v.total)}. Download it to
         see the rest.</p>`}`;
 }
 
@@ -243,16 +243,16 @@ function ValueContent({ entry }) {
   const problem = valueProblem.value;
   if (problem?.code === 'doc_value_missing')
     return html`
-      <div class="note"><p><strong>This value is not here yet.</strong>${' '}
+      <div class="note"><p><strong>This value has not been fetched yet.</strong>${' '}
         ${size(entry.size)}, <code title=${entry.hash}>${shortHash(entry.hash ?? '')}</code></p></div>
       <div class="action-row"><button type="button" class="button small"
         onClick=${() => loadValue('30')}>Fetch it now</button></div>`;
   if (problem?.code === 'doc_key_not_found')
     return html`<p class="note"><strong>This key was deleted.</strong></p>`;
   if (problem)
-    return html`<${ProblemBox} problem=${problem} doing="Reading the value:"
+    return html`<${ProblemBox} problem=${problem} doing="Loading the value"
       onRetry=${() => loadValue()} />`;
-  if (!chosenValue.value) return html`<p class="muted">Reading…</p>`;
+  if (!chosenValue.value) return html`<p class="muted">Loading…</p>`;
   return html`<${ValueText} v=${chosenValue.value} />`;
 }
 
@@ -272,8 +272,8 @@ function Versions() {
     <section aria-label="History">
       <h3>History</h3>
       ${isClose && list[0].hash !== list[1].hash && html`
-        <p class="note"><span class="state warn">Conflict</span> Two machines wrote different values
-          within a minute. The newest one counts.</p>`}
+        <p class="note"><span class="state warn">Conflict</span> Two nodes wrote different values
+          within a minute. The latest value applies.</p>`}
       <ol class="versions">${list.map((e, i) => html`
         <li key=${e.author}><${Author} id=${e.author} />
           <span class="muted">${ago(e.timestamp, now.value)}, ${size(e.size)}${i === 0 && ', counts'}</span>
@@ -332,7 +332,7 @@ function editable(v) {
 }
 
 const overtaken = {
-  message: 'Somebody else has written this key meanwhile.',
+  message: 'Someone else changed this key while you were editing.',
   hint: 'Copy your text, then leave this form to see the new value.',
 };
 
@@ -359,19 +359,19 @@ function ValueForm({ entry, isNew }) {
     event.preventDefault();
     const body = file ?? new TextEncoder().encode(text);
     const at = isNew ? { key: name } : entry;
-    if (isNew && !name) return setError({ message: 'The key is missing.' });
+    if (isNew && !name) return setError({ message: 'Enter a key.' });
     if (!(body instanceof File ? body.size : body.length))
-      return setError({ message: 'A value has at least one byte.' });
+      return setError({ message: 'The value must not be empty.' });
     setBusy(true);
     setError(null);
     try {
       if (await saveValue(at, body, isNew ? { unless: '*' } : { version: start?.version }))
-        return say('The value is written');
+        return say('The value was saved');
     } catch (thrown) {
       const problem = asProblem(thrown);
       if (problem.code !== 'precondition_failed') setError(problem);
       else setError(isNew
-        ? { message: 'This key has a value already; choose it in the list.' }
+        ? { message: 'This key already exists. Select it in the list.' }
         : overtaken);
     }
     return setBusy(false);
@@ -385,18 +385,18 @@ function ValueForm({ entry, isNew }) {
             placeholder="config/name" value=${name}
             onInput=${withText((it) => { setName(it); setError(null); })} /></div>`}
       ${old == null ? html`
-        <p class="note">This value is not a short text. You can replace it by a file.</p>`
+        <p class="note">This value is binary or too long to edit. You can replace it with a file.</p>`
         : !file && html`
         <div class="field"><label for="new-value">Value</label>
           <textarea id="new-value" rows="12" spellcheck=${false} value=${text}
             onInput=${withText((it) => { setText(it); setError(null); })}></textarea>
           ${text && fault && html`<p class="muted" role="status">${fault}</p>`}
-          ${readable(text) !== text && html`<p class="muted">The text has characters
+          ${readable(text) !== text && html`<p class="muted">The text contains characters
             that are invisible or change the direction of writing.</p>`}</div>`}
       ${file && html`<p class="note file-name">${keyText({ key: file.name })}, ${size(file.size)}</p>`}
       <div class="action-row">
         <button type="submit" class="button primary" disabled=${busy || (old == null && !file)}>
-          ${busy ? 'Writing…' : 'Save'}</button>
+          ${busy ? 'Saving…' : 'Save'}</button>
         <button type="button" class="button" onClick=${leave}>Cancel</button>
         <span class="button file-button">From a file…
           <input type="file" aria-label="Value from a file"

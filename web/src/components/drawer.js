@@ -1,12 +1,12 @@
-// A panel at the right edge with the details of what was chosen in a list. The list stays
-// usable beside it. Escape closes it.
+// A panel at the right edge with the details of the selected list item. The list stays
+// usable. Escape closes the panel.
 import { useEffect, useRef } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { Icon } from './controls.js';
 /** @import { ComponentChildren } from 'preact' */
 
 /**
- * `closeHref`: the address of the page without it.
+ * `closeHref`: the URL of the page without the drawer.
  * @param {{ label: string, closeHref: string, children?: ComponentChildren }} props
  */
 export function Drawer({ label, closeHref, children }) {

@@ -1,4 +1,4 @@
-// What can be done with files: one, or all that are ticked.
+// Actions on one file or on all selected files.
 import { html } from 'htm/preact';
 import { count, shortHash, size, visible } from '../lib/format.js';
 import { ownName, titleOf } from '../lib/names.js';
@@ -13,7 +13,7 @@ import { complain, go, idOn, say } from '../state/page.js';
 import { ask, copy } from './controls.js';
 
 /**
- * A file of a list, of an image, or the one of the drawer.
+ * A file as shown in a list, an image or the drawer.
  * @typedef {{ hash: string, format: Rest.Format, held_bytes: number, names: string[],
  *   tags: string[], size: number | null, state: Rest.BlobState }} File
  */
@@ -53,7 +53,7 @@ export const downloadPath = (file) => (isFolder(file)
   ? routes.collection(file.hash, { format: 'zip' })
   : routes.blob(contentsOf(file)?.only || file.hash, { download: downloadName(file) }));
 
-/** Are all of its bytes on this node, as far as is known? @type {(file: File) => boolean} */
+/** Whether all bytes of the file are known to be local. @type {(file: File) => boolean} */
 export const isComplete = (file) => file.state === 'complete' &&
   (!isSequence(file) || contentsOf(file)?.bytes != null);
 
@@ -69,7 +69,7 @@ function save(href, name) {
 async function readComplete(file) {
   const contents = await readContents(file);
   if (isComplete(file)) return contents;
-  throw Object.assign(new Error(`${nameOfFile(file)} has not arrived completely.`),
+  throw Object.assign(new Error(`${nameOfFile(file)} is incomplete on this node.`),
     { hint: 'Wait for its transfer, or fetch it again.' });
 }
 
@@ -80,7 +80,7 @@ export const downloadFile = (file) => attempt('Downloading', async () => {
 });
 
 /** @param {File} file */
-export const shareFile = (file) => attempt('Making the ticket', async () => {
+export const shareFile = (file) => attempt('Sharing', async () => {
   await readContents(file);
   const share = await ticketFor(file);
   await copy(share.ticket, 'Ticket', shareText(share, file.hash));
@@ -89,26 +89,26 @@ export const shareFile = (file) => attempt('Making the ticket', async () => {
 /** @param {File} file */
 export const revokeShare = (file) => attempt('Revoking', async () => {
   await call('DELETE', routes.share(file.hash));
-  say('The share is revoked');
+  say('The share was revoked');
 });
 
 /** @param {File} file */
-export const verifyFile = (file) => attempt('Checking', async () => {
+export const verifyFile = (file) => attempt('Verifying', async () => {
   say(`Reading ${size(file.held_bytes)} from disk…`);
   const found = await call('POST', routes.blobVerify(file.hash));
   if (found.ok) say(`${titleOf(file)} is intact`);
   else if (found.bad_bytes === 0)
-    say(`${size(found.missing_bytes)} of ${titleOf(file)} are not here; the rest is intact`);
+    say(`${size(found.missing_bytes)} of ${titleOf(file)} are missing; the rest is intact`);
   else
     complain({
-      message: `${size(found.bad_bytes)} are damaged on disk`,
-      hint: 'The damaged parts are no longer served. They are fetched again when a ' +
-        'peer has them.',
+      message: `${size(found.bad_bytes)} are damaged on disk.`,
+      hint: 'The damaged parts are no longer served. They are fetched again from ' +
+        'any node that has them.',
     }, titleOf(file));
 });
 
 /**
- * For tags and paths, which have no control characters; and a slash would make a folder.
+ * The file name without control characters and slashes, for use in a tag or a path.
  * @type {(file: File) => string}
  */
 const plainName = (file) =>
@@ -121,7 +121,7 @@ const listOf = (files) => html`
     ${files.length > 8 && html`<li class="muted">and ${files.length - 8} more</li>`}</ul>`;
 
 /**
- * Several files get tags below one name, each with its own.
+ * With several files, each tag is the entered name followed by the file name.
  * @param {File[]} files
  */
 export async function tagFiles(files) {
@@ -131,9 +131,9 @@ export async function tagFiles(files) {
     title: isOne ? 'Tag this file' : `Tag ${count(files.length, 'file')}`,
     confirm: 'Set tag',
     body: html`
-      <p>A tag is a name that keeps the file from being deleted. ${isOne
-        ? 'A tag that exists is moved to this file.'
-        : 'Each file gets the name that you enter, a slash, and its own name.'}</p>
+      <p>A tag is a name that protects the file from deletion. ${isOne
+        ? 'An existing tag is moved to this file.'
+        : 'Each file is tagged as NAME/FILENAME.'}</p>
       <div class="field"><label for="tag-name">Name</label>
         <input id="tag-name" name="name" type="text" required maxlength="200"
           autocomplete="off" autofocus /></div>`,
@@ -159,14 +159,14 @@ export async function removeTag(name) {
   });
 }
 
-/** As the node knows them now: a list may be some time old. @type {(files: File[]) => Promise<File[]>} */
+/** Reloads the files, because a list may be stale. @type {(files: File[]) => Promise<File[]>} */
 const readAgain = (files) => Promise.all(files.map((file) =>
   call('GET', routes.blobStatus(file.hash)).then(async (now) => {
     if (now.format === 'hash_seq') await readContents(now);
     return now;
   }).catch(() => file)));
 
-/** True: they are deleted. @param {File[]} chosen */
+/** Returns true if the files were deleted. @param {File[]} chosen */
 export async function deleteFiles(chosen) {
   const files = await readAgain(chosen);
   const bytes = files.reduce((sum, file) => sum + (contentsOf(file)?.bytes ?? file.held_bytes), 0);
@@ -177,49 +177,49 @@ export async function deleteFiles(chosen) {
     danger: true,
     body: html`
       ${listOf(files)}
-      <p>${size(bytes)} are deleted on this machine. Other machines keep their copies.</p>
-      ${tags.length > 0 && html`<p>Tags that go with it:
+      <p>${size(bytes)} will be deleted on this node. Other nodes keep their copies.</p>
+      ${tags.length > 0 && html`<p>These tags are also removed:
         ${tags.slice(0, 8).map((t) => html` <span class="tag">${visible(t)}</span>`)}</p>`}`,
   });
   if (!form) return false;
-  // Its drawer has nothing left to read.
+  // Close the drawer first, so that it does not request the deleted file.
   if (files.some((file) => file.hash === idOn('files'))) go('files');
   await attempt('Deleting', async () => {
     for (const file of files)
       await call('DELETE', routes.blob(file.hash, file.tags.length ? { force: 'true' } : {}));
-    say(files.length === 1 ? `${titleOf(files[0])} is deleted`
-      : `${count(files.length, 'file')} are deleted`);
+    say(files.length === 1 ? `${titleOf(files[0])} was deleted`
+      : `${count(files.length, 'file')} were deleted`);
   });
   return true;
 }
 
 /**
- * Other machines fetch the files from here, or from whoever is nearer.
+ * Makes other nodes fetch the files, from this node or from a closer one.
  * @param {{ hash: string, format: Rest.Format, names?: string[] }[]} files
- * @param {'cache'} [keep] as by-products
+ * @param {'cache'} [keep] store them as cached files
  */
 export async function sendFiles(files, keep) {
   let others;
   try {
     others = (await call('GET', routes.nodes())).items.filter((m) => !m.self);
   } catch (error) {
-    return complain(error, 'Reading the machines');
+    return complain(error, 'Loading the nodes');
   }
   if (!others.length)
     return complain({
-      message: 'there is no other machine yet',
-      hint: 'Copy a ticket for somebody else, or add machines with “firn cluster invite”.',
+      message: 'The cluster has no other nodes.',
+      hint: 'Share the file instead, or add nodes with “firn cluster invite”.',
     }, 'Sending');
   const form = await ask({
     title: files.length === 1 ? `Send ${titleOf(files[0])} to`
       : `Send ${count(files.length, 'file')} to`,
     confirm: 'Send',
     body: html`
-      <fieldset class="machine-choice"><legend class="offscreen">Machines</legend>
+      <fieldset class="machine-choice"><legend class="offscreen">Nodes</legend>
         ${others.map((m) => html`
           <label class="check" key=${m.id}><input type="checkbox" name=${m.id}
             disabled=${!m.connected} /><span>${visible(m.name) || shortHash(m.id)}
-            ${!m.connected && html` <span class="muted">does not answer</span>`}</span></label>`)}
+            ${!m.connected && html` <span class="muted">offline</span>`}</span></label>`)}
       </fieldset>`,
   });
   const to = others.filter((m) => form?.[m.id]);
@@ -233,7 +233,7 @@ export async function sendFiles(files, keep) {
           ...(keep && { keep }),
         });
     say(`${to.map((m) => visible(m.name) || shortHash(m.id)).join(', ')} ${
-      to.length === 1 ? 'fetches' : 'fetch'} ${files.length === 1 ? 'it' : 'them'} now`);
+      to.length === 1 ? 'is' : 'are'} fetching the ${files.length === 1 ? 'file' : 'files'}`);
   });
 }
 
@@ -259,11 +259,11 @@ function takeName(name, taken) {
 }
 
 /**
- * Several files as one archive: a collection of them is made for it, which the node deletes
- * when it needs room.
+ * Downloads several files as one archive. This creates a cached collection, which the node
+ * evicts when it needs space.
  * @param {File[]} files
  */
-export const downloadFiles = (files) => attempt('Making the archive', async () => {
+export const downloadFiles = (files) => attempt('Creating the archive', async () => {
   const taken = new Set();
   const entries = [];
   for (const file of files) {

@@ -7,7 +7,9 @@ import { machine } from '../lib/machine.js';
 import { readersText, shareText } from '../lib/share.js';
 import { curl } from '../api/routes.js';
 import { contentsOf } from '../state/collections.js';
-import { fileHolders, fileProblem, fileShare, loadFile, shownFile, watchFile } from '../state/file.js';
+import {
+  canRevoke, fileHolders, fileProblem, fileShare, loadFile, shownFile, watchFile,
+} from '../state/file.js';
 import { now } from '../state/node.js';
 import { hrefOf, route } from '../state/page.js';
 import { nameOf } from '../state/peers.js';
@@ -20,7 +22,7 @@ import {
 
 /** @typedef {{ file: Rest.BlobStatus }} FileProps */
 
-const quiet = 4; // light squares around the code, by its standard
+const quiet = 4; // width of the quiet zone that the QR standard requires
 
 /** @param {{ text: string }} props */
 function QrCode({ text }) {
@@ -29,9 +31,9 @@ function QrCode({ text }) {
   for (let y = 0; y < code.size; y++)
     for (let x = 0; x < code.size; x++)
       if (code.get(x, y)) path += `M${x} ${y}h1v1h-1z`;
-  const whole = code.size + 2 * quiet;
+  const side = code.size + 2 * quiet;
   return html`
-    <svg class="qr" viewBox=${`${-quiet} ${-quiet} ${whole} ${whole}`} role="img"
+    <svg class="qr" viewBox=${`${-quiet} ${-quiet} ${side} ${side}`} role="img"
       aria-label="The ticket as a QR code"><path d=${path} /></svg>`;
 }
 
@@ -45,7 +47,7 @@ function Sharing({ file }) {
         <p class="muted">${machine ? shareText(share, file.hash) : readersText(share)}</p>
         <${Copied} text=${share.ticket} what="Ticket" />
         <details><summary>As a QR code</summary><${QrCode} text=${share.ticket} /></details>
-        ${share.expires && !machine && html`
+        ${share.expires && !machine && canRevoke.value && html`
           <p><button type="button" class="button small" onClick=${() => revokeShare(file)}>Revoke</button></p>`}`
       : html`
         <p class="muted">A share lets anyone with its ticket download this file for a week.</p>
@@ -56,12 +58,12 @@ function Sharing({ file }) {
 const Holders = () => html`
   <section aria-labelledby="holders-title">
     <h3 id="holders-title">Also on</h3>
-    ${!fileHolders.value ? html`<p class="muted">Asking…</p>`
-      : !fileHolders.value.length ? html`<p class="muted">No other machine has it.</p>`
+    ${!fileHolders.value ? html`<p class="muted">Loading…</p>`
+      : !fileHolders.value.length ? html`<p class="muted">No other node has this file.</p>`
         : html`<ul class="holder-list">${fileHolders.value.map((h) => html`
             <li key=${h.peer}><a href=${hrefOf('machines', h.peer)}>
               ${visible(nameOf(h.peer)) || shortHash(h.peer)}</a>
-              ${h.state === 'partial' && html` <span class="muted">${size(h.held_bytes)} of it</span>`}
+              ${h.state === 'partial' && html` <span class="muted">${size(h.held_bytes)}, partial</span>`}
             </li>`)}</ul>`}
   </section>`;
 
@@ -81,7 +83,7 @@ const Tags = ({ file }) => html`
 
 /** @param {FileProps} props */
 function FileDetails({ file }) {
-  const isWhole = file.state === 'complete';
+  const isStored = file.state === 'complete';
   const contents = contentsOf(file);
   const bytes = contents ? contents.bytes : file.size;
   return html`
@@ -97,25 +99,25 @@ function FileDetails({ file }) {
     </div>
     <dl class="facts tight">
       <${Fact} name="Hash"><${Copied} text=${file.hash} what="Hash" /></${Fact}>
-      <${Fact} name="Size">${contents?.bytes === null ? 'Some files have not arrived.'
+      <${Fact} name="Size">${contents?.bytes === null ? 'Some files are missing.'
         : html`<span title=${exact(bytes)}>${size(bytes)}</span>`}
-        ${!isWhole && html` <span class="muted">${size(file.held_bytes)} are here</span>`}</${Fact}>
+        ${!isStored && html` <span class="muted">${size(file.held_bytes)} on this node</span>`}</${Fact}>
       <${Fact} name="Added">${ago(file.added, now.value)}</${Fact}>
       ${file.names.length > 1 && html`
         <${Fact} name="Names">${file.names.map((name) => html`<div>${visible(name)}</div>`)}</${Fact}>`}
     </dl>
     <${Tags} file=${file} />
     <${Holders} />
-    ${isWhole && html`<${Sharing} file=${file} />`}`;
+    ${isStored && html`<${Sharing} file=${file} />`}`;
 }
 
 export function FileDrawer() {
   useEffect(watchFile, [route.value.id]);
   const file = shownFile.value?.hash === route.value.id ? shownFile.value : null;
   return html`
-    <${Drawer} label="The chosen file" closeHref=${hrefOf('files')}>
+    <${Drawer} label="Selected file" closeHref=${hrefOf('files')}>
       ${fileProblem.value ? html`<${ProblemBox} problem=${fileProblem.value}
-          doing="Reading the file:" onRetry=${loadFile} />`
-        : file ? html`<${FileDetails} file=${file} />` : html`<p class="muted">Reading…</p>`}
+          doing="Loading the file" onRetry=${loadFile} />`
+        : file ? html`<${FileDetails} file=${file} />` : html`<p class="muted">Loading…</p>`}
     </${Drawer}>`;
 }

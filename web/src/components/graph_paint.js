@@ -182,7 +182,7 @@ function paintLinks(c, scene) {
 }
 
 /**
- * Machines of one site stand on common ground, with its name.
+ * Nodes of one site stand on common ground, with its name.
  * @type {(c: Context, scene: Scene) => void}
  */
 function paintSites(c, { graph, colors, view, font }) {
@@ -268,7 +268,7 @@ function dots(c, nodes, colors, part) {
 }
 
 /**
- * What is inside the ring tells the states apart without colours: this machine has a large
+ * What is inside the ring tells the states apart without colours: this node has a large
  * dot, connected ones a small one, reachable ones none, lost ones a cross.
  * @type {Record<Rest.TopologyNode['state'],
  *   (c: Context, nodes: GraphNode[], colors: Colors) => void>}

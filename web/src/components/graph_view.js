@@ -35,7 +35,7 @@ function newLayout() {
     .force('y', down);
   let warm = 0;
 
-  /** Machines of one site come together, and the sites stand in a circle. @param {Graph} graph */
+  /** Nodes of one site come together, and the sites stand in a circle. @param {Graph} graph */
   function pull(graph) {
     const sites = sitesOf(graph);
     const far = 60 * Math.sqrt(graph.nodes.size) + 80;

@@ -7,7 +7,7 @@ import { node } from '../state/node.js';
 import {
   curlButtons, dismiss, morePages, notices, pages, route, theme, units,
 } from '../state/page.js';
-import { Icon, Logo, Menu } from './controls.js';
+import { Advice, Icon, Logo, Menu } from './controls.js';
 import { LoginMenu } from './login.js';
 import { MachineMark, MachineMenu } from './machines.js';
 import { Search } from './search.js';
@@ -28,7 +28,7 @@ function Connection() {
 
 /** @type {Record<typeof theme.value, { next: typeof theme.value, name: string }>} */
 const themes = {
-  auto: { next: 'light', name: 'as the system' },
+  auto: { next: 'light', name: 'system' },
   light: { next: 'dark', name: 'light' },
   dark: { next: 'auto', name: 'dark' },
 };
@@ -63,17 +63,17 @@ function Navigation() {
       ${pages.map((it) => html`
         <a key=${it.name} href=${it.href}
           aria-current=${it.name === (page.of ?? page.name) ? 'page' : undefined}>
-          ${it.title}${it.more && html`<span class="long"> ${it.more}</span>`}</a>`)}
+          ${it.title}</a>`)}
     </nav>`;
 }
 
-/** The page of another machine has MachineMark. */
+/** The page of another node has MachineMark. */
 const LostMark = () => !machine && lostAt.value > 0 && html`
   <div class="machine-mark lost" role="alert">
     <strong>No contact with ${visible(node.value?.name) || 'the node'} since
       ${' '}${new Date(lostAt.value).toLocaleTimeString()}.</strong>
-    ${' '}What you see is from before. Is firnd still running? This page continues
-    automatically when it is back.
+    ${' '}The data shown may be out of date. Check that firnd is running.
+    This page reconnects automatically.
   </div>`;
 
 export const Header = () => html`
@@ -96,7 +96,7 @@ export const Notices = () => html`
       <div key=${notice.id} class=${`notice ${notice.kind}`}>
         <div>
           <p>${visible(notice.text)}</p>
-          ${notice.hint && html`<p class="muted">${notice.hint}</p>`}
+          <${Advice} of=${notice} />
         </div>
         <button type="button" class="button bare" aria-label="Dismiss"
           onClick=${() => dismiss(notice.id)}><${Icon} name="close" /></button>

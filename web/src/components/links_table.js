@@ -1,5 +1,5 @@
-// The links between machines as a table: the data of the picture for keyboards and screen
-// readers, and those of one machine.
+// Tables of links: all links, as the accessible form of the topology, and the links of
+// one node.
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { compare, milliseconds, rateOr, share, visible } from '../lib/format.js';
@@ -14,16 +14,16 @@ import { linkLook, nodeName } from './graph_paint.js';
 /** @import { Look } from './graph_paint.js' */
 /** @import { OnSelect } from './topology_picture.js' */
 
-// Nodes and links are objects that change in place. Components that show them get `at`, the
-// number of the picture, so that they are drawn again after each reading.
+// Nodes and links are objects that change in place. Their components receive `at`, the
+// revision of the topology, so that they render again after each update.
 
 /** @param {{ look: Look }} props */
 const LinkWord = ({ look }) => html`
   <span class="link-word"><span class=${`swatch ${look}`}></span>${look}</span>`;
 
 /**
- * The rates of a link as one of its nodes sees them. The answer of the REST interface
- * has those that `from` sees.
+ * The rates of a link from the perspective of `node`. The REST API reports them from
+ * the perspective of `from`.
  * @type {(link: GraphLink, node: GraphNode) => { rx: number, tx: number }}
  */
 function seenFrom(link, node) {
@@ -65,9 +65,9 @@ export const NodeLinks = ({ node, at, onSelect }) => html`
     </table>
   </div>`;
 
-// ---- all of them ------------------------------------------------------------
+// ---- all links -- ------------------------------------------------------------
 
-const step = 50; // rows shown at first, and more by each press
+const step = 50; // rows shown initially, and added by "Show more"
 
 /** @type {Record<string, (link: GraphLink) => SortValue>} by column */
 const linkKeys = {
@@ -80,7 +80,7 @@ const linkKeys = {
 };
 
 /**
- * Sorted by `value`, and by `id` where it is equal.
+ * Sorted by `value`, with `id` as the tie-breaker.
  * @template Item
  * @param {Item[]} list
  * @param {(it: Item) => SortValue} value
@@ -150,13 +150,13 @@ export function LinksTable({ onSelect }) {
 
   return html`
     <table class="table links-table">
-      <caption class="offscreen">Links between machines</caption>
+      <caption class="offscreen">Links between nodes</caption>
       <thead><${LinkHead} sorting=${sorting} onSort=${onSort} /></thead>
       <tbody>${rows.slice(0, most).map((it) => html`
         <${LinkRow} key=${it.key} link=${it} at=${at} onSelect=${onSelect} />`)}</tbody>
     </table>
-    ${!rows.length && html`<p class="muted">${text ? 'Nothing is like that.'
-      : 'No machine is connected to another one yet.'}</p>`}
+    ${!rows.length && html`<p class="muted">${text ? 'No matches.'
+      : 'No nodes are connected yet.'}</p>`}
     ${rows.length > most && html`
       <div class="pager"><button type="button" class="button small"
         onClick=${() => setMost(most + 6 * step)}>

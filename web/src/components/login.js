@@ -1,4 +1,4 @@
-// The fields for names and passwords, and the menu of whoever is logged in.
+// Login fields, and the menu of the logged-in user.
 import { html } from 'htm/preact';
 import { logIn, logOut, userName } from '../state/login.js';
 import { complain } from '../state/page.js';
@@ -18,9 +18,9 @@ export const LoginField = ({ name, label, type = 'password', autocomplete, value
 
 async function changePassword() {
   const form = await ask({
-    title: 'Change the password', confirm: 'Change it', body: html`
-      <p>All other logins of ${userName} end.</p>
-      <${LoginField} name="password" label="Password until now"
+    title: 'Change the password', confirm: 'Change', body: html`
+      <p>All other sessions of ${userName} will end.</p>
+      <${LoginField} name="password" label="Current password"
         autocomplete="current-password" isFirst />
       <${LoginField} name="new_password" label="New password" autocomplete="new-password" />`,
   });
@@ -34,8 +34,8 @@ async function changePassword() {
 
 const endLogin = () => logOut().catch((error) => complain(error, 'Logging out'));
 
-/** Nothing, unless somebody is logged in with a password. */
+/** Renders nothing unless the user logged in with a password. */
 export const LoginMenu = () => userName && html`
-  <${Menu} label=${`Login of ${userName}`} face=${userName} items=${[
+  <${Menu} label=${`Logged in as ${userName}`} face=${userName} items=${[
     { label: 'Change the password', run: changePassword },
     { label: 'Log out', run: endLogin }]} />`;

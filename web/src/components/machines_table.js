@@ -1,4 +1,4 @@
-// The machines that this one knows, and the form to connect to another one.
+// The table of known nodes, and the form that connects to another node.
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import {
@@ -24,13 +24,13 @@ import { peerActions, peerName, PeerState, peerStates } from './peer.js';
 
 // ---- the list ---------------------------------------------------------------
 
-const step = 100; // rows shown at first, and more by each press
+const step = 100; // rows shown initially, and added by "Show more"
 
 /**
  * The last error of a peer and what to do about it, in a row below the peer.
  * @param {{ peer: Rest.Peer }} props
  */
-const PeerTrouble = ({ peer }) => {
+const PeerError = ({ peer }) => {
   const fix = advice(peer);
   if (peer.state === 'connected' || (!fix && !peer.last_error)) return null;
   return html`
@@ -39,9 +39,9 @@ const PeerTrouble = ({ peer }) => {
       ${' '}${fix && html`<span class="muted">${fix}</span>`}</td></tr>`;
 };
 
-/** How full the disk of a machine is, as it says itself. @param {{ id: string }} props */
+/** The disk usage that a node reports. @param {{ id: string }} props */
 function Disk({ id }) {
-  void picture.value; // runs again after each reading
+  void picture.value; // render again after each update
   const of = graph.nodes.get(id);
   if (of?.data.free == null) return html`<span class="muted">–</span>`;
   const full = Math.round(100 * fullness(of));
@@ -51,7 +51,7 @@ function Disk({ id }) {
       <span class="num">${size(of.data.free)}</span></span>`;
 }
 
-/** Its site, if machines have one. @type {(id: string) => string} */
+/** The site label of a node, if any. @type {(id: string) => string} */
 const siteOf = (id) => visible(graph.nodes.get(id)?.data.site);
 
 /** @param {{ isChosen: boolean }} props */
@@ -60,7 +60,7 @@ const OwnRow = ({ isChosen }) => node.value && html`
     <th scope="row">
       <a href=${hrefOf('machines', node.value.id)}>${visible(node.value.name)}</a>
       <span class="sub muted">${siteOf(node.value.id) && html`<span>${siteOf(node.value.id)}</span>`}</span></th>
-    <td><span class="state busy">This machine</span></td>
+    <td><span class="state busy">This node</span></td>
     <td class="second"><${Disk} id=${node.value.id} /></td>
     <td class="num">–</td><td class="num extra">–</td><td class="num extra">–</td>
     <td class="num extra">–</td><td class="cell-menu"></td>
@@ -89,14 +89,14 @@ function PeerRow({ peer, isChosen }) {
       <td class="cell-menu"><${Menu} label=${`More for ${peerName(peer)}`}
         items=${peerActions(peer)} /></td>
     </tr>
-    <${PeerTrouble} peer=${peer} />`;
+    <${PeerError} peer=${peer} />`;
 }
 
 const PeerHead = () => {
   const props = { sorting: sorting.value, onSort: sortBy };
   return html`
     <tr>
-      <${SortHead} name="name" label="Machine" ...${props} />
+      <${SortHead} name="name" label="Node" ...${props} />
       <${SortHead} name="state" label="State" ...${props} />
       <th scope="col" class="second">Free</th>
       <${SortHead} name="rtt" label="RTT" className="num" ...${props} />
@@ -124,13 +124,13 @@ export function PeerFilter() {
 
 const NoPeers = () => html`
   <div class="empty">
-    <p><strong>${stateFilter.value || needle.value ? 'No machine is like that.'
-      : 'No other machine is known yet.'}</strong></p>
+    <p><strong>${stateFilter.value || needle.value ? 'No nodes match.'
+      : 'No other nodes are known yet.'}</strong></p>
     ${stateFilter.value ? html`
       <button type="button" class="button small"
         onClick=${() => { stateFilter.value = ''; }}>Show all</button>` : html`
-      <p>Type <code>firn cluster new</code> here and <code>firn cluster join CODE</code> on the
-        others. Or paste the address or ticket of a node below.</p>`}
+      <p>Run <code>firn cluster new</code> here and <code>firn cluster join CODE</code> on the
+        other nodes. Or paste the address or ticket of a node below.</p>`}
   </div>`;
 
 /** @type {(peer: Rest.Peer, text: string) => boolean} */
@@ -145,14 +145,14 @@ export function MachinesTable() {
   const isChosen = (/** @type {string | undefined} */ id) => id === route.value.id;
   const hasOwn = !stateFilter.value && (!text || visible(node.value?.name).toLowerCase().includes(text));
   if (problem && !list)
-    return html`<${ProblemBox} problem=${problem} doing="Reading the machines:"
+    return html`<${ProblemBox} problem=${problem} doing="Loading the nodes"
       onRetry=${loadPeers} />`;
-  if (!list) return html`<p class="muted">Reading…</p>`;
+  if (!list) return html`<p class="muted">Loading…</p>`;
   return html`
-    ${problem && html`<${ProblemBox} problem=${problem} doing="Reading the machines:" />`}
+    ${problem && html`<${ProblemBox} problem=${problem} doing="Loading the nodes" />`}
     ${(list.length > 0 || hasOwn) && html`
       <table class="table peers">
-        <caption class="offscreen">Machines</caption>
+        <caption class="offscreen">Nodes</caption>
         <thead><${PeerHead} /></thead>
         <tbody>${hasOwn && html`<${OwnRow} isChosen=${isChosen(node.value?.id)} />`}
           ${list.slice(0, most).map((p) => html`
@@ -163,14 +163,14 @@ export function MachinesTable() {
       <div class="pager"><button type="button" class="button small"
         onClick=${() => setMost(most + 4 * step)}>
         Show more (${list.length - most} left)</button></div>`}
-    ${isCut.value && html`<p class="muted">There are more. These are the
-      first ${numberText(list.length)} by id.</p>`}`;
+    ${isCut.value && html`<p class="muted">Showing the first
+      ${numberText(list.length)} nodes by id.</p>`}`;
 }
 
 // ---- the form ---------------------------------------------------------------
 
 const wrong = {
-  message: 'This is neither id@ip:port, nor an id (64 hex digits), nor a ticket.',
+  message: 'Enter id@ip:port, a node id (64 hex digits) or a ticket.',
 };
 
 export function PeerForm() {
@@ -204,9 +204,9 @@ export function PeerForm() {
   return html`
     <form class="transfer-form" onSubmit=${connect} novalidate>
       <div class="field grow">
-        <label for="connect-to">Connect to another machine</label>
+        <label for="connect-to">Connect to another node</label>
         <input id="connect-to" type="text" autocomplete="off" spellcheck=${false}
-          placeholder="Its address (id@ip:port) or ticket" value=${text}
+          placeholder="Address (id@ip:port) or ticket" value=${text}
           aria-invalid=${String(Boolean(error))}
           aria-describedby=${error ? 'connect-error' : undefined}
           onInput=${withText((it) => { setText(it); setError(null); })} />

@@ -53,7 +53,7 @@ const ping = (peer) =>
   attemptPeer(`Pinging ${peerName(peer)}`, async () => {
     const r = await call('POST', routes.peerPing(peer.id), { count: 4 });
     const { min, mean, max } = r.rtt_ms;
-    say(`${peerName(peer)}: ${r.received} of ${r.sent} came back in ` +
+    say(`${peerName(peer)}: ${r.received} of ${r.sent} replies in ` +
       `${milliseconds(mean)} (${milliseconds(min)} to ${milliseconds(max)})` +
       `${r.by === 'quic' ? ', measured by QUIC' : ''}`);
   });
@@ -63,8 +63,8 @@ const measure = (peer) => attemptPeer(`Measuring ${peerName(peer)}`, async () =>
   say('This takes about eight seconds…');
   const r = await call('POST', routes.bandwidth(), { peer: peer.id });
   const inBits = units.value === 'bits';
-  say(`${peerName(peer)}: ${rate(r.download_bytes_per_s, inBits)} from there, ${
-    rate(r.upload_bytes_per_s, inBits)} to there`);
+  say(`${peerName(peer)}: ${rate(r.download_bytes_per_s, inBits)} download, ${
+    rate(r.upload_bytes_per_s, inBits)} upload`);
 });
 
 /** @param {Rest.Peer} peer */
@@ -85,23 +85,23 @@ const AboutPeer = ({ peer }) => html`
 
 /** @param {Rest.Peer} peer */
 async function disconnect(peer) {
-  if (!(await confirmed('Disconnect and forget this peer?', 'Disconnect', html`
+  if (!(await confirmed('Disconnect and forget this node?', 'Disconnect', html`
     <${AboutPeer} peer=${peer} />
-    <p>Its addresses and measurements are deleted. Discovery may find it again, and
-      it may connect again. Ban it to prevent that.</p>`))) return;
+    <p>Its addresses and measurements are deleted. The node may be discovered again or
+    reconnect by itself. Ban it to prevent that.</p>`))) return;
   await attemptPeer(`Disconnecting ${peerName(peer)}`, async () => {
     if (route.value.id === peer.id) go('machines'); // its drawer has nothing left to read
     await call('DELETE', routes.peer(peer.id));
-    say(`${peerName(peer)} is forgotten`);
+    say(`${peerName(peer)} was forgotten`);
   });
 }
 
 /** @param {Rest.Peer} peer */
 async function ban(peer) {
-  if (!(await confirmed('Ban this peer?', 'Ban', html`
+  if (!(await confirmed('Ban this node?', 'Ban', html`
     <${AboutPeer} peer=${peer} />
-    <p>It is disconnected, and refused until it is unbanned, also after a
-      restart.</p>`))) return;
+    <p>The node is disconnected and cannot reconnect until you unban it, even after a
+    restart.</p>`))) return;
   await attemptPeer(`Banning ${peerName(peer)}`, async () => {
     await call('POST', routes.peerBan(peer.id));
     say(`${peerName(peer)} is banned`);
@@ -110,14 +110,14 @@ async function ban(peer) {
 
 /** @param {Rest.Peer} peer */
 async function unban(peer) {
-  if (!(await confirmed('Unban this peer?', 'Unban', html`
+  if (!(await confirmed('Unban this node?', 'Unban', html`
     <${AboutPeer} peer=${peer} />
-    <p>It may connect again, and this node connects to it when it is
-      found.</p>`, false)))
+    <p>The node may connect again, and this node reconnects to it when it is
+    discovered.</p>`, false)))
     return;
   await attemptPeer(`Unbanning ${peerName(peer)}`, async () => {
     await call('POST', routes.peerUnban(peer.id));
-    say(`${peerName(peer)} is unbanned`);
+    say(`${peerName(peer)} is no longer banned`);
   });
 }
 
@@ -136,7 +136,7 @@ export const peerActions = (peer) => [
 
 // ---- details ----------------------------------------------------------------
 
-const kinds = { firn: 'Firn node', iroh: 'stock iroh endpoint', unknown: 'not known yet' };
+const kinds = { firn: 'Firn node', iroh: 'stock iroh endpoint', unknown: 'unknown' };
 
 /** @param {DetailProps} props */
 const PeerActions = ({ p }) => html`
@@ -179,17 +179,17 @@ const Addresses = ({ list }) => html`
     ${list.length ? html`
       <table class="table dense">
         <thead><tr><th scope="col">Address</th><th scope="col">From</th>
-          <th scope="col">Worked</th></tr></thead>
+          <th scope="col">Last success</th></tr></thead>
         <tbody>${list.map((a) => html`
           <tr key=${a.addr}><th scope="row"><code class="wrap">${a.addr}</code></th>
             <td>${a.source}</td><td>${ago(a.last_ok, now.value)}</td></tr>`)}</tbody>
-      </table>` : html`<p class="muted">None is known.</p>`}
+      </table>` : html`<p class="muted">No address is known.</p>`}
   </section>`;
 
 /** @type {Record<string, string>} */
 const deeds = {
-  served: 'served', wrong_data: 'wrong data', stalled: 'stalled',
-  timed_out: 'timed out', broke_protocol: 'broke the protocol',
+  served: 'served', wrong_data: 'corrupt data', stalled: 'stalled',
+  timed_out: 'timed out', broke_protocol: 'protocol violation',
 };
 
 /** @param {DetailProps} props */
@@ -205,7 +205,7 @@ function PeerFacts({ p }) {
       <${Fact} name="Found by">${p.discovered_by}${p.pinned && ', pinned'}</${Fact}>
       ${isOn && html`
         <${Fact} name="Path"><span title=${p.path?.why}>${p.path?.addr ?? '–'}</span>
-          ${p.direction && html`<span class="muted"> ${p.direction === 'in' ? 'it dialled' : 'we dialled'}</span>`}</${Fact}>
+          ${p.direction && html`<span class="muted"> ${p.direction === 'in' ? 'incoming' : 'outgoing'}</span>`}</${Fact}>
         <${Fact} name="RTT">${milliseconds(p.rtt_ms)}
           <span class="muted"> ± ${milliseconds(p.rtt_var_ms)}</span></${Fact}>
         <${Fact} name="Loss">${share(p.loss)}</${Fact}>
@@ -217,7 +217,7 @@ function PeerFacts({ p }) {
         ${done.length > 0 && html`<span class="muted"> ${done.join(', ')}</span>`}</${Fact}>
       <${Fact} name="Reconnects">${p.reconnects}</${Fact}>
       ${!isOn && p.next_dial_in_s != null && html`
-        <${Fact} name="Tried again in">${duration(p.next_dial_in_s)}</${Fact}>`}
+        <${Fact} name="Next attempt in">${duration(p.next_dial_in_s)}</${Fact}>`}
       ${!isOn && html`<${Fact} name="Last connected">${ago(p.last_connected, now.value)}</${Fact}>`}
     </dl>`;
 }
@@ -226,8 +226,8 @@ export function PeerDetails() {
   const p = shownPeer.value?.id === route.value.id ? shownPeer.value : null;
   if (peerProblem.value)
     return html`<${ProblemBox} problem=${peerProblem.value}
-      doing="Reading the peer:" onRetry=${loadPeerNow} />`;
-  if (!p) return html`<p class="muted">Reading…</p>`;
+      doing="Loading the node" onRetry=${loadPeerNow} />`;
+  if (!p) return html`<p class="muted">Loading…</p>`;
   const fix = advice(p);
   return html`
     <div class="card-head">

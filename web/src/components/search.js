@@ -1,5 +1,5 @@
-// The search in the head of the page: files, machines and shared settings by a part of
-// their name, then files of the other machines. "/" moves there from anywhere.
+// The search field in the header. It matches the names of local files, nodes and documents,
+// then files on other nodes. The "/" key focuses it.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { call } from '../api/client.js';
@@ -15,8 +15,8 @@ import { elementsOf, withText } from './controls.js';
 
 const mostFiles = 6;
 const mostOthers = 4;
-const mostMachines = 32; // that are asked
-const pauseMs = 200; // after the last letter
+const mostMachines = 32; // queried for each search
+const pauseMs = 200; // after the last keystroke
 
 /** @type {(list: { id: string, name: string | null }[], text: string, page: string, kind: string) => Hit[]} */
 const named = (list, text, page, kind) => list
@@ -35,7 +35,7 @@ const items = (answer) => answer.then((it) => it.items, () => []);
 const filesCalled = (text) => ({ q: text, limit: mostFiles, sort: 'added', order: 'desc' });
 
 /**
- * What cannot be read is left out: the lists themselves say why.
+ * A list that fails to load is skipped; its own page shows the error.
  * @param {string} text
  * @returns {Promise<Hit[]>}
  */
@@ -48,12 +48,12 @@ async function find(text) {
   ]);
   return [
     ...files.map((b) => ({ href: `#/files/${b.hash}`, kind: 'File', text: titleOf(b) })),
-    ...named(machines, low, 'machines', 'Machine'), ...named(docs, low, 'docs', 'Settings'),
+    ...named(machines, low, 'machines', 'Node'), ...named(docs, low, 'docs', 'Document'),
   ];
 }
 
 /**
- * Files that are on other machines only, as links to the pages of those.
+ * Files that exist only on other nodes, as links to the dashboards of those nodes.
  * @param {string} text
  * @param {Hit[]} here
  * @returns {Promise<Hit[]>}
@@ -142,17 +142,17 @@ export function Search() {
   return html`
     <form class="find" role="search" ref=${box} onSubmit=${submit} onKeyDown=${keys}
       onFocusOut=${leave}>
-      <label class="offscreen" for="find">Search files, machines and settings</label>
+      <label class="offscreen" for="find">Search files, nodes and documents</label>
       <input id="find" type="search" autocomplete="off" placeholder="Search  /" value=${text}
         onInput=${type} />
       ${hits && html`
-        <ul class="find-list" aria-label="Found">
+        <ul class="find-list" aria-label="Search results">
           ${hits.map((hit) => html`
             <li key=${hit.href}><a href=${hit.href} onClick=${close}>
               <span class="find-text">${hit.text}</span>
               <span class="muted">${hit.kind}</span></a></li>`)}
-          ${!hits.length && html`<li class="muted">Nothing is called so.</li>`}
-          ${hits.length >= mostFiles && html`<li class="muted">Enter lists all files.</li>`}
+          ${!hits.length && html`<li class="muted">No matches.</li>`}
+          ${hits.length >= mostFiles && html`<li class="muted">Press Enter to list all matching files.</li>`}
         </ul>`}
     </form>`;
 }

@@ -1,4 +1,4 @@
-// The settings of the node. Those that its cluster may change can be changed here.
+// The settings of the node. Cluster-wide settings can be edited here.
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
@@ -32,13 +32,16 @@ const origins = {
 
 // ---- a change ---------------------------------------------------------------
 
-const ownNames = /^(data_dir|(node|cluster|http|p2p|discovery|access)\.)/; // set on each machine
+const ownNames = /^(data_dir|(node|cluster|http|p2p|discovery|access)\.)/; // local only
 
-/** What a file, the environment or a flag says is stronger. @type {(of: Rest.Setting) => boolean} */
+/**
+ * A value from a file, the environment or a flag overrides the cluster.
+ * @type {(of: Rest.Setting) => boolean}
+ */
 const canChange = (of) => node.value?.cluster?.state === 'member' && !ownNames.test(of.name) &&
   (of.source === 'default' || of.source === 'cluster');
 
-const takenMs = 1000; // until all machines have it
+const takenMs = 1000; // time for a change to reach all nodes
 
 /** @param {Rest.Setting} of */
 async function change({ name, text, next, help, default: usual }) {
@@ -51,18 +54,18 @@ async function change({ name, text, next, help, default: usual }) {
         <input id="setting" type="text" name="value" autocomplete="off" placeholder=${usual}
           value=${next ?? text} /></div>
       <div class="field"><label for="setting-at">Where</label>
-        <select id="setting-at" name="at"><option value="">this machine</option>
-          <option value="all">all machines of the cluster</option></select></div>`,
+        <select id="setting-at" name="at"><option value="">this node</option>
+          <option value="all">all nodes of the cluster</option></select></div>`,
   });
   if (!form) return;
   const label = form.at ? null : `id=${node.value?.id}`;
   try {
     const answer = await call('PATCH', routes.sharedSettings(),
       { label, values: { [name]: form.value.trim() || null } });
-    say(`${name} ${answer.at_start.length ? 'changes when firnd starts again' : 'is changed'}`);
+    say(`${name} ${answer.at_start.length ? 'will change when firnd restarts' : 'was changed'}`);
     setTimeout(loadSettings, takenMs);
   } catch (problem) {
-    complain(problem, name);
+    complain(problem, `Changing ${name}`);
   }
 }
 
@@ -95,21 +98,21 @@ export function SettingsCard() {
         <span class="spring"></span>
         <label class="offscreen" for="settings-search">Search settings</label>
         <input id="settings-search" class="search" type="search" autocomplete="off"
-          placeholder="Name or purpose" value=${text} onInput=${withText(setText)} />
+          placeholder="Name or description" value=${text} onInput=${withText(setText)} />
         <button type="button" class="button small" aria-pressed=${String(isAll)}
           onClick=${() => setAll(!isAll)}>All</button>
         <${CopyButton} text=${curl('GET', routes.config())} what="Curl command" label="curl" />
       </div>
       ${settingsProblem.value && html`<${ProblemBox} problem=${settingsProblem.value}
-        doing="Reading the settings:" onRetry=${loadSettings} />`}
+        doing="Loading the settings" onRetry=${loadSettings} />`}
       ${found.length > 0 ? html`
         <table class="table settings">
           <caption class="offscreen">Settings</caption>
           <thead><tr><th scope="col">Setting</th><th scope="col">Value</th>
-            <th scope="col" class="second">Origin</th></tr></thead>
+            <th scope="col" class="second">Source</th></tr></thead>
           <tbody>${found.map((it) => html`<${SettingRow} key=${it.name} of=${it} />`)}</tbody>
         </table>` : settings.value && html`
-        <p class="muted">${low ? 'No setting is like that.'
-          : 'All settings have their defaults. “All” shows them.'}</p>`}
+        <p class="muted">${low ? 'No settings match.'
+          : 'All settings have their defaults. Select “All” to list them.'}</p>`}
     </section>`;
 }

@@ -1,8 +1,8 @@
-// The four figures of the first page: storage, network, machines, transfers.
+// The four tiles of the overview: storage, network, nodes, transfers.
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, duration, exact, rate, shortHash, size, visible } from '../lib/format.js';
-import { storageRoom } from '../lib/verdict.js';
+import { storageUsage } from '../lib/verdict.js';
 import { lostAt } from '../state/events.js';
 import { expected } from '../state/machines.js';
 import { hrefOf, units } from '../state/page.js';
@@ -15,18 +15,18 @@ import { ratesOf, TrafficChart } from './chart.js';
 const Tile = ({ name, href, id, children }) => html`
   <section class=${`card tile ${id}-tile`} aria-labelledby=${`tile-${id}`}>
     <h2 id=${`tile-${id}`}><a href=${href}>${name}</a></h2>
-    ${children ?? html`<p class="muted">Reading…</p>`}
+    ${children ?? html`<p class="muted">Loading…</p>`}
   </section>`;
 
 function StorageTile() {
   const s = storage.value;
-  const { kept, room, isFull } = s ? storageRoom(s) : { kept: 0, room: 0, isFull: false };
+  const { kept, capacity, isFull } = s ? storageUsage(s) : { kept: 0, capacity: 0, isFull: false };
   return html`
     <${Tile} name="Storage" href=${hrefOf('files')} id="storage">${s && html`
       <p class="figure"><strong class="num" title=${exact(s.free)}>${size(s.free)}</strong> free</p>
-      <progress class=${`bar ${isFull ? 'bad' : ''}`} max="100" value=${(100 * kept) / (room || 1)}
+      <progress class=${`bar ${isFull ? 'bad' : ''}`} max="100" value=${(100 * kept) / (capacity || 1)}
         aria-label="Storage in use" />
-      <p class="muted">${size(kept)} of ${size(room)}${s.quota > 0 && ', by the quota'}</p>`}
+      <p class="muted">${size(kept)} of ${size(capacity)}${s.quota > 0 && ' (quota)'}</p>`}
     </${Tile}>`;
 }
 
@@ -50,22 +50,22 @@ const mostDots = 60;
 
 function MachinesTile() {
   const list = expected.value;
-  const gone = (list ?? []).filter((m) => !m.connected).length;
+  const offline = (list ?? []).filter((m) => !m.connected).length;
   return html`
-    <${Tile} name="Machines" href=${hrefOf('machines')} id="machines">${list && html`
+    <${Tile} name="Nodes" href=${hrefOf('machines')} id="machines">${list && html`
       <p class="figure"><strong class="num">${list.length}</strong> ${
         list.length === 1 ? 'machine' : 'machines'}</p>
-      <ul class="dots" aria-label="Machines">${list.slice(0, mostDots).map((m) => html`
+      <ul class="dots" aria-label="Nodes">${list.slice(0, mostDots).map((m) => html`
         <li key=${m.id}><a class=${`machine-dot ${m.self ? 'self' : m.connected ? '' : 'gone'}`}
           href=${hrefOf('machines', m.id)}
-          title=${`${visible(m.name) || shortHash(m.id)}${m.connected ? '' : ': no answer'}`}>
+          title=${`${visible(m.name) || shortHash(m.id)}${m.connected ? '' : ': offline'}`}>
           <span class="offscreen">${visible(m.name) || shortHash(m.id)}</span></a></li>`)}</ul>
-      <p class="muted">${lostAt.value ? 'not known now' : list.length === 1
-        ? 'no other one yet' : gone ? `${count(gone, 'does', 'do')} not answer` : 'all connected'}</p>`}
+      <p class="muted">${lostAt.value ? 'status unknown' : list.length === 1
+        ? 'no other nodes' : offline ? `${offline} offline` : 'all connected'}</p>`}
     </${Tile}>`;
 }
 
-/** Seconds until all that runs has come, at the present speed; null: nobody knows. */
+/** Seconds until all running transfers finish at the current speed; null if unknown. */
 function timeLeft() {
   const running = inState(['running']);
   const speed = running.reduce((sum, t) => sum + t.rate_bps, 0);
@@ -82,7 +82,7 @@ function TransfersTile() {
       <p class="figure"><strong class="num">${running}</strong> running</p>
       <p class="muted">${waiting > 0 && `${count(waiting, 'waits', 'wait')}`}${
         waiting > 0 && left != null && ', '}${left != null && `${duration(left)} left`}${
-        !waiting && left == null && (running ? 'just begun' : 'nothing is on its way')}</p>`}
+        !waiting && left == null && (running ? 'starting' : 'no active transfers')}</p>`}
     </${Tile}>`;
 }
 

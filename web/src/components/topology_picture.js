@@ -1,4 +1,4 @@
-// The picture of all machines and the links between them.
+// The topology graph: all nodes and the links between them.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, duration, milliseconds, size } from '../lib/format.js';
@@ -21,7 +21,7 @@ import { newGraphView } from './graph_view.js';
 
 /** @type {Record<State, string>} */
 export const stateWords = {
-  self: 'This machine', connected: 'Connected', reachable: 'Reachable', lost: 'Lost',
+  self: 'This node', connected: 'Connected', reachable: 'Reachable', lost: 'Lost',
 };
 
 /** @param {{ at: { node: GraphNode, x: number, y: number } }} props */
@@ -41,21 +41,21 @@ function NodeTip({ at }) {
 
 const Legend = () => html`
   <div class="legend">
-    <ul aria-label="Machines">
-      <li><span class="node-mark ring"></span>how full the disk is</li>
+    <ul aria-label="Nodes">
+      <li><span class="node-mark ring"></span>disk usage</li>
       ${Object.entries(stateWords).map(([state, word]) => html`
         <li key=${state}><span class=${`node-mark ${state}`}></span>${word}</li>`)}
     </ul>
     <ul aria-label="Links">
-      <li><span class="swatch moving"></span>data on its way</li>
+      <li><span class="swatch moving"></span>active transfer</li>
       ${Object.entries(qualityText).map(([look, text]) => html`
         <li key=${look} title=${text}><span class=${`swatch ${look}`}></span>${look}</li>`)}
     </ul>
   </div>`;
 
 /**
- * The nodes that stand out: those that the search finds, or the chosen one and its
- * neighbours. Null: all.
+ * The nodes to highlight: the search results, or the selected node and its
+ * neighbours. Null means all nodes.
  * @type {(selected: GraphNode | null, text: string) => Set<GraphNode> | null}
  */
 function focusOf(selected, text) {
@@ -68,7 +68,7 @@ function summary() {
   const list = nodes.value;
   /** @param {State} state */
   const of = (state) => list.filter((n) => nodeState(n) === state).length;
-  return `${count(list.length, 'machine')}, ${count(graph.links.size, 'link')}; ` +
+  return `${count(list.length, 'node')}, ${count(graph.links.size, 'link')}; ` +
     `${of('connected')} connected to this one, ${of('lost')} lost. ` +
     'The table below has the same data.';
 }
@@ -107,21 +107,21 @@ function Tools({ view }) {
       title=${label} onClick=${run}><${Icon} name=${name} /></button>`;
   return html`
     <div class="card-head">
-      <h2 id="topology-title">Machines</h2>
+      <h2 id="topology-title">Nodes</h2>
       <span class="spring"></span>
-      <label class="offscreen" for="topology-search">Search machines</label>
+      <label class="offscreen" for="topology-search">Search nodes</label>
       <input id="topology-search" class="search" type="search" autocomplete="off"
         placeholder="Name or id" value=${search.value}
         onInput=${withText((text) => { search.value = text; })} />
       <span class="tool-group">
         ${button('minus', 'Zoom out', () => view.current?.zoom(1 / 1.4))}
         ${button('plus', 'Zoom in', () => view.current?.zoom(1.4))}
-        ${button('fit', 'Fit the picture', () => view.current?.fit())}
+        ${button('fit', 'Fit to view', () => view.current?.fit())}
       </span>
       <button type="button" class="button small" aria-pressed=${String(isPaused.value)}
-        title="The picture stands still"
+        title="Stop updating the topology"
         onClick=${() => setPaused(!isPaused.value)}>
-        ${isPaused.value ? 'Go on' : 'Pause'}</button>
+        ${isPaused.value ? 'Resume' : 'Pause'}</button>
     </div>`;
 }
 

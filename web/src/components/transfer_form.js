@@ -14,8 +14,8 @@ import { PrioritySelect } from './transfers.js';
 
 const advice = {
   unknown: 'This is neither a ticket (blob…) nor a hash (64 hex digits).',
-  node: 'This ticket names a node but no blob. Ask for a blob ticket, ' +
-    'or give the blob’s hash and the node as a peer.',
+  node: 'This ticket identifies a node, not a file. Paste the ticket of a share, ' +
+    'or enter the file’s hash and name the node as a source.',
 };
 
 /** @typedef {{ what: string, peers: string, tag: string, priority: Rest.Priority,
@@ -62,7 +62,7 @@ function requestOf(form) {
   if (found.kind === 'unknown' || found.kind === 'node')
     return { error: advice[found.kind] };
   if (wrong)
-    return { error: `“${wrong}” is not a peer; it looks like id@ip:port.` };
+    return { error: `“${wrong}” is not a node address. Use the form id@ip:port.` };
   const { wishes, error } = wishesOf(form);
   if (error != null) return { error };
   const body = { [found.kind]: found.value, ...wishes };
@@ -103,13 +103,13 @@ const Field = ({ id, label, remark, value, hint, onInput, grow }) => html`
 /** @param {{ form: Fields, set: Set }} props */
 const MoreFields = ({ form, set }) => html`
   <details class="more-fields">
-    <summary>Speed, time, first parts</summary>
+    <summary>More options</summary>
     <div class="fields">
-      <${SpeedField} id="fetch-cap" label="At most" value=${form.cap}
+      <${SpeedField} id="fetch-cap" label="Speed limit" value=${form.cap}
         onInput=${set('cap')} />
-      <${Field} id="fetch-time" label="Give up after" hint="never, or 10 min"
+      <${Field} id="fetch-time" label="Deadline" hint="never, or 10 min"
         value=${form.time} onInput=${set('time')} />
-      <${Field} id="fetch-first" label="These parts first" hint="0-16 MiB, …"
+      <${Field} id="fetch-first" label="Ranges to fetch first" hint="0-16 MiB, …"
         value=${form.first} onInput=${set('first')} />
     </div>
   </details>`;
@@ -158,7 +158,7 @@ export function TransferForm({ isBare }) {
           onInput=${withText(set('what'))} />
       </div>
       ${kind === 'hash' && html`
-        <${Field} id="fetch-peers" grow label="From peers" remark="others are found"
+        <${Field} id="fetch-peers" grow label="Source nodes" remark="optional"
           hint="id@ip:port, …" value=${form.peers} onInput=${set('peers')} />`}
       ${kind !== 'empty' && html`
         <${Field} id="fetch-tag" label="Tag" remark="optional" value=${form.tag}

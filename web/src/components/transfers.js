@@ -64,7 +64,7 @@ async function again(t) {
       { hash, format, priority, max_bps, peers, ...Object.fromEntries(wishes) }));
     go('transfers');
   } catch (problem) {
-    complain(problem, 'Trying again');
+    complain(problem, 'Retrying');
   }
 }
 
@@ -83,17 +83,18 @@ async function limitSpeed(t) {
     title: 'Limit this transfer',
     confirm: 'Set limit',
     body: html`
-      <p>The highest speed of <strong>${titleOf(t)}</strong>, also while the
-        limits of the node allow more. ${speedHint}</p>
-      <${SpeedField} id="cap" name="cap" label="At most"
+      <p>Set the maximum speed of <strong>${titleOf(t)}</strong>. The limits of
+        the node still apply. ${speedHint}</p>
+      <${SpeedField} id="cap" name="cap" label="Speed limit"
         value=${speedText(t.max_bps, units.value === 'bits')} />`,
   });
   if (!form) return;
   const cap = parseSpeed(form.cap);
-  if (cap == null) complain({ message: 'this is no speed', hint: speedHint }, form.cap);
+  if (cap == null) 
+    complain({ message: `“${form.cap}” is not a speed.`, hint: speedHint }, 'Limiting the transfer');
   else if (await changeTransfer(t, { max_bps: cap }, 'Limiting the transfer'))
     say(cap ? `${titleOf(t)}: at most ${speedText(cap)}`
-      : `${titleOf(t)}: no limit of its own`);
+      : `${titleOf(t)}: limit removed`);
 }
 
 /** @param {TransferProps} props */
@@ -130,17 +131,17 @@ function Priority({ t }) {
 function queueActions(t) {
   const { position } = t;
   if (t.state !== 'queued' || !position) return [];
-  const down = { label: 'One place down', run: () => moveTo(t, position + 1) };
+  const down = { label: 'Move down', run: () => moveTo(t, position + 1) };
   return position === 1 ? [down] : [
-    { label: 'First in the queue', run: () => moveTo(t, 1) },
-    { label: 'One place up', run: () => moveTo(t, position - 1) },
+    { label: 'Move to the front', run: () => moveTo(t, 1) },
+    { label: 'Move up', run: () => moveTo(t, position - 1) },
     down,
   ];
 }
 
 /** @type {(t: Rest.Transfer) => MenuItem[]} */
 const retry = (t) => (t.next_attempt
-  ? [{ label: 'Try again now', run: () => setState(t, 'running', 'Trying again') }]
+  ? [{ label: 'Try again now', run: () => setState(t, 'running', 'Retrying') }]
   : []);
 
 /** @type {(t: Rest.Transfer) => MenuItem[]} */
@@ -176,7 +177,7 @@ export function PauseAll() {
 // ---- sources ----------------------------------------------------------------
 
 const sourceWords = {
-  idle: 'Not asked yet', connecting: 'Connecting', active: 'Sending',
+  idle: 'Idle', connecting: 'Connecting', active: 'Sending',
   done: 'Done', failed: 'Dropped',
 };
 /** @type {Record<string, string>} */
@@ -203,7 +204,7 @@ function Source({ source: s, all }) {
 const Sources = ({ sources }) => {
   const all = sources.reduce((sum, s) => sum + s.bytes, 0);
   return sources.length > 0 && html`
-    <ul class="sources" aria-label="Where it comes from">${sources.map((s) => html`
+    <ul class="sources" aria-label="Sources">${sources.map((s) => html`
       <${Source} key=${s.peer} source=${s} all=${all} />`)}</ul>`;
 };
 
@@ -255,17 +256,17 @@ const factsOf = (t) => [
 function terms(t) {
   const parts = [];
   if (t.bytes_copied > 0) parts.push(`${size(t.bytes_copied)} from the older version`);
-  else if (t.state === 'completed' && t.bytes_fetched === 0) parts.push('was here already');
+  else if (t.state === 'completed' && t.bytes_fetched === 0) parts.push('already on this node');
   if (isOver(t)) return parts.join(' · ');
   if (t.requests > 0) parts.push(`${count(t.requests, 'request')} in flight`);
   if (t.max_bps) parts.push(`at most ${speedText(t.max_bps, units.value === 'bits')}`);
   if (t.deadline) {
     const s = (Date.parse(t.deadline) - now.value) / 1000;
-    parts.push(s > 0 ? `to be done in ${duration(s)}` : 'its time is over');
+    parts.push(s > 0 ? `deadline in ${duration(s)}` : 'deadline passed');
   }
   if (t.next_attempt) {
     const s = (Date.parse(t.next_attempt) - now.value) / 1000;
-    parts.push(`${t.attempts} tried, again ${s >= 1 ? `in ${duration(s)}` : 'now'}`);
+    parts.push(`${count(t.attempts, 'attempt')}, retrying ${s >= 1 ? `in ${duration(s)}` : 'now'}`);
   }
   return parts.join(' · ');
 }
@@ -275,7 +276,7 @@ const Progress = ({ t }) => {
   const done = t.state === 'completed' ? 100 : percent(t.bytes_done, t.size);
   if (t.state !== 'running' && !(t.bytes_done > 0 && !isOver(t)))
     return html`<span class=${`state ${transferTones[t.state] ?? ''}`}>${transferWords[t.state]}${
-      t.state === 'queued' && t.position != null && ` · place ${t.position}`}</span>`;
+      t.state === 'queued' && t.position != null && ` · position ${t.position}`}</span>`;
   return html`
     <span class="progress-cell" title=${transferWords[t.state]}>
       <${Bar} percent=${done} label=${`Progress of ${titleOf(t)}`}
@@ -344,7 +345,7 @@ function TransferRows({ transfer: t }) {
     </tbody>`;
 }
 
-const step = 50; // rows shown at first, and more by each press
+const step = 50; // rows shown initially, and added by "Show more"
 
 /** @param {{ list: Rest.Transfer[] }} props */
 export function TransferTable({ list }) {
@@ -383,15 +384,15 @@ const TransferLine = ({ t }) => html`
 export const NoTransfers = () => html`
   <div class="empty">
     <p><strong>Nothing has been fetched yet.</strong></p>
-    <p>Press “Share” beside a file on the page of another machine, or run${' '}
-      <code>firn send FILE</code> there. Paste the ticket here: this machine fetches the file
-      and checks it as it arrives.</p>
+    <p>Press “Share” next to a file in the dashboard of another node, or run${' '}
+      <code>firn send FILE</code> there. Paste the ticket here: this node fetches the file
+      and verifies it as it arrives.</p>
   </div>`;
 
 export const NoTransferList = () => (transfersProblem.value
   ? html`<${ProblemBox} problem=${transfersProblem.value}
-      doing="Reading the transfers:" onRetry=${loadTransfers} />`
-  : html`<p class="muted">Reading…</p>`);
+      doing="Loading the transfers" onRetry=${loadTransfers} />`
+  : html`<p class="muted">Loading…</p>`);
 
 /** Those that have not ended. */
 export function TransferList() {
@@ -399,7 +400,7 @@ export function TransferList() {
   if (!list) return html`<${NoTransferList} />`;
   if (!list.length) return html`<${NoTransfers} />`;
   const active = list.filter((t) => !isOver(t));
-  if (!active.length) return html`<p class="muted">Nothing is on its way.</p>`;
+  if (!active.length) return html`<p class="muted">No active transfers.</p>`;
   return html`
     <ul class="transfers">
       ${active.slice(0, few).map((t) => html`<${TransferLine} key=${t.id} t=${t} />`)}

@@ -8,7 +8,7 @@ import {
   addDropped, addFiles, addFolder, dismissFinished, dismissUpload, isUploadOver,
   retryUpload, uploads,
 } from '../state/uploads.js';
-import { Bar, CopyButton, Icon } from './controls.js';
+import { Advice, Bar, CopyButton, Icon } from './controls.js';
 
 /** @import { Upload } from '../state/uploads.js' */
 
@@ -19,7 +19,7 @@ const isDragged = signal(false);
 const hasFiles = (event) => event.dataTransfer?.types.includes('Files') ?? false;
 
 function watchDrops() {
-  let depth = 0; // an element is entered before its parent is left
+  let depth = 0; // dragenter on a child fires before dragleave on its parent
   const stop = new AbortController();
   const { signal: stopped } = stop;
   addEventListener('dragover', (event) => {
@@ -37,7 +37,7 @@ function watchDrops() {
     if (!hasFiles(event)) return;
     event.preventDefault();
     if (event.dataTransfer)
-      addDropped(event.dataTransfer).catch((error) => complain(error, 'Reading the folder'));
+      addDropped(event.dataTransfer).catch((error) => complain(error, 'Loading the folder'));
   }, { signal: stopped });
   return () => stop.abort();
 }
@@ -46,7 +46,7 @@ export function DropZone() {
   useEffect(watchDrops, []);
   return isDragged.value && html`
     <div class="drop-zone" aria-hidden="true">
-      <p><${Icon} name="upload" /> Drop to store in this node</p>
+      <p><${Icon} name="upload" /> Drop to store on this node</p>
     </div>`;
 }
 
@@ -74,7 +74,7 @@ const uploadWords = {
 const uploadTones = { done: 'good', failed: 'bad', running: 'busy' };
 
 /**
- * All bytes are sent, and the node has not yet said that it has stored them.
+ * All bytes are sent, and the node has not yet confirmed that it stored them.
  * @type {(upload: Upload) => boolean}
  */
 const isSettling = (u) => u.state === 'running' && u.done >= u.size;
@@ -82,7 +82,7 @@ const isSettling = (u) => u.state === 'running' && u.done >= u.size;
 /** @type {(upload: Upload) => string} */
 const stateText = (u) => {
   if (isSettling(u)) return 'Storing';
-  if (u.state === 'done' && !u.result?.created) return 'Known already';
+  if (u.state === 'done' && !u.result?.created) return 'Already stored';
   return uploadWords[u.state];
 };
 
@@ -110,11 +110,11 @@ const UploadRow = ({ u }) => html`
       <${Bar} percent=${isSettling(u) ? null : percent(u.done, u.size)}
         label=${`Upload of ${visible(u.name)}`} />`}
     ${u.skipped.length > 0 && html`
-      <p class="transfer-error">Left out, because it cannot be read or its name has a control
-        character: ${u.skipped.slice(0, 3).map(visible).join(', ')}${
+      <p class="transfer-error">Skipped (unreadable, or a control character in the
+        name): ${u.skipped.slice(0, 3).map(visible).join(', ')}${
           u.skipped.length > 3 && ` and ${u.skipped.length - 3} more`}</p>`}
     ${u.problem && u.state === 'failed' && html`
-      <p class="transfer-error">${u.problem.message} ${u.problem.hint}</p>`}
+      <div class="transfer-error">${visible(u.problem.message)}<${Advice} of=${u.problem} /></div>`}
   </li>`;
 
 export function UploadList() {

@@ -205,7 +205,7 @@ export const isLost = (link) =>
   link.source.data.state === 'lost' || link.target.data.state === 'lost';
 
 /**
- * From 0 to 1. Machines of older versions do not say how much room is left: 0.
+ * From 0 to 1. Nodes of older versions do not say how much room is left: 0.
  * @type {(node: GraphNode) => number}
  */
 export function fullness({ data: { bytes, free } }) {
@@ -215,7 +215,7 @@ export function fullness({ data: { bytes, free } }) {
 }
 
 /**
- * The machines of each site; none while there is only one site.
+ * The nodes of each site; none while there is only one site.
  * @type {(graph: Graph) => [string, GraphNode[]][]}
  */
 export function sitesOf(graph) {

@@ -1,5 +1,5 @@
-// What happened lately, in sentences: what came, what others took, who came and went. It
-// is read off the lists of the page, so that it is the same in each tab and after a reload.
+// Recent activity: downloads, uploads, new files and connections. It is derived from the
+// node's lists, so it is the same in every tab and after a reload.
 import { shortHash, size, visible } from './format.js';
 import { titleOf } from './names.js';
 import { reasonOf } from './verdict.js';
@@ -18,7 +18,7 @@ function ofTransfer(t) {
   const by = isDone && t.size ? `, ${size(t.size)}` : '';
   return {
     key: t.id, at: ms(t.ended), tone: isDone ? 'good' : 'bad', who: titleOf(t),
-    text: isDone ? `arrived${by}` : `did not arrive: ${reasonOf(t.error)}`,
+    text: isDone ? `was fetched${by}` : `could not be fetched: ${reasonOf(t.error)}`,
     href: isDone ? `#/files/${t.hash}` : '#/transfers/failed',
   };
 }
@@ -26,12 +26,12 @@ function ofTransfer(t) {
 /** @type {(u: Rest.Upload, nameOf: (id: string) => string) => Happening} */
 const ofUpload = (u, nameOf) => ({
   key: u.id, at: ms(u.ended), tone: '', who: visible(nameOf(u.peer)) || shortHash(u.peer),
-  text: `took ${titleOf(u)}`, href: `#/machines/${u.peer}`,
+  text: `downloaded ${titleOf(u)}`, href: `#/machines/${u.peer}`,
 });
 
 /**
- * The state of one that went changes with each attempt to connect, so it went when an address of
- * it worked last.
+ * The state of an offline peer changes with every connection attempt, so its time is the
+ * last success of any of its addresses.
  * @type {(p: Rest.Peer) => Happening}
  */
 function ofPeer(p) {
@@ -39,7 +39,7 @@ function ofPeer(p) {
   const workedAt = Math.max(...p.addresses.map((it) => ms(it.last_ok)), 0);
   return {
     key: p.id, at: (!isOn && workedAt) || ms(p.since), tone: isOn ? '' : 'bad',
-    who: visible(p.name) || shortHash(p.id), text: isOn ? 'connected' : 'is gone',
+    who: visible(p.name) || shortHash(p.id), text: isOn ? 'connected' : 'went offline',
     href: `#/machines/${p.id}`,
   };
 }
@@ -50,7 +50,7 @@ const ofBlob = (b) => ({
   href: `#/files/${b.hash}`,
 });
 
-/** What often comes together, as the files of a folder: one, two, more. */
+/** Texts for activities that occur in bursts: for one, two, and more items. */
 const together = [
   ['was added', 'and another were added', 'and others were added'],
   ['connected', 'and another connected', 'and others connected'],
@@ -58,7 +58,7 @@ const together = [
 const togetherMs = 600_000;
 
 /**
- * What came together is one line.
+ * Merges a burst of similar activities into one line.
  * @type {(list: Happening[], it: Happening) => Happening[]}
  */
 function gather(list, it) {
@@ -70,7 +70,7 @@ function gather(list, it) {
 }
 
 /**
- * The latest first. Of what took the same way several times, only the last time counts.
+ * Newest first. Of repeated transfers of one file with one node, only the latest is listed.
  * @param {{ transfers: Rest.Transfer[], uploads: Rest.Upload[], peers: Rest.Peer[],
  *   blobs: Rest.Blob[], nameOf: (id: string) => string }} lists
  * @param {number} most

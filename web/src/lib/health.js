@@ -26,18 +26,18 @@ export function parseReadyz(text) {
 /** @type {[RegExp, string][]} by the text of the last error */
 const advices = [
   [/not who it should|identity/,
-    'Another node answers there. Was its key changed, or the address given to ' +
-    'another machine? Connect with its present id.'],
+    'A different node responded at that address. Its key may have changed, or the address ' +
+    'may have been reassigned. Connect with the current id.'],
   [/banned/, 'That node has banned this one. Only its operator can remove the ban.'],
   [/enough peers/,
-    'That node has as many links as its setting peers.max_links allows. Raise it there.'],
+    'That node has reached its connection limit. Raise peers.max_links there.'],
   [/refused|no protocol|closed/,
-    'The node answers but refuses the connection. Does it run a compatible version?'],
+    'The node refused the connection. Check that it runs a compatible version.'],
   [/unreachable|no route/,
     'This machine has no route to the address. Check its network and routes.'],
   [/timed out|no answer|nothing was heard|timeout/,
-    'There is no answer. Is the node running, and does a firewall let UDP through ' +
-    'to its port?'],
+    'The node is not responding. Check that it is running and that no firewall blocks ' +
+    'its UDP port.'],
 ];
 
 /**
@@ -45,15 +45,15 @@ const advices = [
  * @type {(peer: Rest.Peer) => string}
  */
 export function advice(peer) {
-  if (peer.banned) return 'It is banned here. Unban it to let it connect.';
+  if (peer.banned) return 'The node is banned. Unban it to let it connect.';
   if (peer.state === 'connected' || (peer.state === 'connecting' && !peer.last_error)) return '';
   if (!peer.addresses.length)
-    return 'No address of it is known. Connect with id@ip:port or a ticket, ' +
+    return 'No address is known for this node. Connect with id@ip:port or a ticket, ' +
       'or let discovery find it.';
   if (!peer.last_error) return '';
   const text = peer.last_error.toLowerCase();
   return advices.find(([pattern]) => pattern.test(text))?.[1] ??
-    'The connection is tried again automatically.';
+    'The connection is retried automatically.';
 }
 
 // ---- links ------------------------------------------------------------------
@@ -82,7 +82,7 @@ export const qualityText = {
   fair: 'up to 200 ms, 2 % loss',
   poor: 'more delay or loss',
   unknown: 'not measured',
-  lost: 'gone',
+  lost: 'disconnected',
 };
 
 /**

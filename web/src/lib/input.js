@@ -62,8 +62,8 @@ const scales = {
   B: 1, kB: 1e3, MB: 1e6, GB: 1e9, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30,
 };
 
-export const timeHint = 'A time is written like 90 s, 10 min or 2 h.';
-export const rangesHint = 'Parts are written like 0-16 MiB, 100-101 MB.';
+export const timeHint = 'Enter a duration such as 90 s, 10 min or 2 h.';
+export const rangesHint = 'Enter ranges such as 0-16 MiB, 100-101 MB.';
 
 /**
  * Seconds; 0 for an empty text, null for one that is not a time.

@@ -12,7 +12,7 @@ const binary = { '': 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 };
 
 const mostSpeed = 2 ** 34; // the maximum of Rate in openapi.yaml
 
-export const speedHint = 'A speed is written like 10 MB/s or 80 Mbit/s; ' +
+export const speedHint = 'Enter a speed such as 10 MB/s or 80 Mbit/s; ' +
   'leave the field empty for no limit.';
 
 /**
@@ -52,7 +52,7 @@ export function speedText(bytes, inBits) {
 
 /** @type {(bytes: number, inBits?: boolean) => string} */
 export const limitText = (bytes, inBits) =>
-  (bytes ? `at most ${speedText(bytes, inBits)}` : 'as fast as it can');
+  (bytes ? `at most ${speedText(bytes, inBits)}` : 'without a limit');
 
 // ---- the schedule -----------------------------------------------------------
 

@@ -1,4 +1,4 @@
-// What people call a file: its name, or its tag, or else the beginning of its hash.
+// The display name of a file: its name, otherwise its tag, otherwise a prefix of its hash.
 import { shortHash, visible } from './format.js';
 
 /**

@@ -11,7 +11,7 @@
 
 const methods = ['get', 'post', 'put', 'patch', 'delete'];
 
-/** `document`: openapi.json, which is any JSON. @type {(document: any, it: any) => any} */
+/** `document`: openapi.json, untyped. @type {(document: any, it: any) => any} */
 function resolved(document, it) {
   const found = /^#\/(.+)$/.exec(it?.$ref ?? '');
   if (!found) return it;
@@ -75,12 +75,12 @@ export const languages = {
     'request = urllib.request.Request(', `    ${JSON.stringify(url)}, method=${JSON.stringify(method)},`,
     ...(body ? ['    headers={"Content-Type": "application/json"},',
       `    data=${JSON.stringify(body)}.encode(),`] : []),
-    ')', 'with urllib.request.urlopen(request) as answer:', '    print(json.load(answer))',
+    ')', 'with urllib.request.urlopen(request) as response:', '    print(json.load(response))',
   ].join('\n'),
   JavaScript: ({ method, url, body }) => [
-    `const answer = await fetch(${JSON.stringify(url)}, {`, `  method: ${JSON.stringify(method)},`,
+    `const response = await fetch(${JSON.stringify(url)}, {`, `  method: ${JSON.stringify(method)},`,
     ...(body ? ["  headers: { 'Content-Type': 'application/json' },",
       `  body: ${JSON.stringify(body)},`] : []),
-    '});', 'console.log(await answer.json());',
+    '});', 'console.log(await response.json());',
   ].join('\n'),
 };

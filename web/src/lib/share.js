@@ -1,7 +1,7 @@
-// Who can download with a ticket, in words.
+// Describes who can download with a ticket.
 
 /**
- * A ticket as the node issues it. An older node reports nothing else.
+ * A ticket as the node issues it. An older node returns only `ticket`.
  * @typedef {{ ticket: string, readers?: Rest.ShareReaders, expires?: string | null }} Share
  */
 
@@ -14,9 +14,9 @@ export function readersText({ readers, expires }) {
   return readers === 'anyone'
     ? 'Anyone with the ticket can download, without a time limit: this node is open to all nodes. ' +
       'See “firn help access”.'
-    : 'This ticket opens nothing to non-members: your role may not share.';
+    : 'Only cluster members can use this ticket, because your role cannot create shares.';
 }
 
-/** The same, and how to revoke the share of `id`. @type {(share: Share, id: string) => string} */
-export const shareText = (share, id) =>
-  readersText(share) + (share.expires ? ` To revoke it: firn access --withdraw ${id}` : '');
+/** readersText(), plus how to revoke the share of `id`. @type {(share: Share, id: string) => string} */
+export const shareText = (share, id) => readersText(share) +
+  (share.expires ? ` An admin can revoke the share with: firn access --withdraw ${id}` : '');

@@ -1,10 +1,10 @@
-// JSON and YAML in values of documents: which of them a text is, whether it is well formed, and
-// its parts for colours.
+// JSON and YAML in document values: format detection, validation and syntax
+// highlighting.
 
 /** @typedef {'json' | 'yaml' | ''} Syntax */
 
 /**
- * By the end of the key, or else by the first character.
+ * Detects the format from the key's extension, otherwise from the first character.
  * @type {(key: string, text: string) => Syntax}
  */
 export function syntaxOf(key, text) {
@@ -17,8 +17,8 @@ export function syntaxOf(key, text) {
 const lineAt = (text, at) => `line ${text.slice(0, at).split('\n').length}`;
 
 /**
- * What is wrong with a text; '' when it is well formed. The parser for YAML is loaded when it
- * is first needed.
+ * Returns the syntax error, or '' if the text is well formed. The YAML parser is loaded on
+ * first use.
  * @type {(text: string, syntax: Syntax) => Promise<string>}
  */
 export async function faultOf(text, syntax) {
@@ -35,7 +35,7 @@ export async function faultOf(text, syntax) {
   }
 }
 
-// A key, a text, a comment, a number or a word that means something. In YAML a key has no quotes.
+// Matches a key, a string, a comment, a number or a keyword. YAML keys are unquoted.
 const json = /("(?:[^"\\\n]|\\.)*")(\s*:)?|(-?\b\d+(?:\.\d+)?(?:[eE][-+]?\d+)?\b)|\b(true|false|null)\b/g;
 const yaml = /^([ \t]*(?:- +)*)([^\s#:'"[{&*!|>%@`-][^:#\n]*|"[^"\n]*")(?=:(?:\s|$))|(#[^\n]*)|("(?:[^"\\\n]|\\.)*"|'[^'\n]*')|(?<=[:[,-] )(-?\d+(?:\.\d+)?)(?=\s*(?:$|[,\]#}]))|\b(true|false|null|yes|no)\b(?=\s*(?:$|[,\]#}]))/gm;
 

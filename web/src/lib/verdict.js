@@ -1,4 +1,4 @@
-// The first line of the page: that all is well, or what is not and what to do about it.
+// The status line of the overview: "Healthy", or each problem with an action.
 import { count, size, visible } from './format.js';
 import { titleOf } from './names.js';
 /** @import { Part } from './health.js' */
@@ -6,11 +6,11 @@ import { titleOf } from './names.js';
 /**
  * `run`: what the button does; without it the button leads to `href`.
  * @typedef {{ tone: 'bad' | 'warn', text: string, action: string, href?: string,
- *   run?: 'startP2p' }} Trouble
+ *   run?: 'startP2p' }} Issue
  */
 
 /**
- * What is known by now; null: not yet.
+ * The data loaded so far; a field is null until it has loaded.
  * @typedef {object} Known
  * @property {Rest.Node} node
  * @property {Part[] | null} parts
@@ -26,26 +26,26 @@ const recentMs = 3600_000;
 const mostNames = 3;
 
 /**
- * What blobs take that cannot be deleted, and all that they could take. By-products are no
- * part of either: the node deletes them when room is needed.
- * @type {(s: Rest.Storage) => { kept: number, room: number, isFull: boolean }}
+ * `kept`: the bytes that cannot be evicted. `capacity`: those bytes plus the free space.
+ * Cached files count as free space, because the node evicts them on demand.
+ * @type {(s: Rest.Storage) => { kept: number, capacity: number, isFull: boolean }}
  */
-export function storageRoom(s) {
+export function storageUsage(s) {
   const kept = s.used - s.by.cache.bytes;
-  const room = kept + s.free;
-  return { kept, room, isFull: kept > fullShare * room };
+  const capacity = kept + s.free;
+  return { kept, capacity, isFull: kept > fullShare * capacity };
 }
 
 /** @type {Record<string, string>} by the code of a failure */
 const reasons = {
-  not_found: 'no machine has it', timeout: 'no machine that has it answered',
-  unreachable: 'no machine that has it could be reached', no_space: 'the disk is full',
-  mismatch: 'the bytes that came were wrong',
+  not_found: 'no node has the file', timeout: 'no node with the file responded',
+  unreachable: 'no node with the file is reachable', no_space: 'the disk is full',
+  mismatch: 'the received data was corrupt',
 };
-const longest = 100; // letters of a reason
+const longest = 100; // maximum length of a reason
 
 /**
- * Why a transfer failed, in a few words. All of them are on the page of the transfers.
+ * Why a transfer failed, in a few words. The Transfers page shows the full error.
  * @type {(error: Rest.Failure | null) => string}
  */
 export function reasonOf(error) {
@@ -61,13 +61,13 @@ function listed(names) {
     : `${some.slice(0, -1).join(', ')} and ${some.at(-1)}`;
 }
 
-/** @type {(known: Known) => Trouble[]} */
-function ofEngine({ node }) {
+/** @type {(known: Known) => Issue[]} */
+function ofP2p({ node }) {
   if (node.p2p_state === 'failed')
-    return [{ tone: 'bad', text: `This machine cannot reach others: ${
-      visible(node.p2p?.error) || 'its p2p engine failed'}.`, action: 'See why', href: '#/node' }];
+    return [{ tone: 'bad', text: `This node cannot connect to other nodes: ${
+      visible(node.p2p?.error) || 'networking failed to start'}.`, action: 'View details', href: '#/node' }];
   if (node.p2p_state === 'stopped')
-    return [{ tone: 'warn', text: 'P2p is stopped: no machine can reach this one.',
+    return [{ tone: 'warn', text: 'Peer-to-peer networking is stopped. Other nodes cannot connect.',
       action: 'Start p2p', run: 'startP2p' }];
   return [];
 }
@@ -75,51 +75,51 @@ function ofEngine({ node }) {
 const loopback = /^(localhost$|127\.|\[::1\])/;
 
 /**
- * A host of this machine alone says that others may not reach it, as with a container.
- * @type {(known: Known) => Trouble[]}
+ * No warning on a loopback host: the port may be private, as with a container.
+ * @type {(known: Known) => Issue[]}
  */
 const ofAccess = ({ node, host }) => (node.http_protected === false && !loopback.test(host) &&
   node.http_listening.some((address) => !loopback.test(address)) ? [{
-    tone: 'warn', text: 'There is no password: whoever opens this page may do everything.',
-    action: 'See how to set one', href: '#/node',
+    tone: 'warn', text: 'No password is set. Anyone who can open this page has full access.',
+    action: 'Set a password', href: '#/node',
   }] : []);
 
-/** @type {(known: Known, state: Part['state']) => Trouble[]} */
+/** @type {(known: Known, state: Part['state']) => Issue[]} */
 const ofParts = ({ parts }, state) => (parts ?? [])
   .filter((part) => part.state === state && !['p2p', 'images'].includes(part.name))
   .map((part) => ({
     tone: state === 'failed' ? 'bad' : 'warn', text: `${part.name}: ${visible(part.text)}`,
-    action: 'See why', href: '#/node',
+    action: 'View details', href: '#/node',
   }));
 
-/** Too few replicas. @type {(known: Known) => Trouble[]} */
+/** Too few replicas. @type {(known: Known) => Issue[]} */
 const ofImages = ({ parts }) => (parts ?? [])
   .filter((part) => part.name === 'images' && part.state !== 'well')
   .map((part) => ({
-    tone: 'warn', text: `The image ${visible(part.text)}.`, action: 'See the images',
+    tone: 'warn', text: `The image ${visible(part.text)}.`, action: 'View images',
     href: '#/images',
   }));
 
-/** @type {(known: Known) => Trouble[]} */
+/** @type {(known: Known) => Issue[]} */
 function ofStorage({ storage }) {
-  if (!storage || !storageRoom(storage).isFull) return [];
-  return [{ tone: 'warn', text: `Almost full: ${size(storage.free)} free.`,
-    action: 'See the files', href: '#/files' }];
+  if (!storage || !storageUsage(storage).isFull) return [];
+  return [{ tone: 'warn', text: `Storage is almost full: ${size(storage.free)} free.`,
+    action: 'View files', href: '#/files' }];
 }
 
-/** @type {(known: Known) => Trouble[]} */
+/** @type {(known: Known) => Issue[]} */
 function ofMachines({ machines }) {
-  const gone = (machines ?? []).filter((m) => !m.connected && !m.self);
-  if (!gone.length) return [];
-  const names = listed(gone.map((m) => m.name || m.id.slice(0, 10)));
+  const offline = (machines ?? []).filter((m) => !m.connected && !m.self);
+  if (!offline.length) return [];
+  const names = listed(offline.map((m) => m.name || m.id.slice(0, 10)));
   return [{
-    tone: 'warn', text: `${names} ${gone.length === 1 ? 'does' : 'do'} not answer.`,
-    action: 'See the machines',
-    href: gone.length === 1 ? `#/machines/${gone[0].id}` : '#/machines',
+    tone: 'warn', text: `${names} ${offline.length === 1 ? 'is' : 'are'} offline.`,
+    action: 'View nodes',
+    href: offline.length === 1 ? `#/machines/${offline[0].id}` : '#/machines',
   }];
 }
 
-/** @type {(known: Known) => Trouble[]} */
+/** @type {(known: Known) => Issue[]} */
 function ofTransfers({ transfers, now }) {
   const all = transfers ?? [];
   const failed = all.filter((t) => t.state === 'failed' &&
@@ -127,28 +127,28 @@ function ofTransfers({ transfers, now }) {
     !all.some((later) => later.hash === t.hash && later.created > t.created));
   if (!failed.length) return [];
   return [{
-    tone: 'warn', action: 'See the transfers', href: '#/transfers/failed',
+    tone: 'warn', action: 'View transfers', href: '#/transfers/failed',
     text: failed.length === 1
-      ? `${titleOf(failed[0])} did not arrive: ${reasonOf(failed[0].error)}.`
+      ? `${titleOf(failed[0])} could not be fetched: ${reasonOf(failed[0].error)}.`
       : `${failed.length} transfers failed within the last hour.`,
   }];
 }
 
-/** The worst first. @type {(known: Known) => Trouble[]} */
-export const troublesOf = (known) => [
-  ...ofEngine(known), ...ofAccess(known), ...ofParts(known, 'failed'), ...ofStorage(known),
+/** The most severe first. @type {(known: Known) => Issue[]} */
+export const issuesOf = (known) => [
+  ...ofP2p(known), ...ofAccess(known), ...ofParts(known, 'failed'), ...ofStorage(known),
   ...ofMachines(known), ...ofImages(known), ...ofTransfers(known),
   ...ofParts(known, 'degraded'),
 ];
 
 /**
- * "12 machines, 2 transfers, 52 GiB free"
+ * "12 nodes, 2 transfers, 52 GiB free"
  * @type {(known: Known) => string}
  */
 export function summaryOf({ machines, transfers, storage }) {
   const busy = (transfers ?? []).filter((t) => t.state === 'running').length;
   return [
-    machines && count(machines.length, 'machine'),
+    machines && count(machines.length, 'node'),
     busy > 0 && count(busy, 'transfer'),
     storage && `${size(storage.free)} free`,
   ].filter(Boolean).join(', ');

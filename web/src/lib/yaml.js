@@ -1,2 +1,2 @@
-// The parser for YAML, a file of its own: lib/syntax.js loads it when it is needed.
+// The YAML parser. It is a separate chunk, which lib/syntax.js loads on demand.
 export { load } from 'js-yaml';

@@ -1,4 +1,4 @@
-// The REST interface: what there is, with a form to try it and the same request as code.
+// The REST API: all operations, each with a form to try it and the request as code.
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
@@ -76,8 +76,8 @@ function Trial({ of }) {
       </div>
       ${answer && html`
         <div class="wide" role="status"><p><span class=${`state ${
-          answer.status > 0 && answer.status < 400 ? 'good' : 'bad'}`}>${answer.status || 'No answer'}</span></p>
-          <pre class="value" tabindex="0" aria-label="Answer">${readable(answer.text)}</pre></div>`}
+          answer.status > 0 && answer.status < 400 ? 'good' : 'bad'}`}>${answer.status || 'No response'}</span></p>
+          <pre class="value" tabindex="0" aria-label="Response">${readable(answer.text)}</pre></div>`}
     </form>`;
 }
 
@@ -115,16 +115,16 @@ export function Api() {
           <span class="spring"></span>
           <label class="offscreen" for="api-search">Search operations</label>
           <input id="api-search" class="search" type="search" autocomplete="off"
-            placeholder="Path or purpose" value=${text} onInput=${withText(setText)} />
+            placeholder="Path or description" value=${text} onInput=${withText(setText)} />
           <a class="button small" href=${routes.openapi()} download="openapi.json">openapi.json</a>
         </div>
         ${apiProblem.value && html`<${ProblemBox} problem=${apiProblem.value}
-          doing="Reading the description:" onRetry=${load} />`}
+          doing="Loading the API description" onRetry=${load} />`}
         ${tags.map((tag) => html`
           <section key=${tag} aria-label=${tag}><h3>${tag}</h3>
             <ul class="operations">${found.filter((of) => of.tag === tag).map((of) => html`
               <${OperationOf} key=${of.id} of=${of} />`)}</ul></section>`)}
-        ${operations.value && !found.length && html`<p class="muted">Nothing is like that.</p>`}
+        ${operations.value && !found.length && html`<p class="muted">No matches.</p>`}
       </section>
     </main>`;
 }

@@ -28,7 +28,7 @@ const DocRow = ({ doc }) => html`
   <tr data-id=${doc.id}>
     <th scope="row"><a href=${hrefOf('docs', doc.id)}>${docName(doc)}</a>
       <span class="sub muted">${doc.name && html`<code>${shortHash(doc.id)}</code>`}
-        ${doc.shared && html`<span title="All nodes of the cluster have it">cluster</span>`}
+        ${doc.shared && html`<span title="Replicated to all nodes of the cluster">cluster</span>`}
         ${doc.capability === 'read' && html`<span>read only</span>`}</span></th>
     <td class="num">${numberText(doc.entries)}</td>
     <td class="num" title=${exact(doc.bytes)}>${size(doc.bytes)}</td>
@@ -43,7 +43,7 @@ const DocRow = ({ doc }) => html`
 
 const NoDocs = () => html`
   <div class="empty">
-    <p><strong>There is no document here yet.</strong></p>
+    <p><strong>No documents yet.</strong></p>
     <p>Create one above, or in a shell:</p>
     <p><code>firn docs new notes</code></p>
   </div>`;
@@ -52,22 +52,22 @@ function DocList() {
   const list = docs.value;
   if (docsProblem.value && !list)
     return html`<${ProblemBox} problem=${docsProblem.value}
-      doing="Reading the documents:" onRetry=${loadDocs} />`;
-  if (!list) return html`<p class="muted">Reading…</p>`;
+      doing="Loading the documents" onRetry=${loadDocs} />`;
+  if (!list) return html`<p class="muted">Loading…</p>`;
   if (!list.length) return html`<${NoDocs} />`;
   return html`
     <table class="table docs">
       <caption class="offscreen">Documents</caption>
-      <thead><tr><th scope="col">Document</th><th scope="col" class="num">Entries</th>
+      <thead><tr><th scope="col">Document</th><th scope="col" class="num">Keys</th>
         <th scope="col" class="num">Size</th>
-        <th scope="col" class="num second" title="Values that are still to be fetched">Missing</th>
-        <th scope="col" class="num extra" title="Nodes that are notified of changes at once">Neighbours</th>
+        <th scope="col" class="num second" title="Values that have not been fetched yet">Missing</th>
+        <th scope="col" class="num extra" title="Nodes that receive changes immediately">Live nodes</th>
         <th scope="col" class="extra">Last sync</th>
         <th scope="col"><span class="offscreen">Actions</span></th></tr></thead>
       <tbody>${list.map((d) => html`<${DocRow} key=${d.id} doc=${d} />`)}</tbody>
     </table>
-    ${isDocsCut.value && html`<p class="muted">There are more documents. These are the
-      first ${numberText(list.length)} by name.</p>`}`;
+    ${isDocsCut.value && html`<p class="muted">Showing the first
+      ${numberText(list.length)} documents by name.</p>`}`;
 }
 
 // ---- the form ---------------------------------------------------------------
@@ -89,11 +89,11 @@ function DocForm() {
   const submit = async (event) => {
     event.preventDefault();
     if (!name && !ticket)
-      return setError({ message: 'Give it a name, or paste a ticket.' });
+      return setError({ message: 'Enter a name, or paste a ticket.' });
     setBusy(true);
     try {
       const doc = await addDoc({ name, ticket });
-      say(`${docName(doc)} is here`);
+      say(`${docName(doc)} was added`);
       go('docs', doc.id);
     } catch (problem) {
       setError(asProblem(problem));
@@ -139,8 +139,8 @@ function AllDocs() {
           <${CopyButton} text=${curl('GET', routes.docs())} what="Curl command"
             label="curl" />
         </div>
-        <p class="muted">A document holds keys and values, as settings of a program. All machines
-          that joined it have all of it, and read and write it also while they are apart.</p>
+        <p class="muted">A document holds replicated keys, such as the configuration of a program.
+          Every node that has joined it can read and write it, even while disconnected.</p>
         <${DocForm} />
         <${DocList} />
       </section>
@@ -157,7 +157,7 @@ function OneDoc() {
   }, []);
   return html`
     <main class="page doc-page" id="main" tabindex="-1">
-      <section class="card doc-card" aria-label="The document"><${DocFacts} /></section>
+      <section class="card doc-card" aria-label="Document"><${DocFacts} /></section>
       <${ValueCard} />
       <${KeyList} />
       <div class="side"><${DocSyncCard} /><${DocPolicyCard} /></div>

@@ -25,7 +25,7 @@ const eventTexts = {
   blob_added: (d) => `${hashOf(d)} added, ${size(d.size)}`,
   blob_state: (d) => `${hashOf(d)} is ${d.state}`,
   blob_removed: (d) => `${hashOf(d)} removed`,
-  tag: (d) => `${d.name} ${d.hash ? `names ${hashOf(d)}` : 'is gone'}`,
+  tag: (d) => `${d.name} ${d.hash ? `points to ${hashOf(d)}` : 'removed'}`,
   transfer: (d) => `${hashOf(d)} ${d.state}` +
     (d.size ? `, ${percent(d.bytes_done, d.size)} %` : '') +
     (d.error ? `: ${d.error.detail}` : ''),
@@ -35,7 +35,7 @@ const eventTexts = {
   doc: (d) => `${peerOf(d)}: ${d.news.replace('_', ' ')}` +
     (d.peer ? `, ${visible(nameOf(d.peer)) || shortHash(d.peer)}` : '') +
     (d.error ? `: ${d.error}` : ''),
-  p2p: (d) => `the engine: ${d.state}` + (d.error ? `, ${d.error}` : ''),
+  p2p: (d) => `p2p: ${d.state}` + (d.error ? `, ${d.error}` : ''),
   access: (d) => `${visible(nameOf(d.peer)) || shortHash(d.peer)} may not read ` +
     `the ${d.kind} ${shortHash(d.id)}`,
   task_error: (d) => `${d.task}: ${d.text}`,
@@ -62,8 +62,8 @@ const EventRow = ({ e }) => html`
 const EventList = () => (shownEvents.value.length
   ? html`<ol class="events" aria-label="Events, newest first">
       ${shownEvents.value.map((e) => html`<${EventRow} key=${e.n} e=${e} />`)}</ol>`
-  : html`<div class="empty"><p><strong>Nothing of this kind has happened yet.</strong></p>
-      <p>Events are shown as they come.</p></div>`);
+  : html`<div class="empty"><p><strong>No matching events yet.</strong></p>
+      <p>New events appear automatically.</p></div>`);
 
 
 const curlLine = () => curl('GET', routes.events({ types: typeFilter.value }))
@@ -87,7 +87,7 @@ export function Events() {
           </select>
           <button type="button" class="button small" aria-pressed=${String(isLogHeld.value)}
             onClick=${() => setLogHeld(!isLogHeld.value)}>
-            ${isLogHeld.value ? 'Go on' : 'Pause'}</button>
+            ${isLogHeld.value ? 'Resume' : 'Pause'}</button>
           <button type="button" class="button small" onClick=${clearLog}>Clear</button>
           <${CopyButton} text=${curlLine()} what="Curl command" label="curl" />
         </div>

@@ -1,4 +1,4 @@
-// The files of this machine: the list, what can be done with several, and their totals.
+// The files of this node: the list, bulk actions and totals.
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { ago, count, exact, percent, shortHash, size, visible } from '../lib/format.js';
@@ -48,8 +48,8 @@ const actionsOf = (blob) => [
   { label: 'Delete…', danger: true, run: () => deleteFiles([blob]) },
 ];
 
-/** "on 3 of 12 machines" @param {BlobProps} props */
-function Machines({ blob }) {
+/** "on 3 of 12 nodes" @param {BlobProps} props */
+function NodeCount({ blob }) {
   const others = holders.value.get(blob.hash);
   const all = expected.value?.length ?? 0;
   if (!others || all < 2) return null;
@@ -69,9 +69,9 @@ function FileSize({ blob }) {
   const bytes = arrived(blob);
   const held = percent(bytes, blob.size);
   return html`
-    <span class="partial" title=${`${exact(bytes)} are here`}>
-      <span>${held == null ? 'a part' : `${held} % here`}</span>
-      <${Bar} percent=${held ?? 0} label=${`Here of ${titleOf(blob)}`} /></span>`;
+    <span class="partial" title=${`${exact(bytes)} on this node`}>
+      <span>${held == null ? 'partial' : `${held} % stored`}</span>
+      <${Bar} percent=${held ?? 0} label=${`Stored part of ${titleOf(blob)}`} /></span>`;
 }
 
 /** @param {BlobProps} props */
@@ -81,16 +81,16 @@ function FileRow({ blob }) {
   const tick = () => chooseBlobs([blob], !isChosen);
   return html`
     <tr class=${`blob ${route.value.id === blob.hash ? 'selected' : ''}`} data-hash=${blob.hash}>
-      <td class="cell-tick"><input type="checkbox" aria-label=${`Choose ${name}`}
+      <td class="cell-tick"><input type="checkbox" aria-label=${`Select ${name}`}
         checked=${isChosen} onChange=${tick} /></td>
       <th scope="row"><a class="file-link" href=${hrefOf('files', blob.hash)} title=${name}>${name}</a>
         <code class="hash" title=${blob.hash}>${shortHash(blob.hash)}</code></th>
       <td class="num">${html`<${FileSize} blob=${blob} />`}</td>
-      <td class="second"><${Machines} blob=${blob} /></td>
+      <td class="second"><${NodeCount} blob=${blob} /></td>
       <td class="num extra">${ago(blob.added, now.value)}</td>
       <td class="cell-actions">
         ${blob.state === 'complete' && html`
-          <button type="button" class="button small" title="Open this file to others and copy its ticket"
+          <button type="button" class="button small" title="Share this file and copy its ticket"
             onClick=${() => shareFile(blob)}>Share</button>`}
         <${Menu} label=${`More for ${name}`} items=${actionsOf(blob)} /></td>
     </tr>`;
@@ -98,7 +98,7 @@ function FileRow({ blob }) {
 
 // ---- the list ---------------------------------------------------------------
 
-// The list is read when typing has stopped, not for every letter.
+// Debounced: the list is reloaded when typing pauses.
 let typing = 0;
 const typeText = withText((text) => {
   clearTimeout(typing);
@@ -107,19 +107,19 @@ const typeText = withText((text) => {
 
 const Filter = () => html`
   <div class="filters" role="search" aria-label="Files shown">
-    <label class="offscreen" for="filter-text">Part of a name, tag or hash</label>
-    <input id="filter-text" type="search" placeholder="Part of a name"
+    <label class="offscreen" for="filter-text">Filter by name, tag or hash</label>
+    <input id="filter-text" type="search" placeholder="Filter by name"
       autocomplete="off" value=${blobFilter.value.q} onInput=${typeText} />
     <label class="offscreen" for="filter-state">State</label>
     <select id="filter-state" value=${blobFilter.value.state}
       onChange=${withText((state) => setFilter({ state }))}>
       <option value="">All files</option>
-      <option value="complete">Whole ones</option>
-      <option value="partial">Parts</option>
+      <option value="complete">Complete</option>
+      <option value="partial">Partial</option>
     </select>
   </div>`;
 
-/** What can be done with all that are ticked. */
+/** Actions on the selected files. */
 function Bulk() {
   const files = [...chosenBlobs.value.values()];
   if (!files.length) return null;
@@ -128,7 +128,7 @@ function Bulk() {
     if (await deleteFiles(files)) none();
   };
   return html`
-    <div class="bulk" role="toolbar" aria-label="With the chosen files">
+    <div class="bulk" role="toolbar" aria-label="Actions for the selected files">
       <strong>${count(files.length, 'file')}</strong>
       <button type="button" class="button small" onClick=${() => sendFiles(files)}>Send to…</button>
       <button type="button" class="button small" onClick=${() => tagFiles(files)}>Tag…</button>
@@ -136,7 +136,7 @@ function Bulk() {
         Download as an archive</button>
       <button type="button" class="button small" onClick=${remove}>Delete…</button>
       <span class="spring"></span>
-      <button type="button" class="button small" onClick=${none}>Choose none</button>
+      <button type="button" class="button small" onClick=${none}>Clear selection</button>
     </div>`;
 }
 
@@ -144,15 +144,15 @@ function NoFiles() {
   if (isFiltered.value)
     return html`
       <div class="empty">
-        <p><strong>No file is like that.</strong></p>
+        <p><strong>No files match.</strong></p>
         <button type="button" class="button small"
           onClick=${() => setFilter({ state: '', q: '' })}>Show all</button>
       </div>`;
   return html`
     <div class="empty">
-      <p><strong>There is no file here yet.</strong></p>
-      <p>Drop files or folders anywhere on this page, press “Add files”, or type in a
-        shell:</p>
+      <p><strong>No files yet.</strong></p>
+      <p>Drop files or folders anywhere on this page, press “Add files”, or run this
+      command:</p>
       <p><code>firn add FILE</code></p>
     </div>`;
 }
@@ -161,8 +161,8 @@ function FileTable() {
   const list = blobs.items.value;
   if (blobs.problem.value && !list)
     return html`<${ProblemBox} problem=${blobs.problem.value}
-      doing="Reading the files:" onRetry=${blobs.load} />`;
-  if (!list) return html`<p class="muted">Reading…</p>`;
+      doing="Loading the files" onRetry=${blobs.load} />`;
+  if (!list) return html`<p class="muted">Loading…</p>`;
   if (!list.length) return html`<${NoFiles} />`;
   const isAll = list.every((b) => chosenBlobs.value.has(b.hash));
   const head = { sorting: blobSorting.value, onSort: sortBlobs };
@@ -170,11 +170,11 @@ function FileTable() {
     <table class="table files">
       <caption class="offscreen">Files</caption>
       <thead><tr>
-        <th scope="col" class="cell-tick"><input type="checkbox" aria-label="Choose all of this page"
+        <th scope="col" class="cell-tick"><input type="checkbox" aria-label="Select all on this page"
           checked=${isAll} onChange=${() => chooseBlobs(list, !isAll)} /></th>
         <${SortHead} name="name" label="Name" ...${head} />
         <${SortHead} name="size" label="Size" className="num cell-size" ...${head} />
-        <th scope="col" class="second cell-machines">Machines</th>
+        <th scope="col" class="second cell-machines">Nodes</th>
         <${SortHead} name="added" label="Added" className="num extra cell-when" ...${head} />
         <th scope="col" class="cell-actions"><span class="offscreen">Actions</span></th></tr></thead>
       <tbody>${list.map((b) => html`<${FileRow} key=${b.hash} blob=${b} />`)}</tbody>
@@ -182,14 +182,14 @@ function FileTable() {
     <${Pager} list=${blobs} label="Pages of files" />`;
 }
 
-/** Values of shared settings are stored like files, and are none. */
+/** Document values are stored as blobs, but are not counted as files. */
 const Totals = () => {
   const s = storage.value;
   const files = s ? s.by.kept.blobs + s.by.cache.blobs + s.by.partial.blobs : 0;
   return s && html`
     <p class="muted totals-line">${count(files, 'file')}, ${size(s.used)}${' · '}
       ${size(s.free)} free${s.by.cache.bytes > 0 &&
-        ` · ${size(s.by.cache.bytes)} are by-products, deleted when room is needed`}</p>`;
+        ` · ${size(s.by.cache.bytes)} of cached files, evicted when space is needed`}</p>`;
 };
 
 // ---- the page ---------------------------------------------------------------

@@ -1,4 +1,4 @@
-// Images and their versions: which machines have a copy, and how many there shall be.
+// Images and their versions: the desired number of replicas, and the nodes that hold them.
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
@@ -15,18 +15,18 @@ import { FilesTabs } from './files.js';
 /** @import { Problem } from '../api/client.js' */
 /** @import { MenuItem } from '../components/controls.js' */
 
-// ---- what is read -----------------------------------------------------------
+// ---- state ------- -----------------------------------------------------------
 
 const mostImages = 1000;
 
 /** @type {Signal<Rest.Image[] | null>} */
-const images = signal(null); // null before the first answer
+const images = signal(null); // null until loaded
 const isCut = signal(false);
 /** @type {Signal<Problem | null>} */
 const imagesProblem = signal(null);
 const search = signal('');
 
-/** By "name/version", of the images that are unfolded. @type {Signal<Map<string, Rest.Placement>>} */
+/** By "name/version", for the expanded images. @type {Signal<Map<string, Rest.Placement>>} */
 const placements = signal(new Map());
 
 /** @param {Rest.Image} im */
@@ -68,18 +68,18 @@ async function attempt(doing, work) {
 }
 
 /** @param {Rest.Image} im */
-async function wishCopies(im) {
+async function setReplicas(im) {
   const of = placements.value.get(keyOf(im));
   const form = await ask({
-    title: `Copies of ${im.name} ${im.version}`,
+    title: `Replicas of ${im.name} ${im.version}`,
     confirm: 'Save',
     body: html`
-      <p>Machines choose among themselves who keeps a copy, and replace one that is gone for ten
-        minutes.</p>
-      <div class="field"><label for="copies">How many, or “all”</label>
+      <p>The cluster places the replicas automatically. By default, it replaces a replica after
+        its node has been offline for ten minutes.</p>
+      <div class="field"><label for="copies">Number of replicas, or “all”</label>
         <input id="copies" name="copies" type="text" inputmode="numeric" autocomplete="off"
-          placeholder="as many as there are" value=${of?.replicas ?? ''} autofocus /></div>
-      <div class="field"><label for="copies-site">Only on machines with the label</label>
+          placeholder="no fixed number" value=${of?.replicas ?? ''} autofocus /></div>
+      <div class="field"><label for="copies-site">Only on nodes with the label</label>
         <input id="copies-site" name="where" type="text" autocomplete="off"
           placeholder="any, or site=berlin"
           value=${Object.entries(of?.where ?? {}).map((pair) => pair.join('=')).join(', ')} /></div>`,
@@ -87,7 +87,7 @@ async function wishCopies(im) {
   if (!form) return;
   const path = routes.placement(im.name, im.version);
   const wanted = form.copies.trim();
-  await attempt('Changing the copies', async () => {
+  await attempt('Changing the replicas', async () => {
     if (!wanted) return call('DELETE', path);
     const where = Object.fromEntries(form.where.split(',').filter((pair) => pair.includes('='))
       .map((pair) => [pair.slice(0, pair.indexOf('=')).trim(), pair.slice(pair.indexOf('=') + 1).trim()]));
@@ -102,9 +102,9 @@ async function wishCopies(im) {
 /** @param {Rest.Image} im */
 async function setChannel(im) {
   const form = await ask({
-    title: `${im.name} ${im.version} becomes`, confirm: 'Save',
+    title: `Set a channel for ${im.name} ${im.version}`, confirm: 'Save',
     body: html`
-      <p>A channel is a name that moves from version to version.</p>
+      <p>A channel is a name for one version. You can move it to another version later.</p>
       <div class="field"><label for="channel">Channel</label>
         <input id="channel" name="channel" type="text" required autocomplete="off"
           placeholder="stable" autofocus /></div>`,
@@ -119,8 +119,8 @@ async function deleteVersion(im) {
     (it) => (it.readers ?? []).filter((reader) => reader.hash === im.hash), () => []);
   const form = await ask({
     title: `Delete ${im.name} ${im.version}?`, confirm: 'Delete', danger: true,
-    body: html`<p>It disappears from the list of all machines. They delete the file when they need
-      room.</p>
+    body: html`<p>The version is removed on all nodes. Each node deletes the file when it needs
+      space.</p>
       ${readers.length > 0 && html`<p><strong>This version may be in use.</strong> A VM or another
         program read it in the last day on ${
           readers.map((it) => visible(it.name ?? '') || shortHash(it.node)).join(', ')}. Its disk
@@ -128,13 +128,13 @@ async function deleteVersion(im) {
   });
   if (form) await attempt('Deleting', async () => {
     await call('DELETE', routes.image(im.name, im.version, { hash: im.conflict ? im.hash : null }));
-    say(`${im.name} ${im.version} is deleted`);
+    say(`${im.name} ${im.version} was deleted`);
   });
 }
 
 /** @type {(im: Rest.Image) => MenuItem[]} */
 const actionsOf = (im) => [
-  { label: 'Copies…', run: () => wishCopies(im) },
+  { label: 'Replicas…', run: () => setReplicas(im) },
   { label: 'Prefetch on…', run: () => sendFiles([{ ...im, format: 'raw', names: [keyOf(im)] }], 'cache') },
   { label: 'Channel…', run: () => setChannel(im) },
   {
@@ -149,8 +149,8 @@ const actionsOf = (im) => [
 
 /** @type {Record<Rest.Placement['items'][number]['state'], [string, string]>} mark and words */
 const marks = {
-  kept: ['●', 'has a copy'], wanted: ['◐', 'is chosen for one'],
-  surplus: ['○', 'has one more than needed'], none: ['', 'has none'],
+  kept: ['●', 'has a replica'], wanted: ['◐', 'is assigned a replica'],
+  surplus: ['○', 'has a surplus replica'], none: ['', 'has no replica'],
 };
 
 /** @param {{ versions: Rest.Image[] }} props */
@@ -165,10 +165,10 @@ function Matrix({ versions }) {
       machines.set(it.node, visible(it.name) || shortHash(it.node));
   const columns = [...machines].sort((a, b) => (a[1] < b[1] ? -1 : 1));
   return html`
-    <div class="matrix-box" tabindex="0" role="region" aria-label="Copies on each machine">
+    <div class="matrix-box" tabindex="0" role="region" aria-label="Replicas on each node">
       <table class="table matrix">
         <thead><tr><th scope="col">Version</th><th scope="col" class="num">Size</th>
-          <th scope="col" class="num">Copies</th>
+          <th scope="col" class="num">Replicas</th>
           ${columns.map(([id, name]) => html`<th scope="col" key=${id} class="matrix-name">
             <a href=${hrefOf('machines', id)}>${name}</a></th>`)}
           <th scope="col"><span class="offscreen">Actions</span></th></tr></thead>
@@ -179,7 +179,7 @@ function Matrix({ versions }) {
             <tr key=${im.hash + im.version}>
               <th scope="row"><a href=${hrefOf('files', im.hash)}>${im.version}</a>
                 ${im.channels.map((name) => html` <span class="state busy">${name}</span>`)}
-                ${im.conflict && html` <span class="state bad" title="Two machines added this version with different content">conflict</span>`}
+                ${im.conflict && html` <span class="state bad" title="Two nodes added this version with different content">conflict</span>`}
                 <span class="sub muted">${ago(im.added, now.value)}</span></th>
               <td class="num" title=${exact(im.size)}>${size(im.size)}</td>
               <td class="num">${kept}${of?.replicas != null && ` of ${of.wanted}`}</td>
@@ -226,15 +226,15 @@ const typeText = withText((text) => {
 function ImageList() {
   const list = images.value;
   if (imagesProblem.value && !list)
-    return html`<${ProblemBox} problem=${imagesProblem.value} doing="Reading the images:"
+    return html`<${ProblemBox} problem=${imagesProblem.value} doing="Loading the images"
       onRetry=${polled.now} />`;
-  if (!list) return html`<p class="muted">Reading…</p>`;
+  if (!list) return html`<p class="muted">Loading…</p>`;
   if (!list.length)
     return html`
       <div class="empty">
-        <p><strong>${search.value ? 'No image is like that.' : 'There is no image yet.'}</strong></p>
-        <p>An image is a file with versions that many machines need, such as the disk of a virtual
-          machine. They start from it before it has arrived.</p>
+        <p><strong>${search.value ? 'No images match.' : 'No images yet.'}</strong></p>
+        <p>An image is a file with a name, versions and replicas, such as the disk of a VM.
+        A VM can boot from an image before the download is complete.</p>
         <p><code>firn images add debian:12 disk.qcow2</code></p>
       </div>`;
   /** @type {Map<string, Rest.Image[]>} */
@@ -243,7 +243,7 @@ function ImageList() {
   return html`
     <ul class="images">${[...byName].map(([name, versions], i) => html`
       <${ImageOf} key=${name} name=${name} versions=${versions} isFirst=${i === 0} />`)}</ul>
-    ${isCut.value && html`<p class="muted">There are more. Search by a part of the name.</p>`}`;
+    ${isCut.value && html`<p class="muted">More images exist. Filter by name to find them.</p>`}`;
 }
 
 export function Images() {
@@ -254,8 +254,8 @@ export function Images() {
         <div class="card-head">
           <h2 class="offscreen" id="images-title">Images</h2>
           <${FilesTabs} />
-          <div class="filters"><label class="offscreen" for="image-text">Part of a name</label>
-            <input id="image-text" type="search" placeholder="Part of a name" autocomplete="off"
+          <div class="filters"><label class="offscreen" for="image-text">Filter by name</label>
+            <input id="image-text" type="search" placeholder="Filter by name" autocomplete="off"
               value=${search.value} onInput=${typeText} /></div>
           <span class="spring"></span>
           <${CopyButton} text=${curl('GET', routes.images())} what="Curl command" label="curl" />

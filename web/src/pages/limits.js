@@ -4,6 +4,7 @@ import { html } from 'htm/preact';
 import {
   dayNames, days, limitText, parseSpeed, speedHint, speedText, whatText, whenText,
 } from '../lib/limits.js';
+import { changedElsewhere } from '../lib/problems.js';
 import { asProblem } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
 import {
@@ -47,11 +48,11 @@ const priorityRow = (priority) => ({
 /** @type {LimitRowOf[]} */
 const limitRows = [
   {
-    name: 'The whole node', id: '', rates: (l) => l,
+    name: 'Node total', id: '', rates: (l) => l,
     put: (patch, change) => { Object.assign(patch, change); },
   },
   {
-    name: 'Each peer', id: 'per_peer.', rates: (l) => l.per_peer,
+    name: 'Per remote node', id: 'per_peer.', rates: (l) => l.per_peer,
     put: (patch, change) => { patch.per_peer = { ...patch.per_peer, ...change }; },
   },
   priorityRow('critical'), priorityRow('high'), priorityRow('normal'), priorityRow('low'),
@@ -89,7 +90,7 @@ function LimitsNow() {
     <p class="note limits-now" role="status">
       <strong>Now</strong> this node sends <b>${limitText(l.now[upKey], inBits)}</b> and
       receives <b>${limitText(l.now[downKey], inBits)}</b>${isOther
-        ? ', as the schedule says.' : '.'}</p>`;
+        ? ', according to the schedule.' : '.'}</p>`;
 }
 
 /** Removes all changes: the limits are those of the settings again. */
@@ -99,15 +100,15 @@ const settingsPatch = {
 
 async function resetLimits() {
   const sure = await ask({
-    title: 'Back to the settings?',
-    confirm: 'Go back',
-    body: html`<p>All limits follow the settings of this node and of the cluster
-      again. The schedule stays.</p>`,
+    title: 'Reset the limits?',
+    confirm: 'Reset',
+    body: html`<p>All limits return to the values in the settings of this node and of the
+      cluster. The schedule is not changed.</p>`,
   });
   if (!sure) return false;
   try {
     await patchLimits(settingsPatch);
-    say('The limits are those of the settings');
+    say('The limits were reset');
     return true;
   } catch (error) {
     complain(error, 'Changing the limits');
@@ -147,8 +148,8 @@ function LimitsForm() {
   if (!l)
     return limitsProblem.value
       ? html`<${ProblemBox} problem=${limitsProblem.value}
-          doing="Reading the limits:" onRetry=${loadLimits} />`
-      : html`<p class="muted">Reading…</p>`;
+          doing="Loading the limits" onRetry=${loadLimits} />`
+      : html`<p class="muted">Loading…</p>`;
   const { patch, wrong: bad } = patchOf(l, texts, isExempt);
   const forget = () => {
     setTexts({});
@@ -176,7 +177,7 @@ function LimitsForm() {
     try {
       await patchLimits(patch);
       forget();
-      say('The limits hold from now on');
+      say('The limits were saved');
     } catch (problem) {
       setError(asProblem(problem));
     }
@@ -197,7 +198,7 @@ function LimitsForm() {
     <form class="limits-form" onSubmit=${save} novalidate>
       <table class="table limits-table">
         <caption class="offscreen">Speed limits</caption>
-        <thead><tr><th scope="col"><span class="offscreen">Of what</span></th>
+        <thead><tr><th scope="col"><span class="offscreen">Applies to</span></th>
           <th scope="col">Sending</th><th scope="col">Receiving</th></tr></thead>
         <tbody>${limitRows.map((row) => html`
           <${LimitRow} key=${row.name} l=${l} row=${row} texts=${texts} wrong=${wrong}
@@ -206,7 +207,7 @@ function LimitsForm() {
       <label class="check"><input type="checkbox" id="limit-exempt"
         checked=${isExempt ?? l.exempt_local}
         onChange=${tick} />
-        <span>Peers on local networks have no limits${' '}
+        <span>Nodes on local networks have no limits${' '}
           <span class="muted">(private, link-local and loopback addresses)</span></span></label>
       <div class="form-actions">
         <button type="submit" class="button primary" disabled=${busy || !isTouched}>
@@ -217,14 +218,14 @@ function LimitsForm() {
           title="Copy this change as a curl command">curl</button>
         <span class="spring"></span>
         <button type="button" class="button" onClick=${reset}>
-          Back to the settings…</button>
+          Reset to the settings…</button>
       </div>
       <${FormErrorText} error=${error} />
     </form>
-    <p class="muted small-print">The lowest limit that applies holds. Transfers that
-      share a limit are served by priority; those of equal priority take turns. Blobs
-      that this node sends have priority normal. All other messages between nodes have
-      no limit.</p>`;
+    <p class="muted small-print">If several limits apply, the lowest is used. Transfers that
+      share a limit are served by priority; those of equal priority take turns. Files
+      that this node sends have normal priority. Other traffic between nodes is not
+      limited.</p>`;
 }
 
 // ---- the schedule -----------------------------------------------------------
@@ -237,7 +238,7 @@ async function changeSchedule(items, done) {
     return true;
   } catch (error) {
     complain(asProblem(error).code === 'precondition_failed'
-      ? { message: 'somebody else changed it meanwhile; it was read again' }
+      ? { message: changedElsewhere }
       : error, 'Changing the schedule');
     return false;
   }
@@ -253,7 +254,7 @@ async function removeEntry(entry) {
   });
   if (sure)
     await changeSchedule(
-      (schedule.value ?? []).filter((e) => e !== entry), 'The entry is removed');
+      (schedule.value ?? []).filter((e) => e !== entry), 'The entry was removed');
 }
 
 /**
@@ -263,7 +264,7 @@ async function removeEntry(entry) {
 function moveEarlier(at) {
   const items = [...schedule.value ?? []];
   [items[at - 1], items[at]] = [items[at], items[at - 1]];
-  return changeSchedule(items, 'The order is changed');
+  return changeSchedule(items, 'The order was changed');
 }
 
 /** @param {{ entry: Rest.ScheduleEntry, at: number }} props */
@@ -283,11 +284,11 @@ function ScheduleList() {
   const items = schedule.value;
   if (scheduleProblem.value && !items)
     return html`<${ProblemBox} problem=${scheduleProblem.value}
-      doing="Reading the schedule:" onRetry=${loadSchedule} />`;
-  if (!items) return html`<p class="muted">Reading…</p>`;
+      doing="Loading the schedule" onRetry=${loadSchedule} />`;
+  if (!items) return html`<p class="muted">Loading…</p>`;
   if (!items.length)
-    return html`<p class="muted">No entry: the limits of the whole node hold at
-      all times.</p>`;
+    return html`<p class="muted">The schedule is empty, so the node totals always
+      apply.</p>`;
   return html`
     <ol class="schedule">${items.map((entry, i) => html`
       <${ScheduleEntry} key=${JSON.stringify(entry)} entry=${entry} at=${i} />`)}</ol>`;
@@ -348,7 +349,7 @@ function AddEntry() {
   const add = async (event) => {
     event.preventDefault();
     if (wrong != null) return setError(wrong);
-    if (await changeSchedule([...schedule.value ?? [], entry], 'The entry is added'))
+    if (await changeSchedule([...schedule.value ?? [], entry], 'The entry was added'))
       setFields(newEntry);
     return undefined;
   };
@@ -383,14 +384,14 @@ function AddEntry() {
 const ScheduleCard = () => html`
   <section class="card schedule-card" aria-labelledby="schedule-title">
     <div class="card-head">
-      <h2 id="schedule-title">The week</h2>
+      <h2 id="schedule-title">Weekly schedule</h2>
       <span class="spring"></span>
       <${CopyButton} text=${curl('GET', routes.schedules())} what="Curl command"
         label="curl" />
     </div>
-    <p class="muted">While an entry applies, its two limits replace those of the whole
-      node. If several entries apply, the first one counts. Times are those of the
-      node’s clock.</p>
+    <p class="muted">While an entry is active, its two limits replace the node totals.
+        If entries overlap, the first one applies. Times refer to the
+        node’s clock.</p>
     <${ScheduleList} />
     <h3>Add an entry</h3>
     <${AddEntry} />

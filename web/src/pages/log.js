@@ -53,21 +53,21 @@ export function Log() {
           <select id="log-level" class="narrow" value=${level.value}
             onChange=${withText((text) => { level.value = text; polled.now(); })}>
             <option value="debug">All lines</option>
-            <option value="info">Without details</option>
+            <option value="info">Without debug lines</option>
             <option value="warn">Warnings and errors</option>
             <option value="error">Errors</option>
           </select>
           <a class="button small" href=${routes.diag({ download: 'firn-report.json' })}
-            title="All that a report of a fault needs, without passwords and keys"
+            title="Diagnostics for a bug report, without passwords or keys"
             download="firn-report.json">Save a report</a>
           <${CopyButton} text=${curl('GET', routes.logs())} what="Curl command" label="curl" />
         </div>
         ${logProblem.value && html`<${ProblemBox} problem=${logProblem.value}
-          doing="Reading the log:" onRetry=${polled.now} />`}
+          doing="Loading the log" onRetry=${polled.now} />`}
         ${list && (list.length ? html`
           <ol class="events" aria-label="Lines, newest first">${[...list].reverse().map((line) => html`
             <${Line} key=${line.seq} line=${line} />`)}</ol>`
-          : html`<p class="muted">There is no line of this kind.</p>`)}
+          : html`<p class="muted">No log lines at this level.</p>`)}
       </section>
     </main>`;
 }

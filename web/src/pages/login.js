@@ -8,16 +8,16 @@ import { logIn, wantedLogin } from '../state/login.js';
 /** @import { FormError } from '../components/controls.js' */
 
 const PasswordFields = () => html`
-  <${LoginField} name="user" label="Name" type="text" autocomplete="username" value="admin" />
+  <${LoginField} name="user" label="User name" type="text" autocomplete="username" value="admin" />
   <${LoginField} name="password" label="Password" autocomplete="current-password" isFirst />`;
 
 const FirstFields = () => html`
-  <p class="muted">Nobody has a password for this node yet. The log of the node has a
-    code; with it you set the password of <strong>admin</strong>. On the machine of the
-    node <code>sudo firn passwd</code> does the same.</p>
+  <p class="muted">This node has no password yet. To set the password of
+    <strong>admin</strong>, enter the code from the node’s log, or run
+    <code>sudo firn passwd</code> on its machine.</p>
   <${LoginField} name="code" label="Code from the log" type="text" autocomplete="off" isFirst />
   <${LoginField} name="password" label="New password" autocomplete="new-password" />
-  <${LoginField} name="again" label="The same again" autocomplete="new-password" />`;
+  <${LoginField} name="again" label="Repeat the password" autocomplete="new-password" />`;
 
 /** Seconds until the next attempt, counting down. */
 function useWait() {
@@ -38,14 +38,14 @@ export function Login() {
   const [error, setError] = useState(/** @type {FormError | null} */ (null));
   const [isBusy, setBusy] = useState(false);
   const [wait, setWait] = useWait();
-  const way = wantedLogin.value?.login;
+  const method = wantedLogin.value?.login;
 
   /** @param {SubmitEvent & { currentTarget: HTMLFormElement }} event */
   const submit = async (event) => {
     event.preventDefault();
     const { again, ...fields } = fieldsOf(event.currentTarget);
     if (again !== undefined && again !== fields.password) {
-      setError({ message: 'The two passwords differ.' });
+      setError({ message: 'The passwords do not match.' });
       return;
     }
     setBusy(true);
@@ -55,9 +55,9 @@ export function Login() {
     } catch (reason) {
       const problem = asProblem(reason);
       setWait(problem.code === 'too_many_failures' ? problem.waitS : 0);
-      setError(problem.code === 'login_failed' ? { message: way === 'code'
-        ? 'The code is wrong.' : 'The name or the password is wrong.' }
-        : problem.code === 'too_many_failures' ? { message: 'Too many wrong attempts.' }
+      setError(problem.code === 'login_failed' ? { message: method === 'code'
+        ? 'The code is wrong.' : 'The user name or password is wrong.' }
+        : problem.code === 'too_many_failures' ? { message: 'Too many login attempts have failed.' }
           : problem);
       setBusy(false);
     }
@@ -67,14 +67,14 @@ export function Login() {
     <main id="main" class="login">
       <form class="card" onSubmit=${submit}>
         <h1 class="brand"><${Logo} />Firn</h1>
-        ${way === 'password' && html`<${PasswordFields} />`}
-        ${way === 'code' && html`<${FirstFields} />`}
-        ${!way && html`<p>Nobody has a password for this node. Set one on its machine:
-          <code>sudo firn passwd</code>. Then load this page again.</p>`}
+        ${method === 'password' && html`<${PasswordFields} />`}
+        ${method === 'code' && html`<${FirstFields} />`}
+        ${!method && html`<p>This node has no password. Run <code>sudo firn passwd</code>
+          on its machine, then reload this page.</p>`}
         <${FormErrorText} error=${error} />
-        ${way && html`
+        ${method && html`
           <button type="submit" class="button primary" disabled=${isBusy || wait > 0}>
-            ${wait > 0 ? `Wait ${wait} s` : way === 'code' ? 'Set the password' : 'Log in'}
+            ${wait > 0 ? `Wait ${wait} s` : method === 'code' ? 'Set the password' : 'Log in'}
           </button>`}
       </form>
     </main>`;

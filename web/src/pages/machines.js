@@ -1,4 +1,4 @@
-// All machines: a picture with the links between them, a table, and the details of one.
+// The Nodes page: the topology graph, a table, and the details of the selected node.
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { duration, exact, numberText, shortHash, size, visible } from '../lib/format.js';
@@ -23,33 +23,33 @@ import { stateWords, TopologyPicture } from '../components/topology_picture.js';
 /** @type {OnSelect} */
 const select = (chosen) => go('machines', chosen?.id);
 
-// ---- the details of one -----------------------------------------------------
+// ---- node details ----- -----------------------------------------------------
 
 /** @type {(value: number | null, format: (value: number) => string) => string} */
-const orNotTold = (value, format) => (value == null ? 'not told' : format(value));
+const orUnknown = (value, format) => (value == null ? 'unknown' : format(value));
 
 /**
- * What a machine says of itself. Of a peer more is told elsewhere.
+ * The metadata that a node reports. components/peer.js adds the details of a peer.
  * @param {{ of: GraphNode, isPeer: boolean }} props
  */
 const NodeFacts = ({ of, isPeer }) => html`
   <dl class="facts tight">
     ${!isPeer && html`
       <${Fact} name="Id"><${Copied} text=${of.id} what="Node id" /></${Fact}>`}
-    <${Fact} name="Version">${visible(of.data.version) || 'not told'}</${Fact}>
-    <${Fact} name="Up for">${orNotTold(of.data.uptime_s, duration)}</${Fact}>
-    <${Fact} name="Files">${orNotTold(of.data.blobs, numberText)}</${Fact}>
-    <${Fact} name="Holds"><span title=${exact(of.data.bytes)}>${orNotTold(of.data.bytes, size)}</span></${Fact}>
-    <${Fact} name="Free"><span title=${exact(of.data.free)}>${orNotTold(of.data.free, size)}</span></${Fact}>
+    <${Fact} name="Version">${visible(of.data.version) || 'unknown'}</${Fact}>
+    <${Fact} name="Uptime">${orUnknown(of.data.uptime_s, duration)}</${Fact}>
+    <${Fact} name="Files">${orUnknown(of.data.blobs, numberText)}</${Fact}>
+    <${Fact} name="Stored"><span title=${exact(of.data.bytes)}>${orUnknown(of.data.bytes, size)}</span></${Fact}>
+    <${Fact} name="Free"><span title=${exact(of.data.free)}>${orUnknown(of.data.free, size)}</span></${Fact}>
     ${of.data.site && html`<${Fact} name="Site">${visible(of.data.site)}</${Fact}>`}
   </dl>`;
 
-/** Of this machine, and of those that are no peers of it. @param {{ of: GraphNode }} props */
+/** Details of this node, or of a node that is not its peer. @param {{ of: GraphNode }} props */
 const NodeHead = ({ of }) => html`
   <div class="card-head"><h2 class="file-name">${nodeName(of)}</h2>
     <span class="state">${stateWords[nodeState(of)] ?? nodeState(of)}</span></div>
   ${of.data.state === 'self' && html`<div class="action-row">
-    <a class="button small" href=${hrefOf('node')}>More about this machine</a></div>`}`;
+    <a class="button small" href=${hrefOf('node')}>More about this node</a></div>`}`;
 
 function MachineDrawer() {
   const { id } = route.value;
@@ -58,7 +58,7 @@ function MachineDrawer() {
   const isPeer = id !== node.value?.id &&
     (!of || (peers.value ?? []).some((peer) => peer.id === id));
   return html`
-    <${Drawer} label="The chosen machine" closeHref=${hrefOf('machines')}>
+    <${Drawer} label="Selected node" closeHref=${hrefOf('machines')}>
       <div class="details" data-id=${id}>
         ${isPeer ? html`<${PeerDetails} />` : of && html`<${NodeHead} of=${of} />`}
         ${of && html`<${NodeFacts} of=${of} isPeer=${isPeer} />`}
@@ -81,12 +81,12 @@ function Tables() {
     <button type="button" class="button small" aria-pressed=${String(name === shown)}
       onClick=${() => setShown(name)}>${title}</button>`;
   return html`
-    <section class="card table-card" aria-label="Table of the machines">
+    <section class="card table-card" aria-label="Table of nodes">
       <div class="card-head">
         <div class="segments" role="group" aria-label="Rows of the table">
-          ${tab('machines', 'Machines')}
+          ${tab('machines', 'Nodes')}
           ${tab('links', `Links (${links.value.length})`)}
-          ${tab('discovery', 'How they are found')}
+          ${tab('discovery', 'Discovery')}
         </div>
         <span class="spring"></span>
         ${shown === 'machines' && html`<${PeerFilter} />`}
@@ -101,7 +101,7 @@ function Tables() {
 
 // ---- the page ---------------------------------------------------------------
 
-export function Machines() {
+export function Nodes() {
   useEffect(watchTopology, []);
   useEffect(watchPeers, []);
   const selected = graph.nodes.get(route.value.id) ?? null;
@@ -109,7 +109,7 @@ export function Machines() {
     <main class="page machines-page" id="main" tabindex="-1">
       ${topologyProblem.value && html`
         <${ProblemBox} problem=${topologyProblem.value}
-          doing="Reading the topology:" onRetry=${loadTopology} />`}
+          doing="Loading the topology" onRetry=${loadTopology} />`}
       ${nodes.value.length > 0 && html`
         <section class="card picture-card" aria-labelledby="topology-title">
           <${TopologyPicture} selected=${selected} onSelect=${select} />

@@ -1,8 +1,8 @@
-// This machine: who it is, how its parts are, its storage, and its settings.
+// This node: identity, health, storage and settings.
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, duration, exact, size, visible } from '../lib/format.js';
-import { storageRoom } from '../lib/verdict.js';
+import { storageUsage } from '../lib/verdict.js';
 import { curl, routes } from '../api/routes.js';
 import { lostAt } from '../state/events.js';
 import {
@@ -28,10 +28,10 @@ const NodeFacts = ({ n }) => html`
       ${n.addresses.length ? html`
         <ul class="plain-list">
           ${n.addresses.map((a) => html`<li><code>${a}</code></li>`)}
-        </ul>` : html`<span class="muted">none that others can reach</span>`}</${Fact}>
-    <${Fact} name="Up for">${duration(uptime())}</${Fact}>
+        </ul>` : html`<span class="muted">none that other nodes can reach</span>`}</${Fact}>
+    <${Fact} name="Uptime">${duration(uptime())}</${Fact}>
     <${Fact} name="Version">${n.version}</${Fact}>
-    <${Fact} name="Data"><code class="wrap">${n.data_dir}</code></${Fact}>
+    <${Fact} name="Data directory"><code class="wrap">${n.data_dir}</code></${Fact}>
   </dl>`;
 
 function NodeCard() {
@@ -39,38 +39,38 @@ function NodeCard() {
   return html`
     <section class="card node-card" aria-labelledby="node-title">
       <div class="card-head">
-        <h2 id="node-title">This machine</h2>
+        <h2 id="node-title">This node</h2>
         <span class="spring"></span>
         <${CopyButton} text=${curl('GET', routes.node())} what="Curl command"
           label="curl" />
       </div>
       ${nodeProblem.value && !n && html`
-        <${ProblemBox} problem=${nodeProblem.value} doing="Reading the node:"
+        <${ProblemBox} problem=${nodeProblem.value} doing="Loading the node"
           onRetry=${loadNode} />`}
       ${n && html`<${NodeFacts} n=${n} />`}
-      ${!n && !nodeProblem.value && html`<p class="muted">Reading…</p>`}
+      ${!n && !nodeProblem.value && html`<p class="muted">Loading…</p>`}
     </section>`;
 }
 
 // ---- health -----------------------------------------------------------------
 
-// The p2p engine with a switch, the number of peers, and parts that do not work
+// The p2p switch, the number of peers, and unhealthy components
 // fully.
 
 /** @type {Record<string, [string, string]>} tone and text */
 const p2pWords = {
   running: ['good', 'Running'], stopped: ['', 'Stopped'], failed: ['bad', 'Failed'],
-  disabled: ['', 'Switched off'], unknown: ['', 'Unknown'],
+  disabled: ['', 'Disabled'], unknown: ['', 'Unknown'],
 };
 
 /** @param {number} peers */
 const isStopConfirmed = (peers) => ask({
-  title: 'Stop the p2p engine?',
+  title: 'Stop peer-to-peer networking?',
   confirm: 'Stop p2p',
   danger: true,
-  body: html`<p>${count(peers, 'connection')} and all running transfers are stopped.
-    Blobs stay, and this page continues to work. A restart of firnd starts the engine
-    again.</p>`,
+  body: html`<p>${count(peers, 'connection')} and all running transfers will be stopped.
+      Files are kept, and this page continues to work. Networking starts again when firnd
+      restarts.</p>`,
 });
 
 /** @param {{ state: Rest.P2pState }} props */
@@ -92,7 +92,7 @@ function P2pSwitch({ state }) {
   };
   return html`
     <button type="button" class="button small" disabled=${busy} onClick=${press}>
-      ${busy ? 'Wait…' : isOn ? 'Stop p2p' : 'Start p2p'}</button>`;
+      ${busy ? 'Please wait…' : isOn ? 'Stop p2p' : 'Start p2p'}</button>`;
 }
 
 /** @param {{ part: HealthPart }} props */
@@ -107,12 +107,12 @@ function Parts() {
   if (lostAt.value) return null;
   if (healthProblem.value)
     return html`<${ProblemBox} problem=${healthProblem.value}
-      doing="Checking the parts:" />`;
+      doing="Checking the node’s health" />`;
   if (!parts.value) return html`<p class="muted">Checking…</p>`;
   const unwell = parts.value.filter((p) => p.state !== 'well');
   if (!unwell.length)
-    return html`<p><span class="state good">All parts are well</span></p>`;
-  return html`<ul class="parts" aria-label="Parts that are not well">
+    return html`<p><span class="state good">All components are healthy</span></p>`;
+  return html`<ul class="parts" aria-label="Unhealthy components">
     ${unwell.map((p) => html`<${Part} key=${p.name} part=${p} />`)}</ul>`;
 }
 
@@ -128,12 +128,12 @@ const NotBound = ({ n }) => {
 /** @param {{ n: Rest.Node }} props */
 const NoCluster = ({ n }) => n.cluster?.state === 'none' && n.p2p_state === 'running' && html`
   <p><span class="state warn">No cluster</span> Any node on the local network may write the
-    shared documents. <code>firn cluster new</code> makes a cluster of your machines.</p>`;
+    shared documents. <code>firn cluster new</code> creates a cluster.</p>`;
 
 /** @param {{ n: Rest.Node }} props */
 const NoPassword = ({ n }) => n.http_protected === false && html`
-  <p><span class="state warn">No password</span> Whoever reaches this page may do everything.
-    ${' '}<code>sudo firn passwd</code> sets one.</p>`;
+  <p><span class="state warn">No password</span> Anyone who can open this page has full access.
+    ${' '}<code>sudo firn passwd</code> sets a password.</p>`;
 
 function HealthCard() {
   useEffect(watchHealth, []);
@@ -151,11 +151,11 @@ function HealthCard() {
           label="curl" />
       </div>
       <dl class="facts">
-        <${Fact} name="P2p engine"><span class="switch-row">
+        <${Fact} name="Peer-to-peer"><span class="switch-row">
           <span class=${`state ${tone}`} data-p2p=${state}>${word}</span>
           ${!lostAt.value && html`<${P2pSwitch} state=${n.p2p_state} />`}</span></${Fact}>
         ${n.peers && html`
-          <${Fact} name="Peers"><a href=${hrefOf('machines')}>
+          <${Fact} name="Other nodes"><a href=${hrefOf('machines')}>
             <strong class="num">${n.peers.connected}</strong> connected</a>
             <span class="muted"> of ${n.peers.known} known</span></${Fact}>`}
       </dl>
@@ -169,13 +169,13 @@ function HealthCard() {
 
 // ---- storage ----------------------------------------------------------------
 
-/** `free` counts by-products, since the node deletes them for others. */
+/** `free` includes cached files, because the node evicts them on demand. */
 function StorageCard() {
   useEffect(watchStorage, []);
   const s = storage.value;
   if (!s) return null;
   const cache = s.by.cache.bytes;
-  const { kept, room, isFull } = storageRoom(s);
+  const { kept, capacity, isFull } = storageUsage(s);
   return html`
     <section class="card storage-card" aria-labelledby="storage-title">
       <div class="card-head">
@@ -185,18 +185,18 @@ function StorageCard() {
           label="curl" />
       </div>
       <p><strong class="num" title=${exact(s.free)}>${size(s.free)}</strong> free${' '}
-        <span class="muted">of ${size(room)}</span></p>
-      <progress class="bar" max="100" value=${(100 * kept) / (room || 1)}
+        <span class="muted">of ${size(capacity)}</span></p>
+      <progress class="bar" max="100" value=${(100 * kept) / (capacity || 1)}
         aria-label="Storage in use" />
       <dl class="facts">
-        <${Fact} name="Blobs"><span title=${exact(s.used)}>${size(s.used)}</span>${' '}
-          <span class="muted">in ${count(s.blobs.blobs, 'blob')}</span></${Fact}>
+        <${Fact} name="Used"><span title=${exact(s.used)}>${size(s.used)}</span>${' '}
+          <span class="muted">in ${count(s.blobs.blobs, 'file')}</span></${Fact}>
         ${cache > 0 && html`
-          <${Fact} name="By-products"><span title=${exact(cache)}>${size(cache)}</span>${' '}
-            <span class="muted">are deleted when room is needed</span></${Fact}>`}
+          <${Fact} name="Cached files"><span title=${exact(cache)}>${size(cache)}</span>${' '}
+            <span class="muted">evicted when space is needed</span></${Fact}>`}
         ${s.quota > 0 && html`<${Fact} name="Quota">${size(s.quota)}</${Fact}>`}
       </dl>
-      ${isFull && html`<p><span class="state warn">Almost full</span> Delete blobs${
+      ${isFull && html`<p><span class="state warn">Almost full</span> Delete files${
         s.quota > 0 ? ', or raise the setting store.quota' : ''}.</p>`}
     </section>`;
 }

@@ -3,7 +3,7 @@ import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { ago } from '../lib/format.js';
 import { happenings } from '../lib/happened.js';
-import { summaryOf, troublesOf } from '../lib/verdict.js';
+import { summaryOf, issuesOf } from '../lib/verdict.js';
 import { newestBlobs, watchNewest } from '../state/blobs.js';
 import { lostAt } from '../state/events.js';
 import { expected, watchMachines } from '../state/machines.js';
@@ -19,40 +19,40 @@ import { Tiles } from '../components/tiles.js';
 import { TransferForm } from '../components/transfer_form.js';
 import { PauseAll, TransferList } from '../components/transfers.js';
 import { UploadButtons, UploadList } from '../components/uploads.js';
-/** @import { Trouble } from '../lib/verdict.js' */
+/** @import { Issue } from '../lib/verdict.js' */
 
-// ---- is all well? -----------------------------------------------------------
+// ---- the overview reports a healthy cluster -----------------------------------------------------------
 
-/** @param {{ trouble: Trouble }} props */
-function TroubleButton({ trouble }) {
+/** @param {{ issue: Issue }} props */
+function IssueButton({ issue }) {
   const start = () => switchP2p(true).catch((error) => complain(error, 'Starting p2p'));
-  return trouble.run
-    ? html`<button type="button" class="button small" onClick=${start}>${trouble.action}</button>`
-    : html`<a class="button small" href=${trouble.href}>${trouble.action}</a>`;
+  return issue.run
+    ? html`<button type="button" class="button small" onClick=${start}>${issue.action}</button>`
+    : html`<a class="button small" href=${issue.href}>${issue.action}</a>`;
 }
 
 function Verdict() {
   const n = node.value;
   if (nodeProblem.value && !n)
-    return html`<${ProblemBox} problem=${nodeProblem.value} doing="Reading the node:"
+    return html`<${ProblemBox} problem=${nodeProblem.value} doing="Loading the node"
       onRetry=${loadNode} />`;
-  if (!n) return html`<p class="verdict muted">Reading…</p>`;
+  if (!n) return html`<p class="verdict muted">Loading…</p>`;
   if (lostAt.value)
-    return html`<p class="verdict" data-tone="lost">Nobody knows how it is now.</p>`;
+    return html`<p class="verdict" data-tone="lost">Status unknown</p>`;
   const known = {
     node: n, parts: parts.value, storage: storage.value, machines: expected.value,
     transfers: transfers.value, now: now.value, host: location.hostname,
   };
-  const troubles = troublesOf(known);
-  if (!troubles.length)
+  const issues = issuesOf(known);
+  if (!issues.length)
     return html`<p class="verdict" data-tone="good"><${Icon} name="check" />
-      <span><strong>All well:</strong> ${summaryOf(known)}</span></p>`;
+      <span><strong>Healthy:</strong> ${summaryOf(known)}</span></p>`;
   return html`
-    <ul class="troubles" aria-label="What is not well">
-      ${troubles.map((trouble, i) => html`
-        <li key=${trouble.text} class=${i === 0 ? 'verdict' : ''} data-tone=${trouble.tone}>
-          <${Icon} name="warn" /><span>${trouble.text}</span>
-          <${TroubleButton} trouble=${trouble} /></li>`)}
+    <ul class="troubles" aria-label="Problems">
+      ${issues.map((issue, i) => html`
+        <li key=${issue.text} class=${i === 0 ? 'verdict' : ''} data-tone=${issue.tone}>
+          <${Icon} name="warn" /><span>${issue.text}</span>
+          <${IssueButton} issue=${issue} /></li>`)}
     </ul>`;
 }
 
@@ -70,14 +70,14 @@ function Happened() {
   }, mostHappenings);
   return html`
     <section class="card happened-card" aria-labelledby="happened-title">
-      <h2 id="happened-title">What happened</h2>
+      <h2 id="happened-title">Recent activity</h2>
       ${list.length ? html`
         <ol class="happened">${list.map((it) => html`
           <li key=${it.key} class=${it.tone}>
             <span class="happened-text"><a href=${it.href}>${it.who}</a> ${it.text}</span>
             <span class="muted">${ago(new Date(it.at).toISOString(), now.value)}</span></li>`)}</ol>`
-        : html`<p class="muted">Nothing yet. Files that come and go, and machines, are told
-            here.</p>`}
+        : html`<p class="muted">No activity yet. Transfers, new files and node connections
+          appear here.</p>`}
     </section>`;
 }
 
@@ -106,7 +106,7 @@ export function Overview() {
       <${AddBox} />
       <${Tiles} />
       <section class="card transfers-card" aria-labelledby="transfers-title">
-        <div class="card-head"><h2 id="transfers-title">On its way</h2>
+        <div class="card-head"><h2 id="transfers-title">Active transfers</h2>
           <span class="spring"></span><${PauseAll} />
           <a href=${hrefOf('transfers')}>All transfers</a></div>
         <${TransferList} />

@@ -1,4 +1,4 @@
-// All traffic of this machine: a chart, what it fetches, and what others take.
+// All traffic of this node: a chart, what it fetches, and what others take.
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { ago, duration, exact, rate, shortHash, size, visible } from '../lib/format.js';
@@ -41,7 +41,7 @@ const limitNow = () => limits.value?.now.download_bytes_per_s ?? 0;
 function Chart({ s, span }) {
   useEffect(() => (span.key === 'hours' ? watchHours() : undefined), [span]);
   const series = span.key === 'hours' ? hours.value : s[span.key];
-  if (!series) return html`<p class="muted">Reading…</p>`;
+  if (!series) return html`<p class="muted">Loading…</p>`;
   return html`
     <${TrafficChart} received=${ratesOf(series, 'in', span.points)}
       sent=${ratesOf(series, 'out', span.points)} span=${`the last ${span.name}`}
@@ -68,8 +68,8 @@ function TrafficCard() {
       </div>
       ${s ? html`<${Chart} s=${s} span=${span} />`
         : statsProblem.value ? html`<${ProblemBox} problem=${statsProblem.value}
-            doing="Reading the traffic:" onRetry=${loadStats} />`
-          : html`<p class="muted">Reading…</p>`}
+            doing="Loading the traffic" onRetry=${loadStats} />`
+          : html`<p class="muted">Loading…</p>`}
     </section>`;
 }
 
@@ -86,7 +86,7 @@ const tabs = [
 
 /** @type {Record<string, string>} */
 const nothing = {
-  '': 'Nothing is on its way.', done: 'Nothing has arrived yet.', failed: 'Nothing has failed.',
+  '': 'No active transfers.', done: 'No completed transfers.', failed: 'No failed transfers.',
 };
 
 function TransfersCard() {
@@ -110,7 +110,7 @@ function TransfersCard() {
         : !transfers.value.length ? html`<${NoTransfers} />`
           : list.length ? html`<${TransferTable} key=${tab.part} list=${list} />`
             : html`<p class="muted">${nothing[tab.part]}</p>`}
-      ${isCut.value && tab.part && html`<p class="muted">Older ones are listed by${' '}
+      ${isCut.value && tab.part && html`<p class="muted">To list older transfers, run${' '}
         <code>firn transfers</code>.</p>`}
     </section>`;
 }
@@ -124,7 +124,7 @@ const UploadTo = ({ u }) => {
     <li class="upload-to" data-id=${u.id} data-state=${u.state}>
       <p><a class="source-name" href=${hrefOf('machines', u.peer)} title=${u.peer}>
           ${visible(nameOf(u.peer)) || shortHash(u.peer)}</a>
-        ${isOn ? ' takes ' : ' took '}<span class="file-name">${titleOf(u)}</span></p>
+        ${isOn ? ' is downloading ' : ' downloaded '}<span class="file-name">${titleOf(u)}</span></p>
       <p class="facts-line"><span title=${exact(u.bytes)}>${size(u.bytes)}</span>${' · '}${
         isOn ? `${rate(u.rate_bps, units.value === 'bits')} · for ${
           duration((now.value - Date.parse(u.started)) / 1000)}`
@@ -139,12 +139,12 @@ function UploadsTo() {
   const list = uploadsTo.value;
   if (uploadsToProblem.value && !list)
     return html`<${ProblemBox} problem=${uploadsToProblem.value}
-      doing="Reading what is sent:" onRetry=${loadUploadsTo} />`;
-  if (!list) return html`<p class="muted">Reading…</p>`;
-  // Values of shared settings go round among all machines, too small and too many to tell.
+      doing="Loading the uploads" onRetry=${loadUploadsTo} />`;
+  if (!list) return html`<p class="muted">Loading…</p>`;
+  // Values of shared settings go round among all nodes, too small and too many to tell.
   const files = list.filter((u) => u.name || u.bytes > smallBytes);
   if (!files.length)
-    return html`<p class="muted">Nobody has taken a file from here yet.</p>`;
+    return html`<p class="muted">No node has downloaded a file from here yet.</p>`;
   const running = files.filter((u) => u.state === 'running');
   const ended = files.filter((u) => u.state !== 'running').slice(0, mostEnded);
   return html`
@@ -157,7 +157,7 @@ function UploadsToCard() {
   return html`
     <section class="card uploads-to-card" aria-labelledby="uploads-to-title">
       <div class="card-head">
-        <h2 id="uploads-to-title">Taken by others</h2>
+        <h2 id="uploads-to-title">Uploads</h2>
         <span class="spring"></span>
         <${CopyButton} text=${curl('GET', routes.uploads())}
           what="Curl command" label="curl" />
@@ -181,10 +181,10 @@ function TotalsCard() {
   const s = stats.value;
   return s && html`
     <section class="card totals-card" aria-labelledby="totals-title">
-      <h2 id="totals-title">Since the start</h2>
+      <h2 id="totals-title">Since startup</h2>
       <table class="table dense totals">
         <caption class="offscreen">Bytes since the node started</caption>
-        <thead><tr><th scope="col">With</th><th scope="col" class="num">Received</th>
+        <thead><tr><th scope="col">Node</th><th scope="col" class="num">Received</th>
           <th scope="col" class="num">Sent</th></tr></thead>
         <tbody>
           <tr class="all"><th scope="row">All</th>

@@ -58,7 +58,7 @@ export function chooseBlobs(list, isChosen) {
 
 // ---- who else has them ------------------------------------------------------
 
-/** The other machines that have all of a file, by its hash. @type {Signal<Map<string, string[]>>} */
+/** The other nodes that have all of a file, by its hash. @type {Signal<Map<string, string[]>>} */
 export const holders = signal(new Map());
 
 async function readHolders() {

@@ -27,13 +27,13 @@ const known = signal(new Map());
 export const contentsOf = (blob) => known.value.get(blob.hash);
 
 /**
- * `format` does not tell: it is `raw` for a collection that was fetched without `keep`, and
+ * `format` is not reliable: it is `raw` for a collection that was fetched without `keep`, and
  * `hash_seq` before the names have arrived. None of these requests fails for other blobs.
  * @param {Stored} blob
  */
 async function isCollection({ hash, size, state, format }) {
   if (state !== 'complete' || !size || size % hashBytes !== 0) return false;
-  // Every disk image has such a size.
+  // A shortcut for disk images, which all have such a size.
   if (format === 'raw' && size > smallBytes &&
     !transfers.peek()?.some((t) => t.hash === hash && t.format === 'hash_seq')) return false;
   const { bytes } = await callBytes(routes.blob(hash), hashBytes);

@@ -16,7 +16,7 @@ import { nameOf } from './peers.js';
 const mostDocs = 1000;
 
 /** @type {Signal<Rest.Doc[] | null>} */
-export const docs = signal(null); // null before the first answer
+export const docs = signal(null); // null until loaded
 /** @type {Signal<Problem | null>} */
 export const docsProblem = signal(null);
 export const isDocsCut = signal(false); // the node has more than were read
@@ -95,7 +95,7 @@ export const authorOf = (id) => (ownAuthors.value.has(id) ? { isOwn: true }
 // ---- one document -----------------------------------------------------------
 
 /** @type {Signal<Rest.Doc | null>} */
-export const shownDoc = signal(null); // null before the first answer
+export const shownDoc = signal(null); // null until loaded
 /** @type {Signal<Problem | null>} */
 export const docProblem = signal(null);
 /** @type {Signal<Rest.DocSyncPeer[]>} */

@@ -3,7 +3,7 @@
 // All tabs of a browser that show one machine share one stream, since a browser allows six connections to
 // a node over HTTP/1.1. The tab that holds a lock listens to the node and passes
 // events on to the others; when it is closed, the next tab gets the lock. Browsers
-// have no locks on pages of plain HTTP from another machine: there each tab listens.
+// have no locks on pages of plain HTTP from another node: there each tab listens.
 import { computed, signal } from '@preact/signals';
 import { answers, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
@@ -69,7 +69,7 @@ function receive(message) {
 // A node that has lost its power or its network closes no connection. So one that was
 // silent for so long is asked.
 const silentMs = 5000;
-const answerMs = 5000; // the machine may be busy
+const answerMs = 5000; // the node may be busy
 
 function listen() {
   let heardAt = 0; // or tried to connect

@@ -1,4 +1,4 @@
-// The file that the address names: what is known of it, who has it, and its share.
+// The file selected in the URL: its status, its providers and its share.
 import { signal } from '@preact/signals';
 import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
@@ -14,9 +14,11 @@ export const shownFile = signal(null);
 /** @type {Signal<Problem | null>} */
 export const fileProblem = signal(null);
 /** @type {Signal<Rest.Provider[] | null>} */
-export const fileHolders = signal(null); // null: nobody has answered yet
+export const fileHolders = signal(null); // null until loaded
 /** @type {Signal<Share | null>} */
 export const fileShare = signal(null);
+/** Only an admin can revoke a share. */
+export const canRevoke = signal(false);
 
 /**
  * A ticket that carries the name of the file. Call readContents() first. Without `open`, the
@@ -39,15 +41,17 @@ export async function ticketFor(file, open) {
 
 async function readFile() {
   const hash = idOn('files');
-  /** Another file may be shown when an answer comes. */
+  /** The user may select another file before a response arrives. */
   const isShown = () => hash === idOn('files');
   if (!hash) return;
   try {
     const file = await call('GET', routes.blobStatus(hash));
     if (isShown()) await readContents(file);
-    // An older member refuses `open`, and so opens nothing either.
+    // An older member rejects `open`, so it creates no share either.
     const share = isShown() && file.state === 'complete'
       ? await ticketFor(file, 'false').catch(() => null) : null;
+    if (share?.expires)
+      canRevoke.value = (await call('GET', routes.session())).scopes.includes('admin');
     if (!isShown()) return;
     shownFile.value = file;
     fileShare.value = share;

@@ -85,7 +85,7 @@ export function startState() {
   });
   loadAll();
   startEvents(onEvent);
-  // Why there is no contact with another machine.
+  // Why there is no contact with another node.
   effect(() => {
     if (machine && connection.value === 'lost') loadNode();
   });

@@ -7,7 +7,7 @@ import { poll } from './loading.js';
 /** @import { Problem } from '../api/client.js' */
 
 /** @type {Signal<Rest.Limits | null>} */
-export const limits = signal(null); // null before the first answer
+export const limits = signal(null); // null until loaded
 /** @type {Signal<Problem | null>} */
 export const limitsProblem = signal(null);
 

@@ -83,7 +83,7 @@ export function poll(load, everyMs) {
  */
 export function pager(read) {
   /** @type {Signal<Item[] | null>} */
-  const items = signal(null); // null before the first answer
+  const items = signal(null); // null until loaded
   /** @type {Signal<Problem | null>} */
   const problem = signal(null);
   const cursors = signal(['']); // of the pages up to the current one

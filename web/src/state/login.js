@@ -22,22 +22,22 @@ function rememberUser(name) {
     if (name) localStorage.setItem(key, name);
     else localStorage.removeItem(key);
   } catch {
-    // Without permission for storage only the button to log out is missing.
+    // Without permission for storage only the logout button is lost.
   }
 }
 
 export const userName = rememberedUser();
 
 /**
- * How to log in; null: the node does not want that. Then the form is all of the page, so
- * that no old figure looks alive.
+ * The available login method, or null if no login is required. The login form replaces the
+ * entire page, so that no stale data looks current.
  * @type {Signal<Rest.Session | null>}
  */
 export const wantedLogin = signal(null);
 
 let isAsking = false;
 
-async function askForLogin() {
+async function requireLogin() {
   if (isAsking || wantedLogin.value) return;
   isAsking = true;
   try {
@@ -47,7 +47,7 @@ async function askForLogin() {
       wantedLogin.value = session;
     }
   } catch {
-    // Without an answer the page shows that already. The next refusal asks again.
+    // The page already reports lost contact. The next 401 response triggers another attempt.
   }
   isAsking = false;
 }
@@ -56,7 +56,7 @@ async function askForLogin() {
 export async function logIn(fields) {
   const { name } = await call('POST', routes.session(), fields);
   rememberUser(name ?? '');
-  location.reload(); // all is read anew
+  location.reload(); // reloads all state
 }
 
 export async function logOut() {
@@ -66,7 +66,7 @@ export async function logOut() {
 }
 
 export function startLogin() {
-  onLoggedOut(askForLogin);
+  onLoggedOut(requireLogin);
   addEventListener('storage', (event) => {
     if (event.key === key) location.reload();
   });

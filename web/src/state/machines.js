@@ -1,4 +1,4 @@
-// The machines of the cluster, as the node that serves the page knows them.
+// The nodes of the cluster, as the node that serves the page knows them.
 import { computed, signal } from '@preact/signals';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
@@ -6,12 +6,12 @@ import { poll } from './loading.js';
 import { peers } from './peers.js';
 /** @import { Signal } from '@preact/signals' */
 
-/** This one first. @type {Signal<Rest.ClusterNode[] | null>} */
-export const machines = signal(null); // null before the first answer
+/** The serving node is first. @type {Signal<Rest.ClusterNode[] | null>} */
+export const machines = signal(null); // null until loaded
 
 /**
- * With those that an operator connected to and that do not answer. A cluster without a list of
- * its members counts only machines that are connected.
+ * Includes offline peers that an operator added, because a cluster without a member list
+ * reports only connected nodes.
  */
 export const expected = computed(() => machines.value && [...machines.value,
   ...(peers.value ?? []).filter((p) => p.pinned && !p.banned && p.last_error &&
@@ -22,7 +22,7 @@ async function readMachines() {
   try {
     machines.value = (await call('GET', routes.nodes())).items;
   } catch {
-    // Other parts of the page say what is wrong with the node.
+    // Other parts of the page report the error.
   }
 }
 

@@ -42,7 +42,7 @@ setInterval(() => {
 // ---- parts ------------------------------------------------------------------
 
 /** @type {Signal<Part[] | null>} */
-export const parts = signal(null); // null before the first answer
+export const parts = signal(null); // null until loaded
 /** @type {Signal<Problem | null>} */
 export const healthProblem = signal(null);
 

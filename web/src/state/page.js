@@ -14,23 +14,20 @@ import { asProblem } from '../api/client.js';
 //
 // Browsers do not send this part, so the node serves one file and "back" works.
 
-/**
- * `more`: a part of the title for which a narrow window has no room.
- * @typedef {{ name: string, title: string, more?: string, href: string, of?: string }} Page
- */
+/** @typedef {{ name: string, title: string, href: string, of?: string }} Page */
 
 /** In the head of the page. @type {Page[]} */
 export const pages = [
   { name: 'overview', title: 'Overview', href: '#/' },
   { name: 'files', title: 'Files', href: '#/files' },
   { name: 'transfers', title: 'Transfers', href: '#/transfers' },
-  { name: 'machines', title: 'Machines', href: '#/machines' },
-  { name: 'docs', title: 'Shared', more: 'settings', href: '#/docs' },
+  { name: 'machines', title: 'Nodes', href: '#/machines' },
+  { name: 'docs', title: 'Documents', href: '#/docs' },
 ];
 
 /** In the menu behind the gear. @type {Page[]} */
 export const morePages = [
-  { name: 'node', title: 'This machine', href: '#/node' },
+  { name: 'node', title: 'This node', href: '#/node' },
   { name: 'limits', title: 'Limits and schedule', href: '#/limits' },
   { name: 'events', title: 'Events', href: '#/events' },
   { name: 'log', title: 'Log', href: '#/log' },
@@ -116,16 +113,17 @@ effect(() => {
 
 // They stand at the foot of the page, and screen readers read them out.
 
-/** @typedef {{ id: number, kind: 'info' | 'error', text: string, hint: string }} Notice */
+/** @typedef {{ id: number, kind: 'info' | 'error', text: string, hint: string,
+ *   details?: string }} Notice */
 
 /** @type {Signal<Notice[]>} */
 export const notices = signal([]);
 let nextNotice = 1;
 
-/** @type {(kind: Notice['kind'], text: string, hint: string, keepMs: number) => void} */
-function addNotice(kind, text, hint, keepMs) {
+/** @type {(notice: Omit<Notice, 'id'>, keepMs: number) => void} */
+function addNotice(notice, keepMs) {
   const id = nextNotice++;
-  notices.value = [...notices.value.slice(-3), { id, kind, text, hint }];
+  notices.value = [...notices.value.slice(-3), { id, ...notice }];
   if (keepMs) setTimeout(() => dismiss(id), keepMs);
 }
 
@@ -135,13 +133,14 @@ export function dismiss(id) {
 }
 
 /** @type {(text: string, hint?: string) => void} */
-export const say = (text, hint = '') => addNotice('info', text, hint, hint ? 20_000 : 4000);
+export const say = (text, hint = '') =>
+  addNotice({ kind: 'info', text, hint }, hint ? 20_000 : 4000);
 
 /**
  * Shows an error until it is dismissed. `doing` names what failed.
  * @type {(error: unknown, doing: string) => void}
  */
 export function complain(error, doing) {
-  const { message, hint } = asProblem(error);
-  addNotice('error', `${doing}: ${message}`, hint, 0);
+  const { message, hint, details } = asProblem(error);
+  addNotice({ kind: 'error', text: `${doing} failed. ${message}`, hint, details }, 0);
 }

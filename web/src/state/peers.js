@@ -14,7 +14,7 @@ const detailMs = 2000; // its charts have a sample a second
 const most = 1000;
 
 /** @type {Signal<Rest.Peer[] | null>} */
-export const peers = signal(null); // null before the first answer
+export const peers = signal(null); // null until loaded
 export const isCut = signal(false); // the node knows more peers than were read
 /** @type {Signal<Problem | null>} */
 export const peersProblem = signal(null);

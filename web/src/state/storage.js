@@ -1,4 +1,4 @@
-// What the blobs take, and what is left.
+// Used and free storage.
 import { signal } from '@preact/signals';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
@@ -6,13 +6,13 @@ import { poll } from './loading.js';
 /** @import { Signal } from '@preact/signals' */
 
 /** @type {Signal<Rest.Storage | null>} */
-export const storage = signal(null); // null before the first answer
+export const storage = signal(null); // null until loaded
 
 async function readStorage() {
   try {
     storage.value = await call('GET', routes.storage());
   } catch {
-    // Other parts of the page say what is wrong with the node.
+    // Other parts of the page report the error.
   }
 }
 

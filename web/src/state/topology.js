@@ -64,12 +64,12 @@ export function setPaused(value) {
 }
 
 export const nodes = computed(() => {
-  void picture.value; // runs again after each reading
+  void picture.value; // render again after each update
   return [...graph.nodes.values()];
 });
 
 export const links = computed(() => {
-  void picture.value; // runs again after each reading
+  void picture.value; // render again after each update
   return [...graph.links.values()];
 });
 

@@ -14,7 +14,7 @@ const mostActive = 1000; // of each state that is not an end
 /** @typedef {Map<string, Rest.Transfer>} TransferMap */
 
 /** @type {Signal<TransferMap | null>} */
-const byId = signal(null); // null before the first answer
+const byId = signal(null); // null until loaded
 /** @type {Signal<Problem | null>} */
 export const transfersProblem = signal(null);
 export const isCut = signal(false); // older transfers that ended were not read
@@ -142,7 +142,7 @@ export async function patchTransfer(id, patch) {
 // ---- totals -----------------------------------------------------------------
 
 /** @type {Signal<Rest.TransferStats | null>} */
-export const stats = signal(null); // null before the first answer
+export const stats = signal(null); // null until loaded
 /** @type {Signal<Problem | null>} */
 export const statsProblem = signal(null);
 
@@ -160,7 +160,7 @@ export const { watch: watchStats, now: loadStats } = poll(readStats, 2000);
 // ---- hours ------------------------------------------------------------------
 
 /** @type {Signal<Rest.History | null>} */
-export const hours = signal(null); // of a year; null before the first answer
+export const hours = signal(null); // of a year; null until loaded
 
 async function readHours() {
   try {
@@ -177,7 +177,7 @@ export const { watch: watchHours } = poll(readHours, 300_000);
 const mostUploads = 50;
 
 /** @type {Signal<Rest.Upload[] | null>} */
-export const uploadsTo = signal(null); // newest first; null before the first answer
+export const uploadsTo = signal(null); // newest first; null until loaded
 /** @type {Signal<Problem | null>} */
 export const uploadsToProblem = signal(null);
 

@@ -61,7 +61,7 @@ export const addFiles = (files) =>
     newUpload(file.name, false, [{ path: file.name, file }])));
 
 /**
- * One folder, as the file dialog gives it: without the empty folders in it.
+ * Uploads one folder from the file dialog, which omits empty subfolders.
  * @param {Iterable<File>} files
  */
 export function addFolder(files) {
@@ -69,14 +69,14 @@ export function addFolder(files) {
   if (list.length) add([newUpload(list[0].path.split('/')[0], true, list)]);
 }
 
-// ---- what was dropped -------------------------------------------------------
+// ---- drag and drop --- -------------------------------------------------------
 
 /** @type {(entry: FileSystemDirectoryEntry) => Promise<FileSystemEntry[]>} */
 async function readFolder(entry) {
   const reader = entry.createReader();
   /** @type {FileSystemEntry[]} */
   const all = [];
-  // A call gives at most 100 entries, and none at the end.
+  // Each call returns at most 100 entries; an empty result marks the end.
   for (;;) {
     /** @type {FileSystemEntry[]} */
     const some = await new Promise((resolve, reject) =>
@@ -108,7 +108,7 @@ async function readEntry(entry, files, empty, skipped) {
  * @param {DataTransfer} dropped
  */
 export async function addDropped(dropped) {
-  // The list is empty after the event, so it is read first.
+  // The browser clears the list after the event, so copy it first.
   const entries = [...dropped.items].map((item) => item.webkitGetAsEntry());
   const folders = entries.filter((entry) => entry?.isDirectory);
   addFiles([...dropped.files].filter((_, i) => !entries[i]?.isDirectory));
@@ -134,7 +134,7 @@ const sendFile = (u, onProgress) =>
   upload(routes.blobs({ name: u.name }), u.files[0].file, onProgress);
 
 /**
- * The order of `firn add`: what is in a folder follows the folder. The hash of a
+ * The order of `firn add`: a folder precedes its contents. The hash of a
  * collection depends on the order.
  * @type {(a: { path: string }, b: { path: string }) => number}
  */
@@ -144,8 +144,8 @@ function byPath(a, b) {
 }
 
 /**
- * The files are by-products, which the node may delete, until they belong to the
- * collection: an upload that was stopped takes no room for good.
+ * The files are uploaded as cached files until the collection refers to them, so a
+ * cancelled upload does not occupy space permanently.
  * @type {(u: Upload, onProgress: OnProgress) => ReturnType<typeof upload>}
  */
 function sendFolder(u, onProgress) {

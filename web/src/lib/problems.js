@@ -1,0 +1,63 @@
+// Turns a problem document into text for people. The `hint` of the document addresses REST
+// clients, so the dashboard has its own advice for each code.
+
+const checkDisk = 'Check the node’s disk and log.';
+const checkNode = 'Check that the node is running and reachable.';
+const checkSources = 'Check that a node with this data is online.';
+const retry = 'Try again in a moment.';
+
+/** The other codes need no advice beyond their title. @type {Partial<Record<Rest.ProblemCode, string>>} */
+const advice = {
+  blob_busy: 'Wait for its transfer to end, or cancel the transfer.',
+  blob_damaged: checkDisk,
+  blob_partial: 'Fetch it again under Transfers.',
+  blob_tagged: 'Remove the tags, folders or keys that refer to it first.',
+  database_damaged: checkDisk,
+  doc_clock: 'Run “firn doctor” to check the clocks.',
+  doc_read_only: 'Join it again with a write ticket.',
+  doc_value_missing: checkSources,
+  fetch_failed: checkSources,
+  fetch_timeout: checkSources,
+  host_not_allowed: 'Add the name to the setting http.allowed_hosts.',
+  internal: 'Search the node’s log for the request id under Details.',
+  invalid_address: 'Use the form id@ip:port.',
+  kv_no_majority: 'Nothing was changed. Start the offline nodes.',
+  kv_unknown: 'The change may have been applied. Reload the page to check.',
+  last_replica: 'Delete the image instead.',
+  login_ends_here: 'Run “sudo firn passwd” to set a password, then log in.',
+  no_cluster: 'Run “firn cluster new” to create one.',
+  no_space: 'Delete files, or raise the setting store.quota.',
+  node_unreachable: checkNode,
+  only_here: 'Open the dashboard of that node directly.',
+  origin_not_allowed: 'Add the origin to the setting http.allowed_origins.',
+  p2p_disabled: 'Set p2p.enabled=true and restart the node.',
+  p2p_stopped: 'Start it under “This node”.',
+  peer_banned: 'Unban it under Nodes.',
+  peer_timeout: checkNode,
+  peer_unreachable: checkNode,
+  route_not_found: 'The node may run an older version.',
+  scope_missing: 'Ask an admin.',
+  storage_failed: checkDisk,
+  timeout: retry,
+  too_busy: retry,
+};
+
+/** Codes whose title alone is too general: the user needs `detail` to correct the input. */
+const needsDetail = /^(invalid_request|too_large|(image|cluster)_refused|p2p_cannot_start)$/;
+
+/**
+ * `message` states what failed, `hint` what to do, and `details` is the technical cause.
+ * @type {(problem: Partial<Rest.Problem>) => { message: string, hint: string, details: string }}
+ */
+export function describeProblem({ code, title, detail = '', request_id: id }) {
+  if (!code || !title) return { message: detail, hint: '', details: '' };
+  const isInline = detail && needsDetail.test(code);
+  return {
+    message: (isInline ? `${title}: ${detail}` : title).replace(/[.?]?$/, (end) => end || '.'),
+    hint: advice[code] ?? '',
+    details: [!isInline && detail, `(${code}, request ${id})`].filter(Boolean).join(' '),
+  };
+}
+
+/** For a list that was changed with a stale version (412), and has been loaded again. */
+export const changedElsewhere = 'Someone else changed it first. The current version is now shown.';
