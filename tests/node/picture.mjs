@@ -1,6 +1,7 @@
 // The picture of the dashboard in the README; see `picture`.
 import { fileURLToPath } from 'node:url';
 
+import { quality } from '../../web/src/lib/health.js';
 import { openBrowser, openPage } from './lib/browser.mjs';
 import { pattern } from './lib/content.mjs';
 import { Firnd } from './lib/firnd.mjs';
@@ -11,11 +12,12 @@ const MIB = 2 ** 20;
 const build = process.argv[2]?.replace('--build=', '') ?? process.env.FIRN_BUILD;
 process.env.FIRND ??= `${build}/firnd`;
 
-const names = ['attic', 'cellar', 'garage', 'studio', 'office'];
-const files = { 'debian-12.qcow2': 64, 'holiday.tar': 31, 'model.bin': 22, 'notes.pdf': 3 };
+const sites = {
+  berlin: ['atlas', 'birch', 'cedar', 'delta'], lisbon: ['elm', 'fjord', 'grove'], oslo: ['heath', 'iris'],
+};
 let turn = 0;
 
-/** A file whose content no other one has. */
+/** Adds a file with unique content. */
 const add = (node, name, mib) => {
   const body = pattern(mib * MIB);
   body.writeUInt32LE(++turn);
@@ -23,20 +25,24 @@ const add = (node, name, mib) => {
 };
 
 await scoped(async (scope) => {
-  const nodes = await Promise.all(names.map((name) =>
-    Firnd.start(scope, { cluster: 'picture', args: [`--node.name=${name}`] })));
-  const [attic, cellar] = nodes;
-  for (const node of nodes.slice(1)) await attic.connect(node.peer);
-  for (const [name, mib] of Object.entries(files)) await add(attic, name, mib);
-  const fetch = async (name, mib, more) => {
-    const { hash } = await add(cellar, name, mib);
-    return attic.startTransfer({ hash, peers: [cellar.peer], ...more });
-  };
-  await attic.ended((await fetch('photos.zip', 9)).id);
+  const nodes = await Promise.all(Object.entries(sites).flatMap(([site, names]) => names.map((name) =>
+    Firnd.start(scope, { cluster: 'picture', args: [`--node.name=${name}`, `--node.labels=site=${site}`] }))));
+  const [atlas, birch] = nodes;
+  for (const node of nodes.slice(1)) await atlas.connect(node.peer);
+
+  const { hash } = await add(atlas, 'debian-12.qcow2', 192);
+  for (const node of [birch, nodes[4], nodes[7]])
+    await node.startTransfer({ hash, peers: [atlas.peer], max_bps: MIB });
+
   const page = await openPage(await (await openBrowser(scope)).newContext(
-    { viewport: { width: 1360, height: 800 } }), attic.url('/'));
-  const { id } = await fetch('concert.wav', 96, { max_bps: 12 * MIB });
-  await until('more than half has come', async () =>
-    (await attic.transfer(id)).bytes_done > 60 * MIB);
+    { viewport: { width: 1360, height: 760 } }), atlas.url('/#/machines'));
+  const isGood = (link) => quality(link) === 'good';
+  await until('all links are good, and three carry the file', async () => {
+    const { links } = await atlas.api('GET', '/topology');
+    return links.length === nodes.length * (nodes.length - 1) / 2 && links.every(isGood) &&
+      links.filter((link) => link.rx_bps + link.tx_bps > MIB / 4).length >= 3;
+  }, 150_000);
+  await page.waitForSelector('.peers tr[data-id]');
+  await page.waitForSelector('canvas[data-moving=false]');
   await page.screenshot({ path: fileURLToPath(new URL('../../docs/dashboard.png', import.meta.url)) });
 });
