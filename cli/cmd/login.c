@@ -15,10 +15,10 @@
 #include <unistd.h>
 
 #include "base/addr.h"
-#include "cli/cmd/secret.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
+#include "cli/util/secret.h"
 #include "cli/util/table.h"
 
 #define SESSION_PATH "/api/v1/session"
@@ -162,6 +162,7 @@ enum err login_find(const char *base, const struct addr *here,
     const char *given = getenv("FIRN_TOKEN"), *file = getenv("FIRN_TOKEN_FILE");
     bool is_private = here != NULL || strncmp(base, "https:", 6) == 0;
     bool is_socket = strncmp(base, "unix:", 5) == 0;
+    bool is_stored;
     static char from_file[SECRET_SIZE]; /* a pipe can be read only once */
     char text[LINE_SIZE] = "";
     enum err e = ERR_OK;
@@ -173,10 +174,11 @@ enum err login_find(const char *base, const struct addr *here,
             e = secret_from_file(file, "token", from_file, em);
         return e == ERR_OK ? login_read(from_file, is_private, out, em) : e;
     }
-    if (!find_stored(base, text) &&
-        (here == NULL || is_socket || !find_owner(here, text)))
+    is_stored = find_stored(base, text);
+    if (!is_stored && (here == NULL || is_socket || !find_owner(here, text)))
         *text = '\0';
     e = login_read(text, is_private, out, em);
+    out->is_stored = is_stored;
     explicit_bzero(text, sizeof text);
     return e;
 }
@@ -234,7 +236,35 @@ static enum err read_new_password(const char *user, char out[static TEXT_SIZE],
     return e;
 }
 
-enum err cmd_passwd(struct cli *c, const struct opts *o, struct errmsg *em)
+/* Applies the node's rule before the user types a password twice. If the
+ * request fails, the request that sets the password reports the reason. */
+static enum err check_may_set_password(struct cli *c, struct errmsg *em)
+{
+    json_t *session = NULL;
+    bool is_first, is_refused;
+    const char *kind;
+
+    if (api_call(c, "GET", SESSION_PATH, NULL, &session, NULL) != ERR_OK)
+        return ERR_OK;
+    kind = api_str(session, "kind");
+    is_first = strcmp(api_str(session, "login"), "password") != 0;
+    is_refused = strcmp(kind, "local") == 0 || strcmp(kind, "nobody") == 0 ||
+                 (is_first && strcmp(kind, "token") == 0);
+    json_decref(session);
+    if (!is_refused)
+        return ERR_OK;
+    if (is_first)
+        err_set(em, "Setting the first password needs root or the user of the "
+                    "node.\nRun `sudo firn passwd` on the node's machine.");
+    else
+        err_set(em,
+                "Changing a password needs root or a login.\nRun `sudo firn "
+                "passwd` on the node's machine, or `firn login` first.");
+    return ERR_REFUSED;
+}
+
+static enum err cmd_passwd(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     const char *user = opts_arg(o, 0), *role = opts_value(o, "role");
     char password[TEXT_SIZE];
@@ -243,7 +273,9 @@ enum err cmd_passwd(struct cli *c, const struct opts *o, struct errmsg *em)
     enum err e;
 
     t.name = user != NULL ? user : "admin";
-    e = read_new_password(t.name, password, em);
+    e = check_may_set_password(c, em);
+    if (e == ERR_OK)
+        e = read_new_password(t.name, password, em);
     if (e != ERR_OK)
         return e;
     body = json_pack("{s:s}", "password", password);
@@ -341,6 +373,8 @@ static enum err send_password(struct cli *c, const struct opts *o, json_t **out,
                      "machine", *host != '\0' ? host : "firn");
     explicit_bzero(password, sizeof password);
     e = api_call(c, "POST", SESSION_PATH, body, out, em);
+    if (strcmp(c->problem, "login_failed") == 0)
+        err_set(em, "Wrong password for %.64s.", user);
     json_decref(body);
     return e;
 }
@@ -416,19 +450,22 @@ static enum err with_url(struct cli *c, const struct opts *o,
     return e;
 }
 
-enum err cmd_login(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_login(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
 {
     return with_url(c, o, log_in, em);
 }
 
-enum err cmd_logout(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_logout(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     return with_url(c, o, log_out, em);
 }
 
 /* ---- users --------------------------------------------------------------*/
 
-enum err cmd_user_ls(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_user_ls(struct cli *c, const struct opts *o,
+                            struct errmsg *em)
 {
     static const struct table_column columns[] = {
         {"NAME"}, {"ROLE"}, {"CHANGED", .spare = 1}};
@@ -464,18 +501,91 @@ static enum err remove_user(struct cli *c, const struct opts *o,
     return thing_call(c, &t, NULL, NULL, em);
 }
 
-enum err cmd_user_rm(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_user_rm(struct cli *c, const struct opts *o,
+                            struct errmsg *em)
 {
     return cli_each(c, o, 0, "user rm", remove_user);
 }
 
-const struct cmd users_table[] = {
-    {"user ls", "", "list the users",
-     "List the users who have a password, and their roles.", NULL, 0, 0,
-     OPT_NOTHING, false, false, cmd_user_ls},
-    {"user rm", "NAME...", "remove users",
-     "Remove users. Their logins end at once. Without any user the addresses\n"
-     "of this machine need no login.",
-     NULL, 1, CMD_MANY, OPT_NOTHING, false, false, cmd_user_rm},
+/* ---- options and help ---- */
+
+static const struct opt login_options[] = {
+    {"user", 'u', "NAME", OPT_NOTHING, "user name (default admin)"},
+    {"fingerprint", 0, "TEXT", OPT_NOTHING,
+     "accept only this certificate, without a prompt"},
+    {0},
+};
+
+static const struct opt passwd_options[] = {
+    {"role", 0, "ROLE", OPT_NOTHING, "viewer, operator or admin"},
+    {0},
+};
+
+static const struct cmd user_subcommands[] = {
+    {.name = "user ls",
+     .synopsis = "",
+     .summary = "list users",
+     .help = "List the users who have a password, and their roles.",
+     .exec = cmd_user_ls},
+    {.name = "user rm",
+     .synopsis = "NAME...",
+     .summary = "remove users",
+     .help = "Remove users and end their logins immediately. When no user is\n"
+             "left, local access no longer requires a login.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .exec = cmd_user_rm},
+    {0},
+};
+
+const struct cmd login_commands[] = {
+    {.name = "login",
+     .synopsis = "[URL]",
+     .summary = "log in to a node with a password",
+     .help =
+         "Log in to the node at URL and store a token, so that later commands\n"
+         "with --url URL or FIRN_URL need no password. A self-signed\n"
+         "certificate is identified by its fingerprint, which the node writes\n"
+         "to its log.\n"
+         "\n"
+         "  firn login https://192.0.2.7:8420\n"
+         "\n"
+         "The command prompts for the password or reads it from standard\n"
+         "input. Tokens are stored in ~/.config/firn/logins.",
+     .options = login_options,
+     .max_args = 1,
+     .exec = cmd_login},
+    {.name = "logout",
+     .synopsis = "[URL]",
+     .summary = "log out of a node",
+     .help = "Revoke the login on the node at URL and delete the stored token.",
+     .max_args = 1,
+     .exec = cmd_logout},
+    {.name = "passwd",
+     .synopsis = "[USER]",
+     .summary = "set the password of a user",
+     .help =
+         "Set the password of USER (default admin) for the dashboard and\n"
+         "`firn login`. The command prompts for the password or reads it from\n"
+         "standard input. Logins that used the old password end. Users other\n"
+         "than admin are viewers unless --role is given.\n"
+         "\n"
+         "Until the first password is set, every user of this machine has\n"
+         "full access without a login. Setting the first password requires\n"
+         "root or the account that runs the node:\n"
+         "\n"
+         "  sudo firn passwd",
+     .options = passwd_options,
+     .max_args = 1,
+     .exec = cmd_passwd},
+    {.name = "user",
+     .synopsis = "COMMAND",
+     .summary = "list or remove users",
+     .help =
+         "A user logs in to the dashboard, or with `firn login`, using the\n"
+         "password that `firn passwd USER` sets.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .group = user_subcommands},
     {0},
 };

@@ -34,6 +34,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
+#include "base/statefile.h"
 #include "quic/conn.h"
 #include "quic/stream.h"
 #include "raft/consensus_int.h"
@@ -106,19 +107,34 @@ enum err consensus_save_member(const struct consensus *c)
     return e;
 }
 
-static bool read_seat(FILE *f, struct raft_member *out)
-{
+struct member_reader {
+    struct raft_member member;
     char cluster[HASH_TEXT_SIZE];
     int is_first;
+    int fields; /* parsed so far; their order is fixed */
+};
 
-    if (fscanf(f,
-               "firn-raft 1\ncluster %64s\nepoch %" SCNu64 "\nid %" SCNu64
-               "\nfirst %d",
-               cluster, &out->epoch, &out->id, &is_first) != 4)
-        return false;
-    out->is_first = is_first != 0;
-    return hash_parse(cluster, &out->cluster) == ERR_OK;
+static enum err parse_member_line(char *line, void *arg)
+{
+    struct member_reader *r = arg;
+    int n = 1; /* lines after the last field are ignored */
+
+    if (r->fields == 0)
+        n = sscanf(line, "cluster %64s", r->cluster);
+    else if (r->fields == 1)
+        n = sscanf(line, "epoch %" SCNu64, &r->member.epoch);
+    else if (r->fields == 2)
+        n = sscanf(line, "id %" SCNu64, &r->member.id);
+    else if (r->fields == 3)
+        n = sscanf(line, "first %d", &r->is_first);
+    if (n != 1)
+        return ERR_CORRUPT;
+    r->fields++;
+    return ERR_OK;
 }
+
+static const struct statefile member_file = {
+    .magic = "firn-raft", .version = 1, .parse_line = parse_member_line};
 
 static bool has_file(const struct consensus *c, const char *name)
 {
@@ -142,17 +158,17 @@ static bool seat_has_data(const struct consensus *c)
 bool consensus_load_member(struct consensus *c, const struct hash *cluster)
 {
     char path[PATH_MAX + 16];
-    struct raft_member s = {0};
-    bool is_read;
-    FILE *f;
+    struct member_reader r = {0};
+    struct raft_member s;
+    enum err e;
 
     file_path(c, MEMBER_FILE, path);
-    f = fopen(path, "re");
-    if (f == NULL)
+    e = statefile_read(&member_file, path, &r, NULL);
+    if (e != ERR_OK && e != ERR_CORRUPT && e != ERR_NEWER && e != ERR_IO)
         return false;
-    is_read = read_seat(f, &s);
-    fclose(f);
-    if (!is_read)
+    s = r.member;
+    s.is_first = r.is_first != 0;
+    if (r.fields < 4 || hash_parse(r.cluster, &s.cluster) != ERR_OK)
         log_error(LOG_CLUSTER, "%s is damaged", path);
     else if (!hash_equal(&s.cluster, cluster))
         return false;
@@ -540,6 +556,7 @@ static void start_process(struct consensus *c)
 {
     enum err e;
 
+    assert(c->member.id != 0 && c->pid == 0);
     c->run = rng_u64();
     c->has_started = false;
     c->exit_reason[0] = '\0';
@@ -813,6 +830,8 @@ static void appoint_heir(struct consensus *c, const struct node_id *heir)
             return;
         }
     }
+    /* This member has given up its right to begin the log, and passes it on only once. */
+    assert(!c->has_heir && c->pid == 0);
     c->begins = false;
     c->has_heir = true;
     c->heir = *heir;
@@ -1067,6 +1086,7 @@ static void change_servers(struct consensus *c)
     struct server_change next;
     size_t len = 0;
 
+    assert(c->state.is_leader && c->change.number == 0);
     if (views == NULL)
         return;
     for (size_t it = 0; (s = map_next(&c->said, &it, NULL)) != NULL;)
@@ -1449,6 +1469,8 @@ void consensus_write(struct consensus *c, const struct kv_command *command,
     full.session = c->session;
     full.answered = first_open(c);
     full.number = w->number = c->next_write++;
+    /* The session keeps the result until this write has been answered. */
+    assert(full.session != 0 && full.number - full.answered < KV_WINDOW);
     start_wait(w, kv_put_command(&w->content, &full));
 }
 

@@ -200,11 +200,11 @@ test('an older node, or one that refuses, is examined as far as it goes', async 
   // Checks without data are neither passed nor failed.
   assert.ok(!lines(got.out).some((f) => ['http', 'p2p', 'disk'].includes(f.check)));
 
-  const closed = await fakeNode({ 'GET /api/v1/node': problem(403, 'forbidden', 'not you') });
+  const closed = await fakeNode({ 'GET /api/v1/node': problem(403, 'forbidden', 'Access is denied.') });
   t.after(() => closed.close());
   const refused = await firn(['doctor', '--json'], { url: closed.url });
   assert.equal(refused.code, code.failed);
-  assert.equal(lines(refused.out)[0].text, 'not you');
+  assert.equal(lines(refused.out)[0].text, 'Access is denied.');
 });
 
 // A free port, so that no node is there, and what firn says of this machine.

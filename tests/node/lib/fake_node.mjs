@@ -17,6 +17,8 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+import { problems } from './problems.mjs';
+
 const dist = fileURLToPath(new URL('../../../web/dist', import.meta.url));
 
 export const policy =
@@ -31,12 +33,12 @@ const types = {
   '.svg': 'image/svg+xml',
 };
 
-export const problem = (status, code, title, detail = '') => ({
+export const problem = (status, code, detail, hint = '') => ({
   status,
   type: 'application/problem+json',
   json: {
-    type: `urn:firn:problem:${code}`, title, status, detail, code,
-    hint: 'Send GET /api/v1/node.',
+    type: `urn:firn:problem:${code}`, status, detail, code, hint,
+    title: problems.find((known) => known.code === code)?.title ?? code,
     instance: 'urn:firn:request:abcdef-1', request_id: 'abcdef-1',
     retryable: false,
   },
