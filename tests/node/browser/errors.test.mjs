@@ -150,7 +150,7 @@ test('the page', { skip: missing }, async (t) => {
   await t.test('shows the title of a problem, its own advice, and the cause under Details', async (tt) => {
     const it = await fake(tt, {
       [`DELETE /api/v1/blobs/${byte(2)}`]:
-        problem(409, 'blob_busy', 'The file is being written', `busy ${evil}`),
+        problem(409, 'blob_busy', `busy ${evil}`, 'GET /api/v1/transfers lists it.'),
     });
     const page = await open(tt, it);
     const row = page.locator(`.blob[data-hash="${byte(2)}"]`);
@@ -272,6 +272,6 @@ test('the page', { skip: missing }, async (t) => {
       await until('both parts say why', async () =>
         (await page.locator('.problem').count()) === 2);
       assert.match(await page.locator('.problem').first().innerText(),
-        /the node is stopping/);
+        /Loading the \w+ failed\. The node is shutting down\./);
     });
 });

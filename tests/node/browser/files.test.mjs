@@ -100,7 +100,7 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
     await page.fill('#copies', 'all');
     await press('Save');
     await until('all have it', async () => /3 of 3/.test(await page.locator('.matrix').innerText()));
-    assert.equal(await page.getByTitle(/has a replica$/).count(), 3);
+    assert.equal(await page.locator('.matrix').getByText('has a replica').count(), 3);
     await page.getByRole('button', { name: 'More for debian/12.5' }).click();
     await page.getByRole('menuitem', { name: 'Channel…' }).click();
     await page.fill('#channel', 'stable');

@@ -297,7 +297,7 @@ test('the network on the page', { skip: missing }, async (t) => {
     await details.getByText('Next attempt in').waitFor();
     assert.match(await details.innerText(), /Last error: .*timed out/);
     await page.goto(page.url().replace(nodeId(4), nodeId(77)));
-    await details.getByText('there is no such route').waitFor();
+    await details.getByText('The node does not support this request').waitFor();
   });
 
   await t.test('peers: connect, ping, disconnect, ban, unban', async (tt) => {
@@ -311,8 +311,7 @@ test('the network on the page', { skip: missing }, async (t) => {
       [`POST /api/v1/peers/${nodeId(1)}/ban`]: done,
       [`POST /api/v1/peers/${nodeId(6)}/unban`]: done,
       [`DELETE /api/v1/peers/${nodeId(2)}`]: done,
-      'POST /api/v1/peers': problem(504, 'peer_timeout', 'The peer did not respond',
-        'dial: timed out'),
+      'POST /api/v1/peers': problem(504, 'peer_timeout', 'dial: timed out'),
     });
     const page = await open(tt, it, 'Nodes');
     await choose(page, 1, 'Ping');
@@ -349,7 +348,7 @@ test('the network on the page', { skip: missing }, async (t) => {
       'GET /api/v1/peers': no, 'GET /api/v1/discovery': no, 'GET /api/v1/topology': no,
     });
     const other = await open(tt, off, 'Nodes');
-    await other.waitForSelector('.problem >> text=p2p is switched off');
+    await other.waitForSelector('.problem >> text=networking is disabled');
     await other.waitForSelector('.problem >> text=Loading the topology');
   });
 
@@ -362,7 +361,7 @@ test('the network on the page', { skip: missing }, async (t) => {
         it.answer(r, { json: { running: false, p2p: [] } });
       },
       'POST /api/v1/p2p/start': (q, r) => it.answer(r, problem(503,
-        'p2p_cannot_start', 'Networking cannot start', 'port 8421 is taken')),
+        'p2p_cannot_start', 'port 8421 is taken')),
     });
     const page = await open(tt, it, 'This node');
     const card = page.locator('.health-card');

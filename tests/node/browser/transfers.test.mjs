@@ -229,11 +229,12 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
 
   await t.test('transfers: a refusal is told in the node’s words', async (tt) => {
     const it = await fake(tt, {
-      'PATCH /api/v1/transfers/5f03a1-9': problem(409, 'transfer_ended', 'The transfer has already ended'),
+      'PATCH /api/v1/transfers/5f03a1-9': problem(409, 'transfer_ended', 'it has ended'),
     });
     const page = await openTransfers(tt, it);
     await press(page, 'Pause the transfer of images/base');
-    await page.locator('.notice.error', { hasText: 'Pausing failed. The transfer has already ended.' }).waitFor();
+    await page.locator('.notice.error',
+      { hasText: 'Pausing failed. The transfer has already ended.' }).waitFor();
     assert.deepEqual(await ids(page, 'running'), [9]);
   });
 
