@@ -83,7 +83,7 @@ test('the same question again and again comes to an end', async () => {
   const { id } = await misbehave('endless');
   const seen = await ended(id);
   assert.equal(seen.failed, 1);
-  assert.match(seen.error, /nothing/);
+  assert.match(seen.error, /no progress/);
   assert.ok(seen.rounds < 200, `${seen.rounds} rounds`);
   await assertUnharmed('endless');
 });
