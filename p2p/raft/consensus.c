@@ -1,17 +1,18 @@
-/* The life of a member in Raft.
+/* A cluster member's part in Raft: its directory, its Raft process, the writes and reads of this
+ * node, and the requests of other members.
  *
- *     enter a cluster -> ask the others who leads
- *         they have keys        -> a new id in Raft -> the process -> join the leader
- *         none of them has any  -> one of them begins, with the lowest id of all
- *     leads -> changes the list of servers, one by one (voters.h)
+ *     enter a cluster -> poll the other members for the leader
+ *         some have keys  -> take a new Raft id -> start the process -> join the leader
+ *         none has keys   -> the member with the lowest node id begins the log
+ *     as the leader -> change the server list, one server at a time (voters.h)
  *
- * A process that ends is started again. A member whose log is lost, or older than the entries
- * that it has confirmed, comes back with a new id. A member that finds a higher epoch joins
- * those who went on without a majority (consensus_recover).
+ * The node restarts a Raft process that exits. A member whose log is lost, or lacks entries that
+ * it has acknowledged, rejoins with a new Raft id. A member that sees a higher epoch joins the
+ * members that continued without a majority (consensus_recover).
  *
  * A member whose process cannot run reports that to the others (enum raft_flag), loses its vote,
- * and forwards all calls to the leader. If it was to begin the log, it appoints exactly one other
- * member to do that. */
+ * and forwards all calls to the leader. If that member was due to begin the log, it appoints
+ * exactly one other member instead. */
 #include "raft/consensus.h"
 
 #include <assert.h>
@@ -38,12 +39,13 @@
 #include "quic/stream.h"
 #include "raft/consensus_int.h"
 
-#define LOOK_MS 100
-#define ASK_AGAIN_MS 400
-#define ASK_MS 2000
-#define ASK_SPREAD_MS 25 /* per member: see ask_interval_ms() */
-#define HEARD_MS 5000
-#define SILENT_MS 5000 /* without a Raft message, a server counts as offline */
+#define RECONCILE_MS 100
+#define POLL_INTERVAL_MS 400
+#define REQUEST_TIMEOUT_MS 2000
+#define POLL_SPREAD_MS 25 /* per member: see poll_interval_ms() */
+#define RESPONSE_VALID_MS 5000
+/* A server that sends no Raft message for this long counts as offline. */
+#define SILENT_MS 5000
 #define LEAVE_MS 5000
 #define CLOSE_MS 2000
 #define ELECTION_MS 500
@@ -51,8 +53,8 @@
 #define RESTART_FIRST_MS 100
 #define RESTART_MAX_MS 10000
 #define PROCESS_FD 3
-#define WAITS_MAX 4096
-#define TRY_AGAIN_MS 20
+#define LOCAL_CALLS_MAX 4096
+#define RETRY_MS 20
 
 #define MEMBER_FILE "member"
 #define STATE_FILE "state"
@@ -61,21 +63,21 @@
 #define FORMER_STAGING FORMER_PREFIX "new"
 #define FORMER_KEPT 3
 
-static void calls_try(struct consensus *c);
-static void consensus_look(struct consensus *c);
-static enum err consensus_predict_write(const struct consensus *c);
+static void retry_calls(struct consensus *c);
+static void reconcile(struct consensus *c);
+static enum err predict_write(const struct consensus *c);
 
 /* ---- the Raft directory ---------------------------------------------------
  *
- * The directory of a member: the file "member", the keys as they were last carried out, and the
- * log of libraft.
+ * The directory contains the file "member", the saved keys ("state") and libraft's log.
  *
- * A member that joins gets all keys from the others. Its own keys belong to a log that is gone, so
- * their file is renamed. An operator can go on with it (consensus_recover) if the others are lost
- * before they have sent their keys.
+ * A member that joins receives all keys from the others. Its own saved keys belong to a log that
+ * no longer exists, so their file is renamed. If the other members are lost before they have
+ * sent their keys, an operator can continue with that file (consensus_recover).
  *
- * The files of a former cluster are kept in "former.1", and those of earlier ones in "former.2"
- * and "former.3": a node may have been removed by mistake, and be the last one with the keys. */
+ * The files of the previous cluster are kept in "former.1", and those of earlier clusters in
+ * "former.2" and "former.3". A node may have been removed by mistake and hold the last copy of
+ * the keys. */
 
 static void file_path(const struct consensus *c, const char *name,
                       char out[static PATH_MAX + 16])
@@ -102,11 +104,11 @@ enum err consensus_save_member(const struct consensus *c)
         e = buf_save(&text, path);
     buf_clear(&text);
     if (e != ERR_OK && c->failure == PROCESS_OK)
-        log_error(LOG_CLUSTER, "save %s: %s", path, err_text(e));
+        log_error(LOG_CLUSTER, "cannot save %s: %s", path, err_text(e));
     return e;
 }
 
-static bool read_seat(FILE *f, struct raft_member *out)
+static bool read_member_state(FILE *f, struct raft_member *out)
 {
     char cluster[HASH_TEXT_SIZE];
     int is_first;
@@ -134,7 +136,7 @@ static bool has_log(const struct consensus *c)
 }
 
 /* Does the directory contain a log or saved keys? */
-static bool seat_has_data(const struct consensus *c)
+static bool has_raft_data(const struct consensus *c)
 {
     return has_log(c) || has_file(c, STATE_FILE) || has_file(c, ASIDE_FILE);
 }
@@ -150,13 +152,13 @@ bool consensus_load_member(struct consensus *c, const struct hash *cluster)
     f = fopen(path, "re");
     if (f == NULL)
         return false;
-    is_read = read_seat(f, &s);
+    is_read = read_member_state(f, &s);
     fclose(f);
     if (!is_read)
         log_error(LOG_CLUSTER, "%s is damaged", path);
     else if (!hash_equal(&s.cluster, cluster))
         return false;
-    /* A backup has no log. Without it this member must not vote under its old id. */
+    /* A backup contains no log, and a member without its log must not vote under its old id. */
     if (!s.is_first && !has_log(c))
         s.id = 0;
     s.cluster = *cluster;
@@ -164,7 +166,7 @@ bool consensus_load_member(struct consensus *c, const struct hash *cluster)
     return true;
 }
 
-/* Does this directory entry belong to the member, rather than to the directory? */
+/* Is this entry Raft data, as opposed to the lock or a subdirectory? */
 static bool is_member_file(const char *name)
 {
     return name[0] != '.' && strcmp(name, "lock") != 0 &&
@@ -232,12 +234,12 @@ static void rotate_former(const struct consensus *c)
 /* Move the files of a former cluster into "former.1". The process must not be running. After an
  * error, another call continues the work. The files are moved one by one, because the directory
  * itself may be a mount point. */
-static enum err seat_move_aside(const struct consensus *c)
+static enum err move_data_aside(const struct consensus *c)
 {
     char staging[PATH_MAX + 16], newest[PATH_MAX + 16];
     enum err e;
 
-    if (!seat_has_data(c) && !has_file(c, FORMER_STAGING)) {
+    if (!has_raft_data(c) && !has_file(c, FORMER_STAGING)) {
         delete_files(c->dir, false);
         return ERR_OK;
     }
@@ -257,7 +259,7 @@ static enum err seat_move_aside(const struct consensus *c)
 }
 
 /* Prepare for a new Raft id. With `is_first`, the member keeps its keys. */
-static void seat_prepare_dir(const struct consensus *c, bool is_first)
+static void prepare_raft_dir(const struct consensus *c, bool is_first)
 {
     char state[PATH_MAX + 16], aside[PATH_MAX + 16];
 
@@ -270,7 +272,7 @@ static void seat_prepare_dir(const struct consensus *c, bool is_first)
         (void)rename(aside, state);
 }
 
-/* ---- the process ----------------------------------------------------------*/
+/* ---- the Raft process -----------------------------------------------------*/
 
 static void set_why(struct consensus *c, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
@@ -284,7 +286,7 @@ static void set_why(struct consensus *c, const char *fmt, ...)
     va_end(args);
 }
 
-/* NULL: Raft does not have this member in its list. */
+/* NULL if the member is not in the server list. */
 static const struct consensus_server *find_server(const struct consensus *c,
                                                   const struct node_id *id)
 {
@@ -294,8 +296,7 @@ static const struct consensus_server *find_server(const struct consensus *c,
     return NULL;
 }
 
-static bool consensus_has_server(const struct consensus *c,
-                                 const struct node_id *id)
+static bool has_server(const struct consensus *c, const struct node_id *id)
 {
     return find_server(c, id) != NULL;
 }
@@ -306,7 +307,8 @@ static void delay_restart(struct consensus *c)
         loop_now_ms(c->cfg.loop) + backoff_fail(&c->restart, rng_u64());
 }
 
-/* The process cannot run. A reason is logged once, however often the start is retried. */
+/* Record that the process cannot run. Each reason is logged once, however often the start is
+ * retried. */
 static void set_failure(struct consensus *c, enum process_exit failure,
                         const char *reason)
 {
@@ -354,10 +356,12 @@ static void take_state(struct consensus *c, struct slice content)
     if (c->state.term == 0)
         c->first_term = s.term;
     if (s.is_leader && !c->state.is_leader)
-        log_info(LOG_CLUSTER, "this node leads, in term %" PRIu64, s.term);
+        log_info(LOG_CLUSTER, "this node is the Raft leader in term %" PRIu64,
+                 s.term);
     if (s.lacks_snapshots && !c->has_started)
-        log_warn(LOG_CLUSTER, "this node gives its vote to another member as "
-                              "soon as it can: " PROCESS_NO_SNAPSHOTS);
+        log_warn(LOG_CLUSTER,
+                 "this node will transfer its vote to another member as soon "
+                 "as possible: " PROCESS_NO_SNAPSHOTS);
     if (s.is_full && !c->state.is_full)
         log_error(LOG_CLUSTER, CONSENSUS_NO_SPACE);
     c->state = s;
@@ -365,12 +369,12 @@ static void take_state(struct consensus *c, struct slice content)
     c->failure = PROCESS_OK;
     backoff_reset(&c->restart);
     c->why[0] = '\0';
-    if (s.is_whole && c->member.is_first) {
+    if (s.is_complete && c->member.is_first) {
         c->member.is_first = false;
         (void)!consensus_save_member(c);
     }
-    calls_try(c);
-    consensus_look(c);
+    retry_calls(c);
+    reconcile(c);
 }
 
 static void take_result(struct consensus *c, struct slice content)
@@ -437,7 +441,7 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
     }
 }
 
-/* Requests that the process did not answer may have been carried out. */
+/* Fail all pending calls. The process may have applied them before it exited. */
 static void drop_calls(struct consensus *c)
 {
     struct consensus_result r = {.status = ERR_TIMEOUT};
@@ -451,7 +455,7 @@ static void drop_calls(struct consensus *c)
     }
 }
 
-static void leave_process(struct consensus *c)
+static void detach_process(struct consensus *c)
 {
     frames_free(c->frames);
     c->frames = NULL;
@@ -459,16 +463,16 @@ static void leave_process(struct consensus *c)
     drop_calls(c);
 }
 
-static void on_lost(void *arg)
+static void on_socket_lost(void *arg)
 {
     struct consensus *c = arg;
 
     frames_free(c->ending);
     c->ending = NULL;
-    leave_process(c);
+    detach_process(c);
 }
 
-/* The process saves its keys and ends. */
+/* Request that the process save its keys and exit. */
 static void request_close(struct consensus *c)
 {
     if (c->frames != NULL)
@@ -476,7 +480,7 @@ static void request_close(struct consensus *c)
                            (struct slice){0});
 }
 
-static enum err spawn(struct consensus *c, int fd)
+static enum err spawn_process(struct consensus *c, int fd)
 {
     char number[16], name[] = "firnd", flag[] = PROCESS_FLAG;
     char *argv[] = {name, flag, number, NULL};
@@ -521,13 +525,13 @@ static enum err open_process(struct consensus *c)
     snprintf(open.dir, sizeof open.dir, "%s", c->dir);
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) != 0)
         return err_from_errno(errno);
-    e = spawn(c, pair[1]);
+    e = spawn_process(c, pair[1]);
     close(pair[1]);
     if (e != ERR_OK) {
         close(pair[0]);
         return e;
     }
-    e = frames_new(c->cfg.loop, pair[0], FRAME_MAX, on_frame, on_lost, c,
+    e = frames_new(c->cfg.loop, pair[0], FRAME_MAX, on_frame, on_socket_lost, c,
                    &c->frames);
     if (e == ERR_OK)
         e = frames_send(c->frames, FRAME_OPEN,
@@ -547,7 +551,7 @@ static void start_process(struct consensus *c)
     e = open_process(c);
     if (e == ERR_OK)
         return;
-    leave_process(c);
+    detach_process(c);
     fail_to_start(c, "start its process", e);
 }
 
@@ -557,7 +561,7 @@ static bool move_former_data(struct consensus *c)
     enum err e;
 
     if (c->has_former_data && c->pid == 0) {
-        e = seat_move_aside(c);
+        e = move_data_aside(c);
         c->has_former_data = e != ERR_OK;
         if (e != ERR_OK)
             fail_to_start(c, "move the data of the former cluster aside", e);
@@ -565,15 +569,15 @@ static bool move_former_data(struct consensus *c)
     return !c->has_former_data;
 }
 
-/* An id that was never used, so it has confirmed nothing. */
-static void take_seat(struct consensus *c, uint64_t epoch, bool is_first)
+/* Take a new Raft id, under which this member has acknowledged nothing, and start the process. */
+static void take_new_id(struct consensus *c, uint64_t epoch, bool is_first)
 {
     enum err e;
 
-    /* The last one still ends, and may write into the directory. */
+    /* A process that is still exiting may write to the directory. */
     if (c->pid != 0 || !move_former_data(c))
         return;
-    seat_prepare_dir(c, is_first);
+    prepare_raft_dir(c, is_first);
     c->member.epoch = epoch;
     c->member.id = (rng_u64() >> 1) + 1;
     c->member.is_first = is_first;
@@ -583,7 +587,7 @@ static void take_seat(struct consensus *c, uint64_t epoch, bool is_first)
         fail_to_start(c, "save the member state", e);
         return;
     }
-    c->begins = false;
+    c->is_founder = false;
     start_process(c);
 }
 
@@ -594,15 +598,15 @@ static void begin_next_epoch(struct consensus *c)
     if (c->is_recovering)
         request_close(c);
     else
-        take_seat(c, c->member.epoch + 1, true);
+        take_new_id(c, c->member.epoch + 1, true);
 }
 
 void consensus_retire(struct consensus *c, uint64_t epoch, const char *why)
 {
     if (c->member.id == 0)
         return;
-    log_warn(LOG_CLUSTER, "this node joins Raft again: %s", why);
-    leave_process(c);
+    log_warn(LOG_CLUSTER, "this node rejoins Raft: %s", why);
+    detach_process(c);
     c->member.id = 0;
     c->member.epoch = epoch;
     c->member.is_first = false;
@@ -623,7 +627,7 @@ static void on_exit_code(struct consensus *c, int status)
         return;
     if (c->exit_reason[0] == '\0')
         snprintf(c->exit_reason, sizeof c->exit_reason,
-                 "the process of Raft ended %s %d",
+                 "the Raft process ended %s %d",
                  code < 0 ? "by signal" : "with exit code",
                  code < 0 ? WTERMSIG(status) : code);
     if (code == PROCESS_LOST_LOG) {
@@ -639,11 +643,11 @@ static void on_exit_code(struct consensus *c, int status)
     }
 }
 
-static void look_for_exit(struct consensus *c)
+static void reap_process(struct consensus *c)
 {
     int status;
 
-    /* The last frames, which say why the process ended, are read first. */
+    /* Read the last frames first, because they contain the reason for the exit. */
     if (c->pid == 0 || c->frames != NULL || c->ending != NULL ||
         waitpid(c->pid, &status, WNOHANG) != c->pid)
         return;
@@ -653,8 +657,8 @@ static void look_for_exit(struct consensus *c)
 }
 
 /* `call->done` runs once, never inside this call. ERR_CLOSED: there is no process. */
-static enum err consensus_call(struct consensus *c, struct process_call *call,
-                               enum frame_type type, struct slice content)
+static enum err call_with_frame(struct consensus *c, struct process_call *call,
+                                enum frame_type type, struct slice content)
 {
     uint64_t number = c->next_call + 1;
     enum err e;
@@ -674,7 +678,7 @@ static enum err consensus_call(struct consensus *c, struct process_call *call,
     return ERR_OK;
 }
 
-static void consensus_forget(struct consensus *c, struct process_call *call)
+static void forget_process_call(struct consensus *c, struct process_call *call)
 {
     if (call->number != 0)
         map_remove(&c->calls, &call->number);
@@ -689,45 +693,47 @@ static bool is_member(const struct consensus *c, const struct node_id *id)
     const struct node_id *one;
     size_t it = 0;
 
-    while (c->is_in && (one = m->next(&it, m->arg)) != NULL)
+    while (c->is_in_cluster && (one = m->next(&it, m->arg)) != NULL)
         if (node_id_equal(one, id))
             return true;
     return false;
 }
 
-struct member_said *consensus_said(struct consensus *c,
-                                   const struct node_id *id)
+struct member_status *consensus_member_status(struct consensus *c,
+                                              const struct node_id *id)
 {
-    struct member_said *s = map_get(&c->said, id);
+    struct member_status *s = map_get(&c->statuses, id);
 
     if (s != NULL || !is_member(c, id))
         return s;
     s = calloc(1, sizeof *s);
-    if (s == NULL || map_set(&c->said, id, s) != ERR_OK) {
+    if (s == NULL || map_set(&c->statuses, id, s) != ERR_OK) {
         free(s);
         return NULL;
     }
     s->node = *id;
-    s->gone_ms = loop_now_ms(c->cfg.loop);
+    s->disconnected_ms = loop_now_ms(c->cfg.loop);
     return s;
 }
 
-static void drop_said(struct consensus *c, struct member_said *s)
+static void drop_status(struct consensus *c, struct member_status *s)
 {
-    map_remove(&c->said, &s->node);
-    links_ask_cancel(s->ask);
+    map_remove(&c->statuses, &s->node);
+    links_request_cancel(s->request);
     free(s);
 }
 
-static bool has_responded(const struct member_said *s)
+static bool has_responded(const struct member_status *s)
 {
-    return s->heard_ms != 0 && clock_mono_ms() - s->heard_ms < HEARD_MS;
+    return s->responded_ms != 0 &&
+           clock_mono_ms() - s->responded_ms < RESPONSE_VALID_MS;
 }
 
-/* A member repeats its flags for as long as they hold. */
-static bool has_flag(const struct member_said *s, enum raft_flag flag)
+/* Flags expire, because a member repeats them for as long as they apply. */
+static bool has_flag(const struct member_status *s, enum raft_flag flag)
 {
-    return (s->flags & flag) != 0 && clock_mono_ms() - s->flags_ms < HEARD_MS;
+    return (s->flags & flag) != 0 &&
+           clock_mono_ms() - s->flags_ms < RESPONSE_VALID_MS;
 }
 
 static bool expects_messages(const struct consensus *c,
@@ -740,60 +746,62 @@ static bool expects_messages(const struct consensus *c,
            !node_id_equal(id, &c->cfg.self);
 }
 
-/* Members that were removed are forgotten; it is noted who is there. */
-static void look_at_members(struct consensus *c)
+/* Forget removed members, and record which members are online. */
+static void refresh_members(struct consensus *c)
 {
     const struct consensus_members *m = &c->cfg.members;
     uint64_t now = loop_now_ms(c->cfg.loop);
     const struct node_id *id;
-    struct member_said *s;
+    struct member_status *s;
 
-    for (size_t it = 0; (s = map_next(&c->said, &it, NULL)) != NULL;)
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
         if (!is_member(c, &s->node))
-            drop_said(c, s);
-    for (size_t it = 0; c->is_in && (id = m->next(&it, m->arg)) != NULL;) {
-        s = consensus_said(c, id);
+            drop_status(c, s);
+    for (size_t it = 0;
+         c->is_in_cluster && (id = m->next(&it, m->arg)) != NULL;) {
+        s = consensus_member_status(c, id);
         if (s == NULL)
             continue;
         if (node_id_equal(id, &c->cfg.self) || m->is_connected(id, m->arg))
-            s->gone_ms = 0;
-        else if (s->gone_ms == 0)
-            s->gone_ms = now;
+            s->disconnected_ms = 0;
+        else if (s->disconnected_ms == 0)
+            s->disconnected_ms = now;
         if (s->message_ms == 0 || !expects_messages(c, id))
             s->message_ms = now;
     }
 }
 
-/* The member that has itself responded that it leads; NULL: none. */
-static const struct member_said *find_leader(const struct consensus *c)
+/* The member that has reported itself as the leader, or NULL. */
+static const struct member_status *find_leader(const struct consensus *c)
 {
-    const struct member_said *s;
+    const struct member_status *s;
 
-    for (size_t it = 0; (s = map_next(&c->said, &it, NULL)) != NULL;)
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
         if (has_responded(s) && s->has_leader &&
             node_id_equal(&s->leader, &s->node))
             return s;
     return NULL;
 }
 
-/* ---- who begins the log ---------------------------------------------------
+/* ---- the right to begin the log -------------------------------------------
  *
- * One member has the right to begin: the founder, or the member with the lowest id. If its
- * process cannot run, it gives up that right on disk, and only then passes it to one other member.
- * So two members never have it. The heir begins in the next epoch, so that its log prevails even
- * over a founder that is restored from an earlier backup. */
+ * Exactly one member has the right to begin the log: the founder, or the member with the lowest
+ * node id. If its process cannot run, that member first gives up the right on disk and then
+ * appoints one other member, the heir. Two members therefore never have the right at once. The
+ * heir begins in the next epoch, so that its log prevails even if the founder is restored from
+ * an earlier backup. */
 
 static bool can_begin(const struct consensus *c)
 {
-    const struct member_said *s;
+    const struct member_status *s;
 
     if (c->frames == NULL || !c->has_started || c->state.term != 0 ||
         c->is_recovering)
         return false;
-    for (size_t it = 0; (s = map_next(&c->said, &it, NULL)) != NULL;) {
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
         if (node_id_equal(&s->node, &c->cfg.self))
             continue;
-        if (has_responded(s) ? s->has_leader : s->gone_ms == 0)
+        if (has_responded(s) ? s->has_leader : s->disconnected_ms == 0)
             return false;
     }
     return true;
@@ -805,8 +813,8 @@ static void appoint_heir(struct consensus *c, const struct node_id *heir)
 
     if (c->failure == PROCESS_OK || c->pid != 0)
         return;
-    if (!c->begins) {
-        if (c->member.id == 0 || !c->member.is_first || seat_has_data(c))
+    if (!c->is_founder) {
+        if (c->member.id == 0 || !c->member.is_first || has_raft_data(c))
             return;
         c->member.is_first = false;
         if (consensus_save_member(c) != ERR_OK) {
@@ -814,9 +822,9 @@ static void appoint_heir(struct consensus *c, const struct node_id *heir)
             return;
         }
     }
-    /* This member has given up its right to begin the log, and passes it on only once. */
+    /* This member has given up its right to begin the log, and appoints only one heir. */
     assert(!c->has_heir && c->pid == 0);
-    c->begins = false;
+    c->is_founder = false;
     c->has_heir = true;
     c->heir = *heir;
     node_id_short(heir, id);
@@ -826,9 +834,9 @@ static void appoint_heir(struct consensus *c, const struct node_id *heir)
 
 static void accept_appointment(struct consensus *c)
 {
-    struct member_said *s;
+    struct member_status *s;
 
-    for (size_t it = 0; (s = map_next(&c->said, &it, NULL)) != NULL;) {
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
         if (!s->has_appointed || s->epoch < c->member.epoch || !can_begin(c))
             continue;
         s->has_appointed = false;
@@ -839,7 +847,7 @@ static void accept_appointment(struct consensus *c)
 
 /* ---- requests to the other members ----------------------------------------*/
 
-/* The flags that the others must learn even if this member has nothing to ask. */
+/* The flags that this member must publish even when it has no other request to send. */
 static uint8_t condition_flags(const struct consensus *c)
 {
     return (c->failure != PROCESS_OK ? RAFT_FLAG_FAILED : 0) |
@@ -848,14 +856,14 @@ static uint8_t condition_flags(const struct consensus *c)
 }
 
 /* The flags for a response to `peer`. This may appoint `peer` to begin the log. */
-static uint8_t consensus_response_flags(struct consensus *c,
-                                        const struct member_said *peer)
+static uint8_t response_flags(struct consensus *c,
+                              const struct member_status *peer)
 {
     if (!has_flag(peer, RAFT_FLAG_CAN_BEGIN))
         return condition_flags(c);
     if (!c->has_heir)
         appoint_heir(c, &peer->node);
-    /* The heir is told again, in case the response was lost. */
+    /* Repeat the appointment, in case the previous response was lost. */
     if (c->has_heir && node_id_equal(&c->heir, &peer->node))
         return condition_flags(c) | RAFT_FLAG_BEGIN;
     return condition_flags(c);
@@ -863,64 +871,66 @@ static uint8_t consensus_response_flags(struct consensus *c,
 
 static void finish_leaving(struct consensus *c, enum err e)
 {
-    struct member_said *s =
-        c->left != NULL ? map_get(&c->said, &c->left_id) : NULL;
+    struct member_status *s =
+        c->left != NULL ? map_get(&c->statuses, &c->left_id) : NULL;
     consensus_left_fn *left = c->left;
 
     c->left = NULL;
-    /* It may stay after all. */
+    /* The member may remain in the cluster after all. */
     if (s != NULL && e != ERR_OK)
         s->is_leaving = false;
     if (left != NULL)
         left(e, c->left_arg);
 }
 
-static void on_said(enum err e, const struct raft_answer *a, void *arg)
+static void on_status_response(enum err e, const struct raft_response *a,
+                               void *arg)
 {
-    struct member_said *s = arg;
+    struct member_status *s = arg;
 
-    s->ask = NULL;
+    s->request = NULL;
     if (e != ERR_OK) {
         s->has_leader = false;
         return;
     }
     s->id = a->id;
     s->epoch = a->epoch;
-    s->heard_ms = clock_mono_ms();
+    s->responded_ms = clock_mono_ms();
     s->leader = a->leader;
     s->has_leader = a->has_leader;
     /* Only the response to LEAVE says whether the leaving member is still listed. */
-    s->has_us = s->asked_kind != RAFT_ASK_LEAVE || a->result.has_more;
+    s->is_listed = s->request_kind != RAFT_REQUEST_LEAVE || a->result.has_more;
     s->revision = a->result.revision;
     s->flags = a->entries.len > 0 ? a->entries.ptr[0] : 0;
-    s->flags_ms = s->heard_ms;
+    s->flags_ms = s->responded_ms;
     s->has_appointed = (s->flags & RAFT_FLAG_BEGIN) != 0;
 }
 
-/* Without a majority, every member polls all others. Those without a vote are the most, and are
- * not needed for an election, so they poll less often in a large cluster. */
-static uint64_t ask_interval_ms(const struct consensus *c,
-                                enum raft_ask_kind kind)
+/* Without a majority, every member polls all others. Most members of a large cluster are not
+ * voters and play no part in an election, so they poll less often. */
+static uint64_t poll_interval_ms(const struct consensus *c,
+                                 enum raft_request_kind kind)
 {
     const struct consensus_server *self =
-        kind == RAFT_ASK_JOIN ? find_server(c, &c->cfg.self) : NULL;
+        kind == RAFT_REQUEST_JOIN ? find_server(c, &c->cfg.self) : NULL;
 
     if (self == NULL || self->role == CONSENSUS_VOTER)
-        return ASK_AGAIN_MS;
-    return ASK_AGAIN_MS + ASK_SPREAD_MS * c->said.len;
+        return POLL_INTERVAL_MS;
+    return POLL_INTERVAL_MS + POLL_SPREAD_MS * c->statuses.len;
 }
 
-static void ask_member(struct consensus *c, struct member_said *s,
-                       enum raft_ask_kind kind)
+static void poll_member(struct consensus *c, struct member_status *s,
+                        enum raft_request_kind kind)
 {
     uint64_t now = clock_mono_ms();
     uint8_t bytes[sizeof c->member.id + 1];
     struct slice content = {bytes, sizeof bytes};
 
-    if (s->ask != NULL || now - s->asked_ms < ask_interval_ms(c, kind) ||
+    if (s->request != NULL ||
+        now - s->requested_ms < poll_interval_ms(c, kind) ||
         node_id_equal(&s->node, &c->cfg.self))
         return;
-    if (kind == RAFT_ASK_LEAVE) {
+    if (kind == RAFT_REQUEST_LEAVE) {
         content = (struct slice){c->left_id.b, NODE_ID_LEN};
     } else {
         s->sent_flags = condition_flags(c);
@@ -928,88 +938,93 @@ static void ask_member(struct consensus *c, struct member_said *s,
         bytes[sizeof c->member.id] =
             s->sent_flags | (can_begin(c) ? RAFT_FLAG_CAN_BEGIN : 0);
     }
-    s->asked_ms = now;
-    s->asked_kind = (uint8_t)kind;
-    (void)!links_ask(c, &s->node, kind, content, ASK_MS, on_said, s, &s->ask);
+    s->requested_ms = now;
+    s->request_kind = (uint8_t)kind;
+    (void)!links_request(c, &s->node, kind, content, REQUEST_TIMEOUT_MS,
+                         on_status_response, s, &s->request);
 }
 
-/* Repeat this member's flags while it has any, and report once that they are gone. */
+/* Repeat this member's flags while any is set, and report once when all are cleared. */
 static void publish_flags(struct consensus *c)
 {
     uint8_t flags = condition_flags(c);
-    struct member_said *s;
+    struct member_status *s;
 
-    for (size_t it = 0; (s = map_next(&c->said, &it, NULL)) != NULL;)
-        if (s->gone_ms == 0 && (flags != 0 || s->sent_flags != 0))
-            ask_member(c, s, RAFT_ASK_LEADER);
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
+        if (s->disconnected_ms == 0 && (flags != 0 || s->sent_flags != 0))
+            poll_member(c, s, RAFT_REQUEST_LEADER);
 }
 
-/* Ask all, and remember who leads as most of them say. */
-static void ask_members(struct consensus *c, enum raft_ask_kind kind)
+/* Poll all members, and take a leader hint from their responses. */
+static void poll_members(struct consensus *c, enum raft_request_kind kind)
 {
-    struct member_said *s;
+    struct member_status *s;
 
-    for (size_t it = 0; (s = map_next(&c->said, &it, NULL)) != NULL;) {
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
         if (s->has_leader && has_responded(s)) {
             c->has_hint = true;
             c->hint = s->leader;
         }
-        ask_member(c, s, s->gone_ms == 0 ? kind : RAFT_ASK_LEADER);
+        poll_member(c, s, s->disconnected_ms == 0 ? kind : RAFT_REQUEST_LEADER);
     }
 }
 
 /* 0: no member that has responded has keys. */
 static uint64_t highest_epoch(const struct consensus *c)
 {
-    const struct member_said *s;
+    const struct member_status *s;
     uint64_t epoch = 0;
 
-    for (size_t it = 0; (s = map_next(&c->said, &it, NULL)) != NULL;)
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
         if (has_responded(s) && s->epoch > epoch)
             epoch = s->epoch;
     return epoch;
 }
 
-/* This node has no id in Raft. */
-static void look_for_keys(struct consensus *c)
+/* Acquire a Raft id: join a member that has keys, or begin the log. */
+static void join_or_begin_log(struct consensus *c)
 {
     uint64_t epoch = highest_epoch(c);
-    bool is_lowest = true, is_sure = true;
-    struct member_said *s;
+    bool is_lowest = true, are_all_known = true;
+    struct member_status *s;
 
     if (epoch > 0) {
-        take_seat(c, epoch, false);
+        take_new_id(c, epoch, false);
         return;
     }
-    for (size_t it = 0; (s = map_next(&c->said, &it, NULL)) != NULL;) {
-        bool is_heard = has_responded(s);
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
+        bool is_known = has_responded(s);
         char id[NODE_ID_SHORT_SIZE];
 
         if (node_id_equal(&s->node, &c->cfg.self))
             continue;
-        if (!is_heard) {
+        if (!is_known) {
             node_id_short(&s->node, id);
-            set_why(c, "node %s has not said whether it has keys", id);
+            set_why(c,
+                    "this node is waiting for node %s to report whether it has "
+                    "keys",
+                    id);
         }
-        is_sure &= is_heard;
+        are_all_known &= is_known;
         is_lowest &= node_id_compare(&c->cfg.self, &s->node) < 0;
     }
-    if (c->had_seat && is_sure)
-        set_why(c, "all members have lost their logs, as after a return to "
-                   "backups; `firn cluster recover` goes on with the keys of "
-                   "this one");
-    else if (c->had_seat)
-        set_why(c, "this node has lost its log, as after a return to a backup, "
-                   "and waits for a member that has one");
-    else if (is_sure && is_lowest)
-        take_seat(c, 1, true);
+    if (c->had_member_state && are_all_known)
+        set_why(c, "all members have lost their Raft logs, for example by "
+                   "being restored from backups; run `firn cluster recover` to "
+                   "continue with this node's keys");
+    else if (c->had_member_state)
+        set_why(
+            c, "this node has lost its Raft log, for example by being restored "
+               "from a backup, and is waiting for a member that has the log");
+    else if (are_all_known && is_lowest)
+        take_new_id(c, 1, true);
 }
 
 /* A node whose process cannot run receives no Raft messages. It learns of changed keys, and of a
  * new epoch, from the responses of the others. */
 static void follow_without_process(struct consensus *c)
 {
-    const struct member_said *leader = find_leader(c);
+    const struct member_status *leader = find_leader(c);
 
     if (leader == NULL)
         return;
@@ -1021,7 +1036,7 @@ static void follow_without_process(struct consensus *c)
     }
 }
 
-/* ---- leading --------------------------------------------------------------*/
+/* ---- duties of the leader -------------------------------------------------*/
 
 static void on_changed(struct process_call *call,
                        const struct consensus_result *r, struct slice entries)
@@ -1029,16 +1044,18 @@ static void on_changed(struct process_call *call,
     struct consensus *c = LIST_ENTRY(call, struct consensus, change);
 
     if (r->status == ERR_OK)
-        consensus_look(c);
+        reconcile(c);
 }
 
-/* For how long a member has not taken part; 0: it does. Its node may be connected while its Raft
- * process hangs, or has failed on a version that sends no flags. */
+/* How long a member has been absent from Raft; 0 if it is taking part. Its node may be connected
+ * while its Raft process hangs, or while the process has failed on a version that sends no
+ * flags. */
 static uint64_t absent_ms(const struct consensus *c,
-                          const struct member_said *s)
+                          const struct member_status *s)
 {
     uint64_t now = loop_now_ms(c->cfg.loop);
-    uint64_t offline_ms = s->gone_ms > 0 ? now - s->gone_ms + 1 : 0;
+    uint64_t offline_ms =
+        s->disconnected_ms > 0 ? now - s->disconnected_ms + 1 : 0;
     uint64_t silent_ms = s->message_ms > 0 ? now - s->message_ms : 0;
 
     if (has_flag(s, RAFT_FLAG_FAILED))
@@ -1048,7 +1065,7 @@ static uint64_t absent_ms(const struct consensus *c,
 }
 
 static struct voter_view view_of(const struct consensus *c,
-                                 const struct member_said *s)
+                                 const struct member_status *s)
 {
     const struct consensus_members *m = &c->cfg.members;
     bool is_self = node_id_equal(&s->node, &c->cfg.self);
@@ -1056,7 +1073,7 @@ static struct voter_view view_of(const struct consensus *c,
     return (struct voter_view){
         .node = s->node,
         .id = is_self ? c->member.id : s->id,
-        .gone_ms = absent_ms(c, s),
+        .offline_ms = absent_ms(c, s),
         .site = m->site != NULL ? m->site(&s->node, m->arg) : 0,
         .is_leaving = s->is_leaving,
         .is_unfit =
@@ -1065,21 +1082,21 @@ static struct voter_view view_of(const struct consensus *c,
 
 static void change_servers(struct consensus *c)
 {
-    struct voter_view *views = calloc(c->said.len + 1, sizeof *views);
-    struct member_said *s;
+    struct voter_view *views = calloc(c->statuses.len + 1, sizeof *views);
+    struct member_status *s;
     struct server_change next;
     size_t len = 0;
 
     assert(c->state.is_leader && c->change.number == 0);
     if (views == NULL)
         return;
-    for (size_t it = 0; (s = map_next(&c->said, &it, NULL)) != NULL;)
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
         views[len++] = view_of(c, s);
     if (voters_next(&c->cfg.voters, &c->cfg.self, views, len, c->servers,
                     c->state.servers_len, &next)) {
         c->change.done = on_changed;
-        (void)!consensus_call(c, &c->change, FRAME_MEMBER,
-                              (struct slice){(uint8_t *)&next, sizeof next});
+        (void)!call_with_frame(c, &c->change, FRAME_MEMBER,
+                               (struct slice){(uint8_t *)&next, sizeof next});
     }
     free(views);
 }
@@ -1101,7 +1118,7 @@ static uint64_t encode_call_status(enum err status)
     return 0;
 }
 
-enum err raft_put_answer(struct buf *out, const struct raft_answer *a)
+enum err raft_put_response(struct buf *out, const struct raft_response *a)
 {
     const struct consensus_result *r = &a->result;
     uint64_t call = encode_call_status(r->status);
@@ -1116,10 +1133,10 @@ enum err raft_put_answer(struct buf *out, const struct raft_answer *a)
     return e == ERR_OK ? buf_add(out, a->entries.ptr, a->entries.len) : e;
 }
 
-enum err raft_read_answer(struct slice bytes, struct raft_answer *out)
+enum err raft_read_response(struct slice bytes, struct raft_response *out)
 {
     uint8_t leader[NODE_ID_LEN];
-    struct raft_answer a = {0};
+    struct raft_response a = {0};
     struct cursor c;
     uint64_t v[9];
     enum err status;
@@ -1167,28 +1184,27 @@ bool consensus_next_entry(struct slice *entries, struct kv_entry *out)
 
 /* ---- writes and reads -----------------------------------------------------
  *
- * A call goes to the process of this node if it leads, else to the leader,
- * and back:
+ * A call goes to the local process if this node is the leader, and otherwise to the leader:
  *
- *     consensus_write -> calls_try -> process, or another member -> finish_wait
- *                            ^                                   |
- *                            └── no leader, or it has changed ───┘
+ *     consensus_write -> retry_calls -> process, or leader -> finish_call
+ *                             ^                  |
+ *                             +-- no leader, or a new one
  *
- * A request without an answer is sent again, to the next leader if there is a new one. A write
- * keeps its number in the session, so the leader does not carry it out twice. */
+ * A request that gets no response is sent again, to the new leader if there is one. A write
+ * keeps its number in the session, so the leader does not apply it twice. */
 
-/* A write or a read of this node. */
-struct consensus_wait {
+/* A write or read that this node has started. */
+struct local_call {
     struct list node;
     struct consensus *c;
-    struct process_call call; /* to the process of this node */
-    struct raft_ask *ask;     /* to another member */
-    struct node_id asked;     /* which */
-    enum raft_ask_kind kind;
-    bool is_local;   /* a read of what is here */
+    struct process_call call;     /* to the process of this node */
+    struct raft_request *request; /* to another member */
+    struct node_id recipient;     /* the recipient of `request` */
+    enum raft_request_kind kind;
+    bool is_local;   /* a read of this node's own copy */
     uint64_t number; /* of a write in the session */
     uint64_t until_ms;
-    bool was_sent; /* perhaps it is carried out */
+    bool was_sent; /* the write may have been applied */
     struct buf content;
     consensus_done_fn *done;
     void *arg;
@@ -1205,7 +1221,7 @@ static enum err put_read(struct buf *out, const struct consensus_query *r,
     return e == ERR_OK ? buf_add(out, after.ptr, after.len) : e;
 }
 
-/* The same as a frame for the process. */
+/* Convert a read from its wire format to the content of FRAME_READ. */
 static enum err translate_read(struct slice content, bool is_strong,
                                struct buf *out)
 {
@@ -1231,102 +1247,103 @@ static enum err translate_read(struct slice content, bool is_strong,
 
 /* ERR_CLOSED: there is no process. */
 static enum err call_process(struct consensus *c, struct process_call *call,
-                             enum raft_ask_kind kind, struct slice content,
+                             enum raft_request_kind kind, struct slice content,
                              bool is_strong)
 {
     struct buf frame;
     enum err e;
 
-    if (kind == RAFT_ASK_WRITE)
-        return consensus_call(c, call, FRAME_WRITE, content);
+    if (kind == RAFT_REQUEST_WRITE)
+        return call_with_frame(c, call, FRAME_WRITE, content);
     buf_init(&frame, sizeof(struct consensus_query) + 2 * KV_KEY_MAX);
     e = translate_read(content, is_strong, &frame);
     if (e == ERR_OK)
-        e = consensus_call(c, call, FRAME_READ,
-                           (struct slice){frame.ptr, frame.len});
+        e = call_with_frame(c, call, FRAME_READ,
+                            (struct slice){frame.ptr, frame.len});
     buf_clear(&frame);
     return e;
 }
 
-static void finish_wait(struct consensus_wait *w, enum err e,
+static void finish_call(struct local_call *w, enum err e,
                         const struct consensus_result *r, struct slice entries)
 {
-    consensus_forget(w->c, &w->call);
-    links_ask_cancel(w->ask);
+    forget_process_call(w->c, &w->call);
+    links_request_cancel(w->request);
     list_remove(&w->node);
-    w->c->waits_len--;
+    w->c->local_calls_len--;
     w->done(e, r, entries, w->arg);
     buf_clear(&w->content);
     free(w);
 }
 
-/* Nobody has carried it out in time. */
-static void give_up(struct consensus_wait *w)
+/* Finish a call whose deadline has passed. */
+static void expire_call(struct local_call *w)
 {
     enum err e = ERR_UNREACHABLE;
 
-    /* A request that is still unanswered may yet be carried out. */
-    if (w->was_sent || (w->kind == RAFT_ASK_WRITE &&
-                        (w->call.number != 0 || links_ask_was_sent(w->ask))))
+    /* A request that is still pending may yet be applied. */
+    if (w->was_sent ||
+        (w->kind == RAFT_REQUEST_WRITE &&
+         (w->call.number != 0 || links_request_was_sent(w->request))))
         e = ERR_TIMEOUT;
-    else if (w->kind == RAFT_ASK_WRITE &&
-             consensus_predict_write(w->c) == ERR_NO_SPACE)
+    else if (w->kind == RAFT_REQUEST_WRITE &&
+             predict_write(w->c) == ERR_NO_SPACE)
         e = ERR_NO_SPACE;
-    finish_wait(w, e, &(struct consensus_result){0}, (struct slice){0});
+    finish_call(w, e, &(struct consensus_result){0}, (struct slice){0});
 }
 
-static void try_later(struct consensus *c)
+static void schedule_retry(struct consensus *c)
 {
-    if (!timer_is_active(c->soon))
-        timer_start(c->soon, TRY_AGAIN_MS);
+    if (!timer_is_active(c->retry_timer))
+        timer_start(c->retry_timer, RETRY_MS);
 }
 
-static void take_wait_result(struct consensus_wait *w,
+static void take_call_result(struct local_call *w,
                              const struct consensus_result *r,
                              struct slice entries)
 {
     switch (r->status) {
 
     case ERR_NO_SPACE:
-        finish_wait(w, w->was_sent ? ERR_TIMEOUT : ERR_NO_SPACE, r, entries);
+        finish_call(w, w->was_sent ? ERR_TIMEOUT : ERR_NO_SPACE, r, entries);
         break;
     case ERR_TIMEOUT:
-        w->was_sent = w->kind == RAFT_ASK_WRITE;
+        w->was_sent = w->kind == RAFT_REQUEST_WRITE;
         /* fall through */
     case ERR_UNREACHABLE:
     case ERR_BUSY:
     case ERR_REFUSED:
-        try_later(w->c);
+        schedule_retry(w->c);
         break;
     default:
-        finish_wait(w, r->status, r, entries);
+        finish_call(w, r->status, r, entries);
     }
 }
 
 static void on_result(struct process_call *call,
                       const struct consensus_result *r, struct slice entries)
 {
-    take_wait_result(LIST_ENTRY(call, struct consensus_wait, call), r, entries);
+    take_call_result(LIST_ENTRY(call, struct local_call, call), r, entries);
 }
 
-static void on_answer(enum err e, const struct raft_answer *a, void *arg)
+static void on_response(enum err e, const struct raft_response *a, void *arg)
 {
-    struct consensus_wait *w = arg;
+    struct local_call *w = arg;
     struct consensus *c = w->c;
 
-    w->ask = NULL;
+    w->request = NULL;
     if (e != ERR_OK) {
         /* The request may have arrived. */
-        w->was_sent |= w->kind == RAFT_ASK_WRITE && e != ERR_UNREACHABLE;
+        w->was_sent |= w->kind == RAFT_REQUEST_WRITE && e != ERR_UNREACHABLE;
         c->has_hint = false;
-        try_later(c);
+        schedule_retry(c);
         return;
     }
     if (a->result.status == ERR_UNREACHABLE) {
         c->has_hint = a->has_leader;
         c->hint = a->leader;
     }
-    take_wait_result(w, &a->result, a->entries);
+    take_call_result(w, &a->result, a->entries);
 }
 
 static const struct node_id *leader_of(const struct consensus *c)
@@ -1336,64 +1353,63 @@ static const struct node_id *leader_of(const struct consensus *c)
     return c->has_hint ? &c->hint : NULL;
 }
 
-static void try_wait(struct consensus_wait *w)
+static void try_call(struct local_call *w)
 {
     struct consensus *c = w->c;
     struct slice content = {w->content.ptr, w->content.len};
     const struct node_id *leader = leader_of(c);
     enum err e = ERR_UNREACHABLE;
 
-    /* The one that was asked leads no more, so perhaps it never answers. */
-    if (w->ask != NULL && c->frames != NULL && c->state.has_leader &&
-        !node_id_equal(&w->asked, &c->state.leader)) {
-        links_ask_cancel(w->ask);
-        w->ask = NULL;
-        w->was_sent |= w->kind == RAFT_ASK_WRITE;
+    /* The recipient is no longer the leader, so it may never respond. */
+    if (w->request != NULL && c->frames != NULL && c->state.has_leader &&
+        !node_id_equal(&w->recipient, &c->state.leader)) {
+        links_request_cancel(w->request);
+        w->request = NULL;
+        w->was_sent |= w->kind == RAFT_REQUEST_WRITE;
     }
-    if (w->call.number != 0 || w->ask != NULL)
+    if (w->call.number != 0 || w->request != NULL)
         return;
     /* A node whose process cannot run has no keys of its own to read. */
     if ((w->is_local && c->failure == PROCESS_OK) ||
         (c->frames != NULL && c->state.is_leader))
         e = call_process(c, &w->call, w->kind, content, !w->is_local);
     else if (leader != NULL && !node_id_equal(leader, &c->cfg.self)) {
-        w->asked = *leader;
-        e = links_ask(c, leader, w->kind, content, ASK_MS, on_answer, w,
-                      &w->ask);
+        w->recipient = *leader;
+        e = links_request(c, leader, w->kind, content, REQUEST_TIMEOUT_MS,
+                          on_response, w, &w->request);
     }
     if (e != ERR_OK)
-        try_later(c);
+        schedule_retry(c);
 }
 
-static void calls_try(struct consensus *c)
+static void retry_calls(struct consensus *c)
 {
     uint64_t now = loop_now_ms(c->cfg.loop);
 
-    LIST_FOREACH (it, tmp, &c->waits) {
-        struct consensus_wait *w = LIST_ENTRY(it, struct consensus_wait, node);
+    LIST_FOREACH (it, tmp, &c->local_calls) {
+        struct local_call *w = LIST_ENTRY(it, struct local_call, node);
 
         if (now >= w->until_ms)
-            give_up(w);
+            expire_call(w);
         else
-            try_wait(w);
+            try_call(w);
     }
-    if (!list_is_empty(&c->waits))
-        try_later(c);
+    if (!list_is_empty(&c->local_calls))
+        schedule_retry(c);
 }
 
-static void calls_end(struct consensus *c, enum err e)
+static void fail_local_calls(struct consensus *c, enum err e)
 {
-    LIST_FOREACH (it, tmp, &c->waits)
-        finish_wait(LIST_ENTRY(it, struct consensus_wait, node), e,
+    LIST_FOREACH (it, tmp, &c->local_calls)
+        finish_call(LIST_ENTRY(it, struct local_call, node), e,
                     &(struct consensus_result){0}, (struct slice){0});
 }
 
-/* Writes up to this number are answered. */
-static uint64_t first_open(const struct consensus *c)
+/* The number of the oldest pending write. All earlier writes have completed. */
+static uint64_t first_pending_write(const struct consensus *c)
 {
-    LIST_FOREACH (it, tmp, &c->waits) {
-        const struct consensus_wait *w =
-            LIST_ENTRY(it, struct consensus_wait, node);
+    LIST_FOREACH (it, tmp, &c->local_calls) {
+        const struct local_call *w = LIST_ENTRY(it, struct local_call, node);
 
         if (w->number != 0)
             return w->number;
@@ -1401,20 +1417,20 @@ static uint64_t first_open(const struct consensus *c)
     return c->next_write;
 }
 
-/* NULL: answered. */
-static struct consensus_wait *new_wait(struct consensus *c,
-                                       enum raft_ask_kind kind,
-                                       uint64_t timeout_ms,
-                                       consensus_done_fn *done, void *arg)
+/* NULL: the call has failed, and `done` has run. */
+static struct local_call *new_call(struct consensus *c,
+                                   enum raft_request_kind kind,
+                                   uint64_t timeout_ms, consensus_done_fn *done,
+                                   void *arg)
 {
-    enum err e = !c->is_in                   ? ERR_UNSUPPORTED
-                 : c->is_closing             ? ERR_CLOSED
-                 : c->waits_len >= WAITS_MAX ? ERR_LIMIT
-                 : kind == RAFT_ASK_WRITE &&
-                         c->next_write - first_open(c) >= KV_WINDOW - 1
+    enum err e = !c->is_in_cluster                       ? ERR_UNSUPPORTED
+                 : c->is_closing                         ? ERR_CLOSED
+                 : c->local_calls_len >= LOCAL_CALLS_MAX ? ERR_LIMIT
+                 : kind == RAFT_REQUEST_WRITE &&
+                         c->next_write - first_pending_write(c) >= KV_WINDOW - 1
                      ? ERR_LIMIT
                      : ERR_OK;
-    struct consensus_wait *w = e == ERR_OK ? calloc(1, sizeof *w) : NULL;
+    struct local_call *w = e == ERR_OK ? calloc(1, sizeof *w) : NULL;
 
     if (w == NULL) {
         done(e == ERR_OK ? ERR_NOMEM : e, &(struct consensus_result){0},
@@ -1428,71 +1444,72 @@ static struct consensus_wait *new_wait(struct consensus *c,
     w->done = done;
     w->arg = arg;
     buf_init(&w->content, KV_COMMAND_MAX);
-    list_push_back(&c->waits, &w->node);
-    c->waits_len++;
+    list_push_back(&c->local_calls, &w->node);
+    c->local_calls_len++;
     return w;
 }
 
-static void start_wait(struct consensus_wait *w, enum err e)
+static void start_call(struct local_call *w, enum err e)
 {
     if (e != ERR_OK)
-        finish_wait(w, e, &(struct consensus_result){0}, (struct slice){0});
+        finish_call(w, e, &(struct consensus_result){0}, (struct slice){0});
     else
-        try_wait(w);
+        try_call(w);
 }
 
 void consensus_write(struct consensus *c, const struct kv_command *command,
                      uint64_t timeout_ms, consensus_done_fn *done, void *arg)
 {
     struct kv_command full = *command; /* `done` may free it */
-    struct consensus_wait *w =
-        new_wait(c, RAFT_ASK_WRITE, timeout_ms, done, arg);
+    struct local_call *w =
+        new_call(c, RAFT_REQUEST_WRITE, timeout_ms, done, arg);
 
     if (w == NULL)
         return;
     full.session = c->session;
-    full.answered = first_open(c);
+    full.answered = first_pending_write(c);
     full.number = w->number = c->next_write++;
-    /* The session keeps the result until this write has been answered. */
+    /* The session keeps the result until this write has completed. */
     assert(full.session != 0 && full.number - full.answered < KV_WINDOW);
-    start_wait(w, kv_put_command(&w->content, &full));
+    start_call(w, kv_put_command(&w->content, &full));
 }
 
 void consensus_read(struct consensus *c, const struct consensus_query *r,
                     struct slice key, struct slice after, uint64_t timeout_ms,
                     consensus_done_fn *done, void *arg)
 {
-    struct consensus_wait *w =
-        new_wait(c, RAFT_ASK_READ, timeout_ms, done, arg);
+    struct local_call *w =
+        new_call(c, RAFT_REQUEST_READ, timeout_ms, done, arg);
 
     if (w == NULL)
         return;
     w->is_local = !r->is_strong;
-    start_wait(w, put_read(&w->content, r, key, after));
+    start_call(w, put_read(&w->content, r, key, after));
 }
 
 /* ---- requests of other members --------------------------------------------*/
 
-/* A write or a read of another member, while the process works on it. */
-struct raft_asked {
-    struct list node; /* consensus.asked */
+/* A write or read that another member has forwarded, while the process handles it. */
+struct forwarded_call {
+    struct list node; /* consensus.forwarded */
     struct consensus *c;
     struct process_call call;
     struct stream *stream;
 };
 
-static void send_answer(struct consensus *c, struct stream *s,
-                        struct raft_answer *a)
+static void send_response(struct consensus *c, struct stream *s,
+                          struct raft_response *a)
 {
     struct buf out;
 
-    /* With epoch 0 from a node that is about to begin the log, another would begin one too. */
-    a->epoch = c->member.id != 0 ? c->member.epoch : c->begins ? 1 : 0;
+    /* A node that is about to begin the log reports epoch 1. With epoch 0, another node would
+     * begin a second log. */
+    a->epoch = c->member.id != 0 ? c->member.epoch : c->is_founder ? 1 : 0;
     a->id = c->member.id;
     a->has_leader = c->frames != NULL && c->state.has_leader;
     a->leader = a->has_leader ? c->state.leader : c->cfg.self;
     buf_init(&out, SIZE_MAX);
-    if (raft_put_answer(&out, a) != ERR_OK ||
+    if (raft_put_response(&out, a) != ERR_OK ||
         stream_send(s, out.ptr, out.len, free, out.ptr) != ERR_OK) {
         buf_clear(&out);
         stream_reset(s, 0);
@@ -1501,41 +1518,41 @@ static void send_answer(struct consensus *c, struct stream *s,
     stream_finish(s);
 }
 
-static void drop_asked(struct raft_asked *x)
+static void free_forwarded(struct forwarded_call *x)
 {
-    consensus_forget(x->c, &x->call);
+    forget_process_call(x->c, &x->call);
     list_remove(&x->node);
     free(x);
 }
 
-static void on_asked_result(struct process_call *call,
-                            const struct consensus_result *r,
-                            struct slice entries)
+static void on_forwarded_result(struct process_call *call,
+                                const struct consensus_result *r,
+                                struct slice entries)
 {
-    struct raft_asked *x = LIST_ENTRY(call, struct raft_asked, call);
-    struct raft_answer a = {.result = *r, .entries = entries};
+    struct forwarded_call *x = LIST_ENTRY(call, struct forwarded_call, call);
+    struct raft_response a = {.result = *r, .entries = entries};
 
     stream_set_ops(x->stream, NULL, NULL);
-    send_answer(x->c, x->stream, &a);
-    drop_asked(x);
+    send_response(x->c, x->stream, &a);
+    free_forwarded(x);
 }
 
-static void on_asked_closed(struct stream *s, enum err e, void *arg)
+static void on_forwarded_closed(struct stream *s, enum err e, void *arg)
 {
-    drop_asked(arg);
+    free_forwarded(arg);
 }
 
-static const struct stream_ops asked_ops = {.closed = on_asked_closed};
+static const struct stream_ops forwarded_ops = {.closed = on_forwarded_closed};
 
-static void pass_on(struct consensus *c, struct stream *s,
-                    enum raft_ask_kind kind, struct slice content)
+static void serve_forwarded(struct consensus *c, struct stream *s,
+                            enum raft_request_kind kind, struct slice content)
 {
-    struct raft_answer a = {.result.status = ERR_UNREACHABLE};
-    struct raft_asked *x;
+    struct raft_response a = {.result.status = ERR_UNREACHABLE};
+    struct forwarded_call *x;
     enum err e;
 
     if (c->frames == NULL || !c->state.is_leader) {
-        send_answer(c, s, &a);
+        send_response(c, s, &a);
         return;
     }
     x = calloc(1, sizeof *x);
@@ -1545,47 +1562,47 @@ static void pass_on(struct consensus *c, struct stream *s,
     }
     x->c = c;
     x->stream = s;
-    x->call.done = on_asked_result;
-    list_push_back(&c->asked, &x->node);
-    stream_set_ops(s, &asked_ops, x);
+    x->call.done = on_forwarded_result;
+    list_push_back(&c->forwarded, &x->node);
+    stream_set_ops(s, &forwarded_ops, x);
     e = call_process(c, &x->call, kind, content, true);
     if (e == ERR_OK)
         return;
     stream_set_ops(s, NULL, NULL);
-    drop_asked(x);
+    free_forwarded(x);
     if (e == ERR_PROTO)
         stream_reset(s, 0);
     else
-        send_answer(c, s, &a);
+        send_response(c, s, &a);
 }
 
 static bool read_leaving(struct consensus *c, struct cursor *in,
                          struct node_id *out)
 {
     uint8_t id[NODE_ID_LEN];
-    struct member_said *m;
+    struct member_status *m;
 
     if (!cursor_bytes(in, id, sizeof id) ||
         node_id_from_bytes(id, out) != ERR_OK)
         return false;
-    m = consensus_said(c, out);
+    m = consensus_member_status(c, out);
     if (m != NULL)
         m->is_leaving = true;
     return true;
 }
 
-static void read_flags(struct cursor *in, struct member_said *m)
+static void read_flags(struct cursor *in, struct member_status *m)
 {
     if (!cursor_u8(in, &m->flags))
         m->flags = 0;
     m->flags_ms = clock_mono_ms();
 }
 
-void calls_asked(struct consensus *c, struct stream *s,
-                 const struct node_id *from, struct slice request)
+void consensus_handle_request(struct consensus *c, struct stream *s,
+                              const struct node_id *from, struct slice request)
 {
-    struct member_said *m = consensus_said(c, from);
-    struct raft_answer a = {.result.status = ERR_OK};
+    struct member_status *m = consensus_member_status(c, from);
+    struct raft_response a = {.result.status = ERR_OK};
     struct node_id left;
     struct cursor in;
     uint64_t id;
@@ -1597,25 +1614,25 @@ void calls_asked(struct consensus *c, struct stream *s,
         return;
     }
     switch (kind) {
-    case RAFT_ASK_WRITE:
-    case RAFT_ASK_READ:
-        pass_on(c, s, (enum raft_ask_kind)kind,
-                (struct slice){in.ptr, cursor_left(&in)});
+    case RAFT_REQUEST_WRITE:
+    case RAFT_REQUEST_READ:
+        serve_forwarded(c, s, (enum raft_request_kind)kind,
+                        (struct slice){in.ptr, cursor_left(&in)});
         return;
-    case RAFT_ASK_JOIN:
+    case RAFT_REQUEST_JOIN:
         if (cursor_u64le(&in, &id))
             m->id = id;
         m->is_leaving = false;
         read_flags(&in, m);
         break;
-    case RAFT_ASK_LEAVE:
+    case RAFT_REQUEST_LEAVE:
         if (!read_leaving(c, &in, &left)) {
             stream_reset(s, 0);
             return;
         }
-        a.result.has_more = consensus_has_server(c, &left);
+        a.result.has_more = has_server(c, &left);
         break;
-    case RAFT_ASK_LEADER:
+    case RAFT_REQUEST_LEADER:
         if (cursor_u64le(&in, &id))
             read_flags(&in, m);
         break;
@@ -1625,33 +1642,33 @@ void calls_asked(struct consensus *c, struct stream *s,
     }
     if (c->frames == NULL || !c->state.is_leader)
         a.result.status = ERR_UNREACHABLE;
-    flags = consensus_response_flags(c, m);
+    flags = response_flags(c, m);
     a.entries = (struct slice){&flags, sizeof flags};
     a.result.revision = c->state.revision;
-    send_answer(c, s, &a);
-    consensus_look(c);
+    send_response(c, s, &a);
+    reconcile(c);
 }
 
-/* ---- now and then ---------------------------------------------------------*/
+/* ---- periodic work --------------------------------------------------------*/
 
-static void look_at_leaving(struct consensus *c)
+static void advance_leaving(struct consensus *c)
 {
-    struct member_said *left = consensus_said(c, &c->left_id), *s;
+    struct member_status *left = consensus_member_status(c, &c->left_id), *s;
     bool is_out = c->frames == NULL || c->state.servers_len < 2 ||
-                  (c->state.is_leader && !consensus_has_server(c, &c->left_id));
+                  (c->state.is_leader && !has_server(c, &c->left_id));
 
     if (left != NULL)
         left->is_leaving = true;
-    for (size_t it = 0; (s = map_next(&c->said, &it, NULL)) != NULL;)
-        is_out |= s->heard_ms > c->left_since_ms &&
-                  s->epoch == c->member.epoch && !s->has_us && s->has_leader &&
-                  node_id_equal(&s->leader, &s->node);
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
+        is_out |= s->responded_ms > c->left_since_ms &&
+                  s->epoch == c->member.epoch && !s->is_listed &&
+                  s->has_leader && node_id_equal(&s->leader, &s->node);
     if (is_out)
         finish_leaving(c, ERR_OK);
     else if (clock_mono_ms() - c->left_since_ms > LEAVE_MS)
         finish_leaving(c, ERR_TIMEOUT);
     else
-        ask_members(c, RAFT_ASK_LEAVE);
+        poll_members(c, RAFT_REQUEST_LEAVE);
 }
 
 static void bring_up_process(struct consensus *c)
@@ -1660,22 +1677,22 @@ static void bring_up_process(struct consensus *c)
         return;
     if (c->member.id != 0)
         start_process(c);
-    else if (c->begins)
-        take_seat(c, 1, true);
+    else if (c->is_founder)
+        take_new_id(c, 1, true);
     else
-        look_for_keys(c);
+        join_or_begin_log(c);
 }
 
-static void consensus_look(struct consensus *c)
+static void reconcile(struct consensus *c)
 {
-    if (!c->is_in || c->is_closing || c->is_looking)
+    if (!c->is_in_cluster || c->is_closing || c->is_reconciling)
         return;
-    c->is_looking = true;
+    c->is_reconciling = true;
     if (c->left != NULL)
-        look_at_leaving(c);
+        advance_leaving(c);
     if (c->frames == NULL || c->failure != PROCESS_OK) {
-        /* Others can do without this process what is asked here. */
-        ask_members(c, RAFT_ASK_LEADER);
+        /* Without a process, the leader can only be found by polling. */
+        poll_members(c, RAFT_REQUEST_LEADER);
         if (c->failure != PROCESS_OK)
             follow_without_process(c);
         bring_up_process(c);
@@ -1684,71 +1701,72 @@ static void consensus_look(struct consensus *c)
             change_servers(c);
         publish_flags(c);
     } else if (c->has_started) {
-        ask_members(c, RAFT_ASK_JOIN);
+        poll_members(c, RAFT_REQUEST_JOIN);
         accept_appointment(c);
     }
-    c->is_looking = false;
+    c->is_reconciling = false;
 }
 
-static void on_look(struct timer *t, void *arg)
+static void on_reconcile_timer(struct timer *t, void *arg)
 {
     struct consensus *c = arg;
 
-    look_for_exit(c);
-    look_at_members(c);
+    reap_process(c);
+    refresh_members(c);
     links_tick(c);
-    consensus_look(c);
+    reconcile(c);
 }
 
-static void on_soon(struct timer *t, void *arg)
+static void on_retry_timer(struct timer *t, void *arg)
 {
-    calls_try(arg);
+    retry_calls(arg);
 }
 
 /* ---- interface ------------------------------------------------------------*/
 
 static void leave_cluster(struct consensus *c)
 {
-    struct member_said *s;
+    struct member_status *s;
     size_t it = 0;
 
-    c->is_in = false;
-    calls_end(c, ERR_UNSUPPORTED);
+    c->is_in_cluster = false;
+    fail_local_calls(c, ERR_UNSUPPORTED);
     request_close(c);
     if (c->frames != NULL)
         c->ending = c->frames;
     c->frames = NULL;
-    leave_process(c);
-    while ((s = map_next(&c->said, &it, NULL)) != NULL)
-        drop_said(c, s);
+    detach_process(c);
+    while ((s = map_next(&c->statuses, &it, NULL)) != NULL)
+        drop_status(c, s);
     c->member = (struct raft_member){0};
     c->has_former_data = true;
-    c->begins = c->has_heir = c->has_hint = c->is_recovering = false;
+    c->is_founder = c->has_heir = c->has_hint = c->is_recovering = false;
     c->why[0] = '\0';
-    /* Revisions begin again in the next cluster. */
+    /* Revisions restart in the next cluster. */
     report_reset(c, 0);
 }
 
 void consensus_enter(struct consensus *c, const struct hash *cluster,
                      bool is_new)
 {
-    if (cluster != NULL && c->is_in && hash_equal(cluster, &c->member.cluster))
+    if (cluster != NULL && c->is_in_cluster &&
+        hash_equal(cluster, &c->member.cluster))
         return;
-    if (c->is_in)
+    if (c->is_in_cluster)
         leave_cluster(c);
     c->failure = PROCESS_OK;
     c->restart_ms = 0;
-    c->had_seat = cluster != NULL && !c->has_former_data &&
-                  consensus_load_member(c, cluster);
-    c->has_former_data = !c->had_seat;
+    c->had_member_state = cluster != NULL && !c->has_former_data &&
+                          consensus_load_member(c, cluster);
+    c->has_former_data = !c->had_member_state;
     (void)move_former_data(c);
     if (cluster == NULL)
         return;
-    c->is_in = true;
+    c->is_in_cluster = true;
     c->member.cluster = *cluster;
-    look_at_members(c);
-    c->begins = is_new;
-    consensus_look(c);
+    refresh_members(c);
+    c->is_founder = is_new;
+    reconcile(c);
 }
 
 void consensus_set_level(struct consensus *c, uint32_t level)
@@ -1763,27 +1781,28 @@ void consensus_set_level(struct consensus *c, uint32_t level)
                            (struct slice){0});
 }
 
-/* Is a majority there without this member? */
+/* Would the online voters still be a majority without this member? */
 static bool can_spare(const struct consensus *c, const struct node_id *id)
 {
-    size_t others = 0, there = 0;
+    size_t others = 0, online = 0;
 
     for (size_t i = 0; i < c->state.servers_len; i++) {
         const struct consensus_server *s = &c->servers[i];
-        const struct member_said *m = map_get(&c->said, &s->node);
+        const struct member_status *m = map_get(&c->statuses, &s->node);
 
         if (s->role != CONSENSUS_VOTER || node_id_equal(&s->node, id))
             continue;
         others++;
-        there += m != NULL && absent_ms(c, m) == 0;
+        online += m != NULL && absent_ms(c, m) == 0;
     }
-    return 2 * there > others;
+    return 2 * online > others;
 }
 
 void consensus_leave(struct consensus *c, const struct node_id *id,
                      consensus_left_fn *done, void *arg)
 {
-    if (!c->is_in || c->frames == NULL || c->left != NULL || can_spare(c, id)) {
+    if (!c->is_in_cluster || c->frames == NULL || c->left != NULL ||
+        can_spare(c, id)) {
         done(c->left != NULL ? ERR_BUSY : ERR_OK, arg);
         return;
     }
@@ -1791,7 +1810,7 @@ void consensus_leave(struct consensus *c, const struct node_id *id,
     c->left_id = *id;
     c->left_arg = arg;
     c->left_since_ms = clock_mono_ms();
-    consensus_look(c);
+    reconcile(c);
 }
 
 enum err consensus_recover(struct consensus *c, struct errmsg *em)
@@ -1800,11 +1819,11 @@ enum err consensus_recover(struct consensus *c, struct errmsg *em)
 
     consensus_get_info(c, &info);
     if (info.state == CONSENSUS_NONE) {
-        err_set(em, "this node belongs to no cluster with a list of members");
+        err_set(em, "this node is not in a cluster with a member list");
         return ERR_UNSUPPORTED;
     }
     if (info.has_leader) {
-        err_set(em, "the cluster has a majority; nothing is lost");
+        err_set(em, "the cluster has a majority, so it needs no recovery");
         return ERR_EXISTS;
     }
     if (c->failure != PROCESS_OK && c->failure != PROCESS_FAILED) {
@@ -1812,27 +1831,27 @@ enum err consensus_recover(struct consensus *c, struct errmsg *em)
                 c->failure_reason);
         return ERR_IO;
     }
-    log_warn(LOG_CLUSTER, "the keys of the cluster go on with what this node "
-                          "has, as an operator decided");
+    log_warn(LOG_CLUSTER, "an operator started a recovery; the cluster "
+                          "continues with this node's keys");
     begin_next_epoch(c);
     return ERR_OK;
 }
 
-/* The leader as another member; NULL: there is none, or it is this member. */
-static const struct member_said *remote_leader(const struct consensus *c)
+/* The leader, if it is another member; otherwise NULL. */
+static const struct member_status *remote_leader(const struct consensus *c)
 {
     if (c->failure != PROCESS_OK)
         return find_leader(c);
     return c->state.has_leader && !c->state.is_leader
-               ? map_get(&c->said, &c->state.leader)
+               ? map_get(&c->statuses, &c->state.leader)
                : NULL;
 }
 
-static enum err consensus_predict_write(const struct consensus *c)
+static enum err predict_write(const struct consensus *c)
 {
-    const struct member_said *leader = remote_leader(c);
+    const struct member_status *leader = remote_leader(c);
 
-    if (!c->is_in)
+    if (!c->is_in_cluster)
         return ERR_UNSUPPORTED;
     if (c->state.is_leader)
         return c->state.is_full ? ERR_NO_SPACE : ERR_OK;
@@ -1843,11 +1862,11 @@ static enum err consensus_predict_write(const struct consensus *c)
 
 static const char *describe_state(const struct consensus *c)
 {
-    if (!c->is_in)
+    if (!c->is_in_cluster)
         return "";
     if (c->failure != PROCESS_OK)
         return c->failure_reason;
-    if (consensus_predict_write(c) == ERR_NO_SPACE)
+    if (predict_write(c) == ERR_NO_SPACE)
         return CONSENSUS_NO_SPACE;
     return c->state.lacks_snapshots ? PROCESS_NO_SNAPSHOTS : c->why;
 }
@@ -1855,9 +1874,9 @@ static const char *describe_state(const struct consensus *c)
 void consensus_get_info(const struct consensus *c, struct consensus_info *out)
 {
     const struct process_state *s = &c->state;
-    const struct member_said *leader = remote_leader(c);
+    const struct member_status *leader = remote_leader(c);
 
-    *out = (struct consensus_info){.write = consensus_predict_write(c),
+    *out = (struct consensus_info){.write = predict_write(c),
                                    .why = describe_state(c),
                                    .has_leader = s->has_leader,
                                    .leader = s->leader,
@@ -1871,7 +1890,7 @@ void consensus_get_info(const struct consensus *c, struct consensus_info *out)
         out->leader = leader->node;
         out->revision = leader->revision;
     }
-    if (!c->is_in)
+    if (!c->is_in_cluster)
         out->state = CONSENSUS_NONE;
     else if (c->failure != PROCESS_OK)
         out->state = CONSENSUS_FAILED;
@@ -1893,22 +1912,22 @@ enum err consensus_new(const struct consensus_config *cfg,
     c->session = (rng_u64() >> 1) + 1;
     c->next_write = 1;
     c->level = FEATURE_LEVEL_BASE;
-    list_init(&c->waits);
-    list_init(&c->asked);
+    list_init(&c->local_calls);
+    list_init(&c->forwarded);
     map_init(&c->calls, sizeof(uint64_t), SIZE_MAX);
-    map_init(&c->said, NODE_ID_LEN, SIZE_MAX);
+    map_init(&c->statuses, NODE_ID_LEN, SIZE_MAX);
     map_init(&c->links, NODE_ID_LEN, SIZE_MAX);
     backoff_init(&c->restart, RESTART_FIRST_MS, RESTART_MAX_MS);
     c->dir = strdup(cfg->dir);
     if (c->dir != NULL)
-        e = timer_new(cfg->loop, on_look, c, &c->look);
+        e = timer_new(cfg->loop, on_reconcile_timer, c, &c->reconcile_timer);
     if (e == ERR_OK)
-        e = timer_new(cfg->loop, on_soon, c, &c->soon);
+        e = timer_new(cfg->loop, on_retry_timer, c, &c->retry_timer);
     if (e != ERR_OK) {
         consensus_free(c);
         return e;
     }
-    timer_start_repeat(c->look, LOOK_MS);
+    timer_start_repeat(c->reconcile_timer, RECONCILE_MS);
     *out = c;
     return ERR_OK;
 }
@@ -1921,40 +1940,40 @@ void consensus_close(struct consensus *c)
         return;
     c->is_closing = true;
     finish_leaving(c, ERR_CLOSED);
-    calls_end(c, ERR_CLOSED);
+    fail_local_calls(c, ERR_CLOSED);
     request_close(c);
     while (c->pid != 0 && clock_mono_ms() < until) {
         loop_run_once(c->cfg.loop, 20);
-        look_for_exit(c);
+        reap_process(c);
     }
     if (c->pid != 0) {
         kill(c->pid, SIGKILL);
         (void)waitpid(c->pid, NULL, 0);
         c->pid = 0;
     }
-    on_lost(c);
+    on_socket_lost(c);
     links_close(c);
-    /* Dials end with a callback. */
+    /* Let the cancelled dials run their callbacks. */
     loop_run_once(c->cfg.loop, 0);
 }
 
 void consensus_free(struct consensus *c)
 {
-    struct member_said *s;
+    struct member_status *s;
     struct raft_link *l;
     size_t it = 0;
 
     if (c == NULL)
         return;
-    while ((s = map_next(&c->said, &it, NULL)) != NULL)
-        drop_said(c, s);
+    while ((s = map_next(&c->statuses, &it, NULL)) != NULL)
+        drop_status(c, s);
     for (it = 0; (l = map_next(&c->links, &it, NULL)) != NULL;)
         free(l);
-    map_clear(&c->said);
+    map_clear(&c->statuses);
     map_clear(&c->links);
     map_clear(&c->calls);
-    timer_free(c->look);
-    timer_free(c->soon);
+    timer_free(c->reconcile_timer);
+    timer_free(c->retry_timer);
     free(c->servers);
     free(c->dir);
     free(c);

@@ -1,4 +1,4 @@
-/* Inside of consensus.h: for consensus.c and raft_links.c.
+/* Declarations shared by consensus.c and raft_links.c.
  *
  * Thread: the loop. */
 #pragma once
@@ -13,107 +13,112 @@
 
 struct conn;
 struct dial;
+struct raft_request;
 struct stream;
 struct timer;
 
-/* This member in Raft: the file "member" of its directory. */
+/* The Raft member state, which is stored in the file "member". */
 struct raft_member {
     struct hash cluster;
-    uint64_t epoch; /* rises when a cluster goes on without its majority */
+    uint64_t epoch; /* incremented by consensus_recover() */
     uint64_t id;    /* in Raft; 0: none yet */
-    bool is_first;  /* as process_config */
+    bool is_first;  /* see process_config */
 };
 
-/* What waits for a result of the process. */
+/* A call that waits for a result from the process. */
 struct process_call {
-    uint64_t number; /* 0: it does not wait */
+    uint64_t number; /* 0: not pending */
     void (*done)(struct process_call *call, const struct consensus_result *r,
                  struct slice entries);
 };
 
-/* A member's condition. The byte follows the requests LEADER and JOIN and their responses, where
- * nodes of feature level 1 ignore it. Numbers are part of the protocol. */
+/* The condition of a member. This byte is appended to the requests LEADER and JOIN and to their
+ * responses; nodes of feature level 1 ignore it. The values are part of the protocol. */
 enum raft_flag {
-    RAFT_FLAG_FAILED = 1, /* its Raft process cannot run */
-    RAFT_FLAG_UNFIT = 2,  /* it wants to give its vote away */
-    RAFT_FLAG_FULL = 4,   /* it leads, and refuses writes for lack of space */
+    RAFT_FLAG_FAILED = 1,    /* its Raft process cannot run */
+    RAFT_FLAG_UNFIT = 2,     /* it should not remain a voter */
+    RAFT_FLAG_FULL = 4,      /* it is the leader and lacks disk space */
     RAFT_FLAG_CAN_BEGIN = 8, /* its process runs, and it knows of no log */
-    RAFT_FLAG_BEGIN = 16     /* in a response: begin the log in my place */
+    RAFT_FLAG_BEGIN = 16 /* the requester must begin the log */
 };
 
-/* What another member said when it was asked for the leader. */
-struct member_said {
+/* The latest information about a member, mostly from its responses. */
+struct member_status {
     struct node_id node;
-    uint64_t id;             /* in Raft; 0: unknown */
-    uint64_t epoch;          /* 0: it has no keys */
-    uint64_t heard_ms;       /* 0: never */
-    bool has_leader, has_us; /* has_us: this node is in its list of servers */
+    uint64_t id;           /* in Raft; 0: unknown */
+    uint64_t epoch;        /* 0: it has no keys */
+    uint64_t responded_ms; /* its last response; 0: none */
+    bool has_leader;
+/* False once a response to LEAVE shows that the leaving member is no longer a server. */
+bool is_listed;
     struct node_id leader;
-    uint64_t gone_ms; /* since when it is not connected; 0: it is */
-    struct raft_ask *ask;
-    uint64_t asked_ms;
-    uint8_t asked_kind; /* enum raft_ask_kind */
+    uint64_t disconnected_ms; /* when it disconnected; 0: connected */
+    struct raft_request *request;
+    uint64_t requested_ms;
+    uint8_t request_kind; /* enum raft_request_kind */
     bool is_leaving;
     uint64_t revision;  /* of its keys */
     uint8_t flags;      /* enum raft_flag */
-    uint64_t flags_ms;  /* when they were received */
-    uint8_t sent_flags; /* this member's, in the last request */
+    uint64_t flags_ms;  /* when `flags` was received */
+    uint8_t sent_flags; /* this node's flags in its last request */
     bool has_appointed; /* its last response had RAFT_FLAG_BEGIN */
-    uint64_t
-        message_ms; /* its last Raft message, or since when one is expected */
+    /* The time of its last Raft message, or since which a message has been expected. */
+    uint64_t message_ms;
 };
 
 struct consensus {
     struct consensus_config cfg;
     char *dir;
-    struct timer *look; /* repeats */
-    struct timer *soon; /* calls that wait for a leader */
-    bool is_in;         /* a cluster */
-    bool is_closing, is_looking;
+    struct timer *reconcile_timer; /* periodic */
+    struct timer *retry_timer;     /* retries calls that wait for a leader */
+    bool is_in_cluster;
+    bool is_closing, is_reconciling;
     struct raft_member member;
-    bool had_seat; /* there is a file "member" */
-    bool begins;   /* the node has just made its cluster, and has no id yet */
-    bool
-        has_former_data; /* the directory must be moved aside before it is used */
-    bool has_heir;       /* `heir` was appointed to begin the log */
+    bool had_member_state; /* the file "member" existed on entry */
+    /* This node has just created the cluster and has no Raft id yet. */
+    bool is_founder;
+    /* the directory must be moved aside before it is used */
+    bool has_former_data;
+    bool has_heir; /* `heir` was appointed to begin the log */
     struct node_id heir;
     uint32_t level;
-    char why[CONSENSUS_WHY_SIZE]; /* it has no id in Raft */
+    char why[CONSENSUS_WHY_SIZE]; /* why there is no Raft id yet */
 
     struct frames *frames; /* NULL: the process does not run */
-    struct frames
-        *ending;      /* to the process of a former cluster, until it ends */
+    /* The socket of a former cluster's process, until that process exits. */
+    struct frames *ending;
     pid_t pid;        /* 0: none */
     bool has_started; /* the process has reported its state */
-    char exit_reason[CONSENSUS_WHY_SIZE]; /* its FRAME_FAILURE */
-    enum process_exit failure; /* why it cannot run; PROCESS_OK: it can */
+    char exit_reason[CONSENSUS_WHY_SIZE]; /* from FRAME_FAILURE */
+    enum process_exit failure;            /* PROCESS_OK: the process can run */
     char failure_reason[CONSENSUS_WHY_SIZE];
-    uint64_t polled_revision; /* the leader's, while the process cannot run */
+    /* The leader's revision, polled while the process cannot run. */
+    uint64_t polled_revision;
     struct backoff restart;
     uint64_t restart_ms;
-    uint64_t run;        /* random: tells starts of the process apart */
-    uint64_t first_term; /* when it started */
+    uint64_t run;        /* random; identifies a start of the process */
+    uint64_t first_term; /* the term when the process started */
     struct process_state state;
     struct consensus_server *servers;
     uint64_t next_call;
     struct map calls;           /* number -> struct process_call */
-    struct process_call change; /* of members */
-    bool is_recovering;         /* when the process has ended */
+    struct process_call change; /* a change to the server list */
+    bool is_recovering;         /* begin a new epoch once the process exits */
 
-    struct map said; /* id of a member -> struct member_said */
+    struct map statuses; /* id of a member -> struct member_status */
     bool has_hint;
-    struct node_id hint; /* who led, as another member said last */
+    struct node_id hint; /* the leader according to another member */
 
-    struct map links;  /* id of a node -> struct raft_link */
-    struct list asked; /* struct raft_asked: calls of others */
+    struct map links;      /* id of a node -> struct raft_link */
+    struct list forwarded; /* struct forwarded_call */
 
     uint64_t session;
     uint64_t next_write; /* number in the session */
     struct consensus_beats beats;
-    struct list waits; /* struct consensus_wait */
-    size_t waits_len;
+    struct list local_calls; /* struct local_call */
+    size_t local_calls_len;
 
-    consensus_left_fn *left; /* NULL: nobody leaves */
+    consensus_left_fn *left; /* NULL: no member is leaving */
     struct node_id left_id;
     void *left_arg;
     uint64_t left_since_ms;
@@ -121,63 +126,63 @@ struct consensus {
 
 /* ---- consensus.c ----------------------------------------------------------*/
 
-/* This member has forgotten what it confirmed, or its cluster went on without it. */
+/* Give up the Raft id and rejoin. This is needed when the member has lost acknowledged entries,
+ * or when the cluster has continued in a later epoch. */
 void consensus_retire(struct consensus *c, uint64_t epoch, const char *why);
-/* NULL: it is no member. */
-struct member_said *consensus_said(struct consensus *c,
-                                   const struct node_id *id);
+/* NULL if the node is not a member. */
+struct member_status *consensus_member_status(struct consensus *c,
+                                              const struct node_id *id);
 
 ERR_RESULT enum err consensus_save_member(const struct consensus *c);
-/* False: this node has never been in Raft, in this cluster. */
+/* False: this node has no member state for this cluster. */
 bool consensus_load_member(struct consensus *c, const struct hash *cluster);
 
 /* Numbers are part of the protocol. */
-enum raft_ask_kind {
-    RAFT_ASK_WRITE = 1,  /* command of kv.h */
-    RAFT_ASK_READ = 2,   /* is_list, limit, key, after */
-    RAFT_ASK_LEADER = 3, /* nothing: who leads, and who are you? */
-    RAFT_ASK_JOIN = 4,   /* my id in Raft */
-    RAFT_ASK_LEAVE = 5   /* the id of a member that leaves */
+enum raft_request_kind {
+    RAFT_REQUEST_WRITE = 1, /* command of kv.h */
+    RAFT_REQUEST_READ = 2,  /* is_list, limit, key, after */
+    RAFT_REQUEST_LEADER = 3, /* a poll for the current leader */
+    RAFT_REQUEST_JOIN = 4, /* the sender's Raft id */
+    RAFT_REQUEST_LEAVE = 5 /* the node id of the leaving member */
 };
 
-struct raft_answer {
+struct raft_response {
     uint64_t epoch;
-    uint64_t id; /* of the member that answers */
+    uint64_t id; /* the responder's Raft id */
     bool has_leader;
     struct node_id leader;
     struct consensus_result result;
     struct slice entries;
 };
-ERR_RESULT enum err raft_put_answer(struct buf *out,
-                                    const struct raft_answer *a);
-ERR_RESULT enum err raft_read_answer(struct slice bytes,
-                                     struct raft_answer *out);
+ERR_RESULT enum err raft_put_response(struct buf *out,
+                                      const struct raft_response *a);
+ERR_RESULT enum err raft_read_response(struct slice bytes,
+                                       struct raft_response *out);
 
-/* A request of another member is complete. */
-void calls_asked(struct consensus *c, struct stream *s,
-                 const struct node_id *from, struct slice request);
+/* Handle a complete request from another member, and respond on `s`. */
+void consensus_handle_request(struct consensus *c, struct stream *s,
+                              const struct node_id *from, struct slice request);
 
 /* ---- connections to other members (raft_links.c) --------------------------*/
 
-/* ERR_OK: an answer. It is borrowed. */
-typedef void raft_answered_fn(enum err e, const struct raft_answer *a,
+/* With ERR_OK, `a` is the response, borrowed for the call. */
+typedef void raft_response_fn(enum err e, const struct raft_response *a,
                               void *arg);
 
-/* A message of Raft for a member; it may be lost. */
+/* Send a Raft message to a member. Delivery is not guaranteed. */
 void links_send(struct consensus *c, const struct node_id *to, uint64_t id,
                 struct slice message);
-/* Ask a member something. `answered` runs once, never inside this call. */
-struct raft_ask;
-ERR_RESULT enum err links_ask(struct consensus *c, const struct node_id *to,
-                              enum raft_ask_kind kind, struct slice content,
-                              uint64_t timeout_ms, raft_answered_fn *answered,
-                              void *arg, struct raft_ask **out);
-/* `answered` will not run. */
-void links_ask_cancel(struct raft_ask *a);
-/* May the request have reached the member? `a` may be NULL. */
-bool links_ask_was_sent(const struct raft_ask *a);
-/* Close all. */
-/* Close the connections of lower feature levels than c->level. */
+/* Send a request to a member. `done` runs once, never inside this call. */
+ERR_RESULT enum err links_request(struct consensus *c, const struct node_id *to,
+                                  enum raft_request_kind kind,
+                                  struct slice content, uint64_t timeout_ms,
+                                  raft_response_fn *done, void *arg,
+                                  struct raft_request **out);
+/* The callback will not run. `a` may be NULL. */
+void links_request_cancel(struct raft_request *a);
+/* Could the request have reached the member? `a` may be NULL. */
+bool links_request_was_sent(const struct raft_request *a);
+/* Close the connections whose feature level is below c->level. */
 void links_close_outdated(struct consensus *c);
 void links_close(struct consensus *c);
 void links_tick(struct consensus *c);

@@ -15,12 +15,12 @@ struct kv_item {
     uint8_t bytes[];
 };
 
-/* The commands of one start of a node. */
+/* The commands that one run of a node has sent. */
 struct kv_session {
     struct list node; /* kv.sessions */
     uint64_t id;
-    uint64_t answered;                   /* results below are dropped */
-    uint64_t last;                       /* the highest number carried out */
+    uint64_t answered; /* results of lower numbers are discarded */
+    uint64_t last;     /* the highest number applied */
     struct kv_result results[KV_WINDOW]; /* by number modulo KV_WINDOW */
     bool is_known[KV_WINDOW];
 };
@@ -30,11 +30,11 @@ struct kv {
     size_t len, cap;
     size_t bytes; /* of keys and values */
     uint64_t revision;
-    struct list sessions; /* the one used last comes last */
+    struct list sessions; /* least recently used first */
     struct map by_id;
 };
 
-/* ---- commands as bytes ----------------------------------------------------*/
+/* ---- command encoding -----------------------------------------------------*/
 
 /* The indexes are stored and sent, and never change. */
 static const enum err statuses[] = {ERR_OK,        ERR_CONFLICT, ERR_NOT_FOUND,
@@ -130,7 +130,7 @@ enum err kv_read_command(const uint8_t *bytes, size_t len,
     return ERR_OK;
 }
 
-/* ---- keys in their order --------------------------------------------------*/
+/* ---- the sorted keys ------------------------------------------------------*/
 
 static int compare(struct slice a, struct slice b)
 {
@@ -140,18 +140,18 @@ static int compare(struct slice a, struct slice b)
     return d != 0 ? d : (a.len > b.len) - (a.len < b.len);
 }
 
-/* The number of keys before this one; *is_there: it is the next. */
-static size_t find(const struct kv *kv, struct slice key, bool *is_there)
+/* The index at which `key` is stored or would be inserted. */
+static size_t find(const struct kv *kv, struct slice key, bool *is_found)
 {
     size_t begin = 0, end = kv->len;
 
-    *is_there = false;
+    *is_found = false;
     while (begin < end) {
         size_t middle = begin + (end - begin) / 2;
         int d = compare(kv->items[middle]->e.key, key);
 
         if (d == 0) {
-            *is_there = true;
+            *is_found = true;
             return middle;
         }
         if (d < 0)
@@ -216,18 +216,18 @@ const struct kv_entry *kv_at(const struct kv *kv, size_t number)
 
 const struct kv_entry *kv_get(const struct kv *kv, struct slice key)
 {
-    bool is_there;
-    size_t at = find(kv, key, &is_there);
+    bool is_found;
+    size_t at = find(kv, key, &is_found);
 
-    return is_there ? &kv->items[at]->e : NULL;
+    return is_found ? &kv->items[at]->e : NULL;
 }
 
 const struct kv_entry *kv_next(const struct kv *kv, struct slice key)
 {
-    bool is_there;
-    size_t at = find(kv, key, &is_there);
+    bool is_found;
+    size_t at = find(kv, key, &is_found);
 
-    return kv_at(kv, at + is_there);
+    return kv_at(kv, at + is_found);
 }
 
 /* ---- sessions -------------------------------------------------------------*/
@@ -260,7 +260,7 @@ static enum err use_session(struct kv *kv, uint64_t id, struct kv_session **out)
     return ERR_OK;
 }
 
-/* Was the command carried out before? `*out` is its result then. */
+/* Has the command been applied before? If so, `*out` receives its result. */
 static bool is_repeated(struct kv_session *s, const struct kv_command *c,
                         struct kv_result *out)
 {
@@ -268,7 +268,7 @@ static bool is_repeated(struct kv_session *s, const struct kv_command *c,
 
     if (c->answered > s->answered)
         s->answered = c->answered;
-    /* Between the last number and this one are commands that may still come. */
+    /* Free the slots of the skipped numbers, whose commands may still arrive. */
     for (uint64_t i = 0; i < KV_WINDOW && s->last + i < c->number; i++)
         s->is_known[(c->number - i) % KV_WINDOW] = false;
     if (s->last < c->number)
@@ -283,7 +283,7 @@ static bool is_repeated(struct kv_session *s, const struct kv_command *c,
     return true;
 }
 
-/* ---- carrying out ---------------------------------------------------------*/
+/* ---- applying commands ----------------------------------------------------*/
 
 struct kv_step {
     struct kv *kv;
@@ -294,8 +294,8 @@ struct kv_step {
     struct kv_item *old; /* NULL: there is no such key */
 };
 
-static void tell(const struct kv_step *s, const struct kv_entry *e,
-                 bool is_deleted)
+static void report_change(const struct kv_step *s, const struct kv_entry *e,
+                          bool is_deleted)
 {
     if (s->changed != NULL)
         s->changed(e, is_deleted, s->kv->revision, s->arg);
@@ -310,7 +310,7 @@ static void remove_item(struct kv_step *s)
             (kv->len - s->at) * sizeof *kv->items);
     kv->bytes -= size_of(s->old);
     kv->revision++;
-    tell(s, &s->old->e, true);
+    report_change(s, &s->old->e, true);
     free(s->old);
 }
 
@@ -339,7 +339,7 @@ static enum err put_item(struct kv_step *s, enum err *status)
     it->e.ttl_ms = c->ttl_ms;
     kv->items[s->at] = it;
     kv->bytes += size_of(it) - old_size;
-    tell(s, &it->e, false);
+    report_change(s, &it->e, false);
     free(s->old);
     s->old = it;
     return ERR_OK;
@@ -355,7 +355,7 @@ static bool is_met(const struct kv_command *c, const struct kv_item *old)
            (old != NULL && old->e.revision == c->revision);
 }
 
-static enum err carry_out(struct kv_step *s, struct kv_result *out)
+static enum err apply_to_key(struct kv_step *s, struct kv_result *out)
 {
     const struct kv_command *c = s->c;
     enum err e = ERR_OK;
@@ -390,7 +390,7 @@ enum err kv_apply(struct kv *kv, const uint8_t *bytes, size_t len,
     struct kv_session *session = NULL;
     struct kv_command c;
     struct kv_step s = {.kv = kv, .c = &c, .changed = changed, .arg = arg};
-    bool is_there;
+    bool is_found;
     enum err e;
 
     if (kv_read_command(bytes, len, &c) != ERR_OK) {
@@ -407,9 +407,9 @@ enum err kv_apply(struct kv *kv, const uint8_t *bytes, size_t len,
         *out = (struct kv_result){.status = ERR_OK, .revision = kv->revision};
         return ERR_OK;
     }
-    s.at = find(kv, c.key, &is_there);
-    s.old = is_there ? kv->items[s.at] : NULL;
-    e = carry_out(&s, out);
+    s.at = find(kv, c.key, &is_found);
+    s.old = is_found ? kv->items[s.at] : NULL;
+    e = apply_to_key(&s, out);
     if (e == ERR_OK && session != NULL) {
         /* A command is applied once, and its result can be stored. */
         assert(!session->is_known[c.number % KV_WINDOW]);
@@ -420,12 +420,12 @@ enum err kv_apply(struct kv *kv, const uint8_t *bytes, size_t len,
     return e;
 }
 
-/* ---- the whole state ------------------------------------------------------
+/* ---- serialization --------------------------------------------------------
  *
  *     u64 MAGIC; varints: revision, number of keys, number of sessions
- *     of each key: key, value, created, revision, ttl_ms, renewals
- *     of each session: u64 id; answered, last, number of results
- *                      of each result: number, status, revision */
+ *     for each key: key, value, created, revision, ttl_ms, renewals
+ *     for each session: u64 id; answered, last, number of results
+ *                       for each result: number, status, revision */
 
 static enum err save_session(const struct kv_session *s, struct buf *out)
 {
@@ -569,7 +569,7 @@ enum err kv_restore(struct kv *kv, const uint8_t *bytes, size_t len)
         struct list old_sessions, new_sessions;
         struct kv old;
 
-        /* The heads of lists stay where they are. */
+        /* Swap the states. List heads cannot be copied, so the lists are spliced. */
         list_init(&old_sessions);
         list_init(&new_sessions);
         list_splice_back(&old_sessions, &kv->sessions);

@@ -1,19 +1,18 @@
-/* The keys that are the same on all members: the state machine behind the log of Raft.
+/* The state machine behind the Raft log: a sorted set of keys and values.
  *
- * Each member applies the same commands in the same order and so has the same state.
- * Therefore nothing here depends on time, on memory that runs out, or on chance: a
- * command that cannot be carried out has a result like any other.
+ * Every member applies the same commands in the same order and so reaches the same state. The
+ * result of a command therefore never depends on time, randomness or available memory. A command
+ * that fails has an ordinary result.
  *
  *     writer   kv_put_command() -> log -> kv_apply() on every member
  *     reader   kv_get(), kv_next()
  *
- * A revision numbers each change, and rises by one. A key with a time to live (ttl) is
- * deleted by KV_EXPIRE unless its owner renews it. The leader measures the time and
- * proposes that command.
+ * Each change increments the revision. A key with a time to live (ttl) is deleted by KV_EXPIRE
+ * unless its owner renews it. The leader measures the time and proposes that command.
  *
- * A command that is sent again after its answer was lost must not be carried out twice.
- * So it has the session of its node and a number, and the results of the last ones are
- * kept here.
+ * A command that is resent after a lost response must not be applied twice. Each command
+ * therefore carries its node's session and a sequence number, and the state includes the results
+ * of the latest commands.
  *
  * Thread: none of its own. */
 #pragma once
@@ -33,23 +32,22 @@
 #define KV_TTL_MAX_MS (UINT64_C(86400) * 1000)
 #define KV_COMMAND_MAX (KV_KEY_MAX + KV_VALUE_MAX + 128)
 
-/* When the majority is lost for good, the others may have made changes that nobody knows
- * here. Their revisions are not given again: this is more than they can have made. */
+/* After a recovery, the revision jumps by this amount. The lost members may have made changes
+ * that this node never saw, and their revisions must not be reused. */
 #define KV_REVISIONS_LOST UINT64_C(1000000000)
 
-/* Commands of a session whose results are kept: a node must not have more of them
- * unanswered. */
+/* The number of results kept for each session. A node must not have more commands pending. */
 #define KV_WINDOW 256
-#define KV_MAX_SESSIONS 1024 /* those used last are kept */
+#define KV_MAX_SESSIONS 1024 /* the least recently used is evicted */
 
 struct kv;
 
 struct kv_entry {
     struct slice key;
     struct slice value;
-    uint64_t created;  /* the revision that made the key */
-    uint64_t revision; /* the last change */
-    uint64_t ttl_ms;   /* 0: it stays */
+    uint64_t created;  /* the revision that created the key */
+    uint64_t revision; /* of the latest change */
+    uint64_t ttl_ms;   /* 0: the key never expires */
     uint64_t renewals; /* since `revision` */
 };
 
@@ -57,30 +55,30 @@ struct kv_entry {
 enum kv_kind {
     KV_PUT = 1,
     KV_DELETE = 2,
-    KV_RENEW = 3,  /* a key with a ttl */
-    KV_EXPIRE = 4, /* the same, if it has the same `renewals` still */
-    /* For a log that begins with the keys of another one: */
-    KV_BEGIN = 5, /* no key: revisions go on above `revision` */
-    KV_LOAD = 6   /* an entry as it was */
+    KV_RENEW = 3,  /* extend the life of a key with a ttl */
+    KV_EXPIRE = 4, /* delete the key if `renewals` still matches */
+    /* These two copy the keys of an earlier log into a new log: */
+    KV_BEGIN = 5, /* no key; continue above `revision` */
+    KV_LOAD = 6   /* restore an entry with its revision */
 };
 
 enum kv_condition {
     KV_ALWAYS,
     KV_ABSENT,  /* there is no such key */
-    KV_PRESENT, /* there is one */
-    KV_REVISION /* it has this revision */
+    KV_PRESENT, /* the key exists */
+    KV_REVISION /* the key has the given revision */
 };
 
 struct kv_command {
     enum kv_kind kind;
-    uint64_t session;  /* 0: carried out each time */
-    uint64_t number;   /* from 1 on, in a session */
-    uint64_t answered; /* all below this number have been answered */
+    uint64_t session;  /* 0: repetitions are not detected */
+    uint64_t number;   /* in the session, starting at 1 */
+    uint64_t answered; /* all lower numbers have completed */
     struct slice key, value;
     enum kv_condition condition;
-    uint64_t revision; /* of the condition; of BEGIN and LOAD see above */
+    uint64_t revision; /* for KV_REVISION, KV_BEGIN and KV_LOAD */
     uint64_t ttl_ms;
-    uint64_t renewals; /* of EXPIRE */
+    uint64_t renewals; /* for KV_EXPIRE */
 };
 
 /* The outcome of a command. Every member computes the same one:
@@ -100,7 +98,7 @@ int kv_encode_status(enum err status);
 /* False: the number is unknown. */
 bool kv_decode_status(uint64_t number, enum err *out);
 
-/* Append a command as bytes, padded to a multiple of 8. ERR_INVALID, ERR_TOO_LARGE,
+/* Append the encoded command, padded to a multiple of 8 bytes. ERR_INVALID, ERR_TOO_LARGE,
  * ERR_NOMEM */
 ERR_RESULT enum err kv_put_command(struct buf *out, const struct kv_command *c);
 /* Borrows from the bytes. ERR_PROTO */
@@ -111,29 +109,29 @@ ERR_RESULT enum err kv_read_command(const uint8_t *bytes, size_t len,
 ERR_RESULT enum err kv_new(struct kv **out);
 void kv_free(struct kv *kv); /* may be NULL */
 
-/* A change that was made; the entry is borrowed for the call. */
+/* Reports a change. The entry is borrowed for the call. */
 typedef void kv_changed_fn(const struct kv_entry *e, bool is_deleted,
                            uint64_t revision, void *arg);
 
-/* Carry out a command of the log. `changed` may be NULL.
- *   ERR_NOMEM  this process cannot go on: it would differ from the others */
+/* Apply a command from the log. `changed` may be NULL.
+ *   ERR_NOMEM  the process must exit, or its state would differ from that of other members */
 ERR_RESULT enum err kv_apply(struct kv *kv, const uint8_t *bytes, size_t len,
                              kv_changed_fn *changed, void *arg,
                              struct kv_result *out);
 
-/* ---- reading: what is returned is borrowed until the next change -----------*/
+/* ---- reading; results are borrowed until the next change ------------------*/
 
 uint64_t kv_revision(const struct kv *kv); /* of the last change */
 size_t kv_len(const struct kv *kv);
 const struct kv_entry *kv_get(const struct kv *kv, struct slice key);
-/* The first key after `key`, by bytes; an empty one: the very first. */
+/* The first key after `key` in byte order. An empty `key` gives the first of all keys. */
 const struct kv_entry *kv_next(const struct kv *kv, struct slice key);
-/* Of all keys in their order, the one with this number; NULL: there is none. */
+/* The entry at this index in key order, or NULL. */
 const struct kv_entry *kv_at(const struct kv *kv, size_t number);
 
-/* ---- the whole state ------------------------------------------------------*/
+/* ---- serialization --------------------------------------------------------*/
 
-/* Append it. The same state gives the same bytes. ERR_TOO_LARGE, ERR_NOMEM */
+/* Append the state. Equal states produce equal bytes. ERR_TOO_LARGE, ERR_NOMEM */
 ERR_RESULT enum err kv_save(const struct kv *kv, struct buf *out);
-/* Replace it. On an error nothing has changed. ERR_CORRUPT, ERR_NEWER, ERR_NOMEM */
+/* Replace the state. An error leaves it unchanged. ERR_CORRUPT, ERR_NEWER, ERR_NOMEM */
 ERR_RESULT enum err kv_restore(struct kv *kv, const uint8_t *bytes, size_t len);

@@ -23,45 +23,45 @@
 #include "raft/process_int.h"
 #include "raft/raft_message.h"
 
-#define SNAPSHOT_MS 5000         /* until one counts as lost */
-#define SEGMENT_BYTES (4u << 20) /* files of the log; three are always there */
-#define UNSENT_MAX (64u << 20) /* then messages are dropped, as by a network */
+#define SNAPSHOT_MS 5000 /* timeout for installing a snapshot */
+/* Size of a log segment; three are preallocated. */
+#define SEGMENT_BYTES (4u << 20)
+#define UNSENT_MAX (64u << 20) /* above this, messages are dropped */
 #define QUIET_MS 1000
 #define LEADER_SILENT_MS (3 * QUIET_MS)
 #define DISK_RETRY_MS 500
 #define LOCK_TRIES 50
 #define LOCK_PAUSE_US 100000
-#define ANSWER_MAX                                                             \
-    (8u << 20) /* bytes of a list; the rest comes with the next one */
-#define LOG_ENTRIES_MAX 8192 /* kept for members that were away */
+#define LIST_BYTES_MAX (8u << 20) /* Bytes of one page of a list. */
+#define LOG_ENTRIES_MAX 8192      /* retained for members that lag */
 #define LOG_ENTRIES_MIN 64
 #define LOG_BYTES_MAX (64u << 20)
 #define DUMP_PAUSE_MS 5000
-#define LAST_DUMP_MS                                                           \
-    4000 /* the wait for pending disk writes before the last one */
+/* How long the final dump waits for pending disk writes. */
+#define LAST_DUMP_MS 4000
 #define READ_BYTES (1u << 20)
 #define EXPIRE_AGAIN_MS 2000
 
-/* A command of a node, until it is committed. */
+/* A command that is in the log but not yet committed. */
 struct pending_write {
     struct raft_apply req;
     struct raft_process *proc;
-    uint64_t number; /* 0: nobody waits */
+    uint64_t number; /* 0: no caller waits for the result */
     struct kv_result result;
 };
 
 struct pending_read {
     struct list node;
     uint64_t number;
-    bool is_behind; /* it came after the barrier began */
+    bool is_behind; /* arrived after the barrier started */
     uint8_t content[];
 };
 
 /* A key that is deleted unless it is renewed. */
 struct key_lease {
     struct list node;
-    uint64_t revision; /* of the key: a new value makes a new lease */
-    uint64_t since_ms; /* the last renewal, as this member saw it */
+    uint64_t revision; /* of the key; a new value gets a new lease */
+    uint64_t since_ms; /* when this member applied the last renewal */
     uint64_t tried_ms;
     uint64_t ttl_ms;
     size_t key_len;
@@ -80,12 +80,12 @@ struct raft_process *process_of(struct raft_io *io)
     return ((struct raft *)io->data)->data;
 }
 
-/* ---- what the node hears --------------------------------------------------*/
+/* ---- reports to the node --------------------------------------------------*/
 
 static void send_frame(struct raft_process *proc, enum frame_type type,
                        struct slice head, struct slice content)
 {
-    /* The node would wait for ever. It starts another process. */
+    /* Without this frame the node would wait forever. Exit, so that it starts a new process. */
     if (frames_send(proc->frames, type, head, content) != ERR_OK)
         process_fail(proc, PROCESS_FAILED, PROCESS_NO_MEMORY);
 }
@@ -119,14 +119,15 @@ static void send_state(struct raft_process *proc, const struct process_state *s)
     free(servers);
 }
 
-/* libraft forgets a leader only in an election, and a member without a vote begins none. */
+/* libraft forgets a leader only in an election, and a non-voter never starts an election. */
 static bool is_leader_alive(const struct raft_process *proc, raft_id leader)
 {
     return leader == proc->raft.id ||
            loop_now_ms(proc->loop) - proc->leader_seen_ms < LEADER_SILENT_MS;
 }
 
-/* A log without snapshots grows for ever. It is kept only while the cluster needs its vote. */
+/* Without snapshots the log grows forever, so such a process runs only while the cluster needs
+ * its vote. */
 static bool has_lost_vote(struct raft *r)
 {
     for (unsigned i = 0; i < r->configuration.n; i++)
@@ -140,7 +141,7 @@ static bool has_lost_vote(struct raft *r)
 static void report_state(struct raft_process *proc)
 {
     struct raft *r = &proc->raft;
-    struct process_state s = proc->told;
+    struct process_state s = proc->reported;
     const char *address;
     raft_id leader;
 
@@ -150,24 +151,25 @@ static void report_state(struct raft_process *proc)
         process_fail(proc, PROCESS_INCAPABLE, PROCESS_NO_SNAPSHOTS);
     raft_leader(r, &leader, &address);
     s.term = r->current_term;
-    s.is_whole = proc->old == NULL;
+    s.is_complete = proc->old == NULL;
     s.is_leader = raft_state(r) == RAFT_LEADER && leader == r->id;
     s.has_leader = leader != 0 && is_leader_alive(proc, leader) &&
                    node_id_reread(address, &s.leader);
     s.is_full = s.is_leader && proc->is_full;
     s.changes = r->configuration_committed_index +
                 (r->configuration_uncommitted_index << 32);
-    if (s.is_leader && !proc->told.is_leader)
+    if (s.is_leader && !proc->reported.is_leader)
         begin_leadership(proc);
-    if (s.term == proc->told.term && s.is_whole == proc->told.is_whole &&
-        s.is_leader == proc->told.is_leader &&
-        s.is_full == proc->told.is_full &&
-        s.has_leader == proc->told.has_leader &&
-        s.changes == proc->told.changes &&
-        (!s.has_leader || node_id_equal(&s.leader, &proc->told.leader)))
+    if (s.term == proc->reported.term &&
+        s.is_complete == proc->reported.is_complete &&
+        s.is_leader == proc->reported.is_leader &&
+        s.is_full == proc->reported.is_full &&
+        s.has_leader == proc->reported.has_leader &&
+        s.changes == proc->reported.changes &&
+        (!s.has_leader || node_id_equal(&s.leader, &proc->reported.leader)))
         return;
     s.revision = kv_revision(proc->kv);
-    proc->told = s;
+    proc->reported = s;
     send_state(proc, &s);
 }
 
@@ -198,18 +200,18 @@ static void on_log(enum log_level level, const char *subject,
 
 /* ---- messages -------------------------------------------------------------
  *
- * libraft would open connections itself. Instead its way to others ends here: the node
- * has a connection to each of them. */
+ * libraft would open its own connections. These functions replace its transport and send every
+ * message through the node, which has a connection to each member. */
 
 struct process_peer_head {
     uint64_t id;
     struct node_id node;
 };
 
-/* Everything is copied, so the entries can be released at once. */
-/* A member that does not vote never waits for heartbeats. It gets those with news, and one a
- * second, or a large cluster would keep its leader busy for nothing. */
-static bool is_needless(struct raft_process *proc, const struct raft_message *m)
+/* A non-voter has no election timeout. It receives a heartbeat only when the commit index has
+ * changed, and otherwise once a second. This reduces the leader's load in a large cluster. */
+static bool is_redundant_heartbeat(struct raft_process *proc,
+                                   const struct raft_message *m)
 {
     const struct raft_append_entries *a = &m->append_entries;
     const struct raft_configuration *c = &proc->raft.configuration;
@@ -221,13 +223,13 @@ static bool is_needless(struct raft_process *proc, const struct raft_message *m)
     if (m->type != RAFT_APPEND_ENTRIES || i >= c->n || i >= RAFT_MAX_SERVERS)
         return false;
     if (c->servers[i].role != RAFT_VOTER && a->n_entries == 0 &&
-        proc->told_last[i].id == m->server_id &&
-        proc->told_last[i].commit == a->leader_commit &&
-        now - proc->told_last[i].sent_ms < QUIET_MS)
+        proc->last_sent[i].id == m->server_id &&
+        proc->last_sent[i].commit == a->leader_commit &&
+        now - proc->last_sent[i].sent_ms < QUIET_MS)
         return true;
-    proc->told_last[i].id = m->server_id;
-    proc->told_last[i].commit = a->leader_commit;
-    proc->told_last[i].sent_ms = now;
+    proc->last_sent[i].id = m->server_id;
+    proc->last_sent[i].commit = a->leader_commit;
+    proc->last_sent[i].sent_ms = now;
     return false;
 }
 
@@ -238,14 +240,15 @@ static int on_send(struct raft_io *io, struct raft_io_send *req,
     struct process_peer_head to = {.id = m->server_id};
     bool is_snapshot = m->type == RAFT_INSTALL_SNAPSHOT;
 
-    /* libraft sends a snapshot again and again while the first is on its way. */
+    /* libraft resends a snapshot repeatedly while the first copy is still in transit. */
     if (is_snapshot && map_get(&proc->snapshots, &to.id) != NULL)
         return RAFT_BUSY;
     if (is_snapshot &&
         !process_may_send_snapshot(proc, &m->install_snapshot.data))
         return RAFT_CORRUPT;
     proc->message.len = 0;
-    if (!is_needless(proc, m) && frames_unsent(proc->frames) < UNSENT_MAX &&
+    if (!is_redundant_heartbeat(proc, m) &&
+        frames_unsent(proc->frames) < UNSENT_MAX &&
         node_id_reread(m->server_address, &to.node) &&
         raft_put_message(&proc->message, m) == ERR_OK) {
         send_frame(proc, FRAME_SEND, process_bytes(&to, sizeof to),
@@ -270,8 +273,8 @@ static void on_receive(struct raft_process *proc, struct slice content)
         raft_read_message(content.ptr + sizeof from, content.len - sizeof from,
                           &m) != ERR_OK)
         return;
-    /* libraft crashes when a snapshot comes while it makes one itself. The leader sends
-     * it again. */
+    /* libraft crashes if it receives a snapshot while it is taking one. Drop the snapshot; the
+     * leader sends it again. */
     if (m.type == RAFT_INSTALL_SNAPSHOT &&
         (proc->raft.legacy.snapshot_taking ||
          proc->raft.legacy.snapshot_install ||
@@ -291,9 +294,9 @@ static void on_receive(struct raft_process *proc, struct slice content)
     report_state(proc);
 }
 
-/* Each tick of a leader sends heartbeats, also a moment after other messages. libraft would
- * leave them out then, take the silence that follows for a broken link, and send the next
- * write only with the next heartbeat. */
+/* Make the leader send heartbeats on every tick. libraft would skip a heartbeat shortly after
+ * another message, mistake the resulting silence for a broken link, and delay the next write
+ * until the following heartbeat. */
 static void on_tick(struct raft_io *io)
 {
     struct raft_process *proc = process_of(io);
@@ -304,7 +307,8 @@ static void on_tick(struct raft_io *io)
     report_state(proc);
 }
 
-/* libraft gives its own functions here; those above come between. */
+/* Intercept the callbacks that libraft registers, so that on_tick() and on_receive() can wrap
+ * them. */
 static int on_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick,
                     raft_io_recv_cb receive)
 {
@@ -326,7 +330,7 @@ static int transport_listen(struct raft_uv_transport *t, raft_uv_accept_cb cb)
     return 0;
 }
 
-/* Never called, because on_send() has taken the place of its only caller. */
+/* Never called, because on_send() has replaced its only caller. */
 static int transport_connect(struct raft_uv_transport *t,
                              struct raft_uv_connect *req, raft_id id,
                              const char *address, raft_uv_connect_cb cb)
@@ -340,22 +344,22 @@ static void transport_close(struct raft_uv_transport *t,
     cb(t);
 }
 
-static void reply(struct raft_process *proc, const struct consensus_result *r,
-                  struct slice entries)
+static void send_result(struct raft_process *proc,
+                        const struct consensus_result *r, struct slice entries)
 {
     if (r->number != 0)
         send_frame(proc, FRAME_RESULT, process_bytes(r, sizeof *r), entries);
 }
 
-static void reply_status(struct raft_process *proc, uint64_t number,
-                         enum err status)
+static void send_status(struct raft_process *proc, uint64_t number,
+                        enum err status)
 {
     struct consensus_result r = {.number = number, .status = status};
 
-    reply(proc, &r, (struct slice){0});
+    send_result(proc, &r, (struct slice){0});
 }
 
-static void take_over(struct raft_process *proc);
+static void import_old_keys(struct raft_process *proc);
 
 /* ---- leases ---------------------------------------------------------------*/
 
@@ -390,13 +394,13 @@ static void renew_lease(struct raft_process *proc, struct slice key)
         l->since_ms = clock_mono_ms();
 }
 
-/* Only a leader ends leases. A new one does not know when they were renewed last, so it
- * gives each its whole time again. */
+/* Only the leader expires leases. A new leader does not know when they were last renewed, so it
+ * restarts each one with its full ttl. */
 static void begin_leadership(struct raft_process *proc)
 {
     LIST_FOREACH (it, tmp, &proc->leases)
         LIST_ENTRY(it, struct key_lease, node)->since_ms = clock_mono_ms();
-    take_over(proc);
+    import_old_keys(proc);
 }
 
 /* ---- writes ---------------------------------------------------------------*/
@@ -411,10 +415,10 @@ static void on_written(struct raft_apply *req, int status, void *result)
                                  .key_revision = w->result.revision};
     uint64_t index = req->index;
 
-    reply(proc, &r, (struct slice){0});
+    send_result(proc, &r, (struct slice){0});
     map_remove(&proc->writes, &index);
     free(w);
-    take_over(proc);
+    import_old_keys(proc);
 }
 
 static enum err status_of(int rc)
@@ -425,8 +429,8 @@ static enum err status_of(int rc)
 }
 
 /* ERR_OK: on_written() follows. */
-static enum err append(struct raft_process *proc, uint64_t number,
-                       struct slice command)
+static enum err append_command(struct raft_process *proc, uint64_t number,
+                               struct slice command)
 {
     struct raft_buffer buf = {.len = command.len};
     struct pending_write *w = NULL;
@@ -459,9 +463,9 @@ static void handle_write(struct raft_process *proc, uint64_t number,
     enum err status = ERR_UNREACHABLE;
     struct kv_command c;
 
-    /* In the log it would stop every member: see process_apply(). */
+    /* An unreadable command in the log would stop every member: see process_apply(). */
     if (kv_read_command(command.ptr, command.len, &c) != ERR_OK) {
-        reply_status(proc, number, ERR_PARSE);
+        send_status(proc, number, ERR_PARSE);
         return;
     }
     if (proc->old != NULL)
@@ -469,35 +473,38 @@ static void handle_write(struct raft_process *proc, uint64_t number,
     else if (proc->is_started && raft_state(&proc->raft) == RAFT_LEADER)
         status = process_check_space(proc);
     if (status == ERR_OK)
-        status = append(proc, number, command);
+        status = append_command(proc, number, command);
     if (status != ERR_OK)
-        reply_status(proc, number, status);
+        send_status(proc, number, status);
 }
 
-/* A command of this process itself. False: not now. */
-static bool propose(struct raft_process *proc, const struct kv_command *c)
+/* Append a command that the process itself has generated. False: try again later. */
+static bool propose_command(struct raft_process *proc,
+                            const struct kv_command *c)
 {
     bool is_taken = false;
     struct buf out;
 
     buf_init(&out, KV_COMMAND_MAX);
     if (kv_put_command(&out, c) == ERR_OK)
-        is_taken = append(proc, 0, process_bytes(out.ptr, out.len)) == ERR_OK;
+        is_taken =
+            append_command(proc, 0, process_bytes(out.ptr, out.len)) == ERR_OK;
     buf_clear(&out);
     return is_taken;
 }
 
-/* The first leader of a log that begins with the keys of another one writes them. Each
- * answer makes room for more. */
-static void take_over(struct raft_process *proc)
+/* After a recovery, the first leader copies the old keys into the new log. The number of pending
+ * writes is limited, so each completed write calls this function again. */
+static void import_old_keys(struct raft_process *proc)
 {
     if (proc->old == NULL || !proc->is_started ||
         raft_state(&proc->raft) != RAFT_LEADER)
         return;
     if (proc->old_next == 0 &&
-        propose(proc, &(struct kv_command){.kind = KV_BEGIN,
-                                           .revision = kv_revision(proc->old) +
-                                                       KV_REVISIONS_LOST}))
+        propose_command(
+            proc, &(struct kv_command){.kind = KV_BEGIN,
+                                       .revision = kv_revision(proc->old) +
+                                                   KV_REVISIONS_LOST}))
         proc->old_next = 1;
     while (proc->old_next > 0) {
         const struct kv_entry *e = kv_at(proc->old, proc->old_next - 1);
@@ -516,13 +523,13 @@ static void take_over(struct raft_process *proc)
         c.value = e->value;
         c.revision = e->revision;
         c.ttl_ms = e->ttl_ms;
-        if (!propose(proc, &c))
+        if (!propose_command(proc, &c))
             return;
         proc->old_next++;
     }
 }
 
-/* Many small entries may be kept, or few large ones. */
+/* Adapt the length of the log to the mean entry size, to bound its size in bytes. */
 static void limit_log(struct raft_process *proc, size_t len)
 {
     size_t mean, max;
@@ -553,12 +560,12 @@ static void on_changed(const struct kv_entry *e, bool is_deleted,
 
     if (!is_deleted && e->ttl_ms > 0)
         add_lease(proc, e);
-    /* Key and value stand one after the other: see struct kv_item. */
+    /* The value directly follows the key in memory: see struct kv_item. */
     send_frame(proc, FRAME_CHANGE, process_bytes(&c, sizeof c),
                process_bytes(e->key.ptr, e->key.len + e->value.len));
 }
 
-static void tell_reset(struct raft_process *proc)
+static void report_reset(struct raft_process *proc)
 {
     struct consensus_change c = {.is_reset = true,
                                  .revision = kv_revision(proc->kv)};
@@ -575,18 +582,18 @@ void process_apply(struct raft_process *proc, uint64_t index,
     struct kv_command c = {0};
 
     limit_log(proc, command.len);
-    /* The file "state" or a snapshot has it already. */
+    /* The file "state" or a snapshot already includes this entry. */
     if (index <= proc->applied)
         return;
-    /* A leader of the base level appends whatever a member sends, and its peers skip what they
-     * cannot read. A later leader checks, so the command comes from a newer version, and
-     * skipping it would leave this member with other keys than the rest. */
+    /* A leader at the base feature level appends any command, and all members skip those that
+     * they cannot read. At higher levels the leader validates commands, so an unreadable one
+     * comes from a newer version. Skipping it would make this member's keys diverge. */
     if (kv_read_command(command.ptr, command.len, &c) != ERR_OK &&
         proc->cfg.level > FEATURE_LEVEL_BASE)
         process_fail(proc, PROCESS_INCAPABLE,
                      "entry %" PRIu64
-                     " of the Raft log has a command that this "
-                     "version of Firn does not know; upgrade this node",
+                     " of the Raft log has a command that this version of Firn "
+                     "does not know; upgrade this node",
                      index);
     if (kv_apply(proc->kv, command.ptr, command.len, on_changed, proc,
                  &result) != ERR_OK)
@@ -599,12 +606,12 @@ void process_apply(struct raft_process *proc, uint64_t index,
     if (c.kind == KV_RENEW)
         renew_lease(proc, c.key);
     else if (c.kind == KV_BEGIN)
-        tell_reset(proc);
+        report_reset(proc);
 }
 
 /* ---- reads ----------------------------------------------------------------*/
 
-/* As consensus_next_entry() reads it, perhaps on another machine. */
+/* Encode an entry for consensus_next_entry(), which may run on another node. */
 static enum err put_entry(struct buf *out, const struct kv_entry *x)
 {
     const uint64_t head[] = {x->created, x->revision, x->ttl_ms, x->key.len,
@@ -648,8 +655,8 @@ static void put_list(const struct raft_process *proc,
         }
 }
 
-static void answer_read(struct raft_process *proc, uint64_t number,
-                        const uint8_t *content)
+static void serve_read(struct raft_process *proc, uint64_t number,
+                       const uint8_t *content)
 {
     struct consensus_result result = {.number = number,
                                       .revision = kv_revision(proc->kv)};
@@ -661,7 +668,7 @@ static void answer_read(struct raft_process *proc, uint64_t number,
     memcpy(&r, content, sizeof r);
     key = process_bytes(content + sizeof r, r.key_len);
     after = process_bytes(key.ptr + key.len, r.after_len);
-    buf_init(&out, ANSWER_MAX);
+    buf_init(&out, LIST_BYTES_MAX);
     if (r.is_list) {
         put_list(proc, &r, key, after, &out, &result);
     } else {
@@ -669,13 +676,13 @@ static void answer_read(struct raft_process *proc, uint64_t number,
         if (e != NULL && put_entry(&out, e) == ERR_OK)
             result.entries = 1;
     }
-    reply(proc, &result, process_bytes(out.ptr, out.len));
+    send_result(proc, &result, process_bytes(out.ptr, out.len));
     buf_clear(&out);
 }
 
 static void start_barrier(struct raft_process *proc);
 
-/* All that was committed when the barrier began has been carried out. */
+/* All entries that were committed when the barrier started have now been applied. */
 static void on_barrier(struct raft_barrier *req, int status)
 {
     struct raft_process *proc = req->data;
@@ -684,15 +691,15 @@ static void on_barrier(struct raft_barrier *req, int status)
     LIST_FOREACH (it, tmp, &proc->reads) {
         struct pending_read *w = LIST_ENTRY(it, struct pending_read, node);
 
-        /* Reads that came later wait for the next one. */
+        /* Reads that arrived later wait for the next barrier. */
         if (w->is_behind) {
             w->is_behind = false;
             continue;
         }
         if (status == 0)
-            answer_read(proc, w->number, w->content);
+            serve_read(proc, w->number, w->content);
         else
-            reply_status(proc, w->number, ERR_UNREACHABLE);
+            send_status(proc, w->number, ERR_UNREACHABLE);
         list_remove(&w->node);
         proc->reads_len--;
         free(w);
@@ -724,17 +731,17 @@ static void handle_read(struct raft_process *proc, uint64_t number,
 
     memcpy(&r, content.ptr, sizeof r);
     if (!r.is_strong) {
-        answer_read(proc, number, content.ptr);
+        serve_read(proc, number, content.ptr);
         return;
     }
     if (!proc->is_started || raft_state(&proc->raft) != RAFT_LEADER) {
-        reply_status(proc, number, ERR_UNREACHABLE);
+        send_status(proc, number, ERR_UNREACHABLE);
         return;
     }
     w = proc->reads_len < PROCESS_MAX_READS ? malloc(sizeof *w + content.len)
                                             : NULL;
     if (w == NULL) {
-        reply_status(proc, number, ERR_BUSY);
+        send_status(proc, number, ERR_BUSY);
         return;
     }
     *w =
@@ -745,10 +752,10 @@ static void handle_read(struct raft_process *proc, uint64_t number,
     process_barrier(proc);
 }
 
-/* ---- the whole state ------------------------------------------------------
+/* ---- saved state ----------------------------------------------------------
  *
- * The index of the last command, and what kv_save() makes. A snapshot has a hash after these
- * bytes (snapshot.h); the file "state" has one before them. */
+ * The state is the index of the last command, followed by the output of kv_save(). A snapshot
+ * has a hash after these bytes (snapshot.h); the file "state" has a hash before them. */
 
 enum err process_save(const struct raft_process *proc, struct buf *out)
 {
@@ -757,8 +764,8 @@ enum err process_save(const struct raft_process *proc, struct buf *out)
     return e == ERR_OK ? kv_save(proc->kv, out) : e;
 }
 
-/* All leases begin anew. */
-static void find_leases(struct raft_process *proc)
+/* Rebuild the leases from the keys, each with its full ttl. */
+static void rebuild_leases(struct raft_process *proc)
 {
     const struct kv_entry *e;
 
@@ -784,8 +791,8 @@ enum err process_restore(struct raft_process *proc, struct slice bytes)
     if (e != ERR_OK)
         return e;
     proc->applied = applied;
-    find_leases(proc);
-    tell_reset(proc);
+    rebuild_leases(proc);
+    report_reset(proc);
     return ERR_OK;
 }
 
@@ -795,7 +802,7 @@ static void state_path(const struct raft_process *proc,
     snprintf(out, PATH_MAX + 8, "%s/state", proc->cfg.dir);
 }
 
-/* *out is empty: there is none. */
+/* `out` stays empty if the file is missing or damaged. */
 static enum err read_state(const struct raft_process *proc, struct buf *out)
 {
     char path[PATH_MAX + 8];
@@ -821,13 +828,13 @@ static enum err read_state(const struct raft_process *proc, struct buf *out)
     if (out->len > HASH_SIZE)
         hash_bytes(out->ptr + HASH_SIZE, out->len - HASH_SIZE, &h);
     if (out->len <= HASH_SIZE || memcmp(h.b, out->ptr, HASH_SIZE) != 0) {
-        log_warn(LOG_CLUSTER, "%s is damaged, and not used", path);
+        log_warn(LOG_CLUSTER, "%s is damaged and is ignored", path);
         out->len = 0;
     }
     return ERR_OK;
 }
 
-/* The keys of another log: see take_over(). */
+/* Keep the keys of an earlier log for import_old_keys(). */
 static enum err keep_old(struct raft_process *proc, struct slice bytes)
 {
     enum err e = kv_new(&proc->old);
@@ -856,7 +863,7 @@ static enum err load_saved_keys(struct raft_process *proc)
     return e;
 }
 
-/* On a worker: the disk may be slow. */
+/* Runs on a worker thread, because the disk may be slow. */
 static void write_dump(struct work *w)
 {
     struct raft_process *proc = LIST_ENTRY(w, struct raft_process, dump);
@@ -867,7 +874,7 @@ static void write_dump(struct work *w)
                proc->dump_bytes.len - HASH_SIZE, &h);
     memcpy(proc->dump_bytes.ptr, h.b, HASH_SIZE);
     state_path(proc, path);
-    /* The next one comes soon. */
+    /* A failure is harmless: the next dump follows soon. */
     (void)!buf_save(&proc->dump_bytes, path);
 }
 
@@ -879,7 +886,8 @@ static void on_dumped(struct work *w)
     buf_clear(&proc->dump_bytes);
 }
 
-/* Entries that only the others have on disk may still be lost here. */
+/* The dump must not be ahead of the local log, because entries that are not yet on this disk can
+ * be lost in a crash. */
 static bool is_disk_behind(const struct raft_process *proc)
 {
     return proc->is_dumping || proc->raft.last_stored < proc->applied;
@@ -887,13 +895,13 @@ static bool is_disk_behind(const struct raft_process *proc)
 
 static bool prepare_dump(struct raft_process *proc)
 {
-    static const uint8_t room[HASH_SIZE];
+    static const uint8_t hash_space[HASH_SIZE];
 
     if (proc->applied == proc->dumped || proc->old != NULL ||
         is_disk_behind(proc))
         return false;
     buf_init(&proc->dump_bytes, RAFT_MESSAGE_MAX + (1u << 20));
-    if (buf_add(&proc->dump_bytes, room, sizeof room) != ERR_OK ||
+    if (buf_add(&proc->dump_bytes, hash_space, sizeof hash_space) != ERR_OK ||
         process_save(proc, &proc->dump_bytes) != ERR_OK) {
         buf_clear(&proc->dump_bytes);
         return false;
@@ -916,7 +924,7 @@ static void dump_before_exit(struct raft_process *proc)
 
 /* ---- the timer ------------------------------------------------------------*/
 
-static void end_leases(struct raft_process *proc, uint64_t now)
+static void expire_leases(struct raft_process *proc, uint64_t now)
 {
     assert(raft_state(&proc->raft) == RAFT_LEADER);
     LIST_FOREACH (it, tmp, &proc->leases) {
@@ -932,11 +940,12 @@ static void end_leases(struct raft_process *proc, uint64_t now)
             now - l->tried_ms < EXPIRE_AGAIN_MS)
             continue;
         l->tried_ms = now;
-        (void)propose(proc, &(struct kv_command){.kind = KV_EXPIRE,
-                                                 .key = key,
-                                                 .condition = KV_REVISION,
-                                                 .revision = l->revision,
-                                                 .renewals = e->renewals});
+        (void)propose_command(proc,
+                              &(struct kv_command){.kind = KV_EXPIRE,
+                                                   .key = key,
+                                                   .condition = KV_REVISION,
+                                                   .revision = l->revision,
+                                                   .renewals = e->renewals});
     }
 }
 
@@ -948,7 +957,7 @@ static void on_timer(struct timer *t, void *arg)
     if (!proc->is_started)
         return;
     if (raft_state(&proc->raft) == RAFT_LEADER)
-        end_leases(proc, now);
+        expire_leases(proc, now);
     (void)process_check_space(proc);
     /* libraft takes a snapshot only after a new entry. */
     if (proc->wants_snapshot && !proc->raft.legacy.snapshot_taking)
@@ -984,7 +993,7 @@ static enum err lock_dir(struct raft_process *proc)
     proc->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (proc->lock < 0)
         return err_from_errno(errno);
-    /* The process of a node that was killed ends in this moment. */
+    /* The process of a node that was just killed may still hold the lock. */
     for (int i = 0; i < LOCK_TRIES; i++) {
         if (flock(proc->lock, LOCK_EX | LOCK_NB) == 0)
             return ERR_OK;
@@ -1003,7 +1012,7 @@ static int begin_log(struct raft_process *proc, const char *address)
     if (rc == 0)
         rc = raft_bootstrap(&proc->raft, &c);
     raft_configuration_close(&c);
-    /* It had begun already, and the node was killed before it could note that. */
+    /* The log already exists if the node was killed before it could record the bootstrap. */
     return rc == RAFT_CANTBOOTSTRAP ? 0 : rc;
 }
 
@@ -1048,9 +1057,9 @@ static int start_raft(struct raft_process *proc)
     return rc == 0 ? raft_start(r) : rc;
 }
 
-/* Entries that were carried out are in the log, unless a disk has lost them. A member
- * that has forgotten what it confirmed must not vote under the same id. */
-static bool has_whole_log(const struct raft_process *proc)
+/* The log contains every applied entry unless the disk has lost data. A member that has lost
+ * acknowledged entries must not vote under the same id. */
+static bool has_complete_log(const struct raft_process *proc)
 {
     return raft_last_index((struct raft *)&proc->raft) >= proc->applied;
 }
@@ -1072,30 +1081,31 @@ static void on_open(struct raft_process *proc, struct slice content)
     rc = start_raft(proc);
     if (rc != 0)
         process_fail_start(proc, rc);
-    if (!has_whole_log(proc))
-        process_fail(proc, PROCESS_LOST_LOG,
-                     "its Raft log is damaged: the log ends at entry %llu, but "
-                     "%" PRIu64 " entries were applied",
-                     raft_last_index(&proc->raft), proc->applied);
+    if (!has_complete_log(proc))
+        process_fail(
+            proc, PROCESS_LOST_LOG,
+            "its Raft log is damaged: the log ends at entry %llu, but %" PRIu64
+            " entries were applied",
+            raft_last_index(&proc->raft), proc->applied);
     proc->had_space_ms = loop_now_ms(proc->loop);
     proc->is_started = true;
-    proc->told.last_index = raft_last_index(&proc->raft);
-    proc->told.changes = UINT64_MAX;
+    proc->reported.last_index = raft_last_index(&proc->raft);
+    proc->reported.changes = UINT64_MAX;
     report_state(proc);
 }
 
-/* ---- changes of members ---------------------------------------------------*/
+/* ---- changes to the server list -------------------------------------------*/
 
 static void on_member_changed(struct raft_change *req, int status)
 {
     struct raft_process *proc = req->data;
 
     proc->is_changing = false;
-    reply_status(proc, proc->change_number, status == 0 ? ERR_OK : ERR_REFUSED);
+    send_status(proc, proc->change_number, status == 0 ? ERR_OK : ERR_REFUSED);
     report_state(proc);
 }
 
-static void on_led_by_other(struct raft_transfer *req)
+static void on_leadership_moved(struct raft_transfer *req)
 {
     struct raft_process *proc = req->data;
 
@@ -1115,7 +1125,8 @@ static int change_member(struct raft_process *proc,
                         on_member_changed);
     proc->transfer.data = proc;
     if (m->what == SERVER_HAND_OVER)
-        return raft_transfer(r, &proc->transfer, m->server.id, on_led_by_other);
+        return raft_transfer(r, &proc->transfer, m->server.id,
+                             on_leadership_moved);
     if (m->what == SERVER_REMOVE)
         return raft_remove(r, &proc->change, m->server.id, on_member_changed);
     return raft_assign(r, &proc->change, m->server.id, (int)m->server.role,
@@ -1145,13 +1156,13 @@ static void on_member(struct raft_process *proc, uint64_t number,
         status = ERR_REFUSED;
     }
     if (status != ERR_OK)
-        reply_status(proc, number, status);
+        send_status(proc, number, status);
     else
         proc->is_changing = true;
     report_state(proc);
 }
 
-/* ---- end ------------------------------------------------------------------*/
+/* ---- shutdown -------------------------------------------------------------*/
 
 static void stop_loop(struct raft_process *proc, enum process_exit code)
 {
@@ -1169,7 +1180,7 @@ static void on_handed_over(struct raft_transfer *req)
     stop_loop(proc, PROCESS_OK);
 }
 
-/* Another voter takes over at once, instead of noticing that this one is gone. */
+/* Transfer leadership, so that the other voters need not wait for an election timeout. */
 static void on_close(struct raft_process *proc)
 {
     proc->transfer.data = proc;
@@ -1207,7 +1218,7 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
         on_close(proc);
 }
 
-static void on_lost(void *arg)
+static void on_node_lost(void *arg)
 {
     stop_loop(arg, PROCESS_FAILED);
 }
@@ -1229,7 +1240,7 @@ static enum err init_process(struct raft_process *proc, int fd)
     if (e == ERR_OK)
         e = timer_new(proc->loop, on_timer, proc, &proc->timer);
     if (e == ERR_OK)
-        e = frames_new(proc->loop, fd, FRAME_MAX, on_frame, on_lost, proc,
+        e = frames_new(proc->loop, fd, FRAME_MAX, on_frame, on_node_lost, proc,
                        &proc->frames);
     if (e == ERR_OK)
         timer_start_repeat(proc->timer, PROCESS_TIMER_MS);
@@ -1240,7 +1251,8 @@ enum process_exit process_run(int fd)
 {
     struct raft_process *proc = calloc(1, sizeof *proc);
 
-    /* The node decides when it ends: these come to both, from a terminal or systemd. */
+    /* A terminal or systemd sends these signals to both processes, but only the node decides
+     * when this process exits. */
     signal(SIGINT, SIG_IGN);
     signal(SIGTERM, SIG_IGN);
     signal(SIGHUP, SIG_IGN);
@@ -1252,6 +1264,6 @@ enum process_exit process_run(int fd)
     if (proc->is_started && proc->exit == PROCESS_OK)
         dump_before_exit(proc);
     (void)frames_flush(proc->frames);
-    /* Entries that were confirmed are on disk, and the system frees all else. */
+    /* Acknowledged entries are on disk, and the system frees all memory. */
     return proc->exit;
 }

@@ -1,18 +1,19 @@
-/* The process that runs Raft for a node: libraft with its log on disk, and the keys.
+/* The process that runs Raft for a node. It contains libraft, the log on disk, and the keys.
  *
- * It is a process of its own because libraft trusts much and waits for the disk: if it
- * crashes, the node starts it again, and no connection is lost. It talks to nobody but
- * its node, by frames (base/frames.h), and ends when the node is gone.
+ * Raft has its own process because libraft trusts its input and blocks on the disk. If the
+ * process crashes, the node restarts it and loses no connection. The process communicates only
+ * with its node, using frames (base/frames.h), and exits when the node exits.
  *
- *     node  FRAME_OPEN -> STATE, then WRITE, READ, MEMBER -> RESULT
- *     node  messages of other members, by RECEIVE and SEND
- *     node  FRAME_CLOSE -> it hands over, saves, and ends
+ *     FRAME_OPEN           -> FRAME_STATE
+ *     WRITE, READ, MEMBER  -> FRAME_RESULT
+ *     RECEIVE, SEND        carry the messages of other members
+ *     FRAME_CLOSE          -> the process transfers leadership, saves its keys, and exits
  *
- * In the directory are the files of libraft, and "state": the keys as of some seconds
- * ago. With it the node can answer before it has heard of the others, notices if the log
- * has lost its end, and can start anew after the majority is lost.
+ * The directory contains libraft's files and the file "state", a copy of the keys that is a few
+ * seconds old. With that copy the node can serve local reads before it reaches other members,
+ * detect a truncated log, and recover after the majority is lost.
  *
- * Both sides are the same program, so frames have structs as they are in memory. */
+ * Both sides are the same program, so frames contain structs in their memory layout. */
 #pragma once
 
 #include <limits.h>
@@ -24,21 +25,21 @@
 #include "crypto/id.h"
 #include "raft/kv.h"
 
-#define PROCESS_MAX_WRITES 1024 /* unanswered ones, as PROCESS_MAX_READS */
+#define PROCESS_MAX_WRITES 1024 /* pending at a time */
 #define PROCESS_MAX_READS 4096
 
 #define FRAME_MAX (128u << 20) /* bytes of the content */
 
-/* X(NUMBER, NAME, content). Ids of Raft are 8 bytes, ids of nodes 32. */
+/* X(NUMBER, NAME) and the content. A Raft id has 8 bytes, and a node id 32. */
 #define FRAME_TYPES(X)                                                         \
     /* to the process */                                                       \
     X(1, OPEN)    /* struct process_config: the first frame */                 \
     X(2, RECEIVE) /* id, node, message of raft_message.h */                    \
-    X(3, SENT)    /* id: the snapshot for it has gone, or is lost */           \
+    X(3, SENT)    /* id: its snapshot was sent or lost */                      \
     X(4, WRITE)   /* number, command of kv.h */                                \
     X(5, READ)    /* number, struct consensus_query */                         \
     X(6, MEMBER)  /* number, struct server_change */                           \
-    X(7, CLOSE)   /* save all and end */                                       \
+    X(7, CLOSE)   /* save the keys and exit */                                 \
     X(8, LEVEL)   /* uint32_t: the cluster's feature level has risen */        \
     /* from the process */                                                     \
     X(20, SEND)    /* id, node, message */                                     \
@@ -46,7 +47,7 @@
     X(22, STATE)   /* struct process_state */                                  \
     X(23, CHANGE)  /* one change of a key */                                   \
     X(24, LOG)     /* level, text */                                           \
-    X(25, FAILURE) /* why the process ends, as text: the last frame */
+    X(25, FAILURE) /* the reason for exiting; the last frame */
 
 enum frame_type {
 #define FRAME_ENUM(number, name) FRAME_##name = (number),
@@ -56,28 +57,28 @@ enum frame_type {
 
 /* FRAME_OPEN */
 struct process_config {
-    char dir[PATH_MAX]; /* exists */
-    uint64_t id;        /* in Raft: new with each directory */
+    char dir[PATH_MAX]; /* must exist */
+    uint64_t id;        /* the Raft id; new for each log */
     struct node_id node;
-    /* Begin a log, with this member alone and the keys of "state". To be repeated until
-     * process_state.is_whole was true. */
+    /* Begin a log with this member as the only voter and with the keys of "state". The node sets
+     * this on every start until process_state.is_complete has been true. */
     bool is_first;
     uint64_t election_ms, heartbeat_ms;
     uint32_t level; /* base/feature_level.h */
 };
 
-/* FRAME_STATE: whenever something in it has changed. `servers` follow. */
+/* FRAME_STATE, sent whenever the state changes. The server list follows. */
 struct process_state {
     uint64_t term;
     uint64_t last_index; /* of the log, at the start of the process */
     uint64_t revision;   /* of the keys */
-    bool is_whole;       /* no keys of another log are missing */
+    bool is_complete;    /* all keys of an earlier log are imported */
     bool is_leader;
-    bool has_leader;      /* and it has sent something lately */
-    bool is_full;         /* of a leader: writes get PROCESS_NO_SPACE */
-    bool lacks_snapshots; /* the process runs only until it has no vote */
+    bool has_leader;      /* a leader has sent a message recently */
+    bool is_full;         /* the leader refuses writes with ERR_NO_SPACE */
+    bool lacks_snapshots; /* the process exits once it loses its vote */
     struct node_id leader;
-    uint64_t changes; /* of the list of servers; it is the same while this is */
+    uint64_t changes; /* changes whenever the server list does */
     size_t servers_len;
 };
 
@@ -85,7 +86,7 @@ enum consensus_role {
     CONSENSUS_STANDBY,
     CONSENSUS_VOTER,
     CONSENSUS_SPARE
-}; /* as libraft's */
+}; /* the values of libraft's roles */
 
 struct consensus_server {
     uint64_t id;
@@ -93,16 +94,16 @@ struct consensus_server {
     enum consensus_role role;
 };
 
-/* FRAME_MEMBER: a change to the list of servers. One at a time. */
+/* FRAME_MEMBER: a change to the server list. Only one can be pending. */
 struct server_change {
     enum { SERVER_ADD, SERVER_SET_ROLE, SERVER_REMOVE, SERVER_HAND_OVER } what;
     struct consensus_server server;
 };
 
-/* FRAME_READ: the key follows, then for a list the key after which it begins. */
+/* FRAME_READ. The key follows, and for a list also the key after which the list starts. */
 struct consensus_query {
-    bool
-        is_strong; /* as of now, which only the leader knows; else what is here */
+    /* A linearizable read at the leader; otherwise a read of the local copy. */
+    bool is_strong;
     bool is_list; /* keys that begin with `key` */
     size_t limit;
     size_t key_len, after_len;
@@ -133,17 +134,19 @@ struct consensus_change {
     size_t key_len, value_len;
 };
 
-/* The process, with the socket of its node. Returns the exit code of the program. */
+/* The exit codes of the Raft process. */
 enum process_exit {
     PROCESS_OK = 0,
     PROCESS_FAILED = 1,
-    PROCESS_LOST_LOG =
-        3, /* the log has no end, or none at all: begin with a new id */
+    /* The log is truncated or missing; the member must rejoin with a new id. */
+    PROCESS_LOST_LOG = 3,
     PROCESS_DISK_FULL = 5,
-    PROCESS_UNSUPPORTED =
-        6,                /* the system lacks something, perhaps temporarily */
-    PROCESS_INCAPABLE = 7 /* another start would end in the same way */
+    /* A system feature is missing, perhaps temporarily. */
+    PROCESS_UNSUPPORTED = 6,
+    PROCESS_INCAPABLE = 7 /* a restart would fail too */
 };
+
+/* Run the process on the socket `fd`, whose other end the node holds. */
 enum process_exit process_run(int fd);
 
 /* Explains process_state.lacks_snapshots. */
@@ -151,5 +154,5 @@ enum process_exit process_run(int fd);
     "Raft cannot write snapshots, because the file system of data_dir lacks "  \
     "O_TMPFILE or /proc is not mounted; move data_dir to ext4, XFS or Btrfs"
 
-/* `PROGRAM PROCESS_FLAG DESCRIPTOR` is to call it. */
+/* `PROGRAM PROCESS_FLAG DESCRIPTOR` must call process_run(). */
 #define PROCESS_FLAG "--raft-process"

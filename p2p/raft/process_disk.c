@@ -1,5 +1,5 @@
-/* What the Raft process needs from its disk. libraft retries a failed disk operation for ever and
- * reports nothing, so missing features and missing space are detected here. */
+/* The disk requirements of the Raft process. libraft retries a failed disk operation forever and
+ * reports nothing, so this file detects missing features and lack of space. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/aio_abi.h>
@@ -12,14 +12,14 @@
 #include "base/loop.h"
 #include "raft/process_int.h"
 
-/* Writes of clients leave this much of the preallocated log unused, for reads, elections and
- * changes of voters, which append entries too. */
+/* Client writes leave this much of the preallocated log unused. Reads, elections and changes of
+ * voters need the reserve, because they append entries too. */
 #define RESERVE_KIB 2048
 /* The log is short of space for a moment whenever writes outrun the allocation of segments. */
 #define FULL_AFTER_MS 3000
 #define CAPACITY_VALID_MS 2000
-#define START_BYTES                                                            \
-    (1u << 20) /* with less free space, a failed start is blamed on that */
+/* With less free space than this, a failed start is reported as a full disk. */
+#define START_BYTES (1u << 20)
 
 /* ---- at start -------------------------------------------------------------*/
 
@@ -44,14 +44,14 @@ void process_probe_disk(struct raft_process *proc)
 {
     aio_context_t context = 0;
 
-    /* On tmpfs and ZFS libraft skips its own probe, but still needs this for every segment. The
-     * context is kept, because io_destroy() would delay the start. */
+    /* On tmpfs and ZFS libraft skips its own probe, but it still needs asynchronous I/O for
+     * every segment. The context is not destroyed, because io_destroy() would delay the start. */
     if (syscall(SYS_io_setup, 1, &context) != 0)
         process_fail(proc, PROCESS_UNSUPPORTED,
                      "Raft needs asynchronous I/O, but io_setup failed: %s; "
                      "allow that system call, or raise fs.aio-max-nr",
                      strerror(errno));
-    proc->told.lacks_snapshots = !can_write_snapshots(proc->cfg.dir);
+    proc->reported.lacks_snapshots = !can_write_snapshots(proc->cfg.dir);
 }
 
 void process_fail_start(struct raft_process *proc, int rc)
@@ -95,7 +95,7 @@ void process_note_capacity(struct raft_process *proc,
                 .received_ms = loop_now_ms(proc->loop)};
 }
 
-/* Of the server at this place in the list. False: it has not reported lately. */
+/* The capacity of the server at this index. False: that server has not reported recently. */
 static bool get_capacity(const struct raft_process *proc, unsigned at,
                          unsigned *kib)
 {
@@ -110,7 +110,7 @@ static bool get_capacity(const struct raft_process *proc, unsigned at,
 
 struct voter_space {
     unsigned voters;
-    unsigned sufficient, low; /* of those that have reported */
+    unsigned sufficient, low; /* voters that have reported */
     bool is_any_exhausted;
 };
 

@@ -1,6 +1,6 @@
-/* Inside of process.h: for the files process*.c.
+/* Declarations shared by the files process*.c.
  *
- * Thread: the loop of the process. */
+ * Thread: the loop of the Raft process. */
 #pragma once
 
 #include <raft.h>
@@ -40,7 +40,7 @@ struct raft_process {
     struct raft_io io;
     struct raft_fsm fsm;
     struct raft_uv_transport transport;
-    /* Functions of libraft whose place others have taken. */
+    /* The original functions of libraft, which the process wraps. */
     int (*start)(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick,
                  raft_io_recv_cb receive);
     int (*load)(struct raft_io *io, raft_term *term, raft_id *voted_for,
@@ -51,19 +51,20 @@ struct raft_process {
     raft_io_tick_cb tick;
     raft_io_recv_cb receive;
     struct buf message;   /* being sent */
-    struct map snapshots; /* ids of servers to which one is on its way */
-    struct process_state told;
+    struct map snapshots; /* ids of servers with a snapshot in transit */
+    struct process_state reported;
     struct raft_change change;
     uint64_t change_number;
     bool is_changing;
     struct raft_transfer transfer;
-    uint64_t leader_seen_ms; /* its last message */
+    uint64_t leader_seen_ms; /* the leader's last message */
 
-    unsigned log_max;          /* entries between two snapshots */
-    bool wants_snapshot;       /* the one on disk is damaged or has no hash */
-    bool is_snapshot_replaced; /* the one being loaded is not needed */
+    unsigned log_max;    /* entries between two snapshots */
+    bool wants_snapshot; /* The snapshot on disk is damaged or has no hash. */
+    /* The snapshot that libraft is loading is not needed. */
+    bool is_snapshot_replaced;
 
-    /* By place in the list of servers. */
+    /* Indexed like the server list. */
     struct process_capacity capacities[RAFT_MAX_SERVERS];
     uint64_t had_space_ms; /* when a majority last had space */
     bool is_full;
@@ -71,21 +72,21 @@ struct raft_process {
     struct kv *kv;
     uint64_t applied;  /* index of the last entry in `kv` */
     struct map writes; /* index in the log -> struct pending_write */
-    struct list reads; /* struct pending_read: strong ones, for a barrier */
+    struct list reads; /* struct pending_read, waiting for a barrier */
     size_t reads_len;
     struct raft_barrier barrier;
     bool has_barrier;
     struct list leases; /* struct key_lease */
     struct map by_revision;
-    size_t log_bytes, log_entries; /* of the last ones, for their mean size */
+    size_t log_bytes, log_entries; /* recent totals, for the mean size */
 
-    struct kv *old;  /* keys of another log, to be taken over; NULL: none */
-    size_t old_next; /* of `old`: the next key */
+    struct kv *old;  /* keys to import from an earlier log, or NULL */
+    size_t old_next; /* 1 + the next index in `old`; 0: not started */
 
-    /* What each server was told last, by its place in the list of servers. */
+    /* The last AppendEntries sent to each server, indexed like the server list. */
     struct {
         uint64_t id, commit, sent_ms;
-    } told_last[RAFT_MAX_SERVERS];
+    } last_sent[RAFT_MAX_SERVERS];
 
     uint64_t dumped; /* `applied` of the last dump */
     uint64_t dumped_ms;
@@ -102,16 +103,16 @@ _Noreturn void process_fail(struct raft_process *proc, enum process_exit code,
                             const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* An entry of the log is committed. */
+/* Apply a committed log entry to the keys. */
 void process_apply(struct raft_process *proc, uint64_t index,
                    struct slice command);
 /* Append an entry without a command, unless one is waiting to be committed. */
 void process_barrier(struct raft_process *proc);
 
-/* The keys with the index of the last entry. */
+/* Append the index of the last applied entry, then the keys. */
 ERR_RESULT enum err process_save(const struct raft_process *proc,
                                  struct buf *out);
-/* What is older than the present state is ignored. */
+/* Restore the output of process_save(), unless it is older than the current state. */
 ERR_RESULT enum err process_restore(struct raft_process *proc,
                                     struct slice bytes);
 
@@ -119,24 +120,25 @@ ERR_RESULT enum err process_restore(struct raft_process *proc,
 
 /* Before libraft starts. May call process_fail(). */
 void process_probe_disk(struct raft_process *proc);
-/* process_fail() for an error code of libraft's start. */
+/* Call process_fail() with an explanation of an error from libraft's start. */
 _Noreturn void process_fail_start(struct raft_process *proc, int rc);
 /* `m` is the result of an AppendEntries. */
 void process_note_capacity(struct raft_process *proc,
                            const struct raft_message *m);
-/* Can most voters store a write? ERR_BUSY: not at this moment. Updates `is_full`. */
+/* Can a majority of the voters store a write? Returns ERR_BUSY for a brief shortage and
+ * ERR_NO_SPACE for a lasting one. Updates `is_full`. */
 enum err process_check_space(struct raft_process *proc);
 
 /* ---- snapshots (process_snapshots.c) ---------------------------------------*/
 
 /* Set the snapshot functions of `fsm` and `io`, before raft_init(). */
 void process_guard_snapshots(struct raft_process *proc);
-/* Take a snapshot after so many entries, and keep as many behind it. */
+/* Take a snapshot every `entries` entries, and retain that many entries before it. */
 void process_limit_log(struct raft_process *proc, unsigned entries);
 /* False: a new snapshot will replace this one. */
 bool process_may_send_snapshot(struct raft_process *proc,
                                const struct raft_buffer *data);
-/* False: it must be dropped. */
+/* False: the snapshot must be discarded. */
 bool process_may_store_snapshot(const struct raft_process *proc,
                                 const struct raft_buffer *data,
                                 const struct node_id *sender);

@@ -1,9 +1,9 @@
-/* Snapshots in the Raft process. Each is checked (snapshot.h) wherever it changes hands:
+/* Snapshots in the Raft process. A snapshot is verified (snapshot.h) at three points:
  *
- *     loaded at start   if it is damaged, the file "state" and the log replace it; if they do
- *                       not reach it, the member joins again and the others send the keys
- *     to be sent        if it is damaged or has no hash, the leader takes a new one from memory
- *     received          if it is damaged, it is dropped before libraft stores it */
+ *     on loading     a damaged one is rebuilt from the file "state" and the log; if that is
+ *                    impossible, the member rejoins and receives the keys from the others
+ *     on sending     the leader replaces one that is damaged or has no hash
+ *     on receiving   a damaged one is discarded before libraft stores it */
 #include <stdlib.h>
 
 #include "base/feature_level.h"
@@ -38,7 +38,7 @@ static int take_snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs,
     struct raft_process *proc = fsm->data;
     struct buf out;
 
-    /* After a start the file "state" may be ahead of libraft, which tries again. */
+    /* After a start, the file "state" may be ahead of libraft. libraft retries later. */
     if (proc->applied > raft_last_applied(&proc->raft))
         return RAFT_BUSY;
     buf_init(&out, RAFT_MESSAGE_MAX);

@@ -1,12 +1,11 @@
-/* Connections of `/firn/raft/1`, one to each member that this one has to talk to.
+/* Connections of `/firn/raft/1`, one to each member that this node communicates with.
  *
- *     messages   a unidirectional stream for as long as the connection lasts
- *     snapshot   a unidirectional stream of its own, so that heartbeats do not wait
- *                behind it
- *     request    a bidirectional stream: calls of consensus.c
+ *     messages   a unidirectional stream that lasts as long as the connection
+ *     snapshot   a separate unidirectional stream, so that it does not delay heartbeats
+ *     request    a bidirectional stream for each request of consensus.c
  *
- * Messages may be lost: Raft sends again what matters. So nothing waits for a connection,
- * and a connection without a sign of life is given up early. */
+ * Messages may be lost, because Raft retransmits them. A message therefore never waits for a
+ * connection, and a silent connection is closed early. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -27,22 +26,21 @@
 #define DIAL_AGAIN_FIRST_MS 50
 #define DIAL_AGAIN_MAX_MS 1000
 #define BEATS_MAX 64
-#define SILENT_MS 1500 /* while something is sent */
+#define SILENT_MS 1500 /* checked when there is data to send */
 #define PROBE_MS 300
-#define HEARD_MS 2000
+#define RESPONSIVE_MS 2000
 #define UNSENT_MAX (4u << 20)
 #define REQUEST_MAX (KV_COMMAND_MAX + 64)
-#define ANSWER_MAX (16u << 20)
+#define RESPONSE_MAX (16u << 20)
 
 enum raft_stream { STREAM_MESSAGES = 1, STREAM_SNAPSHOT = 2 };
 
-/* Why a connection is closed. The reason of OLD and FORGOT is the id in Raft. */
+/* Close codes. With OLD and FORGOT, the reason string is the sender's Raft id. */
 enum raft_close {
     RAFT_CLOSE_END = 0,
-    RAFT_CLOSE_FOREIGN = 1, /* no member of the cluster */
-    RAFT_CLOSE_OLD =
-        2, /* the cluster went on without the majority of the sender */
-    RAFT_CLOSE_FORGOT = 3, /* the sender has confirmed more than it has */
+    RAFT_CLOSE_FOREIGN = 1, /* not a member of the cluster */
+    RAFT_CLOSE_OLD = 2,     /* the sender is in an earlier epoch */
+    RAFT_CLOSE_FORGOT = 3,  /* the sender has lost acknowledged entries */
     RAFT_CLOSE_PROTO = 4,
     RAFT_CLOSE_LEVEL = 5 /* its ALPN is below the cluster's feature level */
 };
@@ -57,44 +55,44 @@ struct raft_link {
     struct conn *conn; /* a reference; NULL: none */
     struct dial *dial;
     struct backoff backoff;
-    uint64_t dial_ms;   /* not before */
-    struct stream *out; /* messages */
-    uint64_t out_to;    /* in Raft */
-    struct list asks;   /* struct raft_ask */
-    /* What this member has confirmed with this id, to notice when it forgets. */
+    uint64_t dial_ms;     /* the earliest time of the next dial */
+    struct stream *out;   /* messages */
+    uint64_t out_to;      /* Raft ids */
+    struct list requests; /* struct raft_request */
+    /* The entries that the member has acknowledged under this id, to detect their loss. */
     uint64_t id, run, term, last_index;
-    /* When messages were sent that have no answer yet, oldest first: answers come in the
-     * same order. */
+    /* The send times of unacknowledged AppendEntries messages, oldest first. Responses arrive in
+     * the same order. */
     uint64_t sent_us[BEATS_MAX];
     unsigned first_sent, sent_len;
 };
 
-struct raft_ask {
+struct raft_request {
     struct list node;
     struct raft_link *link;
-    struct buf request, answer;
-    struct stream *stream; /* NULL: it waits for the connection */
+    struct buf request, response;
+    struct stream *stream; /* NULL: waiting for the connection */
     uint64_t until_ms;
-    raft_answered_fn *answered;
+    raft_response_fn *done;
     void *arg;
 };
 
-/* A stream of another member. */
+/* A stream that another member has opened. */
 struct raft_in {
     struct consensus *c;
-    struct conn *conn; /* borrowed, as long as the stream is */
+    struct conn *conn; /* borrowed while the stream exists */
     struct buf bytes;  /* the head, a snapshot or a request */
     struct framing_reader messages;
-    enum raft_stream kind; /* 0: the head has not come */
+    enum raft_stream kind; /* 0: the head has not arrived */
     uint64_t from;
     bool is_for_us;
 };
 
-/* What a stream of messages begins with. */
+/* The head of a stream of messages or of a snapshot. */
 struct raft_head {
     enum raft_stream kind;
     uint64_t epoch;
-    uint64_t from, to; /* in Raft */
+    uint64_t from, to; /* Raft ids */
     uint64_t run;
     uint64_t term, last_index; /* when the process of the sender started */
 };
@@ -105,7 +103,7 @@ static struct raft_link *get_link(struct consensus *c, const struct node_id *id)
 {
     struct raft_link *l = map_get(&c->links, id);
 
-    if (l != NULL || consensus_said(c, id) == NULL)
+    if (l != NULL || consensus_member_status(c, id) == NULL)
         return l;
     l = calloc(1, sizeof *l);
     if (l == NULL || map_set(&c->links, id, l) != ERR_OK) {
@@ -114,24 +112,24 @@ static struct raft_link *get_link(struct consensus *c, const struct node_id *id)
     }
     l->c = c;
     l->node = *id;
-    list_init(&l->asks);
+    list_init(&l->requests);
     backoff_init(&l->backoff, DIAL_AGAIN_FIRST_MS, DIAL_AGAIN_MAX_MS);
     return l;
 }
 
-static void end_ask(struct raft_ask *a, enum err e,
-                    const struct raft_answer *got)
+static void finish_request(struct raft_request *a, enum err e,
+                           const struct raft_response *got)
 {
-    raft_answered_fn *answered = a->answered;
+    raft_response_fn *done = a->done;
     void *arg = a->arg;
 
-    a->answered = NULL;
-    if (answered != NULL)
-        answered(e, got, arg);
-    links_ask_cancel(a);
+    a->done = NULL;
+    if (done != NULL)
+        done(e, got, arg);
+    links_request_cancel(a);
 }
 
-void links_ask_cancel(struct raft_ask *a)
+void links_request_cancel(struct raft_request *a)
 {
     if (a == NULL)
         return;
@@ -142,22 +140,22 @@ void links_ask_cancel(struct raft_ask *a)
     }
     list_remove(&a->node);
     buf_clear(&a->request);
-    buf_clear(&a->answer);
+    buf_clear(&a->response);
     free(a);
 }
 
-bool links_ask_was_sent(const struct raft_ask *a)
+bool links_request_was_sent(const struct raft_request *a)
 {
     return a != NULL && a->stream != NULL;
 }
 
-static void fail_asks(struct raft_link *l, enum err e)
+static void fail_requests(struct raft_link *l, enum err e)
 {
-    LIST_FOREACH (it, tmp, &l->asks)
-        end_ask(LIST_ENTRY(it, struct raft_ask, node), e, NULL);
+    LIST_FOREACH (it, tmp, &l->requests)
+        finish_request(LIST_ENTRY(it, struct raft_request, node), e, NULL);
 }
 
-static void leave_conn(struct raft_link *l)
+static void release_conn(struct raft_link *l)
 {
     struct conn *conn = l->conn;
 
@@ -168,7 +166,7 @@ static void leave_conn(struct raft_link *l)
     conn_unref(conn);
 }
 
-/* ---- what others send -----------------------------------------------------*/
+/* ---- incoming streams -----------------------------------------------------*/
 
 static bool read_head(struct cursor *c, struct raft_head *out)
 {
@@ -202,11 +200,11 @@ static enum err put_head(struct buf *out, const struct raft_head *h)
     return e == ERR_OK ? buf_add_varint(out, h->last_index) : e;
 }
 
-/* A restored copy of a machine has an old log, but the id of the new one. If it voted, an
- * entry that it has confirmed could be lost. */
-static bool has_forgotten(struct raft_link *l, const struct raft_head *h)
+/* A node that was restored from a snapshot has an old log but the same Raft id. If that node
+ * voted, an entry that it has acknowledged could be lost. */
+static bool has_lost_entries(struct raft_link *l, const struct raft_head *h)
 {
-    struct member_said *m = consensus_said(l->c, &l->node);
+    struct member_status *m = consensus_member_status(l->c, &l->node);
 
     if (l->id == h->from && l->run != h->run &&
         (h->term < l->term ||
@@ -221,8 +219,8 @@ static bool has_forgotten(struct raft_link *l, const struct raft_head *h)
     return false;
 }
 
-/* Of a confirmation: its term, and the last entry that is on disk there. */
-static void note_confirmed(struct raft_link *l, struct slice message)
+/* If the message is an acknowledgement, record its term and the last index on the sender's disk. */
+static void note_acknowledged(struct raft_link *l, struct slice message)
 {
     uint64_t term, rejected, last_index;
     struct cursor c;
@@ -252,7 +250,7 @@ static void note_sent(struct raft_link *l, struct slice message)
         clock_mono_ns() / 1000;
 }
 
-static void note_answered(struct raft_link *l, struct slice message)
+static void note_round_trip(struct raft_link *l, struct slice message)
 {
     struct consensus_beats *b = &l->c->beats;
     static const double bounds[] = CONSENSUS_BEAT_BOUNDS;
@@ -273,11 +271,11 @@ static void note_answered(struct raft_link *l, struct slice message)
     b->sum_s += took_s;
 }
 
-static void deliver(struct raft_in *in, struct slice message)
+static void deliver_message(struct raft_in *in, struct slice message)
 {
     struct consensus *c = in->c;
     struct raft_link *l = get_link(c, conn_peer(in->conn));
-    struct member_said *m = map_get(&c->said, conn_peer(in->conn));
+    struct member_status *m = map_get(&c->statuses, conn_peer(in->conn));
     uint8_t head[sizeof(uint64_t) + NODE_ID_LEN];
 
     assert(in->kind == STREAM_MESSAGES || in->kind == STREAM_SNAPSHOT);
@@ -286,8 +284,8 @@ static void deliver(struct raft_in *in, struct slice message)
         return;
     if (m != NULL)
         m->message_ms = loop_now_ms(c->cfg.loop);
-    note_confirmed(l, message);
-    note_answered(l, message);
+    note_acknowledged(l, message);
+    note_round_trip(l, message);
     memcpy(head, &in->from, sizeof in->from);
     memcpy(head + sizeof in->from, l->node.b, NODE_ID_LEN);
     (void)!frames_send(c->frames, FRAME_RECEIVE,
@@ -307,7 +305,7 @@ static bool take_head(struct raft_in *in, const struct raft_head *h)
         why = RAFT_CLOSE_PROTO;
     else if (h->epoch < c->member.epoch)
         why = RAFT_CLOSE_OLD;
-    else if (has_forgotten(l, h))
+    else if (has_lost_entries(l, h))
         why = RAFT_CLOSE_FORGOT;
     if (why != RAFT_CLOSE_END) {
         char id[24];
@@ -318,8 +316,7 @@ static bool take_head(struct raft_in *in, const struct raft_head *h)
     }
     if (h->epoch > c->member.epoch && c->member.id != 0)
         consensus_retire(c, h->epoch,
-                         "the cluster went on without the "
-                         "majority of this one");
+                         "the cluster was recovered from another member");
     in->kind = h->kind;
     in->from = h->from;
     in->is_for_us = h->to == c->member.id;
@@ -332,7 +329,7 @@ static void read_messages(struct raft_in *in, struct slice bytes)
     enum err e;
 
     while ((e = framing_reader_next(&in->messages, &bytes, &message)) == ERR_OK)
-        deliver(in, message);
+        deliver_message(in, message);
     if (e != ERR_AGAIN)
         conn_close(in->conn, RAFT_CLOSE_PROTO, "malformed");
 }
@@ -363,7 +360,7 @@ static void on_in_data(struct stream *s, const uint8_t *bytes, size_t len,
         read_messages(in, (struct slice){in->bytes.ptr, in->bytes.len});
         buf_clear(&in->bytes);
     } else if (fin) {
-        deliver(in, (struct slice){in->bytes.ptr, in->bytes.len});
+        deliver_message(in, (struct slice){in->bytes.ptr, in->bytes.len});
     }
 }
 
@@ -415,8 +412,8 @@ static void on_request_data(struct stream *s, const uint8_t *bytes, size_t len,
         struct consensus *c = in->c;
 
         stream_set_ops(s, NULL, NULL);
-        calls_asked(c, s, conn_peer(in->conn),
-                    (struct slice){request.ptr, request.len});
+        consensus_handle_request(c, s, conn_peer(in->conn),
+                                 (struct slice){request.ptr, request.len});
         buf_clear(&request);
         free(in);
     }
@@ -442,25 +439,24 @@ static void on_conn_closed(struct conn *conn, const struct conn_end *end,
     struct raft_link *l = map_get(&c->links, conn_peer(conn));
 
     if (l != NULL && l->conn == conn)
-        leave_conn(l);
-    /* Another member may have said the same already. */
+        release_conn(l);
+    /* Ignore a reason that names an earlier Raft id: another member has already reported it. */
     if (!end->by_peer || !end->is_app ||
         strtoull(end->reason, NULL, 10) != c->member.id)
         return;
     if (end->code == RAFT_CLOSE_FORGOT)
         consensus_retire(c, c->member.epoch,
-                         "it has less than it had confirmed, as after a return "
-                         "to an old snapshot of the machine");
+                         "its Raft log lacks acknowledged entries; was it "
+                         "restored from a snapshot?");
     else if (end->code == RAFT_CLOSE_OLD)
         consensus_retire(c, c->member.epoch + 1,
-                         "the cluster went on without the majority of this "
-                         "one");
+                         "the cluster was recovered from another member");
 }
 
 static const struct conn_ops conn_ops = {
     .stream = on_stream, .closed = on_conn_closed, .uni_stream = on_uni_stream};
 
-static void send_asks(struct raft_link *l);
+static void send_requests(struct raft_link *l);
 
 /* The feature level that the ALPN stands for; 0: another protocol. */
 static uint32_t level_of(const struct conn *conn)
@@ -471,7 +467,7 @@ static uint32_t level_of(const struct conn *conn)
     return 0;
 }
 
-/* A peer that supports the level dials again when its member list has it. */
+/* A peer that supports the new level dials again once its member list shows that level. */
 static void close_if_outdated(struct conn *conn, void *arg)
 {
     const struct consensus *c = arg;
@@ -490,19 +486,20 @@ void links_close_outdated(struct consensus *c)
 
 static void use_conn(struct raft_link *l, struct conn *conn)
 {
-    leave_conn(l);
+    release_conn(l);
     l->conn = conn;
     conn_set_probe(conn, PROBE_MS);
     backoff_reset(&l->backoff);
     l->dial_ms = 0;
-    send_asks(l);
+    send_requests(l);
 }
 
 void consensus_accept(struct conn *conn, void *arg)
 {
     struct consensus *c = arg;
-    struct raft_link *l =
-        c->is_in && !c->is_closing ? get_link(c, conn_peer(conn)) : NULL;
+    struct raft_link *l = c->is_in_cluster && !c->is_closing
+                              ? get_link(c, conn_peer(conn))
+                              : NULL;
 
     if (l == NULL) {
         conn_close(conn, RAFT_CLOSE_FOREIGN, "not a member");
@@ -534,10 +531,10 @@ static void on_dialled(struct conn *conn, enum err e, const struct errmsg *em,
     l->dial_ms =
         loop_now_ms(l->c->cfg.loop) + backoff_fail(&l->backoff, rng_u64());
     if (l->conn == NULL)
-        fail_asks(l, ERR_UNREACHABLE);
+        fail_requests(l, ERR_UNREACHABLE);
 }
 
-/* Is there a connection that seems to be alive? If not, one is being made. */
+/* Does the link have a live connection? If not, start a dial. */
 static bool has_conn(struct raft_link *l)
 {
     const struct consensus_members *m = &l->c->cfg.members;
@@ -549,8 +546,8 @@ static bool has_conn(struct raft_link *l)
         return true;
     if (l->conn != NULL) {
         conn_close(l->conn, RAFT_CLOSE_END, "nothing was heard");
-        leave_conn(l);
-        fail_asks(l, ERR_TIMEOUT);
+        release_conn(l);
+        fail_requests(l, ERR_TIMEOUT);
     }
     if (l->dial != NULL || m->quic(m->arg) == NULL || now < l->dial_ms)
         return false;
@@ -569,7 +566,7 @@ bool consensus_is_responsive(const struct consensus *c,
     const struct raft_link *l = map_get(&c->links, id);
 
     return l != NULL && l->conn != NULL && conn_is_open(l->conn) &&
-           conn_heard_ms(l->conn) + HEARD_MS >= loop_now_ms(c->cfg.loop);
+           conn_heard_ms(l->conn) + RESPONSIVE_MS >= loop_now_ms(c->cfg.loop);
 }
 
 /* ---- messages to others ---------------------------------------------------*/
@@ -599,16 +596,17 @@ static enum err begin_stream(struct raft_link *l, enum raft_stream kind,
                                         .last_index = c->state.last_index});
 }
 
-/* The process sends no other snapshot to this member until it hears of this one. */
-struct raft_parcel {
+/* A snapshot in transit. The process sends no other snapshot to that member until it receives
+ * FRAME_SENT. */
+struct snapshot_send {
     struct consensus *c;
     uint64_t to;
     uint64_t run;
 };
 
-static void on_parcel_closed(struct stream *s, enum err e, void *arg)
+static void on_snapshot_closed(struct stream *s, enum err e, void *arg)
 {
-    struct raft_parcel *p = arg;
+    struct snapshot_send *p = arg;
 
     if (p->c->frames != NULL && p->c->run == p->run)
         (void)!frames_send(p->c->frames, FRAME_SENT,
@@ -617,7 +615,7 @@ static void on_parcel_closed(struct stream *s, enum err e, void *arg)
     free(p);
 }
 
-static const struct stream_ops parcel_ops = {.closed = on_parcel_closed};
+static const struct stream_ops snapshot_ops = {.closed = on_snapshot_closed};
 
 static bool send_bytes(struct stream *s, struct buf *b)
 {
@@ -630,24 +628,24 @@ static bool send_bytes(struct stream *s, struct buf *b)
 static void send_snapshot(struct raft_link *l, uint64_t to,
                           struct slice message)
 {
-    struct raft_parcel *p = calloc(1, sizeof *p);
+    struct snapshot_send *p = calloc(1, sizeof *p);
     struct stream *s = NULL;
     struct buf out;
     enum err e = p == NULL ? ERR_NOMEM : ERR_OK;
 
     buf_init(&out, SIZE_MAX);
     if (e == ERR_OK) {
-        *p = (struct raft_parcel){.c = l->c, .to = to, .run = l->c->run};
+        *p = (struct snapshot_send){.c = l->c, .to = to, .run = l->c->run};
         e = begin_stream(l, STREAM_SNAPSHOT, to, &out);
     }
     if (e == ERR_OK)
         e = buf_add(&out, message.ptr, message.len);
     if (e == ERR_OK)
-        e = conn_open_uni_stream(l->conn, &parcel_ops, p, &s);
+        e = conn_open_uni_stream(l->conn, &snapshot_ops, p, &s);
     if (e != ERR_OK) {
         buf_clear(&out);
         if (p != NULL)
-            on_parcel_closed(NULL, e, p);
+            on_snapshot_closed(NULL, e, p);
         return;
     }
     if (send_bytes(s, &out))
@@ -703,47 +701,47 @@ void links_send(struct consensus *c, const struct node_id *to, uint64_t id,
 
 /* ---- requests to others ---------------------------------------------------*/
 
-static void on_answer_data(struct stream *s, const uint8_t *bytes, size_t len,
-                           bool fin, void *arg)
+static void on_response_data(struct stream *s, const uint8_t *bytes, size_t len,
+                             bool fin, void *arg)
 {
-    struct raft_ask *a = arg;
-    struct raft_answer got;
-    enum err e = buf_add(&a->answer, bytes, len);
+    struct raft_request *a = arg;
+    struct raft_response got;
+    enum err e = buf_add(&a->response, bytes, len);
 
     stream_consume(s, len);
     if (e == ERR_OK && !fin)
         return;
     if (e == ERR_OK)
-        e = raft_read_answer((struct slice){a->answer.ptr, a->answer.len},
-                             &got);
-    end_ask(a, e, e == ERR_OK ? &got : NULL);
+        e = raft_read_response((struct slice){a->response.ptr, a->response.len},
+                               &got);
+    finish_request(a, e, e == ERR_OK ? &got : NULL);
 }
 
-static void on_answer_reset(struct stream *s, uint64_t code, void *arg)
+static void on_response_reset(struct stream *s, uint64_t code, void *arg)
 {
-    end_ask(arg, ERR_RESET, NULL);
+    finish_request(arg, ERR_RESET, NULL);
 }
 
-static void on_answer_closed(struct stream *s, enum err e, void *arg)
+static void on_response_closed(struct stream *s, enum err e, void *arg)
 {
-    struct raft_ask *a = arg;
+    struct raft_request *a = arg;
 
     a->stream = NULL;
-    end_ask(a, ERR_RESET, NULL);
+    finish_request(a, ERR_RESET, NULL);
 }
 
-static const struct stream_ops ask_ops = {.data = on_answer_data,
-                                          .reset = on_answer_reset,
-                                          .closed = on_answer_closed};
+static const struct stream_ops response_ops = {.data = on_response_data,
+                                               .reset = on_response_reset,
+                                               .closed = on_response_closed};
 
-static void send_asks(struct raft_link *l)
+static void send_requests(struct raft_link *l)
 {
-    LIST_FOREACH (it, tmp, &l->asks) {
-        struct raft_ask *a = LIST_ENTRY(it, struct raft_ask, node);
+    LIST_FOREACH (it, tmp, &l->requests) {
+        struct raft_request *a = LIST_ENTRY(it, struct raft_request, node);
 
         if (a->stream != NULL)
             continue;
-        if (conn_open_stream(l->conn, &ask_ops, a, &a->stream) != ERR_OK)
+        if (conn_open_stream(l->conn, &response_ops, a, &a->stream) != ERR_OK)
             return; /* links_tick() tries again */
         if (send_bytes(a->stream, &a->request))
             stream_finish(a->stream);
@@ -751,35 +749,35 @@ static void send_asks(struct raft_link *l)
     }
 }
 
-enum err links_ask(struct consensus *c, const struct node_id *to,
-                   enum raft_ask_kind kind, struct slice content,
-                   uint64_t timeout_ms, raft_answered_fn *answered, void *arg,
-                   struct raft_ask **out)
+enum err links_request(struct consensus *c, const struct node_id *to,
+                       enum raft_request_kind kind, struct slice content,
+                       uint64_t timeout_ms, raft_response_fn *done, void *arg,
+                       struct raft_request **out)
 {
     struct raft_link *l = get_link(c, to);
-    struct raft_ask *a = l != NULL ? calloc(1, sizeof *a) : NULL;
+    struct raft_request *a = l != NULL ? calloc(1, sizeof *a) : NULL;
     enum err e;
 
     if (a == NULL)
         return l == NULL ? ERR_UNREACHABLE : ERR_NOMEM;
     buf_init(&a->request, SIZE_MAX);
-    buf_init(&a->answer, ANSWER_MAX);
+    buf_init(&a->response, RESPONSE_MAX);
     e = buf_add_u8(&a->request, (uint8_t)kind);
     if (e == ERR_OK)
         e = buf_add(&a->request, content.ptr, content.len);
     if (e != ERR_OK) {
-        links_ask_cancel(a);
+        links_request_cancel(a);
         return e;
     }
     a->link = l;
     a->until_ms = loop_now_ms(c->cfg.loop) + timeout_ms;
-    a->answered = answered;
+    a->done = done;
     a->arg = arg;
-    list_push_back(&l->asks, &a->node);
+    list_push_back(&l->requests, &a->node);
     if (out != NULL)
         *out = a;
     if (has_conn(l))
-        send_asks(l);
+        send_requests(l);
     return ERR_OK;
 }
 
@@ -790,18 +788,19 @@ void links_tick(struct consensus *c)
     size_t it = 0;
 
     while ((l = map_next(&c->links, &it, NULL)) != NULL) {
-        LIST_FOREACH (a, tmp, &l->asks) {
-            struct raft_ask *ask = LIST_ENTRY(a, struct raft_ask, node);
+        LIST_FOREACH (a, tmp, &l->requests) {
+            struct raft_request *pending =
+                LIST_ENTRY(a, struct raft_request, node);
 
-            if (now >= ask->until_ms)
-                end_ask(ask, ERR_TIMEOUT, NULL);
+            if (now >= pending->until_ms)
+                finish_request(pending, ERR_TIMEOUT, NULL);
         }
-        if (!list_is_empty(&l->asks) && has_conn(l))
-            send_asks(l);
+        if (!list_is_empty(&l->requests) && has_conn(l))
+            send_requests(l);
     }
 }
 
-/* ---- the end --------------------------------------------------------------*/
+/* ---- shutdown -------------------------------------------------------------*/
 
 static void detach_conn(struct conn *conn, void *arg)
 {
@@ -818,8 +817,8 @@ void links_close(struct consensus *c)
     size_t it = 0;
 
     while ((l = map_next(&c->links, &it, NULL)) != NULL) {
-        fail_asks(l, ERR_CLOSED);
-        leave_conn(l);
+        fail_requests(l, ERR_CLOSED);
+        release_conn(l);
         if (l->dial != NULL)
             quic_dial_cancel(l->dial);
     }

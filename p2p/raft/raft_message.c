@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* Of the encoding of configurations in libraft's log. */
+/* The version of libraft's encoding of a server list. */
 #define CONFIGURATION_FORMAT 1
 
 /* ---- writing --------------------------------------------------------------*/
@@ -93,7 +93,7 @@ enum err raft_put_message(struct buf *out, const struct raft_message *m)
 
 /* ---- reading --------------------------------------------------------------*/
 
-/* Would libraft stay inside of these bytes, and take every server? */
+/* Can libraft decode this server list without reading past its end or rejecting a server? */
 static bool is_configuration(struct slice s)
 {
     struct cursor c;
@@ -135,7 +135,7 @@ static bool read_entry(struct cursor *c, struct raft_entry *out,
     return true;
 }
 
-/* The data of all entries are in one block, which libraft frees with the last one. */
+/* All entries share one block of data, which libraft frees together with the last entry. */
 static enum err read_entries(struct cursor *c, struct raft_append_entries *a)
 {
     struct cursor begin = *c;

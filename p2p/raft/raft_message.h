@@ -1,8 +1,8 @@
-/* Messages of Raft between members: structs of libraft to bytes and back.
- * docs/protocol.md, "Consensus", is the specification.
+/* The wire format of Raft messages: libraft's structs to bytes and back. docs/protocol.md,
+ * "Consensus", is the specification.
  *
- * libraft trusts what it is given. So everything that it would read without a check is
- * checked here, also the lists of members inside of log entries.
+ * libraft trusts its input, so the reader validates everything that libraft does not, including
+ * the server lists inside log entries.
  *
  * Thread: any; no state. */
 #pragma once
@@ -20,14 +20,12 @@
 #define RAFT_ENTRY_MAX (1u << 20)
 #define RAFT_MESSAGE_MAX (96u << 20) /* a snapshot is the largest */
 
-/* Append it. `server_id` and `server_address` are not part of it.
- * ERR_TOO_LARGE, ERR_NOMEM */
+/* Append the message, without `server_id` and `server_address`. ERR_TOO_LARGE, ERR_NOMEM */
 ERR_RESULT enum err raft_put_message(struct buf *out,
                                      const struct raft_message *m);
 
-/* What is allocated belongs to libraft when it receives the message, or to
- * raft_clear_message(). `server_id` and `server_address` are left empty.
- * ERR_PROTO, ERR_NOMEM */
+/* Decode a message, leaving `server_id` and `server_address` empty. Either give the message to
+ * libraft, which then owns its memory, or call raft_clear_message(). ERR_PROTO, ERR_NOMEM */
 ERR_RESULT enum err raft_read_message(const uint8_t *bytes, size_t len,
                                       struct raft_message *out);
 void raft_clear_message(struct raft_message *m);

@@ -20,7 +20,7 @@ ERR_RESULT enum err snapshot_add_hash(struct buf *content);
 /* `bytes` without the trailer, if they have one. Nothing is checked. */
 struct slice snapshot_content(struct slice bytes);
 
-/* Verify the hash; of a snapshot without a trailer, only that it is well-formed.
- * ERR_CORRUPT, ERR_NOMEM */
+/* Verify the hash. A snapshot without a trailer is only checked for syntax. ERR_CORRUPT,
+ * ERR_NOMEM */
 ERR_RESULT enum err snapshot_check(struct slice bytes);
 bool snapshot_has_hash(struct slice bytes);

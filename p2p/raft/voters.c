@@ -43,16 +43,16 @@ static size_t count_voters(const struct voters *v)
     return len;
 }
 
-/* Can it take part for long? */
+/* Is the server suitable as a voter in the long term? */
 static bool is_fit(const struct voters *v, const struct consensus_server *s)
 {
     const struct voter_view *m = find_member(v, &s->node);
 
     return m != NULL && !m->is_leaving && !m->is_unfit &&
-           m->gone_ms < v->cfg->replace_after_ms;
+           m->offline_ms < v->cfg->replace_after_ms;
 }
 
-/* An odd number that the cluster can fill. */
+/* The largest odd number of voters that the cluster can provide. */
 static size_t wanted_voters(const struct voters *v)
 {
     size_t fit = 0;
@@ -77,10 +77,10 @@ static size_t voters_at(const struct voters *v, uint32_t site)
     return len;
 }
 
-/* Would the others still be a majority of what is left? */
+/* Would the online voters still be a majority without this server? */
 static bool can_spare(const struct voters *v, const struct consensus_server *s)
 {
-    size_t others = 0, there = 0;
+    size_t others = 0, online = 0;
 
     for (size_t i = 0; i < v->servers_len; i++) {
         const struct consensus_server *o = &v->servers[i];
@@ -89,12 +89,12 @@ static bool can_spare(const struct voters *v, const struct consensus_server *s)
         if (o->role != CONSENSUS_VOTER || o->id == s->id)
             continue;
         others++;
-        there += m != NULL && m->gone_ms == 0;
+        online += m != NULL && m->offline_ms == 0;
     }
-    return s->role != CONSENSUS_VOTER || 2 * there > others;
+    return s->role != CONSENSUS_VOTER || 2 * online > others;
 }
 
-/* Servers that the list must not have, or lacks. */
+/* Remove a server that no longer belongs in the list, or add a missing member. */
 static bool correct_list(const struct voters *v, struct server_change *out)
 {
     for (size_t i = 0; i < v->servers_len; i++) {
@@ -112,7 +112,7 @@ static bool correct_list(const struct voters *v, struct server_change *out)
     for (size_t i = 0; i < v->members_len; i++) {
         const struct voter_view *m = &v->members[i];
 
-        if (m->id == 0 || m->gone_ms > 0 || m->is_leaving ||
+        if (m->id == 0 || m->offline_ms > 0 || m->is_leaving ||
             find_server(v, &m->node) != NULL)
             continue;
         *out = (struct server_change){
@@ -131,7 +131,7 @@ static bool set_role(const struct consensus_server *s, enum consensus_role role,
     return true;
 }
 
-/* The log is copied to each before it may vote. */
+/* A new server must receive the log as a standby before it can vote. */
 static bool start_followers(const struct voters *v, struct server_change *out)
 {
     for (size_t i = 0; i < v->servers_len; i++)
@@ -150,7 +150,7 @@ static const struct consensus_server *best_follower(const struct voters *v)
         const struct voter_view *m = find_member(v, &s->node);
         size_t at;
 
-        if (s->role != CONSENSUS_STANDBY || !is_fit(v, s) || m->gone_ms > 0)
+        if (s->role != CONSENSUS_STANDBY || !is_fit(v, s) || m->offline_ms > 0)
             continue;
         at = voters_at(v, m->site);
         if (best == NULL || at < best_at) {
@@ -161,7 +161,7 @@ static const struct consensus_server *best_follower(const struct voters *v)
     return best;
 }
 
-/* Of too many voters the one that is gone the longest; never the leader. */
+/* The voter to demote: the one that has been offline longest, and never the leader. */
 static const struct consensus_server *worst_voter(const struct voters *v)
 {
     const struct consensus_server *worst = NULL;
@@ -175,7 +175,7 @@ static const struct consensus_server *worst_voter(const struct voters *v)
         if (s->role != CONSENSUS_VOTER || is_self(v, s) || m == NULL ||
             !can_spare(v, s))
             continue;
-        ms = m->is_leaving || m->is_unfit ? UINT64_MAX : m->gone_ms;
+        ms = m->is_leaving || m->is_unfit ? UINT64_MAX : m->offline_ms;
         if (worst == NULL || ms > worst_ms) {
             worst = s;
             worst_ms = ms;
@@ -191,7 +191,7 @@ static bool is_leaving(const struct voters *v, const struct node_id *node)
     return m == NULL || m->is_leaving;
 }
 
-/* The next leader removes this one. */
+/* Transfer leadership. The next leader then removes or demotes this server. */
 static bool hand_over(const struct voters *v, struct server_change *out)
 {
     for (size_t i = 0; i < v->servers_len; i++) {
@@ -199,7 +199,7 @@ static bool hand_over(const struct voters *v, struct server_change *out)
         const struct voter_view *m = find_member(v, &s->node);
 
         if (s->role != CONSENSUS_VOTER || is_self(v, s) || !is_fit(v, s) ||
-            m->gone_ms > 0)
+            m->offline_ms > 0)
             continue;
         *out = (struct server_change){.what = SERVER_HAND_OVER, .server = *s};
         return true;
@@ -207,7 +207,7 @@ static bool hand_over(const struct voters *v, struct server_change *out)
     return false;
 }
 
-/* A new voter comes before an old one goes, so that no vote is missing in between. */
+/* Promote a new voter before demoting an old one, so that the cluster is never a vote short. */
 static bool balance_voters(const struct voters *v, struct server_change *out)
 {
     size_t wanted = wanted_voters(v), len = count_voters(v), fit = 0;

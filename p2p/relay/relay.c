@@ -1,9 +1,9 @@
-/* The ways of this node: those that it has asked for, and those that lead to it.
+/* The circuits that start or end at this node.
  *
- *     a datagram for a detour's address -> its way is opened -> frames on a stream
+ *     a datagram for a circuit's address -> the circuit is opened -> frames on a stream
  *
- * A way that this node has asked for can be opened again, past other nodes. QUIC notices at
- * the other end that datagrams come from another address, and follows. */
+ * The node that started a circuit can reopen it through other nodes. QUIC at the other end then
+ * receives datagrams from a new address, and migrates the connection. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,30 +19,32 @@
 #include "quic/stream.h"
 #include "relay/relay_int.h"
 
-#define WAYS_MAX 1024
+#define CIRCUITS_MAX 1024
 #define DATAGRAM_MAX 65527
 #define FRAME_DATAGRAM 1
-#define WAITING_MAX (128u << 10) /* bytes that wait until the way is open */
-#define UNSENT_MAX (256u << 10) /* then datagrams get lost, as on a full link */
+#define WAITING_MAX (128u << 10) /* queued while a circuit opens */
+/* Above this, datagrams are dropped, as on a congested link. */
+#define UNSENT_MAX (256u << 10)
 #define DIAL_MS 5000
 #define TICK_MS 250
-#define USED_MS 5000   /* a way counts as in use for so long */
-#define SILENT_MS 2000 /* then the node between is gone */
-#define ANSWER_MS 6000 /* longer than a dial of the nodes between */
-#define DEAF_MS 3000   /* nothing has come back: then it passes nothing */
+#define USED_MS 5000     /* a circuit is in use for this long after a send */
+#define SILENT_MS 2000   /* then the first hop counts as offline */
+#define RESPONSE_MS 6000 /* must exceed the dial timeout of the hops */
+/* Without any reply for this long, the first hop is assumed to drop the data. */
+#define NO_REPLY_MS 3000
 #define PROBE_MS 500
 #define IDLE_MS 60000
 #define BAD_MS 10000
-#define PAUSE_MS 2000 /* after nobody had a way */
+#define PAUSE_MS 2000 /* after no path was found */
 #define TUNNEL_PAUSE_MS 10000
 
 static const struct framing datagram_frames = {FRAMING_VARINT, DATAGRAM_MAX};
 
-static void close_way(struct way *w);
-static void free_way(struct way *w);
-static void open_way(struct way *w);
+static void close_circuit(struct circuit *ci);
+static void free_circuit(struct circuit *ci);
+static void open_circuit(struct circuit *ci);
 
-/* ---- nodes that do not answer ---------------------------------------------*/
+/* ---- unresponsive hops ----------------------------------------------------*/
 
 void relay_note_bad(struct relay *r, const struct node_id *hop)
 {
@@ -61,109 +63,110 @@ bool relay_is_bad(const struct relay *r, const struct node_id *hop)
     return false;
 }
 
-/* ---- the life of a way ----------------------------------------------------*/
+/* ---- creating and closing circuits ----------------------------------------*/
 
 static void on_work(struct defer *d);
 
-/* While there is something to look at. */
+/* The timer runs only while there are circuits to check. */
 static void set_tick(struct relay *r)
 {
     if (!timer_is_active(r->tick))
         timer_start_repeat(r->tick, TICK_MS);
 }
 
-/* Ours stay when they are closed; the one not used for the longest makes room. */
-static void make_room(struct relay *r)
+/* Circuits that this node started remain in the table when closed. Evict the least recently used
+ * closed circuit. */
+static void evict_circuit(struct relay *r)
 {
-    struct way *w, *oldest = NULL;
+    struct circuit *ci, *oldest = NULL;
     size_t it = 0;
 
-    while ((w = map_next(&r->ways, &it, NULL)) != NULL)
-        if (w->state == WAY_IDLE &&
-            (oldest == NULL || w->used_ms < oldest->used_ms))
-            oldest = w;
+    while ((ci = map_next(&r->circuits, &it, NULL)) != NULL)
+        if (ci->state == CIRCUIT_IDLE &&
+            (oldest == NULL || ci->used_ms < oldest->used_ms))
+            oldest = ci;
     if (oldest != NULL)
-        free_way(oldest);
+        free_circuit(oldest);
 }
 
-static enum err new_way(struct relay *r, const uint8_t id[QUIC_DETOUR_ID],
-                        enum quic_detour_kind kind, const struct node_id *peer,
-                        struct way **out)
+static enum err new_circuit(struct relay *r, const uint8_t id[QUIC_DETOUR_ID],
+                            enum quic_detour_kind kind,
+                            const struct node_id *peer, struct circuit **out)
 {
-    struct way *w;
+    struct circuit *ci;
 
-    if (r->ways.len >= WAYS_MAX)
-        make_room(r);
-    w = r->ways.len < WAYS_MAX ? calloc(1, sizeof *w) : NULL;
-    if (w == NULL)
+    if (r->circuits.len >= CIRCUITS_MAX)
+        evict_circuit(r);
+    ci = r->circuits.len < CIRCUITS_MAX ? calloc(1, sizeof *ci) : NULL;
+    if (ci == NULL)
         return ERR_LIMIT;
-    w->r = r;
-    w->peer = *peer;
-    memcpy(w->id, id, sizeof w->id);
-    quic_detour_addr(id, kind, &w->addr);
-    w->work.fn = on_work;
-    w->used_ms = loop_now_ms(r->cfg.loop);
-    buf_init(&w->in, SIZE_MAX);
-    buf_init(&w->waiting, WAITING_MAX);
-    if (map_set(&r->ways, w->id, w) != ERR_OK) {
-        free(w);
+    ci->r = r;
+    ci->peer = *peer;
+    memcpy(ci->id, id, sizeof ci->id);
+    quic_detour_addr(id, kind, &ci->addr);
+    ci->work.fn = on_work;
+    ci->used_ms = loop_now_ms(r->cfg.loop);
+    buf_init(&ci->in, SIZE_MAX);
+    buf_init(&ci->waiting, WAITING_MAX);
+    if (map_set(&r->circuits, ci->id, ci) != ERR_OK) {
+        free(ci);
         return ERR_NOMEM;
     }
     set_tick(r);
-    *out = w;
+    *out = ci;
     return ERR_OK;
 }
 
-static void free_way(struct way *w)
+static void free_circuit(struct circuit *ci)
 {
-    close_way(w);
-    map_remove(&w->r->ways, w->id);
-    loop_defer_cancel(&w->work);
-    buf_clear(&w->waiting);
-    w->is_freed = true;
-    if (!w->is_reading) {
-        buf_clear(&w->in);
-        free(w);
+    close_circuit(ci);
+    map_remove(&ci->r->circuits, ci->id);
+    loop_defer_cancel(&ci->work);
+    buf_clear(&ci->waiting);
+    ci->is_freed = true;
+    if (!ci->is_reading) {
+        buf_clear(&ci->in);
+        free(ci);
     }
 }
 
-static void close_way(struct way *w)
+static void close_circuit(struct circuit *ci)
 {
-    hop_cancel(w->dial);
-    if (w->s != NULL) {
-        stream_set_ops(w->s, NULL, NULL);
-        stream_reset(w->s, 0);
-        stream_stop(w->s, 0);
+    hop_cancel(ci->dial);
+    if (ci->s != NULL) {
+        stream_set_ops(ci->s, NULL, NULL);
+        stream_reset(ci->s, 0);
+        stream_stop(ci->s, 0);
     }
-    conn_unref(w->conn);
-    frames_free(w->tunnel);
-    w->tunnel = NULL;
-    w->dial = NULL;
-    w->s = NULL;
-    w->conn = NULL;
-    w->state = WAY_IDLE;
-    w->has_ended = false;
-    if (!w->is_reading)
-        w->in.len = 0;
+    conn_unref(ci->conn);
+    frames_free(ci->tunnel);
+    ci->tunnel = NULL;
+    ci->dial = NULL;
+    ci->s = NULL;
+    ci->conn = NULL;
+    ci->state = CIRCUIT_IDLE;
+    ci->has_ended = false;
+    if (!ci->is_reading)
+        ci->in.len = 0;
 }
 
-/* It has ended by itself. What is still sent looks for another one. */
-static void lose_way(struct way *w)
+/* The circuit has failed. If this node started it, the next datagram opens a new one. */
+static void lose_circuit(struct circuit *ci)
 {
-    if (w->state == WAY_OPEN)
-        w->r->stats.ways_lost++;
-    if (w->is_ours)
-        close_way(w);
+    if (ci->state == CIRCUIT_OPEN)
+        ci->r->stats.ways_lost++;
+    if (ci->is_origin)
+        close_circuit(ci);
     else
-        free_way(w);
+        free_circuit(ci);
 }
 
-/* The other side has ended the stream. Datagrams that came before are still read, because one of
- * them may close a connection. */
-static void end_way(struct way *w)
+/* The other end has finished the stream. Datagrams that arrived earlier are still read, because
+ * one of them may close a connection. */
+static void end_circuit(struct circuit *ci)
 {
-    w->has_ended = true;
-    loop_defer(w->r->cfg.loop, &w->work);
+    ci->has_ended = true;
+    loop_defer(ci->r->cfg.loop, &ci->work);
 }
 
 /* ---- datagrams ------------------------------------------------------------*/
@@ -175,238 +178,239 @@ static enum err put_frame(struct buf *out, const uint8_t *datagram, size_t len)
     return e == ERR_OK ? buf_add(out, datagram, len) : e;
 }
 
-static void send_frame(struct way *w, const uint8_t *datagram, size_t len)
+static void send_frame(struct circuit *ci, const uint8_t *datagram, size_t len)
 {
-    if (frames_unsent(w->tunnel) < UNSENT_MAX)
-        (void)!frames_send(w->tunnel, FRAME_DATAGRAM, (struct slice){0},
+    if (frames_unsent(ci->tunnel) < UNSENT_MAX)
+        (void)!frames_send(ci->tunnel, FRAME_DATAGRAM, (struct slice){0},
                            (struct slice){datagram, len});
 }
 
-static void send_waiting(struct way *w)
+static void send_waiting(struct circuit *ci)
 {
-    struct slice in = {w->waiting.ptr, w->waiting.len}, datagram;
+    struct slice in = {ci->waiting.ptr, ci->waiting.len}, datagram;
 
-    while (w->tunnel != NULL &&
+    while (ci->tunnel != NULL &&
            framing_split(datagram_frames, &in, &datagram) == ERR_OK)
-        send_frame(w, datagram.ptr, datagram.len);
-    if (w->tunnel != NULL)
-        w->waiting.len = 0;
-    if (w->waiting.len > 0 && stream_send(w->s, w->waiting.ptr, w->waiting.len,
-                                          free, w->waiting.ptr) == ERR_OK)
-        buf_init(&w->waiting, WAITING_MAX);
-    w->waiting.len = 0;
+        send_frame(ci, datagram.ptr, datagram.len);
+    if (ci->tunnel != NULL)
+        ci->waiting.len = 0;
+    if (ci->waiting.len > 0 &&
+        stream_send(ci->s, ci->waiting.ptr, ci->waiting.len, free,
+                    ci->waiting.ptr) == ERR_OK)
+        buf_init(&ci->waiting, WAITING_MAX);
+    ci->waiting.len = 0;
 }
 
 static void on_send(const struct addr *to, const uint8_t *datagram, size_t len,
                     void *arg)
 {
     struct relay *r = arg;
-    struct way *w = map_get(&r->ways, quic_detour_id(to));
+    struct circuit *ci = map_get(&r->circuits, quic_detour_id(to));
 
-    if (w == NULL || w->has_ended)
+    if (ci == NULL || ci->has_ended)
         return;
-    w->used_ms = loop_now_ms(r->cfg.loop);
+    ci->used_ms = loop_now_ms(r->cfg.loop);
     set_tick(r);
-    if (w->tunnel != NULL) {
-        send_frame(w, datagram, len);
+    if (ci->tunnel != NULL) {
+        send_frame(ci, datagram, len);
         return;
     }
-    if (w->state == WAY_OPEN && stream_unsent(w->s) > UNSENT_MAX)
+    if (ci->state == CIRCUIT_OPEN && stream_unsent(ci->s) > UNSENT_MAX)
         return;
-    if (w->state == WAY_OPEN && w->unheard_ms == 0)
-        w->unheard_ms = w->used_ms;
-    if (put_frame(&w->waiting, datagram, len) != ERR_OK)
+    if (ci->state == CIRCUIT_OPEN && ci->unanswered_ms == 0)
+        ci->unanswered_ms = ci->used_ms;
+    if (put_frame(&ci->waiting, datagram, len) != ERR_OK)
         return;
-    if (w->state == WAY_OPEN)
-        send_waiting(w);
-    else if (w->state == WAY_IDLE)
-        loop_defer(r->cfg.loop, &w->work);
+    if (ci->state == CIRCUIT_OPEN)
+        send_waiting(ci);
+    else if (ci->state == CIRCUIT_IDLE)
+        loop_defer(r->cfg.loop, &ci->work);
 }
 
-/* One frame. 0: it is not complete. */
-static size_t read_frame(struct way *w, size_t at)
+/* Deliver one datagram. Returns the bytes used, or 0 if there is no complete frame. */
+static size_t read_frame(struct circuit *ci, size_t at)
 {
-    struct slice in = {w->in.ptr + at, w->in.len - at}, datagram;
+    struct slice in = {ci->in.ptr + at, ci->in.len - at}, datagram;
     size_t len = in.len;
     enum err e = framing_split(datagram_frames, &in, &datagram);
 
     if (e != ERR_OK) {
         if (e != ERR_AGAIN)
-            lose_way(w);
+            lose_circuit(ci);
         return 0;
     }
-    w->unheard_ms = 0;
-    w->refused_len = 0;
-    quic_detour_received(w->r->q, &w->addr, datagram.ptr, datagram.len);
+    ci->unanswered_ms = 0;
+    ci->refused_len = 0;
+    quic_detour_received(ci->r->q, &ci->addr, datagram.ptr, datagram.len);
     return len - in.len;
 }
 
-/* A connection may do anything when it gets a datagram, also stop all of this. False: the way
- * is freed. */
-static bool read_frames(struct way *w)
+/* Delivering a datagram runs arbitrary callbacks, which may even close the relay. False: the
+ * circuit was freed. */
+static bool read_frames(struct circuit *ci)
 {
     size_t at = 0, used;
 
-    w->is_reading = true;
-    while (!w->is_freed && w->state == WAY_OPEN && at < w->in.len &&
-           (used = read_frame(w, at)) > 0)
+    ci->is_reading = true;
+    while (!ci->is_freed && ci->state == CIRCUIT_OPEN && at < ci->in.len &&
+           (used = read_frame(ci, at)) > 0)
         at += used;
-    w->is_reading = false;
-    if (w->is_freed) {
-        buf_clear(&w->in);
-        free(w);
+    ci->is_reading = false;
+    if (ci->is_freed) {
+        buf_clear(&ci->in);
+        free(ci);
         return false;
     }
-    if (w->s != NULL)
-        stream_consume(w->s, at);
-    if (w->state == WAY_OPEN)
-        buf_drop_front(&w->in, at);
+    if (ci->s != NULL)
+        stream_consume(ci->s, at);
+    if (ci->state == CIRCUIT_OPEN)
+        buf_drop_front(&ci->in, at);
     else
-        w->in.len = 0;
+        ci->in.len = 0;
     return true;
 }
 
 static void on_work(struct defer *d)
 {
-    struct way *w = LIST_ENTRY(d, struct way, work);
-    bool has_failed = w->has_failed;
+    struct circuit *ci = LIST_ENTRY(d, struct circuit, work);
+    bool has_failed = ci->has_failed;
 
-    w->has_failed = false;
-    if (w->state == WAY_OPEN) {
-        if (read_frames(w) && w->has_ended)
-            lose_way(w);
+    ci->has_failed = false;
+    if (ci->state == CIRCUIT_OPEN) {
+        if (read_frames(ci) && ci->has_ended)
+            lose_circuit(ci);
         return;
     }
     if (has_failed)
-        quic_detour_lost(w->r->q, &w->addr, w->tunnel_error);
-    else if (w->state == WAY_IDLE && w->is_ours)
-        open_way(w);
+        quic_detour_lost(ci->r->q, &ci->addr, ci->tunnel_error);
+    else if (ci->state == CIRCUIT_IDLE && ci->is_origin)
+        open_circuit(ci);
 }
 
 /* ---- opening --------------------------------------------------------------*/
 
-static void is_open(struct way *w)
+static void mark_open(struct circuit *ci)
 {
-    w->state = WAY_OPEN;
-    w->unheard_ms = 0;
-    w->r->stats.ways_opened++;
-    w->calls = 0;
-    w->call_ms = 0;
-    if (w->conn != NULL)
-        conn_set_probe(w->conn, PROBE_MS);
-    send_waiting(w);
-    if (w->is_ours)
-        way_call(w);
+    ci->state = CIRCUIT_OPEN;
+    ci->unanswered_ms = 0;
+    ci->r->stats.ways_opened++;
+    ci->calls = 0;
+    ci->call_ms = 0;
+    if (ci->conn != NULL)
+        conn_set_probe(ci->conn, PROBE_MS);
+    send_waiting(ci);
+    if (ci->is_origin)
+        circuit_punch(ci);
 }
 
-static void was_refused(struct way *w)
+static void try_next_hop(struct circuit *ci)
 {
-    struct node_id hop = w->hop;
+    struct node_id hop = ci->hop;
 
-    close_way(w);
-    if (w->refused_len < TRIES)
-        w->refused[w->refused_len++] = hop;
-    open_way(w);
+    close_circuit(ci);
+    if (ci->refused_len < TRIES)
+        ci->refused[ci->refused_len++] = hop;
+    open_circuit(ci);
 }
 
-static void on_answer(struct way *w)
+static void on_response(struct circuit *ci)
 {
     enum relay_answer a = RELAY_NO_WAY;
     struct node_id between[RELAY_MAX_HOPS];
     size_t len, used;
 
-    if (relay_read_answer(w->in.ptr, w->in.len, &a, between, &len, &used) !=
+    if (relay_read_response(ci->in.ptr, ci->in.len, &a, between, &len, &used) !=
         ERR_OK) {
-        was_refused(w);
+        try_next_hop(ci);
         return;
     }
     if (used == 0)
         return;
     if (a != RELAY_ACCEPTED) {
-        was_refused(w);
+        try_next_hop(ci);
         return;
     }
-    memcpy(w->hops, between, len * sizeof between[0]);
-    w->hops_len = len;
-    buf_drop_front(&w->in, used);
-    stream_consume(w->s, used);
-    is_open(w);
+    memcpy(ci->hops, between, len * sizeof between[0]);
+    ci->hops_len = len;
+    buf_drop_front(&ci->in, used);
+    stream_consume(ci->s, used);
+    mark_open(ci);
 }
 
 static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
                     bool fin, void *arg)
 {
-    struct way *w = arg;
+    struct circuit *ci = arg;
 
-    if (buf_add(&w->in, bytes, len) != ERR_OK) {
-        lose_way(w);
+    if (buf_add(&ci->in, bytes, len) != ERR_OK) {
+        lose_circuit(ci);
         return;
     }
-    if (w->state == WAY_ASKED)
-        on_answer(w);
-    if (w->s != s)
-        return; /* refused, and perhaps another node is asked */
-    if (fin && w->state == WAY_OPEN)
-        end_way(w);
+    if (ci->state == CIRCUIT_REQUESTED)
+        on_response(ci);
+    if (ci->s != s)
+        return; /* refused; another hop may be tried */
+    if (fin && ci->state == CIRCUIT_OPEN)
+        end_circuit(ci);
     else if (fin)
-        lose_way(w);
-    else if (w->state == WAY_OPEN && w->in.len > 0)
-        loop_defer(w->r->cfg.loop, &w->work);
+        lose_circuit(ci);
+    else if (ci->state == CIRCUIT_OPEN && ci->in.len > 0)
+        loop_defer(ci->r->cfg.loop, &ci->work);
 }
 
 static void on_broken(struct stream *s, uint64_t code, void *arg)
 {
-    lose_way(arg);
+    lose_circuit(arg);
 }
 
 static void on_closed(struct stream *s, enum err e, void *arg)
 {
-    struct way *w = arg;
+    struct circuit *ci = arg;
 
-    w->s = NULL;
-    if (w->state == WAY_ASKED)
-        was_refused(w);
+    ci->s = NULL;
+    if (ci->state == CIRCUIT_REQUESTED)
+        try_next_hop(ci);
     else
-        end_way(w);
+        end_circuit(ci);
 }
 
-static const struct stream_ops way_ops = {.data = on_data,
-                                          .reset = on_broken,
-                                          .stopped = on_broken,
-                                          .closed = on_closed};
+static const struct stream_ops circuit_ops = {.data = on_data,
+                                              .reset = on_broken,
+                                              .stopped = on_broken,
+                                              .closed = on_closed};
 
-static bool ask(struct way *w)
+static bool send_request(struct circuit *ci)
 {
-    struct relay_request rq = {.target = w->peer,
+    struct relay_request rq = {.target = ci->peer,
                                .hops_left = RELAY_MAX_HOPS,
-                               .passed = {w->r->cfg.self},
+                               .passed = {ci->r->cfg.self},
                                .passed_len = 1};
     struct buf out;
     bool is_sent;
 
     buf_init(&out, SIZE_MAX);
     is_sent = relay_put_request(&out, &rq) == ERR_OK &&
-              conn_open_stream(w->conn, &way_ops, w, &w->s) == ERR_OK &&
-              stream_send_copy(w->s, out.ptr, out.len) == ERR_OK;
+              conn_open_stream(ci->conn, &circuit_ops, ci, &ci->s) == ERR_OK &&
+              stream_send_copy(ci->s, out.ptr, out.len) == ERR_OK;
     buf_clear(&out);
     return is_sent;
 }
 
 static void on_hop(struct conn *c, void *arg)
 {
-    struct way *w = arg;
+    struct circuit *ci = arg;
 
-    w->dial = NULL;
+    ci->dial = NULL;
     if (c == NULL) {
-        relay_note_bad(w->r, &w->hop);
-        was_refused(w);
+        relay_note_bad(ci->r, &ci->hop);
+        try_next_hop(ci);
         return;
     }
-    w->conn = c;
-    w->state = WAY_ASKED;
-    w->asked_ms = loop_now_ms(w->r->cfg.loop);
-    if (!ask(w))
-        was_refused(w);
+    ci->conn = c;
+    ci->state = CIRCUIT_REQUESTED;
+    ci->requested_ms = loop_now_ms(ci->r->cfg.loop);
+    if (!send_request(ci))
+        try_next_hop(ci);
 }
 
 struct hop_dial {
@@ -459,129 +463,130 @@ void hop_cancel(struct hop_dial *d)
     quic_dial_cancel(d->dial);
 }
 
-/* The nodes that a way must not begin with. */
-static size_t list_avoided(const struct way *w,
+/* The nodes that must not be the first hop. */
+static size_t list_avoided(const struct circuit *ci,
                            struct node_id out[TRIES + BAD_MAX])
 {
-    const struct relay *r = w->r;
-    size_t len = w->refused_len;
+    const struct relay *r = ci->r;
+    size_t len = ci->refused_len;
 
-    memcpy(out, w->refused, len * sizeof *out);
+    memcpy(out, ci->refused, len * sizeof *out);
     for (size_t i = 0; i < BAD_MAX; i++)
         if (r->bad[i].until_ms > loop_now_ms(r->cfg.loop))
             out[len++] = r->bad[i].node;
     return len;
 }
 
-static bool is_tunnel(const struct way *w)
+static bool is_tunnel(const struct circuit *ci)
 {
-    return quic_detour_kind(&w->addr) == QUIC_BY_HTTPS;
+    return quic_detour_kind(&ci->addr) == QUIC_BY_HTTPS;
 }
 
-/* Whoever dials by it need not wait. A way through others can still be found. */
-static void tell_failed(struct way *w)
+/* Report a failed tunnel to QUIC, so that dials stop waiting for it. A relayed circuit is not
+ * reported, because a path may still be found. */
+static void report_failure(struct circuit *ci)
 {
-    w->state = WAY_IDLE;
-    w->waiting.len = 0;
-    w->has_failed = is_tunnel(w);
-    if (w->has_failed)
-        loop_defer(w->r->cfg.loop, &w->work);
+    ci->state = CIRCUIT_IDLE;
+    ci->waiting.len = 0;
+    ci->has_failed = is_tunnel(ci);
+    if (ci->has_failed)
+        loop_defer(ci->r->cfg.loop, &ci->work);
 }
 
-static void tunnel_failed(struct way *w)
+static void tunnel_failed(struct circuit *ci)
 {
-    w->pause_ms = loop_now_ms(w->r->cfg.loop) + TUNNEL_PAUSE_MS;
-    tell_failed(w);
+    ci->pause_ms = loop_now_ms(ci->r->cfg.loop) + TUNNEL_PAUSE_MS;
+    report_failure(ci);
 }
 
-static void open_way(struct way *w)
+static void open_circuit(struct circuit *ci)
 {
-    struct relay *r = w->r;
+    struct relay *r = ci->r;
     struct node_id avoided[TRIES + BAD_MAX];
     uint64_t now = loop_now_ms(r->cfg.loop);
-    size_t len = list_avoided(w, avoided);
+    size_t len = list_avoided(ci, avoided);
 
-    assert(w->is_ours && w->state == WAY_IDLE);
-    if (now < w->pause_ms) {
-        tell_failed(w);
+    assert(ci->is_origin && ci->state == CIRCUIT_IDLE);
+    if (now < ci->pause_ms) {
+        report_failure(ci);
         return;
     }
-    if (is_tunnel(w)) {
-        w->state = WAY_DIALLING;
-        if (!r->cfg.open_tunnel(w->id, w->at, w->at_len, r->cfg.arg))
-            tunnel_failed(w);
+    if (is_tunnel(ci)) {
+        ci->state = CIRCUIT_DIALLING;
+        if (!r->cfg.open_tunnel(ci->id, ci->at, ci->at_len, r->cfg.arg))
+            tunnel_failed(ci);
         return;
     }
-    if (w->refused_len < TRIES &&
-        r->cfg.next(&w->peer, avoided, len, true, &w->hop, r->cfg.arg)) {
-        w->state = WAY_DIALLING;
-        if (hop_connect(r, &w->hop, on_hop, w, &w->dial) == ERR_OK)
+    if (ci->refused_len < TRIES &&
+        r->cfg.next(&ci->peer, avoided, len, true, &ci->hop, r->cfg.arg)) {
+        ci->state = CIRCUIT_DIALLING;
+        if (hop_connect(r, &ci->hop, on_hop, ci, &ci->dial) == ERR_OK)
             return;
     }
-    w->dial = NULL;
-    w->state = WAY_IDLE;
-    w->refused_len = 0;
-    w->waiting.len = 0;
-    w->pause_ms = now + PAUSE_MS;
+    ci->dial = NULL;
+    ci->state = CIRCUIT_IDLE;
+    ci->refused_len = 0;
+    ci->waiting.len = 0;
+    ci->pause_ms = now + PAUSE_MS;
 }
 
-enum err way_accept(struct relay *r, struct stream *s,
-                    const struct relay_request *rq, const uint8_t *rest,
-                    size_t rest_len)
+enum err circuit_accept(struct relay *r, struct stream *s,
+                        const struct relay_request *rq, const uint8_t *rest,
+                        size_t rest_len)
 {
     uint8_t id[QUIC_DETOUR_ID];
-    struct buf answer;
-    struct way *w;
+    struct buf response;
+    struct circuit *ci;
     enum err e;
 
     rng_bytes(id, sizeof id);
-    e = new_way(r, id, QUIC_BY_NODES, &rq->passed[0], &w);
+    e = new_circuit(r, id, QUIC_BY_NODES, &rq->passed[0], &ci);
     if (e != ERR_OK)
         return e;
-    buf_init(&answer, SIZE_MAX);
-    e = relay_put_answer(&answer, RELAY_ACCEPTED, NULL, 0);
+    buf_init(&response, SIZE_MAX);
+    e = relay_put_response(&response, RELAY_ACCEPTED, NULL, 0);
     if (e == ERR_OK)
-        e = stream_send_copy(s, answer.ptr, answer.len);
+        e = stream_send_copy(s, response.ptr, response.len);
     if (e == ERR_OK)
-        e = buf_add(&w->in, rest, rest_len);
-    buf_clear(&answer);
+        e = buf_add(&ci->in, rest, rest_len);
+    buf_clear(&response);
     if (e != ERR_OK) {
-        free_way(w);
+        free_circuit(ci);
         return e;
     }
-    /* From here to the one who asked, the nearest first. */
+    /* The hops from this node to the origin, nearest first. */
     for (size_t i = rq->passed_len; i-- > 1;)
-        w->hops[w->hops_len++] = rq->passed[i];
-    w->s = s;
-    stream_set_ops(s, &way_ops, w);
-    is_open(w);
+        ci->hops[ci->hops_len++] = rq->passed[i];
+    ci->s = s;
+    stream_set_ops(s, &circuit_ops, ci);
+    mark_open(ci);
     if (rest_len > 0)
-        loop_defer(r->cfg.loop, &w->work);
+        loop_defer(r->cfg.loop, &ci->work);
     return ERR_OK;
 }
 
-/* ---- by HTTPS ---------------------------------------------------------------*/
+/* ---- HTTPS tunnels --------------------------------------------------------*/
 
 static void on_frame(uint8_t type, struct slice content, void *arg)
 {
-    struct way *w = arg;
+    struct circuit *ci = arg;
 
-    if (type == FRAME_DATAGRAM && w->r->q != NULL)
-        quic_detour_received(w->r->q, &w->addr, content.ptr, content.len);
+    if (type == FRAME_DATAGRAM && ci->r->q != NULL)
+        quic_detour_received(ci->r->q, &ci->addr, content.ptr, content.len);
 }
 
 static void on_tunnel_lost(void *arg)
 {
-    lose_way(arg);
+    lose_circuit(arg);
 }
 
-static enum err set_tunnel(struct way *w, int fd)
+static enum err set_tunnel(struct circuit *ci, int fd)
 {
-    enum err e = frames_new(w->r->cfg.loop, fd, DATAGRAM_MAX, on_frame,
-                            on_tunnel_lost, w, &w->tunnel);
+    enum err e = frames_new(ci->r->cfg.loop, fd, DATAGRAM_MAX, on_frame,
+                            on_tunnel_lost, ci, &ci->tunnel);
 
     if (e == ERR_OK)
-        is_open(w);
+        mark_open(ci);
     return e;
 }
 
@@ -589,15 +594,15 @@ void relay_tunnel_opened(struct relay *r,
                          const uint8_t id[static QUIC_DETOUR_ID], int fd,
                          const char *why)
 {
-    struct way *w = map_get(&r->ways, id);
+    struct circuit *ci = map_get(&r->circuits, id);
 
-    if (w != NULL)
-        snprintf(w->tunnel_error, sizeof w->tunnel_error, "%s", why);
-    if (w == NULL || w->state != WAY_DIALLING) {
+    if (ci != NULL)
+        snprintf(ci->tunnel_error, sizeof ci->tunnel_error, "%s", why);
+    if (ci == NULL || ci->state != CIRCUIT_DIALLING) {
         if (fd >= 0)
             close(fd);
-    } else if (fd < 0 || set_tunnel(w, fd) != ERR_OK) {
-        tunnel_failed(w);
+    } else if (fd < 0 || set_tunnel(ci, fd) != ERR_OK) {
+        tunnel_failed(ci);
     }
 }
 
@@ -606,124 +611,129 @@ static const struct node_id unknown; /* a peer whose id is not known yet */
 void relay_tunnel_accept(struct relay *r, int fd,
                          uint8_t id[static QUIC_DETOUR_ID])
 {
-    struct way *w;
+    struct circuit *ci;
 
     rng_bytes(id, QUIC_DETOUR_ID);
-    if (r->q == NULL || new_way(r, id, QUIC_BY_HTTPS, &unknown, &w) != ERR_OK)
+    if (r->q == NULL ||
+        new_circuit(r, id, QUIC_BY_HTTPS, &unknown, &ci) != ERR_OK)
         close(fd);
-    else if (set_tunnel(w, fd) != ERR_OK)
-        free_way(w);
+    else if (set_tunnel(ci, fd) != ERR_OK)
+        free_circuit(ci);
 }
 
 bool relay_tunnel_is_proven(const struct relay *r,
                             const uint8_t id[static QUIC_DETOUR_ID])
 {
-    const struct way *w = map_get(&r->ways, id);
+    const struct circuit *ci = map_get(&r->circuits, id);
 
-    return w != NULL && r->q != NULL &&
-           (!node_id_equal(&w->peer, &unknown) ||
-            quic_has_connection_at(r->q, &w->addr));
+    return ci != NULL && r->q != NULL &&
+           (!node_id_equal(&ci->peer, &unknown) ||
+            quic_has_connection_at(r->q, &ci->addr));
 }
 
 static void on_met(const struct node_id *peer, const struct addr *from,
                    void *arg)
 {
     const struct relay *r = arg;
-    struct way *w = map_get(&r->ways, quic_detour_id(from));
+    struct circuit *ci = map_get(&r->circuits, quic_detour_id(from));
 
-    if (w != NULL && !w->is_ours)
-        w->peer = *peer;
+    if (ci != NULL && !ci->is_origin)
+        ci->peer = *peer;
 }
 
 void relay_find(const struct relay *r, struct node_addr *node)
 {
-    const struct way *w, *theirs = NULL;
+    const struct circuit *ci, *incoming = NULL;
     size_t it = 0;
 
-    while ((w = map_next(&r->ways, &it, NULL)) != NULL) {
-        if (!is_tunnel(w) || !node_id_equal(&w->peer, &node->id))
+    while ((ci = map_next(&r->circuits, &it, NULL)) != NULL) {
+        if (!is_tunnel(ci) || !node_id_equal(&ci->peer, &node->id))
             continue;
-        if (!w->is_ours && w->state == WAY_OPEN)
-            theirs = w;
-        for (size_t i = 0; i < w->at_len; i++)
-            (void)!node_addr_add(node, &w->at[i]);
+        if (!ci->is_origin && ci->state == CIRCUIT_OPEN)
+            incoming = ci;
+        for (size_t i = 0; i < ci->at_len; i++)
+            (void)!node_addr_add(node, &ci->at[i]);
     }
-    if (theirs != NULL)
-        (void)!node_addr_add(node, &theirs->addr);
+    if (incoming != NULL)
+        (void)!node_addr_add(node, &incoming->addr);
 }
 
-/* ---- time -----------------------------------------------------------------*/
+/* ---- timeouts -------------------------------------------------------------*/
 
-/* Does the first node neither answer nor pass anything? It may have promised what it cannot do. */
-static bool is_in_vain(const struct way *w, uint64_t now)
+/* Has the first hop failed to respond or to forward data? It may have advertised a path that it
+ * lacks. */
+static bool is_hop_stalled(const struct circuit *ci, uint64_t now)
 {
-    return (w->state == WAY_ASKED && now - w->asked_ms > ANSWER_MS) ||
-           (w->state == WAY_OPEN && w->is_ours && w->conn != NULL &&
-            w->unheard_ms != 0 && now - w->unheard_ms > DEAF_MS);
+    return (ci->state == CIRCUIT_REQUESTED &&
+            now - ci->requested_ms > RESPONSE_MS) ||
+           (ci->state == CIRCUIT_OPEN && ci->is_origin && ci->conn != NULL &&
+            ci->unanswered_ms != 0 && now - ci->unanswered_ms > NO_REPLY_MS);
 }
 
-static void look_at(struct way *w, uint64_t now)
+static void check_circuit(struct circuit *ci, uint64_t now)
 {
-    bool is_used = now - w->used_ms < USED_MS;
+    bool is_used = now - ci->used_ms < USED_MS;
 
-    if (now - w->used_ms > IDLE_MS && !w->is_ours) {
-        free_way(w);
+    if (now - ci->used_ms > IDLE_MS && !ci->is_origin) {
+        free_circuit(ci);
         return;
     }
-    /* A connection that has moved to a direct path may come back. */
-    if (now - w->used_ms > IDLE_MS && w->state != WAY_IDLE)
-        close_way(w);
-    if (is_used && is_in_vain(w, now)) {
-        was_refused(w);
+    /* Keep the entry: a connection that has moved to a direct path may return to it. */
+    if (now - ci->used_ms > IDLE_MS && ci->state != CIRCUIT_IDLE)
+        close_circuit(ci);
+    if (is_used && is_hop_stalled(ci, now)) {
+        try_next_hop(ci);
         return;
     }
-    if (w->state != WAY_OPEN)
+    if (ci->state != CIRCUIT_OPEN)
         return;
-    if (is_used && w->is_ours && now >= w->call_ms)
-        way_call(w);
-    if (w->conn == NULL)
+    if (is_used && ci->is_origin && now >= ci->call_ms)
+        circuit_punch(ci);
+    if (ci->conn == NULL)
         return;
-    conn_set_probe(w->conn, is_used ? PROBE_MS : 0);
-    if (!is_used || now < conn_heard_ms(w->conn) + SILENT_MS)
+    conn_set_probe(ci->conn, is_used ? PROBE_MS : 0);
+    if (!is_used || now < conn_heard_ms(ci->conn) + SILENT_MS)
         return;
-    relay_note_bad(w->r, &w->hop);
-    lose_way(w);
-    open_way(w);
+    relay_note_bad(ci->r, &ci->hop);
+    lose_circuit(ci);
+    open_circuit(ci);
 }
 
 static void on_tick(struct timer *t, void *arg)
 {
     struct relay *r = arg;
     uint64_t now = loop_now_ms(r->cfg.loop);
-    struct way *w;
+    struct circuit *ci;
     size_t it = 0;
 
     bool is_busy = false;
 
-    while ((w = map_next(&r->ways, &it, NULL)) != NULL) {
-        is_busy |= w->state != WAY_IDLE;
-        look_at(w, now);
+    while ((ci = map_next(&r->circuits, &it, NULL)) != NULL) {
+        is_busy |= ci->state != CIRCUIT_IDLE;
+        check_circuit(ci, now);
     }
     if (quic_move_back(r->q, SILENT_MS) == 0 && !is_busy)
         timer_stop(t);
 }
 
-/* ---- for the endpoint -----------------------------------------------------*/
+/* ---- callbacks of the endpoint --------------------------------------------*/
 
-/* The way that is there, or a new one if there is a reason for it. */
-static struct way *get_way(struct relay *r, const uint8_t id[QUIC_DETOUR_ID],
-                           enum quic_detour_kind kind,
-                           const struct node_id *peer, bool may_begin)
+/* Find the circuit, or create it if `may_begin` is set. */
+static struct circuit *get_circuit(struct relay *r,
+                                   const uint8_t id[QUIC_DETOUR_ID],
+                                   enum quic_detour_kind kind,
+                                   const struct node_id *peer, bool may_begin)
 {
-    struct way *w = map_get(&r->ways, id);
+    struct circuit *ci = map_get(&r->circuits, id);
 
-    if (w == NULL && may_begin && new_way(r, id, kind, peer, &w) == ERR_OK)
-        w->is_ours = true;
-    return w;
+    if (ci == NULL && may_begin &&
+        new_circuit(r, id, kind, peer, &ci) == ERR_OK)
+        ci->is_origin = true;
+    return ci;
 }
 
-/* Of a node whose way through others has the first part of its id; or of whoever is at an
- * address. */
+/* A tunnel's id is the second part of the peer's id, because the first part identifies the
+ * relayed circuit. For an unknown peer, the id is derived from its address. */
 static void make_tunnel_id(const struct node_id *peer, const struct addr *at,
                            uint8_t out[static QUIC_DETOUR_ID])
 {
@@ -736,55 +746,57 @@ static void make_tunnel_id(const struct node_id *peer, const struct addr *at,
         out[i % QUIC_DETOUR_ID] ^= bytes[i];
 }
 
-/* Where HTTPS can be tried: ways that the peer has opened are none of its addresses. */
-static void set_places(struct way *w, const struct addr *addrs, size_t len)
+/* Record the addresses at which to try HTTPS. Circuit addresses are skipped. */
+static void set_tunnel_addrs(struct circuit *ci, const struct addr *addrs,
+                             size_t len)
 {
-    w->at_len = 0;
-    for (size_t i = 0; i < len && w->at_len < TUNNEL_ADDRS; i++)
+    ci->at_len = 0;
+    for (size_t i = 0; i < len && ci->at_len < TUNNEL_ADDRS; i++)
         if (quic_detour_id(&addrs[i]) == NULL)
-            w->at[w->at_len++] = addrs[i];
+            ci->at[ci->at_len++] = addrs[i];
 }
 
-static struct way *find_tunnel(struct relay *r, const struct node_id *peer,
-                               const struct addr *addrs, size_t len,
-                               bool is_direct)
+static struct circuit *find_tunnel(struct relay *r, const struct node_id *peer,
+                                   const struct addr *addrs, size_t len,
+                                   bool is_direct)
 {
     const struct relay_config *cfg = &r->cfg;
     uint8_t id[QUIC_DETOUR_ID];
-    struct way *w;
+    struct circuit *ci;
 
     if (peer == NULL && len == 0)
         return NULL;
     make_tunnel_id(peer, addrs, id);
-    w = get_way(r, id, QUIC_BY_HTTPS, peer != NULL ? peer : &unknown,
-                !is_direct && cfg->has_tunnel(addrs, len, cfg->arg));
-    if (w != NULL && cfg->has_tunnel(addrs, len, cfg->arg))
-        set_places(w, addrs, len);
-    return w;
+    ci = get_circuit(r, id, QUIC_BY_HTTPS, peer != NULL ? peer : &unknown,
+                     !is_direct && cfg->has_tunnel(addrs, len, cfg->arg));
+    if (ci != NULL && cfg->has_tunnel(addrs, len, cfg->arg))
+        set_tunnel_addrs(ci, addrs, len);
+    return ci;
 }
 
-static size_t find_ways(const struct node_id *peer, const struct addr *addrs,
-                        size_t len, struct quic_way out[static QUIC_WAYS_MAX],
-                        void *arg)
+static size_t find_circuits(const struct node_id *peer,
+                            const struct addr *addrs, size_t len,
+                            struct quic_way out[static QUIC_WAYS_MAX],
+                            void *arg)
 {
     struct relay *r = arg;
     const struct relay_config *cfg = &r->cfg;
     bool is_direct = peer != NULL && cfg->is_direct(peer, cfg->arg);
-    struct way *found[QUIC_WAYS_MAX] = {NULL};
+    struct circuit *found[QUIC_WAYS_MAX] = {NULL};
     struct node_id hop;
     size_t out_len = 0;
 
     if (!r->is_dialling && peer != NULL)
-        found[0] = get_way(r, peer->b, QUIC_BY_NODES, peer,
-                           !is_direct &&
-                               cfg->next(peer, NULL, 0, true, &hop, cfg->arg));
+        found[0] = get_circuit(
+            r, peer->b, QUIC_BY_NODES, peer,
+            !is_direct && cfg->next(peer, NULL, 0, true, &hop, cfg->arg));
     found[1] = find_tunnel(r, peer, addrs, len, is_direct);
     for (size_t i = 0; i < QUIC_WAYS_MAX; i++) {
-        const struct way *w = found[cfg->is_https_first ? 1 - i : i];
+        const struct circuit *ci = found[cfg->is_https_first ? 1 - i : i];
 
-        if (w != NULL)
-            out[out_len++] = (struct quic_way){.addr = w->addr,
-                                               .is_open = w->state == WAY_OPEN};
+        if (ci != NULL)
+            out[out_len++] = (struct quic_way){
+                .addr = ci->addr, .is_open = ci->state == CIRCUIT_OPEN};
     }
     return out_len;
 }
@@ -792,19 +804,19 @@ static size_t find_ways(const struct node_id *peer, const struct addr *addrs,
 static void on_endpoint_closed(void *arg)
 {
     struct relay *r = arg;
-    struct way *w;
+    struct circuit *ci;
     size_t it = 0;
 
     r->q = NULL;
-    while ((w = map_next(&r->ways, &it, NULL)) != NULL)
-        free_way(w);
-    pass_close_all(r);
+    while ((ci = map_next(&r->circuits, &it, NULL)) != NULL)
+        free_circuit(ci);
+    transit_close_all(r);
     timer_stop(r->tick);
 }
 
 void relay_attach(struct relay *r, struct quic *q)
 {
-    struct quic_detour d = {.find = find_ways,
+    struct quic_detour d = {.find = find_circuits,
                             .send = on_send,
                             .seen = relay_seen,
                             .called = relay_called,
@@ -819,25 +831,25 @@ void relay_attach(struct relay *r, struct quic *q)
 struct quic_protocol relay_protocol(struct relay *r)
 {
     return (struct quic_protocol){
-        .alpn = RELAY_ALPN, .accept = pass_accept, .arg = r};
+        .alpn = RELAY_ALPN, .accept = transit_accept, .arg = r};
 }
 
 size_t relay_hops(const struct relay *r, const struct addr *remote,
                   struct node_id out[static RELAY_MAX_HOPS])
 {
     const uint8_t *id = quic_detour_id(remote);
-    const struct way *w = id != NULL ? map_get(&r->ways, id) : NULL;
+    const struct circuit *ci = id != NULL ? map_get(&r->circuits, id) : NULL;
 
-    if (w == NULL)
+    if (ci == NULL)
         return 0;
-    memcpy(out, w->hops, w->hops_len * sizeof out[0]);
-    return w->hops_len;
+    memcpy(out, ci->hops, ci->hops_len * sizeof out[0]);
+    return ci->hops_len;
 }
 
 void relay_get_stats(const struct relay *r, struct relay_stats *out)
 {
     *out = r->stats;
-    out->ways = r->ways.len;
+    out->ways = r->circuits.len;
 }
 
 enum err relay_new(const struct relay_config *cfg, struct relay **out)
@@ -848,8 +860,8 @@ enum err relay_new(const struct relay_config *cfg, struct relay **out)
     if (r == NULL)
         return ERR_NOMEM;
     r->cfg = *cfg;
-    map_init(&r->ways, QUIC_DETOUR_ID, SIZE_MAX);
-    list_init(&r->passing);
+    map_init(&r->circuits, QUIC_DETOUR_ID, SIZE_MAX);
+    list_init(&r->transits);
     limit_own_init(&r->own_down, PRIORITY_LOW, 0);
     limit_own_init(&r->own_up, PRIORITY_LOW, cfg->max_speed);
     e = timer_new(cfg->loop, on_tick, r, &r->tick);
@@ -866,6 +878,6 @@ void relay_free(struct relay *r)
     if (r == NULL)
         return;
     timer_free(r->tick);
-    map_clear(&r->ways);
+    map_clear(&r->circuits);
     free(r);
 }

@@ -1,14 +1,14 @@
-/* Connections to nodes that cannot be reached, through nodes that reach both.
+/* Connections to unreachable nodes, through nodes that can reach both ends.
  *
- *     A has no way to C, but B has  ->  A opens a stream to B and names C
- *     B opens one to C              ->  and passes bytes both ways, unread
- *     A and C                       ->  make a QUIC connection in it, as over UDP
+ *     A cannot reach C, but B can  ->  A opens a stream to B and names C
+ *     B opens a stream to C        ->  B forwards the bytes in both directions
+ *     A and C                      ->  run a QUIC connection inside this circuit
  *
- * For everything above, C has one more address (quic_detour_addr()), which a dial tries
- * when the others do not answer. If B is lost, the next datagram looks for another way, and
- * the connection goes on there.
+ * To the layers above, C has one more address (quic_detour_addr()), which a dial tries when the
+ * other addresses do not respond. If B fails, the next datagram opens another circuit, and the
+ * connection continues there.
  *
- * docs/protocol.md, "Relays", has the bytes.
+ * docs/protocol.md, "Relays", specifies the wire format.
  *
  * Thread: the loop, for every function and every callback. */
 #pragma once
@@ -27,36 +27,38 @@ struct loop;
 struct relay;
 
 #define RELAY_ALPN "/firn/relay/1"
-#define RELAY_MAX_HOPS 4 /* nodes between the two */
+#define RELAY_MAX_HOPS 4 /* nodes between the two ends */
 
 struct relay_config {
     struct loop *loop; /* borrowed */
     struct node_id self;
-    /* The next node on the best way to `target` that passes none of `avoid`. `is_first`: it
-     * must not be the target, and may be a guess. False: there is none. */
+    /* Find the next hop on the best path to `target` that avoids all nodes in `avoid`. With
+     * `is_first`, the hop must not be the target itself, and may be a guess. False: no path
+     * exists. */
     bool (*next)(const struct node_id *target, const struct node_id *avoid,
                  size_t avoid_len, bool is_first, struct node_id *out,
                  void *arg);
-    /* Is this node connected without a detour? */
+    /* Is `node` connected over a direct path? */
     bool (*is_direct)(const struct node_id *node, void *arg);
     void (*find)(struct node_addr *node, void *arg); /* adds known addresses */
-    /* Addresses of this node, and those under which others see it. */
+    /* The addresses of this node, including those that peers have observed. */
     size_t (*own)(struct addr *out, size_t max, void *arg);
-    /* Only members of the cluster get ways, to this node or through it. */
+    /* Only cluster members may open circuits to or through this node. */
     bool (*is_member)(const struct node_id *peer, void *arg);
     bool serves_others; /* members may reach each other through this node */
-    /* Where no datagram gets through: could HTTPS lead to a node at these addresses? Begin
-     * to connect; relay_tunnel_opened() ends it. False: it cannot. */
+    /* For networks that block UDP. has_tunnel() reports whether HTTPS could reach a node at
+     * these addresses. open_tunnel() starts to connect, and relay_tunnel_opened() completes the
+     * attempt; it returns false if it cannot start. */
     bool (*has_tunnel)(const struct addr *addrs, size_t len, void *arg);
     bool (*open_tunnel)(const uint8_t id[static QUIC_DETOUR_ID],
                         const struct addr *addrs, size_t len, void *arg);
     void *arg;
-    size_t max_passing;          /* streams of others at a time */
-    size_t max_passing_per_peer; /* of them, of one peer */
-    bool is_https_first;         /* and then the way through others */
-    /* Borrowed. Bytes of others have the lowest priority in it. */
+    size_t max_passing;          /* concurrently forwarded streams */
+    size_t max_passing_per_peer; /* the same limit for one peer */
+    bool is_https_first;         /* try HTTPS before a relayed circuit */
+    /* Borrowed. Forwarded bytes have the lowest priority. */
     struct limits *limits;
-    uint64_t max_speed; /* bytes of others in a second; 0: no limit */
+    uint64_t max_speed; /* forwarded bytes per second; 0: no limit */
 };
 
 ERR_RESULT enum err relay_new(const struct relay_config *cfg,
@@ -66,20 +68,20 @@ void relay_free(struct relay *r);
 
 /* For quic_config. */
 struct quic_protocol relay_protocol(struct relay *r);
-/* Until the endpoint closes. */
+/* The relay stays attached until the endpoint closes. */
 void relay_attach(struct relay *r, struct quic *q);
 
-/* Add where HTTPS leads to this node: the addresses at which it was reached, and the way that it
- * has opened itself. */
+/* Add the addresses of `node` that work with HTTPS: those at which a tunnel was tried, and that
+ * of a tunnel which `node` has opened. */
 void relay_find(const struct relay *r, struct node_addr *node);
 
-/* A socket whose other end a thread serves by HTTPS, with frames of base/frames.h: each has a
- * datagram. The relay owns `fd` from now on; -1: there is none, and `why` (copied) is
- * the cause, or "" if that is unknown. */
+/* Complete open_tunnel(). `fd` is a socket that carries one datagram per frame (base/frames.h);
+ * a thread connects its other end to HTTPS. The relay takes ownership of `fd`. On failure `fd`
+ * is -1, and `why` (copied) is the cause, or "" if the cause is unknown. */
 void relay_tunnel_opened(struct relay *r,
                          const uint8_t id[static QUIC_DETOUR_ID], int fd,
                          const char *why);
-/* The same of a node that has come. `id` receives the id of the tunnel. */
+/* Take over such a socket for an incoming tunnel. `id` receives the id of the tunnel. */
 void relay_tunnel_accept(struct relay *r, int fd,
                          uint8_t id[static QUIC_DETOUR_ID]);
 /* Has a peer proved its key in this accepted tunnel? A connection that was established
@@ -87,8 +89,8 @@ void relay_tunnel_accept(struct relay *r, int fd,
 bool relay_tunnel_is_proven(const struct relay *r,
                             const uint8_t id[static QUIC_DETOUR_ID]);
 
-/* The nodes on the way to the other end of a connection, the nearest first. Returns how
- * many; 0: `remote` is no such address, or the way is not known. */
+/* Get the hops to the other end of a connection, nearest first, and return their number. Returns
+ * 0 if `remote` is not the address of a known circuit. */
 size_t relay_hops(const struct relay *r, const struct addr *remote,
                   struct node_id out[static RELAY_MAX_HOPS]);
 
@@ -105,11 +107,11 @@ enum relay_answer {
 const char *relay_answer_name(enum relay_answer a); /* "no_way" */
 
 struct relay_stats {
-    uint64_t ways_opened; /* of this node, or to it */
-    uint64_t ways_lost; /* that were in use; most are replaced by another one */
-    uint64_t passed_streams; /* of others */
+    uint64_t ways_opened;    /* circuits from or to this node */
+    uint64_t ways_lost;      /* open circuits that failed */
+    uint64_t passed_streams; /* forwarded for other nodes */
     uint64_t passed_bytes;
-    uint64_t refused[RELAY_ANSWERS]; /* requests of others */
-    uint64_t ways, passing;          /* now */
+    uint64_t refused[RELAY_ANSWERS]; /* requests of other nodes, by reason */
+    uint64_t ways, passing; /* current circuits and forwarded streams */
 };
 void relay_get_stats(const struct relay *r, struct relay_stats *out);

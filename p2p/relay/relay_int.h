@@ -1,5 +1,4 @@
-/* Inside of relay.h: relay.c has the ways of this node, relay_direct.c looks for better ones,
- * relay_pass.c passes bytes of others, relay_wire.c reads and writes requests.
+/* Declarations shared by the files of this folder.
  *
  * Thread: the loop. */
 #pragma once
@@ -19,67 +18,74 @@ struct stream;
 
 struct relay_request {
     struct node_id target;
-    uint8_t hops_left; /* nodes that may still come between */
-    struct node_id passed[RELAY_MAX_HOPS + 1]; /* who began it is the first */
+    uint8_t hops_left;                         /* further hops allowed */
+    struct node_id passed[RELAY_MAX_HOPS + 1]; /* the origin first */
     size_t passed_len;
 };
 
 /* ERR_NOMEM */
 ERR_RESULT enum err relay_put_request(struct buf *out,
                                       const struct relay_request *rq);
-/* How many bytes it had; 0: more are needed. ERR_PROTO */
+/* `*used` receives the length of the request, or 0 if more bytes are needed. ERR_PROTO */
 ERR_RESULT enum err relay_read_request(const uint8_t *bytes, size_t len,
                                        struct relay_request *out, size_t *used);
 
-/* `hops`: the nodes between, the nearest first; only if it is accepted. ERR_NOMEM */
-ERR_RESULT enum err relay_put_answer(struct buf *out, enum relay_answer a,
-                                     const struct node_id *hops, size_t len);
-ERR_RESULT enum err relay_read_answer(const uint8_t *bytes, size_t len,
-                                      enum relay_answer *a,
-                                      struct node_id out[static RELAY_MAX_HOPS],
-                                      size_t *hops_len, size_t *used);
+/* `hops` lists the hops, nearest first, and is sent only with RELAY_ACCEPTED. ERR_NOMEM */
+ERR_RESULT enum err relay_put_response(struct buf *out, enum relay_answer a,
+                                       const struct node_id *hops, size_t len);
+ERR_RESULT enum err
+relay_read_response(const uint8_t *bytes, size_t len, enum relay_answer *a,
+                    struct node_id out[static RELAY_MAX_HOPS], size_t *hops_len,
+                    size_t *used);
 
 /* ---- relay.c --------------------------------------------------------------*/
 
 #define TUNNEL_ADDRS 8
-#define TRIES 3 /* first nodes that are asked */
+#define TRIES 3 /* first hops to try for one circuit */
 
-enum way_state { WAY_IDLE, WAY_DIALLING, WAY_ASKED, WAY_OPEN };
+enum circuit_state {
+    CIRCUIT_IDLE,
+    CIRCUIT_DIALLING,
+    CIRCUIT_REQUESTED,
+    CIRCUIT_OPEN
+};
 
-struct way {
+struct circuit {
     struct relay *r;
     uint8_t id[QUIC_DETOUR_ID];
     struct addr addr;
-    bool is_ours; /* this node has asked for it */
+    bool is_origin; /* this node started the circuit */
     struct node_id peer;
-    enum way_state state;
+    enum circuit_state state;
     struct hop_dial *dial;
     struct conn *conn; /* a reference; NULL: none */
     struct stream *s;
-    struct addr at[TUNNEL_ADDRS]; /* of the peer, where HTTPS is tried */
+    struct addr at[TUNNEL_ADDRS]; /* the peer's addresses for HTTPS */
     size_t at_len;
-    struct frames *tunnel;  /* instead of a stream, by HTTPS */
+    struct frames *tunnel;  /* replaces the stream in an HTTPS tunnel */
     char tunnel_error[100]; /* why it did not open; "": unknown */
-    struct node_id hop;     /* the first node */
+    struct node_id hop;     /* the first hop */
     struct node_id refused[TRIES];
     size_t refused_len;
     struct node_id hops[RELAY_MAX_HOPS];
     size_t hops_len;
     struct buf in;      /* received, not yet read */
-    struct buf waiting; /* frames, until it is open */
-    uint64_t used_ms;   /* when a datagram was sent last */
-    uint64_t asked_ms;
-    uint64_t unheard_ms; /* since when nothing has come back; 0: it has */
-    uint64_t pause_ms;   /* not before */
-    uint64_t call_ms;    /* when to look for a direct path again */
+    struct buf waiting; /* frames queued until the circuit opens */
+    uint64_t used_ms;   /* when the last datagram was sent */
+    uint64_t requested_ms;
+    uint64_t unanswered_ms; /* the first send without a reply; 0: none */
+    uint64_t pause_ms;      /* the earliest time to reopen */
+    uint64_t call_ms;       /* the next search for a direct path */
     unsigned calls;
-    uint64_t called_ms;                /* when the other end did so last */
-    uint64_t move_ms;                  /* a move may run until then */
-    struct addr told[DISCO_MAX_ADDRS]; /* where the other end says it is */
-    size_t told_len;
-    struct defer work; /* opens it, or reads */
-    bool has_failed;   /* to be told to QUIC */
-    bool has_ended;    /* no more comes; it is lost when all is read */
+    uint64_t called_ms; /* the peer's last search */
+    uint64_t move_ms;   /* a migration may last until then */
+    /* the addresses that the peer reported */
+    struct addr peer_addrs[DISCO_MAX_ADDRS];
+    size_t peer_addrs_len;
+    struct defer work; /* opens the circuit, or reads from it */
+    bool has_failed;   /* not yet reported to QUIC */
+    /* The peer has finished the stream; the circuit closes once `in` is read. */
+    bool has_ended;
     bool is_reading, is_freed;
 };
 
@@ -87,23 +93,23 @@ struct way {
 
 struct relay {
     struct relay_config cfg;
-    struct quic *q;  /* NULL: there is none */
-    struct map ways; /* id of a detour's address -> struct way */
+    struct quic *q;      /* NULL: not attached */
+    struct map circuits; /* id in the address -> struct circuit */
     struct timer *tick;
-    /* Nodes that did not answer lately. */
+    /* Hops that have recently failed to respond. */
     struct {
         struct node_id node;
         uint64_t until_ms;
     } bad[BAD_MAX];
     size_t bad_next;
-    bool is_dialling;    /* to a node between: it needs no detour itself */
-    struct list passing; /* struct pass */
-    struct limit_own own_down, own_up; /* of all that is passed */
+    bool is_dialling;     /* dialling a hop, which must not use a circuit */
+    struct list transits; /* struct transit */
+    struct limit_own own_down, own_up; /* for all forwarded bytes */
     struct relay_stats stats;
 };
 
-/* Connect with a node that is there without a detour. `done` gets a reference to the
- * connection, NULL: it failed; it runs once, from the loop, unless hop_cancel() did. */
+/* Connect to a hop without using a relayed circuit. `done` runs once, from the loop, unless
+ * hop_cancel() is called first. It receives a reference to the connection, or NULL on failure. */
 typedef void hop_fn(struct conn *c, void *arg);
 struct hop_dial;
 ERR_RESULT enum err hop_connect(struct relay *r, const struct node_id *hop,
@@ -112,23 +118,23 @@ void hop_cancel(struct hop_dial *d); /* may be NULL */
 void relay_note_bad(struct relay *r, const struct node_id *hop);
 bool relay_is_bad(const struct relay *r, const struct node_id *hop);
 
-/* Another node has asked for this one. Bytes behind the request follow by the callbacks of
- * the stream, which is the way's from now on. */
-ERR_RESULT enum err way_accept(struct relay *r, struct stream *s,
-                               const struct relay_request *rq,
-                               const uint8_t *rest, size_t rest_len);
+/* Accept a circuit whose target is this node. The circuit takes over the stream; `rest` holds
+ * the bytes that arrived after the request. */
+ERR_RESULT enum err circuit_accept(struct relay *r, struct stream *s,
+                                   const struct relay_request *rq,
+                                   const uint8_t *rest, size_t rest_len);
 
-/* ---- relay_pass.c ---------------------------------------------------------*/
+/* ---- relay_forward.c ------------------------------------------------------*/
 
-void pass_accept(struct conn *c, void *arg); /* as quic_protocol.accept */
-void pass_close_all(struct relay *r);
+void transit_accept(struct conn *c, void *arg); /* as quic_protocol.accept */
+void transit_close_all(struct relay *r);
 
 /* ---- relay_direct.c -------------------------------------------------------*/
 
-/* Tell the other end where this node is, and knock at all addresses of it. What it sends to
- * them meanwhile opens its NAT for the answers, as these pings do here. */
-void way_call(struct way *w);
-/* As in quic_detour. */
+/* Send this node's addresses to the peer, and ping all of the peer's addresses. The pings of
+ * each side open its own NAT for the packets of the other side. */
+void circuit_punch(struct circuit *ci);
+/* Callbacks of struct quic_detour. */
 void relay_seen(const struct node_id *peer, const struct addr *at, bool is_pong,
                 void *arg);
 void relay_called(const struct node_id *peer, const struct addr *from,

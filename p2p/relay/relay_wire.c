@@ -74,18 +74,18 @@ enum err relay_read_request(const uint8_t *bytes, size_t len,
     return ERR_OK;
 }
 
-enum err relay_put_answer(struct buf *out, enum relay_answer a,
-                          const struct node_id *hops, size_t len)
+enum err relay_put_response(struct buf *out, enum relay_answer a,
+                            const struct node_id *hops, size_t len)
 {
     enum err e = buf_add_u8(out, (uint8_t)a);
 
     return e == ERR_OK && a == RELAY_ACCEPTED ? put_ids(out, hops, len) : e;
 }
 
-enum err relay_read_answer(const uint8_t *bytes, size_t len,
-                           enum relay_answer *a,
-                           struct node_id out[static RELAY_MAX_HOPS],
-                           size_t *hops_len, size_t *used)
+enum err relay_read_response(const uint8_t *bytes, size_t len,
+                             enum relay_answer *a,
+                             struct node_id out[static RELAY_MAX_HOPS],
+                             size_t *hops_len, size_t *used)
 {
     enum err e = ERR_OK;
     struct cursor c;

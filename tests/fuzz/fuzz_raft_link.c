@@ -110,11 +110,11 @@ static struct quic *no_endpoint(void *arg)
 
 static void check_outcome(const struct mock_stream *s)
 {
-    struct raft_answer a;
+    struct raft_response a;
 
     REQUIRE(calls + s->is_finished + s->is_reset == 1);
     if (s->is_finished)
-        REQUIRE(raft_read_answer(fuzz_bytes(&s->sent), &a) == ERR_OK &&
+        REQUIRE(raft_read_response(fuzz_bytes(&s->sent), &a) == ERR_OK &&
                 a.id == OWN_ID && a.epoch == OWN_EPOCH);
 }
 
@@ -150,8 +150,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     flags = data[0];
     input = (struct slice){data + 2, len - 2};
     REQUIRE_OK(consensus_new(&cfg, &c));
-    c->is_in = true;
-    c->is_looking = true; /* so that no request starts a change of voters */
+    c->is_in_cluster = true;
+    c->is_reconciling = true; /* so that no request starts a change of voters */
     c->member = (struct raft_member){.epoch = OWN_EPOCH, .id = OWN_ID};
     c->frames = (struct frames *)&mock;
     c->state.is_leader = c->state.has_leader = (flags & IS_LEADER) != 0;
@@ -160,7 +160,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     if ((flags & IS_SENT_TWICE) != 0)
         run_stream(c, data[1]);
     mock_quic_close();
-    REQUIRE(list_is_empty(&c->asked) && c->calls.len == 0);
+    REQUIRE(list_is_empty(&c->forwarded) && c->calls.len == 0);
     links_close(c);
     mock_quic_reset();
     consensus_free(c);

@@ -33,14 +33,14 @@ static void check_again(const struct raft_message *m)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
     struct raft_message m;
-    struct raft_answer a;
+    struct raft_response a;
     struct kv_entry e;
 
     if (raft_read_message(data, len, &m) == ERR_OK) {
         check_again(&m);
         raft_clear_message(&m);
     }
-    if (raft_read_answer((struct slice){data, len}, &a) == ERR_OK)
+    if (raft_read_response((struct slice){data, len}, &a) == ERR_OK)
         while (consensus_next_entry(&a.entries, &e))
             assert(e.key.len <= KV_KEY_MAX);
     return 0;

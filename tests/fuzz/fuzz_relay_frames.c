@@ -35,8 +35,8 @@ static size_t measure_acceptance(struct slice bytes)
     enum relay_answer a = RELAY_NO_WAY;
     size_t hops_len, used;
 
-    return relay_read_answer(bytes.ptr, bytes.len, &a, hops, &hops_len,
-                             &used) == ERR_OK &&
+    return relay_read_response(bytes.ptr, bytes.len, &a, hops, &hops_len,
+                               &used) == ERR_OK &&
                    a == RELAY_ACCEPTED
                ? used
                : 0;

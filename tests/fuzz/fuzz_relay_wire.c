@@ -23,9 +23,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
         assert(e == ERR_OK && b.len == used && memcmp(b.ptr, data, used) == 0);
     }
     b.len = 0;
-    if (relay_read_answer(data, len, &a, hops, &hops_len, &used) == ERR_OK &&
+    if (relay_read_response(data, len, &a, hops, &hops_len, &used) == ERR_OK &&
         used > 0) {
-        enum err e = relay_put_answer(&b, a, hops, hops_len);
+        enum err e = relay_put_response(&b, a, hops, hops_len);
 
         assert(e == ERR_OK && b.len == used && memcmp(b.ptr, data, used) == 0);
     }

@@ -71,8 +71,8 @@ static void check_majority(void)
         const struct voter_view *m = member((char)servers[i].node.b[0]);
 
         voters += servers[i].role == CONSENSUS_VOTER;
-        there +=
-            servers[i].role == CONSENSUS_VOTER && m != NULL && m->gone_ms == 0;
+        there += servers[i].role == CONSENSUS_VOTER && m != NULL &&
+                 m->offline_ms == 0;
     }
     CHECK(2 * there > voters);
 }
@@ -131,11 +131,11 @@ TEST(voters, one_that_is_gone_for_long_is_replaced)
 {
     begin("abcd");
     settle();
-    member('c')->gone_ms = 999;
+    member('c')->offline_ms = 999;
     CHECK_STR(settle(), "Abc");
-    member('c')->gone_ms = 1000;
+    member('c')->offline_ms = 1000;
     CHECK_STR(settle(), "Abd");
-    member('c')->gone_ms = 0;
+    member('c')->offline_ms = 0;
     CHECK_STR(settle(), "Abd");
 }
 
@@ -160,7 +160,7 @@ TEST(voters, who_leaves_stays_while_the_others_are_no_majority)
 {
     begin("abc");
     settle();
-    member('c')->gone_ms = 10;
+    member('c')->offline_ms = 10;
     member('b')->is_leaving = true;
     CHECK_STR(settle(), "A");
 }

@@ -60,19 +60,19 @@ TEST(relay_wire, an_answer_has_the_nodes_between_only_if_there_is_a_way)
     struct buf b;
 
     buf_init(&b, SIZE_MAX);
-    CHECK_OK(relay_put_answer(&b, RELAY_ACCEPTED, in, 2));
-    CHECK_OK(relay_read_answer(b.ptr, b.len - 1, &a, hops, &len, &used));
+    CHECK_OK(relay_put_response(&b, RELAY_ACCEPTED, in, 2));
+    CHECK_OK(relay_read_response(b.ptr, b.len - 1, &a, hops, &len, &used));
     CHECK_EQ_U64(used, 0);
-    CHECK_OK(relay_read_answer(b.ptr, b.len, &a, hops, &len, &used));
+    CHECK_OK(relay_read_response(b.ptr, b.len, &a, hops, &len, &used));
     CHECK(used == b.len && a == RELAY_ACCEPTED && len == 2 &&
           node_id_equal(&hops[1], &in[1]));
     b.len = 0;
-    CHECK_OK(relay_put_answer(&b, RELAY_LOOP, NULL, 0));
-    CHECK_OK(relay_read_answer(b.ptr, b.len, &a, hops, &len, &used));
+    CHECK_OK(relay_put_response(&b, RELAY_LOOP, NULL, 0));
+    CHECK_OK(relay_read_response(b.ptr, b.len, &a, hops, &len, &used));
     CHECK(used == 1 && a == RELAY_LOOP && len == 0);
     CHECK_STR(relay_answer_name(a), "loop");
     b.ptr[0] = RELAY_ANSWERS;
-    CHECK_ERR(relay_read_answer(b.ptr, b.len, &a, hops, &len, &used),
+    CHECK_ERR(relay_read_response(b.ptr, b.len, &a, hops, &len, &used),
               ERR_PROTO);
     buf_clear(&b);
 }
