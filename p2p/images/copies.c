@@ -1,5 +1,6 @@
 #include "images/copies.h"
 
+#include <assert.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -53,13 +54,19 @@ struct own_copy {
     bool is_measured;  /* `size` is that of the store, not of the catalogue */
     uint64_t size;     /* bytes */
     struct store_presence presence; /* of a look-up that is running */
-    uint64_t transfer;              /* FETCHING */
+    uint64_t transfer;              /* FETCHING, as the next */
+    struct transfer_watcher watch;
     struct backoff backoff;
     uint64_t retry_ms;       /* NONE: not before */
     uint64_t surplus_ms;     /* KEPT: since when it is not wanted; 0: it is */
     bool is_telling;         /* its entry is being written */
     catalogue_done_fn *done; /* of copies_keep() */
     void *arg;
+    struct {
+        catalogue_done_fn *done; /* NULL: none */
+        void *arg;
+        struct hash hash;
+    } queued; /* a copies_keep() that waits for the end of OWN_BUSY */
 };
 
 /* When a node was there last, on the loop's clock. */
@@ -483,6 +490,7 @@ static void tell_copy(struct own_copy *o, bool is_kept)
     char key[CATALOGUE_KEY_MAX + 1], id[NODE_ID_HEX_SIZE];
     char hash[HASH_TEXT_SIZE], json[HASH_TEXT_SIZE + 40];
 
+    assert(!is_kept || (o->state == OWN_KEPT && o->has_tag)); /* invariant 5 */
     if (o->is_telling || !may_tell(k))
         return;
     node_id_hex(&k->cfg.self, id);
@@ -572,6 +580,27 @@ static void note_size(struct own_copy *o)
 }
 
 static void start_fetch(struct own_copy *o);
+static void hold(struct own_copy *o);
+
+static void run_queued_keep(struct own_copy *o)
+{
+    struct copies *k = o->copies;
+
+    if (o->queued.done == NULL || (o->state == OWN_BUSY && !k->is_closing))
+        return;
+    o->done = o->queued.done;
+    o->arg = o->queued.arg;
+    o->queued.done = NULL;
+    if (k->is_closing) {
+        answer_keep(o, ERR_CLOSED);
+        return;
+    }
+    if (o->state == OWN_FETCHING)
+        k->fetching--;
+    transfer_unwatch(&o->watch);
+    change_content(o, &o->queued.hash);
+    hold(o);
+}
 
 static void on_held(enum err e, void *arg)
 {
@@ -580,6 +609,7 @@ static void on_held(enum err e, void *arg)
 
     if (!is_back(k)) {
         answer_keep(o, ERR_CLOSED);
+        run_queued_keep(o);
         return;
     }
     o->state = e == ERR_OK ? OWN_KEPT : OWN_NONE;
@@ -597,6 +627,7 @@ static void on_held(enum err e, void *arg)
         try_later(o);
     }
     answer_keep(o, e);
+    run_queued_keep(o);
 }
 
 static void on_hold_probed(enum err e, void *arg)
@@ -637,8 +668,36 @@ static void hold(struct own_copy *o)
     store_look_up(k->cfg.store, &o->hash, 1, &o->presence, on_hold_measured, o);
 }
 
-static void on_started(uint64_t id, void *arg)
+/* A guest may turn out to be larger than its entry states. */
+static void on_fetch_sized(struct transfer_watcher *w)
 {
+    struct own_copy *o = LIST_ENTRY(w, struct own_copy, watch);
+
+    if (w->size <= o->size)
+        return;
+    o->size = w->size;
+    if (!admit_replica(o))
+        (void)!transfer_cancel(o->copies->cfg.transfers, o->transfer);
+}
+
+static void on_fetch_done(struct transfer_watcher *w, enum err e)
+{
+    struct own_copy *o = LIST_ENTRY(w, struct own_copy, watch);
+    struct copies *k = o->copies;
+
+    assert(o->state == OWN_FETCHING && k->fetching > 0);
+    on_fetch_sized(w);
+    k->fetching--;
+    o->state = OWN_NONE;
+    o->is_admitted = false;
+    if (e == ERR_OK) {
+        hold(o);
+        copies_look(k); /* the next fetch may start */
+    } else {
+        k->is_full |= e == ERR_NO_SPACE;
+        k->is_waiting = true;
+        try_later(o);
+    }
 }
 
 /* The other versions that may be here, to copy from. */
@@ -657,7 +716,8 @@ static void on_bases(enum err e, void *arg)
     struct transfer_request rq = {.hash = o->hash,
                                   .keep = TRANSFER_KEEP_CACHE,
                                   .has_priority = true,
-                                  .priority = PRIORITY_LOW};
+                                  .priority = PRIORITY_LOW,
+                                  .watch = &o->watch};
 
     for (size_t i = 0; i < b->len && e == ERR_OK && rq.base == NULL; i++)
         if (b->here[i].is_complete)
@@ -666,8 +726,10 @@ static void on_bases(enum err e, void *arg)
     if (is_back(k)) {
         k->fetching--;
         o->state = OWN_NONE;
-        if (transfer_start(k->cfg.transfers, &rq, on_started, k,
-                           &o->transfer) == ERR_OK) {
+        o->watch = (struct transfer_watcher){.done = on_fetch_done,
+                                             .sized = on_fetch_sized};
+        if (transfer_start(k->cfg.transfers, &rq, NULL, NULL, &o->transfer) ==
+            ERR_OK) {
             o->state = OWN_FETCHING;
             k->fetching++;
         } else {
@@ -676,6 +738,7 @@ static void on_bases(enum err e, void *arg)
         }
     }
     free(b);
+    run_queued_keep(o);
 }
 
 static void start_fetch(struct own_copy *o)
@@ -699,35 +762,6 @@ static void start_fetch(struct own_copy *o)
     store_look_up(k->cfg.store, b->hashes, b->len, b->here, on_bases, b);
 }
 
-static void look_at_fetch(struct own_copy *o)
-{
-    struct copies *k = o->copies;
-    struct transfer_info *info = malloc(sizeof *info);
-    enum err e = info != NULL
-                     ? transfer_get(k->cfg.transfers, o->transfer, info)
-                     : ERR_NOMEM;
-
-    if (e == ERR_OK && info->size_known && info->size > o->size) {
-        o->size = info->size;
-        if (!admit_replica(o))
-            (void)!transfer_cancel(k->cfg.transfers, o->transfer);
-    }
-    if (e == ERR_NOMEM || (e == ERR_OK && info->state < TRANSFER_COMPLETED)) {
-        free(info);
-        return;
-    }
-    k->fetching--;
-    o->state = OWN_NONE;
-    o->is_admitted = false;
-    if (e == ERR_OK && info->state == TRANSFER_COMPLETED) {
-        hold(o);
-    } else {
-        k->is_full |= e == ERR_OK && info->err == ERR_NO_SPACE;
-        try_later(o);
-    }
-    free(info);
-}
-
 /* The space for guests may have grown. */
 static void retry_refused(struct copies *k)
 {
@@ -742,14 +776,17 @@ static void on_released(enum err e, void *arg)
 {
     struct own_copy *o = arg;
 
-    if (!is_back(o->copies))
+    if (!is_back(o->copies)) {
+        run_queued_keep(o);
         return;
+    }
     o->state = e == ERR_OK || e == ERR_NOT_FOUND ? OWN_NONE : OWN_KEPT;
     o->has_tag = o->state == OWN_KEPT;
     if (o->state == OWN_NONE) {
         tell_copy(o, false);
         retry_refused(o->copies);
     }
+    run_queued_keep(o);
 }
 
 static void release(struct own_copy *o)
@@ -757,6 +794,10 @@ static void release(struct own_copy *o)
     struct copies *k = o->copies;
     struct store_tag tag;
 
+    assert(o->has_tag &&
+           (is_deleted(o) || o->surplus_ms != 0));    /* invariant 4 */
+    assert(o->was_listed || !k->has_changed_cluster); /* invariant 6 */
+    assert(!o->is_inherited);                         /* invariant 7 */
     make_tag(o, &tag);
     o->state = OWN_BUSY;
     o->is_wanted = false;
@@ -834,6 +875,7 @@ static void confirm_other_replica(const struct own_copy *o, confirmed_fn *done,
     }
     *q = (struct copies_query){.copies = k, .done = done, .arg = arg};
     make_tag(o, &q->tag);
+    assert(!copies_offers_tag(k, q->tag.name)); /* invariant 4 */
     k->alive++;
     k->cfg.find_tag(q->tag.name, q, k->cfg.arg);
 }
@@ -1273,7 +1315,8 @@ static void look_at_replica(struct copies *k, struct own_copy *o)
                !o->is_leaving) {
         drop_own(k, o);
     } else if (o->surplus_ms == 0 && !o->is_telling &&
-               (is_kept || (is_idle && o->has_tag && !is_listed(o)))) {
+               (is_kept || o->state == OWN_FETCHING ||
+                (is_idle && o->has_tag && !is_listed(o)))) {
         return;
     }
     k->is_waiting = true;
@@ -1285,8 +1328,6 @@ static void look_at_own(struct copies *k)
     size_t it = 0;
 
     while ((o = map_next(&k->own, &it, NULL)) != NULL) {
-        if (o->state == OWN_FETCHING)
-            look_at_fetch(o);
         /* The entry of the image may lack its value. */
         if (k->cfg.catalogue->is_guarded && is_listed(o))
             note_listed(o);
@@ -1416,16 +1457,14 @@ void copies_keep(struct copies *k, const char *name, const char *version,
 {
     struct own_copy *o = make_own(k, name, version, hash);
 
-    if (o == NULL || o->done != NULL || o->state == OWN_BUSY) {
+    if (o == NULL || o->done != NULL || o->queued.done != NULL) {
         done(o == NULL ? ERR_NOMEM : ERR_BUSY, arg);
         return;
     }
-    if (o->state == OWN_FETCHING)
-        k->fetching--;
-    change_content(o, hash);
-    o->done = done;
-    o->arg = arg;
-    hold(o);
+    o->queued.done = done;
+    o->queued.arg = arg;
+    o->queued.hash = *hash;
+    run_queued_keep(o);
 }
 
 void copies_wish(struct copies *k, const struct image *im,
@@ -1642,12 +1681,15 @@ void copies_set_grace(struct copies *k, uint64_t ms)
 
 void copies_free(struct copies *k)
 {
+    struct own_copy *o;
     void *at;
 
     if (k == NULL)
         return;
     k->is_closing = true;
     store_unwatch(&k->watcher);
+    for (size_t it = 0; (o = map_next(&k->own, &it, NULL)) != NULL;)
+        transfer_unwatch(&o->watch);
     timer_free(k->timer);
     while (k->alive > 0)
         loop_run_once(k->cfg.loop, 100);

@@ -7,9 +7,10 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "base/rng.h"
+#include "server/api/long_poll.h"
 #include "server/api/status/events.h"
 #include "server/api/status/health.h"
-#include "server/api/status/timeline.h"
+#include "server/api/status/history.h"
 #include "transfers/transfer.h"
 #include "transfers/transfers.h"
 
@@ -64,6 +65,11 @@ static void answer_job(struct http_job *job, enum err e)
     job->done(job);
 }
 
+void job_clear_timeout(struct http_job *job)
+{
+    job->deadline_ms = UINT64_MAX;
+}
+
 void job_finish(struct http_job *job, enum err e)
 {
     answer_job(job, e);
@@ -108,9 +114,9 @@ static void on_tick(struct timer *t, void *arg)
         if (job->deadline_ms <= now)
             answer_job(job, ERR_TIMEOUT);
     }
-    logs_look(daemon, false);
+    long_polls_check(daemon, false);
     if (++daemon->ticks % TICKS_PER_NOTE == 0)
-        timeline_look(daemon);
+        history_sample(daemon);
     if (daemon->ticks % TICKS_PER_LOOK != 0)
         return;
     diag_look(daemon->diag);
@@ -126,7 +132,7 @@ enum err daemon_new(struct node *node, struct daemon **out)
         return ERR_NOMEM;
     daemon->node = node;
     list_init(&daemon->open);
-    list_init(&daemon->log_waits);
+    list_init(&daemon->long_polls);
     atomic_init(&daemon->seen_ms, clock_mono_ms());
     snprintf(daemon->boot, sizeof daemon->boot, "%06x",
              (unsigned)rng_below(1u << 24));
@@ -139,8 +145,8 @@ enum err daemon_new(struct node *node, struct daemon **out)
     if (e == ERR_OK)
         e = events_new(daemon, &daemon->events);
     if (e == ERR_OK)
-        e = timeline_new(node->loop, node->workers, node->data_dir,
-                         &daemon->timeline);
+        e = history_new(node->loop, node->workers, node->data_dir,
+                        &daemon->history);
     if (e != ERR_OK) {
         daemon_free(daemon);
         return e;
@@ -156,7 +162,7 @@ void daemon_close(struct daemon *daemon)
     while (!list_is_empty(&daemon->open))
         answer_job(LIST_ENTRY(daemon->open.next, struct http_job, open),
                    ERR_CLOSED);
-    logs_look(daemon, true);
+    long_polls_check(daemon, true);
     events_close(daemon->events);
 }
 
@@ -167,7 +173,7 @@ void daemon_free(struct daemon *daemon)
     assert(list_is_empty(&daemon->open));
     /* Mail that the http threads posted last may still be on its way. */
     loop_run_once(daemon->node->loop, 0);
-    timeline_free(daemon->timeline);
+    history_free(daemon->history);
     events_free(daemon->events);
     timer_free(daemon->tick);
     diag_free(daemon->diag);

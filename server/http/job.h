@@ -39,7 +39,7 @@ struct node_kv;
 struct node_settings;
 struct node_channels;
 struct events;
-struct timeline;
+struct history;
 struct daemon;
 struct timer;
 
@@ -81,6 +81,9 @@ bool job_is_open(const struct http_job *job);
  * reply_err() reports the refusal in its place. */
 bool job_may(struct http_job *job, enum acl_action action, enum acl_kind kind);
 
+/* [loop] Remove the timeout of a job whose next step has a timeout of its own. */
+void job_clear_timeout(struct http_job *job);
+
 /* [loop] The modules are done with the job. Answers it if that has not happened,
  * and releases the loop's share: the caller must not touch it afterwards. */
 void job_finish(struct http_job *job, enum err e);
@@ -100,7 +103,7 @@ struct daemon {
     struct node *node;
     struct events *events; /* for the loop, as the next */
     struct diag *diag;
-    struct timeline *timeline;
+    struct history *history;
     struct catalogue
         *images; /* borrowed, and set before the first job, as the next */
     struct copies *copies;
@@ -116,8 +119,8 @@ struct daemon {
     struct mailbox *mailbox; /* private, as all that follow */
     struct timer *tick;
     unsigned ticks;
-    struct list open;      /* unanswered jobs, in no order */
-    struct list log_waits; /* of logs.c */
+    struct list open;       /* unanswered jobs, in no order */
+    struct list long_polls; /* struct long_poll */
     atomic_bool is_closing;
     atomic_ullong seen_ms; /* clock at the last tick */
 };
@@ -129,11 +132,7 @@ void daemon_close(struct daemon *daemon);
 void daemon_free(struct daemon *daemon);
 
 /* [loop] Note how things are now, every two seconds. */
-void timeline_look(struct daemon *daemon);
-
-/* [loop] Answer the calls that wait for lines of the log, if there are any; `all`: in any
- * case, because the node stops. */
-void logs_look(struct daemon *daemon, bool all);
+void history_sample(struct daemon *daemon);
 
 /* [any] Takes a share of its own of the job. */
 void daemon_post(struct daemon *daemon, struct http_job *job);

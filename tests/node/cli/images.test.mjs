@@ -159,7 +159,7 @@ test('the content of a version stays', async () => {
   await done('add', 'alpine:3.9', 'raw.img');
   file('longer.img', randomBytes(100_001));
   file('other.img');
-  const hint = /there already, with other content/;
+  const hint = /already exists with different content/;
   await refused(code.failed, hint, 'add', 'alpine:3.9', 'other.img');
   await refused(code.failed, /other content.*\n.*firn images add alpine:3\.11 longer\.img/,
     'add', 'alpine:3.9', 'longer.img');
