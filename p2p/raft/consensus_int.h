@@ -39,7 +39,7 @@ enum raft_flag {
     RAFT_FLAG_UNFIT = 2,     /* it should not remain a voter */
     RAFT_FLAG_FULL = 4,      /* it is the leader and lacks disk space */
     RAFT_FLAG_CAN_BEGIN = 8, /* its process runs, and it knows of no log */
-    RAFT_FLAG_BEGIN = 16 /* the requester must begin the log */
+    RAFT_FLAG_BEGIN = 16     /* the requester must begin the log */
 };
 
 /* The latest information about a member, mostly from its responses. */
@@ -49,8 +49,8 @@ struct member_status {
     uint64_t epoch;        /* 0: it has no keys */
     uint64_t responded_ms; /* its last response; 0: none */
     bool has_leader;
-/* False once a response to LEAVE shows that the leaving member is no longer a server. */
-bool is_listed;
+    /* False once a response to LEAVE shows that the leaving member is no longer a server. */
+    bool is_listed;
     struct node_id leader;
     uint64_t disconnected_ms; /* when it disconnected; 0: connected */
     struct raft_request *request;
@@ -139,11 +139,11 @@ bool consensus_load_member(struct consensus *c, const struct hash *cluster);
 
 /* Numbers are part of the protocol. */
 enum raft_request_kind {
-    RAFT_REQUEST_WRITE = 1, /* command of kv.h */
-    RAFT_REQUEST_READ = 2,  /* is_list, limit, key, after */
+    RAFT_REQUEST_WRITE = 1,  /* command of kv.h */
+    RAFT_REQUEST_READ = 2,   /* is_list, limit, key, after */
     RAFT_REQUEST_LEADER = 3, /* a poll for the current leader */
-    RAFT_REQUEST_JOIN = 4, /* the sender's Raft id */
-    RAFT_REQUEST_LEAVE = 5 /* the node id of the leaving member */
+    RAFT_REQUEST_JOIN = 4,   /* the sender's Raft id */
+    RAFT_REQUEST_LEAVE = 5   /* the node id of the leaving member */
 };
 
 struct raft_response {

@@ -39,7 +39,7 @@ static void take_key(const struct kv_entry *e, void *arg)
     if (channel == NULL)
         return;
     *channel++ = '\0';
-    /* One that does not fit in memory is the one of the catalogue's entries. */
+    /* If memory runs out, the catalogue's own entry for the channel stays in effect. */
     (void)!catalogue_agree(ch->catalogue, name, channel, version);
 }
 
@@ -85,12 +85,12 @@ void node_channels_free(struct node_channels *ch)
 struct channel_change {
     struct catalogue *catalogue;
     char name[IMAGE_NAME_SIZE], channel[IMAGE_NAME_SIZE];
-    char version[IMAGE_NAME_SIZE]; /* "": delete it */
+    char version[IMAGE_NAME_SIZE]; /* "": delete the channel */
     catalogue_done_fn *done;
     void *arg;
 };
 
-/* The cluster has agreed, so an entry that could not be written is no failure. */
+/* The key is already committed, so a failure to write the catalogue entry is not an error. */
 static void on_entry(enum err e, void *arg)
 {
     struct channel_change *x = arg;

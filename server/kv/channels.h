@@ -1,14 +1,14 @@
-/* Channels of images, such as "released": the machines of a cluster agree on what each
- * stands for, so that no two of them start different versions.
+/* Image channels, such as "stable". All nodes of a cluster agree on the version that a channel
+ * names, so that no two nodes start different versions.
  *
- * They are keys of the cluster (raft/kv.h):
+ * A channel is a consistent key (raft/kv.h):
  *
- *     firn/channels/NAME/CHANNEL = VERSION        "": it was deleted
+ *     firn/channels/NAME/CHANNEL = VERSION        "" if the channel was deleted
  *
- * and, for members that cannot have these keys, entries of the catalogue as well. Without a
- * cluster there are only the entries.
+ * Each channel is also an entry of the catalogue, for members that cannot read these keys. A
+ * node without a cluster has only the catalogue entries.
  *
- * Thread: the loop, for everything here. */
+ * Thread: the loop. */
 #pragma once
 
 #include "base/err.h"
@@ -17,18 +17,19 @@
 struct node_channels;
 struct node_kv;
 
-/* Both are borrowed, and must outlive. ERR_NOMEM */
+/* `kv` and `c` are borrowed and must outlive the result. ERR_NOMEM */
 ERR_RESULT enum err node_channels_new(struct node_kv *kv, struct catalogue *c,
                                       struct node_channels **out);
-/* Changes that run must have ended, or end with the keys. May be NULL. */
+/* Pending changes are not cancelled; they complete at the latest in node_kv_free(). May be NULL. */
 void node_channels_free(struct node_channels *ch);
 
-/* As catalogue_set_channel().
- *   ERR_UNREACHABLE  most voters are missing; nothing has changed
- *   ERR_TIMEOUT      perhaps it has changed, or still will */
+/* Like catalogue_set_channel(), with these additional errors:
+ *   ERR_UNREACHABLE  a majority of the voters is offline; nothing has changed
+ *   ERR_TIMEOUT      the change may have been applied, or may still be applied */
 void node_channels_set(struct node_channels *ch, const char *name,
                        const char *channel, const char *version,
                        catalogue_done_fn *done, void *arg);
-/* The version is about to be deleted: no channel may mean it when it is added again. */
+/* Clear the channels of a version that is about to be deleted, so that they do not name it if it
+ * is added again. */
 void node_channels_drop(struct node_channels *ch, const char *name,
                         const char *version);

@@ -12,11 +12,11 @@
 struct kv_follow {
     struct kv_follow_config cfg;
     struct kv_watcher watcher;
-    uint64_t seen;   /* the last revision that was looked at */
+    uint64_t seen;   /* the latest revision examined */
     uint64_t resets; /* node_kv_resets() at that time */
     bool is_reading;
     bool is_stale;  /* a key has changed since reading began */
-    bool is_closed; /* the end of the read frees it */
+    bool is_closed; /* freed when the pending read completes */
     char after[KV_KEY_MAX + 1];
 };
 
@@ -79,7 +79,7 @@ static void on_change(struct kv_watcher *w)
 {
     struct kv_follow *f = LIST_ENTRY(w, struct kv_follow, watcher);
     size_t len = strlen(f->cfg.prefix);
-    bool concerns_us; /* also when nobody knows what has changed */
+    bool concerns_us; /* also set when changes were lost */
     const struct kv_change *c = node_kv_after(f->cfg.kv, f->seen, &concerns_us);
 
     concerns_us |= f->resets != node_kv_resets(f->cfg.kv);

@@ -1,11 +1,10 @@
-/* Keys of the cluster that begin with a prefix, read again whenever one of them has
- * changed.
+/* Follow the consistent keys under a prefix: all of them are read again whenever one changes.
  *
  *     kv_follow_new() -> begin, take for each key, end -> a key changes -> begin, ...
  *
- * What is read is what this node has, so it works without a majority too.
+ * The reads use this node's own copy, so they also work without a majority.
  *
- * Thread: the loop, for everything here. */
+ * Thread: the loop. */
 #pragma once
 
 #include "base/err.h"
@@ -15,17 +14,18 @@ struct kv_follow;
 struct node_kv;
 
 struct kv_follow_config {
-    struct node_kv *kv; /* borrowed, as all here */
+    struct node_kv *kv; /* borrowed, like every pointer here */
     const char *prefix;
     void (*begin)(void *arg);
-    void (*take)(const struct kv_entry *e, void *arg); /* by key; borrowed */
-    /* All were taken. Also when the node is in no cluster any more: then there were none. */
+    /* Called in key order; `e` is borrowed. */
+    void (*take)(const struct kv_entry *e, void *arg);
+    /* Called after the last key. A node that is not in a cluster has no keys. */
     void (*end)(void *arg);
     void *arg;
 };
 
-/* Reading begins at once. ERR_NOMEM */
+/* The first read starts immediately. ERR_NOMEM */
 ERR_RESULT enum err kv_follow_new(const struct kv_follow_config *cfg,
                                   struct kv_follow **out);
-/* Nothing is called any more. Before the keys are closed. May be NULL. */
+/* Call this before node_kv_free(). No callback runs afterwards. May be NULL. */
 void kv_follow_free(struct kv_follow *f);

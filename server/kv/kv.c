@@ -17,7 +17,7 @@ struct node_kv {
     struct list watchers;
 };
 
-/* ---- the last changes -----------------------------------------------------*/
+/* ---- recent changes -------------------------------------------------------*/
 
 static void keep_change(struct node_kv *kv, const struct consensus_change *x,
                         struct slice key, struct slice value)
@@ -37,7 +37,7 @@ static void keep_change(struct node_kv *kv, const struct consensus_change *x,
     replay_add(&kv->changes, x->revision, c, size);
 }
 
-/* A process that has started again tells some changes a second time. */
+/* A restarted Raft process reports some changes a second time. */
 static void on_changed(const struct consensus_change *x, struct slice key,
                        struct slice value, void *arg)
 {
@@ -111,7 +111,7 @@ static bool is_connected(const struct node_id *id, void *arg)
     return p != NULL && p->state == PEER_CONNECTED;
 }
 
-/* Its name as a number, which is enough to tell sites apart. */
+/* A hash of the site's name, which is sufficient to distinguish sites. */
 static uint32_t site_of(const struct node_id *id, void *arg)
 {
     const struct node *n = ((struct node_kv *)arg)->node;
@@ -160,7 +160,7 @@ static void on_accept(struct conn *c, void *arg)
     consensus_accept(c, ((struct node_kv *)arg)->consensus);
 }
 
-/* ---- life -----------------------------------------------------------------*/
+/* ---- creation and shutdown ------------------------------------------------*/
 
 enum err node_kv_new(struct node *n, struct node_kv **out)
 {

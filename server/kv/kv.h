@@ -1,10 +1,10 @@
-/* The keys of the cluster: connects raft/consensus.h with the node, and keeps the last
- * changes for those who watch.
+/* The consistent keys of the cluster. This module connects raft/consensus.h to the node, and
+ * retains recent changes for watchers.
  *
- * Only in a cluster with a list of members: without one, nobody knows how many make a
- * majority.
+ * The keys exist only in a cluster with a member list, because a majority is undefined without
+ * one.
  *
- * Thread: the loop, for everything here. */
+ * Thread: the loop. */
 #pragma once
 
 #include <stdbool.h>
@@ -20,15 +20,15 @@ struct node;
 struct node_kv;
 
 ERR_RESULT enum err node_kv_new(struct node *n, struct node_kv **out);
-/* Before the node is closed. May be NULL. */
+/* Call this before the node is closed. May be NULL. */
 void node_kv_free(struct node_kv *kv);
 
-/* What the calls of the API use. */
+/* Borrowed; for reads and writes. */
 struct consensus *node_kv_consensus(struct node_kv *kv);
 
 /* ---- watching -------------------------------------------------------------*/
 
-/* The last changes are kept: so many, as long as they fit into so many bytes. */
+/* Limits on the number and the total size of the retained changes. */
 #define NODE_KV_CHANGES 4096
 #define NODE_KV_CHANGES_BYTES (8u << 20)
 
@@ -40,19 +40,19 @@ struct kv_change {
     uint8_t bytes[]; /* key and value */
 };
 
-/* The first change after a revision. NULL: there is none yet, or *is_lost: it is no longer
- * here. */
+/* The first change after `revision`, or NULL if there is none yet. If that change is no longer
+ * retained, the result is NULL and *is_lost is set. */
 const struct kv_change *node_kv_after(const struct node_kv *kv,
                                       uint64_t revision, bool *is_lost);
-/* NULL: no more. */
+/* The change after `c`, or NULL. */
 const struct kv_change *node_kv_next(const struct node_kv *kv,
                                      const struct kv_change *c);
-uint64_t node_kv_revision(const struct node_kv *kv); /* of the last change */
-/* How often all keys were replaced, as by a snapshot. The revision may have fallen: it is 0
- * after the node has left its cluster. */
+uint64_t node_kv_revision(const struct node_kv *kv); /* of the latest change */
+/* The number of times that all keys were replaced, for example by a snapshot. A reset can lower
+ * the revision, which is 0 after the node has left its cluster. */
 uint64_t node_kv_resets(const struct node_kv *kv);
 
-/* Lives in the caller's struct; `fn` runs after each change. */
+/* Embedded in the caller's struct; `fn` runs after each change. */
 struct kv_watcher {
     struct list node;
     void (*fn)(struct kv_watcher *w);

@@ -18,32 +18,32 @@
 
 #define TICK_MS 1000
 #define TRIAL_MS (UINT64_C(120) * 1000)
-#define ALONE_MS 10000 /* without any other member, then they go */
-#define AGAIN_FIRST_MS 10000
-#define AGAIN_MAX_MS (UINT64_C(24) * 3600 * 1000)
+/* A trial fails after this much time without any other member. */
+#define ISOLATED_MS 10000
+#define RETRY_FIRST_MS 10000
+#define RETRY_MAX_MS (UINT64_C(24) * 3600 * 1000)
 
 struct node_settings {
     struct node_settings_config cfg;
     struct config now;            /* see shared_update() */
-    struct shared_settings start; /* what the node has started with */
-    struct shared_settings held;  /* what `now` has */
+    struct shared_settings start; /* in effect when the node started */
+    struct shared_settings held;  /* the values in `now` */
     struct shared_settings old;   /* before the trial */
-    struct shared_settings
-        read; /* as the cluster has them; also while reading */
+    struct shared_settings read;  /* the cluster's latest complete values */
     struct shared_settings next;
     struct kv_follow *keys;
-    struct timer *timer;   /* runs during a trial, and before the next one */
-    uint64_t trial_end_ms; /* 0: there is none */
-    uint64_t alone_ms;     /* in the trial, without other members */
-    uint64_t again_ms;     /* try them again; 0: nothing to try */
-    struct backoff again;
+    struct timer *timer;   /* runs during a trial, and until a retry */
+    uint64_t trial_end_ms; /* 0: no trial is running */
+    uint64_t isolated_ms;  /* time without other members in this trial */
+    uint64_t retry_ms;     /* when to retry; 0: no retry is due */
+    struct backoff retry;
     bool is_faulty; /* `read` cannot be used */
-    char trouble[ERRMSG_MAX];
+    char problem[ERRMSG_MAX];
 };
 
-/* ---- into the modules ---------------------------------------------------*/
+/* ---- applying settings ----------------------------------------------------*/
 
-static void put_into_force(struct node_settings *s)
+static void configure_modules(struct node_settings *s)
 {
     struct node *n = s->cfg.node;
     const struct config *now = &s->now;
@@ -76,9 +76,10 @@ static bool are_same(const struct shared_settings *a,
     return true;
 }
 
-/* `held` is never changed without `now`, which borrows from it. */
-static enum err hold(struct node_settings *s, const struct shared_settings *to,
-                     struct errmsg *em)
+/* Change `held` and `now` together, because `now` borrows from `held`. */
+static enum err apply_settings(struct node_settings *s,
+                               const struct shared_settings *to,
+                               struct errmsg *em)
 {
     struct shared_settings before = s->held;
     enum err e;
@@ -86,7 +87,7 @@ static enum err hold(struct node_settings *s, const struct shared_settings *to,
     s->held = *to;
     e = shared_update(&s->held, s->cfg.node->config, &s->now, em);
     if (e == ERR_OK) {
-        put_into_force(s);
+        configure_modules(s);
         return ERR_OK;
     }
     s->held = before;
@@ -94,8 +95,8 @@ static enum err hold(struct node_settings *s, const struct shared_settings *to,
     return e;
 }
 
-/* For the next start: what was on trial is not saved before it has passed. */
-static void save(struct node_settings *s)
+/* Save the settings for the next start. Values on trial are saved only after the trial succeeds. */
+static void save_settings(struct node_settings *s)
 {
     struct shared_settings *file = &s->next;
     enum err e;
@@ -106,13 +107,13 @@ static void save(struct node_settings *s)
             file->at[i] = s->old.at[i];
     e = shared_save(file, s->cfg.node->data_dir);
     if (e != ERR_OK)
-        log_error(LOG_NODE, "save the settings of the cluster in %s: %s",
+        log_error(LOG_NODE, "cannot save the shared settings in %s: %s",
                   s->cfg.node->data_dir, err_text(e));
 }
 
 /* ---- trials -------------------------------------------------------------*/
 
-static bool is_alone(const struct node *n)
+static bool is_isolated(const struct node *n)
 {
     const struct cluster_member *m;
     size_t it = 0;
@@ -128,32 +129,32 @@ static bool is_alone(const struct node *n)
     return true;
 }
 
-/* Two that belong together come one after the other, so the first look may see a
- * contradiction between them. */
-static void refuse(struct node_settings *s, const struct errmsg *em)
+/* Two related settings arrive as separate writes and may conflict in between, so the first
+ * failure is retried without logging. */
+static void reject_settings(struct node_settings *s, const struct errmsg *em)
 {
-    snprintf(s->trouble, sizeof s->trouble, "%s", em->text);
+    snprintf(s->problem, sizeof s->problem, "%s", em->text);
     if (s->is_faulty) {
-        log_error(LOG_NODE, "the settings of the cluster cannot be used: %s",
+        log_error(LOG_NODE, "the shared settings cannot be applied: %s",
                   em->text);
         return;
     }
     s->is_faulty = true;
-    s->again_ms = loop_now_ms(s->cfg.node->loop) + TICK_MS;
+    s->retry_ms = loop_now_ms(s->cfg.node->loop) + TICK_MS;
     timer_start_repeat(s->timer, TICK_MS);
 }
 
-static void tell_changes(const struct shared_settings *before,
-                         const struct shared_settings *now)
+static void log_changes(const struct shared_settings *before,
+                        const struct shared_settings *now)
 {
     for (size_t i = 0; i < config_settings_len; i++) {
         const struct setting *it = &config_settings[i];
         bool is_set = now->at[i].rank > 0;
 
         if (!is_same(&before->at[i], &now->at[i]))
-            log_info(LOG_NODE, "setting of the cluster: %s is %s%s", it->name,
+            log_info(LOG_NODE, "shared setting %s is %s%s", it->name,
                      is_set ? now->at[i].value : it->initial,
-                     setting_is_live(it) ? "" : " from the next start on");
+                     setting_is_live(it) ? "" : " after the next restart");
     }
 }
 
@@ -162,36 +163,36 @@ static void begin_trial(struct node_settings *s)
     struct shared_settings before = s->held;
     struct errmsg em = {0};
 
-    s->again_ms = 0;
-    if (hold(s, &s->read, &em) != ERR_OK) {
-        refuse(s, &em);
+    s->retry_ms = 0;
+    if (apply_settings(s, &s->read, &em) != ERR_OK) {
+        reject_settings(s, &em);
         return;
     }
-    s->trouble[0] = '\0';
+    s->problem[0] = '\0';
     s->is_faulty = false;
-    tell_changes(&before, &s->held);
+    log_changes(&before, &s->held);
     if (s->trial_end_ms == 0)
         s->old = before;
-    if (is_alone(s->cfg.node)) {
+    if (is_isolated(s->cfg.node)) {
         s->trial_end_ms = 0;
     } else {
         s->trial_end_ms = loop_now_ms(s->cfg.node->loop) + TRIAL_MS;
-        s->alone_ms = 0;
+        s->isolated_ms = 0;
         timer_start_repeat(s->timer, TICK_MS);
     }
-    save(s);
+    save_settings(s);
 }
 
-static void go_back(struct node_settings *s)
+static void roll_back(struct node_settings *s)
 {
     s->trial_end_ms = 0;
-    (void)!hold(s, &s->old, NULL);
-    s->again_ms =
-        loop_now_ms(s->cfg.node->loop) + backoff_fail(&s->again, rng_u64());
-    snprintf(s->trouble, sizeof s->trouble,
-             "this node lost all other members after the settings of the "
-             "cluster had changed, and went back to the old ones");
-    log_error(LOG_NODE, "%s", s->trouble);
+    (void)!apply_settings(s, &s->old, NULL);
+    s->retry_ms =
+        loop_now_ms(s->cfg.node->loop) + backoff_fail(&s->retry, rng_u64());
+    snprintf(s->problem, sizeof s->problem,
+             "this node lost all other members after the shared settings "
+             "changed, so it restored the previous settings");
+    log_error(LOG_NODE, "%s", s->problem);
 }
 
 static void on_tick(struct timer *t, void *arg)
@@ -200,19 +201,19 @@ static void on_tick(struct timer *t, void *arg)
     uint64_t now_ms = loop_now_ms(s->cfg.node->loop);
 
     if (s->trial_end_ms != 0) {
-        s->alone_ms += is_alone(s->cfg.node) ? TICK_MS : 0;
-        if (s->alone_ms >= ALONE_MS) {
-            go_back(s);
+        s->isolated_ms += is_isolated(s->cfg.node) ? TICK_MS : 0;
+        if (s->isolated_ms >= ISOLATED_MS) {
+            roll_back(s);
         } else if (now_ms >= s->trial_end_ms) {
             s->trial_end_ms = 0;
-            backoff_reset(&s->again);
-            save(s);
+            backoff_reset(&s->retry);
+            save_settings(s);
         }
-    } else if (s->again_ms != 0 && now_ms >= s->again_ms &&
-               (s->is_faulty || !is_alone(s->cfg.node))) {
+    } else if (s->retry_ms != 0 && now_ms >= s->retry_ms &&
+               (s->is_faulty || !is_isolated(s->cfg.node))) {
         begin_trial(s);
     }
-    if (s->trial_end_ms == 0 && s->again_ms == 0)
+    if (s->trial_end_ms == 0 && s->retry_ms == 0)
         timer_stop(t);
 }
 
@@ -233,8 +234,7 @@ static void take_key(const struct kv_entry *e, void *arg)
                 &s->cfg.node->key.id, e->key, e->value);
 }
 
-/* Settings that a trial has refused are tried again by the clock, not because some other
- * key has changed. */
+/* Settings that failed a trial are retried by the timer, and not when an unrelated key changes. */
 static void end_read(void *arg)
 {
     struct node_settings *s = arg;
@@ -246,7 +246,7 @@ static void end_read(void *arg)
         begin_trial(s);
 }
 
-/* ---- life ---------------------------------------------------------------*/
+/* ---- creation and shutdown ------------------------------------------------*/
 
 enum err node_settings_new(const struct node_settings_config *cfg,
                            struct node_settings **out)
@@ -265,13 +265,13 @@ enum err node_settings_new(const struct node_settings_config *cfg,
     if (e == ERR_OK)
         e = shared_read(cfg->node->data_dir, &s->held);
     if (e == ERR_PARSE)
-        e = ERR_OK; /* the start has said so */
+        e = ERR_OK; /* already reported at startup */
     if (e == ERR_OK)
         e = shared_update(&s->held, cfg->node->config, &s->now, NULL);
     if (e == ERR_OK) {
         s->cfg = *cfg;
         s->start = s->read = s->held;
-        backoff_init(&s->again, AGAIN_FIRST_MS, AGAIN_MAX_MS);
+        backoff_init(&s->retry, RETRY_FIRST_MS, RETRY_MAX_MS);
         e = kv_follow_new(&keys, &s->keys);
     }
     if (e != ERR_OK) {
@@ -310,5 +310,5 @@ const char *node_settings_next(const struct node_settings *s, size_t at)
 
 const char *node_settings_trouble(const struct node_settings *s)
 {
-    return s->trouble;
+    return s->problem;
 }

@@ -1,12 +1,12 @@
-/* Settings that the machines of the cluster share, put into force on this one.
+/* Applies the shared settings of the cluster to this node.
  *
- *     keys of the cluster have changed -> which hold here? (shared_settings.h) -> modules
+ *     the keys change -> select those for this node (shared_settings.h) -> reconfigure modules
  *
- * New settings are on trial for two minutes. If this node loses all other members in that
- * time, it goes back to the old ones, and tries the new ones again later: with a wrong
- * value nobody could reach it any more to correct it.
+ * New settings are on trial for two minutes. If this node loses all other members during the
+ * trial, it restores the previous settings and retries later. Otherwise a wrong value could
+ * isolate the node, and no correction could reach it.
  *
- * Thread: the loop, for everything here. */
+ * Thread: the loop. */
 #pragma once
 
 #include "base/err.h"
@@ -19,7 +19,7 @@ struct node_kv;
 struct node_settings;
 
 struct node_settings_config {
-    struct node *node; /* borrowed, as all here; must outlive */
+    struct node *node; /* borrowed, like every pointer here */
     struct node_kv *kv;
     struct copies *copies;
     struct boots *boots;
@@ -27,12 +27,12 @@ struct node_settings_config {
 
 ERR_RESULT enum err node_settings_new(const struct node_settings_config *cfg,
                                       struct node_settings **out);
-/* Before what it was given. May be NULL. */
+/* Call this before freeing the objects in the config. May be NULL. */
 void node_settings_free(struct node_settings *s);
 
-/* What holds now. Borrowed until the loop goes on. */
+/* The settings in effect. Borrowed until control returns to the loop. */
 const struct config *node_settings_now(const struct node_settings *s);
-/* The value that a setting gets at the next start of the node. NULL: that of now. */
+/* The value that a setting will have after a restart, or NULL if it will not change. */
 const char *node_settings_next(const struct node_settings *s, size_t at);
-/* Why the settings of the cluster do not hold here; "": they do. */
+/* Why the shared settings are not in effect on this node; "" if they are. */
 const char *node_settings_trouble(const struct node_settings *s);

@@ -10,7 +10,7 @@
 
 #define FILE_MAX (64u << 10)
 
-/* ---- which may be shared ------------------------------------------------*/
+/* ---- which settings can be shared -----------------------------------------*/
 
 static bool is_in(const char *name, const char *const *groups)
 {
@@ -55,8 +55,8 @@ enum err shared_check(const char *name, const char *value, struct errmsg *em)
 
     if (at < config_settings_len && !setting_is_shared(&config_settings[at])) {
         err_set(em,
-                "%s is a matter of each machine: set it in its file, "
-                "environment or flags",
+                "%s cannot be shared; set it in each node's configuration "
+                "file, environment or flags",
                 name);
         return ERR_ACCESS;
     }
@@ -100,7 +100,7 @@ void shared_key_parts(struct slice key, char name[static SHARED_LABEL_SIZE],
         memcpy(name, text, strlen(text) + 1);
 }
 
-/* 0: it is not meant for this machine. */
+/* 0: the label does not select this node. */
 static unsigned rank_of(const char *label, const struct config_texts *labels,
                         const struct node_id *self)
 {
@@ -142,7 +142,7 @@ void shared_take(struct shared_settings *s, const struct config_texts *labels,
     memcpy(to->label, label, sizeof label);
 }
 
-/* ---- into the settings --------------------------------------------------*/
+/* ---- applying to a config -------------------------------------------------*/
 
 static const char *where_of(const struct shared_setting *s)
 {
@@ -160,7 +160,7 @@ enum err shared_apply(const struct shared_settings *s, struct config *c)
     return e;
 }
 
-/* Settings that can be shared own no memory, so a copy of the field is enough. */
+/* Settings that can be shared own no memory, so copying the field is sufficient. */
 enum err shared_update(const struct shared_settings *s,
                        const struct config *start, struct config *now,
                        struct errmsg *em)

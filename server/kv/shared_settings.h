@@ -1,16 +1,15 @@
-/* Settings that machines of a cluster share: which may be shared, and which of them hold
- * for one machine.
+/* Shared settings: which settings can be shared, and which values apply to a given node.
  *
- * They are keys of the cluster (raft/kv.h) with the value as one would write it:
+ * A shared setting is a consistent key (raft/kv.h) whose value is the setting's text:
  *
- *     firn/settings/log.level           all machines
- *     firn/settings/log.level/rack=a    those with this label in node.labels
- *     firn/settings/log.level/id=ID     one machine
+ *     firn/settings/log.level           all nodes
+ *     firn/settings/log.level/rack=a    nodes with this label in node.labels
+ *     firn/settings/log.level/id=ID     one node
  *
- * A key further down in this list is stronger, of two labels the one that stands first in
- * node.labels. File, environment and flags of a machine are stronger than all of them.
+ * A key lower in this list takes precedence. Of two labels, the one that comes first in
+ * node.labels wins. A node's own file, environment and flags override all shared values.
  *
- * What holds is also in the file `settings` in data_dir, for the next start:
+ * The values that apply are saved in the file `settings` in data_dir, for the next start:
  *
  *     firn-settings 1
  *     log.level debug rack=a
@@ -28,53 +27,53 @@
 #include "server/config/config.h"
 
 #define SHARED_PREFIX "firn/settings/"
-#define SHARED_LABEL_SIZE 304 /* as node.labels allows, with the NUL */
+#define SHARED_LABEL_SIZE 304 /* the limit of node.labels, with the NUL */
 #define SHARED_VALUE_SIZE 64
 
-/* By table index. */
+/* Indexed like config_settings. */
 struct shared_settings {
     struct shared_setting {
-        unsigned rank; /* 0: not shared here; 1: for all; higher is stronger */
+        unsigned rank; /* 0: not set; 1: set for all nodes; higher wins */
         char value[SHARED_VALUE_SIZE];
-        char label[SHARED_LABEL_SIZE]; /* "": all */
+        char label[SHARED_LABEL_SIZE]; /* "": all nodes */
     } at[CONFIG_MAX_SETTINGS];
 };
 
-/* May it be shared? Not what is different on each machine, or opens it to others. */
+/* False for settings that differ on each node or that control access to it. */
 bool setting_is_shared(const struct setting *s);
-/* Does a change hold at once? Else from the next start of the node on. */
+/* True if a change takes effect immediately, and false if it needs a restart. */
 bool setting_is_live(const struct setting *s);
 
-/* ERR_NOT_FOUND, ERR_INVALID, or ERR_ACCESS: it is not for sharing. `em` says more. */
+/* Check that `value` can be shared as the setting `name`. `em` explains an error.
+ *   ERR_NOT_FOUND, ERR_INVALID
+ *   ERR_ACCESS  the setting cannot be shared */
 ERR_RESULT enum err shared_check(const char *name, const char *value,
                                  struct errmsg *em);
 
-/* The key of a setting; `label` may be NULL: for all. */
+/* Build the key of a setting. A NULL `label` means all nodes. */
 #define SHARED_KEY_SIZE 400
 void shared_key(const char *name, const char *label,
                 char out[static SHARED_KEY_SIZE]);
-/* "" and "": it is no key of a setting. */
+/* Split a key. Both results are empty if it is not the key of a setting. */
 void shared_key_parts(struct slice key, char name[static SHARED_LABEL_SIZE],
                       char label[static SHARED_LABEL_SIZE]);
 
-/* A key of the cluster: takes it if it is meant for the machine with these labels and this
- * id, valid, and stronger than what is there. */
+/* Store a key in `s` if it is valid, applies to the node with these labels and this id, and
+ * takes precedence over the current value. */
 void shared_take(struct shared_settings *s, const struct config_texts *labels,
                  const struct node_id *self, struct slice key,
                  struct slice value);
 
-/* Before the node starts: set what nothing stronger has set. ERR_NOMEM */
+/* At startup: apply the shared values to the settings that still have their defaults. ERR_NOMEM */
 ERR_RESULT enum err shared_apply(const struct shared_settings *s,
                                  struct config *c);
-/* For a running node: `now` gets what was there at the start, with the shared settings that
- * hold at once. It borrows from both, and must not be cleared. ERR_NOMEM, or as
- * config_check() */
+/* For a running node: set `now` to `start` plus the shared values that take effect immediately.
+ * `now` borrows from both and must not be cleared. ERR_NOMEM, or the errors of config_check() */
 ERR_RESULT enum err shared_update(const struct shared_settings *s,
                                   const struct config *start,
                                   struct config *now, struct errmsg *em);
 
-/* A missing file is an empty one. What is not a setting any more is passed over.
- * ERR_PARSE, ERR_IO, ERR_ACCESS */
+/* A missing file counts as empty. Unknown settings are skipped. ERR_PARSE, ERR_IO, ERR_ACCESS */
 ERR_RESULT enum err shared_read(const char *data_dir,
                                 struct shared_settings *out);
 /* ERR_IO, ERR_NO_SPACE, ERR_NOMEM */

@@ -27,7 +27,7 @@ struct kv_job {
     bool is_write;
     struct kv_command command; /* of a write */
     struct consensus_query read;
-    char key[KV_KEY_MAX + 1]; /* or what keys begin with */
+    char key[KV_KEY_MAX + 1]; /* or the prefix of a list */
     char after[KV_KEY_MAX + 1];
     uint8_t *value;
     size_t value_len;
@@ -125,7 +125,7 @@ void reply_kv_err(struct call *c, const struct http_job *job)
     switch (job->err) {
     case ERR_UNSUPPORTED:
         reply_problem(c, PROBLEM_NO_CLUSTER,
-                      "these keys need a cluster with a list of members");
+                      "consistent keys require a cluster with a member list");
         break;
     case ERR_UNREACHABLE:
         reply_problem(c, PROBLEM_KV_NO_MAJORITY, "%s", job->em.text);
@@ -138,7 +138,7 @@ void reply_kv_err(struct call *c, const struct http_job *job)
         break;
     case ERR_LIMIT:
         reply_problem(c, PROBLEM_TOO_BUSY, "%s",
-                      "too many changes of keys at a time");
+                      "too many requests for keys are pending");
         break;
     default:
         reply_err(c, job->err, SUBJECT_NODE, &job->em);
@@ -166,11 +166,12 @@ bool read_key_text(struct call *c, const char *name, const char *text,
         snprintf(out, KV_KEY_MAX + 1, "%s", text != NULL ? text : "");
         return true;
     }
-    reply_invalid(c, name, "a key is text of at most %d bytes", KV_KEY_MAX);
+    reply_invalid(c, name, "a key must be UTF-8 text of at most %d bytes",
+                  KV_KEY_MAX);
     return false;
 }
 
-/* NULL: replied. */
+/* NULL: an error response was sent. */
 static struct kv_job *new_kv_job(struct call *c)
 {
     struct kv_job *job = call_job(c, sizeof *job, kv_run, kv_release);
@@ -182,7 +183,7 @@ static struct kv_job *new_kv_job(struct call *c)
         return NULL;
     if (job->key[0] != '\0')
         return job;
-    reply_invalid(c, "?key", "a key is expected");
+    reply_invalid(c, "?key", "the key must not be empty");
     return NULL;
 }
 
@@ -224,8 +225,8 @@ static bool read_kv_condition(struct call *c, struct kv_command *out)
         out->condition = KV_REVISION;
     else {
         reply_invalid(c, "",
-                      "If-Match takes the ETag of a key or *, If-None-Match "
-                      "takes *");
+                      "If-Match must be the ETag of a key or *, and "
+                      "If-None-Match must be *");
         return false;
     }
     return true;
@@ -233,7 +234,7 @@ static bool read_kv_condition(struct call *c, struct kv_command *out)
 
 /* ---- http: writing ------------------------------------------------------*/
 
-static void written(struct call *c)
+static void reply_write(struct call *c)
 {
     const struct kv_job *job = c->job;
     uint64_t revision = job->result.key_revision;
@@ -251,8 +252,8 @@ static void written(struct call *c)
         break;
     case ERR_CONFLICT:
         reply_problem(c, PROBLEM_PRECONDITION_FAILED,
-                      revision == 0 ? "there is no such key"
-                                    : "its revision is %" PRIu64,
+                      revision == 0 ? "the key does not exist"
+                                    : "the key has revision %" PRIu64,
                       revision);
         if (revision != 0)
             put_revision(c, revision);
@@ -262,11 +263,12 @@ static void written(struct call *c)
         break;
     case ERR_TOO_LARGE:
         reply_problem(c, PROBLEM_KV_FULL,
-                      "at most %d keys, and %u MiB of keys and values",
+                      "the limits are %d keys and %u MiB of keys and values",
                       KV_MAX_KEYS, KV_MAX_BYTES >> 20);
         break;
     case ERR_RANGE:
-        reply_problem(c, PROBLEM_KV_UNKNOWN, "its result was forgotten");
+        reply_problem(c, PROBLEM_KV_UNKNOWN,
+                      "the result of the write is no longer available");
         break;
     case ERR_PARSE:
         reply_problem(c, PROBLEM_INTERNAL, "the command is malformed");
@@ -281,19 +283,20 @@ static void run_write(struct call *c, struct kv_job *job, enum kv_kind kind)
     if (strncmp(job->key, KV_OWN_PREFIX, strlen(KV_OWN_PREFIX)) == 0) {
         reply_invalid(c, "?key",
                       "keys that begin with " KV_OWN_PREFIX
-                      " are written by the nodes themselves: see firn config");
+                      " are reserved for shared settings and image channels; "
+                      "see `firn config`");
         return;
     }
     job->is_write = true;
     job->command.kind = kind;
     if (read_kv_condition(c, &job->command))
-        call_run_any(c, written);
+        call_run_any(c, reply_write);
 }
 
 static size_t take_value(struct call *c, const char *bytes, size_t len)
 {
     if (c->response == NULL && buf_add(&c->body, bytes, len) != ERR_OK)
-        reply_problem(c, PROBLEM_TOO_LARGE, "a value has at most %u KiB",
+        reply_problem(c, PROBLEM_TOO_LARGE, "a value must not exceed %u KiB",
                       KV_VALUE_MAX >> 10);
     return len;
 }
@@ -369,7 +372,7 @@ static json_t *json_entry(const struct kv_entry *e)
     return json_merge(head, json_key_value(e->value));
 }
 
-static void value_read(struct call *c)
+static void reply_value(struct call *c)
 {
     const struct kv_job *job = c->job;
     struct slice entries = {job->entries.ptr, job->entries.len};
@@ -392,10 +395,10 @@ void handle_kv_get(struct call *c)
     struct kv_job *job = new_kv_job(c);
 
     if (job != NULL && read_strength(c, &job->read))
-        call_run_any(c, value_read);
+        call_run_any(c, reply_value);
 }
 
-static void list_read(struct call *c)
+static void reply_list(struct call *c)
 {
     const struct kv_job *job = c->job;
     struct slice entries = {job->entries.ptr, job->entries.len};
@@ -430,7 +433,7 @@ void handle_kv_list(struct call *c)
         return;
     job->job.timeout_ms = 2 * WRITE_MS;
     job->read.is_list = true;
-    call_run_any(c, list_read);
+    call_run_any(c, reply_list);
 }
 
 /* ---- recovery -----------------------------------------------------------*/
@@ -443,7 +446,7 @@ static void recover_run(void *arg)
                consensus_recover(node_kv_consensus(job->daemon->kv), &job->em));
 }
 
-static void recovered(struct call *c)
+static void reply_recovery(struct call *c)
 {
     const struct http_job *job = c->job;
 
@@ -458,10 +461,10 @@ static void recovered(struct call *c)
 void handle_kv_recover(struct call *c)
 {
     if (call_job(c, sizeof(struct http_job), recover_run, NULL) != NULL)
-        call_run_any(c, recovered);
+        call_run_any(c, reply_recovery);
 }
 
-#define CHANGES_BYTES (4u << 20) /* of one answer */
+#define CHANGES_BYTES (4u << 20) /* of one response */
 
 static json_t *json_change(const struct kv_change *c)
 {
@@ -505,7 +508,7 @@ struct kv_changes_job {
     bool is_lost;
 };
 
-/* False: there is nothing new. */
+/* False: there are no new changes. */
 static bool gather_changes(struct kv_changes_job *job)
 {
     const struct node_kv *kv = job->job.daemon->kv;
@@ -574,7 +577,7 @@ struct key_stream {
     char prefix[KV_KEY_MAX + 1];
 };
 
-/* False: the stream has ended, and may be gone. */
+/* False: the stream has ended, and `s` may have been freed. */
 static bool send_frame(struct key_stream *s, uint64_t revision,
                        const char *type, json_t *data)
 {
@@ -607,7 +610,7 @@ static void send_changes(struct kv_watcher *w)
     if (is_lost)
         (void)send_frame(s, node_kv_revision(kv), "reset",
                          json_pack("{s:s}", "reason",
-                                   "changes were lost; read the keys anew"));
+                                   "changes were lost; read the keys again"));
     for (; c != NULL; c = node_kv_next(kv, c))
         if (begins_with(c, s->prefix) &&
             !send_frame(s, c->head.number, "key", json_change(c)))
@@ -660,7 +663,7 @@ static void stream_changes(struct call *c, const char *prefix)
                 &(struct event_sink){.source = &keys_source, .source_arg = s});
 }
 
-static void changes_read(struct call *c)
+static void reply_changes(struct call *c)
 {
     struct kv_changes_job *job = c->job;
     json_t *items = job->items;
@@ -685,7 +688,7 @@ static void poll_changes(struct call *c, const char *prefix)
         return;
     job->job.timeout_ms = 0;
     snprintf(job->prefix, sizeof job->prefix, "%s", prefix);
-    call_run_any(c, changes_read);
+    call_run_any(c, reply_changes);
 }
 
 void handle_kv_changes(struct call *c)

@@ -11,21 +11,19 @@
 #include "server/http/call.h"
 #include "server/http/job.h"
 
-/* Writes that begin so are refused: the node keeps settings and channels of images
- * there. */
+/* Clients cannot write keys with this prefix, which holds shared settings and image channels. */
 #define KV_OWN_PREFIX "firn/"
 
-/* {"value"}, or for bytes that are no text {"value": null, "value_b64"}. NULL: out of
- * memory */
+/* {"value"}, or {"value": null, "value_b64"} if the bytes are not UTF-8. NULL: out of memory */
 json_t *json_key_value(struct slice value);
 
-/* A key, or what keys begin with; NULL is an empty one. `out` has KV_KEY_MAX + 1 bytes.
- * False: replied. */
+/* Validate a key or prefix and copy it to `out`, which has KV_KEY_MAX + 1 bytes. NULL counts as
+ * empty. False: an error response was sent. */
 bool read_key_text(struct call *c, const char *name, const char *text,
                    char *out);
 
-/* [loop] Why a call has found no leader: who is missing for a majority. */
+/* [loop] Explain why a call found no leader, naming the voters that are missing. */
 void kv_describe_missing(const struct daemon *daemon, struct errmsg *em);
 
-/* The job has ended with an error of consensus.h. */
+/* Respond to a job that has failed with an error of consensus.h. */
 void reply_kv_err(struct call *c, const struct http_job *job);

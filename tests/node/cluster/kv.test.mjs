@@ -1,4 +1,4 @@
-// Keys that all machines of a cluster agree on.
+// The consistent keys of a cluster.
 
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { until } from '../lib/wait.mjs';
 const put = (node, key, body, options) => callKey(node, 'PUT', key, { body, ...options });
 const get = (node, key, options) => callKey(node, 'GET', key, options);
 
-test('one machine has keys at once, and those who join have them too', async (t) => {
+test('a new cluster accepts writes at once, and joining nodes receive its keys', async (t) => {
   const [a, b, c] = await startCluster(t, 3);
   const first = await put(a, 'app/released', 'v1');
   assert.deepEqual([first.status, first.revision], [200, 1]);
@@ -34,7 +34,7 @@ test('one machine has keys at once, and those who join have them too', async (t)
   assert.equal((await callKey(b, 'DELETE', 'app/released')).code, 'kv_not_found');
 });
 
-test('text of users stays text, and bytes stay bytes', async (t) => {
+test('text and binary values are returned unchanged', async (t) => {
   const [a] = await startCluster(t, 1);
   const keys = ['a b', 'ä/ö', '=1+1', '<b>x</b>', 'a%2Fb', 'x'.repeat(512)];
   for (const key of keys) {
@@ -57,7 +57,7 @@ test('text of users stays text, and bytes stay bytes', async (t) => {
   assert.equal((await put(a, 'large', Buffer.alloc(65536))).status, 200);
 });
 
-test('a long list comes in pages', async (t) => {
+test('a long list is paginated', async (t) => {
   const [a] = await startCluster(t, 1);
   await Promise.all(Array.from({ length: 120 }, (_, i) =>
     put(a, `n/${String(i).padStart(3, '0')}`, String(i))));
@@ -72,7 +72,7 @@ test('a long list comes in pages', async (t) => {
   assert.deepEqual(seen, Array.from({ length: 120 }, (_, i) => String(i)));
 });
 
-test('changes are told in their order, and a key with a ttl goes', async (t) => {
+test('changes are reported in order, and a key with a ttl expires', async (t) => {
   const [a, b] = await startCluster(t, 2);
   const { revision } = await a.api('GET', '/cluster/kv');
   const changes = [];
@@ -97,7 +97,7 @@ test('changes are told in their order, and a key with a ttl goes', async (t) => 
   assert.equal((await get(a, 'renewed')).value, 'two');
 });
 
-test('without a majority nobody writes', async (t) => {
+test('writes fail without a majority', async (t) => {
   const nodes = await startCluster(t, 3);
   await put(nodes[0], 'k', 'one');
   const [a, b, c] = nodes;
@@ -111,7 +111,7 @@ test('without a majority nobody writes', async (t) => {
   await until('they write again', async () => (await put(a, 'k', 'two')).status === 200);
 });
 
-test('all are started again: the keys are there, and can be written', async (t) => {
+test('the keys survive a restart of all nodes and remain writable', async (t) => {
   const nodes = await startCluster(t, 3);
   await put(nodes[0], 'k', 'kept');
   for (const node of nodes) await node.kill9();
@@ -120,7 +120,7 @@ test('all are started again: the keys are there, and can be written', async (t) 
   assert.equal((await get(nodes[1], 'k')).value, 'kept');
 });
 
-test('the process of Raft crashes: the node goes on, and starts another', async (t) => {
+test('the node survives a crash of its Raft process and restarts it', async (t) => {
   const [a] = await startCluster(t, 1);
   await put(a, 'k', 'kept');
   process.kill(raftProcess(a), 'SIGKILL');
@@ -128,7 +128,7 @@ test('the process of Raft crashes: the node goes on, and starts another', async 
   assert.equal((await put(a, 'k', 'new')).status, 200);
 });
 
-test('an old copy of a member does not vote with what it has forgotten', async (t) => {
+test('a member restored from an old copy does not vote under its old id', async (t) => {
   const nodes = await startCluster(t, 3);
   const [a, b, c] = nodes;
   await put(a, 'k', 'old');
@@ -144,14 +144,14 @@ test('an old copy of a member does not vote with what it has forgotten', async (
   rmSync(join(c.dir, 'raft'), { recursive: true });
   cpSync(copy, join(c.dir, 'raft'), { recursive: true });
   await c.restart({ samePort: true });
-  await until('it joins again', async () => /joins Raft again/.test(c.log));
+  await until('the member rejoins', async () => /rejoins Raft/.test(c.log));
   await until('it has all', async () =>
     (await get(c, 'k', { query: '?consistency=local' })).value === 'new 19');
   await until('three vote', async () => (await keysOf(b)).voters.length === 3);
   assert.equal((await get(b, 'k')).value, 'new 19');
 });
 
-test('a member is restored from a backup, and gets the newest keys from the others', async (t) => {
+test('a member restored from a backup receives the latest keys', async (t) => {
   const [a, b, c] = await startCluster(t, 3);
   await put(a, 'k', 'old');
   await until('b has saved its keys', () => existsSync(join(b.dir, 'raft/state')));
@@ -171,7 +171,7 @@ test('a member is restored from a backup, and gets the newest keys from the othe
   assert.equal((await get(a, 'k')).value, 'newer');
 });
 
-test('all others are lost while a member comes back from a backup: its keys are not', async (t) => {
+test('a restored member keeps its keys if all others are lost while it rejoins', async (t) => {
   const [a, b] = await startCluster(t, 2);
   await put(a, 'k', 'old');
   await until('b has saved its keys', () => existsSync(join(b.dir, 'raft/state')));
@@ -180,7 +180,7 @@ test('all others are lost while a member comes back from a backup: its keys are 
   await b.stop();
   rmSync(b.dir, { recursive: true });
   cpSync(copy, b.dir, { recursive: true });
-  // a says that it has keys, and cannot send them.
+  // Node a reports that it has keys, but cannot send them.
   process.kill(raftProcess(a), 'SIGSTOP');
   await b.restart({ samePort: true });
   await until('b waits for them', async () => (await keysOf(b)).state === 'no_leader');
@@ -191,7 +191,7 @@ test('all others are lost while a member comes back from a backup: its keys are 
   assert.equal((await get(b, 'k')).value, 'old');
 });
 
-test('all are restored from backups: one goes on with its keys, when it is told', async (t) => {
+test('after all members are restored from backups, one recovers on request', async (t) => {
   const nodes = await startCluster(t, 3);
   await put(nodes[0], 'k', 'old');
   const dir = tempDir(t);
@@ -215,7 +215,7 @@ test('all are restored from backups: one goes on with its keys, when it is told'
   for (const node of nodes) assert.equal((await get(node, 'k')).value, 'old');
 });
 
-test('two of three are lost for good: the third goes on, when it is told', async (t) => {
+test('after two of three members are lost, the third recovers on request', async (t) => {
   const [a, b, c] = await startCluster(t, 3);
   const { revision } = await put(a, 'k', 'kept');
   await b.kill9();
@@ -233,7 +233,7 @@ test('two of three are lost for good: the third goes on, when it is told', async
     (await get(b, 'k2', { query: '?consistency=local' }).catch(() => ({}))).value === 'new');
 });
 
-test('the only voter leaves, and the other member has the keys', async (t) => {
+test('when the only voter leaves, the other member keeps the keys', async (t) => {
   const [a, b] = await startCluster(t, 2);
   await put(a, 'k', 'kept');
   await cli(a, 'cluster', 'leave');
@@ -243,7 +243,7 @@ test('the only voter leaves, and the other member has the keys', async (t) => {
   assert.deepEqual((await keysOf(b)).voters, [b.id]);
 });
 
-test('a node without a cluster has no keys, and says what to do', async (t) => {
+test('a node without a cluster rejects calls for keys with a hint', async (t) => {
   const node = await Firnd.start(t, { cluster: '' });
   const done = await firn(['kv', 'set', 'k', 'v'], { url: node.url('') });
   assert.equal(done.code, 1);
@@ -263,7 +263,7 @@ test('firn kv', async (t) => {
   assert.equal((await firn(['kv', 'get', 'app/x'], { url: b.url('') })).code, 4);
 });
 
-test('firn kv lock: one command at a time, with a number that rises', async (t) => {
+test('firn kv lock runs one command at a time, with an increasing token', async (t) => {
   const [a, b] = await startCluster(t, 2);
   const file = join(tempDir(t), 'log');
   const line = `echo "+$FIRN_LOCK_REVISION" >> ${file}; sleep 0.2; echo "-" >> ${file}`;
@@ -279,7 +279,7 @@ test('firn kv lock: one command at a time, with a number that rises', async (t) 
   assert.equal(failed.code, 7);
 });
 
-test('a stream of changes goes on where it broke off', async (t) => {
+test('a stream of changes resumes where it was interrupted', async (t) => {
   const [a, b] = await startCluster(t, 2);
   const listen = async (since) => {
     const gone = new AbortController();
@@ -309,7 +309,7 @@ test('a stream of changes goes on where it broke off', async (t) => {
   assert.deepEqual([refused.status, (await refused.json()).code], [409, 'no_cluster']);
 });
 
-test('the machines agree on what a channel of an image stands for', async (t) => {
+test('all nodes agree on the version that an image channel names', async (t) => {
   const nodes = await startCluster(t, 3);
   const [a, b, c] = nodes;
   for (const version of ['1', '2']) {

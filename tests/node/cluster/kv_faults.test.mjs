@@ -1,5 +1,5 @@
-// Keys of a cluster while machines are killed, paused, cut off and set to a wrong time: what
-// clients see is what one store would have shown them, and nothing that was confirmed is lost.
+// Consistent keys while nodes are killed, paused, partitioned or given a wrong clock. The history
+// that clients see must be linearizable, and no acknowledged write may be lost.
 //
 //     KV_ROUNDS, KV_NODES, KV_SEED   for longer runs: tests/cluster/run --only=faults
 
@@ -16,7 +16,7 @@ const rounds = Number(process.env.KV_ROUNDS ?? 15);
 const count = Number(process.env.KV_NODES ?? 3);
 const seed = Number(process.env.KV_SEED ?? 1);
 
-test('the check finds what no single store would do', () => {
+test('the checker detects histories that are not linearizable', () => {
   const call = (kind, revision, value, began, ended) =>
     ({ key: 'k', kind, revision, value, began, ended });
   const faultOf = (...calls) => {

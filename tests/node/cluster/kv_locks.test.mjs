@@ -1,7 +1,7 @@
-// Two machines want the same lock while the link between them comes and goes: their commands
-// never run at the same time.
+// Two nodes compete for a lock while the link between them flaps. Their commands must never run
+// at the same time.
 //
-//     KV_FLAPS   how often the link goes (10); for longer runs: tests/cluster/run --only=locks
+//     KV_FLAPS   how often the link fails (10); for longer runs: tests/cluster/run --only=locks
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -19,9 +19,9 @@ import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const flaps = Number(process.env.KV_FLAPS ?? 10);
-const BOTH = 75; // what a command ends with that finds the other one
+const BOTH = 75; // the exit code of a command that overlaps with the other
 
-test(`two machines share a lock while their link goes ${flaps} times`,
+test(`two nodes share a lock while their link fails ${flaps} times`,
   { skip: netnsMissing() }, async (t) => {
     const hosts = await Netns.pair(t);
     const nodes = await startCluster(t, 2, { hosts });
@@ -63,7 +63,7 @@ test(`two machines share a lock while their link goes ${flaps} times`,
     assert.equal(seen[0].both + seen[1].both, 0, 'never both');
   });
 
-/** An HTTP server before a node. It holds its first response to a PUT until `release()`. `puts`
+/** An HTTP proxy for a node. It holds its first response to a PUT until `release()`. `puts`
  * has the status of each PUT. */
 async function holdFirstPut(t, node) {
   const proxy = { puts: [] };
@@ -84,7 +84,7 @@ async function holdFirstPut(t, node) {
   return proxy;
 }
 
-test('an answer that comes after the time of the lock gives no lock', async (t) => {
+test('a response that arrives after the ttl does not grant the lock', async (t) => {
   const [node] = await startCluster(t, 1);
   const proxy = await holdFirstPut(t, node);
   const cwd = tempDir(t);

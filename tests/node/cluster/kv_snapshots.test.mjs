@@ -52,7 +52,7 @@ describe('snapshots', { concurrency: true }, () => {
     rmSync(join(b.dir, 'raft/state'), { force: true });
     await b.restart({ samePort: true });
     assert.equal(await untilLocal(b, 'released'), VALUE);
-    assert.match(b.log, /joins Raft again: its Raft snapshot is damaged/);
+    assert.match(b.log, /rejoins Raft: its Raft snapshot is damaged/);
   });
 
   test('a leader survives damaged metadata of its snapshot', async (t) => {

@@ -1,4 +1,4 @@
-// However `firn kv lock` ends, no process of its command runs beside the next holder.
+// However `firn kv lock` ends, no process of its command overlaps with the next holder.
 
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';

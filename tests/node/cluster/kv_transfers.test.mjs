@@ -1,7 +1,7 @@
 // Consistent keys are written and read while transfers fill the links between the nodes.
 // tests/bench/kv.mjs has the limits on elections and on the delay of heartbeats.
 //
-//     KV_BUSY_S   for how long (5); for longer runs: tests/cluster/run --only=transfers
+//     KV_BUSY_S   the duration in seconds (5); for longer runs: tests/cluster/run --only=transfers
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,5 +1,5 @@
 // Members that cannot vote or write: a system that lacks what libraft needs (`REFUSE`), a damaged
-// log, a full disk, no majority. And the Raft data of a member that leaves.
+// log, a full disk, no majority. Also covers the Raft data of a member that leaves.
 
 import assert from 'node:assert/strict';
 import { copyFileSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -50,7 +50,7 @@ async function votersAndOthers(nodes) {
 
 describe('a member that cannot run Raft', { concurrency: 3 }, () => {
   for (const [feature, reason] of Object.entries(REASONS)) {
-    test(`a founder without ${feature} says so, and the others share one log`, { skip },
+    test(`a founder without ${feature} reports it, and the others share one log`, { skip },
       async (t) => {
         const a = await Firnd.start(t, { ...NODE, shell: `exec "$REFUSE" ${feature} "$0" "$@"` });
         const others = [await Firnd.start(t, NODE), await Firnd.start(t, NODE)];
@@ -74,12 +74,12 @@ describe('a member that cannot run Raft', { concurrency: 3 }, () => {
           'kv_has_majority');
 
         await cli(others[0], 'config', 'set', '--all', 'log.level=debug');
-        await until('the founder follows a setting of the cluster', () =>
-          a.log.includes('setting of the cluster: log.level is debug'));
+        await until('the founder applies a shared setting', () =>
+          a.log.includes('shared setting log.level is debug'));
       });
   }
 
-  test('a voter that can no longer start gives its vote away', { skip }, async (t) => {
+  test('a voter that can no longer start transfers its vote', { skip }, async (t) => {
     const { nodes, restartWithout } = await startRefusable(t, 4);
     const [[broken, killed, kept], [spare]] = await votersAndOthers(nodes);
     await restartWithout(broken, 'io_setup');
@@ -102,14 +102,14 @@ describe('a member that cannot run Raft', { concurrency: 3 }, () => {
       assert.equal((await callKey(b, 'GET', 'k')).value, 'kept');
     });
 
-  test('a voter with malformed metadata joins again', async (t) => {
+  test('a voter with malformed metadata rejoins', async (t) => {
     const [a, b, c] = await startCluster(t, 3);
     await put(a, 'k', 'kept');
     await c.stop();
     writeFileSync(join(c.dir, 'raft/metadata1'), Buffer.alloc(32));
     await c.restart({ samePort: true });
     assert.equal(await untilLocal(c, 'k'), 'kept');
-    assert.match(c.log, /joins Raft again: its Raft log is damaged/);
+    assert.match(c.log, /rejoins Raft: its Raft log is damaged/);
     await untilVoters(c, [a, b, c]);
   });
 
@@ -126,7 +126,7 @@ describe('a member that cannot run Raft', { concurrency: 3 }, () => {
   });
 });
 
-describe('health says what a write would meet', { concurrency: true }, () => {
+describe('health predicts the outcome of a write', { concurrency: true }, () => {
   test('on a member without a vote, when the majority is lost', async (t) => {
     const [a, b] = await startCluster(t, 2);
     await untilReady(b, 1);
@@ -188,7 +188,7 @@ describe('the Raft data of a former cluster', { concurrency: true }, () => {
     assert.equal(await untilLocal(b, 'k'), 'latest');
   });
 
-  test('is kept for three clusters, and is no part of the next one', async (t) => {
+  test('is kept for three clusters, and is not used by the next one', async (t) => {
     const [a] = await startCluster(t, 1);
     for (let i = 0; i < 5; i++) {
       assert.equal((await put(a, `key ${i}`, 'v')).revision, 1);

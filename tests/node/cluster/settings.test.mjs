@@ -1,4 +1,4 @@
-// Settings that the machines of a cluster share.
+// The shared settings of a cluster.
 
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
@@ -27,7 +27,7 @@ const holds = (nodes, name, text) => until(`${name} is ${text}`, async () => {
   return seen.every((item) => item.text === text);
 });
 
-/** Waits until a node has logged this so many times. Unlike a request, reading the log
+/** Waits until a node has logged a text the given number of times. Unlike a request, reading the log
  * cannot make the node act. */
 const untilLogged = (node, text, times = 1) =>
   until(`the log has "${text}"`, () => node.log.split(text).length > times);
@@ -48,7 +48,7 @@ test('a node that joins applies the shared settings without a request', async (t
   assert.equal((await setting(b, 'images.grace')).text, '6m');
 });
 
-test('one line changes a setting on all machines, on some, or on one', async (t) => {
+test('one command changes a setting on all nodes, on some, or on one', async (t) => {
   const [a, b] = await startCluster(t, 2);
   const c = await joinCluster(t, a, { args: ['--node.labels=rack=a', '--images.grace=7m'] });
   const all = [a, b, c];
@@ -78,14 +78,14 @@ test('one line changes a setting on all machines, on some, or on one', async (t)
   assert.equal(out, 'images.grace\t5m\tall machines\n');
 });
 
-test('what is wrong or a matter of each machine is refused, and nothing is written', async (t) => {
+test('an invalid or per-node setting is rejected, and nothing is written', async (t) => {
   const [a] = await startCluster(t, 1);
   for (const [args, why] of [
     [['--all', 'log.level=debug', 'log.levl=debug'], /did you mean 'log.level'/],
     [['--all', 'images.grace=soon'], /'soon' is not allowed; the value must be a duration/],
-    [['--all', 'data_dir=/tmp/x'], /data_dir is a matter of each machine/],
-    [['--all', 'http.listen=0.0.0.0:80'], /http.listen is a matter of each machine/],
-    [['--all', 'access.peers=anyone'], /access.peers is a matter of each machine/],
+    [['--all', 'data_dir=/tmp/x'], /data_dir cannot be shared/],
+    [['--all', 'http.listen=0.0.0.0:80'], /http.listen cannot be shared/],
+    [['--all', 'access.peers=anyone'], /access.peers cannot be shared/],
     [['--label=berlin', 'log.level=debug'], /KEY=VALUE is expected/],
     [['--all', 'log.level'], /NAME=VALUE is expected/],
   ]) {
@@ -99,7 +99,7 @@ test('what is wrong or a matter of each machine is refused, and nothing is writt
   assert.equal(status, 400, 'not past the checks either');
 });
 
-test('shared settings hold after a restart, also without the others', async (t) => {
+test('shared settings apply after a restart, even while the others are offline', async (t) => {
   const [a, b, c] = await startCluster(t, 3);
   const said = await set(a, '--all', 'workers.threads=3', 'log.level=warn');
   assert.match(said, /workers.threads changes when firnd starts again/);
@@ -115,7 +115,7 @@ test('shared settings hold after a restart, also without the others', async (t) 
   assert.deepEqual([threads.text, threads.source, threads.next], ['3', 'cluster', null]);
 });
 
-test('a machine that loses all others after a change goes back, until they are there again',
+test('a node that loses all members after a change rolls it back until they return',
   async (t) => {
     const [a, b] = await startCluster(t, 2);
     await set(a, '--all', 'peers.dead_after=40s', 'peers.ping_interval=20s');
@@ -123,7 +123,7 @@ test('a machine that loses all others after a change goes back, until they are t
     await holds([a, b], 'peers.dead_after', '40s');
     assert.equal((await a.api('GET', '/config')).trouble, null);
     await b.stop();
-    await untilLogged(a, 'went back to the old ones');
+    await untilLogged(a, 'restored the previous settings');
     await holds([a], 'peers.dead_after', '12s');
     assert.match((await a.api('GET', '/config')).trouble, /lost all other members/);
     await b.restart({ samePort: true });

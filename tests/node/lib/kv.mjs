@@ -1,5 +1,5 @@
-// A cluster of real nodes with keys that all agree on, faults for it, and the proof that
-// its history is that of one store.
+// Helpers for consistent keys: a cluster of real nodes, fault injection, and a check that the
+// history is linearizable.
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -50,7 +50,7 @@ export async function cli(node, ...args) {
   return done.out.trim();
 }
 
-/** Nodes that belong to one cluster, of which all that may vote do. `hosts`: network
+/** Starts a cluster and waits until it has all its voters. `hosts`: network
  * namespaces, one for each. */
 export async function startCluster(t, count, { hosts, options = {}, env } = {}) {
   const nodes = [];
@@ -90,7 +90,7 @@ export async function leaderOf(nodes) {
   return nodes.find((n) => n.id === leader);
 }
 
-/** The process that runs Raft for a node; undefined: there is none. */
+/** The process that runs Raft for a node; undefined if none is running. */
 export function raftProcess(node) {
   for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
     try {
@@ -98,14 +98,14 @@ export function raftProcess(node) {
       const isRaft = readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('--raft-process');
       if (Number(parent) === node.pid && isRaft) return Number(pid);
     } catch {
-      // it has ended meanwhile
+      // the process has exited in the meantime
     }
   }
   return undefined;
 }
 
-/** How many messages of the leader voters have answered while `work` ran, and how many of
- * them took more than 50 ms there and back. */
+/** Counts the leader's messages that voters acknowledged while `work` ran, and those with a
+ * round trip above 50 ms. */
 export async function heartbeats(leader, work) {
   const count = async () => {
     const { body } = await leader.call('GET', '/metrics');
@@ -119,7 +119,7 @@ export async function heartbeats(leader, work) {
   return { all, late: all - inTime };
 }
 
-/** Kill the leader, and restart it once the others have written. Gives the milliseconds that
+/** Kill the leader, and restart it once the others have written. Returns the milliseconds that
  * this write took. */
 export async function killLeader(nodes, value) {
   const leader = await leaderOf(nodes);
@@ -142,7 +142,7 @@ export async function killLeader(nodes, value) {
 const FILE_BYTES = 50_000_000;
 const LINK = { rate: 100, delay: 0.5, buffer: 32 }; // packets: 4 ms when it is full
 
-/** A cluster of three machines at one router, each with a slow link of its own. */
+/** A cluster of three nodes on one router, each with a slow link of its own. */
 export async function startOnSlowLinks(t) {
   const router = await Netns.create(t, 'router');
   await router.run('sh', ['-c', 'echo 1 > /proc/sys/net/ipv4/ip_forward']);
@@ -157,7 +157,7 @@ export async function startOnSlowLinks(t) {
 }
 
 /** Each node fetches one file after the other from the next node, for at least `seconds`.
- * Gives the bytes moved. */
+ * Returns the bytes moved. */
 export async function fillLinks(t, nodes, seconds) {
   const end = performance.now() + seconds * 1000;
   const dir = tempDir(t);
@@ -179,12 +179,12 @@ export async function fillLinks(t, nodes, seconds) {
 // ---- histories ----------------------------------------------------------------
 
 /**
- * What clients have seen of some keys. Each answer has the revision of its key, so the order
- * in which a single store would have done all is known. It is that of one store if
+ * The operations that clients have observed. Each response carries the revision of its key,
+ * which determines the order of the operations. The history is linearizable if
  *
- *   - no call that began after another one had ended is before it in that order,
+ *   - a call that began after another had ended also follows it in that order,
  *   - each revision has one value,
- *   - nothing that was refused is ever seen.
+ *   - no rejected write is ever read.
  */
 export class History {
   #keys = new Map();
@@ -192,7 +192,7 @@ export class History {
   calls = 0;
   writes = 0;
 
-  /** `revision` undefined: it may have been written, at any time. */
+  /** If `revision` is undefined, the write may take effect at any time. */
   add({ key, kind, value, revision, began, ended }) {
     this.calls += 1;
     if (kind === 'refused') {
@@ -205,7 +205,7 @@ export class History {
     this.#keys.get(key).push({ kind, value, revision, began, ended });
   }
 
-  /** What is wrong; undefined: nothing. */
+  /** Describes the first violation, or returns undefined. */
   fault() {
     for (const [key, calls] of this.#keys) {
       const fault = this.#faultOf(calls);
@@ -240,7 +240,7 @@ export class History {
   }
 }
 
-/** Numbers from 0 to 1, the same for each seed. */
+/** Pseudo-random numbers from 0 to 1, determined by the seed. */
 export function random(seed) {
   let s = seed >>> 0;
   return () => {
@@ -255,7 +255,7 @@ let written = 0;
 
 /** A client that reads and writes until `isOver()`. */
 export async function useKeys(nodes, history, rnd, isOver, { keys = 4, ms = 4000 } = {}) {
-  let last; // what it has read, for a write on condition
+  let last; // the latest read, for a conditional write
   while (!isOver()) {
     const node = nodes[Math.floor(rnd() * nodes.length)];
     const key = last && rnd() < 0.5 ? last.key : `k${Math.floor(rnd() * keys)}`;
@@ -269,7 +269,7 @@ export async function useKeys(nodes, history, rnd, isOver, { keys = 4, ms = 4000
       seen = await callKey(node, kind === 'read' ? 'GET' : 'PUT', key,
         { body: value, headers, ms });
     } catch {
-      // the node is gone, or does not answer: nobody knows
+      // the node did not respond, so the outcome is unknown
       await sleep(10);
     }
     const ended = performance.now();
@@ -292,7 +292,7 @@ export async function useKeys(nodes, history, rnd, isOver, { keys = 4, ms = 4000
 
 // ---- faults -------------------------------------------------------------------
 
-/** The process may have ended, as after a crash that was meant. */
+/** The process may already have exited, for example after an injected crash. */
 function signal(pid, name) {
   try {
     if (pid) process.kill(pid, name);
@@ -301,7 +301,7 @@ function signal(pid, name) {
   }
 }
 
-/** What can happen to a node in a network namespace, for `ms`. Each puts it right again. */
+/** Faults for a node in a network namespace. Each lasts for `ms` and then repairs the node. */
 export const faults = {
   async 'killed'(node, ns, ms) {
     await node.kill9();
@@ -342,8 +342,8 @@ export const faults = {
 };
 
 /**
- * Clients read and write while one thing after another goes wrong with the nodes. Gives the
- * history and what happened.
+ * Runs clients while faults are injected one after another. Returns the history and the list
+ * of faults.
  * @param rounds how many faults
  */
 export async function sufferFaults(t, nodes, hosts, { rounds, seed, clients = 4, ms = 1200,
@@ -370,7 +370,7 @@ export async function sufferFaults(t, nodes, hosts, { rounds, seed, clients = 4,
       await faults[name](nodes[at], hosts[at], length);
     }
     await sleep(length * rnd());
-    const crash = nodes.map((n) => /process of Raft ended by signal (?!9\b).*/.exec(n.log))
+    const crash = nodes.map((n) => /Raft process ended by signal (?!9\b).*/.exec(n.log))
       .find(Boolean);
     const fault = crash?.[0] ?? history.fault();
     if (fault) throw new Error(`seed ${seed}, after round ${i} (${name}): ${fault}`);

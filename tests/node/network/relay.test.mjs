@@ -1,4 +1,4 @@
-// Machines that reach each other only through others.
+// Nodes that reach each other only through relaying nodes or HTTPS tunnels.
 
 import assert from 'node:assert/strict';
 import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { tempDir } from '../lib/scope.mjs';
 import { isBenchmark, record, timed } from '../lib/speed.mjs';
 import { until } from '../lib/wait.mjs';
 
-test('three machines in a row: the ends share files and messages through the middle',
+test('in a chain of three nodes, the ends exchange files and messages',
   { skip: netnsMissing() }, async (t) => {
     const { nodes } = await startHosts(t, ['a', 'b', 'c'], [['a', 'b'], ['b', 'c']]);
     const { a, b, c } = nodes;
@@ -31,7 +31,7 @@ test('three machines in a row: the ends share files and messages through the mid
     assert.equal(await b.isConnectedTo(a.id), true);
   });
 
-test('one node between is lost: the transfer goes on through another one, and reads nothing twice',
+test('when a relaying node fails, the transfer continues through another without refetching',
   { skip: netnsMissing() }, async (t) => {
     const { nodes } = await startHosts(t, ['a', 'b', 'c', 'd'],
       [['a', 'b'], ['b', 'c'], ['a', 'd'], ['d', 'c']]);
@@ -56,7 +56,7 @@ test('one node between is lost: the transfer goes on through another one, and re
     assert.ok(end.bytes_fetched < size * 1.02, `${end.bytes_fetched} of ${size}`);
   });
 
-test('what is passed for others keeps to the limits, and comes after the own blobs',
+test('forwarded traffic obeys the limits and has a lower priority than local transfers',
   { skip: netnsMissing() }, async (t) => {
     const { nodes: { a, b, c }, nodes } =
       await startHosts(t, ['a', 'b', 'c'], [['a', 'b'], ['b', 'c']]);
@@ -75,11 +75,11 @@ test('what is passed for others keeps to the limits, and comes after the own blo
     t.diagnostic(`its own after ${own.toFixed(1)} s, the other after ${passed.toFixed(1)} s`);
     record('own blob beside relayed data / ideal time', own / (size / limit));
     assert.ok(own < passed, `its own after ${own} s, the other after ${passed} s`);
-    // What fits into the windows passes at once.
+    // Bytes that fit into the flow-control windows are forwarded without delay.
     assert.ok(passed > 1.5 * size / limit, `${passed}`);
   });
 
-test('four machines in a row: two are between the ends', { skip: netnsMissing() }, async (t) => {
+test('in a chain of four nodes, the ends connect over two hops', { skip: netnsMissing() }, async (t) => {
   const names = ['a', 'b', 'c', 'd'];
   const { nodes } = await startHosts(t, names, names.slice(1).map((name, i) => [names[i], name]));
   await join(nodes, 'a', names.slice(1).map((name, i) => [name, names[i]]));
@@ -93,7 +93,7 @@ test('four machines in a row: two are between the ends', { skip: netnsMissing() 
   assert.match(out, /^through b( \([\d.]+ ms\))?, c( \([\d.]+ ms\))?: /m);
 });
 
-/** Is this text in the memory of a process? */
+/** Does the memory of a process contain this text? */
 function remembers(pid, text) {
   const memory = openSync(`/proc/${pid}/mem`, 'r');
   try {
@@ -115,7 +115,7 @@ function remembers(pid, text) {
   }
 }
 
-test('the machine between passes the bytes, and never has them in clear',
+test('a relaying node forwards the bytes and never sees the plaintext',
   { skip: netnsMissing() }, async (t) => {
     const { nodes } = await startHosts(t, ['a', 'b', 'c'], [['a', 'b'], ['b', 'c']]);
     const { a, b, c } = nodes;
@@ -129,13 +129,13 @@ test('the machine between passes the bytes, and never has them in clear',
     assert.deepEqual(found, [true, false, true]);
   });
 
-/** No UDP in or out, as behind many firewalls of offices. */
+/** Blocks UDP in both directions, as many office firewalls do. */
 const blockUdp = (ns) => ns.run('nft', ['add table inet office; ' +
   ['input', 'output'].map((hook) => `add chain inet office ${hook} ` +
     `{ type filter hook ${hook} priority 0; }; ` +
     `add rule inet office ${hook} meta l4proto udp ${hook === 'input' ? 'iifname' : 'oifname'} != lo drop; `).join('')]);
 
-test('a machine that no UDP reaches has all by HTTPS', { skip: netnsMissing({ nft: true }) },
+test('a node without UDP uses an HTTPS tunnel for everything', { skip: netnsMissing({ nft: true }) },
   async (t) => {
     const hosts = {};
     for (const name of ['a', 'b', 'c']) hosts[name] = await Netns.create(t, name);
@@ -163,7 +163,7 @@ test('a machine that no UDP reaches has all by HTTPS', { skip: netnsMissing({ nf
     assert.equal((await pathOf(a, c)).kind, 'relay');
   });
 
-test('three clusters share a document, although no UDP reaches one of them',
+test('three clusters share a document although one of them has no UDP',
   { skip: netnsMissing({ nft: true }) }, async (t) => {
     const hosts = await Netns.lan(t, 3);
     await blockUdp(hosts[1]);
@@ -193,7 +193,7 @@ test('three clusters share a document, although no UDP reaches one of them',
     await write('at last', [first, second]);
   });
 
-test('where nothing leads, a dial fails with the reason', { skip: netnsMissing() }, async (t) => {
+test('a dial without any path fails and reports the reason', { skip: netnsMissing() }, async (t) => {
   const [ns] = await Netns.pair(t);
   const node = await Firnd.start(t, { ns });
   const address = 'ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6@192.0.2.7:8421';
@@ -203,8 +203,8 @@ test('where nothing leads, a dial fails with the reason', { skip: netnsMissing()
   assert.match(body.detail, /192\.0\.2\.7:8421: no route to the peer; by HTTPS: no connection$/);
 });
 
-/** Two machines behind routers of their own, which hide them, and one that both reach.
- * `prepare(nodes, world)` runs before they know each other; `world`: the network between. */
+/** Two nodes, each behind its own NAT router, and a third node that both can reach.
+ * `prepare(nodes, world)` runs before the nodes meet; `world` is the network between the routers. */
 async function behindNats(t, kinds, prepare) {
   const world = await Netns.create(t, 'world');
   const b = await Netns.create(t, 'b');
@@ -237,8 +237,8 @@ async function behindNats(t, kinds, prepare) {
 
 const forward = (ns) => ns.run('sh', ['-c', 'echo 1 > /proc/sys/net/ipv4/ip_forward']);
 
-// What the world may send to a machine that has sent to somebody. `inside`: its address;
-// `outside`: that of its router.
+// Kinds of NAT: the inbound packets allowed after a node has sent one. `inside` is the node's
+// address, and `outside` is that of its router.
 const nat = (out, ...rules) => ['add table ip n',
   'add chain ip n in { type filter hook input priority 0; }',
   'add rule ip n in iifname eth0 ct state new drop',
@@ -257,7 +257,7 @@ const nats = {
   symmetric: () => nat('masquerade fully-random'),
 };
 
-test('a transfer goes on while the way becomes a direct one, and fetches nothing twice',
+test('a transfer migrates to a direct path without refetching',
   { skip: netnsMissing({ nft: true }) }, async (t) => {
     const size = Number(process.env.RELAY_BYTES ?? 100_000_000);
     let hash;

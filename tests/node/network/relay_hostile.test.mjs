@@ -1,4 +1,4 @@
-// Members that pass bytes for others, and lie.
+// Malicious members that act as relays.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -11,14 +11,14 @@ import { until } from '../lib/wait.mjs';
 
 const ANSWERS = ['accepted', 'no_way', 'too_far', 'loop', 'not_allowed', 'busy'];
 
-/** Requests of others for a way, by what was answered. */
+/** The circuit requests of other nodes, counted by response. */
 async function requests(node) {
   const counts = await Promise.all(ANSWERS.map((answer) =>
     node.metric(`firn_relay_requests_total{answer="${answer}"}`)));
   return counts.reduce((sum, n) => sum + n, 0);
 }
 
-/** The options of a machine that lies, for startHosts(). */
+/** The options of a malicious node, for startHosts(). */
 const liar = (name, nodes, env) => ({
   program: process.env.EVIL_NODE,
   env: { EVIL_LINKS: Object.values(nodes).map((node) => node.id).join(), ...env },
@@ -26,7 +26,7 @@ const liar = (name, nodes, env) => ({
 
 const skip = !process.env.EVIL_NODE ? 'EVIL_NODE is not set' : netnsMissing();
 
-test('five machines in a ring, one says that it is connected to all', { skip }, async (t) => {
+test('in a ring of five nodes, one falsely claims links to all others', { skip }, async (t) => {
   const ghost = 'ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6';
   const ring = ['a', 'b', 'c', 'd', 'e'];
   const { nodes } = await startHosts(t, ring,
@@ -46,12 +46,12 @@ test('five machines in a ring, one says that it is connected to all', { skip }, 
     { json: { address: `${ghost}@10.77.1.99:8421`, timeout_s: 4 } });
   assert.ok(status >= 500, `${status}`);
   const more = await asked() - before;
-  t.diagnostic(`${before} requests in all, ${more} for a machine that does not exist`);
+  t.diagnostic(`${before} requests in all, ${more} for a node that does not exist`);
   assert.ok(more <= 3 * ring.length, `${more}`);
   for (const node of all) assert.ok(await node.metric('firn_relay_streams') < 10);
 });
 
-test('a machine that promises the best way, and passes nothing, is passed by', { skip },
+test('a node that advertises the best path but forwards nothing is bypassed', { skip },
   async (t) => {
     const { nodes } = await startHosts(t, ['a', 'c', 'd', 'b'],
       [['a', 'b'], ['b', 'c'], ['a', 'd'], ['d', 'c']],
@@ -70,7 +70,7 @@ test('a machine that promises the best way, and passes nothing, is passed by', {
     assert.equal((await a.api('GET', `/peers/${c.id}`)).hops[0].id, d.id);
   });
 
-test('a machine between that alters bytes costs time, but never data', { skip }, async (t) => {
+test('a relaying node that alters bytes delays a transfer but cannot corrupt it', { skip }, async (t) => {
   const { nodes: { a, b, c }, nodes } = await startHosts(t, ['a', 'c', 'b'],
     [['a', 'b'], ['b', 'c']],
     (name, others) => name === 'b' ? liar(name, others, { EVIL_RELAY: 'alter' }) : {});
@@ -85,7 +85,7 @@ test('a machine between that alters bytes costs time, but never data', { skip },
   t.diagnostic(`${fetched} bytes for ${content.length}`);
 });
 
-test('a capture on the machine between shows nothing of the content',
+test('a packet capture on the relaying node reveals no content',
   { skip: skip || netnsMissing({ tcpdump: true }) }, async (t) => {
     const { nodes, hosts } = await startHosts(t, ['a', 'b', 'c'], [['a', 'b'], ['b', 'c']]);
     const { a, c } = nodes;

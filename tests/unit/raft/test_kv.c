@@ -7,7 +7,7 @@
 #include "test.h"
 
 static struct kv *kv;
-static uint64_t told; /* changes */
+static uint64_t reported; /* changes */
 
 static struct slice text(const char *s)
 {
@@ -19,7 +19,7 @@ static void on_changed(const struct kv_entry *e, bool is_deleted,
 {
     CHECK(revision == kv_revision(kv));
     CHECK(is_deleted || e->revision <= revision);
-    told++;
+    reported++;
 }
 
 static struct kv_result apply(struct kv_command c)
@@ -43,7 +43,7 @@ static struct kv_result put(const char *key, const char *value)
 
 static void open_kv(void)
 {
-    told = 0;
+    reported = 0;
     CHECK_OK(kv_new(&kv));
 }
 
@@ -71,14 +71,14 @@ TEST(kv, keys_are_in_order_and_each_change_has_a_revision)
                      .revision,
                  5);
     CHECK(kv_get(kv, text("a")) == NULL);
-    CHECK_EQ_U64(told, 5);
+    CHECK_EQ_U64(reported, 5);
     CHECK_EQ_U64(
         apply((struct kv_command){.kind = KV_DELETE, .key = text("a")}).status,
         ERR_NOT_FOUND);
     kv_free(kv);
 }
 
-TEST(kv, a_condition_that_does_not_hold_changes_nothing)
+TEST(kv, a_failed_condition_changes_nothing)
 {
     struct kv_command c = {.kind = KV_PUT,
                            .key = text("k"),
@@ -102,7 +102,7 @@ TEST(kv, a_condition_that_does_not_hold_changes_nothing)
     kv_free(kv);
 }
 
-TEST(kv, a_command_that_comes_twice_is_carried_out_once)
+TEST(kv, a_repeated_command_is_applied_once)
 {
     struct kv_command c = {.kind = KV_PUT,
                            .session = 5,
@@ -117,7 +117,7 @@ TEST(kv, a_command_that_comes_twice_is_carried_out_once)
     CHECK_EQ_U64(apply(c).revision, 1);
     check_value("k", "of another");
 
-    /* A later one may come first. */
+    /* A command with a higher number may arrive first. */
     c.number = 3;
     CHECK_EQ_U64(apply(c).revision, 3);
     c.number = 2;
@@ -127,7 +127,7 @@ TEST(kv, a_command_that_comes_twice_is_carried_out_once)
     CHECK_EQ_U64(apply(c).revision, 3);
     check_value("k", "second");
 
-    /* What was answered is not asked again; if so, nobody knows its result. */
+    /* The result of a completed command is discarded, so a repetition fails. */
     c.number = 300;
     c.answered = 300;
     CHECK_EQ_U64(apply(c).status, ERR_OK);
@@ -161,7 +161,7 @@ TEST(kv, a_key_expires_unless_it_was_renewed)
     kv_free(kv);
 }
 
-TEST(kv, there_is_an_end_of_room)
+TEST(kv, a_full_store_rejects_writes)
 {
     char *large = malloc(KV_VALUE_MAX), key[8];
     struct kv_command c = {.kind = KV_PUT,
@@ -185,7 +185,7 @@ TEST(kv, there_is_an_end_of_room)
     kv_free(kv);
 }
 
-TEST(kv, the_whole_state_is_saved_and_restored)
+TEST(kv, the_state_is_saved_and_restored)
 {
     struct kv_command c = {.kind = KV_PUT,
                            .session = 9,
@@ -220,7 +220,7 @@ TEST(kv, the_whole_state_is_saved_and_restored)
     kv_free(kv);
 }
 
-TEST(kv, a_log_that_begins_anew_gives_no_revision_twice)
+TEST(kv, a_new_log_reuses_no_revision)
 {
     open_kv();
     put("a", "1");

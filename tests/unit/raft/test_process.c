@@ -141,7 +141,7 @@ static void send_unknown_command(void)
     buf_clear(&commands[1]);
 }
 
-TEST(process, it_stops_at_an_unknown_command)
+TEST(process, an_unknown_command_stops_the_process)
 {
     uint32_t level = FEATURE_LEVEL_SNAPSHOT_HASH;
 
@@ -154,7 +154,7 @@ TEST(process, it_stops_at_an_unknown_command)
     CHECK_EQ_U64(end_process(), PROCESS_INCAPABLE);
 }
 
-TEST(process, at_the_base_level_it_skips_an_unknown_command_like_its_peers)
+TEST(process, an_unknown_command_is_skipped_at_the_base_level)
 {
     start_process(FEATURE_LEVEL_BASE);
     send_unknown_command();
@@ -162,7 +162,7 @@ TEST(process, at_the_base_level_it_skips_an_unknown_command_like_its_peers)
     (void)end_process();
 }
 
-TEST(process, it_refuses_to_append_an_unknown_command)
+TEST(process, an_unknown_command_is_not_appended)
 {
     struct consensus_result result;
     struct buf command;
@@ -221,7 +221,7 @@ static uint64_t restored_revision(void)
     return change.revision;
 }
 
-TEST(process, it_stores_only_a_snapshot_whose_hash_is_right)
+TEST(process, only_a_snapshot_with_a_valid_hash_is_stored)
 {
     start_process(FEATURE_LEVEL_SNAPSHOT_HASH);
     send_snapshot(30, DAMAGED);
@@ -230,7 +230,7 @@ TEST(process, it_stores_only_a_snapshot_whose_hash_is_right)
     CHECK_EQ_U64(restored_revision(), 10);
 }
 
-TEST(process, at_the_base_level_it_stores_a_snapshot_without_a_hash)
+TEST(process, a_snapshot_without_a_hash_is_stored_at_the_base_level)
 {
     start_process(FEATURE_LEVEL_BASE);
     send_snapshot(30, DAMAGED);

@@ -1,4 +1,4 @@
-/* Messages of Raft: what is written is read again, and nothing else is. */
+/* Raft messages survive a round trip, and malformed ones are rejected. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,7 +14,7 @@ static void write_message(const struct raft_message *m)
     CHECK_OK(raft_put_message(&bytes, m));
 }
 
-/* No part of it is a message, but for the ones without an end of their own. */
+/* Every truncation of the written message must be rejected. */
 static void check_cut(void)
 {
     struct raft_message m;
@@ -51,7 +51,7 @@ TEST(raft_message, entries_keep_their_data)
 }
 
 /* libraft would read beyond the end of such a list of servers. */
-TEST(raft_message, a_list_of_servers_must_be_whole)
+TEST(raft_message, a_truncated_server_list_is_rejected)
 {
     struct raft_configuration c;
     struct raft_buffer encoded;

@@ -8,7 +8,7 @@ static struct slice slice_of(const struct buf *b)
     return (struct slice){b->ptr, b->len};
 }
 
-/* As a node of feature level 1 writes it. */
+/* A snapshot as a node of feature level 1 writes it. */
 static void make_content(struct buf *out)
 {
     const struct slice text = {(const uint8_t *)"text", 4};
@@ -29,7 +29,7 @@ static void make_content(struct buf *out)
     buf_clear(&command);
 }
 
-TEST(snapshot, one_without_a_hash_is_accepted)
+TEST(snapshot, a_snapshot_without_a_hash_is_accepted)
 {
     struct buf b;
 

@@ -1,4 +1,4 @@
-/* Who votes: the steps from one list of servers to the next. */
+/* The choice of voters: the changes that lead from one server list to the next. */
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
@@ -20,7 +20,7 @@ static struct node_id node(char name)
     return (struct node_id){{(uint8_t)name}};
 }
 
-/* "abc": members that are there; "A": the leader, which Raft has already. */
+/* Each letter is an online member. The first is the leader, and the only server so far. */
 static void begin(const char *names)
 {
     members_len = servers_len = 0;
@@ -47,7 +47,7 @@ static void forget(char name)
     members_len--;
 }
 
-static void carry_out(const struct server_change *m)
+static void apply_change(const struct server_change *m)
 {
     size_t i = 0;
 
@@ -62,22 +62,22 @@ static void carry_out(const struct server_change *m)
     servers_len += m->what == SERVER_ADD;
 }
 
-/* Without one, the step could not be confirmed. */
+/* Without a majority, the change could not be committed. */
 static void check_majority(void)
 {
-    size_t voters = 0, there = 0;
+    size_t voters = 0, online = 0;
 
     for (size_t i = 0; i < servers_len; i++) {
         const struct voter_view *m = member((char)servers[i].node.b[0]);
 
         voters += servers[i].role == CONSENSUS_VOTER;
-        there += servers[i].role == CONSENSUS_VOTER && m != NULL &&
-                 m->offline_ms == 0;
+        online += servers[i].role == CONSENSUS_VOTER && m != NULL &&
+                  m->offline_ms == 0;
     }
-    CHECK(2 * there > voters);
+    CHECK(2 * online > voters);
 }
 
-/* The voters after all steps: "abc", the leader in capitals, in order. */
+/* Apply all changes, and return the voters' letters in order, the leader's in upper case. */
 static const char *settle(void)
 {
     static char out[MOST + 1];
@@ -88,7 +88,7 @@ static const char *settle(void)
                                 servers_len, &m);
          i++) {
         CHECK(i < 50);
-        carry_out(&m);
+        apply_change(&m);
         check_majority();
     }
     for (const char *c = "abcdefghijklmnopqrstuvwxyz"; *c != '\0'; c++)
@@ -105,7 +105,7 @@ static const char *settle(void)
     return out;
 }
 
-TEST(voters, one_of_two_and_three_of_more)
+TEST(voters, two_members_have_one_voter_and_more_have_three)
 {
     begin("a");
     CHECK_STR(settle(), "A");
@@ -119,7 +119,7 @@ TEST(voters, one_of_two_and_three_of_more)
     CHECK_EQ_U64(servers_len, 5);
 }
 
-TEST(voters, they_stand_at_different_sites)
+TEST(voters, voters_are_spread_over_sites)
 {
     begin("abcde");
     for (size_t i = 0; i < members_len; i++)
@@ -127,7 +127,7 @@ TEST(voters, they_stand_at_different_sites)
     CHECK_STR(settle(), "Ade");
 }
 
-TEST(voters, one_that_is_gone_for_long_is_replaced)
+TEST(voters, a_voter_that_stays_offline_is_replaced)
 {
     begin("abcd");
     settle();
@@ -139,7 +139,7 @@ TEST(voters, one_that_is_gone_for_long_is_replaced)
     CHECK_STR(settle(), "Abd");
 }
 
-TEST(voters, who_leaves_gives_the_vote_away_first)
+TEST(voters, a_leaving_voter_transfers_its_vote_first)
 {
     begin("ab");
     settle();
@@ -156,7 +156,7 @@ TEST(voters, who_leaves_gives_the_vote_away_first)
 }
 
 /* With c dead, b is needed until c has no vote any more. */
-TEST(voters, who_leaves_stays_while_the_others_are_no_majority)
+TEST(voters, a_leaving_voter_stays_while_the_others_lack_a_majority)
 {
     begin("abc");
     settle();
@@ -165,7 +165,7 @@ TEST(voters, who_leaves_stays_while_the_others_are_no_majority)
     CHECK_STR(settle(), "A");
 }
 
-TEST(voters, a_server_that_began_anew_takes_the_place_of_the_old_one)
+TEST(voters, a_new_raft_id_replaces_the_old_one)
 {
     begin("abc");
     settle();

@@ -1,4 +1,4 @@
-/* Endpoints that reach each other only through others. */
+/* Endpoints that reach each other only through relaying nodes. */
 #include "relay/relay.h"
 
 #include "../quic/quic_pair.h"
@@ -9,14 +9,14 @@
 
 static struct net {
     struct loop *loop;
-    struct limits *limits; /* there are none in it */
+    struct limits *limits; /* no limit is set */
     struct host {
         struct peer p;
         struct relay *relay;
     } hosts[HOSTS];
-    size_t len, stranger; /* SIZE_MAX: there is none */
+    size_t len, non_member; /* SIZE_MAX: none */
     bool is_cable[HOSTS][HOSTS];
-    bool is_forged; /* all believe in a way along a ring */
+    bool is_forged; /* all hosts route along a false ring */
 } net;
 
 static size_t host_of(const struct node_id *id)
@@ -35,7 +35,7 @@ static bool is_in(size_t host, const struct node_id *list, size_t len)
     return false;
 }
 
-/* How many cables from here to there; SIZE_MAX: none goes there. */
+/* The number of links between two hosts; SIZE_MAX if there is no path. */
 static size_t distance(size_t from, size_t to, size_t most)
 {
     size_t best = SIZE_MAX;
@@ -95,7 +95,7 @@ static size_t no_addresses(struct addr *out, size_t max, void *arg)
 
 static bool is_member(const struct node_id *peer, void *arg)
 {
-    return host_of(peer) != net.stranger;
+    return host_of(peer) != net.non_member;
 }
 
 static bool no_tunnel(const struct addr *addrs, size_t len, void *arg)
@@ -141,7 +141,7 @@ static void net_open(size_t len, size_t per_peer)
     CHECK_OK(loop_new(&net.loop));
     CHECK_OK(limits_new(net.loop, &net.limits));
     net.len = len;
-    net.stranger = SIZE_MAX;
+    net.non_member = SIZE_MAX;
     for (size_t i = 0; i < len; i++)
         open_host(&net.hosts[i], (uint8_t)(i + 1), per_peer);
 }
@@ -161,7 +161,7 @@ static void net_close(void)
     loop_free(net.loop);
 }
 
-/* By no address: only a detour leads there. */
+/* Dial without addresses, so that only a circuit can connect. */
 static enum err dial(size_t from, const struct node_id *to)
 {
     return peer_try_dial(&net.hosts[from].p, to, NULL, 0, PAIR_ALPN, 3000);
@@ -175,11 +175,12 @@ static struct relay_stats stats_of(size_t host)
     return s;
 }
 
-/* ---- a node between that alters what it passes, or keeps it ------------------*/
+/* ---- a relaying node that alters or drops bytes ------------------------------*/
 
 static unsigned alter_every;    /* 0: none */
-static size_t keeps = SIZE_MAX; /* the host that sends none of it */
-static size_t keeps_above;      /* bytes; requests and answers are small */
+static size_t keeps = SIZE_MAX; /* the host that drops the bytes */
+static size_t
+    keeps_above; /* bytes; smaller writes, such as requests, get through */
 
 enum err __real_stream_send_copy(struct stream *s, const void *bytes,
                                  size_t len);
@@ -204,7 +205,7 @@ enum err __wrap_stream_send_copy(struct stream *s, const void *bytes,
 
 /* ---- tests ------------------------------------------------------------------*/
 
-TEST(relay, a_stream_goes_through_three_others)
+TEST(relay, a_stream_crosses_three_hops)
 {
     struct node_id hops[RELAY_MAX_HOPS];
     struct addr remote;
@@ -235,7 +236,7 @@ TEST(relay, a_stream_goes_through_three_others)
     net_close();
 }
 
-TEST(relay, altered_bytes_cost_time_or_the_connection_but_never_data)
+TEST(relay, altered_bytes_are_never_delivered)
 {
     struct flow f;
 
@@ -255,8 +256,8 @@ TEST(relay, altered_bytes_cost_time_or_the_connection_but_never_data)
     net_close();
 }
 
-/* Two ways lead to the other end; host 1 is asked first. */
-static void check_passed_by(size_t above)
+/* Two paths lead to the target, and host 1 is tried first. */
+static void check_bypassed(size_t above)
 {
     struct node_id hops[RELAY_MAX_HOPS];
     struct addr remote;
@@ -275,22 +276,22 @@ static void check_passed_by(size_t above)
     net_close();
 }
 
-TEST(relay, a_node_that_passes_nothing_is_passed_by)
+TEST(relay, a_hop_that_forwards_nothing_is_bypassed)
 {
-    check_passed_by(500);
+    check_bypassed(500);
 }
 
-TEST(relay, a_node_that_does_not_answer_is_passed_by)
+TEST(relay, a_hop_that_does_not_respond_is_bypassed)
 {
-    check_passed_by(0);
+    check_bypassed(0);
 }
 
-/* A stop is heard at once, although others pass the last words. */
-TEST(relay, the_end_of_a_connection_is_heard_through_others)
+/* The hops forward the closing packet, so the peer need not wait for a timeout. */
+TEST(relay, the_close_of_a_connection_is_forwarded)
 {
     const struct peer *p = &net.hosts[0].p;
 
-    /* Host 3 is gone when net_close() comes. */
+    /* Host 3 is already closed when net_close() runs. */
     net_open(4, 10);
     for (size_t i = 0; i < 3; i++)
         cable(i, i + 1);
@@ -303,7 +304,7 @@ TEST(relay, the_end_of_a_connection_is_heard_through_others)
     net_close();
 }
 
-TEST(relay, forged_ways_end_and_leave_nothing)
+TEST(relay, requests_on_forged_paths_end_without_leaks)
 {
     struct key nobody;
     uint8_t seed[KEY_SEED_LEN] = {99};
@@ -323,12 +324,12 @@ TEST(relay, forged_ways_end_and_leave_nothing)
         for (size_t k = 0; k < RELAY_ANSWERS; k++)
             asked += s.refused[k];
     }
-    /* Each of the others once, and again after a pause. */
+    /* Each other host is tried once, and again after a pause. */
     CHECK(asked == 4 || asked == 8);
     net_close();
 }
 
-TEST(relay, one_peer_cannot_have_all)
+TEST(relay, one_peer_cannot_use_all_streams)
 {
     net_open(4, 2);
     for (size_t i = 0; i < 4; i++)
@@ -345,16 +346,16 @@ TEST(relay, one_peer_cannot_have_all)
     CHECK_OK(dial(0, &net.hosts[2].p.key.id));
     CHECK(dial(0, &net.hosts[3].p.key.id) != ERR_OK);
     CHECK(stats_of(1).refused[RELAY_BUSY] > 0);
-    CHECK_OK(dial(2, &net.hosts[3].p.key.id)); /* others may */
+    CHECK_OK(dial(2, &net.hosts[3].p.key.id)); /* another peer */
     net_close();
 }
 
-TEST(relay, strangers_get_no_way)
+TEST(relay, a_non_member_gets_no_circuit)
 {
     net_open(3, 10);
     cable(0, 1);
     cable(1, 2);
-    net.stranger = 0;
+    net.non_member = 0;
     CHECK(dial(0, &net.hosts[2].p.key.id) != ERR_OK);
     CHECK(stats_of(1).refused[RELAY_NOT_ALLOWED] > 0);
     CHECK_EQ_U64(stats_of(1).passing, 0);

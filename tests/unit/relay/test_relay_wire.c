@@ -1,4 +1,4 @@
-/* Requests for a way, and answers, as bytes. */
+/* The wire format of circuit requests and responses. */
 #include "relay/relay_int.h"
 #include "test.h"
 
@@ -11,7 +11,7 @@ static struct node_id node(uint8_t n)
     return key.id;
 }
 
-TEST(relay_wire, a_request_is_read_once_it_is_whole)
+TEST(relay_wire, a_request_is_read_once_it_is_complete)
 {
     struct relay_request in = {.target = node(1),
                                .hops_left = 3,
@@ -27,7 +27,7 @@ TEST(relay_wire, a_request_is_read_once_it_is_whole)
         CHECK_OK(relay_read_request(b.ptr, i, &out, &used));
         CHECK_EQ_U64(used, 0);
     }
-    CHECK_OK(buf_add_u8(&b, 7)); /* what follows is not a part of it */
+    CHECK_OK(buf_add_u8(&b, 7)); /* a byte after the request */
     CHECK_OK(relay_read_request(b.ptr, b.len, &out, &used));
     CHECK_EQ_U64(used, b.len - 1);
     CHECK(node_id_equal(&out.target, &in.target) && out.hops_left == 3 &&
@@ -35,7 +35,7 @@ TEST(relay_wire, a_request_is_read_once_it_is_whole)
     buf_clear(&b);
 }
 
-TEST(relay_wire, requests_that_no_node_makes_are_refused)
+TEST(relay_wire, malformed_requests_are_rejected)
 {
     struct relay_request in = {.target = node(1), .hops_left = 3};
     struct relay_request out;
@@ -43,7 +43,7 @@ TEST(relay_wire, requests_that_no_node_makes_are_refused)
     size_t used;
 
     buf_init(&b, SIZE_MAX);
-    CHECK_OK(relay_put_request(&b, &in)); /* from nobody */
+    CHECK_OK(relay_put_request(&b, &in)); /* without an origin */
     CHECK_ERR(relay_read_request(b.ptr, b.len, &out, &used), ERR_PROTO);
     b.ptr[b.len - 1] = RELAY_MAX_HOPS + 2;
     CHECK_ERR(relay_read_request(b.ptr, b.len, &out, &used), ERR_PROTO);
@@ -52,7 +52,7 @@ TEST(relay_wire, requests_that_no_node_makes_are_refused)
     buf_clear(&b);
 }
 
-TEST(relay_wire, an_answer_has_the_nodes_between_only_if_there_is_a_way)
+TEST(relay_wire, only_an_acceptance_lists_the_hops)
 {
     struct node_id hops[RELAY_MAX_HOPS], in[] = {node(4), node(5)};
     enum relay_answer a;
