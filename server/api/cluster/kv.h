@@ -11,19 +11,21 @@
 #include "server/http/call.h"
 #include "server/http/job.h"
 
-/* Clients cannot write keys with this prefix, which holds shared settings and image channels. */
+/* Clients may not write keys with this prefix: the nodes keep settings and image channels
+ * there. */
 #define KV_OWN_PREFIX "firn/"
 
-/* {"value"}, or {"value": null, "value_b64"} if the bytes are not UTF-8. NULL: out of memory */
+/* {"value"}, or {"value": null, "value_b64"} if the bytes are not UTF-8. NULL: out of
+ * memory. */
 json_t *json_key_value(struct slice value);
 
-/* Validate a key or prefix and copy it to `out`, which has KV_KEY_MAX + 1 bytes. NULL counts as
- * empty. False: an error response was sent. */
+/* Copy a key or prefix into `out`, which has KV_KEY_MAX + 1 bytes. NULL counts as empty.
+ * False: an error was replied. */
 bool read_key_text(struct call *c, const char *name, const char *text,
                    char *out);
 
-/* [loop] Explain why a call found no leader, naming the voters that are missing. */
+/* [loop] Explain why there is no leader, naming the voters that are missing. */
 void kv_describe_missing(const struct daemon *daemon, struct errmsg *em);
 
-/* Respond to a job that has failed with an error of consensus.h. */
+/* Reply with the job's error, which comes from consensus.h. */
 void reply_kv_err(struct call *c, const struct http_job *job);
