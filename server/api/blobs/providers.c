@@ -6,9 +6,9 @@
 #include "base/loop.h"
 #include "peers/core.h"
 #include "peers/peers.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 
 #define PROVIDERS_TIMEOUT_MS 2000
 #define PROVIDERS_TIMEOUT_MIN_S 0.1
@@ -255,7 +255,8 @@ static bool read_hashes(struct call *c, struct holders_job *h)
             return true;
         at++;
     }
-    reply_invalid(c, "?hashes", "1 to %d hashes with commas are expected",
+    reply_invalid(c, "?hashes",
+                  "the value must be 1 to %d hashes, separated by commas",
                   HASHES_MAX);
     return false;
 }

@@ -58,3 +58,7 @@ size_t history_list(const struct history *h, enum history_span s,
 size_t history_blob_minutes(const struct history *h, uint64_t wall_ms,
                             struct traffic_bytes out[static HISTORY_DAY_POINTS],
                             uint64_t *from_ms);
+
+/* Add a sample of the current state of the node. Call this every two seconds. */
+struct daemon;
+void history_sample(struct daemon *daemon);

@@ -86,7 +86,7 @@ test('an invalid or per-node setting is rejected, and nothing is written', async
     [['--all', 'data_dir=/tmp/x'], /data_dir cannot be shared/],
     [['--all', 'http.listen=0.0.0.0:80'], /http.listen cannot be shared/],
     [['--all', 'access.peers=anyone'], /access.peers cannot be shared/],
-    [['--label=berlin', 'log.level=debug'], /KEY=VALUE is expected/],
+    [['--label=berlin', 'log.level=debug'], /must be KEY=VALUE/],
     [['--all', 'log.level'], /NAME=VALUE is expected/],
   ]) {
     const done = await run(a, 'set', ...args);
@@ -102,7 +102,7 @@ test('an invalid or per-node setting is rejected, and nothing is written', async
 test('shared settings apply after a restart, even while the others are offline', async (t) => {
   const [a, b, c] = await startCluster(t, 3);
   const said = await set(a, '--all', 'workers.threads=3', 'log.level=warn');
-  assert.match(said, /workers.threads changes when firnd starts again/);
+  assert.match(said, /workers.threads takes effect when firnd restarts/);
   for (const node of [b, c]) await untilSaved(node, 'workers.threads 3');
   await holds([a, b, c], 'log.level', 'warn');
   assert.deepEqual([(await setting(c, 'workers.threads')).text,
