@@ -151,8 +151,8 @@ paths:
         | `[!]` | degraded: the line gives the reason, and the component retries. This does not cause a `503` |
         | `[-]` | failed |
 
-        The line of a healthy discovery source may include its most recent error, such as a
-        failed lookup of one name in `discovery.static`.
+        The line of a healthy discovery source may include `last error`, such as a failed
+        lookup of one name in `discovery.static`.
       parameters:
         - {$ref: "#/components/parameters/Verbose"}
         - {$ref: "#/components/parameters/Exclude"}

@@ -8,9 +8,9 @@
 #include "images/copies.h"
 #include "images/leases.h"
 #include "server/api/blobs/blobs.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "store/store.h"
 
 /* In each job the parameters stand above the line, the results below it. */
@@ -230,10 +230,10 @@ static void read_tag(struct json_in *in, struct store_tag *out)
     const char *format = json_in_text(in, "format");
 
     if (hash == NULL || hash_parse(hash, &out->hash) != ERR_OK)
-        json_in_refuse(in, "hash", "a hash is expected");
+        json_in_refuse(in, "hash", "the value must be a hash");
     if (format != NULL && strcmp(format, "raw") != 0 &&
         strcmp(format, "hash_seq") != 0)
-        json_in_refuse(in, "format", "raw or hash_seq is expected");
+        json_in_refuse(in, "format", "the format must be raw or hash_seq");
     out->is_sequence = format != NULL && strcmp(format, "hash_seq") == 0;
 }
 

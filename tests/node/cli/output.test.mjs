@@ -167,7 +167,7 @@ test('files, tickets and collections of a real node', async (t) => {
       [['tag', 'name', 'nonsense'], 'firn: tag name: nothing on this node has this name'],
       [['connect', stranger], 'its address with `firn connect ID@IP:PORT`'],
       [['connect', '127.0.0.1:1'], 'before it: ID@127.0.0.1:1'],
-      [['events', '--since', 'x'], "an event's id is expected.\n +Correct the command"],
+      [['events', '--since', 'x'], "the value must be an event id.\n +Correct the command"],
       [['rm', none], `^firn: rm ${none}: The file is not on this node.\n`],
       [['priority', 'x', 'high'], '^firn: priority x: The transfer does not exist'],
       [['docs', 'set', 'notes', 'a', ''], 'must not be empty'],
@@ -185,5 +185,5 @@ test('files, tickets and collections of a real node', async (t) => {
 test('a note has several lines', async (t) => {
   const node = await Firnd.start(t);
   const { err } = await firn(['token', 'new', 'laptop'], { url: node.url('') });
-  assert.match(err, /On another machine:\n {2}export FIRN_URL=/);
+  assert.match(err, /on another machine:\n {2}export FIRN_URL=/);
 });
