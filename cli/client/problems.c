@@ -16,6 +16,8 @@
 #include "cli/util/cli.h"
 #include "cli/util/table.h"
 
+#define DETAILS "\nDetails: "
+
 /* HIDE: the detail repeats the title or an argument, or consists of addresses
  * and protocol names. Only --verbose shows it. */
 enum detail_use { HIDE, SHOW };
@@ -212,7 +214,15 @@ void problem_add_details(struct errmsg *em, const char *details)
     if (!is_verbose || em == NULL || *details == '\0')
         return;
     term_clean(details, clean, sizeof clean);
-    append_text(em, "\nDetails: %s", clean);
+    append_text(em, DETAILS "%s", clean);
+}
+
+void problem_reword(struct errmsg *em, const char *text)
+{
+    const struct errmsg old = *em;
+    const char *details = strstr(old.text, DETAILS);
+
+    err_set(em, "%s%s", text, details != NULL ? details : "");
 }
 
 static const struct advice *find_advice(const char *code)

@@ -19,6 +19,10 @@ void problem_set_verbose(bool is_on);
  * the message. `em` may be NULL. */
 void problem_add_details(struct errmsg *em, const char *details);
 
+/* Replaces the message of a problem with one that fits the command better, and
+ * keeps the line of --verbose. */
+void problem_reword(struct errmsg *em, const char *text);
+
 /* The code of the problem in `r`, such as "kv_not_found"; "" if `r` has none. */
 void problem_read_code(const struct http_reply *r,
                        char out[static PROBLEM_CODE_SIZE]);

@@ -351,6 +351,11 @@ static enum err cmd_cluster_join(struct cli *c, const struct opts *o,
 
     if (e == ERR_OK)
         e = api_call_slow(c, "POST", CLUSTER_PATH "/join", body, NULL, em);
+    if (strcmp(c->problem, "peer_unreachable") == 0 ||
+        strcmp(c->problem, "peer_timeout") == 0)
+        problem_reword(
+            em, "No member answers at the addresses of the invitation.\nIf a "
+                "member has another address, give it with --address.");
     if (e == ERR_OK) {
         report_join(c, strcmp(api_str(before, "state"), "member") == 0);
         warn_if_open(c);
