@@ -27,7 +27,7 @@
 #include "server/kv/kv.h"
 #include "server/kv/settings.h"
 #include "server/kv/shared_settings.h"
-#include "server/nat/reach.h"
+#include "server/nat/nat.h"
 #include "server/nat/tunnels.h"
 #include "server/node/node.h"
 #include "store/store.h"
@@ -79,7 +79,7 @@ struct program {
     char *labels; /* of this machine: see copies.h */
     struct daemon *daemon;
     struct tunnels *tunnels;
-    struct reach *reach;
+    struct nat *nat;
     struct api *api;
     struct signals *signals;
 };
@@ -514,7 +514,7 @@ static void on_images_changed(void *arg)
 
 static bool is_there(const struct node_id *id, void *arg)
 {
-    return node_is_there(((struct program *)arg)->node, id);
+    return node_is_online(((struct program *)arg)->node, id);
 }
 
 /* Without a list of members, who can write to the catalogue is one. */
@@ -633,7 +633,7 @@ static enum err start(struct program *p, struct errmsg *em)
     if (e == ERR_OK)
         e = tunnels_new(p->node, &p->tunnels);
     if (e == ERR_OK)
-        e = reach_new(p->node, &p->reach, em);
+        e = nat_new(p->node, &p->nat, em);
     if (e == ERR_OK)
         e = open_images(p);
     if (e == ERR_OK)
@@ -681,7 +681,7 @@ static void stop(struct program *p)
     catalogue_free(p->images);
     free(p->labels);
     daemon_free(p->daemon);
-    reach_free(p->reach);
+    nat_free(p->nat);
     tunnels_free(p->tunnels);
     node_close(p->node);
 }

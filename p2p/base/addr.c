@@ -60,7 +60,7 @@ static const char *parse_v4(const char *host, struct addr *out)
     struct sockaddr_in in = {.sin_family = AF_INET};
 
     if (strchr(host, ':') != NULL)
-        return "an IPv6 address goes in brackets";
+        return "an IPv6 address must be in brackets";
     if (inet_pton(AF_INET, host, &in.sin_addr) != 1)
         return "not an IP address";
     memset(out, 0, sizeof *out);
@@ -79,7 +79,7 @@ static const char *parse_parts(char *text, struct addr *out)
     if (colon == NULL || (len > 0 && text[len - 1] == ']'))
         return "the port is missing";
     if (!parse_number(colon + 1, UINT16_MAX, &port))
-        return "the port is not a number up to 65535";
+        return "the port must be a number up to 65535";
     *colon = '\0';
     if (text[0] != '[') {
         wrong = parse_v4(text, out);

@@ -140,10 +140,10 @@ void base32_explain(enum base32 alphabet, const char *text, size_t text_len,
            base32_value(base32_symbols(alphabet), text[at]) >= 0)
         at++;
     if (at == text_len)
-        err_set(em, "it is cut short: its last letters are missing");
+        err_set(em, "it is truncated: its last characters are missing");
     else if (text[at] > ' ' && text[at] <= '~')
-        err_set(em, "\"%c\" is a letter that does not belong in it", text[at]);
+        err_set(em, "it contains the invalid character \"%c\"", text[at]);
     else
-        err_set(em, "it has a character that does not belong (\\x%02X)",
+        err_set(em, "it contains an invalid character (\\x%02X)",
                 (unsigned char)text[at]);
 }

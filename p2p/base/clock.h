@@ -22,10 +22,9 @@ uint64_t clock_wall_ms(void);
 #define CLOCK_RFC3339_SIZE 25 /* with the NUL */
 void clock_rfc3339(uint64_t wall_ms, char out[static CLOCK_RFC3339_SIZE]);
 
-/* When to try again: the one rule for connecting, looking up, fetching and
- * whatever else may fail for a while. The wait doubles from `first_ms` up to
- * `max_ms`; of each a random half is taken off, so that many who failed
- * together do not come back together. Pure.
+/* Exponential backoff for anything that is retried. The wait doubles from
+ * `first_ms` up to `max_ms`. Jitter shortens each wait by up to a half, so that
+ * nodes that failed together do not retry together. Pure.
  *
  * Thread: none of its own. */
 struct backoff {
@@ -35,9 +34,9 @@ struct backoff {
 
 void backoff_init(struct backoff *b, uint64_t first_ms, uint64_t max_ms);
 
-/* It worked. */
+/* Call this after a success. */
 void backoff_reset(struct backoff *b);
 
-/* It failed: how long to wait now. `random` is any number (base/rng.h, or a
- * seeded one in tests). */
+/* Count a failure and return the time to wait, in ms. `random` is any number
+ * (base/rng.h, or a seeded one in tests); 0 gives no jitter. */
 uint64_t backoff_fail(struct backoff *b, uint64_t random);

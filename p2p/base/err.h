@@ -32,15 +32,15 @@
     X(TOO_LARGE, "larger than the limit")                                      \
     X(LIMIT, "limit reached")                                                  \
     X(TRUNCATED, "ended before it was complete")                               \
-    X(PROTO, "the peer broke the protocol")                                    \
-    X(AUTH, "the peer is not who it should be")                                \
+    X(PROTO, "the peer violated the protocol")                                 \
+    X(AUTH, "the peer failed authentication")                                  \
     X(REFUSED, "refused by the peer")                                          \
     X(RESET, "reset by the peer")                                              \
     X(UNREACHABLE, "no route to the peer")                                     \
     X(TIMEOUT, "timed out")                                                    \
     X(CANCELLED, "cancelled")                                                  \
     X(CLOSED, "closed")                                                        \
-    X(BUSY, "in use by someone else")                                          \
+    X(BUSY, "already in use")                                                  \
     X(AGAIN, "not ready yet")                                                  \
     X(UNSUPPORTED, "not supported by this system")                             \
     X(CLOCK, "dated too far ahead of this node's clock")                       \

@@ -1,13 +1,12 @@
-/* A received list as files and folders.
+/* Each path is opened one folder at a time without following links
+ * (open_folder), so no name or link can lead outside the target. A file is
+ * written under a temporary name, its "part" (open_part). A lock protects the
+ * part from other processes, and the part is renamed when it is complete. A new
+ * top-level folder also has a temporary name (next_top) until all its content
+ * is written.
  *
- * Every step on the way to a file opens one folder below the folder before it
- * and refuses links (open_folder), so no name and no link leads out of the
- * target. A file is written under the name of its part (open_part), which a lock
- * protects from a second process, and renamed when it is whole. A new folder at the
- * top has such a name too (next_top) until everything in it is written.
- *
- * A part that an interrupted process left has no lock any more and is removed; a
- * folder is kept and filled up. */
+ * A part that an interrupted process left behind is unlocked and is removed. A
+ * temporary folder is kept and completed. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
@@ -25,13 +24,14 @@
 #define PART_END ".firn-part"
 #define PART_END_LEN 10
 
-enum { TRIES = 100 }; /* other processes that finish the same file */
+enum { TRIES = 100 }; /* retries when processes race for one file */
 
-/* Why an entry stays out, when the reason is in the folder and not in the list. */
+/* Reasons for skipping an entry that come from the target, not from the
+ * manifest. */
 static const char IN_THE_WAY[] =
-    "a file or a link is where a folder of the path should be";
-static const char DIFFERENT[] = "something different is there";
-static const char IS_FOLDER[] = "a folder is there";
+    "a parent folder in the path is a file or a link";
+static const char DIFFERENT[] = "it already exists with different content";
+static const char IS_FOLDER[] = "a folder already has that name";
 static const char BAD_NAME[] = "the file system does not allow the name";
 static const char SAME_NAME[] =
     "another file has taken the name; the file system may ignore case";
@@ -53,8 +53,8 @@ static enum err fail_target(const struct tree_writer *w, struct errmsg *em)
     return fail_errno(em, &path);
 }
 
-/* Never more than read, write and execute; a folder keeps its other bits. Some
- * file systems know no modes and refuse: then the file is there without. */
+/* Set only the read, write and execute bits; a folder keeps its other bits. A
+ * failure is ignored, because some file systems do not support modes. */
 static void set_mode(int fd, unsigned mode)
 {
     struct stat st;
@@ -143,8 +143,8 @@ static bool is_root_usable(const struct tree_writer *w)
            faccessat(w->root, ".", W_OK, AT_EACCESS) == 0;
 }
 
-/* After a failed call: leave the entry out when the reason concerns only this
- * entry, and fail when it concerns all. */
+/* Handle errno after a failed call: skip the entry if the error concerns only
+ * that entry, otherwise fail. */
 static enum err judge_errno(struct tree_writer *w, size_t i, struct errmsg *em)
 {
     int errnum = errno;
@@ -165,7 +165,7 @@ static enum err judge_errno(struct tree_writer *w, size_t i, struct errmsg *em)
     case EINVAL:
         leave_out(w, i, BAD_NAME);
         return ERR_OK;
-    case ENOENT: /* FUSE and SMB drivers report a forbidden character so */
+    case ENOENT: /* how FUSE and SMB drivers report a forbidden character */
     case EACCES:
     case EPERM:
         if (!is_root_usable(w))
@@ -181,7 +181,7 @@ static enum err judge_errno(struct tree_writer *w, size_t i, struct errmsg *em)
 
 /* ---- folders --------------------------------------------------------------*/
 
-/* ".NAME.firn-part"; of a long name whole characters are dropped. */
+/* ".NAME.firn-part". A long name is truncated at a character boundary. */
 static void name_part(const char *name, char out[static MANIFEST_PART_MAX + 1])
 {
     size_t max = MANIFEST_PART_MAX - PART_END_LEN - 1, len = strlen(name);
@@ -192,7 +192,7 @@ static void name_part(const char *name, char out[static MANIFEST_PART_MAX + 1])
     snprintf(out, MANIFEST_PART_MAX + 1, ".%.*s%s", (int)len, name, PART_END);
 }
 
-/* The part of a path that begins at `*at`, which moves behind it. */
+/* Copy the path component that begins at `*at`, and advance `*at` past it. */
 static void next_part(const struct slice *path, size_t *at,
                       char out[static MANIFEST_PART_MAX + 1])
 {
@@ -204,15 +204,15 @@ static void next_part(const struct slice *path, size_t *at,
     ++*at;
 }
 
-/* Is something there? A link counts, wherever it leads. */
-static bool is_there(int folder, const char *name)
+/* True if the name exists, even as a dangling link. */
+static bool name_exists(int folder, const char *name)
 {
     return faccessat(folder, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
-/* Begin a path with the present name of its first folder, which is that of its
- * part while the folder is not complete. A long name has no such part, because
- * other names could have the same. */
+/* Get the current name of the first folder of a path, which is its temporary
+ * name while the folder is incomplete. A folder with a long name gets no
+ * temporary name, because truncated names could collide. */
 static void next_top(const struct tree_writer *w, const struct slice *path,
                      size_t *at, char out[static MANIFEST_PART_MAX + 1])
 {
@@ -220,7 +220,7 @@ static void next_top(const struct tree_writer *w, const struct slice *path,
 
     next_part(path, at, name);
     if (strlen(name) + PART_END_LEN + 1 > MANIFEST_PART_MAX ||
-        is_there(w->root, name))
+        name_exists(w->root, name))
         memcpy(out, name, sizeof name);
     else
         name_part(name, out);
@@ -232,7 +232,8 @@ static int open_below(int folder, const char *name)
                   O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 }
 
-/* The usual mode whatever the umask is: others are in the list. */
+/* Create the folder with the default mode regardless of the umask; the manifest
+ * lists any other mode. */
 static int make_below(const struct tree_writer *w, int folder, const char *name)
 {
     bool is_new = mkdirat(folder, name, 0700) == 0;
@@ -281,8 +282,9 @@ static int open_parent(const struct tree_writer *w, const struct slice *path,
     return open_folder(w, &parent, make);
 }
 
-/* Must run before any folder is made, since a folder is also made for its content. A
- * folder below a part is new: an interrupted run has left it. */
+/* Must run before any folder is created, because creating an entry also creates
+ * its parents. A folder below a temporary folder counts as new, since an
+ * interrupted run left it behind. */
 static enum err find_folder(struct tree_writer *w, size_t i, struct errmsg *em)
 {
     const struct slice *path = &w->config.entries[i].path;
@@ -290,7 +292,7 @@ static enum err find_folder(struct tree_writer *w, size_t i, struct errmsg *em)
     int fd = -1;
 
     next_part(path, &(size_t){0}, top);
-    if (!w->config.force && is_there(w->root, top))
+    if (!w->config.force && name_exists(w->root, top))
         fd = open_folder(w, path, false);
     w->replaces[i] = fd < 0;
     if (fd >= 0)
@@ -298,7 +300,7 @@ static enum err find_folder(struct tree_writer *w, size_t i, struct errmsg *em)
     return ERR_OK;
 }
 
-/* Make the folder if it is not there. */
+/* Create the folder unless it exists. */
 static enum err put_folder(struct tree_writer *w, size_t i, unsigned mode,
                            struct errmsg *em)
 {
@@ -320,9 +322,9 @@ static enum err make_folder(struct tree_writer *w, size_t i, struct errmsg *em)
     return put_folder(w, i, w->config.entries[i].mode | 0700, em);
 }
 
-/* ---- files that are there -------------------------------------------------*/
+/* ---- existing files -----------------------------------------------------*/
 
-/* `fd` is the file in the entry's place. */
+/* `fd` is the existing file at the entry's path. */
 static enum err compare_file(struct tree_writer *w, size_t i, int fd,
                              struct errmsg *em)
 {
@@ -369,7 +371,7 @@ static enum err find_file(struct tree_writer *w, size_t i, struct errmsg *em)
         e = compare_file(w, i, fd, em);
         close(fd);
     } else if (errno == ELOOP || errno == EACCES || errno == ENXIO) {
-        /* A link, an unreadable file, a socket. */
+        /* The path is a link, an unreadable file or a socket. */
         w->replaces[i] = w->config.force;
         if (!w->config.force)
             leave_out(w, i, DIFFERENT);
@@ -388,7 +390,7 @@ bool tree_is_part(const char *name, size_t len)
            memcmp(name + len - PART_END_LEN, PART_END, PART_END_LEN) == 0;
 }
 
-/* No entry may have the name that another one's part has. */
+/* An entry must not have the temporary name of another entry. */
 static bool has_part_name(const struct slice *path)
 {
     for (size_t at = 0; at < path->len;) {
@@ -417,14 +419,14 @@ static bool lock_file(int fd)
     return flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK;
 }
 
-/* Remove what has the name of a part, unless another process writes it. */
+/* Remove a leftover part, unless another process is writing it. */
 static bool remove_part(int folder, const char *part)
 {
     int fd =
         openat(folder, part, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     bool ok = fd < 0 || lock_file(fd);
 
-    /* One that was locked until now has its final name. */
+    /* A part that was locked until now may have been renamed in the meantime. */
     if (ok && (fd < 0 || is_named(folder, part, fd)))
         ok = unlinkat(folder, part, 0) == 0 || errno == ENOENT;
     if (fd >= 0) {
@@ -436,8 +438,9 @@ static bool remove_part(int folder, const char *part)
     return ok;
 }
 
-/* A new, locked file. -1 and errno, EWOULDBLOCK when another process has it, or when
- * it exists and other threads are writing (`is_alone` is false). */
+/* Create and lock a part. Returns -1 and sets errno on failure. EWOULDBLOCK
+ * means that another process has the part, or that it exists while other
+ * threads are writing (`is_alone` is false). */
 static int open_part(int folder, const char *part, bool is_alone)
 {
     for (int i = 0; i < TRIES; i++) {
@@ -458,8 +461,9 @@ static int open_part(int folder, const char *part, bool is_alone)
     return -1;
 }
 
-/* Give a part its name. Without `force` what came there meanwhile stays: EEXIST.
- * A file system that cannot promise this is asked before. */
+/* Give a part its final name. Without `force`, fail with EEXIST if that name
+ * has appeared in the meantime. If the file system cannot do this atomically,
+ * check first. */
 static int rename_part(int folder, const char *part, const char *name,
                        bool force)
 {
@@ -469,7 +473,7 @@ static int rename_part(int folder, const char *part, const char *name,
         return 0;
     if (errno != EINVAL && errno != ENOSYS)
         return -1;
-    if (is_there(folder, name)) {
+    if (name_exists(folder, name)) {
         errno = EEXIST;
         return -1;
     }
@@ -493,15 +497,15 @@ static enum err fill_part(struct tree_writer *w, size_t i, int fd, void *arg,
     set_time(fd, NULL, 0, &entry->mtime);
     if (!has_size(entry) || (uint64_t)st.st_size == entry->size)
         return ERR_OK;
-    err_set(em, "%.*s: %llu bytes came instead of %llu", (int)entry->path.len,
-            (const char *)entry->path.ptr, (unsigned long long)st.st_size,
-            (unsigned long long)entry->size);
+    err_set(em, "%.*s: received %llu bytes instead of %llu",
+            (int)entry->path.len, (const char *)entry->path.ptr,
+            (unsigned long long)st.st_size, (unsigned long long)entry->size);
     return ERR_TRUNCATED;
 }
 
 static enum err fail_busy(const char *name, struct errmsg *em)
 {
-    err_set(em, "%s: another process writes this file", name);
+    err_set(em, "%s: another process is writing this file", name);
     return ERR_BUSY;
 }
 
@@ -520,7 +524,8 @@ static enum err write_file(struct tree_writer *w, size_t i, int folder,
                                     : judge_errno(w, i, em);
     e = fill_part(w, i, fd, arg, em);
     if (!is_named(folder, part, fd)) {
-        /* Without locks only this shows that there are two. */
+        /* On a file system without locks, only this check detects a second
+         * writer. */
         e = e == ERR_OK ? fail_busy(name, em) : e;
     } else if (e == ERR_TOO_LARGE) {
         unlinkat(folder, part, 0);
@@ -572,8 +577,9 @@ enum err tree_writer_fetch(struct tree_writer *w, size_t i, void *arg,
 
 /* ---- links ----------------------------------------------------------------*/
 
-/* Does the new link `part`, beside `path`, lead out over links that were there
- * before? Kernels that cannot tell (before 5.6) leave it at the text. */
+/* True if the new link `part`, next to `path`, leaves the folder through
+ * existing links. Kernels before 5.6 cannot check this, so only the target
+ * string is checked there. */
 static bool leads_out(const struct tree_writer *w, const struct slice *path,
                       const char *part)
 {
@@ -599,7 +605,8 @@ static bool leads_out(const struct tree_writer *w, const struct slice *path,
     return fd < 0 && errno == EXDEV;
 }
 
-/* Is there a link with this target? `*exists` when there is anything. */
+/* True if a link with this target exists. Sets `*exists` if the name exists at
+ * all. */
 static bool is_same_link(int folder, const char *name, const char *target,
                          bool *exists)
 {
@@ -687,7 +694,7 @@ static enum err make_link(struct tree_writer *w, size_t i, struct errmsg *em)
     return e;
 }
 
-/* ---- the whole list -------------------------------------------------------*/
+/* ---- the manifest -------------------------------------------------------*/
 
 static enum err open_target(struct tree_writer *w, struct errmsg *em)
 {
@@ -709,7 +716,7 @@ static enum err check_entries(struct tree_writer *w)
     }
     for (size_t i = 0; e == ERR_OK && i < w->config.len; i++) {
         if (entries[i].fault == NULL && has_part_name(&entries[i].path))
-            entries[i].fault = "the name is that of a file that is not whole";
+            entries[i].fault = "the name is reserved for incomplete downloads";
         if (entries[i].fault != NULL)
             leave_out(w, i, entries[i].fault);
     }
@@ -756,7 +763,8 @@ enum err tree_writer_open(struct tree_writer *w,
     return e;
 }
 
-/* Give a new folder at the top its name. ERR_OK also when it has it already. */
+/* Give a new top-level folder its final name. Returns ERR_OK if it already has
+ * that name. */
 static enum err show_top(const struct tree_writer *w, const struct slice *path,
                          struct errmsg *em)
 {
@@ -799,14 +807,15 @@ enum err tree_writer_finish(struct tree_writer *w, struct errmsg *em)
 {
     enum err e = for_each(w, MANIFEST_LINK, make_link, em);
 
-    /* From the end: a folder that closes itself comes before its content. */
+    /* Iterate backwards, so that a folder's mode cannot block access to its
+     * content. */
     for (size_t i = w->config.len; e == ERR_OK && i-- > 0;) {
         const struct manifest_entry *entry = &w->config.entries[i];
 
         if (entry->kind == MANIFEST_FOLDER && w->states[i] == TREE_WANTED)
             e = put_folder(w, i, entry->mode, em);
     }
-    /* Once for all: thousands of files would wait for the disk one by one. */
+    /* One syncfs() is much faster than flushing thousands of files separately. */
     if (e == ERR_OK && syncfs(w->root) != 0)
         e = fail_target(w, em);
     if (e == ERR_OK)

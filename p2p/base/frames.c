@@ -13,7 +13,7 @@
 
 #define HEAD 5
 #define PIECE (256u << 10)
-#define KEEP (1u << 20) /* a buffer that has been larger is given back */
+#define KEEP (1u << 20) /* a larger buffer is freed once it is empty */
 
 struct frames {
     struct loop *loop;
@@ -22,7 +22,7 @@ struct frames {
     struct poller *poller;
     struct defer flush;
     struct buf in, out;
-    size_t in_read, out_sent; /* of these */
+    size_t in_read, out_sent; /* offsets into `in` and `out` */
     frame_fn *got;
     frames_lost_fn *lost;
     void *arg;
@@ -46,7 +46,7 @@ static void lose(struct frames *f)
     f->lost(f->arg);
 }
 
-/* False: the other end is gone. */
+/* Returns false if the other end has closed the socket. */
 static bool write_out(struct frames *f)
 {
     while (f->out_sent < f->out.len) {
@@ -67,13 +67,14 @@ static void on_flush(struct defer *d)
 {
     struct frames *f = LIST_ENTRY(d, struct frames, flush);
 
-    /* That it is gone is noticed when it is read. */
+    /* A closed socket is detected by the next read. */
     if (!f->is_lost && write_out(f))
         poller_want(f->poller, true, f->out.len > 0);
 }
 
-/* Hand over what is complete. False: freed, or malformed. */
-static bool take_frames(struct frames *f)
+/* Deliver the complete frames. Returns false if `f` was freed or a frame is
+ * malformed. */
+static bool deliver_frames(struct frames *f)
 {
     bool is_freed = false;
 
@@ -118,7 +119,7 @@ static void on_socket(struct poller *p, void *arg)
     got = recv(f->fd, f->in.ptr + f->in.len, PIECE, 0);
     if (got > 0) {
         f->in.len += (size_t)got;
-        if (!take_frames(f))
+        if (!deliver_frames(f))
             return;
     } else if (got == 0 || (errno != EAGAIN && errno != EINTR)) {
         lose(f);
@@ -183,7 +184,7 @@ enum err frames_send(struct frames *f, uint8_t type, struct slice head,
     e = buf_reserve(&f->out, HEAD + head.len + content.len);
     if (e != ERR_OK)
         return e;
-    /* There is room for all of it now. */
+    /* The space was reserved above. */
     (void)!buf_add(&f->out, begin, HEAD);
     if (head.len > 0)
         (void)!buf_add(&f->out, head.ptr, head.len);

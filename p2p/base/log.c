@@ -313,9 +313,10 @@ static void write_notice(void)
     if (missing == 0 || (is_cut && !write_stderr("\n", 1)))
         return;
     is_cut = false;
-    snprintf(message, sizeof message,
-             "log: %llu lines dropped: standard error did not take them",
-             missing);
+    snprintf(
+        message, sizeof message,
+        "log: %llu lines dropped: writing to standard error blocked or failed",
+        missing);
     log_text_make(&line, notice_format, LOG_WARN, LOG_BASE, message);
     if (write_stderr(line.bytes, line.len))
         missing = 0;

@@ -15,7 +15,7 @@ struct log_record {
     char text[]; /* not terminated */
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* all that follow */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects `lines` */
 static struct replay_record *slots[LOG_RING_LINES];
 static struct replay lines = {
     .slots = slots, .max_len = LOG_RING_LINES, .max_bytes = LOG_RING_BYTES};

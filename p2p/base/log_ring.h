@@ -1,11 +1,11 @@
-/* The last lines of the log, in memory, for whoever asks the node for them. A new line
- * takes the place of the oldest.
+/* The latest lines of the log, kept in memory for the API. A new line evicts
+ * the oldest.
  *
- * Lines have rising numbers. The number of a line is the time in milliseconds since 1970,
- * or a little more, so that numbers rise over a restart too.
+ * Line numbers increase strictly. A number is the Unix time in milliseconds, or
+ * slightly more, so that numbers also increase across a restart.
  *
- * Thread: any. The lock is held as long as it takes to copy one line, so no reader keeps
- * a thread that logs waiting. */
+ * Thread: any. The lock is held only while one line is copied, so readers do
+ * not delay logging. */
 #pragma once
 
 #include <limits.h>
@@ -23,20 +23,20 @@ struct log_entry {
     uint64_t wall_ms;
     enum log_level level;
     enum log_subject subject;
-    char text
-        [PIPE_BUF]; /* as it was logged: it may have control characters, and bytes
-                            that are not UTF-8 */
+    char text[PIPE_BUF]; /* unescaped; may be invalid UTF-8 */
 };
 
-/* Copies; a text is cut at PIPE_BUF - 1 bytes. */
+/* Copies `text`, truncated to PIPE_BUF - 1 bytes. */
 void log_ring_add(enum log_level level, enum log_subject subject,
                   const char *text);
 
-/* The oldest line whose number is larger than `number`; false: there is none. */
+/* Get the oldest line with a number above `number`. Returns false if none
+ * exists. */
 bool log_ring_after(uint64_t number, struct log_entry *out);
 
-/* The newest line whose number is smaller than `number`; false: there is none. */
+/* Get the newest line with a number below `number`. Returns false if none
+ * exists. */
 bool log_ring_before(uint64_t number, struct log_entry *out);
 
-/* The number of the newest line that is no longer here; 0: there is none. */
+/* The number of the newest evicted line, or 0 if none was evicted. */
 uint64_t log_ring_lost(void);

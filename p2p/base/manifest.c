@@ -99,8 +99,8 @@ const char *manifest_path_fault(const struct slice *path)
     return fault;
 }
 
-/* After a name no ".." may come: the name may be a link, and ".." then leads
- * elsewhere. */
+/* ".." must not follow a name: the name could be a link, and ".." would then
+ * lead elsewhere. */
 const char *manifest_link_fault(const struct manifest_entry *link)
 {
     const struct slice *path = &link->path, *to = &link->target;
@@ -135,7 +135,7 @@ int manifest_compare(const struct slice *a, const struct slice *b)
 {
     size_t len = a->len < b->len ? a->len : b->len, i = 0;
 
-    /* Neighbours mostly begin with the same folders. */
+    /* Adjacent paths usually share a long prefix. */
     while (len - i >= 8 && memcmp(a->ptr + i, b->ptr + i, 8) == 0)
         i += 8;
     for (; i < len; i++)
@@ -153,7 +153,7 @@ static int compare_entries(const void *a, const void *b)
     return order != 0 ? order : (*x > *y) - (*x < *y);
 }
 
-/* Most lists come from a walk through folders. */
+/* Most manifests come from a directory walk and are already sorted. */
 static bool is_sorted(struct manifest_entry *const *at, size_t len)
 {
     for (size_t i = 1; i < len; i++)
@@ -168,8 +168,8 @@ static bool is_below(const struct slice *path, const struct slice *folder)
            memcmp(path->ptr, folder->ptr, folder->len) == 0;
 }
 
-/* Entries [0, len) have the same path. One stays: the first, or the first folder
- * when something else lies below the path. */
+/* Entries [0, len) have the same path. Keep the first, or the first folder if
+ * other entries lie below that path. */
 static void check_same_path(struct manifest_entry **same, size_t len,
                             bool has_content)
 {
@@ -179,7 +179,7 @@ static void check_same_path(struct manifest_entry **same, size_t len,
         if (has_content && same[i]->kind != MANIFEST_FOLDER)
             same[i]->fault = "a folder has the same path";
         else if (is_taken)
-            same[i]->fault = "the path is there twice";
+            same[i]->fault = "the path occurs twice";
         else
             is_taken = true;
     }

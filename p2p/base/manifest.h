@@ -1,5 +1,5 @@
-/* What a folder holds, as a list that travels between machines: files, folders
- * and symbolic links, each with its path below the folder.
+/* A manifest lists the files, folders and symbolic links below a folder, with
+ * their relative paths, for transfer to another machine.
  *
  * A path has "/" between its parts, no part that is empty, "." or "..", and no
  * control character; it need not be UTF-8. A list that came from a peer may hold
@@ -15,11 +15,11 @@
 #include "base/buf.h"
 #include "base/err.h"
 
-#define MANIFEST_PATH_MAX 4095 /* bytes, as the kernel has it */
+#define MANIFEST_PATH_MAX 4095 /* bytes; the kernel's limit */
 #define MANIFEST_PART_MAX 255
 
-#define MANIFEST_FILE_MODE 0644u   /* of a file for which none is known */
-#define MANIFEST_FOLDER_MODE 0755u /* the same of a folder */
+#define MANIFEST_FILE_MODE 0644u   /* default for a file */
+#define MANIFEST_FOLDER_MODE 0755u /* default for a folder */
 
 enum manifest_kind { MANIFEST_FILE, MANIFEST_FOLDER, MANIFEST_LINK };
 
@@ -32,10 +32,10 @@ struct manifest_time {
 
 struct manifest_entry {
     enum manifest_kind kind;
-    unsigned mode;       /* permission bits, at most 0777; of a link 0 */
+    unsigned mode;       /* permission bits, at most 0777; 0 for a link */
     uint64_t size;       /* of a file's content, where it is known */
     struct slice path;   /* borrowed */
-    struct slice target; /* of a link: what it says; borrowed */
+    struct slice target; /* target of a link; borrowed */
     const char *fault;   /* why it cannot be written, or NULL; a constant */
     struct manifest_time mtime;
 };
@@ -52,19 +52,21 @@ void manifest_time_format(const struct manifest_time *t,
  * for any other string. */
 struct manifest_time manifest_time_parse(const char *text);
 
-/* Why no file may have this path below a folder: "a part of the path is \"..\"".
- * NULL when one may. */
+/* Returns the reason why this path is not allowed below a folder, or NULL if it
+ * is allowed. */
 const char *manifest_path_fault(const struct slice *path);
 
-/* Why such a link may lead out of the folder, from its text alone, or NULL. No link
- * of a list leads out over other links of the list that have no such fault. */
+/* Returns the reason why this link could lead out of the folder, judged by its
+ * target string alone, or NULL. Links that pass this check cannot lead out in
+ * combination either. */
 const char *manifest_link_fault(const struct manifest_entry *link);
 
-/* Order by path; what is in a folder follows the folder directly. */
+/* Order by path, so that the content of a folder directly follows the folder. */
 int manifest_compare(const struct slice *a, const struct slice *b);
 
-/* Set `fault` of every entry. The entries without one have different paths, and
- * none lies below a file or a link: of two with the same path the first stays,
- * of a folder's content and a file of the folder's name the content.
+/* Set `fault` of every entry. Entries without a fault have distinct paths, and
+ * none lies below a file or a link. Of two entries with the same path, the
+ * first is kept. If a file has the path of a folder with content, the content
+ * is kept.
  *   ERR_NOMEM  out of memory */
 ERR_RESULT enum err manifest_check(struct manifest_entry *entries, size_t len);

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* In the order of libcurl, which ignores HTTP_PROXY. */
+/* Checks the variables in the same order as libcurl, which ignores HTTP_PROXY. */
 static const char *find_variable(bool is_https)
 {
     static const char *const https[] = {"https_proxy", "HTTPS_PROXY",

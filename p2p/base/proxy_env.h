@@ -10,14 +10,14 @@
 
 #include "base/addr.h"
 
-/* What is known about a request that failed. */
+/* Details of a failed request. */
 struct proxy_evidence {
     bool is_https;       /* the scheme of the URL */
     uint16_t url_port;   /* the port of the URL */
-    struct addr dialled; /* where TCP connected last; port 0: nowhere */
+    struct addr dialled; /* the last TCP destination; port 0: none */
     bool is_unresolved;  /* the name of the proxy has no address */
     long status;         /* the proxy's HTTP status; 0: it sent none */
-    const char *error;   /* the text of the library */
+    const char *error;   /* libcurl's error message */
 };
 
 /* The name of the variable whose proxy the request used; NULL: it used none, for

@@ -87,17 +87,17 @@ static struct credential match_word(const char *p)
     return (struct credential){0};
 }
 
-/* Replaces `len` bytes at `p`, which has `room` bytes up to the end of the buffer.
+/* Replaces `len` bytes at `p`, which has `capacity` bytes up to the end of the buffer.
  * Returns the position after the mask. */
-static char *put_mask(char *p, size_t len, size_t room)
+static char *put_mask(char *p, size_t len, size_t capacity)
 {
     size_t rest;
 
-    if (room <= MASK_LEN) {
+    if (capacity <= MASK_LEN) {
         *p = '\0';
         return p;
     }
-    rest = strnlen(p + len, room - MASK_LEN - 1);
+    rest = strnlen(p + len, capacity - MASK_LEN - 1);
     memmove(p + MASK_LEN, p + len, rest);
     p[MASK_LEN + rest] = '\0';
     memset(p, MASK[0], MASK_LEN);

@@ -4,8 +4,8 @@
 
 #include "base/text.h"
 
-/* What the second byte may be depends on the first: below it the form would
- * be overlong, above it lie the surrogates or nothing at all. */
+/* The valid range of the second byte depends on the first. Lower values would
+ * be overlong; higher ones would be surrogates or exceed U+10FFFF. */
 static bool is_second(uint8_t first, uint8_t second)
 {
     switch (first) {
@@ -22,8 +22,8 @@ static bool is_second(uint8_t first, uint8_t second)
     }
 }
 
-/* 0: no character begins so. */
-static size_t announced(uint8_t first)
+/* The length of a character with this first byte, or 0 if the byte is invalid. */
+static size_t sequence_len(uint8_t first)
 {
     if (first < 0x80)
         return 1;
@@ -35,7 +35,7 @@ static size_t announced(uint8_t first)
 size_t utf8_len(const void *s, size_t left)
 {
     const uint8_t *p = s;
-    size_t len = left > 0 ? announced(p[0]) : 0;
+    size_t len = left > 0 ? sequence_len(p[0]) : 0;
 
     if (len < 2)
         return len;
@@ -47,10 +47,9 @@ size_t utf8_len(const void *s, size_t left)
     return len;
 }
 
-/* Is the character of `len` bytes at `s` (from utf8_len) one that people do
- * not see? C0, DEL and C1; and the marks that turn the direction of writing,
- * break lines or have no width, with which a name could dress up as another:
- * U+200B to U+200F, U+2028 to U+202E, U+2060 to U+206F. */
+/* True if the character of `len` bytes at `s` is invisible: C0, DEL, C1, or a
+ * directional, line-breaking or zero-width mark (U+200B to U+200F, U+2028 to
+ * U+202E, U+2060 to U+206F). Such marks could make one name look like another. */
 static bool utf8_is_control(const void *s, size_t len)
 {
     const uint8_t *p = s;
@@ -97,7 +96,7 @@ void utf8_copy_text(char *out, size_t size, const void *s, size_t len)
     out[used] = '\0';
 }
 
-/* One row of the table that compares all beginnings of both words is kept. */
+/* Levenshtein distance, keeping only one row of the table. */
 unsigned word_distance(const char *a, const char *b)
 {
     unsigned row[DISTANCE_MAX_LEN + 1];
@@ -125,16 +124,16 @@ unsigned word_distance(const char *a, const char *b)
     return row[len];
 }
 
-/* Space, no-break space, soft hyphen; zero width space, joiners and marks of
- * direction; line and paragraph separator; word joiner; byte order mark, also
- * what a shell leaves of one in UTF-16. */
+/* Space, no-break space, soft hyphen; zero-width space, joiners and directional
+ * marks; line and paragraph separators; word joiner; byte order mark, including
+ * the remnant of a UTF-16 one. */
 static const char *const dropped[] = {
     " ",      "\t",     "\r",     "\n",       "\v",       "\f",     "\u00a0",
     "\u00ad", "\u200b", "\u200c", "\u200d",   "\u200e",   "\u200f", "\u2028",
     "\u2029", "\u2060", "\ufeff", "\xff\xfe", "\xfe\xff",
 };
 
-/* Bytes to leave out at `text`. */
+/* The number of bytes to skip at `text`. */
 static size_t dropped_len(const char *text)
 {
     for (size_t i = 0; i < sizeof dropped / sizeof *dropped; i++) {

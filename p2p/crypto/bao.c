@@ -5,8 +5,8 @@
 #include "crypto/bao.h"
 #include "crypto/blake3.h"
 
-/* Chunks at and above the last all stand for the last one, so a node that has
- * it reaches without end. */
+/* Every number at or above the last chunk selects the last chunk, so a node
+ * that contains that chunk has an unbounded range. */
 static uint64_t end_of(const struct bao_walk *w, const struct bao_walk_node *n)
 {
     uint64_t end = n->chunk + n->chunks;
@@ -57,7 +57,7 @@ static uint64_t groups_of(uint64_t chunks)
     return (chunks - 1) / TREE_GROUP_CHUNKS + 1;
 }
 
-/* The right child is pushed first, for it is visited last. */
+/* The right child is pushed first, because it is visited last. */
 static void push_children(struct bao_walk *w, const struct bao_walk_node *n,
                           struct bao_item *item)
 {
@@ -143,8 +143,8 @@ void bao_encoder_init(struct bao_encoder *enc, const struct bao_source *source,
     enc->bytes_of = NO_GROUP;
 }
 
-/* Is what the item says proven by a group that is held? For a parent above
- * group level one group anywhere below it will do: it came with its path. */
+/* True if a held group proves the item. For a parent above group level, any
+ * held group below it suffices, because that group arrived with its path. */
 static bool is_held(const struct bao_encoder *enc, const struct bao_item *item)
 {
     uint64_t first = item->chunk / TREE_GROUP_CHUNKS;
@@ -275,7 +275,7 @@ enum err bao_encoder_next(struct bao_encoder *enc, struct bao_piece *out)
         put_size(enc, out);
         return ERR_OK;
     }
-    /* The empty blob's one item has no bytes, and so makes no piece. */
+    /* The only item of the empty blob has no bytes and produces no piece. */
     if (!bao_walk_next(&enc->walk, &item) || bao_item_len(&item) == 0)
         enc->failed = ERR_CLOSED;
     else
@@ -349,12 +349,12 @@ static enum err on_size(struct bao_decoder *dec, const struct bao_sink *sink,
     return sink->size == NULL ? ERR_OK : sink->size(sink->arg, size);
 }
 
-/* The hashes prove which node of the true tree a parent is, but its number in
- * the outboard comes from the claimed size. A sender who claims a smaller size
- * could so have a true parent written over another. Content is bound to its
- * place by its chunk numbers, and with it the whole path from the root; so a
- * parent waits for the first content below. That comes next, unless it is
- * wrong; when all below is, the parent is never given. */
+/* The hashes prove which node of the tree a parent is, but its index in the
+ * outboard derives from the claimed size. A sender that claims a smaller size
+ * could therefore overwrite one valid parent with another. Content is bound to
+ * its position by its chunk numbers, and so is its path from the root. A parent
+ * is therefore held back until the first content below it is verified, and
+ * dropped if all that content is corrupt. */
 static void drop_parents_before(struct bao_decoder *dec, uint64_t chunk)
 {
     while (dec->parents_len > 0 &&
@@ -412,7 +412,8 @@ static enum err deliver(struct bao_decoder *dec, const struct bao_sink *sink,
     return sink->data(sink->arg, item->offset, bytes, (size_t)item->len);
 }
 
-/* dec->next is free for it: what comes next in the stream is of no more use. */
+/* dec->next can hold the corrupt item, because the rest of the stream is
+ * unused. */
 static enum err on_wrong(struct bao_decoder *dec, const struct bao_sink *sink,
                          const struct bao_item *item)
 {
@@ -424,7 +425,7 @@ static enum err on_wrong(struct bao_decoder *dec, const struct bao_sink *sink,
     return e;
 }
 
-/* Check what is in the batch and hand out what is right. */
+/* Check the batch and deliver its valid items. */
 static enum err flush(struct bao_decoder *dec, const struct bao_sink *sink)
 {
     struct bao_batch *b = &dec->batch;
@@ -440,7 +441,7 @@ static enum err flush(struct bao_decoder *dec, const struct bao_sink *sink)
     return e;
 }
 
-/* One whole piece of the stream has come. */
+/* Handle one complete piece of the stream. */
 static enum err on_piece(struct bao_decoder *dec, const struct bao_sink *sink,
                          const uint8_t *bytes)
 {
@@ -604,7 +605,7 @@ static void hash_parents(struct bao_batch *b)
         b->value[of[i]] = v[i];
 }
 
-/* What fills no lanes: the root, and data that is no whole group. */
+/* Hash the items that cannot fill SIMD lanes: the root and partial groups. */
 static void hash_others(struct bao_batch *b)
 {
     for (size_t i = 0; i < b->len; i++) {
@@ -625,8 +626,9 @@ static void expect(struct bao_batch *b, const uint8_t *value, bool is_known)
     memcpy(b->expect[b->expect_len++].b, value, HASH_SIZE);
 }
 
-/* Compare one item with what is due; a right parent says what is due next. */
-static enum bao_verdict judge(struct bao_batch *b, size_t i)
+/* Compare one item with its expected value. A valid parent supplies the next
+ * expected values. */
+static enum bao_verdict verify_item(struct bao_batch *b, size_t i)
 {
     const struct bao_item *item = &b->item[i];
     enum bao_verdict v = BAO_HIDDEN;
@@ -651,7 +653,7 @@ size_t bao_batch_check(struct bao_batch *b)
     hash_parents(b);
     hash_others(b);
     for (size_t i = 0; i < n; i++)
-        b->verdict[i] = judge(b, i);
+        b->verdict[i] = verify_item(b, i);
     b->len = 0;
     b->groups = 0;
     return n;

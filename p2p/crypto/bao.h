@@ -14,9 +14,9 @@
  *
  * Selection: chunk c before the last is selected if it is in the set; the last
  * chunk is selected if the set has anything at or above it. So BAO_LAST_CHUNK
- * asks for the last chunk whatever the size is. (A set cannot hold
- * UINT64_MAX itself; no blob has that many chunks, so who reads foreign ranges
- * lowers a beginning of UINT64_MAX to BAO_LAST_CHUNK.)
+ * selects the last chunk of a blob of any size. (A set cannot hold
+ * UINT64_MAX itself. No blob has that many chunks, so a parser of received ranges
+ * lowers a start of UINT64_MAX to BAO_LAST_CHUNK.)
  *
  * A walk takes constant memory and, per item, one look-up in the set; none
  * below a node that is selected entirely.
@@ -35,7 +35,7 @@ enum bao_kind {
 struct bao_item {
     enum bao_kind kind;
     bool is_root;     /* the node is the whole blob */
-    bool in_outboard; /* parent above group level: `index` is meant */
+    bool in_outboard; /* parent above group level: `index` is valid */
     bool has_left;    /* parent: the walk goes into the left child */
     bool has_right;   /* parent: the walk goes into the right child */
     uint64_t chunk;   /* first chunk under the node */
@@ -60,14 +60,15 @@ struct bao_walk {
     struct bao_walk_node stack[TREE_MAX_DEPTH]; /* still to visit */
 };
 
-/* `set` must outlive the walk and stay as it is. */
+/* `set` must outlive the walk and remain unchanged. */
 void bao_walk_init(struct bao_walk *w, uint64_t size, const struct ranges *set);
 
 /* The next item; false at the end. An empty set gives no item at all; the
  * empty blob gives one data item of no bytes. */
 bool bao_walk_next(struct bao_walk *w, struct bao_item *out);
 
-/* Bytes of the whole stream with its 8-byte size; 0 for an empty set. Walks. */
+/* The length of the complete stream, including its 8-byte size, or 0 for an
+ * empty set. This performs the walk. */
 uint64_t bao_walk_stream_len(uint64_t size, const struct ranges *set);
 
 /* Bytes that an item takes in the stream. */
@@ -76,28 +77,28 @@ static inline size_t bao_item_len(const struct bao_item *item)
     return item->kind == BAO_PARENT ? TREE_PARENT : (size_t)item->len;
 }
 
-/* Where the bytes of a blob and its outboard are: what a stream is encoded
- * from and what is checked on disk.
+/* The content and outboard of a blob, as input for encoding a stream or checking
+ * a stored blob.
  *
  * Thread: any, as long as `read` allows it. */
-/* Fill `out` with `len` bytes from `offset`; anything but ERR_OK ends the work
- * and is handed on. */
+/* Fill `out` with `len` bytes from `offset`. An error aborts the operation and
+ * is returned to its caller. */
 typedef enum err bao_read_fn(void *arg, uint64_t offset, uint8_t *out,
                              size_t len);
 
 struct bao_source {
     uint64_t size;       /* of the blob, in bytes */
-    const uint8_t *data; /* the whole blob, mapped; or NULL and `read` */
+    const uint8_t *data; /* the mapped blob; NULL: use `read` */
     bao_read_fn *read;
     void *arg;               /* handed to `read` */
     const uint8_t *outboard; /* tree_outboard_size(size) bytes; may be NULL for
                                 a blob of one group */
 };
 
-/* Make the verified stream of a blob, piece by piece, without copying: a piece
+/* Produces the verified stream of a blob, piece by piece, without copying: a piece
  * points into the mapped blob, into the outboard, or into the encoder.
  *
- * The encoder does not check what it is given; the provider checks a group
+ * The encoder does not verify its input; the provider checks a group
  * against the tree before it is sent (bao_check.h). Parents inside a group
  * that is selected in part are computed from its bytes.
  *
@@ -105,8 +106,8 @@ struct bao_source {
 struct ranges;
 
 enum bao_place {
-    BAO_IN_DATA,     /* in source->data: valid as long as that is */
-    BAO_IN_OUTBOARD, /* in source->outboard: valid as long as that is */
+    BAO_IN_DATA,     /* points into source->data */
+    BAO_IN_OUTBOARD, /* points into source->outboard */
     BAO_IN_ENCODER   /* valid until the next call on this encoder */
 };
 
@@ -125,14 +126,14 @@ struct bao_encoder {
     const struct ranges *held; /* groups, NULL for all; borrowed */
     bool sent_size;
     enum err failed;    /* sticky */
-    uint64_t values_of; /* group whose chunks `values` are of */
+    uint64_t values_of; /* the group to which `values` belong */
     struct hash values[TREE_GROUP_CHUNKS];
     uint8_t small[TREE_PARENT]; /* size, or a parent inside a group */
     uint64_t bytes_of;          /* group in `bytes` */
-    uint8_t bytes[TREE_GROUP];  /* what was read, when nothing is mapped */
+    uint8_t bytes[TREE_GROUP];  /* read buffer, if the blob is not mapped */
 };
 
-/* `chunks` is what was asked for. `held` names the groups of a partial blob
+/* `chunks` is the requested set. `held` names the groups of a partial blob
  * that are verified and on disk (NULL: all of them). The sets and what
  * `source` points to are borrowed until the last call. */
 void bao_encoder_init(struct bao_encoder *enc, const struct bao_source *source,
@@ -141,18 +142,17 @@ void bao_encoder_init(struct bao_encoder *enc, const struct bao_source *source,
 /* The next piece.
  *   ERR_OK         `*out` is set
  *   ERR_CLOSED     the stream is complete
- *   ERR_NOT_FOUND  what comes next is not held; the stream must end here
+ *   ERR_NOT_FOUND  the next item is not held; the stream must end here
  *   others         what `read` returned */
 ERR_RESULT enum err bao_encoder_next(struct bao_encoder *enc,
                                      struct bao_piece *out);
 
-/* Checks the items of a walk against the tree, many per call: the inside of
- * the decoder.
+/* The decoder's internal batch, which checks many items of a walk per call.
  *
- * Items are added in the order of the walk, with pointers to their bytes, and
- * checked together: first all values are computed with full lanes, then each
- * is compared with what its parent says, from the top. Below a wrong parent
- * nothing can be said.
+ * Items are added in the order of the walk, with pointers to their bytes. All
+ * their values are computed first, to fill the SIMD lanes. Then each value is
+ * compared, top down, with the value in its parent. Items below a corrupt
+ * parent cannot be verified.
  *
  * Thread: none of its own. */
 #define BAO_BATCH_GROUPS 16 /* whole groups checked at once: 256 KiB */
@@ -166,10 +166,10 @@ enum bao_verdict {
 
 struct bao_batch {
     size_t expect_len;
-    struct hash expect[TREE_MAX_DEPTH]; /* values due, the next one last */
-    bool is_known[TREE_MAX_DEPTH];      /* else a wrong parent would say it */
+    struct hash expect[TREE_MAX_DEPTH]; /* stack of expected values */
+    bool is_known[TREE_MAX_DEPTH];      /* false below a corrupt parent */
     size_t len;                         /* items added */
-    size_t groups;                      /* of them whole groups */
+    size_t groups;                      /* complete groups among the items */
     struct bao_item item[BAO_BATCH_ITEMS];
     const uint8_t *bytes[BAO_BATCH_ITEMS];
     struct hash value[BAO_BATCH_ITEMS]; /* as computed */
@@ -180,17 +180,17 @@ void bao_batch_init(struct bao_batch *b, const struct hash *root);
 
 bool bao_batch_is_full(const struct bao_batch *b);
 
-/* `bytes` must stay until the check; not when full. */
+/* `bytes` must remain valid until the check. The batch must not be full. */
 void bao_batch_add(struct bao_batch *b, const struct bao_item *item,
                    const uint8_t *bytes);
 
-/* Check all that was added; returns how many that are. item[], bytes[] and
- * verdict[] may be read until the next add. The batch is then empty. */
+/* Check all added items, empty the batch, and return their number. item[],
+ * bytes[] and verdict[] remain readable until the next add. */
 size_t bao_batch_check(struct bao_batch *b);
 
-/* Read a verified stream: bytes in, in whatever cuts they come; verified
- * content and parents out. Nothing leaves before it has been checked against
- * the root, and what left before an error stays good.
+/* Decodes a verified stream, fed in pieces of any size, into content and parents.
+ * Nothing is delivered before it has been checked against the root, and output
+ * that was delivered before an error remains valid.
  *
  *     bao_decoder_init -> bao_decoder_feed ... -> bao_decoder_finish
  *
@@ -201,24 +201,25 @@ size_t bao_batch_check(struct bao_batch *b);
  * Thread: none of its own; may move between threads from feed to feed. */
 struct ranges;
 
-/* Takes what is verified. Any function may be NULL. Anything but ERR_OK ends
- * the decoding and is handed on; the decoder is then dead. */
+/* Receives the verified output. Any function may be NULL. An error from a
+ * function ends the decoding permanently and is returned by the feed. */
 struct bao_sink {
-    /* First of all, once: the size that the stream claims, within the limit
-     * but not proven. Do not allocate by it. */
+    /* Called first, once, with the size that the stream claims. The size is
+     * within the limit but unproven, so it must not determine an allocation. */
     enum err (*size)(void *arg, uint64_t size);
-    /* A parent above group level, by its number in the outboard. It comes
-     * right before the first verified content below it: only that proves that
-     * the number is right, for it follows from a size that may be a lie. */
+    /* A parent above group level, with its index in the outboard. It is
+     * delivered just before the first verified content below it. Only that
+     * content proves the index, which derives from the unproven size. */
     enum err (*parent)(void *arg, uint64_t index,
                        const uint8_t pair[static TREE_PARENT]);
-    /* Content: 1..16384 bytes, never across a border of groups. The bytes lie
-     * in the input of this feed or in the decoder and stay there until the
-     * next feed, so that writes may be gathered. */
+    /* Content of 1 to 16384 bytes that never crosses a group boundary. The
+     * bytes remain valid until the next feed, so that the sink can gather
+     * writes. */
     enum err (*data)(void *arg, uint64_t offset, const uint8_t *bytes,
                      size_t len);
-    /* A piece is wrong. NULL, or anything but ERR_OK: that is the end. Else it
-     * is left out, with all below it, and what is right behind it is given. */
+    /* Called for a corrupt item. If this is NULL or returns an error, the
+     * decoding ends. Otherwise the item and its subtree are skipped, and the
+     * decoding continues. */
     enum err (*wrong)(void *arg, const struct bao_item *item);
     void *arg;
 };
@@ -240,19 +241,19 @@ struct bao_decoder {
     enum err failed;       /* sticky */
     uint64_t stream_bytes; /* consumed so far */
     bool has_next;
-    struct bao_item next; /* what comes next in the stream; after
-                             ERR_MISMATCH: what was wrong */
+    struct bao_item
+        next; /* the next item; after ERR_MISMATCH, the corrupt one */
     struct bao_walk walk;
     struct bao_batch batch;
     size_t parents_len;
     struct bao_parent parents[TREE_MAX_DEPTH]; /* not yet given to the sink */
     size_t carry_len;                          /* bytes in carry[carry_at] */
-    unsigned carry_at; /* which of the two is filled: the other may
-                                 still be read by the sink's owner */
+    unsigned
+        carry_at; /* the carry being filled; the sink may still use the other */
     uint8_t carry[2][TREE_GROUP];
 };
 
-/* `chunks` is what was asked for, borrowed until the last feed; an empty set
+/* `chunks` is the requested set, borrowed until the last feed; an empty set
  * is done at once and consumes nothing. `max_size` bounds the claimed size. */
 void bao_decoder_init(struct bao_decoder *dec, const struct hash *root,
                       const struct ranges *chunks, uint64_t max_size);
@@ -260,7 +261,7 @@ void bao_decoder_init(struct bao_decoder *dec, const struct hash *root,
 /* Take the next bytes. `*consumed` is always set; it is less than `len` only
  * at the end of the stream (what follows belongs to the next blob) or on
  * failure. `sink` is borrowed for the call.
- *   ERR_OK         go on, or is_done
+ *   ERR_OK         continue, unless is_done is set
  *   ERR_MISMATCH   a parent or a piece is wrong: dec->next says which. Only
  *                  without sink.wrong
  *   ERR_TOO_LARGE  the claimed size is above max_size
@@ -270,10 +271,13 @@ ERR_RESULT enum err bao_decoder_feed(struct bao_decoder *dec,
                                      const struct bao_sink *sink,
                                      size_t *consumed);
 
-/* Who wants no more than `least` further bytes, but no piece in vain: so many end
- * with whole content, or with the stream. 0 before the size has come. Walks. */
+/* For a reader that wants to stop after `least` more bytes without wasting a
+ * partial item: returns the byte count that ends with complete content or with
+ * the stream. Returns 0 until the size has arrived. This walks the tree. */
 uint64_t bao_decoder_whole(const struct bao_decoder *dec, uint64_t least);
 
-/* The sender has ended: ERR_OK if all was received, be it right or left out,
- * else ERR_TRUNCATED (or what failed before). stream_bytes == 0 then means: not available there. */
+/* Call this when the sender has finished. Returns ERR_OK if every item was
+ * received, whether valid or skipped; otherwise an earlier error or
+ * ERR_TRUNCATED. With ERR_TRUNCATED, stream_bytes == 0 means that the sender
+ * lacks the data. */
 ERR_RESULT enum err bao_decoder_finish(const struct bao_decoder *dec);

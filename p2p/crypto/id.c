@@ -104,8 +104,8 @@ static enum err from_hex(const char *text, uint8_t out[static NODE_ID_LEN],
         if ((c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'))
             continue;
         err_set(em,
-                "the node id may have only 0-9 and a-f in lower case; "
-                "character %zu is another",
+                "the node id must contain only 0-9 and lower-case a-f; "
+                "character %zu is invalid",
                 i + 1);
         return ERR_PARSE;
     }

@@ -114,8 +114,8 @@ static enum err check_mode(int fd, const char *path, struct errmsg *em)
     }
     if (!restrict_mode(fd, &st, path)) {
         err_set(em,
-                "others than its owner have access (mode %04o); "
-                "run: chmod 600 %s",
+                "users other than its owner have access (mode %04o); run: "
+                "chmod 600 %s",
                 (unsigned)(st.st_mode & 07777), path);
         return ERR_ACCESS;
     }

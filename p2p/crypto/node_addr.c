@@ -111,8 +111,9 @@ bool node_addr_explain_relay(const struct node_addr *na, enum err e,
         url[len++] = (char)(*c > ' ' && *c <= '~' ? *c : '?');
     url[len] = '\0';
     err_set(em, "%s the iroh relay %s, and Firn does not use iroh relays",
-            na->len == 0 ? "it has no direct address; it needs"
-                         : "no direct address answers; it is offline or needs",
+            na->len == 0
+                ? "the node has no direct address; it needs"
+                : "no direct address responds; the node is offline or needs",
             url);
     return true;
 }

@@ -38,7 +38,7 @@ static bool decode_exactly(const char *text, uint8_t *out, size_t size)
            len == size;
 }
 
-/* False: password_hash() does not write this form. */
+/* Returns false unless `text` has the form that password_hash() writes. */
 static bool parse_hash(const char *text, struct argon2_hash *out)
 {
     char salt[PASSWORD_HASH_SIZE], digest[PASSWORD_HASH_SIZE];

@@ -1,6 +1,6 @@
-/* Passwords of people, kept as salted hashes that are slow to make.
+/* User passwords, stored as slow salted hashes.
  *
- * Thread: any. Both take some 50 ms and 32 MiB of memory: not for the loop. */
+ * Thread: any but the loop, because each call takes about 50 ms and 32 MiB. */
 #pragma once
 
 #include "base/err.h"
@@ -14,7 +14,7 @@
 ERR_RESULT enum err password_hash(const char *password,
                                   char out[static PASSWORD_HASH_SIZE]);
 
-/* ERR_OK: it is the password of this hash.
- *   ERR_AUTH   it is not, or the hash is malformed
+/* ERR_OK: the password matches the hash.
+ *   ERR_AUTH   it does not match, or the hash is malformed
  *   ERR_NOMEM, ERR_INTERNAL  it could not be checked */
 ERR_RESULT enum err password_check(const char *password, const char *hash);

@@ -100,7 +100,7 @@ static enum err read_id(struct cursor *c, struct node_addr *na,
     enum err e;
 
     if (!cursor_bytes(c, bytes, sizeof bytes)) {
-        err_set(em, "it is cut short: it ends within the node id");
+        err_set(em, "it is truncated: it ends within the node id");
         return ERR_PARSE;
     }
     e = node_id_from_bytes(bytes, &id);
@@ -136,7 +136,7 @@ static enum err read_content(struct cursor *c, struct ticket *t,
 
     if (!cursor_varint(c, &format) ||
         !cursor_bytes(c, t->hash.b, sizeof t->hash.b)) {
-        err_set(em, "it is cut short: it ends within the hash");
+        err_set(em, "it is truncated: it ends within the hash");
         return ERR_PARSE;
     }
     if (format > 1) {
@@ -157,7 +157,7 @@ static enum err read_layout(struct cursor *c, struct errmsg *em)
         return ERR_PARSE;
     }
     if (layout != 0) {
-        err_set(em, "its layout is newer than this program");
+        err_set(em, "its format is newer than this program");
         return ERR_UNSUPPORTED;
     }
     return ERR_OK;
@@ -177,8 +177,7 @@ static enum err read_ticket(struct cursor *c, struct ticket *t,
     if (e != ERR_OK) {
         err_set(em, e == ERR_TOO_LARGE
                         ? "its relay URL is too long"
-                        : "its list of addresses is cut short or "
-                          "damaged");
+                        : "its list of addresses is truncated or damaged");
         return e;
     }
     if (t->kind == TICKET_BLOB)

@@ -6,8 +6,8 @@
 #include "base/buf.h"
 #include "crypto/blake3.h"
 
-/* The children of a node that has `pair` as its parent; false: it does not, so `pair`
- * is wrong or unknown. */
+/* Compute the children of `n` from `pair`. Returns false if `pair` does not
+ * hash to the value of `n`. */
 static bool split_node(const struct tree_diff_node *n, const uint8_t *pair,
                        struct tree_diff_node *left,
                        struct tree_diff_node *right)
@@ -15,7 +15,7 @@ static bool split_node(const struct tree_diff_node *n, const uint8_t *pair,
     uint64_t on_left = tree_left(n->groups);
     struct hash value;
 
-    /* Only the root begins the outboard. */
+    /* The root is the first parent in the outboard. */
     blake3_parent(pair, n->index == 0, &value);
     if (!hash_equal(&value, &n->value))
         return false;
@@ -126,7 +126,7 @@ enum err tree_end_check(const struct hash *root, uint64_t size,
         !is_last_group(&n, size, at))
         return ERR_MISMATCH;
     *last = at;
-    /* Now the size is proven, and with it the places of the parents. */
+    /* The size is now proven, and with it the indices of the parents. */
     n = root_of(root, size);
     for (at = bytes; n.groups > 1 && e == ERR_OK; at += TREE_PARENT) {
         index = n.index;
@@ -140,8 +140,8 @@ enum err tree_end_check(const struct hash *root, uint64_t size,
 
 static void push(struct tree_diff *d, const struct tree_diff_node *n)
 {
-    /* A descent leaves one node for each level, and a request TREE_DIFF_MISSING for
-     * each TREE_PART_LEVELS / 2 levels at least. */
+    /* A descent pushes one node for each level, and each request pushes up to
+     * TREE_DIFF_MISSING nodes for at least TREE_PART_LEVELS / 2 levels. */
     assert(d->stack_len < TREE_DIFF_STACK);
     d->stack[d->stack_len++] = *n;
 }
@@ -165,7 +165,7 @@ void tree_diff_clear(struct tree_diff *d)
     ranges_clear(&d->same);
 }
 
-/* Parents that follow each other are written at once. */
+/* Consecutive parents are written in one call. */
 static enum err write_parents(struct tree_diff *d)
 {
     size_t n = d->parents_len;
@@ -188,8 +188,8 @@ static enum err add_parent(struct tree_diff *d, uint64_t index,
     return e;
 }
 
-/* The node of the old tree over the same groups, without its value if it is the root;
- * false: there is none, because the old blob ends in it. */
+/* Find the node of the old tree that covers the same groups; its value is not
+ * set if it is the root. Returns false if the old blob ends within that range. */
 static bool find_old(const struct tree_diff *d, const struct tree_diff_node *n,
                      uint64_t *index, const uint8_t **value)
 {
@@ -230,7 +230,8 @@ static enum err compare_group(struct tree_diff *d,
     return ranges_add(&d->same, n->first, n->first + 1);
 }
 
-/* So many levels that all requests on the way down are for about as many. */
+/* Choose the depth of a request so that all requests of a descent have a
+ * similar depth. */
 static unsigned levels_of(uint64_t groups)
 {
     unsigned depth = 1, requests;
@@ -248,8 +249,8 @@ static void request_part(struct tree_diff *d, const struct tree_diff_node *n)
         (struct tree_part){.index = n->index, .levels = levels_of(n->groups)};
 }
 
-/* The parent of a node is known already, or it is that of the old tree: then the nodes
- * are the same. */
+/* Descend if the node's parent is already known. If the parent in the old tree
+ * matches instead, the subtrees are identical. */
 static enum err compare_node(struct tree_diff *d,
                              const struct tree_diff_node *n)
 {
@@ -292,7 +293,7 @@ enum err tree_diff_run(struct tree_diff *d)
     return e == ERR_OK && d->missing_len + d->stack_len > 0 ? ERR_AGAIN : e;
 }
 
-/* ---- parts that come ----------------------------------------------------*/
+/* ---- received parts -----------------------------------------------------*/
 
 static size_t count_parents(uint64_t groups, unsigned levels)
 {

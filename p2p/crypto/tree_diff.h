@@ -1,14 +1,15 @@
-/* Which groups of a new version of a blob are in an older one, at the same place.
+/* Finds the groups of a new blob version that an older version has at the same
+ * offset.
  *
- * The value of a node depends on its content and on its place, not on the rest of the
- * blob. So the trees of both versions are compared from the top: below a node with the
- * same value everything is the same, and only below others parents are needed that are
- * not known yet. Another node has them, and sends them in parts:
+ * The value of a tree node depends only on its content and position. The two
+ * trees are therefore compared top down, and subtrees with equal values are
+ * identical. Only differing subtrees need parents that are not known yet. A
+ * peer sends those parents in parts:
  *
  *     tree_diff_run() -> ERR_AGAIN: `missing` -> tree_diff_feed() -> tree_diff_run() ...
  *
- * Every parent is checked against the value that the parent above it has for it, up to
- * the root. So neither the older tree nor what other nodes send is trusted.
+ * Every parent is verified against the parent above it, up to the root, so
+ * neither the older tree nor the peer is trusted.
  *
  * Thread: none of its own. */
 #pragma once
@@ -25,8 +26,8 @@ struct buf;
 
 /* ---- parts of a tree ----------------------------------------------------*/
 
-/* A part of a tree: the parent with this index and those below it, down to so many
- * levels, in pre-order. */
+/* A part of a tree is the parent at `index` and its descendants down to
+ * `levels` levels, in pre-order. */
 #define TREE_PART_LEVELS 10
 #define TREE_PART_MAX (((1u << TREE_PART_LEVELS) - 1) * TREE_PARENT) /* bytes */
 
@@ -35,7 +36,7 @@ struct tree_part {
     unsigned levels; /* 1 to TREE_PART_LEVELS */
 };
 
-/* A blob and its tree. Parents that are not known may be anything. */
+/* A blob and its tree. Unknown parents may contain arbitrary bytes. */
 struct tree_view {
     struct hash root;
     uint64_t size;           /* proven */
@@ -44,7 +45,7 @@ struct tree_view {
 
 /* Append the parents of a part, checked up to the root.
  *   ERR_INVALID    there is no such part
- *   ERR_NOT_FOUND  one of the parents, or one above them, is not known or damaged;
+ *   ERR_NOT_FOUND  one of the parents, or one above them, is unknown or damaged;
  *                  nothing is appended
  *   ERR_TOO_LARGE, ERR_NOMEM  of the buffer */
 ERR_RESULT enum err tree_part_read(const struct tree_view *t,
@@ -56,11 +57,12 @@ ERR_RESULT enum err tree_part_read(const struct tree_view *t,
 /* The proof of a size: the parents from the root to the last group, then that group. */
 #define TREE_END_MAX (TREE_MAX_DEPTH * TREE_PARENT + TREE_GROUP)
 
-/* Append it. `last` has the bytes of the last group. Errors as above. */
+/* Append the proof. `last` holds the bytes of the last group. Errors are those
+ * of tree_part_read(). */
 ERR_RESULT enum err tree_end_read(const struct tree_view *t,
                                   const uint8_t *last, struct buf *out);
 
-/* Check it. `sink` gets the parents, and `*last` points to the last group in `bytes`.
+/* Check a proof. `sink` gets the parents, and `*last` points to the last group in `bytes`.
  *   ERR_MISMATCH   it does not prove this size
  *   others         what the sink returned */
 ERR_RESULT enum err tree_end_check(const struct hash *root, uint64_t size,
@@ -72,7 +74,7 @@ ERR_RESULT enum err tree_end_check(const struct hash *root, uint64_t size,
 
 #define TREE_DIFF_MISSING 64 /* parts that are requested at once */
 #define TREE_DIFF_STACK 1024
-#define TREE_DIFF_NODES (1u << 20) /* some tenths of a second */
+#define TREE_DIFF_NODES (1u << 20) /* a few tenths of a second of work */
 
 struct tree_diff_node {
     uint64_t first, groups;
@@ -81,8 +83,8 @@ struct tree_diff_node {
 };
 
 struct tree_diff {
-    struct tree_view new; /* of more than one group */
-    struct tree_view old; /* the same; its size need not be proven */
+    struct tree_view new; /* must have more than one group */
+    struct tree_view old; /* likewise; its size need not be proven */
     tree_sink_fn *sink;   /* writes parents to new.outboard */
     void *arg;
     struct ranges same; /* the result: groups; in order */
@@ -103,14 +105,14 @@ void tree_diff_init(struct tree_diff *d, const struct tree_view *new,
 void tree_diff_clear(struct tree_diff *d);
 
 /* Compare as far as parents are known, but at most TREE_DIFF_NODES nodes.
- *   ERR_OK     all is compared
- *   ERR_AGAIN  the parts in `missing` are needed; none: call it again
+ *   ERR_OK     the comparison is complete
+ *   ERR_AGAIN  the parts in `missing` are needed; if it is empty, call again
  *   ERR_NOMEM, and what the sink returned */
 ERR_RESULT enum err tree_diff_run(struct tree_diff *d);
 
-/* The parts in `missing`, in order; as many as came. `*taken`: of these, the whole and
- * right ones. The others will be missing again.
- *   ERR_MISMATCH  a parent is wrong
- *   others        what the sink returned */
+/* Feed the received parts, in the order of `missing`. `*taken` counts those
+ * that were complete and valid; the others are requested again.
+ *   ERR_MISMATCH  a parent is corrupt
+ *   others        the error of the sink */
 ERR_RESULT enum err tree_diff_feed(struct tree_diff *d, const uint8_t *bytes,
                                    size_t len, size_t *taken);

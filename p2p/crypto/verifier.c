@@ -1,4 +1,4 @@
-/* A signature (R, S) by the key A is right if R is the encoding of [S]B - [k]A, where B
+/* A signature (R, S) by the key A is valid if R is the encoding of [S]B - [k]A, where B
  * is the base point and k the hash of R, A and the message (RFC 8032, 5.1.7). Tables for
  * A and B turn each product into at most DIGITS additions. libdecaf does the arithmetic,
  * since libsodium adds only encoded points.
@@ -31,7 +31,7 @@ struct multiples {
     decaf_255_point_t at[DIGITS][RADIX / 2];
 };
 
-/* False for the neutral element, whatever the bytes. */
+/* Always false for the neutral element. */
 static bool has_encoding(const decaf_255_point_t p,
                          const uint8_t bytes[static POINT_LEN])
 {
@@ -61,7 +61,7 @@ static bool decode_point(const uint8_t bytes[static POINT_LEN],
     return has_encoding(out, bytes);
 }
 
-/* NULL: no point of prime order, or no memory. */
+/* Returns NULL if the point is not of prime order or memory runs out. */
 static struct multiples *multiples_new(const uint8_t point[static POINT_LEN])
 {
     decaf_255_point_t p;
@@ -160,7 +160,8 @@ void verifier_clear(struct verifier *v)
     pthread_mutex_destroy(&v->lock);
 }
 
-/* A new key replaces the least recently used one. NULL: all are in use. Locked. */
+/* A new key replaces the least recently used one. Returns NULL if all are in
+ * use. The lock must be held. */
 static struct verifier_key *find_key(struct verifier *v,
                                      const struct node_id *id)
 {
@@ -200,7 +201,8 @@ static struct verifier_key *hold_key(struct verifier *v,
     return key;
 }
 
-/* Locked: other threads wait for half a millisecond, mostly for this very table. */
+/* Runs for half a millisecond with the lock held; the waiting threads usually
+ * need this same table. */
 static void make_table(struct verifier *v, struct verifier_key *key)
 {
     static const uint8_t one[SCALAR_LEN] = {1};

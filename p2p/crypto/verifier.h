@@ -1,9 +1,9 @@
 /* Verifies many Ed25519 signatures of few keys, such as those of a document.
  *
- * A key gets a table of its multiples after VERIFIER_WARM_UP right signatures. With it
+ * A key gets a table of its multiples after VERIFIER_WARM_UP valid signatures. With it
  * a check takes little more than a third of the time, and has the same result as
  * key_verify() for every input. The VERIFIER_KEYS keys that were used last are
- * remembered; their tables take at most 3 MiB. Without memory checks are only slower.
+ * remembered; their tables take at most 3 MiB. A failed allocation only slows checks.
  *
  * Thread: any, several at once. */
 #pragma once
@@ -16,7 +16,7 @@
 #include "crypto/key.h"
 
 #define VERIFIER_KEYS 7
-/* A table costs as much as six checks, so keys that come and go add a fifth at most. */
+/* A table costs as much as six checks, so short-lived keys add at most a fifth. */
 #define VERIFIER_WARM_UP 32
 
 struct multiples;
@@ -24,7 +24,7 @@ struct multiples;
 struct verifier_key {
     struct node_id id;
     struct multiples *table; /* NULL: none, or not yet */
-    uint64_t right;          /* signatures */
+    uint64_t right;          /* number of valid signatures */
     uint64_t last_check;     /* verifier.checks at its last use */
     unsigned users; /* checks under way; the key is not replaced meanwhile */
 };

@@ -149,7 +149,7 @@ static void on_timer(struct timer *t, void *arg)
     hangs = avahi_link_busy_ms(s->link) > HANGS_MS;
     if (hangs && !s->has_hung)
         source_failed(s->host, DISCOVERY_FAULT_TIMEOUT,
-                      "avahi-daemon does not answer; restart it, or set "
+                      "avahi-daemon does not respond; restart it, or set "
                       "discovery.mdns.enabled=false");
     s->has_hung = hangs;
 }
@@ -163,7 +163,7 @@ static void avahi_announce(void *self, const struct addr *addrs, size_t len)
         memcpy(s->addrs, addrs, s->addrs_len * sizeof s->addrs[0]);
     if (order(s) != ERR_OK)
         source_fault(s->host, DISCOVERY_FAULT_LIMIT,
-                     "out of memory to announce our addresses");
+                     "cannot announce this node's addresses: out of memory");
 }
 
 static void avahi_close(void *self)

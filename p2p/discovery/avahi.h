@@ -1,7 +1,7 @@
-/* The source mdns, inside the folder: a half on the loop, a half in a thread that speaks to
- * avahi-daemon, and the link between them.
+/* Internals of the source mdns. One half runs on the loop, the other in a
+ * thread that calls avahi-daemon, and a link connects them.
  *
- * Thread: as each function says. */
+ * Thread: as noted for each function. */
 #pragma once
 
 #include <avahi-client/client.h>
@@ -22,16 +22,18 @@
 
 /* ---- the link --------------------------------------------------------------*/
 
-/*     loop   -- avahi_order --> thread     what we announce; stop
- *     loop   <-- avahi_word --  thread     nodes seen and lost, how it fares
+/* The link carries two kinds of message:
  *
- * Both hold the link, and either may be the last: the loop does not wait for
- * the thread, which may hang in a call for as long as D-Bus lets it. After
- * avahi_link_close() words go nowhere.
+ *     loop   -- avahi_order --> thread     addresses to announce; stop
+ *     loop   <-- avahi_word --  thread     nodes seen and lost; status
  *
- * Words under way are bounded (AVAHI_LINK_WORDS). The thread keeps what it
- * could not say, newer over older, and is woken when it may speak again; so a flood of changes
- * costs the loop no memory. */
+ * Each side holds a reference, and either may release it last. The loop does
+ * not wait for the thread, which can hang until a D-Bus call times out. After
+ * avahi_link_close(), messages to the loop are discarded.
+ *
+ * At most AVAHI_LINK_WORDS messages are in flight. The thread keeps unsent
+ * state, replacing older with newer, and is woken when it may send again. A
+ * flood of changes therefore costs the loop no memory. */
 
 #define AVAHI_LINK_WORDS 256
 
@@ -44,18 +46,18 @@ struct avahi_order {
     struct addr addrs[NODE_ADDR_MAX];
 };
 
-/* How it fares, since the last such word. */
+/* The changes of status since the previous report. */
 struct avahi_news {
-    enum discovery_state state; /* RUNNING, FAILED; OFF: as it was */
+    enum discovery_state state; /* RUNNING or FAILED; OFF: unchanged */
     enum discovery_fault why;   /* FAILED */
     char text[256];             /* FAILED: why, and what to do */
     bool is_absent;             /* FAILED: there is no daemon, or no bus */
-    bool has_announced;         /* the next one counts */
+    bool has_announced;         /* the next field is valid */
     bool is_announced;
     unsigned runs;
     unsigned faults[DISCOVERY_FAULT_COUNT];
-    enum discovery_fault last; /* the kind of the last one with a text */
-    char fault_text[256];      /* ""  none had one */
+    enum discovery_fault last; /* kind of the latest fault with a message */
+    char fault_text[256];      /* that message, or "" */
 };
 
 struct avahi_word {
@@ -72,48 +74,50 @@ struct avahi_word {
     };
 };
 
-/* On the loop. The word is freed afterwards. */
+/* Runs on the loop. The message is freed afterwards. */
 typedef void avahi_word_fn(const struct avahi_word *w, void *arg);
 
-/* Loop. Held twice: once by each side. ERR_NOMEM, ERR_LIMIT. */
+/* Loop. The link starts with one reference for each side. ERR_NOMEM, ERR_LIMIT */
 ERR_RESULT enum err avahi_link_new(struct loop *l, avahi_word_fn *fn, void *arg,
                                    struct avahi_link **out);
 
-/* Loop. Takes the order, which malloc() gave. */
+/* Loop. Takes ownership of the order, which must come from malloc(). */
 void avahi_link_order(struct avahi_link *k, struct avahi_order *o);
 
-/* Loop. Tells the thread to stop, and gives up the loop's hold. */
+/* Loop. Requests that the thread stop, and releases the loop's reference. */
 void avahi_link_close(struct avahi_link *k);
 
-/* Loop. For how long has the thread been in one call of Avahi? 0: it is not. */
+/* Loop. The duration of the thread's current Avahi call, or 0 if none is
+ * running. */
 uint64_t avahi_link_busy_ms(struct avahi_link *k);
 
-/* Thread. False: there is no room now, keep the word. True: taken. */
+/* Thread. Takes ownership of the message, or returns false if the link is full. */
 bool avahi_link_tell(struct avahi_link *k, struct avahi_word *w);
 
-/* Thread. Readable when there is an order, a stop, or room again. */
+/* Thread. Readable after an order, a stop request, or when the link is no
+ * longer full. */
 int avahi_link_fd(const struct avahi_link *k);
 
 /* Thread. The orders since the last call, oldest first; the caller frees.
- * Makes the descriptor unreadable. `*stop`: no more is wanted. */
+ * Makes the descriptor unreadable. Sets `*stop` if the thread must end. */
 struct mail *avahi_link_orders(struct avahi_link *k, bool *stop);
 
-/* Thread. From now on, or no longer, in calls of Avahi. */
+/* Thread. Marks the start or the end of calls into Avahi. */
 void avahi_link_set_busy(struct avahi_link *k, bool is_busy);
 
-/* Thread, or the loop when no thread came to be: gives up its hold. */
+/* Thread, or the loop if the thread failed to start. Releases the thread's
+ * reference. */
 void avahi_link_unref(struct avahi_link *k);
 
 /* ---- the thread ------------------------------------------------------------*/
 
-/* The half of the source mdns that runs in a thread of its own, because nearly
- * every call of libavahi-client is a question to avahi-daemon and waits for its
- * answer, even freeing a client. It gives D-Bus no time limit, so that of D-Bus
- * holds: 25 s when the daemon hangs, several times over in one
- * avahi_client_new(). A poll of our own under it would not help, since these
- * calls do not return to it.
+/* This half runs in its own thread because nearly every call of
+ * libavahi-client, even freeing a client, blocks on a response from
+ * avahi-daemon. If the daemon hangs, each call waits for the D-Bus default
+ * timeout of 25 s, and avahi_client_new() makes several calls. A custom poll
+ * implementation would not help, because these calls do not return to it.
  *
- * Thread: the thread's, but for avahi_half_start(). */
+ * Thread: the Avahi thread, except for avahi_half_start(). */
 
 #define AVAHI_SERVICE "_firn._udp"
 #define AVAHI_RETRY_MS 5000
@@ -121,14 +125,14 @@ void avahi_link_unref(struct avahi_link *k);
 /* Our own entry: avahi_publish.c. */
 struct avahi_publish {
     AvahiEntryGroup *group; /* NULL: none yet */
-    char base[64];          /* the name that we would like */
-    char name[64];          /* the one we have, or try to get */
+    char base[64];          /* the preferred name */
+    char name[64];          /* the name in use or being registered */
     unsigned renames;
     size_t addrs_len;
     struct addr addrs[NODE_ADDR_MAX]; /* as ordered */
-    uint16_t port;                    /* in the entry that is out; 0: none is */
-    bool is_due;                      /* the entry is not yet as it should be */
-    uint64_t retry_ms;                /* not before */
+    uint16_t port;                    /* of the published entry; 0: none */
+    bool is_due;                      /* the entry needs an update */
+    uint64_t retry_ms;                /* earliest next attempt */
 };
 
 /* The entries of others: avahi_browse.c. */
@@ -139,7 +143,7 @@ struct avahi_browse {
     size_t instances_len;
     size_t resolvers;
     struct map nodes;   /* struct seen_node by id */
-    struct list untold; /* nodes of which the loop must hear */
+    struct list untold; /* nodes not yet reported to the loop */
 };
 
 struct avahi_half {
@@ -150,50 +154,51 @@ struct avahi_half {
     char *version;
 
     AvahiClient *client; /* NULL: none now */
-    bool is_connected;   /* the daemon is there */
-    bool is_running;     /* and has settled on a name of the machine */
-    bool is_broken;      /* the client is of no more use */
-    uint64_t reopen_ms;  /* when to make a new client; UINT64_MAX: not */
+    bool is_connected;   /* the daemon is reachable */
+    bool is_running;     /* the daemon has chosen a host name */
+    bool is_broken;      /* the client must be replaced */
+    uint64_t reopen_ms;  /* time of the next attempt; UINT64_MAX: never */
     struct backoff reopen;
     bool stop;
-    uint64_t busy_since_ms; /* when it waited last */
+    uint64_t busy_since_ms; /* end of the last wait */
 
-    struct avahi_news news; /* not yet told */
+    struct avahi_news news; /* not yet reported */
     bool has_news;
     struct avahi_publish publish;
     struct avahi_browse browse;
 };
 
-/* Loop: start the thread, which ends by itself when the link is closed, and
- * gives up its hold of the link. On failure the hold is the caller's.
- * ERR_NOMEM, ERR_LIMIT (no thread, no descriptor). */
+/* Loop. Start the thread, which ends and releases its reference when the link
+ * is closed. On failure the caller must release that reference. ERR_NOMEM,
+ * ERR_LIMIT (no thread or descriptor is available). */
 ERR_RESULT enum err avahi_half_start(struct avahi_link *link,
                                      const struct discovery_config *cfg);
 
-/* What the loop is to hear, soon, see discovery.h. `fmt` of a fault may be NULL.
- */
+/* Queue a status report for the loop; see discovery.h. `fmt` of a fault may be
+ * NULL. */
 void avahi_half_fault(struct avahi_half *h, enum discovery_fault f,
                       const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 void avahi_half_announced(struct avahi_half *h, bool is_announced);
 
-/* A call failed. True: for want of the daemon, which is told, and the client
- * is broken. False: for a reason of its own. */
+/* Classify a failed call. If the daemon is unavailable, reports that, marks the
+ * client as broken and returns true. */
 bool avahi_half_call_failed(struct avahi_half *h, int error);
 
 void avahi_publish_init(struct avahi_publish *p, const struct avahi_half *h);
-/* Bring our entry to what it should be. Gives when it wants to be called
- * again at the latest, UINT64_MAX for when something has changed. */
+/* Update this node's entry. Returns the deadline for the next call, or
+ * UINT64_MAX if only a change requires one. */
 uint64_t avahi_publish_drive(struct avahi_half *h, uint64_t now_ms);
-/* The daemon is about to change the name of the machine: our entry with it. */
+/* Withdraw the entry while the daemon changes the host name. */
 void avahi_publish_suspend(struct avahi_half *h);
-/* The client is gone, and with it all that was the daemon's. */
+/* Forget the entry after the client was freed. */
 void avahi_publish_reset(struct avahi_half *h);
 
 void avahi_browse_init(struct avahi_browse *b);
-/* Resolve what waits for it, tell what is known. As above. */
+/* Resolve pending entries and report the results. Returns a deadline like
+ * avahi_publish_drive(). */
 uint64_t avahi_browse_drive(struct avahi_half *h, uint64_t now_ms);
-/* The client is gone: every node is lost. */
+/* Report every node as lost after the client was freed. */
 void avahi_browse_reset(struct avahi_half *h);
-/* At the end: frees what is left. */
+/* Free the remaining state. */
 void avahi_browse_clear(struct avahi_browse *b);

@@ -133,9 +133,8 @@ static void reopen_later(struct avahi_half *h, uint64_t now_ms)
 static const char *const no_daemon =
     "avahi-daemon is not running; install and start it, or set "
     "discovery.mdns.enabled=false";
-static const char *const hangs =
-    "avahi-daemon does not answer; restart it, or set "
-    "discovery.mdns.enabled=false";
+static const char *const hangs = "avahi-daemon does not respond; restart it, "
+                                 "or set discovery.mdns.enabled=false";
 
 static void on_failure(struct avahi_half *h, int error)
 {
@@ -146,10 +145,10 @@ static void on_failure(struct avahi_half *h, int error)
         avahi_half_absent(h, no_daemon);
         return;
     }
-    snprintf(text, sizeof text,
-             "avahi-daemon: %s; look at its log, or set "
-             "discovery.mdns.enabled=false",
-             avahi_strerror(error));
+    snprintf(
+        text, sizeof text,
+        "avahi-daemon: %s; check its log, or set discovery.mdns.enabled=false",
+        avahi_strerror(error));
     avahi_half_failed(h, DISCOVERY_FAULT_NO_DAEMON, text);
 }
 
@@ -202,10 +201,11 @@ static void no_client(struct avahi_half *h, int error, uint64_t now_ms)
 {
     char text[256];
 
-    snprintf(text, sizeof text,
-             "no system bus to reach avahi-daemon by (%s); install and start "
-             "dbus and avahi-daemon, or set discovery.mdns.enabled=false",
-             avahi_strerror(error));
+    snprintf(
+        text, sizeof text,
+        "cannot reach avahi-daemon without the system bus (%s); install and "
+        "start dbus and avahi-daemon, or set discovery.mdns.enabled=false",
+        avahi_strerror(error));
     if (error == AVAHI_ERR_ACCESS_DENIED)
         avahi_half_failed(h, DISCOVERY_FAULT_NO_DAEMON, text);
     else
@@ -510,7 +510,7 @@ static void join_node(struct instance *i)
     if (n == NULL) {
         leave_node(i);
         avahi_half_fault(i->h, DISCOVERY_FAULT_LIMIT,
-                         "more nodes are seen than are kept");
+                         "too many nodes were discovered; some are ignored");
         return;
     }
     if (n != i->node) {
@@ -657,8 +657,8 @@ static void on_new(struct avahi_half *h, AvahiIfIndex interface,
         i = new_instance(h, name, type, domain);
     if (i == NULL) {
         avahi_half_fault(h, DISCOVERY_FAULT_LIMIT,
-                         "more entries of " AVAHI_SERVICE
-                         " on the network than are kept");
+                         "too many entries of " AVAHI_SERVICE
+                         " are on the network; some are ignored");
         return;
     }
     i->interface = interface;
@@ -800,10 +800,10 @@ static bool resolve(struct instance *i)
         return true;
     }
     if (!i->is_counted && !h->is_broken)
-        avahi_half_fault(h, DISCOVERY_FAULT_LIMIT,
-                         "more entries of " AVAHI_SERVICE
-                         " on the network than avahi-daemon resolves for one "
-                         "program");
+        avahi_half_fault(
+            h, DISCOVERY_FAULT_LIMIT,
+            "too many entries of " AVAHI_SERVICE
+            " are on the network for avahi-daemon to resolve them all");
     i->is_counted = true;
     return false;
 }

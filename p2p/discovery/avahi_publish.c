@@ -70,7 +70,7 @@ static void rename_entry(struct avahi_half *h)
     set_out(h, 0);
     avahi_half_fault(h, DISCOVERY_FAULT_COLLISION,
                      "another node announces itself as \"%s\"; is its data "
-                     "directory a copy of ours?",
+                     "directory a copy of this node's?",
                      p->name);
     p->renames++;
     next = p->renames < MAX_RENAMES ? avahi_alternative_service_name(p->name)
@@ -91,9 +91,10 @@ static void fail(struct avahi_half *h, int error)
     set_out(h, 0);
     if (avahi_half_call_failed(h, error))
         return;
-    avahi_half_fault(h, DISCOVERY_FAULT_SEND,
-                     "avahi-daemon would not announce us: %s; look at its log",
-                     avahi_strerror(error));
+    avahi_half_fault(
+        h, DISCOVERY_FAULT_SEND,
+        "avahi-daemon refused to announce this node: %s; check its log",
+        avahi_strerror(error));
     retry(h, AVAHI_RETRY_MS);
 }
 

@@ -271,8 +271,9 @@ void source_seen(struct source_host *h, const struct node_addr *node,
     e = sightings_put(&h->seen, node, name, version, now, expires);
     if (e != ERR_OK) {
         source_fault(h, DISCOVERY_FAULT_LIMIT, "%s",
-                     e == ERR_LIMIT ? "more nodes are seen than are kept"
-                                    : "out of memory for a sighting");
+                     e == ERR_LIMIT
+                         ? "too many nodes were discovered; some are ignored"
+                         : "cannot record a discovered node: out of memory");
         return;
     }
     if (expires != UINT64_MAX)
@@ -407,7 +408,7 @@ static enum err copy_texts(const char *const *from, size_t len, size_t max,
 
     *out = NULL;
     if (len > max) {
-        err_set(em, "%zu %s; at most %zu are taken", len, what, max);
+        err_set(em, "%zu %s; at most %zu are allowed", len, what, max);
         return ERR_INVALID;
     }
     copy = calloc(len + 1, sizeof *copy);

@@ -60,7 +60,7 @@ static enum err check(const struct discovery_config *cfg, struct errmsg *em)
 
         if (!resolver_name_is_valid(domain) ||
             prefix + strlen(domain) >= RESOLVER_NAME_SIZE) {
-            err_set(em, "\"%.100s\" is not a domain to search in", domain);
+            err_set(em, "\"%.100s\" is not a valid search domain", domain);
             return ERR_INVALID;
         }
     }
@@ -106,7 +106,7 @@ static void read_answer(struct dns_query *a, const uint8_t *answer, size_t len)
 
     if (dns_answer_txt(answer, len, on_string, a, &ttl_s) != ERR_OK)
         source_fault(a->s->host, DISCOVERY_FAULT_MALFORMED,
-                     "a DNS server sent an answer that makes no sense");
+                     "a DNS server sent a malformed response");
     if (ttl_s < a->ttl_s)
         a->ttl_s = ttl_s;
     if (has_hints(&a->txt))
@@ -147,8 +147,8 @@ static void note_failure(struct dns_query *a, enum err why)
                       resolver_text(why));
     else
         source_fault(s->host, fault_of(why),
-                     "one of discovery.dns.domains cannot be asked: %s; check "
-                     "that it is right",
+                     "one of discovery.dns.domains cannot be queried: %s; "
+                     "check its spelling",
                      resolver_text(why));
 }
 
@@ -229,7 +229,7 @@ static void ask_domains(struct dns_query *a)
         if (e == ERR_OK)
             a->pending++;
         else
-            source_fault(s->host, fault_of(e), "cannot ask the DNS: %s",
+            source_fault(s->host, fault_of(e), "cannot query the DNS: %s",
                          err_text(e));
     }
     if (a->pending == 0)
@@ -266,7 +266,7 @@ static void dns_resolve(void *self, const struct node_id *id)
         return;
     if (of == NULL || s->under_way == DISCOVERY_MAX_LOOKUPS) {
         source_fault(s->host, DISCOVERY_FAULT_LIMIT,
-                     "more nodes to look up at a time than are allowed");
+                     "too many nodes are being looked up at once");
         return;
     }
     start_ask(s, of);

@@ -182,7 +182,7 @@ static void on_answer(struct lan *l, struct lan_answer *a)
     step(l, a->gen, &ev, &acts);
     if (acts.is_full)
         source_fault(l->host, DISCOVERY_FAULT_LIMIT,
-                     "more nodes are heard than are kept");
+                     "too many nodes were discovered; some are ignored");
     else if (a->gen == LAN_NEW ||
              !lan_core_knows(l->cores[LAN_NEW], &a->node.id))
         report(l, a, acts.ttl_ms);
@@ -239,7 +239,7 @@ static void look_around(struct lan *l)
     if (lan_links_count(l->links) == 0) {
         source_announced(l->host, false);
         source_failed(l->host, DISCOVERY_FAULT_SOCKET,
-                      "%s; tried again every second",
+                      "%s; retrying every second",
                       em.text[0] != '\0' ? em.text
                                          : "no network interface is up and "
                                            "has an address");
@@ -287,8 +287,8 @@ static void announce(void *self, const struct addr *addrs, size_t len)
         e = build(l);
     if (e != ERR_OK) {
         node_addr_init(na, &l->ours.node.id);
-        source_fault(l->host, DISCOVERY_FAULT_LIMIT, "our entry: %s",
-                     err_text(e));
+        source_fault(l->host, DISCOVERY_FAULT_LIMIT,
+                     "cannot announce this node: %s", err_text(e));
     }
     if (na->len == 0)
         source_announced(l->host, false);
@@ -587,8 +587,8 @@ static void fail(struct errmsg *em, const struct lan_place *at, uint16_t port,
     err_set(em, "UDP port %u, %s on %s: cannot %s: %s%s", port,
             at->is_v6 ? "IPv6" : "IPv4", at->name, doing,
             err_text(err_from_errno(error)),
-            error == EADDRINUSE ? "; end the program that keeps it for itself "
-                                  "(ss -lunp names it)"
+            error == EADDRINUSE ? "; stop the program that has bound the port "
+                                  "exclusively (see ss -lunp)"
                                 : "");
 }
 

@@ -128,12 +128,12 @@ const char *resolver_text(enum err status)
     case ERR_NOT_FOUND:
         return "no such name";
     case ERR_TIMEOUT:
-        return "no DNS server answered in time";
+        return "no DNS server responded in time";
     case ERR_UNREACHABLE:
     case ERR_REFUSED:
-        return "no DNS server would answer";
+        return "every DNS server refused or failed the query";
     case ERR_PROTO:
-        return "the DNS server's answer makes no sense";
+        return "the DNS server's response is malformed";
     default:
         return err_text(status);
     }

@@ -440,7 +440,7 @@ enum err static_entry_parse(const char *text, struct static_entry *out,
     if (is_like_ticket(text) && parse_ticket(text, out, &why))
         return ERR_OK;
     err_set(em,
-            "\"%.100s\" is none of ID@IP:PORT, ID@HOST:PORT, ID, ticket, "
+            "\"%.100s\" must be ID@IP:PORT, ID@HOST:PORT, ID, a ticket or "
             "HOST:PORT: %s",
             text, why.text);
     return ERR_INVALID;

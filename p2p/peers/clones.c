@@ -32,7 +32,7 @@ static void on_clone_gone(struct peers *p)
     if (p->clones.seen_ms == 0)
         return;
     addr_format(&p->clones.at, at);
-    log_info(LOG_PEERS, "no other node has this node's key any more at %s", at);
+    log_info(LOG_PEERS, "the node at %s no longer uses this node's key", at);
     p->clones.seen_ms = 0;
 }
 

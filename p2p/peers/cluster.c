@@ -1,13 +1,16 @@
-/* The list of members of a cluster (members.h) as connections need and spread it.
+/* Checks connections against the member list (members.h) and replicates the
+ * list.
  *
- * Only members may connect by NODE_ALPN. Each end of a new connection sends the records
- * that make it a member, and the sum of its list. Who finds another sum sends its whole
- * list, once for each sum of its own, so that both have the same in the end. Later records
- * are passed on by everybody who did not know them.
+ * Only members may connect with NODE_ALPN. Each end of a new connection sends
+ * the records that prove its membership, and the fingerprint of its list. A
+ * node that receives a different fingerprint sends its complete list, once for
+ * each fingerprint of its own, so that both lists converge. A node forwards
+ * every record that is new to it.
  *
- * A node that is not on our list may have been let in by others while we were away. It is
- * an applicant: it hears nothing, and the core does not know it, until its records have
- * proved that it is a member. One that was removed is told so. */
+ * A node that is missing from the local list may have been admitted while this
+ * node was offline. It is an applicant: it receives nothing and is hidden from
+ * the core until its records prove its membership. A removed node is notified
+ * of its removal. */
 #include <string.h>
 
 #include "base/clock.h"
@@ -19,7 +22,7 @@
 #include "quic/conn.h"
 
 static const char not_a_member[] =
-    "this node is no member of its cluster: see firn cluster join";
+    "this node is not a member of that peer's cluster; see `firn cluster join`";
 
 bool cluster_is_foreign(const struct peers *p, const struct node_id *id)
 {
@@ -29,13 +32,13 @@ bool cluster_is_foreign(const struct peers *p, const struct node_id *id)
 
 /* ---- sending ------------------------------------------------------------*/
 
-/* Records on their way into frames, as many in each as there is room for. */
+/* Packs as many records as fit into each frame. */
 struct members_parcel {
     struct link *link;
     struct buf records;
 };
 
-/* With a frame's other fields it stays below NODE_FRAME_MAX. */
+/* Leaves space for the other fields of a frame. */
 #define PARCEL_MAX (NODE_FRAME_MAX - 100)
 
 static void send_parcel(struct members_parcel *a, bool is_last)
@@ -44,8 +47,8 @@ static void send_parcel(struct members_parcel *a, bool is_last)
     struct buf frame;
 
     buf_init(&frame, NODE_FRAME_MAX + 10);
-    if (node_write_members(&frame, members_sum(m), is_last, &a->records) ==
-        ERR_OK)
+    if (node_write_members(&frame, members_fingerprint(m), is_last,
+                           &a->records) == ERR_OK)
         link_send(a->link, frame.ptr, frame.len);
     buf_clear(&frame);
     a->records.len = 0;
@@ -57,7 +60,7 @@ static void add_record(struct members_parcel *a, struct slice record)
         send_parcel(a, false);
     if (buf_add_varint(&a->records, record.len) != ERR_OK ||
         buf_add(&a->records, record.ptr, record.len) != ERR_OK)
-        log_warn(LOG_PEERS, "a record of a member is not sent: no memory");
+        log_warn(LOG_PEERS, "cannot send a member record: out of memory");
 }
 
 static struct members_parcel begin_parcel(struct link *l)
@@ -87,7 +90,7 @@ static void send_from(struct link *l, size_t first)
 
 static void send_all(struct link *l)
 {
-    const struct hash *sum = members_sum(l->peers->cfg.members);
+    const struct hash *sum = members_fingerprint(l->peers->cfg.members);
 
     if (l->has_sent_all && hash_equal(&l->sent_sum, sum))
         return;
@@ -114,17 +117,18 @@ void cluster_greet(struct link *l)
 
 /* ---- changes ------------------------------------------------------------*/
 
-static void tell_core(struct peers *p, const struct core_cluster *to)
+static void notify_core(struct peers *p, const struct core_cluster *to)
 {
     struct core_event e = {.kind = CORE_CLUSTER, .cluster = to};
 
     peers_step(p, &e);
-    /* Members that were not let in yet when discovery saw them. */
+    /* Retry the nodes that discovery found before they were admitted. */
     if (p->is_online)
         peers_see_again(p);
 }
 
-/* A connection to a node that was removed stays for so long, that it hears of that. */
+/* A connection to a removed node stays open this long, so that the node
+ * receives its removal. */
 #define PARTING_MS 1000
 
 static void part(struct link *l)
@@ -134,7 +138,8 @@ static void part(struct link *l)
     l->up_ms = peers_now(l->peers) + PARTING_MS - l->peers->cfg.dial_ms;
 }
 
-static void spread(struct peers *p, size_t first, const struct link *from)
+static void forward_records(struct peers *p, size_t first,
+                            const struct link *from)
 {
     LIST_FOREACH (it, tmp, &p->links) {
         struct link *l = LIST_ENTRY(it, struct link, node);
@@ -150,12 +155,12 @@ static void spread(struct peers *p, size_t first, const struct link *from)
         if (cluster_is_foreign(p, &l->id))
             part(l);
     }
-    tell_core(p, NULL);
+    notify_core(p, NULL);
 }
 
 void peers_members_changed(struct peers *p, size_t first)
 {
-    spread(p, first, NULL);
+    forward_records(p, first, NULL);
 }
 
 void peers_set_cluster(struct peers *p, const char *secret,
@@ -166,12 +171,13 @@ void peers_set_cluster(struct peers *p, const char *secret,
     p->cfg.cluster_secret = secret;
     p->cfg.members = members;
     cluster_key(secret, "member", "", &to.key);
-    tell_core(p, &to);
+    notify_core(p, &to);
     LIST_FOREACH (it, tmp, &p->links) {
         struct link *l = LIST_ENTRY(it, struct link, node);
 
-        /* An applicant asked for the former cluster, and there may be no list
-         * to judge it by. One that is being told of its removal times out. */
+        /* An applicant applied to the former cluster, and there may be no list
+         * to check it against. A link that is delivering a removal is left to
+         * time out. */
         if (l->is_applicant) {
             if (!l->has_sent_all && !l->is_over)
                 link_close(l, NODE_CLOSE_FOREIGN, "the cluster has changed");
@@ -194,14 +200,14 @@ void peers_check_conns(struct peers *p, peers_may_stay_fn *may_stay, void *arg)
     }
 }
 
-/* ---- hearing ------------------------------------------------------------*/
+/* ---- receiving ----------------------------------------------------------*/
 
 static void changed(struct peers *p, size_t first, const struct link *from)
 {
     const struct members *m = p->cfg.members;
     struct node_id id, by;
 
-    spread(p, first, from);
+    forward_records(p, first, from);
     for (size_t i = first; i < members_records(m); i++)
         if (p->cfg.member_removed != NULL && members_removal(m, i, &id, &by))
             p->cfg.member_removed(&id, &by, p->cfg.members_arg);
@@ -219,7 +225,7 @@ void cluster_hear(struct link *l, const struct node_frame *f)
     bool is_last;
     enum err e;
 
-    /* One of us has just changed to another cluster. */
+    /* One of the two nodes has just changed to another cluster. */
     if (m == NULL || cluster_is_foreign(p, &l->id))
         return;
     first = members_records(m);
@@ -227,28 +233,28 @@ void cluster_hear(struct link *l, const struct node_frame *f)
     if (e == ERR_OK)
         e = members_read(m, records.ptr, records.len, &added);
     if (e == ERR_PROTO) {
-        log_debug(LOG_PEERS, "a list of members is malformed, or of another "
-                             "cluster");
+        log_debug(LOG_PEERS,
+                  "its member list is malformed or belongs to another cluster");
         return;
     }
     if (e != ERR_OK)
-        log_warn(LOG_PEERS, "the list of members: %s", err_text(e));
+        log_warn(LOG_PEERS, "cannot update the member list: %s", err_text(e));
     if (members_records(m) > first)
         changed(p, first, l);
-    if (!l->is_over && is_last && !hash_equal(&sum, members_sum(m)))
+    if (!l->is_over && is_last && !hash_equal(&sum, members_fingerprint(m)))
         send_all(l);
 }
 
 /* ---- applicants ---------------------------------------------------------*/
 
-/* The one that was removed gets the records, and leaves by itself. */
-static void refuse(struct link *l)
+/* A removed node is sent the records and then disconnects by itself. */
+static void refuse_applicant(struct link *l)
 {
     const struct members *m = l->peers->cfg.members;
     char id[NODE_ID_SHORT_SIZE];
 
     node_id_short(&l->id, id);
-    log_info(LOG_PEERS, "node %s is refused: it is no member of the cluster",
+    log_info(LOG_PEERS, "node %s is refused: it is not a member of the cluster",
              id);
     if (members_was_removed(m, &l->id) && !l->has_sent_all)
         send_all(l);
@@ -256,7 +262,7 @@ static void refuse(struct link *l)
         link_close(l, NODE_CLOSE_REMOVED, not_a_member);
 }
 
-static void judge(struct link *l, const struct node_frame *f)
+static void check_applicant(struct link *l, const struct node_frame *f)
 {
     struct peers *p = l->peers;
     struct members *m = p->cfg.members;
@@ -268,15 +274,17 @@ static void judge(struct link *l, const struct node_frame *f)
     if (node_read_members(f, &sum, &is_last, &records) != ERR_OK ||
         (cluster_is_foreign(p, &l->id) &&
          !members_would_have(m, &l->id, records.ptr, records.len))) {
-        refuse(l);
+        refuse_applicant(l);
         return;
     }
     if (members_read(m, records.ptr, records.len, &added) != ERR_OK)
-        log_debug(LOG_PEERS, "not all records of an applicant were taken");
+        log_debug(
+            LOG_PEERS,
+            "some member records of a connecting node could not be added");
     if (members_records(m) > first)
         changed(p, first, l);
     if (cluster_is_foreign(p, &l->id))
-        refuse(l);
+        refuse_applicant(l);
     else
         link_begin(l);
 }
@@ -290,26 +298,27 @@ void cluster_hear_applicant(struct link *l)
 
     if (!l->peers->is_loaded || l->has_sent_all)
         return;
-    /* The frames stay, for the core. */
+    /* The frames remain in the buffer for the core. */
     while ((e = node_frame_read(l->in.ptr + at, l->in.len - at, &f, &used)) ==
            ERR_OK) {
         if (f.type == NODE_MSG_MEMBERS) {
-            judge(l, &f);
+            check_applicant(l, &f);
             return;
         }
         if (at == 0 &&
             (f.type != NODE_MSG_HELLO || node_read_hello(&f, &h) != ERR_OK ||
              (h.capabilities & NODE_CAP_MEMBERS) == 0)) {
-            refuse(l);
+            refuse_applicant(l);
             return;
         }
         at += used;
     }
     if (e != ERR_AGAIN)
-        refuse(l);
+        refuse_applicant(l);
 }
 
-/* One that sends nothing, or that was told of its removal. */
+/* Close the links of applicants that sent nothing or were notified of their
+ * removal. */
 void cluster_check_applicants(struct peers *p)
 {
     LIST_FOREACH (it, tmp, &p->links) {

@@ -753,7 +753,7 @@ void core_on_sample(struct core *c, const struct core_event *e)
         return;
     }
     c->stats.dead++;
-    snprintf(text, sizeof text, "nothing was heard for %.1f s",
+    snprintf(text, sizeof text, "nothing was received for %.1f s",
              (double)(c->now - e->heard_ms) / 1000);
     core_fail_conn(c, conn, NODE_CLOSE_DEAD, ERR_TIMEOUT, text);
 }
@@ -796,7 +796,7 @@ void core_check_links(struct core *c)
 
         if (c->now - conn->up_ms >= c->cfg.dial_ms)
             core_fail_conn(c, conn, NODE_CLOSE_DEAD, ERR_TIMEOUT,
-                           "it did not say hello");
+                           "it did not send its greeting in time");
     }
     close_unwanted_links(c);
 }

@@ -1,20 +1,20 @@
-/* Which member of the cluster has a blob of this name?
+/* Finds the members that have a blob with a given name.
  *
- * The core asks only members, and passes on the questions of members only. A
- * blob is found by its hash, by a tag or by a file name, as store_resolve() does, if all of
- * it is there. */
+ * The core sends queries only to members and accepts them only from members. A
+ * complete blob is found by its hash, a tag or a file name, as in
+ * store_resolve(). */
 #include <stdlib.h>
 #include <string.h>
 
 #include "peers/peers_int.h"
 #include "store/store.h"
 
-/* ---- our questions ------------------------------------------------------*/
+/* ---- outgoing queries ---------------------------------------------------*/
 
 /* One match of one peer. */
 struct finding {
     struct node_id peer;
-    size_t place; /* in its answer */
+    size_t place; /* position in the peer's response */
     struct node_match match;
     char name[NODE_FILE_NAME_MAX + 1];
 };
@@ -47,7 +47,7 @@ void find_heard(struct peers *p, const struct core_action *a)
     }
 }
 
-/* The match of this hash, or a new one. NULL: there is no room. */
+/* Find or add the match for this hash. Returns NULL if the list is full. */
 static struct peers_match *find_match(struct peers_match *out, size_t *len,
                                       const struct finding *f)
 {
@@ -121,7 +121,7 @@ void peers_find_name(struct peers *p, const char *name, uint64_t timeout_ms,
     }
 }
 
-/* ---- questions of peers -------------------------------------------------*/
+/* ---- incoming queries ---------------------------------------------------*/
 
 struct find_answer {
     struct list node;    /* find.answers; unlinked when cancelled */
@@ -149,7 +149,7 @@ static void send_answer(const struct find_answer *an,
                 ERR_OK)
             visible[count++] = matches[i];
     buf_init(&frame, NODE_FRAME_MAX + 16);
-    /* Without memory the peer gets no answer, and may ask again. */
+    /* If memory runs out, the peer gets no response and may repeat its query. */
     if (core_answer_find(p->core, an->request, visible, count, &frame) ==
         ERR_OK)
         link_send(l, frame.ptr, frame.len);

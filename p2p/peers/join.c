@@ -22,10 +22,10 @@ static const char domain[] = "firn join 1";
 
 #define CODE_VERSION 1
 #define REQUEST_MAX 512
-#define ANSWER_MAX (MEMBERS_MAX_BYTES + (1u << 20))
+#define RESPONSE_MAX (MEMBERS_MAX_BYTES + (1u << 20))
 #define REASON_MAX 200
 
-/* The first byte of an answer. */
+/* The first byte of a response. */
 enum verdict { REFUSED, WELCOME };
 
 void join_cluster_id(const char *secret, struct hash *out)
@@ -107,7 +107,8 @@ enum err join_code_parse(const char *text, struct join_code *out,
         if (read_code(&c, out))
             return ERR_OK;
     }
-    err_set(em, "this is no code of firn cluster invite, or not all of it");
+    err_set(em, "This is not a complete invitation. Copy the entire code that "
+                "`firn cluster invite` prints.");
     return ERR_PARSE;
 }
 
@@ -117,7 +118,7 @@ struct join {
     struct join_config cfg;
 };
 
-/* What the code's key signs. */
+/* Build the message that the code's key signs. */
 static void proof_text(const struct node_id *joiner,
                        const struct node_id *member,
                        uint8_t out[static sizeof domain + 2 * NODE_ID_LEN])
@@ -145,11 +146,11 @@ void join_free(struct join *j)
 
 /* ---- the member ---------------------------------------------------------*/
 
-/* One node that asks. */
+/* A node that requests admission. */
 struct guest {
     struct join *join;
     struct buf request;
-    bool is_answered;
+    bool has_responded;
 };
 
 struct join_request {
@@ -187,23 +188,23 @@ static void send_bytes(struct stream *s, const uint8_t *bytes, size_t len)
         stream_reset(s, 1);
 }
 
-static void refuse(struct guest *g, struct stream *s, const char *why)
+static void refuse_guest(struct guest *g, struct stream *s, const char *why)
 {
     uint8_t bytes[REASON_MAX + 1] = {REFUSED};
     size_t len = strnlen(why, REASON_MAX);
     char id[NODE_ID_SHORT_SIZE];
 
     node_id_short(conn_peer(stream_conn(s)), id);
-    log_warn(LOG_PEERS, "node %s may not join: %s", id, why);
+    log_warn(LOG_PEERS, "node %s was refused admission: %s", id, why);
     memcpy(bytes + 1, why, len);
     send_bytes(s, bytes, len + 1);
 }
 
-/* NULL: the code lets this node in. */
-static const char *fault_of_code(const struct join *j,
-                                 const struct join_cluster *c,
-                                 const struct node_id *guest,
-                                 const struct node_id *id)
+/* Returns the reason for a refusal, or NULL if the code admits this node. */
+static const char *check_invitation(const struct join *j,
+                                    const struct join_cluster *c,
+                                    const struct node_id *guest,
+                                    const struct node_id *id)
 {
     struct members_code code;
 
@@ -244,8 +245,8 @@ static enum err write_cluster(const struct join_cluster *c, struct buf *out)
     return field_end(&w);
 }
 
-static void let_in(struct guest *g, struct stream *s,
-                   const struct join_request *r)
+static void admit_guest(struct guest *g, struct stream *s,
+                        const struct join_request *r)
 {
     const struct join_config *cfg = &g->join->cfg;
     const struct join_cluster *c = cfg->cluster(cfg->arg);
@@ -253,19 +254,19 @@ static void let_in(struct guest *g, struct stream *s,
     size_t first = members_records(c->members);
     enum err e = members_add(c->members, cfg->key, id, &r->code, r->name,
                              clock_wall_ms());
-    struct buf answer;
+    struct buf response;
 
     if (e != ERR_OK && e != ERR_EXISTS) {
-        refuse(g, s, err_text(e));
+        refuse_guest(g, s, err_text(e));
         return;
     }
-    buf_init(&answer, ANSWER_MAX);
-    if (write_cluster(c, &answer) == ERR_OK)
-        send_bytes(s, answer.ptr, answer.len);
+    buf_init(&response, RESPONSE_MAX);
+    if (write_cluster(c, &response) == ERR_OK)
+        send_bytes(s, response.ptr, response.len);
     else
-        refuse(g, s, err_text(ERR_NOMEM));
-    explicit_bzero(answer.ptr, answer.len);
-    buf_clear(&answer);
+        refuse_guest(g, s, err_text(ERR_NOMEM));
+    explicit_bzero(response.ptr, response.len);
+    buf_clear(&response);
     if (e == ERR_OK)
         cfg->added(id, first, cfg->arg);
     else if (cfg->reconnected != NULL)
@@ -280,10 +281,10 @@ static void refuse_invitation(struct guest *g, struct stream *s,
 
     snprintf(text, sizeof text, "%s Run `firn cluster invite` on %.80s.", why,
              *name != '\0' ? name : "a member");
-    refuse(g, s, text);
+    refuse_guest(g, s, text);
 }
 
-static void answer_guest(struct guest *g, struct stream *s)
+static void respond_to_guest(struct guest *g, struct stream *s)
 {
     const struct join_config *cfg = &g->join->cfg;
     const struct join_cluster *c = cfg->cluster(cfg->arg);
@@ -295,22 +296,24 @@ static void answer_guest(struct guest *g, struct stream *s)
     proof_text(id, &cfg->key->id, text);
     if (!read_request(g, &r) ||
         key_verify(&r.code, text, sizeof text, r.sig) != ERR_OK) {
-        refuse(g, s, "the request is malformed");
+        refuse_guest(g, s, "The join request is malformed.");
         return;
     }
     if (c == NULL || !members_has(c->members, &cfg->key->id)) {
-        refuse(g, s, "the node at that address belongs to no cluster");
+        refuse_guest(
+            g, s, "The node at the invitation's address is not in a cluster.");
         return;
     }
-    why = fault_of_code(g->join, c, id, &r.code);
+    why = check_invitation(g->join, c, id, &r.code);
     if (why != NULL)
         refuse_invitation(g, s, c, why);
     else if (r.level < members_level(c->members))
-        refuse(g, s,
-               "the cluster uses features that the joining node's version of "
-               "Firn lacks; upgrade that node, then join again");
+        refuse_guest(
+            g, s,
+            "The cluster uses features that the joining node's version of Firn "
+            "lacks; upgrade that node, then join again.");
     else
-        let_in(g, s, &r);
+        admit_guest(g, s, &r);
 }
 
 static void on_request(struct stream *s, const uint8_t *bytes, size_t len,
@@ -319,15 +322,15 @@ static void on_request(struct stream *s, const uint8_t *bytes, size_t len,
     struct guest *g = arg;
 
     stream_consume(s, len);
-    if (g->is_answered)
+    if (g->has_responded)
         return;
     if (buf_add(&g->request, bytes, len) != ERR_OK) {
-        g->is_answered = true;
+        g->has_responded = true;
         stream_stop(s, 1);
         stream_reset(s, 1);
     } else if (fin) {
-        g->is_answered = true;
-        answer_guest(g, s);
+        g->has_responded = true;
+        respond_to_guest(g, s);
     }
 }
 
@@ -336,12 +339,12 @@ static void on_request_reset(struct stream *s, uint64_t code, void *arg)
     stream_reset(s, 1);
 }
 
-static void on_answer_stopped(struct stream *s, uint64_t code, void *arg)
+static void on_response_stopped(struct stream *s, uint64_t code, void *arg)
 {
     stream_stop(s, 1);
 }
 
-static void on_guest_gone(struct stream *s, enum err e, void *arg)
+static void on_guest_closed(struct stream *s, enum err e, void *arg)
 {
     struct guest *g = arg;
 
@@ -351,8 +354,8 @@ static void on_guest_gone(struct stream *s, enum err e, void *arg)
 
 static const struct stream_ops guest_ops = {.data = on_request,
                                             .reset = on_request_reset,
-                                            .stopped = on_answer_stopped,
-                                            .closed = on_guest_gone};
+                                            .stopped = on_response_stopped,
+                                            .closed = on_guest_closed};
 
 static void on_guest(struct conn *c, struct stream *s, void *arg)
 {
@@ -380,7 +383,7 @@ struct quic_protocol join_protocol(struct join *j)
 
 /* ---- the joiner ---------------------------------------------------------*/
 
-/* How long the other addresses of a code get after a refusal. */
+/* The timeout for the remaining addresses of a code after a refusal. */
 #define OTHER_ADDRESSES_MS 2000
 
 struct join_refusal {
@@ -394,11 +397,11 @@ struct join_attempt {
     struct join_code code;
     char name[NODE_NAME_MAX + 1];
     struct conn *conn; /* a reference */
-    struct buf answer;
+    struct buf response;
     struct timer *timer;
     bool is_over;
     struct quic *quic;
-    struct join_refusal refusal; /* at an address that was dialled before */
+    struct join_refusal refusal; /* from an earlier address */
     join_done_fn *done;
     void *arg;
 };
@@ -411,22 +414,21 @@ static void start_attempt(struct join *j, struct quic *q,
                           const struct join_refusal *refusal,
                           join_done_fn *done, void *arg);
 
-static void get_answering_node(const struct join_attempt *a,
-                               struct node_addr *out)
+static void get_responder(const struct join_attempt *a, struct node_addr *out)
 {
     struct addr remote;
 
     node_addr_init(out, conn_peer(a->conn));
     conn_remote(a->conn, &remote);
     if (quic_detour_id(&remote) == NULL)
-        (void)!node_addr_add(out, &remote); /* there is room for one */
+        (void)!node_addr_add(out, &remote); /* the list is empty */
     for (size_t i = 0; i < a->code.addrs_len && quic_detour_id(&remote) != NULL;
          i++)
         (void)!node_addr_add(out, &a->code.addrs[i]);
 }
 
 /* A private address of the code may belong to an unrelated node in the joiner's
- * network, which answers first and refuses. False: no other address is left. */
+ * network, which responds first and refuses. Returns false if no other address is left. */
 static bool dial_other_addresses(struct join_attempt *a)
 {
     struct addr remote;
@@ -444,9 +446,11 @@ static bool dial_other_addresses(struct join_attempt *a)
     return true;
 }
 
-/* The attempt is freed at the end of its stream, or here without one. */
-static void finish(struct join_attempt *a, enum err e,
-                   const struct join_cluster *c, const struct errmsg *em)
+/* Report the result once. The attempt is freed later: when its stream closes,
+ * or by on_dialled() if it has no stream. */
+static void finish_attempt(struct join_attempt *a, enum err e,
+                           const struct join_cluster *c,
+                           const struct errmsg *em)
 {
     struct join_refusal *r = &a->refusal;
     struct node_addr from;
@@ -456,13 +460,13 @@ static void finish(struct join_attempt *a, enum err e,
     a->is_over = true;
     timer_stop(a->timer);
     if (c != NULL) {
-        get_answering_node(a, &from);
+        get_responder(a, &from);
         a->done(e, c, &from, em, a->arg);
         return;
     }
     if (a->conn != NULL && (e == ERR_ACCESS || e == ERR_AUTH)) {
         *r = (struct join_refusal){.err = e, .em = *em};
-        get_answering_node(a, &r->from);
+        get_responder(a, &r->from);
         if (dial_other_addresses(a))
             return;
     }
@@ -477,7 +481,7 @@ static void free_attempt(struct join_attempt *a)
     explicit_bzero(&a->code, sizeof a->code);
     conn_unref(a->conn);
     timer_free(a->timer);
-    buf_clear(&a->answer);
+    buf_clear(&a->response);
     free(a);
 }
 
@@ -491,9 +495,9 @@ static bool read_cluster(struct cursor *c, struct join_cluster *out)
            utf8_is_text(out->secret, len) && strlen(out->secret) == len;
 }
 
-/* ERR_AUTH: whoever answered is no member. */
-static enum err take_cluster(const struct join_attempt *a, struct cursor *c,
-                             struct join_cluster *out)
+/* Returns ERR_AUTH if the responding node is not a member. */
+static enum err accept_cluster(const struct join_attempt *a, struct cursor *c,
+                               struct join_cluster *out)
 {
     struct hash id;
     size_t added;
@@ -511,7 +515,7 @@ static enum err take_cluster(const struct join_attempt *a, struct cursor *c,
     return e;
 }
 
-static void read_answer(struct join_attempt *a)
+static void read_response(struct join_attempt *a)
 {
     struct join_cluster cluster = {0};
     struct errmsg em = {0};
@@ -519,9 +523,9 @@ static void read_answer(struct join_attempt *a)
     struct cursor c;
     enum err e;
 
-    cursor_init(&c, a->answer.ptr, a->answer.len);
+    cursor_init(&c, a->response.ptr, a->response.len);
     if (!cursor_u8(&c, &verdict) || verdict > WELCOME) {
-        finish(a, ERR_PROTO, NULL, &em);
+        finish_attempt(a, ERR_PROTO, NULL, &em);
         return;
     }
     if (verdict == REFUSED) {
@@ -530,54 +534,57 @@ static void read_answer(struct join_attempt *a)
 
         if (utf8_is_text(c.ptr, (size_t)len))
             err_set(&em, "%.*s", len, (const char *)c.ptr);
-        finish(a, ERR_ACCESS, NULL, &em);
+        finish_attempt(a, ERR_ACCESS, NULL, &em);
         return;
     }
-    e = take_cluster(a, &c, &cluster);
+    e = accept_cluster(a, &c, &cluster);
     if (e == ERR_AUTH)
-        err_set(&em, "the node at that address is no member of the cluster");
+        err_set(&em, "The node at the invitation's address is not a member of "
+                     "the cluster.");
     if (e != ERR_OK) {
         members_free(cluster.members);
         cluster.members = NULL;
     }
-    finish(a, e, e == ERR_OK ? &cluster : NULL, &em);
+    finish_attempt(a, e, e == ERR_OK ? &cluster : NULL, &em);
     explicit_bzero(&cluster, sizeof cluster);
 }
 
-static void on_answer(struct stream *s, const uint8_t *bytes, size_t len,
-                      bool fin, void *arg)
+static void on_response(struct stream *s, const uint8_t *bytes, size_t len,
+                        bool fin, void *arg)
 {
     struct join_attempt *a = arg;
 
     stream_consume(s, len);
     if (a->is_over)
         return;
-    if (buf_add(&a->answer, bytes, len) != ERR_OK) {
-        finish(a, ERR_TOO_LARGE, NULL, &(struct errmsg){0});
+    if (buf_add(&a->response, bytes, len) != ERR_OK) {
+        finish_attempt(a, ERR_TOO_LARGE, NULL, &(struct errmsg){0});
         stream_stop(s, 1);
     } else if (fin) {
-        read_answer(a);
+        read_response(a);
         conn_close(a->conn, 0, "");
     }
 }
 
-static void on_answer_reset(struct stream *s, uint64_t code, void *arg)
+static void on_response_reset(struct stream *s, uint64_t code, void *arg)
 {
-    finish(arg, ERR_RESET, NULL, &(struct errmsg){0});
+    finish_attempt(arg, ERR_RESET, NULL, &(struct errmsg){0});
 }
 
-static void on_answer_closed(struct stream *s, enum err e, void *arg)
+static void on_response_closed(struct stream *s, enum err e, void *arg)
 {
     struct join_attempt *a = arg;
 
-    finish(a, e != ERR_OK ? e : ERR_CLOSED, NULL, &(struct errmsg){0});
+    finish_attempt(a, e != ERR_OK ? e : ERR_CLOSED, NULL, &(struct errmsg){0});
     free_attempt(a);
 }
 
-static const struct stream_ops joiner_stream_ops = {
-    .data = on_answer, .reset = on_answer_reset, .closed = on_answer_closed};
+static const struct stream_ops joiner_stream_ops = {.data = on_response,
+                                                    .reset = on_response_reset,
+                                                    .closed =
+                                                        on_response_closed};
 
-static enum err ask(struct join_attempt *a)
+static enum err send_request(struct join_attempt *a)
 {
     uint8_t text[sizeof domain + 2 * NODE_ID_LEN], sig[KEY_SIG_LEN];
     struct field_writer w;
@@ -613,11 +620,11 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
     a->conn = c;
     if (e == ERR_OK && !a->is_over) {
         conn_set_ops(c, &joiner_ops, a);
-        e = ask(a);
+        e = send_request(a);
         if (e == ERR_OK)
-            return; /* on_answer_closed() frees it */
+            return; /* on_response_closed() frees it */
     }
-    finish(a, e, NULL, em);
+    finish_attempt(a, e, NULL, em);
     if (c != NULL)
         conn_close(c, 0, "");
     free_attempt(a);
@@ -627,7 +634,7 @@ static void on_timeout(struct timer *t, void *arg)
 {
     struct join_attempt *a = arg;
 
-    finish(a, ERR_TIMEOUT, NULL, &(struct errmsg){0});
+    finish_attempt(a, ERR_TIMEOUT, NULL, &(struct errmsg){0});
     if (a->conn != NULL)
         conn_close(a->conn, 0, "");
 }
@@ -651,7 +658,7 @@ static void start_attempt(struct join *j, struct quic *q,
         a->done = done;
         a->arg = arg;
         join_short_name(name, a->name);
-        buf_init(&a->answer, ANSWER_MAX);
+        buf_init(&a->response, RESPONSE_MAX);
         e = quic_dial_fresh(q, NULL, code->addrs, code->addrs_len, JOIN_ALPN,
                             timeout_ms, on_dialled, a, NULL);
     }

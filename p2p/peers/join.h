@@ -1,12 +1,13 @@
-/* Coming into a cluster with a code: `/firn/join/1`, docs/protocol.md, "Clusters".
+/* Joining a cluster with an invitation: `/firn/join/1`, see docs/protocol.md,
+ * "Clusters". A "code" is the invitation as a string.
  *
- *     member   a code (members_invite) -> text -> somebody pastes it elsewhere
- *     joiner   join_start -> dials an address of the code -> signs with the code's key
- *     member   checks the code, adds the node, answers with the secret and all records
- *     joiner   checks that whoever answered is a member itself -> done
+ *     member   creates a code (members_invite), which a user copies to the joiner
+ *     joiner   dials an address in the code and signs with the code's key
+ *     member   checks the code, adds the node, sends the secret and all records
+ *     joiner   checks that the responding node is itself a member
  *
- * The signature names both nodes, so it is of no use to anybody who listens or who
- * answers in a member's place.
+ * The signature covers the ids of both nodes, so neither an eavesdropper nor a
+ * node that poses as a member can reuse it.
  *
  * Thread: the loop. */
 #pragma once
@@ -28,7 +29,7 @@
 
 #define JOIN_SEED_LEN 16
 #define JOIN_ADDRS 3
-#define JOIN_CODE_SIZE 256 /* text with the NUL */
+#define JOIN_CODE_SIZE 256 /* including the NUL */
 
 /* Addresses that a user has chosen for a code. Port 0: the default port. */
 struct join_addrs {
@@ -45,10 +46,10 @@ struct join_code {
 
 void join_code_format(const struct join_code *c,
                       char out[static JOIN_CODE_SIZE]);
-/* As people paste it. ERR_PARSE */
+/* Ignores case, and white space that pasting adds. ERR_PARSE */
 ERR_RESULT enum err join_code_parse(const char *text, struct join_code *out,
                                     struct errmsg *em);
-/* The key of the code; its public half is the code's id. */
+/* Derive the code's key pair. The public key is the code's id. */
 void join_code_key(const struct join_code *c, struct key *out);
 
 /* ---- the cluster --------------------------------------------------------*/
@@ -62,7 +63,7 @@ struct join_cluster {
     struct members *members; /* owned */
 };
 
-/* The name of a node as a record can have it: see utf8_copy_text(). */
+/* Shorten and clean a node name for a record; see utf8_copy_text(). */
 void join_short_name(const char *name, char out[static NODE_NAME_MAX + 1]);
 
 /* The hash that names a cluster in its members' signatures. */
@@ -73,13 +74,13 @@ void join_cluster_id(const char *secret, struct hash *out);
 struct join;
 
 struct join_config {
-    struct loop *loop;     /* borrowed, as the next */
-    const struct key *key; /* of this node */
-    /* The cluster that this node belongs to; borrowed. NULL: none with a list. */
+    struct loop *loop;     /* borrowed */
+    const struct key *key; /* borrowed; this node's key */
+    /* Returns this node's cluster (borrowed), or NULL if it has no member list. */
     const struct join_cluster *(*cluster)(void *arg);
     /* May this node join with a valid invitation made at `made_ms` (wall clock)? */
     bool (*may_join)(const struct node_id *id, uint64_t made_ms, void *arg);
-    /* A node was let in: records from number `first` on are new. */
+    /* A node was admitted. The records from number `first` on are new. */
     void (*added)(const struct node_id *id, size_t first, void *arg);
     /* A member has presented the valid invitation `code`. May be NULL. */
     void (*reconnected)(const struct node_id *code, void *arg);
@@ -87,15 +88,16 @@ struct join_config {
 };
 
 ERR_RESULT enum err join_new(const struct join_config *cfg, struct join **out);
-/* All connections are gone, and no call of join_start() is open. May be NULL. */
+/* All connections must be closed and every join_start() finished. Accepts NULL. */
 void join_free(struct join *j);
 struct quic_protocol join_protocol(struct join *j);
 
-/* Ask the members at the addresses of a code to be let in. `done` runs once, perhaps
- * inside the call. On ERR_OK it owns cluster->members, and `from` is the member that answered.
- * Otherwise `cluster` is NULL, `em` says why, and `from` is the node that refused, or NULL.
- *   ERR_ACCESS       a member refuses
- *   ERR_AUTH         whoever answered is no member
+/* Request admission from the members at the code's addresses. `done` runs once,
+ * possibly inside this call. On ERR_OK it owns cluster->members, and `from` is
+ * the member that responded. Otherwise `cluster` is NULL, `em` has the reason,
+ * and `from` is the node that refused, or NULL.
+ *   ERR_ACCESS       a member refused
+ *   ERR_AUTH         the responding node is not a member
  *   ERR_TIMEOUT, ERR_UNREACHABLE, ERR_CLOSED, ERR_PROTO, ERR_NOMEM */
 typedef void join_done_fn(enum err e, const struct join_cluster *cluster,
                           const struct node_addr *from, const struct errmsg *em,

@@ -23,7 +23,7 @@
 /* A whole frame with its length, and bytes that arrived with its end. */
 #define IN_MAX (2 * NODE_FRAME_MAX)
 
-static const char too_slow[] = "it does not read what it is sent";
+static const char too_slow[] = "it does not read the data sent to it";
 
 struct peer_dial {
     struct list node;    /* peers.dials; unlinked when cancelled */
@@ -98,7 +98,7 @@ static void take_bytes(struct link *l, const uint8_t *bytes, size_t len)
     if (l->is_over || e == ERR_AGAIN)
         return;
     if (e == ERR_NOMEM) {
-        fail_link(l, NODE_CLOSE_PROTO, e, "no memory for a frame");
+        fail_link(l, NODE_CLOSE_PROTO, e, "out of memory for a frame");
         return;
     }
     peers_step(l->peers,
@@ -357,7 +357,7 @@ void link_opened(struct conn *c, void *arg)
     }
     if (strcmp(conn_alpn(c), NODE_ALPN) == 0 && conn_was_dialled(c) &&
         cluster_is_foreign(p, conn_peer(c))) {
-        conn_close(c, NODE_CLOSE_REMOVED, "it is no member of this cluster");
+        conn_close(c, NODE_CLOSE_REMOVED, "it is not a member of this cluster");
         return;
     }
     l = new_link(p, c);
@@ -560,7 +560,8 @@ static void on_dialled(struct conn *c, enum err status, const struct errmsg *em,
         note_path(p, c, em->text[0] != '\0');
         peers_task_ran(p, PEERS_TASK_DIAL, ERR_OK, NULL);
         if (!link_dialled(p, c))
-            on_dial_failed(p, d, ERR_CLOSED, "it closed at once");
+            on_dial_failed(p, d, ERR_CLOSED,
+                           "it closed the connection immediately");
     } else if (p != NULL) {
         on_dial_failed(p, d, status, em->text);
     }

@@ -20,7 +20,7 @@
 #define SAMPLE_MS 900
 
 /* A young connection has few measurements, so it is pinged PING_FACTOR times as
- * often. The side that accepted waits longer by this part of the interval. */
+ * often. The side that accepted waits longer by a fraction of the interval. */
 #define YOUNG_MS 15000
 #define PING_FACTOR 4
 #define SECOND_PART 8
@@ -30,17 +30,17 @@
 #define PING_PER_LINK_MS 400
 
 /* Interval for the other connections of a peer with a control connection. It
- * keeps them, and their ways through firewalls, open. */
+ * keeps them, and their paths through firewalls, open. */
 #define BESIDE_MS 20000
 
 #define OWN_MS 5000
 
-/* A connection for requests is closed after this time without any. */
+/* A connection for requests is closed after it has been idle for this long. */
 #define UNUSED_MS 60000
 
-/* A control connection that the core does not use is closed after this many
- * times the longest dial. Without memory, the action that closes it may be
- * missing. */
+/* A control connection that the core does not use is closed after this multiple
+ * of the dial timeout. The core's own close action can be lost if memory runs
+ * out. */
 #define STRAY_FACTOR 4
 
 static const uint64_t windows_ms[] = {1000, 10000, 60000};
@@ -57,7 +57,7 @@ static unsigned entry_at(const struct quality *q, unsigned age)
     return (q->next + QUALITY_SECONDS - 1 - age) % QUALITY_SECONDS;
 }
 
-/* The newest entry that is as old as the window, else the oldest. */
+/* The newest entry that is at least as old as the window, or else the oldest. */
 static unsigned find_entry(const struct quality *q, uint64_t now_ms,
                            uint64_t window)
 {
@@ -292,8 +292,7 @@ static void measure_links(struct peers *p, uint64_t now_ms)
 
 /* ---- each connection ----------------------------------------------------*/
 
-/* QUIC repeats a lost ping, so a third of `dead_ms` is enough time for the
- * answer. */
+/* QUIC repeats a lost ping, so a third of `dead_ms` is enough time for the response. */
 static uint64_t calm_ping_ms(const struct peers *p)
 {
     uint64_t ms = p->by_number.len * PING_PER_LINK_MS;
@@ -303,9 +302,9 @@ static uint64_t calm_ping_ms(const struct peers *p)
     return ms > p->cfg.ping_ms ? ms : p->cfg.ping_ms;
 }
 
-/* The control connection of the peer, if it is older than this one. Then
- * both lead to the same process, and what one receives counts for both. Else
- * NULL. */
+/* Returns the peer's control connection if it is older than this one, or else
+ * NULL. Both then lead to the same process, so traffic on either shows that the
+ * peer is alive. */
 static const struct link *find_older_control(const struct peers *p,
                                              const struct link *l)
 {
@@ -386,7 +385,7 @@ static void check_links(struct peers *p, uint64_t now_ms)
     }
 }
 
-/* ---- ourselves ----------------------------------------------------------*/
+/* ---- this node ----------------------------------------------------------*/
 
 void peers_tell_own(struct peers *p, enum core_event_kind kind)
 {

@@ -1,5 +1,5 @@
-/* One record of the members of a cluster, as bytes: fields, and the signature of a member.
- * members.h says what the records mean, docs/protocol.md ("Clusters") has the bytes.
+/* The encoding of a member record: its fields, followed by a member's signature.
+ * members.h explains the records; docs/protocol.md ("Clusters") specifies them.
  *
  * Thread: none of its own. */
 #pragma once
@@ -15,7 +15,7 @@
 #include "crypto/key.h"
 #include "peers/peer_wire.h"
 
-/* Times are within the range of JSON's numbers. */
+/* The limit keeps times exactly representable as JSON numbers. */
 #define MEMBER_TIME_MAX (UINT64_C(1) << 50)
 
 enum member_kind {
@@ -26,7 +26,7 @@ enum member_kind {
     MEMBER_LEVEL /* from FEATURE_LEVEL_SNAPSHOT_HASH on */
 };
 
-/* What the fields are for depends on the kind. */
+/* The comments name the kinds of record that use a field. */
 struct member_record {
     uint8_t *bytes; /* owned: the body and its signature */
     size_t len;
@@ -36,27 +36,28 @@ struct member_record {
     struct node_id by;
     uint32_t by_epoch; /* of `by` when it signed */
     uint64_t at_ms;
-    uint32_t epoch;          /* ADD, REMOVE */
-    bool has_code;           /* ADD */
-    struct node_id code;     /* ADD */
-    struct slice name;       /* ADD; into `bytes` */
-    const uint8_t *keeps;    /* REMOVE: ids; into `bytes` */
-    size_t keeps_len;        /* number of them */
-    uint64_t expires_ms;     /* INVITE */
-    bool is_reusable;        /* INVITE */
-    uint32_t level;          /* LEVEL */
-    bool was_let_in, counts; /* for members.c */
-    bool is_needed;          /* for members_remove() */
+    uint32_t epoch;            /* ADD, REMOVE */
+    bool has_code;             /* ADD */
+    struct node_id code;       /* ADD */
+    struct slice name;         /* ADD; points into `bytes` */
+    const uint8_t *keeps;      /* REMOVE: vouched ids; points into `bytes` */
+    size_t keeps_len;          /* number of ids in `keeps` */
+    uint64_t expires_ms;       /* INVITE */
+    bool is_reusable;          /* INVITE */
+    uint32_t level;            /* LEVEL */
+    bool was_admitted, counts; /* for members.c */
+    bool is_needed;            /* for members_remove() */
 };
 
-/* False: malformed. `out` borrows the bytes; the signature is not checked. */
+/* Returns false if the record is malformed. `out` borrows the bytes. The
+ * signature is not checked. */
 bool member_record_parse(uint8_t *bytes, size_t len, struct member_record *out);
 /* ERR_AUTH: the signature is wrong, or for another cluster. ERR_NOMEM */
 ERR_RESULT enum err member_record_verify(const struct member_record *r,
                                          const struct hash *cluster);
 
-/* Begin a record in `b`, which is initialised here. The fields of its kind follow, then
- * member_record_sign(). */
+/* Initialize `b` and write the common fields. The caller appends the fields of
+ * the kind and then calls member_record_sign(). */
 struct field_writer member_record_begin(struct buf *b, enum member_kind kind,
                                         const struct node_id *subject,
                                         const struct node_id *by,

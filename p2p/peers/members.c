@@ -15,10 +15,10 @@ struct members {
     struct member_record *at;
     size_t len, cap;
     size_t bytes;
-    struct map by_hash; /* hash: something, to know a record again */
-    uint32_t *about;    /* numbers of ADDs and REMOVEs, by node */
+    struct map by_hash; /* the set of record hashes */
+    uint32_t *about;    /* numbers of ADDs and REMOVEs, sorted by subject */
     size_t about_len;
-    struct cluster_member *list; /* by id */
+    struct cluster_member *list; /* sorted by id */
     size_t list_len;
     struct hash sum;
     uint32_t level;
@@ -51,8 +51,8 @@ static void sort_by_subject(struct members *m)
         qsort_r(m->about, m->about_len, sizeof *m->about, by_subject, m->at);
 }
 
-/* The ADDs and REMOVEs of a node, one with each call, as evaluate() has sorted them.
- * *it = first_about() first; NULL at the end. */
+/* Iterate over the ADDs and REMOVEs of a node. Start with *it = first_about();
+ * returns NULL at the end. */
 static const struct member_record *
 next_about(const struct members *m, const struct node_id *id, size_t *it)
 {
@@ -79,7 +79,7 @@ static size_t first_about(const struct members *m, const struct node_id *id)
     return low;
 }
 
-/* ---- who is a member ----------------------------------------------------*/
+/* ---- evaluating the records ---------------------------------------------*/
 
 static bool is_founding(const struct members *m, const struct member_record *r)
 {
@@ -96,7 +96,7 @@ static bool is_vouched_for(const struct member_record *removal,
     return false;
 }
 
-/* Has the removal of `by` ended this ADD? */
+/* True if a removal of the signer has cancelled this ADD. */
 static bool is_ended(const struct members *m, const struct member_record *add)
 {
     const struct member_record *r;
@@ -109,7 +109,8 @@ static bool is_ended(const struct members *m, const struct member_record *add)
     return false;
 }
 
-/* An ADD of this node with that epoch that has the given mark. */
+/* Find an ADD for `id` and `epoch` that is marked `counts` (if `must_count`) or
+ * `was_admitted`. */
 static const struct member_record *find_add(const struct members *m,
                                             const struct node_id *id,
                                             uint32_t epoch, bool must_count)
@@ -118,13 +119,14 @@ static const struct member_record *find_add(const struct members *m,
 
     for (size_t it = first_about(m, id); (r = next_about(m, id, &it)) != NULL;)
         if (r->kind == MEMBER_ADD && r->epoch == epoch &&
-            (must_count ? r->counts : r->was_let_in))
+            (must_count ? r->counts : r->was_admitted))
             return r;
     return NULL;
 }
 
-/* Follow the chains from the founder on: `was_let_in` with all records, or, when the
- * removals are known, `counts` without those that a removal has ended. */
+/* Follow the chains of admissions from the founder. The first pass ignores
+ * removals and sets `was_admitted`. The second pass skips cancelled ADDs and
+ * sets `counts`. */
 static void follow_chains(struct members *m, bool with_removals)
 {
     bool is_more = true;
@@ -133,7 +135,7 @@ static void follow_chains(struct members *m, bool with_removals)
         is_more = false;
         for (size_t i = 0; i < m->len; i++) {
             struct member_record *r = &m->at[i];
-            bool *mark = with_removals ? &r->counts : &r->was_let_in;
+            bool *mark = with_removals ? &r->counts : &r->was_admitted;
 
             if (r->kind != MEMBER_ADD || *mark)
                 continue;
@@ -163,8 +165,8 @@ static int by_id(const void *a, const void *b)
     return node_id_compare(&x->id, &y->id);
 }
 
-/* Of several ADDs of one membership the one with the lowest hash is shown, so that all
- * nodes show the same. */
+/* If a membership has several ADDs, every node shows the one with the lowest
+ * hash. */
 static bool is_first_add(const struct members *m,
                          const struct member_record *add)
 {
@@ -200,12 +202,12 @@ static void list_members(struct members *m)
         qsort(m->list, m->list_len, sizeof *m->list, by_id);
 }
 
-/* Only REMOVE records need `was_let_in`, and only ADD records need to know which REMOVE
- * records count. So there is no circle. */
-static void evaluate(struct members *m)
+/* The evaluation is not circular: `was_admitted` determines which REMOVEs
+ * count, and those determine which ADDs count. */
+static void evaluate_records(struct members *m)
 {
     for (size_t i = 0; i < m->len; i++)
-        m->at[i].was_let_in = m->at[i].counts = false;
+        m->at[i].was_admitted = m->at[i].counts = false;
     sort_by_subject(m);
     follow_chains(m, false);
     for (size_t i = 0; i < m->len; i++) {
@@ -250,7 +252,7 @@ void members_free(struct members *m)
     free(m);
 }
 
-static enum err grow(struct members *m)
+static enum err grow_records(struct members *m)
 {
     size_t cap = m->cap > 0 ? 2 * m->cap : 16;
     struct member_record *at;
@@ -275,14 +277,15 @@ static enum err grow(struct members *m)
     return ERR_OK;
 }
 
-/* Takes r->bytes on ERR_OK. The caller evaluates. */
+/* Takes ownership of r->bytes on ERR_OK. The caller must call
+ * evaluate_records(). */
 static enum err put_record(struct members *m, const struct member_record *r)
 {
     enum err e;
 
     if (m->len == MEMBERS_MAX_RECORDS || m->bytes + r->len > MEMBERS_MAX_BYTES)
         return ERR_LIMIT;
-    e = grow(m);
+    e = grow_records(m);
     if (e == ERR_OK)
         e = map_set(&m->by_hash, &r->hash, m);
     if (e != ERR_OK)
@@ -294,7 +297,8 @@ static enum err put_record(struct members *m, const struct member_record *r)
     return ERR_OK;
 }
 
-/* *added: it was not known. `is_verified`: another list has checked its signature. */
+/* Sets `*added` if the record is new. `is_verified` skips the signature check,
+ * for a record that comes from another list. */
 static enum err read_record(struct members *m, struct slice bytes,
                             bool is_verified, bool *added)
 {
@@ -344,7 +348,7 @@ enum err members_read(struct members *m, const uint8_t *bytes, size_t len,
         *added += is_new;
     }
     if (*added > 0)
-        evaluate(m);
+        evaluate_records(m);
     return e;
 }
 
@@ -358,7 +362,7 @@ struct slice members_record(const struct members *m, size_t number)
     return (struct slice){m->at[number].bytes, m->at[number].len};
 }
 
-/* A withdrawal is needed as long as its code. */
+/* A revocation is needed until its invitation expires. */
 bool members_is_current(const struct members *m, size_t number, uint64_t now_ms)
 {
     const struct member_record *r = &m->at[number];
@@ -400,16 +404,17 @@ static void forget_records(struct members *m, enum member_kind kind,
     m->len = kept;
 }
 
-/* Withdrawals first: whether one is needed depends on its code. */
+/* Drop revocations first, because checking one requires its invitation. */
 void members_forget_codes(struct members *m, uint64_t now_ms)
 {
     forget_records(m, MEMBER_WITHDRAW, now_ms);
     forget_records(m, MEMBER_INVITE, now_ms);
-    evaluate(m);
+    evaluate_records(m);
 }
 
-/* The ADD of the present membership. SIZE_MAX: none. */
-static size_t find_present(const struct members *m, const struct node_id *id)
+/* The number of the ADD of the current membership, or SIZE_MAX. */
+static size_t find_current_add(const struct members *m,
+                               const struct node_id *id)
 {
     const struct cluster_member *one = members_get(m, id);
 
@@ -422,7 +427,8 @@ static size_t find_present(const struct members *m, const struct node_id *id)
     return SIZE_MAX;
 }
 
-/* The ADD of whoever signed this one, also if that membership is over. */
+/* The number of the ADD that admitted this record's signer, even if that
+ * membership has ended. */
 static size_t find_signer(const struct members *m,
                           const struct member_record *r)
 {
@@ -436,7 +442,7 @@ size_t members_greeting(const struct members *m, const struct node_id *id,
 {
     size_t len = 0;
 
-    for (size_t at = find_present(m, id);
+    for (size_t at = find_current_add(m, id);
          at != SIZE_MAX && len < max && len < MEMBERS_MAX_CHAIN;
          at = is_founding(m, &m->at[at]) ? SIZE_MAX
                                          : find_signer(m, &m->at[at]))
@@ -447,7 +453,7 @@ size_t members_greeting(const struct members *m, const struct node_id *id,
     return len;
 }
 
-/* Records of removed members do not count: a removed node could have made them since. */
+/* Records of removed members do not count: a removed node could have forged them later. */
 static bool is_by_member(const struct members *all, const struct members *known,
                          const struct node_id *id)
 {
@@ -498,7 +504,7 @@ uint32_t members_level(const struct members *m)
     return m->level;
 }
 
-const struct hash *members_sum(const struct members *m)
+const struct hash *members_fingerprint(const struct members *m)
 {
     return &m->sum;
 }
@@ -535,7 +541,7 @@ bool members_was_removed(const struct members *m, const struct node_id *id)
     if (members_has(m, id))
         return false;
     for (size_t it = first_about(m, id); (r = next_about(m, id, &it)) != NULL;)
-        if (r->kind == MEMBER_ADD && r->was_let_in)
+        if (r->kind == MEMBER_ADD && r->was_admitted)
             return true;
     return false;
 }
@@ -581,7 +587,7 @@ bool members_removal(const struct members *m, size_t number, struct node_id *id,
 
 /* ---- codes --------------------------------------------------------------*/
 
-static bool is_withdrawn(const struct members *m, const struct node_id *code)
+static bool is_revoked(const struct members *m, const struct node_id *code)
 {
     for (size_t i = 0; i < m->len; i++) {
         const struct member_record *r = &m->at[i];
@@ -615,7 +621,7 @@ static bool read_code(const struct members *m, const struct member_record *r,
     const struct cluster_member *by = members_get(m, &r->by);
 
     if (r->kind != MEMBER_INVITE || by == NULL || by->epoch != r->by_epoch ||
-        is_withdrawn(m, &r->subject))
+        is_revoked(m, &r->subject))
         return false;
     *out = (struct members_code){.id = r->subject,
                                  .by = r->by,
@@ -652,7 +658,7 @@ bool members_next_code(const struct members *m, uint64_t now_ms, size_t *it,
 
 /* ---- changes ------------------------------------------------------------*/
 
-/* Sign the fields and add the record; frees them. */
+/* Sign and add the record, then free `b`. */
 static enum err end_record(struct members *m, const struct key *key,
                            struct buf *b, struct field_writer *w)
 {
@@ -664,19 +670,19 @@ static enum err end_record(struct members *m, const struct key *key,
     if (e == ERR_OK)
         e = read_record(m, (struct slice){b->ptr, b->len}, false, &is_new);
     if (e == ERR_OK)
-        evaluate(m);
+        evaluate_records(m);
     buf_clear(b);
     return e == ERR_TOO_LARGE ? ERR_LIMIT : e;
 }
 
-/* The epoch of the next membership: no removal known here ends it. */
+/* The epoch for a new membership, which is later than every known removal. */
 static uint32_t next_epoch(const struct members *m, const struct node_id *id)
 {
     const struct member_record *r;
     uint32_t last = removed_epoch(m, id);
 
     for (size_t it = first_about(m, id); (r = next_about(m, id, &it)) != NULL;)
-        if (r->kind == MEMBER_ADD && r->was_let_in && r->epoch > last)
+        if (r->kind == MEMBER_ADD && r->was_admitted && r->epoch > last)
             last = r->epoch;
     return last + 1;
 }
@@ -742,8 +748,7 @@ static void mark_needed(struct members *m, const struct node_id *leaving)
     }
 }
 
-/* A REMOVE of `id` ends this ADD, and with it a membership, unless it vouches
- * for the added node. */
+/* True if a REMOVE of `id` must vouch for this ADD to keep a current member. */
 static bool needs_vouching(const struct member_record *r,
                            const struct node_id *id)
 {
@@ -795,8 +800,8 @@ enum err members_invite(struct members *m, const struct key *key,
     return end_record(m, key, &b, &w);
 }
 
-enum err members_withdraw(struct members *m, const struct key *key,
-                          const struct node_id *code, uint64_t now_ms)
+enum err members_revoke(struct members *m, const struct key *key,
+                        const struct node_id *code, uint64_t now_ms)
 {
     const struct cluster_member *by = members_get(m, &key->id);
     struct members_code known;

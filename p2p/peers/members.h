@@ -1,23 +1,24 @@
-/* The members of a cluster: a set of signed records, of which each member has a copy.
+/* The member list of a cluster: a set of signed records that every member
+ * stores. `by` is the signer of a record.
  *
- *     ADD       `by` lets a node in. Epochs number the memberships of one node
- *     REMOVE    `by` ends a membership, and those before it
- *     INVITE    a code with which nodes may come in (the public half of its key)
- *     WITHDRAW  ends a code
- *     LEVEL     raises the feature level of the cluster (base/feature_level.h)
+ *     ADD      admits a node. Epochs number the memberships of one node
+ *     REMOVE   ends a membership and all earlier ones of that node
+ *     INVITE   announces an invitation ("code") by its public key
+ *     WITHDRAW revokes an invitation
+ *     LEVEL    raises the feature level (base/feature_level.h)
  *
- * The set only grows, and everything follows from the set alone. So nodes agree as soon
- * as they have the same records, in whatever order these came:
+ * The set only grows, and the membership depends on the set alone. Nodes with
+ * the same records therefore agree, whatever the order of arrival:
  *
- *  - An ADD counts if `by` was let in itself. The chain begins with the founder.
- *  - A REMOVE counts if `by` was ever let in, also if `by` has been removed since: of two
- *    members that remove each other at once, both go.
- *  - A REMOVE also ends what the removed node has added, unless the remover knew of it
- *    and vouches for it. Otherwise a stolen node could let in a new key of its own, by
- *    way of a member that has not heard of the removal yet.
- *  - A LEVEL counts like a REMOVE, so the level never falls.
+ *   - An ADD counts if its signer was admitted. The chain begins with the founder.
+ *   - A REMOVE counts if its signer was ever admitted, even if the signer has been
+ *     removed since. Two members that remove each other concurrently both lose.
+ *   - A REMOVE also cancels the ADDs that the removed node signed, except those for
+ *     which the remover vouches. Otherwise a stolen node could admit a new key
+ *     through a member that has not received the removal yet.
+ *   - A LEVEL counts like a REMOVE, so the level never falls.
  *
- * docs/protocol.md, "Clusters", has the bytes.
+ * docs/protocol.md, "Clusters", describes the encoding.
  *
  * Thread: none of its own. No I/O and no clock. */
 #pragma once
@@ -38,23 +39,21 @@ struct members;
 struct cluster_member {
     struct node_id id;
     uint32_t epoch;
-    struct node_id by;            /* who let it in; the founder: itself */
-    uint64_t since_ms;            /* wall clock of `by` */
-    char name[NODE_NAME_MAX + 1]; /* when it came; "": unknown */
+    struct node_id by; /* the admitting node; for the founder, itself */
+    uint64_t since_ms; /* wall clock of `by` */
+    char name[NODE_NAME_MAX + 1]; /* at admission; "": unknown */
 };
 
 struct members_code {
     struct node_id id; /* public half of the code's key */
     struct node_id by;
     uint64_t made_ms, expires_ms;
-    bool
-        is_reusable; /* for any number of nodes, at every member. Else for the first
-                         node that uses it, at `by` only */
+    bool is_reusable; /* valid at every member, for any number of nodes */
     bool is_used;
-    struct node_id used_by; /* the first */
+    struct node_id used_by; /* the first node that used it */
 };
 
-/* `cluster` names it: signatures count for one cluster only. ERR_NOMEM */
+/* Signatures are valid only for the cluster with the id `cluster`. ERR_NOMEM */
 ERR_RESULT enum err members_new(const struct hash *cluster,
                                 const struct node_id *founder,
                                 struct members **out);
@@ -64,52 +63,56 @@ void members_free(struct members *m); /* may be NULL */
 
 const struct node_id *members_founder(const struct members *m);
 bool members_has(const struct members *m, const struct node_id *id);
-/* NULL: it is none. Borrowed until the next change, as all here. */
+/* Returns NULL for a non-member. Like all pointers that this module returns,
+ * the result is valid until the next change. */
 const struct cluster_member *members_get(const struct members *m,
                                          const struct node_id *id);
-/* By id. *it = 0 first; NULL at the end. */
+/* Iterate in the order of ids. Start with *it = 0; returns NULL at the end. */
 const struct cluster_member *members_next(const struct members *m, size_t *it);
 size_t members_len(const struct members *m);
-/* Was it one once, and is it none now? */
+/* True if `id` was a member and no longer is. */
 bool members_was_removed(const struct members *m, const struct node_id *id);
-/* As members_was_removed(), but false for a node that has only left. */
+/* As members_was_removed(), but false for a node that left voluntarily. */
 bool members_was_expelled(const struct members *m, const struct node_id *id);
-/* When it was last; 0: never. */
+/* The time of the node's latest removal, or 0 if it was never removed. */
 uint64_t members_removed_ms(const struct members *m, const struct node_id *id);
 
-/* Is the record with this number a REMOVE that counts? Then `by` has removed `id`. */
+/* True if the record with this number is a REMOVE that counts. In that case
+ * `by` has removed `id`. */
 bool members_removal(const struct members *m, size_t number, struct node_id *id,
                      struct node_id *by);
 
-/* The code with this id, if it is neither withdrawn nor from a removed member. It may
- * have expired. */
+/* Find the invitation with this id, unless it was revoked or its creator was
+ * removed. It may have expired. */
 bool members_code(const struct members *m, const struct node_id *id,
                   struct members_code *out);
-/* Such codes that have not expired, oldest first. */
+/* Iterate over the valid invitations that have not expired, oldest first. */
 bool members_next_code(const struct members *m, uint64_t now_ms, size_t *it,
                        struct members_code *out);
 
 /* The feature level of the cluster: FEATURE_LEVEL_BASE to FEATURE_LEVEL_MAX. */
 uint32_t members_level(const struct members *m);
 
-/* Equal for two nodes that know the same ADD, REMOVE and LEVEL records. */
-const struct hash *members_sum(const struct members *m);
+/* A fingerprint that is equal on nodes with the same ADD, REMOVE and LEVEL
+ * records. */
+const struct hash *members_fingerprint(const struct members *m);
 
 /* ---- changes ------------------------------------------------------------*/
 
-/* Each signs a record with the key of a member, and adds it. `now_ms`: wall clock.
- *   ERR_ACCESS     `key` is not of a member
- *   ERR_LIMIT      MEMBERS_MAX, or too many records
+/* Each function signs a record with a member's key and adds it. `now_ms` is the
+ * wall clock.
+ *   ERR_ACCESS     `key` does not belong to a member
+ *   ERR_LIMIT      there are too many members or records
  *   ERR_NOMEM */
 
-/* ERR_EXISTS: it is a member. `code` NULL: none; `name` may be "". The founder adds
- * itself first. */
+/* Returns ERR_EXISTS if `id` is already a member. `code` may be NULL and `name`
+ * may be "". The founder adds itself first. */
 ERR_RESULT enum err members_add(struct members *m, const struct key *key,
                                 const struct node_id *id,
                                 const struct node_id *code, const char *name,
                                 uint64_t now_ms);
 /* Ends the membership of `id` and of no other node.
- *   ERR_NOT_FOUND  it is no member
+ *   ERR_NOT_FOUND  `id` is not a member
  *   ERR_CONFLICT   more members depend on `id` than one record can vouch for */
 ERR_RESULT enum err members_remove(struct members *m, const struct key *key,
                                    const struct node_id *id, uint64_t now_ms);
@@ -118,40 +121,40 @@ ERR_RESULT enum err members_invite(struct members *m, const struct key *key,
                                    uint64_t expires_ms, bool is_reusable,
                                    uint64_t now_ms);
 /* ERR_NOT_FOUND */
-ERR_RESULT enum err members_withdraw(struct members *m, const struct key *key,
-                                     const struct node_id *code,
-                                     uint64_t now_ms);
-/* `level` is above members_level() and at most FEATURE_LEVEL_MAX: asserted. The
- * caller has checked that every member supports it. */
+ERR_RESULT enum err members_revoke(struct members *m, const struct key *key,
+                                   const struct node_id *code, uint64_t now_ms);
+/* Asserts that `level` is above members_level() and at most FEATURE_LEVEL_MAX.
+ * The caller has checked that every member supports it. */
 ERR_RESULT enum err members_raise_level(struct members *m,
                                         const struct key *key, uint32_t level,
                                         uint64_t now_ms);
 
 /* ---- records as bytes ---------------------------------------------------*/
 
-/* Records, each with its length before it. Known ones are passed over; *added counts the
- * others.
- *   ERR_PROTO  malformed, or a signature is wrong; those before it are added
+/* Add a sequence of length-prefixed records. Known records are skipped, and
+ * `*added` counts the new ones.
+ *   ERR_PROTO  a record is malformed or badly signed; earlier ones are added
  *   ERR_LIMIT, ERR_NOMEM */
 ERR_RESULT enum err members_read(struct members *m, const uint8_t *bytes,
                                  size_t len, size_t *added);
 
-/* Records by number, in the order in which they came to this node; the next one has
- * number members_records(). */
+/* Records are numbered from 0 in the order of their arrival at this node. */
 size_t members_records(const struct members *m);
 struct slice members_record(const struct members *m, size_t number);
-/* Is it of use to a node that has no records? Not one of a code that has expired. */
+/* False if the record belongs to an expired invitation, so that no node needs
+ * it. */
 bool members_is_current(const struct members *m, size_t number,
                         uint64_t now_ms);
-/* Drop codes that have expired, so that they take no room for ever. Numbers of records
- * change. */
+/* Drop the records of expired invitations. This renumbers the records. */
 void members_forget_codes(struct members *m, uint64_t now_ms);
-/* The records that prove that a node is a member, those of levels, and those of codes
- * that have not expired. At most `max` numbers; returns how many. */
+/* List the records that prove the membership of `id`, the LEVEL records, and
+ * the records of unexpired invitations. Writes at most `max` numbers and
+ * returns their count. */
 size_t members_greeting(const struct members *m, const struct node_id *id,
                         uint64_t now_ms, size_t *numbers, size_t max);
 
-/* Would the records of `bytes` make this node a member? Nothing is added. For nodes that
- * were let in while this one was away. No record of a removed member counts here. */
+/* True if the records in `bytes` would make `id` a member; nothing is added.
+ * This recognizes nodes that were admitted while this node was offline. Records
+ * signed by removed members do not count here. */
 bool members_would_have(const struct members *m, const struct node_id *id,
                         const uint8_t *bytes, size_t len);

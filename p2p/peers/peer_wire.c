@@ -34,7 +34,7 @@ const char *node_close_text(enum node_close c)
         NODE_CLOSE_CODES(NODE_CLOSE_TEXT)
 #undef NODE_CLOSE_TEXT
     }
-    return "closed for a reason of a later version";
+    return "closed with a code that this version does not know";
 }
 
 /* ---- frames -------------------------------------------------------------*/
@@ -410,7 +410,7 @@ enum err node_read_members(const struct node_frame *f, struct hash *sum,
     return ERR_OK;
 }
 
-/* Empty, or a name that a file can have. */
+/* True for an empty string or a valid file name. */
 static bool is_file_name(const struct slice *name)
 {
     return name->len == 0 || store_name_is_valid(name->ptr, name->len);
@@ -503,7 +503,7 @@ static void put_count(struct field_writer *f, size_t len)
     field_put_varint(f, len);
 }
 
-/* Put the length before the frame; or remove all of it after an error. */
+/* Prefix the frame with its length, or remove the frame after an error. */
 static enum err end_frame(struct field_writer *f)
 {
     size_t len = f->b->len - f->start, prefix;
@@ -513,7 +513,7 @@ static enum err end_frame(struct field_writer *f)
     field_put_varint(f, len);
     if (f->e != ERR_OK)
         return field_end(f);
-    /* The length is behind the frame: exchange the two. */
+    /* The length was appended after the frame; move it to the front. */
     prefix = f->b->len - f->start - len;
     at = f->b->ptr + f->start;
     assert(prefix <= sizeof length);

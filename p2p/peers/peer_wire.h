@@ -128,10 +128,10 @@ struct node_error {
     X(2, BANNED, "banned")                                                     \
     X(3, UNWANTED, "enough peers are connected")                               \
     X(4, PROTO, "protocol error")                                              \
-    X(5, DEAD, "nothing was heard")                                            \
+    X(5, DEAD, "nothing was received")                                         \
     X(6, REMOVED, "disconnected by its operator")                              \
     X(7, CLONE, "another node with the same key is connected")                 \
-    X(8, FOREIGN, "it is no member of the cluster any more")
+    X(8, FOREIGN, "it is no longer a member of the cluster")
 enum node_close {
 #define NODE_CLOSE_ENUM(code, name, text) NODE_CLOSE_##name = (code),
     NODE_CLOSE_CODES(NODE_CLOSE_ENUM)
@@ -200,7 +200,7 @@ ERR_RESULT enum err node_read_found(const struct node_frame *f,
                                     uint64_t *request, struct node_match *out,
                                     size_t *len);
 
-/* `sum`: members_sum() of the sender, valid with the last frame of a row. `records` as
+/* `sum`: members_fingerprint() of the sender, valid with the last frame of a row. `records` as
  * members_read() takes them. */
 ERR_RESULT enum err node_read_members(const struct node_frame *f,
                                       struct hash *sum, bool *is_last,

@@ -1,5 +1,5 @@
-/* A question to many peers: who still has to answer it, and when it ends. have.c
- * and find.c ask, and keep the answers. */
+/* Tracks a query to many peers: which responses are outstanding, and when the
+ * query ends. have.c and find.c send the queries and collect the responses. */
 #include <stdlib.h>
 
 #include "base/rng.h"
@@ -46,7 +46,7 @@ bool question_grow(void **at, size_t len, size_t *cap, size_t size)
     return true;
 }
 
-/* False: this connection does not have to answer. */
+/* Returns false if no response is expected from this connection. */
 static bool remove_asked(struct question *q, uint64_t conn)
 {
     size_t i = 0;
@@ -93,7 +93,7 @@ void questions_sent(struct peers *p, uint64_t conn, const uint8_t *frame,
     if (list_is_empty(&p->questions) ||
         node_frame_read(frame, len, &f, &used) != ERR_OK)
         return;
-    /* The body of every question begins with its number. */
+    /* The body of every query begins with its number. */
     cursor_init(&body, f.body, f.len);
     if (!cursor_varint(&body, &request))
         return;
@@ -101,7 +101,7 @@ void questions_sent(struct peers *p, uint64_t conn, const uint8_t *frame,
     if (q == NULL)
         return;
     at = q->asked;
-    /* Without memory, the answer of this peer is ignored. */
+    /* If memory runs out, the response of this peer is ignored. */
     if (!question_grow(&at, q->asked_len, &q->asked_cap, sizeof *q->asked))
         return;
     q->asked = at;

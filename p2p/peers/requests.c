@@ -1,11 +1,11 @@
-/* Requests of operators: connections and pings.
+/* Operator requests to connect to a peer or to ping it.
  *
- * A connection: the core hears that an operator wants the peer, and the peer's
- * state decides how the request ends. A peer that was unknown before and could
- * not be connected is forgotten again, so that a typing error leaves nothing.
+ * For a connection, the core is notified that an operator wants the peer, and
+ * the peer's state determines the result. A previously unknown peer that cannot
+ * be connected is forgotten again, so that a typo leaves no trace.
  *
- * Pings: the next one is sent when the last one has been answered. The first
- * BURST go as fast as possible, the others at half of the rate that a peer
+ * Each ping is sent after the response to the previous one. The first BURST
+ * pings are sent without delay, and the rest at half the rate that a peer
  * accepts. */
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,8 +16,8 @@
 #include "peers/peers_int.h"
 #include "quic/conn.h"
 
-/* When a connected peer also answered at another address, this is the time to
- * find out whether that is another node with its key. */
+/* If a connected peer also responds at another address, this is the time
+ * allowed for detecting a second node with the same key. */
 #define CHECK_MS 500
 
 #define BURST (NODE_FRAMES_BURST / 2)
@@ -49,7 +49,7 @@ struct ping_run {
     uint64_t sent_ns, sum_us;
     struct peers_pings r;
     struct timer *deadline, *pause;
-    bool is_out; /* the last ping is not answered yet */
+    bool is_out; /* the last ping awaits its response */
     bool is_over;
     enum err err;
     peers_ping_fn *done;
@@ -71,7 +71,7 @@ static void end_add(struct add *a, enum err e, const char *text)
     peers_notify_soon(a->peers);
 }
 
-/* Does no other request wait for this peer? */
+/* True if no other request is waiting for this peer. */
 static bool is_only_add(const struct peers *p, const struct add *a)
 {
     LIST_FOREACH (it, tmp, &p->adds) {
@@ -126,7 +126,7 @@ void adds_close(struct peers *p, bool now)
         adds_notify(p);
 }
 
-/* What the last failure of a peer means for the request. */
+/* Translate the peer's last failure into the result of the request. */
 static enum err result_of(const struct peer *peer)
 {
     switch (peer->last_err) {
@@ -171,7 +171,7 @@ void adds_check(struct peers *p, const struct node_id *id)
 
 /* ---- connections --------------------------------------------------------*/
 
-/* Is the connected peer known at none of these addresses? */
+/* True if the connected peer is known at none of the requested addresses. */
 static bool is_elsewhere(const struct add *a, const struct peer *peer)
 {
     for (size_t i = 0; i < a->addr.len; i++) {
@@ -217,7 +217,7 @@ static void begin_add(struct add *a)
     peers_step(p, &e);
     peer = core_peer(p->core, &a->addr.id);
     if (peer == NULL)
-        end_add(a, ERR_LIMIT, "no room for another peer");
+        end_add(a, ERR_LIMIT, "the limit on the number of peers is reached");
     else if (peer->state == PEER_CONNECTED)
         on_connected(a, peer);
     else if (peer->is_inbound_only && p->discovery == NULL)
@@ -244,7 +244,7 @@ static void on_timer(struct timer *t, void *arg)
     else if (peer != NULL && peer->is_inbound_only)
         end_add(a, ERR_UNREACHABLE, "no address is known");
     else
-        end_add(a, ERR_TIMEOUT, "no answer in time");
+        end_add(a, ERR_TIMEOUT, "the peer did not respond in time");
 }
 
 static bool is_self(const struct add *a)
@@ -258,7 +258,7 @@ static void end_self(struct add *a)
     char at[ADDR_TEXT_SIZE], text[256];
 
     if (cl->seen_ms == 0) {
-        end_add(a, ERR_INVALID, "that is this node itself");
+        end_add(a, ERR_INVALID, "that id belongs to this node itself");
         return;
     }
     addr_format(&cl->at, at);
@@ -390,7 +390,7 @@ void pings_init(struct pings *pi)
     list_init(&pi->runs);
 }
 
-/* Bytes that follow from the token. */
+/* Derive the payload from the token. */
 static void fill_payload(uint64_t token, uint8_t *out, size_t len)
 {
     for (size_t i = 0; i < len; i++)
@@ -438,7 +438,7 @@ static void on_deadline(struct timer *t, void *arg)
     end_run(arg, ERR_TIMEOUT);
 }
 
-/* ---- answers ------------------------------------------------------------*/
+/* ---- responses ----------------------------------------------------------*/
 
 void pings_note_frame(struct pings *pi, const struct node_frame *f)
 {

@@ -210,7 +210,7 @@ static void on_listed(enum err e, const struct store_peer *rows, size_t len,
     struct peers *p = r->peers;
 
     if (p != NULL && e != ERR_OK) {
-        log_error(LOG_PEERS, "saved peers: cannot be read: %s", err_text(e));
+        log_error(LOG_PEERS, "cannot read the saved peers: %s", err_text(e));
         peers_task_ran(p, PEERS_TASK_SAVE, e, "the saved peers cannot be read");
     }
     for (size_t i = 0; p != NULL && i < len; i++) {

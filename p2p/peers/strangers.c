@@ -1,18 +1,18 @@
-/* Addresses where nodes of the cluster should be, without their ids: those of a
- * name in the settings. Whoever answers there becomes a peer if it belongs to
- * the cluster.
+/* Dials addresses whose node id is unknown ("strangers"), which come from host
+ * names in the settings. The node at such an address becomes a peer if it
+ * belongs to the cluster.
  *
- *   found    discovery names an address; it waits for its turn
- *   dial     the handshake proves the id of whoever answers
- *   greet    both sides say HELLO, and the other one proves that it is a member
- *   begin    the core hears of the connection: a peer like any other
+ *   found    discovery reports an address, which is queued
+ *   dial     the handshake proves the id of the responding node
+ *   greet    both sides send HELLO, and the remote node proves its membership
+ *   begin    the connection is handed to the core as an ordinary peer
  *
- * Until then the core does not know the node, gets nothing from it and tells it
- * nothing. It gets no proof from us either, with which it could try out secrets.
- * A node that is no member is left, and refused when it dials back.
+ * Until the last step the core exchanges nothing with the node. This node also
+ * withholds its own proof, which could be used to guess the secret. A
+ * non-member is disconnected, and refused when it dials back.
  *
- * An address is dialled with growing pauses, and not at all while a peer that we
- * know is there, or we are. */
+ * An address is dialled with backoff, and not at all while it belongs to this
+ * node or to a known peer. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -23,13 +23,13 @@
 #include "peers/peers_int.h"
 #include "quic/conn.h"
 
-#define MAX_ADDRS 512 /* of all names */
+#define MAX_ADDRS 512 /* for all host names together */
 #define MAX_DIALS 8   /* at a time */
 
-/* An address that was not named for this time is forgotten. */
+/* An address is forgotten when discovery has not reported it for this long. */
 #define FORGET_MS 600000
 
-/* Longest pause between two dials, in retry_max_ms. */
+/* The longest backoff, as a multiple of retry_max_ms. */
 #define PAUSE_FACTOR 8
 
 struct stranger {
@@ -39,7 +39,7 @@ struct stranger {
     uint64_t named_ms, next_ms;
     struct backoff backoff;
     bool is_dialling;
-    bool is_refused; /* and by whom the address is used: */
+    bool is_refused; /* if so, the next field is the refused node */
     struct node_id id;
 };
 
@@ -82,8 +82,9 @@ static void free_stranger(struct stranger *s)
     free(s);
 }
 
-/* All nodes get the same list. They should not all begin with the same one. */
-static void shuffle(struct strangers *all)
+/* All nodes resolve the same list; shuffling keeps them from dialling the same
+ * address first. */
+static void shuffle_strangers(struct strangers *all)
 {
     for (uint64_t n = rng_u64() % (all->len + 1); n > 0; n--)
         list_push_back(&all->all, list_pop_front(&all->all));
@@ -103,7 +104,7 @@ void peers_seen_at(struct peers *p, const struct addr *addrs, size_t len)
     }
     if (p->strangers.len == before)
         return;
-    shuffle(&p->strangers);
+    shuffle_strangers(&p->strangers);
     strangers_dial(p);
 }
 
@@ -116,8 +117,8 @@ void strangers_clear(struct peers *p)
 
 /* ---- dialling -----------------------------------------------------------*/
 
-/* A connected peer may have left its other addresses to somebody else, and one
- * that does not answer all of them. */
+/* Another node may have taken over the unused addresses of a connected peer, or
+ * any address of an unresponsive peer. */
 static bool is_at(const struct peer *peer, const struct addr *a)
 {
     if (peer->state == PEER_CONNECTED)
@@ -196,7 +197,7 @@ void strangers_dial(struct peers *p)
 bool strangers_is_refused(const struct peers *p, const struct node_id *id)
 {
     if (core_peer(p->core, id) != NULL)
-        return false; /* it is known from elsewhere */
+        return false; /* another source has found it */
     LIST_FOREACH (it, tmp, &p->strangers.all) {
         const struct stranger *s = LIST_ENTRY(it, struct stranger, node);
 
@@ -206,7 +207,7 @@ bool strangers_is_refused(const struct peers *p, const struct node_id *id)
     return false;
 }
 
-static void refuse(struct link *l, const char *why)
+static void refuse_stranger(struct link *l, const char *why)
 {
     struct stranger *s = find_stranger(l->peers, &l->remote);
     char at[ADDR_TEXT_SIZE], id[NODE_ID_SHORT_SIZE];
@@ -216,7 +217,7 @@ static void refuse(struct link *l, const char *why)
         s->id = l->id;
         addr_format(&l->remote, at);
         node_id_short(&l->id, id);
-        log_warn(LOG_PEERS, "discovery.static: node %s at %s is no peer: %s",
+        log_warn(LOG_PEERS, "discovery.static: node %s at %s is rejected: %s",
                  id, at, why);
     }
     link_close(l, NODE_CLOSE_REMOVED, STRANGERS_REASON);
@@ -235,15 +236,15 @@ void strangers_greet(struct link *l)
 
     l->is_stranger = true;
     conn_remote(l->conn, &l->remote);
-    /* It has several addresses, or shares this one with others. */
+    /* The node has several addresses, or shares this one with other nodes. */
     if (known != NULL && known->state == PEER_CONNECTED) {
         link_close(l, NODE_CLOSE_DUPLICATE, "");
         return;
     }
-    /* With a list of members the id alone decides. One that was let in while we were away
-     * will prove it when it dials back. */
+    /* With a member list, the id alone decides. A node that was admitted while
+     * this node was offline proves its membership when it dials back. */
     if (cluster_is_foreign(p, &l->id)) {
-        refuse(l, "it is no member of the cluster");
+        refuse_stranger(l, "it is not a member of the cluster");
         return;
     }
     if (p->cfg.members != NULL) {
@@ -261,8 +262,8 @@ void strangers_greet(struct link *l)
     buf_clear(&frame);
 }
 
-/* Without a secret every node passes the proof, so it must also be near, as
- * core_update_member() wants it. */
+/* Without a secret every node passes the proof, so the node must also be on the
+ * local network, as core_update_member() requires. */
 static void check_proof(struct link *l, const struct node_frame *f)
 {
     const struct peers *p = l->peers;
@@ -272,10 +273,10 @@ static void check_proof(struct link *l, const struct node_frame *f)
     cluster_key(secret, "member", "", &key);
     cluster_proof(&key, &l->id, &p->cfg.key->id, &want);
     if (node_read_member(f, &got) != ERR_OK || !hash_equal_secret(&got, &want))
-        refuse(l, "it has another cluster.secret");
+        refuse_stranger(l, "it has a different cluster.secret");
     else if (*secret == '\0' && !addr_is_local(&l->remote))
-        refuse(l, "its address is public, so both need the same "
-                  "cluster.secret");
+        refuse_stranger(l, "its address is public, so both nodes need the same "
+                           "cluster.secret");
     else
         link_begin(l);
 }
@@ -287,7 +288,7 @@ void strangers_hear(struct link *l)
     size_t at = 0, used;
     enum err e;
 
-    /* The frames stay, for the core. */
+    /* The frames remain in the buffer for the core. */
     while ((e = node_frame_read(l->in.ptr + at, l->in.len - at, &f, &used)) ==
            ERR_OK) {
         if (f.type == NODE_MSG_MEMBER) {
@@ -297,11 +298,12 @@ void strangers_hear(struct link *l)
         if (at == 0 &&
             (f.type != NODE_MSG_HELLO || node_read_hello(&f, &h) != ERR_OK ||
              (h.capabilities & NODE_CAP_MEMBER) == 0)) {
-            refuse(l, "it cannot prove that it knows the cluster.secret");
+            refuse_stranger(l,
+                            "it cannot prove that it knows the cluster.secret");
             return;
         }
         at += used;
     }
     if (e != ERR_AGAIN)
-        refuse(l, "it sent a malformed frame");
+        refuse_stranger(l, "it sent a malformed frame");
 }

@@ -5,10 +5,10 @@
 #include <string.h>
 
 #define HOP_US 20000
-#define UNKNOWN_US 100000 /* a link that was not measured */
+#define UNKNOWN_US 100000 /* assumed for an unmeasured link */
 
-struct place {
-    uint64_t left_us; /* to the end; UINT64_MAX: not known */
+struct path_node {
+    uint64_t left_us; /* distance to the target; UINT64_MAX: unknown */
     bool is_done, is_avoided;
 };
 
@@ -17,7 +17,7 @@ static int compare(const void *id, const void *node)
     return node_id_compare(id, &((const struct topology_node *)node)->id);
 }
 
-/* SIZE_MAX: it is not in the graph. */
+/* Returns SIZE_MAX if the node is not in the graph. */
 static size_t index_of(const struct topology *t, const struct node_id *id)
 {
     const struct topology_node *n =
@@ -28,7 +28,7 @@ static size_t index_of(const struct topology *t, const struct node_id *id)
     return n != NULL ? (size_t)(n - t->nodes) : SIZE_MAX;
 }
 
-static size_t nearest(const struct place *at, size_t len)
+static size_t nearest(const struct path_node *at, size_t len)
 {
     size_t best = SIZE_MAX;
 
@@ -40,9 +40,10 @@ static size_t nearest(const struct place *at, size_t len)
     return best;
 }
 
-/* From the end to the beginning, so that the last step names the first node. */
+/* Searches backwards from the target, so that the last step yields the first
+ * hop. */
 static bool walk(const struct topology *t, size_t from, size_t to,
-                 bool must_detour, struct place *at, size_t *next)
+                 bool must_detour, struct path_node *at, size_t *next)
 {
     size_t i = to;
 
@@ -78,7 +79,7 @@ bool ways_next(const struct topology *t, const struct node_id *from,
                size_t avoid_len, bool must_detour, struct node_id *out)
 {
     size_t a = index_of(t, from), b = index_of(t, to), next = SIZE_MAX;
-    struct place *at;
+    struct path_node *at;
     bool is_found;
 
     if (a == SIZE_MAX || b == SIZE_MAX || a == b)

@@ -235,7 +235,7 @@ static void explain(const struct conn *c, const struct conn_end *end, char *out,
         snprintf(out, size, "%s",
                  end->reason[0] != '\0' ? end->reason : NO_CONNECTION);
     else if (!end->is_app && end->code == (NGTCP2_CRYPTO_ERROR | 120))
-        snprintf(out, size, "does not speak %s", c->alpn);
+        snprintf(out, size, "does not support the protocol %s", c->alpn);
     else
         snprintf(out, size, "%s, code 0x%llx%s%s", err_text(end->err),
                  (unsigned long long)end->code,
@@ -515,7 +515,8 @@ static void ping(struct attempt *a, struct candidate *k)
     if (k->state == CANDIDATE_FAILED || quic_detour_id(&k->addr) != NULL)
         return;
     if (k->udp == NULL) {
-        fail_candidate(k, ERR_UNREACHABLE, "no socket of its kind");
+        fail_candidate(k, ERR_UNREACHABLE,
+                       "this node has no socket for that address family");
         return;
     }
     e = ping_send(a->q, k->udp, &a->peer, &k->addr, k->tx);

@@ -63,7 +63,8 @@ static enum err make_key(struct quic *q, const struct node_id *peer,
     return ERR_OK;
 }
 
-/* The secret shared with a node. `ours` are never limited: we chose whom. */
+/* Get the secret shared with a node. The rate limit does not apply to nodes
+ * that this node chose to contact (`ours`). */
 static enum err get_key(struct quic *q, const struct node_id *peer, bool ours,
                         uint64_t now_ns, const struct box_key **out)
 {
@@ -102,15 +103,15 @@ static enum err send_msg(struct quic *q, struct udp *u,
     return quic_send(q, u, &o);
 }
 
-static void answer(struct quic *q, const struct quic_datagram *d,
-                   const struct box_key *key, const struct disco_msg *m)
+static void send_pong(struct quic *q, const struct quic_datagram *d,
+                      const struct box_key *key, const struct disco_msg *m)
 {
     struct disco_msg pong = {
         .type = DISCO_PONG, .sender = q->cfg.key->id, .seen = d->remote};
 
     q->stats.disco_pings_rx++;
     memcpy(pong.tx, m->tx, sizeof(pong.tx));
-    /* A lost pong is asked for again. */
+    /* If the pong is lost, the peer repeats its ping. */
     if (d->udp != NULL)
         (void)!send_msg(q, d->udp, key, &pong, &d->remote, &d->local);
 }
@@ -129,9 +130,9 @@ static enum err open_msg(struct quic *q, const struct quic_datagram *d,
     return disco_open(*key, d->bytes, d->len, m);
 }
 
-/* Stock iroh sends calls by its own relays only. */
-static void tell_detour(struct quic *q, const struct quic_datagram *d,
-                        const struct disco_msg *m)
+/* Stock iroh sends CALL_ME_MAYBE only through its own relays. */
+static void notify_relay(struct quic *q, const struct quic_datagram *d,
+                         const struct disco_msg *m)
 {
     const struct quic_detour *to = &q->detour;
     bool is_call = m->type == DISCO_CALL_ME_MAYBE;
@@ -159,12 +160,12 @@ void ping_received(struct quic *q, const struct quic_datagram *d)
         return;
     }
     if (m.type == DISCO_PING) {
-        answer(q, d, key, &m);
+        send_pong(q, d, key, &m);
     } else if (m.type == DISCO_PONG) {
         q->stats.disco_pongs_rx++;
         dial_pong(q, &m.sender, m.tx, &d->remote);
     }
-    tell_detour(q, d, &m);
+    notify_relay(q, d, &m);
 }
 
 void call_send(struct quic *q, const struct node_id *peer,
@@ -264,7 +265,8 @@ static enum err read_ping(struct cursor *c, struct disco_msg *m)
     if (!cursor_bytes(c, m->tx, sizeof m->tx) ||
         !cursor_bytes(c, sender, sizeof sender))
         return ERR_PROTO;
-    /* The seal proves the id of the header; another one inside is a lie. */
+    /* The seal authenticates the id in the header, so the inner id must match
+     * it. */
     if (memcmp(sender, m->sender.b, sizeof sender) != 0)
         return ERR_PROTO;
     return ERR_OK;

@@ -12,11 +12,11 @@
 #include "crypto/key.h"
 #include "quic/endpoint.h"
 
-/* Sealing between two nodes who know each other's id: NaCl's crypto_box with
+/* Encryption between two nodes that know each other's id: NaCl's crypto_box with
  * X25519, XChaCha20 and Poly1305, the keys converted from Ed25519.
  *
  * The key of a pair costs a scalar multiplication; it is constant, so callers
- * keep it per peer in a cache with a ceiling.
+ * keep it per peer in a cache of bounded size.
  *
  * Thread: any; no state. */
 #define BOX_NONCE_LEN 24
@@ -27,7 +27,7 @@ struct box_key {
     uint8_t b[32];
 };
 
-/* ERR_INVALID: the peer's id has no use as a key (small order). */
+/* ERR_INVALID: the peer's id is unusable as a key (small order). */
 ERR_RESULT enum err box_shared(const struct key *own,
                                const struct node_id *peer, struct box_key *out);
 
@@ -43,8 +43,8 @@ ERR_RESULT enum err box_open(const struct box_key *k,
                              const uint8_t nonce[static BOX_NONCE_LEN],
                              const uint8_t *sealed, size_t len, uint8_t *out);
 
-/* DISCO: the small sealed datagrams by which iroh up to 0.95 learns which UDP
- * addresses belong to whom. Bytes to structs and back; no sockets, no timers.
+/* DISCO: the small sealed datagrams by which iroh up to 0.95 learns which node
+ * is at a UDP address. This part only encodes and decodes them.
  *
  *     6   magic 54 53 f0 9f 92 ac
  *     32  id of the sender
@@ -59,9 +59,9 @@ ERR_RESULT enum err box_open(const struct box_key *k,
 #define DISCO_TX_LEN 12
 #define DISCO_HEADER_LEN 38
 #define DISCO_OVERHEAD (DISCO_HEADER_LEN + BOX_TAG_LEN + BOX_NONCE_LEN)
-#define DISCO_PING_LEN 124 /* what disco_seal() makes of a ping */
+#define DISCO_PING_LEN 124 /* length of a sealed ping */
 #define DISCO_PONG_LEN 111
-#define DISCO_SEAL_SIZE 128 /* room that is always enough for disco_seal() */
+#define DISCO_SEAL_SIZE 128 /* buffer size for disco_seal() */
 #define DISCO_OPEN_MAX 1500 /* longer datagrams are not opened */
 
 enum disco_type {
@@ -83,26 +83,28 @@ struct disco_msg {
     size_t addrs_len;
 };
 
-/* Is this datagram DISCO, and not QUIC? Looks at the magic and the length. */
+/* True if the magic and the length identify a DISCO datagram. */
 bool disco_is(const uint8_t *datagram, size_t len);
 
-/* Is it STUN? Only relays send that; drop it. */
+/* True for a STUN datagram. Only iroh relays send those, so the caller drops
+ * it. */
 bool disco_is_stun(const uint8_t *datagram, size_t len);
 
-/* Who says to have sent it (only where disco_is). ERR_INVALID: not a key. */
+/* Get the claimed sender of a datagram for which disco_is() holds. Returns
+ * ERR_INVALID if the id is not a key. */
 ERR_RESULT enum err disco_sender(const uint8_t *datagram, size_t len,
                                  struct node_id *out);
 
-/* Open and read. `k` is the box key with disco_sender().
+/* Decrypt and parse. `k` is the box key with disco_sender().
  *   ERR_AUTH         not sealed by the sender for us
  *   ERR_UNSUPPORTED  another version or type: ignore it
- *   ERR_PROTO        sealed well, but nonsense inside
+ *   ERR_PROTO        authentic, but malformed
  *   ERR_TOO_LARGE    longer than DISCO_OPEN_MAX */
 ERR_RESULT enum err disco_open(const struct box_key *k, const uint8_t *datagram,
                                size_t len, struct disco_msg *out);
 
-/* A whole datagram for a ping or a pong by UDP, with a random nonce; returns
- * its length. `m->sender` must be our own id. */
+/* Build a ping or a UDP pong with a random nonce, and return its length.
+ * `m->sender` must be this node's id. */
 size_t disco_seal(const struct box_key *k, const struct disco_msg *m,
                   uint8_t out[static DISCO_SEAL_SIZE]);
 
@@ -110,14 +112,14 @@ size_t disco_seal(const struct box_key *k, const struct disco_msg *m,
 size_t disco_seal_call(const struct box_key *k, const struct disco_msg *m,
                        uint8_t out[static DISCO_CALL_SIZE]);
 
-/* The same with a nonce given, to compare with recorded datagrams. */
+/* Like disco_seal() with a given nonce, for comparison with recorded datagrams. */
 size_t disco_seal_with(const struct box_key *k, const struct disco_msg *m,
                        const uint8_t nonce[static BOX_NONCE_LEN],
                        uint8_t out[static DISCO_SEAL_SIZE]);
 
 /* DISCO on the endpoint's sockets: answers pings, sends pings for dials.
  *
- * A ping opens with the secret of the two nodes, which costs a scalar
+ * Decrypting a ping needs the shared secret, which costs a scalar
  * multiplication the first time; the secrets of the last QUIC_MAX_BOX_KEYS
  * nodes are kept, and new ones are made at a limited rate.
  *
@@ -128,7 +130,7 @@ struct udp;
 
 struct ping {
     struct map keys;  /* node id -> struct ping_key */
-    struct list used; /* most lately used at the back */
+    struct list used; /* most recently used last */
     struct rate pings;
     struct rate new_keys;
 };
@@ -139,7 +141,7 @@ void ping_clear(struct ping *p);
 /* A datagram for which disco_is() holds. */
 void ping_received(struct quic *q, const struct quic_datagram *d);
 
-/* Tell a peer our addresses: see quic_call_me(). */
+/* Send this node's addresses to a peer; see quic_call_me(). */
 void call_send(struct quic *q, const struct node_id *peer,
                const struct addr *detour, const struct addr *own, size_t len);
 

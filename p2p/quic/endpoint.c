@@ -154,11 +154,11 @@ static enum err check_protocols(const struct quic_config *cfg,
 static enum err check_config(const struct quic_config *cfg, struct errmsg *em)
 {
     if (cfg->listen_len < 1 || cfg->listen_len > QUIC_MAX_SOCKETS)
-        err_set(em, "number of addresses to listen on is not 1 to %d",
+        err_set(em, "the number of listen addresses must be 1 to %d",
                 QUIC_MAX_SOCKETS);
     else if (cfg->max_udp_payload < NGTCP2_MAX_UDP_PAYLOAD_SIZE ||
              cfg->max_udp_payload > NGTCP2_DEFAULT_MAX_RECV_UDP_PAYLOAD_SIZE)
-        err_set(em, "UDP payload limit is not 1200 to 65527 bytes");
+        err_set(em, "the UDP payload limit must be 1200 to 65527 bytes");
     else if (cfg->stream_window > cfg->max_stream_window ||
              cfg->conn_window > cfg->max_conn_window ||
              cfg->max_conn_window > NGTCP2_MAX_VARINT)

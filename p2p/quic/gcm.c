@@ -8,7 +8,7 @@
 #include <intel-ipsec-mb.h>
 #include <sodium.h>
 
-/* For one length of keys. */
+/* The functions for one key length. */
 struct gcm_functions {
     aes_gcm_pre_t expand;
     aes_gcm_enc_dec_t encrypt, decrypt;

@@ -1,4 +1,4 @@
-/* AES-GCM by intel-ipsec-mb, for the packets of connections that carry much.
+/* AES-GCM by intel-ipsec-mb, for the packets of connections with bulk traffic.
  *
  * The library uses the vector instructions for AES, which GnuTLS 3.7 and 3.8 do not.
  * It exists for x86-64 only. In a build without it, and on a processor without AVX2,
@@ -19,11 +19,11 @@
 struct gcm; /* the functions that suit this processor */
 struct gcm_key;
 
-/* NULL: not available here, or no memory. */
+/* Returns NULL if the library is unavailable or memory runs out. */
 struct gcm *gcm_new(void);
 void gcm_free(struct gcm *g); /* may be NULL; its keys stay usable */
 
-/* NULL: `g` is NULL, `len` is neither 16 nor 32, or no memory. */
+/* Returns NULL if `g` is NULL, `len` is neither 16 nor 32, or memory runs out. */
 struct gcm_key *gcm_key_new(const struct gcm *g, const uint8_t *key,
                             size_t len);
 void gcm_key_free(struct gcm_key *k); /* may be NULL; wipes it */
@@ -34,7 +34,7 @@ void gcm_encrypt(const struct gcm_key *k,
                  struct slice plain, uint8_t *out);
 
 /* Writes sealed.len - GCM_TAG_LEN bytes to `out`, which may be sealed.ptr.
- * false: the input is forged or too short, and `out` must not be used. */
+ * Returns false if the input is forged or too short; `out` is then undefined. */
 bool gcm_decrypt(const struct gcm_key *k,
                  const uint8_t nonce[static GCM_NONCE_LEN], struct slice aad,
                  struct slice sealed, uint8_t *out);

@@ -1,25 +1,28 @@
-/* Paths that lose packets without being full, as radio links do.
+/* Detects paths that lose packets without being congested, such as radio links.
  *
- * CUBIC takes each loss for a full path and sends less; BBR goes by what arrives,
- * but takes more than its share where others use CUBIC. So a connection begins with
- * CUBIC. When it loses packets while nothing waits in a queue on the way, the path is
- * remembered, connections to it begin with BBR from then on, and the watch is told:
- * ngtcp2 cannot change the controller of a connection. */
+ * CUBIC treats every loss as congestion and slows down. BBR follows the
+ * delivery rate, but takes more than its share when it competes with CUBIC. A
+ * connection therefore begins with CUBIC. If it loses packets without any sign
+ * of queueing, the path is remembered as lossy, and later connections on it use
+ * BBR. The watch is notified, because ngtcp2 cannot change the controller of an
+ * open connection. */
 #include <string.h>
 
 #include "quic/conn_int.h"
 
 #define LOSSY_NS (UINT64_C(3600) * CLOCK_NS_PER_S)
 
-/* Round trips with losses: so many, and for each with a queue so many more. */
+/* A path is lossy after LOSSES_LEAST round trips with losses, plus more for
+ * each round trip that showed queueing. */
 #define LOSSES_LEAST 2
 #define LOSSES_PER_FULL 4
 
-/* From this RTT on CUBIC needs minutes to recover from a single loss. So such a path
- * counts as lossy before it has lost anything: the new start is short then. */
+/* From this RTT on, CUBIC needs minutes to recover from a single loss. Such a
+ * path counts as lossy before any loss, while reconnecting is still cheap. */
 #define LONG_RTT_NS (100 * CLOCK_NS_PER_MS)
 
-/* Below this RTT a path is a cable, and losses are those of a full buffer. */
+/* Below this RTT a path is assumed to be wired, so losses come from a full
+ * buffer. */
 #define RTT_LEAST_NS (2 * CLOCK_NS_PER_MS)
 
 static struct lossy_path *find_path(struct quic *q, const struct addr *remote,
@@ -40,7 +43,7 @@ bool lossy_is_known(struct quic *q, const struct addr *remote, uint64_t now_ns)
     return p != NULL && now_ns < p->until_ns;
 }
 
-/* Replaces the one that is forgotten first. */
+/* Replaces the entry that expires first. */
 static void remember(struct quic *q, const struct addr *remote, uint64_t now_ns)
 {
     uint8_t key[16];
@@ -58,20 +61,21 @@ static void remember(struct quic *q, const struct addr *remote, uint64_t now_ns)
     p->until_ns = now_ns + LOSSY_NS;
 }
 
-/* Did packets wait on the way? A queue that overflows is a good part of the RTT. */
+/* True if packets were queued on the path. An overflowing queue adds a large
+ * share to the RTT. */
 static bool was_full(const struct loss_watch *w, const ngtcp2_conn_info *info)
 {
     return w->rtt_ns > info->min_rtt + info->min_rtt / 8 + CLOCK_NS_PER_MS;
 }
 
-static bool tell_user(struct conn *c)
+static bool notify_watch(struct conn *c)
 {
     const struct quic_watch *watch = &c->q->cfg.watch;
 
     return c->is_watched && watch->lossy != NULL && watch->lossy(c, watch->arg);
 }
 
-/* Once a round trip: were packets lost, and why? */
+/* Once per round trip, check for losses and classify them. */
 static void count_losses(struct conn *c, const ngtcp2_conn_info *info)
 {
     struct loss_watch *w = &c->losses;
@@ -99,8 +103,8 @@ void lossy_look(struct conn *c, const ngtcp2_conn_info *info, uint64_t now_ns)
     if (!w->is_on || info->min_rtt < RTT_LEAST_NS ||
         info->min_rtt == UINT64_MAX)
         return;
-    /* Who sends little is not slowed down by a loss. Probes of the path MTU are in flight
-     * as well, but nothing waits for them. */
+    /* A loss does not slow down a connection that sends little. Path MTU probes
+     * are also in flight, but nothing waits for them. */
     if (list_is_empty(&c->sending) || info->bytes_in_flight < info->cwnd / 2)
         return;
     if (info->smoothed_rtt > w->rtt_ns)
@@ -113,7 +117,7 @@ void lossy_look(struct conn *c, const ngtcp2_conn_info *info, uint64_t now_ns)
         return;
     conn_remote(c, &remote);
     remember(c->q, &remote, now_ns);
-    w->is_on = !tell_user(c);
+    w->is_on = !notify_watch(c);
 }
 
 void lossy_closed(struct conn *c, const struct conn_end *end)

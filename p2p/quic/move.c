@@ -1,4 +1,5 @@
-/* Connections that change their path: from a detour to an address that answers, and back. */
+/* Moves connections from a relayed path to a direct address that responds, and
+ * back. */
 #include <stdio.h>
 
 #include "base/clock.h"
@@ -39,7 +40,7 @@ bool quic_move(struct quic *q, const struct node_id *peer,
     return has_begun;
 }
 
-/* Does it wait for an answer that does not come? */
+/* True if the connection has waited `silent_ms` for a response. */
 static bool is_cut(const struct conn *c, uint64_t silent_ms)
 {
     ngtcp2_conn_info info;
@@ -84,7 +85,8 @@ static struct conn *find_dialling(struct quic *q, const struct addr *remote)
     return NULL;
 }
 
-/* The end of one may begin others, so they are looked for again, and not for ever. */
+/* Ending one connection may start others, so the search is repeated, a bounded
+ * number of times. */
 void quic_detour_lost(struct quic *q, const struct addr *detour,
                       const char *why)
 {

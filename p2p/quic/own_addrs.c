@@ -22,11 +22,11 @@
 
 /* The bits of a rank; the lower rank is the better one. */
 enum {
-    RANK_PRIVATE = 1 << 0, /* neither public nor of a VPN */
-    RANK_BRIDGE = 1 << 1,  /* of any bridge; it may lead to the LAN */
+    RANK_PRIVATE = 1 << 0, /* neither public nor a VPN address */
+    RANK_BRIDGE = 1 << 1,  /* on any bridge; it may lead to the LAN */
     RANK_IPV6 = 1 << 2,
-    RANK_ALIAS = 1 << 3,    /* its interface has another one of this family */
-    RANK_INTERNAL = 1 << 4, /* of containers or VMs, or without a carrier */
+    RANK_ALIAS = 1 << 3,    /* a further address of its interface and family */
+    RANK_INTERNAL = 1 << 4, /* for containers or VMs, or without a carrier */
     RANK_LOOPBACK = 1 << 5
 };
 
@@ -149,7 +149,8 @@ static void push_interfaces(struct ranked_list *list, const struct ifaddrs *all,
         close(fd);
 }
 
-/* All of them, sorted by rank; none if memory runs out. The caller frees `at`. */
+/* List all addresses of the sockets, sorted by rank. The list is empty if
+ * memory runs out. The caller frees `at`. */
 static struct ranked_list list_bound(const struct quic *q)
 {
     struct ranked_list list = {0};
@@ -196,7 +197,7 @@ static size_t list_external(const struct quic *q, struct addr *out, size_t max)
         struct addr a = q->cfg.advertise[i];
         const struct udp *u = quic_socket_for(q, &a);
 
-        /* A translator may lead from IPv6 to IPv4. */
+        /* A NAT may translate between IPv6 and IPv4. */
         if (addr_port(&a) == 0)
             addr_set_port(&a,
                           addr_port(udp_bound(u != NULL ? u : q->sockets[0])));

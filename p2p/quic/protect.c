@@ -1,6 +1,6 @@
 /* The protection of packets: by GnuTLS, or by gcm.h where that is available.
  *
- * ngtcp2 makes the keys of the handshake itself, for GnuTLS. It asks us only for the
+ * ngtcp2 makes the keys of the handshake itself, for GnuTLS. It calls this module only for the
  * keys that follow a key update (RFC 9001, section 6). So a connection that has sent
  * BULK_BYTES starts one, and from then on uses gcm.h in both directions. The peer sees
  * an ordinary key update. */
@@ -20,7 +20,7 @@ static void *handle_from_key(struct gcm_key *k)
     return (char *)k + 1;
 }
 
-/* NULL: a key of GnuTLS. */
+/* Returns NULL for a GnuTLS key. */
 static struct gcm_key *key_from_handle(const ngtcp2_crypto_aead_ctx *ctx)
 {
     char *handle = ctx->native_handle;
@@ -72,7 +72,7 @@ void protect_delete_key(ngtcp2_conn *ng, ngtcp2_crypto_aead_ctx *ctx,
         ngtcp2_crypto_delete_crypto_aead_ctx_cb(ng, ctx, user);
 }
 
-/* false: the key stays with GnuTLS. */
+/* Returns false if the GnuTLS key remains in use. */
 static bool replace_key(struct conn *c, ngtcp2_crypto_aead_ctx *ctx,
                         const uint8_t *key)
 {
@@ -90,7 +90,7 @@ static bool replace_key(struct conn *c, ngtcp2_crypto_aead_ctx *ctx,
     return true;
 }
 
-/* ngtcp2 asks for the next keys in advance: after the handshake, and after each
+/* ngtcp2 requests the next keys in advance: after the handshake, and after each
  * update. */
 int protect_next_keys(ngtcp2_conn *ng, uint8_t *rx_secret, uint8_t *tx_secret,
                       ngtcp2_crypto_aead_ctx *rx, uint8_t *rx_iv,
@@ -112,8 +112,8 @@ int protect_next_keys(ngtcp2_conn *ng, uint8_t *rx_secret, uint8_t *tx_secret,
     return rc == 0 ? 0 : NGTCP2_ERR_CALLBACK_FAILURE;
 }
 
-/* ngtcp2 refuses while the handshake or an update is not confirmed; the next turn asks
- * again. */
+/* ngtcp2 refuses until the handshake or the previous update is confirmed, so
+ * the next flush tries again. */
 void protect_update_keys(struct conn *c, uint64_t now_ns)
 {
     if (c->gcm_generations == 1 && c->bytes_tx >= BULK_BYTES)

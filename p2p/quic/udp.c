@@ -628,7 +628,8 @@ static enum err udp_io_send(struct udp_io *io, const struct udp_out *o)
     if (!is_run)
         return err_from_send(errnum);
     if (errnum == EIO) {
-        log_warn(LOG_QUIC, "socket: no segmentation on this device");
+        log_warn(LOG_QUIC, "socket: the network device does not support UDP "
+                           "segmentation offload");
         io->gso = false;
     }
     if (errnum == EIO || errnum == EINVAL || errnum == EMSGSIZE)

@@ -17,7 +17,7 @@ enum { TSIG_BADSIG = 16, TSIG_BADKEY = 17, TSIG_BADTIME = 18 };
 
 /* ---- the key ------------------------------------------------------------------*/
 
-/* The text behind a word: `algorithm hmac-sha256;` or `secret "…";`. */
+/* Read the value after a keyword: `algorithm hmac-sha256;` or `secret "…";`. */
 static bool read_word(const char *text, const char *word, char *out, size_t cap)
 {
     const char *at = strstr(text, word);
@@ -53,7 +53,8 @@ enum err dns_key_read(const char *path, struct dns_key *out, struct errmsg *em)
         read_word(text, "secret", out->secret, sizeof out->secret))
         return ERR_OK;
     err_set(em,
-            "discovery.dns.update_key: %s is no key as `tsig-keygen` prints it",
+            "discovery.dns.update_key: %s is not a key in the format of "
+            "`tsig-keygen`",
             path);
     return ERR_INVALID;
 }
@@ -94,7 +95,7 @@ static enum err sign_update(ldns_pkt *rq, const struct dns_key *key,
 
     snprintf(algorithm, sizeof algorithm, "%s%s", key->algorithm,
              key->algorithm[strlen(key->algorithm) - 1] == '.' ? "" : ".");
-    /* Key files use the short name of this one. */
+    /* Key files use the short name of this algorithm. */
     if (strcasecmp(algorithm, "hmac-md5.") == 0)
         snprintf(algorithm, sizeof algorithm, "hmac-md5.sig-alg.reg.int.");
     status = ldns_pkt_tsig_sign(rq, key->name, key->secret, TSIG_FUDGE_S,
@@ -115,7 +116,7 @@ static enum err sign_update(ldns_pkt *rq, const struct dns_key *key,
     return ERR_INVALID;
 }
 
-static enum err explain_silence(const struct dns_update *u, struct errmsg *em)
+static enum err explain_timeout(const struct dns_update *u, struct errmsg *em)
 {
     char server[ADDR_TEXT_SIZE];
 
@@ -127,38 +128,38 @@ static enum err explain_silence(const struct dns_update *u, struct errmsg *em)
     return ERR_TIMEOUT;
 }
 
-/* The zone of a domain is the owner of the SOA record that comes with any answer. The
+/* The zone of a domain is the owner of the SOA record that comes with any response. The
  * query is not signed, because some servers ignore signed ones. */
 static enum err find_zone(const ldns_resolver *r, const struct dns_update *u,
                           ldns_rdf **out, struct errmsg *em)
 {
     ldns_rdf *name = ldns_dname_new_frm_str(u->domain);
-    ldns_pkt *answer;
+    ldns_pkt *response;
     ldns_rr_list *soa;
 
     if (name == NULL) {
         err_set(em, "\"%.100s\" is not a domain name", u->domain);
         return ERR_INVALID;
     }
-    answer =
+    response =
         ldns_resolver_query(r, name, LDNS_RR_TYPE_SOA, LDNS_RR_CLASS_IN, 0);
     ldns_rdf_deep_free(name);
-    if (answer == NULL)
-        return explain_silence(u, em);
-    soa = ldns_pkt_rr_list_by_type(answer, LDNS_RR_TYPE_SOA,
+    if (response == NULL)
+        return explain_timeout(u, em);
+    soa = ldns_pkt_rr_list_by_type(response, LDNS_RR_TYPE_SOA,
                                    LDNS_SECTION_ANY_NOQUESTION);
     *out = ldns_rr_list_rr_count(soa) > 0
                ? ldns_rdf_clone(ldns_rr_owner(ldns_rr_list_rr(soa, 0)))
                : NULL;
     ldns_rr_list_deep_free(soa);
-    ldns_pkt_free(answer);
+    ldns_pkt_free(response);
     if (*out != NULL)
         return ERR_OK;
     err_set(em, "the DNS server has no zone for %s", u->domain);
     return ERR_REFUSED;
 }
 
-/* `text` NULL: all records of the name go. */
+/* With `text` NULL, the record deletes all records of the name. */
 static bool add_record(ldns_rr_list *to, const char *name, const char *text)
 {
     ldns_rdf *owner = ldns_dname_new_frm_str(name);
@@ -201,10 +202,10 @@ static ldns_rr_list *make_records(const struct dns_update *u)
     return NULL;
 }
 
-/* Why the server rejects the signature; NULL: it does not. */
-static const char *tsig_error_text(const ldns_pkt *answer)
+/* The reason why the server rejects the signature, or NULL if it accepts it. */
+static const char *tsig_error_text(const ldns_pkt *response)
 {
-    const ldns_rr *tsig = ldns_pkt_tsig(answer);
+    const ldns_rr *tsig = ldns_pkt_tsig(response);
     const ldns_rdf *error =
         tsig != NULL ? ldns_rr_rdf(tsig, TSIG_ERROR_FIELD) : NULL;
 
@@ -224,11 +225,11 @@ static const char *tsig_error_text(const ldns_pkt *answer)
     }
 }
 
-static enum err read_answer(const ldns_pkt *answer, bool is_authentic,
-                            const struct dns_update *u, struct errmsg *em)
+static enum err read_response(const ldns_pkt *response, bool is_authentic,
+                              const struct dns_update *u, struct errmsg *em)
 {
-    ldns_pkt_rcode code = ldns_pkt_get_rcode(answer);
-    const char *tsig_error = u->key != NULL ? tsig_error_text(answer) : NULL;
+    ldns_pkt_rcode code = ldns_pkt_get_rcode(response);
+    const char *tsig_error = u->key != NULL ? tsig_error_text(response) : NULL;
     char *text;
 
     if (code == LDNS_RCODE_NOERROR && is_authentic)
@@ -236,8 +237,9 @@ static enum err read_answer(const ldns_pkt *answer, bool is_authentic,
     if (tsig_error != NULL || code == LDNS_RCODE_NOERROR) {
         err_set(em, "the DNS server rejects the TSIG key \"%s\" for %s: %s",
                 u->key->name, u->domain,
-                tsig_error != NULL ? tsig_error
-                                   : "its response is not signed with it");
+                tsig_error != NULL
+                    ? tsig_error
+                    : "its response is not signed with that key");
         return ERR_REFUSED;
     }
     text = ldns_pkt_rcode2str(code);
@@ -255,7 +257,7 @@ static enum err read_answer(const ldns_pkt *answer, bool is_authentic,
 static enum err exchange_update(ldns_resolver *r, const ldns_pkt *rq,
                                 const struct dns_update *u, struct errmsg *em)
 {
-    ldns_pkt *answer = NULL;
+    ldns_pkt *response = NULL;
     ldns_status status;
     enum err e;
 
@@ -264,13 +266,13 @@ static enum err exchange_update(ldns_resolver *r, const ldns_pkt *rq,
         ldns_resolver_set_tsig_keyname(r, u->key->name);
         ldns_resolver_set_tsig_keydata(r, u->key->secret);
     }
-    status = ldns_send(&answer, r, rq);
-    e = answer == NULL
-            ? explain_silence(u, em)
-            : read_answer(answer, u->key == NULL || status == LDNS_STATUS_OK, u,
-                          em);
+    status = ldns_send(&response, r, rq);
+    e = response == NULL
+            ? explain_timeout(u, em)
+            : read_response(response,
+                            u->key == NULL || status == LDNS_STATUS_OK, u, em);
 
-    ldns_pkt_free(answer);
+    ldns_pkt_free(response);
     return e;
 }
 

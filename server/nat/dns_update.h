@@ -1,5 +1,5 @@
-/* Writes what iroh nodes look up, TXT records at _iroh.<id>.<domain>, by a dynamic update
- * (RFC 2136) that is signed with a shared key (RFC 8945).
+/* Dynamic DNS: publishes the TXT records at _iroh.<id>.<domain> that iroh nodes
+ * look up. The update (RFC 2136) is signed with a shared key (RFC 8945).
  *
  * Thread: any. */
 #pragma once
@@ -16,7 +16,8 @@ struct dns_key {
     char secret[256];   /* base64 */
 };
 
-/* A file as tsig-keygen prints it. ERR_INVALID, or what went wrong with the file. */
+/* Read a key file in the format of tsig-keygen. Returns ERR_INVALID or a file
+ * system error. */
 ERR_RESULT enum err dns_key_read(const char *path, struct dns_key *out,
                                  struct errmsg *em);
 
@@ -29,6 +30,6 @@ struct dns_update {
     size_t len;
 };
 
-/* Blocks for some seconds at most. ERR_TIMEOUT, ERR_REFUSED, ERR_INVALID */
+/* Blocks for at most a few seconds. ERR_TIMEOUT, ERR_REFUSED, ERR_INVALID */
 ERR_RESULT enum err dns_update_send(const struct dns_update *u,
                                     struct errmsg *em);

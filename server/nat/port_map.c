@@ -8,19 +8,19 @@
 
 #define DISCOVER_MS 2000
 #define TTL 2
-#define PORTS 10 /* tried, when another machine has the first one */
+#define PORTS 10 /* consecutive ports to try if one is taken */
 
 /* Error codes of AddPortMapping. */
 #define PORT_TAKEN 718
 #define ONLY_PERMANENT_LEASES 725
 
-/* The highest result of UPNP_GetValidIGD() that stands for a router. */
+/* The highest result of UPNP_GetValidIGD() that denotes a router. */
 #define LAST_ROUTER_RESULT (MINIUPNPC_API_VERSION >= 18 ? 3 : 2)
 
 struct router {
     struct UPNPUrls urls;
     struct IGDdatas data;
-    char here[64]; /* this machine, as the router sees it */
+    char lan_address[64]; /* the local address that faces the router */
 };
 
 static int find_router(struct UPNPDev *found, struct router *r)
@@ -28,10 +28,11 @@ static int find_router(struct UPNPDev *found, struct router *r)
 #if MINIUPNPC_API_VERSION >= 18
     char outside[64];
 
-    return UPNP_GetValidIGD(found, &r->urls, &r->data, r->here, sizeof r->here,
-                            outside, sizeof outside);
+    return UPNP_GetValidIGD(found, &r->urls, &r->data, r->lan_address,
+                            sizeof r->lan_address, outside, sizeof outside);
 #else
-    return UPNP_GetValidIGD(found, &r->urls, &r->data, r->here, sizeof r->here);
+    return UPNP_GetValidIGD(found, &r->urls, &r->data, r->lan_address,
+                            sizeof r->lan_address);
 #endif
 }
 
@@ -76,8 +77,8 @@ static int add_mapping(const struct router *r, unsigned own, unsigned external,
     snprintf(outside, sizeof outside, "%u", external);
     snprintf(lease, sizeof lease, "%d", is_permanent ? 0 : PORT_MAP_S);
     return UPNP_AddPortMapping(r->urls.controlURL, r->data.first.servicetype,
-                               outside, inside, r->here, "firn", "UDP", NULL,
-                               lease);
+                               outside, inside, r->lan_address, "firn", "UDP",
+                               NULL, lease);
 }
 
 static enum err request_port(const struct router *r, unsigned own,
@@ -141,7 +142,7 @@ enum err port_map(const struct addr *own, struct port_mapping *out,
     if (is_found >= 1 && is_found <= LAST_ROUTER_RESULT) {
         e = use_router(&r, is_found == 1, own, out, em);
     } else {
-        err_set(em, "no router answers by UPnP");
+        err_set(em, "no router responds to UPnP discovery");
         e = ERR_NOT_FOUND;
     }
     if (is_found > 0)

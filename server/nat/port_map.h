@@ -1,4 +1,4 @@
-/* A port of the router that leads to this machine, asked for by UPnP.
+/* Port mapping: requests by UPnP that the router forward a port to this node.
  *
  * Thread: any. */
 #pragma once
@@ -17,14 +17,13 @@ struct port_mapping {
     char control_url[512], service[128]; /* of the router */
 };
 
-/* Creates or renews a mapping to `own`, an address of p2p.listen. Blocks for some
- * seconds. `out` is written only on success; otherwise `em` names the cause.
- *   ERR_NOT_FOUND    no router answers
+/* Creates or renews a mapping to `own`, an address of p2p.listen. Blocks for a few seconds. `out` is written only on success; otherwise `em` names the cause.
+ *   ERR_NOT_FOUND    no router responds
  *   ERR_UNREACHABLE  the router has no public address
  *   ERR_REFUSED      the router refuses */
 ERR_RESULT enum err port_map(const struct addr *own, struct port_mapping *out,
                              struct errmsg *em);
 
 /* Deletes a permanent mapping, which would otherwise outlive the node; a leased
- * one expires. Blocks for some seconds at most. */
+ * one expires. Blocks for at most a few seconds. */
 void port_unmap(const struct port_mapping *m);

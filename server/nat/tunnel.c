@@ -16,20 +16,20 @@
 #include "crypto/cert.h"
 
 #define CONNECT_MS 4000
-#define ANSWER_MS 4000
+#define HEAD_TIMEOUT_MS 4000
 #define POLL_MS 200 /* between checks of `must_end` */
 #define PIECE 65536
-#define PIECES 16 /* in one direction, then it is the turn of the other one */
+#define PIECES 16 /* forwarded in one direction before the other is served */
 #define HEAD_MAX 4096
 #define PATH "/firn/relay"
 #define PROTOCOL "firn-relay"
 
-/* ---- TLS: libcurl connects, because it knows proxies; GnuTLS answers ----------*/
+/* ---- TLS: libcurl connects (it supports proxies), GnuTLS accepts --------*/
 
 struct https {
     CURL *curl;
     CURLM *multi;             /* holds the connection of `curl` */
-    gnutls_session_t session; /* NULL: by `curl` */
+    gnutls_session_t session; /* NULL: `curl` is used */
     int fd;
 };
 
@@ -57,7 +57,7 @@ static enum step read_tls(const struct https *s, void *out, size_t cap,
     }
 }
 
-/* After STEP_WAIT it is to be called with the same bytes. */
+/* After STEP_WAIT the caller must repeat the call with the same bytes. */
 static enum step write_tls(const struct https *s, const void *bytes, size_t len,
                            size_t *put)
 {
@@ -80,9 +80,9 @@ static enum step write_tls(const struct https *s, const void *bytes, size_t len,
     }
 }
 
-/* ---- passing bytes ------------------------------------------------------------*/
+/* ---- forwarding ---------------------------------------------------------*/
 
-/* Bytes on their way in one direction. */
+/* The buffered bytes of one direction. */
 struct flow {
     uint8_t bytes[PIECE];
     size_t len, sent;
@@ -98,9 +98,9 @@ static bool would_block(void)
     return errno == EAGAIN || errno == EINTR;
 }
 
-/* Both return false when a side has ended. */
-static bool pass_inward(const struct https *s, int out, struct flow *f,
-                        bool *has_more)
+/* This function and the next return false when either side has ended. */
+static bool forward_inward(const struct https *s, int out, struct flow *f,
+                           bool *has_more)
 {
     for (int i = 0; i < PIECES; i++) {
         ssize_t put;
@@ -122,7 +122,7 @@ static bool pass_inward(const struct https *s, int out, struct flow *f,
     return true;
 }
 
-static bool pass_outward(const struct https *s, int in, struct flow *f)
+static bool forward_outward(const struct https *s, int in, struct flow *f)
 {
     for (int i = 0; i < PIECES; i++) {
         enum step step;
@@ -150,7 +150,7 @@ static short events_of(const struct flow *from, const struct flow *to)
                    (is_empty(to) ? 0 : POLLOUT));
 }
 
-static void pass_all(const struct https *s, int local)
+static void forward_all(const struct https *s, int local)
 {
     struct flow *flows = calloc(2, sizeof *flows);
     struct flow *in = flows, *out = flows + 1;
@@ -162,14 +162,14 @@ static void pass_all(const struct https *s, int local)
 
         (void)poll(at, 2, has_more ? 0 : -1);
         has_more = false;
-        if (!pass_inward(s, local, in, &has_more) ||
-            !pass_outward(s, local, out))
+        if (!forward_inward(s, local, in, &has_more) ||
+            !forward_outward(s, local, out))
             break;
     }
     free(flows);
 }
 
-/* ---- the first lines ------------------------------------------------------------*/
+/* ---- the HTTP upgrade ---------------------------------------------------*/
 
 static bool wait_for(int fd, short events, uint64_t until_ms)
 {
@@ -179,10 +179,10 @@ static bool wait_for(int fd, short events, uint64_t until_ms)
     return now < until_ms && poll(&at, 1, (int)(until_ms - now)) == 1;
 }
 
-/* Byte by byte, so that nothing behind the head is taken. */
+/* Reads single bytes, so that nothing after the header is consumed. */
 static bool read_head(const struct https *s, char out[static HEAD_MAX])
 {
-    uint64_t until_ms = clock_mono_ms() + ANSWER_MS;
+    uint64_t until_ms = clock_mono_ms() + HEAD_TIMEOUT_MS;
     size_t len = 0, got;
 
     while (len < HEAD_MAX - 1) {
@@ -207,7 +207,7 @@ static bool write_head(const struct https *s, const char *text)
            put == strlen(text);
 }
 
-static bool ask(const struct https *s, const char *url)
+static bool request_upgrade(const struct https *s, const char *url)
 {
     char host[TUNNEL_URL_SIZE], text[TUNNEL_URL_SIZE + 200], head[HEAD_MAX];
     const char *at;
@@ -225,7 +225,7 @@ static bool ask(const struct https *s, const char *url)
            strncmp(head, "HTTP/1.1 101", 12) == 0;
 }
 
-static bool answer(const struct https *s)
+static bool accept_upgrade(const struct https *s)
 {
     char head[HEAD_MAX];
 
@@ -243,7 +243,7 @@ static bool answer(const struct https *s)
 
 /* ---- connecting ---------------------------------------------------------------*/
 
-/* One URL that is being connected to. */
+/* A connection attempt to one URL. */
 struct tunnel_dial {
     const char *url;
     CURL *curl; /* NULL: it has ended, or could not start */
@@ -273,7 +273,7 @@ static uint16_t port_of_url(const char *url)
     return port;
 }
 
-/* A proxy of the environment (https_proxy) is used. */
+/* libcurl uses the proxy in the environment variable https_proxy. */
 static void start_dial(CURLM *multi, const char *url, struct tunnel_dial *d)
 {
     const char *authorities = getenv("SSL_CERT_FILE");
@@ -329,11 +329,11 @@ static void finish_dial(struct tunnel_io *t, struct tunnel_dial *d, CURLcode rc,
     s->curl = d->curl;
     s->fd = fd;
     d->curl = NULL;
-    if (fd == CURL_SOCKET_BAD || !ask(s, d->url))
+    if (fd == CURL_SOCKET_BAD || !request_upgrade(s, d->url))
         close_curl(s->multi, &s->curl);
 }
 
-/* Dials the URLs [begin, end) in parallel; the first node that answers wins. */
+/* Dials the URLs [begin, end) in parallel; the first node that responds wins. */
 static bool connect_to_any(struct tunnel_io *t, size_t begin, size_t end,
                            struct https *s)
 {
@@ -375,7 +375,7 @@ static bool connect_to_node(struct tunnel_io *t, struct https *s)
     return is_open;
 }
 
-static bool shake_hands(const struct https *s)
+static bool run_handshake(const struct https *s)
 {
     uint64_t until_ms = clock_mono_ms() + CONNECT_MS;
     int rc;
@@ -391,7 +391,7 @@ static bool shake_hands(const struct https *s)
     return true;
 }
 
-static bool take(const struct tunnel_io *t, struct https *s)
+static bool accept_tunnel(const struct tunnel_io *t, struct https *s)
 {
     s->fd = t->accepted;
     if (gnutls_init(&s->session,
@@ -400,18 +400,19 @@ static bool take(const struct tunnel_io *t, struct https *s)
     gnutls_set_default_priority(s->session);
     gnutls_credentials_set(s->session, GNUTLS_CRD_CERTIFICATE, t->identity);
     gnutls_transport_set_int(s->session, s->fd);
-    return shake_hands(s) && answer(s);
+    return run_handshake(s) && accept_upgrade(s);
 }
 
 void tunnel_run(struct tunnel_io *t, void (*opened)(bool is_open, void *arg),
                 void *arg)
 {
     struct https s = {.fd = -1};
-    bool is_open = t->accepted >= 0 ? take(t, &s) : connect_to_node(t, &s);
+    bool is_open =
+        t->accepted >= 0 ? accept_tunnel(t, &s) : connect_to_node(t, &s);
 
     opened(is_open, arg);
     if (is_open)
-        pass_all(&s, t->socket);
+        forward_all(&s, t->socket);
     close_curl(s.multi, &s.curl);
     if (s.multi != NULL)
         curl_multi_cleanup(s.multi);

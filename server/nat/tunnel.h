@@ -1,7 +1,7 @@
-/* The thread of one connection by HTTPS: it connects or answers, then passes bytes between TLS
- * and a socket. Inside of tunnels.h.
+/* The thread of one HTTPS tunnel. It connects or accepts, then forwards bytes
+ * between TLS and a local socket. Private to tunnels.c.
  *
- * Thread: its own one, but for what is said otherwise. */
+ * Thread: the tunnel's own, unless noted. */
 #pragma once
 
 #include <gnutls/gnutls.h>
@@ -15,19 +15,21 @@
 struct tunnel_io {
     char urls[TUNNEL_URLS][TUNNEL_URL_SIZE]; /* "https://…" */
     size_t urls_len;
-    size_t direct_len; /* the first ones, tried at once; the rest in turn */
-    int accepted;      /* TCP; -1: this node connects */
+    size_t direct_len; /* this many are dialled in parallel, the rest in turn */
+    int accepted;      /* the accepted TCP socket; -1: this node connects */
     gnutls_certificate_credentials_t
-        identity;          /* borrowed; of an accepted one */
-    int socket;            /* for the bytes */
+        identity;          /* borrowed; used when accepting */
+    int socket;            /* the local end of the forwarded bytes */
     atomic_bool must_end;  /* set by the loop */
     char proxy_error[160]; /* set before `opened`; "": no proxy has failed */
 };
 
-/* `opened` is told once whether there is a connection, before any byte passes. Returns at the
- * end of either side, and closes neither. */
+/* Calls `opened` once with the result of connecting, before any byte is
+ * forwarded. Returns when either side ends, and closes neither `socket` nor
+ * `accepted`. */
 void tunnel_run(struct tunnel_io *t, void (*opened)(bool is_open, void *arg),
                 void *arg);
 
-/* A certificate that lives as long as the process. NULL: it cannot be made. Any thread. */
+/* Generate credentials with a self-signed certificate. The caller frees them.
+ * Returns NULL on failure. Thread: any. */
 gnutls_certificate_credentials_t tunnel_identity(void);

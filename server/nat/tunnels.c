@@ -21,16 +21,16 @@
 #include "server/node/node.h"
 #include "server/node/p2p.h"
 
-#define OPENED_MAX 64        /* by this node */
-#define ACCEPTED_MAX 256     /* by others */
+#define OPENED_MAX 64        /* tunnels opened by this node */
+#define ACCEPTED_MAX 256     /* tunnels opened by other nodes */
 #define ACCEPTED_FROM_MAX 32 /* from one address */
 #define ENDING_MAX 64        /* evicted, but their threads have not ended yet */
 #define BACKLOG 128
-#define ACCEPTS_PER_TURN 16 /* of the loop, at each listener */
+#define ACCEPTS_PER_TURN 16 /* for each listener and loop iteration */
 #define PROOF_MS 10000      /* for a client to prove its key */
 #define TICK_MS 250
-#define WARNING_MS 600000 /* between two of one kind in the log */
-#define DEAD_MS 20000     /* nothing that was sent is acknowledged */
+#define WARNING_MS 600000 /* minimum interval between similar warnings */
+#define DEAD_MS 20000     /* timeout for unacknowledged TCP data */
 
 struct tcp_listener {
     int fd;
@@ -39,17 +39,15 @@ struct tcp_listener {
 
 struct tunnels {
     struct node *node;
-    struct mailbox *opened; /* struct tunnel, by `opened` */
-    struct mailbox *ended;  /* the same, by `ended` */
+    struct mailbox *opened; /* receives tunnel.opened */
+    struct mailbox *ended;  /* receives tunnel.ended */
     struct list all;
     size_t opened_len, accepted_len;
     size_t unproven_max;
-    struct timer
-        *tick; /* ends unproven tunnels, and a pause of the listeners */
+    struct timer *tick; /* ends unproven tunnels, resumes listeners */
     bool is_listening;
-    uint64_t
-        warn_pause_at_ms; /* the next warning about a pause, at the earliest */
-    uint64_t warn_at_ms;  /* the next warning about a proxy, at the earliest */
+    uint64_t warn_pause_at_ms; /* earliest next warning about a pause */
+    uint64_t warn_at_ms;       /* earliest next warning about a proxy */
     struct tcp_listener listeners[2 * CONFIG_MAX_ADDRS];
     size_t listeners_len;
     gnutls_certificate_credentials_t identity;
@@ -69,12 +67,12 @@ struct tunnel {
     bool is_proven;   /* accepted, and its client has proved a key */
     bool is_ending;   /* its sockets are shut down */
     struct mail opened, ended;
-    unsigned mails; /* that were delivered */
+    unsigned mails; /* number of delivered mails */
 };
 
 /* ---- threads ------------------------------------------------------------------*/
 
-static void tell_opened(bool is_open, void *arg)
+static void post_opened(bool is_open, void *arg)
 {
     struct tunnel *t = arg;
 
@@ -82,11 +80,11 @@ static void tell_opened(bool is_open, void *arg)
     mailbox_post(t->all->opened, &t->opened);
 }
 
-static void *run(void *arg)
+static void *run_tunnel(void *arg)
 {
     struct tunnel *t = arg;
 
-    tunnel_run(&t->io, tell_opened, t);
+    tunnel_run(&t->io, post_opened, t);
     mailbox_post(t->all->ended, &t->ended);
     return NULL;
 }
@@ -97,7 +95,7 @@ static bool is_accepted(const struct tunnel *t)
 }
 
 /* Each tunnel sends both mails, but the second one may be delivered first. */
-static void take_mail(struct tunnel *t)
+static void count_mail(struct tunnel *t)
 {
     if (++t->mails < 2)
         return;
@@ -133,10 +131,10 @@ static struct tunnel *new_tunnel(struct tunnels *ts, int accepted)
     return t;
 }
 
-/* Frees it on failure, but for an accepted socket. */
-static bool start(struct tunnel *t)
+/* On failure, frees the tunnel but leaves an accepted socket open. */
+static bool start_thread(struct tunnel *t)
 {
-    if (pthread_create(&t->thread, NULL, run, t) != 0) {
+    if (pthread_create(&t->thread, NULL, run_tunnel, t) != 0) {
         close(t->io.socket);
         close(t->relay);
         free(t);
@@ -146,7 +144,8 @@ static bool start(struct tunnel *t)
     return true;
 }
 
-/* A thread that passes bytes ends with its sockets; one that connects polls `must_end`. */
+/* A forwarding thread ends when its sockets are shut down; a connecting thread
+ * polls `must_end`. */
 static void end_tunnel(struct tunnel *t)
 {
     t->is_ending = true;
@@ -184,12 +183,12 @@ static void on_opened(struct mail *m, void *arg)
         relay_tunnel_accept(r, t->relay, t->id);
         t->is_in_relay = true;
     }
-    take_mail(t);
+    count_mail(t);
 }
 
 static void on_ended(struct mail *m, void *arg)
 {
-    take_mail(LIST_ENTRY(m, struct tunnel, ended));
+    count_mail(LIST_ENTRY(m, struct tunnel, ended));
 }
 
 /* ---- connecting ---------------------------------------------------------------*/
@@ -200,7 +199,7 @@ static void add_url(struct tunnel_io *io, const char *url)
         snprintf(io->urls[io->urls_len++], TUNNEL_URL_SIZE, "%s", url);
 }
 
-/* The known addresses, then the nodes of the settings. */
+/* List the peer's known addresses, then the URLs of the setting relay.https. */
 static void list_urls(const struct node *n, const struct addr *addrs,
                       size_t len, struct tunnel_io *io)
 {
@@ -240,13 +239,13 @@ static bool open_tunnel(const uint8_t *id, const struct addr *addrs, size_t len,
     if (t == NULL)
         return false;
     memcpy(t->id, id, sizeof t->id);
-    /* Machines share the addresses of their container bridges. Such an address leads
-     * to this node's own listener, and would end the search. */
+    /* Container bridges have the same addresses on many machines. Such an
+     * address leads to this node's own listener and would end the search. */
     for (size_t i = 0; i < len && remote_len < TUNNEL_URLS; i++)
         if (q == NULL || !quic_is_own_address(q, &addrs[i]))
             remote[remote_len++] = addrs[i];
     list_urls(ts->node, remote, remote_len, &t->io);
-    if (!start(t))
+    if (!start_thread(t))
         return false;
     ts->opened_len++;
     return true;
@@ -254,7 +253,7 @@ static bool open_tunnel(const uint8_t *id, const struct addr *addrs, size_t len,
 
 /* ---- listening ----------------------------------------------------------------*/
 
-/* Is it an accepted tunnel whose client has not proved a key so far? */
+/* True for an accepted tunnel whose client has not proved a key yet. */
 static bool awaits_proof(struct tunnel *t)
 {
     if (!is_accepted(t) || t->is_ending)
@@ -339,8 +338,8 @@ static void on_tick(struct timer *timer, void *arg)
     }
 }
 
-/* Until the next tick. A waiting client keeps a listener readable, so the loop would
- * spin otherwise. */
+/* Stop accepting until the next tick. A waiting client keeps a listener
+ * readable, so the loop would otherwise spin. */
 static void pause_listeners(struct tunnels *ts)
 {
     want_clients(ts, false);
@@ -363,7 +362,7 @@ static void on_exhausted(struct tunnels *ts, int error)
              strerror(error));
 }
 
-static void take_one(struct tunnels *ts, int fd, const struct addr *from)
+static void start_accepted(struct tunnels *ts, int fd, const struct addr *from)
 {
     static const int on = 1, dead_ms = DEAD_MS;
     struct tunnel *t = free_slot(ts, from) ? new_tunnel(ts, fd) : NULL;
@@ -376,7 +375,7 @@ static void take_one(struct tunnels *ts, int fd, const struct addr *from)
     (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
     (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead_ms,
                      sizeof dead_ms);
-    if (t == NULL || !start(t)) {
+    if (t == NULL || !start_thread(t)) {
         close(fd);
         return;
     }
@@ -406,7 +405,7 @@ static bool accept_client(struct tunnels *ts, int listener)
     }
     if (addr_from_sockaddr((struct sockaddr *)&at, &from) == ERR_OK) {
         addr_set_port(&from, 0);
-        take_one(ts, fd, &from);
+        start_accepted(ts, fd, &from);
     } else {
         close(fd);
     }
@@ -458,7 +457,8 @@ static void listen_at(struct tunnels *ts, const struct addr *a)
         close(fd);
     addr_format(a, text);
     log_warn(LOG_NODE,
-             "TCP %s: %s; machines that no UDP reaches cannot connect there",
+             "cannot listen on TCP %s: %s; nodes whose UDP is blocked cannot "
+             "connect to that address",
              text, err_text(e));
 }
 
@@ -490,7 +490,7 @@ static void listen_everywhere(struct tunnels *ts)
         listen_at(ts, &c->relay_listen.at[i]);
 }
 
-/* As long as p2p is on. Its port may be another one each time. */
+/* Listen only while p2p is on. Its port may change each time it starts. */
 static void on_changed(void *arg)
 {
     struct tunnels *ts = arg;
@@ -502,7 +502,7 @@ static void on_changed(void *arg)
         listen_everywhere(ts);
 }
 
-/* ---- life ---------------------------------------------------------------------*/
+/* ---- start and stop -----------------------------------------------------*/
 
 /* A tunnel has three descriptors. Clients without a key get less than a fifth of all
  * descriptors, because the store and the API need them too. */

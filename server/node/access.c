@@ -1,8 +1,9 @@
-/* The access of peers to this node: the rule and the tickets, and the facts with which the
- * peer protocols call acl_check().
+/* The access of peers to this node: the rule, the tickets, and the inputs with
+ * which the peer protocols call acl_check().
  *
- * Requests of iroh's protocols carry nothing but a hash or the id of a document, so a
- * ticket opens what it names to all who know that, until it ends. */
+ * A request in iroh's protocols carries only a hash or a document id. Until a
+ * ticket expires, it therefore opens its object to every peer that knows that
+ * identifier. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,10 +28,10 @@
 
 #define FILE_MAX (4u << 20)
 
-/* A longer list of children is not kept in memory: 32 MiB. */
+/* At most this many children of a ticket are kept in memory (32 MiB). */
 #define MAX_CHILDREN (1u << 20)
 
-/* A peer that asks for the same again is told of once in this time. */
+/* Repeated refusals of one peer and object are reported once in this interval. */
 #define REFUSED_MS 60000
 
 /* Tickets expire by the wall clock, which can be set while the timer runs. */
@@ -39,9 +40,9 @@
 /* ---- the file -----------------------------------------------------------
  *
  *     firn-access 1
- *     peers anyone | members            none: as the setting says
+ *     peers anyone | members            if absent, the setting applies
  *     peers closed | nobody             ACCESS_CLOSED; an empty list
- *     node ID                           any number of them: only these
+ *     node ID                           one line for each allowed node
  *     ticket blob|list|doc ID MADE EXPIRES */
 
 static enum err parse_line(char *line, void *arg);
@@ -79,7 +80,7 @@ static enum err put_nodes(const struct node_access *a, struct buf *out)
     return e;
 }
 
-static enum err save(const struct node *n)
+static enum err save_access(const struct node *n)
 {
     const struct node_access *a = &n->access;
     char path[PATH_MAX + 16], id[HASH_TEXT_SIZE];
@@ -177,8 +178,8 @@ static void on_expiry(struct timer *t, void *arg)
     schedule_expiry(&n->access);
 }
 
-/* The blobs that a sequence lists: copied on the loop, sorted on a worker, since there can
- * be a million. */
+/* The hashes that a sequence lists. They are copied on the loop and sorted on a
+ * worker, because there can be a million of them. */
 struct ticket_reading {
     struct work work;
     struct node *node;
@@ -218,7 +219,7 @@ static void on_sorted(struct work *w)
     end_reading(LIST_ENTRY(w, struct ticket_reading, work));
 }
 
-/* One that is damaged opens at worst a wrong hash. */
+/* The sequence is not verified here: at worst, damage opens a wrong hash. */
 static void on_sequence(enum err e, struct blob *b, void *arg)
 {
     struct ticket_reading *r = arg;
@@ -276,12 +277,12 @@ enum err node_access_add_ticket(struct node *n, const struct access_ticket *t)
     if (e == ERR_OK) {
         read_children(n, find_ticket(a, &t->id));
         schedule_expiry(a);
-        e = save(n);
+        e = save_access(n);
     }
     return is_open ? ERR_OK : e;
 }
 
-enum err node_access_withdraw(struct node *n, const struct hash *id)
+enum err node_access_revoke(struct node *n, const struct hash *id)
 {
     struct access_ticket *t = find_ticket(&n->access, id);
 
@@ -289,7 +290,7 @@ enum err node_access_withdraw(struct node *n, const struct hash *id)
         return ERR_NOT_FOUND;
     drop_ticket(&n->access, t);
     node_access_check(n);
-    return save(n);
+    return save_access(n);
 }
 
 static bool is_child(const struct access_ticket *t, const struct hash *id)
@@ -313,7 +314,8 @@ static bool has_blob_ticket(struct node *n, const struct hash *h,
         if (with_children ? t->is_sequence && hash_equal(&t->id, h)
                           : hash_equal(&t->id, h) || is_child(t, h))
             return true;
-        /* For the next request: its sequence was not here before. */
+        /* Prepare for the next request, in case the sequence has become local
+         * since. */
         read_children(n, t);
     }
     return false;
@@ -383,30 +385,30 @@ static bool is_allowed(const struct acl_peer *peer, enum acl_action action,
 
 /* ---- the audit ----------------------------------------------------------*/
 
-static bool was_told(struct node_access *a, const struct node_id *peer,
-                     const struct hash *id)
+static bool was_reported(struct node_access *a, const struct node_id *peer,
+                         const struct hash *id)
 {
     uint64_t now_ms = clock_mono_ms();
 
     for (size_t i = 0; i < ACCESS_REFUSED; i++)
-        if (a->refused[i].told_ms != 0 &&
-            now_ms - a->refused[i].told_ms < REFUSED_MS &&
+        if (a->refused[i].reported_ms != 0 &&
+            now_ms - a->refused[i].reported_ms < REFUSED_MS &&
             node_id_equal(&a->refused[i].peer, peer) &&
             hash_equal(&a->refused[i].id, id))
             return true;
     a->refused[a->refused_next].peer = *peer;
     a->refused[a->refused_next].id = *id;
-    a->refused[a->refused_next].told_ms = now_ms;
+    a->refused[a->refused_next].reported_ms = now_ms;
     a->refused_next = (a->refused_next + 1) % ACCESS_REFUSED;
     return false;
 }
 
-static void tell_refused(struct node *n, const struct node_id *peer,
-                         const struct hash *id, bool is_doc)
+static void report_refusal(struct node *n, const struct node_id *peer,
+                           const struct hash *id, bool is_doc)
 {
     char who[NODE_ID_HEX_SIZE], what[HASH_TEXT_SIZE];
 
-    if (was_told(&n->access, peer, id))
+    if (was_reported(&n->access, peer, id))
         return;
     node_id_hex(peer, who);
     hash_format(id, what);
@@ -423,11 +425,12 @@ static void tell_refused(struct node *n, const struct node_id *peer,
 
 /* ---- blobs --------------------------------------------------------------*/
 
-/* Add what the documents say about a blob. ERR_AGAIN: they are still being read.
+/* Add to `blob` whether a document refers to it. Returns ERR_AGAIN while
+ * documents are still being indexed.
  *
- * Where anyone may sync, a peer has shown its ticket by naming the document. Elsewhere a
- * ticket does not open the values of guests, because a guest could write an entry with the
- * hash of any blob. */
+ * If any peer may sync, a peer has proved its ticket by naming the document.
+ * Otherwise a ticket opens only the values that members wrote, because a
+ * non-member could write an entry with the hash of any blob. */
 static enum err describe_value(struct node *n, const struct node_id *peer,
                                const struct hash *h, struct acl_object *blob)
 {
@@ -452,7 +455,7 @@ static enum err describe_value(struct node *n, const struct node_id *peer,
     return is_pending && !blob->has_ticket ? ERR_AGAIN : ERR_OK;
 }
 
-/* The facts are collected in the order of their cost, and only while they can change the
+/* The inputs are collected cheapest first, and only while they can change the
  * verdict. ERR_ACCESS, ERR_AGAIN */
 static enum err check_blob(struct node *n, const struct node_id *id,
                            const struct hash *h, bool with_children)
@@ -485,7 +488,7 @@ enum err node_may_read_blob(const struct node_id *peer, const struct hash *h,
 
     if (e != ERR_ACCESS)
         return e;
-    tell_refused(n, peer, h, false);
+    report_refusal(n, peer, h, false);
     return node_is_member(n, peer) ? ERR_ACCESS : ERR_NOT_FOUND;
 }
 
@@ -498,7 +501,7 @@ enum err node_may_see_blob(const struct node_id *peer, const struct hash *h,
 /* ---- documents ----------------------------------------------------------*/
 
 /* With cluster.secret a peer proves its membership on a link. If there are more nodes than
- * links, most members never do; the signature of their entries then stands for the proof,
+ * links, most members never do; the signature of their entries then serves as the proof,
  * because the key of a system document derives from the secret. */
 static bool has_unlinked_members(const struct node *n)
 {
@@ -528,7 +531,7 @@ bool node_may_access_doc(const struct doc_access *a, void *arg)
     }
     if (is_allowed(&peer, ACL_READ, doc))
         return true;
-    tell_refused(n, a->peer, &id, true);
+    report_refusal(n, a->peer, &id, true);
     return false;
 }
 
@@ -556,11 +559,11 @@ bool node_may_see(const struct node_id *peer, enum peer_right right, void *arg)
 bool node_may_join(const struct node_id *peer, uint64_t made_ms, void *arg)
 {
     const struct node *n = arg;
-    struct acl_peer facts = node_acl_peer(n, peer);
+    struct acl_peer joiner = node_acl_peer(n, peer);
     uint64_t removed_ms = members_removed_ms(n->cluster.now->members, peer);
 
     return is_allowed(
-        &facts, ACL_JOIN,
+        &joiner, ACL_JOIN,
         (struct acl_object){.kind = ACL_CLUSTER,
                             .is_newer_than_removal = made_ms > removed_ms});
 }
@@ -579,7 +582,8 @@ static bool is_cluster_protocol(const char *alpn)
 
 /* Blobs and documents check each request themselves, so their connections are closed here
  * only if not even a ticket would admit the peer. */
-static bool may_stay(const struct node_id *id, const char *alpn, void *arg)
+static bool may_stay_connected(const struct node_id *id, const char *alpn,
+                               void *arg)
 {
     struct acl_peer peer = node_acl_peer(arg, id);
 
@@ -604,7 +608,7 @@ void node_access_check(struct node *n)
 {
     if (n->quic == NULL)
         return;
-    peers_check_conns(n->peers, may_stay, n);
+    peers_check_conns(n->peers, may_stay_connected, n);
     docs_check_access(n->docs);
     node_access_resume(n);
 }
@@ -628,7 +632,7 @@ enum err node_access_set(struct node *n, enum access_rule rule,
     a->nodes = copy;
     a->nodes_len = len;
     node_access_check(n);
-    return save(n);
+    return save_access(n);
 }
 
 /* ---- opening ------------------------------------------------------------*/
@@ -687,7 +691,7 @@ static enum err parse_line(char *line, void *arg)
     return ERR_OK;
 }
 
-/* "anyone", "members", or ids. */
+/* The setting is "anyone", "members" or a list of node ids. */
 static enum err read_setting(struct node *n, struct errmsg *em)
 {
     const struct config_texts *t = &n->config->access_peers;
@@ -702,7 +706,8 @@ static enum err read_setting(struct node *n, struct errmsg *em)
         for (size_t i = 0; i < t->len && e == ERR_OK; i++)
             e = add_node(&n->access, t->at[i], em);
     if (e != ERR_OK)
-        err_wrap(em, "access.peers takes anyone, members, or ids of nodes");
+        err_wrap(em,
+                 "access.peers must be anyone, members or a list of node ids");
     return e;
 }
 

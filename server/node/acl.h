@@ -1,6 +1,6 @@
 /* The access rule: may this peer or API caller perform this action on this object?
  *
- * acl_check() is the only place that decides. Protocols and routes collect the facts, call
+ * acl_check() is the only place that decides. Protocols and routes collect the inputs, call
  * it, and report its verdict in their own terms. docs/security.md shows the rule as a table.
  *
  * Thread: any. The function is pure. */
@@ -13,7 +13,7 @@
 /* The cluster that this node belongs to. */
 enum acl_cluster {
     ACL_CLUSTER_NONE,
-    ACL_CLUSTER_SECRET, /* of the setting cluster.secret */
+    ACL_CLUSTER_SECRET, /* defined by the setting cluster.secret */
     ACL_CLUSTER_LIST    /* with a member list */
 };
 
@@ -33,7 +33,7 @@ enum acl_standing {
     ACL_REMOVED
 };
 
-/* Another node, as this node knows it now. */
+/* This node's current view of another node. */
 struct acl_peer {
     enum acl_cluster cluster;
     enum access_rule rule; /* never ACCESS_DEFAULT or ACCESS_CLOSED */
@@ -53,7 +53,7 @@ struct acl_who {
 enum acl_action {
     ACL_READ,
     ACL_WRITE,   /* add, change or delete */
-    ACL_SHARE,   /* open the object to everybody who has its ticket */
+    ACL_SHARE,   /* open the object to anyone who has its ticket */
     ACL_GET_KEY, /* obtain the secret key of a document or an author */
     ACL_JOIN,    /* present an invitation; the object is ACL_CLUSTER */
     ACL_LINK,    /* exchange the graph of nodes; the object is ACL_CLUSTER */

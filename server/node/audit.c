@@ -1,4 +1,4 @@
-/* The files of the audit: lines are added at the end and read from the end. */
+/* The audit log is appended to, and read backwards from its end. */
 #include "server/node/audit.h"
 
 #include <assert.h>
@@ -21,8 +21,9 @@
 #define LINE_SIZE 10240
 #define BLOCK_SIZE 65536
 
-/* Callers who are refused again and again. The last one stands for all that found no
- * place, so that many addresses cannot fill the file either. */
+/* The number of slots for repeatedly refused callers. The last slot is shared
+ * by all callers that found no free one, so that many addresses cannot flood
+ * the file. */
 #define SOURCES 33
 #define WINDOW_MIN_MS 60000
 #define WINDOW_MAX_MS 3600000
@@ -33,20 +34,20 @@ struct audit_text {
 };
 
 struct audit_source {
-    char *who;          /* the members of the line that say it; NULL: no one */
-    uint64_t count;     /* entries without a line */
-    uint64_t window_ms; /* from one line to the next */
+    char *who;      /* JSON members that identify the caller; NULL: free slot */
+    uint64_t count; /* refusals that are not written yet */
+    uint64_t window_ms; /* interval between two counts */
     uint64_t until_ms;  /* monotonic */
 };
 
 struct audit {
     char path[PATH_MAX + 16], old_path[PATH_MAX + 16];
     uint64_t max_bytes;   /* of one file */
-    pthread_mutex_t lock; /* for all that follows */
+    pthread_mutex_t lock; /* protects the following fields */
     int fd;               /* -1: not open */
     uint64_t size;
     uint64_t last_id;
-    uint64_t lost; /* lines since the last that was written */
+    uint64_t lost; /* lines lost since the last successful write */
     struct audit_source sources[SOURCES];
 };
 
@@ -85,7 +86,7 @@ static void add_number(struct audit_text *t, const char *name, uint64_t value)
     add_bytes(t, text, (size_t)len);
 }
 
-static void add_who(struct audit_text *t, const struct audit_entry *e)
+static void add_caller(struct audit_text *t, const struct audit_entry *e)
 {
     add_member(t, "by", e->by);
     add_member(t, "name", e->name);
@@ -96,7 +97,7 @@ static void add_who(struct audit_text *t, const struct audit_entry *e)
         add_member(t, "action", e->action);
 }
 
-static void add_what(struct audit_text *t, const struct audit_entry *e)
+static void add_action(struct audit_text *t, const struct audit_entry *e)
 {
     add_member(t, "method", e->method);
     if (!e->is_login)
@@ -119,10 +120,10 @@ static enum err open_file(struct audit *a, int flags)
     return ERR_OK;
 }
 
-static enum err make_room(struct audit *a, size_t len)
+static enum err rotate_if_full(struct audit *a, size_t len)
 {
     if (a->fd >= 0 && a->size + len > a->max_bytes && a->size > 0) {
-        /* Somebody may have deleted it. */
+        /* An operator may have deleted the file. */
         if (rename(a->path, a->old_path) != 0 && errno != ENOENT)
             return err_from_errno(errno);
         close(a->fd);
@@ -131,10 +132,10 @@ static enum err make_room(struct audit *a, size_t len)
     return a->fd < 0 ? open_file(a, O_CREAT) : ERR_OK;
 }
 
-/* All of it or nothing. */
+/* Append the complete line or nothing. */
 static enum err append_line(struct audit *a, const char *line, size_t len)
 {
-    enum err e = make_room(a, len);
+    enum err e = rotate_if_full(a, len);
     ssize_t n;
 
     if (e != ERR_OK)
@@ -185,11 +186,13 @@ static void write_line(struct audit *a, const struct audit_text *t)
     if (e == ERR_OK)
         e = write_members(a, t->at);
     if (e != ERR_OK && a->lost++ == 0)
-        log_warn(LOG_NODE, "audit: write %s: %s; lines are lost until it works",
+        log_warn(LOG_NODE,
+                 "cannot write the audit log %s: %s; entries are lost until "
+                 "writing succeeds",
                  a->path, err_text(e));
 }
 
-/* ---- who is refused again and again -------------------------------------*/
+/* ---- repeated refusals --------------------------------------------------*/
 
 static void write_count(struct audit *a, struct audit_source *s)
 {
@@ -201,8 +204,8 @@ static void write_count(struct audit *a, struct audit_source *s)
     s->count = 0;
 }
 
-/* [lock] Write the counts that are due. Who goes on gets a line less often; who has
- * stopped gives up the place. */
+/* [lock] Write the counts that are due. The interval grows for a caller that
+ * continues, and the slot of a caller that has stopped is freed. */
 static void end_windows(struct audit *a, uint64_t now)
 {
     for (size_t i = 0; i < SOURCES; i++) {
@@ -222,7 +225,7 @@ static void end_windows(struct audit *a, uint64_t now)
     }
 }
 
-/* The place of this caller, or a free one, or else the last, which all others share. */
+/* Returns the caller's slot, or else a free one, or else the shared last slot. */
 static struct audit_source *find_source(struct audit *a, const char *who)
 {
     struct audit_source *free_one = NULL;
@@ -238,7 +241,7 @@ static struct audit_source *find_source(struct audit *a, const char *who)
     return free_one != NULL ? free_one : &a->sources[SOURCES - 1];
 }
 
-/* [lock] True: it is counted and gets no line of its own. */
+/* [lock] Returns true if the refusal was counted and needs no line of its own. */
 static bool count_refused(struct audit *a, const char *who, uint64_t now)
 {
     struct audit_source *s = find_source(a, who);
@@ -264,11 +267,11 @@ void audit_add(struct audit *a, const struct audit_entry *e)
 
     if (a == NULL)
         return;
-    add_who(&t, e);
+    add_caller(&t, e);
     pthread_mutex_lock(&a->lock);
     end_windows(a, now);
     if (!e->is_refused || !count_refused(a, t.at, now)) {
-        add_what(&t, e);
+        add_action(&t, e);
         write_line(a, &t);
     }
     pthread_mutex_unlock(&a->lock);
@@ -283,13 +286,13 @@ struct audit_reader {
     bool has_ended;
 };
 
-static void take_line(struct audit_reader *r, const char *line, size_t len)
+static void report_line(struct audit_reader *r, const char *line, size_t len)
 {
     static const char head[] = "{\"id\":";
     uint64_t id = 0;
     size_t at = strlen(head);
 
-    /* What a power cut has left of a line may be anything. */
+    /* After a power failure a line may contain arbitrary bytes. */
     if (len <= at || memcmp(line, head, at) != 0 || line[len - 1] != '}')
         return;
     for (; at < len && line[at] >= '0' && line[at] <= '9'; at++)
@@ -298,10 +301,10 @@ static void take_line(struct audit_reader *r, const char *line, size_t len)
         r->has_ended = !r->fn(id, line, len, r->arg);
 }
 
-/* The lines of a block, from its end; a part of a line at its begin is left. Returns the
- * bytes that are done. */
-static size_t take_block(struct audit_reader *r, const char *block, size_t len,
-                         bool is_first)
+/* Report the lines of a block, last first, except for a partial line at its
+ * start. Returns the number of bytes consumed. */
+static size_t report_block(struct audit_reader *r, const char *block,
+                           size_t len, bool is_first)
 {
     size_t end = len, done = len;
 
@@ -311,7 +314,7 @@ static size_t take_block(struct audit_reader *r, const char *block, size_t len,
 
         if (before == NULL && !is_first)
             break;
-        take_line(r, block + begin, end - begin);
+        report_line(r, block + begin, end - begin);
         done = end = begin > 0 ? begin - 1 : 0;
     }
     return len - done;
@@ -330,7 +333,7 @@ static enum err read_lines(struct audit_reader *r, int fd, uint64_t size)
             e = n < 0 ? err_from_errno(errno) : ERR_IO;
             break;
         }
-        done = take_block(r, block, len, len == size);
+        done = report_block(r, block, len, len == size);
         /* No line is as long as a block. */
         size -= done > 0 ? done : len;
     }
@@ -338,7 +341,7 @@ static enum err read_lines(struct audit_reader *r, int fd, uint64_t size)
     return e;
 }
 
-/* A file that is not there has no lines. */
+/* A missing file counts as empty. */
 static enum err open_to_read(const char *path, int *fd, uint64_t *size)
 {
     struct stat st;
@@ -361,7 +364,7 @@ enum err audit_walk(struct audit *a, uint64_t before, audit_line_fn *fn,
     int fd, old_fd = -1;
     enum err e;
 
-    /* Both are opened between two lines; then they only grow. */
+    /* The lock excludes a rotation between the two opens. Open files only grow. */
     pthread_mutex_lock(&a->lock);
     end_windows(a, clock_mono_ms());
     e = open_to_read(a->path, &fd, &size);
@@ -381,8 +384,8 @@ enum err audit_walk(struct audit *a, uint64_t before, audit_line_fn *fn,
 
 /* ---- opening ------------------------------------------------------------*/
 
-/* Drop what follows the last line end: the process ended while it wrote. */
-static enum err drop_torn(struct audit *a)
+/* Remove an incomplete last line, which a crash during a write leaves behind. */
+static enum err drop_torn_line(struct audit *a)
 {
     char block[LINE_SIZE];
     uint64_t end = a->size;
@@ -406,7 +409,7 @@ static enum err drop_torn(struct audit *a)
     return ERR_OK;
 }
 
-static bool take_last_id(uint64_t id, const char *line, size_t len, void *arg)
+static bool store_last_id(uint64_t id, const char *line, size_t len, void *arg)
 {
     *(uint64_t *)arg = id;
     return false;
@@ -426,11 +429,12 @@ enum err audit_open(const char *data_dir, uint64_t max_bytes,
     pthread_mutex_init(&a->lock, NULL);
     e = open_file(a, 0);
     if (e == ERR_OK)
-        e = drop_torn(a);
+        e = drop_torn_line(a);
     if (e == ERR_OK || e == ERR_NOT_FOUND)
-        e = audit_walk(a, 0, take_last_id, &a->last_id);
+        e = audit_walk(a, 0, store_last_id, &a->last_id);
     if (e != ERR_OK)
-        log_warn(LOG_NODE, "audit: open %s: %s", a->path, err_text(e));
+        log_warn(LOG_NODE, "cannot open the audit log %s: %s", a->path,
+                 err_text(e));
     *out = a;
     return ERR_OK;
 }

@@ -1,4 +1,4 @@
-/* The audit: who changed what, from where, and who was refused.
+/* The audit log, which records changes and refused requests with their callers.
  *
  * Each entry is a line of JSON in the file "audit" of the data directory:
  *
@@ -6,10 +6,10 @@
  *      "address":"192.0.2.7","status":204,"method":"DELETE","action":"deleteTag",
  *      "target":"/api/v1/tags/base","request":"3fa2c1-88"}
  *
- * Half of the space belongs to the file "audit.old", which has the lines before. A line
- * is with the system when audit_add() returns, so it survives the end of this process.
- * When a line cannot be written, the log tells it and the node goes on; the next line
- * that can be written says how many are missing.
+ * The file "audit.old" holds the earlier lines and gets half of the space. A line
+ * has reached the kernel when audit_add() returns, so it survives a crash of this
+ * process. If a line cannot be written, a warning is logged and the node
+ * continues. The next successful write records how many lines were lost.
  *
  * Thread: any. */
 #pragma once
@@ -22,41 +22,42 @@
 
 struct audit;
 
-/* Texts are borrowed for the call; NULL or "" is left out. They may have any bytes; a
- * long one is cut. None may be a secret. */
+/* The strings are borrowed for the call and must not contain secrets. They may
+ * contain any bytes. A NULL or empty string is omitted, and a long one is
+ * truncated. */
 struct audit_entry {
-    const char *by;   /* how it was recognised: "local" (whoever is on this
-                            machine), "token", "user", "peer", "node" (itself),
-                            "member" (has a login at another node) */
-    const char *name; /* of the token or the user; the id of the peer */
-    const char
-        *address;    /* IP address, without a port; the id of that other node */
-    unsigned status; /* of HTTP; 0: none */
-    const char *method;  /* of HTTP */
-    const char *action;  /* operationId, or in the same form: "removeMember" */
-    const char *target;  /* what was changed, as its user wrote it */
+    /* The kind of caller: "local" (a process on this machine), "token", "user",
+     * "peer", "node" (this node) or "member" (a login on another node). */
+    const char *by;
+    const char *name;    /* token name, user name or peer id */
+    const char *address; /* IP address, or id of the forwarding node */
+    unsigned status;     /* HTTP status; 0: none */
+    const char *method;  /* HTTP method */
+    const char *action;  /* operationId, or a name like "removeMember" */
+    const char *target;  /* the changed object, as the caller named it */
     const char *request; /* X-Request-Id */
-    const char *reason;  /* in words */
+    const char *reason;  /* free text */
 
-    /* Nothing was changed, because this caller may not. Of many such entries with the same
-     * `by`, `name`, `address` and `status` only the first gets a line at once; the others
-     * are counted, and now and then a line has their number. */
+    /* The caller was refused, and nothing changed. Of repeated refusals with
+     * the same `by`, `name`, `address` and `status`, only the first is written
+     * at once. The others are counted, and the count is written periodically. */
     bool is_refused;
-    bool is_login; /* refused logins are counted apart from other refusals */
+    bool is_login; /* refused logins are counted separately */
 };
 
-/* `data_dir` belongs to this process alone; `max_bytes` is the size of both files. The
- * first entry makes the file. A file that cannot be opened is told in the log. ERR_NOMEM */
+/* No other process may use `data_dir`. `max_bytes` limits both files together.
+ * The first entry creates the file. A failure to open the file is only logged.
+ * ERR_NOMEM */
 ERR_RESULT enum err audit_open(const char *data_dir, uint64_t max_bytes,
                                struct audit **out);
 void audit_close(struct audit *a); /* may be NULL */
 
-/* May be called with NULL, and then does nothing. */
+/* Does nothing if `a` is NULL. */
 void audit_add(struct audit *a, const struct audit_entry *e);
 
-/* Call `fn` for each line with an id below `before` (0: for all), the newest first, until
- * it returns false. The line has no line end and no NUL. Ids rise; one is the time in
- * milliseconds since 1970, or a little more.
+/* Call `fn` for each line with an id below `before` (0: all lines), newest
+ * first, until it returns false. The line has no newline and no NUL. Ids
+ * increase strictly; an id is the Unix time in milliseconds, or slightly more.
  *   ERR_IO, ERR_NOMEM, ERR_ACCESS */
 typedef bool audit_line_fn(uint64_t id, const char *line, size_t len,
                            void *arg);

@@ -10,7 +10,7 @@
 
 #define CHECK_MS 1000
 
-/* What one member has published. */
+/* The levels that a member has published. */
 struct member_levels {
     uint32_t supported, limit;
 };
@@ -95,7 +95,7 @@ static void check_level(struct timer *t, void *arg)
 
     if (n->cluster.now == NULL || n->cluster.is_changing)
         return;
-    /* One member signs, so that a level costs one record. */
+    /* Only one member signs, so that each level needs only one record. */
     first = members_next(n->cluster.now->members, &it);
     if (first == NULL || !node_id_equal(&first->id, &n->key.id))
         return;

@@ -16,7 +16,7 @@
 
 struct node;
 
-/* Whether a member keeps the cluster below FEATURE_LEVEL_MAX, and why. */
+/* The reason why a member keeps the cluster below FEATURE_LEVEL_MAX. */
 enum level_obstacle {
     LEVEL_NO_OBSTACLE,
     LEVEL_OFFLINE,
@@ -34,6 +34,6 @@ void node_level_close(struct node *n);
 /* The highest level that the settings of this node allow. */
 uint32_t node_level_limit(const struct node *n);
 
-/* The node must have a member list: asserted. */
+/* Asserts that the node has a member list. */
 enum level_obstacle node_level_obstacle(const struct node *n,
                                         const struct node_id *member);

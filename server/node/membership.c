@@ -1,10 +1,10 @@
 /* The cluster of this node, its file, and the changes to it.
  *
- * A change from one cluster to another:
+ * A change from one cluster to another proceeds in this order:
  *
- *     the file is written -> documents of the new cluster -> peers
+ *     write the file -> switch the documents -> switch the peers
  *
- * so that a node which stops in the middle goes on with the new one. */
+ * A node that stops midway therefore restarts in the new cluster. */
 #include "server/node/membership.h"
 
 #include <errno.h>
@@ -33,7 +33,7 @@
 #define LEAVE_WAIT_MS 3000
 #define LEAVE_POLL_MS 20
 #define RECONNECT_MS 4000
-#define AROUND_MS 900
+#define ONLINE_CACHE_MS 900
 
 /* ---- the file -----------------------------------------------------------
  *
@@ -61,7 +61,7 @@ static enum err put_record(struct buf *out, struct slice r)
     return e;
 }
 
-static enum err save(const struct node *n, const struct join_cluster *c)
+static enum err save_cluster(const struct node *n, const struct join_cluster *c)
 {
     char path[PATH_MAX + 16], founder[NODE_ID_HEX_SIZE];
     struct buf text;
@@ -87,7 +87,7 @@ static enum err save(const struct node *n, const struct join_cluster *c)
 /* Records of the former cluster may still arrive during a change of clusters. */
 static enum err save_current(const struct node *n)
 {
-    return n->cluster.is_superseded ? ERR_OK : save(n, n->cluster.now);
+    return n->cluster.is_superseded ? ERR_OK : save_cluster(n, n->cluster.now);
 }
 
 static void free_cluster(struct join_cluster *c)
@@ -99,7 +99,7 @@ static void free_cluster(struct join_cluster *c)
     free(c);
 }
 
-static enum err take_record(struct join_cluster *c, char *text)
+static enum err parse_record(struct join_cluster *c, char *text)
 {
     size_t len = strlen(text), added;
     uint8_t *bytes = malloc(len + 3);
@@ -120,7 +120,7 @@ static enum err take_record(struct join_cluster *c, char *text)
     return e;
 }
 
-static enum err take_founder(struct join_cluster *c, const char *text)
+static enum err parse_founder(struct join_cluster *c, const char *text)
 {
     struct node_id founder;
     struct hash id;
@@ -141,9 +141,9 @@ static enum err parse_line(char *line, void *arg)
         return ERR_CORRUPT;
     *value++ = '\0';
     if (strcmp(line, "record") == 0 && c->members != NULL)
-        return take_record(c, value);
+        return parse_record(c, value);
     if (strcmp(line, "founder") == 0 && *c->secret != '\0')
-        return take_founder(c, value);
+        return parse_founder(c, value);
     if (strcmp(line, "name") == 0 && strlen(value) <= CLUSTER_NAME_MAX)
         utf8_copy_text(c->name, sizeof c->name, value, strlen(value));
     else if (strcmp(line, "secret") == 0 && c->members == NULL &&
@@ -161,7 +161,7 @@ static const struct statefile cluster_file = {
     .needs_final_newline = true,
 };
 
-static enum err load(struct node *n, struct errmsg *em)
+static enum err load_cluster(struct node *n, struct errmsg *em)
 {
     struct join_cluster *c = calloc(1, sizeof *c);
     char path[PATH_MAX + 16];
@@ -182,7 +182,7 @@ static enum err load(struct node *n, struct errmsg *em)
     return e == ERR_NOT_FOUND ? ERR_OK : e;
 }
 
-/* ---- what others need ---------------------------------------------------*/
+/* ---- queries ------------------------------------------------------------*/
 
 const char *node_cluster_secret(const struct node *n)
 {
@@ -203,7 +203,7 @@ bool node_has_cluster(const struct node *n)
     return *node_cluster_secret(n) != '\0';
 }
 
-/* Add the nodes to which `from` says that it is connected. */
+/* Mark as online the nodes that `from` lists in its link record. */
 static enum err add_links(struct node *n, const struct node_id *from,
                           struct record_links *links, bool *has_more)
 {
@@ -217,17 +217,18 @@ static enum err add_links(struct node *n, const struct node_id *from,
     for (size_t i = 0; i < links->len && e == ERR_OK; i++) {
         const struct node_id *to = &links->links[i].to;
 
-        if (map_get(&n->cluster.around, to) != NULL)
+        if (map_get(&n->cluster.online, to) != NULL)
             continue;
-        e = map_set(&n->cluster.around, to, n);
+        e = map_set(&n->cluster.online, to, n);
         *has_more = true;
     }
     return e;
 }
 
-/* The nodes that are connected with this one, directly or by way of others. What a node said
- * before it died stays for a minute, so only those count that are connected themselves. */
-static enum err look_around(struct node *n, struct record_links *links)
+/* Find the nodes that are connected to this one, directly or through others.
+ * The link record of a dead node remains for a minute, so a record counts only
+ * if its origin is itself online. */
+static enum err find_online_nodes(struct node *n, struct record_links *links)
 {
     const struct records *all = core_records(peers_core(n->peers));
     const struct records_entry *r;
@@ -238,20 +239,20 @@ static enum err look_around(struct node *n, struct record_links *links)
     for (size_t it = 0;
          e == ERR_OK && (peer = peers_next(n->peers, &it)) != NULL;)
         if (peer->state == PEER_CONNECTED)
-            e = map_set(&n->cluster.around, &peer->id, n);
-    /* Each round goes one link further; few clusters need three. */
+            e = map_set(&n->cluster.online, &peer->id, n);
+    /* Each round follows one more link; most clusters need at most two. */
     while (e == ERR_OK && has_more) {
         has_more = false;
         for (size_t it = 0;
              e == ERR_OK && (r = records_next(all, &it)) != NULL;)
             if (r->key.kind == RECORD_LINKS &&
-                map_get(&n->cluster.around, &r->key.origin) != NULL)
+                map_get(&n->cluster.online, &r->key.origin) != NULL)
                 e = add_links(n, &r->key.origin, links, &has_more);
     }
     return e;
 }
 
-bool node_is_there(struct node *n, const struct node_id *id)
+bool node_is_online(struct node *n, const struct node_id *id)
 {
     const struct peer *peer;
 
@@ -260,18 +261,19 @@ bool node_is_there(struct node *n, const struct node_id *id)
     peer = peers_get(n->peers, id);
     if (peer != NULL && peer->state == PEER_CONNECTED)
         return true;
-    if (n->cluster.around_ms == 0 ||
-        loop_now_ms(n->loop) - n->cluster.around_ms >= AROUND_MS) {
+    if (n->cluster.online_ms == 0 ||
+        loop_now_ms(n->loop) - n->cluster.online_ms >= ONLINE_CACHE_MS) {
         struct record_links *links = malloc(sizeof *links);
 
-        n->cluster.around_ms = loop_now_ms(n->loop);
-        map_clear(&n->cluster.around);
-        map_init(&n->cluster.around, NODE_ID_LEN, SIZE_MAX);
-        if (links == NULL || look_around(n, links) != ERR_OK)
-            log_warn(LOG_PEERS, "some nodes seem to be gone: no memory");
+        n->cluster.online_ms = loop_now_ms(n->loop);
+        map_clear(&n->cluster.online);
+        map_init(&n->cluster.online, NODE_ID_LEN, SIZE_MAX);
+        if (links == NULL || find_online_nodes(n, links) != ERR_OK)
+            log_warn(LOG_PEERS,
+                     "out of memory; some nodes may be reported as offline");
         free(links);
     }
-    return map_get(&n->cluster.around, id) != NULL;
+    return map_get(&n->cluster.online, id) != NULL;
 }
 
 bool node_is_member(const struct node *n, const struct node_id *id)
@@ -286,7 +288,7 @@ bool node_is_member(const struct node *n, const struct node_id *id)
     return peer != NULL && peer->is_member;
 }
 
-static void tell_raft(const struct node *n, bool is_new)
+static void notify_raft(const struct node *n, bool is_new)
 {
     if (n->raft.changed != NULL)
         n->raft.changed(is_new, n->raft.arg);
@@ -302,10 +304,11 @@ static void on_members_changed(void *arg)
         log_warn(LOG_NODE, "this node was removed from the cluster %s",
                  n->cluster.now->name);
     node_access_check(n);
-    tell_raft(n, false);
+    notify_raft(n, false);
 }
 
-/* The audit log of the node that made the removal may be out of reach, as on a stolen one. */
+/* Every member audits a removal, because the log of the removing node may be
+ * unavailable, for example if that node was stolen. */
 static void on_member_removed(const struct node_id *id,
                               const struct node_id *by, void *arg)
 {
@@ -330,7 +333,7 @@ void node_cluster_configure(struct node *n, struct peers_config *cfg)
     cfg->members_arg = n;
 }
 
-/* ---- letting others in --------------------------------------------------*/
+/* ---- admitting nodes ----------------------------------------------------*/
 
 static const struct join_cluster *get_cluster(void *arg)
 {
@@ -358,7 +361,8 @@ static void on_added(const struct node_id *id, size_t first, void *arg)
     peers_members_changed(n->peers, first);
 }
 
-/* No record says that a member has used an invitation, which must not admit another node. */
+/* When an existing member presents a single-use invitation, no ADD record marks
+ * it as used. Revoke it so that it cannot admit another node. */
 static void on_member_presented(const struct node_id *id, void *arg)
 {
     struct node *n = arg;
@@ -366,7 +370,7 @@ static void on_member_presented(const struct node_id *id, void *arg)
     struct errmsg em = {0};
 
     if (members_code(n->cluster.now->members, id, &code) && !code.is_reusable &&
-        !code.is_used && cluster_withdraw(n, id, &em) != ERR_OK)
+        !code.is_used && cluster_revoke(n, id, &em) != ERR_OK)
         log_warn(LOG_NODE,
                  "cannot revoke an invitation that a member has used");
 }
@@ -383,7 +387,7 @@ enum err node_cluster_open(struct node *n, struct errmsg *em)
     enum err e = join_new(&cfg, &n->cluster.join);
 
     if (e == ERR_OK)
-        e = load(n, em);
+        e = load_cluster(n, em);
     if (n->cluster.now != NULL && *n->config->cluster_secret != '\0') {
         log_warn(LOG_NODE,
                  "cluster.secret is set, so this node has left the "
@@ -400,9 +404,9 @@ enum err node_cluster_open(struct node *n, struct errmsg *em)
 struct cluster_change {
     struct node *node;
     struct join_cluster *next; /* NULL: none */
-    struct node_addr from;     /* a member of it; len 0: nobody */
-    bool takes_along;
-    struct timer *timer; /* of a leave, as the next */
+    struct node_addr from;     /* a member of `next`; len 0: none */
+    bool keeps_documents;
+    struct timer *timer; /* this and the deadline: only for a leave */
     uint64_t deadline_ms;
     cluster_done_fn *done;
     void *arg;
@@ -422,14 +426,14 @@ void node_cluster_close(struct node *n)
     if (n->cluster.leaving != NULL)
         end_change(n->cluster.leaving, ERR_CLOSED, &(struct errmsg){0});
     n->cluster.leaving = NULL;
-    map_clear(&n->cluster.around);
+    map_clear(&n->cluster.online);
     join_free(n->cluster.join);
     n->cluster.join = NULL;
     free_cluster(n->cluster.now);
     n->cluster.now = NULL;
 }
 
-static void see_member(struct node *n, const struct node_addr *at)
+static void report_sighting(struct node *n, const struct node_addr *at)
 {
     struct sighting s = {.node = *at};
 
@@ -443,20 +447,21 @@ static void on_documents(enum err e, const struct errmsg *em, void *arg)
     struct node *n = x->node;
     struct join_cluster *old = n->cluster.now;
 
-    /* The next start makes the documents that are missing. */
+    /* The next start creates the missing documents. */
     if (e != ERR_OK)
-        log_error(LOG_NODE, "documents of the cluster: %s: %s", err_text(e),
-                  em->text);
+        log_error(LOG_NODE,
+                  "cannot switch the documents to the new cluster: %s: %s",
+                  err_text(e), em->text);
     n->cluster.now = x->next;
     n->cluster.is_superseded = false;
     if (n->peers != NULL)
         peers_set_cluster(n->peers, node_cluster_secret(n),
                           x->next != NULL ? x->next->members : NULL);
     free_cluster(old);
-    see_member(n, &x->from);
+    report_sighting(n, &x->from);
     node_access_check(n);
-    /* Only who makes a cluster takes documents along. */
-    tell_raft(n, x->takes_along);
+    /* Only the founder of a cluster keeps its documents. */
+    notify_raft(n, x->keeps_documents);
     end_change(x, e, em);
 }
 
@@ -465,7 +470,7 @@ static enum err save_change(const struct cluster_change *x)
     char path[PATH_MAX + 16];
 
     if (x->next != NULL)
-        return save(x->node, x->next);
+        return save_cluster(x->node, x->next);
     path_of(x->node, path);
     return unlink(path) == 0 || errno == ENOENT ? ERR_OK
                                                 : err_from_errno(errno);
@@ -484,10 +489,10 @@ static void start_change(struct cluster_change *x)
     n->cluster.is_superseded = true;
     docs_change_cluster(
         n->docs, x->next != NULL ? x->next->secret : n->config->cluster_secret,
-        x->takes_along, on_documents, x);
+        x->keeps_documents, on_documents, x);
 }
 
-/* NULL: answered. */
+/* On failure, calls `done` and returns NULL. */
 static struct cluster_change *new_change(struct node *n, cluster_done_fn *done,
                                          void *arg)
 {
@@ -496,14 +501,15 @@ static struct cluster_change *new_change(struct node *n, cluster_done_fn *done,
     enum err e = ERR_OK;
 
     if (*n->config->cluster_secret != '\0') {
-        err_set(&em, "the setting cluster.secret says to which cluster this "
-                     "node belongs; remove it first");
+        err_set(&em, "This node's cluster is defined by the setting "
+                     "cluster.secret. Remove that setting first.");
         e = ERR_CONFLICT;
     } else if (n->cluster.is_changing) {
-        err_set(&em, "the node is changing to another cluster");
+        err_set(&em, "This node is already creating, joining or leaving a "
+                     "cluster. Try again when that has finished.");
         e = ERR_BUSY;
     } else if (n->quic == NULL) {
-        err_set(&em, "p2p is off");
+        err_set(&em, "Peer-to-peer networking (p2p) is off on this node.");
         e = ERR_CLOSED;
     } else {
         x = calloc(1, sizeof *x);
@@ -524,21 +530,21 @@ static bool is_in_cluster(const struct node *n)
            members_has(n->cluster.now->members, &n->key.id);
 }
 
-static void refuse_second(struct cluster_change *x)
+static void refuse_second_cluster(struct cluster_change *x)
 {
     struct errmsg em = {0};
 
     err_set(&em,
-            "this node belongs to the cluster %s; firn cluster leave ends "
-            "that",
+            "This node already belongs to the cluster %s. To add a node, run "
+            "`firn cluster invite`; to leave, run `firn cluster leave`.",
             x->node->cluster.now->name);
     end_change(x, ERR_EXISTS, &em);
 }
 
 /* ---- new, join, leave ---------------------------------------------------*/
 
-static enum err found_cluster(const struct node *n, const char *name,
-                              struct join_cluster *c)
+static enum err create_cluster(const struct node *n, const char *name,
+                               struct join_cluster *c)
 {
     uint8_t secret[SECRET_BYTES];
     char short_name[NODE_NAME_MAX + 1];
@@ -570,17 +576,17 @@ void cluster_new(struct node *n, const char *name, cluster_done_fn *done,
     if (x == NULL)
         return;
     if (is_in_cluster(n)) {
-        refuse_second(x);
+        refuse_second_cluster(x);
         return;
     }
     x->next = calloc(1, sizeof *x->next);
-    e = x->next == NULL ? ERR_NOMEM : found_cluster(n, name, x->next);
+    e = x->next == NULL ? ERR_NOMEM : create_cluster(n, name, x->next);
     if (e != ERR_OK) {
         free_cluster(x->next);
         end_change(x, e, &(struct errmsg){0});
         return;
     }
-    x->takes_along = true;
+    x->keeps_documents = true;
     start_change(x);
 }
 
@@ -589,15 +595,15 @@ static void on_joined(enum err e, const struct join_cluster *c,
                       void *arg)
 {
     struct cluster_change *x = arg;
-    struct errmsg unanswered;
+    struct errmsg no_response;
 
     if (e == ERR_TIMEOUT || e == ERR_UNREACHABLE) {
-        err_set(
-            &unanswered,
-            "No member answers at the addresses of the invitation. If a "
-            "member has another one, name it with --address. Attempts: %.350s",
-            em->text[0] != '\0' ? em->text : err_text(e));
-        em = &unanswered;
+        err_set(&no_response,
+                "No member responds at the addresses in the invitation. If a "
+                "member has another address, specify it with --address. "
+                "Attempts: %.340s",
+                em->text[0] != '\0' ? em->text : err_text(e));
+        em = &no_response;
     }
     if (e == ERR_OK) {
         x->next = calloc(1, sizeof *x->next);
@@ -622,7 +628,7 @@ static void on_reconnected(enum err e, const struct errmsg *em, void *arg)
     end_change(arg, ERR_OK, &(struct errmsg){0});
 }
 
-/* The answering member may have joined while this node was offline. */
+/* The responding member may have joined while this node was offline. */
 static void merge_members(struct node *n, const struct members *from)
 {
     struct members *m = n->cluster.now->members;
@@ -649,9 +655,9 @@ static void merge_members(struct node *n, const struct members *from)
     }
 }
 
-/* A member needs no admission, so the addresses of a used or expired code serve
- * as well. It remains a member even if nobody answers. */
-static void on_member_answered(enum err e, const struct join_cluster *c,
+/* A member needs no admission, so it can also use the addresses of a used or
+ * expired invitation. It remains a member even if no node responds. */
+static void on_member_response(enum err e, const struct join_cluster *c,
                                const struct node_addr *from,
                                const struct errmsg *em, void *arg)
 {
@@ -666,7 +672,7 @@ static void on_member_answered(enum err e, const struct join_cluster *c,
     if (c != NULL)
         members_free(c->members);
     if (is_other) {
-        refuse_second(x);
+        refuse_second_cluster(x);
         return;
     }
     if (from == NULL || !node_is_member(n, &from->id)) {
@@ -693,8 +699,8 @@ static void use_chosen_addrs(struct join_code *c,
     c->addrs_len = chosen->len;
 }
 
-/* Machines share the addresses of their container bridges, so an address of the
- * code may lead to this node. */
+/* Container bridges have the same addresses on many machines, so an address in
+ * the invitation may lead to this node itself. */
 static void choose_join_addrs(const struct node *n, struct join_code *c,
                               const struct join_addrs *chosen)
 {
@@ -717,7 +723,7 @@ static void reconnect_member(struct cluster_change *x,
         on_reconnected(ERR_OK, NULL, x);
     else
         join_start(n->cluster.join, n->quic, c, n->name, RECONNECT_MS,
-                   on_member_answered, x);
+                   on_member_response, x);
 }
 
 void cluster_join(struct node *n, const char *code,
@@ -741,7 +747,7 @@ void cluster_join(struct node *n, const char *code,
                            members_founder(n->cluster.now->members)))
         reconnect_member(x, &c);
     else if (is_in_cluster(n))
-        refuse_second(x);
+        refuse_second_cluster(x);
     else
         join_start(n->cluster.join, n->quic, &c, n->name, JOIN_MS, on_joined,
                    x);
@@ -763,7 +769,7 @@ static enum err remove_member(struct node *n, const struct node_id *id,
     return ERR_ACCESS;
 }
 
-/* Does another member exist, but none that would receive a record now? */
+/* True if other members exist but none of them is linked to this node. */
 static bool is_cut_off(const struct node *n)
 {
     const struct cluster_member *m;
@@ -827,35 +833,37 @@ void cluster_leave(struct node *n, cluster_done_fn *done, void *arg)
     leave_when_linked(x->timer, x);
 }
 
-/* ---- codes and removals -------------------------------------------------*/
+/* ---- invitations and removals -------------------------------------------*/
 
 static enum err check_cluster(const struct node *n, struct errmsg *em)
 {
     if (n->cluster.now == NULL && *n->config->cluster_secret != '\0') {
-        err_set(em, "the members of this cluster are the nodes with its "
-                    "cluster.secret");
+        err_set(em, "This cluster has no member list: every node with the same "
+                    "cluster.secret is a member.");
         return ERR_CONFLICT;
     }
     if (n->cluster.now == NULL) {
-        err_set(em, "there is no cluster; firn cluster new makes one");
+        err_set(em, "This node is not in a cluster. To create one, run `firn "
+                    "cluster new`.");
         return ERR_NOT_FOUND;
     }
     if (is_in_cluster(n))
         return ERR_OK;
-    err_set(em, "this node was removed from the cluster %s",
+    err_set(em, "This node was removed from the cluster %s.",
             n->cluster.now->name);
     return ERR_ACCESS;
 }
 
-/* After a change by this node. */
-static enum err spread(struct node *n, size_t first)
+/* Save the records that this node has added from number `first` on, and send
+ * them to the members. */
+static enum err publish_records(struct node *n, size_t first)
 {
     enum err e = save_current(n);
 
     if (n->peers != NULL)
         peers_members_changed(n->peers, first);
     node_access_check(n);
-    tell_raft(n, false);
+    notify_raft(n, false);
     return e;
 }
 
@@ -868,7 +876,8 @@ static void add_addr(struct join_code *c, const struct addr *a)
         c->addrs[c->addrs_len++] = *a;
 }
 
-/* A reusable code also works while this node is away. */
+/* Add other members, so that a reusable invitation also works while this node
+ * is offline. */
 static void add_others(const struct node *n, struct join_code *c)
 {
     const struct peer *peer;
@@ -911,7 +920,7 @@ enum err cluster_invite(struct node *n, uint64_t expires_ms, bool is_reusable,
     enum err e = check_cluster(n, em);
 
     if (e == ERR_OK && n->quic == NULL) {
-        err_set(em, "p2p is off");
+        err_set(em, "Peer-to-peer networking (p2p) is off on this node.");
         e = ERR_CLOSED;
     }
     if (e != ERR_OK)
@@ -925,7 +934,7 @@ enum err cluster_invite(struct node *n, uint64_t expires_ms, bool is_reusable,
     e = members_invite(n->cluster.now->members, &n->key, &key.id, expires_ms,
                        is_reusable, clock_wall_ms());
     if (e == ERR_OK)
-        e = spread(n, first);
+        e = publish_records(n, first);
     if (e == ERR_OK)
         join_code_format(&c, out);
     key_wipe(&key);
@@ -933,8 +942,8 @@ enum err cluster_invite(struct node *n, uint64_t expires_ms, bool is_reusable,
     return e;
 }
 
-enum err cluster_withdraw(struct node *n, const struct node_id *code,
-                          struct errmsg *em)
+enum err cluster_revoke(struct node *n, const struct node_id *code,
+                        struct errmsg *em)
 {
     size_t first;
     enum err e = check_cluster(n, em);
@@ -942,13 +951,12 @@ enum err cluster_withdraw(struct node *n, const struct node_id *code,
     if (e != ERR_OK)
         return e;
     first = members_records(n->cluster.now->members);
-    e = members_withdraw(n->cluster.now->members, &n->key, code,
-                         clock_wall_ms());
-    return e == ERR_OK ? spread(n, first) : e;
+    e = members_revoke(n->cluster.now->members, &n->key, code, clock_wall_ms());
+    return e == ERR_OK ? publish_records(n, first) : e;
 }
 
-/* Whoever had a reusable code may use it for a new key. */
-static size_t withdraw_codes(struct node *n)
+/* A removed node could rejoin under a new key with a reusable invitation. */
+static size_t revoke_reusable_codes(struct node *n)
 {
     struct members *m = n->cluster.now->members;
     uint64_t now_ms = clock_wall_ms();
@@ -957,7 +965,7 @@ static size_t withdraw_codes(struct node *n)
 
     while (members_next_code(m, now_ms, &it, &code)) {
         if (!code.is_reusable ||
-            members_withdraw(m, &n->key, &code.id, now_ms) != ERR_OK)
+            members_revoke(m, &n->key, &code.id, now_ms) != ERR_OK)
             continue;
         count++;
     }
@@ -965,7 +973,7 @@ static size_t withdraw_codes(struct node *n)
 }
 
 enum err cluster_remove(struct node *n, const struct node_id *id,
-                        size_t *withdrawn, struct errmsg *em)
+                        size_t *revoked, struct errmsg *em)
 {
     size_t first;
     enum err e = check_cluster(n, em);
@@ -976,8 +984,8 @@ enum err cluster_remove(struct node *n, const struct node_id *id,
     e = remove_member(n, id, em);
     if (e != ERR_OK)
         return e;
-    *withdrawn = is_in_cluster(n) ? withdraw_codes(n) : 0;
-    return spread(n, first);
+    *revoked = is_in_cluster(n) ? revoke_reusable_codes(n) : 0;
+    return publish_records(n, first);
 }
 
 enum err cluster_raise_level(struct node *n, uint32_t level)
@@ -986,5 +994,5 @@ enum err cluster_raise_level(struct node *n, uint32_t level)
     size_t first = members_records(m);
     enum err e = members_raise_level(m, &n->key, level, clock_wall_ms());
 
-    return e == ERR_OK ? spread(n, first) : e;
+    return e == ERR_OK ? publish_records(n, first) : e;
 }

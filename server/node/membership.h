@@ -1,4 +1,4 @@
-/* The cluster of this node: who belongs to it, and who may read what is here.
+/* This node's cluster membership, and the access of peers to its content.
  *
  * Thread: the loop, for everything here. */
 #pragma once
@@ -21,140 +21,150 @@ struct timer;
 
 /* ---- members (membership.c) ----------------------------------------------*/
 
-/* A cluster with a list of members is made by cluster_new(), and entered with a code. It
- * is in the file "cluster" of the data directory. Without one, a node belongs to the
- * cluster of its setting cluster.secret, or to that of all nodes that have no secret. */
+/* A cluster with a member list is created by cluster_new() and joined with an
+ * invitation. It is stored in the file "cluster" of the data directory. A node
+ * without a member list belongs to the cluster of its setting cluster.secret,
+ * or to the implicit cluster of all nodes that have no secret. */
 struct node_cluster {
-    struct join_cluster *now; /* NULL: none with a list */
+    struct join_cluster *now; /* NULL: no member list */
     struct join *join;
-    bool is_changing;   /* cluster_new(), _join() or _leave() runs */
+    bool is_changing;   /* a create, join or leave is running */
     bool is_superseded; /* the file already describes the next cluster */
     struct cluster_change *leaving; /* waits for a link to a member */
     struct timer *level_timer;      /* level.c */
-    /* Of node_is_there(): ids of connected nodes, and when that was read. */
-    struct map around;
-    uint64_t around_ms;
+    /* Cache of node_is_online(): the ids of online nodes, and the time of the
+     * scan. */
+    struct map online;
+    uint64_t online_ms;
 };
 
-/* Before documents and peers. ERR_CORRUPT, ERR_NEWER, ERR_IO, ERR_NOMEM */
+/* Call this before documents and peers start. ERR_CORRUPT, ERR_NEWER, ERR_IO,
+ * ERR_NOMEM */
 ERR_RESULT enum err node_cluster_open(struct node *n, struct errmsg *em);
 void node_cluster_close(struct node *n);
 
-/* "": it has none. Borrowed, until the cluster changes. */
+/* The secret, or "" if there is none. Valid until the cluster changes. */
 const char *node_cluster_secret(const struct node *n);
-/* What peers need to know of it. */
+/* Fill in the cluster fields of the peers configuration. */
 struct peers_config;
 void node_cluster_configure(struct node *n, struct peers_config *cfg);
 
-/* "none": that of nodes without a secret; "secret", "member", or "removed". */
+/* Returns "none" (no list and no secret), "secret", "member" or "removed". */
 const char *node_cluster_state(const struct node *n);
 
-/* Is there a cluster that strangers cannot enter: with a list, or with a secret? */
+/* True if the node has a member list or a secret. */
 bool node_has_cluster(const struct node *n);
-/* Of the list; without one: connected, and it knows the secret. This node is one unless
- * it was removed. */
+/* With a member list, true if `id` is listed. Otherwise true for this node and
+ * for connected peers that have proved the secret. */
 bool node_is_member(const struct node *n, const struct node_id *id);
 
-/* Is this node connected to that one, or does another one say that it is? */
-bool node_is_there(struct node *n, const struct node_id *id);
+/* True if `id` is connected to this node, directly or through other nodes. */
+bool node_is_online(struct node *n, const struct node_id *id);
 
-/* Make a cluster with this node as its only member. The entries of the shared documents
- * are taken along.
- *   ERR_EXISTS     it belongs to one already; `em` says what to do, as with the next
- *   ERR_CONFLICT   the setting cluster.secret says to which cluster it belongs
- *   ERR_BUSY       another change runs
+/* Create a cluster with this node as its only member. The entries of the shared
+ * documents are copied into it. On failure `em` explains the cause.
+ *   ERR_EXISTS     the node already belongs to a cluster
+ *   ERR_CONFLICT   the setting cluster.secret determines its cluster
+ *   ERR_BUSY       another change is running
  *   ERR_CLOSED     p2p is off */
 typedef void cluster_done_fn(enum err e, const struct errmsg *em, void *arg);
 void cluster_new(struct node *n, const char *name, cluster_done_fn *done,
                  void *arg);
 
-/* Enter the cluster of a code. `chosen` addresses replace those of the code; their default
- * port is that of the code's first address. With a code of its own cluster a member only
- * reconnects, and succeeds even if nobody answers. Errors as of cluster_new() and
+/* Join the cluster of an invitation. The `chosen` addresses replace those in
+ * the invitation, and their port defaults to that of its first address. A
+ * member that presents an invitation to its own cluster only reconnects, and
+ * succeeds even if no node responds. Errors are those of cluster_new() and
  * join_start(). */
 void cluster_join(struct node *n, const char *code,
                   const struct join_addrs *chosen, cluster_done_fn *done,
                   void *arg);
 
 /* Leave the cluster, and notify the members. Waits up to 3 s for a link to one of them.
- * ERR_NOT_FOUND; ERR_ACCESS as of cluster_remove() */
+ * ERR_NOT_FOUND; ERR_ACCESS as for cluster_remove() */
 void cluster_leave(struct node *n, cluster_done_fn *done, void *arg);
 
-/* A code with which others come in. It holds the `chosen` addresses, or else the best ones
- * of this node. ERR_NOT_FOUND: there is no cluster with a list;
- * ERR_ACCESS: this node was removed; ERR_CLOSED: p2p is off */
+/* Create an invitation. It contains the `chosen` addresses, or else this node's
+ * best addresses.
+ *   ERR_NOT_FOUND  the node has no member list
+ *   ERR_ACCESS     the node was removed
+ *   ERR_CLOSED     p2p is off */
 ERR_RESULT enum err cluster_invite(struct node *n, uint64_t expires_ms,
                                    bool is_reusable,
                                    const struct join_addrs *chosen,
                                    char out[static JOIN_CODE_SIZE],
                                    struct errmsg *em);
-/* By the code's id. ERR_NOT_FOUND */
-ERR_RESULT enum err cluster_withdraw(struct node *n, const struct node_id *code,
-                                     struct errmsg *em);
-/* Codes that the removed node may know are withdrawn; *withdrawn counts them.
- * ERR_NOT_FOUND: it is no member; ERR_ACCESS: others would be removed with it */
+/* Revoke the invitation with the id `code`. ERR_NOT_FOUND */
+ERR_RESULT enum err cluster_revoke(struct node *n, const struct node_id *code,
+                                   struct errmsg *em);
+/* Remove a member and revoke the reusable invitations, which it may know.
+ * `*revoked` receives their number.
+ *   ERR_NOT_FOUND  `id` is not a member
+ *   ERR_ACCESS     other members would be removed with it */
 ERR_RESULT enum err cluster_remove(struct node *n, const struct node_id *id,
-                                   size_t *withdrawn, struct errmsg *em);
-/* For level.c, which has checked that all members support `level`. Errors as of
- * members_raise_level(), and those of saving the list. */
+                                   size_t *revoked, struct errmsg *em);
+/* For level.c, which has checked that all members support `level`. Errors are those of
+ * members_raise_level(), and of saving the list. */
 ERR_RESULT enum err cluster_raise_level(struct node *n, uint32_t level);
 
-/* ---- who may read (access.c) ------------------------------------------*/
+/* ---- access of peers (access.c) -----------------------------------------*/
 
 #define ACCESS_MAX_NODES 1000
 #define ACCESS_REFUSED 64
 #define ACCESS_MAX_TICKETS 10000
-#define ACCESS_TICKET_MS (UINT64_C(7) * 86400 * 1000) /* unless it is said */
+#define ACCESS_TICKET_MS (UINT64_C(7) * 86400 * 1000) /* default lifetime */
 #define ACCESS_TICKET_MAX_S (UINT64_C(3650) * 86400)
 
-/* What a ticket was made for: anybody may read it until its end. */
+/* The object of a ticket. Any peer may read it until the ticket expires. */
 struct access_ticket {
     struct hash id; /* of a blob, or of a document */
     bool is_doc;
-    bool is_sequence;             /* with the blobs that it lists */
+    bool is_sequence;             /* includes the blobs that it lists */
     uint64_t made_ms, expires_ms; /* wall clock */
-    bool is_reading;              /* private, as the next: of `children` */
-    struct hash *children;        /* sorted; NULL: not read yet */
+    bool is_reading;              /* private: `children` is being read */
+    struct hash *children;        /* private; sorted; NULL: not read yet */
     size_t children_len;
 };
 
 struct node_access {
     enum access_rule rule;
-    bool
-        is_from_setting; /* then `rule` is not saved: it would override the setting */
+    bool is_from_setting;  /* if so, `rule` is not saved */
     struct node_id *nodes; /* ACCESS_LIST */
     size_t nodes_len;
     struct access_ticket *tickets;
     size_t tickets_len;
-    struct timer *expiry; /* of the next ticket */
-    struct { /* the last ones, so that each is told once in a while */
+    struct timer *expiry; /* fires when the next ticket expires */
+    struct {              /* recent refusals, to avoid repeated reports */
         struct node_id peer;
         struct hash id;
-        uint64_t told_ms;
+        uint64_t reported_ms;
     } refused[ACCESS_REFUSED];
     size_t refused_next;
 };
 
-/* The file "access", else the setting access.peers. ERR_INVALID, ERR_CORRUPT, ERR_IO */
+/* Load the file "access". Without a stored rule, access.peers applies.
+ * ERR_INVALID, ERR_CORRUPT, ERR_IO */
 ERR_RESULT enum err node_access_open(struct node *n, struct errmsg *em);
 void node_access_close(struct node *n);
 
 /* The rule that is in force, never DEFAULT or CLOSED. */
 enum access_rule node_access_rule(const struct node *n);
 
-/* The facts about a peer that acl_check() needs. They hold until the loop continues. */
+/* Describe a peer for acl_check(). The result is valid during the current
+ * callback only. */
 struct acl_peer node_acl_peer(const struct node *n, const struct node_id *id);
 
-/* Takes effect at once, also on open connections, and is saved. `nodes` is copied.
- * ERR_LIMIT, ERR_NOMEM, ERR_IO, ERR_NO_SPACE */
+/* Set and save the rule. It applies at once, also to open connections. `nodes`
+ * is copied. ERR_LIMIT, ERR_NOMEM, ERR_IO, ERR_NO_SPACE */
 ERR_RESULT enum err node_access_set(struct node *n, enum access_rule rule,
                                     const struct node_id *nodes, size_t len);
 
-/* A ticket is made. Where anyone may read its object, nothing is noted. Errors as above. */
+/* Record a new ticket, unless any peer may read its object anyway. Errors are
+ * those of node_access_set(). */
 ERR_RESULT enum err node_access_add_ticket(struct node *n,
                                            const struct access_ticket *t);
 /* ERR_NOT_FOUND */
-ERR_RESULT enum err node_access_withdraw(struct node *n, const struct hash *id);
+ERR_RESULT enum err node_access_revoke(struct node *n, const struct hash *id);
 
 /* The decisions of the peer protocols; each comes from acl_check(). `arg` is the node. */
 
@@ -172,9 +182,9 @@ bool node_may_join(const struct node_id *peer, uint64_t made_ms, void *arg);
 /* Relays, Raft and forwarded calls. */
 bool node_may_use_cluster(const struct node *n, const struct node_id *peer);
 
-/* docs_config.values_indexed: decide the requests that had to wait. */
+/* docs_config.values_indexed: decide the requests that waited for the index. */
 void node_access_resume(void *arg);
 
-/* The members, the rule or the tickets have changed: close the connections that are no
- * longer allowed. */
+/* Call this after the members, the rule or the tickets have changed. It closes
+ * the connections that are no longer allowed. */
 void node_access_check(struct node *n);

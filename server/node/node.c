@@ -146,7 +146,7 @@ static enum err open_blobs(struct node *n, struct errmsg *em)
     }
     e = transfers_restore(n->transfers);
     if (e != ERR_OK)
-        err_set(em, "take up the transfers: %s", err_text(e));
+        err_set(em, "resume the transfers: %s", err_text(e));
     return e;
 }
 
@@ -367,7 +367,7 @@ static enum err save_key(const char *path, const struct key *k,
     if (e != ERR_OK || geteuid() != 0 ||
         chown(path, old->st_uid, old->st_gid) == 0)
         return e;
-    err_set(em, "give %s its owner: %s", path, strerror(errno));
+    err_set(em, "set the owner of %s: %s", path, strerror(errno));
     unlink(path);
     return ERR_ACCESS;
 }

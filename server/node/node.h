@@ -82,9 +82,9 @@ void node_sources_heard(const struct node_id *peer,
 
 /* Damaged blobs are fetched again by themselves.
  *
- * The store tells which blobs it cannot mend (store_on_lost). Each gets a
- * transfer, from whichever peers have it; when that fails, another one after a
- * growing pause, for as long as the blob is here and damaged.
+ * The store reports the blobs that it cannot repair itself (store_on_lost). Each
+ * is fetched from any peer that has it. A failed transfer is retried with backoff
+ * for as long as the damaged blob exists.
  *
  * Thread: the loop. */
 struct node_repair {

@@ -218,7 +218,7 @@ enum err node_p2p_open(struct node *n, struct errmsg *em)
     if (e == ERR_OK)
         e = node_discovery_open(n, em);
     if (e == ERR_OK && start(n, &why) != ERR_OK)
-        log_error(LOG_NODE, "cannot start p2p, going on without: %s",
+        log_error(LOG_NODE, "cannot start p2p, continuing without it: %s",
                   n->p2p.error.text);
     return e;
 }

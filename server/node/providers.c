@@ -8,33 +8,34 @@
 #include "store/store.h"
 #include "transfers/transfers.h"
 
-/* Sources of a blob are reported in this order:
+/* Finds the peers that can provide a blob. They are reported in this order:
  *
- *   peers that answer that they have all of it, or a part: at once
- *   peers that announced it some time ago, and stock iroh, which cannot be asked:
- *   when all others have answered, or after PATIENCE_MS
+ *   1. At once: peers that respond that they have all or part of the blob.
+ *   2. After all responses, or after GUESS_AFTER_MS: peers that announced the blob
+ *      earlier, and stock iroh nodes, which cannot be queried.
  *
- * So no transfer tries an uncertain source while a certain one is about to answer,
- * and a peer that hangs delays it by PATIENCE_MS at most. */
+ * A transfer therefore tries no uncertain source while a certain one is about
+ * to respond, and a peer that hangs delays it by at most GUESS_AFTER_MS. */
 #define NAME_TIMEOUT_MS 2000
-#define PATIENCE_MS 300
+#define GUESS_AFTER_MS 300
 
-/* One question of a transfer, until it is answered. */
+/* A pending query for the sources of a blob. */
 struct source_inquiry {
     struct node *node;
     struct hash hash;
     struct holders_inquiry to;
-    struct timer *patience; /* NULL: out of memory, wait for all answers */
-    bool has_guessed;       /* uncertain sources were reported */
+    struct timer *guess_timer; /* NULL: no memory; wait for all responses */
+    bool has_guessed;          /* uncertain sources were reported */
 };
 
-static void found(const struct source_inquiry *q, const struct node_id *id,
-                  enum peer_has what)
+static void report_source(const struct source_inquiry *q,
+                          const struct node_id *id, enum peer_has what)
 {
     const struct peer *p = peers_get(q->node->peers, id);
     struct node_addr node;
 
-    /* Of two nodes with one id the connected one was asked. */
+    /* If two nodes share an id, use the address of the connected one, which was
+     * queried. */
     if (p != NULL && peer_has_clones(p, clock_wall_ms())) {
         node_addr_init(&node, id);
         (void)!node_addr_add(&node, &p->remote);
@@ -50,7 +51,7 @@ static void find_state(const struct source_inquiry *q, const struct holder *at,
 {
     for (size_t i = 0; i < len; i++)
         if (at[i].state == state)
-            found(q, &at[i].peer, what);
+            report_source(q, &at[i].peer, what);
 }
 
 static bool is_among(const struct holder *at, size_t len,
@@ -75,8 +76,8 @@ static bool is_usable(const struct source_inquiry *q, const struct node_id *id)
     return p != NULL && !p->is_banned;
 }
 
-/* An answer replaces the announcement of its peer. So these peers announced the
- * blob once and do not answer now. */
+/* A response replaces its peer's announcement, so the remaining announcements
+ * are those of peers that have not responded. */
 static void find_announced(const struct source_inquiry *q)
 {
     struct holder at[HOLDERS_MAX_PEERS];
@@ -84,7 +85,7 @@ static void find_announced(const struct source_inquiry *q)
 
     for (size_t i = 0; i < len; i++)
         if (is_usable(q, &at[i].peer))
-            found(q, &at[i].peer, PEER_HAS_MAYBE);
+            report_source(q, &at[i].peer, PEER_HAS_MAYBE);
 }
 
 static void find_iroh(const struct source_inquiry *q)
@@ -94,10 +95,10 @@ static void find_iroh(const struct source_inquiry *q)
 
     while ((p = peers_next(q->node->peers, &it)) != NULL)
         if (p->state == PEER_CONNECTED && p->kind == PEER_IROH && !p->is_banned)
-            found(q, &p->id, PEER_HAS_MAYBE);
+            report_source(q, &p->id, PEER_HAS_MAYBE);
 }
 
-static void guess(struct source_inquiry *q)
+static void report_uncertain(struct source_inquiry *q)
 {
     if (q->has_guessed)
         return;
@@ -118,16 +119,16 @@ static void find_silent(const struct source_inquiry *q,
         if (p->state == PEER_CONNECTED && p->kind == PEER_FIRN &&
             !p->is_banned && !is_among(answers, len, &p->id) &&
             !is_among(announced, announced_len, &p->id))
-            found(q, &p->id, PEER_HAS_NOT_ANSWERED);
+            report_source(q, &p->id, PEER_HAS_NOT_ANSWERED);
 }
 
-static void on_patience(struct timer *t, void *arg)
+static void on_guess_timer(struct timer *t, void *arg)
 {
     (void)t;
-    guess(arg);
+    report_uncertain(arg);
 }
 
-static void on_heard(const struct holder *at, size_t len, void *arg)
+static void on_responses(const struct holder *at, size_t len, void *arg)
 {
     struct source_inquiry *q = arg;
 
@@ -139,11 +140,11 @@ static void on_done(const struct holder *at, size_t len, void *arg)
 {
     struct source_inquiry *q = arg;
 
-    guess(q);
+    report_uncertain(q);
     find_silent(q, at, len);
     find_state(q, at, len, NODE_HAVE_NOT, PEER_HAS_NONE);
     q->to.done(q->to.to);
-    timer_free(q->patience);
+    timer_free(q->guess_timer);
     free(q);
 }
 
@@ -155,7 +156,7 @@ void node_sources_ask(const struct hash *h, uint64_t timeout_ms,
     struct peers_question question = {.hashes = h,
                                       .len = 1,
                                       .timeout_ms = timeout_ms,
-                                      .heard = on_heard,
+                                      .heard = on_responses,
                                       .done = on_done,
                                       .arg = q};
 
@@ -166,8 +167,8 @@ void node_sources_ask(const struct hash *h, uint64_t timeout_ms,
     q->node = n;
     q->hash = *h;
     q->to = *to;
-    if (timer_new(n->loop, on_patience, q, &q->patience) == ERR_OK)
-        timer_start(q->patience, PATIENCE_MS);
+    if (timer_new(n->loop, on_guess_timer, q, &q->guess_timer) == ERR_OK)
+        timer_start(q->guess_timer, GUESS_AFTER_MS);
     peers_ask_holders(n->peers, &question);
 }
 

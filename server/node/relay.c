@@ -1,5 +1,5 @@
-/* Nodes that this one reaches only through others, and others that reach each other through
- * this one: connects relay/relay.h with the graph of peers. */
+/* Connects relay/relay.h to the peer graph, both for this node's own relay
+ * circuits and for those that it forwards. */
 #include <stdio.h>
 #include <string.h>
 
@@ -10,9 +10,9 @@
 #include "relay/relay.h"
 #include "server/node/node.h"
 
-#define GRAPH_MS 1000 /* a graph is used for so long */
-#define PASSING_MAX 256
-#define PASSING_PER_PEER_MAX 64
+#define GRAPH_MS 1000 /* lifetime of the cached graph */
+#define FORWARDED_MAX 256
+#define FORWARDED_PER_PEER_MAX 64
 
 /* NULL: out of memory. */
 static const struct topology *graph_of(struct node *n)
@@ -48,10 +48,11 @@ static bool is_in(const struct node_id *id, const struct node_id *list,
     return false;
 }
 
-/* A new node is not in the graph yet, but somebody here may know it. */
-static bool guess(const struct node *n, const struct node_id *target,
-                  const struct node_id *avoid, size_t avoid_len,
-                  struct node_id *out)
+/* A new node is not in the graph yet, but a directly connected member may know
+ * it. */
+static bool guess_next_hop(const struct node *n, const struct node_id *target,
+                           const struct node_id *avoid, size_t avoid_len,
+                           struct node_id *out)
 {
     const struct peer *p;
     size_t it = 0;
@@ -66,10 +67,11 @@ static bool guess(const struct node *n, const struct node_id *target,
     return false;
 }
 
-/* The graph may be some seconds old; the first step must be right. */
-static bool next_on_way(const struct node_id *target,
-                        const struct node_id *avoid, size_t avoid_len,
-                        bool is_first, struct node_id *out, void *arg)
+/* The graph may be a few seconds old, so the next hop is checked against the
+ * current connections. */
+static bool find_next_hop(const struct node_id *target,
+                          const struct node_id *avoid, size_t avoid_len,
+                          bool is_first, struct node_id *out, void *arg)
 {
     struct node *n = arg;
     const struct topology *graph;
@@ -83,7 +85,7 @@ static bool next_on_way(const struct node_id *target,
         ways_next(graph, &n->key.id, target, avoid, avoid_len, is_first, out) &&
         is_direct(out, n))
         return true;
-    return is_first && guess(n, target, avoid, avoid_len, out);
+    return is_first && guess_next_hop(n, target, avoid, avoid_len, out);
 }
 
 static uint64_t rtt_between(const struct topology *t, const struct node_id *a,
@@ -158,7 +160,7 @@ enum err node_relay_open(struct node *n)
     struct relay_config cfg = {
         .loop = n->loop,
         .self = n->key.id,
-        .next = next_on_way,
+        .next = find_next_hop,
         .is_direct = is_direct,
         .find = node_peers_find,
         .own = own_addresses,
@@ -167,8 +169,8 @@ enum err node_relay_open(struct node *n)
         .has_tunnel = has_tunnel,
         .open_tunnel = open_tunnel,
         .arg = n,
-        .max_passing = PASSING_MAX,
-        .max_passing_per_peer = PASSING_PER_PEER_MAX,
+        .max_passing = FORWARDED_MAX,
+        .max_passing_per_peer = FORWARDED_PER_PEER_MAX,
         .is_https_first = n->config->relay_first == RELAY_FIRST_HTTPS,
         .limits = transfers_limits(n->transfers),
         .max_speed = n->config->relay_max_speed};

@@ -10,18 +10,18 @@
 #include "store/store.h"
 #include "transfers/transfer.h"
 
-#define DAMAGED_MAX                                                            \
-    1024 /* more are fetched when these are repaired, or on request */
+/* Further damaged blobs are fetched when these are repaired, or on request. */
+#define DAMAGED_MAX 1024
 #define TICK_MS 1000
 #define PAUSE_FIRST_MS 5000
 #define PAUSE_MAX_MS 3600000
 
 struct damaged {
     struct list node;
-    struct node *owner; /* NULL: the node closes */
+    struct node *owner; /* NULL: the node is closing */
     struct hash hash;
     struct transfer_watcher watch;
-    uint64_t next_ms; /* no other transfer before; monotonic clock */
+    uint64_t next_ms; /* earliest next transfer; monotonic clock */
     struct backoff backoff;
     size_t peers;       /* connected at the last check */
     bool is_looking_up; /* store_get() is running */
@@ -57,14 +57,15 @@ static void start_transfer(struct damaged *d)
     d->is_fetching = e == ERR_OK;
     hash_format_short(&d->hash, name);
     if (e == ERR_OK)
-        log_info(LOG_STORE, "blob %s: damaged, fetched again", name);
+        log_info(LOG_STORE, "blob %s is damaged; fetching it again", name);
     else
-        log_warn(LOG_STORE, "blob %s: damaged, cannot be fetched again: %s",
-                 name, err_text(e));
+        log_warn(LOG_STORE,
+                 "blob %s is damaged and cannot be fetched again: %s", name,
+                 err_text(e));
     d->next_ms = clock_mono_ms() + backoff_fail(&d->backoff, 0);
 }
 
-/* It may have been repaired or deleted since. */
+/* The blob may have been repaired or deleted in the meantime. */
 static void on_looked_up(enum err e, struct blob *b, void *arg)
 {
     struct damaged *d = arg;

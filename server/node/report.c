@@ -120,8 +120,7 @@ static void note_end(struct node_report *r, enum err e)
     r->writes.last_error_ms = r->writes.last_run_ms;
     snprintf(r->writes.last_error, sizeof r->writes.last_error, "%s",
              err_text(e));
-    log_warn(LOG_NODE, "the state of this node is not written: %s",
-             err_text(e));
+    log_warn(LOG_NODE, "cannot write the state of this node: %s", err_text(e));
 }
 
 static void on_written(enum err e, void *arg)

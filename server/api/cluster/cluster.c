@@ -144,7 +144,7 @@ static void withdraw_run(void *arg)
     struct cluster_job *job = arg;
 
     job_finish(&job->job,
-               cluster_withdraw(job->job.node, &job->id, &job->job.em));
+               cluster_revoke(job->job.node, &job->id, &job->job.em));
 }
 
 static void remove_now(enum err e, void *arg)
@@ -345,7 +345,7 @@ static void access_withdraw_run(void *arg)
 {
     struct access_job *job = arg;
 
-    job_finish(&job->job, node_access_withdraw(job->job.node, &job->id));
+    job_finish(&job->job, node_access_revoke(job->job.node, &job->id));
 }
 
 static void access_release(void *arg)

@@ -1,4 +1,4 @@
-// Clusters: coming in with a code, and out again.
+// Clusters: joining with an invitation, leaving, and removal.
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -51,7 +51,7 @@ const fetchFrom = async (node, source, hash) => {
   return (await node.ended(id)).state;
 };
 
-test('three lines make a cluster of three machines; a fourth one sees nothing',
+test('three commands form a cluster of three nodes, and a non-member sees nothing',
   { skip: netnsMissing() }, async (t) => {
     const hosts = await Netns.lan(t, 4);
     const nodes = [];
@@ -79,7 +79,7 @@ test('three lines make a cluster of three machines; a fourth one sees nothing',
     }
 
     assert.equal(await get(stranger, 'after'), undefined);
-    // Its documents still dial their former neighbours for gossip, which anybody may do.
+    // Its documents still dial their former neighbours for gossip, which any node may do.
     // Such a connection counts as `connected` until it has been unused for 30 s.
     await until('the fourth one has lost its membership', async () => {
       const { items } = await stranger.api('GET', '/peers');
@@ -96,7 +96,7 @@ test('three lines make a cluster of three machines; a fourth one sees nothing',
     assert.notEqual((await stranger.ended(id)).state, 'completed');
   });
 
-test('a code belongs to the first machine that uses it, which may repeat it', async (t) => {
+test('a single-use invitation admits only the first node, which may present it again', async (t) => {
   const [a, b, c] = await Promise.all([start(t), start(t), start(t)]);
   const code = await cli(a, 'cluster', 'new');
   await cli(b, 'cluster', 'join', code);
@@ -110,7 +110,7 @@ test('a code belongs to the first machine that uses it, which may repeat it', as
   const second = await firn(['cluster', 'new'], { url: c.url('') });
   assert.match(second.err, /cluster leave/);
 
-  // A code that was withdrawn, and one whose time is over.
+  // A revoked invitation and an expired one are refused.
   const d = await start(t);
   const withdrawn = await cli(a, 'cluster', 'invite');
   const [{ id }] = (await a.api('GET', '/cluster/invitations')).items.filter((i) => !i.used_by);
@@ -124,7 +124,7 @@ test('a code belongs to the first machine that uses it, which may repeat it', as
     /not all of it/);
 });
 
-test('who is removed is out everywhere, also with a new key', async (t) => {
+test('every member refuses a removed node, even under a new key', async (t) => {
   const [a, b, c] = await Promise.all([start(t), start(t), start(t)]);
   const code = await cli(a, 'cluster', 'new', '--reusable');
   await cli(b, 'cluster', 'join', code);
@@ -147,7 +147,7 @@ test('who is removed is out everywhere, also with a new key', async (t) => {
   assert.equal(await get(c, 'x'), 'one');
   assert.match((await firn(['cluster', 'join', code], { url: c.url('') })).err, /revoked/);
 
-  // The same data with another key: it knows the secret and all ids.
+  // A node with the same data and a new key still knows the secret and all ids.
   await c.stop();
   execFileSync(process.env.FIRND, ['--new-identity', `--data_dir=${c.dir}`], { stdio: 'pipe' });
   await c.restart({ samePort: true });
@@ -155,7 +155,7 @@ test('who is removed is out everywhere, also with a new key', async (t) => {
   assert.notEqual(await fetchFrom(c, a, hash), 'completed');
   assert.equal(await get(c, 'x'), 'one');
 
-  // Only a later invitation brings it back.
+  // Only a later invitation readmits the node.
   await cli(c, 'cluster', 'leave');
   await cli(c, 'cluster', 'join', await cli(a, 'cluster', 'invite'));
   await untilHas(c, 'x', 'two');
@@ -163,14 +163,14 @@ test('who is removed is out everywhere, also with a new key', async (t) => {
   await until('it is back', () => areTogether([a, b, c]));
 });
 
-test('removed on both sides of a partition: both are out when it heals', async (t) => {
+test('removals on both sides of a partition both apply after it heals', async (t) => {
   const nodes = await Promise.all([start(t), start(t), start(t), start(t)]);
   const [a, b, c, d] = nodes;
   const code = await cli(a, 'cluster', 'new', '--reusable');
   for (const node of [b, c, d]) await cli(node, 'cluster', 'join', code);
   await until('all are together', () => areTogether(nodes));
 
-  // a and b on one side, c and d on the other, one after the other.
+  // The sides of the partition, {a, b} and {c, d}, run in turn.
   await Promise.all([c.stop(), d.stop()]);
   await cli(a, 'cluster', 'remove', c.id);
   await Promise.all([a.stop(), b.stop()]);
@@ -185,7 +185,7 @@ test('removed on both sides of a partition: both are out when it heals', async (
   }
 });
 
-test('a member that was away takes one that others have let in meanwhile', async (t) => {
+test('a member accepts a node that was admitted while it was offline', async (t) => {
   const [a, b, c] = await Promise.all([start(t), start(t), start(t)]);
   await cli(b, 'cluster', 'join', await cli(a, 'cluster', 'new'));
   await until('both are together', () => areTogether([a, b]));
@@ -199,13 +199,13 @@ test('a member that was away takes one that others have let in meanwhile', async
     (await b.api('GET', '/cluster')).members.length === 3 && await b.isConnectedTo(c.id));
 });
 
-test('a member finds the others by a name in the settings, a stranger does not', async (t) => {
+test('a member finds the cluster through a host name in the settings, but a non-member does not', async (t) => {
   const dir = tempDir(t);
   const [a, b] = await Promise.all([start(t), start(t, { dir })]);
   await cli(b, 'cluster', 'join', await cli(a, 'cluster', 'new'));
   await until('they are together', () => areTogether([a, b]));
   await b.stop();
-  // It knows the cluster, and no address.
+  // The node has the member list but no addresses.
   for (const file of readdirSync(dir).filter((f) => !['key', 'cluster'].includes(f))) {
     rmSync(join(dir, file), { recursive: true });
   }
@@ -217,7 +217,7 @@ test('a member finds the others by a name in the settings, a stranger does not',
   assert.equal(await stranger.isConnectedTo(a.id), false);
 });
 
-test('a ticket opens a blob to everybody until it is withdrawn', async (t) => {
+test('a ticket opens a blob to every peer until it is revoked', async (t) => {
   const [a, outside] = await Promise.all([start(t), start(t)]);
   await cli(a, 'cluster', 'new');
   const { hash } = await a.addBytes(Buffer.from('for a friend'));
@@ -241,8 +241,8 @@ test('a ticket opens a blob to everybody until it is withdrawn', async (t) => {
   assert.equal(await fetchFrom(outside, a, other.hash), 'completed');
 });
 
-// Each kind of node under each rule: what it may read without a ticket, and with one.
-test('the rule decides for each node, blob and document', async (t) => {
+// Checks what each kind of node may read under each rule, with and without a ticket.
+test('the access rule applies to every kind of node, for blobs and documents', async (t) => {
   const [a, member, other, removed] =
     await Promise.all([start(t), start(t), start(t), start(t)]);
   const code = await cli(a, 'cluster', 'new', '--reusable');
@@ -294,7 +294,7 @@ test('the rule decides for each node, blob and document', async (t) => {
   }
 });
 
-test('with cluster.secret the settings decide', async (t) => {
+test('with cluster.secret, the settings determine the cluster', async (t) => {
   const node = await Firnd.start(t);
   for (const args of [['new'], ['invite'], ['remove', node.id]]) {
     const { code, err } = await firn(['cluster', ...args], { url: node.url('') });

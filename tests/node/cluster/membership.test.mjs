@@ -1,4 +1,4 @@
-// Members that come and go, and names that do not fit into a message.
+// Repeated joins and leaves, and names that are too long or invalid for a message.
 
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';

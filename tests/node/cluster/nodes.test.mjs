@@ -1,4 +1,4 @@
-// Members of a cluster that are called through one of them: three real nodes.
+// API calls that one member forwards to another, with three real nodes.
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
@@ -44,7 +44,7 @@ const through = (entry, name, bearer) => (method, path, { headers, ...options } 
     ...options, headers: { ...headers, ...(bearer && { authorization: `Bearer ${bearer}` }) },
   });
 
-test('a member is used through another one', async (t) => {
+test('a member forwards API calls to another member', async (t) => {
   const { entry, others: [birch, cedar], tokens } = await cluster(t, 'alder', 'birch', 'cedar');
   const call = through(entry, 'birch', tokens.operator);
 
@@ -141,7 +141,7 @@ test('a member is used through another one', async (t) => {
   });
 });
 
-test('who calls is checked at both ends', async (t) => {
+test('both nodes authorize a forwarded call', async (t) => {
   const { entry, others: [birch], tokens } = await cluster(t, 'alder', 'birch');
   const refused = async (bearer, status, problem, method, path, options) => {
     const answer = await through(entry, 'birch', bearer)(method, path, options);
@@ -153,7 +153,7 @@ test('who calls is checked at both ends', async (t) => {
   const { hint } = await refused('', 403, 'login_ends_here', 'GET', '/api/v1/node');
   assert.match(hint, /firn token new/);
   await refused('wrong', 403, 'login_ends_here', 'GET', '/api/v1/node');
-  // A token of that node is none of this one.
+  // A token of the target node is not valid on the forwarding node.
   await refused(await token(birch, 'admin'), 403, 'login_ends_here', 'GET', '/api/v1/node');
 
   const small = Buffer.from('x');
@@ -192,7 +192,7 @@ test('who calls is checked at both ends', async (t) => {
   assert.match(nobody.body.detail, /maple/);
 });
 
-test('a node may allow less, or nothing', async (t) => {
+test('a node can restrict or refuse forwarded calls', async (t) => {
   const entry = await named(t, 'alder');
   const bearer = await token(entry, 'admin');
   for (const [calls, ...expected] of [['viewer', 200, 403], ['none', 502, 502]]) {
@@ -207,7 +207,7 @@ test('a node may allow less, or nothing', async (t) => {
   }
 });
 
-test('a stream from there ends with the login here', async (t) => {
+test('a forwarded stream ends when the local login ends', async (t) => {
   const { entry, tokens } = await cluster(t, 'alder', 'birch');
   const { body } = await fetch(entry.url('/api/v1/nodes/birch/api/v1/events'),
     { headers: { authorization: `Bearer ${tokens.viewer}` } });
@@ -216,14 +216,14 @@ test('a stream from there ends with the login here', async (t) => {
   assert.equal(await ended, 'broken');
 });
 
-test('nodes of one name are told apart by their ids', async (t) => {
+test('nodes with the same name are distinguished by id', async (t) => {
   const { entry, others, tokens } = await cluster(t, 'alder', 'twin', 'twin');
   const { status, body } = await through(entry, 'twin', tokens.viewer)('GET', '/api/v1/node');
   assert.equal(status, 409);
   assert.deepEqual(body.nodes.sort(), others.map(({ id }) => id).sort());
 });
 
-test('strangers and removed members are refused', async (t) => {
+test('non-members and removed members are refused', async (t) => {
   const { entry, others: [birch], tokens } = await cluster(t, 'alder', 'birch');
   const [stranger, open] = await Promise.all([
     named(t, 'stranger', { cluster: 'another' }), named(t, 'open', { cluster: '' })]);
@@ -240,7 +240,7 @@ test('strangers and removed members are refused', async (t) => {
   assert.equal(to.body.code, 'node_refused');
   assert.deepEqual(await names(entry), ['alder', 'birch']);
 
-  // A stream that runs ends, too.
+  // A running stream also ends.
   const { body } = await fetch(entry.url('/api/v1/nodes/birch/api/v1/events'),
     { headers: { authorization: `Bearer ${tokens.viewer}` } });
   const ended = body.pipeTo(new WritableStream()).then(() => 'whole', () => 'broken');
@@ -251,7 +251,7 @@ test('strangers and removed members are refused', async (t) => {
   assert.match(after.body.detail, /birch/);
 });
 
-test('a member by invitation, until it is removed', async (t) => {
+test('an invited member can forward calls until it is removed', async (t) => {
   const [alder, birch] = await Promise.all(
     ['alder', 'birch'].map((name) => named(t, name, { cluster: '' })));
   const bearer = await token(alder, 'admin');
@@ -284,7 +284,7 @@ test('a member that dies or hangs does not hold up the others', async (t) => {
   const authorization = `Bearer ${tokens.operator}`;
   const { hash } = await birch.addBytes(pattern(60_000_000));
 
-  // Its reader takes nothing, so that the rest is still there when it dies.
+  // The client reads nothing, so the response is unfinished when the member dies.
   const answer = await new Promise((resolve, reject) => {
     request(entry.url(`/api/v1/nodes/birch/api/v1/blobs/${hash}`), { headers: { authorization } },
       resolve).on('error', reject).end();
@@ -302,7 +302,7 @@ test('a member that dies or hangs does not hold up the others', async (t) => {
   assert.equal(later.body.code, 'node_unreachable');
 });
 
-test('firn --node', async (t) => {
+test('firn --node runs a command on another member', async (t) => {
   const { entry, others: [birch], tokens } = await cluster(t, 'alder', 'birch');
   const dir = tempDir(t);
   const file = join(dir, 'a file.bin');

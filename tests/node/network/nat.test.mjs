@@ -1,5 +1,5 @@
-// Machines that others find from afar: a port of the router leads to them, and the DNS knows
-// where they are. Judges: miniupnpd, as many routers have it, and the DNS server Knot.
+// Port mapping and dynamic DNS, tested against miniupnpd (which many routers run)
+// and the DNS server Knot.
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -57,7 +57,7 @@ zone:
   };
 }
 
-test('a node is found by its id, because it has told the DNS where it is', { skip }, async (t) => {
+test('a node that publishes its addresses in the DNS is found by its id', { skip }, async (t) => {
   const [a, b] = await Netns.pair(t);
   const keyFile = await startDns(t, b);
   const publish = (file) => ['--discovery.dns.publish=cluster.test',
@@ -115,14 +115,14 @@ allow 1024-65535 0.0.0.0/0 1024-65535
   return () => log;
 }
 
-test('a router gives a port that leads to the node', { skip }, async (t) => {
+test('a router maps a port to the node', { skip }, async (t) => {
   const [world, router, host] = [await Netns.create(t, 'world'), await Netns.create(t, 'router'),
     await Netns.create(t, 'host')];
   await router.run('sh', ['-c', 'echo 1 > /proc/sys/net/ipv4/ip_forward']);
   await Netns.cable(router, world, { subnet: 1 });
   await Netns.cable(router, host, { subnet: 2 });
   await host.ip('route', 'add', 'default', 'via', '10.77.2.1');
-  // An address that the internet could have: miniupnpd does nothing behind another router.
+  // The address must look public, because miniupnpd maps no ports behind another NAT.
   const outside = '11.0.0.1';
   await router.addAddress(router.links[0].name, `${outside}/24`);
   await world.addAddress(world.links[0].name, '11.0.0.2/24');

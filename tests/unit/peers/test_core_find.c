@@ -1,4 +1,4 @@
-/* Questions by name: whom the core asks, and whom it answers. */
+/* Queries by name: the core exchanges them only with members. */
 #include "core_rig.h"
 #include "crypto/cluster.h"
 
@@ -30,7 +30,7 @@ static void prove(struct rig *r, size_t i, uint64_t conn, const char *secret)
 
 static const struct slice disk = {(const uint8_t *)"disk.img", 8};
 
-/* Connection 1 is a member, 2 is a stranger, 3 a member of an earlier version. */
+/* Connection 1 is a member, 2 is a non-member, 3 a member with an earlier version. */
 static void start(struct rig *r)
 {
     rig_init(r);
@@ -56,7 +56,7 @@ static void ask(struct rig *r, uint64_t conn, struct buf *b)
     rig_step(r, e);
 }
 
-TEST(core_find, members_that_accept_the_question_are_asked)
+TEST(core_find, only_members_that_support_the_query_receive_it)
 {
     struct node_frame f;
     struct slice name;
@@ -75,7 +75,7 @@ TEST(core_find, members_that_accept_the_question_are_asked)
     rig_clear(&r);
 }
 
-TEST(core_find, the_question_of_a_member_is_handed_on)
+TEST(core_find, the_query_of_a_member_is_passed_to_the_handler)
 {
     const struct core_action *a;
     struct buf b;
@@ -90,7 +90,7 @@ TEST(core_find, the_question_of_a_member_is_handed_on)
     rig_clear(&r);
 }
 
-TEST(core_find, a_stranger_gets_an_empty_answer)
+TEST(core_find, a_non_member_gets_an_empty_response)
 {
     struct node_match matches[NODE_MATCHES_MAX];
     struct node_frame f;

@@ -116,7 +116,7 @@ TEST(find, a_file_is_found_by_its_name_with_its_holders)
     close_all();
 }
 
-TEST(find, a_hash_finds_its_name_and_its_first_digits_nothing)
+TEST(find, a_full_hash_finds_the_name_but_a_prefix_finds_nothing)
 {
     char digits[HASH_TEXT_SIZE];
     struct found f;
@@ -134,7 +134,7 @@ TEST(find, a_hash_finds_its_name_and_its_first_digits_nothing)
     close_all();
 }
 
-TEST(find, another_cluster_neither_answers_nor_gets_an_answer)
+TEST(find, queries_do_not_cross_clusters)
 {
     struct found f;
 
@@ -149,8 +149,8 @@ TEST(find, another_cluster_neither_answers_nor_gets_an_answer)
     close_all();
 }
 
-/* `b` takes no more questions, so it does not answer. */
-TEST(find, the_others_are_listed_when_one_does_not_answer_in_time)
+/* `b` accepts no more queries, so it does not respond. */
+TEST(find, a_peer_that_times_out_does_not_hide_other_results)
 {
     struct found f = {0};
 

@@ -19,7 +19,7 @@ static struct join_code a_code(void)
     return c;
 }
 
-TEST(join, a_code_survives_being_pasted)
+TEST(join, a_pasted_code_is_parsed)
 {
     struct join_code c = a_code(), got;
     char text[JOIN_CODE_SIZE], pasted[2 * JOIN_CODE_SIZE];
@@ -38,7 +38,7 @@ TEST(join, a_code_survives_being_pasted)
     CHECK(node_id_equal(&a.id, &b.id));
 }
 
-TEST(join, half_a_code_is_refused_with_a_reason)
+TEST(join, a_truncated_code_is_refused_with_a_reason)
 {
     struct join_code c = a_code(), got;
     char text[JOIN_CODE_SIZE];

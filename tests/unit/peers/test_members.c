@@ -34,8 +34,8 @@ static enum err add(struct members *m, int by, int id)
     return members_add(m, &key[by], &key[id].id, NULL, "", 1000);
 }
 
-/* A cluster of the founder and the nodes up to `last`, all let in by the founder. */
-static struct members *found(int last)
+/* Create a cluster in which the founder has admitted the nodes up to `last`. */
+static struct members *create_cluster(int last)
 {
     struct members *m = new_list();
 
@@ -55,7 +55,7 @@ static void write_from(const struct members *m, size_t first, struct buf *out)
     }
 }
 
-static void tell(struct members *to, const struct members *from)
+static void send_records(struct members *to, const struct members *from)
 {
     struct buf b;
     size_t added;
@@ -69,7 +69,7 @@ static struct members *copy(const struct members *m)
 {
     struct members *other = new_list();
 
-    tell(other, m);
+    send_records(other, m);
     return other;
 }
 
@@ -87,14 +87,14 @@ static void check_members(const struct members *m, const char *want)
 
 static void exchange(struct members *a, struct members *b, const char *want)
 {
-    tell(a, b);
-    tell(b, a);
-    CHECK(hash_equal(members_sum(a), members_sum(b)));
+    send_records(a, b);
+    send_records(b, a);
+    CHECK(hash_equal(members_fingerprint(a), members_sum(b)));
     check_members(a, want);
     check_members(b, want);
 }
 
-TEST(members, members_let_in_others)
+TEST(members, a_member_can_admit_other_nodes)
 {
     struct members *m = new_list();
 
@@ -109,9 +109,9 @@ TEST(members, members_let_in_others)
     members_free(m);
 }
 
-TEST(members, who_is_removed_comes_back_only_by_a_later_invitation)
+TEST(members, a_removed_node_rejoins_only_with_a_later_invitation)
 {
-    struct members *a = found(3), *b = copy(a);
+    struct members *a = create_cluster(3), *b = copy(a);
 
     CHECK_OK(members_remove(a, &key[0], &key[2].id, 2000));
     CHECK_ERR(members_remove(a, &key[0], &key[2].id, 2000), ERR_NOT_FOUND);
@@ -126,9 +126,9 @@ TEST(members, who_is_removed_comes_back_only_by_a_later_invitation)
     members_free(b);
 }
 
-TEST(members, two_that_remove_each_other_at_once_both_go)
+TEST(members, concurrent_mutual_removals_remove_both_members)
 {
-    struct members *a = found(4), *b = copy(a);
+    struct members *a = create_cluster(4), *b = copy(a);
 
     CHECK_OK(members_remove(a, &key[1], &key[2].id, 2000));
     CHECK_OK(members_remove(b, &key[2], &key[1].id, 2000));
@@ -137,9 +137,9 @@ TEST(members, two_that_remove_each_other_at_once_both_go)
     members_free(b);
 }
 
-TEST(members, the_founder_can_go_and_those_it_let_in_stay)
+TEST(members, removing_the_founder_keeps_the_nodes_it_admitted)
 {
-    struct members *a = found(2), *b;
+    struct members *a = create_cluster(2), *b;
 
     CHECK_OK(members_remove(a, &key[1], &key[0].id, 2000));
     check_members(a, "12");
@@ -151,10 +151,10 @@ TEST(members, the_founder_can_go_and_those_it_let_in_stay)
     members_free(b);
 }
 
-/* Node 3 stands for a member that was away and has not heard of the removal. */
-TEST(members, a_removed_node_cannot_bring_in_a_new_key_by_others)
+/* Node 3 is a member that was offline and has not received the removal. */
+TEST(members, a_removed_node_cannot_admit_a_new_key_through_other_members)
 {
-    struct members *a = found(3), *stale = copy(a);
+    struct members *a = create_cluster(3), *stale = copy(a);
 
     CHECK_OK(members_remove(a, &key[0], &key[2].id, 2000));
     CHECK_OK(add(stale, 2, 5));
@@ -165,9 +165,9 @@ TEST(members, a_removed_node_cannot_bring_in_a_new_key_by_others)
     members_free(stale);
 }
 
-TEST(members, those_whom_the_removed_one_had_let_in_stay)
+TEST(members, removing_a_member_keeps_the_nodes_it_admitted)
 {
-    struct members *a = found(2), *b;
+    struct members *a = create_cluster(2), *b;
 
     CHECK_OK(add(a, 2, 4));
     CHECK_OK(add(a, 4, 5));
@@ -178,10 +178,11 @@ TEST(members, those_whom_the_removed_one_had_let_in_stay)
     members_free(b);
 }
 
-/* All orders give the same, also when signers come after what they signed. */
+/* Every order gives the same result, even if a record arrives before the ADD of
+ * its signer. */
 TEST(members, the_order_of_records_does_not_matter)
 {
-    struct members *a = found(3);
+    struct members *a = create_cluster(3);
 
     CHECK_OK(add(a, 3, 4));
     CHECK_OK(members_remove(a, &key[1], &key[3].id, 2000));
@@ -202,16 +203,16 @@ TEST(members, the_order_of_records_does_not_matter)
             CHECK_OK(members_read(b, one.ptr, one.len, &added));
             buf_clear(&one);
         }
-        CHECK(hash_equal(members_sum(a), members_sum(b)));
+        CHECK(hash_equal(members_fingerprint(a), members_sum(b)));
         check_members(b, "1234");
         members_free(b);
     }
     members_free(a);
 }
 
-TEST(members, an_applicant_proves_that_it_was_let_in)
+TEST(members, an_applicant_proves_its_admission)
 {
-    struct members *a = found(2), *b = copy(a);
+    struct members *a = create_cluster(2), *b = copy(a);
     struct buf b_records;
 
     CHECK_OK(add(b, 1, 4));
@@ -227,9 +228,9 @@ TEST(members, an_applicant_proves_that_it_was_let_in)
     members_free(b);
 }
 
-TEST(members, a_greeting_has_what_proves_a_member_and_the_open_codes)
+TEST(members, a_greeting_contains_the_membership_proof_and_valid_invitations)
 {
-    struct members *a = found(2), *b = new_list();
+    struct members *a = create_cluster(2), *b = new_list();
     size_t numbers[64], len, added;
     struct buf records;
 
@@ -252,9 +253,9 @@ TEST(members, a_greeting_has_what_proves_a_member_and_the_open_codes)
     members_free(b);
 }
 
-TEST(members, codes_are_known_to_all_until_they_are_withdrawn)
+TEST(members, an_invitation_is_valid_at_all_members_until_it_is_revoked)
 {
-    struct members *a = found(2), *b;
+    struct members *a = create_cluster(2), *b;
     struct members_code code;
     size_t it = 0;
 
@@ -269,11 +270,11 @@ TEST(members, codes_are_known_to_all_until_they_are_withdrawn)
     CHECK(members_next_code(b, 4999, &it, &code));
     it = 0;
     CHECK(!members_next_code(b, 5000, &it, &code));
-    CHECK_OK(members_withdraw(b, &key[0], &key[7].id, 1000));
+    CHECK_OK(members_revoke(b, &key[0], &key[7].id, 1000));
     CHECK(!members_code(b, &key[7].id, &code));
-    tell(a, b);
+    send_records(a, b);
     CHECK(!members_code(a, &key[7].id, &code));
-    /* One of a removed member is none any more. */
+    /* The invitation of a removed member is no longer valid. */
     CHECK_OK(members_invite(a, &key[1], &key[6].id, 5000, true, 1000));
     CHECK_OK(members_remove(a, &key[0], &key[1].id, 2000));
     CHECK(!members_code(a, &key[6].id, &code));
@@ -281,16 +282,16 @@ TEST(members, codes_are_known_to_all_until_they_are_withdrawn)
     members_free(b);
 }
 
-TEST(members, codes_that_have_expired_are_forgotten)
+TEST(members, expired_invitations_are_dropped)
 {
-    struct members *a = found(2);
+    struct members *a = create_cluster(2);
     struct members_code code;
     size_t before = members_records(a);
 
     CHECK_OK(members_invite(a, &key[1], &key[5].id, 5000, true, 1000));
     CHECK_OK(members_invite(a, &key[1], &key[6].id, 5000, true, 1000));
     CHECK_OK(members_invite(a, &key[1], &key[7].id, 9000, true, 1000));
-    CHECK_OK(members_withdraw(a, &key[0], &key[5].id, 1000));
+    CHECK_OK(members_revoke(a, &key[0], &key[5].id, 1000));
     members_forget_codes(a, 4999);
     CHECK_EQ_U64(members_records(a), before + 4);
     members_forget_codes(a, 5000);
@@ -305,7 +306,7 @@ TEST(members, codes_that_have_expired_are_forgotten)
 
 TEST(members, changed_bytes_and_records_of_other_clusters_are_refused)
 {
-    struct members *a = found(1), *b = new_list(), *other;
+    struct members *a = create_cluster(1), *b = new_list(), *other;
     struct buf records;
     size_t added;
 
@@ -324,22 +325,24 @@ TEST(members, changed_bytes_and_records_of_other_clusters_are_refused)
     members_free(other);
 }
 
-/* ---- chance ----------------------------------------------------------------*/
+/* ---- random histories ---------------------------------------------------*/
 
 #define PARTIES 6
 
-/* As connections do it: only nodes that take each other for members talk. */
-static bool meet(struct members *const *m, int a, int b)
+/* As on real connections, two nodes exchange records only if each considers the
+ * other a member. */
+static bool sync_pair(struct members *const *m, int a, int b)
 {
     if (!members_has(m[a], &key[b].id) || !members_has(m[b], &key[a].id) ||
-        hash_equal(members_sum(m[a]), members_sum(m[b])))
+        hash_equal(members_fingerprint(m[a]), members_sum(m[b])))
         return false;
-    tell(m[a], m[b]);
-    tell(m[b], m[a]);
+    send_records(m[a], m[b]);
+    send_records(m[b], m[a]);
     return true;
 }
 
-/* One node lets in, removes, or talks to another one of its side. */
+/* One node admits a node, removes one, or syncs with another on its side of the
+ * partition. */
 static void act(struct members *const *m, uint64_t seed, bool is_split)
 {
     int a = (int)(seed % PARTIES), b = (int)(seed / 8 % PARTIES);
@@ -352,10 +355,10 @@ static void act(struct members *const *m, uint64_t seed, bool is_split)
         break;
     case 1:
         if (add(m[a], a, b) == ERR_OK)
-            tell(m[b], m[a]); /* who joins gets the list */
+            send_records(m[b], m[a]); /* the joiner receives the list */
         break;
     default:
-        (void)meet(m, a, b);
+        (void)sync_pair(m, a, b);
     }
 }
 
@@ -367,15 +370,16 @@ static void heal(struct members *const *m)
         is_more = false;
         for (int a = 0; a < PARTIES; a++)
             for (int b = 0; b < a; b++)
-                is_more |= meet(m, a, b);
+                is_more |= sync_pair(m, a, b);
     }
 }
 
-/* Whoever still belong together agree, whatever happened on both sides of a partition. */
-TEST(members, after_any_partition_those_who_talk_agree)
+/* Nodes that still accept each other agree, whatever happened during the
+ * partition. */
+TEST(members, connected_members_converge_after_any_partition)
 {
     for (uint64_t round = 0; round < 300; round++) {
-        struct members *first = found(PARTIES - 1), *m[PARTIES];
+        struct members *first = create_cluster(PARTIES - 1), *m[PARTIES];
 
         for (int i = 0; i < PARTIES; i++)
             m[i] = copy(first);
@@ -387,7 +391,8 @@ TEST(members, after_any_partition_those_who_talk_agree)
             for (int b = 0; b < PARTIES; b++)
                 if (members_has(m[a], &key[b].id) &&
                     members_has(m[b], &key[a].id))
-                    CHECK(hash_equal(members_sum(m[a]), members_sum(m[b])));
+                    CHECK(hash_equal(members_fingerprint(m[a]),
+                                     members_sum(m[b])));
         for (int i = 0; i < PARTIES; i++)
             members_free(m[i]);
     }
@@ -403,9 +408,10 @@ static struct node_id numbered_id(uint32_t number)
     return k.id;
 }
 
-TEST(members, a_founder_that_admitted_a_thousand_nodes_leaves_alone)
+TEST(members,
+     a_founder_that_admitted_a_thousand_nodes_leaves_without_removing_others)
 {
-    struct members *m = found(0), *other;
+    struct members *m = create_cluster(0), *other;
 
     for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
         struct node_id id = numbered_id(i);
@@ -424,7 +430,7 @@ TEST(members, a_founder_that_admitted_a_thousand_nodes_leaves_alone)
 
 TEST(members, a_removal_vouches_for_removed_nodes_on_the_chain_to_a_member)
 {
-    struct members *m = found(1);
+    struct members *m = create_cluster(1);
 
     CHECK_OK(add(m, 1, 2));
     CHECK_OK(add(m, 2, 3));
@@ -437,7 +443,7 @@ TEST(members, a_removal_vouches_for_removed_nodes_on_the_chain_to_a_member)
 
 TEST(members, a_removal_that_cannot_vouch_for_all_members_is_refused)
 {
-    struct members *a = found(1), *b = copy(a);
+    struct members *a = create_cluster(1), *b = copy(a);
 
     /* Only concurrent admissions can exceed MEMBERS_MAX. */
     for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
@@ -445,7 +451,7 @@ TEST(members, a_removal_that_cannot_vouch_for_all_members_is_refused)
 
         CHECK_OK(members_add(i % 2 ? a : b, &key[0], &id, NULL, "", 1000));
     }
-    tell(a, b);
+    send_records(a, b);
     CHECK_ERR(members_remove(a, &key[1], &key[0].id, 2000), ERR_CONFLICT);
     CHECK_EQ_U64(members_len(a), MEMBERS_MAX + 2);
     members_free(a);
@@ -454,13 +460,13 @@ TEST(members, a_removal_that_cannot_vouch_for_all_members_is_refused)
 
 TEST(members, the_feature_level_spreads_and_outlasts_its_signer)
 {
-    struct members *a = found(2), *b = copy(a);
+    struct members *a = create_cluster(2), *b = copy(a);
 
     CHECK_ERR(members_raise_level(a, &key[3], FEATURE_LEVEL_MAX, 1000),
               ERR_ACCESS);
     CHECK_OK(members_raise_level(a, &key[1], FEATURE_LEVEL_MAX, 1000));
     CHECK_EQ_U64(members_level(b), FEATURE_LEVEL_BASE);
-    CHECK(!hash_equal(members_sum(a), members_sum(b)));
+    CHECK(!hash_equal(members_fingerprint(a), members_sum(b)));
     CHECK_OK(members_remove(b, &key[0], &key[1].id, 2000));
     exchange(a, b, "02");
     members_forget_codes(b, UINT64_MAX);

@@ -1,5 +1,5 @@
-/* Nodes of which only an address is known: members become peers, and nobody
- * else. */
+/* A node that is known only by its address becomes a peer only if it is a
+ * member. */
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -55,17 +55,17 @@ static void check_meet(const char *secret)
     world_close(&w);
 }
 
-TEST(strangers, one_with_the_same_secret_becomes_a_peer)
+TEST(strangers, a_node_with_the_same_secret_becomes_a_peer)
 {
     check_meet("ours");
 }
 
-TEST(strangers, so_does_one_nearby_if_there_is_no_secret)
+TEST(strangers, without_a_secret_a_local_node_becomes_a_peer)
 {
     check_meet("");
 }
 
-TEST(strangers, one_with_another_secret_does_not_and_is_refused_when_it_dials)
+TEST(strangers, a_node_with_a_different_secret_is_refused_in_both_directions)
 {
     struct answered said;
     struct pnode a, b;
@@ -107,8 +107,8 @@ TEST(strangers, our_own_address_and_those_of_peers_are_not_dialled)
     world_close(&w);
 }
 
-/* As behind the address of a service that leads to one of several nodes. */
-TEST(strangers, this_node_at_a_foreign_address_is_no_peer_and_no_clone)
+/* This happens with a service address that is balanced over several nodes. */
+TEST(strangers, reaching_itself_at_another_address_creates_no_peer_or_clone)
 {
     struct pnode a;
     struct addr at;
@@ -124,7 +124,7 @@ TEST(strangers, this_node_at_a_foreign_address_is_no_peer_and_no_clone)
     CHECK_OK(addr_parse("127.0.0.2:0", &at, NULL));
     addr_set_port(&at, port);
     peers_seen_at(a.peers, &at, 1);
-    /* Both ends of one handshake. */
+    /* The node counts both ends of one handshake. */
     RUN_UNTIL(w.loop, handshakes(&a) == 2);
     RUN_UNTIL(w.loop, is_idle(&a));
     CHECK(peers_get(a.peers, &a.key.id) == NULL);
@@ -133,7 +133,7 @@ TEST(strangers, this_node_at_a_foreign_address_is_no_peer_and_no_clone)
     world_close(&w);
 }
 
-TEST(strangers, one_that_is_replaced_by_another_node_is_found_again)
+TEST(strangers, a_new_node_at_a_known_address_is_found)
 {
     struct pnode a, b, c;
 
@@ -153,8 +153,7 @@ TEST(strangers, one_that_is_replaced_by_another_node_is_found_again)
     world_close(&w);
 }
 
-/* A socket of this test that never answers. On the loopback it is reached at
- * every address of 127/8. */
+/* Open a socket that never responds. It is reachable at every address of 127/8. */
 static int open_silent(struct addr *at)
 {
     int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -167,7 +166,7 @@ static int open_silent(struct addr *at)
     return fd;
 }
 
-TEST(strangers, of_thousands_of_addresses_a_part_is_dialled)
+TEST(strangers, only_a_bounded_number_of_addresses_is_dialled)
 {
     static struct addr all[5000];
     struct addr silent;

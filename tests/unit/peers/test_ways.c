@@ -30,7 +30,7 @@ static void join(char from, char to, uint64_t rtt_ms, uint8_t path)
                                                       .path = path};
 }
 
-/* The name of the first node; '-': there is no way. */
+/* The name of the next hop, or '-' if there is no path. */
 static char next(char from, char to, const char *avoid, bool must_detour)
 {
     struct node_id avoided[6], a = id_of(from), b = id_of(to), out;
@@ -43,7 +43,7 @@ static char next(char from, char to, const char *avoid, bool must_detour)
     return (char)out.b[0];
 }
 
-TEST(ways, the_fastest_way_wins_and_each_node_between_costs)
+TEST(ways, the_fastest_path_wins_with_a_penalty_for_each_hop)
 {
     begin();
     join('a', 'b', 10, RECORD_PATH_IPV4);
@@ -61,7 +61,7 @@ TEST(ways, the_fastest_way_wins_and_each_node_between_costs)
     CHECK(next('a', 'd', "", true) == 'b');
 }
 
-TEST(ways, a_link_that_is_a_detour_itself_leads_nowhere)
+TEST(ways, a_relayed_link_is_not_used_in_a_path)
 {
     begin();
     join('a', 'b', 1, RECORD_PATH_RELAY);
@@ -72,7 +72,7 @@ TEST(ways, a_link_that_is_a_detour_itself_leads_nowhere)
     CHECK(next('a', 'd', "", false) == 'c');
 }
 
-TEST(ways, who_is_not_in_the_graph_has_none)
+TEST(ways, a_node_outside_the_graph_has_no_path)
 {
     begin();
     join('a', 'b', 1, RECORD_PATH_IPV4);

@@ -154,7 +154,7 @@ TEST(acl, a_forwarded_caller_never_exceeds_its_peer)
     }
 }
 
-TEST(acl, facts_that_only_peer_protocols_supply)
+TEST(acl, inputs_that_only_peer_protocols_supply_affect_the_verdict)
 {
     /* clang-format off */
     static const struct {

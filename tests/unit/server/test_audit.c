@@ -12,11 +12,11 @@
 
 #define MAX_BYTES (64 * 1024)
 
-/* What a walk has seen. */
+/* The result of audit_walk(). */
 struct walked {
     size_t len;
-    size_t until; /* lines; 0: all */
-    uint64_t id;  /* of the last */
+    size_t until; /* stop after this many lines; 0: never */
+    uint64_t id;  /* id of the last line read */
     char newest[2000], oldest[2000];
 };
 
@@ -105,7 +105,7 @@ TEST(audit, lines_are_read_newest_first_also_after_a_restart)
     audit_close(a);
 }
 
-TEST(audit, any_bytes_make_one_line_of_json)
+TEST(audit, arbitrary_bytes_are_escaped_into_one_json_line)
 {
     struct audit *a = open_here();
     char large[5000];
@@ -121,7 +121,7 @@ TEST(audit, any_bytes_make_one_line_of_json)
     audit_close(a);
 }
 
-/* A kill while it writes, and what a power cut leaves of a file. */
+/* Simulates a kill during a write, and garbage after a power failure. */
 TEST(audit, a_torn_line_is_dropped)
 {
     static const char *const tails[] = {"{\"id\":99,\"ti", "\0\0\0\0"};
@@ -143,7 +143,7 @@ TEST(audit, a_torn_line_is_dropped)
     }
 }
 
-TEST(audit, the_oldest_lines_make_room)
+TEST(audit, rotation_drops_the_oldest_lines)
 {
     struct audit *a = open_here();
     char target[40];
@@ -180,7 +180,7 @@ TEST(audit, a_flood_of_refusals_takes_few_lines)
     audit_close(a);
     a = open_here();
     CHECK(walk(a, 0).len < 80);
-    /* The numbers are told at the end. */
+    /* The counts are written when the log is closed. */
     CHECK(strstr(walk(a, 0).newest, "\"by\":\"others\",\"count\":66") != NULL);
     audit_close(a);
 }
@@ -208,8 +208,8 @@ TEST(audit, lines_of_several_threads_do_not_mix)
     audit_close(a);
 }
 
-/* A directory that is gone is as bad as a full disk. */
-TEST(audit, what_cannot_be_written_is_counted)
+/* A deleted directory makes writes fail, as a full disk would. */
+TEST(audit, lost_lines_are_counted)
 {
     char dir[600], gone[620];
     struct audit *a;
