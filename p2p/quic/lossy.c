@@ -12,8 +12,8 @@
 
 #define LOSSY_NS (UINT64_C(3600) * CLOCK_NS_PER_S)
 
-/* A path is lossy after LOSSES_LEAST round trips with losses, plus more for
- * each round trip that showed queueing. */
+/* A path is lossy after LOSSES_LEAST round trips with losses, plus
+ * LOSSES_PER_FULL for each round trip that showed queueing. */
 #define LOSSES_LEAST 2
 #define LOSSES_PER_FULL 4
 

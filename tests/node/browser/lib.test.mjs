@@ -200,7 +200,7 @@ test('a peer that is not well comes with what to do', () => {
   assert.equal(advice(peer(1, { last_error: 'timed out' })), '');
   for (const state of ['failed', 'connecting'])
     assert.match(advice(awayPeer(2, 'x: timed out', { state })), /firewall/);
-  assert.match(advice(awayPeer(2, 'the peer is not who it should be')), /present id/);
+  assert.match(advice(awayPeer(2, 'the peer failed authentication')), /present id/);
   assert.match(advice(awayPeer(2, null, { addresses: [] })), /No address/);
   assert.match(advice(awayPeer(2, 'x', { banned: true })), /Unban/);
   assert.match(advice(awayPeer(2, 'never seen before')), /tried again/);

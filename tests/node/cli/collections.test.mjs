@@ -191,7 +191,7 @@ test('files and folders reach another machine by one line', async (t) => {
     unlinkSync(join(to, 'photos', 'large'));
     const got = await get(ticket);
     assert.equal(got.code, code.failed);
-    assert.match(got.err, /^firn: not written: photos\/run: something different is there$/m);
+    assert.match(got.err, /^firn: not written: photos\/run: it already exists with different content$/m);
     assert.match(got.err, /1 of 8 were not written; --force replaces files/);
     assert.equal(readFileSync(join(to, 'photos', 'run'), 'utf8'), 'mine');
     assert.ok(existsSync(join(to, 'photos', 'large')), 'the rest is written');

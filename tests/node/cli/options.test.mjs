@@ -296,7 +296,7 @@ describe('in a cluster', () => {
   test('cluster invite --address replaces the addresses of the invitation', async () => {
     const invitation = await out(atlas, ['cluster', 'invite', '-q', '--address', cedar.p2p[0]]);
     await fails(birch, ['cluster', 'join', invitation], code.failed,
-      /the node at that address belongs to no cluster/);
+      /The node at the invitation's address is not in a cluster/);
   });
 
   test('cluster invite --reusable admits several nodes', async () => {

@@ -95,9 +95,9 @@ test('files, tickets and collections of a real node', async (t) => {
     }
     const cut = await run('get', ticket.trim().slice(0, -30));
     assert.equal(cut.code, code.usage);
-    assert.match(cut.err, /cut short/);
+    assert.match(cut.err, /truncated/);
     const wrong = await run('get', `${ticket.trim().slice(0, -1)}!`);
-    assert.match(wrong.err, /"!" is a letter that does not belong/);
+    assert.match(wrong.err, /invalid character "!"/);
     for (const [other, hint] of [['doc', 'docs join'], ['node', 'connect'],
       ['endpoint', 'connect']]) {
       assert.match((await run('get', other + 'a'.repeat(64))).err, new RegExp(`firn ${hint}`));

@@ -83,7 +83,7 @@ test('three commands form a cluster of three nodes, and a non-member sees nothin
     // Such a connection counts as `connected` until it has been unused for 30 s.
     await until('the fourth one has lost its membership', async () => {
       const { items } = await stranger.api('GET', '/peers');
-      return items.every((p) => !p.member) && items.some((p) => /no member/.test(p.last_error));
+      return items.every((p) => !p.member) && items.some((p) => /not a member/.test(p.last_error));
     });
     for (const node of inside) {
       assert.equal(await node.peerNamed(stranger.id), undefined);
@@ -121,7 +121,7 @@ test('a single-use invitation admits only the first node, which may present it a
   await until('the invitation has expired', () => Date.now() > expiry);
   assert.match((await firn(['cluster', 'join', short], { url: d.url('') })).err, /expired/);
   assert.match((await firn(['cluster', 'join', 'joinabc'], { url: d.url('') })).err,
-    /not all of it/);
+    /not a complete invitation/);
 });
 
 test('every member refuses a removed node, even under a new key', async (t) => {
@@ -213,7 +213,7 @@ test('a member finds the cluster through a host name in the settings, but a non-
   const again = await start(t, { dir, args });
   await until('it is back', () => areTogether([a, again]));
   const stranger = await start(t, { args });
-  await until('it is refused', () => a.log.includes('is refused: it is no member'));
+  await until('it is refused', () => a.log.includes('is refused: it is not a member'));
   assert.equal(await stranger.isConnectedTo(a.id), false);
 });
 

@@ -142,15 +142,15 @@ test('an unrelated node at one address of an invitation does not end the join', 
   const invitation = await invite(a, 'new',
     ...[b, unrelated, a].flatMap((node) => ['--address', node.p2p[0]]));
   const failed = await run(b, 'cluster', 'join', invitation, '--address', b.p2p[0]);
-  assert.match(failed.err, /No member answers[^]*--address/);
+  assert.match(failed.err, /No member responds[^]*--address/);
 
   a.freeze(true);
   const joining = run(b, 'cluster', 'join', invitation);
-  await until('the unrelated node has refused', () => unrelated.log.includes('may not join'))
+  await until('the unrelated node has refused', () => unrelated.log.includes('was refused admission'))
     .finally(() => a.freeze(false));
   const joined = await joining;
   assert.equal(joined.code, code.ok, joined.err);
-  assert.doesNotMatch(b.log, /may not join/, 'the node has dialled itself');
+  assert.doesNotMatch(b.log, /was refused admission/, 'the node has dialled itself');
 });
 
 test('join on a member reconnects it, also with a used invitation', async (t) => {

@@ -177,7 +177,7 @@ test('a daemon that hangs does not hold up the loop', { skip }, async (t) => {
   a.pauseAvahi();
   da.announce(`${a.address}:7777`); // a call that is not answered
   const failed = await da.state('mdns', 'failed');
-  assert.match(failed.error, /avahi-daemon does not answer/);
+  assert.match(failed.error, /avahi-daemon does not respond/);
   // Both return while the daemon is still suspended.
   record('turn of the loop beside a hanging daemon, ms', await da.tick());
   assert.equal(await timed('stop beside a hanging daemon, ms', () => da.stop()), 0);
@@ -193,7 +193,7 @@ test('one name for two nodes: one of them takes another', { skip },
     db.announce(`${b.address}:8422`);
     const hit = await until('one gives way', () => [da, db].find((d) =>
       d.hasFaults('mdns', 'collision')));
-    assert.match(hit.status('mdns').error, /copy of ours/);
+    assert.match(hit.status('mdns').error, /copy of this node's/);
     await until('both are out', async () => {
       const { stdout } = await a.run('avahi-browse', ['-pt', '_firn._udp']);
       const names = stdout.split('\n').filter((line) =>

@@ -245,6 +245,6 @@ test('a stopped node says good-bye', async (t) => {
   const stopped = b.stop();
   await timedUntil('stopped peer is noticed, ms', 'it is disconnected',
     async () => !await a.isConnectedTo(b.id));
-  assert.doesNotMatch((await a.peerNamed(b.id)).last_error, /nothing was heard/);
+  assert.doesNotMatch((await a.peerNamed(b.id)).last_error, /nothing was received/);
   assert.equal(await stopped, 0);
 });

@@ -75,7 +75,7 @@ test('a node that publishes its addresses in the DNS is found by its id', { skip
   }
 
   const node = await Firnd.start(t, { ns: a, args: publish(keyFile()) });
-  await until('the DNS has it', () => /the DNS has \d+ addresses/.test(node.log));
+  await until('the DNS has it', () => /published \d+ addresses/.test(node.log));
   const other = await Firnd.start(t, { ns: b, args: ['--discovery.dns.enabled=true',
     '--discovery.dns.domains=cluster.test', `--discovery.dns.servers=${b.address}:${DNS_PORT}`] });
   await other.api('POST', '/peers', { json: { address: node.id } });
@@ -129,8 +129,8 @@ test('a router maps a port to the node', { skip }, async (t) => {
   const log = await startUpnp(t, router, outside);
 
   const node = await Firnd.start(t, { ns: host, args: ['--p2p.port_mapping=true'] });
-  const [, at] = await until('the router leads to it', () =>
-    /the router leads (\S+) to this node/.exec(node.log)).catch((error) => {
+  const [, at] = await until('the router forwards to it', () =>
+    /the router forwards (\S+) to this node/.exec(node.log)).catch((error) => {
     throw new Error(`${error.message}\n${node.log}\n${log()}`);
   });
   assert.ok(at.startsWith(`${outside}:`), at);
@@ -155,7 +155,7 @@ async function behindFakeRouter(t, external) {
 
 test('a permanent lease is requested after error 725, and deleted at the end', { skip }, async (t) => {
   const { node, requests } = await behindFakeRouter(t, '11.0.0.1');
-  await until('the router leads to it', () => node.log.includes('the router leads 11.0.0.1:'));
+  await until('the router forwards to it', () => node.log.includes('the router forwards 11.0.0.1:'));
   await node.stop();
   await until('the mapping is deleted', () => requests().includes('delete'));
   assert.deepEqual(requests(), ['add 3600', 'add 0', 'delete']);

@@ -32,7 +32,7 @@ test('a log that nobody reads does not hold up the node', async (t) => {
 
   node.holdLog(false);
   await until('the reader hears of it', () =>
-    /log: \d+ lines dropped: standard error did not take them/.test(node.log));
+    /log: \d+ lines dropped: writing to standard error blocked or failed/.test(node.log));
   node.holdLog(true);
   await fillLog(node);
   assert.equal(await node.stop(), 0);

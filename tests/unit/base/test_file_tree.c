@@ -250,7 +250,7 @@ TEST(file_tree, bad_paths_are_left_out_and_the_rest_is_written)
     CHECK_EQ_U64(count_files("."), 1);
     CHECK(!is_there("/etc/firn-x"));
     CHECK(strstr(s.notes, "../x: a part of the path is \"..\"\n") != NULL);
-    CHECK(strstr(s.notes, "good: the path is there twice\n") != NULL);
+    CHECK(strstr(s.notes, "good: the path occurs twice\n") != NULL);
     CHECK(strstr(s.notes, "f: a folder has the same path\n") != NULL);
 }
 
@@ -273,8 +273,10 @@ TEST(file_tree, links_that_are_there_are_not_followed)
     check_file("out/f", 0600, "mine");
     check_link("in/f", "../out/f");
     check_file("in/g", 0644, "g");
-    CHECK(strstr(s.notes, "d/x: a file or a link is where") != NULL);
-    CHECK(strstr(s.notes, "f: something different is there") != NULL);
+    CHECK(strstr(s.notes, "d/x: a parent folder in the path is a file") !=
+          NULL);
+    CHECK(strstr(s.notes, "f: it already exists with different content") !=
+          NULL);
     /* With force the link itself is replaced. */
     write_all(&s, true);
     check_file("in/f", 0644, "bad!");
@@ -327,7 +329,7 @@ TEST(file_tree, different_files_stay_without_force)
     CHECK_EQ_U64(s.fetched, 0);
     check_file("in/a", 0600, "mine");
     check_link("in/l", "a");
-    CHECK(strstr(s.notes, "folder: a folder is there") != NULL);
+    CHECK(strstr(s.notes, "folder: a folder already has that name") != NULL);
 
     w = write_all(&s, true);
     CHECK_EQ_U64(w.count[TREE_LEFT_OUT], 2);

@@ -187,7 +187,7 @@ TEST(collection, names_stay_as_they_are_and_bad_ones_are_marked)
     check_text(&col.entries[0].path, "../x");
     CHECK(col.entries[0].fault != NULL);
     CHECK(col.entries[1].fault == NULL);
-    CHECK_STR(col.entries[2].fault, "the path is there twice");
+    CHECK_STR(col.entries[2].fault, "the path occurs twice");
     CHECK(col.entries[3].fault != NULL);
     collection_clear(&col);
 }

@@ -317,11 +317,11 @@ TEST(ticket, texts_that_are_no_ticket_and_why)
         {"hello", ERR_PARSE, "begins with"},
         {"BLOBaa", ERR_PARSE, "within the node id"},
         {"blob", ERR_PARSE, "empty"},
-        {"bloba", ERR_PARSE, "cut short"},
-        {"blob1a", ERR_PARSE, "\"1\" is a letter that does not belong"},
+        {"bloba", ERR_PARSE, "truncated"},
+        {"blob1a", ERR_PARSE, "invalid character \"1\""},
         {"blob\x07", ERR_PARSE, "(\\x07)"},
-        {"blobaa", ERR_PARSE, "cut short"},
-        {"blobab", ERR_PARSE, "cut short"}, /* unused bits are not zero */
+        {"blobaa", ERR_PARSE, "truncated"},
+        {"blobab", ERR_PARSE, "truncated"}, /* unused bits are not zero */
         {"blobaeaa", ERR_UNSUPPORTED, "newer"},
         {"docaaacaeirceirce", ERR_UNSUPPORTED, "document"},
     };

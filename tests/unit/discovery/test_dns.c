@@ -206,7 +206,7 @@ TEST(dns_source, domains_are_checked)
                                                         .domains_len = 1},
                               &em),
                   ERR_INVALID);
-        CHECK(strstr(em.text, "is not a domain") != NULL);
+        CHECK(strstr(em.text, "is not a valid search domain") != NULL);
         watch_close(&w);
     }
 }

@@ -252,7 +252,7 @@ TEST(lan, a_port_that_another_keeps_for_itself_is_told_and_tried_again)
     s = status_of(&a);
     CHECK_EQ_U64(s.state, DISCOVERY_FAILED);
     CHECK_EQ_U64(s.faults[DISCOVERY_FAULT_SOCKET], 1);
-    CHECK(strstr(s.error, "end the program") != NULL);
+    CHECK(strstr(s.error, "stop the program") != NULL);
     close(held);
     for (int i = 0; i < ROUNDS && status_of(&a).state == DISCOVERY_FAILED; i++)
         loop_run_once(l, 100);
@@ -274,7 +274,7 @@ TEST(lan, without_a_network_the_source_says_so)
     CHECK_EQ_U64(status_of(&a).state, DISCOVERY_FAILED);
     CHECK_STR(status_of(&a).error,
               "no network interface is up and has an address; "
-              "tried again every second");
+              "retrying every second");
     CHECK(!status_of(&a).is_announced);
     discovery_free(a.d);
     loop_free(l);

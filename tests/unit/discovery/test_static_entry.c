@@ -106,7 +106,7 @@ TEST(static_entry, what_is_wrong_is_said)
         struct errmsg em = {0};
 
         CHECK_ERR(parse(bad[i], &e, &em), ERR_INVALID);
-        CHECK(strstr(em.text, "is none of ID@IP:PORT") != NULL);
+        CHECK(strstr(em.text, "must be ID@IP:PORT") != NULL);
     }
     CHECK_ERR(static_entry_parse("", &e, NULL), ERR_INVALID);
     CHECK_ERR(static_entry_parse("node", &e, NULL), ERR_INVALID);

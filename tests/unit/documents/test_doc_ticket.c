@@ -139,7 +139,7 @@ TEST(doc_ticket, what_is_none_is_refused_with_a_reason)
     doc_ticket_format(&t, text);
     check_refused("blobaaaa", ERR_PARSE, "must begin with");
     check_refused("doc", ERR_PARSE, "truncated");
-    check_refused("doc0000", ERR_PARSE, "does not belong");
+    check_refused("doc0000", ERR_PARSE, "invalid character");
     check_refused("docaebq", ERR_UNSUPPORTED, "newer");
     text[strlen(text) - 8] = '\0';
     check_refused(text, ERR_PARSE, "nodes");

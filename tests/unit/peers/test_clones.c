@@ -130,7 +130,7 @@ TEST(clones, a_node_that_is_to_connect_to_its_own_id_finds_out_who_is_there)
     pnode_open(&a, &w, 1);
     pnode_open(&b, &w, 1);
     CHECK_ERR(pnode_try(&a, &a.key.id, &a.at, 5000, &res), ERR_INVALID);
-    CHECK_STR(res.em.text, "that is this node itself");
+    CHECK_STR(res.em.text, "that id belongs to this node itself");
     CHECK(!knows_clone_at(&a, &a.at));
     CHECK_ERR(pnode_try(&a, &a.key.id, &b.at, 5000, &res), ERR_INVALID);
     CHECK(strstr(res.em.text, "has the same key") != NULL);

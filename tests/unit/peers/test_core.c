@@ -367,7 +367,7 @@ TEST(core, silence_is_death_at_once_and_coming_back_is_counted)
     CHECK(rig_closes(&r, 1, NODE_CLOSE_DEAD));
     CHECK_EQ_U64(rig_state(&r, HIGHER), PEER_FAILED);
     CHECK_EQ_U64(rig_stats(&r).dead, 1);
-    CHECK(strstr(rig_peer(&r, HIGHER)->last_error, "nothing was heard") !=
+    CHECK(strstr(rig_peer(&r, HIGHER)->last_error, "nothing was received") !=
           NULL);
     CHECK_EQ_U64(rig_count(&r, CORE_DO_LOOK), 1);
     CHECK(rig_until_dial(&r, HIGHER, 510) <= 510); /* before any CORE_DOWN */

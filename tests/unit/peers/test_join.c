@@ -47,7 +47,7 @@ TEST(join, a_truncated_code_is_refused_with_a_reason)
     join_code_format(&c, text);
     text[70] = '\0';
     CHECK_ERR(join_code_parse(text, &got, &em), ERR_PARSE);
-    CHECK(strstr(em.text, "not all of it") != NULL);
+    CHECK(strstr(em.text, "not a complete invitation") != NULL);
     CHECK_ERR(join_code_parse("", &got, &em), ERR_PARSE);
     CHECK_ERR(join_code_parse("blobabc", &got, &em), ERR_PARSE);
 }

@@ -139,7 +139,7 @@ TEST(peers, who_speaks_nothing_of_ours_refuses)
     CHECK_OK(quic_open(&qc, &q, NULL));
     CHECK_EQ_U64(quic_bound(q, &at, 1), 1);
     CHECK_ERR(pnode_try(&a, &key.id, &at, 5000, &r), ERR_REFUSED);
-    CHECK(strstr(r.em.text, "does not speak") != NULL);
+    CHECK(strstr(r.em.text, "does not support the protocol") != NULL);
     quic_close(q, pnode_on_gone, &gone);
     RUN_UNTIL(w.loop, gone);
     close_two();
@@ -343,7 +343,7 @@ TEST(peers, a_peer_that_goes_without_a_word_is_found_dead_in_time)
     test_record("lost peer is noticed / dead_ms",
                 (double)(clock_mono_ms() - begun) / (double)a.cfg.dead_ms);
     CHECK(strstr(peers_get(a.peers, &b.key.id)->last_error,
-                 "nothing was heard") != NULL);
+                 "nothing was received") != NULL);
     /* It comes back, and is found again by itself. */
     pnode_start(&b);
     RUN_UNTIL(w.loop, are_connected(&a, &b));

@@ -150,7 +150,8 @@ TEST(dial, an_unknown_protocol_is_refused)
     CHECK_ERR(
         peer_try_dial(&p->a, &p->b.key.id, &p->b.addr, 1, "/other/1", 5000),
         ERR_REFUSED);
-    CHECK(strstr(p->a.em.text, "does not speak /other/1") != NULL);
+    CHECK(strstr(p->a.em.text, "does not support the protocol /other/1") !=
+          NULL);
     pair_free(p);
 }
 
@@ -170,7 +171,8 @@ TEST(dial, a_refusal_is_not_kept_waiting_by_dead_addresses)
         peer_try_dial(&p->a, &p->b.key.id, addrs, 3, "/other/1", 2 * UNTIL_MS),
         ERR_REFUSED);
     test_record_since("refusal beside dead addresses, ms", begun);
-    CHECK(strstr(p->a.em.text, "does not speak /other/1") != NULL);
+    CHECK(strstr(p->a.em.text, "does not support the protocol /other/1") !=
+          NULL);
     close(fds[0]);
     close(fds[1]);
     pair_free(p);
@@ -288,7 +290,7 @@ TEST(dial, success_tells_what_was_tried_in_vain)
     CHECK_OK(addr_parse("[2001:db8::1]:1", &addrs[0], NULL));
     addrs[1] = p->b.addr;
     CHECK_OK(peer_try_dial(&p->a, &p->b.key.id, addrs, 2, PAIR_ALPN, 5000));
-    CHECK(strstr(p->a.em.text, "no socket of its kind") != NULL);
+    CHECK(strstr(p->a.em.text, "no socket for that address family") != NULL);
     CHECK(strstr(p->a.em.text, "connected") != NULL);
     pair_free(p);
 }

@@ -25,7 +25,7 @@ export function parseReadyz(text) {
 
 /** @type {[RegExp, string][]} by the text of the last error */
 const advices = [
-  [/not who it should|identity/,
+  [/failed authentication|identity/,
     'Another node answers there. Was its key changed, or the address given to ' +
     'another machine? Connect with its present id.'],
   [/banned/, 'That node has banned this one. Only its operator can remove the ban.'],
@@ -35,7 +35,7 @@ const advices = [
     'The node answers but refuses the connection. Does it run a compatible version?'],
   [/unreachable|no route/,
     'This machine has no route to the address. Check its network and routes.'],
-  [/timed out|no answer|nothing was heard|timeout/,
+  [/timed out|no answer|nothing was received|timeout/,
     'There is no answer. Is the node running, and does a firewall let UDP through ' +
     'to its port?'],
 ];
