@@ -12,7 +12,8 @@
  *
  *   - An ADD counts if its signer was admitted. The chain begins with the founder.
  *   - A REMOVE counts if its signer was ever admitted, even if the signer has been
- *     removed since. Two members that remove each other concurrently both lose.
+ *     removed since. Two members that remove each other concurrently are both
+ *     removed.
  *   - A REMOVE also cancels the ADDs that the removed node signed, except those for
  *     which the remover vouches. Otherwise a stolen node could admit a new key
  *     through a member that has not received the removal yet.

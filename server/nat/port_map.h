@@ -17,7 +17,8 @@ struct port_mapping {
     char control_url[512], service[128]; /* of the router */
 };
 
-/* Creates or renews a mapping to `own`, an address of p2p.listen. Blocks for a few seconds. `out` is written only on success; otherwise `em` names the cause.
+/* Creates or renews a mapping to `own`, an address of p2p.listen. Blocks for
+ * a few seconds. `out` is written only on success; otherwise `em` names the cause.
  *   ERR_NOT_FOUND    no router responds
  *   ERR_UNREACHABLE  the router has no public address
  *   ERR_REFUSED      the router refuses */

@@ -14,11 +14,11 @@
 #include "blobs/traffic.h"
 #include "crypto/ticket.h"
 #include "server/api/blobs/blobs.h"
+#include "server/api/routes.h"
 #include "server/api/status/events.h"
 #include "server/api/status/history.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "store/store.h"
 #include "transfers/transfers.h"
 

@@ -20,9 +20,9 @@
 #include "base/loop.h"
 #include "base/workers.h"
 #include "blobs/traffic.h"
+#include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/http/routes.h"
 #include "store/store.h"
 #include "transfers/transfers.h"
 

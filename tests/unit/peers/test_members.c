@@ -89,7 +89,7 @@ static void exchange(struct members *a, struct members *b, const char *want)
 {
     send_records(a, b);
     send_records(b, a);
-    CHECK(hash_equal(members_fingerprint(a), members_sum(b)));
+    CHECK(hash_equal(members_fingerprint(a), members_fingerprint(b)));
     check_members(a, want);
     check_members(b, want);
 }
@@ -203,7 +203,7 @@ TEST(members, the_order_of_records_does_not_matter)
             CHECK_OK(members_read(b, one.ptr, one.len, &added));
             buf_clear(&one);
         }
-        CHECK(hash_equal(members_fingerprint(a), members_sum(b)));
+        CHECK(hash_equal(members_fingerprint(a), members_fingerprint(b)));
         check_members(b, "1234");
         members_free(b);
     }
@@ -334,7 +334,7 @@ TEST(members, changed_bytes_and_records_of_other_clusters_are_refused)
 static bool sync_pair(struct members *const *m, int a, int b)
 {
     if (!members_has(m[a], &key[b].id) || !members_has(m[b], &key[a].id) ||
-        hash_equal(members_fingerprint(m[a]), members_sum(m[b])))
+        hash_equal(members_fingerprint(m[a]), members_fingerprint(m[b])))
         return false;
     send_records(m[a], m[b]);
     send_records(m[b], m[a]);
@@ -392,7 +392,7 @@ TEST(members, connected_members_converge_after_any_partition)
                 if (members_has(m[a], &key[b].id) &&
                     members_has(m[b], &key[a].id))
                     CHECK(hash_equal(members_fingerprint(m[a]),
-                                     members_sum(m[b])));
+                                     members_fingerprint(m[b])));
         for (int i = 0; i < PARTIES; i++)
             members_free(m[i]);
     }
@@ -466,7 +466,7 @@ TEST(members, the_feature_level_spreads_and_outlasts_its_signer)
               ERR_ACCESS);
     CHECK_OK(members_raise_level(a, &key[1], FEATURE_LEVEL_MAX, 1000));
     CHECK_EQ_U64(members_level(b), FEATURE_LEVEL_BASE);
-    CHECK(!hash_equal(members_fingerprint(a), members_sum(b)));
+    CHECK(!hash_equal(members_fingerprint(a), members_fingerprint(b)));
     CHECK_OK(members_remove(b, &key[0], &key[1].id, 2000));
     exchange(a, b, "02");
     members_forget_codes(b, UINT64_MAX);
