@@ -21,7 +21,7 @@
 #include "server/kv/channels.h"
 #include "server/kv/kv.h"
 #include "server/kv/settings.h"
-#include "server/nat/reach.h"
+#include "server/nat/nat.h"
 #include "server/nat/tunnels.h"
 #include "transfers/transfers.h"
 
@@ -209,7 +209,7 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
     enum err e = tunnels_new(d->node, &d->tunnels);
 
     if (e == ERR_OK)
-        e = reach_new(d->node, &d->reach, em);
+        e = nat_new(d->node, &d->nat, em);
     if (e == ERR_OK)
         e = open_images(d);
     if (e == ERR_OK)
@@ -385,7 +385,7 @@ void daemon_free(struct daemon *d)
     events_free(d->events);
     diag_free(d->diag);
     job_queue_free(d->jobs);
-    reach_free(d->reach);
+    nat_free(d->nat);
     tunnels_free(d->tunnels);
     node_close(d->node);
     free(d);

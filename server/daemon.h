@@ -41,7 +41,7 @@ struct daemon {
 
     /* Set by daemon_open_services(). */
     struct tunnels *tunnels;
-    struct reach *reach;
+    struct nat *nat;
     struct catalogue *images;
     char *labels; /* of this node; see copies.h */
     struct copies *copies;

@@ -17,21 +17,11 @@
 #include "server/daemon.h"
 #include "server/http/server.h"
 #include "server/kv/shared_settings.h"
-<<<<<<< HEAD
-#include "server/nat/nat.h"
-#include "server/nat/tunnels.h"
-    == == ==
-    =
->>>>>>> next
 #include "server/node/node.h"
 #include "server/signals.h"
 #include "store/store.h"
 
-        enum exit_code {
-            EXIT_OK = 0,
-            EXIT_RUNTIME = 1,
-            EXIT_USAGE = 2
-        };
+enum exit_code { EXIT_OK = 0, EXIT_RUNTIME = 1, EXIT_USAGE = 2 };
 
 static const char usage[] =
     "firnd: a node that keeps blobs by their hash and exchanges them with\n"
@@ -64,28 +54,6 @@ struct options {
     bool print_ready;
 };
 
-<<<<<<< HEAD
-/* Everything that runs. */
-struct program {
-    struct config config;
-    struct node *node;
-    struct catalogue *images;
-    struct copies *copies;
-    struct boots *boots;
-    struct leases *leases;
-    struct node_kv *kv;
-    struct node_settings *settings;
-    struct node_channels *channels;
-    char *labels; /* of this machine: see copies.h */
-    struct daemon *daemon;
-    struct tunnels *tunnels;
-    struct nat *nat;
-    struct api *api;
-    struct signals *signals;
-};
-
-=======
->>>>>>> next
 extern char **environ;
 
 static const char *flag_value(const char *flag, const char *name)
@@ -288,162 +256,6 @@ static enum exit_code run(const struct config *c, const struct options *o)
     struct daemon *d = NULL;
     struct signals *signals = NULL;
     struct errmsg em = {0};
-<<<<<<< HEAD
-    const char *pin = "";
-    enum err e = ERR_OK;
-
-    for (size_t i = 0; i < len; i++)
-        if (api_is_guarded(p->api, &a[i]))
-            open = a[i];
-    if (open.sa.sa_family != AF_UNSPEC)
-        e = api_tls_pin(p->api, &pin, &em);
-    if (e == ERR_OK)
-        e = access_open_owner(access, a, len, pin);
-    if (e != ERR_OK)
-        log_warn(LOG_HTTP,
-                 "write the file owner in %s: %s; `firn` needs a "
-                 "token on this machine once there is a password",
-                 p->node->data_dir, err_text(e));
-    if (*pin != '\0')
-        log_info(LOG_HTTP, "fingerprint of the certificate: %s", pin);
-    if (open.sa.sa_family == AF_UNSPEC || users_any(access_users(access)))
-        return;
-    addr_format(&open, text);
-    users_make_code(access_users(access), code);
-    log_secret(LOG_HTTP,
-               "there is no password yet: run `firn passwd`, or open "
-               "https://%s/ and use the code %s",
-               text, code);
-}
-
-/* ---- images ---------------------------------------------------------------*/
-
-static void on_images_changed(void *arg)
-{
-    struct program *p = arg;
-
-    if (p->leases != NULL)
-        leases_reconcile(p->leases);
-    if (p->copies != NULL)
-        copies_look(p->copies);
-}
-
-static bool is_there(const struct node_id *id, void *arg)
-{
-    return node_is_online(((struct program *)arg)->node, id);
-}
-
-/* Without a list of members, who can write to the catalogue is one. */
-static bool is_member(const struct node_id *id, void *arg)
-{
-    const struct node *n = ((struct program *)arg)->node;
-
-    return n->cluster.now == NULL || node_is_member(n, id);
-}
-
-static bool trusts_writers(void *arg)
-{
-    return node_trusts_image_writers(((struct program *)arg)->node);
-}
-
-static size_t count_members(void *arg)
-{
-    const struct node *n = ((struct program *)arg)->node;
-
-    return n->cluster.now != NULL ? members_len(n->cluster.now->members) : 0;
-}
-
-static void on_tag_found(const struct peers_match *at, size_t len, void *arg)
-{
-    struct hash found[NODE_MATCHES_MAX];
-
-    for (size_t i = 0; i < len; i++)
-        found[i] = at[i].hash;
-    copies_end_query(arg, found, len);
-}
-
-static void find_tag(const char *tag, struct copies_query *q, void *arg)
-{
-    struct peers *peers = ((struct program *)arg)->node->peers;
-
-    if (peers != NULL)
-        peers_find_name(peers, tag, COPIES_CONFIRM_MS, on_tag_found, q);
-    else
-        copies_end_query(q, NULL, 0);
-}
-
-/* A node that stops confirms no replica. */
-static bool offers_tag(const char *tag, void *arg)
-{
-    const struct copies *k = ((struct program *)arg)->copies;
-
-    return k != NULL && copies_offers_tag(k, tag);
-}
-
-static enum err join_labels(struct program *p)
-{
-    const struct config_texts *t = &p->config.node_labels;
-    struct buf text;
-    enum err e = ERR_OK;
-
-    buf_init(&text, 65536);
-    for (size_t i = 0; i < t->len && e == ERR_OK; i++)
-        e = buf_printf(&text, "%s\n", t->at[i]);
-    if (e == ERR_OK)
-        e = buf_add_u8(&text, '\0');
-    p->labels = (char *)text.ptr;
-    return e;
-}
-
-static enum err open_images(struct program *p)
-{
-    struct catalogue_config cfg = {.loop = p->node->loop,
-                                   .docs = p->node->docs,
-                                   .document = NODE_DOC_IMAGES,
-                                   .changed = on_images_changed,
-                                   .trusts_writers = trusts_writers,
-                                   .arg = p};
-    struct copies_config copies = {.loop = p->node->loop,
-                                   .store = p->node->store,
-                                   .transfers = p->node->transfers,
-                                   .self = p->node->key.id,
-                                   .grace_ms = p->config.images_grace_ms,
-                                   .is_there = is_there,
-                                   .is_member = is_member,
-                                   .count_members = count_members,
-                                   .find_tag = find_tag,
-                                   .arg = p};
-    struct boots_config boots = {.loop = p->node->loop,
-                                 .fetches_ahead = p->config.images_prefetch,
-                                 .store = p->node->store,
-                                 .transfers = p->node->transfers};
-    enum err e = join_labels(p);
-
-    if (e == ERR_OK)
-        e = catalogue_new(&cfg, &p->images);
-    boots.catalogue = copies.catalogue = p->images;
-    copies.labels = p->labels;
-    if (e == ERR_OK)
-        e = copies_new(&copies, &p->copies);
-    if (p->node->peers != NULL)
-        peers_filter_tags(p->node->peers, offers_tag, p);
-    if (e == ERR_OK)
-        e = leases_new(&(struct leases_config){.loop = p->node->loop,
-                                               .workers = p->node->workers,
-                                               .store = p->node->store,
-                                               .catalogue = p->images,
-                                               .data_dir = p->node->data_dir,
-                                               .self = p->node->key.id},
-                       &p->leases);
-    return e == ERR_OK ? boots_new(&boots, &p->boots) : e;
-}
-
-/* ---- the program ------------------------------------------------------------*/
-
-static enum err start(struct program *p, struct errmsg *em)
-{
-=======
->>>>>>> next
     enum err e = log_start();
 
     if (e == ERR_OK)
@@ -451,65 +263,11 @@ static enum err start(struct program *p, struct errmsg *em)
     if (e == ERR_OK)
         e = daemon_open_services(d, &em);
     if (e == ERR_OK)
-<<<<<<< HEAD
-        e = nat_new(p->node, &p->nat, em);
-=======
         e = daemon_serve(d, &em);
->>>>>>> next
     if (e == ERR_OK)
         e = signals_start(d->node->loop, on_signal, d, &signals);
     if (e == ERR_OK) {
-<<<<<<< HEAD
-        p->daemon->images = p->images;
-        p->daemon->copies = p->copies;
-        p->daemon->boots = p->boots;
-        p->daemon->leases = p->leases;
-        p->daemon->kv = p->kv;
-        p->daemon->settings = p->settings;
-        p->daemon->channels = p->channels;
-    }
-    if (e == ERR_OK)
-        e = api_start(&p->config, p->daemon, &p->api, em);
-    if (e == ERR_OK)
-        e = signals_start(p->node->loop, on_signal, p, &p->signals);
-    if (e != ERR_OK && em->text[0] == '\0')
-        err_set(em, "%s", err_text(e));
-    return e;
-}
-
-static void stop(struct program *p)
-{
-    signals_stop(p->signals);
-    api_free(p->api);
-    if (p->daemon != NULL)
-        daemon_close(p->daemon);
-    node_channels_free(p->channels);
-    node_settings_free(p->settings);
-    node_kv_free(p->kv);
-    leases_free(p->leases);
-    p->leases = NULL; /* the catalogue may still report changes */
-    boots_free(p->boots);
-    copies_free(p->copies);
-    p->copies = NULL; /* members may still ask for tags */
-    catalogue_free(p->images);
-    free(p->labels);
-    daemon_free(p->daemon);
-    nat_free(p->nat);
-    tunnels_free(p->tunnels);
-    node_close(p->node);
-}
-
-static enum exit_code run(struct program *p, const struct options *o)
-{
-    struct errmsg em = {0};
-    enum err e = start(p, &em);
-
-    if (e == ERR_OK) {
-        log_ready(p);
-        prepare_login(p);
-=======
         daemon_announce(d);
->>>>>>> next
         if (o->print_ready)
             print_ready(d);
         (void)sd_notify(0, "READY=1\nSTATUS=serving");
