@@ -71,10 +71,9 @@ struct tree_writer {
     uint64_t wanted;  /* bytes of the files in state TREE_WANTED */
     size_t different; /* left out, but `force` would replace them */
     int root;         /* the target */
-    pthread_mutex_t lock; /* for `states` and the counters above */
-    uint64_t replaced;    /* bytes of the files that `force` replaces */
-    bool *
-        replaces; /* for each entry: it may replace an existing one (a folder: set its mode) */
+    pthread_mutex_t lock;  /* for `states` and the counters above */
+    uint64_t replaced;     /* bytes of the files that `force` replaces */
+    bool *replaces;        /* for each entry: may modify what exists */
     pthread_rwlock_t turn; /* shared by threads that write a file */
 };
 

@@ -200,8 +200,8 @@ ERR_RESULT enum err node_read_found(const struct node_frame *f,
                                     uint64_t *request, struct node_match *out,
                                     size_t *len);
 
-/* `sum`: members_fingerprint() of the sender, valid with the last frame of a row. `records` as
- * members_read() takes them. */
+/* `sum`: members_fingerprint() of the sender, valid with the last frame of a row.
+ * `records` as members_read() takes them. */
 ERR_RESULT enum err node_read_members(const struct node_frame *f,
                                       struct hash *sum, bool *is_last,
                                       struct slice *records);

@@ -1,9 +1,9 @@
 /* The protection of packets: by GnuTLS, or by gcm.h where that is available.
  *
- * ngtcp2 makes the keys of the handshake itself, for GnuTLS. It calls this module only for the
- * keys that follow a key update (RFC 9001, section 6). So a connection that has sent
- * BULK_BYTES starts one, and from then on uses gcm.h in both directions. The peer sees
- * an ordinary key update. */
+ * ngtcp2 makes the keys of the handshake itself, for GnuTLS. It calls this module
+ * only for the keys that follow a key update (RFC 9001, section 6). So a connection
+ * that has sent BULK_BYTES starts one, and from then on uses gcm.h in both
+ * directions. The peer sees an ordinary key update. */
 #include <assert.h>
 #include <string.h>
 

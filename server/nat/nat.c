@@ -176,7 +176,7 @@ enum err nat_new(struct node *n, struct nat **out, struct errmsg *em)
     if (nat == NULL)
         return ERR_NOMEM;
     nat->node = n;
-    nat->work.run_update = run_update;
+    nat->work.run = run_update;
     nat->work.done = on_update_done;
     if (*c->discovery_dns_update_key != '\0')
         e = dns_key_read(c->discovery_dns_update_key, &nat->key, em);

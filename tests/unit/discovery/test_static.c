@@ -94,7 +94,7 @@ TEST(static_source, a_malformed_entry_is_refused_at_the_start)
                               .entries_len = 1},
                           &em),
               ERR_INVALID);
-    CHECK(strstr(em.text, "\"nonsense\" is none of") != NULL);
+    CHECK(strstr(em.text, "\"nonsense\" must be ID@IP:PORT") != NULL);
     watch_close(&w);
 }
 

@@ -15,8 +15,8 @@
 /* The result of audit_walk(). */
 struct walked {
     size_t len;
-    size_t until; /* stop after this many lines; 0: never */
-    uint64_t id;  /* id of the last line read */
+    size_t until; /* maximum number of lines; 0: all */
+    uint64_t id;  /* of the last line */
     char newest[2000], oldest[2000];
 };
 
@@ -121,7 +121,7 @@ TEST(audit, arbitrary_bytes_are_escaped_into_one_json_line)
     audit_close(a);
 }
 
-/* Simulates a kill during a write, and garbage after a power failure. */
+/* Covers a kill during a write, and the damage that a power cut leaves in a file. */
 TEST(audit, a_torn_line_is_dropped)
 {
     static const char *const tails[] = {"{\"id\":99,\"ti", "\0\0\0\0"};
@@ -143,7 +143,7 @@ TEST(audit, a_torn_line_is_dropped)
     }
 }
 
-TEST(audit, rotation_drops_the_oldest_lines)
+TEST(audit, the_oldest_lines_are_evicted)
 {
     struct audit *a = open_here();
     char target[40];
@@ -208,8 +208,8 @@ TEST(audit, lines_of_several_threads_do_not_mix)
     audit_close(a);
 }
 
-/* A deleted directory makes writes fail, as a full disk would. */
-TEST(audit, lost_lines_are_counted)
+/* A missing directory has the same effect as a full disk. */
+TEST(audit, lines_that_cannot_be_written_are_counted)
 {
     char dir[600], gone[620];
     struct audit *a;
