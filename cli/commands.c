@@ -14,6 +14,8 @@ const struct opt cmd_options[] = {
      "print JSON, one object per line, sizes in bytes"},
     {"quiet", 'q', NULL, OPT_NOTHING,
      "print only names or ids; no notes or progress bars"},
+    {"verbose", 0, NULL, OPT_NOTHING,
+     "add addresses and attempts to error messages"},
     {"help", 'h', NULL, OPT_NOTHING, "print help and exit"},
     {0},
 };

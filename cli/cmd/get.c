@@ -25,6 +25,7 @@
 #include "base/base64.h"
 #include "base/clock.h"
 #include "base/file_tree.h"
+#include "base/io.h"
 #include "base/text.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/images.h"
@@ -187,6 +188,7 @@ static enum err follow(struct cli *c, const struct opts *o,
     struct transfer_view t;
     char label[17];
     struct follow what = {.label = f->label != NULL ? f->label : label,
+                          .is_resumable = !f->is_part,
                           .check = f->check,
                           .arg = f->arg};
     unsigned timeout_s = 0;
@@ -232,7 +234,7 @@ static enum err fetch_wait(struct cli *c, const struct opts *o,
     if (f->check != NULL && space_stopped(*transfer) &&
         f->check(f->arg, *transfer, em) == ERR_NO_SPACE)
         return ERR_NO_SPACE;
-    return transfer_result(&t, em);
+    return transfer_result(c, &t, em);
 }
 
 enum err fetch_run(struct cli *c, const struct opts *o,
@@ -675,24 +677,12 @@ struct file_job {
 static enum err write_piece(void *arg, const void *bytes, size_t len)
 {
     struct file_job *job = arg;
-    const char *p = bytes;
+    enum err e = io_write(job->fd, bytes, len);
 
+    if (e != ERR_OK)
+        err_set(job->em, "%s", strerror(errno));
     atomic_fetch_add(job->worker->done, len);
-    while (len > 0) {
-        ssize_t n = write(job->fd, p, len);
-
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n < 0) {
-            int errnum = errno;
-
-            err_set(job->em, "%s", strerror(errnum));
-            return err_from_errno(errnum);
-        }
-        p += n;
-        len -= (size_t)n;
-    }
-    return ERR_OK;
+    return e;
 }
 
 static enum err ask_file(struct file_job *job, const char *hash,
@@ -1698,8 +1688,12 @@ static enum err cmd_get(struct cli *c, const struct opts *o, struct errmsg *em)
         e = get_run(c, o, &src, em);
     json_decref(src.peers);
     free(pasted);
-    return cli_result(e, em, "get %.64s%s", word,
-                      strlen(word) > 64 ? "..." : "");
+    if (e == ERR_CANCELLED && interrupt_seen())
+        err_set(em, "Stopped. Run the command again to resume.");
+    /* A ticket or a hash would only push the message off the screen. */
+    if (strlen(word) >= HASH_TEXT_SIZE - 1 && em->text[0] != '\0')
+        return e;
+    return cli_result(e, em, "get %.64s", word);
 }
 
 /* ---- options and help ---- */

@@ -14,6 +14,7 @@
  * the document's records in catalogue_sort(). */
 #include "images/catalogue_int.h"
 
+#include <assert.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -184,6 +185,7 @@ static bool is_same_version(const struct image *a, const struct image *b)
 static enum err push_record(struct catalogue_record ***at, size_t *len,
                             size_t *cap, struct catalogue_record *r)
 {
+    assert(r->kind != ENTRY_OTHER && r->is_read); /* invariant 3 */
     if (*len == *cap) {
         size_t more = *cap * 2 + 16;
         struct catalogue_record **bigger = reallocarray(*at, more, sizeof **at);
@@ -306,13 +308,10 @@ static void end_reading(struct catalogue *c, enum err e)
         c->known = c->changes;
     c->is_whole = false;
     /* A value that came while its entry was read was not seen. */
-    if (c->has_missing && !timer_is_active(c->timer)) {
-        timer_start(c->timer, c->pause_ms);
-        c->pause_ms =
-            c->pause_ms < PAUSE_MAX_MS ? 2 * c->pause_ms : PAUSE_MAX_MS;
-    }
+    if (c->has_missing && !timer_is_active(c->timer))
+        timer_start(c->timer, backoff_fail(&c->backoff, 0));
     if (!c->has_missing)
-        c->pause_ms = PAUSE_MIN_MS;
+        backoff_reset(&c->backoff);
     c->has_missing = false;
     tell_changed(c);
     answer_waits(c, ERR_OK);
@@ -1021,6 +1020,7 @@ static enum err prepare_put(struct catalogue_change *x)
     if (strcmp(x->version, IMAGE_LATEST) == 0 ||
         catalogue_channel(x->c, x->name, x->version) != NULL)
         return ERR_CONFLICT;
+    assert(im == NULL || hash_equal(&im->hash, &x->hash)); /* invariant 1 */
     e = make_writes(x, 1);
     hash_format(&x->hash, hash);
     snprintf(key, sizeof key, IMAGE_KEY "%s/%s/%s/", x->name, x->version, hash);
@@ -1250,7 +1250,7 @@ enum err catalogue_new(const struct catalogue_config *cfg,
     }
     c->cfg = *cfg;
     docs_default_author(cfg->docs, &c->author);
-    c->pause_ms = PAUSE_MIN_MS;
+    backoff_init(&c->backoff, PAUSE_MIN_MS, PAUSE_MAX_MS);
     map_init(&c->by_key, HASH_SIZE, SIZE_MAX);
     map_init(&c->agreed, HASH_SIZE, SIZE_MAX);
     list_init(&c->queue);
