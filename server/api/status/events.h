@@ -28,6 +28,7 @@
 #include "peers/core.h"
 #include "server/api/docs/documents.h"
 #include "server/api/long_poll.h"
+#include "server/daemon.h"
 #include "server/http/job.h"
 
 struct events;
