@@ -33,7 +33,7 @@ static enum err ask_data_dir(struct cli *c, json_t **node, const char **out,
     }
     e = api_call(c, "GET", "/api/v1/node", NULL, node, em);
     if (e == ERR_UNREACHABLE)
-        add_hint(em, "For a node that is stopped, use --data-dir DIR.");
+        add_hint(em, "If the node is stopped, use --data-dir DIR.");
     if (e != ERR_OK)
         return e;
     *out = api_str(*node, "data_dir");
@@ -87,7 +87,8 @@ static enum err cmd_backup(struct cli *c, const struct opts *o,
     if (e == ERR_OK) {
         e = backup_make(&b, em);
         if (e == ERR_ACCESS)
-            add_hint(em, "Try as the user of the node, or with sudo.");
+            add_hint(em, "Run the command with sudo, or as the account that "
+                         "runs the node.");
         if (e == ERR_OK)
             e = print_made(c, &b);
     }
@@ -95,7 +96,8 @@ static enum err cmd_backup(struct cli *c, const struct opts *o,
     if (e == ERR_OK && b.lost > 0) {
         err_set(em,
                 "backup: copied all but %" PRIu64
-                " blobs, whose files are missing; `firn verify` finds them",
+                " files, whose data is missing on disk; `firn verify` "
+                "identifies them",
                 b.lost);
         return ERR_CORRUPT;
     }

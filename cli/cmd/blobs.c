@@ -49,7 +49,7 @@ static enum err send_file(struct cli *c, struct infile *f, const char *tag,
 static enum err print_added(const struct cli *c, const char *name, json_t *v)
 {
     if (c->json) {
-        /* A name that is not UTF-8 has no place in JSON. */
+        /* JSON cannot represent a name that is not UTF-8. */
         if (json_object_set_new(v, "file", json_string(name)) != 0)
             json_object_set_new(v, "file", json_null());
         return cli_print_json(v);
@@ -63,7 +63,7 @@ static enum err print_added(const struct cli *c, const char *name, json_t *v)
     return ERR_OK;
 }
 
-/* With `count` on any thread, see struct infile. */
+/* If `count` is set, any thread may call this; see struct infile. */
 static enum err add_file(struct cli *c, const char *name, const char *tag,
                          atomic_uint_fast64_t *count, json_t **out,
                          struct errmsg *em)
@@ -80,7 +80,8 @@ static enum err add_file(struct cli *c, const char *name, const char *tag,
 
 enum add_method { ADD_BLOB, ADD_COLLECTION, ADD_EXCLUDED, ADD_UNREADABLE };
 
-/* How an argument is stored. For ADD_UNREADABLE errno has the reason. */
+/* Choose how an argument is stored. For ADD_UNREADABLE, errno has the
+ * reason. */
 static enum add_method choose_method(const struct opts *o, const char *name)
 {
     struct stat st;
@@ -92,7 +93,7 @@ static enum add_method choose_method(const struct opts *o, const char *name)
     if (opts_has(o, "skip-unreadable") &&
         faccessat(AT_FDCWD, name, R_OK, AT_EACCESS) != 0)
         return ADD_UNREADABLE;
-    /* A blob has no place for a time. */
+    /* Only a collection can store a modification time. */
     return S_ISDIR(st.st_mode) || (S_ISREG(st.st_mode) && opts_has(o, "times"))
                ? ADD_COLLECTION
                : ADD_BLOB;
@@ -125,33 +126,32 @@ static enum err add_one(struct cli *c, const struct opts *o, const char *name)
 
 /* ---- firn add of several files ----
  *
- * Each file is a request of its own. Many small files are sent at the same time: the
- * node flushes all that waits for the disk at once, so more requests need fewer
- * flushes. Large files are sent nearly one after the other, because an interruption
- * loses those that are not complete. Results are printed in the order of the
- * arguments. */
-#define SMALL_FILE (UINT64_C(1) << 20) /* on average */
+ * Each file is a separate request. Small files are sent with high concurrency,
+ * because the node flushes all pending writes together. Large files are sent
+ * with low concurrency, because an interruption loses every incomplete upload.
+ * Results are printed in the order of the arguments. */
+#define SMALL_FILE (UINT64_C(1) << 20) /* compared with the average size */
 enum { SMALL_CONNECTIONS = 64, LARGE_CONNECTIONS = 2 };
 
 struct added_file {
     atomic_bool is_done; /* set last */
     enum err e;
-    json_t *v;         /* answer of the node */
-    struct errmsg *em; /* of a failure; NULL without memory */
+    json_t *v;         /* the node's response */
+    struct errmsg *em; /* the error message; NULL if out of memory */
 };
 
 struct file_adder {
     struct cli *c;
     const struct opts *o;
-    size_t first; /* argument */
+    size_t first; /* index of the first argument */
     size_t len;
     struct added_file *files;
-    size_t printed; /* results, in order */
+    size_t printed; /* number of results printed so far */
     enum err e;     /* the first failure */
-    bool has_ended; /* it was one that ends all */
+    bool has_ended; /* a failure has stopped the command */
 };
 
-static bool ends_all(enum err e)
+static bool is_fatal(enum err e)
 {
     return e == ERR_UNREACHABLE || interrupt_seen();
 }
@@ -169,7 +169,7 @@ static enum err add_nth(struct pool_worker *w, void *arg, size_t i,
     if (f->em != NULL)
         *f->em = *em;
     atomic_store(&f->is_done, true);
-    return f->e != ERR_OK && ends_all(f->e) ? f->e : ERR_OK;
+    return f->e != ERR_OK && is_fatal(f->e) ? f->e : ERR_OK;
 }
 
 static void fail_file(struct file_adder *a, size_t i, enum err e,
@@ -177,13 +177,14 @@ static void fail_file(struct file_adder *a, size_t i, enum err e,
 {
     struct errmsg em = {0};
 
-    /* Without a node every request fails; one message is enough. */
+    /* If the node is unreachable, every request fails; one message is
+     * enough. */
     if (a->has_ended)
         return;
     if (why != NULL)
         em = *why;
     cli_complain_about("add", opts_arg(a->o, a->first + i), e, &em);
-    a->has_ended = ends_all(e);
+    a->has_ended = is_fatal(e);
     if (a->e == ERR_OK)
         a->e = e;
 }
@@ -210,7 +211,7 @@ static void print_ready(void *arg, struct progress *bar)
         print_result(a, a->printed++);
 }
 
-/* After the last request. Without an interruption all results are there. */
+/* Print the remaining results. Files without a result were interrupted. */
 static void print_rest(struct file_adder *a, enum err e,
                        const struct errmsg *em)
 {
@@ -229,7 +230,7 @@ static enum err add_files(struct cli *c, const struct opts *o, size_t first,
     char label[32];
     struct pool_config config = {.len = len,
                                  .fn = add_nth,
-                                 .look = print_ready,
+                                 .poll = print_ready,
                                  .arg = &a,
                                  .connections = bytes / len < SMALL_FILE
                                                     ? SMALL_CONNECTIONS
@@ -251,8 +252,8 @@ static enum err add_files(struct cli *c, const struct opts *o, size_t first,
     return a.e;
 }
 
-/* The number of files from this argument on, up to the next folder, pipe or the
- * like. A file that does not exist is one that fails. */
+/* Count the consecutive arguments from `first` that are plain files. A missing
+ * file is counted too, and fails later. */
 static size_t count_files(const struct opts *o, size_t first, uint64_t *bytes)
 {
     size_t i = first;
@@ -275,12 +276,11 @@ static enum err cmd_add(struct cli *c, const struct opts *o, struct errmsg *em)
     size_t len;
 
     if (opts_has(o, "tag") && opts_args(o) > 1) {
-        err_set(
-            em,
-            "add: a tag belongs to one blob; give only one FILE with --tag");
+        err_set(em, "add: a tag names one file or folder; give only one PATH "
+                    "with --tag");
         return ERR_INVALID;
     }
-    for (size_t i = 0; i < opts_args(o) && !ends_all(e); i += len) {
+    for (size_t i = 0; i < opts_args(o) && !is_fatal(e); i += len) {
         uint64_t bytes;
 
         len = count_files(o, i, &bytes);
@@ -298,17 +298,17 @@ static enum err cmd_add(struct cli *c, const struct opts *o, struct errmsg *em)
 
 /* ---- firn ls ---- */
 
-#define SIZE_UNKNOWN UINT64_MAX /* while nobody has proven it */
+#define SIZE_UNKNOWN UINT64_MAX /* until the size is verified */
 
 struct blob_listing {
     struct cli *c;
     bool is_tty;
-    json_t *collections; /* by hash; on a terminal */
+    json_t *collections; /* by hash; loaded only for a terminal */
     uint64_t count;
-    uint64_t bytes; /* held */
+    uint64_t bytes; /* total stored */
 };
 
-/* A tag in a list that a script splits at commas. */
+/* Print a tag with commas and backslashes escaped. */
 static void put_tag(const char *tag)
 {
     while (*tag != '\0') {
@@ -351,7 +351,7 @@ static void print_name(const json_t *blob, const json_t *collection)
                files == 1 ? "" : "s");
 }
 
-enum { DIGITS = 12 }; /* of a hash, enough to name it */
+enum { DIGITS = 12 }; /* hash digits shown; enough to identify a blob */
 
 static void print_row(const struct blob_listing *l, const json_t *blob)
 {
@@ -359,7 +359,7 @@ static void print_row(const struct blob_listing *l, const json_t *blob)
     const json_t *collection = json_object_get(l->collections, hash);
     uint64_t size = api_u64(blob, "size", SIZE_UNKNOWN);
     uint64_t held = api_u64(blob, "held_bytes", 0);
-    bool whole = strcmp(api_str(blob, "state"), "complete") == 0;
+    bool is_complete = strcmp(api_str(blob, "state"), "complete") == 0;
     unsigned percent = 0;
     char text[HUMAN_SIZE] = "?";
 
@@ -369,8 +369,8 @@ static void print_row(const struct blob_listing *l, const json_t *blob)
         size = api_u64(collection, "bytes", SIZE_UNKNOWN);
     if (size != SIZE_UNKNOWN)
         human_size(size, text);
-    /* A partial blob never shows 100 %, also where rounding gives that. */
-    percent = whole ? 100 : percent < 100 ? percent : 99;
+    /* A partial blob never shows 100 %, even after rounding. */
+    percent = is_complete ? 100 : percent < 100 ? percent : 99;
     printf("%8s  %3u%%  %.*s  ", text, percent, DIGITS, hash);
     print_name(blob, collection);
     print_tags(json_object_get(blob, "tags"), "  tagged ");
@@ -418,9 +418,9 @@ static void print_sum(const struct blob_listing *l)
         return;
     human_size(l->bytes, bytes);
     if (l->count == 0)
-        cli_note(l->c, "the node has no blobs; `firn add FILE` stores one");
+        cli_note(l->c, "the node has no files; `firn add FILE` stores one");
     else
-        cli_note(l->c, "%" PRIu64 " blob%s, %s", l->count,
+        cli_note(l->c, "%" PRIu64 " item%s, %s", l->count,
                  l->count == 1 ? "" : "s", bytes);
 }
 
@@ -520,17 +520,17 @@ static enum err cmd_rm(struct cli *c, const struct opts *o, struct errmsg *em)
     return resolve_each(c, o, 0, "rm", remove_one);
 }
 
-/* The node says {"ok":false} of a blob that is damaged or not whole, with
- * status 200: checking it worked. */
+/* For a damaged or incomplete blob, the node responds with status 200 and
+ * {"ok":false}, because the check itself succeeded. */
 static enum err check_verified(const json_t *v, struct errmsg *em)
 {
     if (!json_is_false(json_object_get(v, "ok")))
         return ERR_OK;
     if (api_u64(v, "bad_bytes", 0) > 0)
-        err_set(em, "damaged on the disk of the node, which fetches it again "
-                    "from a peer that has it");
+        err_set(em, "the file is damaged on disk; the node will fetch it again "
+                    "from another node that has it");
     else
-        err_set(em, "incomplete; `firn get` fetches the rest");
+        err_set(em, "the file is incomplete; `firn get` fetches the rest");
     return ERR_MISMATCH;
 }
 
@@ -573,8 +573,8 @@ static enum err print_ticket(const struct cli *c, const json_t *v)
     return ERR_OK;
 }
 
-static enum err ask_ticket(struct cli *c, const struct opts *o, json_t **out,
-                           struct errmsg *em)
+static enum err query_ticket(struct cli *c, const struct opts *o, json_t **out,
+                             struct errmsg *em)
 {
     struct path p;
     struct resolved resolved;
@@ -591,7 +591,8 @@ static enum err ask_ticket(struct cli *c, const struct opts *o, json_t **out,
     path_query(&p, "sequence", is_sequence ? "true" : NULL);
     e = api_call(c, "GET", path_text(&p), NULL, out, em);
     path_clear(&p);
-    /* Scripts rely on `firn get` writing no file for the ticket that they get. */
+    /* In a pipe the ticket has no name by default, because scripts rely on
+     * `firn get` writing no file for it. */
     if (e == ERR_OK &&
         (opts_has(o, "named") || (term_is_tty(stdout) && !c->json)))
         label_ticket(*out, resolved.name, 0);
@@ -604,7 +605,7 @@ static enum err cmd_ticket(struct cli *c, const struct opts *o,
                            struct errmsg *em)
 {
     json_t *v = NULL;
-    enum err e = ask_ticket(c, o, &v, em);
+    enum err e = query_ticket(c, o, &v, em);
 
     if (e == ERR_OK)
         e = print_ticket(c, v);
@@ -616,13 +617,13 @@ static enum err cmd_ticket(struct cli *c, const struct opts *o,
 
 static const struct table_column columns[] = {
     {"NAME", false, 0}, {"SIZE", true, 0}, {"HELD", true, 0},
-    {"HEARD", true, 0}, {"ID", false, 0},
+    {"AGE", true, 0},   {"ID", false, 0},
 };
 
 enum { COLUMNS = sizeof columns / sizeof *columns };
 
-static enum err ask_providers(struct cli *c, const struct opts *o, json_t **out,
-                              struct errmsg *em)
+static enum err query_providers(struct cli *c, const struct opts *o,
+                                json_t **out, struct errmsg *em)
 {
     struct path p;
     struct resolved resolved;
@@ -643,7 +644,7 @@ static void put_row(struct table *t, const json_t *v, const json_t *names)
 {
     const char *id = api_str(v, "peer"), *name = api_str(names, id);
     uint64_t size = api_u64(v, "size", SIZE_UNKNOWN);
-    bool is_whole = strcmp(api_str(v, "state"), "complete") == 0;
+    bool is_complete = strcmp(api_str(v, "state"), "complete") == 0;
     char text[HUMAN_SIZE] = "?", ago[HUMAN_SIZE];
     unsigned percent = 0;
 
@@ -651,8 +652,8 @@ static void put_row(struct table *t, const json_t *v, const json_t *names)
         human_size(size, text);
         percent = human_percent(api_u64(v, "held_bytes", 0), size);
     }
-    /* A partial blob never shows 100 %, also where rounding gives that. */
-    percent = is_whole ? 100 : percent < 100 ? percent : 99;
+    /* A partial blob never shows 100 %, even after rounding. */
+    percent = is_complete ? 100 : percent < 100 ? percent : 99;
     when_ago(api_str(v, "heard"), ago);
     table_cell(t, *name != '\0' ? name : "-");
     table_cell(t, text);
@@ -712,7 +713,7 @@ static enum err cmd_providers(struct cli *c, const struct opts *o,
     enum err e = opts_number(o, "timeout", &timeout_s, em);
 
     if (e == ERR_OK)
-        e = ask_providers(c, o, &v, em);
+        e = query_providers(c, o, &v, em);
     items = json_object_get(v, "items");
     if (e == ERR_OK && c->json)
         e = cli_print_items(items);
@@ -721,7 +722,7 @@ static enum err cmd_providers(struct cli *c, const struct opts *o,
     else if (e == ERR_OK)
         e = print_providers(c, items);
     if (e == ERR_OK && json_array_size(items) == 0) {
-        err_set(em, "no connected peer has it");
+        err_set(em, "no connected node has this file");
         e = ERR_NOT_FOUND;
     }
     if (e != ERR_OK)
@@ -778,7 +779,7 @@ static enum err on_tag(const json_t *tag, void *arg)
 
     if (c->json)
         return cli_print_json(tag);
-    /* On a terminal the hash comes first: all are of one length. */
+    /* On a terminal the hash comes first, because its width is fixed. */
     if (term_is_tty(stdout) && !c->quiet) {
         term_put(stdout, api_str(tag, "hash"));
         fputs("  ", stdout);
@@ -800,7 +801,7 @@ static enum err cmd_tags(struct cli *c, const struct opts *o, struct errmsg *em)
     return e;
 }
 
-/* ---- firn prune -----------------------------------------------------------*/
+/* ---- firn prune ---- */
 
 static void print_pruned(const struct cli *c, const json_t *v, bool is_dry)
 {
@@ -824,7 +825,7 @@ static void print_pruned(const struct cli *c, const json_t *v, bool is_dry)
     human_size(api_u64(v, "bytes", 0), size);
     if (blobs > json_array_size(items))
         cli_note(c, "and %" PRIu64 " more", blobs - json_array_size(items));
-    cli_note(c, "%" PRIu64 " blob%s, %s %s", blobs, blobs == 1 ? "" : "s", size,
+    cli_note(c, "%" PRIu64 " file%s, %s %s", blobs, blobs == 1 ? "" : "s", size,
              is_dry ? "would be deleted" : "deleted");
 }
 

@@ -1,14 +1,13 @@
 /* firn send, and firn add of a folder.
  *
- *   1. tree_read: the list of files, folders and links
- *   2. send_files: each file to the node, several at a time, as a by-product that
- *      the node may delete; so an interrupted command leaves nothing for good
- *   3. make_collection: the node puts the list into a collection, and keeps it
- *      with its files
+ *   1. tree_read() lists the files, folders and links.
+ *   2. send_files() uploads the files concurrently as cached files, so an
+ *      interrupted command leaves nothing permanent behind.
+ *   3. make_collection() creates the collection, which keeps its files.
  *
- * A file that the node has need not be sent, but to know that costs the reading of
- * the file. So files are hashed first as long as that pays off: after an
- * interruption the first files of the list are there. */
+ * A file that the node has can be skipped, but hashing it first costs an extra
+ * read. Files are therefore hashed first only while enough of them are found on
+ * the node, as is typical after an interruption. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,30 +29,30 @@
 #include "crypto/tree.h"
 
 enum {
-    STALL_S = 300, /* a node may be slow to flush gigabytes */
-    VAIN_MAX = 32, /* files hashed for nothing, beyond those that paid off */
+    STALL_S = 300,   /* a node may be slow to flush gigabytes */
+    MISSES_MAX = 32, /* tolerated excess of misses over hits */
     PIECE_SIZE = 256 * 1024,
-    TRIES = 3, /* files may be deleted before the collection is made */
+    TRIES = 3, /* files may be evicted before the collection exists */
 };
 
 #define LARGE_FILE (UINT64_C(64) << 20) /* always hashed first */
 
 struct file_sender {
     const struct tree_list *list;
-    size_t *files;                  /* entries that are files, in order */
-    char (*hashes)[HASH_TEXT_SIZE]; /* of each entry */
-    enum err *failures;             /* of each entry: why it was not readable */
+    size_t *files;                  /* indexes of the entries that are files */
+    char (*hashes)[HASH_TEXT_SIZE]; /* per entry */
+    enum err *failures;             /* per entry: the read error, or ERR_OK */
     bool skips_unreadable;
-    atomic_size_t found; /* hashed, and on the node already */
-    atomic_size_t vain;  /* hashed, and not there */
+    atomic_size_t found;  /* hashed files that the node had */
+    atomic_size_t missed; /* hashed files that the node lacked */
 };
 
-/* ---- one file -------------------------------------------------------------*/
+/* ---- one file ---- */
 
 struct file_reader {
     struct infile file;
     struct pool_worker *worker;
-    bool is_unreadable; /* the file failed, not the node */
+    bool is_unreadable; /* the error came from the file, not the node */
 };
 
 static enum err read_file(struct file_reader *r, void *out, size_t cap,
@@ -75,7 +74,7 @@ static enum err read_piece(void *arg, void *out, size_t cap, size_t *len_out)
     return e;
 }
 
-/* The hash of the rest of the file, which is then read again from the start. */
+/* Hash the file, then rewind it for the upload. */
 static enum err hash_file(struct file_reader *r,
                           char out[static HASH_TEXT_SIZE])
 {
@@ -112,13 +111,13 @@ static enum err find_file(struct file_sender *s, struct file_reader *r,
     *found = false;
     if (r->file.size == HTTP_SIZE_UNKNOWN ||
         (r->file.size < LARGE_FILE &&
-         atomic_load(&s->vain) > atomic_load(&s->found) + VAIN_MAX))
+         atomic_load(&s->missed) > atomic_load(&s->found) + MISSES_MAX))
         return ERR_OK;
     e = hash_file(r, s->hashes[entry]);
     if (e == ERR_OK)
         e = fetch_is_held(&r->worker->cli, s->hashes[entry], found, em);
     if (e == ERR_OK)
-        atomic_fetch_add(*found ? &s->found : &s->vain, 1);
+        atomic_fetch_add(*found ? &s->found : &s->missed, 1);
     return e;
 }
 
@@ -188,13 +187,13 @@ static enum err send_files(struct cli *c, struct file_sender *s,
                                  .total = s->list->bytes};
 
     atomic_store(&s->found, 0);
-    atomic_store(&s->vain, 0);
+    atomic_store(&s->missed, 0);
     return pool_run(c, &config, em);
 }
 
-/* ---- the collection -------------------------------------------------------*/
+/* ---- the collection ---- */
 
-/* `key`, or `key`_b64 for what is not UTF-8. */
+/* Set the field `key`, or `key`_b64 if the bytes are not UTF-8. */
 static bool set_bytes(json_t *v, const char *key, const struct slice *bytes)
 {
     char name[16], *text;
@@ -271,7 +270,7 @@ static enum err make_collection(struct cli *c, const struct file_sender *s,
     return e;
 }
 
-/* The length of the first part of a path. */
+/* The length of the first component of a path. */
 static int first_part(const struct slice *path)
 {
     const uint8_t *slash = memchr(path->ptr, '/', path->len);
@@ -318,11 +317,11 @@ static void note_unsafe_links(const struct cli *c, const struct tree_list *l)
                                 : NULL;
 
         if (fault != NULL)
-            cli_note(c, "receivers may leave out %s: %s", l->sources[i], fault);
+            cli_note(c, "receivers may skip %s: %s", l->sources[i], fault);
     }
 }
 
-/* Report the files that failed while they were read, as on a damaged disk. */
+/* Report the files whose reading failed, for example on a damaged disk. */
 static enum err note_failures(struct cli *c, const struct file_sender *s,
                               struct errmsg *em)
 {
@@ -367,7 +366,8 @@ static enum err add_list(struct cli *c, const struct opts *o,
         if (e != ERR_OK)
             break;
         e = make_collection(c, &s, name, opts_value(o, "tag"), out, em);
-        /* A file was deleted to make room for another one. */
+        /* These two errors mean that the node has evicted a file in the
+         * meantime. */
         if (e != ERR_CONFLICT && e != ERR_NOT_FOUND)
             break;
     }
@@ -394,7 +394,7 @@ enum err collection_add(struct cli *c, const struct opts *o,
     return e;
 }
 
-/* ---- firn send ------------------------------------------------------------*/
+/* ---- firn send ---- */
 
 /* The client writes the label, so that it also works with older nodes. */
 void label_ticket(json_t *response, const char *name, uint64_t bytes)
@@ -412,8 +412,8 @@ void label_ticket(json_t *response, const char *name, uint64_t bytes)
     json_object_set_new(response, "ticket", json_string(text));
 }
 
-static enum err ask_ticket(struct cli *c, const char *hash, json_t **out,
-                           struct errmsg *em)
+static enum err query_ticket(struct cli *c, const char *hash, json_t **out,
+                             struct errmsg *em)
 {
     struct thing t = {.method = "GET",
                       .prefix = "/api/v1/blobs/",
@@ -423,7 +423,7 @@ static enum err ask_ticket(struct cli *c, const char *hash, json_t **out,
     return thing_call(c, &t, NULL, out, em);
 }
 
-/* The line to paste on the other machine is alone on standard output. */
+/* Standard output has only the command to paste on the other node. */
 static enum err print_sent(struct cli *c, json_t *collection, json_t *ticket)
 {
     uint64_t files = api_u64(collection, "files", 0);
@@ -435,7 +435,7 @@ static enum err print_sent(struct cli *c, json_t *collection, json_t *ticket)
     }
     human_size(api_u64(collection, "bytes", 0), size);
     cli_note_share(c, ticket, api_str(collection, "hash"));
-    cli_note(c, "%s: %" PRIu64 " file%s, %s. To get %s on another machine:",
+    cli_note(c, "%s: %" PRIu64 " file%s, %s. To get %s on another node:",
              api_str(collection, "name"), files, files == 1 ? "" : "s", size,
              files == 1 ? "it" : "them");
     if (!c->quiet)
@@ -455,7 +455,7 @@ static enum err cmd_send(struct cli *c, const struct opts *o, struct errmsg *em)
     if (paths != NULL)
         e = collection_add(c, o, paths, opts_args(o), &collection, em);
     if (e == ERR_OK)
-        e = ask_ticket(c, api_str(collection, "hash"), &ticket, em);
+        e = query_ticket(c, api_str(collection, "hash"), &ticket, em);
     if (e == ERR_OK) {
         label_ticket(ticket, api_str(collection, "name"),
                      api_u64(collection, "bytes", 0));

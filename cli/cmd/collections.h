@@ -1,5 +1,4 @@
-/* Files and folders as a collection of the node, and a collection as files and
- * folders.
+/* Uploading files and folders as a collection.
  *
  * Thread: main. */
 #pragma once
@@ -10,13 +9,13 @@
 #include "base/err.h"
 #include "cli/util/cli.h"
 
-/* Send files and folders to the node and make a collection of them. What the
- * node has already is not sent again, so that the same call continues after an
- * interruption.
+/* Upload files and folders to the node and create a collection from them. Files
+ * that the node already has are skipped, so repeating the call resumes an
+ * interrupted upload.
  *
- * `o` has the options of `firn send`. *out is the node's answer with `hash`, `name`, `files` and
- * `bytes`, for the caller to drop. Results as tree_read() and api_call();
- * ERR_BUSY when the node deletes files as fast as they come. */
+ * `o` has the options of `firn send`. *out is the node's response, with `hash`,
+ * `name`, `files` and `bytes`; the caller releases it. Errors are those of
+ * tree_read() and api_call(). */
 ERR_RESULT enum err collection_add(struct cli *c, const struct opts *o,
                                    const char *const *paths, size_t len,
                                    json_t **out, struct errmsg *em);

@@ -1,5 +1,5 @@
-/* firn demo: three nodes on this machine, with sample files, shared settings and
- * traffic, for someone who wants to look around. Nothing of them stays. */
+/* firn demo: three temporary nodes on this machine, with sample files, shared
+ * settings and traffic. */
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -19,7 +19,7 @@
 #include "cli/util/cli.h"
 
 #define NODES 3
-#define READY_MAX 4096 /* bytes of the line that firnd prints */
+#define READY_MAX 4096 /* maximum length of firnd's ready line */
 #define ROUND_S 12
 #define ROUND_BYTES (24u << 20)
 #define ROUND_BPS (3u << 20) /* a transfer takes eight seconds */
@@ -34,15 +34,15 @@ struct demo_node {
 };
 
 struct demo {
-    char dir[PATH_MAX];     /* "": not made */
-    char program[PATH_MAX]; /* firnd */
+    char dir[PATH_MAX];     /* "": not created */
+    char program[PATH_MAX]; /* path of firnd */
     struct demo_node nodes[NODES];
-    char last[80]; /* hash of the file of the last round, or "" */
+    char last[80]; /* hash of the previous round's file, or "" */
 };
 
-/* ---- sample files -----------------------------------------------------------*/
+/* ---- sample files ---- */
 
-/* Random bytes, a body of that size. */
+/* A request body of random bytes. */
 struct sample {
     uint64_t left;
 };
@@ -99,7 +99,7 @@ static enum err set_value(struct demo_node *n, const char *key, json_t *value,
     return e;
 }
 
-static enum err fill(struct demo *d, struct errmsg *em)
+static enum err add_samples(struct demo *d, struct errmsg *em)
 {
     static const struct {
         int node;
@@ -124,10 +124,11 @@ static enum err fill(struct demo *d, struct errmsg *em)
     return e;
 }
 
-/* ---- traffic ------------------------------------------------------------------*/
+/* ---- traffic ---- */
 
-/* One node gets a new file, and the others fetch it. That of the last round goes. */
-static enum err play_round(struct demo *d, unsigned round, struct errmsg *em)
+/* Delete the previous round's file, add a new one on one node, and let the
+ * other nodes fetch it. */
+static enum err run_round(struct demo *d, unsigned round, struct errmsg *em)
 {
     struct demo_node *from = &d->nodes[round % NODES];
     char hash[80], name[32];
@@ -157,22 +158,22 @@ static enum err play_round(struct demo *d, unsigned round, struct errmsg *em)
     return e;
 }
 
-/* Until Ctrl-C. A round may fail, because the user may have stopped p2p, set a password
- * or deleted a file: the demo is there for that. */
-static void play(struct demo *d)
+/* Run rounds until Ctrl-C. Failures are ignored, because the user is free to
+ * stop p2p, set a password or delete a file. */
+static void run_traffic(struct demo *d)
 {
     for (unsigned round = 0; !interrupt_seen(); round++) {
         struct errmsg em = {0};
 
-        (void)!play_round(d, round, &em);
+        (void)!run_round(d, round, &em);
         for (int s = 0; s < ROUND_S && !interrupt_seen(); s++)
             nanosleep(&(struct timespec){.tv_sec = 1}, NULL);
     }
 }
 
-/* ---- nodes --------------------------------------------------------------------*/
+/* ---- nodes ---- */
 
-/* firnd beside this program, or the one of the system. */
+/* Use the firnd in this program's directory, or else the one in PATH. */
 static void find_program(char out[static PATH_MAX])
 {
     char self[PATH_MAX];
@@ -189,13 +190,14 @@ static void find_program(char out[static PATH_MAX])
         snprintf(out, PATH_MAX, "firnd");
 }
 
-/* In the new process. Settings of another node must not reach this one. */
+/* Runs in the child process. The environment is cleared, so that the settings
+ * of another node do not apply. */
 static _Noreturn void become_node(const struct demo *d, int n, int out)
 {
     char dir[PATH_MAX + 32], name[64], path[PATH_MAX];
 
     prctl(PR_SET_PDEATHSIG, SIGTERM);
-    setpgid(0, 0); /* Ctrl-C is for the demo */
+    setpgid(0, 0); /* only the parent receives Ctrl-C */
     dup2(out, STDOUT_FILENO);
     snprintf(dir, sizeof dir, "--data_dir=%s/%s", d->dir, names[n]);
     snprintf(name, sizeof name, "--node.name=%s", names[n]);
@@ -253,7 +255,8 @@ static enum err start_node(struct demo *d, int n, struct errmsg *em)
     return e;
 }
 
-static enum err start(struct demo *d, const struct cli *c, struct errmsg *em)
+static enum err start_demo(struct demo *d, const struct cli *c,
+                           struct errmsg *em)
 {
     const char *tmp = getenv("TMPDIR");
     enum err e = ERR_OK;
@@ -282,11 +285,11 @@ static enum err start(struct demo *d, const struct cli *c, struct errmsg *em)
 static int remove_one(const char *path, const struct stat *st, int type,
                       struct FTW *at)
 {
-    (void)remove(path); /* what cannot be removed stays for the system */
+    (void)remove(path); /* errors are ignored: the folder is temporary */
     return 0;
 }
 
-static void stop(struct demo *d)
+static void stop_demo(struct demo *d)
 {
     for (int i = 0; i < NODES; i++)
         if (d->nodes[i].pid > 0)
@@ -301,7 +304,7 @@ static void stop(struct demo *d)
         nftw(d->dir, remove_one, 16, FTW_DEPTH | FTW_PHYS);
 }
 
-/* ---- the command --------------------------------------------------------------*/
+/* ---- the command ---- */
 
 static enum err print_start(const struct demo *d, const struct cli *c)
 {
@@ -312,8 +315,8 @@ static enum err print_start(const struct demo *d, const struct cli *c)
         printf("%s/\n", d->nodes[0].url);
         fflush(stdout);
         cli_note(c,
-                 "This is the dashboard of one of three nodes, which run until "
-                 "Ctrl-C. Then all their data are deleted.\n"
+                 "This is the dashboard of one of three nodes. Ctrl-C stops "
+                 "them and deletes their data.\n"
                  "In another shell: firn --url %s status",
                  d->nodes[0].url);
         return ERR_OK;
@@ -332,15 +335,15 @@ static enum err cmd_demo(struct cli *c, const struct opts *o, struct errmsg *em)
     enum err e = d != NULL ? ERR_OK : ERR_NOMEM;
 
     if (e == ERR_OK)
-        e = start(d, c, em);
+        e = start_demo(d, c, em);
     if (e == ERR_OK)
-        e = fill(d, em);
+        e = add_samples(d, em);
     if (e == ERR_OK)
         e = print_start(d, c);
     if (e == ERR_OK)
-        play(d);
+        run_traffic(d);
     if (d != NULL)
-        stop(d);
+        stop_demo(d);
     free(d);
     return e;
 }

@@ -1,5 +1,5 @@
-/* firn docs: documents, their keys and their authors. export.c has export and
- * import. */
+/* firn docs: documents, their keys and their authors. The commands export and
+ * import are in export.c. */
 #include "cli/cmd/documents.h"
 
 #include <inttypes.h>
@@ -32,9 +32,9 @@ void doc_path(struct path *p, const char *doc, const char *suffix)
     path_fixed(p, suffix);
 }
 
-/* Is there a "." or ".." between slashes? Proxies take these for steps up, and
- * the request would be about something else. */
-static bool has_steps(struct slice key)
+/* Returns whether the key has a "." or ".." segment. Proxies normalise such
+ * segments, which would change the key. */
+static bool has_dot_segment(struct slice key)
 {
     size_t begin = 0;
 
@@ -64,7 +64,7 @@ static void add_base64(struct path *p, struct slice bytes)
 void doc_entry_path(struct path *p, const char *doc, struct slice key)
 {
     doc_path(p, doc, "/entries/");
-    if (key.len > 0 && !has_steps(key)) {
+    if (key.len > 0 && !has_dot_segment(key)) {
         path_bytes(p, key);
         return;
     }
@@ -97,15 +97,15 @@ void doc_query_prefix(struct path *p, struct slice prefix)
 
 /* ---- keys ---- */
 
-/* A run without backslash and NUL, as it may be printed. */
+/* Append a run without backslashes and NULs, escaped for the terminal. */
 static enum err add_clean(struct buf *out, const char *run, size_t len)
 {
     char *copy = strndup(run, len);
-    size_t room = 4 * len + 1; /* a byte becomes "\x1B" at worst */
-    enum err e = copy != NULL ? buf_reserve(out, room) : ERR_NOMEM;
+    size_t max_len = 4 * len + 1; /* a byte becomes "\x1B" at worst */
+    enum err e = copy != NULL ? buf_reserve(out, max_len) : ERR_NOMEM;
 
     if (e == ERR_OK)
-        out->len += term_clean(copy, (char *)out->ptr + out->len, room);
+        out->len += term_clean(copy, (char *)out->ptr + out->len, max_len);
     free(copy);
     return e;
 }
@@ -132,8 +132,8 @@ enum err doc_key_text(struct slice key, struct buf *out)
     return e != ERR_OK ? e : buf_add_u8(out, '\0');
 }
 
-/* Decode the escape that `text` begins with. Returns its length; 0: it is not a
- * valid escape. */
+/* Decode the escape at the start of `text`. Returns its length, or 0 if it is
+ * invalid. */
 static size_t take_escape(const char *text, struct buf *out)
 {
     static const char hex[] = "0123456789abcdefABCDEF";
@@ -231,14 +231,14 @@ void doc_key_put(FILE *f, const json_t *v)
     buf_clear(&text);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
-#define KEYS_TOLD 200 /* bytes of the keys in a message */
+#define KEY_LIST_SIZE 200 /* maximum bytes of keys in a message */
 
 /* "a/b, a/c and more" */
-static void tell_keys(const json_t *keys, struct errmsg *em)
+static void report_longer_keys(const json_t *keys, struct errmsg *em)
 {
-    char list[KEYS_TOLD] = "";
+    char list[KEY_LIST_SIZE] = "";
     struct buf key, text;
     size_t i, used = 0;
     const json_t *v;
@@ -255,8 +255,8 @@ static void tell_keys(const json_t *keys, struct errmsg *em)
                                  i > 0 ? ", " : "", (const char *)text.ptr);
     }
     err_set(em,
-            "this would delete longer keys that begin with it: %s%s\nUse "
-            "--prefix to delete them.",
+            "this would delete the longer keys that begin with this key: %s%s\n"
+            "Use --prefix to delete them.",
             list, i < json_array_size(keys) ? " and more" : "");
     buf_clear(&key);
     buf_clear(&text);
@@ -271,7 +271,7 @@ enum err doc_problem(const struct http_reply *r, struct errmsg *em)
         return e;
     doc = json_loadb((const char *)r->body.ptr, r->body.len, 0, NULL);
     if (json_array_size(json_object_get(doc, "keys")) > 0)
-        tell_keys(json_object_get(doc, "keys"), em);
+        report_longer_keys(json_object_get(doc, "keys"), em);
     json_decref(doc);
     return e;
 }
@@ -293,19 +293,20 @@ static enum err print_document(const struct cli *c, const json_t *doc)
 
 /* ---- names of authors ---- */
 
-/* An author is a key of its own, not a node's; but every node writes its state into the
- * document "node-state", under its id, and so tells which author is its. */
+/* An author has its own key pair, distinct from the node's. Every node writes
+ * its state under its id into the document "node-state", so the author of that
+ * entry identifies the node. */
 
 #define AUTHOR_LABEL_SIZE 32
 
 struct authors {
-    json_t *labels; /* author: label */
-    json_t *nodes;  /* id: name; while reading */
+    json_t *labels; /* maps an author to its label */
+    json_t *nodes;  /* maps a node id to its name */
 };
 
 enum { ID_LEN = 64 };
 
-/* The first part of a key that is an id; NULL: none. */
+/* Returns the first segment of `key` that is a node id, or NULL. */
 static const char *find_id(const char *key)
 {
     for (;;) {
@@ -319,7 +320,7 @@ static const char *find_id(const char *key)
     }
 }
 
-/* A node's id and name, as the node and the list of peers have them. */
+/* Record the id and name of a node, from GET /node or GET /peers. */
 static enum err on_node(const json_t *v, void *arg)
 {
     struct authors *a = arg;
@@ -352,29 +353,29 @@ static enum err on_state(const json_t *v, void *arg)
     return ERR_OK;
 }
 
-static void walk(struct authors *a, struct cli *c, const char *list,
-                 pages_fn *fn)
+static void walk_labels(struct authors *a, struct cli *c, const char *list,
+                        pages_fn *fn)
 {
-    struct errmsg unheard = {0};
+    struct errmsg ignored = {0};
     struct path p;
 
     path_start(&p, list);
-    if (pages_walk(c, &p, fn, a, &unheard) != ERR_OK)
-        unheard.text[0] = '\0';
+    if (pages_walk(c, &p, fn, a, &ignored) != ERR_OK)
+        ignored.text[0] = '\0';
     path_clear(&p);
 }
 
-/* This node's own authors, the default one among them. */
+/* Label this node's own authors, including the default one. */
 static void load_own(struct authors *a, struct cli *c)
 {
-    struct errmsg unheard = {0};
+    struct errmsg ignored = {0};
     json_t *node = NULL, *list = NULL;
     const json_t *v;
     size_t i;
 
-    if (api_call(c, "GET", "/api/v1/node", NULL, &node, &unheard) == ERR_OK &&
+    if (api_call(c, "GET", "/api/v1/node", NULL, &node, &ignored) == ERR_OK &&
         on_node(node, a) == ERR_OK &&
-        api_call(c, "GET", "/api/v1/authors", NULL, &list, &unheard) ==
+        api_call(c, "GET", "/api/v1/authors", NULL, &list, &ignored) ==
             ERR_OK) {
         json_array_foreach(json_object_get(list, "items"), i, v)
         {
@@ -385,13 +386,14 @@ static void load_own(struct authors *a, struct cli *c)
     json_decref(node);
 }
 
-/* Read the names from the node. An author whose name cannot be read has none. */
+/* Load the labels from the node. Errors are ignored and leave authors without a
+ * label. */
 static void authors_load(struct authors *a, struct cli *c)
 {
     a->labels = json_object();
     a->nodes = json_object();
-    walk(a, c, "/api/v1/peers", on_node);
-    walk(a, c, "/api/v1/docs/node-state/entries", on_state);
+    walk_labels(a, c, "/api/v1/peers", on_node);
+    walk_labels(a, c, "/api/v1/docs/node-state/entries", on_state);
     load_own(a, c);
 }
 
@@ -401,7 +403,8 @@ static void authors_clear(struct authors *a)
     json_decref(a->nodes);
 }
 
-/* The name of the node that writes as `id`, else the first digits of `id`. */
+/* The name of the node that writes as `id`, or else the first digits of
+ * `id`. */
 static void authors_label(const struct authors *a, const char *id,
                           char out[static AUTHOR_LABEL_SIZE])
 {
@@ -415,14 +418,14 @@ static void authors_label(const struct authors *a, const char *id,
 /* ---- firn docs ls: documents ---- */
 
 static const struct table_column columns[] = {
-    {"NAME", false, 0},      {"ID", false, 1},     {"MAY", false, 0},
+    {"NAME", false, 0},      {"ID", false, 1},     {"ACCESS", false, 0},
     {"ENTRIES", true, 0},    {"SIZE", true, 0},    {"MISSING", true, 0},
     {"NEIGHBOURS", true, 2}, {"SYNCED", false, 0},
 };
 
 enum { COLUMNS = sizeof columns / sizeof *columns };
 
-struct documents {
+struct document_listing {
     struct cli *c;
     struct table table;
 };
@@ -451,7 +454,7 @@ static void put_document(struct table *t, const json_t *v)
 
 static enum err on_document(const json_t *v, void *arg)
 {
-    struct documents *d = arg;
+    struct document_listing *d = arg;
     const char *name = api_str(v, "name");
 
     if (d->c->json)
@@ -466,7 +469,7 @@ static enum err on_document(const json_t *v, void *arg)
 
 static enum err list_documents(struct cli *c, struct errmsg *em)
 {
-    struct documents d = {.c = c};
+    struct document_listing d = {.c = c};
     enum err e;
 
     table_init(&d.table, columns, COLUMNS, term_is_tty(stdout), stdout);
@@ -481,14 +484,14 @@ static enum err list_documents(struct cli *c, struct errmsg *em)
 
 /* ---- firn docs ls: keys ---- */
 
-struct keys {
+struct key_listing {
     struct cli *c;
     bool is_tty;
-    struct authors authors; /* read before the first row for a person */
+    struct authors authors; /* loaded before the first row on a terminal */
     uint64_t count, bytes, missing;
 };
 
-static void print_row(struct keys *k, const json_t *v, bool is_held)
+static void print_row(struct key_listing *k, const json_t *v, bool is_held)
 {
     char size[HUMAN_SIZE], ago[HUMAN_SIZE], author[AUTHOR_LABEL_SIZE];
     char clean[4 * AUTHOR_LABEL_SIZE];
@@ -520,7 +523,7 @@ static void print_fields(const json_t *v, bool is_held)
 
 static enum err on_key(const json_t *v, void *arg)
 {
-    struct keys *k = arg;
+    struct key_listing *k = arg;
     bool is_held = json_is_true(json_object_get(v, "held"));
 
     k->count++;
@@ -539,7 +542,7 @@ static enum err on_key(const json_t *v, void *arg)
     return ferror(stdout) ? ERR_IO : ERR_OK;
 }
 
-static void print_sum(const struct keys *k)
+static void print_sum(const struct key_listing *k)
 {
     char bytes[HUMAN_SIZE];
 
@@ -548,7 +551,7 @@ static void print_sum(const struct keys *k)
     human_size(k->bytes, bytes);
     if (k->count == 0)
         cli_note(k->c,
-                 "no such keys; `firn docs set DOC KEY VALUE` writes one");
+                 "no keys found; `firn docs set DOC KEY VALUE` writes one");
     else if (k->missing == 0)
         cli_note(k->c, "%" PRIu64 " key%s, %s", k->count,
                  k->count == 1 ? "" : "s", bytes);
@@ -560,7 +563,7 @@ static void print_sum(const struct keys *k)
 static enum err list_keys(struct cli *c, const struct opts *o,
                           struct errmsg *em)
 {
-    struct keys k = {.c = c, .is_tty = term_is_tty(stdout)};
+    struct key_listing k = {.c = c, .is_tty = term_is_tty(stdout)};
     struct buf prefix;
     struct path p;
     enum err e = doc_key_typed(o, opts_arg(o, 1), &prefix, em);
@@ -590,7 +593,7 @@ static enum err cmd_docs_ls(struct cli *c, const struct opts *o,
 
 /* ---- firn docs new, join, share ---- */
 
-/* POST `path` for a document; takes `body`. */
+/* POST `body` to `path` and return the document. Takes ownership of `body`. */
 static enum err post_document(struct cli *c, const char *path, json_t *body,
                               json_t **out, struct errmsg *em)
 {
@@ -620,8 +623,8 @@ static enum err cmd_docs_new(struct cli *c, const struct opts *o,
     return e;
 }
 
-/* Wait until the entries are here, so that the next line of a script finds
- * them. Nodes that are away are no failure: syncing goes on by itself. */
+/* Wait for the entries, so that the next line of a script finds them. Offline
+ * nodes are not an error, because syncing continues in the background. */
 static void wait_for_entries(struct cli *c, const char *id)
 {
     struct errmsg why = {0};
@@ -762,28 +765,28 @@ static enum err print_peers(const struct cli *c, const json_t *items)
     return e;
 }
 
-/* {"peer"}, with a name made into an id; {} for all. */
-static enum err make_body(struct cli *c, const char *who, json_t **out,
+/* Build {"peer": ID}, resolving a name to its id, or {} for all peers. */
+static enum err make_body(struct cli *c, const char *peer, json_t **out,
                           struct errmsg *em)
 {
     char id[PEER_ID_SIZE];
     enum err e = ERR_OK;
 
-    if (who != NULL && strchr(who, '@') == NULL) {
-        e = peer_resolve(c, who, id, em);
-        who = id;
+    if (peer != NULL && strchr(peer, '@') == NULL) {
+        e = peer_resolve(c, peer, id, em);
+        peer = id;
     }
     if (e != ERR_OK)
         return e;
-    *out = json_pack("{s:s*}", "peer", who);
+    *out = json_pack("{s:s*}", "peer", peer);
     return *out != NULL ? ERR_OK : ERR_NOMEM;
 }
 
-static enum err sync_now(struct cli *c, const char *path, const char *who,
+static enum err sync_now(struct cli *c, const char *path, const char *peer,
                          json_t **out, struct errmsg *em)
 {
     json_t *body = NULL;
-    enum err e = make_body(c, who, &body, em);
+    enum err e = make_body(c, peer, &body, em);
 
     if (e == ERR_OK)
         e = api_call_slow(c, "POST", path, body, out, em);
@@ -812,7 +815,8 @@ static enum err cmd_docs_sync(struct cli *c, const struct opts *o,
 
 /* ---- firn docs policy ---- */
 
-/* {"<name>_b64": ...}: the same for text and for any other bytes. */
+/* Add the rule in its base64 form, which works for both text and binary
+ * keys. */
 static enum err add_rule(const struct opts *o, const char *name,
                          const char *typed, json_t *rules, struct errmsg *em)
 {
@@ -871,7 +875,8 @@ static enum err make_policy(const struct opts *o, json_t **out,
     return e;
 }
 
-/* A rule as an entry that doc_key_put() knows. */
+/* A prefix rule is converted to an entry, so that doc_key_put() can print
+ * it. */
 static void print_rule(const json_t *v)
 {
     const json_t *text = json_object_get(v, "prefix");
@@ -900,7 +905,8 @@ static enum err print_policy(const struct cli *c, const json_t *v)
     return ERR_OK;
 }
 
-static enum err run(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err run_policy(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
 {
     const char *method = opts_args(o) > 1 ? "PUT" : "GET";
     json_t *body = NULL, *v = NULL;
@@ -927,7 +933,7 @@ static enum err run(struct cli *c, const struct opts *o, struct errmsg *em)
 static enum err cmd_docs_policy(struct cli *c, const struct opts *o,
                                 struct errmsg *em)
 {
-    enum err e = run(c, o, em);
+    enum err e = run_policy(c, o, em);
 
     return cli_result(e, em, "docs policy %s", opts_arg(o, 0));
 }
@@ -1050,7 +1056,7 @@ static enum err on_text(void *arg, const void *bytes, size_t len)
     return buf_add(arg, bytes, len);
 }
 
-/* Lines and tabs stay, all else is cleaned. */
+/* Print text with all control characters escaped except newlines and tabs. */
 static void print_text(const char *text, size_t len)
 {
     char last = '\n';
@@ -1083,7 +1089,8 @@ static enum err get_screen(struct cli *c, struct doc_value *v,
     v->arg = &text;
     e = doc_value_read(c, v, em);
     if (e == ERR_TOO_LARGE)
-        err_set(em, "too long for a terminal; write it to a file with -o FILE");
+        err_set(em, "the value is too long for a terminal; write it to a file "
+                    "with -o FILE");
     if (e == ERR_OK)
         e = buf_add_u8(&text, '\0');
     if (e == ERR_OK)
@@ -1114,7 +1121,7 @@ static enum err cmd_docs_get(struct cli *c, const struct opts *o,
 
 /* ---- firn docs set ---- */
 
-/* An http_read_fn for a value that was typed. */
+/* An http_read_fn for a value from the command line. */
 static enum err read_typed(void *arg, void *out, size_t cap, size_t *len_out)
 {
     struct slice *rest = arg;
@@ -1155,8 +1162,8 @@ static enum err put_file(struct cli *c, const char *name, const char *path,
     return e;
 }
 
-static enum err put(struct cli *c, const char *value, const char *path,
-                    struct errmsg *em)
+static enum err put_value(struct cli *c, const char *value, const char *path,
+                          struct errmsg *em)
 {
     struct http_reply reply = {0};
     json_t *v = NULL;
@@ -1165,7 +1172,7 @@ static enum err put(struct cli *c, const char *value, const char *path,
     if (value != NULL && strcmp(value, "-") == 0)
         value = NULL;
     if (value == NULL && term_is_tty(stdin))
-        cli_note(c, "type the value, then Ctrl-D");
+        cli_note(c, "type the value, then press Ctrl-D");
     if (value == NULL)
         e = put_file(c, "-", path, &reply, em);
     else if (*value == '@')
@@ -1194,7 +1201,7 @@ static enum err cmd_docs_set(struct cli *c, const struct opts *o,
     path_query(&p, "prefix", opts_has(o, "prefix") ? "true" : NULL);
     path_query(&p, "author", opts_value(o, "author"));
     if (e == ERR_OK)
-        e = put(c, opts_arg(o, 2), path_text(&p), em);
+        e = put_value(c, opts_arg(o, 2), path_text(&p), em);
     path_clear(&p);
     buf_clear(&key);
     return cli_result(e, em, "docs set %s %s", opts_arg(o, 0), opts_arg(o, 1));
@@ -1254,13 +1261,13 @@ static enum err cmd_docs_rm(struct cli *c, const struct opts *o,
         err_set(em, "docs rm: --forget removes the document and takes no KEY");
         return ERR_INVALID;
     }
-    /* A variable that was empty must not cost a whole document. */
+    /* An empty shell variable must not delete the entire document. */
     if (opts_args(o) == 1) {
-        err_set(em,
-                "docs rm %s: which KEY?\n"
-                "`firn docs rm --forget %s` removes the document from this "
-                "node.",
-                doc, doc);
+        err_set(
+            em,
+            "docs rm %s: KEY is missing\n"
+            "`firn docs rm --forget %s` removes the document from this node.",
+            doc, doc);
         return ERR_INVALID;
     }
     return cli_each(c, o, 1, "docs rm", delete_key);
@@ -1269,9 +1276,9 @@ static enum err cmd_docs_rm(struct cli *c, const struct opts *o,
 /* ---- firn docs watch ---- */
 
 /* The filter of `firn docs watch`, and the event that is being read. */
-struct wanted {
-    struct buf prefix; /* of the keys; empty: all, and what has no key */
-    struct buf key;    /* of the event */
+struct watch_filter {
+    struct buf prefix; /* key prefix; if empty, all events match */
+    struct buf key;    /* key of the current event */
 };
 
 static bool is_entry(const struct sse_event *ev)
@@ -1280,7 +1287,7 @@ static bool is_entry(const struct sse_event *ev)
            strcmp(ev->type, "insert_remote") == 0;
 }
 
-static bool matches(struct wanted *w, const json_t *data)
+static bool matches(struct watch_filter *w, const json_t *data)
 {
     return doc_key_read(data, &w->key) == ERR_OK &&
            w->key.len >= w->prefix.len &&
@@ -1288,8 +1295,8 @@ static bool matches(struct wanted *w, const json_t *data)
             memcmp(w->key.ptr, w->prefix.ptr, w->prefix.len) == 0);
 }
 
-/* With -q: keys alone. That some may be missing is no key, and yet to be
- * told. */
+/* With -q, standard output has only keys, so a reset is reported on standard
+ * error. */
 static void print_key(const struct sse_event *ev, const json_t *data)
 {
     struct errmsg em = {"changes were lost; read the keys again"};
@@ -1305,7 +1312,7 @@ static void print_key(const struct sse_event *ev, const json_t *data)
 static enum err on_event(struct cli *c, const struct sse_event *ev,
                          json_t *data, void *arg)
 {
-    struct wanted *w = arg;
+    struct watch_filter *w = arg;
     bool is_reset = strcmp(ev->type, "reset") == 0;
 
     if (is_entry(ev) ? !matches(w, data) : w->prefix.len > 0 && !is_reset)
@@ -1319,7 +1326,7 @@ static enum err on_event(struct cli *c, const struct sse_event *ev,
 static enum err cmd_docs_watch(struct cli *c, const struct opts *o,
                                struct errmsg *em)
 {
-    struct wanted w;
+    struct watch_filter w;
     struct path p;
     struct events_filter f = {
         .since = opts_value(o, "since"), .fn = on_event, .arg = &w};

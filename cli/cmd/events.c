@@ -1,9 +1,7 @@
-/* firn events, and the stream of server-sent events that it shares with firn
- * watch and firn docs watch:
+/* firn events, and the reader of server-sent events that `firn watch` and `firn
+ * docs watch` also use:
  *
- *   bytes -> sse_feed() -> an event -> a line of text or JSON
- *
- * A broken connection is resumed after the last event. */
+ *   bytes -> sse_feed() -> an event -> a line of text or JSON */
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -63,7 +61,8 @@ const char *sse_last_id(const struct sse_parser *s)
     return text_of(&s->id);
 }
 
-/* Replace the buffer's text, NUL included; empty text leaves it empty. */
+/* Replace the buffer's content with a NUL-terminated copy of `text`. An empty
+ * string leaves the buffer empty. */
 static enum err set_text(struct buf *b, const char *text, size_t len)
 {
     enum err e;
@@ -79,7 +78,8 @@ static void set_retry(struct sse_parser *s, const char *value, size_t len)
 {
     uint32_t ms = 0;
 
-    /* "consists of only ASCII digits"; a silly wait is cut to an hour. */
+    /* The standard allows only ASCII digits. The interval is capped at an
+     * hour. */
     for (size_t i = 0; i < len; i++) {
         if (value[i] < '0' || value[i] > '9')
             return;
@@ -124,7 +124,7 @@ static enum err take_field(struct sse_parser *s, const char *line, size_t len)
     if (is_field(line, name_len, "event"))
         return set_text(&s->type, value, value_len);
     if (is_field(line, name_len, "id")) {
-        /* A NUL inside would cut what we send back as Last-Event-ID. */
+        /* A NUL would truncate the Last-Event-ID header. */
         if (memchr(value, '\0', value_len) != NULL)
             return ERR_OK;
         return set_text(&s->id, value, value_len);
@@ -173,7 +173,7 @@ static enum err end_line(struct sse_parser *s, sse_fn *fn, void *arg)
     return e;
 }
 
-/* Bytes up to the next line end. */
+/* The number of bytes before the next line ending. */
 static size_t line_part(const char *p, size_t len)
 {
     for (size_t i = 0; i < len; i++) {
@@ -235,7 +235,7 @@ static void put_progress(const json_t *data)
     term_put(stdout, *t.error != '\0' ? t.error : t.hash);
 }
 
-/* A blob's hash; of a tag what it names now, and its name. */
+/* Print the hash of a blob, or the current target and the name of a tag. */
 static void put_names(const json_t *data)
 {
     const char *hash = api_str(data, "hash"), *name = api_str(data, "name");
@@ -255,7 +255,8 @@ static void put_peer(const json_t *data)
     peer_label(&p, label);
     term_put(stdout, label);
     fputs("  ", stdout);
-    /* "state" says that this has changed; other news speak for themselves. */
+    /* For a state change, print the new state; otherwise print the kind of
+     * change. */
     term_put(stdout, strcmp(news, "state") == 0 ? p.state : news);
     if (*reason != '\0' && strcmp(p.state, "connected") != 0) {
         fputs("  ", stdout);
@@ -263,7 +264,7 @@ static void put_peer(const json_t *data)
     }
 }
 
-/* An entry of a document. One of no bytes is a deletion. */
+/* Print an entry of a document. An empty entry is a deletion. */
 static void put_entry(const json_t *data)
 {
     char size[HUMAN_SIZE], peer[PEER_SHORT_SIZE];
@@ -312,7 +313,8 @@ static void put_fields(const json_t *data)
         put_value(data);
         return;
     }
-    /* Only reads; jansson's walk has no form for that. */
+    /* The cast is safe: the loop only reads, but jansson has no const
+     * iterator. */
     json_object_foreach((json_t *)data, key, v)
     {
         if (json_is_null(v))
@@ -340,8 +342,8 @@ static const struct {
     {"doc", put_doc},
 };
 
-/* Time of day, type, and what the type is about; of a type that is not known
- * here, every field. `data` may be NULL. */
+/* Print the time, the type and a summary of the event. For an unknown type,
+ * print every field. `data` may be NULL. */
 
 static void print_line(const char *type, const json_t *data)
 {
@@ -370,7 +372,7 @@ struct event_stream {
     struct cli *c;
     const struct events_filter *filter;
     struct sse_parser sse;
-    uint64_t seen_ms; /* when the node last said something */
+    uint64_t seen_ms; /* when the node last sent data */
 };
 
 static enum err print_json(const struct sse_event *ev, json_t *data)
@@ -399,7 +401,7 @@ static enum err on_event(const struct sse_event *ev, void *arg)
     events_fn *fn = s->filter->fn != NULL ? s->filter->fn : events_print;
     enum err e = fn(s->c, ev, data, s->filter->arg);
 
-    /* A reader at the other end of a pipe wants the line now. */
+    /* Flush each line, because the reader of a pipe is waiting for it. */
     if (e == ERR_OK)
         e = output_flush();
     json_decref(data);
@@ -414,7 +416,7 @@ static enum err on_bytes(void *arg, const void *bytes, size_t len)
     return sse_feed(&s->sse, bytes, len, on_event, s);
 }
 
-/* The last event seen here, else the one that was named. */
+/* The id of the latest event received, or else the id from the filter. */
 static const char *resume_after(const struct event_stream *s)
 {
     const char *seen = sse_last_id(&s->sse);
@@ -449,7 +451,8 @@ static enum err listen_once(struct event_stream *s, struct errmsg *em)
     return e;
 }
 
-/* The first attempt must find a node; later a node may be away for a while. */
+/* The first attempt must reach the node. After that, short outages are
+ * tolerated. */
 static bool may_retry(const struct event_stream *s, enum err e)
 {
     if (interrupt_seen() || s->seen_ms == 0)
@@ -483,7 +486,7 @@ enum err events_follow(struct cli *c, const struct events_filter *f,
         nanosleep(&wait, NULL);
     }
     sse_clear(&s.sse);
-    /* Ctrl-C is how one leaves. */
+    /* Ctrl-C is the normal way to stop. */
     return interrupt_seen() ? ERR_OK : e;
 }
 

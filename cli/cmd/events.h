@@ -8,24 +8,25 @@
 #include "base/err.h"
 #include "cli/util/cli.h"
 
-/* Reader of a stream of server-sent events, fed with pieces of any size.
+/* An incremental parser of server-sent events.
  *
- * Follows the "event stream interpretation" of the HTML standard: lines end
- * by LF, CR LF or CR; an event ends by an empty line; an event cut off by the
- * end of the stream is dropped; an `id` holds until another comes.
+ * It follows the "event stream interpretation" of the HTML standard. A line
+ * ends with LF, CR LF or CR, and an event ends with an empty line. An
+ * incomplete event at the end of the stream is dropped. An `id` remains valid
+ * until the next one.
  *
- * Thread: none of its own. */
+ * Thread: any. */
 #define SSE_MAX_LINE (1024 * 1024)
 #define SSE_MAX_DATA (4 * 1024 * 1024)
 
-/* Borrowed for the call. */
+/* The strings are valid only during the callback. */
 struct sse_event {
-    const char *type; /* "message" when the stream gave none */
+    const char *type; /* "message" by default */
     const char *data; /* lines joined by LF; never NULL */
-    const char *id;   /* "" while the stream gave none */
+    const char *id;   /* "" until the stream sends an id */
 };
 
-/* Anything but ERR_OK ends sse_feed() with that result. */
+/* Any result other than ERR_OK stops sse_feed(), which returns it. */
 typedef enum err sse_fn(const struct sse_event *ev, void *arg);
 
 struct sse_parser {
@@ -33,19 +34,20 @@ struct sse_parser {
     struct buf type;
     struct buf data;
     struct buf id;
-    uint32_t retry_ms; /* what the stream asked for; 0 while it did not */
-    bool at_start;     /* nothing read yet: a byte order mark may come */
-    bool after_cr;     /* a LF now belongs to the CR before it */
+    uint32_t retry_ms; /* the stream's retry interval, or 0 */
+    bool at_start;     /* a byte order mark may follow */
+    bool after_cr;     /* a following LF is part of CR LF */
     bool has_data;
 };
 
 void sse_init(struct sse_parser *s);
 void sse_clear(struct sse_parser *s);
 
-/* Forget the half-read event, keep the id: for a new connection. */
+/* Prepare for a new connection: drop the partial event but keep the id. */
 void sse_restart(struct sse_parser *s);
 
-/*   ERR_TOO_LARGE  a line or an event beyond the ceilings above
+/* Parse `bytes` and call `fn` for each complete event.
+ *   ERR_TOO_LARGE  SSE_MAX_LINE or SSE_MAX_DATA is exceeded
  *   ERR_NOMEM      out of memory */
 ERR_RESULT enum err sse_feed(struct sse_parser *s, const void *bytes,
                              size_t len, sse_fn *fn, void *arg);
@@ -53,31 +55,31 @@ ERR_RESULT enum err sse_feed(struct sse_parser *s, const void *bytes,
 /* The id to resume after, "" when there is none yet. */
 const char *sse_last_id(const struct sse_parser *s);
 
-/* The node's stream of events, taken up again when it breaks.
+/* Following the event stream of the node.
  *
- * A broken connection is resumed after the last event seen, every second; after
- * thirty seconds without a node the following fails.
+ * A broken connection is retried every second and resumes after the latest
+ * event. If the node is unreachable for thirty seconds, following fails.
  *
  * Thread: main. */
-/* `data` is NULL when it was no JSON. Anything but ERR_OK ends the
- * following. */
+/* `data` is NULL if the event's data is not JSON. Any result other than ERR_OK
+ * stops following. */
 typedef enum err events_fn(struct cli *c, const struct sse_event *ev,
                            json_t *data, void *arg);
 
 struct events_filter {
     const char *path;  /* escaped; NULL: all events of the node */
-    const char *types; /* names between commas; NULL: all */
-    const char *since; /* id of an event that was seen; NULL: from now on */
+    const char *types; /* comma-separated names; NULL: all */
+    const char *since; /* resume after this id; NULL: only new events */
     events_fn *fn;     /* NULL: events_print */
-    void *arg;         /* for it */
+    void *arg;         /* passed to `fn` */
 };
 
-/* On a line of its own, with --json as {"id","event","data"}. */
+/* Print an event on one line; with --json, as {"id","event","data"}. */
 events_fn events_print;
 
-/* Take each event as it comes, until Ctrl-C, which is ERR_OK.
- *   ERR_UNREACHABLE  there is no node, or it went away and stayed away
- *   ERR_CLOSED       nobody reads standard output any more
- *   ERR_INVALID      the node knows no such type, or the id is none */
+/* Handle events until Ctrl-C, which returns ERR_OK.
+ *   ERR_UNREACHABLE  the node is unreachable
+ *   ERR_CLOSED       standard output has no reader
+ *   ERR_INVALID      the node rejects a type or the id */
 ERR_RESULT enum err events_follow(struct cli *c, const struct events_filter *f,
                                   struct errmsg *em);

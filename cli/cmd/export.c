@@ -20,7 +20,7 @@
 
 /* ---- base64 in pieces ---- */
 
-enum { PIECE = 3 * 1024 }; /* bytes at once; three give four letters */
+enum { PIECE = 3 * 1024 }; /* bytes per call; a multiple of three */
 
 static enum err add_letters(const uint8_t *bytes, size_t len, struct buf *text)
 {
@@ -29,7 +29,7 @@ static enum err add_letters(const uint8_t *bytes, size_t len, struct buf *text)
     return buf_add(text, letters, base64_format(bytes, len, letters));
 }
 
-/* Fill the group that waits; false when it waits on. */
+/* Fill the pending group of three bytes. Returns whether it is complete. */
 static bool fill_group(struct base64_stream *s, struct slice *bytes)
 {
     while (s->held_len < 3 && bytes->len > 0) {
@@ -81,7 +81,7 @@ enum err base64_stream_take(struct base64_stream *s, char letter,
 enum err base64_stream_finish(struct base64_stream *s, uint8_t out[static 3],
                               size_t *len_out)
 {
-    uint8_t bytes[6]; /* as base64_parse() asks for */
+    uint8_t bytes[6]; /* the size that base64_parse() requires */
     enum err e =
         base64_parse((const char *)s->held, s->held_len, bytes, len_out);
 
@@ -104,12 +104,12 @@ enum err base64_stream_all(struct slice bytes, struct buf *text)
 
 /* ---- reading lines ---- */
 
-/* A line is read byte by byte, once:
+/* The parser reads each byte once:
  *
  *   next line -> members -> key, value, flags -> end of line
- *                             \-> value too long: it is left open; more ...
+ *                             \-> long value: doc_lines_more() continues
  *
- * A fault is reported with its line, and the rest of the line is skipped. */
+ * After a syntax error, the rest of the line is skipped. */
 enum { END = -1, KEY_MAX = 64 * 1024, NAME_MAX_LEN = 16 };
 
 void doc_lines_init(struct doc_lines *r, http_read_fn *read, void *arg)
@@ -132,8 +132,8 @@ void doc_line_clear(struct entry_line *l)
     buf_clear(&l->value);
 }
 
-/* The next byte, which stays; END at the end of the input, or when reading
- * failed. */
+/* Returns the next byte without consuming it, or END at the end of the input or
+ * after a read error. */
 static int peek(struct doc_lines *r)
 {
     if (r->at == r->len && !r->is_over) {
@@ -146,8 +146,8 @@ static int peek(struct doc_lines *r)
     return r->at < r->len ? r->bytes[r->at] : END;
 }
 
-/* Take the next byte when it is `wanted`. Nothing else is ever taken, so that
- * the end of a line stays where it is until it is looked for. */
+/* Consume the next byte only if it is `wanted`. A line ending is therefore
+ * never consumed by accident. */
 static bool take(struct doc_lines *r, int wanted)
 {
     if (peek(r) != wanted)
@@ -156,7 +156,7 @@ static bool take(struct doc_lines *r, int wanted)
     return true;
 }
 
-/* The same behind blanks. */
+/* Skip white space, then call take(). */
 static bool take_if(struct doc_lines *r, int wanted)
 {
     while (take(r, ' ') || take(r, '\t') || take(r, '\r'))
@@ -164,7 +164,7 @@ static bool take_if(struct doc_lines *r, int wanted)
     return take(r, wanted);
 }
 
-static enum err wrong(struct errmsg *em, const char *what)
+static enum err syntax_error(struct errmsg *em, const char *what)
 {
     err_set(em, "%s", what);
     return ERR_PARSE;
@@ -191,7 +191,7 @@ static bool take_unit(struct doc_lines *r, uint32_t *out)
     return true;
 }
 
-/* "\u0041", or two of them for what is beyond U+FFFF. */
+/* Parse "\u0041", or a surrogate pair for a character beyond U+FFFF. */
 static bool take_character(struct doc_lines *r, uint32_t *out)
 {
     uint32_t low;
@@ -227,7 +227,8 @@ static bool take_escape(struct doc_lines *r, uint8_t out[static 4], size_t *len)
     return true;
 }
 
-/* A character that begins with the byte `c`, which was taken. */
+/* Read the rest of a UTF-8 character whose first byte `c` is already
+ * consumed. */
 static enum err take_utf8(struct doc_lines *r, int c, uint8_t out[static 4],
                           size_t *len, struct errmsg *em)
 {
@@ -247,15 +248,16 @@ static enum err take_utf8(struct doc_lines *r, int c, uint8_t out[static 4],
     return ERR_PARSE;
 }
 
-/* The next bytes of the open string, 0 to 4 of them; *is_end: its quote. */
+/* Decode the next 0 to 4 bytes of the open string. *is_end is set at the
+ * closing quote. */
 static enum err next_bytes(struct doc_lines *r, uint8_t out[static 4],
                            size_t *len, bool *is_end, struct errmsg *em)
 {
     int c = peek(r);
 
     *len = 0;
-    if (c < ' ') /* END is below, too */
-        return wrong(em, "it ends inside a text");
+    if (c < ' ') /* includes END */
+        return syntax_error(em, "the line ends inside a string");
     r->at++;
     *is_end = c == '"';
     if (r->is_base64) {
@@ -263,12 +265,13 @@ static enum err next_bytes(struct doc_lines *r, uint8_t out[static 4],
                          ? base64_stream_finish(&r->base64, out, len)
                          : base64_stream_take(&r->base64, (char)c, out, len);
 
-        return e == ERR_OK ? ERR_OK : wrong(em, "this is not base64");
+        return e == ERR_OK ? ERR_OK
+                           : syntax_error(em, "a string is not valid base64");
     }
     if (c == '\\')
         return take_escape(r, out, len)
                    ? ERR_OK
-                   : wrong(em, "JSON has no such escape in a text");
+                   : syntax_error(em, "a string has an invalid escape");
     if (c >= 0x80)
         return take_utf8(r, c, out, len, em);
     out[0] = (uint8_t)c;
@@ -282,7 +285,7 @@ static void open_string(struct doc_lines *r, bool is_base64)
     r->base64 = (struct base64_stream){0};
 }
 
-/* A string into `out`, to its end or, with *is_cut, until `out` is full. */
+/* Read a string into `out`. If `out` fills up first, *is_cut is set. */
 static enum err take_string(struct doc_lines *r, bool is_base64,
                             struct buf *out, bool *is_cut, struct errmsg *em)
 {
@@ -292,11 +295,12 @@ static enum err take_string(struct doc_lines *r, bool is_base64,
     enum err e;
 
     if (!take_if(r, '"'))
-        return wrong(em, "a text in quotes is missing");
+        return syntax_error(em, "a quoted string is missing");
     open_string(r, is_base64);
     out->len = 0;
     for (;;) {
-        /* Room for any character: what was taken cannot be given back. */
+        /* Stop unless the longest character fits, because input cannot be
+         * pushed back. */
         *is_cut = out->max - out->len < sizeof bytes &&
                   (peek(r) != '"' || r->base64.held_len > 0);
         if (*is_cut)
@@ -318,7 +322,7 @@ static enum err take_key(struct doc_lines *r, struct entry_line *l,
     enum err e = take_string(r, is_base64, &l->key, &is_cut, em);
 
     l->has_key = true;
-    return e == ERR_OK && is_cut ? wrong(em, "the key is too long") : e;
+    return e == ERR_OK && is_cut ? syntax_error(em, "the key is too long") : e;
 }
 
 static enum err take_value(struct doc_lines *r, struct entry_line *l,
@@ -328,7 +332,7 @@ static enum err take_value(struct doc_lines *r, struct entry_line *l,
 
     l->has_value = true;
     if (e == ERR_OK && l->is_long && !l->has_key)
-        return wrong(em, "a long value must come after its key");
+        return syntax_error(em, "a long value must come after its key");
     return e;
 }
 
@@ -339,7 +343,7 @@ static enum err take_flag(struct doc_lines *r, bool *out, struct errmsg *em)
     *out = *word == 'r';
     for (; *word != '\0'; word++) {
         if (!take(r, *word))
-            return wrong(em, "true or false is missing");
+            return syntax_error(em, "delete and prefix must be true or false");
     }
     return ERR_OK;
 }
@@ -356,7 +360,7 @@ static enum err take_member(struct doc_lines *r, struct entry_line *l,
     if (e == ERR_OK && !is_cut)
         e = buf_add_u8(&name, '\0');
     if (e == ERR_OK && !is_cut && !take_if(r, ':'))
-        e = wrong(em, "\":\" is missing");
+        e = syntax_error(em, "\":\" is missing");
     if (e == ERR_OK) {
         const char *n = is_cut ? "" : (const char *)name.ptr;
 
@@ -369,7 +373,8 @@ static enum err take_member(struct doc_lines *r, struct entry_line *l,
         else if (strcmp(n, "prefix") == 0)
             e = take_flag(r, &l->is_prefix, em);
         else
-            e = wrong(em, "it has more than a key, a value, delete and prefix");
+            e = syntax_error(
+                em, "the only valid fields are key, value, delete and prefix");
     }
     buf_clear(&name);
     return e;
@@ -381,7 +386,7 @@ static enum err take_line_end(struct doc_lines *r, struct errmsg *em)
 {
     return take_if(r, '\n') || take_if(r, END)
                ? ERR_OK
-               : wrong(em, "something follows the object");
+               : syntax_error(em, "there is extra text after the object");
 }
 
 static enum err take_line(struct doc_lines *r, struct entry_line *l,
@@ -393,16 +398,17 @@ static enum err take_line(struct doc_lines *r, struct entry_line *l,
     if (l->is_empty)
         return ERR_OK;
     if (!take_if(r, '{'))
-        return wrong(em, "it is not an object in braces");
+        return syntax_error(em, "the line is not a JSON object");
     do {
         e = take_member(r, l, em);
     } while (e == ERR_OK && !l->is_long && take_if(r, ','));
     if (e != ERR_OK || l->is_long)
         return e;
     if (!take_if(r, '}'))
-        return wrong(em, "its closing brace is missing");
+        return syntax_error(em, "the closing brace is missing");
     if (!l->has_key || l->has_value == l->is_delete)
-        return wrong(em, "it needs a key, and a value or \"delete\":true");
+        return syntax_error(
+            em, "the line needs a key, and a value or \"delete\":true");
     return take_line_end(r, em);
 }
 
@@ -446,7 +452,7 @@ enum err doc_lines_more(struct doc_lines *r, void *out, size_t cap,
         r->is_open = !is_end;
     }
     if (e == ERR_OK && is_end && !take_if(r, '}'))
-        e = wrong(em, "a long value must be the last of its line");
+        e = syntax_error(em, "a long value must be the last field of its line");
     if (e == ERR_OK && is_end)
         e = take_line_end(r, em);
     if (e == ERR_PARSE) {
@@ -459,23 +465,23 @@ enum err doc_lines_more(struct doc_lines *r, void *out, size_t cap,
 
 /* ---- firn docs export ---- */
 
-#define TEXT_MAX ((size_t)16 * 1024)  /* bytes of a value written as text */
-#define FLUSH_AT ((size_t)256 * 1024) /* bytes of output kept back */
+#define TEXT_MAX ((size_t)16 * 1024)  /* longer values are written as base64 */
+#define FLUSH_AT ((size_t)256 * 1024) /* size of the output buffer */
 
 struct dump {
     struct cli *c;
     struct doc_value value;
     struct outfile out;
-    struct buf text; /* output that was not written yet */
+    struct buf text; /* buffered output */
     struct errmsg *em;
     uint64_t count;
-    enum err first; /* failure of a value; told already */
+    enum err first; /* the first failed value; already reported */
 
-    /* of the entry being written */
+    /* The entry that is being written. */
     const json_t *entry;
     struct buf key;
-    struct buf head; /* a value that may turn out to be text */
-    bool is_long;    /* it does not: the line has begun */
+    struct buf head; /* the buffered start of the value */
+    bool is_long;    /* the value is being streamed as base64 */
     struct base64_stream base64;
 };
 
@@ -569,14 +575,14 @@ static enum err end_line(struct dump *d)
     return e != ERR_OK ? e : buf_printf(&d->text, "\"}\n");
 }
 
-/* A value that is nowhere leaves out its key, not the rest. */
-static enum err leave_out(struct dump *d, enum err e, struct errmsg *em)
+/* Report an unavailable value and continue with the next key. */
+static enum err skip_entry(struct dump *d, enum err e, struct errmsg *em)
 {
     struct buf text;
 
     buf_init(&text, 5 * DOC_KEY_MAX);
     if (doc_key_text((struct slice){d->key.ptr, d->key.len}, &text) == ERR_OK)
-        err_wrap(em, "docs export %s: left out %.200s", d->value.doc,
+        err_wrap(em, "docs export %s: skipped %.200s", d->value.doc,
                  (const char *)text.ptr);
     cli_complain(e, em);
     buf_clear(&text);
@@ -601,7 +607,7 @@ static enum err on_entry(const json_t *v, void *arg)
     if (e == ERR_NOT_FOUND) /* deleted since the list was made */
         return ERR_OK;
     if (e == ERR_TIMEOUT && !d->is_long)
-        return leave_out(d, e, &em);
+        return skip_entry(d, e, &em);
     if (e == ERR_OK)
         e = end_line(d);
     if (e == ERR_OK && d->text.len >= FLUSH_AT)
@@ -625,7 +631,7 @@ static enum err dump_all(struct dump *d, const struct opts *o,
     path_query(&p, "author", d->value.author);
     if (e == ERR_OK)
         e = pages_walk(d->c, &p, on_entry, d, em);
-    /* A walk that was interrupted ends well; half a document is none. */
+    /* An interrupted walk can return ERR_OK, but a partial export must fail. */
     if (e == ERR_OK)
         e = interrupt_seen() ? ERR_CANCELLED : flush(d);
     path_clear(&p);
@@ -633,7 +639,7 @@ static enum err dump_all(struct dump *d, const struct opts *o,
     return e;
 }
 
-/* *first: of the values that were left out, told already. */
+/* *first is the error of the first skipped value, which is already reported. */
 static enum err export(struct cli *c, const struct opts *o, enum err *first,
                        struct errmsg *em) {
     const char *to = opts_value(o, "output");
@@ -668,17 +674,14 @@ enum err cmd_docs_export(struct cli *c, const struct opts *o, struct errmsg *em)
     return cli_result(e, em, "docs export %s", opts_arg(o, 0));
 }
 
-/* ---- import ---- */
+/* ---- firn docs import ---- */
 
-/* firn docs import: lines of JSON into a document.
+/* Short values are streamed in one request, and the node writes them in
+ * batches. A long value ends that request and is streamed in a request of its
+ * own; a new request for short values follows.
  *
- *   1. short values go out many in one request, as they are read; the node
- *      writes them in batches
- *   2. a long value ends that request, goes out in one of its own, straight
- *      from the line, and the next begins
- *
- * Lines that cannot be written are told by their number; the others are
- * written all the same. */
+ * A line that cannot be written is reported with its number, and the import
+ * continues. */
 
 struct import_job {
     struct cli *c;
@@ -689,15 +692,15 @@ struct import_job {
     struct doc_lines lines;
     struct entry_line line;
     struct errmsg *em;
-    struct buf text; /* lines on their way */
+    struct buf text; /* lines waiting to be sent */
     uint64_t before; /* lines read before this request */
-    bool is_over;    /* of the input */
+    bool is_over;    /* the input has ended */
     uint64_t written, deleted, failed;
-    enum err first; /* of the lines that failed, told already */
+    enum err first; /* the first failed line; already reported */
 };
 
-static void complain(struct import_job *l, uint64_t number, enum err e,
-                     struct errmsg *em)
+static void report_line(struct import_job *l, uint64_t number, enum err e,
+                        struct errmsg *em)
 {
     err_wrap(em, "docs import %s: line %" PRIu64, l->doc, number);
     cli_complain(e, em);
@@ -706,8 +709,7 @@ static void complain(struct import_job *l, uint64_t number, enum err e,
         l->first = e;
 }
 
-/* ---- short values: many in one request
- * --------------------------------------- */
+/* ---- short values: many in one request ---- */
 
 static enum err add_base64_field(struct buf *text, const char *name,
                                  const struct buf *bytes)
@@ -719,8 +721,8 @@ static enum err add_base64_field(struct buf *text, const char *name,
     return e != ERR_OK ? e : buf_add_u8(text, '"');
 }
 
-/* One line as the node wants it. Every line of the input becomes one, if need
- * be an empty one, so that the node's numbers are ours. */
+/* Append one line in the node's format. Every input line produces a line, if
+ * necessary an empty one, so that the node reports the right line numbers. */
 static enum err add_line(struct import_job *l)
 {
     bool is_prefix = l->is_prefix || l->line.is_prefix;
@@ -739,7 +741,7 @@ static enum err add_line(struct import_job *l)
                                     is_prefix ? ",\"prefix\":true" : "");
 }
 
-/* The next line into `text`; a long one stays in `line`. */
+/* Append the next line to `text`. A long line stays in `line` instead. */
 static enum err next_line(struct import_job *l)
 {
     struct errmsg em = {0};
@@ -750,7 +752,7 @@ static enum err next_line(struct import_job *l)
         return ERR_OK;
     }
     if (e == ERR_PARSE)
-        complain(l, l->lines.number, e, &em);
+        report_line(l, l->lines.number, e, &em);
     else if (e != ERR_OK)
         return e;
     else if (l->line.is_long)
@@ -760,7 +762,8 @@ static enum err next_line(struct import_job *l)
     return buf_printf(&l->text, "\n");
 }
 
-/* An http_read_fn: lines until the input, or the row of short ones, ends. */
+/* An http_read_fn that returns lines until a long value or the end of the
+ * input. */
 static enum err read_lines(void *arg, void *out, size_t cap, size_t *len_out)
 {
     struct import_job *l = arg;
@@ -777,8 +780,8 @@ static enum err read_lines(void *arg, void *out, size_t cap, size_t *len_out)
     return e;
 }
 
-/* The lines that the node refused. */
-static void tell_lines(struct import_job *l, const json_t *v)
+/* Report the lines that the node refused. */
+static void report_lines(struct import_job *l, const json_t *v)
 {
     const json_t *list = json_object_get(v, "errors"), *one;
     uint64_t failed = api_u64(v, "failed", 0);
@@ -789,25 +792,26 @@ static void tell_lines(struct import_job *l, const json_t *v)
         struct errmsg em = {0};
 
         err_set(&em, "%s", api_str(one, "detail"));
-        complain(l, l->before + api_u64(one, "line", 0), ERR_REFUSED, &em);
+        report_line(l, l->before + api_u64(one, "line", 0), ERR_REFUSED, &em);
     }
     if (failed > json_array_size(list))
         l->failed += failed - json_array_size(list);
 }
 
-static enum err judge(struct import_job *l, const struct http_reply *reply,
-                      struct errmsg *em)
+static enum err check_response(struct import_job *l,
+                               const struct http_reply *reply,
+                               struct errmsg *em)
 {
     json_t *v = NULL;
     enum err e = api_parse(reply, &v, em);
-    bool is_through = reply->status == 200 ||
-                      strcmp(api_str(v, "code"), "doc_lines_failed") == 0;
+    bool is_complete = reply->status == 200 ||
+                       strcmp(api_str(v, "code"), "doc_lines_failed") == 0;
 
     l->written += api_u64(v, "written", 0);
     l->deleted += api_u64(v, "deleted", 0);
     if (e == ERR_OK)
-        tell_lines(l, v);
-    if (e == ERR_OK && !is_through) {
+        report_lines(l, v);
+    if (e == ERR_OK && !is_complete) {
         e = api_problem(reply, em);
         if (json_object_get(v, "lines") != NULL)
             err_wrap(em, "after line %" PRIu64,
@@ -832,16 +836,16 @@ static enum err send_short(struct import_job *l, struct errmsg *em)
     rq.path = path_text(&p);
     e = http_send(l->c->http, &rq, &reply, em);
     if (e == ERR_OK)
-        e = judge(l, &reply, em);
+        e = check_response(l, &reply, em);
     http_reply_clear(&reply);
     path_clear(&p);
     return e;
 }
 
-/* ---- a long value: a request of its own
- * ----------------------------------------- */
+/* ---- a long value: a request of its own ---- */
 
-/* An http_read_fn: what was read with the line, then the rest. */
+/* An http_read_fn that returns the buffered start of the value, then the
+ * rest. */
 static enum err read_value(void *arg, void *out, size_t cap, size_t *len_out)
 {
     struct import_job *l = arg;
@@ -859,12 +863,12 @@ static enum err read_value(void *arg, void *out, size_t cap, size_t *len_out)
 static enum err skip_value(struct import_job *l)
 {
     uint8_t bytes[4096];
-    struct errmsg unheard = {0};
+    struct errmsg ignored = {0};
     size_t len = 1;
     enum err e = ERR_OK;
 
     while (len > 0 && e == ERR_OK)
-        e = doc_lines_more(&l->lines, bytes, sizeof bytes, &len, &unheard);
+        e = doc_lines_more(&l->lines, bytes, sizeof bytes, &len, &ignored);
     return e == ERR_PARSE ? ERR_OK : e;
 }
 
@@ -892,8 +896,8 @@ static enum err put_value(struct import_job *l, struct errmsg *em)
     return e;
 }
 
-/* Does this concern one line, or all that come? */
-static bool is_of_line(enum err e)
+/* Returns whether the error affects only the current line. */
+static bool is_line_error(enum err e)
 {
     return e == ERR_PARSE || e == ERR_CONFLICT || e == ERR_REFUSED ||
            e == ERR_INVALID;
@@ -906,8 +910,8 @@ static enum err send_long(struct import_job *l, struct errmsg *em)
 
     if (e == ERR_OK) {
         l->written++;
-    } else if (is_of_line(e)) {
-        complain(l, l->lines.number, e, &why);
+    } else if (is_line_error(e)) {
+        report_line(l, l->lines.number, e, &why);
         e = skip_value(l);
     } else {
         err_set(em, "%s", why.text);
@@ -916,9 +920,7 @@ static enum err send_long(struct import_job *l, struct errmsg *em)
     return e;
 }
 
-/* 
- *
- * ------------------------------------------------------------------------------------ */
+/* ---- the complete input ---- */
 
 static enum err load_all(struct import_job *l, struct errmsg *em)
 {
@@ -927,7 +929,7 @@ static enum err load_all(struct import_job *l, struct errmsg *em)
     while (e == ERR_OK && !l->is_over) {
         l->before = l->lines.number;
         l->em = l->in.em = em;
-        /* Only a row that has begun is worth a request. */
+        /* Read one line first, to avoid an empty request. */
         e = next_line(l);
         if (e == ERR_OK && l->text.len > 0)
             e = send_short(l, em);
@@ -937,7 +939,7 @@ static enum err load_all(struct import_job *l, struct errmsg *em)
     return e;
 }
 
-static enum err tell_sum(const struct import_job *l)
+static enum err report_totals(const struct import_job *l)
 {
     json_t *v;
     enum err e;
@@ -973,7 +975,7 @@ static enum err import(struct import_job *l, const char *from,
         e = load_all(l, em);
     progress_end(&l->in.bar);
     if (e == ERR_OK)
-        e = tell_sum(l);
+        e = report_totals(l);
     text_in_clear(&l->text_in);
     infile_close(&l->in);
     doc_line_clear(&l->line);

@@ -1,15 +1,15 @@
-/* firn get: what is meant, and where it goes.
+/* firn get: resolve the source, then choose how to download it.
  *
- *   a collection, a name, a ticket with a name, or on a terminal
- *                             get_files() writes files and folders
- *   HASH, whole on the node   GET /blobs/{hash} to the output
- *   HASH                      the same; the node fetches missing parts from the
- *                             peers that have them while it answers
- *   HASH and --peer, TICKET   first POST /transfers, which is followed to its
- *                             end; also for a tag, a sequence, or without output
+ *   collection, name, ticket with a name, or output to a terminal
+ *       get_files() writes files and folders.
+ *   HASH
+ *       GET /blobs/{hash} streams the blob. The node fetches missing parts
+ *       from its peers during the response.
+ *   HASH with transfer options, or TICKET
+ *       POST /transfers runs first, and the command waits for its end.
  *
- * In a pipe a HASH without -o goes to standard output as with `cat`; the blob of
- * a TICKET without a name stays on the node and its hash is printed. */
+ * In a pipe and without -o, a HASH is written to standard output. A TICKET
+ * without a name is only fetched to the node, and its hash is printed. */
 #include "cli/cmd/get.h"
 
 #include <errno.h>
@@ -71,7 +71,7 @@ static enum err query_status(struct cli *c, const char *hash, json_t **out,
     return thing_call(c, &t, NULL, out, em);
 }
 
-/* Bytes of a blob that the node holds; 0 on any error. */
+/* Returns the number of bytes that the node has of a blob, or 0 on error. */
 static uint64_t fetch_held_bytes(struct cli *c, const char *hash)
 {
     struct errmsg ignored = {0};
@@ -98,8 +98,8 @@ enum err fetch_is_held(struct cli *c, const char *hash, bool *out,
     return ERR_OK;
 }
 
-/* The body of POST /transfers; NULL when something given is not UTF-8. */
-static json_t *request_json(const struct opts *o, const struct fetch_wish *f)
+/* The body of POST /transfers, or NULL if an argument is not UTF-8. */
+static json_t *request_json(const struct opts *o, const struct fetch_request *f)
 {
     const char *tag = f->is_part || f->has_no_tag ? NULL : opts_value(o, "tag");
     const char *format =
@@ -119,8 +119,9 @@ static json_t *request_json(const struct opts *o, const struct fetch_wish *f)
     return NULL;
 }
 
-/* Its turn, its speed, its time. */
-static enum err add_wishes(const struct opts *o, json_t *rq, struct errmsg *em)
+/* Add --priority, --max-rate and --deadline to the request. */
+static enum err add_scheduling(const struct opts *o, json_t *rq,
+                               struct errmsg *em)
 {
     const char *priority = opts_value(o, "priority");
     const char *rate = opts_value(o, "max-rate");
@@ -143,9 +144,9 @@ static enum err add_wishes(const struct opts *o, json_t *rq, struct errmsg *em)
     return e;
 }
 
-/* Start it; *out is the transfer, for the caller to drop. */
+/* Start a transfer. The caller releases *out. */
 static enum err fetch_start(struct cli *c, const struct opts *o,
-                            const struct fetch_wish *f, json_t **out,
+                            const struct fetch_request *f, json_t **out,
                             struct errmsg *em)
 {
     json_t *rq = request_json(o, f);
@@ -157,18 +158,20 @@ static enum err fetch_start(struct cli *c, const struct opts *o,
     }
     if (opts_has(o, "priority") || opts_has(o, "max-rate") ||
         opts_has(o, "deadline"))
-        e = add_wishes(o, rq, em);
+        e = add_scheduling(o, rq, em);
     if (e == ERR_OK)
         e = api_call(c, "POST", "/api/v1/transfers", rq, out, em);
     json_decref(rq);
     if (e == ERR_OK && *out == NULL) {
-        err_set(em, "the node's answer is empty; is it a firn node?");
+        err_set(
+            em,
+            "the response is empty; check that the URL belongs to a Firn node");
         e = ERR_PROTO;
     }
     return e;
 }
 
-/* ---- its end --------------------------------------------------------------*/
+/* ---- waiting for a transfer ---- */
 
 static void cancel_transfer(struct cli *c, const char *id)
 {
@@ -181,7 +184,7 @@ static void cancel_transfer(struct cli *c, const char *id)
 }
 
 static enum err follow(struct cli *c, const struct opts *o,
-                       const struct fetch_wish *f, const json_t *transfer,
+                       const struct fetch_request *f, const json_t *transfer,
                        json_t **last, struct errmsg *em)
 {
     struct cli quiet = *c;
@@ -203,18 +206,19 @@ static enum err follow(struct cli *c, const struct opts *o,
         what.deadline_ms = clock_mono_ms() + (uint64_t)timeout_s * 1000;
     quiet.quiet |= f->is_part;
     e = follow_transfer(&quiet, &what, last, em);
-    /* A part goes on in the node: other threads must still see the signal. */
+    /* The transfer of a part is not cancelled, because cancelling clears the
+     * signal that the other threads still have to see. */
     if (!f->is_part && (e == ERR_TIMEOUT || e == ERR_CANCELLED ||
                         e == ERR_CLOSED || e == ERR_NO_SPACE))
         cancel_transfer(c, t.id);
     return e;
 }
 
-/* Wait for its end, cancel it when this is interrupted or takes longer than
- * --timeout. *transfer is replaced by its last state. Results as
+/* Wait for the transfer to end, and cancel it on Ctrl-C or after --timeout.
+ * *transfer is replaced by its final state. Errors are those of
  * follow_transfer() and transfer_result(). */
 static enum err fetch_wait(struct cli *c, const struct opts *o,
-                           const struct fetch_wish *f, json_t **transfer,
+                           const struct fetch_request *f, json_t **transfer,
                            struct errmsg *em)
 {
     struct transfer_view t;
@@ -230,7 +234,8 @@ static enum err fetch_wait(struct cli *c, const struct opts *o,
         *transfer = last;
         transfer_read(last, &t);
     }
-    /* The node's message has only the size of its own copy. */
+    /* The check gives a better message than the node, which knows only the size
+     * of its own copy. */
     if (f->check != NULL && space_stopped(*transfer) &&
         f->check(f->arg, *transfer, em) == ERR_NO_SPACE)
         return ERR_NO_SPACE;
@@ -238,7 +243,8 @@ static enum err fetch_wait(struct cli *c, const struct opts *o,
 }
 
 enum err fetch_run(struct cli *c, const struct opts *o,
-                   const struct fetch_wish *f, json_t **out, struct errmsg *em)
+                   const struct fetch_request *f, json_t **out,
+                   struct errmsg *em)
 {
     enum err e = fetch_start(c, o, f, out, em);
 
@@ -247,11 +253,11 @@ enum err fetch_run(struct cli *c, const struct opts *o,
 
 /* ---- writing one blob ---- */
 
-/* A sink that refuses the first byte if the blob does not fit. */
+/* A sink that checks the free space before it writes the first byte. */
 struct checked_sink {
     struct sink *sink;
     struct space space;
-    uint64_t held; /* by the node, in bytes; UINT64_MAX: all */
+    uint64_t held; /* bytes that the node has; UINT64_MAX: all */
 };
 
 static void checked_size(void *arg, uint64_t size)
@@ -294,9 +300,9 @@ static enum err receive(struct cli *c, struct checked_sink *s, const char *hash,
     e = http_send(c->http, &rq, &reply, em);
     if (e == ERR_OK)
         e = api_problem(&reply, em);
-    /* Only the whole is an answer to the question that was asked. */
+    /* A partial response is not the requested blob. */
     if (e == ERR_OK && reply.status != 200) {
-        err_set(em, "the node does not have all of it");
+        err_set(em, "the node has only part of the file");
         e = ERR_NOT_FOUND;
     }
     http_reply_clear(&reply);
@@ -304,7 +310,7 @@ static enum err receive(struct cli *c, struct checked_sink *s, const char *hash,
     return e;
 }
 
-/* Write into an open file, and close it in any case. */
+/* Write the blob into an open sink, which is closed even on failure. */
 static enum err write_into(struct cli *c, const char *hash, bool is_held,
                            const char *to, struct sink *s, struct errmsg *em)
 {
@@ -319,8 +325,8 @@ static enum err write_into(struct cli *c, const char *hash, bool is_held,
     return sink_end(s, receive(c, &cs, hash, is_held, em), em);
 }
 
-/* Write a blob to a file or, for "-", to standard output. With `is_held` false
- * the node fetches what it lacks from connected peers. */
+/* Write a blob to a file or, for "-", to standard output. If `is_held` is
+ * false, the node fetches the missing parts from connected peers. */
 static enum err get_write(struct cli *c, const char *hash, bool is_held,
                           const char *to, struct errmsg *em)
 {
@@ -330,7 +336,7 @@ static enum err get_write(struct cli *c, const char *hash, bool is_held,
     return e == ERR_OK ? write_into(c, hash, is_held, to, &s, em) : e;
 }
 
-/* With --json: the node has all of it. */
+/* Print the --json result for a blob that is complete on the node. */
 static enum err get_print_held(const struct cli *c, const char *hash)
 {
     json_t *v = json_pack("{s:s, s:s}", "hash", hash, "state", "completed");
@@ -342,53 +348,53 @@ static enum err get_print_held(const struct cli *c, const char *hash)
 
 /* ---- writing files and folders ---- */
 
-/* Write fetched blobs and collections as files and folders.
+/* A collection is written in five steps:
  *
- *   1. load_list: the names in the collection; first the node fetches the two
- *      small blobs that have them
- *   2. tree_writer_open: which files are there and equal?
- *   3. check_space: with the sizes that are known; again while more become known
- *   4. fetch_files: one transfer for all; or, when some files are there already,
- *      one for each of the others
- *   5. write_file: from the node, several at a time
+ *   1. load_list() reads the file names. The node first fetches the two
+ *      small blobs that contain them.
+ *   2. tree_writer_open() finds the local files that are identical.
+ *   3. check_space() checks the known sizes. The check is repeated as more
+ *      sizes become known.
+ *   4. fetch_files() starts one transfer for all files. If some files are
+ *      identical, each of the others gets its own transfer in step 5.
+ *   5. write_file() copies the files from the node, several at a time.
  *
- * The node keeps what it fetched for this as by-products: when they are needed
- * again they are there, and when room is needed they go. */
+ * The node keeps the fetched blobs as cached files. */
 
 #define PIECE_SIZE ((size_t)256 * 1024)
 
 struct file_list {
-    json_t *items; /* of GET /collections/{hash}; the rest points into them */
+    json_t *items; /* from GET /collections/{hash}; owns the strings */
     struct manifest_entry *entries;
-    const char **hashes; /* of files, else "" */
+    const char **hashes; /* per entry; "" if the entry is not a file */
     bool *is_held;
-    void **bytes; /* paths and targets that are not UTF-8; two for each entry */
+    void **bytes; /* decoded non-UTF-8 path and target; two per entry */
     size_t len;
     size_t files;
 };
 
-/* Of one command. */
-struct getting {
+/* The state of one call of get_files(). */
+struct get_job {
     struct cli *c;
     const struct opts *o;
     const struct get_source *src;
     struct file_list list;
     struct tree_writer writer;
-    size_t *wanted; /* entries, for the pool */
+    size_t *wanted; /* indexes of the entries to write */
     size_t wanted_len;
     struct space space;
-    uint64_t *sizes; /* of each entry, as far as the node knows them by now */
-    uint64_t same_bytes;  /* of the files that are in the target already */
-    uint64_t held_bytes;  /* of the wanted files, on the node at the start */
-    bool is_sized;        /* the total of the wanted files is known */
+    uint64_t *sizes;      /* per entry, as far as the node knows them */
+    uint64_t same_bytes;  /* total of the identical local files */
+    uint64_t held_bytes;  /* wanted bytes that the node had at the start */
+    bool is_sized;        /* the total size of the wanted files is known */
     uint64_t relist_ms;   /* when to query `sizes` again, on clock_mono_ms() */
-    json_t *transfer;     /* of all files; NULL: none was needed */
-    pthread_mutex_t lock; /* for the next two */
-    struct buf notes;     /* printed when no bar is drawn */
+    json_t *transfer;     /* the transfer of all files, or NULL */
+    pthread_mutex_t lock; /* protects `notes` and `notes_len` */
+    struct buf notes;     /* printed after the progress bar ends */
     size_t notes_len;
 };
 
-/* ---- the list -------------------------------------------------------------*/
+/* ---- the list of files ---- */
 
 static void clear_list(struct file_list *l)
 {
@@ -402,7 +408,8 @@ static void clear_list(struct file_list *l)
     *l = (struct file_list){0};
 }
 
-/* `key`, or `key`_b64, whose bytes the caller frees. False without memory. */
+/* Read the field `key` or, failing that, decode `key`_b64 into *bytes, which
+ * the caller frees. Returns false if out of memory. */
 static bool read_bytes(const json_t *v, const char *key, struct slice *out,
                        void **bytes)
 {
@@ -480,7 +487,7 @@ static enum err keep_item(const json_t *item, void *arg)
                                                                   : ERR_NOMEM;
 }
 
-static enum err ask_list(struct getting *g, struct errmsg *em)
+static enum err query_list(struct get_job *g, struct errmsg *em)
 {
     struct path p;
     enum err e;
@@ -494,11 +501,11 @@ static enum err ask_list(struct getting *g, struct errmsg *em)
     return e == ERR_OK ? read_list(&g->list) : e;
 }
 
-/* One small blob to the node. */
-static enum err fetch_part(struct getting *g, struct cli *c, const char *hash,
+/* Fetch one blob to the node as a cached file, without a progress bar. */
+static enum err fetch_part(struct get_job *g, struct cli *c, const char *hash,
                            struct errmsg *em)
 {
-    struct fetch_wish f = {
+    struct fetch_request f = {
         .hash = hash, .peers = g->src->peers, .keep = "cache", .is_part = true};
     json_t *transfer = NULL;
     enum err e = fetch_run(c, g->o, &f, &transfer, em);
@@ -512,8 +519,8 @@ static enum err keep_first_hash(void *arg, const void *bytes, size_t len)
     return buf_add(arg, bytes, len);
 }
 
-/* The first hash of a collection is that of the list of names. */
-static enum err find_names(struct getting *g, char out[static HASH_TEXT_SIZE],
+/* The first hash in a collection identifies its list of names. */
+static enum err find_names(struct get_job *g, char out[static HASH_TEXT_SIZE],
                            struct errmsg *em)
 {
     struct buf bytes;
@@ -539,7 +546,7 @@ static enum err find_names(struct getting *g, char out[static HASH_TEXT_SIZE],
         memcpy(h.b, bytes.ptr, HASH_SIZE);
         hash_format(&h, out);
     } else if (e == ERR_OK) {
-        err_set(em, "this is not a collection");
+        err_set(em, "the content is not a folder");
         e = ERR_INVALID;
     }
     http_reply_clear(&reply);
@@ -548,10 +555,10 @@ static enum err find_names(struct getting *g, char out[static HASH_TEXT_SIZE],
     return e;
 }
 
-static enum err load_list(struct getting *g, struct errmsg *em)
+static enum err load_list(struct get_job *g, struct errmsg *em)
 {
     char names[HASH_TEXT_SIZE];
-    enum err e = ask_list(g, em);
+    enum err e = query_list(g, em);
 
     if (e != ERR_NOT_FOUND && e != ERR_CONFLICT)
         return e;
@@ -561,12 +568,13 @@ static enum err load_list(struct getting *g, struct errmsg *em)
         e = find_names(g, names, em);
     if (e == ERR_OK)
         e = fetch_part(g, g->c, names, em);
-    return e == ERR_OK ? ask_list(g, em) : e;
+    return e == ERR_OK ? query_list(g, em) : e;
 }
 
-/* ---- a single file without a list -----------------------------------------*/
+/* ---- a single file without a list ---- */
 
-/* A name that came with the blob may say anything. */
+/* The name that came with the blob is untrusted. If it is not a safe file name,
+ * the start of the hash is used. */
 static void choose_name(const struct get_source *src,
                         char out[static MANIFEST_PART_MAX + 1])
 {
@@ -579,7 +587,7 @@ static void choose_name(const struct get_source *src,
         snprintf(out, MANIFEST_PART_MAX + 1, "%s", src->name);
 }
 
-static enum err make_list(struct getting *g, struct errmsg *em)
+static enum err make_list(struct get_job *g, struct errmsg *em)
 {
     struct thing t = {.method = "GET",
                       .prefix = "/api/v1/blobs/",
@@ -607,12 +615,12 @@ static enum err make_list(struct getting *g, struct errmsg *em)
     return g->list.items != NULL ? read_list(&g->list) : ERR_NOMEM;
 }
 
-/* ---- what the writer asks for ---------------------------------------------*/
+/* ---- callbacks of the tree writer ---- */
 
-/* A bar may be drawn: the note waits. */
+/* The note is buffered, because a progress bar may be on the screen. */
 static void note_path(void *arg, const char *path, const char *why)
 {
-    struct getting *g = arg;
+    struct get_job *g = arg;
 
     pthread_mutex_lock(&g->lock);
     (void)!buf_printf(&g->notes, "%s: %s%c", path, why, '\0');
@@ -620,7 +628,7 @@ static void note_path(void *arg, const char *path, const char *why)
     pthread_mutex_unlock(&g->lock);
 }
 
-static void print_notes(struct getting *g)
+static void print_notes(struct get_job *g)
 {
     for (size_t at = 0; at < g->notes.len;) {
         const char *line = (const char *)g->notes.ptr + at;
@@ -635,7 +643,7 @@ static void print_notes(struct getting *g)
 static enum err compare_file(void *arg, size_t i, int fd, bool *is_same_out,
                              struct errmsg *em)
 {
-    struct getting *g = arg;
+    struct get_job *g = arg;
     uint8_t *piece = malloc(PIECE_SIZE);
     char text[HASH_TEXT_SIZE];
     struct hasher h;
@@ -658,17 +666,17 @@ static enum err compare_file(void *arg, size_t i, int fd, bool *is_same_out,
     free(piece);
     if (e != ERR_OK)
         return e;
-    /* An unreadable file is a different one. */
+    /* An unreadable file counts as different. */
     hash_format(&root, text);
     *is_same_out = n == 0 && strcmp(text, g->list.hashes[i]) == 0;
     g->same_bytes += *is_same_out ? size : 0;
     return ERR_OK;
 }
 
-/* ---- writing --------------------------------------------------------------*/
+/* ---- writing ---- */
 
 struct file_job {
-    struct getting *g;
+    struct get_job *g;
     struct pool_worker *worker;
     int fd;
     struct errmsg *em;
@@ -685,8 +693,8 @@ static enum err write_piece(void *arg, const void *bytes, size_t len)
     return e;
 }
 
-static enum err ask_file(struct file_job *job, const char *hash,
-                         struct errmsg *em)
+static enum err request_file(struct file_job *job, const char *hash,
+                             struct errmsg *em)
 {
     struct http_reply reply;
     struct http_request rq = {.method = "GET",
@@ -712,7 +720,7 @@ static enum err ask_file(struct file_job *job, const char *hash,
 static enum err receive_file(void *arg, size_t i, int fd, struct errmsg *em)
 {
     struct file_job *job = arg;
-    struct getting *g = job->g;
+    struct get_job *g = job->g;
     const char *hash = g->list.hashes[i];
     enum err e = ERR_OK;
 
@@ -720,43 +728,44 @@ static enum err receive_file(void *arg, size_t i, int fd, struct errmsg *em)
     job->em = em;
     if (!g->list.is_held[i] && g->transfer == NULL)
         e = fetch_part(g, &job->worker->cli, hash, em);
-    return e == ERR_OK ? ask_file(job, hash, em) : e;
+    return e == ERR_OK ? request_file(job, hash, em) : e;
 }
 
 static enum err write_file(struct pool_worker *w, void *arg, size_t i,
                            struct errmsg *em)
 {
-    struct getting *g = arg;
+    struct get_job *g = arg;
     struct file_job job = {.g = g, .worker = w};
 
     return tree_writer_fetch(&g->writer, g->wanted[i], &job, em);
 }
 
-/* ---- free space -----------------------------------------------------------*/
+/* ---- free space ---- */
 
-/* A long list is queried for at most this part of the time. */
+/* Querying a long list takes at most one part in RELIST_SHARE of the time. */
 #define RELIST_SHARE 10
 
-/* Is this the first time that `seen` gets the hash? The node stores equal files
- * once. Without memory no hash is new, and the sum stays a lower bound. */
+/* Add `hash` to `seen` and return whether it was new. The node stores identical
+ * files once. If memory runs out, no hash is new, so the sum remains a lower
+ * bound. */
 static bool is_new_hash(json_t *seen, const char *hash)
 {
     return json_object_get(seen, hash) == NULL &&
            json_object_set_new(seen, hash, json_true()) == 0;
 }
 
-static uint64_t less(uint64_t a, uint64_t b)
+static uint64_t sub_or_zero(uint64_t a, uint64_t b)
 {
     return a > b ? a - b : 0;
 }
 
-/* `unstarted` is right only before the transfer. */
-static struct space_need sum_need(const struct getting *g)
+/* The field `unstarted` of the result is valid only before the transfer. */
+static struct space_need sum_need(const struct get_job *g)
 {
     struct space_need need = {0};
     json_t *seen = json_object();
     uint64_t largest = 0;
-    bool has_twins = false; /* of unknown size */
+    bool has_duplicates = false; /* identical files of unknown size */
 
     for (size_t i = 0; i < g->wanted_len; i++) {
         uint64_t size = g->sizes[g->wanted[i]];
@@ -764,7 +773,7 @@ static struct space_need sum_need(const struct getting *g)
 
         if (size == TREE_SIZE_UNKNOWN) {
             need.is_partial = true;
-            has_twins |= !is_new;
+            has_duplicates |= !is_new;
             continue;
         }
         need.files += size;
@@ -772,27 +781,29 @@ static struct space_need sum_need(const struct getting *g)
         largest = size > largest ? size : largest;
     }
     json_decref(seen);
-    /* The ticket's total includes the files that are left out. */
+    /* The ticket's total is usable only if no file is left out. */
     if (need.is_partial && g->src->bytes > 0 &&
         g->writer.count[TREE_LEFT_OUT] == 0) {
-        uint64_t rest = less(less(g->src->bytes, g->same_bytes), need.files);
+        uint64_t rest =
+            sub_or_zero(sub_or_zero(g->src->bytes, g->same_bytes), need.files);
 
         need.files += rest;
-        need.unstarted = has_twins ? 0 : rest;
+        need.unstarted = has_duplicates ? 0 : rest;
         need.copy += need.unstarted;
-        need.is_partial = has_twins;
+        need.is_partial = has_duplicates;
     }
-    /* A file that is replaced frees its space, once the new one is complete. */
-    need.files = less(need.files, g->writer.replaced);
+    /* A replaced file frees its space, but only after the new file is
+     * complete. */
+    need.files = sub_or_zero(need.files, g->writer.replaced);
     need.files = need.files > largest ? need.files : largest;
-    need.missing = less(need.copy, g->held_bytes);
-    /* What is copied from an older version may share its blocks. */
+    need.missing = sub_or_zero(need.copy, g->held_bytes);
+    /* Data copied from an older version may share its disk blocks. */
     if (g->src->base[0] != '\0')
         need.missing = need.unstarted = 0;
     return need;
 }
 
-static enum err check_space(struct getting *g, struct errmsg *em)
+static enum err check_space(struct get_job *g, struct errmsg *em)
 {
     json_t *seen = json_object();
     struct space_need need;
@@ -815,7 +826,7 @@ static enum err check_space(struct getting *g, struct errmsg *em)
 }
 
 struct size_walk {
-    struct getting *g;
+    struct get_job *g;
     size_t next;
 };
 
@@ -828,8 +839,9 @@ static enum err keep_size(const json_t *item, void *arg)
     return ERR_OK;
 }
 
-/* The main connection may be in use. After an error the sizes stay unknown. */
-static void query_sizes(struct getting *g)
+/* Uses a separate connection, because the main one may be busy. After an error,
+ * the sizes remain unknown. */
+static void query_sizes(struct get_job *g)
 {
     uint64_t began_ms = clock_mono_ms();
     struct size_walk walk = {.g = g};
@@ -851,7 +863,7 @@ static void query_sizes(struct getting *g)
 static enum err recheck_space(void *arg, const json_t *transfer,
                               struct errmsg *em)
 {
-    struct getting *g = arg;
+    struct get_job *g = arg;
     struct space_need need;
     struct transfer_view t;
 
@@ -865,33 +877,35 @@ static enum err recheck_space(void *arg, const json_t *transfer,
     query_sizes(g);
     need = sum_need(g);
     g->is_sized = !need.is_partial;
-    need.unstarted = space_stopped(transfer) ? less(need.copy, t.done) : 0;
+    need.unstarted =
+        space_stopped(transfer) ? sub_or_zero(need.copy, t.done) : 0;
     return space_check(&g->space, &need, em);
 }
 
-/* ---- fetching -------------------------------------------------------------*/
+/* ---- fetching ---- */
 
-/* With a tag the node is to keep it, else it need not. */
-static const char *choose_keep(const struct getting *g)
+/* The node keeps the download only with --tag; otherwise it is cached. */
+static const char *choose_keep(const struct get_job *g)
 {
     if (!opts_has(g->o, "tag"))
         return "cache";
     return g->src->is_collection ? "collection" : NULL;
 }
 
-/* The only file of a collection, of which there is an older version. Then the collection
- * has all but its list of names. */
-static enum err fetch_by_base(struct getting *g, const char *label,
+/* Fetch the only file of a collection, using the older version from --base. */
+static enum err fetch_by_base(struct get_job *g, const char *label,
                               json_t **transfer, struct errmsg *em)
 {
-    struct fetch_wish f = {.peers = g->src->peers,
-                           .keep = "cache",
-                           .label = label,
-                           .base = g->src->base,
-                           .has_no_tag = true};
+    struct fetch_request f = {.peers = g->src->peers,
+                              .keep = "cache",
+                              .label = label,
+                              .base = g->src->base,
+                              .has_no_tag = true};
 
     if (g->list.files != 1) {
-        err_set(em, "--base is for one file, and this has %zu", g->list.files);
+        err_set(em,
+                "--base works with a single file, but the source has %zu files",
+                g->list.files);
         return ERR_INVALID;
     }
     for (size_t i = 0; i < g->list.len && f.hash == NULL; i++)
@@ -900,13 +914,14 @@ static enum err fetch_by_base(struct getting *g, const char *label,
     return fetch_run(g->c, g->o, &f, transfer, em);
 }
 
-/* Fetch the only file of a collection to the node, by --base; *transfer is its
- * last state, for the caller to drop. ERR_INVALID: it has more files. */
+/* Fetch the only file of a collection to the node, using --base. The caller
+ * releases *transfer, its final state. Returns ERR_INVALID if the collection
+ * has several files. */
 static enum err get_only_file(struct cli *c, const struct opts *o,
                               const struct get_source *src, json_t **transfer,
                               struct errmsg *em)
 {
-    struct getting g = {.c = c, .o = o, .src = src};
+    struct get_job g = {.c = c, .o = o, .src = src};
     enum err e = load_list(&g, em);
 
     if (e == ERR_OK)
@@ -915,21 +930,22 @@ static enum err get_only_file(struct cli *c, const struct opts *o,
     return e;
 }
 
-/* All to the node, when some of it is missing there. If there are files on the disk
- * already, only the others are fetched, later and one by one. */
-static enum err fetch_files(struct getting *g, const char *label,
+/* Fetch the complete source to the node if a wanted file is missing there. If
+ * some local files are identical, receive_file() fetches the others one by one
+ * instead. */
+static enum err fetch_files(struct get_job *g, const char *label,
                             struct errmsg *em)
 {
     bool has_base = g->src->base[0] != '\0';
-    struct fetch_wish f = {.ticket = g->src->ticket,
-                           .hash = g->src->hash,
-                           .is_sequence = g->src->is_collection,
-                           .peers =
-                               g->src->ticket == NULL ? g->src->peers : NULL,
-                           .keep = choose_keep(g),
-                           .check = recheck_space,
-                           .arg = g,
-                           .label = label};
+    struct fetch_request f = {.ticket = g->src->ticket,
+                              .hash = g->src->hash,
+                              .is_sequence = g->src->is_collection,
+                              .peers =
+                                  g->src->ticket == NULL ? g->src->peers : NULL,
+                              .keep = choose_keep(g),
+                              .check = recheck_space,
+                              .arg = g,
+                              .label = label};
     size_t missing = 0;
     json_t *of_file = NULL;
     enum err e = ERR_OK;
@@ -955,7 +971,7 @@ static enum err fetch_files(struct getting *g, const char *label,
     return e;
 }
 
-static enum err find_wanted(struct getting *g)
+static enum err find_wanted(struct get_job *g)
 {
     g->wanted = calloc(g->list.len + 1, sizeof *g->wanted);
     g->sizes = calloc(g->list.len + 1, sizeof *g->sizes);
@@ -967,7 +983,7 @@ static enum err find_wanted(struct getting *g)
     return ERR_OK;
 }
 
-/* A bar shows of a label what follows the last slash. */
+/* A progress bar shows only the part of its label after the last slash. */
 static void drop_slashes(const char *what, char *out)
 {
     for (; *what != '\0'; what++)
@@ -976,7 +992,7 @@ static void drop_slashes(const char *what, char *out)
     *out = '\0';
 }
 
-static enum err write_files(struct getting *g, const char *label,
+static enum err write_files(struct get_job *g, const char *label,
                             struct errmsg *em)
 {
     struct pool_config pool = {
@@ -993,7 +1009,7 @@ static enum err write_files(struct getting *g, const char *label,
     return pool_run(g->c, &pool, em);
 }
 
-/* ---- the result -----------------------------------------------------------*/
+/* ---- the result ---- */
 
 static int first_part(const struct slice *path)
 {
@@ -1004,16 +1020,17 @@ static int first_part(const struct slice *path)
 
 #define TOPS 3
 
-/* A file or folder that is in no other folder. */
-struct top {
+/* A top-level file or folder. */
+struct top_entry {
     struct slice name;
     bool is_folder;
     size_t files;
 };
 
-/* The first of them, with the number of their files; how many: at most `cap`. */
-static size_t find_tops(const struct file_list *l, struct top *tops, size_t cap,
-                        bool *has_more)
+/* Find the first `cap` top-level entries and count the files in each. Returns
+ * the number found. */
+static size_t find_tops(const struct file_list *l, struct top_entry *tops,
+                        size_t cap, bool *has_more)
 {
     size_t len = 0, at;
 
@@ -1033,7 +1050,7 @@ static size_t find_tops(const struct file_list *l, struct top *tops, size_t cap,
             continue;
         }
         if (at == len)
-            tops[len++] = (struct top){.name = name};
+            tops[len++] = (struct top_entry){.name = name};
         tops[at].is_folder |=
             entry->kind == MANIFEST_FOLDER || name.len < entry->path.len;
         tops[at].files += entry->kind == MANIFEST_FILE;
@@ -1044,13 +1061,13 @@ static size_t find_tops(const struct file_list *l, struct top *tops, size_t cap,
 /* "disk.qcow2, photos/ (500 files)" */
 static void describe(const struct file_list *l, char *out, size_t cap)
 {
-    struct top tops[TOPS];
+    struct top_entry tops[TOPS];
     bool has_more;
     size_t len = 0, n = find_tops(l, tops, TOPS, &has_more);
 
     out[0] = '\0';
     for (size_t i = 0; i < n && len < cap; i++) {
-        const struct top *t = &tops[i];
+        const struct top_entry *t = &tops[i];
 
         len +=
             (size_t)snprintf(out + len, cap - len, "%s%.*s", i > 0 ? ", " : "",
@@ -1063,7 +1080,7 @@ static void describe(const struct file_list *l, char *out, size_t cap)
         snprintf(out + len, cap - len, " and more");
 }
 
-static enum err print_written(const struct getting *g, const char *what)
+static enum err print_written(const struct get_job *g, const char *what)
 {
     const size_t *count = g->writer.count;
     uint64_t fetched = api_u64(g->transfer, "bytes_fetched", 0);
@@ -1089,35 +1106,35 @@ static enum err print_written(const struct getting *g, const char *what)
                  t.sources == 1 ? "" : "s");
     }
     if (count[TREE_WRITTEN] == 0 && count[TREE_LEFT_OUT] == 0)
-        cli_note(g->c, "%s: all of it was here already", what);
+        cli_note(g->c, "%s: already up to date", what);
     else if (count[TREE_SAME] > 0)
-        cli_note(g->c, "%s: %zu written, %zu were here already%s", what,
+        cli_note(g->c, "%s: %zu written, %zu already up to date%s", what,
                  count[TREE_WRITTEN], count[TREE_SAME], from);
     else if (count[TREE_LEFT_OUT] > 0)
         cli_note(g->c, "%s: %zu written%s", what, count[TREE_WRITTEN], from);
     else
         cli_note(g->c, "%s written%s", what, from);
-    /* Scripts of earlier versions read this line. */
+    /* Existing scripts read this line. */
     if (g->c->quiet || !term_is_tty(stdout))
         term_line(stdout, g->src->hash);
     return ERR_OK;
 }
 
-static enum err check_left_out(const struct getting *g, struct errmsg *em)
+static enum err check_left_out(const struct get_job *g, struct errmsg *em)
 {
     if (g->notes_len == 0)
         return ERR_OK;
     err_set(em, "%zu of %zu were not written%s", g->notes_len, g->list.len,
-            g->writer.different > 0
-                ? "; --force replaces files that are different"
-                : "");
+            g->writer.different > 0 ? "; --force replaces files that differ"
+                                    : "");
     return ERR_CONFLICT;
 }
 
-/* ---- all of it ------------------------------------------------------------*/
+/* ---- writing a collection ---- */
 
-/* Is every entry the file or folder `name`, or inside it? A link of that name could lead
- * to any file beside it. */
+/* Returns whether every entry is `name` or lies inside the folder `name`. A
+ * symbolic link with that name does not count, because it could point to any
+ * file beside it. */
 static bool is_only_top(const struct file_list *l, const char *name)
 {
     size_t len = strlen(name);
@@ -1133,9 +1150,10 @@ static bool is_only_top(const struct file_list *l, const char *name)
     return true;
 }
 
-/* A non-member chooses neither the names in the current directory nor who may write to
- * the files. `name` becomes the target, if one is needed. */
-static void confine_foreign(const struct getting *g, const char *to,
+/* A non-member must not choose names in the current directory or make files
+ * writable for others. If the files need a folder of their own, its name is
+ * stored in `name`. */
+static void confine_foreign(const struct get_job *g, const char *to,
                             char name[static MANIFEST_PART_MAX + 1],
                             struct tree_config *config)
 {
@@ -1149,12 +1167,12 @@ static void confine_foreign(const struct getting *g, const char *to,
     if (config->confines_links)
         return;
     config->target = name;
-    cli_note(g->c, "%s is a collection; its files go into ./%s/.", g->src->name,
+    cli_note(g->c, "%s is a folder; its files go into ./%s/.", g->src->name,
              name);
 }
 
-/* `to` NULL: the current directory. */
-static enum err write_list(struct getting *g, const char *to, struct errmsg *em)
+/* If `to` is NULL, the target is the current directory. */
+static enum err write_list(struct get_job *g, const char *to, struct errmsg *em)
 {
     struct tree_config config = {.target = to != NULL ? to : ".",
                                  .entries = g->list.entries,
@@ -1189,7 +1207,7 @@ static enum err write_list(struct getting *g, const char *to, struct errmsg *em)
     return e == ERR_OK ? check_left_out(g, em) : e;
 }
 
-/* Does `path` lead to a folder? */
+/* Returns whether `path` is a folder or a link to one. */
 static bool get_is_folder(const char *path)
 {
     struct stat st;
@@ -1197,18 +1215,18 @@ static bool get_is_folder(const char *path)
     return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
 }
 
-/* The only file of a collection under another name. */
-static enum err write_single(struct getting *g, const char *to,
+/* Write the only file of a collection under the name `to`. */
+static enum err write_single(struct get_job *g, const char *to,
                              struct errmsg *em)
 {
-    struct fetch_wish f = {.hash = g->list.hashes[0],
-                           .check = space_check_transfer,
-                           .arg = &g->space,
-                           .peers = g->src->peers,
-                           .keep = "cache",
-                           .base =
-                               g->src->base[0] != '\0' ? g->src->base : NULL,
-                           .label = strcmp(to, "-") != 0 ? to : NULL};
+    struct fetch_request f = {.hash = g->list.hashes[0],
+                              .check = space_check_transfer,
+                              .arg = &g->space,
+                              .peers = g->src->peers,
+                              .keep = "cache",
+                              .base =
+                                  g->src->base[0] != '\0' ? g->src->base : NULL,
+                              .label = strcmp(to, "-") != 0 ? to : NULL};
     struct space_need need = space_of_blob(g->src->bytes, 0);
     json_t *transfer = NULL;
     enum err e = ERR_OK;
@@ -1231,18 +1249,19 @@ static enum err write_single(struct getting *g, const char *to,
     return ERR_OK;
 }
 
-/* Write files and folders into this folder; with `to` a single file gets this
- * name ("-": standard output), and several go into this folder. What is there and
- * equal is neither fetched nor written, and what is different stays without
- * --force. Without `to`, a foreign source writes nothing but ./NAME.
+/* Write files and folders into the current directory. With `to`, a single file
+ * gets that name ("-" is standard output) and several files go into that
+ * folder. Identical local files are neither fetched nor written, and different
+ * ones are replaced only with --force. Without `to`, a foreign source writes
+ * nothing but ./NAME.
  *
- * Results as fetch_run() and tree_writer_fetch(); ERR_CONFLICT when something
- * was left out: a note named it. ERR_NO_SPACE as space_check(). */
+ * Errors are those of fetch_run(), tree_writer_fetch() and space_check(), and
+ * ERR_CONFLICT if a file was left out; a note names each such file. */
 static enum err get_files(struct cli *c, const struct opts *o,
                           const struct get_source *src, const char *to,
                           struct errmsg *em)
 {
-    struct getting g = {
+    struct get_job g = {
         .c = c, .o = o, .src = src, .lock = PTHREAD_MUTEX_INITIALIZER};
     enum err e;
 
@@ -1252,7 +1271,7 @@ static enum err get_files(struct cli *c, const struct opts *o,
         !get_is_folder(to)) {
         e = write_single(&g, to, em);
     } else if (e == ERR_OK && to != NULL && strcmp(to, "-") == 0) {
-        err_set(em, "it has %zu files; write them with -o FOLDER",
+        err_set(em, "the source has %zu files; write them with -o FOLDER",
                 g.list.files);
         e = ERR_INVALID;
     } else if (e == ERR_OK) {
@@ -1268,8 +1287,8 @@ static enum err get_files(struct cli *c, const struct opts *o,
 
 /* ---- a blob without a name ---- */
 
-static void tell_fetched(const struct cli *c, const json_t *transfer,
-                         uint64_t ms)
+static void report_fetched(const struct cli *c, const json_t *transfer,
+                           uint64_t ms)
 {
     char size[HUMAN_SIZE], rate[HUMAN_SIZE], copied[HUMAN_SIZE];
     struct transfer_view t;
@@ -1285,7 +1304,7 @@ static void tell_fetched(const struct cli *c, const json_t *transfer,
                  size, t.sources, t.sources == 1 ? "" : "s", (double)ms / 1000,
                  copied);
     else if (t.sources == 0)
-        cli_note(c, "%s was on the node already", size);
+        cli_note(c, "%s already on the node", size);
     else
         cli_note(c, "%s from %zu peer%s in %.1f s (%s)", size, t.sources,
                  t.sources == 1 ? "" : "s", (double)ms / 1000, rate);
@@ -1297,14 +1316,14 @@ static enum err fetch(struct cli *c, const struct opts *o,
 {
     uint64_t began_ms = clock_mono_ms();
     bool is_folder = src->is_collection && !opts_has(o, "sequence");
-    struct fetch_wish f = {.ticket = src->ticket,
-                           .keep = is_folder ? "collection" : NULL,
-                           .hash = src->hash,
-                           .is_sequence = src->is_collection,
-                           .peers = src->ticket == NULL ? src->peers : NULL,
-                           .base = src->base[0] != '\0' ? src->base : NULL,
-                           .label =
-                               to != NULL && strcmp(to, "-") != 0 ? to : NULL};
+    struct fetch_request f = {
+        .ticket = src->ticket,
+        .keep = is_folder ? "collection" : NULL,
+        .hash = src->hash,
+        .is_sequence = src->is_collection,
+        .peers = src->ticket == NULL ? src->peers : NULL,
+        .base = src->base[0] != '\0' ? src->base : NULL,
+        .label = to != NULL && strcmp(to, "-") != 0 ? to : NULL};
     struct space space;
     enum err e;
 
@@ -1318,11 +1337,11 @@ static enum err fetch(struct cli *c, const struct opts *o,
         return e;
     e = fetch_wait(c, o, &f, transfer, em);
     if (e == ERR_OK)
-        tell_fetched(c, *transfer, clock_mono_ms() - began_ms);
+        report_fetched(c, *transfer, clock_mono_ms() - began_ms);
     return e;
 }
 
-/* The hash, or with --detach the transfer's id, for a person or a script. */
+/* Print the hash or, with --detach, the id of the transfer. */
 static enum err print_result(const struct cli *c, const struct opts *o,
                              const json_t *transfer)
 {
@@ -1335,8 +1354,8 @@ static enum err print_result(const struct cli *c, const struct opts *o,
     return ERR_OK;
 }
 
-/* The file is opened first: that it cannot be written is to be known before
- * gigabytes have come. */
+/* The output file is opened first, so that an unwritable file is reported
+ * before the download. */
 static enum err get_by_transfer(struct cli *c, const struct opts *o,
                                 const struct get_source *src, const char *to,
                                 struct errmsg *em)
@@ -1353,14 +1372,15 @@ static enum err get_by_transfer(struct cli *c, const struct opts *o,
         e = write_into(c, api_str(transfer, "hash"), true, to, &s, em);
     else if (is_written)
         outfile_abort(&s.out);
-    /* Nothing but the blob may be on standard output when it goes there. */
+    /* If the blob goes to standard output, nothing else may be printed
+     * there. */
     if (e == ERR_OK && (to == NULL || strcmp(to, "-") != 0))
         e = print_result(c, o, transfer);
     json_decref(transfer);
     return e;
 }
 
-/* The blob is on the node already, whole. */
+/* Handle a blob that is already complete on the node. */
 static enum err get_held(struct cli *c, const char *hash, const char *to,
                          struct errmsg *em)
 {
@@ -1371,8 +1391,9 @@ static enum err get_held(struct cli *c, const char *hash, const char *to,
     return e;
 }
 
-/* Is it enough that the bytes pass by? */
-static bool is_plain(const struct cli *c, const struct opts *o, const char *to)
+/* Returns whether the blob can be streamed without an explicit transfer. */
+static bool can_stream(const struct cli *c, const struct opts *o,
+                       const char *to)
 {
     static const char *const transfers[] = {"peer",     "tag",      "sequence",
                                             "detach",   "priority", "max-rate",
@@ -1384,7 +1405,7 @@ static bool is_plain(const struct cli *c, const struct opts *o, const char *to)
     return to != NULL && !c->json;
 }
 
-/* One blob, to a file, to standard output, or only to the node. */
+/* Get one blob into a file, to standard output, or only to the node. */
 static enum err get_blob(struct cli *c, const struct opts *o,
                          const struct get_source *src, const char *to,
                          struct errmsg *em)
@@ -1397,19 +1418,19 @@ static enum err get_blob(struct cli *c, const struct opts *o,
     e = fetch_is_held(c, src->hash, &held, em);
     if (e != ERR_OK)
         return e;
-    if (!held && src->peers == NULL && is_plain(c, o, to))
+    if (!held && src->peers == NULL && can_stream(c, o, to))
         return get_write(c, src->hash, false, to, em);
-    /* A tag is set, and the children of a sequence are fetched, by a
-     * transfer even when the bytes are there. */
+    /* Setting a tag and fetching the children of a sequence need a transfer,
+     * even if the node has the blob. */
     if (held && !opts_has(o, "detach") && !opts_has(o, "tag") &&
         !opts_has(o, "keep") && !src->is_collection)
         return get_held(c, src->hash, to, em);
     return get_by_transfer(c, o, src, to, em);
 }
 
-/* ---- what is meant --------------------------------------------------------*/
+/* ---- resolving the source ---- */
 
-/* Explain a word that looks like something else. */
+/* Explain why `word` is not a source, and recognise common mix-ups. */
 static void explain_word(const char *word, struct errmsg *em)
 {
     size_t len = strlen(word);
@@ -1424,8 +1445,10 @@ static void explain_word(const char *word, struct errmsg *em)
         err_set(em, "a hash has %d digits, this one has %zu",
                 HASH_TEXT_SIZE - 1, len);
     else
-        err_set(em, "nothing here or on connected machines has this name\n"
-                    "To get it from another machine, run `firn send` there.");
+        err_set(
+            em,
+            "neither this node nor a connected node has a file with this name\n"
+            "To get it from another node, run `firn send` there.");
 }
 
 static json_t *ticket_peers(const struct ticket *t)
@@ -1441,7 +1464,7 @@ static json_t *ticket_peers(const struct ticket *t)
     return list;
 }
 
-/* The node explains what is wrong with a damaged ticket. */
+/* A damaged ticket is passed on to the node, which explains the error. */
 static void read_ticket(const char *word, struct get_source *out)
 {
     struct ticket t;
@@ -1457,7 +1480,8 @@ static void read_ticket(const char *word, struct get_source *out)
     memcpy(out->name, t.name, sizeof out->name);
 }
 
-/* "debian:12.4", when nothing else has this name. */
+/* Resolve an image such as "debian:12.4". Tags and file names take
+ * precedence. */
 static enum err find_image(struct cli *c, const char *word,
                            struct get_source *out, struct errmsg *em)
 {
@@ -1469,7 +1493,8 @@ static enum err find_image(struct cli *c, const char *word,
         e = image_source(c, &ref, out, em);
     if (e == ERR_NOT_FOUND)
         image_nearest(c, ref.name, nearest);
-    /* Without an image like it, the word may be anything. */
+    /* If no image has a similar name, the user probably did not mean an
+     * image. */
     if ((e == ERR_NOT_FOUND && *nearest == '\0') || e == ERR_INVALID) {
         explain_word(word, em);
         e = ERR_NOT_FOUND;
@@ -1490,7 +1515,7 @@ static enum err find_named(struct cli *c, const char *word,
     if (e != ERR_OK)
         return e;
     memcpy(out->hash, resolved.hash, sizeof out->hash);
-    /* Another machine does not choose which file is written here. */
+    /* Another node must not choose the name of the local file. */
     snprintf(out->name, sizeof out->name, "%s",
              resolved.peers != NULL ? word : resolved.name);
     out->is_collection = resolved.is_collection;
@@ -1501,7 +1526,8 @@ static enum err find_named(struct cli *c, const char *word,
     return ERR_OK;
 }
 
-/* The line of `firn send` may be pasted as one argument. Its blanks are gone. */
+/* Users may paste the entire output line of `firn send` as one argument. Its
+ * spaces have already been removed. */
 static const char *skip_command(const char *pasted)
 {
     static const char command[] = "firnget";
@@ -1511,7 +1537,8 @@ static const char *skip_command(const char *pasted)
                : pasted;
 }
 
-/* `pasted` is the word without what copying adds; a name may have blanks. */
+/* `pasted` is `word` after pasted_clean(). A name is looked up by `word`,
+ * because it may contain spaces. */
 static enum err find_source(struct cli *c, const struct opts *o,
                             const char *word, const char *pasted,
                             struct get_source *out, struct errmsg *em)
@@ -1527,15 +1554,16 @@ static enum err find_source(struct cli *c, const struct opts *o,
     if (!opts_has(o, "sequence"))
         return ERR_OK;
     if (out->ticket != NULL) {
-        err_set(em, "--sequence is only for a hash; a ticket contains that "
-                    "information");
+        err_set(em, "--sequence applies only to a hash; a ticket already "
+                    "contains that information");
         return ERR_INVALID;
     }
     out->is_collection = true;
     return ERR_OK;
 }
 
-/* On a terminal a file is wanted, and it is to have its name. */
+/* Look up the file name and type of a source that was given only by hash or
+ * ticket. */
 static enum err find_details(struct cli *c, struct get_source *src,
                              struct errmsg *em)
 {
@@ -1547,7 +1575,7 @@ static enum err find_details(struct cli *c, struct get_source *src,
         /* The hash fixes the content, but a non-member could choose any name. */
         if (!resolved.is_foreign)
             memcpy(src->name, resolved.name, sizeof src->name);
-        /* The ticket of the list alone would not fetch the files. */
+        /* A ticket for the list alone would not fetch the files. */
         if (resolved.is_collection)
             src->ticket = NULL;
         src->is_collection |= resolved.is_collection;
@@ -1555,7 +1583,7 @@ static enum err find_details(struct cli *c, struct get_source *src,
     return e == ERR_NOT_FOUND ? ERR_OK : e;
 }
 
-/* ---- the older version ----------------------------------------------------*/
+/* ---- the older version ---- */
 
 struct only_file {
     char *hash;
@@ -1572,8 +1600,8 @@ static enum err note_file(const json_t *item, void *arg)
     return ERR_OK;
 }
 
-/* What --base names: a blob, or the file of a collection that has only one, as
- * `firn send` makes it. */
+/* Resolve --base to a blob. A collection with one file, as `firn send` creates
+ * it, stands for that file. */
 static enum err find_base(struct cli *c, const char *word,
                           char out[static HASH_TEXT_SIZE], struct errmsg *em)
 {
@@ -1600,7 +1628,8 @@ static enum err find_base(struct cli *c, const char *word,
     e = pages_walk(c, &p, note_file, &only, em);
     path_clear(&p);
     if (e == ERR_OK && only.files != 1) {
-        err_set(em, "--base is for one file, and %s has %zu", word, only.files);
+        err_set(em, "--base works with a single file, but %s has %zu files",
+                word, only.files);
         e = ERR_INVALID;
     }
     return e;
@@ -1608,8 +1637,9 @@ static enum err find_base(struct cli *c, const char *word,
 
 /* ---- the command ---- */
 
-/* Are files written, with their names? A script that names one blob by hash or
- * ticket gets its bytes, or has it fetched, as ever. */
+/* Returns whether files are written under their own names. For compatibility, a
+ * script that names one blob by hash or ticket gets its bytes or only a
+ * transfer. */
 static bool wants_files(const struct cli *c, const struct opts *o,
                         const struct get_source *src)
 {
@@ -1625,7 +1655,8 @@ static bool wants_files(const struct cli *c, const struct opts *o,
     return src->hash[0] != '\0' && term_is_tty(stdout) && !c->json;
 }
 
-/* The transfer of the collection then finds its file on the node. */
+/* Fetch the file with --base first, so that the transfer of the collection
+ * finds it on the node. */
 static enum err keep_only_file(struct cli *c, const struct opts *o,
                                struct get_source *src, struct errmsg *em)
 {
@@ -1634,13 +1665,13 @@ static enum err keep_only_file(struct cli *c, const struct opts *o,
     enum err e;
 
     if (opts_has(o, "detach")) {
-        err_set(em, "--base and --detach together are for a single blob, and "
-                    "this is a collection");
+        err_set(em, "--base and --detach can be combined only for a single "
+                    "file, but this source is a folder");
         return ERR_INVALID;
     }
     e = get_only_file(c, o, src, &transfer, em);
     if (e == ERR_OK)
-        tell_fetched(c, transfer, clock_mono_ms() - began_ms);
+        report_fetched(c, transfer, clock_mono_ms() - began_ms);
     json_decref(transfer);
     src->base[0] = '\0';
     return e;

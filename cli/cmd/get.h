@@ -1,4 +1,4 @@
-/* The source that `firn get` fetches, and writing it as files and folders.
+/* The parts of `firn get` that other commands use.
  *
  * Thread: main. */
 #pragma once
@@ -17,45 +17,47 @@ struct get_source {
     const char *ticket; /* or NULL */
     char hash[HASH_TEXT_SIZE];
     bool is_collection;
-    bool is_image;   /* is_named, and written as a file of a collection is */
-    bool is_named;   /* by tag, name or first digits: it is on the node */
-    bool is_foreign; /* is_named, but a non-member has chosen the content */
+    bool is_image;   /* a named source that is an image */
+    bool is_named;   /* given by tag, name or hash prefix */
+    bool is_foreign; /* a non-member resolved the name */
     bool has_label;  /* the ticket has a name, and possibly `bytes` */
-    uint64_t bytes;  /* of all files, as the ticket claims; 0: unknown */
+    uint64_t bytes;  /* total size claimed by the ticket; 0: unknown */
     char name[256];  /* of a single file, "" if none is known */
-    json_t *peers;   /* who has it: for the hash and those in it; or NULL */
-    char base[HASH_TEXT_SIZE]; /* of --base: an older version; "": none */
+    json_t *peers;   /* peers that have the content, or NULL */
+    char base[HASH_TEXT_SIZE]; /* hash of --base, or "" */
 };
 
-/* What `firn get` does when it knows the source, with its options. */
+/* Run `firn get` for a source that is already resolved. */
 ERR_RESULT enum err get_run(struct cli *c, const struct opts *o,
                             struct get_source *src, struct errmsg *em);
 
-/* ---- fetching from peers to the node ----------------------------------------*/
+/* ---- transfers to the node ---- */
 
-/* A transfer that is followed to its end, with the options of `firn get`.
+/* A request for a transfer. The options of `firn get` also apply to it.
  *
- * Thread: main, or a pool's. */
+ * Thread: main, or a thread of a pool. */
 
-struct fetch_wish {
-    const char *ticket; /* or NULL, and then: */
+struct fetch_request {
+    const char *ticket; /* if NULL, `hash` is used */
     const char *hash;
-    bool is_sequence;    /* of a hash: fetch the blobs that it lists, too */
-    const json_t *peers; /* who may have it, beside those of --peer; or NULL */
-    const char *keep;    /* field `keep` of the transfer, or NULL */
-    const char *base;    /* field `base`, or NULL */
-    const char *label;   /* of the progress bar; NULL: the hash */
-    bool has_no_tag;     /* whatever --tag says */
-    bool is_part;        /* no tag, no progress bar */
+    bool is_sequence;       /* also fetch the blobs that `hash` lists */
+    const json_t *peers;    /* candidates in addition to --peer, or NULL */
+    const char *keep;       /* field `keep` of the transfer, or NULL */
+    const char *base;       /* field `base`, or NULL */
+    const char *label;      /* progress bar label; NULL: the hash */
+    bool has_no_tag;        /* ignore --tag */
+    bool is_part;           /* no tag, no progress bar */
     follow_check_fn *check; /* an error cancels the transfer; may be NULL */
     void *arg;
 };
 
-/* Does the node hold all of a blob? A blob that it does not know is not held. */
+/* Check whether the node has the complete blob. An unknown blob is not an
+ * error. */
 ERR_RESULT enum err fetch_is_held(struct cli *c, const char *hash, bool *out,
                                   struct errmsg *em);
 
-/* fetch_start() and fetch_wait(). */
+/* Start a transfer and wait for its end. The caller releases *out, its final
+ * state. */
 ERR_RESULT enum err fetch_run(struct cli *c, const struct opts *o,
-                              const struct fetch_wish *f, json_t **out,
+                              const struct fetch_request *f, json_t **out,
                               struct errmsg *em);

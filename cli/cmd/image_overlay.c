@@ -1,5 +1,5 @@
-/* firn images overlay: an empty qcow2 file whose backing file is the address of an
- * image. The file has four parts, each beginning at a cluster:
+/* firn images overlay: create an empty qcow2 file whose backing file is the URL
+ * of an image. The file has four parts, each aligned to a qcow2 cluster:
  *
  *     header, with the backing format and the backing file name
  *     refcount table, with one entry
@@ -45,11 +45,12 @@ struct overlay {
     char *backing;
 };
 
-/* ---- the backing file ---------------------------------------------------- */
+/* ---- the backing file ---- */
 
-/* Opens the disk with the credentials that qemu will have. They are not this client's,
- * which may allow much more than reading images. The request counts as a read, so the
- * disk stays for a day even if the VM is not started yet. Its source may be offline. */
+/* Open the disk with the credentials that qemu will use; this client's own may
+ * allow much more. The request counts as a read, so the node keeps the disk for
+ * a day even if the VM has not started. Only an authorisation error fails the
+ * check, because the image's source may be offline. */
 static enum err check_access(struct cli *c, struct overlay *v,
                              const json_t *image, struct errmsg *em)
 {
@@ -88,8 +89,9 @@ static enum err check_access(struct cli *c, struct overlay *v,
     return e;
 }
 
-/* The options of the driver fit into a file name only as JSON. qemu answers a read only
- * after its read-ahead has arrived too, so that is off; the node reads ahead itself. */
+/* Driver options can be part of a backing file name only in the JSON form. qemu
+ * completes a read only after its read-ahead has arrived, so read-ahead is
+ * disabled; the node reads ahead itself. */
 static enum err make_backing(struct overlay *v, struct errmsg *em)
 {
     const char *url = path_text(&v->url), *host;
@@ -108,14 +110,15 @@ static enum err make_backing(struct overlay *v, struct errmsg *em)
         path_segment(&p, v->token);
         path_fixed(&p, "@");
     }
-    /* qemu might send the token to the other address of "localhost". */
+    /* Use the numeric address: "localhost" has two, and qemu might send the
+     * token to the wrong one. */
     if (v->token != NULL && v->is_loopback) {
         addr_format(&v->here, address);
         path_fixed(&p, address);
         host += strcspn(host, "/");
     }
     path_fixed(&p, host);
-    /* No authority signs a certificate for the loopback address. */
+    /* No certificate authority signs a certificate for the loopback address. */
     options = json_pack("{s:{s:s, s:s, s:i, s:i, s:o*}}", "file", "driver",
                         has_tls ? "https" : "http", "url", path_text(&p),
                         "timeout", READ_TIMEOUT_S, "readahead", 0, "sslverify",
@@ -127,11 +130,11 @@ static enum err make_backing(struct overlay *v, struct errmsg *em)
         return ERR_NOMEM;
     if (strlen("json:") + strlen(v->backing) <= BACKING_MAX)
         return ERR_OK;
-    err_set(em, "The address of the image is too long for a qcow2 file.");
+    err_set(em, "The URL of the image is too long for a qcow2 file.");
     return ERR_TOO_LARGE;
 }
 
-/* ---- the file ------------------------------------------------------------ */
+/* ---- the file ---- */
 
 static void put_be(uint8_t *at, size_t len, uint64_t value)
 {
@@ -156,7 +159,7 @@ static uint64_t format_qcow2(const struct overlay *v, uint8_t *out)
     put_be(out + 36, 4, entries);
     put_be(out + 40, 8, L1_AT);
     put_be(out + 48, 8, CLUSTER); /* the refcount table */
-    put_be(out + 56, 4, 1);       /* its clusters */
+    put_be(out + 56, 4, 1);       /* its length in clusters */
     put_be(out + 96, 4, 4);       /* a refcount has 2^4 bits */
     put_be(out + 100, 4, HEADER_BYTES);
     put_be(out + HEADER_BYTES, 4, BACKING_FORMAT_EXTENSION);
@@ -169,7 +172,7 @@ static uint64_t format_qcow2(const struct overlay *v, uint8_t *out)
     return clusters * CLUSTER;
 }
 
-/* An existing file is never replaced: it may hold all that a VM has written. */
+/* An existing file is never replaced, because it may hold a VM's data. */
 static enum err write_overlay(const struct overlay *v, struct errmsg *em)
 {
     static uint8_t head[L1_AT];
@@ -198,7 +201,7 @@ static enum err write_overlay(const struct overlay *v, struct errmsg *em)
     return err_from_errno(failure);
 }
 
-/* ---- the command --------------------------------------------------------- */
+/* ---- the command ---- */
 
 static enum err read_disk(struct overlay *v, const json_t *image,
                           struct errmsg *em)
@@ -215,7 +218,7 @@ static enum err read_disk(struct overlay *v, const json_t *image,
         if (strcmp(api_str(image, "format"), drivers[i][0]) == 0)
             v->driver = drivers[i][1];
     if (v->driver == NULL || size > DISK_MAX) {
-        err_set(em, "An overlay cannot have the %s of this image.",
+        err_set(em, "The %s of this image is not supported for an overlay.",
                 v->driver == NULL ? "format" : "size");
         return ERR_UNSUPPORTED;
     }

@@ -25,7 +25,7 @@
 
 #define LATEST "latest"
 
-/* ---- names ----------------------------------------------------------------*/
+/* ---- names ---- */
 
 static bool has_control(const char *text, size_t len)
 {
@@ -35,7 +35,7 @@ static bool has_control(const char *text, size_t len)
     return false;
 }
 
-/* Copy without white space around it and slashes at the end. */
+/* Copy a word without its surrounding white space and trailing slashes. */
 static bool copy_word(const char *text, size_t len,
                       char out[static IMAGE_REF_SIZE])
 {
@@ -60,7 +60,7 @@ enum err image_ref_read(const char *text, const char *version,
 
     *out = (struct image_ref){0};
     if (colon != NULL && version != NULL) {
-        err_set(em, "unexpected \"%s\": \"%s\" has its version already",
+        err_set(em, "unexpected \"%s\": \"%s\" already includes a version",
                 version, text);
         return ERR_INVALID;
     }
@@ -69,21 +69,23 @@ enum err image_ref_read(const char *text, const char *version,
     if (copy_word(text, len, out->name) &&
         (version == NULL || copy_word(version, strlen(version), out->version)))
         return ERR_OK;
-    err_set(em, "an image is named like debian:12.4");
+    err_set(
+        em,
+        "an image must be given as NAME or NAME:VERSION, such as debian:12.4");
     return ERR_INVALID;
 }
 
-/* "latest" cannot be added, set or deleted: ERR_INVALID. */
+/* Returns ERR_INVALID for "latest", which cannot be added, set or deleted. */
 static enum err image_ref_check(const char *version, struct errmsg *em)
 {
     if (strcasecmp(version, LATEST) != 0)
         return ERR_OK;
-    err_set(em, "\"" LATEST "\" always is the newest version; choose another "
-                "word, or name that version");
+    err_set(em, "\"" LATEST "\" always means the latest version; choose "
+                            "another name, or give the exact version");
     return ERR_INVALID;
 }
 
-/* The path of an image, for the caller to clear. */
+/* Build the API path of an image. The caller clears `p`. */
 static void image_path(struct path *p, const char *name, const char *version,
                        const char *suffix)
 {
@@ -94,12 +96,12 @@ static void image_path(struct path *p, const char *name, const char *version,
     path_fixed(p, suffix);
 }
 
-/* ---- finding one ------------------------------------------------------------*/
+/* ---- finding an image ---- */
 
-/* The image of exactly this name, for the caller to drop; without a version the
- * newest one. ERR_NOT_FOUND, and as api_call() */
-static enum err image_ask(struct cli *c, const struct image_ref *ref,
-                          json_t **out, struct errmsg *em)
+/* Query the image with exactly this name; without a version, the latest. The
+ * caller releases *out. Errors are those of api_call(). */
+static enum err query_image(struct cli *c, const struct image_ref *ref,
+                            json_t **out, struct errmsg *em)
 {
     struct path p;
     enum err e;
@@ -113,8 +115,8 @@ static enum err image_ask(struct cli *c, const struct image_ref *ref,
 
 struct image_search {
     char wanted[IMAGE_REF_SIZE]; /* in lower case */
-    char *best;                  /* of IMAGE_REF_SIZE bytes */
-    unsigned distance;           /* of `best` */
+    char *best;                  /* IMAGE_REF_SIZE bytes */
+    unsigned distance;           /* edit distance of `best` */
 };
 
 static void copy_lower(const char *text, char out[static IMAGE_REF_SIZE])
@@ -135,7 +137,7 @@ static enum err compare_name(const json_t *image, void *arg)
 
     copy_lower(name, lower);
     distance = word_distance(s->wanted, lower);
-    /* In a short word two wrong letters are no typing error. */
+    /* Two wrong letters in a short word are not a typing error. */
     if (distance >= s->distance || distance * 2 >= strlen(s->wanted))
         return ERR_OK;
     s->distance = distance;
@@ -164,15 +166,15 @@ static void explain_missing(struct cli *c, const struct image_ref *ref,
     if (*nearest != '\0' && strcmp(nearest, ref->name) != 0)
         err_set(em, "there is no image \"%s\"; did you mean \"%s\"?", ref->name,
                 nearest);
-    else if (image_ask(c, &newest, &image, NULL) == ERR_OK)
+    else if (query_image(c, &newest, &image, NULL) == ERR_OK)
         err_set(em,
-                "%s has no version or channel \"%s\"; the newest is %s\n"
+                "%s has no version or channel \"%s\"; the latest is %s\n"
                 "`firn images ls %s` lists them.",
                 ref->name, ref->version, api_str(image, "version"), ref->name);
     else
         err_set(em,
                 "there is no image \"%s\"\n"
-                "`firn images ls` lists all.",
+                "`firn images ls` lists all images.",
                 ref->name);
     json_decref(image);
 }
@@ -181,7 +183,7 @@ enum err image_find(struct cli *c, struct image_ref *ref, json_t **out,
                     struct errmsg *em)
 {
     char nearest[IMAGE_REF_SIZE];
-    enum err e = image_ask(c, ref, out, em);
+    enum err e = query_image(c, ref, out, em);
 
     if (e != ERR_NOT_FOUND)
         return e;
@@ -189,18 +191,19 @@ enum err image_find(struct cli *c, struct image_ref *ref, json_t **out,
     if (strcmp(nearest, ref->name) != 0 &&
         strcasecmp(nearest, ref->name) == 0) {
         memcpy(ref->name, nearest, sizeof ref->name);
-        e = image_ask(c, ref, out, em);
+        e = query_image(c, ref, out, em);
     }
     if (e == ERR_NOT_FOUND)
         explain_missing(c, ref, nearest, em);
     return e;
 }
 
-/* ---- who reads it ---------------------------------------------------------------*/
+/* ---- readers of an image ---- */
 
-/* The names of the nodes that have read this version in the last day, joined by commas
- * and cut at `size`. `hash` (or NULL) selects the readers of that content, or with
- * `is_other` those of any other content. False: there are none. */
+/* List the nodes that have read this version in the past day, joined by commas
+ * and truncated to `size`. If `hash` is not NULL, only the readers of that
+ * content are listed or, with `is_other`, only those of other content. Returns
+ * false if the list is empty. */
 static bool image_readers(const json_t *image, const char *hash, bool is_other,
                           char *out, size_t size)
 {
@@ -223,15 +226,16 @@ static bool image_readers(const json_t *image, const char *hash, bool is_other,
     return *out != '\0';
 }
 
-/* ---- as a source for `firn get` -------------------------------------------------*/
+/* ---- an image as a source for `firn get` ---- */
 
 struct older_version {
-    const char *hash; /* of the image that is wanted */
-    char *base;       /* the result: of HASH_TEXT_SIZE bytes */
-    bool is_passed;   /* later versions follow */
+    const char *hash; /* hash of the requested image */
+    char *base;       /* the result; HASH_TEXT_SIZE bytes */
+    bool is_passed;   /* the list is past the requested image */
 };
 
-/* The last version before the wanted one that is here, else the first after it. */
+/* Choose the closest earlier version that is complete on the node, or else the
+ * closest later one. */
 static enum err compare_older(const json_t *image, void *arg)
 {
     struct older_version *v = arg;
@@ -244,8 +248,8 @@ static enum err compare_older(const json_t *image, void *arg)
     return v->is_passed && v->base[0] != '\0' ? ERR_EXISTS : ERR_OK;
 }
 
-/* A version that the node has, from which it can copy what did not change. Comparing two
- * that have nothing in common costs little. */
+/* Find a local version from which the node can copy unchanged data. A poor
+ * choice is harmless, because comparing unrelated versions is cheap. */
 static void find_base(struct cli *c, const json_t *image,
                       char base[static HASH_TEXT_SIZE])
 {
@@ -280,20 +284,18 @@ enum err image_source(struct cli *c, struct image_ref *ref,
     return ERR_OK;
 }
 
-/* ---- add ---- */
+/* ---- firn images add ---- */
 
-/* firn images add:
- *
- *   1. check_version: is the version free, or is it the same file again?
- *   2. a file here is sent with a progress bar
- *      anything else is looked up as by `firn get`, fetched to the node if it is not
- *      there, and added by its hash */
+/* check_version() first ensures that the version is new or has the same
+ * content. A local file is then uploaded. Any other argument is resolved as in
+ * `firn get`, fetched to the node if necessary, and added by its hash. */
 
 #define SIZE_UNKNOWN UINT64_MAX
 
-/* ---- the next version -------------------------------------------------------*/
+/* ---- suggesting the next version ---- */
 
-/* Does it begin with digits where `form` has zeros, and else like it? */
+/* Returns whether `text` begins with `form`, in which "0" stands for any digit,
+ * and no further digit follows. */
 static bool has_form(const char *text, const char *form)
 {
     for (; *form != '\0'; text++, form++)
@@ -311,7 +313,8 @@ static void put_today(const char *form, char *out, size_t size)
         snprintf(out, size, "1");
 }
 
-/* The end of the last number that counts versions: not that of "amd64". 0: none. */
+/* Find the last number of a version, skipping digits inside words such as
+ * "amd64". Returns the offset of its end, or 0 if there is none. */
 static size_t find_number(const char *text, size_t *begin)
 {
     size_t end = strlen(text);
@@ -328,8 +331,9 @@ static size_t find_number(const char *text, size_t *begin)
     return end;
 }
 
-/* "12.4" after "12.3", "1.10" after "1.9"; false: there is no number. */
-static bool raise_number(const char *last, char out[static IMAGE_REF_SIZE])
+/* Turn "12.3" into "12.4" and "1.9" into "1.10". Returns false if `last` has no
+ * number. */
+static bool increment_version(const char *last, char out[static IMAGE_REF_SIZE])
 {
     size_t begin = 0, end = find_number(last, &begin), i = end;
 
@@ -347,7 +351,7 @@ static bool raise_number(const char *last, char out[static IMAGE_REF_SIZE])
     return true;
 }
 
-/* `last` is "" for the first version. Versions that are dates go on as dates. */
+/* `last` is "" for the first version. A date is followed by today's date. */
 static void next_version(const char *last, char out[static IMAGE_REF_SIZE])
 {
     bool is_short = has_form(last, "00000000");
@@ -358,7 +362,7 @@ static void next_version(const char *last, char out[static IMAGE_REF_SIZE])
         return;
     if (is_date && strcmp(last, out) == 0)
         snprintf(out, IMAGE_REF_SIZE, "%.200s.2", last);
-    else if (!raise_number(last, out))
+    else if (!increment_version(last, out))
         put_today("%Y-%m-%d", out, IMAGE_REF_SIZE);
 }
 
@@ -367,27 +371,27 @@ static void suggest_version(struct cli *c, const struct image_ref *ref,
 {
     struct image_ref newest = *ref;
     json_t *image = NULL;
-    struct errmsg unheard = {0};
+    struct errmsg ignored = {0};
 
     newest.version[0] = '\0';
-    if (image_ask(c, &newest, &image, &unheard) != ERR_OK)
+    if (query_image(c, &newest, &image, &ignored) != ERR_OK)
         image = NULL;
     next_version(api_str(image, "version"), out);
     json_decref(image);
 }
 
-/* ---- what is given ------------------------------------------------------------*/
+/* ---- the arguments of add ---- */
 
-struct image_wish {
+struct add_request {
     struct image_ref ref;
     const char *file;         /* as typed */
-    bool is_file;             /* it is here, or standard input */
+    bool is_file;             /* `file` is a local file or standard input */
     uint64_t size;            /* or SIZE_UNKNOWN */
-    struct resolved resolved; /* of what is not here */
+    struct resolved resolved; /* valid unless `is_file` */
     char labels[4096];        /* "KEY=VALUE,KEY=VALUE" */
 };
 
-/* "KEY=VALUE", or several with commas between them. */
+/* Accepts "KEY=VALUE", or several such pairs separated by commas. */
 static bool is_label(const char *text)
 {
     for (;; text++) {
@@ -401,7 +405,7 @@ static bool is_label(const char *text)
     }
 }
 
-static enum err read_labels(const struct opts *o, struct image_wish *w,
+static enum err read_labels(const struct opts *o, struct add_request *w,
                             struct errmsg *em)
 {
     const char *label;
@@ -412,7 +416,7 @@ static enum err read_labels(const struct opts *o, struct image_wish *w,
                          i > 0 ? "," : "", label);
 
         if (!is_label(label)) {
-            err_set(em, "--label %s: KEY=VALUE is expected, without commas",
+            err_set(em, "--label %s: a label must be KEY=VALUE, without commas",
                     label);
             return ERR_INVALID;
         }
@@ -425,8 +429,8 @@ static enum err read_labels(const struct opts *o, struct image_wish *w,
     return ERR_OK;
 }
 
-/* Look at the file: its size is compared before anything is sent. */
-static enum err read_file(struct image_wish *w, struct errmsg *em)
+/* Read the file's size, so that a conflict is detected before the upload. */
+static enum err read_file(struct add_request *w, struct errmsg *em)
 {
     struct stat st;
 
@@ -435,7 +439,7 @@ static enum err read_file(struct image_wish *w, struct errmsg *em)
     if (w->is_file)
         return ERR_OK;
     if (strstr(w->file, "://") != NULL) {
-        err_set(em, "this is an address; first fetch the file: curl -fLO %s",
+        err_set(em, "this is a URL; download the file first: curl -fLO %s",
                 w->file);
         return ERR_INVALID;
     }
@@ -457,7 +461,7 @@ static enum err read_file(struct image_wish *w, struct errmsg *em)
 
 /* NAME:VERSION FILE, or NAME VERSION FILE. */
 static enum err read_args(struct cli *c, const struct opts *o,
-                          struct image_wish *w, struct errmsg *em)
+                          struct add_request *w, struct errmsg *em)
 {
     size_t last = opts_args(o) - 1;
     const char *name = opts_arg(o, 0), *end = opts_arg(o, last);
@@ -474,7 +478,8 @@ static enum err read_args(struct cli *c, const struct opts *o,
         return e;
     if (w->ref.version[0] == '\0') {
         suggest_version(c, &w->ref, version);
-        err_set(em, "the version is missing, like: firn images add %s:%s %s",
+        err_set(em,
+                "the version is missing; for example: firn images add %s:%s %s",
                 w->ref.name, version, last > 0 ? end : "FILE");
         return ERR_INVALID;
     }
@@ -486,22 +491,23 @@ static enum err read_args(struct cli *c, const struct opts *o,
     return image_ref_check(w->ref.version, em);
 }
 
-/* ---- is the version free? -------------------------------------------------------*/
+/* ---- checking the version ---- */
 
-static enum err compare_version(struct cli *c, const struct image_wish *w,
-                                const json_t *there, struct errmsg *em)
+static enum err compare_version(struct cli *c, const struct add_request *w,
+                                const json_t *existing, struct errmsg *em)
 {
-    const char *version = api_str(there, "version");
-    uint64_t size = api_u64(there, "size", SIZE_UNKNOWN);
+    const char *version = api_str(existing, "version");
+    uint64_t size = api_u64(existing, "size", SIZE_UNKNOWN);
     char next[IMAGE_REF_SIZE];
-    bool is_same = w->resolved.hash[0] != '\0'
-                       ? strcmp(w->resolved.hash, api_str(there, "hash")) == 0
-                       : w->size == size || w->size == SIZE_UNKNOWN;
+    bool is_same =
+        w->resolved.hash[0] != '\0'
+            ? strcmp(w->resolved.hash, api_str(existing, "hash")) == 0
+            : w->size == size || w->size == SIZE_UNKNOWN;
 
     if (strcmp(version, w->ref.version) != 0) {
         err_set(em,
-                "\"%s\" is a channel, which stands for version %s; choose "
-                "another word",
+                "\"%s\" is a channel that points at version %s; choose another "
+                "name",
                 w->ref.version, version);
         return ERR_EXISTS;
     }
@@ -509,42 +515,43 @@ static enum err compare_version(struct cli *c, const struct image_wish *w,
         return ERR_OK;
     suggest_version(c, &w->ref, next);
     err_set(em,
-            "this version is there already, with other content, which never "
-            "changes\nAdd a new version: firn images add %s:%s %s",
+            "this version already exists with different content, and a version "
+            "cannot be changed\n"
+            "Add a new version: firn images add %s:%s %s",
             w->ref.name, next, w->file);
     return ERR_EXISTS;
 }
 
-/* Also against a second image whose name differs only in upper and lower case. */
-static enum err check_version(struct cli *c, const struct image_wish *w,
+/* Also rejects a new name that differs from an existing one only in case. */
+static enum err check_version(struct cli *c, const struct add_request *w,
                               struct errmsg *em)
 {
     struct image_ref newest = w->ref;
     char nearest[IMAGE_REF_SIZE];
-    json_t *there = NULL;
-    enum err e = image_ask(c, &w->ref, &there, em);
+    json_t *existing = NULL;
+    enum err e = query_image(c, &w->ref, &existing, em);
 
     if (e == ERR_OK)
-        e = compare_version(c, w, there, em);
-    json_decref(there);
+        e = compare_version(c, w, existing, em);
+    json_decref(existing);
     if (e != ERR_NOT_FOUND)
         return e;
     newest.version[0] = '\0';
-    there = NULL;
-    e = image_ask(c, &newest, &there, em);
-    json_decref(there);
+    existing = NULL;
+    e = query_image(c, &newest, &existing, em);
+    json_decref(existing);
     if (e != ERR_NOT_FOUND)
         return e;
     err_set(em, "%s", "");
     image_nearest(c, w->ref.name, nearest);
     if (strcasecmp(nearest, w->ref.name) != 0)
         return ERR_OK;
-    err_set(em, "this image is called %s: firn images add %s:%s %s", nearest,
-            nearest, w->ref.version, w->file);
+    err_set(em, "the existing image is spelled %s: firn images add %s:%s %s",
+            nearest, nearest, w->ref.version, w->file);
     return ERR_INVALID;
 }
 
-/* ---- a file that is sent ----------------------------------------------------------*/
+/* ---- adding a local file ---- */
 
 static bool ends_with(const char *text, const char *end)
 {
@@ -553,8 +560,8 @@ static bool ends_with(const char *text, const char *end)
     return len > tail && strcasecmp(text + len - tail, end) == 0;
 }
 
-/* The format that a file name promises, or NULL. */
-static const char *promised_format(const char *file)
+/* The format that the file's extension indicates, or NULL. */
+static const char *format_from_name(const char *file)
 {
     static const char *const formats[] = {".qcow2", ".vmdk", ".vhdx", ".iso"};
 
@@ -565,10 +572,10 @@ static const char *promised_format(const char *file)
 }
 
 static enum err send_file(struct cli *c, const struct opts *o,
-                          const struct image_wish *w, json_t **out,
+                          const struct add_request *w, json_t **out,
                           struct errmsg *em)
 {
-    static const char *const facts[] = {"os", "arch", "description"};
+    static const char *const metadata[] = {"os", "arch", "description"};
     struct http_reply reply;
     struct infile f;
     struct path p;
@@ -577,9 +584,9 @@ static enum err send_file(struct cli *c, const struct opts *o,
     if (e != ERR_OK)
         return e;
     image_path(&p, w->ref.name, w->ref.version, "");
-    path_query(&p, "format", promised_format(w->file));
-    for (size_t i = 0; i < sizeof facts / sizeof *facts; i++)
-        path_query(&p, facts[i], opts_value(o, facts[i]));
+    path_query(&p, "format", format_from_name(w->file));
+    for (size_t i = 0; i < sizeof metadata / sizeof *metadata; i++)
+        path_query(&p, metadata[i], opts_value(o, metadata[i]));
     path_query(&p, "labels", w->labels[0] != '\0' ? w->labels : NULL);
     e = infile_put(c, &f, path_text(&p), &reply, em);
     if (e == ERR_OK)
@@ -592,9 +599,9 @@ static enum err send_file(struct cli *c, const struct opts *o,
     return e;
 }
 
-/* ---- a file that the cluster has ----------------------------------------------------*/
+/* ---- adding a file from the cluster ---- */
 
-static enum err find_blob(struct cli *c, struct image_wish *w,
+static enum err find_blob(struct cli *c, struct add_request *w,
                           struct errmsg *em)
 {
     enum err e = ERR_NOT_FOUND;
@@ -604,7 +611,7 @@ static enum err find_blob(struct cli *c, struct image_wish *w,
     else
         e = resolve_local(c, w->file, &w->resolved, em);
     if (e == ERR_NOT_FOUND)
-        err_set(em, "there is no file %s, neither here nor on the node",
+        err_set(em, "there is no file %s, either locally or on the node",
                 w->file);
     if (e == ERR_OK && w->resolved.is_collection) {
         err_set(em, "%s is a folder; an image is one file", w->file);
@@ -615,14 +622,15 @@ static enum err find_blob(struct cli *c, struct image_wish *w,
     return e;
 }
 
-/* As a by-product, which stays when the image is made, and goes when it is refused. */
+/* The blob is fetched as a cached file, so the node can evict it if the image
+ * is refused. */
 static enum err fetch_blob(struct cli *c, const struct opts *o,
-                           const struct image_wish *w, struct errmsg *em)
+                           const struct add_request *w, struct errmsg *em)
 {
-    struct fetch_wish f = {.hash = w->resolved.hash,
-                           .peers = w->resolved.peers,
-                           .keep = "cache",
-                           .label = w->file};
+    struct fetch_request f = {.hash = w->resolved.hash,
+                              .peers = w->resolved.peers,
+                              .keep = "cache",
+                              .label = w->file};
     json_t *transfer = NULL;
     bool is_held = false;
     enum err e = fetch_is_held(c, w->resolved.hash, &is_held, em);
@@ -653,10 +661,10 @@ static json_t *labels_json(const char *text)
 }
 
 static enum err put_hash(struct cli *c, const struct opts *o,
-                         const struct image_wish *w, json_t **out,
+                         const struct add_request *w, json_t **out,
                          struct errmsg *em)
 {
-    const char *format = promised_format(w->file);
+    const char *format = format_from_name(w->file);
     json_t *body = json_pack(
         "{s:s, s:s*, s:s*, s:s*, s:o}", "hash", w->resolved.hash, "os",
         opts_value(o, "os"), "arch", opts_value(o, "arch"), "description",
@@ -675,10 +683,10 @@ static enum err put_hash(struct cli *c, const struct opts *o,
     return e;
 }
 
-/* ---- the command --------------------------------------------------------------------*/
+/* ---- the result of add ---- */
 
-/* A machine cannot start from a compressed file. */
-static bool is_packed(const char *file)
+/* A VM cannot boot from a compressed file. */
+static bool is_compressed(const char *file)
 {
     static const char *const ends[] = {".xz",  ".gz",  ".zst", ".bz2",
                                        ".zip", ".tar", ".7z",  ".tgz"};
@@ -701,7 +709,7 @@ void image_warn_if_archive(const struct cli *c, const json_t *image,
                  "Warning: %s is an OVA archive, from which no VM can start. "
                  "Extract it with `tar xf`, and add the VMDK file.",
                  what);
-    else if (*archive != '\0' || is_packed(file))
+    else if (*archive != '\0' || is_compressed(file))
         cli_note(
             c,
             "Warning: %s is compressed or an archive, from which no VM can "
@@ -709,7 +717,7 @@ void image_warn_if_archive(const struct cli *c, const json_t *image,
             what);
 }
 
-static enum err print_added(const struct cli *c, const struct image_wish *w,
+static enum err print_added(const struct cli *c, const struct add_request *w,
                             const json_t *image)
 {
     uint64_t size = api_u64(image, "size", 0);
@@ -722,20 +730,22 @@ static enum err print_added(const struct cli *c, const struct image_wish *w,
     human_size(size, text);
     human_size(disk, disk_text);
     cli_note(c, "%s, %s%s%s", api_str(image, "format"), text,
-             disk != size ? ", a disk of " : "", disk != size ? disk_text : "");
+             disk != size ? ", virtual size " : "",
+             disk != size ? disk_text : "");
     image_warn_if_archive(c, image, w->file);
     if (image_readers(image, api_str(image, "hash"), true, readers,
                       sizeof readers))
         cli_note(
             c,
-            "Warning: other content of this version was read in the last "
-            "day on %s. Existing overlays and addresses keep that content.",
+            "Warning: different content of this version was read in the last "
+            "day on %s. Existing overlays and URLs keep that content.",
             readers);
     return ERR_OK;
 }
 
 static enum err add_image(struct cli *c, const struct opts *o,
-                          struct image_wish *w, json_t **out, struct errmsg *em)
+                          struct add_request *w, json_t **out,
+                          struct errmsg *em)
 {
     enum err e = read_file(w, em);
 
@@ -754,7 +764,7 @@ static enum err add_image(struct cli *c, const struct opts *o,
 static enum err cmd_images_add(struct cli *c, const struct opts *o,
                                struct errmsg *em)
 {
-    struct image_wish w = {0};
+    struct add_request w = {0};
     json_t *image = NULL;
     enum err e = read_labels(o, &w, em);
 
@@ -769,12 +779,11 @@ static enum err cmd_images_add(struct cli *c, const struct opts *o,
     return cli_result(e, em, "images add %s", opts_arg(o, 0));
 }
 
-/* ---- copies, prefetch, pin and unpin ---- */
-
 #define PIN_TAG "pinned:"
-#define ID_PREFIX_MIN 8 /* hex digits that name a node */
+#define ID_PREFIX_MIN 8 /* hex digits needed to identify a node */
 
-/* The image that the first argument names, with `ref` complete. */
+/* Find the image in the first argument, and store its exact version in
+ * `ref`. */
 static enum err find_image(struct cli *c, const struct opts *o,
                            struct image_ref *ref, json_t **out,
                            struct errmsg *em)
@@ -789,14 +798,14 @@ static enum err find_image(struct cli *c, const struct opts *o,
     return e;
 }
 
-/* ---- firn images copies ---------------------------------------------------------*/
+/* ---- firn images copies ---- */
 
 static bool is_online(const json_t *place)
 {
     return json_is_true(json_object_get(place, "connected"));
 }
 
-/* Does a node that is online have a replica? */
+/* Returns whether an online node has a replica. */
 static bool has_source(const json_t *placement)
 {
     const json_t *place;
@@ -813,7 +822,7 @@ static bool has_source(const json_t *placement)
     return false;
 }
 
-static const char *say_copy(const json_t *place, const json_t *placement)
+static const char *replica_text(const json_t *place, const json_t *placement)
 {
     const char *state = api_str(place, "state");
 
@@ -823,7 +832,7 @@ static const char *say_copy(const json_t *place, const json_t *placement)
         return "offline";
     if (strcmp(state, "wanted") == 0)
         return has_source(placement) ? "coming" : "missing";
-    /* No replica is one too many while the policy is not met. */
+    /* A replica is not shown as surplus while the policy is unmet. */
     return strcmp(state, "kept") == 0 || *api_str(placement, "warning") != '\0'
                ? "yes"
                : "too many";
@@ -832,7 +841,7 @@ static const char *say_copy(const json_t *place, const json_t *placement)
 static enum err print_places(struct cli *c, const json_t *placement)
 {
     static const struct table_column columns[] = {
-        {"MACHINE", false, 0}, {"COPY", false, 0}, {"WHY", false, 0}};
+        {"NODE", false, 0}, {"COPY", false, 0}, {"WHY", false, 0}};
     const json_t *place;
     struct table t;
     enum err e;
@@ -852,7 +861,7 @@ static enum err print_places(struct cli *c, const json_t *placement)
             continue;
         }
         table_cell(&t, *name != '\0' ? name : api_str(place, "node"));
-        table_cell(&t, say_copy(place, placement));
+        table_cell(&t, replica_text(place, placement));
         table_cell(&t, api_str(place, "reason"));
     }
     e = table_print(&t);
@@ -860,7 +869,7 @@ static enum err print_places(struct cli *c, const json_t *placement)
     return e;
 }
 
-/* Will the missing replicas arrive without anybody's help? */
+/* Returns whether the missing replicas will arrive without intervention. */
 static bool are_replicas_coming(const json_t *placement)
 {
     const json_t *place;
@@ -887,8 +896,8 @@ static bool has_any_label(const json_t *placement, const char *key)
     return false;
 }
 
-/* A new policy has too few replicas at first, which is no reason for a warning. Warnings go
- * to standard error even with --quiet and --json. */
+/* A new policy always starts with too few replicas, so that alone causes no
+ * warning. Warnings go to standard error even with --quiet and --json. */
 static void warn_about_policy(const json_t *placement, bool is_new)
 {
     const char *warning = api_str(placement, "warning");
@@ -909,7 +918,7 @@ static void warn_about_policy(const json_t *placement, bool is_new)
     }
 }
 
-/* KEY=VALUE of each --where. */
+/* Add the KEY=VALUE of each --where to `where`. */
 static enum err read_where(const struct opts *o, json_t *where,
                            struct errmsg *em)
 {
@@ -921,13 +930,15 @@ static enum err read_where(const struct opts *o, json_t *where,
 
         if (equals == NULL || equals == text ||
             (size_t)(equals - text) >= sizeof key) {
-            err_set(em, "--where %s: KEY=VALUE is expected, as site=berlin",
-                    text);
+            err_set(
+                em,
+                "--where %s: the value must be KEY=VALUE, such as site=berlin",
+                text);
             return ERR_INVALID;
         }
         snprintf(key, sizeof key, "%.*s", (int)(equals - text), text);
         if (json_object_set_new(where, key, json_string(equals + 1)) != 0) {
-            err_set(em, "--where %s: it is no text", text);
+            err_set(em, "--where %s: the value is not UTF-8 text", text);
             return ERR_INVALID;
         }
     }
@@ -944,7 +955,7 @@ static enum err read_number(const char *text, json_t **out, struct errmsg *em)
     else if (*text != '\0' && *end == '\0' && n >= 1 && n <= 1000)
         *out = json_integer(n);
     else
-        err_set(em, "%s: a number from 1 to 1000, all or none is expected",
+        err_set(em, "%s: the number of replicas must be 1 to 1000, all or none",
                 text);
     return *out != NULL ? ERR_OK : ERR_INVALID;
 }
@@ -992,19 +1003,20 @@ static enum err cmd_images_copies(struct cli *c, const struct opts *o,
     return cli_result(e, em, "images copies %s", opts_arg(o, 0));
 }
 
-/* ---- firn images prefetch, pin and unpin -------------------------------------------*/
+/* ---- firn images prefetch, pin and unpin ---- */
 
-/* A transfer on this node, or with `machine` on another one. */
-static enum err start_on(struct cli *c, const char *machine, const json_t *body,
+/* Start a transfer on the node `target`, or on this node if `target` is
+ * NULL. */
+static enum err start_on(struct cli *c, const char *target, const json_t *body,
                          struct errmsg *em)
 {
     struct path p;
     enum err e;
 
     path_start(&p, "/api/v1/");
-    if (machine != NULL) {
+    if (target != NULL) {
         path_fixed(&p, "nodes/");
-        path_segment(&p, machine);
+        path_segment(&p, target);
         path_fixed(&p, "/api/v1/");
     }
     path_fixed(&p, "transfers");
@@ -1017,15 +1029,16 @@ struct prefetch {
     struct cli *c;
     const json_t *body;
     size_t started, failed;
-    enum err err; /* of the first failure */
+    enum err err; /* the first failure */
 };
 
-/* `machine` NULL: the node of the URL, which does not forward calls to itself. */
-static void prefetch_on(struct prefetch *f, const char *machine,
+/* `target` is NULL for the node at the URL, which does not forward calls to
+ * itself. */
+static void prefetch_on(struct prefetch *f, const char *target,
                         const char *name)
 {
     struct errmsg em = {0};
-    enum err e = start_on(f->c, machine, f->body, &em);
+    enum err e = start_on(f->c, target, f->body, &em);
 
     if (e == ERR_OK) {
         f->started++;
@@ -1043,7 +1056,8 @@ static bool is_self(const json_t *node)
     return json_is_true(json_object_get(node, "self"));
 }
 
-/* Does this name, or this beginning of an id, mean the node of the URL and no other? */
+/* Returns whether `word`, a name or an id prefix, matches only the node at the
+ * URL. */
 static bool names_self(const json_t *nodes, const char *word)
 {
     bool has_self = false, has_other = false;
@@ -1073,7 +1087,7 @@ static enum err prefetch_all(struct prefetch *f, const struct opts *o,
 
     if (!opts_has(o, "all") && !opts_has(o, "on"))
         return start_on(f->c, NULL, f->body, em);
-    /* With --node the calls to further nodes would be forwarded twice. */
+    /* Drop --node, or the calls to other nodes would be forwarded twice. */
     e = http_choose_node(f->c->http, NULL);
     if (e == ERR_OK)
         e = api_call(f->c, "GET", "/api/v1/nodes", NULL, &list, em);
@@ -1148,7 +1162,8 @@ static enum err cmd_images_pin(struct cli *c, const struct opts *o,
         json_decref(body);
     }
     if (e == ERR_OK && strcmp(api_str(image, "state"), "complete") != 0)
-        cli_note(c, "The node fetches it now; `firn transfers` shows how far.");
+        cli_note(c, "The node is fetching the image; `firn transfers` shows "
+                    "the progress.");
     json_decref(image);
     return cli_result(e, em, "images pin %s", opts_arg(o, 0));
 }
@@ -1168,13 +1183,13 @@ static enum err cmd_images_unpin(struct cli *c, const struct opts *o,
         pin_tag(&ref, tag, sizeof tag);
         e = thing_call(c, &t, NULL, NULL, em);
         if (e == ERR_NOT_FOUND)
-            err_set(em, "it is not pinned on this machine");
+            err_set(em, "the image is not pinned on this node");
     }
     json_decref(image);
     return cli_result(e, em, "images unpin %s", opts_arg(o, 0));
 }
 
-/* ---- firn images ls ---------------------------------------------------------*/
+/* ---- firn images ls ---- */
 
 static const struct table_column columns[] = {
     {"IMAGE"},
@@ -1192,12 +1207,12 @@ enum { COLUMNS = sizeof columns / sizeof *columns, DIGITS = 12 };
 
 struct image_listing {
     struct cli *c;
-    struct image_ref wanted; /* "": any */
+    struct image_ref wanted; /* empty parts match everything */
     struct table table;
     size_t len;
-    char before[2 * IMAGE_REF_SIZE]; /* NAME:VERSION of the last row */
+    char before[2 * IMAGE_REF_SIZE]; /* NAME:VERSION of the previous row */
     char conflict[2 * IMAGE_REF_SIZE];
-    char unused[DIGITS + 1]; /* the hash of the side that does not count */
+    char unused[DIGITS + 1]; /* hash of the losing side of `conflict` */
 };
 
 static void join_channels(const json_t *image, char *out, size_t size)
@@ -1217,7 +1232,7 @@ static void join_channels(const json_t *image, char *out, size_t size)
     }
 }
 
-static const char *say_here(const json_t *image)
+static const char *local_state_text(const json_t *image)
 {
     const char *state = api_str(image, "state");
 
@@ -1226,7 +1241,7 @@ static const char *say_here(const json_t *image)
                                            : "no";
 }
 
-/* The one that counts comes first. */
+/* In a conflict, the node lists the winning content first. */
 static void put_conflict(struct image_listing *l, const json_t *image,
                          const char *name)
 {
@@ -1263,7 +1278,7 @@ static void put_row(struct image_listing *l, const json_t *image,
     table_cellf(t, "%s%s%s", os, *os != '\0' && *arch != '\0' ? "/" : "", arch);
     join_channels(image, channels, sizeof channels);
     table_cell(t, channels);
-    table_cell(t, say_here(image));
+    table_cell(t, local_state_text(image));
     when_ago(api_str(image, "added"), text);
     table_cell(t, text);
 }
@@ -1313,22 +1328,23 @@ static enum err on_image(const json_t *image, void *arg)
     return ferror(stdout) ? ERR_IO : ERR_OK;
 }
 
-static void say_rest(const struct image_listing *l, bool has_filter)
+static void print_list_notes(const struct image_listing *l, bool has_filter)
 {
     if (l->len == 0 && l->table.is_tty)
-        cli_note(l->c, has_filter
-                           ? "no image is like this; `firn images ls` lists all"
-                           : "there are no images; `firn images add "
-                             "NAME:VERSION FILE` adds one");
-    if (l->conflict[0] != '\0')
         cli_note(l->c,
-                 "Two machines added %s at the same time, with different "
-                 "content.\nDelete one of them, like: firn images rm %s "
-                 "--hash %s",
-                 l->conflict, l->conflict, l->unused);
+                 has_filter
+                     ? "no image matches; `firn images ls` lists all images"
+                     : "there are no images; `firn images add "
+                       "NAME:VERSION FILE` adds one");
+    if (l->conflict[0] != '\0')
+        cli_note(
+            l->c,
+            "Two nodes added %s at the same time, with different content.\n"
+            "Delete one of them, for example: firn images rm %s --hash %s",
+            l->conflict, l->conflict, l->unused);
 }
 
-/* The name and version that are wanted, as the node has them. */
+/* Resolve the arguments to the exact name and version on the node. */
 static enum err read_wanted(struct cli *c, const struct opts *o,
                             struct image_ref *out, struct errmsg *em)
 {
@@ -1372,7 +1388,7 @@ static enum err list_images(struct image_listing *l, const struct opts *o,
     if (e == ERR_OK)
         e = table_print(&l->table);
     if (e == ERR_OK)
-        say_rest(l, has_filter);
+        print_list_notes(l, has_filter);
     table_clear(&l->table);
     path_clear(&p);
     return e;
@@ -1385,7 +1401,7 @@ static enum err cmd_images_ls(struct cli *c, const struct opts *o,
     enum err e = ERR_INVALID;
 
     if (opts_nth(o, "label", 1) != NULL)
-        err_set(em, "only one --label at a time");
+        err_set(em, "--label can be given only once");
     else
         e = read_wanted(c, o, &l.wanted, em);
     if (e == ERR_OK)
@@ -1393,7 +1409,7 @@ static enum err cmd_images_ls(struct cli *c, const struct opts *o,
     return cli_result(e, em, "images ls");
 }
 
-/* ---- firn images get ----------------------------------------------------------*/
+/* ---- firn images get ---- */
 
 static enum err cmd_images_get(struct cli *c, const struct opts *o,
                                struct errmsg *em)
@@ -1415,11 +1431,11 @@ static enum err cmd_images_get(struct cli *c, const struct opts *o,
     return cli_result(e, em, "images get %s", opts_arg(o, 0));
 }
 
-/* ---- firn images rm -----------------------------------------------------------*/
+/* ---- firn images rm ---- */
 
 struct image_side {
-    const char *version, *digits; /* what is wanted */
-    char hash[HASH_TEXT_SIZE];    /* the result; "": none */
+    const char *version, *digits; /* the search criteria */
+    char hash[HASH_TEXT_SIZE];    /* the result, or "" */
 };
 
 static enum err compare_side(const json_t *image, void *arg)
@@ -1436,7 +1452,7 @@ static enum err compare_side(const json_t *image, void *arg)
     return ERR_OK;
 }
 
-/* The whole hash of one side of a conflict, from its first digits. */
+/* Expand a hash prefix to the complete hash of one side of a conflict. */
 static enum err find_side(struct cli *c, const struct image_ref *ref,
                           struct image_side *side, struct errmsg *em)
 {
@@ -1454,8 +1470,8 @@ static enum err find_side(struct cli *c, const struct image_ref *ref,
     if (e != ERR_OK || side->hash[0] != '\0')
         return e;
     err_set(em,
-            "it has no content with the hash %s; `firn images ls %s` shows "
-            "what it has",
+            "this version has no content with the hash %s; `firn images ls %s` "
+            "shows the hashes",
             side->digits, ref->name);
     return ERR_NOT_FOUND;
 }
@@ -1472,12 +1488,15 @@ static enum err remove_ref(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = image_find(c, ref, &image, em);
     if (e == ERR_OK && *ref->version == '\0') {
-        err_set(em, "which version? `firn images ls %s` lists them", ref->name);
+        err_set(
+            em,
+            "the version is missing; `firn images ls %s` lists the versions",
+            ref->name);
         e = ERR_INVALID;
     }
     if (e == ERR_OK && side.digits != NULL)
         e = find_side(c, ref, &side, em);
-    /* Removing a channel takes nothing from a VM. */
+    /* Removing only a channel does not affect a VM. */
     if (e == ERR_OK && strcmp(api_str(image, "version"), ref->version) == 0)
         (void)image_readers(image, side.digits != NULL ? side.hash : NULL,
                             false, readers, sizeof readers);
@@ -1523,7 +1542,7 @@ static enum err cmd_images_rm(struct cli *c, const struct opts *o,
     return cli_result(e, em, "images rm %s %s", name, version);
 }
 
-/* ---- firn images promote --------------------------------------------------------*/
+/* ---- firn images promote ---- */
 
 static enum err set_channel(struct cli *c, const struct image_ref *ref,
                             const json_t *image, const char *channel,
@@ -1541,7 +1560,7 @@ static enum err set_channel(struct cli *c, const struct image_ref *ref,
     if (e == ERR_OK && c->json)
         e = cli_print_json(now);
     else if (e == ERR_OK)
-        cli_note(c, "%s:%s is %s:%s now", ref->name, channel, ref->name,
+        cli_note(c, "%s:%s now points at %s:%s", ref->name, channel, ref->name,
                  version);
     json_decref(now);
     return e;
@@ -1567,8 +1586,8 @@ static enum err cmd_images_promote(struct cli *c, const struct opts *o,
         e = image_find(c, &ref, &image, em);
     if (e == ERR_OK && *ref.version == '\0') {
         err_set(em,
-                "which version? The newest is %s: firn images promote %s:%s "
-                "%s",
+                "the version is missing; the latest is %s: firn images promote "
+                "%s:%s %s",
                 api_str(image, "version"), ref.name, api_str(image, "version"),
                 channel);
         e = ERR_INVALID;
@@ -1579,9 +1598,9 @@ static enum err cmd_images_promote(struct cli *c, const struct opts *o,
     return cli_result(e, em, "images promote %s", opts_arg(o, 0));
 }
 
-/* ---- firn images url ------------------------------------------------------------*/
+/* ---- firn images url ---- */
 
-/* The address of the node on its own machine, from those on which it listens. */
+/* Choose a loopback URL from the addresses on which the node listens. */
 static bool find_loopback(const json_t *node, char *out, size_t size)
 {
     bool has_tls = json_is_object(json_object_get(node, "http_certificate"));
@@ -1606,8 +1625,8 @@ static bool find_loopback(const json_t *node, char *out, size_t size)
     return *out != '\0';
 }
 
-/* The address in use is best, as it works; but not a Unix socket, nor TLS where plain
- * HTTP is possible. */
+/* The URL in use is preferred, because it is known to work. The exceptions are
+ * a Unix socket, and TLS where plain HTTP is available. */
 enum err image_base_url(struct cli *c, char out[static IMAGE_BASE_SIZE],
                         struct errmsg *em)
 {
@@ -1626,8 +1645,8 @@ enum err image_base_url(struct cli *c, char out[static IMAGE_BASE_SIZE],
     if (e == ERR_OK && !find_loopback(node, out, size)) {
         snprintf(out, size, "%s", base);
         if (is_socket) {
-            err_set(em, "the node has no address for HTTP; the setting "
-                        "http.listen gives it one");
+            err_set(em, "the node listens only on a Unix socket; add a TCP "
+                        "address to the setting http.listen");
             e = ERR_REFUSED;
         }
     }
@@ -1639,7 +1658,8 @@ void image_disk_url(struct path *p, const char *base, const json_t *image,
                     const char *timeout)
 {
     path_start(p, base);
-    /* A node that does not report readers is older than the parameter `hash`. */
+    /* A node that does not report readers also predates the parameter
+     * `hash`. */
     if (json_object_get(image, "readers") == NULL) {
         path_fixed(p, "/api/v1/blobs/");
         path_segment(p, api_str(image, "hash"));
@@ -1656,8 +1676,9 @@ void image_disk_url(struct path *p, const char *base, const json_t *image,
     path_query(p, "timeout", timeout);
 }
 
-/* The client may have a token although the node needs none: the owner of a node
- * always has one. So the node is asked without it. */
+/* The client may have a token although the node requires none: the owner of a
+ * node always has one. The check therefore sends a request without the
+ * token. */
 static bool needs_login(const struct cli *c, const char *base)
 {
     struct cli anonymous = {0};
@@ -1701,9 +1722,9 @@ static enum err print_url(struct cli *c, const json_t *image, struct errmsg *em)
     }
     path_clear(&p);
     if (e == ERR_OK && needs_login(c, base))
-        cli_note(c, "This node wants a login: write NAME:TOKEN@ after \"//\". "
-                    "Make a token with\nfirn token new NAME --scope "
-                    "images:read");
+        cli_note(c, "This node requires a login: insert NAME:TOKEN@ after "
+                    "\"//\". Create a token with\n"
+                    "firn token new NAME --scope images:read");
     return e;
 }
 

@@ -11,49 +11,52 @@
 struct get_source;
 
 #define IMAGES_PATH "/api/v1/images/"
-#define IMAGE_REF_SIZE 256 /* of each part; the node has a lower limit */
+#define IMAGE_REF_SIZE 256 /* per part; the node enforces a lower limit */
 
-/* An image as people name it: "debian:12.4". */
+/* A reference to an image, such as "debian:12.4". */
 struct image_ref {
     char name[IMAGE_REF_SIZE];
-    char version[IMAGE_REF_SIZE]; /* or a channel, or "latest"; "": not named */
+    char version[IMAGE_REF_SIZE]; /* or a channel, "latest" or "" */
 };
 
-/* Read "NAME" or "NAME:VERSION", also with white space around it or a slash at the
- * end. `version`: an argument after it that has the version, or NULL.
+/* Parse "NAME" or "NAME:VERSION", ignoring surrounding white space and trailing
+ * slashes. `version` is a separate argument with the version, or NULL.
  *   ERR_INVALID  a part is empty or too long, or there are two versions */
 ERR_RESULT enum err image_ref_read(const char *text, const char *version,
                                    struct image_ref *out, struct errmsg *em);
 
-/* The same. A name in upper or lower case that nothing has is replaced in `ref` by the
- * one that there is.
- *   ERR_NOT_FOUND  `em` names what is similar */
+/* Query the node for an image; without a version, for the latest. The caller
+ * releases *out. If the name differs from an existing one only in case, `ref`
+ * is corrected.
+ *   ERR_NOT_FOUND  `em` suggests a similar image */
 ERR_RESULT enum err image_find(struct cli *c, struct image_ref *ref,
                                json_t **out, struct errmsg *em);
 
-/* The name of an image that is most like `name`; "": none is. Differences of upper and
- * lower case alone count as none. */
+/* Find the image name most similar to `name`, ignoring case. `out` is "" if no
+ * name is similar. */
 void image_nearest(struct cli *c, const char *name,
                    char out[static IMAGE_REF_SIZE]);
 
-/* The URL of the node for programs that know only HTTP, such as qemu.
- *   ERR_REFUSED  the node listens only on a Unix socket; or as api_call() */
+/* The URL of the node for programs that support only HTTP, such as qemu. Errors
+ * are those of api_call(), and:
+ *   ERR_REFUSED  the node listens only on a Unix socket */
 #define IMAGE_BASE_SIZE 1024
 ERR_RESULT enum err image_base_url(struct cli *c,
                                    char out[static IMAGE_BASE_SIZE],
                                    struct errmsg *em);
 
-/* The address of the disk of an image from image_find(), for the caller to clear. It
- * contains the hash, so it never serves other bytes. A read waits `timeout` seconds for
- * peers; NULL: 600. */
+/* Build the disk URL of an image from image_find(). The caller clears `p`. The
+ * URL contains the hash, so it always serves the same bytes. A read waits
+ * `timeout` seconds for peers, or 600 if `timeout` is NULL. */
 void image_disk_url(struct path *p, const char *base, const json_t *image,
                     const char *timeout);
 
-/* Prints a warning if the node has found that the image is an archive, or if the name
- * of its `file` says so. `file` may be "". */
+/* Print a warning if the node has detected an archive, or if the name `file`
+ * suggests one. `file` may be "". */
 void image_warn_if_archive(const struct cli *c, const json_t *image,
                            const char *file);
 
-/* As image_find(), for `firn get`: a file like "debian-12.4.qcow2". */
+/* Resolve an image as image_find() does, and describe it as a source for `firn
+ * get`, with a file name such as "debian-12.4.qcow2". */
 ERR_RESULT enum err image_source(struct cli *c, struct image_ref *ref,
                                  struct get_source *out, struct errmsg *em);

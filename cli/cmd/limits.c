@@ -1,5 +1,5 @@
-/* firn limits and firn schedule: speed limits of the node, always or by the
- * time of the week. */
+/* firn limits and firn schedule: the permanent and the scheduled speed limits
+ * of the node. */
 #include <jansson.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -17,7 +17,7 @@
 
 #define WHEN_SIZE 96
 
-/* ---- what both commands share ---- */
+/* ---- helpers of both commands ---- */
 
 static void put_speed(struct table *t, const json_t *pair, const char *name)
 {
@@ -53,10 +53,10 @@ static void format_when(const json_t *entry, char out[static WHEN_SIZE])
     }
 }
 
-/* The speed that an option gives, into an object; "default" as null. Nothing
- * when it was not given.
- *   ERR_INVALID  it is no speed
- *   ERR_NOMEM */
+/* Store the speed from `option` in `field` of `into`; "default" becomes null.
+ * An absent option changes nothing.
+ *   ERR_INVALID  the value is not a speed
+ *   ERR_NOMEM    out of memory */
 
 static enum err take_speed(const struct opts *o, const char *option,
                            json_t *into, const char *field, struct errmsg *em)
@@ -142,7 +142,7 @@ static enum err show_limits(struct cli *c, const json_t *v, struct errmsg *em)
 
 /* ---- firn limits: changes ---- */
 
-/* {} in `into` under `name`; NULL: out of memory. */
+/* Add an empty object to `into` and return it, or NULL if out of memory. */
 static json_t *add_object(json_t *into, const char *name)
 {
     json_t *v = json_object();
@@ -166,7 +166,7 @@ static enum err take_priority(const struct opts *o, json_t *patch,
         *class_out = all != NULL ? add_object(all, name) : NULL;
         return *class_out != NULL ? ERR_OK : ERR_NOMEM;
     }
-    err_set(em, "--priority is low, normal, high or critical");
+    err_set(em, "--priority must be low, normal, high or critical");
     return ERR_INVALID;
 }
 
@@ -235,8 +235,8 @@ static enum err cmd_limits(struct cli *c, const struct opts *o,
 
 /* ---- firn schedule: output ---- */
 
-/* firn schedule: ceilings by the time of the week. The node takes the whole
- * list at once, so what is there is read first and sent back changed. */
+/* The node accepts only the complete schedule, so the command reads the list,
+ * changes it and sends it back. */
 #define PATH "/api/v1/schedules"
 
 static const struct table_column entry_columns[] = {{"", true, 0},
@@ -268,7 +268,8 @@ static enum err show_schedule(const struct cli *c, const json_t *items)
         put_speeds(&t, v);
     }
     if (table_rows(&t) == 0)
-        cli_note(c, "no entries: the limits of `firn limits` always apply");
+        cli_note(c, "the schedule is empty, so the limits of `firn limits` "
+                    "always apply");
     e = table_print(&t);
     table_clear(&t);
     return e;
@@ -276,7 +277,7 @@ static enum err show_schedule(const struct cli *c, const json_t *items)
 
 /* ---- firn schedule: an entry ---- */
 
-/* DAYS: there is none of that name. */
+/* Returns the index of the day, or DAYS if the name is unknown. */
 static size_t day_at(const char *text)
 {
     size_t i = 0;
@@ -286,7 +287,7 @@ static size_t day_at(const char *text)
     return i;
 }
 
-/* "mon", or "fri-mon": both and what lies between. Moves *at behind it. */
+/* Parse a day ("mon") or an inclusive range ("fri-mon"), and advance *at. */
 static enum err add_days(json_t *list, const char **at)
 {
     size_t day = day_at(*at), last = day;
@@ -326,17 +327,18 @@ static enum err take_days(const struct opts *o, json_t *entry,
     if (e == ERR_OK && at[-1] != '\0')
         e = ERR_INVALID;
     if (e == ERR_INVALID)
-        err_set(em, "--days is like mon-fri or sat,sun");
+        err_set(em,
+                "--days must be days of the week, such as mon-fri or sat,sun");
     return e;
 }
 
-/* "08:00-18:00"; whether these are times is for the node to say. */
+/* Split a period such as "08:00-18:00". The node validates the times. */
 static enum err take_when(const char *text, json_t *entry, struct errmsg *em)
 {
     const char *dash = strchr(text, '-');
 
     if (dash == NULL) {
-        err_set(em, "WHEN is like 08:00-18:00");
+        err_set(em, "WHEN must be a period such as 08:00-18:00");
         return ERR_INVALID;
     }
     if (json_object_set_new(entry, "from",
@@ -374,7 +376,7 @@ static enum err remove_entry(const struct opts *o, json_t *items,
         return e;
     if (json_array_remove(items, n - 1) == 0)
         return ERR_OK;
-    err_set(em, "there is no entry %u", n);
+    err_set(em, "the schedule has no entry %u", n);
     return ERR_NOT_FOUND;
 }
 
@@ -400,7 +402,7 @@ static enum err check_options(const struct opts *o, struct errmsg *em)
     if (opts_args(o) > 0 || (!opts_has(o, "days") && !opts_has(o, "upload") &&
                              !opts_has(o, "download")))
         return ERR_OK;
-    err_set(em, "these options need a WHEN, like 08:00-18:00");
+    err_set(em, "these options need a period (WHEN), such as 08:00-18:00");
     return ERR_INVALID;
 }
 

@@ -1,5 +1,5 @@
-/* firn transfers, cancel, pause, resume, priority and watch; and how a transfer
- * is read from JSON and followed to its end, which firn get does too. */
+/* firn transfers, cancel, pause, resume, priority and watch. This file also
+ * parses and follows transfers for `firn get`. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,9 +18,9 @@
 #include "cli/util/table.h"
 #include "cli/util/when.h"
 
-/* ---- a transfer from its JSON ---- */
+/* ---- parsing a transfer ---- */
 
-/* A number or a string; the latter is what the interface promises. */
+/* The API specifies a string, but a number is accepted too. */
 static void read_id(const json_t *v, char *out, size_t cap)
 {
     const json_t *id = json_object_get(v, "id");
@@ -31,7 +31,7 @@ static void read_id(const json_t *v, char *out, size_t cap)
         snprintf(out, cap, "%s", api_str(v, "id"));
 }
 
-static size_t count_givers(const json_t *sources)
+static size_t count_sources(const json_t *sources)
 {
     size_t n = 0, i;
     const json_t *source;
@@ -53,7 +53,7 @@ void transfer_read(const json_t *v, struct transfer_view *out)
         .done = api_u64(v, "bytes_done", 0),
         .copied = api_u64(v, "bytes_copied", 0),
         .rate = api_u64(v, "rate_bps", 0),
-        .sources = count_givers(json_object_get(v, "sources")),
+        .sources = count_sources(json_object_get(v, "sources")),
         .source_list = json_object_get(v, "sources"),
         .priority = api_str(v, "priority"),
         .position = api_u64(v, "position", 0),
@@ -88,8 +88,8 @@ static bool ends_with(const char *text, const char *end)
     return len >= end_len && strcmp(text + len - end_len, end) == 0;
 }
 
-/* Codes are names of `enum err`, maybe with a subject before:
- * "blob_not_found". Only those with an exit code of their own matter. */
+/* A code is the name of an `enum err` with an optional prefix, as in
+ * "blob_not_found". Only errors with their own exit code are distinguished. */
 static enum err err_from_code(const char *code)
 {
     static const enum err kinds[] = {ERR_NOT_FOUND, ERR_MISMATCH, ERR_TIMEOUT,
@@ -166,9 +166,9 @@ enum err transfer_result(struct cli *c, const struct transfer_view *t,
     }
     if (!explain_sources(c, t, em))
         err_set(em, "%s",
-                *t->error != '\0' ? t->error
-                                  : "the transfer failed; the node's "
-                                    "log says why");
+                *t->error != '\0'
+                    ? t->error
+                    : "the transfer failed; see `firn logs` for the reason");
     return err_from_code(t->error_code);
 }
 
@@ -185,14 +185,14 @@ struct transfer_watch {
     const struct follow *what;
     struct sse_parser sse;
     struct progress bar;
-    json_t *last; /* of the last event; NULL before the first */
+    json_t *last; /* the latest event, or NULL */
     bool is_over;
-    struct errmsg *em; /* of the request that runs */
-    uint64_t seen_ms;  /* when the node last said something */
+    struct errmsg *em; /* of the current request */
+    uint64_t seen_ms;  /* when the node last sent data */
     struct backoff backoff;
 };
 
-/* A reader at the other end of a pipe wants the line now. */
+/* Flush each line, because the reader of a pipe is waiting for it. */
 static enum err print_now(const json_t *v)
 {
     enum err e = cli_print_json(v);
@@ -200,8 +200,8 @@ static enum err print_now(const json_t *v)
     return e == ERR_OK ? output_flush() : e;
 }
 
-/* A step of a transfer: keep it, show it. Data that is not a transfer is
- * skipped: a later node may send more kinds of events. */
+/* Store and display the new state of the transfer. Other data is skipped,
+ * because a newer node may send more kinds of events. */
 static enum err on_event(const struct sse_event *ev, void *arg)
 {
     struct transfer_watch *w = arg;
@@ -230,11 +230,12 @@ static enum err on_bytes(void *arg, const void *bytes, size_t len)
     w->seen_ms = clock_mono_ms();
     backoff_reset(&w->backoff);
     e = sse_feed(&w->sse, bytes, len, on_event, w);
-    /* The node ends the stream as well; this end does not wait for it. */
+    /* Stop at the final event without waiting for the node to close the
+     * stream. */
     return e == ERR_OK && w->is_over ? ERR_CLOSED : e;
 }
 
-/* One connection's worth of events. */
+/* Read events from one connection. */
 static enum err listen_once(struct cli *c, struct transfer_watch *w,
                             struct errmsg *em)
 {
@@ -265,8 +266,8 @@ static enum err listen_once(struct cli *c, struct transfer_watch *w,
     return w->is_over ? ERR_OK : e;
 }
 
-/* Worth another attempt? Silence and breaks are; a refusal, our own deadline
- * and Ctrl-C are not. */
+/* Timeouts and broken connections are retried. A refusal, the caller's deadline
+ * and Ctrl-C are final. */
 static bool may_retry(const struct transfer_watch *w, enum err e)
 {
     uint64_t now = clock_mono_ms();
@@ -289,7 +290,7 @@ static void wait_a_little(struct transfer_watch *w)
     if (ms > WAIT_MAX_MS)
         ms = WAIT_MAX_MS;
     ts = (struct timespec){ms / 1000, (long)(ms % 1000) * 1000000};
-    /* Ctrl-C cuts the wait short, which is wanted. */
+    /* Ctrl-C interrupts the sleep, as intended. */
     nanosleep(&ts, NULL);
 }
 
@@ -303,9 +304,10 @@ static enum err listen_to_end(struct cli *c, struct transfer_watch *w,
         if (w->is_over)
             return ERR_OK;
         if (!may_retry(w, e)) {
-            /* A stream that keeps ending early says nothing was wrong. */
+            /* A stream that ends early produces no error message of its own. */
             if (e == ERR_OK)
-                err_set(&why, "the node's events ended before the transfer");
+                err_set(&why, "the node closed its event stream before the "
+                              "transfer ended");
             err_set(em, "%s", why.text);
             return e == ERR_OK ? ERR_RESET : e;
         }
@@ -354,12 +356,12 @@ static const struct table_column columns[] = {
     {"PRIORITY", false, 5}, {"DONE", true, 0},
     {"SIZE", true, 6},      {"RATE", true, 4},
     {"LEFT", true, 3},      {"QUEUE", true, 2},
-    {"ATTEMPTS", false, 1}, {"BLOB, OR WHAT FAILED", false, 0},
+    {"ATTEMPTS", false, 1}, {"HASH OR ERROR", false, 0},
 };
 
 enum {
     COLUMNS = sizeof columns / sizeof *columns,
-    FIELDS = 11, /* of a row for scripts */
+    FIELDS = 11, /* per row in a pipe */
 };
 
 struct transfer_listing {
@@ -382,7 +384,7 @@ static void put_size(struct table *t, const struct transfer_view *tr)
     table_cell(t, size);
 }
 
-/* "1.20 GiB/s" and "0:05" while bytes move, else nothing. */
+/* Prints "1.20 GiB/s" and "0:05" while data flows, otherwise empty cells. */
 static void put_rate(struct table *t, const struct transfer_view *tr)
 {
     char rate[HUMAN_SIZE] = "", left[HUMAN_SIZE] = "";
@@ -404,7 +406,7 @@ static void put_number(struct table *t, uint64_t n)
         table_cellf(t, "%" PRIu64, n);
 }
 
-/* "2", "2, next in 0:05"; nothing as long as the first goes well. */
+/* Prints "2" or "2, next in 0:05", and nothing during the first attempt. */
 static void put_attempts(struct table *t, const struct transfer_view *tr)
 {
     uint64_t at, now = clock_wall_ms();

@@ -67,7 +67,7 @@ void cli_note_share(const struct cli *c, const json_t *response, const char *id)
                  expires, expires + 11, id);
     else if (*readers != '\0')
         cli_note(c,
-                 "This ticket opens nothing: only %s can download with it.\n"
+                 "This ticket grants no access: only %s can download with it.\n"
                  "Sharing with others needs the scope blobs:write.",
                  strcmp(readers, "members") == 0
                      ? "members of the cluster"

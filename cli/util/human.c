@@ -20,7 +20,7 @@ enum err rate_parse(const char *text, uint64_t *bytes_per_s, struct errmsg *em)
     }
     if (units_parse_rate(text, bytes_per_s))
         return ERR_OK;
-    err_set(em, "\"%s\" is not a speed like 10MB/s, 500KiB/s or none", text);
+    err_set(em, "\"%s\" is not a speed such as 10MB/s, 500KiB/s or none", text);
     return ERR_INVALID;
 }
 

@@ -33,14 +33,15 @@ enum err infile_open(struct infile *f, const char *name, struct errmsg *em)
     if (f->fd < 0 || fstat(f->fd, &st) != 0)
         return fail_input(em);
     if (S_ISDIR(st.st_mode)) {
-        err_set(em, "is a directory; name the files in it");
+        err_set(em, "this is a directory; give the name of a file");
         return ERR_IO;
     }
     if (S_ISREG(st.st_mode)) {
         off_t at = lseek(f->fd, 0, SEEK_CUR);
 
-        /* Standard input may be a file that was read in part. Of a file
-         * that says it is empty only reading tells: /proc is full of them. */
+        /* Standard input may be a partly read file. A size of 0 is treated as
+         * unknown, because files in /proc report it although they have
+         * content. */
         if (st.st_size > at)
             f->size = (uint64_t)(st.st_size - at);
         (void)!posix_fadvise(f->fd, 0, 0, POSIX_FADV_SEQUENTIAL);
@@ -69,7 +70,7 @@ enum err infile_read(void *arg, void *out, size_t cap, size_t *len_out)
     if (n < 0)
         return fail_input(f->em);
     if (n == 0 && f->size != HTTP_SIZE_UNKNOWN && f->done < f->size) {
-        err_set(f->em, "became shorter while it was read");
+        err_set(f->em, "the file became shorter while it was read");
         return ERR_TRUNCATED;
     }
     f->done += (uint64_t)n;

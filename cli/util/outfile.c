@@ -17,11 +17,13 @@
 
 /* ---- the target ---- */
 
-/*   1. find_target: what the path leads to, links followed
- *   2. open_temp: a file beside it, with mode and owner of the old one; or,
- *      when the old file has to stay, one without a name
- *   3. outfile_commit: rename, or copy into the old file */
-#define MAX_LINKS 40 /* as the kernel has it */
+/* A file is written in three steps:
+ *
+ *   1. find_target() follows symbolic links.
+ *   2. open_temp() creates a file beside the target, with the target's mode
+ *      and owner. If the target cannot be replaced, the file is anonymous.
+ *   3. outfile_commit() renames the file or copies it into the target. */
+#define MAX_LINKS 40 /* the kernel's limit */
 #define PIECE_SIZE ((size_t)256 * 1024)
 #define ACCESS_LIST "system.posix_acl_access"
 #define ACCESS_LIST_MAX 4096
@@ -46,7 +48,8 @@ static void clear_outfile(struct outfile *f)
     *f = (struct outfile){.fd = -1, .old_fd = -1};
 }
 
-/* "dir/name" for a link "dir/link" that says "name". Takes `link`. */
+/* Returns "dir/name" for the link "dir/link" that points to "name". Frees
+ * `link`. */
 static char *follow_link(char *link, const char *to)
 {
     const char *slash = strrchr(link, '/');
@@ -59,8 +62,8 @@ static char *follow_link(char *link, const char *to)
     return out;
 }
 
-/* The file behind all links; the last one may lead to a file that is not there
- * yet. NULL: no memory. */
+/* Follow all symbolic links; the result need not exist. Returns NULL if out of
+ * memory. */
 static char *find_target(const char *path)
 {
     char to[PATH_MAX], *name = strdup(path);
@@ -76,8 +79,8 @@ static char *find_target(const char *path)
     return name;
 }
 
-/* Is it the file that standard output leads to? To put another in its place
- * would lose what others write there. */
+/* Returns whether standard output goes to this file. Replacing it would lose
+ * the output of other writers. */
 static bool is_stdout(const struct stat *st)
 {
     struct stat out;
@@ -95,7 +98,7 @@ static char *temp_name(const char *name)
     const char *base = slash != NULL ? slash + 1 : name;
     char *out;
 
-    /* A name near the limit leaves no room for what is put around it. */
+    /* The name is truncated to leave space for the prefix and suffix. */
     if (asprintf(&out, "%.*s.%.200s.XXXXXX.part", (int)(base - name), name,
                  base) < 0)
         return NULL;
@@ -118,7 +121,7 @@ static enum err open_temp(struct outfile *f, struct errmsg *em)
     return ERR_OK;
 }
 
-/* The mode by the umask; mkostemps makes files 0600. */
+/* The default mode under the umask; mkostemps() creates files with 0600. */
 static mode_t new_mode(void)
 {
     mode_t mask = umask(0);
@@ -127,8 +130,8 @@ static mode_t new_mode(void)
     return 0666 & ~mask;
 }
 
-/* Without its access list a file would be open to its whole group: the mode
- * then shows the list's mask. */
+/* The group bits of the mode hold the ACL's mask, so without the ACL the entire
+ * group would get those rights. */
 static bool copy_access_list(const char *from, int to)
 {
     char list[ACCESS_LIST_MAX];
@@ -139,7 +142,7 @@ static bool copy_access_list(const char *from, int to)
     return fsetxattr(to, ACCESS_LIST, list, (size_t)len, 0) == 0;
 }
 
-/* Mode, owner and access list of the old file. False: they cannot be had. */
+/* Copy the mode, owner and ACL of the old file. Returns false on failure. */
 static bool copy_rights(const char *from, const struct stat *old, int to)
 {
     struct stat st;
@@ -152,8 +155,8 @@ static bool copy_rights(const char *from, const struct stat *old, int to)
     return fchmod(to, old->st_mode & 0777) == 0 && copy_access_list(from, to);
 }
 
-/* The old file stays. What comes is kept in a file without a name, beside it
- * if that is possible. */
+/* Prepare to overwrite the old file in place. The download goes to an anonymous
+ * file, in the same directory if possible. */
 static enum err keep_old(struct outfile *f, struct errmsg *em)
 {
     const char *dir = getenv("TMPDIR");
@@ -189,7 +192,7 @@ static enum err open_new(struct outfile *f, struct errmsg *em)
 {
     enum err e = open_temp(f, em);
 
-    /* Only the mode is at stake, and 0600 is the careful answer. */
+    /* A failure leaves the mode at 0600, which is safe. */
     if (e == ERR_OK)
         (void)!fchmod(f->fd, new_mode());
     return e;
@@ -205,27 +208,28 @@ static enum err open_direct(struct outfile *f, const char *path,
 enum err outfile_open(struct outfile *f, const char *path, struct errmsg *em)
 {
     struct stat st;
-    bool is_there = strcmp(path, "-") != 0 && stat(path, &st) == 0;
+    bool exists = strcmp(path, "-") != 0 && stat(path, &st) == 0;
     enum err e;
 
     *f = (struct outfile){.fd = -1, .old_fd = -1};
-    if (strcmp(path, "-") == 0 || (is_there && is_stdout(&st))) {
+    if (strcmp(path, "-") == 0 || (exists && is_stdout(&st))) {
         f->fd = STDOUT_FILENO;
         return ERR_OK;
     }
-    if (!is_there && errno != ENOENT)
+    if (!exists && errno != ENOENT)
         return fail_output(em, "write", path);
-    if (is_there && S_ISDIR(st.st_mode)) {
-        err_set(em, "write %s: is a directory; name a file in it", path);
+    if (exists && S_ISDIR(st.st_mode)) {
+        err_set(em, "write %s: this is a directory; give the name of a file",
+                path);
         return ERR_IO;
     }
-    if (is_there && !S_ISREG(st.st_mode))
+    if (exists && !S_ISREG(st.st_mode))
         return open_direct(f, path, em);
     f->name = find_target(path);
     if (f->name == NULL)
         e = ERR_NOMEM;
     else
-        e = is_there ? open_over(f, &st, em) : open_new(f, em);
+        e = exists ? open_over(f, &st, em) : open_new(f, em);
     if (e != ERR_OK)
         outfile_abort(f);
     return e;
@@ -253,11 +257,11 @@ enum err outfile_write(struct outfile *f, const void *bytes, size_t len,
                         f->name != NULL ? f->name : "the output", em);
 }
 
-/* ---- the end ---- */
+/* ---- committing ---- */
 
-/* Take the room for `size` bytes; a file that cannot have it is as before. */
-static enum err reserve_room(const struct outfile *f, off_t size,
-                             struct errmsg *em)
+/* Reserve `size` bytes in the old file, which remains unchanged on failure. */
+static enum err reserve_space(const struct outfile *f, off_t size,
+                              struct errmsg *em)
 {
     struct stat old;
     int errnum;
@@ -265,7 +269,7 @@ static enum err reserve_room(const struct outfile *f, off_t size,
     if (fstat(f->old_fd, &old) != 0)
         return fail_output(em, "write", f->name);
     errnum = size > 0 ? posix_fallocate(f->old_fd, 0, size) : 0;
-    /* Not every file system can tell before it writes. */
+    /* Not every file system supports preallocation. */
     if (errnum == 0 || errnum == EINVAL || errnum == EOPNOTSUPP)
         return ERR_OK;
     (void)!ftruncate(f->old_fd, old.st_size);
@@ -283,7 +287,7 @@ static enum err copy_bytes(const struct outfile *f, off_t size,
         ssize_t n = pread(f->fd, piece, PIECE_SIZE, at);
 
         if (n <= 0)
-            e = fail_output(em, "read what was written for", f->name);
+            e = fail_output(em, "read the temporary file for", f->name);
         else
             e = write_output(f->old_fd, piece, (size_t)n, f->name, em);
         at += n;
@@ -295,7 +299,7 @@ static enum err copy_bytes(const struct outfile *f, off_t size,
 static enum err copy_into_old(const struct outfile *f, struct errmsg *em)
 {
     off_t size = lseek(f->fd, 0, SEEK_END);
-    enum err e = reserve_room(f, size, em);
+    enum err e = reserve_space(f, size, em);
 
     if (e == ERR_OK)
         e = copy_bytes(f, size, em);
@@ -305,7 +309,8 @@ static enum err copy_into_old(const struct outfile *f, struct errmsg *em)
     return e;
 }
 
-/* Without the flush a power cut could leave the name on an empty file. */
+/* Without the flush, a power failure could leave an empty file under the final
+ * name. */
 static enum err put_in_place(struct outfile *f, struct errmsg *em)
 {
     if (fsync(f->fd) != 0)
@@ -351,7 +356,7 @@ void outfile_abort(struct outfile *f)
     clear_outfile(f);
 }
 
-/* ---- filled by a request ---- */
+/* ---- a file filled by a request ---- */
 
 enum err sink_open(struct sink *s, struct cli *c, const char *path,
                    struct errmsg *em)

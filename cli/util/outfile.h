@@ -12,46 +12,44 @@
 #include "cli/util/cli.h"
 #include "cli/util/progress.h"
 
-/* A file that gets its name only when it is complete, or standard output.
+/* Standard output, or a file that gets its name only when it is complete.
  *
- * The bytes are written to ".NAME.XXXXXX.part" beside the target, flushed to
- * the disk and renamed over it. The new file gets the mode, the owner and the
- * access list of the old one; a symbolic link is followed.
+ * The data is written to ".NAME.XXXXXX.part" beside the target, flushed to disk
+ * and renamed over the target. The new file gets the mode, owner and ACL of the
+ * old one. A symbolic link is followed.
  *
- * Some files cannot be replaced by a rename: a file with hard links, one whose
- * owner cannot be copied, a mount point (a file mounted into a container), one
- * in a directory that is not writable. Such a file gets the new content when
- * all of it is here. Its space is reserved first, so that a full disk leaves it
- * as it was.
+ * A rename cannot replace a file that has hard links, has an owner that cannot
+ * be copied, is a mount point, or is in a read-only directory. Such a file is
+ * overwritten in place once the download is complete. Its space is reserved
+ * first, so that a full disk leaves it unchanged.
  *
- * A target that is not a regular file (a device, a pipe) is written directly,
- * and so is the file that standard output goes to. */
+ * Devices, pipes and the file behind standard output are written directly. */
 struct outfile {
     int fd;
     char *name; /* NULL: standard output or written directly */
-    char *temp; /* NULL: nothing to rename; the file of `fd` has no name */
-    int old_fd; /* of a file that stays and gets the content; -1: none */
+    char *temp; /* NULL: `fd` has no temporary name */
+    int old_fd; /* the file to overwrite in place, or -1 */
 };
 
-/* `path` "-" is standard output.
+/* The path "-" means standard output. After a failure, `f` needs no cleanup.
  *   ERR_CANCELLED  interrupt_seen() while a pipe had no reader
- *   ERR_IO, ERR_ACCESS, ERR_NO_SPACE, ...  as the system says
- * On failure there is nothing to close. */
+ *   ERR_IO, ERR_ACCESS, ERR_NO_SPACE, ...  from errno */
 ERR_RESULT enum err outfile_open(struct outfile *f, const char *path,
                                  struct errmsg *em);
 
-/* Do the bytes go to standard output? */
+/* Returns whether the data goes to standard output. */
 bool outfile_is_stdout(const struct outfile *f);
 
-/*   ERR_CLOSED     nobody reads standard output any more
+/* Write all `len` bytes.
+ *   ERR_CLOSED     standard output has no reader
  *   ERR_CANCELLED  interrupt_seen() while the reader of a pipe was busy */
 ERR_RESULT enum err outfile_write(struct outfile *f, const void *bytes,
                                   size_t len, struct errmsg *em);
 
-/* Give the complete file its name. Closes it in any case. */
+/* Give the complete file its name. The file is closed even on failure. */
 ERR_RESULT enum err outfile_commit(struct outfile *f, struct errmsg *em);
 
-/* Delete the temporary file; an older file of the name stays. */
+/* Delete the temporary file. An existing target is left unchanged. */
 void outfile_abort(struct outfile *f);
 
 /* An outfile that a request fills, with a progress bar:
@@ -67,7 +65,7 @@ struct sink {
     struct errmsg *em;
 };
 
-/* Results as outfile_open(). */
+/* Errors are those of outfile_open(). */
 ERR_RESULT enum err sink_open(struct sink *s, struct cli *c, const char *path,
                               struct errmsg *em);
 void sink_start(struct sink *s, bool has_bar, const char *label,
@@ -75,5 +73,5 @@ void sink_start(struct sink *s, bool has_bar, const char *label,
 http_size_fn sink_size;
 http_write_fn sink_write;
 
-/* Commit the file if `e` is ERR_OK, else drop it and return `e`. */
+/* Commit the file if `e` is ERR_OK; otherwise discard it and return `e`. */
 ERR_RESULT enum err sink_end(struct sink *s, enum err e, struct errmsg *em);

@@ -7,18 +7,18 @@
 
 #include "base/err.h"
 
-/* Is standard output a pipe or a socket without a reader? A command ends then.
- * A write reports it by itself; a command that only waits for the node has to
- * ask. */
+/* Returns whether standard output is a pipe or socket without a reader. A write
+ * detects this by itself, but a command that only waits for the node must
+ * poll. */
 bool output_is_closed(void);
 
-/* The error of a failed write to it, from errno: ERR_CLOSED when it has no
+/* Translate errno after a failed write. ERR_CLOSED means that there is no
  * reader. */
 enum err output_error(void);
 
-/* Write the buffered output. ERR_CLOSED, ERR_NO_SPACE, ERR_IO, ... */
+/* Flush standard output. Errors are those of output_error(). */
 ERR_RESULT enum err output_flush(void);
 
-/* End the program as the system ends a filter without a reader: by SIGPIPE.
- * Returns when that signal is ignored. */
+/* End the program with SIGPIPE, like any filter that has lost its reader.
+ * Returns if that signal is ignored. */
 void output_end(void);

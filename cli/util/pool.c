@@ -1,5 +1,5 @@
-/* Jobs on several threads. Main draws the progress bar and receives the signals.
- */
+/* Runs jobs on several threads. The main thread draws the progress bar and
+ * receives the signals. */
 #include <assert.h>
 #include <pthread.h>
 #include <signal.h>
@@ -11,19 +11,19 @@
 #include "cli/util/progress.h"
 
 enum {
-    CONNECTIONS = 16, /* more than a node has threads for HTTP */
-    LOOK_MS = 100,
+    CONNECTIONS = 16, /* more than the node's HTTP threads */
+    POLL_MS = 100,
 };
 
 struct pool {
     const struct pool_config *config;
-    atomic_size_t next; /* job */
+    atomic_size_t next; /* index of the next job */
     atomic_uint_fast64_t done;
     atomic_bool stop;
 
-    pthread_mutex_t lock; /* for the rest */
+    pthread_mutex_t lock; /* protects the fields below */
     pthread_cond_t ended;
-    size_t running; /* threads */
+    size_t running; /* number of threads */
     enum err e;
     struct errmsg em;
 };
@@ -70,7 +70,8 @@ static void *run_jobs(void *arg)
     return NULL;
 }
 
-/* Signals are for main: a thread inherits what is blocked when it is made. */
+/* Signals are blocked during creation. The thread inherits the mask, so only
+ * the main thread receives them. */
 static enum err start_thread(struct pool *p, struct pool_thread *t,
                              const struct cli *c, struct errmsg *em)
 {
@@ -105,12 +106,12 @@ static void wait_for_all(struct pool *p, struct progress *bar)
         struct timespec until;
 
         clock_gettime(CLOCK_REALTIME, &until);
-        until.tv_nsec += LOOK_MS * 1000000L;
+        until.tv_nsec += POLL_MS * 1000000L;
         until.tv_sec += until.tv_nsec / 1000000000;
         until.tv_nsec %= 1000000000;
         pthread_cond_timedwait(&p->ended, &p->lock, &until);
-        if (p->config->look != NULL)
-            p->config->look(p->config->arg, bar);
+        if (p->config->poll != NULL)
+            p->config->poll(p->config->arg, bar);
         progress_update(bar, atomic_load(&p->done), p->config->total,
                         clock_mono_ms());
     }
@@ -139,7 +140,7 @@ enum err pool_run(struct cli *c, const struct pool_config *config,
         e = start_thread(&p, &threads[len], c, em);
         len += e == ERR_OK;
     }
-    /* Fewer threads do the same work. */
+    /* If some threads could not start, the others do their work. */
     if (e != ERR_OK && len > 0)
         e = ERR_OK;
     wait_for_all(&p, &bar);

@@ -1,5 +1,5 @@
-/* Many requests on several connections to the node at the same time, so that
- * thousands of small files take about as long as one file of their size.
+/* Runs many requests concurrently on several connections to the node, which
+ * hides the latency of small files.
  *
  * Thread: main calls pool_run(); jobs run on threads of the pool. */
 #pragma once
@@ -15,28 +15,27 @@
 
 #define POOL_CONNECTIONS_MAX 128
 
-/* The tools of a job. */
+/* The resources of one thread, passed to its jobs. */
 struct pool_worker {
-    struct cli cli;             /* with a connection of its own */
-    const atomic_bool *stop;    /* another job has failed: for `stop` of
-                                 * requests */
-    atomic_uint_fast64_t *done; /* bytes for the progress bar: add to it */
+    struct cli cli;             /* has its own connection */
+    const atomic_bool *stop;    /* set when another job has failed */
+    atomic_uint_fast64_t *done; /* jobs add their bytes for the progress bar */
 };
 
-/* Job `i`. What it returns ends all jobs unless it is ERR_OK. */
+/* Run job `i`. Any result other than ERR_OK stops all jobs. */
 typedef enum err pool_fn(struct pool_worker *w, void *arg, size_t i,
                          struct errmsg *em);
 
-/* Runs on main ten times a second, to print what is ready. It calls
- * progress_end() before it prints. */
-typedef void pool_look_fn(void *arg, struct progress *bar);
+/* Called on the main thread ten times per second to print finished results. It
+ * must call progress_end() before it prints. */
+typedef void pool_poll_fn(void *arg, struct progress *bar);
 
 struct pool_config {
     size_t len; /* number of jobs; they start in order */
     pool_fn *fn;
-    pool_look_fn *look; /* may be NULL */
-    void *arg;          /* handed to `fn` and `look` */
-    size_t connections; /* at most; 0: a few */
+    pool_poll_fn *poll; /* may be NULL */
+    void *arg;          /* passed to `fn` and `poll` */
+    size_t connections; /* upper limit; 0: the default */
     const char *label;  /* of the progress bar */
     uint64_t total;     /* bytes of all jobs, for the progress bar */
 };

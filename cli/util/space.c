@@ -14,11 +14,12 @@
 #include "cli/cmd/transfers.h"
 #include "cli/util/human.h"
 
-/* GET /storage reads every row of the store. For less than this it is cheaper to let
- * the transfer fail. */
+/* GET /storage reads every row of the store. Below this size, it is cheaper to
+ * let the transfer fail. */
 #define QUERY_MIN_BYTES (UINT64_C(1) << 20)
 
-/* The target, or the folder in which it will be created. -1 on failure. */
+/* Open the target, or the folder in which it will be created. Returns -1 on
+ * failure. */
 static int open_target(const char *target)
 {
     int fd = open(target, O_PATH | O_CLOEXEC);
@@ -48,8 +49,8 @@ void space_open(struct space *s, struct cli *c, const char *target)
     close(fd);
 }
 
-/* In a container the node's `data_dir` is another folder than the one of that name
- * here, so the sizes of the disks are compared too. */
+/* If the node runs in a container, its `data_dir` is not the local folder of
+ * that name, so the sizes of the file systems are compared too. */
 static bool shares_disk(const struct space *s, struct cli *c, uint64_t disk)
 {
     json_t *node = NULL;
@@ -65,7 +66,8 @@ static bool shares_disk(const struct space *s, struct cli *c, uint64_t disk)
     return is_shared;
 }
 
-/* The main connection may be in use. A token may lack the scope for these calls. */
+/* Uses a separate connection, because the main one may be busy. Errors are
+ * ignored, because the token may lack the scope for these calls. */
 static void query_node(struct space *s)
 {
     struct cli own = *s->c;
@@ -88,7 +90,8 @@ static void query_node(struct space *s)
     http_free(own.http);
 }
 
-/* The node evicts cached files to keep `store.min_free` free, but no more. */
+/* The node evicts cached files only as far as needed to maintain
+ * `store.min_free`. */
 static uint64_t free_after_copy(const struct space *s, uint64_t missing)
 {
     if (!s->is_shared || s->free <= s->node_min_free)
@@ -175,7 +178,7 @@ enum err space_check_transfer(void *arg, const json_t *transfer,
     if (t.size == TRANSFER_SIZE_UNKNOWN)
         return ERR_OK;
     need = space_of_blob(t.size, t.done > fetched ? t.done - fetched : 0);
-    /* What is copied from an older version may share its blocks. */
+    /* Data copied from an older version may share its disk blocks. */
     if (*api_str(transfer, "base") != '\0')
         need.missing = 0;
     if (space_stopped(transfer) && t.size > t.done)

@@ -1,11 +1,11 @@
-/* The check of free space in `firn get`.
+/* The free space check of `firn get`.
  *
  * Content is stored twice: by the node, and as files in the target. The check
- * runs as soon as a size is known, which for a ticket with a label is before the
- * transfer starts. It refuses only what certainly does not fit: a size or an amount
- * of free space that is unknown passes.
+ * runs as soon as a size is known; for a ticket with a label, that is before
+ * the transfer starts. The check fails only if the content certainly does not
+ * fit, so unknown amounts pass.
  *
- * Thread: main, also within a callback of a request. */
+ * Thread: main, also within the callback of a request. */
 #pragma once
 
 #include <jansson.h>
@@ -16,14 +16,13 @@
 #include "base/err.h"
 #include "cli/util/cli.h"
 
-/* All in bytes, and lower bounds. */
+/* All amounts are lower bounds, in bytes. */
 struct space_need {
     uint64_t files;   /* in the target */
     uint64_t copy;    /* in the node's store */
-    uint64_t missing; /* of `copy`: not held at the time of space_open() */
-    uint64_t
-        unstarted;   /* of `missing`: no transfer has reserved space for it */
-    bool is_partial; /* the sizes of some files are unknown */
+    uint64_t missing; /* part of `copy` that the node lacked at space_open() */
+    uint64_t unstarted; /* part of `missing` that no transfer has reserved */
+    bool is_partial;    /* the sizes of some files are unknown */
 };
 
 struct space {
@@ -33,24 +32,26 @@ struct space {
     uint64_t disk;      /* size of the target's file system */
     dev_t device;
 
-    /* The node, which is queried only when the result depends on it. */
+    /* The node is queried only if the result depends on it. */
     bool has_queried;
-    bool is_shared; /* its store is on the file system of the target */
+    bool is_shared; /* the store is on the target's file system */
     uint64_t node_free, node_min_free;
 };
 
-/* Measure the file system of `target`: a folder, or a file that need not exist.
- * Nothing is checked for "-", a device or a pipe. There is nothing to close. */
+/* Measure the file system of `target`, which is a folder or a file that need
+ * not exist. Nothing is checked for "-", a device or a pipe. `s` needs no
+ * cleanup. */
 void space_open(struct space *s, struct cli *c, const char *target);
 
-/* ERR_NO_SPACE: `em` names both sizes and the free space. */
+/* Returns ERR_NO_SPACE if `need` does not fit; `em` then has both sizes and the
+ * free space. */
 ERR_RESULT enum err space_check(struct space *s, const struct space_need *need,
                                 struct errmsg *em);
 
-/* The need of one blob, of which the node holds `held` bytes. */
+/* The space needed for one blob, of which the node has `held` bytes. */
 struct space_need space_of_blob(uint64_t size, uint64_t held);
 
-/* Has this transfer failed because the node has no space? */
+/* Returns whether the transfer failed because the node is out of space. */
 bool space_stopped(const json_t *transfer);
 
 /* A follow_check_fn for the transfer of one blob; `arg` is a struct space. */

@@ -5,13 +5,13 @@
 
 #define NO_CHARACTER 0xff
 
-/* The ways a text may begin. A longer mark stands before its own beginning. */
+/* The possible starts of the input. A mark precedes any prefix of itself. */
 struct beginning {
     const char *encoding;
-    size_t unit;     /* bytes of the smallest character */
-    size_t len;      /* bytes to look at */
-    uint8_t b[4];    /* with ANY_ASCII in place of a character */
-    size_t mark_len; /* bytes of the mark, to pass over */
+    size_t unit;     /* bytes per code unit */
+    size_t len;      /* bytes to compare */
+    uint8_t b[4];    /* ANY_ASCII matches any ASCII character */
+    size_t mark_len; /* bytes of the byte order mark to skip */
 };
 
 #define ANY_ASCII 1
@@ -96,14 +96,15 @@ static enum err find_encoding(struct text_in *t)
     return ERR_OK;
 }
 
-/* Of what was read into `out`, as much as it takes; returns the bytes made. */
+/* Convert as much buffered input as fits into `out`. Returns the number of
+ * bytes written. */
 static size_t decode(struct text_in *t, uint8_t *out, size_t cap)
 {
     char *from = (char *)t->raw, *to = (char *)out;
-    size_t left = t->len, room = cap;
-    bool is_bad = iconv(t->conv, &from, &left, &to, &room) == (size_t)-1 &&
+    size_t left = t->len, space = cap;
+    bool is_bad = iconv(t->conv, &from, &left, &to, &space) == (size_t)-1 &&
                   (errno == EILSEQ || (errno == EINVAL && t->is_over)) &&
-                  room > 0;
+                  space > 0;
 
     if (is_bad) {
         *to++ = (char)NO_CHARACTER;

@@ -1,9 +1,9 @@
-/* The list of what a user wants to send.
+/* The list is built in three steps:
  *
- *   1. read_roots: the paths of the command line, each with its name
- *   2. read_folder: for each folder in the list, its content is appended; so the
- *      list is its own queue, and no folder stays open
- *   3. take_items: sorted, without the folders that say nothing */
+ *   1. read_roots() adds the paths from the command line.
+ *   2. read_folder() appends the content of each folder in the list. The
+ *      list serves as the queue, so only one folder is open at a time.
+ *   3. take_items() sorts the list and drops the implied folders. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -19,18 +19,18 @@
 #include "cli/util/tree_read.h"
 
 struct tree_item {
-    struct manifest_entry entry; /* its path is the end of `source` */
+    struct manifest_entry entry; /* its path is a suffix of `source` */
     char *source;
-    char *target;       /* of a link */
+    char *target;       /* only for a link */
     bool is_unreadable; /* a folder that cannot be opened */
 };
 
-struct walk {
+struct tree_scan {
     struct tree_item *items;
     size_t len;
     size_t cap;
     size_t unreadable;
-    struct errmsg first; /* the first of these, and why */
+    struct errmsg first; /* the first unreadable path and its error */
     const struct tree_read_config *config;
 };
 
@@ -42,7 +42,7 @@ static enum err fail_errno(struct errmsg *em, const char *path)
     return err_from_errno(errnum);
 }
 
-static void clear_items(struct walk *w)
+static void clear_items(struct tree_scan *w)
 {
     for (size_t i = 0; i < w->len; i++) {
         free(w->items[i].source);
@@ -51,15 +51,15 @@ static void clear_items(struct walk *w)
     free(w->items);
 }
 
-/* ---- exclusions -----------------------------------------------------------*/
+/* ---- exclusions ---- */
 
 static bool glob_matches(const char *pattern, const char *path)
 {
     return fnmatch(pattern, path, FNM_PATHNAME) == 0;
 }
 
-/* `inner` is the end of `source` from the "/" after the folder that the user named,
- * or NULL. */
+/* `inner` is the suffix of `source` that starts at the "/" after the folder
+ * that the user named, or NULL. */
 static bool pattern_matches(const char *pattern, const char *source,
                             const char *inner)
 {
@@ -94,9 +94,9 @@ bool tree_is_excluded(const struct opts *o, const char *source, size_t name_at,
     return false;
 }
 
-/* ---- one file, folder or link ---------------------------------------------*/
+/* ---- one file, folder or link ---- */
 
-static void note_unreadable(struct walk *w, const char *source)
+static void note_unreadable(struct tree_scan *w, const char *source)
 {
     const char *why = strerror(errno);
 
@@ -105,8 +105,8 @@ static void note_unreadable(struct walk *w, const char *source)
     w->config->note(w->config->arg, source, why);
 }
 
-/* Takes `source`. */
-static enum err add_item(struct walk *w, char *source, size_t name_at,
+/* Takes ownership of `source` and `target`. */
+static enum err add_item(struct tree_scan *w, char *source, size_t name_at,
                          const struct stat *st, char *target)
 {
     struct tree_item *item;
@@ -142,7 +142,7 @@ static enum err add_item(struct walk *w, char *source, size_t name_at,
     return ERR_OK;
 }
 
-/* Why something is not sent, or NULL. */
+/* Returns the reason for skipping a path, or NULL. */
 static const char *find_reason(const char *path, const struct stat *st)
 {
     const char *name = strrchr(path, '/');
@@ -154,12 +154,12 @@ static const char *find_reason(const char *path, const struct stat *st)
                : S_ISFIFO(st->st_mode) ? "is a pipe"
                                        : "is a device";
     if (tree_is_part(name, strlen(name)))
-        return "is a part of a file that was not received whole";
+        return "is an incomplete download";
     return manifest_path_fault(&s);
 }
 
-/* Takes `source`; the path in the list begins at `name_at`. */
-static enum err read_item(struct walk *w, char *source, size_t name_at,
+/* Takes ownership of `source`. The path in the list begins at `name_at`. */
+static enum err read_item(struct tree_scan *w, char *source, size_t name_at,
                           const struct stat *st)
 {
     const char *reason = find_reason(source + name_at, st);
@@ -196,11 +196,11 @@ static enum err read_item(struct walk *w, char *source, size_t name_at,
     return add_item(w, source, name_at, st, copy);
 }
 
-/* ---- folders --------------------------------------------------------------*/
+/* ---- folders ---- */
 
-static enum err read_folder(struct walk *w, size_t i)
+static enum err read_folder(struct tree_scan *w, size_t i)
 {
-    /* The array moves while it grows; the strings stay. */
+    /* Keep the string, not the item: the array moves when it grows. */
     const char *folder = w->items[i].source;
     size_t name_at =
         (size_t)((const char *)w->items[i].entry.path.ptr - folder);
@@ -225,7 +225,7 @@ static enum err read_folder(struct walk *w, size_t i)
                    0) {
             e = read_item(w, source, name_at, &st);
         } else {
-            /* ENOENT: it was removed meanwhile. */
+            /* ENOENT means that the entry was removed in the meantime. */
             if (errno != ENOENT &&
                 !tree_is_excluded(w->config->opts, source, name_at,
                                   de->d_type == DT_DIR))
@@ -239,11 +239,11 @@ static enum err read_folder(struct walk *w, size_t i)
     return e;
 }
 
-/* ---- the paths of the command line ----------------------------------------*/
+/* ---- the paths of the command line ---- */
 
-struct root {
-    char *source;    /* without "/" at its end */
-    size_t name_at;  /* where the last part begins */
+struct scan_root {
+    char *source;    /* without a trailing "/" */
+    size_t name_at;  /* offset of the last component */
     const char *arg; /* as the user wrote it */
 };
 
@@ -254,8 +254,9 @@ static const char *last_part(const char *path)
     return slash != NULL ? slash + 1 : path;
 }
 
-/* "." and ".." have the names that these folders have elsewhere. */
-static enum err find_root(const char *arg, struct root *out, struct errmsg *em)
+/* "." and ".." are replaced by the real names of those folders. */
+static enum err find_root(const char *arg, struct scan_root *out,
+                          struct errmsg *em)
 {
     const char *name;
     size_t len = strlen(arg);
@@ -277,18 +278,19 @@ static enum err find_root(const char *arg, struct root *out, struct errmsg *em)
     out->name_at = (size_t)(name - out->source);
     if (*name != '\0')
         return ERR_OK;
-    err_set(em, "\"%s\" has no name to send it under", arg);
+    err_set(em, "\"%s\" cannot be sent, because it has no name", arg);
     return ERR_INVALID;
 }
 
 static int compare_roots(const void *a, const void *b)
 {
-    const struct root *x = a, *y = b;
+    const struct scan_root *x = a, *y = b;
 
     return strcmp(x->source + x->name_at, y->source + y->name_at);
 }
 
-static enum err check_names(struct root *roots, size_t len, struct errmsg *em)
+static enum err check_names(struct scan_root *roots, size_t len,
+                            struct errmsg *em)
 {
     qsort(roots, len, sizeof *roots, compare_roots);
     for (size_t i = 1; i < len; i++)
@@ -300,10 +302,10 @@ static enum err check_names(struct root *roots, size_t len, struct errmsg *em)
     return ERR_OK;
 }
 
-static enum err read_roots(struct walk *w, const char *const *paths, size_t len,
-                           struct errmsg *em)
+static enum err read_roots(struct tree_scan *w, const char *const *paths,
+                           size_t len, struct errmsg *em)
 {
-    struct root *roots = calloc(len > 0 ? len : 1, sizeof *roots);
+    struct scan_root *roots = calloc(len > 0 ? len : 1, sizeof *roots);
     enum err e = roots != NULL ? ERR_OK : ERR_NOMEM;
 
     for (size_t i = 0; e == ERR_OK && i < len; i++)
@@ -326,7 +328,7 @@ static enum err read_roots(struct walk *w, const char *const *paths, size_t len,
     return e;
 }
 
-/* ---- the list -------------------------------------------------------------*/
+/* ---- the list ---- */
 
 static int compare_items(const void *a, const void *b)
 {
@@ -335,7 +337,7 @@ static int compare_items(const void *a, const void *b)
     return manifest_compare(&x->entry.path, &y->entry.path);
 }
 
-/* A folder with the usual mode exists because its content does. */
+/* A folder with the default mode needs no entry if its content implies it. */
 static bool is_needed(const struct tree_item *item,
                       const struct tree_item *next)
 {
@@ -348,7 +350,7 @@ static bool is_needed(const struct tree_item *item,
            memcmp(next->entry.path.ptr, path->ptr, path->len) != 0;
 }
 
-static void drop_unreadable(struct walk *w)
+static void drop_unreadable(struct tree_scan *w)
 {
     size_t len = 0;
 
@@ -361,7 +363,7 @@ static void drop_unreadable(struct walk *w)
     w->len = len;
 }
 
-static enum err fail_unreadable(const struct walk *w, struct errmsg *em)
+static enum err fail_unreadable(const struct tree_scan *w, struct errmsg *em)
 {
     char more[48] = "";
 
@@ -375,7 +377,7 @@ static enum err fail_unreadable(const struct walk *w, struct errmsg *em)
     return ERR_ACCESS;
 }
 
-static enum err take_items(struct walk *w, struct tree_list *out)
+static enum err take_items(struct tree_scan *w, struct tree_list *out)
 {
     struct tree_list l = {0};
 
@@ -407,7 +409,7 @@ enum err tree_read(const char *const *paths, size_t len,
                    const struct tree_read_config *config, struct tree_list *out,
                    struct errmsg *em)
 {
-    struct walk w = {.config = config};
+    struct tree_scan w = {.config = config};
     enum err e = read_roots(&w, paths, len, em);
 
     for (size_t i = 0; e == ERR_OK && i < w.len; i++) {

@@ -114,7 +114,7 @@ test('the client with real nodes', async (t) => {
     assert.match(await ok(b, ['transfers']),
       new RegExp(`\tcompleted\t20000000\t20000000\t${hash}\t\tnormal\t`));
     const again = await firn(['get', ticket], { url: b.url('') });
-    assert.match(again.err, /was on the node already/);
+    assert.match(again.err, /already on the node/);
   });
 
   await t.test('get by hash and peer, with a tag, onto standard output',

@@ -16,7 +16,7 @@ import { tempDir } from '../lib/scope.mjs';
 import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
-/** A folder with all that may be in one. */
+/** Create a folder with every kind of entry. */
 function makeTree(dir, name) {
   const at = (...parts) => join(dir, name, ...parts);
   mkdirSync(at('inner', 'empty'), { recursive: true });
@@ -32,7 +32,7 @@ function makeTree(dir, name) {
   return at();
 }
 
-test('a folder is one thing on the node, and has its name', async (t) => {
+test('a folder is stored as one named item', async (t) => {
   const node = await Firnd.start(t);
   const url = node.url('');
   const cwd = tempDir(t);
@@ -78,7 +78,7 @@ test('a folder is one thing on the node, and has its name', async (t) => {
   });
 });
 
-test('a thing is named by tag, name, or the first digits of its hash', async (t) => {
+test('a file is resolved by tag, name or hash prefix', async (t) => {
   const node = await Firnd.start(t);
   const url = node.url('');
   const cwd = tempDir(t);
@@ -143,7 +143,7 @@ test('a thing is named by tag, name, or the first digits of its hash', async (t)
   });
 });
 
-/** Names, kinds, modes and content are equal. */
+/** Assert that names, kinds, modes and content are equal. */
 function assertSame(a, b) {
   execFileSync('diff', ['-r', '--no-dereference', a, b]);
   const listed = (dir) => execFileSync('find', ['.', '-printf', '%p %y %m %l\\n'],
@@ -151,7 +151,7 @@ function assertSame(a, b) {
   assert.deepEqual(listed(a), listed(b));
 }
 
-test('files and folders reach another machine by one line', async (t) => {
+test('the command that send prints downloads files and folders on another node', async (t) => {
   const [a, b] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
   const [from, to] = [tempDir(t), tempDir(t)];
   makeTree(from, 'photos');
@@ -175,13 +175,13 @@ test('files and folders reach another machine by one line', async (t) => {
 
   await t.test('what is there and equal is not fetched again', async () => {
     const before = statSync(join(to, 'photos', 'run')).ino;
-    assert.match((await get(ticket)).err, /all of it was here already/);
+    assert.match((await get(ticket)).err, /already up to date/);
     writeFileSync(join(from, 'photos', 'new'), 'new');
     const more = await send('photos');
     await b.api('POST', '/storage/prune', { json: {} }).catch(() => {});
     const got = await get(more);
     assert.equal(got.code, code.ok, got.err);
-    assert.match(got.err, /photos\/ \(6 files\): 1 written, 6 were here already/);
+    assert.match(got.err, /photos\/ \(6 files\): 1 written, 6 already up to date/);
     assertSame(join(from, 'photos'), join(to, 'photos'));
     assert.equal(statSync(join(to, 'photos', 'run')).ino, before);
   });
@@ -229,7 +229,7 @@ test('files and folders reach another machine by one line', async (t) => {
   });
 });
 
-test('a connected machine gives a file by its name', async (t) => {
+test('get finds a file by name on a connected node', async (t) => {
   const cluster = randomUUID();
   const [a, b] = await Promise.all([Firnd.start(t, { cluster }), Firnd.start(t, { cluster })]);
   const [from, to] = [tempDir(t), tempDir(t)];
@@ -245,7 +245,7 @@ test('a connected machine gives a file by its name', async (t) => {
   assert.equal((await get('none')).code, code.notFound);
 });
 
-test('an interrupted get continues', async (t) => {
+test('an interrupted get resumes', async (t) => {
   const [a, b] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
   const [from, to] = [tempDir(t), tempDir(t)];
   mkdirSync(join(from, 'many'));
@@ -277,7 +277,7 @@ test('an interrupted get continues', async (t) => {
   assert.ok(fetched < 15_150_000, `${fetched} bytes fetched for 15,000,000`);
 });
 
-test('an interrupted send continues', async (t) => {
+test('an interrupted send resumes', async (t) => {
   const node = await Firnd.start(t);
   const from = tempDir(t);
   mkdirSync(join(from, 'many'));
@@ -297,7 +297,7 @@ test('an interrupted send continues', async (t) => {
   assert.ok(sent <= 300 + 16, `${sent} uploads of 300 files`);
 });
 
-test('names from a stranger stay in the folder', async (t) => {
+test('untrusted names cannot escape the target folder', async (t) => {
   const node = await Firnd.start(t);
   const outer = tempDir(t);
   const cwd = join(outer, 'in');

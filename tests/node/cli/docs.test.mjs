@@ -116,7 +116,7 @@ test('what would take other keys along is refused and says which', async (t) => 
     const got = await fake.run(...args);
     assert.equal(got.code, code.failed);
     assert.match(got.err,
-      /this would delete longer keys that begin with it: a\/0\\x1B.*, a\/1\\x1B.* and more\n +Use --prefix to delete them/);
+      /this would delete the longer keys that begin with this key: a\/0\\x1B.*, a\/1\\x1B.* and more\n +Use --prefix to delete them/);
     assert.doesNotMatch(got.err, /\u001b/);
   }
   assert.equal(doc.entries.size, 31);
@@ -131,7 +131,7 @@ test('an empty variable does not cost a document', async (t) => {
   const run = (...args) => firn(['docs', 'rm', ...args], { url: fake.url });
   const got = await run('notes');
   assert.equal(got.code, code.usage);
-  assert.match(got.err, /which KEY\?/);
+  assert.match(got.err, /KEY is missing/);
   assert.equal((await run('notes', 'k', '--forget')).code, code.usage);
   assert.equal(docs.length, 1);
   assert.equal((await run('--forget', 'notes')).code, code.ok);

@@ -1,4 +1,4 @@
-// Folders as people have them: unreadable entries, dates, and targets that are small or
+// Realistic folders: unreadable entries, modification times, and targets that are small or
 // refuse some entries.
 import assert from 'node:assert/strict';
 import { execFile, execFileSync, spawnSync } from 'node:child_process';
@@ -37,7 +37,7 @@ async function ok(node, cwd, ...args) {
   return got.out.trim();
 }
 
-/** The client as a user to whom permissions apply. `before`: shell commands. */
+/** Run the client as a user to whom permissions apply, after the shell commands `before`. */
 function asUser(t, node, cwd, args, before = '') {
   const copy = join(tempDir(t), 'firn');
   copyFileSync(program, copy);
@@ -62,7 +62,7 @@ function mount(scope, how) {
 const smallDisk = (scope, bytes) =>
   mount(scope, (dir) => succeeds('mount', '-t', 'tmpfs', '-o', `size=${bytes}`, 'tmpfs', dir));
 
-test('what is sent of a folder', async (t) => {
+test('send handles unreadable and excluded entries', async (t) => {
   const node = await Firnd.start(t);
   const pathsOf = async (hash) =>
     (await node.api('GET', `/collections/${hash}`)).items.map((entry) => entry.path).sort();
@@ -104,7 +104,7 @@ test('what is sent of a folder', async (t) => {
     const run = async (...args) => (await firn(args, { url: node.url(''), cwd })).err;
     const notes = await run('send', 'odd');
     assert.match(notes, /^not sent: odd\/new\\x0aline: /im);
-    assert.match(notes, /^receivers may leave out odd\/up: the link leads out/m);
+    assert.match(notes, /^receivers may skip odd\/up: the link leads out/m);
     assert.match(await run('add', 'odd', '--exclude', 'odd'), /not added: odd: it matches/);
   });
 
@@ -124,7 +124,7 @@ test('what is sent of a folder', async (t) => {
   });
 });
 
-test('dates and names travel', async (t) => {
+test('modification times and file names are preserved', async (t) => {
   const [a, b] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
   const from = makeFiles(tempDir(t), { 'photos/trip/1.jpg': 'one', 'photos/2.jpg': 'two' });
   symlinkSync('2.jpg', join(from, 'photos/best'));
@@ -200,7 +200,7 @@ test('dates and names travel', async (t) => {
   });
 });
 
-test('one entry does not decide for the others', async (t) => {
+test('a failing entry does not prevent the others from being written', async (t) => {
   const node = await Firnd.start(t);
 
   await t.test('a folder that is not writable, and a file that is too large', async (tt) => {

@@ -35,7 +35,7 @@ after(() => scope.close());
 const on = (node, ...args) => firn(args, { url: node.url(''), cwd });
 const run = (...args) => on(here, 'images', ...args);
 
-/** The same, and it must go well; gives the output. */
+/** Run a command that must succeed, and return its output. */
 async function done(...args) {
   const got = await run(...args);
   assert.equal(got.code, code.ok, got.err);
@@ -48,7 +48,7 @@ async function refused(exit, message, ...args) {
   assert.deepEqual([got.code, got.out], [exit, '']);
 }
 
-/** An empty qcow2 of version 3. `backing`: a file that it needs. */
+/** An empty qcow2 file of version 3, with the backing file `backing`. */
 function qcow2(size, backing = '') {
   const bytes = Buffer.alloc(4 * 65536);
   bytes.write('QFI\xfb', 'latin1');
@@ -72,7 +72,7 @@ function file(name, bytes = randomBytes(100_000)) {
   return bytes;
 }
 
-test('an image that one machine adds is a file on another', async () => {
+test('an image added on one node can be written to a file on another', async () => {
   const disk = file('disk.qcow2', qcow2(2 * GIB));
   const got = await run('add', 'debian:12.4', 'disk.qcow2', '--os', 'linux',
     '--arch', 'amd64', '--label', 'site=berlin', '-l', 'tier=test',
@@ -96,7 +96,7 @@ test('an image that one machine adds is a file on another', async () => {
   }
 });
 
-test('a list for people, for scripts, and of some', async () => {
+test('images ls prints a table or fields, and applies filters', async () => {
   file('raw.img');
   await done('add', 'alpine:3.1', 'raw.img', '--os', 'Linux');
   await done('add', 'alpine:3.10', 'raw.img');
@@ -116,7 +116,7 @@ test('a list for people, for scripts, and of some', async () => {
   await refused(code.notFound, /there is no image "nothing"\n.*`firn images ls`/, 'ls', 'nothing');
 });
 
-test('a channel stands for a version until it is moved', async () => {
+test('a channel points at a version until it is moved', async () => {
   const { hash } = await here.api('GET', '/images/alpine/3.9'); // and of 3.10
   const url = (version) => `${here.url('')}/api/v1/images/alpine/${version}/disk?hash=${hash}\n`;
   await done('promote', 'alpine:3.9', 'stable');
@@ -128,16 +128,16 @@ test('a channel stands for a version until it is moved', async () => {
   const disk = Buffer.from(await (await fetch(address)).arrayBuffer());
   assert.ok(disk.equals(readFileSync(join(cwd, 'raw.img'))));
   await done('rm', 'alpine:stable');
-  await refused(code.notFound, /alpine has no version or channel "stable"; the newest is 3\.10/,
+  await refused(code.notFound, /alpine has no version or channel "stable"; the latest is 3\.10/,
     'url', 'alpine:stable');
-  await refused(code.usage, /which version\? The newest is 3\.10: firn images promote alpine:3\.10 new/,
+  await refused(code.usage, /the version is missing; the latest is 3\.10: firn images promote alpine:3\.10 new/,
     'promote', 'alpine', 'new');
   for (const args of [['promote', 'alpine:3.9', 'latest'], ['rm', 'alpine:latest'],
     ['add', 'alpine:latest', 'raw.img']])
-    await refused(code.usage, /"latest" always is the newest version/, ...args);
+    await refused(code.usage, /"latest" always means the latest version/, ...args);
 });
 
-test('what cannot be an image is refused with a solution', async () => {
+test('an invalid image is refused with a suggested fix', async () => {
   file('page.qcow2', '<!DOCTYPE html><title>404</title>'.padEnd(70_000));
   await refused(code.failed, /qcow2 was announced, and the file is of no known format/,
     'add', 'page:1', 'page.qcow2');
@@ -149,13 +149,13 @@ test('what cannot be an image is refused with a solution', async () => {
   await refused(code.failed, /qcow2 was announced/, 'add', 'page:1', 'saved.qcow2');
   assert.match(hash, /^[0-9a-f]{64}$/);
   await refused(code.usage, /\. is a folder/, 'add', 'page:1', '.');
-  await refused(code.notFound, /there is no file none\.img, neither here nor on the node/,
+  await refused(code.notFound, /there is no file none\.img, either locally or on the node/,
     'add', 'page:1', 'none.img');
   await refused(code.usage, /curl -fLO https:/, 'add', 'page:1', 'https://example.com/a.img');
   assert.doesNotMatch(await done('ls', '-q'), /page|layer/);
 });
 
-test('the content of a version stays', async () => {
+test('the content of a version cannot be changed', async () => {
   await done('add', 'alpine:3.9', 'raw.img');
   file('longer.img', randomBytes(100_001));
   file('other.img');
@@ -167,7 +167,7 @@ test('the content of a version stays', async () => {
 
 test('a missing version is suggested', async () => {
   const suggests = (version, name, path = 'raw.img') => refused(code.usage,
-    new RegExp(`the version is missing, like: firn images add ${name}:${version} ${path}\n`),
+    new RegExp(`the version is missing; for example: firn images add ${name}:${version} ${path}\n`),
     'add', name, path);
   await suggests('3\\.11', 'alpine');
   await suggests('20\\d\\d-[01]\\d-[0-3]\\d', 'new');
@@ -181,7 +181,7 @@ test('a missing version is suggested', async () => {
   await refused(code.usage, /firn images add a:1 raw\.img/, 'add', 'raw.img', 'a:1');
 });
 
-test('a file that the cluster knows becomes an image', async () => {
+test('a file from another node can be added as an image', async () => {
   const { hash } = await attic.addBytes(randomBytes(50_000), { tag: 'golden:old' });
   await done('add', 'golden:1', 'golden:old', '--label', 'a=b,c=d');
   const [image] = lines(await done('ls', 'golden', '--json'));
@@ -201,12 +201,12 @@ test('tags and files with a colon are found before images', async () => {
   assert.ok(readFileSync(join(cwd, 'image')).equals(readFileSync(join(cwd, 'raw.img'))));
   const plain = await on(here, 'get', 'alpine');
   assert.equal(plain.code, code.notFound);
-  assert.match(plain.err, /nothing here or on connected machines has this name/);
+  assert.match(plain.err, /neither this node nor a connected node has a file with this name/);
   for (const word of ['nowhere:1', 'http://a/b'])
     assert.equal((await on(here, 'get', word)).err, plain.err.replace('alpine', word));
 });
 
-test('a new version costs what changed', async () => {
+test('getting a new version fetches only the changes', async () => {
   const disk = randomBytes(8_000_000);
   file('old.img', disk);
   await done('add', 'grows:1', 'old.img');
@@ -223,7 +223,7 @@ test('a new version costs what changed', async () => {
   await done('rm', 'grows:1', 'grows:2');
 });
 
-test('what is typed may vary', async () => {
+test('image references tolerate variations in spelling', async () => {
   const disk = readFileSync(join(cwd, 'raw.img'));
   for (const words of [['alpine', '3.9'], ['Alpine:3.9'], [' alpine:3.9 '], ['alpine:3.9/'],
     ['ALPINE', ' 3.9 ']]) {
@@ -238,18 +238,18 @@ test('what is typed may vary', async () => {
   assert.equal(written.state, 'completed');
   await refused(code.notFound, /there is no image "alpina"; did you mean "alpine"\?/,
     'get', 'alpina:3.9');
-  await refused(code.usage, /this image is called alpine: firn images add alpine:4 raw\.img/,
+  await refused(code.usage, /the existing image is spelled alpine: firn images add alpine:4 raw\.img/,
     'add', 'Alpine:4', 'raw.img');
   for (const name of ['a b:1', 'ü:1', 'a:b:c', '-:1'])
     await refused(code.usage, /a-z, A-Z, 0-9/, 'add', '--', name, 'raw.img');
   for (const name of ['', ':', ':1', 'a:', ' :1', '\u001b[2J:1'])
-    await refused(code.usage, /an image is named like debian:12\.4/, 'get', name);
+    await refused(code.usage, /NAME:VERSION, such as debian:12\.4/, 'get', name);
   await refused(code.usage, /KEY=VALUE/, 'add', 'a:1', 'raw.img', '--label', 'plain');
   await refused(code.usage, /To write to a file: -o out\.img/, 'get', 'alpine:3.9', 'out.img');
   await refused(code.usage, /did you mean "images rm"/, 'delete', 'alpine:3.9');
 });
 
-test('a shell completes images behind a colon as well', async () => {
+test('the shell completes an image after the colon', async () => {
   const words = async (kind, begun) =>
     (await on(here, '__complete', kind, begun)).out.trim().split('\n');
   await done('promote', 'alpine:3.9', 'old');
@@ -286,18 +286,18 @@ test('a conflict is shown, and ends when one side is deleted', async () => {
   assert.notEqual(left.hash.slice(0, 12), digits);
 });
 
-test('deleted versions are gone on all machines', async () => {
+test('a deleted version disappears from all nodes', async () => {
   await done('rm', 'alpine:3.9', 'alpine:3.1');
   await done('rm', 'alpine', '3.10');
   await until('on the other as well', async () =>
     !(await on(attic, 'images', 'ls', '-q')).out.includes('alpine'));
   await refused(code.notFound, /there is no image "alpine"/, 'rm', 'alpine:3.9');
-  await refused(code.usage, /which version\? `firn images ls debian`/, 'rm', 'debian');
+  await refused(code.usage, /the version is missing; `firn images ls debian`/, 'rm', 'debian');
 });
 
 const rows = (text) => text.split('\n').filter(Boolean);
 
-test('copies, and which machines have one', async () => {
+test('images copies sets and lists the replicas', async () => {
   file('spread.raw');
   await done('add', 'spread:1', 'spread.raw');
   await until('both machines are known', async () =>
@@ -311,7 +311,7 @@ test('copies, and which machines have one', async () => {
   await refused(code.usage, /KEY=VALUE is expected/, 'copies', 'spread:1', '2', '--where', 'x');
 });
 
-test('a copy ahead of time, and one that stays', async () => {
+test('prefetch caches an image and pin keeps it', async () => {
   file('pinned.raw');
   await done('add', 'pinned:1', 'pinned.raw');
   const state = async () => JSON.parse((await on(attic, 'images', 'ls', 'pinned', '--json')).out).state;
@@ -326,5 +326,5 @@ test('a copy ahead of time, and one that stays', async () => {
   await on(attic, 'images', 'unpin', 'pinned:1');
   await on(attic, 'prune');
   assert.equal(await state(), 'absent');
-  await refused(code.notFound, /not pinned on this machine/, 'unpin', 'pinned:1');
+  await refused(code.notFound, /not pinned on this node/, 'unpin', 'pinned:1');
 });

@@ -1,4 +1,4 @@
-// The effect of options of the client that belong to no larger scenario, on real nodes.
+// Tests on real nodes for the client options that no larger scenario covers.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -38,7 +38,7 @@ async function fails(node, args, exit, message, options) {
   assert.equal(got.code, exit, got.err);
 }
 
-/** Assert that `action` gives a time that lies `seconds` after some moment of its own run. */
+/** Assert that `action` returns a time `seconds` after some moment during its run. */
 async function assertEndsAfter(seconds, action) {
   const begin = Date.now() - 1000; // some times have no fraction of a second
   const moment = Date.parse(await action()) - seconds * 1000;
@@ -180,7 +180,7 @@ describe('on one node', () => {
       ['store.quota']);
   });
 
-  test('token new --days sets the end of the token', () =>
+  test('token new --days sets the expiry', () =>
     assertEndsAfter(3 * DAY_S, async () => {
       await out(node, ['token', 'new', 'brief', '--days', '3']);
       return (await objects(node, ['token', 'ls']))[0].expires;
@@ -194,7 +194,7 @@ describe('on one node', () => {
   });
 });
 
-test('passwd --role, login --user, and the filters of audit', async (t) => {
+test('passwd --role, login --user and the audit filters take effect', async (t) => {
   const node = await Firnd.start(t);
   const input = 'a long password\n';
   const asOwner = { input, env: { HOME: cwd, FIRN_DATA_DIR: node.dir } };
@@ -222,7 +222,7 @@ test('passwd --role, login --user, and the filters of audit', async (t) => {
   assert.deepEqual(await statuses(['audit', '--from', '127.0.0.2']), []);
 });
 
-test('a document is joined, and read, while its source is offline', async (t) => {
+test('docs join and docs get handle an offline source', async (t) => {
   const [source, node] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
   await out(source, ['docs', 'new', 'notes']);
   const plain = await out(source, ['docs', 'share', 'notes']);
@@ -253,7 +253,7 @@ test('a document is joined, and read, while its source is offline', async (t) =>
   ]);
 });
 
-// A real node shows these only through the time that it takes.
+// A mock is used, because these options affect only the timing of a real node.
 test('ping and docs get pass their options to the node', async (t) => {
   const id = 'ab'.repeat(32);
   const bodies = [];
@@ -286,7 +286,7 @@ describe('in a cluster', () => {
     [atlas, birch, cedar] = nodes;
   });
 
-  test('cluster new with a wrong --expires makes no cluster', async () => {
+  test('cluster new with an invalid --expires creates no cluster', async () => {
     for (const time of ['soon', '99999d'])
       await fails(atlas, ['cluster', 'new', '--expires', time], code.usage, /--expires/);
     await assertEndsAfter(2 * 3600, async () =>
@@ -341,7 +341,7 @@ describe('in a cluster', () => {
     await reach(0, 0, 0);
   });
 
-  /** Add an image on atlas; gives its hash when all nodes list it. */
+  /** Add an image on atlas, and return its hash once all nodes list it. */
   async function addImage(name, size = 100_000) {
     const [{ hash }] = await objects(atlas, ['images', 'add', name, file('disk', randomBytes(size))]);
     for (const node of nodes)

@@ -124,7 +124,7 @@ test('files, tickets and collections of a real node', async (t) => {
       const before = (await node.api('GET', '/transfers')).items.length;
       const got = await run('get', ticket, '-o', '.');
       assert.equal(got.code, code.failed);
-      assert.match(got.err, /is a directory; name a file in it/);
+      assert.match(got.err, /is a directory; give the name of a file/);
       assert.equal((await node.api('GET', '/transfers')).items.length, before);
       assert.ok(!existsSync(at('none')));
     });
@@ -162,7 +162,7 @@ test('files, tickets and collections of a real node', async (t) => {
       [['get', blob, '--out=x'], 'did you mean --output?'],
       [['get', blob, 'copy'], 'To write to a file: -o copy'],
       [['get', blob.slice(1)], 'a hash has 64 digits, this one has 63'],
-      [['get', 'name'], 'To get it from another machine, run `firn send` there'],
+      [['get', 'name'], 'To get it from another node, run `firn send` there'],
       [['tag', blob, 'name'], 'the name comes first: firn tag name HASH'],
       [['tag', 'name', 'nonsense'], 'firn: tag name: nothing on this node has this name'],
       [['connect', stranger], 'its address with `firn connect ID@IP:PORT`'],

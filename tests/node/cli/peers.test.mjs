@@ -403,7 +403,7 @@ test('providers: who has it, or 4', async (t) => {
   const nobody = await node(t, { [route]: { json: { items: [] } } });
   const none = await firn(['providers', hash], { url: nobody.url });
   assert.equal(none.code, code.notFound);
-  assert.match(none.err, /no connected peer has it/);
+  assert.match(none.err, /no connected node has this file/);
 });
 
 test('events: filtered, a line each, taken up after a break', async (t) => {

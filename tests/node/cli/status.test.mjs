@@ -1,4 +1,4 @@
-// firn status, prune, ls on a terminal, and what is said about unknown commands.
+// firn status, prune, ls on a terminal, and the messages for unknown commands.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { tempDir } from '../lib/scope.mjs';
 import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
-test('status, on one screen', async (t) => {
+test('status summarises the node', async (t) => {
   const cluster = randomUUID();
   const [a, b] = await Promise.all(['attic', 'cellar'].map((name) =>
     Firnd.start(t, { cluster, args: [`--node.name=${name}`] })));
@@ -43,7 +43,7 @@ test('status, on one screen', async (t) => {
   });
 });
 
-test('status tells what does not work', async (t) => {
+test('status reports failed components', async (t) => {
   const fake = await fakeNode({
     'GET /api/v1/node': { json: { id: 'ab', name: 'attic', peers: {} } },
     'GET /api/v1/storage': { json: { used: 0, free: 0 } },
@@ -58,7 +58,7 @@ test('status tells what does not work', async (t) => {
     '(`firn doctor` explains it)\n');
 });
 
-test('prune deletes by-products, and with --untagged what has no tag', async (t) => {
+test('prune deletes cached files, and with --untagged also untagged files', async (t) => {
   const node = await Firnd.start(t);
   const url = node.url('');
   const cwd = tempDir(t);
@@ -78,7 +78,7 @@ test('prune deletes by-products, and with --untagged what has no tag', async (t)
   assert.deepEqual((await node.blobs()).items.map((x) => x.names), [['base']]);
 });
 
-test('ls on a terminal has names', async (t) => {
+test('ls shows names on a terminal', async (t) => {
   const node = await Firnd.start(t);
   const cwd = tempDir(t);
   writeFileSync(join(cwd, 'disk.img'), Buffer.alloc(2048));
@@ -90,7 +90,7 @@ test('ls on a terminal has names', async (t) => {
   assert.match(screen, /2\.00 KiB +100% +[0-9a-f]{12} +firn-test-\S+ \(1 file\)/);
 });
 
-test('an unknown command is answered with the one that was meant', async () => {
+test('an unknown command produces a suggestion', async () => {
   for (const [word, command] of [['lst', 'ls'], ['list', 'ls'], ['share', 'send'],
     ['download', 'get'], ['upload', 'add'], ['delete', 'rm'], ['statsu', 'status']]) {
     const got = await firn([word, 'x']);
@@ -100,7 +100,7 @@ test('an unknown command is answered with the one that was meant', async () => {
   }
 });
 
-test('a node without room says what to do', async (t) => {
+test('a node without free space suggests a fix', async (t) => {
   const fake = await fakeNode({
     'PUT /api/v1/blobs': problem(507, 'no_space', 'no room for 5 GB', 'Delete something.'),
   });

@@ -88,7 +88,7 @@ static const char *list(const char *const *paths)
     return out;
 }
 
-TEST(tree_read, folder_is_listed_with_all_that_it_has)
+TEST(tree_read, folder_is_listed_with_its_content)
 {
     begin();
     CHECK(mkdir("photos", 0755) == 0 && mkdir("photos/empty", 0755) == 0);
@@ -115,7 +115,7 @@ TEST(tree_read, folder_is_listed_with_all_that_it_has)
     CHECK_STR(notes, "");
 }
 
-TEST(tree_read, several_paths_have_their_last_parts_as_names)
+TEST(tree_read, paths_are_named_by_their_last_component)
 {
     begin();
     CHECK(mkdir("a", 0755) == 0 && mkdir("a/b", 0755) == 0);
@@ -125,7 +125,7 @@ TEST(tree_read, several_paths_have_their_last_parts_as_names)
     CHECK_STR(list(PATHS("z", "a/b/x", "./a/b//")), "f644 b/x 1\n"
                                                     "f644 x 1\n"
                                                     "f644 z 2\n");
-    /* A link that the user names stands for what it leads to. */
+    /* A link that the user names is followed. */
     CHECK_STR(list(PATHS("link")), "f644 link/x 1\n");
     CHECK(chdir("a/b") == 0);
     CHECK_STR(list(PATHS(".")), "f644 b/x 1\n");
@@ -133,7 +133,7 @@ TEST(tree_read, several_paths_have_their_last_parts_as_names)
     CHECK_STR(list(PATHS("../../a")), "f644 a/b/x 1\n");
 }
 
-TEST(tree_read, same_name_twice_is_an_error_with_both)
+TEST(tree_read, duplicate_name_is_an_error_that_names_both_paths)
 {
     struct errmsg em = {0};
     struct tree_list l;
@@ -150,7 +150,7 @@ TEST(tree_read, same_name_twice_is_an_error_with_both)
     CHECK(strstr(em.text, "none") != NULL);
 }
 
-TEST(tree_read, what_is_no_file_is_left_out_with_a_note)
+TEST(tree_read, special_files_are_skipped_with_a_note)
 {
     struct sockaddr_un addr = {.sun_family = AF_UNIX, .sun_path = "d/sock"};
     int s = socket(AF_UNIX, SOCK_STREAM, 0);
@@ -170,7 +170,7 @@ TEST(tree_read, what_is_no_file_is_left_out_with_a_note)
     CHECK_ERR(read_paths(PATHS("d/pipe"), &l, NULL), ERR_NOT_FOUND);
 }
 
-/* Root reads everything, and so looks as somebody else. */
+/* Root can read everything, so the test switches to another user. */
 TEST(tree_read, unreadable_files_are_all_named)
 {
     struct errmsg em = {0};
