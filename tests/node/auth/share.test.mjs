@@ -82,7 +82,7 @@ test('only the write scope opens a share', async (t) => {
     assertClosed(await a.api('GET', path, { headers: { cookie } }));
     const { out, err } = await succeed(a, ['ticket', own], { env: { FIRN_TOKEN: tokens.viewer } });
     assert.match(out, /^blob\w+\n$/);
-    assert.match(err, /opens nothing: only members.*\n.*blobs:write/);
+    assert.match(err, /grants no access: only members.*\n.*blobs:write/);
     assert.deepEqual(await state(), { shares: [], audit: [] });
     assert.equal(await canDownload(outsider, a, own), false);
   });

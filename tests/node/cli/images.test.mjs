@@ -78,7 +78,7 @@ test('an image added on one node can be written to a file on another', async () 
     '--arch', 'amd64', '--label', 'site=berlin', '-l', 'tier=test',
     '--description', 'for the build machines');
   assert.equal(got.out, 'debian:12.4\n', got.err);
-  assert.match(got.err, /^qcow2, 256 KiB, a disk of 2\.00 GiB$/m);
+  assert.match(got.err, /^qcow2, 256 KiB, virtual size 2\.00 GiB$/m);
 
   const [image] = lines(await done('ls', '--json'));
   assert.deepEqual([image.name, image.version, image.format, image.os, image.arch,

@@ -71,8 +71,8 @@ test('prune deletes cached files, and with --untagged also untagged files', asyn
 
   const dry = await run('prune', '--dry-run');
   assert.deepEqual([dry.code, dry.out], [code.ok, `${hash}\n`], dry.err);
-  assert.match(dry.err, /^1 blob, 48\.8 KiB would be deleted$/m);
-  assert.match((await run('prune')).err, /^1 blob, 48\.8 KiB deleted$/m);
+  assert.match(dry.err, /^1 file, 48\.8 KiB would be deleted$/m);
+  assert.match((await run('prune')).err, /^1 file, 48\.8 KiB deleted$/m);
   assert.equal((await node.blobs()).items.length, 2);
   assert.match((await run('prune', '--untagged')).out, /^[0-9a-f]{64} {2}kept\n$/);
   assert.deepEqual((await node.blobs()).items.map((x) => x.names), [['base']]);
