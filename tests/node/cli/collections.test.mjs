@@ -208,7 +208,7 @@ test('the command that send prints downloads files and folders on another node',
     assert.equal(readFileSync(join(to, 'folder', 'photos', 'large')).length, 3_000_000);
     const wrong = await get(ticket, '-o', '-');
     assert.equal(wrong.code, code.usage);
-    assert.match(wrong.err, /it has 6 files; write them with -o FOLDER/);
+    assert.match(wrong.err, /the source has 6 files; write them with -o FOLDER/);
   });
 
   await t.test('--keep fetches to the node and writes nothing', async () => {

@@ -163,7 +163,7 @@ test('export tells what it leaves out, and goes on', async (t) => {
   const got = await fake.run('export', 'notes');
   assert.equal(got.code, code.timeout);
   assert.equal(got.out, '{"key":"a","value":"1"}\n{"key":"c","value":"3"}\n');
-  assert.match(got.err, /left out b: The value has not reached this node/);
+  assert.match(got.err, /skipped b: The value has not reached this node/);
 });
 
 test('import takes what others write, and tells bad lines by their number', async (t) => {

@@ -161,7 +161,7 @@ test('the content of a version cannot be changed', async () => {
   file('other.img');
   const hint = /already exists with different content/;
   await refused(code.failed, hint, 'add', 'alpine:3.9', 'other.img');
-  await refused(code.failed, /other content.*\n.*firn images add alpine:3\.11 longer\.img/,
+  await refused(code.failed, /different content.*\n.*firn images add alpine:3\.11 longer\.img/,
     'add', 'alpine:3.9', 'longer.img');
 });
 
@@ -307,7 +307,7 @@ test('images copies sets and lists the replicas', async () => {
   await until('both have one', async () =>
     rows(await done('copies', 'spread:1', '-q')).length === 2);
   await done('copies', 'spread:1', 'none');
-  await refused(code.usage, /a number from 1 to 1000, all or none/, 'copies', 'spread:1', 'x');
+  await refused(code.usage, /replicas must be 1 to 1000, all or none/, 'copies', 'spread:1', 'x');
   await refused(code.usage, /KEY=VALUE is expected/, 'copies', 'spread:1', '2', '--where', 'x');
 });
 

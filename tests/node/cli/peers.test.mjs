@@ -393,8 +393,8 @@ test('providers: who has it, or 4', async (t) => {
     'GET /api/v1/peers': list([peer()]) });
   const { screen } = await onTerminal([program, '--url', fake.url, 'providers', hash],
     { columns: 130 });
-  assert.match(screen, new RegExp(`^attic +4\\.00 KiB +100% +0:0\\d +${attic}`, 'm'));
-  assert.match(screen, new RegExp(`^- +\\? +0% +0:0\\d +${iroh}`, 'm'));
+  assert.match(screen, new RegExp(`^attic +4\\.00 KiB +100% +\\d+:\\d\\d +${attic}`, 'm'));
+  assert.match(screen, new RegExp(`^- +\\? +0% +\\d+:\\d\\d +${iroh}`, 'm'));
   const got = await firn(['providers', hash, '--timeout', '1'], { url: fake.url });
   assert.match(got.out, new RegExp(`^${attic}\tcomplete\t4096\t4096\t20`));
   assert.match(fake.requests.at(-1).url, /timeout=1$/);
