@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
-#include "images/boots.h"
+#include "images/boot_profiles.h"
 #include "images/copies.h"
 #include "images/leases.h"
 #include "server/api/auth/login.h"
@@ -90,7 +90,7 @@ static void on_images_changed(void *arg)
     if (d->leases != NULL)
         leases_reconcile(d->leases);
     if (d->copies != NULL)
-        copies_look(d->copies);
+        copies_reconcile(d->copies);
 }
 
 static bool is_there(const struct node_id *id, void *arg)
@@ -98,7 +98,7 @@ static bool is_there(const struct node_id *id, void *arg)
     return node_is_there(((struct daemon *)arg)->node, id);
 }
 
-/* Without a list of members, who can write to the catalogue is one. */
+/* Without a member list, any node that can write to the catalogue counts as a member. */
 static bool is_member(const struct node_id *id, void *arg)
 {
     const struct node *n = ((struct daemon *)arg)->node;
@@ -137,7 +137,7 @@ static void find_tag(const char *tag, struct copies_query *q, void *arg)
         copies_end_query(q, NULL, 0);
 }
 
-/* A node that stops confirms no replica. */
+/* A node that is stopping confirms no replica. */
 static bool offers_tag(const char *tag, void *arg)
 {
     const struct copies *k = ((struct daemon *)arg)->copies;
@@ -173,21 +173,21 @@ static enum err open_images(struct daemon *d)
                                    .transfers = d->node->transfers,
                                    .self = d->node->key.id,
                                    .grace_ms = d->node->config->images_grace_ms,
-                                   .is_there = is_there,
+                                   .is_online = is_there,
                                    .is_member = is_member,
                                    .count_members = count_members,
                                    .find_tag = find_tag,
                                    .arg = d};
-    struct boots_config boots = {.loop = d->node->loop,
-                                 .fetches_ahead =
-                                     d->node->config->images_prefetch,
-                                 .store = d->node->store,
-                                 .transfers = d->node->transfers};
+    struct boot_profiles_config profiles = {
+        .loop = d->node->loop,
+        .prefetches = d->node->config->images_prefetch,
+        .store = d->node->store,
+        .transfers = d->node->transfers};
     enum err e = join_labels(d);
 
     if (e == ERR_OK)
         e = catalogue_new(&cfg, &d->images);
-    boots.catalogue = copies.catalogue = d->images;
+    profiles.catalogue = copies.catalogue = d->images;
     copies.labels = d->labels;
     if (e == ERR_OK)
         e = copies_new(&copies, &d->copies);
@@ -201,7 +201,7 @@ static enum err open_images(struct daemon *d)
                                                .data_dir = d->node->data_dir,
                                                .self = d->node->key.id},
                        &d->leases);
-    return e == ERR_OK ? boots_new(&boots, &d->boots) : e;
+    return e == ERR_OK ? boot_profiles_new(&profiles, &d->profiles) : e;
 }
 
 enum err daemon_open_services(struct daemon *d, struct errmsg *em)
@@ -215,9 +215,10 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
     if (e == ERR_OK)
         e = node_kv_new(d->node, &d->kv);
     if (e == ERR_OK)
-        e = node_settings_new(
-            &(struct node_settings_config){d->node, d->kv, d->copies, d->boots},
-            &d->settings);
+        e = node_settings_new(&(struct node_settings_config){d->node, d->kv,
+                                                             d->copies,
+                                                             d->profiles},
+                              &d->settings);
     if (e == ERR_OK)
         e = node_channels_new(d->kv, d->images, &d->channels);
     return e;
@@ -299,8 +300,8 @@ static void log_addresses(const struct daemon *d)
     }
 }
 
-/* How people get in: the owner of the node by a file, others by a password, and as long
- * as there is none by a code that only the log has. */
+/* The owner of the node authenticates with the file `owner`, and other users with a
+ * password. Until a password exists, a setup code in the log takes its place. */
 static void prepare_login(const struct daemon *d)
 {
     struct access *access = api_access(d->api);
@@ -320,8 +321,8 @@ static void prepare_login(const struct daemon *d)
         e = access_open_owner(access, a, len, pin);
     if (e != ERR_OK)
         log_warn(LOG_HTTP,
-                 "write the file owner in %s: %s; `firn` needs a "
-                 "token on this machine once there is a password",
+                 "cannot write %s/owner: %s; `firn` needs a "
+                 "token on this machine once a password is set",
                  d->node->data_dir, err_text(e));
     if (*pin != '\0')
         log_info(LOG_HTTP, "fingerprint of the certificate: %s", pin);
@@ -330,7 +331,7 @@ static void prepare_login(const struct daemon *d)
     addr_format(&open, text);
     users_make_code(access_users(access), code);
     log_secret(LOG_HTTP,
-               "there is no password yet: run `firn passwd`, or open "
+               "no password is set: run `firn passwd`, or open "
                "https://%s/ and use the code %s",
                text, code);
 }
@@ -371,7 +372,7 @@ void daemon_free(struct daemon *d)
     node_kv_free(d->kv);
     leases_free(d->leases);
     d->leases = NULL; /* the catalogue may still report changes */
-    boots_free(d->boots);
+    boot_profiles_free(d->profiles);
     copies_free(d->copies);
     d->copies = NULL; /* members may still query tags */
     catalogue_free(d->images);

@@ -484,14 +484,14 @@ static enum err list_documents(struct cli *c, struct errmsg *em)
 
 /* ---- firn docs ls: keys ---- */
 
-struct key_listing {
+struct key_printer {
     struct cli *c;
     bool is_tty;
     struct authors authors; /* loaded before the first row on a terminal */
     uint64_t count, bytes, missing;
 };
 
-static void print_row(struct key_listing *k, const json_t *v, bool is_held)
+static void print_row(struct key_printer *k, const json_t *v, bool is_held)
 {
     char size[HUMAN_SIZE], ago[HUMAN_SIZE], author[AUTHOR_LABEL_SIZE];
     char clean[4 * AUTHOR_LABEL_SIZE];
@@ -523,7 +523,7 @@ static void print_fields(const json_t *v, bool is_held)
 
 static enum err on_key(const json_t *v, void *arg)
 {
-    struct key_listing *k = arg;
+    struct key_printer *k = arg;
     bool is_held = json_is_true(json_object_get(v, "held"));
 
     k->count++;
@@ -542,7 +542,7 @@ static enum err on_key(const json_t *v, void *arg)
     return ferror(stdout) ? ERR_IO : ERR_OK;
 }
 
-static void print_sum(const struct key_listing *k)
+static void print_sum(const struct key_printer *k)
 {
     char bytes[HUMAN_SIZE];
 
@@ -563,7 +563,7 @@ static void print_sum(const struct key_listing *k)
 static enum err list_keys(struct cli *c, const struct opts *o,
                           struct errmsg *em)
 {
-    struct key_listing k = {.c = c, .is_tty = term_is_tty(stdout)};
+    struct key_printer k = {.c = c, .is_tty = term_is_tty(stdout)};
     struct buf prefix;
     struct path p;
     enum err e = doc_key_typed(o, opts_arg(o, 1), &prefix, em);

@@ -99,7 +99,7 @@ enum err fetch_is_held(struct cli *c, const char *hash, bool *out,
 }
 
 /* The body of POST /transfers, or NULL if an argument is not UTF-8. */
-static json_t *request_json(const struct opts *o, const struct fetch_request *f)
+static json_t *request_json(const struct opts *o, const struct fetch_params *f)
 {
     const char *tag = f->is_part || f->has_no_tag ? NULL : opts_value(o, "tag");
     const char *format =
@@ -146,7 +146,7 @@ static enum err add_scheduling(const struct opts *o, json_t *rq,
 
 /* Start a transfer. The caller releases *out. */
 static enum err fetch_start(struct cli *c, const struct opts *o,
-                            const struct fetch_request *f, json_t **out,
+                            const struct fetch_params *f, json_t **out,
                             struct errmsg *em)
 {
     json_t *rq = request_json(o, f);
@@ -184,7 +184,7 @@ static void cancel_transfer(struct cli *c, const char *id)
 }
 
 static enum err follow(struct cli *c, const struct opts *o,
-                       const struct fetch_request *f, const json_t *transfer,
+                       const struct fetch_params *f, const json_t *transfer,
                        json_t **last, struct errmsg *em)
 {
     struct cli quiet = *c;
@@ -218,7 +218,7 @@ static enum err follow(struct cli *c, const struct opts *o,
  * *transfer is replaced by its final state. Errors are those of
  * follow_transfer() and transfer_result(). */
 static enum err fetch_wait(struct cli *c, const struct opts *o,
-                           const struct fetch_request *f, json_t **transfer,
+                           const struct fetch_params *f, json_t **transfer,
                            struct errmsg *em)
 {
     struct transfer_view t;
@@ -243,7 +243,7 @@ static enum err fetch_wait(struct cli *c, const struct opts *o,
 }
 
 enum err fetch_run(struct cli *c, const struct opts *o,
-                   const struct fetch_request *f, json_t **out,
+                   const struct fetch_params *f, json_t **out,
                    struct errmsg *em)
 {
     enum err e = fetch_start(c, o, f, out, em);
@@ -505,7 +505,7 @@ static enum err query_list(struct get_job *g, struct errmsg *em)
 static enum err fetch_part(struct get_job *g, struct cli *c, const char *hash,
                            struct errmsg *em)
 {
-    struct fetch_request f = {
+    struct fetch_params f = {
         .hash = hash, .peers = g->src->peers, .keep = "cache", .is_part = true};
     json_t *transfer = NULL;
     enum err e = fetch_run(c, g->o, &f, &transfer, em);
@@ -896,7 +896,7 @@ static const char *choose_keep(const struct get_job *g)
 static enum err fetch_by_base(struct get_job *g, const char *label,
                               json_t **transfer, struct errmsg *em)
 {
-    struct fetch_request f = {.peers = g->src->peers,
+    struct fetch_params f = {.peers = g->src->peers,
                               .keep = "cache",
                               .label = label,
                               .base = g->src->base,
@@ -937,7 +937,7 @@ static enum err fetch_files(struct get_job *g, const char *label,
                             struct errmsg *em)
 {
     bool has_base = g->src->base[0] != '\0';
-    struct fetch_request f = {.ticket = g->src->ticket,
+    struct fetch_params f = {.ticket = g->src->ticket,
                               .hash = g->src->hash,
                               .is_sequence = g->src->is_collection,
                               .peers =
@@ -1219,7 +1219,7 @@ static bool get_is_folder(const char *path)
 static enum err write_single(struct get_job *g, const char *to,
                              struct errmsg *em)
 {
-    struct fetch_request f = {.hash = g->list.hashes[0],
+    struct fetch_params f = {.hash = g->list.hashes[0],
                               .check = space_check_transfer,
                               .arg = &g->space,
                               .peers = g->src->peers,
@@ -1316,7 +1316,7 @@ static enum err fetch(struct cli *c, const struct opts *o,
 {
     uint64_t began_ms = clock_mono_ms();
     bool is_folder = src->is_collection && !opts_has(o, "sequence");
-    struct fetch_request f = {
+    struct fetch_params f = {
         .ticket = src->ticket,
         .keep = is_folder ? "collection" : NULL,
         .hash = src->hash,

@@ -37,7 +37,7 @@ ERR_RESULT enum err get_run(struct cli *c, const struct opts *o,
  *
  * Thread: main, or a thread of a pool. */
 
-struct fetch_request {
+struct fetch_params {
     const char *ticket; /* if NULL, `hash` is used */
     const char *hash;
     bool is_sequence;       /* also fetch the blobs that `hash` lists */
@@ -59,5 +59,5 @@ ERR_RESULT enum err fetch_is_held(struct cli *c, const char *hash, bool *out,
 /* Start a transfer and wait for its end. The caller releases *out, its final
  * state. */
 ERR_RESULT enum err fetch_run(struct cli *c, const struct opts *o,
-                              const struct fetch_request *f, json_t **out,
+                              const struct fetch_params *f, json_t **out,
                               struct errmsg *em);

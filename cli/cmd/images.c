@@ -627,7 +627,7 @@ static enum err find_blob(struct cli *c, struct add_request *w,
 static enum err fetch_blob(struct cli *c, const struct opts *o,
                            const struct add_request *w, struct errmsg *em)
 {
-    struct fetch_request f = {.hash = w->resolved.hash,
+    struct fetch_params f = {.hash = w->resolved.hash,
                               .peers = w->resolved.peers,
                               .keep = "cache",
                               .label = w->file};

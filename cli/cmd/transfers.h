@@ -43,7 +43,7 @@ bool transfer_is_over(const struct transfer_view *t);
 
 /* Returns ERR_OK for a completed transfer. Otherwise returns ERR_CANCELLED,
  * ERR_NOT_FOUND, ERR_MISMATCH, ERR_TIMEOUT or, for any other cause,
- * ERR_REFUSED. */
+ * ERR_REFUSED. `c` is used only to look up the name of a failed source. */
 ERR_RESULT enum err transfer_result(struct cli *c,
                                     const struct transfer_view *t,
                                     struct errmsg *em);
