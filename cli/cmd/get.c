@@ -897,10 +897,10 @@ static enum err fetch_by_base(struct get_job *g, const char *label,
                               json_t **transfer, struct errmsg *em)
 {
     struct fetch_params f = {.peers = g->src->peers,
-                              .keep = "cache",
-                              .label = label,
-                              .base = g->src->base,
-                              .has_no_tag = true};
+                             .keep = "cache",
+                             .label = label,
+                             .base = g->src->base,
+                             .has_no_tag = true};
 
     if (g->list.files != 1) {
         err_set(em,
@@ -938,14 +938,14 @@ static enum err fetch_files(struct get_job *g, const char *label,
 {
     bool has_base = g->src->base[0] != '\0';
     struct fetch_params f = {.ticket = g->src->ticket,
-                              .hash = g->src->hash,
-                              .is_sequence = g->src->is_collection,
-                              .peers =
-                                  g->src->ticket == NULL ? g->src->peers : NULL,
-                              .keep = choose_keep(g),
-                              .check = recheck_space,
-                              .arg = g,
-                              .label = label};
+                             .hash = g->src->hash,
+                             .is_sequence = g->src->is_collection,
+                             .peers =
+                                 g->src->ticket == NULL ? g->src->peers : NULL,
+                             .keep = choose_keep(g),
+                             .check = recheck_space,
+                             .arg = g,
+                             .label = label};
     size_t missing = 0;
     json_t *of_file = NULL;
     enum err e = ERR_OK;
@@ -1220,13 +1220,13 @@ static enum err write_single(struct get_job *g, const char *to,
                              struct errmsg *em)
 {
     struct fetch_params f = {.hash = g->list.hashes[0],
-                              .check = space_check_transfer,
-                              .arg = &g->space,
-                              .peers = g->src->peers,
-                              .keep = "cache",
-                              .base =
-                                  g->src->base[0] != '\0' ? g->src->base : NULL,
-                              .label = strcmp(to, "-") != 0 ? to : NULL};
+                             .check = space_check_transfer,
+                             .arg = &g->space,
+                             .peers = g->src->peers,
+                             .keep = "cache",
+                             .base =
+                                 g->src->base[0] != '\0' ? g->src->base : NULL,
+                             .label = strcmp(to, "-") != 0 ? to : NULL};
     struct space_need need = space_of_blob(g->src->bytes, 0);
     json_t *transfer = NULL;
     enum err e = ERR_OK;

@@ -81,7 +81,7 @@ static enum err image_ref_check(const char *version, struct errmsg *em)
     if (strcasecmp(version, LATEST) != 0)
         return ERR_OK;
     err_set(em, "\"" LATEST "\" always means the latest version; choose "
-                            "another name, or give the exact version");
+                "another name, or give the exact version");
     return ERR_INVALID;
 }
 
@@ -628,9 +628,9 @@ static enum err fetch_blob(struct cli *c, const struct opts *o,
                            const struct add_request *w, struct errmsg *em)
 {
     struct fetch_params f = {.hash = w->resolved.hash,
-                              .peers = w->resolved.peers,
-                              .keep = "cache",
-                              .label = w->file};
+                             .peers = w->resolved.peers,
+                             .keep = "cache",
+                             .label = w->file};
     json_t *transfer = NULL;
     bool is_held = false;
     enum err e = fetch_is_held(c, w->resolved.hash, &is_held, em);
