@@ -87,7 +87,7 @@ test('an invalid or per-node setting is rejected, and nothing is written', async
     [['--all', 'http.listen=0.0.0.0:80'], /http.listen cannot be shared/],
     [['--all', 'access.peers=anyone'], /access.peers cannot be shared/],
     [['--label=berlin', 'log.level=debug'], /must be KEY=VALUE/],
-    [['--all', 'log.level'], /NAME=VALUE is expected/],
+    [['--all', 'log.level'], /must be NAME=VALUE/],
   ]) {
     const done = await run(a, 'set', ...args);
     assert.notEqual(done.code, 0, args.join(' '));
