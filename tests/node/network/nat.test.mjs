@@ -1,5 +1,5 @@
-// Machines that others find from afar: a port of the router leads to them, and the DNS knows
-// where they are. Judges: miniupnpd, as many routers have it, and the DNS server Knot.
+// Port mapping and dynamic DNS, tested against miniupnpd (which many routers run)
+// and the DNS server Knot.
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -57,7 +57,7 @@ zone:
   };
 }
 
-test('a node is found by its id, because it has told the DNS where it is', { skip }, async (t) => {
+test('a node that publishes its addresses in the DNS is found by its id', { skip }, async (t) => {
   const [a, b] = await Netns.pair(t);
   const keyFile = await startDns(t, b);
   const publish = (file) => ['--discovery.dns.publish=cluster.test',
@@ -75,7 +75,7 @@ test('a node is found by its id, because it has told the DNS where it is', { ski
   }
 
   const node = await Firnd.start(t, { ns: a, args: publish(keyFile()) });
-  await until('the DNS has it', () => /the DNS has \d+ addresses/.test(node.log));
+  await until('the DNS has it', () => /published \d+ addresses/.test(node.log));
   const other = await Firnd.start(t, { ns: b, args: ['--discovery.dns.enabled=true',
     '--discovery.dns.domains=cluster.test', `--discovery.dns.servers=${b.address}:${DNS_PORT}`] });
   await other.api('POST', '/peers', { json: { address: node.id } });
@@ -115,22 +115,22 @@ allow 1024-65535 0.0.0.0/0 1024-65535
   return () => log;
 }
 
-test('a router gives a port that leads to the node', { skip }, async (t) => {
+test('a router maps a port to the node', { skip }, async (t) => {
   const [world, router, host] = [await Netns.create(t, 'world'), await Netns.create(t, 'router'),
     await Netns.create(t, 'host')];
   await router.run('sh', ['-c', 'echo 1 > /proc/sys/net/ipv4/ip_forward']);
   await Netns.cable(router, world, { subnet: 1 });
   await Netns.cable(router, host, { subnet: 2 });
   await host.ip('route', 'add', 'default', 'via', '10.77.2.1');
-  // An address that the internet could have: miniupnpd does nothing behind another router.
+  // The address must look public, because miniupnpd maps no ports behind another NAT.
   const outside = '11.0.0.1';
   await router.addAddress(router.links[0].name, `${outside}/24`);
   await world.addAddress(world.links[0].name, '11.0.0.2/24');
   const log = await startUpnp(t, router, outside);
 
   const node = await Firnd.start(t, { ns: host, args: ['--p2p.port_mapping=true'] });
-  const [, at] = await until('the router leads to it', () =>
-    /the router leads (\S+) to this node/.exec(node.log)).catch((error) => {
+  const [, at] = await until('the router forwards to it', () =>
+    /the router forwards (\S+) to this node/.exec(node.log)).catch((error) => {
     throw new Error(`${error.message}\n${node.log}\n${log()}`);
   });
   assert.ok(at.startsWith(`${outside}:`), at);
@@ -155,7 +155,7 @@ async function behindFakeRouter(t, external) {
 
 test('a permanent lease is requested after error 725, and deleted at the end', { skip }, async (t) => {
   const { node, requests } = await behindFakeRouter(t, '11.0.0.1');
-  await until('the router leads to it', () => node.log.includes('the router leads 11.0.0.1:'));
+  await until('the router forwards to it', () => node.log.includes('the router forwards 11.0.0.1:'));
   await node.stop();
   await until('the mapping is deleted', () => requests().includes('delete'));
   assert.deepEqual(requests(), ['add 3600', 'add 0', 'delete']);

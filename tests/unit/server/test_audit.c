@@ -105,7 +105,7 @@ TEST(audit, lines_are_read_newest_first_also_after_a_restart)
     audit_close(a);
 }
 
-TEST(audit, any_bytes_make_one_line_of_json)
+TEST(audit, arbitrary_bytes_are_escaped_into_one_json_line)
 {
     struct audit *a = open_here();
     char large[5000];
