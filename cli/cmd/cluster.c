@@ -354,7 +354,7 @@ static enum err cmd_cluster_join(struct cli *c, const struct opts *o,
     if (strcmp(c->problem, "peer_unreachable") == 0 ||
         strcmp(c->problem, "peer_timeout") == 0)
         problem_reword(
-            em, "No member answers at the addresses of the invitation.\nIf a "
+            em, "No member responds at the addresses in the invitation.\nIf a "
                 "member has another address, give it with --address.");
     if (e == ERR_OK) {
         report_join(c, strcmp(api_str(before, "state"), "member") == 0);
