@@ -125,9 +125,12 @@ test('wrong passwords are throttled, but valid tokens are not', { skip }, async 
   const tried = (headers, password = 'wrong') =>
     call('POST', SESSION, { json: { password }, headers });
   let refused;
-  for (let i = 0; i < 20 && refused?.status !== 429; i++) refused = await tried();
+  // On a busy machine, the first delays can expire between two requests.
+  await until('the delay is at least 4 seconds', async () => {
+    refused = await tried();
+    return Number(refused.headers['retry-after']) >= 4;
+  });
   assert.equal(refused.body.code, 'too_many_failures');
-  assert.ok(Number(refused.headers['retry-after']) >= 1);
   assert.match(refused.body.detail, new RegExp(`from ${HOST}`));
   // The correct password is delayed too; otherwise an attacker could keep guessing.
   assert.equal((await tried({}, PASSWORD)).status, 429);
