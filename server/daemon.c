@@ -93,7 +93,7 @@ static void on_images_changed(void *arg)
         copies_reconcile(d->copies);
 }
 
-static bool is_there(const struct node_id *id, void *arg)
+static bool is_online(const struct node_id *id, void *arg)
 {
     return node_is_online(((struct daemon *)arg)->node, id);
 }
@@ -173,7 +173,7 @@ static enum err open_images(struct daemon *d)
                                    .transfers = d->node->transfers,
                                    .self = d->node->key.id,
                                    .grace_ms = d->node->config->images_grace_ms,
-                                   .is_online = is_there,
+                                   .is_online = is_online,
                                    .is_member = is_member,
                                    .count_members = count_members,
                                    .find_tag = find_tag,
