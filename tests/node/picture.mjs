@@ -12,9 +12,7 @@ const MIB = 2 ** 20;
 const build = process.argv[2]?.replace('--build=', '') ?? process.env.FIRN_BUILD;
 process.env.FIRND ??= `${build}/firnd`;
 
-const sites = {
-  berlin: ['atlas', 'birch', 'cedar', 'delta'], lisbon: ['elm', 'fjord', 'grove'], oslo: ['heath', 'iris'],
-};
+const sites = { berlin: ['atlas', 'birch', 'cedar'], lisbon: ['elm', 'fjord'], oslo: ['grove'] };
 let turn = 0;
 
 /** Adds a file with unique content. */
@@ -30,19 +28,21 @@ await scoped(async (scope) => {
   const [atlas, birch] = nodes;
   for (const node of nodes.slice(1)) await atlas.connect(node.peer);
 
-  const { hash } = await add(atlas, 'debian-12.qcow2', 192);
-  for (const node of [birch, nodes[4], nodes[7]])
+  const { hash } = await add(atlas, 'debian-12.qcow2', 128);
+  for (const node of [birch, nodes[3], nodes[5]])
     await node.startTransfer({ hash, peers: [atlas.peer], max_bps: MIB });
 
-  const page = await openPage(await (await openBrowser(scope)).newContext(
-    { viewport: { width: 1360, height: 760 } }), atlas.url('/#/machines'));
+  const browser = await openBrowser(scope);
   const isGood = (link) => quality(link) === 'good';
   await until('all links are good, and three carry the file', async () => {
     const { links } = await atlas.api('GET', '/topology');
     return links.length === nodes.length * (nodes.length - 1) / 2 && links.every(isGood) &&
       links.filter((link) => link.rx_bps + link.tx_bps > MIB / 4).length >= 3;
   }, 150_000);
+  const page = await openPage(await browser.newContext({ viewport: { width: 1360, height: 900 } }),
+    atlas.url('/#/machines'));
   await page.waitForSelector('.peers tr[data-id]');
   await page.waitForSelector('canvas[data-moving=false]');
-  await page.screenshot({ path: fileURLToPath(new URL('../../docs/dashboard.png', import.meta.url)) });
+  await page.screenshot({ clip: { x: 0, y: 0, width: 1360, height: 758 },
+    path: fileURLToPath(new URL('../../docs/dashboard.png', import.meta.url)) });
 });

@@ -201,7 +201,10 @@ test('a peer that is not well comes with what to do', () => {
   assert.equal(advice(peer(1, { last_error: 'timed out' })), '');
   for (const state of ['failed', 'connecting'])
     assert.match(advice(awayPeer(2, 'x: timed out', { state })), /firewall/);
-  assert.match(advice(awayPeer(2, 'the peer is not who it should be')), /current id/);
+  for (const error of ['the peer is not who it should be', 'the peer failed authentication'])
+    assert.match(advice(awayPeer(2, error)), /current id/);
+  for (const error of ['nothing was received for 12.0 s', 'the peer did not respond in time'])
+    assert.match(advice(awayPeer(2, error)), /firewall/);
   assert.match(advice(awayPeer(2, null, { addresses: [] })), /No address/);
   assert.match(advice(awayPeer(2, 'x', { banned: true })), /Unban/);
   assert.match(advice(awayPeer(2, 'never seen before')), /retried/);
@@ -350,7 +353,7 @@ test('the first line names an image with too few replicas, and leads to the imag
   const troubles = (line) => issuesOf({ ...well, parts: parseReadyz(line) });
   assert.deepEqual(troubles('[+]images ok'), []);
   assert.deepEqual(troubles('[!]images degraded: x:1 has 1 of 2 replicas')
-    .map(({ text, href }) => [text, href]), [['The image x:1 has 1 of 2 replicas.', '#/images']]);
+    .map(({ text, href }) => [text, href]), [['Images: x:1 has 1 of 2 replicas.', '#/images']]);
 });
 
 test('a problem becomes a sentence with advice for the dashboard, never the REST hint', () => {

@@ -23,9 +23,9 @@ export function parseReadyz(text) {
 
 // ---- peers ------------------------------------------------------------------
 
-/** @type {[RegExp, string][]} by the text of the last error */
+/** @type {[RegExp, string][]} by the last error; older nodes word it differently */
 const advices = [
-  [/not who it should|identity/,
+  [/failed authentication|not who it should|identity/,
     'A different node responded at that address. Its key may have changed, or the address ' +
     'may have been reassigned. Connect with the current id.'],
   [/banned/, 'That node has banned this one. Only its operator can remove the ban.'],
@@ -35,7 +35,7 @@ const advices = [
     'The node refused the connection. Check that it runs a compatible version.'],
   [/unreachable|no route/,
     'This machine has no route to the address. Check its network and routes.'],
-  [/timed out|no answer|nothing was heard|timeout/,
+  [/timed out|no answer|respon[ds]|nothing was (heard|received)|timeout/,
     'The node is not responding. Check that it is running and that no firewall blocks ' +
     'its UDP port.'],
 ];

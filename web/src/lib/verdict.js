@@ -96,7 +96,7 @@ const ofParts = ({ parts }, state) => (parts ?? [])
 const ofImages = ({ parts }) => (parts ?? [])
   .filter((part) => part.name === 'images' && part.state !== 'well')
   .map((part) => ({
-    tone: 'warn', text: `The image ${visible(part.text)}.`, action: 'View images',
+    tone: 'warn', text: `Images: ${visible(part.text)}.`, action: 'View images',
     href: '#/images',
   }));
 
