@@ -82,7 +82,7 @@ test('only the write scope opens a share', async (t) => {
     assertClosed(await a.api('GET', path, { headers: { cookie } }));
     const { out, err } = await succeed(a, ['ticket', own], { env: { FIRN_TOKEN: tokens.viewer } });
     assert.match(out, /^blob\w+\n$/);
-    assert.match(err, /opens nothing: only members.*\n.*blobs:write/);
+    assert.match(err, /grants no access: only members.*\n.*blobs:write/);
     assert.deepEqual(await state(), { shares: [], audit: [] });
     assert.equal(await canDownload(outsider, a, own), false);
   });
@@ -136,7 +136,7 @@ test('send, ticket and docs share say who can download, and how to revoke it', a
   assert.equal((await succeed(node, ['ticket', hash, '-q'])).err, '');
 });
 
-test('cluster leave', async (t) => {
+test('cluster leave warns that the node opens, or keeps it closed', async (t) => {
   const [node, neighbour] = await Promise.all([startFounder(t), start(t)]);
   const hash = await addFile(node);
   const stateOf = async (of) => (await of.api('GET', '/cluster')).state;

@@ -101,7 +101,7 @@ test('ls: documents, keys, a prefix; for people and for scripts', async (t) => {
     ['a/1', 'a/2', 'b']);
   const screen = async (...args) => (await onTerminal(
     [program, '--url', fake.url, 'docs', 'ls', ...args], { columns: 120 })).screen;
-  assert.match(await screen(), /^NAME +ID +MAY +ENTRIES.*\r\nnotes +1111111111 +write +3 +4 B +1/);
+  assert.match(await screen(), /^NAME +ID +ACCESS +ENTRIES.*\r\nnotes +1111111111 +write +3 +4 B +1/);
   assert.match(await screen('notes'),
     /KEY\r\n +1 B +0:0\d +yes +9f3a1c5b9f +a\/1\r\n.* no .*a\/2\r\n.*\r\n3 keys, 4 B; 1 missing/);
   const none = await fake.run('ls', 'nothing');
@@ -116,7 +116,7 @@ test('what would take other keys along is refused and says which', async (t) => 
     const got = await fake.run(...args);
     assert.equal(got.code, code.failed);
     assert.match(got.err,
-      /this would delete longer keys that begin with it: a\/0\\x1B.*, a\/1\\x1B.* and more\n +Use --prefix to delete them/);
+      /this would delete the longer keys that begin with this key: a\/0\\x1B.*, a\/1\\x1B.* and more\n +Use --prefix to delete them/);
     assert.doesNotMatch(got.err, /\u001b/);
   }
   assert.equal(doc.entries.size, 31);
@@ -131,7 +131,7 @@ test('an empty variable does not cost a document', async (t) => {
   const run = (...args) => firn(['docs', 'rm', ...args], { url: fake.url });
   const got = await run('notes');
   assert.equal(got.code, code.usage);
-  assert.match(got.err, /which KEY\?/);
+  assert.match(got.err, /KEY is missing/);
   assert.equal((await run('notes', 'k', '--forget')).code, code.usage);
   assert.equal(docs.length, 1);
   assert.equal((await run('--forget', 'notes')).code, code.ok);
@@ -163,7 +163,7 @@ test('export tells what it leaves out, and goes on', async (t) => {
   const got = await fake.run('export', 'notes');
   assert.equal(got.code, code.timeout);
   assert.equal(got.out, '{"key":"a","value":"1"}\n{"key":"c","value":"3"}\n');
-  assert.match(got.err, /left out b: The value has not reached this node/);
+  assert.match(got.err, /skipped b: The value has not reached this node/);
 });
 
 test('import takes what others write, and tells bad lines by their number', async (t) => {
