@@ -181,7 +181,7 @@ test('a list of a damaged database is whole or an error', async (t) => {
       if (said.code === code.ok)
         assert.equal(said.out.trimEnd().split('\n').length, keys.length);
       else
-        assert.match(said.err, /damaged|left out key-0271/);
+        assert.match(said.err, /damaged|skipped key-0271/);
     }
     await node.stop();
   }

@@ -308,7 +308,7 @@ test('images copies sets and lists the replicas', async () => {
     rows(await done('copies', 'spread:1', '-q')).length === 2);
   await done('copies', 'spread:1', 'none');
   await refused(code.usage, /replicas must be 1 to 1000, all or none/, 'copies', 'spread:1', 'x');
-  await refused(code.usage, /KEY=VALUE is expected/, 'copies', 'spread:1', '2', '--where', 'x');
+  await refused(code.usage, /must be KEY=VALUE/, 'copies', 'spread:1', '2', '--where', 'x');
 });
 
 test('prefetch caches an image and pin keeps it', async () => {
