@@ -27,7 +27,7 @@
 struct daemon {
     /* Set by daemon_new(). */
     struct node *node;
-    struct job_queue *jobs;
+    struct http_job_queue *jobs;
     struct events *events;
     struct diag *diag;
     struct history *history;

@@ -5,7 +5,7 @@
 
 #include "base/loop.h"
 
-struct job_queue {
+struct http_job_queue {
     struct node *node;
     struct daemon *daemon;
     struct mailbox *mailbox;
@@ -80,7 +80,7 @@ void job_done(enum err e, void *job)
 
 static void on_post(struct mail *m, void *arg)
 {
-    struct job_queue *q = arg;
+    struct http_job_queue *q = arg;
     struct http_job *job = LIST_ENTRY(m, struct http_job, mail);
 
     assert(loop_is_here(q->node->loop));
@@ -98,9 +98,9 @@ static void on_post(struct mail *m, void *arg)
 }
 
 enum err job_queue_new(struct node *node, struct daemon *daemon,
-                       struct job_queue **out)
+                       struct http_job_queue **out)
 {
-    struct job_queue *q = calloc(1, sizeof *q);
+    struct http_job_queue *q = calloc(1, sizeof *q);
     enum err e;
 
     if (q == NULL)
@@ -117,13 +117,13 @@ enum err job_queue_new(struct node *node, struct daemon *daemon,
     return ERR_OK;
 }
 
-void job_post(struct job_queue *q, struct http_job *job)
+void job_post(struct http_job_queue *q, struct http_job *job)
 {
     atomic_fetch_add(&job->refs, 1);
     mailbox_post(q->mailbox, &job->mail);
 }
 
-void job_queue_expire(struct job_queue *q)
+void job_queue_expire(struct http_job_queue *q)
 {
     uint64_t now = loop_now_ms(q->node->loop);
 
@@ -135,7 +135,7 @@ void job_queue_expire(struct job_queue *q)
     }
 }
 
-void job_queue_close(struct job_queue *q)
+void job_queue_close(struct http_job_queue *q)
 {
     atomic_store(&q->is_closed, true);
     while (!list_is_empty(&q->open))
@@ -143,12 +143,12 @@ void job_queue_close(struct job_queue *q)
                      ERR_CLOSED);
 }
 
-bool job_queue_is_closed(const struct job_queue *q)
+bool job_queue_is_closed(const struct http_job_queue *q)
 {
     return atomic_load(&q->is_closed);
 }
 
-void job_queue_free(struct job_queue *q)
+void job_queue_free(struct http_job_queue *q)
 {
     if (q == NULL)
         return;

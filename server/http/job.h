@@ -30,7 +30,7 @@
 #include "server/node/node.h"
 
 struct daemon;
-struct job_queue;
+struct http_job_queue;
 
 /* `job` points to a struct that begins with a struct http_job. */
 typedef void job_fn(void *job);
@@ -83,18 +83,18 @@ void job_done(enum err e, void *job);
 /* [loop] The queue that runs jobs on the loop of `node`. It hands `daemon` to each job and
  * never reads it. ERR_NOMEM, ERR_LIMIT */
 ERR_RESULT enum err job_queue_new(struct node *node, struct daemon *daemon,
-                                  struct job_queue **out);
+                                  struct http_job_queue **out);
 
 /* [any] Queue the job. The queue takes its own reference. */
-void job_post(struct job_queue *q, struct http_job *job);
+void job_post(struct http_job_queue *q, struct http_job *job);
 
 /* [loop] Complete overdue jobs with ERR_TIMEOUT. The owner calls this periodically. */
-void job_queue_expire(struct job_queue *q);
+void job_queue_expire(struct http_job_queue *q);
 
 /* [loop] Complete all open and future jobs with ERR_CLOSED, so that no connection remains
  * suspended. */
-void job_queue_close(struct job_queue *q);
-bool job_queue_is_closed(const struct job_queue *q); /* [any] */
+void job_queue_close(struct http_job_queue *q);
+bool job_queue_is_closed(const struct http_job_queue *q); /* [any] */
 
 /* [loop] No job may be open or queued. May be NULL. */
-void job_queue_free(struct job_queue *q);
+void job_queue_free(struct http_job_queue *q);

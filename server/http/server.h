@@ -85,7 +85,7 @@ struct api_hooks {
 struct api_context {
     struct daemon *daemon; /* opaque in this folder; for hooks and handlers */
     struct node *node;
-    struct job_queue *jobs;
+    struct http_job_queue *jobs;
     const char *boot; /* the prefix of request ids */
     const struct route_table *routes;
     const struct api_hooks *hooks;

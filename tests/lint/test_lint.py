@@ -26,7 +26,8 @@ GOOD = {
     "server/node/node.h": '#pragma once\n#include "quic/quic.h"\n',
     "server/api/route.c": '#include <microhttpd.h>\n'
                           '#include "server/node/node.h"\n',
-    "server/main.c": '#include "server/api/x.h"\n#include "server/node/node.h"\n',
+    "server/main.c": '#include "server/api/x.h"\n'
+                     '#include "server/node/node.h"\n',
     "server/api/x.h": "#pragma once\n",
     "cli/cmd.h": '#pragma once\n#include "base/err.h"\n',
     "cli/cmd.c": '#include "cli/cmd.h"\n\n#include <curl/curl.h>\n',
@@ -249,7 +250,7 @@ class Lint(unittest.TestCase):
 
     def test_what_is_no_path_of_the_tree_may_stand_on_a_page(self):
         self.passes({"server/a.md":
-                     "`api/NOUN.c` `http_*.c` `/etc/x.h` `a/b` `sim/peers/many` "
+                     "`api/NOUN.c` `http_*.c` `/etc/x.h` `a/b` `sim/a` "
                      "`text/html` `http://a/b.md` `cp a/b.c d` `.c`"})
 
     def test_a_path_of_one_machine(self):
