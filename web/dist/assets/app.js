@@ -153,7 +153,7 @@ onChange=${R(n=>Qs({fetch:n==="nothing"?n:"everything"}))}><option value="everyt
 ${t.length>0&&i`<ul>${t.map(n=>i`<${rg} key=${JSON.stringify(n)} rule=${n}
 rest=${t.filter(o=>o!==n)} />`)}</>`}
 <${ag} rules=${t} />`}var rd=()=>i`<section class="card policy-card" aria-labelledby="policy-title"><div class="card-head"><h2 id="policy-title">Values stored on this node</><span class="spring"></><${I} text=${D("GET",h.docPolicy(O.value.id))}
-what="Curl command" label="curl" /></><${sg} /><p class="muted small-print">This node always stores all keys. It fetches any other
+what="Curl command" label="curl" /></><${sg} /><p class="muted small-print">This node always stores all keys. It fetches a missing
 value when that value is read.</></>`;function Zs(e,t){return/\.json$/i.test(e)?"json":/\.ya?ml$/i.test(e)?"yaml":/^\s*[{[]/.test(t)?"json":""}var ig=(e,t)=>`line ${e.slice(0,t).split(`
 `).length}`;async function ad(e,t){try{return t==="json"&&JSON.parse(e),t==="yaml"&&(await import("./yaml.js")).load(e),""}catch(n){let{message:o,mark:r,reason:a}=Object(n);if(r)return`line ${r.line+1}: ${a}`;let s=/position (\d+)/.exec(o)?.[1];return s?`${ig(e,Number(s))}: ${o.replace(/ (in JSON )?at position .*/s,"")}`:String(o)}}var lg=/("(?:[^"\\\n]|\\.)*")(\s*:)?|(-?\b\d+(?:\.\d+)?(?:[eE][-+]?\d+)?\b)|\b(true|false|null)\b/g,cg=/^([ \t]*(?:- +)*)([^\s#:'"[{&*!|>%@`-][^:#\n]*|"[^"\n]*")(?=:(?:\s|$))|(#[^\n]*)|("(?:[^"\\\n]|\\.)*"|'[^'\n]*')|(?<=[:[,-] )(-?\d+(?:\.\d+)?)(?=\s*(?:$|[,\]#}]))|\b(true|false|null|yes|no)\b(?=\s*(?:$|[,\]#}]))/gm;function ug(e,t){let[n,o,r,a,s,l,c]=e;return t==="json"?o?[[r?"key":"text",o],["",r??""]]:[[a?"number":"word",n]]:r?[["",o],["key",r]]:[[a?"comment":s?"text":l?"number":c?"word":"",n]]}function sd(e,t){if(!t)return[["",e]];let n=new RegExp(t==="json"?lg:cg),o=[],r=0;for(let a=n.exec(e);a;a=n.exec(e))o.push(["",e.slice(r,a.index)],...ug(a,t)),r=a.index+a[0].length,a[0]||n.lastIndex++;return[...o,["",e.slice(r)]].filter(([,a])=>a)}var dg=30;function ld({id:e}){let{isOwn:t,name:n,node:o}=Sc(e);return t?i`<span title=${`Author ${e}`}>this node</>`:i`<span title=${`Author ${e}`}>
 ${x(n)||i`<code>${(o??e).slice(0,10)}</>`}</>`}var fg={ArrowDown:1,ArrowUp:-1};function pg(e){let t=fg[e.key];if(!t)return;let n=qt(e.currentTarget,".key-name"),o=n[n.findIndex(r=>r===document.activeElement)+t];o&&(e.preventDefault(),o.focus())}var mg=({entry:e,isChosen:t,isFresh:n,isStop:o})=>i`<tr class=${`${t?"selected":""} ${n?"fresh":""}`}
@@ -518,7 +518,7 @@ ${e.p2p?.error&&i`<p class="transfer-error">${x(e.p2p.error)}</>`}
 label="curl" /></><p><strong class="num" title=${V(e.free)}>${C(e.free)}</> free${" "}
 <span class="muted">of ${C(o)}</></><progress class="bar" max="100" value=${100*n/(o||1)}
 aria-label="Storage in use" /><dl class="facts"><${A} name="Used"><span title=${V(e.used)}>${C(e.used)}</>${" "}
-<span class="muted">in ${Z(e.blobs.blobs,"file")}</></>
+<span class="muted">in ${Z(e.blobs.blobs,"file or value","files and values")}</></>
 ${t>0&&i`<${A} name="Cached files"><span title=${V(t)}>${C(t)}</>${" "}
 <span class="muted">evicted when space is needed</></>`}
 ${e.quota>0&&i`<${A} name="Quota">${C(e.quota)}</>`}
@@ -539,7 +539,7 @@ ${o??i`<p class="muted">Loading…</>`}
 aria-label="Storage in use" /><p class="muted">${C(t)} of ${C(n)}${e.quota>0&&" (quota)"}</>`}
 </>`}function jy(){T(lr,[]);let e=rn.value,t=X.value==="bits",n=a=>e?jo(e.seconds,a,120):[],[o,r]=[n("in"),n("out")];return i`<${ba} name="Network now" href=${B("transfers")} id="network">${e&&i`<p class="figure"><span title="Received">↓ <strong class="num">${Ae(o.at(-1)??0,t)}</></>${" "}
 <span title="Sent">↑ <strong class="num">${Ae(r.at(-1)??0,t)}</></></><${va} received=${o} sent=${r} span="the last 2 minutes" isSmall />`}
-</>`}var Hy=60;function Uy(){let e=jt.value,t=(e??[]).filter(n=>!n.connected).length;return i`<${ba} name="Nodes" href=${B("machines")} id="machines">${e&&i`<p class="figure"><strong class="num">${e.length}</> ${e.length===1?"machine":"machines"}</><ul class="dots" aria-label="Nodes">${e.slice(0,Hy).map(n=>i`<li key=${n.id}><a class=${`machine-dot ${n.self?"self":n.connected?"":"gone"}`}
+</>`}var Hy=60;function Uy(){let e=jt.value,t=(e??[]).filter(n=>!n.connected).length;return i`<${ba} name="Nodes" href=${B("machines")} id="machines">${e&&i`<p class="figure"><strong class="num">${e.length}</> ${e.length===1?"node":"nodes"}</><ul class="dots" aria-label="Nodes">${e.slice(0,Hy).map(n=>i`<li key=${n.id}><a class=${`machine-dot ${n.self?"self":n.connected?"":"gone"}`}
 href=${B("machines",n.id)}
 title=${`${x(n.name)||L(n.id)}${n.connected?"":": offline"}`}><span class="offscreen">${x(n.name)||L(n.id)}</></></>`)}</><p class="muted">${be.value?"status unknown":e.length===1?"no other nodes":t?`${t} offline`:"all connected"}</>`}
 </>`}function qy(){let e=Qe(["running"]),t=e.reduce((o,r)=>o+r.rate_bps,0),n=e.reduce((o,r)=>o+(r.size??0)-r.bytes_done,0);return t>0&&n>0?n/t:null}function Gy(){let e=Qe(["running"]).length,t=Qe(["queued","paused"]).length,n=qy();return i`<${ba} name="Transfers" href=${B("transfers")} id="transfers">${$e.value&&i`<p class="figure"><strong class="num">${e}</> running</><p class="muted">${t>0&&`${Z(t,"waits","wait")}`}${t>0&&n!=null&&", "}${n!=null&&`${ke(n)} left`}${!t&&n==null&&(e?"starting":"no active transfers")}</>`}

@@ -344,6 +344,6 @@ export const DocPolicyCard = () => html`
         what="Curl command" label="curl" />
     </div>
     <${Policy} />
-    <p class="muted small-print">This node always stores all keys. It fetches any other
+    <p class="muted small-print">This node always stores all keys. It fetches a missing
         value when that value is read.</p>
   </section>`;

@@ -54,7 +54,7 @@ function MachinesTile() {
   return html`
     <${Tile} name="Nodes" href=${hrefOf('machines')} id="machines">${list && html`
       <p class="figure"><strong class="num">${list.length}</strong> ${
-        list.length === 1 ? 'machine' : 'machines'}</p>
+        list.length === 1 ? 'node' : 'nodes'}</p>
       <ul class="dots" aria-label="Nodes">${list.slice(0, mostDots).map((m) => html`
         <li key=${m.id}><a class=${`machine-dot ${m.self ? 'self' : m.connected ? '' : 'gone'}`}
           href=${hrefOf('machines', m.id)}

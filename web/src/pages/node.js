@@ -190,7 +190,7 @@ function StorageCard() {
         aria-label="Storage in use" />
       <dl class="facts">
         <${Fact} name="Used"><span title=${exact(s.used)}>${size(s.used)}</span>${' '}
-          <span class="muted">in ${count(s.blobs.blobs, 'file')}</span></${Fact}>
+          <span class="muted">in ${count(s.blobs.blobs, 'file or value', 'files and values')}</span></${Fact}>
         ${cache > 0 && html`
           <${Fact} name="Cached files"><span title=${exact(cache)}>${size(cache)}</span>${' '}
             <span class="muted">evicted when space is needed</span></${Fact}>`}
