@@ -259,7 +259,8 @@ static enum err check_may_set_password(struct cli *c, struct errmsg *em)
         return ERR_OK;
     if (is_first)
         err_set(em, "Setting the first password needs root or the user of the "
-                    "node.\nRun `sudo firn passwd` on the node's machine.");
+                    "node.\nRun `sudo firn passwd` on the node's machine. If "
+                    "the node has its own data_dir, set FIRN_DATA_DIR to it.");
     else
         err_set(em,
                 "Changing a password needs root or a login.\nRun `sudo firn "

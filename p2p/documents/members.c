@@ -401,7 +401,7 @@ static void free_name(struct docs_change *x, struct doc *doc)
     node_id_short(&doc->row.id, id);
     snprintf(name, sizeof name, "%.200s-%s", doc->row.name, id);
     log_info(LOG_DOCS,
-             "this node has joined another cluster: the former document %s is "
+             "the cluster of this node has changed: the former document %s is "
              "renamed to %s",
              doc->row.name, name);
     doc_hold(doc);

@@ -60,7 +60,8 @@ static void on_row(enum err e, const struct store_item *items, size_t len,
         on_found(NULL, n);
         return;
     }
-    t->transfers->peers.name(&t->hash, on_found, n, t->transfers->peers.arg);
+    t->transfers->peers.name(&t->hash, t->is_sequence, on_found, n,
+                             t->transfers->peers.arg);
 }
 
 void transfer_find_name(struct transfer *t)

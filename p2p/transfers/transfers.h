@@ -103,9 +103,10 @@ struct transfers_peers {
      * runs. */
     void (*holders)(const struct hash *h, uint64_t timeout_ms,
                     const struct holders_inquiry *to, void *arg);
-    /* How does a node of the cluster that has this blob call the file? `found` runs once,
-     * from the loop, with a name that is valid, or NULL. May be NULL. */
-    void (*name)(const struct hash *h,
+    /* Look up the blob's file name on the members. `found` runs once, from the loop, with a
+     * valid name or NULL. The name of a collection is reported only if `is_sequence`: a raw
+     * blob with that name would pass for the folder. May be NULL. */
+    void (*name)(const struct hash *h, bool is_sequence,
                  void (*found)(const char *name, void *to), void *to,
                  void *arg);
     /* False: the peer has a bad reputation. It is asked only when no other

@@ -71,7 +71,7 @@ void node_docs_member(const struct peer *peer, bool is_there, void *arg);
  * `arg` is the node. */
 void node_sources_ask(const struct hash *h, uint64_t timeout_ms,
                       const struct holders_inquiry *to, void *arg);
-void node_sources_name(const struct hash *h,
+void node_sources_name(const struct hash *h, bool is_sequence,
                        void (*tell)(const char *name, void *to), void *to,
                        void *arg);
 bool node_sources_is_trusted(const struct node_id *peer, void *arg);

@@ -174,6 +174,7 @@ void node_sources_ask(const struct hash *h, uint64_t timeout_ms,
 
 struct name_inquiry {
     struct hash hash;
+    bool is_sequence;
     void (*tell)(const char *name, void *to);
     void *to;
 };
@@ -184,13 +185,14 @@ static void on_matches(const struct peers_match *at, size_t len, void *arg)
     const char *name = NULL;
 
     for (size_t i = 0; i < len && name == NULL; i++)
-        if (hash_equal(&at[i].hash, &q->hash) && at[i].name[0] != '\0')
+        if (hash_equal(&at[i].hash, &q->hash) && at[i].name[0] != '\0' &&
+            (q->is_sequence || !at[i].is_sequence))
             name = at[i].name;
     q->tell(name, q->to);
     free(q);
 }
 
-void node_sources_name(const struct hash *h,
+void node_sources_name(const struct hash *h, bool is_sequence,
                        void (*tell)(const char *name, void *to), void *to,
                        void *arg)
 {
@@ -206,7 +208,8 @@ void node_sources_name(const struct hash *h,
         tell(NULL, to);
         return;
     }
-    *q = (struct name_inquiry){.hash = *h, .tell = tell, .to = to};
+    *q = (struct name_inquiry){
+        .hash = *h, .is_sequence = is_sequence, .tell = tell, .to = to};
     hash_format(h, text);
     peers_find_name(n->peers, text, NAME_TIMEOUT_MS, on_matches, q);
 }

@@ -187,3 +187,17 @@ test('firn get writes a folder with an ambiguous name when given its hash', asyn
   assert.equal(got.code, code.ok, got.screen);
   assert.equal(readFileSync(join(cwd, 'book', '1.txt'), 'utf8'), 'a page');
 });
+
+test('a failed download of a folder does not turn its name into that of a file', async (t) => {
+  const cwd = tempDir(t);
+  const run = (node, ...args) => firn(args, { url: node.url(''), cwd });
+  mkdirSync(join(cwd, 'album'));
+  for (const name of ['album/1.txt', 'album/2.txt', 'file']) writeFileSync(join(cwd, name), name);
+  assert.equal((await run(attic, 'add', 'album')).code, code.ok);
+  assert.notEqual((await run(here, 'get', 'album', '-o', 'file')).code, code.ok);
+
+  assert.equal((await run(here, 'get', 'album', '-o', 'copy')).code, code.ok);
+  assert.equal(readFileSync(join(cwd, 'copy/album/1.txt'), 'utf8'), 'album/1.txt');
+  await until('the complete folder has its name', async () =>
+    (await here.api('GET', '/resolve?what=album')).matches[0]?.format === 'hash_seq');
+});
