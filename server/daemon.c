@@ -321,8 +321,8 @@ static void prepare_login(const struct daemon *d)
         e = access_open_owner(access, a, len, pin);
     if (e != ERR_OK)
         log_warn(LOG_HTTP,
-                 "cannot write %s/owner: %s; `firn` needs a "
-                 "token on this machine once a password is set",
+                 "cannot write %s/owner: %s; once a password is set, `firn` "
+                 "will need a token even on this machine",
                  d->node->data_dir, err_text(e));
     if (*pin != '\0')
         log_info(LOG_HTTP, "fingerprint of the certificate: %s", pin);

@@ -33,8 +33,8 @@ static const char IN_THE_WAY[] =
 static const char DIFFERENT[] = "it already exists with different content";
 static const char IS_FOLDER[] = "a folder already has that name";
 static const char BAD_NAME[] = "the file system does not allow the name";
-static const char SAME_NAME[] =
-    "another file has taken the name; the file system may ignore case";
+static const char SAME_NAME[] = "another file already has that name; the file "
+                                "system may be case-insensitive";
 
 static enum err fail_errno(struct errmsg *em, const struct slice *path)
 {
@@ -647,7 +647,7 @@ static enum err write_link(struct tree_writer *w, size_t i, int folder,
     }
     set_time(folder, part, AT_SYMLINK_NOFOLLOW, &entry->mtime);
     if (leads_out(w, &entry->path, part)) {
-        leave_out(w, i, "the link leads out of the folder");
+        leave_out(w, i, "the link points outside the folder");
     } else if (rename_part(folder, part, name, w->config.force) == 0) {
         set_state(w, i, TREE_WRITTEN);
         return ERR_OK;
@@ -781,7 +781,8 @@ static enum err show_top(const struct tree_writer *w, const struct slice *path,
     close(fd);
     if (renameat(w->root, part, w->root, name) == 0)
         return ERR_OK;
-    err_set(em, "%s: %s; the files are in %s", name, strerror(errno), part);
+    err_set(em, "%s: %s; the downloaded files remain in %s", name,
+            strerror(errno), part);
     return err_from_errno(errno);
 }
 

@@ -113,15 +113,16 @@ const char *manifest_link_fault(const struct manifest_entry *link)
     for (size_t i = 0; i < path->len; i++)
         depth += path->ptr[i] == '/';
     if (to->ptr[0] == '/')
-        return "the link leads out of the folder";
+        return "the link points outside the folder";
     for (size_t at = 0, end; at < to->len; at = end + 1) {
         for (end = at; end < to->len && to->ptr[end] != '/';)
             end++;
         if (end - at == 2 && memcmp(to->ptr + at, "..", 2) == 0) {
             if (has_name)
-                return "the link's target has \"..\" after a name";
+                return "the link's target has \"..\" after a file or folder "
+                       "name";
             if (depth-- == 0)
-                return "the link leads out of the folder";
+                return "the link points outside the folder";
         } else if (end - at > 1 || (end > at && to->ptr[at] != '.')) {
             has_name = true;
         }

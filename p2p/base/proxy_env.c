@@ -45,7 +45,7 @@ bool proxy_env_explain(const struct proxy_evidence *e, char *out, size_t size)
         snprintf(out, size, "the name of the proxy in %s cannot be resolved",
                  variable);
     else if (e->status == 0)
-        snprintf(out, size, "the proxy in %s (%s) fails: %s", variable, at,
+        snprintf(out, size, "the proxy in %s (%s) failed: %s", variable, at,
                  e->error);
     else
         snprintf(out, size, "the proxy in %s (%s) %s (HTTP %ld)", variable, at,

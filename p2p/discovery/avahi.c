@@ -132,7 +132,7 @@ static void try_start(struct avahi_source *s)
     if (e != ERR_OK)
         source_failed(s->host, DISCOVERY_FAULT_LIMIT,
                       "cannot start the thread for avahi-daemon: %s; free "
-                      "memory or raise the limits of the process",
+                      "memory or raise the resource limits of the process",
                       err_text(e));
 }
 

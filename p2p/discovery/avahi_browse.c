@@ -299,8 +299,8 @@ static void wait_without_poll(struct avahi_half *h)
     struct pollfd p = {.fd = avahi_link_fd(h->link), .events = POLLIN};
 
     avahi_half_failed(h, DISCOVERY_FAULT_LIMIT,
-                      "cannot wait for avahi-daemon; free memory or raise the "
-                      "limits of the process");
+                      "cannot poll the connection to avahi-daemon; free memory "
+                      "or raise the resource limits of the process");
     h->is_broken = true;
     poll(&p, 1, BACKOFF_MAX_MS);
     take_orders(h);

@@ -147,7 +147,7 @@ static void note_failure(struct dns_query *a, enum err why)
                       resolver_text(why));
     else
         source_fault(s->host, fault_of(why),
-                     "one of discovery.dns.domains cannot be queried: %s; "
+                     "a domain in discovery.dns.domains cannot be queried: %s; "
                      "check its spelling",
                      resolver_text(why));
 }

@@ -363,7 +363,7 @@ bool docs_clock_fault(const struct docs *d, char *out, size_t size)
 
     if (!clock_watch_is_apart(&d->clock, read_us(CLOCK_BOOTTIME), &apart))
         return false;
-    snprintf(out, size, "this clock is %" PRId64 " s %s another node's",
+    snprintf(out, size, "this node's clock is %" PRId64 " s %s another node's",
              abs_seconds(apart), apart < 0 ? "ahead of" : "behind");
     return true;
 }

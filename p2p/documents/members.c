@@ -215,8 +215,8 @@ static void end_change(struct docs_change *x, enum err e)
     if (x->left > 0)
         log_warn(LOG_DOCS,
                  "%" PRIu64
-                 "entries were not copied from the former documents, because "
-                 "their values are not on this node",
+                 " entries were not copied from the documents of the former "
+                 "cluster, because their values are not on this node",
                  x->left);
     x->docs->alive--;
     x->docs->is_changing = false;

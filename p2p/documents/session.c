@@ -497,7 +497,8 @@ static void on_message(struct session *s, const struct frame_part *p)
     else if (!s->has_begun)
         session_fail(s, ERR_PROTO, "the peer did not name a document");
     else if (p->kind == PART_ABORT && !s->result.was_dialled)
-        session_fail(s, ERR_PROTO, "the peer refused its own sync");
+        session_fail(s, ERR_PROTO,
+                     "the peer refused a sync that it had started itself");
     else if (p->kind == PART_ABORT)
         finish_refused(s, p->refusal);
 }

@@ -419,7 +419,9 @@ static void count_faults(struct session *s, const struct entry_batch *b)
     }
     if (r->refused_for[ENTRY_FORGED] + r->refused_for[ENTRY_FOREIGN] >
         FORGED_MAX)
-        session_fail(s, ERR_PROTO, "too many forged or foreign entries");
+        session_fail(
+            s, ERR_PROTO,
+            "too many entries are forged or belong to another document");
 }
 
 void session_account(struct session *s, struct parcel *p)

@@ -223,7 +223,7 @@ static void on_stopped(struct stream *s, uint64_t code, void *arg)
 {
     struct gossip_stream *gs = arg;
 
-    fail_conn(gs->gc, "the peer does not read");
+    fail_conn(gs->gc, "the peer stopped reading");
 }
 
 static void on_stream_closed(struct stream *s, enum err e, void *arg)
@@ -349,7 +349,7 @@ bool gossip_conn_has_room(const struct gossip_conn *gc)
 void gossip_conn_check_stuck(struct gossip_conn *gc)
 {
     if (gc->unacked > 0 && gossip_now(gc->c->g) > gc->acked_ms + STUCK_MS)
-        fail_conn(gc, "the peer does not read");
+        fail_conn(gc, "the peer stopped reading");
 }
 
 static size_t frame_size(const struct gossip_conn *gc,

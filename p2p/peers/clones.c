@@ -112,9 +112,9 @@ static void on_clone_found(struct peers *p, const struct addr *at)
         return;
     addr_format(at, text);
     log_warn(LOG_PEERS,
-             "another node, at %s, has the same key as this one; peers reach "
-             "only one of them: stop one, give it a new identity with firnd "
-             "--new-identity, and start it again",
+             "another node, at %s, has the same key as this one, so peers can "
+             "reach only one of the two. Stop one node, give it a new identity "
+             "with firnd --new-identity, and start it again",
              text);
 }
 

@@ -116,7 +116,7 @@ static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
     if ((l->is_early || l->is_stranger) && !l->is_over &&
         buf_add(&l->in, bytes, len) != ERR_OK)
         fail_link(l, NODE_CLOSE_BYE, ERR_LIMIT,
-                  "it sent too much before this node was ready");
+                  "it sent too much data before this node was ready");
     else if (l->is_applicant && !l->is_over)
         cluster_hear_applicant(l);
     else if (l->is_stranger && !l->is_over)
@@ -137,7 +137,7 @@ static void on_reset(struct stream *s, uint64_t code, void *arg)
 static void on_stopped(struct stream *s, uint64_t code, void *arg)
 {
     fail_link(arg, NODE_CLOSE_PROTO, ERR_PROTO,
-              "it stopped our control stream");
+              "it stopped reading this node's control stream");
 }
 
 static void on_stream_closed(struct stream *s, enum err e, void *arg)

@@ -110,8 +110,8 @@ static void log_clones(const struct peer *peer)
     addr_format(&peer->clones.at[1], other);
     log_warn(LOG_PEERS,
              "peer %s: two nodes have this key, at %s and at %s; only one of "
-             "them is connected: stop one, give it a new identity with firnd "
-             "--new-identity, and start it again",
+             "them is connected. Stop one node, give it a new identity with "
+             "firnd --new-identity, and start it again",
              id, one, other);
 }
 

@@ -328,8 +328,10 @@ static void ask_buffer(int fd, int force, int plain, const char *what,
     /* The kernel reports twice what may be used. */
     if (got / 2 < want)
         log_warn(LOG_QUIC,
-                 "socket: %s buffer is %d of %d bytes: raise net.core.%s", what,
-                 got / 2, want, plain == SO_RCVBUF ? "rmem_max" : "wmem_max");
+                 "socket: the %s buffer has only %d of the requested %d bytes; "
+                 "raise net.core.%s",
+                 what, got / 2, want,
+                 plain == SO_RCVBUF ? "rmem_max" : "wmem_max");
 }
 
 static enum err set_v4_options(int fd)

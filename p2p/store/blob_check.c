@@ -678,8 +678,8 @@ static void end_heal(struct job *j)
     hash_format_short(&h->blob->hash, name);
     if (is_healed)
         log_warn(LOG_STORE,
-                 "blob %s: the hash tree was damaged and is rebuilt from the "
-                 "content",
+                 "blob %s: the hash tree was damaged and has been rebuilt from "
+                 "the content",
                  name);
     job_end(j);
     values_clear(&h->values);

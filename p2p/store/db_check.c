@@ -83,10 +83,11 @@ void db_log_keep(struct db *db, enum err e, struct errmsg *em)
         return;
     sqlite3_db_config(db->sql, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
     if (e == ERR_CORRUPT)
-        err_set(em,
-                "firn.db and its log firn.db-wal do not match, as in a copy "
-                "made file by file while a node was writing; use a backup made "
-                "by `firn backup`, or a copy of a stopped node");
+        err_set(
+            em,
+            "firn.db and its log firn.db-wal do not match, which can happen if "
+            "the files were copied while the node was running; use a backup "
+            "made by `firn backup`, or a copy of a stopped node");
 }
 
 enum err db_log_settle(struct db *db, struct errmsg *em)
@@ -140,8 +141,8 @@ static void pages_checked(struct job *j)
     if (in->fault[0] != '\0') {
         atomic_store(&j->store->is_db_damaged, true);
         log_error(LOG_STORE,
-                  "store: firn.db is damaged: %s; lists may be incomplete: "
-                  "check the disk and restore firn.db from a backup",
+                  "store: firn.db is damaged: %s; lists may be incomplete. "
+                  "Check the disk and restore firn.db from a backup",
                   in->fault);
     }
     if (j->err == ERR_OK && in->fault[0] == '\0')

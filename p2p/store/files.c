@@ -100,7 +100,8 @@ static void set_owner_error(int fd, struct errmsg *em)
     ssize_t n = pread(fd, pid, sizeof pid - 1, 0);
 
     pid[n > 0 ? strcspn(pid, "\n") : 0] = '\0';
-    err_set(em, "in use by process %s; only one may use a data directory",
+    err_set(em,
+            "in use by process %s; only one process may use a data directory",
             pid[0] != '\0' ? pid : "(unknown)");
 }
 

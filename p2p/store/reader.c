@@ -128,7 +128,10 @@ void reader_start(struct store *s)
         s->reader = r;
         return;
     }
-    log_warn(LOG_STORE, "store: reads will wait for writes: %s", err_text(e));
+    log_warn(LOG_STORE,
+             "store: cannot open a separate database connection for reads, so "
+             "reads will wait for writes: %s",
+             err_text(e));
     if (r != NULL)
         free_reader(r);
 }

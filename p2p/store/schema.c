@@ -266,10 +266,11 @@ static enum err check_version(struct db *db, int *version, struct errmsg *em)
     }
     if (*version > VERSION) {
         ask_program(db, program, sizeof program);
-        err_set(em,
-                "written by %s (layout %d, this program knows up to %d); "
-                "install that version or use another directory",
-                program, *version, VERSION);
+        err_set(
+            em,
+            "written by %s (database layout %d; this program supports layouts "
+            "up to %d); install that version or use another directory",
+            program, *version, VERSION);
         return ERR_NEWER;
     }
     return ERR_OK;

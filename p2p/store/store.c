@@ -65,8 +65,8 @@ enum err store_may_write(struct store *s)
 static void log_health(enum err e)
 {
     if (e == ERR_IO)
-        log_error(LOG_STORE, "store: writing stops until restart: a flush to "
-                             "disk failed, check the disk");
+        log_error(LOG_STORE, "store: a flush to disk failed, so writing stops "
+                             "until restart; check the disk");
     else if (e != ERR_OK)
         log_error(LOG_STORE, "store: cannot write: %s", err_text(e));
     else
@@ -669,7 +669,7 @@ static enum err open_db_with_room(struct store *s, const char *dir,
     e = open_db(s, dir, em);
     if (e == ERR_NO_SPACE)
         err_set(em, "no space left on the device, not even for the database; "
-                    "free 1 MiB, then start again");
+                    "free 1 MiB, then start the node again");
     return e;
 }
 

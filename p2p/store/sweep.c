@@ -251,7 +251,7 @@ static void log_found(const struct sweep *sw)
              " partial; skipped as damaged: %" PRIu64,
              n[ADOPT_WHOLE], sw->found_bytes, n[ADOPT_PART], n[ADOPT_DAMAGED]);
     log_warn(LOG_STORE, "store: tags, documents and blobs of at most 16 KiB "
-                        "are stored only in firn.db; if it was lost or "
+                        "are stored only in firn.db; if that file was lost or "
                         "replaced, restore them from a backup or from peers");
 }
 

@@ -459,7 +459,7 @@ static void accuse_source(struct base_copy *bc)
     struct source *s = bc->cfg.sources->at[bc->asked];
 
     ts->stats.verify_failures++;
-    source_fail(s, ERR_MISMATCH, "sent a wrong part of the hash tree");
+    source_fail(s, ERR_MISMATCH, "sent an invalid part of the hash tree");
     log_info(LOG_BLOBS, "fetch: %s", s->info.error);
     if (ts->peers.did != NULL)
         ts->peers.did(&s->node.id, ERR_MISMATCH, ts->peers.arg);

@@ -314,7 +314,7 @@ static void allowed_range(const struct setting *s, const char *what,
     format(s->min, min);
     format(s->max, max);
     if (s->max == UINT64_MAX)
-        snprintf(out, size, "%s from %s on", what, min);
+        snprintf(out, size, "%s of at least %s", what, min);
     else
         snprintf(out, size, "%s from %s to %s", what, min, max);
 }
@@ -759,7 +759,7 @@ void config_warn_unexpanded(const struct config *c, struct config_warnings *w)
             is_unexpanded(s, (const char *)c + s->offset))
             err_set(&w->at[w->len++],
                     "%s: %s looks like an unexpanded ${VARIABLE}; firnd uses "
-                    "the value as it is written",
+                    "the value literally",
                     where != NULL ? where : "settings", s->name);
     }
 }
@@ -788,7 +788,7 @@ static enum err check_exposure(const struct config *c, struct errmsg *em)
         addr_format(a, text);
         err_set(em,
                 "http.listen: %s is reachable from other machines, but no "
-                "password or token exists: start the node on 127.0.0.1 and run "
+                "password or token exists. Start the node on 127.0.0.1 and run "
                 "`firn passwd` or `firn token new NAME` first, or set "
                 "http.insecure=true to give every client full access",
                 text);

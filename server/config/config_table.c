@@ -50,59 +50,63 @@
     NUMBER(name, SETTING_DURATION, field, initial, min, max, help)
 
 const struct setting config_settings[] = {
-    REQUIRED_TEXT("data_dir", data_dir, "~/.local/share/firn",
-                  "directory that holds the node key, the database and the "
-                  "blobs; for root, the default is /var/lib/firn"),
+    REQUIRED_TEXT(
+        "data_dir", data_dir, "~/.local/share/firn",
+        "directory that holds the node key, the database and the blobs; if the "
+        "node runs as root, the default is /var/lib/firn"),
     TEXT("node.name", node_name, "",
-         "display name of the node; empty: the host name"),
+         "display name of the node; if empty, the host name is used"),
     TEXTS("node.labels", node_labels, "",
           "labels that control the placement of image replicas, such as "
           "site=berlin,rack=a"),
 
     LISTEN(
         "http.listen", http_listen, "127.0.0.1:8420",
-        "addresses that serve the REST API and the dashboard; port 0: the "
-        "system chooses a port. unix:/PATH is a Unix socket, which gives full "
-        "access to anyone who can open it. If systemd provides a "
+        "addresses that serve the REST API and the dashboard. If the port is "
+        "0, the system chooses a port. unix:/PATH is a Unix socket, which "
+        "gives full access to anyone who can open it. If systemd provides a "
         "RuntimeDirectory=, the default includes a socket in that directory"),
     BOOL("http.insecure", http_insecure, "false",
-         "serve the non-loopback addresses in http.listen without TLS and, "
-         "until a password is set, without a login; false: these addresses "
-         "require TLS and a login"),
+         "if true, the non-loopback addresses in http.listen do not use TLS, "
+         "and do not require a login until a password is set. If false, these "
+         "addresses require both TLS and a login"),
     BOOL("http.local_trust", http_local_trust, "false",
          "allow access to the loopback addresses in http.listen without a "
-         "login, even if a password is set. This includes every client of a "
-         "proxy that runs on the same machine"),
+         "login, even if a password is set. If a proxy runs on the same "
+         "machine, all of its clients also get this access"),
     DURATION("http.session_timeout", http_session_timeout_ms, "12h", SECOND,
              30 * 24 * HOUR,
              "end a browser session that has been idle for this long"),
     TEXT("http.tls_cert", http_tls_cert, "",
-         "PEM file with the TLS certificate and its issuer chain; empty: the "
-         "node generates a self-signed certificate"),
+         "PEM file with the TLS certificate and its issuer chain; if empty, "
+         "the node generates a self-signed certificate"),
     TEXT("http.tls_key", http_tls_key, "",
-         "PEM file with the private key for http.tls_cert; empty: the key is "
-         "in the certificate file"),
+         "PEM file with the private key for http.tls_cert; if empty, the key "
+         "is read from the certificate file"),
     INT("http.threads", http_threads, "4", 1, 64,
         "number of HTTP threads for each address in http.listen"),
     INT("http.max_connections", http_max_connections, "4096", 8, 1000000,
-        "maximum number of HTTP connections for each address in http.listen; "
-        "at the limit, a new connection replaces the one that has been idle "
-        "longest"),
+        "maximum number of HTTP connections for each address in http.listen. "
+        "When this limit is reached, a new connection replaces the one that "
+        "has been idle longest"),
     INT("http.max_connections_per_ip", http_max_connections_per_ip, "2048", 1,
         1000000,
-        "maximum number of HTTP connections from one client address; at the "
-        "limit, a new connection replaces the one that has been idle longest"),
+        "maximum number of HTTP connections from one client address. When this "
+        "limit is reached, a new connection replaces the one that has been "
+        "idle longest"),
     INT("http.max_idle_connections", http_max_idle_connections, "256", 0,
         1000000,
-        "number of open HTTP connections above which the node closes each "
-        "connection after its response, to free the buffer"),
+        "if more than this many HTTP connections are open, the node closes "
+        "each connection after sending its response, to free the connection's "
+        "buffer"),
     SIZE("http.connection_memory", http_connection_memory, "128KiB", 64 * KIB,
          16 * MIB,
          "buffer size of each HTTP connection; a larger buffer makes uploads "
          "faster"),
-    DURATION("http.idle_timeout", http_idle_timeout_ms, "1m", SECOND, HOUR,
-             "close an HTTP connection if no complete request, or no further "
-             "body data, arrives for this long"),
+    DURATION(
+        "http.idle_timeout", http_idle_timeout_ms, "1m", SECOND, HOUR,
+        "close an HTTP connection if the client takes longer than this to send "
+        "a complete request, or pauses for this long while sending the body"),
     DURATION("http.request_timeout", http_request_timeout_ms, "30s", SECOND,
              24 * HOUR,
              "respond with status 504 if a request takes longer than this"),
@@ -121,11 +125,12 @@ const struct setting config_settings[] = {
          "maximum size of a JSON request body"),
 
     SIZE("audit.max_bytes", audit_max_bytes, "32MiB", 64 * KIB, 64 * GIB,
-         "maximum size of the audit log (`firn audit`); at the limit, the "
-         "oldest records are deleted"),
+         "maximum size of the audit log (`firn audit`). When the log reaches "
+         "this size, the oldest records are deleted"),
 
     INT("events.history", events_history, "16384", 64, 1000000,
-        "number of events kept for clients that reconnect"),
+        "number of recent events that the node keeps, so that a client that "
+        "reconnects can receive the events it missed"),
     INT("events.max_clients", events_max_clients, "2048", 1, 100000,
         "maximum number of open event streams"),
     SIZE("events.backlog", events_backlog, "1MiB", 16 * KIB, 64 * MIB,
@@ -135,11 +140,11 @@ const struct setting config_settings[] = {
              "interval between keep-alive comments on an event stream"),
 
     BOOL("p2p.enabled", p2p_enabled, "true",
-         "connect to other nodes; false: the node opens no UDP socket, runs no "
-         "discovery, and serves blobs and tags over HTTP only"),
+         "connect to other nodes. If false, the node opens no UDP socket, runs "
+         "no discovery, and serves blobs and tags over HTTP only"),
     ADDRS("p2p.listen", p2p_listen, "0.0.0.0:8421,[::]:8421", 1,
           "UDP addresses on which the node accepts connections from other "
-          "nodes; port 0: the system chooses a port"),
+          "nodes. If the port is 0, the system chooses a port"),
     TEXTS("p2p.advertise", p2p_advertise, "",
           "up to 8 addresses (IP or IP:PORT) to list first in invitations, "
           "tickets and node records, such as the public address of a node "
@@ -151,10 +156,10 @@ const struct setting config_settings[] = {
            "faster on paths with random packet loss, but is less fair to other "
            "traffic"),
     BOOL("p2p.bbr_on_lossy_paths", quic.bbr_on_lossy, "true",
-         "with p2p.congestion=cubic, use bbr and two connections per transfer "
-         "on lossy or long paths. A path qualifies if, in the last hour, it "
-         "lost packets without being congested or had a round-trip time of 100 "
-         "ms or more"),
+         "if p2p.congestion is cubic, switch to bbr and use two connections "
+         "per transfer on lossy or high-latency network paths. A path counts "
+         "as such if, in the last hour, it lost packets without being "
+         "congested or had a round-trip time of 100 ms or more"),
     DURATION("p2p.idle_timeout", quic.idle_timeout_ms, "30s", SECOND, HOUR,
              "close a QUIC connection that has received nothing for this long"),
     DURATION("p2p.keep_alive", quic.keep_alive_ms, "10s", 0, HOUR,
@@ -167,8 +172,8 @@ const struct setting config_settings[] = {
     INT("p2p.max_connections_per_ip", quic.max_conns_per_ip, "256", 1, 100000,
         "maximum number of incoming QUIC connections from one IP address"),
     INT("p2p.retry_above", quic.retry_above, "64", 0, 100000,
-        "number of pending incoming handshakes above which a new client must "
-        "validate its address (QUIC Retry)"),
+        "if more than this many incoming handshakes are pending, a new client "
+        "must first validate its address (QUIC Retry)"),
     INT("p2p.max_streams", quic.max_streams, "100", 1, 65535,
         "maximum number of streams that a peer may open on one QUIC "
         "connection"),
@@ -188,30 +193,32 @@ const struct setting config_settings[] = {
 
     INT("peers.max_links", peers.max_links, "32", 4, 1000,
         "number of peers to which the node connects automatically, in addition "
-        "to those that an operator added"),
+        "to the peers that an operator added"),
     DURATION("peers.ping_interval", peers.ping_ms, "4s", 100, HOUR,
              "send a ping to a peer that has been idle for this long; a large "
              "cluster uses longer intervals"),
     DURATION("peers.dead_after", peers.dead_ms, "12s", 200, HOUR,
              "disconnect a peer that has sent nothing for this long"),
     DURATION("peers.retry_max", peers.retry_max_ms, "8s", 500, HOUR,
-             "maximum backoff between attempts to connect to a peer"),
+             "maximum delay between repeated attempts to connect to a peer"),
     DURATION("peers.connect_timeout", peers.dial_ms, "5s", 100, 10 * MINUTE,
              "abort an attempt to connect to a peer after this time"),
     DURATION("peers.forget_after", peers.forget_ms, "168h", MINUTE, 8760 * HOUR,
              "forget a peer that has been neither connected nor discovered for "
              "this long"),
     BOOL("peers.reconnect", peers.is_reconnect_on, "true",
-         "connect to known peers automatically; false: only on request"),
+         "connect to known peers automatically; if false, the node connects "
+         "only on request"),
     DURATION("topology.interval", peers.links_ms, "5s", 500, 10 * MINUTE,
-             "interval at which the node publishes its links to other nodes; "
-             "a large cluster uses longer intervals"),
+             "interval at which the node tells other nodes which peers it is "
+             "connected to; a large cluster uses longer intervals"),
 
     TEXTS("discovery.static", discovery_static, "",
-          "fixed list of peers, each as ID@ip:port, ID@host:port, ID or a "
-          "ticket. host:port without an id matches every node at the addresses "
-          "of that host that has the same cluster.secret. If no secret is set, "
-          "it matches nodes that have no secret and a private address"),
+          "fixed list of peers, each written as ID@ip:port, ID@host:port, ID "
+          "or a ticket. An entry can also be host:port without an id. The node "
+          "then accepts any node at that host's addresses that has the same "
+          "cluster.secret. If no secret is set, the other node must also have "
+          "no secret, and its address must be private"),
     BOOL("discovery.mdns.enabled", discovery_mdns_enabled, "true",
          "discover peers and announce this node on the local network through "
          "avahi-daemon"),
@@ -225,14 +232,15 @@ const struct setting config_settings[] = {
     TEXTS("discovery.dns.domains", discovery_dns_domains, "",
           "domains in which to look up node ids, as _iroh.<id>.<domain>"),
     ADDRS("discovery.dns.servers", discovery_dns_servers, "", 0,
-          "DNS servers to query for node ids; empty: the system's servers"),
+          "DNS servers to query for node ids; if empty, the system's DNS "
+          "servers are used"),
     BOOL("discovery.exchange.enabled", peers.is_exchange_on, "true",
          "exchange the addresses of known nodes with peers"),
 
     TEXT("discovery.dns.publish", discovery_dns_publish, "",
          "domain in which the node publishes its addresses, as "
-         "_iroh.<id>.<domain>; other nodes find them through "
-         "discovery.dns.domains"),
+         "_iroh.<id>.<domain>; other nodes find these addresses if the domain "
+         "is in their discovery.dns.domains"),
     ADDRS("discovery.dns.update_server", discovery_dns_update_server, "", 0,
           "DNS server that accepts the dynamic updates (RFC 2136) for "
           "discovery.dns.publish"),
@@ -240,33 +248,38 @@ const struct setting config_settings[] = {
          "file with the TSIG key for dynamic updates, in the format of "
          "`tsig-keygen`"),
     SECRET("cluster.secret", cluster_secret, "",
-           "nodes with the same secret share the cluster documents, such as "
-           "metadata and node-state, on any network; nodes without a secret "
-           "share them on the local network only. Set the secret in the file "
-           "or the environment, because other users can see flags"),
+           "shared secret that defines a cluster. Nodes with the same secret "
+           "share the cluster documents, such as metadata and node-state, on "
+           "any network. Nodes without a secret share these documents on the "
+           "local network only. Set the secret in the settings file or in an "
+           "environment variable, because other users of the machine can see "
+           "command-line flags"),
     INT("cluster.voters", cluster_voters, "3", 1, 5,
         "number of members that vote on changes to the keys of `firn kv`: 1, 3 "
-        "or 5. A smaller cluster has fewer voters, always an odd number"),
+        "or 5. If the cluster has too few members, it uses a smaller odd "
+        "number of voters"),
     DURATION("cluster.replace_after", cluster_replace_after_ms, "10m", SECOND,
              30 * 24 * HOUR,
              "replace a voter with another member after the voter has been "
              "offline for this long"),
     INT("cluster.max_feature_level", cluster_max_feature_level, "0", 0, 1000,
-        "highest feature level that the cluster may enable, so that older "
-        "nodes can still join and an upgrade can be rolled back; 0: no limit. "
-        "This setting does not lower a level that the cluster has already "
-        "reached"),
-    TEXTS("access.peers", access_peers, "",
-          "nodes that may read the blobs and documents of this node: anyone "
-          "(any node that knows a hash or document id), members (of the "
-          "cluster), or a list of node ids. A share also gives access to "
-          "anyone with its ticket. Empty: members if the cluster was created "
-          "with `firn cluster new`, otherwise anyone. A value set at run time "
-          "with `firn access` takes precedence"),
+        "highest feature level (set of cluster features that all members must "
+        "support) that the cluster may enable; 0: no limit. Set it so that "
+        "older nodes can still join and an upgrade can be rolled back. This "
+        "setting does not lower a level that the cluster has already reached"),
+    TEXTS(
+        "access.peers", access_peers, "",
+        "nodes that may read the blobs and documents of this node: anyone (any "
+        "node that knows a hash or document id), members (of the cluster), or "
+        "a list of node ids. A share also gives access to anyone with its "
+        "ticket. If this setting is empty, a cluster created with `firn "
+        "cluster new` uses members, and any other node uses anyone. A value "
+        "set at run time with `firn access` takes precedence"),
     CHOICE("access.calls", access_calls, "operator", "none|viewer|operator",
-           "highest role granted to requests that other members forward for "
-           "their users, from the dashboard or `firn --node`. This node trusts "
-           "the role that the forwarding member reports"),
+           "highest role that this node grants to a request forwarded by "
+           "another member. Members forward requests when a user manages this "
+           "node from their dashboard or with `firn --node`. This node trusts "
+           "the forwarding member to report the user's role correctly"),
     CHOICE("relay.serve", relay_serve, "members", "members|none",
            "nodes that may use this node as a relay to other members of the "
            "cluster. The relay forwards encrypted traffic and cannot read it"),
@@ -280,39 +293,43 @@ const struct setting config_settings[] = {
         "relay.listen", relay_listen, "", 0,
         "additional addresses that accept HTTPS tunnels, such as 0.0.0.0:443"),
     TEXTS("relay.https", relay_https, "",
-          "URLs to try, in addition to the known addresses, when UDP is "
-          "blocked, such as https://hub.example"),
+          "URLs of HTTPS tunnels, such as https://hub.example. If UDP is "
+          "blocked, the node tries these URLs in addition to the known "
+          "addresses of its peers"),
     SIZE("relay.max_speed", relay_max_speed, "0", 0, 16 * GIB,
          "maximum bytes per second that this node forwards for other nodes; 0: "
          "no limit"),
-    DURATION("docs.report_interval", docs_report_interval_ms, "1m", SECOND,
-             24 * HOUR,
-             "interval at which the node writes its state to the document "
-             "node-state; the node also writes its state after a change"),
+    DURATION(
+        "docs.report_interval", docs_report_interval_ms, "1m", SECOND,
+        24 * HOUR,
+        "interval at which the node writes its status to the document "
+        "node-state; the node also writes its status after the status changes"),
 
     BOOL("images.prefetch", images_prefetch, "false",
          "when a VM boots from an image on this node, prefetch the image that "
-         "is usually booted next; applies once the same sequence has occurred "
-         "three times"),
-    DURATION("images.grace", images_grace_ms, "10m", SECOND, 30 * 24 * HOUR,
-             "time after which the replicas of an offline node are re-created "
-             "on other nodes; surplus replicas are kept for the same time"),
+         "is usually booted next. Prefetching starts once the same sequence of "
+         "boots has occurred three times"),
+    DURATION(
+        "images.grace", images_grace_ms, "10m", SECOND, 30 * 24 * HOUR,
+        "how long a node may be offline before its replicas are re-created on "
+        "other nodes. Surplus replicas are also kept for this long"),
 
-    SIZE(
-        "store.quota", store.quota, "0", 0, INT64_MAX,
-        "maximum total size of all blobs. At the limit, the node evicts cached "
-        "files and, if that is not enough, rejects new blobs; 0: no limit"),
+    SIZE("store.quota", store.quota, "0", 0, INT64_MAX,
+         "maximum total size of all blobs; 0: no limit. When the quota is "
+         "reached, the node evicts cached files. If that does not free enough "
+         "space, the node rejects new blobs"),
     SIZE("store.min_free", store.min_free, "0", 0, INT64_MAX,
-         "disk space to leave free, enforced like store.quota; 0: 5 % of the "
-         "disk, but at most 1 GiB"),
+         "disk space to leave free. If less space is free, the node evicts "
+         "cached files and then rejects new blobs, as for store.quota. 0 means "
+         "5 % of the disk, but at most 1 GiB"),
     CHOICE("store.eviction", store.policy, "lru", "lru|lfu",
            "cached files to evict first when space is needed: the least "
            "recently used (lru) or the least frequently used (lfu)"),
     DURATION("store.scrub_interval", store.scrub_interval_ms, "720h", 0,
              3650 * 24 * HOUR,
-             "period in which the node verifies every complete blob once in "
-             "the background and repairs damage from peers (720h is 30 days); "
-             "0s: never"),
+             "time over which the node verifies all complete blobs in the "
+             "background (720h is 30 days); 0s: never. Each blob is verified "
+             "once per period, and damaged data is fetched again from peers"),
     INT("store.max_open", store.max_open, "1024", 16, 1000000,
         "number of blob files kept open after use"),
 
@@ -324,15 +341,17 @@ const struct setting config_settings[] = {
     INT("transfers.history", transfers.max_history, "1000", 1, 100000,
         "number of finished transfers kept in the list"),
     INT("transfers.max_attempts", transfers.max_attempts, "5", 1, 1000,
-        "maximum number of attempts, with backoff, for a transfer that cannot "
-        "reach a peer or that loses its disk space to another program"),
-    DURATION("transfers.connect_timeout", transfers.connect_timeout_ms, "4s",
-             100, 10 * MINUTE,
-             "abort an attempt to connect to a source of a transfer after this "
-             "time"),
+        "maximum number of attempts for a transfer. A transfer is retried, "
+        "with increasing delays, if it cannot reach a peer or if another "
+        "program uses up the disk space that it needs"),
+    DURATION(
+        "transfers.connect_timeout", transfers.connect_timeout_ms, "4s", 100,
+        10 * MINUTE,
+        "abort an attempt to connect to a peer for a transfer after this time"),
     DURATION("transfers.stall_timeout", transfers.stall_timeout_ms, "10s", 100,
              HOUR,
-             "drop a source of a transfer that has sent nothing for this long"),
+             "stop using a peer for a transfer if the peer has sent nothing "
+             "for this long"),
 
     SIZE("limits.upload", limits.total[LIMIT_UP], "0", 0, 16 * GIB,
          "maximum bytes per second of blob data sent to all peers together; 0: "
@@ -349,10 +368,11 @@ const struct setting config_settings[] = {
          16 * GIB,
          "maximum bytes per second of blob data received from each peer; 0: no "
          "limit. A value set at run time with `firn limits` takes precedence"),
-    BOOL("limits.exempt_local", limits.is_local_exempt, "false",
-         "exempt peers at private, link-local and loopback addresses from all "
-         "speed limits except that of an individual transfer. A value set at "
-         "run time with `firn limits` takes precedence"),
+    BOOL(
+        "limits.exempt_local", limits.is_local_exempt, "false",
+        "do not apply speed limits to peers at private, link-local and "
+        "loopback addresses. A limit set on an individual transfer still "
+        "applies. A value set at run time with `firn limits` takes precedence"),
 
     INT("serve.max_requests", transfers.max_serving, "256", 1, 65536,
         "maximum number of blob requests served concurrently for all peers"),
@@ -371,8 +391,8 @@ const struct setting config_settings[] = {
     CHOICE("log.level", log_level, "info", "debug|info|warn|error|off",
            "lowest level of the messages that are logged"),
     CHOICE("log.format", log_format, "text", "text|json",
-           "text: a readable line for each event; json: a JSON object for "
-           "each event"),
+           "format of the log: text writes a readable line for each event, and "
+           "json writes a JSON object for each event"),
 };
 
 const size_t config_settings_len =
@@ -406,7 +426,7 @@ static const char page_top[] =
     "\n"
     "No setting is required. A value can come from four sources; a later "
     "source in this\n"
-    "list takes precedence:\n"
+    "list overrides an earlier one:\n"
     "\n"
     "1. the cluster: `firn config set --all log.level=debug`, see\n"
     "   [below](#cluster-wide-settings);\n"
@@ -434,13 +454,16 @@ static const char page_top[] =
     "causes only a\n"
     "warning, because Kubernetes sets `FIRN_PORT` and other variables for a "
     "service named\n"
-    "`firn`. An empty variable is ignored if the setting cannot be empty.\n"
+    "`firn`. If a variable is empty and its setting does not accept an empty "
+    "value, the\n"
+    "variable is ignored.\n"
     "\n"
-    "In YAML, `null`, `~` and a missing value leave the setting unset. A null\n"
-    "`cluster.secret` prevents startup; write `\"\"` for no secret. `firnd` "
-    "does not expand\n"
-    "variables in values, and logs a warning for a value that looks like "
-    "`${VARIABLE}`.\n"
+    "In YAML, `null`, `~` and a missing value leave the setting unset. The "
+    "exception is\n"
+    "`cluster.secret`: if it is null, the node does not start. To run without "
+    "a secret, write\n"
+    "`\"\"`. `firnd` does not expand variables in values, and logs a warning "
+    "for a value that looks like `${VARIABLE}`.\n"
     "\n"
     "## Cluster-wide settings\n"
     "\n"
@@ -454,12 +477,12 @@ static const char page_top[] =
     "and a majority\n"
     "of its [voters](kv.md) must be online. Most changes take effect "
     "immediately;\n"
-    "`firn config set` lists those that require a restart of `firnd`. The "
+    "`firn config set` lists the ones that require a restart of `firnd`. The "
     "dashboard shows the\n"
     "settings under \"This node\" in the gear menu.\n"
     "\n"
     "If a node loses contact with all other nodes within two minutes of a "
-    "change, it reverts\n"
+    "settings change, it reverts\n"
     "to its previous settings until contact is restored. `data_dir` and the "
     "groups `node`,\n"
     "`http`, `p2p`, `discovery`, `cluster` and `access` can only be set "

@@ -503,8 +503,9 @@ static bool takes_json(const struct call *c)
 static void reply_json_too_large(struct call *c)
 {
     reply_problem(c, PROBLEM_TOO_LARGE, "%s is %zu",
-                  c->route->body == BODY_JSON_LARGE ? "the limit of this path"
-                                                    : "http.max_json_bytes",
+                  c->route->body == BODY_JSON_LARGE
+                      ? "the body size limit of this path"
+                      : "http.max_json_bytes",
                   c->body.max);
 }
 

@@ -116,9 +116,10 @@ static void warn_of_limit(struct clients *cs, const struct addr *from,
              is_per_ip ? cs->max_per_ip : cs->max, is_per_ip ? " from " : "",
              is_per_ip ? text : "",
              is_per_ip ? "http.max_connections_per_ip" : "http.max_connections",
-             has_idle ? "each new connection evicts the longest idle one"
-                      : "none is idle, so after a small reserve, new "
-                        "connections get status 503");
+             has_idle ? "each new connection replaces the connection that has "
+                        "been idle longest"
+                      : "no connection is idle, so new connections get status "
+                        "503 once a small reserve is used up");
 }
 
 /* Event streams never wait for a request. They have a limit of their own, so that

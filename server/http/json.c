@@ -316,8 +316,9 @@ bool read_hash_cursor(struct call *c, bool *is_given, struct hash *out)
     *is_given = text != NULL;
     if (text == NULL || hash_parse(text, out) == ERR_OK)
         return true;
-    reply_invalid(c, "?cursor",
-                  "the cursor must be the `next` value of a previous page");
+    reply_invalid(
+        c, "?cursor",
+        "the cursor must be the `next` value from a previous response");
     return false;
 }
 
@@ -348,7 +349,7 @@ bool read_line_number(struct call *c, const char *name, uint64_t *out)
     }
     snprintf(pointer, sizeof pointer, "?%s", name);
     reply_invalid(c, pointer,
-                  "the value must be a line number or a time in ms");
+                  "the value must be a line number or a time in milliseconds");
     return false;
 }
 

@@ -34,8 +34,8 @@
       "Write ID@ip:port, ID@[ip]:port, or the ID alone.")                      \
     X(INVALID_PEER_ID, "invalid_peer_id", 400, false,                          \
       "The id does not identify exactly one peer",                             \
-      "An id has 64 lower-case hex digits or 52 base32 letters. For a known "  \
-      "peer, the first 8 digits or more are enough.")                          \
+      "An id has 64 lower-case hex digits or 52 base32 letters. If the node "  \
+      "already knows the peer, a prefix of at least 8 digits is enough.")      \
     X(PEER_IS_SELF, "peer_is_self", 400, false,                                \
       "The peer is this node itself", "Give the address of another node.")     \
     X(INVALID_DOC_TICKET, "invalid_doc_ticket", 400, false,                    \
@@ -61,8 +61,8 @@
       "/api/v1/transfers.")                                                    \
     X(COLLECTION_NOT_FOUND, "collection_not_found", 404, false,                \
       "The folder is not on this node",                                        \
-      "Fetch the collection with POST /api/v1/transfers. A blob that is not "  \
-      "a collection is at /api/v1/blobs/{hash}.")                              \
+      "Fetch the collection with POST /api/v1/transfers. If the blob is not "  \
+      "a collection, read it from /api/v1/blobs/{hash}.")                      \
     X(FILE_NOT_FOUND, "file_not_found", 404, false,                            \
       "The folder does not contain this file",                                 \
       "GET /api/v1/collections/{hash} lists the files.")                       \
@@ -79,11 +79,12 @@
       "Choose another name, or delete the existing version or channel first.") \
     X(IMAGE_CHANGES, "image_changes", 409, false,                              \
       "A disk cannot be opened by channel, because a channel can move",        \
-      "Name the version, so that the disk of a running VM never changes.")     \
+      "Specify a version instead of a channel, so that the disk of a "         \
+      "running VM never changes.")                                             \
     X(TAG_RESERVED, "tag_reserved", 409, false,                                \
       "The tag is reserved for images",                                        \
-      "Only the node changes the tags image:NAME:VERSION and "                 \
-      "image-lease:HASH.")                                                     \
+      "The tags image:NAME:VERSION and image-lease:HASH are managed by the "   \
+      "node and cannot be changed directly.")                                  \
     X(LAST_REPLICA, "last_replica", 409, false,                                \
       "The file is the last replica of an image", "Delete the image instead.") \
     X(IMAGE_REFUSED, "image_refused", 422, false,                              \
@@ -109,9 +110,10 @@
     X(ASSET_NOT_FOUND, "asset_not_found", 404, false,                          \
       "The dashboard file does not exist", "Reload the page.")                 \
     X(TOKEN_REQUIRED, "token_required", 401, false, "A login is required",     \
-      "Log in with `firn login URL` or in a browser, or send a token as "      \
-      "`Authorization: Bearer TOKEN` or as the password. To create a token, "  \
-      "run `firn token new NAME` on the node's machine.")                      \
+      "Log in with `firn login URL` or in a browser. Alternatively, send a "   \
+      "token, either as `Authorization: Bearer TOKEN` or in place of the "     \
+      "password. To create a token, run `firn token new NAME` on the node's "  \
+      "machine.")                                                              \
     X(LOGIN_FAILED, "login_failed", 401, false,                                \
       "The user name or password is wrong",                                    \
       "To set a new password, run `firn passwd` on the node's machine.")       \
@@ -119,12 +121,12 @@
       "Too many login attempts have failed",                                   \
       "Wait for the number of seconds in Retry-After, then try again.")        \
     X(NO_PASSWORD, "no_password", 409, false, "No password has been set yet",  \
-      "Set one with `firn passwd` on the node's machine, or with the code in " \
-      "the node's log.")                                                       \
+      "Set a password with `firn passwd` on the node's machine, or use the "   \
+      "setup code from the node's log.")                                       \
     X(PAGE_HEADER_MISSING, "page_header_missing", 403, false,                  \
       "The request may have come from another web site",                       \
-      "Send the header X-Firn-Page: 1 with the cookie, or send a token "       \
-      "instead.")                                                              \
+      "If you log in with a cookie, also send the header X-Firn-Page: 1. "     \
+      "Otherwise, send a token.")                                              \
     X(OWNER_REQUIRED, "owner_required", 403, false,                            \
       "Setting this password requires root",                                   \
       "Run `firn passwd` as root, or as the user that runs the node.")         \
@@ -147,8 +149,8 @@
       "To leave the cluster, send DELETE /api/v1/cluster.")                    \
     X(CLUSTER_SECRET, "cluster_secret", 409, false,                            \
       "The setting cluster.secret defines this node's cluster",                \
-      "To add a node, set the same cluster.secret on it. To use invitations "  \
-      "instead, remove the setting and restart the node.")                     \
+      "To add a node, set the same cluster.secret on that node. To use "       \
+      "invitations instead, remove the setting and restart the node.")         \
     X(CLUSTER_REFUSED, "cluster_refused", 403, false,                          \
       "The cluster refused the request",                                       \
       "See `detail` for the reason. To create a new invitation, run `firn "    \
@@ -157,9 +159,9 @@
       "The share does not exist", "GET /api/v1/access lists all shares.")      \
     X(LOGIN_ENDS_HERE, "login_ends_here", 403, false,                          \
       "Access to other nodes requires a login",                                \
-      "Local access without a login does not extend to other nodes. Log in "   \
-      "with a password (`sudo firn passwd` sets one) or a token (`firn token " \
-      "new NAME`).")                                                           \
+      "Access without a login applies only to this node, not to other "        \
+      "nodes. Log in with a password (`sudo firn passwd` sets one) or a "      \
+      "token (`firn token new NAME`).")                                        \
     X(NO_CLUSTER, "no_cluster", 409, false,                                    \
       "This operation requires a cluster with a member list",                  \
       "Run `firn cluster new`. It prints the command that adds other nodes.")  \
@@ -168,7 +170,7 @@
     X(KV_NO_MAJORITY, "kv_no_majority", 503, true,                             \
       "A majority of the cluster's voters is not reachable",                   \
       "Nothing was written. Start the missing nodes. If they are lost "        \
-      "permanently, `firn cluster recover` continues without them.")           \
+      "permanently, run `firn cluster recover` to continue without them.")     \
     X(KV_UNKNOWN, "kv_unknown", 504, false,                                    \
       "The cluster did not confirm the change in time",                        \
       "The change may have been applied. Read the key again to find out.")     \
@@ -178,7 +180,7 @@
       "The cluster still has a majority", "No recovery is needed.")            \
     X(ONLY_HERE, "only_here", 403, false,                                      \
       "The node does not accept this request through another node",            \
-      "Call that node directly, or log in to its machine.")                    \
+      "Send the request to that node directly, or log in to its machine.")     \
     X(NODE_NOT_FOUND, "node_not_found", 404, false,                            \
       "The node is not a member of this cluster",                              \
       "GET /api/v1/nodes lists all members.")                                  \
@@ -200,8 +202,8 @@
       "blob, or repeat the request with ?force=true.")                         \
     X(BLOB_PARTIAL, "blob_partial", 409, true,                                 \
       "The file is incomplete on this node",                                   \
-      "Request a range that the blob's status lists, or fetch the rest with "  \
-      "POST /api/v1/transfers.")                                               \
+      "Request a byte range that the blob's status lists as present, or "      \
+      "fetch the rest with POST /api/v1/transfers.")                           \
     X(FILE_MISSING, "file_missing", 409, true,                                 \
       "A file of the folder is not on this node",                              \
       "Add the file that `detail` names with POST /api/v1/blobs, then send "   \
@@ -210,8 +212,8 @@
       "Wait for its transfer to end, or cancel the transfer.")                 \
     X(RANGE_NOT_HELD, "range_not_held", 409, true,                             \
       "The requested part of the file is not on this node",                    \
-      "Request a range that the blob's status lists, or fetch the rest with "  \
-      "POST /api/v1/transfers.")                                               \
+      "Request a byte range that the blob's status lists as present, or "      \
+      "fetch the rest with POST /api/v1/transfers.")                           \
     X(BANDWIDTH_TEST_RUNS, "bandwidth_test_runs", 409, true,                   \
       "Another bandwidth test is running",                                     \
       "Try again when that test has ended.")                                   \
@@ -220,8 +222,8 @@
       "An ended transfer cannot be changed or cancelled.")                     \
     X(PEER_NOT_CONNECTED, "peer_not_connected", 409, true,                     \
       "The peer is not connected",                                             \
-      "GET /api/v1/peers/{id} shows the reason, and POST /api/v1/peers "       \
-      "connects.")                                                             \
+      "GET /api/v1/peers/{id} shows the reason. To connect to the peer, "      \
+      "send POST /api/v1/peers.")                                              \
     X(DOC_NAME_TAKEN, "doc_name_taken", 409, false,                            \
       "A document with this name already exists", "Choose another name.")      \
     X(DOC_SHARED, "doc_shared", 409, false,                                    \
@@ -229,8 +231,8 @@
       "Delete its keys instead.")                                              \
     X(DOC_REMOVES_KEYS, "doc_removes_keys", 409, false,                        \
       "The change would remove longer keys that begin with this key",          \
-      "Choose another key, or repeat the request with ?prefix=true to remove " \
-      "the keys in `keys`.")                                                   \
+      "Choose another key, or repeat the request with ?prefix=true to "        \
+      "remove the keys listed in `keys`.")                                     \
     X(DOC_CLOCK, "doc_clock", 409, true,                                       \
       "The clock of this node or of another node is wrong",                    \
       "Compare `date -u` on both machines, correct the wrong clock, and try "  \
@@ -259,8 +261,8 @@
       "http.allowed_hosts.")                                                   \
     X(HASH_MISMATCH, "hash_mismatch", 422, false,                              \
       "The content does not match its hash",                                   \
-      "Nothing was stored. Send the matching content, or POST the content to " \
-      "/api/v1/blobs without a hash.")                                         \
+      "Nothing was stored. Send the content that matches the hash, or POST "   \
+      "the content to /api/v1/blobs without a hash.")                          \
     X(PEER_WRONG_IDENTITY, "peer_wrong_identity", 422, false,                  \
       "A different node responded at that address",                            \
       "Ask the peer's operator for its current id and address.")               \
@@ -271,7 +273,8 @@
     X(PEER_REFUSED, "peer_refused", 424, true,                                 \
       "The peer refused the connection",                                       \
       "See `detail` for the reason. The peer may have banned this node or "    \
-      "reached its peer limit, or it may be a different program.")             \
+      "reached its peer limit, or a different program may be listening at "    \
+      "that address.")                                                         \
     X(HEADERS_TOO_LARGE, "headers_too_large", 431, false,                      \
       "The request headers are too large",                                     \
       "Send fewer or shorter header fields.")                                  \
@@ -312,8 +315,8 @@
       "Give an address at which the peer can be reached. `detail` lists the "  \
       "attempts.")                                                             \
     X(PEER_TIMEOUT, "peer_timeout", 504, true, "The peer did not respond",     \
-      "Check that the peer is running and that UDP traffic reaches it, or "    \
-      "raise timeout_s.")                                                      \
+      "Check that the peer is running and that UDP traffic reaches it. If "    \
+      "the peer is only slow, raise timeout_s.")                               \
     X(DOC_VALUE_MISSING, "doc_value_missing", 504, true,                       \
       "The value has not reached this node yet",                               \
       "Check the connections with GET /api/v1/peers, or raise ?timeout.")      \

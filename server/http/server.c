@@ -305,11 +305,11 @@ static const char *bind_advice(enum err e)
 {
     switch (e) {
     case ERR_BUSY:
-        return "the address is in use (is another node running? choose "
-               "another port with --http.listen, or stop it)";
+        return "the address is in use (is another node running? Stop that "
+               "node, or choose another port with --http.listen)";
     case ERR_ACCESS:
-        return "permission denied (ports below 1024 need privileges; choose "
-               "a higher one)";
+        return "permission denied (ports below 1024 need privileges; choose a "
+               "higher port)";
     case ERR_INVALID:
         return "this machine does not have that address";
     default:
@@ -421,7 +421,7 @@ static const char *socket_advice(enum err e)
     case ERR_EXISTS:
         return "the file exists and is not a socket";
     case ERR_NOT_FOUND:
-        return "its directory is missing; create it, or let systemd do that "
+        return "its directory is missing; create it, or let systemd create it "
                "with RuntimeDirectory=";
     default:
         return err_text(e);

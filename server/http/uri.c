@@ -83,16 +83,17 @@ static enum err decode(char *s, bool plus_is_space, struct errmsg *em)
             *p = ' ';
     }
     if (uri_bytes(s, (uint8_t *)s, &len) != ERR_OK) {
-        err_set(em, "the target has a percent sign without two hex digits");
+        err_set(em,
+                "the request URL has a percent sign without two hex digits");
         return ERR_PARSE;
     }
     s[len] = '\0';
     if (strlen(s) != len) {
-        err_set(em, "the target contains a zero byte");
+        err_set(em, "the request URL contains a zero byte");
         return ERR_PARSE;
     }
     if (!uri_is_text(s)) {
-        err_set(em, "the target is not UTF-8, or has control characters");
+        err_set(em, "the request URL is not UTF-8, or has control characters");
         return ERR_PARSE;
     }
     return ERR_OK;
@@ -140,7 +141,7 @@ static enum err split_query(struct uri *u, char *query, struct errmsg *em)
         if (e != ERR_OK)
             return e;
         if (u->params_len == URI_MAX_PARAMS) {
-            err_set(em, "the target has more than %d query parameters",
+            err_set(em, "the request URL has more than %d query parameters",
                     URI_MAX_PARAMS);
             return ERR_PARSE;
         }
@@ -190,7 +191,7 @@ static enum err parse(struct uri *u, struct errmsg *em)
     if (*path == '\0' && u->authority != NULL)
         path = root;
     if (*path != '/') {
-        err_set(em, "the target must begin with a slash");
+        err_set(em, "the request path must begin with a slash");
         return ERR_PARSE;
     }
     e = split_path(u, path, em);
@@ -203,7 +204,7 @@ enum err uri_parse(const char *target, struct uri *out, struct errmsg *em)
     enum err e;
 
     if (strlen(target) > URI_MAX) {
-        err_set(em, "the target is longer than %d bytes", URI_MAX);
+        err_set(em, "the request URL is longer than %d bytes", URI_MAX);
         return ERR_TOO_LARGE;
     }
     u.text = strdup(target);

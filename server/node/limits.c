@@ -314,7 +314,8 @@ enum err node_limits_open(struct node *n, struct errmsg *em)
         apply_limits(n, &s);
         return ERR_OK;
     }
-    err_wrap(em, "load the saved limits (remove the file to use the settings)");
+    err_wrap(em, "load the saved limits (remove the file to use the limits "
+                 "from the settings instead)");
     return e;
 }
 

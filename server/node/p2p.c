@@ -121,8 +121,8 @@ static enum err open_endpoint(struct node *n, struct errmsg *em)
     cfg.is_partial_ok = true;
     e = quic_open(&cfg, &n->quic, em);
     if (e == ERR_BUSY)
-        err_wrap(em, "p2p.listen (is another node running? choose another "
-                     "port or stop it)");
+        err_wrap(em, "p2p.listen (is another node running? Stop that node, or "
+                     "choose another port)");
     else if (e != ERR_OK)
         err_wrap(em, "p2p.listen");
     return e;
@@ -147,7 +147,8 @@ static enum err try_start(struct node *n, struct errmsg *em)
     note_listen(n);
     quic_set_mapped(n->quic, &n->p2p.mapped);
     if (*quic_unbound(n->quic) != '\0')
-        log_warn(LOG_NODE, "p2p.listen: not bound: %s", quic_unbound(n->quic));
+        log_warn(LOG_NODE, "p2p.listen: some addresses could not be bound: %s",
+                 quic_unbound(n->quic));
     relay_attach(n->relays.relay, n->quic);
     transfers_attach(n->transfers, n->quic);
     node_docs_attach(n);

@@ -303,7 +303,7 @@ static bool check_query(struct call *c, uint64_t *wait_ms)
     const char *download = uri_param(&c->uri, "download");
 
     if (fetch != NULL && strcmp(fetch, "peers") != 0) {
-        reply_invalid(c, "?fetch", "fetch must be peers");
+        reply_invalid(c, "?fetch", "the value of fetch must be \"peers\"");
         return false;
     }
     if (!read_seconds(c, "timeout", PULL_WAIT_MIN_S, PULL_WAIT_MAX_S, wait_ms))

@@ -532,9 +532,9 @@ static void list_by_hash(struct call *c)
 static void search_answered(struct call *c)
 {
     if (((struct http_job *)c->job)->err == ERR_INVALID)
-        reply_invalid(
-            c, "?cursor",
-            "the cursor must be `next` of another page of the same search");
+        reply_invalid(c, "?cursor",
+                      "the cursor must be the `next` value from a previous "
+                      "response to the same search");
     else if (((struct http_job *)c->job)->err != ERR_OK)
         reply_err(c, ((struct http_job *)c->job)->err, SUBJECT_NODE, NULL);
     else
@@ -663,11 +663,11 @@ static void delete_answered(struct call *c)
                       "confirmed that it keeps a replica.",
                       del->image);
     else if (del->image[0] != '\0')
-        reply_problem(c, PROBLEM_BLOB_TAGGED,
-                      "This file is a replica of the image %s. It can be "
-                      "deleted only by force, and only if another node has a "
-                      "replica.",
-                      del->image);
+        reply_problem(
+            c, PROBLEM_BLOB_TAGGED,
+            "This file is a replica of the image %s. Deleting it must be "
+            "forced, and is possible only if another node has a replica.",
+            del->image);
     else
         reply_err(c, del->job.err, SUBJECT_BLOB, &del->job.em);
 }

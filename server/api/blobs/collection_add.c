@@ -325,7 +325,7 @@ static bool read_target(struct body_reader *r, const struct entry_fields *f,
 
     if (out->kind != MANIFEST_LINK)
         return (f->target == NULL && f->target_b64 == NULL) ||
-               refuse_entry(r, name, "only a link has a target");
+               refuse_entry(r, name, "only a link can have a target");
     if ((f->target == NULL) == (f->target_b64 == NULL))
         return refuse_entry(r, "target",
                             "a link must have either target or target_b64");
@@ -360,7 +360,8 @@ static bool read_mode(struct body_reader *r, const struct entry_fields *f,
     size_t len = text != NULL ? strlen(text) : 0;
 
     if (out->kind == MANIFEST_LINK)
-        return text == NULL || refuse_entry(r, "mode", "a link has no mode");
+        return text == NULL ||
+               refuse_entry(r, "mode", "a link cannot have a mode");
     out->mode =
         out->kind == MANIFEST_FILE ? MANIFEST_FILE_MODE : MANIFEST_FOLDER_MODE;
     if (text == NULL)
@@ -381,7 +382,7 @@ static bool read_mtime(struct body_reader *r, const struct entry_fields *f,
     out->mtime = manifest_time_parse(f->mtime);
     return out->mtime.is_known ||
            refuse_entry(r, "mtime",
-                        "it must be a time in UTC, such as "
+                        "the value must be a time in UTC, such as "
                         "\"2019-07-01T12:00:00Z\"");
 }
 
@@ -435,7 +436,7 @@ static bool add_entry(struct body_reader *r, json_t *entry)
     if (e.kind == MANIFEST_FILE
             ? !add_child(r, f.hash)
             : f.hash != NULL &&
-                  !refuse_entry(r, "hash", "only a file has a hash"))
+                  !refuse_entry(r, "hash", "only a file can have a hash"))
         return false;
     out->entries[out->len++] = e;
     return true;

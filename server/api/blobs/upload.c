@@ -33,8 +33,9 @@ struct upload_room_job {
 static void explain_failure(enum err e, struct errmsg *em)
 {
     if (e == ERR_TOO_LARGE)
-        err_set(em, "the system refuses a file this large: see `ulimit -f` "
-                    "of firnd, and the limits of its file system");
+        err_set(em, "the operating system does not allow a file this large; "
+                    "check the `ulimit -f` of firnd and the maximum file size "
+                    "of the file system");
 }
 
 void upload_reply_failed(struct call *c, enum err e)
@@ -267,7 +268,7 @@ void upload_take_keep(struct call *c, struct store_add *add)
     if (strcmp(keep, "cache") == 0)
         store_add_keep(add, STORE_KEEP_CACHE);
     else
-        reply_invalid(c, "?keep", "keep must be cache");
+        reply_invalid(c, "?keep", "the value of keep must be \"cache\"");
 }
 
 void *upload_begin(struct call *c, size_t size, call_fn *answered)

@@ -740,8 +740,8 @@ static void withdraw_answered(struct call *c)
 
     if (job->job.err == ERR_NOT_FOUND)
         reply_problem(c, PROBLEM_TICKET_NOT_FOUND,
-                      "This node has no share of %.100s. A file in a shared "
-                      "folder is revoked with that folder.",
+                      "This node has no share of %.100s. If the file is in a "
+                      "shared folder, revoke the share of that folder.",
                       c->args[0]);
     else if (job->job.err != ERR_OK)
         reply_err(c, job->job.err, SUBJECT_NODE, &job->job.em);

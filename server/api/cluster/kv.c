@@ -268,7 +268,8 @@ static void reply_write(struct call *c)
         break;
     case ERR_RANGE:
         reply_problem(c, PROBLEM_KV_UNKNOWN,
-                      "the result of the write is no longer available");
+                      "the result of the write is no longer available, so it "
+                      "is unknown whether the write succeeded");
         break;
     case ERR_PARSE:
         reply_problem(c, PROBLEM_INTERNAL, "the command is malformed");

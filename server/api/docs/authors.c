@@ -149,8 +149,9 @@ void handle_author_get(struct call *c)
     if (get->has_secret &&
         caller_decide(&c->caller, ACL_GET_KEY, ACL_AUTHOR).verdict !=
             ACL_ALLOWED) {
-        reply_problem(c, PROBLEM_SCOPE_MISSING,
-                      "an author's secret key requires the scope admin");
+        reply_problem(
+            c, PROBLEM_SCOPE_MISSING,
+            "reading an author's secret key requires the scope admin");
         return;
     }
     if (node_id_parse(c->args[0], &get->id, &em) != ERR_OK)

@@ -370,8 +370,8 @@ static void report_failed_write(struct line_report *r, uint64_t line,
     switch (w->err) {
     case ERR_CONFLICT:
         snprintf(detail, sizeof detail,
-                 "the key is a prefix of other keys (%zu%s); \"prefix\":true "
-                 "removes them",
+                 "the key is a prefix of other keys (%zu%s); add "
+                 "\"prefix\":true to remove those keys",
                  w->below_len, w->below_len == DOC_BELOW_MAX ? " or more" : "");
         line_report_fail(r, line, PROBLEM_DOC_REMOVES_KEYS, detail);
         break;
@@ -605,7 +605,7 @@ static enum err end_line(struct lines *l, const char *text, size_t len,
     } else if (line.value.len > STORE_INLINE_MAX) {
         fail_line(l, PROBLEM_TOO_LARGE,
                   "a value in a line must have at most 16384 bytes; write a "
-                  "larger one with PUT");
+                  "larger value with PUT");
     } else {
         l->batch->used += used;
         add_write(l, &line);

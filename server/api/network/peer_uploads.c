@@ -137,8 +137,9 @@ static bool read_upload_cursor(struct call *c, struct upload_list_job *list)
         return true;
     if (!event_since_parse(text, c->daemon->boot, &at) || at.is_foreign ||
         at.number == 0) {
-        reply_invalid(c, "?cursor",
-                      "the cursor must be the `next` value of a previous page");
+        reply_invalid(
+            c, "?cursor",
+            "the cursor must be the `next` value from a previous response");
         return false;
     }
     list->before = at.number;

@@ -261,8 +261,8 @@ static json_t *path_reason(const struct peer *p)
         return json_string("the peer opened the connection from this address");
     if (p->addrs_len <= 1)
         return json_string("this is the peer's only known address");
-    return json_sprintf("this address responded first of the %zu known; "
-                        "addresses that worked recently are tried first",
+    return json_sprintf("of the peer's %zu known addresses, this one responded "
+                        "first; addresses that worked recently are tried first",
                         p->addrs_len);
 }
 
@@ -962,8 +962,8 @@ static bool read_cursor(struct call *c, struct peer_list_job *list)
         peer_cursor_parse(text, list->sort, &list->after) == ERR_OK)
         return true;
     reply_invalid(c, "?cursor",
-                  "the cursor must be the `next` value of a previous page with "
-                  "the same sort order");
+                  "the cursor must be the `next` value from a previous "
+                  "response with the same sort order");
     return false;
 }
 

@@ -688,8 +688,9 @@ static bool read_cursor(struct call *c, struct transfer_list_job *list)
 
     if (text == NULL || parse_id(c, text, &list->before))
         return true;
-    reply_invalid(c, "?cursor",
-                  "the cursor must be the `next` value of a previous page");
+    reply_invalid(
+        c, "?cursor",
+        "the cursor must be the `next` value from a previous response");
     return false;
 }
 

@@ -175,10 +175,11 @@ static void add_sources(struct diag_rows *r, const struct node *n)
         r->failures[r->len - 1] = sum_failures(&s);
         t->runs = s.runs + r->failures[r->len - 1];
         if (t->errors > 0)
-            snprintf(t->last_error, sizeof t->last_error, "%s",
-                     s.error[0] != '\0'
-                         ? s.error
-                         : "see the fault counts of this discovery source");
+            snprintf(
+                t->last_error, sizeof t->last_error, "%s",
+                s.error[0] != '\0'
+                    ? s.error
+                    : "this discovery source has failed; see its fault counts");
     }
 }
 

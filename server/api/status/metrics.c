@@ -107,9 +107,10 @@ static void add_store(struct metrics *m, const struct store_stats *s)
                    "Bytes of verified blob data in the store.");
     metrics_add(m, "{state=\"complete\"} %" PRIu64, s->bytes_complete);
     metrics_add(m, "{state=\"partial\"} %" PRIu64, s->bytes_partial);
-    metrics_gauge(m, "firn_blob_store_quota_bytes",
-                  "Quota for all blobs together, in bytes; 0 means no quota.",
-                  s->quota);
+    metrics_gauge(
+        m, "firn_blob_store_quota_bytes",
+        "Maximum total size of all blobs, in bytes; 0 means no quota.",
+        s->quota);
     metrics_gauge(
         m, "firn_blob_store_cache_bytes",
         "Bytes of cached blobs, which are evicted when space is needed.",
@@ -128,20 +129,29 @@ static void add_store(struct metrics *m, const struct store_stats *s)
                   "Complete blobs not yet flushed to disk.",
                   s->flushes_waiting);
     metrics_counter(m, "firn_store_damaged_groups_total",
-                    "Chunk groups found damaged on disk.", s->damaged_groups);
+                    "Chunk groups (blocks of a blob that are verified as a "
+                    "unit) found damaged on disk.",
+                    s->damaged_groups);
     metrics_counter(m, "firn_store_scrub_passes_total",
-                    "Completed passes of the scrub.", s->scrub.passes);
-    metrics_counter(m, "firn_store_scrub_blobs_total",
-                    "Blobs that the scrub has checked.", s->scrub.blobs);
-    metrics_counter(m, "firn_store_scrub_bytes_total",
-                    "Bytes that the scrub has checked.", s->scrub.bytes);
-    metrics_counter(m, "firn_store_scrub_damaged_blobs_total",
-                    "Blobs that the scrub has found damaged.",
-                    s->scrub.damaged_blobs);
-    metrics_gauge(
-        m, "firn_store_scrub_completed_timestamp_seconds",
-        "Unix time at which the latest scrub pass completed; 0 if none has.",
-        s->scrub.ended_ms / 1000);
+                    "Completed passes of the scrub, the background check that "
+                    "verifies every blob.",
+                    s->scrub.passes);
+    metrics_counter(
+        m, "firn_store_scrub_blobs_total",
+        "Blobs that the scrub (background verification) has checked.",
+        s->scrub.blobs);
+    metrics_counter(
+        m, "firn_store_scrub_bytes_total",
+        "Bytes that the scrub (background verification) has checked.",
+        s->scrub.bytes);
+    metrics_counter(
+        m, "firn_store_scrub_damaged_blobs_total",
+        "Blobs in which the scrub (background verification) has found damage.",
+        s->scrub.damaged_blobs);
+    metrics_gauge(m, "firn_store_scrub_completed_timestamp_seconds",
+                  "Unix time at which the latest scrub pass completed; 0 if no "
+                  "pass has completed.",
+                  s->scrub.ended_ms / 1000);
     metrics_counter(m, "firn_store_commits_total",
                     "Database transactions committed.", s->commits);
     metrics_gauge(m, "firn_store_healthy",
@@ -173,10 +183,10 @@ static void add_quic(struct metrics *m, const struct quic_stats *q)
     metrics_add(m, "{direction=\"out\"} %" PRIu64, q->bytes_tx);
     metrics_counter(m, "firn_quic_packets_lost_total",
                     "QUIC packets declared lost.", q->packets_lost);
-    metrics_counter(
-        m, "firn_quic_datagrams_dropped_total",
-        "Datagrams dropped as misdirected, malformed or over a limit.",
-        q->datagrams_dropped);
+    metrics_counter(m, "firn_quic_datagrams_dropped_total",
+                    "Datagrams dropped because they were misdirected or "
+                    "malformed, or exceeded a limit.",
+                    q->datagrams_dropped);
     metrics_counter(m, "firn_quic_retries_total",
                     "QUIC Retry packets sent to validate a client's address.",
                     q->retries_sent);
@@ -220,10 +230,10 @@ static void add_blobs(struct metrics *m, const struct blobs_stats *b)
                 b->bytes_wasted);
     metrics_add(m, "{direction=\"out\",kind=\"verified\"} %" PRIu64,
                 b->bytes_tx);
-    metrics_counter(
-        m, "firn_transfer_copied_bytes_total",
-        "Bytes copied from a local base blob instead of being downloaded.",
-        b->bytes_copied);
+    metrics_counter(m, "firn_transfer_copied_bytes_total",
+                    "Bytes copied from a similar local blob (the base of a "
+                    "transfer) instead of being downloaded.",
+                    b->bytes_copied);
     metrics_family(m, "firn_transfers", "gauge",
                    "Unfinished transfers, by state.");
     metrics_add(m, "{state=\"queued\"} %" PRIu64, b->transfers_queued);
@@ -235,15 +245,15 @@ static void add_blobs(struct metrics *m, const struct blobs_stats *b)
     metrics_add(m, "{result=\"failed\"} %" PRIu64, b->transfers_failed);
     metrics_add(m, "{result=\"cancelled\"} %" PRIu64, b->transfers_cancelled);
     metrics_counter(m, "firn_transfer_retries_total",
-                    "Transfer attempts that followed a failed attempt.",
+                    "Retries of transfers after a failed attempt.",
                     b->transfers_retried);
     add_durations(m, b);
     metrics_counter(m, "firn_verify_failures_total",
                     "Times that data from a peer failed hash verification.",
                     b->verify_failures);
     metrics_family(m, "firn_blob_requests_total", "counter",
-                   "Blob requests from peers, by result, and local requests "
-                   "served without a peer.");
+                   "Blob requests from peers, by result. The source local "
+                   "counts requests made on this node that needed no peer.");
     metrics_add(m, "{source=\"peer\",result=\"ok\"} %" PRIu64,
                 b->requests_rx - b->requests_not_found - b->requests_limited);
     metrics_add(m, "{source=\"peer\",result=\"not_found\"} %" PRIu64,
@@ -255,14 +265,18 @@ static void add_blobs(struct metrics *m, const struct blobs_stats *b)
     metrics_add(m, "{source=\"peer\",result=\"bad\"} %" PRIu64,
                 b->requests_bad);
     metrics_add(m, "{source=\"local\",result=\"ok\"} %" PRIu64, b->local_hits);
-    metrics_counter(m, "firn_pulls_total",
-                    "Blobs read over HTTP while they were being downloaded.",
-                    b->pulls);
+    metrics_counter(
+        m, "firn_pulls_total",
+        "Number of HTTP requests for blobs that were still being downloaded.",
+        b->pulls);
     metrics_gauge(m, "firn_pulls",
-                  "HTTP reads in progress of blobs that are being downloaded.",
+                  "Number of active HTTP requests for blobs that are still "
+                  "being downloaded.",
                   b->pulls_active);
-    metrics_gauge(m, "firn_serving",
-                  "Requests from peers that are being served.", b->serving);
+    metrics_gauge(
+        m, "firn_serving",
+        "Number of requests from peers that this node is currently serving.",
+        b->serving);
 }
 
 static void add_limits(struct metrics *m, const struct limits_stats *l)
@@ -271,8 +285,9 @@ static void add_limits(struct metrics *m, const struct limits_stats *l)
                    "Times that blob data was delayed by a speed limit.");
     metrics_add(m, "{direction=\"in\"} %" PRIu64, l->waits[LIMIT_DOWN]);
     metrics_add(m, "{direction=\"out\"} %" PRIu64, l->waits[LIMIT_UP]);
-    metrics_family(m, "firn_rate_limited_bytes_total", "counter",
-                   "Bytes of blob data transferred under a speed limit.");
+    metrics_family(
+        m, "firn_rate_limited_bytes_total", "counter",
+        "Bytes of blob data transferred while a speed limit applied.");
     metrics_add(m, "{direction=\"in\"} %" PRIu64, l->taken[LIMIT_DOWN]);
     metrics_add(m, "{direction=\"out\"} %" PRIu64, l->taken[LIMIT_UP]);
 }
@@ -285,22 +300,22 @@ static void add_images(struct metrics *m, const struct stats_job *s)
                    "Image replicas that this node keeps or is downloading.");
     metrics_add(m, "{state=\"kept\"} %" PRIu64, s->copies.kept);
     metrics_add(m, "{state=\"fetching\"} %" PRIu64, s->copies.fetching);
-    metrics_gauge(
-        m, "firn_images_underreplicated",
-        "Image versions with fewer replicas online than their policy requires.",
-        s->copies.shortage.underreplicated);
+    metrics_gauge(m, "firn_images_underreplicated",
+                  "Image versions that have fewer online replicas than their "
+                  "replica policy requires.",
+                  s->copies.shortage.underreplicated);
     metrics_gauge(m, "firn_images_unsatisfiable",
                   "Image versions whose policy requires more replicas than the "
                   "nodes can hold.",
                   s->copies.shortage.unsatisfiable);
     metrics_family(m, "firn_image_reads_total", "counter",
-                   "Reads of image disks by name; a miss means that no part of "
-                   "the disk was local.");
+                   "Reads of a disk image that was requested by name. A miss "
+                   "means that no part of the image was on this node.");
     metrics_add(m, "{result=\"hit\"} %" PRIu64, s->profiles.hits);
     metrics_add(m, "{result=\"miss\"} %" PRIu64, s->profiles.misses);
     metrics_family(m, "firn_image_prefetches_total", "counter",
-                   "Images prefetched by prediction, and how many of them were "
-                   "then used.");
+                   "Images prefetched because they were predicted to boot next "
+                   "(fetched), and those of them that were later used (used).");
     metrics_add(m, "{result=\"fetched\"} %" PRIu64, s->profiles.prefetched);
     metrics_add(m, "{result=\"used\"} %" PRIu64, s->profiles.prefetches_used);
 }
@@ -322,8 +337,8 @@ static void add_log(struct metrics *m)
 static void add_syncs(struct metrics *m, const struct docs_stats *s)
 {
     metrics_family(m, "firn_docs_syncs_total", "counter",
-                   "Finished document syncs, by result; refused means that the "
-                   "document is not on this node.");
+                   "Finished document syncs, by result; the result is refused "
+                   "if this node does not have the document.");
     metrics_add(m, "{result=\"ok\"} %" PRIu64, s->syncs_ok);
     metrics_add(m, "{result=\"failed\"} %" PRIu64, s->syncs_failed);
     metrics_add(m, "{result=\"refused\"} %" PRIu64, s->syncs_refused);
@@ -345,30 +360,33 @@ static void metrics_docs(struct metrics *m, const struct docs_stats *s)
     metrics_gauge(m, "firn_docs_syncing", "Document syncs in progress.",
                   s->syncing);
     metrics_gauge(m, "firn_docs_neighbors",
-                  "Neighbors that are notified of changes immediately, summed "
-                  "over all documents.",
+                  "Connected peers that this node notifies of document changes "
+                  "immediately, summed over all documents.",
                   s->neighbors);
     metrics_gauge(m, "firn_docs_values_missing",
                   "Document values that are waiting to be downloaded.",
                   s->contents_missing);
     metrics_family(m, "firn_docs_entries_total", "counter",
-                   "Entries stored, by origin.");
+                   "Document entries stored, by origin (written locally or "
+                   "received from a peer).");
     metrics_add(m, "{origin=\"local\"} %" PRIu64, s->entries_local);
     metrics_add(m, "{origin=\"remote\"} %" PRIu64, s->entries_remote);
     add_syncs(m, s);
-    metrics_counter(m, "firn_docs_conflicts_total",
-                    "Entries received that were older than the local entry.",
-                    s->conflicts);
+    metrics_counter(
+        m, "firn_docs_conflicts_total",
+        "Document entries received that were older than the local entry.",
+        s->conflicts);
     metrics_counter(m, "firn_docs_refused_total",
-                    "Entries received that were forged or malformed.",
+                    "Document entries received that were forged or malformed.",
                     s->refused);
     metrics_family(m, "firn_docs_values_total", "counter",
-                   "Values fetched from peers.");
+                   "Document values fetched from peers.");
     metrics_add(m, "{result=\"ok\"} %" PRIu64, s->contents_fetched);
     metrics_add(m, "{result=\"failed\"} %" PRIu64, s->contents_failed);
-    metrics_family(m, "firn_docs_lag_seconds", "gauge",
-                   "Delay between the write of the latest live entry and its "
-                   "arrival at this node.");
+    metrics_family(
+        m, "firn_docs_lag_seconds", "gauge",
+        "Time between the writing of a document entry on another node and its "
+        "arrival here, for the latest entry received as a live update.");
     metrics_add(m, " %.6f", (double)s->lag_us / 1e6);
 }
 
@@ -469,9 +487,10 @@ static void metrics_http(struct metrics *m, struct http_stats *s)
     metrics_counter(m, "firn_http_header_timeouts_total",
                     "HTTP clients that timed out while sending a request.",
                     atomic_load(&s->header_timeouts));
-    metrics_counter(m, "firn_http_idle_closed_total",
-                    "Idle HTTP connections closed to admit new ones.",
-                    atomic_load(&s->idle_closed));
+    metrics_counter(
+        m, "firn_http_idle_closed_total",
+        "Idle HTTP connections closed to make space for new connections.",
+        atomic_load(&s->idle_closed));
     metrics_counter(
         m, "firn_http_refused_total",
         "HTTP requests rejected because of their Host or Origin header.",
@@ -514,8 +533,9 @@ static void add_table(struct metrics *m, const struct core_stats *s)
 
 static void add_paths(struct metrics *m, const struct peers_stats *s)
 {
-    metrics_family(m, "firn_path_selected_total", "counter",
-                   "Connections established to peers, by path.");
+    metrics_family(
+        m, "firn_path_selected_total", "counter",
+        "Connections established to peers, by type of network path.");
     for (int i = 0; i < RECORD_PATHS; i++)
         metrics_add(m, "{path=\"%s\"} %" PRIu64,
                     record_path_name((enum record_path)i), s->path_selected[i]);
@@ -539,11 +559,11 @@ static void add_relay(struct metrics *m, const struct relay_stats *s)
                     "Bytes that this node has relayed for other nodes.",
                     s->passed_bytes);
     metrics_gauge(m, "firn_relay_streams",
-                  "Open relay circuits of other nodes through this node.",
+                  "Open relay circuits that this node carries for other nodes.",
                   s->passing);
-    metrics_family(
-        m, "firn_relay_requests_total", "counter",
-        "Requests for a relay circuit through this node, by response.");
+    metrics_family(m, "firn_relay_requests_total", "counter",
+                   "Requests to use this node as a relay, by the response that "
+                   "this node gave.");
     metrics_add(m, "{answer=\"%s\"} %" PRIu64,
                 relay_answer_name(RELAY_ACCEPTED), s->passed_streams);
     for (int i = RELAY_ACCEPTED + 1; i < RELAY_ANSWERS; i++)
@@ -554,7 +574,8 @@ static void add_relay(struct metrics *m, const struct relay_stats *s)
         "Relay circuits that this node has opened through other nodes.",
         s->ways_opened);
     metrics_counter(m, "firn_relay_ways_lost_total",
-                    "Relay circuits of this node that were lost while in use.",
+                    "Relay circuits that this node had opened and that were "
+                    "lost while in use.",
                     s->ways_lost);
 }
 
@@ -586,10 +607,10 @@ static void add_messages(struct metrics *m, const struct core_stats *s)
                   "Signed node records that this node stores.", s->records);
     metrics_gauge(m, "firn_record_bytes", "Bytes of the stored node records.",
                   s->records_bytes);
-    metrics_counter(
-        m, "firn_records_refused_total",
-        "Node records rejected as wrongly signed, too old or over a limit.",
-        s->records_refused);
+    metrics_counter(m, "firn_records_refused_total",
+                    "Node records rejected because they had an invalid "
+                    "signature, were too old or exceeded a limit.",
+                    s->records_refused);
     metrics_gauge(m, "firn_holders", "Blobs that a peer is known to have.",
                   s->holders);
 }
@@ -672,9 +693,9 @@ static void add_beats(struct metrics *m, const struct consensus_beats *b)
     static const double bounds[] = CONSENSUS_BEAT_BOUNDS;
     uint64_t sum = 0;
 
-    metrics_family(
-        m, "firn_raft_round_trip_seconds", "histogram",
-        "Time that a voter took to respond to a message from this leader.");
+    metrics_family(m, "firn_raft_round_trip_seconds", "histogram",
+                   "Time that a voter took to respond to a message from this "
+                   "node, while this node is the Raft leader.");
     for (size_t i = 0; i < CONSENSUS_BEAT_BUCKETS; i++) {
         sum += b->count[i];
         if (i + 1 < CONSENSUS_BEAT_BUCKETS)

@@ -99,7 +99,7 @@ describe('firn get NAME', { concurrency: 2 }, () => {
       await succeed(me, ['get', 'alias'], { cwd });
       const photos = await run(me, ['get', 'photos'], { cwd });
       assert.equal(photos.code, code.failed);
-      assert.match(photos.err, /photos\/outside: the link leads out/);
+      assert.match(photos.err, /photos\/outside: the link points outside/);
       assert.deepEqual(tree(cwd),
         ['alias', 'alias/alias', 'note.txt', 'photos', 'photos/a', 'photos/inside', 'secret']);
     });

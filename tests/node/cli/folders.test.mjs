@@ -104,7 +104,7 @@ test('send handles unreadable and excluded entries', async (t) => {
     const run = async (...args) => (await firn(args, { url: node.url(''), cwd })).err;
     const notes = await run('send', 'odd');
     assert.match(notes, /^not sent: odd\/new\\x0aline: /im);
-    assert.match(notes, /^receivers may skip odd\/up: the link leads out/m);
+    assert.match(notes, /^receivers may skip odd\/up: the link points outside/m);
     assert.match(await run('add', 'odd', '--exclude', 'odd'), /not added: odd: it matches/);
   });
 
@@ -240,7 +240,7 @@ test('a failing entry does not prevent the others from being written', async (t)
     assert.equal(got.code, code.failed);
     assert.match(got.err, /not written: p\/12:30.txt: the file system does not allow the name/);
     assert.match(got.err, /not written: p\/link: the file system does not support links/);
-    assert.match(got.err, /not written: p\/[Cc]ase: another file has taken the name/);
+    assert.match(got.err, /not written: p\/[Cc]ase: another file already has that name/);
     return assert.deepEqual(listed(stick).map((path) => path.toLowerCase()).sort(),
       ['p', 'p/case', 'p/z', 'p/z/good']);
   }));

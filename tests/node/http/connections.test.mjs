@@ -72,7 +72,7 @@ test('where no connection is idle the next one hears why', async (t) => {
   assert.equal(JSON.parse(body).code, 'too_busy');
   assert.ok(headers['retry-after']);
   await until('the log tells',
-    () => /20 connections from .* none is idle/.test(node.log));
+    () => /20 connections from .* no connection is idle/.test(node.log));
   for (const raw of busy) raw.close();
   await until('there is room again', async () =>
     (await get(node, '/livez')).status === 200);

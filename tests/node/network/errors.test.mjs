@@ -33,7 +33,7 @@ const NO_EXCEPTIONS = { no_proxy: '', NO_PROXY: '' };
 
 test('firn names a failing proxy, and not its password', async (t) => {
   for (const scheme of ['https', 'http']) {
-    for (const [status, cause] of [[undefined, /fails: .*connect/], [407, /needs a valid login/],
+    for (const [status, cause] of [[undefined, /failed: .*connect/], [407, /needs a valid login/],
       [403, /refuses the connection \(HTTP 403\)/], [502, /cannot reach the node/]]) {
       const done = await firn(['ls'], { url: `${scheme}://node.test:8420`,
         env: { ...NO_EXCEPTIONS, [`${scheme}_proxy`]: await startProxy(t, status) } });
