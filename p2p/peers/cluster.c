@@ -1,16 +1,15 @@
-/* Checks connections against the member list (members.h) and replicates the
- * list.
+/* Checks connections against the member list (members.h) and replicates the list.
  *
- * Only members may connect with NODE_ALPN. Each end of a new connection sends
- * the records that prove its membership, and the fingerprint of its list. A
- * node that receives a different fingerprint sends its complete list, once for
- * each fingerprint of its own, so that both lists converge. A node forwards
- * every record that is new to it.
+ * Only members may connect with NODE_ALPN. Each end of a new connection sends the records
+ * that prove its membership, and the fingerprint of its list. If the two fingerprints differ,
+ * each node sends its complete list, so that the lists converge. A node does not send the
+ * complete list again until its own fingerprint changes. It also forwards every record that
+ * is new to it.
  *
- * A node that is missing from the local list may have been admitted while this
- * node was offline. It is an applicant: it receives nothing and is hidden from
- * the core until its records prove its membership. A removed node is notified
- * of its removal. */
+ * A node that is missing from the local list may have been admitted while this node was
+ * offline. Such a node is called an applicant. It receives nothing and is hidden from the
+ * core (the peers state machine) until its records prove its membership. An applicant that
+ * was removed from the cluster is notified of its removal. */
 #include <string.h>
 
 #include "base/clock.h"
@@ -32,13 +31,13 @@ bool cluster_is_foreign(const struct peers *p, const struct node_id *id)
 
 /* ---- sending ------------------------------------------------------------*/
 
-/* Packs as many records as fit into each frame. */
+/* Collects the records to be sent on one link, packing as many as fit into each frame. */
 struct members_parcel {
     struct link *link;
     struct buf records;
 };
 
-/* Leaves space for the other fields of a frame. */
+/* Maximum bytes of records per frame. This leaves space for the frame's other fields. */
 #define PARCEL_MAX (NODE_FRAME_MAX - 100)
 
 static void send_parcel(struct members_parcel *a, bool is_last)
@@ -127,8 +126,8 @@ static void notify_core(struct peers *p, const struct core_cluster *to)
         peers_see_again(p);
 }
 
-/* A connection to a removed node stays open this long, so that the node
- * receives its removal. */
+/* The connection to a removed node stays open this long, so that the node can receive the
+ * record of its removal. */
 #define PARTING_MS 1000
 
 static void part(struct link *l)
@@ -144,7 +143,8 @@ static void forward_records(struct peers *p, size_t first,
     LIST_FOREACH (it, tmp, &p->links) {
         struct link *l = LIST_ENTRY(it, struct link, node);
 
-        /* The node has joined again, and must not use a link that is no longer read. */
+        /* If a removed node has rejoined, close its old link: this node no longer reads from
+         * that link. */
         if (l->is_applicant && l->has_sent_all && !l->is_over &&
             !cluster_is_foreign(p, &l->id))
             link_close(l, NODE_CLOSE_FOREIGN, "the member list has changed");
@@ -175,9 +175,9 @@ void peers_set_cluster(struct peers *p, const char *secret,
     LIST_FOREACH (it, tmp, &p->links) {
         struct link *l = LIST_ENTRY(it, struct link, node);
 
-        /* An applicant applied to the former cluster, and there may be no list
-         * to check it against. A link that is delivering a removal is left to
-         * time out. */
+        /* Close the links of applicants: they applied to the former cluster, and there may no
+         * longer be a member list to check them against. If a link is still delivering the
+         * record of a removal, let it time out instead. */
         if (l->is_applicant) {
             if (!l->has_sent_all && !l->is_over)
                 link_close(l, NODE_CLOSE_FOREIGN, "the cluster has changed");
@@ -225,7 +225,7 @@ void cluster_hear(struct link *l, const struct node_frame *f)
     bool is_last;
     enum err e;
 
-    /* One of the two nodes has just changed to another cluster. */
+    /* Ignore the frame if this node or the peer has just changed to another cluster. */
     if (m == NULL || cluster_is_foreign(p, &l->id))
         return;
     first = members_records(m);
@@ -233,8 +233,9 @@ void cluster_hear(struct link *l, const struct node_frame *f)
     if (e == ERR_OK)
         e = members_read(m, records.ptr, records.len, &added);
     if (e == ERR_PROTO) {
-        log_debug(LOG_PEERS,
-                  "its member list is malformed or belongs to another cluster");
+        log_debug(
+            LOG_PEERS,
+            "a peer's member list is malformed or belongs to another cluster");
         return;
     }
     if (e != ERR_OK)
@@ -247,7 +248,8 @@ void cluster_hear(struct link *l, const struct node_frame *f)
 
 /* ---- applicants ---------------------------------------------------------*/
 
-/* A removed node is sent the records and then disconnects by itself. */
+/* Close the link of a non-member. If the node was removed from the cluster, send it the
+ * member records instead; it then disconnects by itself. */
 static void refuse_applicant(struct link *l)
 {
     const struct members *m = l->peers->cfg.members;
@@ -298,7 +300,7 @@ void cluster_hear_applicant(struct link *l)
 
     if (!l->peers->is_loaded || l->has_sent_all)
         return;
-    /* The frames remain in the buffer for the core. */
+    /* Leave the frames in the buffer, because the core reads them later. */
     while ((e = node_frame_read(l->in.ptr + at, l->in.len - at, &f, &used)) ==
            ERR_OK) {
         if (f.type == NODE_MSG_MEMBERS) {
@@ -317,8 +319,8 @@ void cluster_hear_applicant(struct link *l)
         refuse_applicant(l);
 }
 
-/* Close the links of applicants that sent nothing or were notified of their
- * removal. */
+/* Close the link of each applicant whose timeout has expired, either because it sent nothing
+ * or because it stayed connected after being notified of its removal. */
 void cluster_check_applicants(struct peers *p)
 {
     LIST_FOREACH (it, tmp, &p->links) {

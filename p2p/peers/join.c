@@ -118,7 +118,7 @@ struct join {
     struct join_config cfg;
 };
 
-/* Build the message that the code's key signs. */
+/* Build the message that the joining node signs with the invitation's key. */
 static void proof_text(const struct node_id *joiner,
                        const struct node_id *member,
                        uint8_t out[static sizeof domain + 2 * NODE_ID_LEN])
@@ -383,11 +383,11 @@ struct quic_protocol join_protocol(struct join *j)
 
 /* ---- the joiner ---------------------------------------------------------*/
 
-/* The timeout for the remaining addresses of a code after a refusal. */
+/* After a refusal, the invitation's remaining addresses are dialled with this timeout. */
 #define OTHER_ADDRESSES_MS 2000
 
 struct join_refusal {
-    enum err err; /* ERR_OK: there was none */
+    enum err err; /* ERR_OK if no node has refused */
     struct errmsg em;
     struct node_addr from;
 };
@@ -396,12 +396,12 @@ struct join_attempt {
     struct join *join;
     struct join_code code;
     char name[NODE_NAME_MAX + 1];
-    struct conn *conn; /* a reference */
+    struct conn *conn; /* holds a reference */
     struct buf response;
     struct timer *timer;
     bool is_over;
     struct quic *quic;
-    struct join_refusal refusal; /* from an earlier address */
+    struct join_refusal refusal; /* received at an address dialled earlier */
     join_done_fn *done;
     void *arg;
 };
@@ -421,14 +421,15 @@ static void get_responder(const struct join_attempt *a, struct node_addr *out)
     node_addr_init(out, conn_peer(a->conn));
     conn_remote(a->conn, &remote);
     if (quic_detour_id(&remote) == NULL)
-        (void)!node_addr_add(out, &remote); /* the list is empty */
+        (void)!node_addr_add(out, &remote); /* cannot fail: the list is empty */
     for (size_t i = 0; i < a->code.addrs_len && quic_detour_id(&remote) != NULL;
          i++)
         (void)!node_addr_add(out, &a->code.addrs[i]);
 }
 
-/* A private address of the code may belong to an unrelated node in the joiner's
- * network, which responds first and refuses. Returns false if no other address is left. */
+/* After a refusal, dial the invitation's remaining addresses. This is needed because a
+ * private address in the invitation may belong to an unrelated node in the joiner's network,
+ * and that node may respond first. Returns false if no other address is left. */
 static bool dial_other_addresses(struct join_attempt *a)
 {
     struct addr remote;
@@ -622,7 +623,7 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
         conn_set_ops(c, &joiner_ops, a);
         e = send_request(a);
         if (e == ERR_OK)
-            return; /* on_response_closed() frees it */
+            return; /* on_response_closed() frees the attempt */
     }
     finish_attempt(a, e, NULL, em);
     if (c != NULL)

@@ -31,22 +31,23 @@
 #define JOIN_ADDRS 3
 #define JOIN_CODE_SIZE 256 /* including the NUL */
 
-/* Addresses that a user has chosen for a code. Port 0: the default port. */
+/* Addresses that a user has chosen for an invitation. Port 0 stands for the default port. */
 struct join_addrs {
     struct addr at[JOIN_ADDRS];
     size_t len; /* 0: none were chosen */
 };
 
 struct join_code {
-    struct node_id founder; /* of the cluster */
+    struct node_id founder; /* the node that created the cluster */
     uint8_t seed[JOIN_SEED_LEN];
-    struct addr addrs[JOIN_ADDRS]; /* of members */
+    struct addr addrs[JOIN_ADDRS]; /* addresses of members */
     size_t addrs_len;
 };
 
 void join_code_format(const struct join_code *c,
                       char out[static JOIN_CODE_SIZE]);
-/* Ignores case, and white space that pasting adds. ERR_PARSE */
+/* Parse a code, ignoring case and any white space added by pasting. Returns ERR_PARSE if the
+ * code is malformed. */
 ERR_RESULT enum err join_code_parse(const char *text, struct join_code *out,
                                     struct errmsg *em);
 /* Derive the code's key pair. The public key is the code's id. */
@@ -66,7 +67,7 @@ struct join_cluster {
 /* Shorten and clean a node name for a record; see utf8_copy_text(). */
 void join_short_name(const char *name, char out[static NODE_NAME_MAX + 1]);
 
-/* The hash that names a cluster in its members' signatures. */
+/* Compute the cluster id: the hash that identifies the cluster in its members' signatures. */
 void join_cluster_id(const char *secret, struct hash *out);
 
 /* ---- the protocol -------------------------------------------------------*/
@@ -78,24 +79,26 @@ struct join_config {
     const struct key *key; /* borrowed; this node's key */
     /* Returns this node's cluster (borrowed), or NULL if it has no member list. */
     const struct join_cluster *(*cluster)(void *arg);
-    /* May this node join with a valid invitation made at `made_ms` (wall clock)? */
+    /* Returns true if node `id` may join with a valid invitation that was created at
+     * `made_ms` (wall clock). */
     bool (*may_join)(const struct node_id *id, uint64_t made_ms, void *arg);
-    /* A node was admitted. The records from number `first` on are new. */
+    /* Called after a node has been admitted. The records numbered `first` and higher are new. */
     void (*added)(const struct node_id *id, size_t first, void *arg);
-    /* A member has presented the valid invitation `code`. May be NULL. */
+    /* Called when an existing member presents the valid invitation `code`. May be NULL. */
     void (*reconnected)(const struct node_id *code, void *arg);
     void *arg;
 };
 
 ERR_RESULT enum err join_new(const struct join_config *cfg, struct join **out);
-/* All connections must be closed and every join_start() finished. Accepts NULL. */
+/* Before this call, all connections must be closed and every join_start() must have finished.
+ * Accepts NULL. */
 void join_free(struct join *j);
 struct quic_protocol join_protocol(struct join *j);
 
-/* Request admission from the members at the code's addresses. `done` runs once,
- * possibly inside this call. On ERR_OK it owns cluster->members, and `from` is
- * the member that responded. Otherwise `cluster` is NULL, `em` has the reason,
- * and `from` is the node that refused, or NULL.
+/* Request admission from the members at the code's addresses. `done` is called once, possibly
+ * before this function returns. On ERR_OK, `done` takes ownership of cluster->members, and
+ * `from` is the member that responded. On failure, `cluster` is NULL, `em` contains the
+ * reason, and `from` is the node that refused, or NULL if none did.
  *   ERR_ACCESS       a member refused
  *   ERR_AUTH         the responding node is not a member
  *   ERR_TIMEOUT, ERR_UNREACHABLE, ERR_CLOSED, ERR_PROTO, ERR_NOMEM */

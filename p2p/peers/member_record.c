@@ -106,7 +106,8 @@ bool member_record_parse(uint8_t *bytes, size_t len, struct member_record *out)
 
 /* ---- signatures ---------------------------------------------------------*/
 
-/* The signature covers the domain, the cluster id and the body. */
+/* The signature covers a fixed prefix (for domain separation), the cluster id and the
+ * record's body. */
 static enum err signed_bytes(const struct hash *cluster, const uint8_t *body,
                              size_t len, struct buf *out)
 {

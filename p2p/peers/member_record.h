@@ -15,7 +15,7 @@
 #include "crypto/key.h"
 #include "peers/peer_wire.h"
 
-/* The limit keeps times exactly representable as JSON numbers. */
+/* The largest timestamp in a record. Times up to this value are exact as JSON numbers. */
 #define MEMBER_TIME_MAX (UINT64_C(1) << 50)
 
 enum member_kind {
@@ -23,41 +23,43 @@ enum member_kind {
     MEMBER_REMOVE,
     MEMBER_INVITE,
     MEMBER_WITHDRAW,
-    MEMBER_LEVEL /* from FEATURE_LEVEL_SNAPSHOT_HASH on */
+    MEMBER_LEVEL /* requires FEATURE_LEVEL_SNAPSHOT_HASH or higher */
 };
 
-/* The comments name the kinds of record that use a field. */
+/* If only some kinds of record use a field, the field's comment names those kinds. */
 struct member_record {
     uint8_t *bytes; /* owned: the body and its signature */
     size_t len;
-    struct hash hash; /* of these bytes */
+    struct hash hash; /* hash of `bytes` */
     enum member_kind kind;
-    struct node_id subject; /* a node, or the id of a code */
+    struct node_id subject; /* a node id or an invitation id */
     struct node_id by;
-    uint32_t by_epoch; /* of `by` when it signed */
+    uint32_t by_epoch; /* the epoch of `by` when it signed */
     uint64_t at_ms;
-    uint32_t epoch;            /* ADD, REMOVE */
-    bool has_code;             /* ADD */
-    struct node_id code;       /* ADD */
-    struct slice name;         /* ADD; points into `bytes` */
-    const uint8_t *keeps;      /* REMOVE: vouched ids; points into `bytes` */
+    uint32_t epoch;      /* ADD, REMOVE */
+    bool has_code;       /* ADD */
+    struct node_id code; /* ADD */
+    struct slice name;   /* ADD; points into `bytes` */
+    /* REMOVE: ids of nodes that stay admitted; points into `bytes` */
+    const uint8_t *keeps;
     size_t keeps_len;          /* number of ids in `keeps` */
     uint64_t expires_ms;       /* INVITE */
     bool is_reusable;          /* INVITE */
     uint32_t level;            /* LEVEL */
-    bool was_admitted, counts; /* for members.c */
-    bool is_needed;            /* for members_remove() */
+    bool was_admitted, counts; /* computed by members.c */
+    bool is_needed;            /* working state of members_remove() */
 };
 
 /* Returns false if the record is malformed. `out` borrows the bytes. The
  * signature is not checked. */
 bool member_record_parse(uint8_t *bytes, size_t len, struct member_record *out);
-/* ERR_AUTH: the signature is wrong, or for another cluster. ERR_NOMEM */
+/* Returns ERR_AUTH if the signature is invalid or was made for another cluster. May also
+ * return ERR_NOMEM. */
 ERR_RESULT enum err member_record_verify(const struct member_record *r,
                                          const struct hash *cluster);
 
-/* Initialize `b` and write the common fields. The caller appends the fields of
- * the kind and then calls member_record_sign(). */
+/* Initialize `b` and write the fields that all records share. The caller appends the fields
+ * specific to `kind` and then calls member_record_sign(). */
 struct field_writer member_record_begin(struct buf *b, enum member_kind kind,
                                         const struct node_id *subject,
                                         const struct node_id *by,

@@ -16,7 +16,7 @@ struct members {
     size_t len, cap;
     size_t bytes;
     struct map by_hash; /* the set of record hashes */
-    uint32_t *about;    /* numbers of ADDs and REMOVEs, sorted by subject */
+    uint32_t *about;    /* indexes of the ADDs and REMOVEs, sorted by subject */
     size_t about_len;
     struct cluster_member *list; /* sorted by id */
     size_t list_len;
@@ -24,7 +24,8 @@ struct members {
     uint32_t level;
 };
 
-/* Records of codes are dropped after the code has expired; all others stay. */
+/* INVITE and WITHDRAW records are dropped after their invitation has expired. All other
+ * records are kept permanently. */
 static bool is_permanent(const struct member_record *r)
 {
     return r->kind != MEMBER_INVITE && r->kind != MEMBER_WITHDRAW;
@@ -96,7 +97,7 @@ static bool is_vouched_for(const struct member_record *removal,
     return false;
 }
 
-/* True if a removal of the signer has cancelled this ADD. */
+/* True if this ADD was cancelled because the node that signed it was removed. */
 static bool is_ended(const struct members *m, const struct member_record *add)
 {
     const struct member_record *r;
@@ -109,8 +110,8 @@ static bool is_ended(const struct members *m, const struct member_record *add)
     return false;
 }
 
-/* Find an ADD for `id` and `epoch` that is marked `counts` (if `must_count`) or
- * `was_admitted`. */
+/* Find an ADD for `id` and `epoch`. If `must_count` is true, the ADD must have `counts` set;
+ * otherwise it must have `was_admitted` set. */
 static const struct member_record *find_add(const struct members *m,
                                             const struct node_id *id,
                                             uint32_t epoch, bool must_count)
@@ -124,9 +125,9 @@ static const struct member_record *find_add(const struct members *m,
     return NULL;
 }
 
-/* Follow the chains of admissions from the founder. The first pass ignores
- * removals and sets `was_admitted`. The second pass skips cancelled ADDs and
- * sets `counts`. */
+/* Follow the chains of admissions, starting at the founder. This runs twice. The first pass
+ * ignores removals and sets `was_admitted`. The second pass (`with_removals`) skips cancelled
+ * ADDs and sets `counts`. */
 static void follow_chains(struct members *m, bool with_removals)
 {
     bool is_more = true;
@@ -165,8 +166,8 @@ static int by_id(const void *a, const void *b)
     return node_id_compare(&x->id, &y->id);
 }
 
-/* If a membership has several ADDs, every node shows the one with the lowest
- * hash. */
+/* True if this is the ADD to show for its node. If one membership has several ADDs, all nodes
+ * choose the ADD with the lowest hash. */
 static bool is_first_add(const struct members *m,
                          const struct member_record *add)
 {
@@ -202,8 +203,8 @@ static void list_members(struct members *m)
         qsort(m->list, m->list_len, sizeof *m->list, by_id);
 }
 
-/* The evaluation is not circular: `was_admitted` determines which REMOVEs
- * count, and those determine which ADDs count. */
+/* Compute the membership from the records. The evaluation is not circular: `was_admitted`
+ * determines which REMOVEs count, and those REMOVEs determine which ADDs count. */
 static void evaluate_records(struct members *m)
 {
     for (size_t i = 0; i < m->len; i++)
@@ -297,8 +298,8 @@ static enum err put_record(struct members *m, const struct member_record *r)
     return ERR_OK;
 }
 
-/* Sets `*added` if the record is new. `is_verified` skips the signature check,
- * for a record that comes from another list. */
+/* Sets `*added` if the record is new. If `is_verified` is true, the signature is not checked;
+ * this is for records copied from another member list. */
 static enum err read_record(struct members *m, struct slice bytes,
                             bool is_verified, bool *added)
 {
@@ -404,7 +405,8 @@ static void forget_records(struct members *m, enum member_kind kind,
     m->len = kept;
 }
 
-/* Drop revocations first, because checking one requires its invitation. */
+/* Drop revocations first, because the expiry time of a revocation is found in its
+ * invitation's record. */
 void members_forget_codes(struct members *m, uint64_t now_ms)
 {
     forget_records(m, MEMBER_WITHDRAW, now_ms);
@@ -412,7 +414,8 @@ void members_forget_codes(struct members *m, uint64_t now_ms)
     evaluate_records(m);
 }
 
-/* The number of the ADD of the current membership, or SIZE_MAX. */
+/* Returns the index of the ADD that began the node's current membership, or SIZE_MAX if there
+ * is none. */
 static size_t find_current_add(const struct members *m,
                                const struct node_id *id)
 {
@@ -427,8 +430,8 @@ static size_t find_current_add(const struct members *m,
     return SIZE_MAX;
 }
 
-/* The number of the ADD that admitted this record's signer, even if that
- * membership has ended. */
+/* Returns the index of the ADD that admitted this record's signer, even if the signer's
+ * membership has since ended. */
 static size_t find_signer(const struct members *m,
                           const struct member_record *r)
 {
@@ -453,13 +456,15 @@ size_t members_greeting(const struct members *m, const struct node_id *id,
     return len;
 }
 
-/* Records of removed members do not count: a removed node could have forged them later. */
+/* True if `id` is in `known`, or was admitted through a chain of current members that leads
+ * to a node in `known`. Records signed by removed members are not accepted, because a node
+ * could have forged them after its removal. */
 static bool is_by_member(const struct members *all, const struct members *known,
                          const struct node_id *id)
 {
     const struct cluster_member *one = members_get(all, id);
 
-    /* Two members may have admitted each other, so the walk is bounded. */
+    /* Limit the number of steps: if two members admitted each other, the chain is a cycle. */
     for (size_t steps = 0; one != NULL && !members_has(known, &one->id);
          steps++) {
         if (steps == all->list_len || !members_has(all, &one->by))
@@ -556,7 +561,8 @@ bool members_was_expelled(const struct members *m, const struct node_id *id)
             last = r;
     if (last == NULL || !node_id_equal(&last->by, id))
         return members_was_removed(m, id);
-    /* Its own record must not cancel that of another member. */
+    /* A node that left voluntarily still counts as expelled if another member also removed
+     * it. */
     for (size_t it = first_about(m, id); (r = next_about(m, id, &it)) != NULL;)
         if (r->kind == MEMBER_REMOVE && r->counts && r->epoch == last->epoch &&
             !node_id_equal(&r->by, id))
@@ -675,7 +681,8 @@ static enum err end_record(struct members *m, const struct key *key,
     return e == ERR_TOO_LARGE ? ERR_LIMIT : e;
 }
 
-/* The epoch for a new membership, which is later than every known removal. */
+/* Returns the epoch for a new membership of `id`. It is higher than the epoch of every known
+ * removal of that node. */
 static uint32_t next_epoch(const struct members *m, const struct node_id *id)
 {
     const struct member_record *r;
@@ -714,7 +721,7 @@ enum err members_add(struct members *m, const struct key *key,
     return end_record(m, key, &b, &w);
 }
 
-/* Mark the ADDs of one membership as needed. True if a mark is new. */
+/* Mark the ADDs of one membership as needed. Returns true if any was not yet marked. */
 static bool mark_membership(struct members *m, const struct node_id *id,
                             uint32_t epoch)
 {
@@ -741,14 +748,16 @@ static void mark_needed(struct members *m, const struct node_id *leaving)
             (void)mark_membership(m, &m->list[i].id, m->list[i].epoch);
     while (is_more) {
         is_more = false;
-        /* Backwards, because a signer's ADD usually arrived earlier. */
+        /* Iterate backwards, because the ADD that admitted a signer usually arrived before
+         * the records that it signed. */
         for (size_t i = m->len; i-- > 0;)
             if (m->at[i].is_needed)
                 is_more |= mark_membership(m, &m->at[i].by, m->at[i].by_epoch);
     }
 }
 
-/* True if a REMOVE of `id` must vouch for this ADD to keep a current member. */
+/* True if `id` signed this ADD and a current member depends on it. A REMOVE of `id` must then
+ * list the ADD's node in `keeps`, so that the ADD stays valid. */
 static bool needs_vouching(const struct member_record *r,
                            const struct node_id *id)
 {

@@ -1,23 +1,25 @@
-/* The member list of a cluster: a set of signed records that every member
- * stores. `by` is the signer of a record.
+/* The member list of a cluster: a set of signed records that every member stores. `by` is the
+ * signer of a record.
  *
- *     ADD      admits a node. Epochs number the memberships of one node
- *     REMOVE   ends a membership and all earlier ones of that node
+ *     ADD      admits a node. Each new membership of a node has a higher number, its epoch
+ *     REMOVE   ends one membership of a node, and all its earlier memberships
  *     INVITE   announces an invitation ("code") by its public key
  *     WITHDRAW revokes an invitation
  *     LEVEL    raises the feature level (base/feature_level.h)
  *
- * The set only grows, and the membership depends on the set alone. Nodes with
- * the same records therefore agree, whatever the order of arrival:
+ * The set only grows, and membership is computed from the set alone. Nodes with the same
+ * records therefore agree on the members, regardless of the order in which the records
+ * arrived. These rules decide which records count (take effect):
  *
- *   - An ADD counts if its signer was admitted. The chain begins with the founder.
+ *   - An ADD counts if its signer was admitted. Every chain of admissions begins with
+ *     the founder.
  *   - A REMOVE counts if its signer was ever admitted, even if the signer has been
  *     removed since. Two members that remove each other concurrently are both
  *     removed.
- *   - A REMOVE also cancels the ADDs that the removed node signed, except those for
- *     which the remover vouches. Otherwise a stolen node could admit a new key
- *     through a member that has not received the removal yet.
- *   - A LEVEL counts like a REMOVE, so the level never falls.
+ *   - A REMOVE also cancels the ADDs that the removed node signed, except for the nodes that
+ *     the REMOVE lists as still admitted (it "vouches" for them). Without this rule, a stolen
+ *     node could admit a new key through a member that has not yet received the removal.
+ *   - A LEVEL counts if its signer was ever admitted, so the feature level never decreases.
  *
  * docs/protocol.md, "Clusters", describes the encoding.
  *
@@ -41,20 +43,21 @@ struct cluster_member {
     struct node_id id;
     uint32_t epoch;
     struct node_id by; /* the admitting node; for the founder, itself */
-    uint64_t since_ms; /* wall clock of `by` */
-    char name[NODE_NAME_MAX + 1]; /* at admission; "": unknown */
+    uint64_t since_ms; /* time of admission, by the wall clock of `by` */
+    char name[NODE_NAME_MAX + 1]; /* name at admission; "" if unknown */
 };
 
 struct members_code {
     struct node_id id; /* public half of the code's key */
     struct node_id by;
     uint64_t made_ms, expires_ms;
-    bool is_reusable; /* valid at every member, for any number of nodes */
+    bool is_reusable; /* any member accepts it, from any number of nodes */
     bool is_used;
     struct node_id used_by; /* the first node that used it */
 };
 
-/* Signatures are valid only for the cluster with the id `cluster`. ERR_NOMEM */
+/* Create an empty member list. It accepts only records that were signed for the cluster whose
+ * id is `cluster`. May return ERR_NOMEM. */
 ERR_RESULT enum err members_new(const struct hash *cluster,
                                 const struct node_id *founder,
                                 struct members **out);
@@ -64,8 +67,8 @@ void members_free(struct members *m); /* may be NULL */
 
 const struct node_id *members_founder(const struct members *m);
 bool members_has(const struct members *m, const struct node_id *id);
-/* Returns NULL for a non-member. Like all pointers that this module returns,
- * the result is valid until the next change. */
+/* Returns NULL for a non-member. Like all pointers that this module returns, the result is
+ * valid until the member list next changes. */
 const struct cluster_member *members_get(const struct members *m,
                                          const struct node_id *id);
 /* Iterate in the order of ids. Start with *it = 0; returns NULL at the end. */
@@ -78,13 +81,13 @@ bool members_was_expelled(const struct members *m, const struct node_id *id);
 /* The time of the node's latest removal, or 0 if it was never removed. */
 uint64_t members_removed_ms(const struct members *m, const struct node_id *id);
 
-/* True if the record with this number is a REMOVE that counts. In that case
- * `by` has removed `id`. */
+/* True if the record at index `number` is a REMOVE that counts. In that case, `id` receives
+ * the removed node and `by` the node that removed it. */
 bool members_removal(const struct members *m, size_t number, struct node_id *id,
                      struct node_id *by);
 
-/* Find the invitation with this id, unless it was revoked or its creator was
- * removed. It may have expired. */
+/* Find the invitation with this id. Returns false if it is unknown, was revoked, or was
+ * created by a node that has since been removed. Expiry is not checked. */
 bool members_code(const struct members *m, const struct node_id *id,
                   struct members_code *out);
 /* Iterate over the valid invitations that have not expired, oldest first. */
@@ -114,27 +117,29 @@ ERR_RESULT enum err members_add(struct members *m, const struct key *key,
                                 uint64_t now_ms);
 /* Ends the membership of `id` and of no other node.
  *   ERR_NOT_FOUND  `id` is not a member
- *   ERR_CONFLICT   more members depend on `id` than one record can vouch for */
+ *   ERR_CONFLICT   one record cannot list all the nodes that `id` admitted and that must
+ *                  stay admitted */
 ERR_RESULT enum err members_remove(struct members *m, const struct key *key,
                                    const struct node_id *id, uint64_t now_ms);
 ERR_RESULT enum err members_invite(struct members *m, const struct key *key,
                                    const struct node_id *code,
                                    uint64_t expires_ms, bool is_reusable,
                                    uint64_t now_ms);
-/* ERR_NOT_FOUND */
+/* Revoke an invitation. Returns ERR_NOT_FOUND if members_code() does not find it. */
 ERR_RESULT enum err members_revoke(struct members *m, const struct key *key,
                                    const struct node_id *code, uint64_t now_ms);
-/* Asserts that `level` is above members_level() and at most FEATURE_LEVEL_MAX.
- * The caller has checked that every member supports it. */
+/* Raise the feature level. Asserts that `level` is above members_level() and at most
+ * FEATURE_LEVEL_MAX. The caller must have checked that every member supports `level`. */
 ERR_RESULT enum err members_raise_level(struct members *m,
                                         const struct key *key, uint32_t level,
                                         uint64_t now_ms);
 
 /* ---- records as bytes ---------------------------------------------------*/
 
-/* Add a sequence of length-prefixed records. Known records are skipped, and
- * `*added` counts the new ones.
- *   ERR_PROTO  a record is malformed or badly signed; earlier ones are added
+/* Add a sequence of length-prefixed records. Known records are skipped. `*added` receives the
+ * number of new records.
+ *   ERR_PROTO  a record is malformed or has an invalid signature; the records before it
+ *              are still added
  *   ERR_LIMIT, ERR_NOMEM */
 ERR_RESULT enum err members_read(struct members *m, const uint8_t *bytes,
                                  size_t len, size_t *added);
@@ -142,20 +147,19 @@ ERR_RESULT enum err members_read(struct members *m, const uint8_t *bytes,
 /* Records are numbered from 0 in the order of their arrival at this node. */
 size_t members_records(const struct members *m);
 struct slice members_record(const struct members *m, size_t number);
-/* False if the record belongs to an expired invitation, so that no node needs
- * it. */
+/* Returns false if the record belongs to an expired invitation. No node needs such a record. */
 bool members_is_current(const struct members *m, size_t number,
                         uint64_t now_ms);
 /* Drop the records of expired invitations. This renumbers the records. */
 void members_forget_codes(struct members *m, uint64_t now_ms);
-/* List the records that prove the membership of `id`, the LEVEL records, and
- * the records of unexpired invitations. Writes at most `max` numbers and
- * returns their count. */
+/* List the records that prove the membership of `id`, the LEVEL records, and the records of
+ * unexpired invitations. Writes at most `max` record indexes to `numbers`, and returns how
+ * many it wrote. */
 size_t members_greeting(const struct members *m, const struct node_id *id,
                         uint64_t now_ms, size_t *numbers, size_t max);
 
-/* True if the records in `bytes` would make `id` a member; nothing is added.
- * This recognizes nodes that were admitted while this node was offline. Records
- * signed by removed members do not count here. */
+/* True if the records in `bytes` would make `id` a member. The list is not changed. This
+ * function recognizes nodes that were admitted while this node was offline. It ignores
+ * records signed by removed members. */
 bool members_would_have(const struct members *m, const struct node_id *id,
                         const uint8_t *bytes, size_t len);

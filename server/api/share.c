@@ -4,7 +4,8 @@
 #include "server/http/json.h"
 #include "server/node/node.h"
 
-/* The end of the share that opens all that `t` names; 0: there is none. */
+/* Returns the expiry time of the share that covers everything `t` refers to, or 0 if there is
+ * no such share. */
 static uint64_t find_expiry(const struct node_access *a,
                             const struct access_ticket *t)
 {

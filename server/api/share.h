@@ -1,7 +1,9 @@
-/* Shares: what a ticket of a blob or a document opens, and how responses report it.
+/* Shares: what the ticket of a blob or document grants access to, and how API responses
+ * report that access.
  *
- * A ticket is only an address and a hash. It gives access because the node records a share
- * for that hash (access.c), so a ticket can also be issued without one. */
+ * A ticket contains only an address and a hash. It grants access only because the node
+ * records a share for that hash (access.c). A ticket can therefore also be issued without a
+ * share. */
 #pragma once
 
 #include <jansson.h>
@@ -13,16 +15,16 @@
 /* Who can read one blob or document from this node. */
 struct share {
     enum access_rule rule;
-    bool is_opened;      /* by this request */
-    uint64_t expires_ms; /* wall clock; 0: no share is open */
+    bool is_opened;      /* this request created or extended the share */
+    uint64_t expires_ms; /* wall clock; 0 if there is no active share */
 };
 
-/* [loop] Open or extend the share `t` if `opens`, and describe the share of t->id. Where
- * anyone may read, no share is needed and none is recorded. Errors as of
- * node_access_add_ticket(). */
+/* [loop] If `opens` is true, create or extend the share `t`. In either case, describe the
+ * share of t->id in `out`. If any peer may read the object anyway, no share is needed and
+ * none is recorded. Returns the same errors as node_access_add_ticket(). */
 ERR_RESULT enum err share_resolve(struct node *n, const struct access_ticket *t,
                                   bool opens, struct share *out);
 
-/* [any] Add `opened`, `readers` and `expires` to `response`, which is taken and returned. NULL:
- * out of memory. */
+/* [any] Add the fields `opened`, `readers` and `expires` to `response`. Takes ownership of
+ * `response` and returns it, or returns NULL if out of memory. */
 json_t *json_with_share(json_t *response, const struct share *s);

@@ -120,7 +120,8 @@ static uint32_t remove_attempts(struct attempts *a, const char *subject,
         *t = a->at[--a->len];
     } else if (count > 0) {
         t->failures -= count;
-        /* Otherwise regular logins would keep old failures from expiring. */
+        /* Restore the time of the previous attempt. Otherwise regular successful logins would
+         * keep old failures from expiring. */
         t->last_ms = t->prior_ms;
         t->until_ms = 0;
     }

@@ -1,9 +1,9 @@
 /* Exponential backoff after wrong passwords and tokens.
  *
- * Attempts are counted by subject, a string such as "address 192.0.2.7". An attempt
- * counts before its result is known, so parallel attempts cannot bypass the delay; the
- * caller removes it after a success. The table has a fixed size and evicts the least
- * recently used subject.
+ * Attempts are counted by subject, a string such as "address 192.0.2.7". Each attempt is
+ * counted before its result is known, so parallel attempts cannot bypass the delay. On
+ * success, the caller removes the attempt from the count. The table has a fixed size and
+ * evicts the least recently used subject.
  *
  * Thread: any. */
 #pragma once
@@ -21,9 +21,10 @@ struct attempts {
     pthread_mutex_t lock;
     struct guess {
         struct hash subject;
-        uint32_t failures; /* consecutive */
+        uint32_t failures; /* number of consecutive failures */
         uint64_t last_ms;  /* time of the latest failure */
-        uint64_t prior_ms; /* time of the previous one; see attempts_refund() */
+        /* time of the previous failure; see attempts_refund() */
+        uint64_t prior_ms;
         uint64_t until_ms; /* end of the delay */
     } at[ATTEMPTS_MAX];
     size_t len;
@@ -39,8 +40,8 @@ struct attempts_rule {
 void attempts_init(struct attempts *a);
 void attempts_clear(struct attempts *a);
 
-/* Count an attempt and return 0, or return the milliseconds that the subject must still
- * wait. */
+/* If the subject must still wait, return the remaining milliseconds. Otherwise count an
+ * attempt and return 0. */
 uint64_t attempts_try(struct attempts *a, const char *subject,
                       const struct attempts_rule *rule, uint64_t now_ms);
 /* Return the remaining delay without counting an attempt. */
@@ -48,8 +49,8 @@ uint64_t attempts_wait_ms(struct attempts *a, const char *subject,
                           uint64_t now_ms);
 bool attempts_has(struct attempts *a, const char *subject);
 
-/* Forget the subject. Returns the number of attempts that it had. */
+/* Remove the subject from the table. Returns the number of attempts that were counted for it. */
 uint32_t attempts_forgive(struct attempts *a, const char *subject);
-/* Remove `count` attempts, including the latest one and its delay. The other attempts
- * still count. */
+/* Subtract `count` attempts, including the latest one, and cancel the current delay. The
+ * remaining attempts still count. */
 void attempts_refund(struct attempts *a, const char *subject, uint32_t count);

@@ -33,12 +33,13 @@
 #define PREFIX "firn_"
 #define SECRET_BYTES 32
 
-/* The time of last use is saved with the next change, or after this interval. */
+/* A token's time of last use is saved with the next change to the file, or after this
+ * interval. */
 #define SAVE_USE_MS 3600000
 
 struct entry {
     struct access_token token;
-    struct hash hash; /* of the secret, with its prefix */
+    struct hash hash; /* hash of the secret, including its prefix */
 };
 
 struct access {
@@ -47,7 +48,7 @@ struct access {
     struct users *users;
     struct attempts attempts;
     pthread_mutex_t lock; /* protects the fields below */
-    struct hash owner;    /* of the owner's token */
+    struct hash owner;    /* hash of the owner token */
     struct entry *at;
     size_t len;
     uint64_t saved_ms;
@@ -105,8 +106,8 @@ static enum err put_entry(struct buf *out, const struct entry *e)
         if ((t->scopes & 1u << i) != 0)
             len += (size_t)snprintf(scopes + len, sizeof scopes - len, "%s%s",
                                     len > 0 ? "," : "", scope_names[i]);
-    /* The field must not be empty, even if this version knows none of the token's
-     * scopes. */
+    /* The SCOPES field must not be empty, even if this version of Firn recognizes none of the
+     * token's scopes. */
     if (len == 0)
         len = (size_t)snprintf(scopes, sizeof scopes, "none");
     if (t->is_login)
@@ -411,8 +412,8 @@ struct access_token *access_list(struct access *a, size_t *len)
 
 /* ---- checks -------------------------------------------------------------*/
 
-/* Copy the token from a header value to `out`, which must be as large as the value.
- * Returns the length of the token. */
+/* Copy the token from a header value to `out`, which must be at least as large as the header
+ * value. Returns the length of the token. */
 static size_t read_token(const char *value, char *out)
 {
     size_t len = strlen(value);
@@ -433,7 +434,8 @@ static size_t read_token(const char *value, char *out)
     return len;
 }
 
-/* Clients may send the token as it was displayed: followed by a dot and the node's pin. */
+/* Returns the token's length without the certificate pin. Clients may send the token as it
+ * was displayed, that is, followed by a dot and the pin. */
 static size_t without_pin(const char *text, size_t len)
 {
     const char *dot = memchr(text, '.', len);
@@ -466,8 +468,8 @@ static unsigned record_use(struct access *a, struct entry *e)
         return 0;
     e->token.used_ms = now;
     if (clock_mono_ms() - a->saved_ms > SAVE_USE_MS) {
-        /* Set the time first, so that a full disk does not cause a write for every
-         * request. */
+        /* Update saved_ms even if saving fails, so that a full disk does not cause a write
+         * attempt on every request. */
         a->saved_ms = clock_mono_ms();
         (void)!save_tokens(a);
     }

@@ -16,15 +16,16 @@
 /* X(NAME, name in the API, what the scope allows). Each scope is one bit. */
 #define SCOPE_LIST(X)                                                          \
     X(METRICS_READ, "metrics:read", "GET /metrics")                            \
-    X(NODE_READ, "node:read", "the state of the node, its log, peers, events") \
-    X(NODE_WRITE, "node:write", "peers, speed limits, p2p on and off")         \
-    X(BLOBS_READ, "blobs:read", "blobs, collections, tags and transfers")      \
-    X(BLOBS_WRITE, "blobs:write", "the same: add, fetch, change and delete")   \
-    X(DOCS_READ, "docs:read", "documents")                                     \
-    X(DOCS_WRITE, "docs:write", "the same: write, create, share and delete")   \
-    X(IMAGES_READ, "images:read", "images and their disks")                    \
-    X(IMAGES_WRITE, "images:write", "the same: add, change and delete")        \
-    X(ADMIN, "admin", "everything, also tokens and secret keys")
+    X(NODE_READ, "node:read", "read node status, log, peers and events")       \
+    X(NODE_WRITE, "node:write", "manage peers, speed limits and p2p")          \
+    X(BLOBS_READ, "blobs:read", "read blobs, collections, tags and transfers") \
+    X(BLOBS_WRITE, "blobs:write",                                              \
+      "add, fetch, change and delete blobs, collections, tags and transfers")  \
+    X(DOCS_READ, "docs:read", "read documents")                                \
+    X(DOCS_WRITE, "docs:write", "write, create, share and delete documents")   \
+    X(IMAGES_READ, "images:read", "read images and their disks")               \
+    X(IMAGES_WRITE, "images:write", "add, change and delete images and disks") \
+    X(ADMIN, "admin", "everything, including tokens and secret keys")
 
 enum scope_number {
 #define SCOPE_ENUM(name, text, help) SCOPE_NUMBER_##name,
@@ -44,8 +45,8 @@ enum scope {
 /* The name of one scope, such as "blobs:read". */
 const char *scope_text(enum scope one);
 
-/* The scopes for the name of a scope or a role; 0 for an unknown name. The role "viewer"
- * may read, "operator" may also write, and "admin" may do everything. */
+/* Convert the name of a scope or role to a bit mask of scopes. Returns 0 for an unknown name.
+ * The role "viewer" may read, "operator" may also write, and "admin" may do everything. */
 unsigned scope_parse(const char *word);
 
 #define ACCESS_NAME_SIZE 65
@@ -65,13 +66,13 @@ struct attempts;
 struct hash;
 struct users;
 
-/* Was a token ever created in this data directory? The result stays true after all
- * tokens are deleted, so that the next start opens the same addresses and still requires
- * a login. */
+/* True if a token was ever created in this data directory. The result stays true after all
+ * tokens are deleted, so that a restarted node listens on the same addresses and still
+ * requires a login. */
 bool access_has_tokens(const char *data_dir);
 
-/* Load the tokens and the users. ERR_CORRUPT: one of the two files is malformed. ERR_IO,
- * ERR_ACCESS, ERR_NOMEM */
+/* Load the tokens and the users. Returns ERR_CORRUPT if either file is malformed. Other
+ * errors: ERR_IO, ERR_ACCESS, ERR_NOMEM */
 ERR_RESULT enum err access_open(const char *data_dir, struct access **out,
                                 struct errmsg *em);
 void access_free(struct access *a); /* may be NULL */
@@ -100,12 +101,13 @@ ERR_RESULT enum err access_remove(struct access *a, const char *name);
 ERR_RESULT enum err access_end_logins(struct access *a, const char *user,
                                       const char *name);
 
-/* A copy of all tokens, oldest first, which the caller frees. NULL: out of memory. */
+/* Returns a copy of all tokens, oldest first, or NULL if out of memory. The caller frees the
+ * array. */
 struct access_token *access_list(struct access *a, size_t *len);
 
-/* The scopes that an Authorization header grants; 0 if the header is NULL or has no
- * valid token. The header is "Bearer TOKEN", or "Basic" with any user and the token as
- * password. `name` receives the token's name, even if the token has expired. */
+/* Returns the scopes that an Authorization header grants, or 0 if the header is NULL or has
+ * no valid token. The header is either "Bearer TOKEN", or "Basic" with any user name and the
+ * token as the password. `name` receives the token's name, even if the token has expired. */
 unsigned access_check(struct access *a, const char *authorization,
                       char name[static ACCESS_NAME_SIZE]);
 
@@ -118,10 +120,10 @@ bool access_is_valid(struct access *a, const struct hash *id);
 
 /* ---- the owner of the node ------------------------------------------------*/
 
-/* The file "owner" in the data directory holds a token with all scopes, which is
- * replaced at each start, and the addresses at which it is valid. Root and the node's
- * own user can read the file, so they need no login and can verify which node they
- * connect to. */
+/* The file "owner" in the data directory holds the owner token and the addresses at which it
+ * is valid. This token has all scopes and is replaced each time the node starts. Root and the
+ * Unix user that runs the node can read the file, so they need no login and can verify which
+ * node they are connecting to. */
 #define ACCESS_OWNER_FILE "owner"
 #define ACCESS_OWNER_HEAD "firn-owner 1\n"
 

@@ -28,7 +28,7 @@
 #define SESSIONS_MAX 1000
 #define SESSION_MAX_MS (UINT64_C(30) * 24 * 3600 * 1000)
 
-/* The hash for unknown users. Checking it takes as long as checking a real hash. */
+/* A dummy password hash for unknown users. Checking it takes as long as checking a real hash. */
 #define DUMMY_HASH                                                             \
     "$argon2id$v=19$m=32768,t=3,p=1$AAAAAAAAAAAAAAAAAAAAAA"                    \
     "$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
@@ -53,7 +53,7 @@ struct users {
     size_t len;
     struct login_session sessions[SESSIONS_MAX];
     size_t sessions_len;
-    char code[USERS_CODE_SIZE]; /* "": none */
+    char code[USERS_CODE_SIZE]; /* the setup code; "" if there is none */
 };
 
 /* ---- the file -----------------------------------------------------------*/

@@ -47,8 +47,8 @@ ERR_RESULT enum err users_set(struct users *u, const char *name,
 /* Remove a user and the user's sessions. ERR_NOT_FOUND, ERR_IO, ERR_NO_SPACE, ERR_NOMEM */
 ERR_RESULT enum err users_remove(struct users *u, const char *name);
 
-/* Returns false for an unknown user. `hash` then receives a dummy that matches no
- * password, so that the check takes the usual time. */
+/* Returns false for an unknown user. In that case, `hash` receives a dummy hash that matches
+ * no password, so that the password check takes the usual time. */
 bool users_find(struct users *u, const char *name, struct user *out,
                 char hash[static PASSWORD_HASH_SIZE]);
 
@@ -57,7 +57,7 @@ bool users_find(struct users *u, const char *name, struct user *out,
 bool users_begin_check(struct users *u);
 void users_end_check(struct users *u);
 
-/* All users, sorted by name; the caller frees the array. NULL: out of memory. */
+/* Returns all users, sorted by name, or NULL if out of memory. The caller frees the array. */
 struct user *users_list(struct users *u, size_t *len);
 
 /* ---- the first password ---------------------------------------------------*/
@@ -73,16 +73,16 @@ bool users_code_matches(struct users *u, const char *code);
 
 #define SESSION_ID_SIZE 44 /* 43 characters of base64url */
 
-/* Start a session. `hash` is the hash that the password was checked against; the result
- * is ERR_AUTH if the password has changed since. Beyond 1000 sessions, the least
- * recently used session ends. */
+/* Start a session. `hash` is the hash that the password was checked against. Returns ERR_AUTH
+ * if the password has changed since that check. If there are already 1000 sessions, the least
+ * recently used one is ended. */
 ERR_RESULT enum err session_new(struct users *u, const char *name,
                                 const char *hash,
                                 char id[static SESSION_ID_SIZE]);
 
-/* Find the user of a session; returns false if the session is unknown or has expired. A
- * session expires after `idle_ms` without use, and after 30 days at the latest. `is_use`
- * restarts the idle period. */
+/* Find the user of a session. Returns false if the session is unknown or has expired. A
+ * session expires after `idle_ms` without use, and after 30 days at the latest. If `is_use`
+ * is true, this call restarts the idle period. */
 bool session_find(struct users *u, const char *id, uint64_t idle_ms,
                   bool is_use, struct user *out);
 void session_end(struct users *u, const char *id);

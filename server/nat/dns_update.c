@@ -10,7 +10,8 @@
 #define TIMEOUT_S 3
 #define KEY_FILE_MAX 4096
 
-/* RFC 8945: the allowed clock difference, and the error field of a TSIG record. */
+/* From RFC 8945: the allowed clock difference, and the index of the error field in a TSIG
+ * record. */
 #define TSIG_FUDGE_S 300
 #define TSIG_ERROR_FIELD 5
 enum { TSIG_BADSIG = 16, TSIG_BADKEY = 17, TSIG_BADTIME = 18 };
@@ -128,8 +129,9 @@ static enum err explain_timeout(const struct dns_update *u, struct errmsg *em)
     return ERR_TIMEOUT;
 }
 
-/* The zone of a domain is the owner of the SOA record that comes with any response. The
- * query is not signed, because some servers ignore signed ones. */
+/* Find the zone that contains the domain. The zone is the owner name of the SOA record that
+ * the server includes in any response. The query is not signed, because some servers ignore
+ * signed queries. */
 static enum err find_zone(const ldns_resolver *r, const struct dns_update *u,
                           ldns_rdf **out, struct errmsg *em)
 {
@@ -159,7 +161,7 @@ static enum err find_zone(const ldns_resolver *r, const struct dns_update *u,
     return ERR_REFUSED;
 }
 
-/* With `text` NULL, the record deletes all records of the name. */
+/* If `text` is NULL, the added record tells the server to delete all records of `name`. */
 static bool add_record(ldns_rr_list *to, const char *name, const char *text)
 {
     ldns_rdf *owner = ldns_dname_new_frm_str(name);
@@ -202,7 +204,8 @@ static ldns_rr_list *make_records(const struct dns_update *u)
     return NULL;
 }
 
-/* The reason why the server rejects the signature, or NULL if it accepts it. */
+/* Returns the reason why the server rejected the signature, or NULL if the server accepted
+ * it. */
 static const char *tsig_error_text(const ldns_pkt *response)
 {
     const ldns_rr *tsig = ldns_pkt_tsig(response);
@@ -252,8 +255,9 @@ static enum err read_response(const ldns_pkt *response, bool is_authentic,
     return ERR_REFUSED;
 }
 
-/* Unlike ldns_resolver_send_pkt(), ldns_send() returns a response whose signature is
- * wrong or missing, as that of a rejected key is. */
+/* This uses ldns_send() because, unlike ldns_resolver_send_pkt(), it returns the response
+ * even if the response's signature is wrong or missing. That is the case when the server
+ * rejects the key. */
 static enum err exchange_update(ldns_resolver *r, const ldns_pkt *rq,
                                 const struct dns_update *u, struct errmsg *em)
 {

@@ -22,9 +22,10 @@ struct nat {
     struct workers *workers;
     struct timer *timer;
     struct dns_key key;
-    uint64_t done_ms, renew_ms; /* end of the last update; next renewal */
+    uint64_t done_ms, renew_ms; /* when the last update ended; when to renew */
     struct node_addr published; /* the addresses in the DNS */
-    struct errmsg port_warning, dns_warning; /* logged last; "": none */
+    /* the last warning logged; "" if none */
+    struct errmsg port_warning, dns_warning;
     /* The worker owns the following fields while `is_busy` is set. */
     bool is_busy;
     struct work work;
@@ -98,7 +99,7 @@ static bool is_same(const struct node_addr *a, const struct node_addr *b)
     return is_equal;
 }
 
-/* A failure repeats at each retry; it is logged when its cause changes. */
+/* A failure recurs at each retry, so log it only when its cause changes. */
 static void warn_once(const char *setting, enum err e, const struct errmsg *em,
                       struct errmsg *last)
 {

@@ -10,9 +10,9 @@
 struct node;
 struct nat;
 
-/* `*out` is NULL if both are off. Returns ERR_INVALID with the reason in `em`
- * if the DNS key is unusable. ERR_NOMEM, ERR_LIMIT */
+/* Sets `*out` to NULL if both port mapping and dynamic DNS are off. If the DNS key is
+ * unusable, returns ERR_INVALID with the reason in `em`. Other errors: ERR_NOMEM, ERR_LIMIT */
 ERR_RESULT enum err nat_new(struct node *n, struct nat **out,
                             struct errmsg *em);
-/* Waits a few seconds at most for a running update. Accepts NULL. */
+/* If an update is running, waits at most a few seconds for it to finish. Accepts NULL. */
 void nat_free(struct nat *nat);

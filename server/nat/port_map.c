@@ -14,7 +14,7 @@
 #define PORT_TAKEN 718
 #define ONLY_PERMANENT_LEASES 725
 
-/* The highest result of UPNP_GetValidIGD() that denotes a router. */
+/* The highest return value of UPNP_GetValidIGD() that means a router was found. */
 #define LAST_ROUTER_RESULT (MINIUPNPC_API_VERSION >= 18 ? 3 : 2)
 
 struct router {
@@ -43,8 +43,8 @@ static bool is_carrier_nat(const struct addr *a)
            (ntohl(a->in.sin_addr.s_addr) & 0xffc00000) == 0x64400000;
 }
 
-/* Behind a second NAT some routers report their private address, and others
- * none at all. */
+/* Some routers that are behind a second NAT report a private external address; others report
+ * no address at all. */
 static enum err get_public_address(const struct router *r, struct addr *out,
                                    struct errmsg *em)
 {

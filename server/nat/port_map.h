@@ -1,4 +1,4 @@
-/* Port mapping: requests by UPnP that the router forward a port to this node.
+/* Port mapping: uses UPnP to request that the router forward a port to this node.
  *
  * Thread: any. */
 #pragma once
@@ -13,8 +13,8 @@
 
 struct port_mapping {
     struct addr external; /* port 0: there is no mapping */
-    bool is_permanent;    /* the router has no leases; see port_unmap() */
-    char control_url[512], service[128]; /* of the router */
+    bool is_permanent;    /* the mapping never expires; see port_unmap() */
+    char control_url[512], service[128]; /* the router's UPnP endpoint */
 };
 
 /* Creates or renews a mapping to `own`, an address of p2p.listen. Blocks for
@@ -25,6 +25,6 @@ struct port_mapping {
 ERR_RESULT enum err port_map(const struct addr *own, struct port_mapping *out,
                              struct errmsg *em);
 
-/* Deletes a permanent mapping, which would otherwise outlive the node; a leased
- * one expires. Blocks for at most a few seconds. */
+/* Deletes the mapping if it is permanent, because it would otherwise remain after the node
+ * stops. A leased mapping expires by itself. Blocks for at most a few seconds. */
 void port_unmap(const struct port_mapping *m);

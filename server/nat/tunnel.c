@@ -17,9 +17,10 @@
 
 #define CONNECT_MS 4000
 #define HEAD_TIMEOUT_MS 4000
-#define POLL_MS 200 /* between checks of `must_end` */
+#define POLL_MS 200 /* interval between checks of `must_end` */
 #define PIECE 65536
-#define PIECES 16 /* forwarded in one direction before the other is served */
+/* chunks forwarded in one direction before the other gets a turn */
+#define PIECES 16
 #define HEAD_MAX 4096
 #define PATH "/firn/relay"
 #define PROTOCOL "firn-relay"
@@ -29,7 +30,7 @@
 struct https {
     CURL *curl;
     CURLM *multi;             /* holds the connection of `curl` */
-    gnutls_session_t session; /* NULL: `curl` is used */
+    gnutls_session_t session; /* NULL if `curl` is used instead */
     int fd;
 };
 
@@ -98,7 +99,8 @@ static bool would_block(void)
     return errno == EAGAIN || errno == EINTR;
 }
 
-/* This function and the next return false when either side has ended. */
+/* forward_inward() and the next function return false when either side of the tunnel has
+ * closed. */
 static bool forward_inward(const struct https *s, int out, struct flow *f,
                            bool *has_more)
 {
@@ -179,7 +181,7 @@ static bool wait_for(int fd, short events, uint64_t until_ms)
     return now < until_ms && poll(&at, 1, (int)(until_ms - now)) == 1;
 }
 
-/* Reads single bytes, so that nothing after the header is consumed. */
+/* Reads one byte at a time, so that nothing after the HTTP header is consumed. */
 static bool read_head(const struct https *s, char out[static HEAD_MAX])
 {
     uint64_t until_ms = clock_mono_ms() + HEAD_TIMEOUT_MS;
@@ -246,7 +248,7 @@ static bool accept_upgrade(const struct https *s)
 /* A connection attempt to one URL. */
 struct tunnel_dial {
     const char *url;
-    CURL *curl; /* NULL: it has ended, or could not start */
+    CURL *curl; /* NULL if the attempt has ended or could not start */
     struct proxy_evidence proxy;
 };
 
@@ -310,8 +312,8 @@ static void close_curl(CURLM *multi, CURL **curl)
     *curl = NULL;
 }
 
-/* If the dial has connected and a node accepts the upgrade, the connection moves to
- * `s`. Otherwise it is closed, and the failure of a proxy is recorded. */
+/* If the attempt has connected and a node accepts the HTTP upgrade, move the connection to
+ * `s`. Otherwise close the connection and, if a proxy failed, record its error. */
 static void finish_dial(struct tunnel_io *t, struct tunnel_dial *d, CURLcode rc,
                         struct https *s)
 {

@@ -15,13 +15,15 @@
 struct tunnel_io {
     char urls[TUNNEL_URLS][TUNNEL_URL_SIZE]; /* "https://…" */
     size_t urls_len;
-    size_t direct_len; /* this many are dialled in parallel, the rest in turn */
-    int accepted;      /* the accepted TCP socket; -1: this node connects */
+    /* the first direct_len URLs are dialled in parallel, the rest one by one */
+    size_t direct_len;
+    int accepted; /* the accepted TCP socket, or -1 for an outgoing tunnel */
     gnutls_certificate_credentials_t
-        identity;          /* borrowed; used when accepting */
-    int socket;            /* the local end of the forwarded bytes */
-    atomic_bool must_end;  /* set by the loop */
-    char proxy_error[160]; /* set before `opened`; "": no proxy has failed */
+        identity; /* borrowed; used when accepting */
+    int socket;   /* the local socket that bytes are forwarded to and from */
+    atomic_bool must_end; /* set by the loop */
+    /* set before `opened` is called; "" if no proxy failed */
+    char proxy_error[160];
 };
 
 /* Calls `opened` once with the result of connecting, before any byte is

@@ -23,11 +23,12 @@
 
 #define OPENED_MAX 64        /* tunnels opened by this node */
 #define ACCEPTED_MAX 256     /* tunnels opened by other nodes */
-#define ACCEPTED_FROM_MAX 32 /* from one address */
+#define ACCEPTED_FROM_MAX 32 /* accepted tunnels from one address */
 #define ENDING_MAX 64        /* evicted, but their threads have not ended yet */
 #define BACKLOG 128
 #define ACCEPTS_PER_TURN 16 /* for each listener and loop iteration */
-#define PROOF_MS 10000      /* for a client to prove its key */
+/* time allowed for a client to prove that it holds a node key */
+#define PROOF_MS 10000
 #define TICK_MS 250
 #define WARNING_MS 600000 /* minimum interval between similar warnings */
 #define DEAD_MS 20000     /* timeout for unacknowledged TCP data */
@@ -44,10 +45,11 @@ struct tunnels {
     struct list all;
     size_t opened_len, accepted_len;
     size_t unproven_max;
-    struct timer *tick; /* ends unproven tunnels, resumes listeners */
+    struct timer *tick; /* closes unauthenticated tunnels, resumes listeners */
     bool is_listening;
-    uint64_t warn_pause_at_ms; /* earliest next warning about a pause */
-    uint64_t warn_at_ms;       /* earliest next warning about a proxy */
+    /* earliest time to warn again about paused listeners */
+    uint64_t warn_pause_at_ms;
+    uint64_t warn_at_ms; /* earliest time to warn again about a proxy */
     struct tcp_listener listeners[2 * CONFIG_MAX_ADDRS];
     size_t listeners_len;
     gnutls_certificate_credentials_t identity;
@@ -57,17 +59,17 @@ struct tunnel {
     struct list node;
     struct tunnels *all;
     struct tunnel_io io;
-    uint8_t id[QUIC_DETOUR_ID]; /* in the relay */
+    uint8_t id[QUIC_DETOUR_ID]; /* the tunnel's id in the relay */
     int relay;                  /* the relay's end of the socket pair */
     pthread_t thread;
-    struct addr from; /* if it was accepted; the port is 0 */
+    struct addr from; /* client address of an accepted tunnel, with port 0 */
     uint64_t accepted_ms;
     bool is_open, is_joined;
     bool is_in_relay; /* accepted, and `id` is set */
-    bool is_proven;   /* accepted, and its client has proved a key */
+    bool is_proven;   /* accepted, and its client has authenticated */
     bool is_ending;   /* its sockets are shut down */
     struct mail opened, ended;
-    unsigned mails; /* number of delivered mails */
+    unsigned mails; /* how many of `opened` and `ended` were delivered */
 };
 
 /* ---- threads ------------------------------------------------------------------*/
@@ -94,7 +96,8 @@ static bool is_accepted(const struct tunnel *t)
     return t->io.accepted >= 0;
 }
 
-/* Each tunnel sends both mails, but the second one may be delivered first. */
+/* Each tunnel posts two messages, `opened` and `ended`, which may be delivered in either
+ * order. Clean up only after both have arrived. */
 static void count_mail(struct tunnel *t)
 {
     if (++t->mails < 2)
@@ -239,8 +242,9 @@ static bool open_tunnel(const uint8_t *id, const struct addr *addrs, size_t len,
     if (t == NULL)
         return false;
     memcpy(t->id, id, sizeof t->id);
-    /* Container bridges have the same addresses on many machines. Such an
-     * address leads to this node's own listener and would end the search. */
+    /* Skip this node's own addresses. Container bridges have the same addresses on many
+     * machines, so dialling one would connect to this node's own listener, and no further
+     * address would be tried. */
     for (size_t i = 0; i < len && remote_len < TUNNEL_URLS; i++)
         if (q == NULL || !quic_is_own_address(q, &addrs[i]))
             remote[remote_len++] = addrs[i];
@@ -253,7 +257,7 @@ static bool open_tunnel(const uint8_t *id, const struct addr *addrs, size_t len,
 
 /* ---- listening ----------------------------------------------------------------*/
 
-/* True for an accepted tunnel whose client has not proved a key yet. */
+/* True for an accepted tunnel whose client has not yet proved that it holds a node key. */
 static bool awaits_proof(struct tunnel *t)
 {
     if (!is_accepted(t) || t->is_ending)
@@ -269,7 +273,7 @@ struct tunnel_census {
     struct tunnel *oldest_unproven; /* NULL: there is none */
 };
 
-/* The accepted tunnels from one address, or all if `from` is NULL. */
+/* Count the tunnels accepted from the address `from`, or from any address if `from` is NULL. */
 static struct tunnel_census count_accepted(struct tunnels *ts,
                                            const struct addr *from)
 {
@@ -295,8 +299,8 @@ static bool evict_unproven(const struct tunnel_census *n)
     return n->oldest_unproven != NULL;
 }
 
-/* At a limit, a new client replaces the oldest one that has not proved a key. False:
- * there is no such client. */
+/* If a tunnel limit is reached, make a slot for the new client by evicting the oldest client
+ * that has not authenticated. Returns false if there is no such client. */
 static bool free_slot(struct tunnels *ts, const struct addr *from)
 {
     struct tunnel_census n = count_accepted(ts, from);
@@ -383,7 +387,7 @@ static void start_accepted(struct tunnels *ts, int fd, const struct addr *from)
     start_tick(ts);
 }
 
-/* False: no client waits, or none can be accepted now. */
+/* Returns false if no client is waiting, or if none can be accepted now. */
 static bool accept_client(struct tunnels *ts, int listener)
 {
     struct sockaddr_storage at;
@@ -490,7 +494,7 @@ static void listen_everywhere(struct tunnels *ts)
         listen_at(ts, &c->relay_listen.at[i]);
 }
 
-/* Listen only while p2p is on. Its port may change each time it starts. */
+/* Listen only while p2p is on. The p2p port may change each time p2p starts. */
 static void on_changed(void *arg)
 {
     struct tunnels *ts = arg;
@@ -504,8 +508,8 @@ static void on_changed(void *arg)
 
 /* ---- start and stop -----------------------------------------------------*/
 
-/* A tunnel has three descriptors. Clients without a key get less than a fifth of all
- * descriptors, because the store and the API need them too. */
+/* Each tunnel uses three file descriptors. Unauthenticated clients are limited to less than a
+ * fifth of all descriptors, because the store and the API need descriptors too. */
 static size_t max_unproven(void)
 {
     struct rlimit files;

@@ -2,11 +2,11 @@
  *
  *     relay ─ socket pair ─ a thread ─ TLS ─ a thread ─ socket pair ─ relay
  *
- * A node accepts tunnels on the TCP port with the same number as p2p.listen. A
- * tunnel carries QUIC datagrams, and QUIC authenticates both ends. The TLS
- * certificate is therefore not checked, and any client may open a tunnel. A
- * client that has not proved a key is disconnected after 10 s, or earlier when
- * a new client needs its slot.
+ * A node accepts tunnels on the TCP port with the same number as p2p.listen. A tunnel carries
+ * QUIC datagrams, and QUIC authenticates both ends. The TLS certificate is therefore not
+ * checked, and any client may open a tunnel. A client must then authenticate by proving that
+ * it holds a node key. If it does not, it is disconnected after 10 s, or earlier if a new
+ * client needs its slot.
  *
  * Thread: the loop. */
 #pragma once

@@ -1,9 +1,8 @@
-/* The access of peers to this node: the rule, the tickets, and the inputs with
- * which the peer protocols call acl_check().
+/* Controls peers' access to this node. This file maintains the access rule and the tickets,
+ * and collects the inputs that acl_check() needs for the peer protocols.
  *
- * A request in iroh's protocols carries only a hash or a document id. Until a
- * ticket expires, it therefore opens its object to every peer that knows that
- * identifier. */
+ * A request in iroh's protocols carries only a hash or a document id. An unexpired ticket
+ * therefore grants access to every peer that knows the hash or id of the ticket's object. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,13 +27,16 @@
 
 #define FILE_MAX (4u << 20)
 
-/* At most this many children of a ticket are kept in memory (32 MiB). */
+/* For a ticket to a hash sequence, at most this many child hashes are kept in memory (32
+ * MiB). */
 #define MAX_CHILDREN (1u << 20)
 
-/* Repeated refusals of one peer and object are reported once in this interval. */
+/* If the same peer is repeatedly refused the same object, the refusal is reported only once
+ * per interval. */
 #define REFUSED_MS 60000
 
-/* Tickets expire by the wall clock, which can be set while the timer runs. */
+/* Check for expired tickets at least this often. Expiry times use the wall clock, which may
+ * be changed while the timer is running. */
 #define EXPIRY_POLL_MS 10000
 
 /* ---- the file -----------------------------------------------------------
@@ -103,7 +105,7 @@ static enum err save_access(const struct node *n)
         e = buf_save(&text, path);
     buf_clear(&text);
     if (e != ERR_OK)
-        log_error(LOG_NODE, "save %s: %s", path, err_text(e));
+        log_error(LOG_NODE, "cannot save %s: %s", path, err_text(e));
     return e;
 }
 
@@ -219,7 +221,8 @@ static void on_sorted(struct work *w)
     end_reading(LIST_ENTRY(w, struct ticket_reading, work));
 }
 
-/* The sequence is not verified here: at worst, damage opens a wrong hash. */
+/* The sequence is not verified here. At worst, a corrupt sequence grants access to a wrong
+ * hash. */
 static void on_sequence(enum err e, struct blob *b, void *arg)
 {
     struct ticket_reading *r = arg;
@@ -262,7 +265,9 @@ enum err node_access_add_ticket(struct node *n, const struct access_ticket *t)
     bool is_open = node_access_rule(n) == ACCESS_ANYONE;
     enum err e = ERR_OK;
 
-    /* With cluster.secret a blob needs its ticket if it is also the value of a document. */
+    /* If any peer may read, the ticket need not be recorded. The exception is a blob when
+     * cluster.secret is set: if that blob is also a document value, non-members need its
+     * ticket. */
     if (is_open && (t->is_doc || *n->config->cluster_secret == '\0'))
         return ERR_OK;
     expire_tickets(n);
@@ -299,7 +304,8 @@ static bool is_child(const struct access_ticket *t, const struct hash *id)
                                           sizeof *id, by_hash) != NULL;
 }
 
-/* The ticket of a plain blob does not open the hashes that its bytes may contain. */
+/* A ticket for a plain blob does not grant access to any hashes that the blob's content may
+ * list. */
 static bool has_blob_ticket(struct node *n, const struct hash *h,
                             bool with_children)
 {
@@ -314,8 +320,8 @@ static bool has_blob_ticket(struct node *n, const struct hash *h,
         if (with_children ? t->is_sequence && hash_equal(&t->id, h)
                           : hash_equal(&t->id, h) || is_child(t, h))
             return true;
-        /* Prepare for the next request, in case the sequence has become local
-         * since. */
+        /* The sequence may have become local since the last attempt to read it. Load its
+         * children for the next request. */
         read_children(n, t);
     }
     return false;
@@ -341,7 +347,8 @@ static bool has_doc_ticket(const struct node *n, const struct node_id *doc)
 
 enum access_rule node_access_rule(const struct node *n)
 {
-    /* Without a cluster, MEMBERS admits the local network. */
+    /* If the node has no cluster, ACCESS_MEMBERS would admit the local network, so use an
+     * empty list instead. */
     if (n->access.rule == ACCESS_CLOSED)
         return node_has_cluster(n) ? ACCESS_MEMBERS : ACCESS_LIST;
     if (n->access.rule != ACCESS_DEFAULT)
@@ -425,12 +432,12 @@ static void report_refusal(struct node *n, const struct node_id *peer,
 
 /* ---- blobs --------------------------------------------------------------*/
 
-/* Add to `blob` whether a document refers to it. Returns ERR_AGAIN while
- * documents are still being indexed.
+/* Record in `blob` whether a document refers to the blob, and whether the peer has a ticket
+ * for it through that document. Returns ERR_AGAIN while documents are still being indexed.
  *
- * If any peer may sync, a peer has proved its ticket by naming the document.
- * Otherwise a ticket opens only the values that members wrote, because a
- * non-member could write an entry with the hash of any blob. */
+ * If the access rule lets any peer sync, a peer that has named the document is treated as
+ * holding its ticket. Otherwise a document's ticket grants access only to values that members
+ * wrote, because a non-member could write an entry with the hash of any blob. */
 static enum err describe_value(struct node *n, const struct node_id *peer,
                                const struct hash *h, struct acl_object *blob)
 {
@@ -455,8 +462,8 @@ static enum err describe_value(struct node *n, const struct node_id *peer,
     return is_pending && !blob->has_ticket ? ERR_AGAIN : ERR_OK;
 }
 
-/* The inputs are collected cheapest first, and only while they can change the
- * verdict. ERR_ACCESS, ERR_AGAIN */
+/* The inputs for acl_check() are collected cheapest first, stopping as soon as they can no
+ * longer change the verdict. Errors: ERR_ACCESS, ERR_AGAIN */
 static enum err check_blob(struct node *n, const struct node_id *id,
                            const struct hash *h, bool with_children)
 {
@@ -475,7 +482,7 @@ static enum err check_blob(struct node *n, const struct node_id *id,
     e = describe_value(n, id, h, &blob);
     if (e != ERR_OK)
         return e;
-    /* A value is never opened as a list of other blobs. */
+    /* A document's ticket never grants access to other blobs that one of its values lists. */
     blob.has_ticket &= !with_children;
     return is_allowed(&peer, ACL_READ, blob) ? ERR_OK : ERR_ACCESS;
 }
@@ -500,9 +507,10 @@ enum err node_may_see_blob(const struct node_id *peer, const struct hash *h,
 
 /* ---- documents ----------------------------------------------------------*/
 
-/* With cluster.secret a peer proves its membership on a link. If there are more nodes than
- * links, most members never do; the signature of their entries then serves as the proof,
- * because the key of a system document derives from the secret. */
+/* If cluster.secret is set, a peer proves its membership when it establishes a link. If there
+ * are more nodes than the maximum number of links, most members never link to this node. The
+ * signatures on their entries then serve as the proof, because the key of a system document
+ * is derived from the secret. */
 static bool has_unlinked_members(const struct node *n)
 {
     size_t it = 0, count = 0;
@@ -521,7 +529,7 @@ bool node_may_access_doc(const struct doc_access *a, void *arg)
     struct acl_object doc = {
         .kind = a->is_shared ? ACL_SYSTEM_DOCUMENT : ACL_DOCUMENT,
         .is_beyond_lan = a->is_beyond_lan,
-        /* A writer has been admitted as a reader on the same connection. */
+        /* A peer that writes has already passed the read check on the same connection. */
         .has_ticket = a->is_write || a->is_chosen || has_doc_ticket(n, a->doc)};
 
     if (a->is_write) {
@@ -580,8 +588,8 @@ static bool is_cluster_protocol(const char *alpn)
     return strcmp(alpn, RELAY_ALPN) == 0 || strcmp(alpn, NODE_CALLS_ALPN) == 0;
 }
 
-/* Blobs and documents check each request themselves, so their connections are closed here
- * only if not even a ticket would admit the peer. */
+/* The blob and document protocols check each request themselves. Their connections are
+ * therefore closed here only if the peer would be refused even with a ticket. */
 static bool may_stay_connected(const struct node_id *id, const char *alpn,
                                void *arg)
 {

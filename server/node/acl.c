@@ -5,7 +5,7 @@
 
 /* ---- peers ----------------------------------------------------------------*/
 
-/* Nodes without a cluster treat their linked neighbours as they would treat members. */
+/* A node without a cluster treats the nodes linked to it as if they were members. */
 static bool is_inside(const struct acl_peer *peer)
 {
     return peer->standing == ACL_MEMBER || peer->standing == ACL_NEIGHBOUR;
@@ -36,7 +36,8 @@ static enum acl_verdict check_peer(const struct acl_peer *peer,
         return ACL_ALLOWED;
     if (object->is_beyond_lan && !is_inside(peer))
         return ACL_DENIED_NON_MEMBER;
-    /* With a secret, blobs are open by default. A short value could be guessed by its hash. */
+    /* If cluster.secret is set, any peer may read blobs by default. Document values are an
+     * exception, because a non-member could guess a short value and request its hash. */
     if (object->is_value && peer->cluster == ACL_CLUSTER_SECRET &&
         peer->rule == ACCESS_ANYONE && !is_inside(peer) && !object->has_ticket)
         return ACL_DENIED_NON_MEMBER;

@@ -18,9 +18,9 @@ enum acl_cluster {
     ACL_CLUSTER_LIST    /* with a member list */
 };
 
-/* The peers that may read blobs and documents without a ticket: access.peers. */
+/* Which peers may read blobs and documents without a ticket (the setting access.peers). */
 enum access_rule {
-    ACCESS_DEFAULT, /* MEMBERS with a member list, otherwise ANYONE */
+    ACCESS_DEFAULT, /* MEMBERS if there is a member list, otherwise ANYONE */
     ACCESS_ANYONE,  /* any peer that knows the hash or the document id */
     ACCESS_MEMBERS,
     ACCESS_LIST,  /* the listed nodes */
@@ -39,11 +39,11 @@ struct acl_peer {
     enum acl_cluster cluster;
     enum access_rule rule; /* never ACCESS_DEFAULT or ACCESS_CLOSED */
     enum acl_standing standing;
-    bool is_listed; /* ACCESS_LIST names it */
+    bool is_listed; /* the peer is on the list of ACCESS_LIST */
 };
 
-/* A peer (`peer` alone), a direct API caller (`is_caller` alone), or a caller whose request
- * a peer has forwarded (both). */
+/* Who makes the request. For a peer, only `peer` is set. For a direct API caller, only
+ * `is_caller` is set. For an API caller whose request a peer has forwarded, both are set. */
 struct acl_who {
     const struct acl_peer *peer;
     bool is_caller;
@@ -54,11 +54,11 @@ struct acl_who {
 enum acl_action {
     ACL_READ,
     ACL_WRITE,   /* add, change or delete */
-    ACL_SHARE,   /* open the object to anyone who has its ticket */
+    ACL_SHARE,   /* grant access to anyone who has the object's ticket */
     ACL_GET_KEY, /* obtain the secret key of a document or an author */
     ACL_JOIN,    /* present an invitation; the object is ACL_CLUSTER */
-    ACL_LINK,    /* exchange the graph of nodes; the object is ACL_CLUSTER */
-    ACL_CALL     /* enter a route; the object is ACL_ROUTE */
+    ACL_LINK, /* exchange which nodes are linked; the object is ACL_CLUSTER */
+    ACL_CALL  /* call an API route; the object is ACL_ROUTE */
 };
 
 enum acl_kind {
@@ -67,21 +67,22 @@ enum acl_kind {
     ACL_DOCUMENT,
     ACL_SYSTEM_DOCUMENT, /* maintained by the nodes, such as the image catalogue */
     ACL_AUTHOR,          /* the key pair that signs entries */
-    ACL_BAN,             /* of a peer */
+    ACL_BAN,             /* a ban on a peer */
     ACL_CLUSTER, /* names, announcements, relays, Raft, forwarded calls */
     ACL_ROUTE
 };
 
 struct acl_object {
     enum acl_kind kind;
-    bool has_ticket;    /* an unexpired ticket of this node opens it */
-    enum scope scope;   /* ACL_ROUTE: the scope that the route requires */
-    bool is_local_only; /* ACL_ROUTE: it cannot be forwarded */
-    bool is_value;      /* ACL_BLOB: an entry of a document refers to it */
-    /* Every node without a cluster has this document, and the peer is not on the local
-     * network. */
+    bool has_ticket;  /* an unexpired ticket from this node covers the object */
+    enum scope scope; /* ACL_ROUTE: the scope that the route requires */
+    bool is_local_only; /* ACL_ROUTE: calls to the route cannot be forwarded */
+    bool is_value;      /* ACL_BLOB: a document entry refers to the blob */
+    /* True if the object is a document that all nodes without a cluster have, and the peer is
+     * outside the local network. */
     bool is_beyond_lan;
-    bool is_newer_than_removal; /* ACL_JOIN: the invitation */
+    /* ACL_JOIN: the invitation was created after the peer's removal */
+    bool is_newer_than_removal;
 };
 
 enum acl_verdict {
@@ -93,9 +94,11 @@ enum acl_verdict {
     ACL_DENIED_FORWARDED /* only a direct caller may do this */
 };
 
-/* A forwarded caller must pass both as the peer and as the caller. */
+/* A forwarded request is allowed only if both the forwarding peer and the caller pass their
+ * checks. */
 enum acl_verdict acl_check(const struct acl_who *who, enum acl_action action,
                            const struct acl_object *object);
 
-/* The scope that a caller needs for the action, for error messages. SCOPE_NONE: none. */
+/* Returns the scope that a caller needs for the action, or SCOPE_NONE if it needs none. Used
+ * for error messages. */
 enum scope acl_scope(enum acl_action action, const struct acl_object *object);

@@ -1,4 +1,4 @@
-/* The cluster of this node, its file, and the changes to it.
+/* This node's cluster: the file that stores it, and creating, joining and leaving a cluster.
  *
  * A change from one cluster to another proceeds in this order:
  *
@@ -80,11 +80,12 @@ static enum err save_cluster(const struct node *n, const struct join_cluster *c)
         explicit_bzero(text.ptr, text.len);
     buf_clear(&text);
     if (e != ERR_OK)
-        log_error(LOG_NODE, "save %s: %s", path, err_text(e));
+        log_error(LOG_NODE, "cannot save %s: %s", path, err_text(e));
     return e;
 }
 
-/* Records of the former cluster may still arrive during a change of clusters. */
+/* Save the current cluster, unless the file already describes the next one. Records of the
+ * former cluster may still arrive while the node is changing clusters. */
 static enum err save_current(const struct node *n)
 {
     return n->cluster.is_superseded ? ERR_OK : save_cluster(n, n->cluster.now);
@@ -225,9 +226,9 @@ static enum err add_links(struct node *n, const struct node_id *from,
     return e;
 }
 
-/* Find the nodes that are connected to this one, directly or through others.
- * The link record of a dead node remains for a minute, so a record counts only
- * if its origin is itself online. */
+/* Find the nodes that are connected to this one, directly or through others. The link record
+ * of a dead node remains for a minute, so a record is used only if the node that published it
+ * is itself online. */
 static enum err find_online_nodes(struct node *n, struct record_links *links)
 {
     const struct records *all = core_records(peers_core(n->peers));
@@ -307,8 +308,8 @@ static void on_members_changed(void *arg)
     notify_raft(n, false);
 }
 
-/* Every member audits a removal, because the log of the removing node may be
- * unavailable, for example if that node was stolen. */
+/* Every member writes a removal to its own audit log, because the log of the removing node
+ * may be unavailable, for example if that node was stolen. */
 static void on_member_removed(const struct node_id *id,
                               const struct node_id *by, void *arg)
 {
@@ -403,10 +404,11 @@ enum err node_cluster_open(struct node *n, struct errmsg *em)
 
 struct cluster_change {
     struct node *node;
-    struct join_cluster *next; /* NULL: none */
-    struct node_addr from;     /* a member of `next`; len 0: none */
+    struct join_cluster *next; /* the new cluster; NULL when leaving */
+    struct node_addr from; /* a member of `next`; len is 0 if there is none */
     bool keeps_documents;
-    struct timer *timer; /* this and the deadline: only for a leave */
+    /* `timer` and `deadline_ms` are used only when leaving */
+    struct timer *timer;
     uint64_t deadline_ms;
     cluster_done_fn *done;
     void *arg;
@@ -447,7 +449,7 @@ static void on_documents(enum err e, const struct errmsg *em, void *arg)
     struct node *n = x->node;
     struct join_cluster *old = n->cluster.now;
 
-    /* The next start creates the missing documents. */
+    /* Continue after a failure: the missing documents are created when the node next starts. */
     if (e != ERR_OK)
         log_error(LOG_NODE,
                   "cannot switch the documents to the new cluster: %s: %s",
@@ -460,7 +462,8 @@ static void on_documents(enum err e, const struct errmsg *em, void *arg)
     free_cluster(old);
     report_sighting(n, &x->from);
     node_access_check(n);
-    /* Only the founder of a cluster keeps its documents. */
+    /* Only a cluster's founder keeps its documents, so `keeps_documents` also means that the
+     * cluster is new. */
     notify_raft(n, x->keeps_documents);
     end_change(x, e, em);
 }
@@ -628,7 +631,8 @@ static void on_reconnected(enum err e, const struct errmsg *em, void *arg)
     end_change(arg, ERR_OK, &(struct errmsg){0});
 }
 
-/* The responding member may have joined while this node was offline. */
+/* Merge the responding member's records into the local list. That member may have joined
+ * while this node was offline, and so be missing from the list. */
 static void merge_members(struct node *n, const struct members *from)
 {
     struct members *m = n->cluster.now->members;
@@ -647,7 +651,7 @@ static void merge_members(struct node *n, const struct members *from)
     if (e == ERR_OK)
         e = members_read(m, all.ptr, all.len, &added);
     if (e != ERR_OK)
-        log_warn(LOG_NODE, "merge the member list: %s", err_text(e));
+        log_warn(LOG_NODE, "cannot merge the member list: %s", err_text(e));
     buf_clear(&all);
     if (members_records(m) > first) {
         peers_members_changed(n->peers, first);
@@ -655,15 +659,16 @@ static void merge_members(struct node *n, const struct members *from)
     }
 }
 
-/* A member needs no admission, so it can also use the addresses of a used or
- * expired invitation. It remains a member even if no node responds. */
+/* Handles the response when this node is already a member. A member needs no admission, so it
+ * can reconnect through the addresses of an invitation even if that invitation is used or
+ * expired. It remains a member even if no node responds. */
 static void on_member_response(enum err e, const struct join_cluster *c,
                                const struct node_addr *from,
                                const struct errmsg *em, void *arg)
 {
     struct cluster_change *x = arg;
     struct node *n = x->node;
-    /* The founder may have made another cluster since. */
+    /* The same founder may have created a different cluster since this node joined. */
     bool is_other = c != NULL && strcmp(c->secret, n->cluster.now->secret) != 0;
     const struct peer *peer;
 
@@ -699,8 +704,8 @@ static void use_chosen_addrs(struct join_code *c,
     c->addrs_len = chosen->len;
 }
 
-/* Container bridges have the same addresses on many machines, so an address in
- * the invitation may lead to this node itself. */
+/* Choose the addresses to dial, omitting this node's own. Container bridges have the same
+ * addresses on many machines, so an address in the invitation may lead to this node itself. */
 static void choose_join_addrs(const struct node *n, struct join_code *c,
                               const struct join_addrs *chosen)
 {
@@ -784,7 +789,8 @@ static bool is_cut_off(const struct node *n)
     return is_in_cluster(n) && members_len(n->cluster.now->members) > 1;
 }
 
-/* Right after a join or a start, no member is linked yet. */
+/* Wait for a link to a member, then leave. Immediately after the node has joined or started,
+ * no member is linked yet. */
 static void leave_when_linked(struct timer *t, void *arg)
 {
     struct cluster_change *x = arg;
@@ -802,9 +808,10 @@ static void leave_when_linked(struct timer *t, void *arg)
         log_warn(
             LOG_NODE,
             "no member is connected, so the cluster still lists this node; "
-            "run `firn cluster remove` for it on a member");
+            "run `firn cluster remove` on a member to remove this node");
     e = remove_member(n, &n->key.id, &em);
-    /* A node that was removed, or whose list is full, leaves without a record. */
+    /* Only an error with a message aborts the leave. If this node was already removed, or its
+     * member list is full, it leaves without a REMOVE record. */
     if (em.text[0] != '\0') {
         end_change(x, e, &em);
         return;
@@ -854,8 +861,8 @@ static enum err check_cluster(const struct node *n, struct errmsg *em)
     return ERR_ACCESS;
 }
 
-/* Save the records that this node has added from number `first` on, and send
- * them to the members. */
+/* Save the records that this node has added, starting at index `first`, and send them to the
+ * members. */
 static enum err publish_records(struct node *n, size_t first)
 {
     enum err e = save_current(n);
@@ -876,8 +883,8 @@ static void add_addr(struct join_code *c, const struct addr *a)
         c->addrs[c->addrs_len++] = *a;
 }
 
-/* Add other members, so that a reusable invitation also works while this node
- * is offline. */
+/* Add the addresses of other members, so that a reusable invitation also works while this
+ * node is offline. */
 static void add_others(const struct node *n, struct join_code *c)
 {
     const struct peer *peer;
@@ -955,7 +962,8 @@ enum err cluster_revoke(struct node *n, const struct node_id *code,
     return e == ERR_OK ? publish_records(n, first) : e;
 }
 
-/* A removed node could rejoin under a new key with a reusable invitation. */
+/* Revoke all reusable invitations, because a removed node could use one to rejoin under a new
+ * key. */
 static size_t revoke_reusable_codes(struct node *n)
 {
     struct members *m = n->cluster.now->members;

@@ -21,17 +21,18 @@ struct timer;
 
 /* ---- members (membership.c) ----------------------------------------------*/
 
-/* A cluster with a member list is created by cluster_new() and joined with an
- * invitation. It is stored in the file "cluster" of the data directory. A node
- * without a member list belongs to the cluster of its setting cluster.secret,
- * or to the implicit cluster of all nodes that have no secret. */
+/* A cluster with a member list is created by cluster_new() and joined with an invitation. It
+ * is stored in the file "cluster" of the data directory. A node without a member list belongs
+ * to the cluster defined by its cluster.secret setting. If that is not set either, the node
+ * belongs to the implicit cluster of all nodes that have no secret. */
 struct node_cluster {
-    struct join_cluster *now; /* NULL: no member list */
+    struct join_cluster *now; /* NULL if there is no member list */
     struct join *join;
     bool is_changing;   /* a create, join or leave is running */
     bool is_superseded; /* the file already describes the next cluster */
-    struct cluster_change *leaving; /* waits for a link to a member */
-    struct timer *level_timer;      /* level.c */
+    /* a leave that is waiting for a link to a member */
+    struct cluster_change *leaving;
+    struct timer *level_timer; /* used by level.c */
     /* Cache of node_is_online(): the ids of online nodes, and the time of the
      * scan. */
     struct map online;
@@ -54,8 +55,8 @@ const char *node_cluster_state(const struct node *n);
 
 /* True if the node has a member list or a secret. */
 bool node_has_cluster(const struct node *n);
-/* With a member list, true if `id` is listed. Otherwise true for this node and
- * for connected peers that have proved the secret. */
+/* If the cluster has a member list, returns true if `id` is on it. Otherwise returns true for
+ * this node and for connected peers that have proved they know the secret. */
 bool node_is_member(const struct node *n, const struct node_id *id);
 
 /* True if `id` is connected to this node, directly or through other nodes. */
@@ -71,20 +72,20 @@ typedef void cluster_done_fn(enum err e, const struct errmsg *em, void *arg);
 void cluster_new(struct node *n, const char *name, cluster_done_fn *done,
                  void *arg);
 
-/* Join the cluster of an invitation. The `chosen` addresses replace those in
- * the invitation, and their port defaults to that of its first address. A
- * member that presents an invitation to its own cluster only reconnects, and
- * succeeds even if no node responds. Errors are those of cluster_new() and
- * join_start(). */
+/* Join a cluster with an invitation. If `chosen` contains addresses, they replace those in
+ * the invitation; their default port is the port of the invitation's first address. If this
+ * node is already a member of the invitation's cluster, it only reconnects, and the call
+ * succeeds even if no node responds. The errors are those of cluster_new() and join_start(). */
 void cluster_join(struct node *n, const char *code,
                   const struct join_addrs *chosen, cluster_done_fn *done,
                   void *arg);
 
-/* Leave the cluster, and notify the members. Waits up to 3 s for a link to one of them.
- * ERR_NOT_FOUND; ERR_ACCESS as for cluster_remove() */
+/* Leave the cluster and notify the members. Waits up to 3 s for a link to a member. Fails
+ * with ERR_NOT_FOUND if the node has no member list, or with ERR_ACCESS as described for
+ * cluster_remove(). */
 void cluster_leave(struct node *n, cluster_done_fn *done, void *arg);
 
-/* Create an invitation. It contains the `chosen` addresses, or else this node's
+/* Create an invitation. It contains the `chosen` addresses or, if there are none, this node's
  * best addresses.
  *   ERR_NOT_FOUND  the node has no member list
  *   ERR_ACCESS     the node was removed
@@ -97,14 +98,14 @@ ERR_RESULT enum err cluster_invite(struct node *n, uint64_t expires_ms,
 /* Revoke the invitation with the id `code`. ERR_NOT_FOUND */
 ERR_RESULT enum err cluster_revoke(struct node *n, const struct node_id *code,
                                    struct errmsg *em);
-/* Remove a member and revoke the reusable invitations, which it may know.
- * `*revoked` receives their number.
+/* Remove a member. Also revoke all reusable invitations, because the removed node may know
+ * them. `*revoked` receives the number of revoked invitations.
  *   ERR_NOT_FOUND  `id` is not a member
  *   ERR_ACCESS     other members would be removed with it */
 ERR_RESULT enum err cluster_remove(struct node *n, const struct node_id *id,
                                    size_t *revoked, struct errmsg *em);
-/* For level.c, which has checked that all members support `level`. Errors are those of
- * members_raise_level(), and of saving the list. */
+/* Raise the cluster's feature level. Called by level.c after it has checked that all members
+ * support `level`. Fails if members_raise_level() fails or the member list cannot be saved. */
 ERR_RESULT enum err cluster_raise_level(struct node *n, uint32_t level);
 
 /* ---- access of peers (access.c) -----------------------------------------*/
@@ -115,11 +116,13 @@ ERR_RESULT enum err cluster_raise_level(struct node *n, uint32_t level);
 #define ACCESS_TICKET_MS (UINT64_C(7) * 86400 * 1000) /* default lifetime */
 #define ACCESS_TICKET_MAX_S (UINT64_C(3650) * 86400)
 
-/* The object of a ticket. Any peer may read it until the ticket expires. */
+/* The blob or document that a ticket refers to. Any peer may read this object until the
+ * ticket expires. */
 struct access_ticket {
-    struct hash id; /* of a blob, or of a document */
+    struct hash id; /* a blob hash or a document id */
     bool is_doc;
-    bool is_sequence;             /* includes the blobs that it lists */
+    /* the ticket also covers the blobs that this blob lists */
+    bool is_sequence;
     uint64_t made_ms, expires_ms; /* wall clock */
     bool is_reading;              /* private: `children` is being read */
     struct hash *children;        /* private; sorted; NULL: not read yet */
@@ -128,8 +131,8 @@ struct access_ticket {
 
 struct node_access {
     enum access_rule rule;
-    bool is_from_setting;  /* if so, `rule` is not saved */
-    struct node_id *nodes; /* ACCESS_LIST */
+    bool is_from_setting; /* `rule` comes from access.peers, and is not saved */
+    struct node_id *nodes; /* the allowed nodes, for ACCESS_LIST */
     size_t nodes_len;
     struct access_ticket *tickets;
     size_t tickets_len;
@@ -142,8 +145,8 @@ struct node_access {
     size_t refused_next;
 };
 
-/* Load the file "access". Without a stored rule, access.peers applies.
- * ERR_INVALID, ERR_CORRUPT, ERR_IO */
+/* Load the file "access". If the file stores no rule, the setting access.peers applies.
+ * Errors: ERR_INVALID, ERR_CORRUPT, ERR_IO */
 ERR_RESULT enum err node_access_open(struct node *n, struct errmsg *em);
 void node_access_close(struct node *n);
 
@@ -163,26 +166,27 @@ ERR_RESULT enum err node_access_set(struct node *n, enum access_rule rule,
  * those of node_access_set(). */
 ERR_RESULT enum err node_access_add_ticket(struct node *n,
                                            const struct access_ticket *t);
-/* ERR_NOT_FOUND */
+/* Revoke the ticket for `id`. Returns ERR_NOT_FOUND if there is none. */
 ERR_RESULT enum err node_access_revoke(struct node *n, const struct hash *id);
 
-/* The decisions of the peer protocols; each comes from acl_check(). `arg` is the node. */
+/* Access checks for the peer protocols. Each one calls acl_check(). `arg` is the node. */
 
-/* transfers_peers.may_read. A refusal is audited. */
+/* Implements transfers_peers.may_read. A refusal is written to the audit log. */
 enum err node_may_read_blob(const struct node_id *peer, const struct hash *h,
                             bool with_children, void *arg);
-/* peers_config.may_see_blob and .may */
+/* These implement peers_config.may_see_blob and peers_config.may. */
 enum err node_may_see_blob(const struct node_id *peer, const struct hash *h,
                            void *arg);
 bool node_may_see(const struct node_id *peer, enum peer_right right, void *arg);
-/* docs_config.may_access. A refused read is audited. */
+/* Implements docs_config.may_access. A refused read is written to the audit log. */
 bool node_may_access_doc(const struct doc_access *a, void *arg);
-/* join_config.may_join */
+/* Implements join_config.may_join. */
 bool node_may_join(const struct node_id *peer, uint64_t made_ms, void *arg);
-/* Relays, Raft and forwarded calls. */
+/* True if the peer may use relays, Raft and forwarded calls. */
 bool node_may_use_cluster(const struct node *n, const struct node_id *peer);
 
-/* docs_config.values_indexed: decide the requests that waited for the index. */
+/* Implements docs_config.values_indexed. Resumes the requests that were waiting for document
+ * values to be indexed. */
 void node_access_resume(void *arg);
 
 /* Call this after the members, the rule or the tickets have changed. It closes

@@ -37,8 +37,8 @@ static void client_user(const struct call *c, char out[static ACCESS_NAME_SIZE])
         snprintf(out, ACCESS_NAME_SIZE, "uid %u", (unsigned)cred.uid);
 }
 
-/* Decode the target, so that names appear as users wrote them. The parameters of a
- * refused call are omitted, because they may contain a secret. */
+/* Decode the request target, so that names appear as users wrote them. If the call was
+ * refused, its query parameters are omitted, because they may contain a secret. */
 static void decode_target(const struct call *c, bool has_params,
                           char out[static TARGET_SIZE])
 {
@@ -67,7 +67,8 @@ static void decode_target(const struct call *c, bool has_params,
     redact(out, TARGET_SIZE);
 }
 
-/* The value of the field `by`; NULL for an unauthenticated caller. */
+/* Returns the value for the `by` field of an audit entry, or NULL for an unauthenticated
+ * caller. */
 static const char *caller_kind_name(const struct caller *who)
 {
     if (who->scopes == 0)
@@ -118,19 +119,22 @@ void call_audit(struct call *c)
                   .action = r != NULL ? r->id : NULL,
                   .target = target,
                   .request = c->id,
-                  .reason = c->status == 0 ? "its client did not wait" : NULL,
+                  .reason = c->status == 0
+                                ? "the client did not wait for the response"
+                                : NULL,
                   .is_refused = is_refused,
                   .is_login = r != NULL && r->handle == handle_login});
 }
 
 /* ---- the list -----------------------------------------------------------*/
 
-/* A call scans at most this many lines, so that it does not delay other calls for long. */
+/* One request scans at most this many lines of the audit log, so that it does not delay other
+ * requests for long. */
 #define SCAN_MAX 20000
 
 struct audit_list {
     uint64_t since;
-    const char *name, *address, *action, *target; /* NULL: any */
+    const char *name, *address, *action, *target; /* NULL matches any value */
     bool has_refused, refused;
     size_t limit;
     json_t *items;
@@ -147,7 +151,8 @@ static bool field_matches(const json_t *line, const char *member,
     return want == NULL || (text != NULL && strcmp(text, want) == 0);
 }
 
-/* A token of `firn login` is named USER@MACHINE, and its lines also match USER. */
+/* A token created by `firn login` is named USER@MACHINE. A filter for USER also matches the
+ * audit lines of such tokens. */
 static bool has_name(const json_t *line, const char *want)
 {
     const char *name = json_string_value(json_object_get(line, "name"));

@@ -36,7 +36,8 @@ void call_client(const struct call *c, char out[static CALL_CLIENT_SIZE])
               out, CALL_CLIENT_SIZE);
     if (!addr_is_loopback(&from) || list == NULL)
         return;
-    /* Only the last entry comes from the proxy; the client may have forged the others. */
+    /* Only the last entry of X-Forwarded-For comes from the proxy; the client may have forged
+     * the others. */
     last = strrchr(list, ',');
     last = last != NULL ? last + 1 : list;
     last += strspn(last, " ");
@@ -48,8 +49,8 @@ void call_client(const struct call *c, char out[static CALL_CLIENT_SIZE])
 
 /* ---- the check ----------------------------------------------------------*/
 
-/* The backoff for wrong tokens from one address. Tokens cannot be guessed, so it only
- * limits noise in the log and discourages probing. A valid token is never refused. */
+/* The backoff for invalid tokens from one address. Tokens cannot be guessed, so the backoff
+ * only limits noise in the log and discourages probing. A valid token is never refused. */
 static const struct attempts_rule token_rule = {.free = 20, .max_ms = 60000};
 
 static bool needs_no_login(struct api *api, const struct addr *listen)
@@ -186,8 +187,8 @@ static void refuse_anonymous(struct call *c)
     add_challenge(c);
 }
 
-/* Returns false if a change has a session cookie but no PAGE_HEADER, because another
- * site may have sent such a request (CSRF). */
+/* Returns false if a modifying request is authenticated by a session cookie but lacks
+ * PAGE_HEADER. Another site may have sent such a request (CSRF). */
 static bool passes_csrf_check(const struct call *c)
 {
     return c->caller.kind != CALLER_SESSION ||
@@ -195,8 +196,9 @@ static bool passes_csrf_check(const struct call *c)
            call_header(c, PAGE_HEADER) != NULL;
 }
 
-/* Routes that cannot be forwarded although they do not require the scope admin: logins, the
- * dashboard, calls to a third node, and stopping p2p, which carries the call. */
+/* True for the routes that cannot be forwarded even though they do not require the admin
+ * scope. These are logins, the dashboard, calls to a third node, and stopping p2p (the
+ * forwarded call itself travels over p2p). */
 static bool is_local_only(const struct route *r)
 {
     return (r->scope == SCOPE_NONE && strcmp(r->method, "GET") != 0) ||
@@ -214,12 +216,13 @@ struct decision caller_decide_route(const struct caller *who,
                              .scope = r->scope,
                              .is_local_only = is_local_only(r)});
 
-    /* Keys have the scopes of documents, but access.peers does not apply to them: every
-     * member holds all keys. */
+    /* The key-value routes use the document scopes. However, access.peers does not apply to
+     * them, because every member holds all keys. */
     if (d.verdict != ACL_ALLOWED ||
         strncmp(r->path, KEYS_PATH, strlen(KEYS_PATH)) == 0)
         return d;
-    /* The scope of a route names the kind of object that the route serves. */
+    /* Infer from the route's scope which kind of object the route serves, and check access to
+     * that kind. */
     for (size_t i = 0; i < sizeof stored / sizeof *stored; i++) {
         struct decision read = caller_decide(who, ACL_READ, stored[i]);
         struct decision write = caller_decide(who, ACL_WRITE, stored[i]);

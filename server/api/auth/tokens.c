@@ -90,7 +90,8 @@ static void reply_failure(struct call *c, enum err e,
     }
 }
 
-/* The pin in the token lets `firn` verify the node's certificate from any machine. */
+/* The returned token includes the certificate pin, so that `firn` can verify the node's
+ * certificate from any machine. */
 static void add_token(struct call *c, const struct access_token *t)
 {
     char secret[ACCESS_SECRET_SIZE], text[ACCESS_SECRET_SIZE + 48];

@@ -22,20 +22,21 @@
 #include "server/http/reply.h"
 #include "server/http/server.h"
 
-#define MACHINE_NAME_MAX 30 /* bytes of a machine name */
+#define MACHINE_NAME_MAX 30 /* maximum length in bytes */
 
 struct password_job {
     struct http_job job;
     struct work work;
     struct users *users; /* for users_end_check() */
     char name[USER_NAME_SIZE];
-    char role[12];   /* "": unchanged */
+    char role[12];   /* "" keeps the current role */
     bool is_checked; /* check `password` against `hash` */
     char password[PASSWORD_MAX + 1];
     char hash[PASSWORD_HASH_SIZE];
-    char new_password[PASSWORD_MAX + 1]; /* "": none */
-    char machine[MACHINE_NAME_MAX + 1];  /* name for the token; "": a browser */
-    enum err result;                     /* ERR_AUTH: the password is wrong */
+    char new_password[PASSWORD_MAX + 1]; /* "" if none was given */
+    char machine[MACHINE_NAME_MAX +
+                 1]; /* for the token's name; "" for a browser */
+    enum err result; /* ERR_AUTH: the password is wrong */
 };
 
 /* ---- on a worker --------------------------------------------------------*/
@@ -45,7 +46,8 @@ static void compare_password(struct work *w)
     struct password_job *p = LIST_ENTRY(w, struct password_job, work);
 
     p->result = p->is_checked ? password_check(p->password, p->hash) : ERR_OK;
-    /* The new hash replaces the old one, because session_new() needs the current hash. */
+    /* Overwrite p->hash with the hash of the new password, because session_new() needs the
+     * user's current hash. */
     if (p->result == ERR_OK && p->new_password[0] != '\0')
         p->result = password_hash(p->new_password, p->hash);
 }
@@ -98,10 +100,12 @@ static struct password_job *new_password_job(struct call *c)
 
 /* ---- throttling -----------------------------------------------------------*/
 
-#define FREE_PER_LOGIN 5    /* wrong passwords of one user from one address */
-#define FREE_PER_ADDRESS 10 /* of all user names from one address */
+/* The number of wrong passwords that are allowed before the delay begins. */
+#define FREE_PER_LOGIN 5    /* for one user from one address */
+#define FREE_PER_ADDRESS 10 /* for all user names from one address */
 #define DELAY_MAX_MS 900000
-/* Behind a proxy without X-Forwarded-For, all clients share the loopback address. */
+/* The maximum delay for loopback clients. Behind a proxy that does not send X-Forwarded-For,
+ * all clients share the loopback address, and therefore its delay. */
 #define LOOPBACK_DELAY_MAX_MS 30000
 
 static const struct attempts_rule rule_user = {.free = 20, .max_ms = 60000};
@@ -110,7 +114,8 @@ static const struct attempts_rule rule_none = {.free = UINT32_MAX};
 struct subjects {
     char login[120]; /* this user from this address */
     char address[80], user[80];
-    char known_address[120]; /* marks an address of an earlier login */
+    /* present if the user has logged in from this address */
+    char known_address[120];
     bool is_loopback;
 };
 
@@ -137,8 +142,9 @@ static void name_subjects(const struct call *c, const char *user,
         strncmp(client, "127.", 4) == 0 || strncmp(client, "[::]", 4) == 0;
 }
 
-/* Counts the attempt and returns 0, or returns the milliseconds to wait. Failures from
- * other addresses do not delay a user at the address of an earlier login. */
+/* If a delay is in effect, returns the milliseconds to wait. Otherwise counts the attempt and
+ * returns 0. If the user has logged in from this address before, failures from other
+ * addresses cause no delay. */
 static uint64_t try_password(struct call *c, const char *user)
 {
     struct attempts *a = access_attempts(api_access(c->api));
@@ -156,7 +162,7 @@ static uint64_t try_password(struct call *c, const char *user)
                   {s.user, rule_user}};
     size_t len = attempts_has(a, s.known_address) ? 2 : 3;
 
-    /* An attempt that one counter delays must not increase the other counters. */
+    /* Check all counters first: if any of them delays the attempt, none may be incremented. */
     for (size_t i = 0; i < len; i++) {
         uint64_t one = attempts_wait_ms(a, counts[i].subject, now);
 
@@ -167,8 +173,8 @@ static uint64_t try_password(struct call *c, const char *user)
     return wait;
 }
 
-/* A login clears only the failures of its own user. Otherwise any user could reset the
- * delay between guesses at the passwords of others. */
+/* A successful login clears only the failures recorded for that user. Otherwise any user
+ * could log in to reset the delay while guessing other users' passwords. */
 static void forgive_attempts(struct call *c, const char *user)
 {
     struct attempts *a = access_attempts(api_access(c->api));
@@ -221,8 +227,8 @@ const char *session_cookie(const struct call *c)
     return MHD_lookup_connection_value(c->conn, MHD_COOKIE_KIND, name);
 }
 
-/* An empty `id` deletes the cookie. Behind a proxy, Origin shows whether the page uses
- * TLS. */
+/* If `id` is empty, the cookie is deleted. Behind a proxy, the Origin header shows whether
+ * the page uses TLS. */
 static void set_cookie(struct call *c, const char *id)
 {
     bool is_secure =
@@ -298,8 +304,8 @@ void handle_session_end(struct call *c)
     set_cookie(c, "");
 }
 
-/* Reply to `firn login` with a token, which is valid until it is deleted or the password
- * changes. */
+/* Reply to `firn login` with a token. The token is valid until it is deleted or the user's
+ * password changes. */
 static void reply_token(struct call *c, const struct password_job *p,
                         const struct user *user)
 {
@@ -408,7 +414,8 @@ static void read_text(struct json_in *in, const char *name, size_t min,
         memcpy(out, text, strlen(text) + 1);
 }
 
-/* With a valid setup code, the given password becomes the first password of admin. */
+/* If the setup code is valid, the password in the request becomes the first password of the
+ * user "admin". */
 static bool accept_setup_code(struct call *c, struct password_job *p,
                               const char *code)
 {
@@ -489,8 +496,9 @@ void handle_user_list(struct call *c)
     free(list);
 }
 
-/* A caller without a login may do everything else, but must not set passwords, because
- * that would lock out the other callers. Only the owner may set the first password. */
+/* At an address that requires no login, a caller may do everything except set passwords,
+ * because setting one would lock out the other callers. Only the owner of the node may set
+ * the first password. */
 static bool may_set_passwords(struct call *c)
 {
     bool is_first = !users_any(access_users(api_access(c->api)));
