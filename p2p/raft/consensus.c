@@ -7,12 +7,13 @@
  *     as the leader -> change the server list, one server at a time (voters.h)
  *
  * The node restarts a Raft process that exits. A member whose log is lost, or lacks entries that
- * it has acknowledged, rejoins with a new Raft id. A member that sees a higher epoch joins the
- * members that continued without a majority (consensus_recover).
+ * it has acknowledged, rejoins with a new Raft id. Each recovery from a lost majority
+ * (consensus_recover) begins a new log with a higher epoch number. A member that sees a higher
+ * epoch than its own joins that new log.
  *
- * A member whose process cannot run reports that to the others (enum raft_flag), loses its vote,
- * and forwards all calls to the leader. If that member was due to begin the log, it appoints
- * exactly one other member instead. */
+ * A member whose process cannot run reports the failure to the other members (enum raft_flag),
+ * loses its vote, and forwards all calls to the leader. If that member was due to begin the log,
+ * it appoints exactly one other member instead. */
 #include "raft/consensus.h"
 
 #include <assert.h>
@@ -73,12 +74,13 @@ static enum err predict_write(const struct consensus *c);
  * The directory contains the file "member", the saved keys ("state") and libraft's log.
  *
  * A member that joins receives all keys from the others. Its own saved keys belong to a log that
- * no longer exists, so their file is renamed. If the other members are lost before they have
- * sent their keys, an operator can continue with that file (consensus_recover).
+ * no longer exists, so the file "state" is renamed to "state.old". If the other members are lost
+ * before they have sent their keys, an operator can recover the cluster from that file
+ * (consensus_recover).
  *
  * The files of the previous cluster are kept in "former.1", and those of earlier clusters in
- * "former.2" and "former.3". A node may have been removed by mistake and hold the last copy of
- * the keys. */
+ * "former.2" and "former.3". They are kept because a node may have been removed by mistake while
+ * it held the last copy of the keys. */
 
 static void file_path(const struct consensus *c, const char *name,
                       char out[static PATH_MAX + 16])
@@ -182,7 +184,7 @@ bool consensus_load_member(struct consensus *c, const struct hash *cluster)
     return true;
 }
 
-/* Is this entry Raft data, as opposed to the lock or a subdirectory? */
+/* Is this directory entry Raft data, as opposed to the lock or a subdirectory? */
 static bool is_member_file(const char *name)
 {
     return name[0] != '.' && strcmp(name, "lock") != 0 &&
@@ -230,7 +232,8 @@ static enum err move_files(const char *from, const char *to)
     return e;
 }
 
-/* Free the name "former.1". Only the oldest directory is ever deleted. */
+/* Renumber the "former.N" directories, so that the name "former.1" becomes free. Only the oldest
+ * directory is ever deleted. */
 static void rotate_former(const struct consensus *c)
 {
     char older[PATH_MAX + 16], newer[PATH_MAX + 16];
@@ -274,7 +277,8 @@ static enum err move_data_aside(const struct consensus *c)
     return ERR_OK;
 }
 
-/* Prepare for a new Raft id. With `is_first`, the member keeps its keys. */
+/* Prepare the directory for a new Raft id. If `is_first` is set, the member keeps its saved keys;
+ * otherwise they are moved aside. */
 static void prepare_raft_dir(const struct consensus *c, bool is_first)
 {
     char state[PATH_MAX + 16], aside[PATH_MAX + 16];
@@ -331,7 +335,8 @@ static void set_failure(struct consensus *c, enum process_exit failure,
     if (c->failure == PROCESS_OK)
         c->polled_revision = 0;
     if (c->failure == PROCESS_OK || strcmp(c->failure_reason, reason) != 0)
-        log_error(LOG_CLUSTER, "this node takes no part in Raft: %s", reason);
+        log_error(LOG_CLUSTER, "this node cannot take part in Raft: %s",
+                  reason);
     c->failure = failure;
     snprintf(c->failure_reason, sizeof c->failure_reason, "%s", reason);
     delay_restart(c);
@@ -348,7 +353,7 @@ static void fail_to_start(struct consensus *c, const char *action, enum err e)
                 reason);
 }
 
-/* Watchers must read all keys again. */
+/* Notify the watchers that they must read all keys again. */
 static void report_reset(const struct consensus *c, uint64_t revision)
 {
     struct consensus_change x = {.is_reset = true, .revision = revision};
@@ -571,7 +576,7 @@ static void start_process(struct consensus *c)
     fail_to_start(c, "start its process", e);
 }
 
-/* False: the directory still has the files of a former cluster. */
+/* Returns false if the directory still has the files of a former cluster. */
 static bool move_former_data(struct consensus *c)
 {
     enum err e;
@@ -745,7 +750,8 @@ static bool has_responded(const struct member_status *s)
            clock_mono_ms() - s->responded_ms < RESPONSE_VALID_MS;
 }
 
-/* Flags expire, because a member repeats them for as long as they apply. */
+/* A flag counts only if it was received recently. Members keep resending the flags that still
+ * apply. */
 static bool has_flag(const struct member_status *s, enum raft_flag flag)
 {
     return (s->flags & flag) != 0 &&
@@ -801,11 +807,11 @@ static const struct member_status *find_leader(const struct consensus *c)
 
 /* ---- the right to begin the log -------------------------------------------
  *
- * Exactly one member has the right to begin the log: the founder, or the member with the lowest
- * node id. If its process cannot run, that member first gives up the right on disk and then
- * appoints one other member, the heir. Two members therefore never have the right at once. The
- * heir begins in the next epoch, so that its log prevails even if the founder is restored from
- * an earlier backup. */
+ * Exactly one member has the right to begin the log: the founder (the node that created the
+ * cluster), or otherwise the member with the lowest node id. If its process cannot run, that
+ * member first records on disk that it gives up the right, and then appoints one other member, the
+ * heir. Two members therefore never have the right at once. The heir begins in the next epoch, so
+ * that its log prevails even if the founder is restored from an earlier backup. */
 
 static bool can_begin(const struct consensus *c)
 {
@@ -960,7 +966,8 @@ static void poll_member(struct consensus *c, struct member_status *s,
                          on_status_response, s, &s->request);
 }
 
-/* Repeat this member's flags while any is set, and report once when all are cleared. */
+/* Keep sending this member's flags while any flag is set. When the last flag is cleared, send them
+ * one more time. */
 static void publish_flags(struct consensus *c)
 {
     uint8_t flags = condition_flags(c);
@@ -985,7 +992,7 @@ static void poll_members(struct consensus *c, enum raft_request_kind kind)
     }
 }
 
-/* 0: no member that has responded has keys. */
+/* Returns 0 if none of the members that responded has keys. */
 static uint64_t highest_epoch(const struct consensus *c)
 {
     const struct member_status *s;
@@ -1063,9 +1070,9 @@ static void on_changed(struct process_call *call,
         reconcile(c);
 }
 
-/* How long a member has been absent from Raft; 0 if it is taking part. Its node may be connected
- * while its Raft process hangs, or while the process has failed on a version that sends no
- * flags. */
+/* How long a member has been absent from Raft; 0 if it is taking part. A member can be connected
+ * and still be absent: its Raft process may hang, or the process may have failed on an older
+ * version that does not send flags. */
 static uint64_t absent_ms(const struct consensus *c,
                           const struct member_status *s)
 {
@@ -1119,8 +1126,8 @@ static void change_servers(struct consensus *c)
 
 /* ---- response encoding ----------------------------------------------------*/
 
-/* On the wire a status is a pair: an index in this table, then the number of kv_encode_status().
- * The second number counts only if the first is 0. */
+/* On the wire, a status is a pair of numbers: an index into this table, and the result of
+ * kv_encode_status(). The second number is used only if the first is 0. */
 static const enum err call_statuses[] = {
     ERR_OK, ERR_UNREACHABLE, ERR_TIMEOUT, ERR_BUSY, ERR_NO_SPACE, ERR_REFUSED};
 #define CALL_STATUSES_LEN (sizeof call_statuses / sizeof *call_statuses)
@@ -1206,8 +1213,8 @@ bool consensus_next_entry(struct slice *entries, struct kv_entry *out)
  *                             ^                  |
  *                             +-- no leader, or a new one
  *
- * A request that gets no response is sent again, to the new leader if there is one. A write
- * keeps its number in the session, so the leader does not apply it twice. */
+ * A request that gets no response is sent again, to the new leader if there is one. A write keeps
+ * its sequence number when it is resent, so the leader does not apply it twice. */
 
 /* A write or read that this node has started. */
 struct local_call {
@@ -1218,7 +1225,7 @@ struct local_call {
     struct node_id recipient;     /* the recipient of `request` */
     enum raft_request_kind kind;
     bool is_local;   /* a read of this node's own copy */
-    uint64_t number; /* of a write in the session */
+    uint64_t number; /* a write's sequence number */
     uint64_t until_ms;
     bool was_sent; /* the write may have been applied */
     struct buf content;
@@ -1433,7 +1440,7 @@ static uint64_t first_pending_write(const struct consensus *c)
     return c->next_write;
 }
 
-/* NULL: the call has failed, and `done` has run. */
+/* Returns NULL if the call has failed; `done` has then already run. */
 static struct local_call *new_call(struct consensus *c,
                                    enum raft_request_kind kind,
                                    uint64_t timeout_ms, consensus_done_fn *done,
@@ -1476,7 +1483,7 @@ static void start_call(struct local_call *w, enum err e)
 void consensus_write(struct consensus *c, const struct kv_command *command,
                      uint64_t timeout_ms, consensus_done_fn *done, void *arg)
 {
-    struct kv_command full = *command; /* `done` may free it */
+    struct kv_command full = *command; /* `done` may free `command` */
     struct local_call *w =
         new_call(c, RAFT_REQUEST_WRITE, timeout_ms, done, arg);
 
@@ -1505,7 +1512,7 @@ void consensus_read(struct consensus *c, const struct consensus_query *r,
 
 /* ---- requests of other members --------------------------------------------*/
 
-/* A write or read that another member has forwarded, while the process handles it. */
+/* A write or read that another member has forwarded and that the Raft process is handling. */
 struct forwarded_call {
     struct list node; /* consensus.forwarded */
     struct consensus *c;
@@ -1518,8 +1525,8 @@ static void send_response(struct consensus *c, struct stream *s,
 {
     struct buf out;
 
-    /* A node that is about to begin the log reports epoch 1. With epoch 0, another node would
-     * begin a second log. */
+    /* A node that is about to begin the log reports epoch 1. If it reported epoch 0, another node
+     * would begin a second log. */
     a->epoch = c->member.id != 0 ? c->member.epoch : c->is_founder ? 1 : 0;
     a->id = c->member.id;
     a->has_leader = c->frames != NULL && c->state.has_leader;
@@ -1843,8 +1850,10 @@ enum err consensus_recover(struct consensus *c, struct errmsg *em)
         return ERR_EXISTS;
     }
     if (c->failure != PROCESS_OK && c->failure != PROCESS_FAILED) {
-        err_set(em, "%s; or run `firn cluster recover` on another member",
-                c->failure_reason);
+        err_set(
+            em,
+            "%s; alternatively, run `firn cluster recover` on another member",
+            c->failure_reason);
         return ERR_IO;
     }
     log_warn(LOG_CLUSTER, "an operator started a recovery; the cluster "

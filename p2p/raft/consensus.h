@@ -3,8 +3,8 @@
  *     consensus_new -> consensus_enter -> writes and reads at any member
  *     -> consensus_close -> consensus_free
  *
- * A separate process runs Raft (process.h). Members exchange Raft messages and requests for the
- * leader over `/firn/raft/1`; see docs/protocol.md, "Consensus".
+ * A separate process runs Raft (process.h). Members use the protocol `/firn/raft/1` to exchange
+ * Raft messages and to send requests to the leader; see docs/protocol.md, "Consensus".
  *
  * A write completes when a majority of the voters has it on disk. During a change of leader,
  * writes and strong reads wait and are sent again. No write is applied twice.
@@ -35,7 +35,7 @@ struct consensus_members {
     const struct node_id *(*next)(size_t *it, void *arg);
     bool (*is_connected)(const struct node_id *id, void *arg);
     uint32_t (*site)(const struct node_id *id, void *arg); /* 0: unknown */
-    /* Add known addresses. */
+    /* Add the known addresses of the member to `node`. */
     void (*find)(struct node_addr *node, void *arg);
     struct quic *(*quic)(void *arg); /* NULL: p2p is off */
     void *arg;
@@ -45,12 +45,13 @@ struct consensus_config {
     struct loop *loop; /* borrowed */
     struct node_id self;
     const char *dir; /* The Raft directory, which need not exist yet. */
-    /* The program to run. It must call process_run() with the descriptor in its last argument.
-     * NULL forks this process instead, which is safe only in tests without threads. */
+    /* The program to run as the Raft process. It must call process_run() with the file descriptor
+     * given as its last argument. If NULL, the current process is forked instead, which is safe
+     * only in tests without threads. */
     const char *program;
     struct consensus_members members;
     struct voters_config voters;
-    /* Keys have changed. `c` is borrowed. */
+    /* Called when keys change. `c` is borrowed. */
     void (*changed)(const struct consensus_change *c, struct slice key,
                     struct slice value, void *arg);
     void *arg;
@@ -58,12 +59,12 @@ struct consensus_config {
 
 ERR_RESULT enum err consensus_new(const struct consensus_config *cfg,
                                   struct consensus **out);
-/* Stop the Raft process, which first transfers leadership if it is the leader. Runs the loop for
- * at most two seconds. */
+/* Stop the Raft process. If this node is the leader, it transfers leadership first. This function
+ * runs the event loop for at most two seconds. */
 void consensus_close(struct consensus *c);
 void consensus_free(struct consensus *c); /* may be NULL */
 
-/* A member has connected with one of FEATURE_LEVEL_RAFT_ALPNS; `arg` is the struct consensus. */
+/* Accept a connection that uses one of FEATURE_LEVEL_RAFT_ALPNS. `arg` is the struct consensus. */
 void consensus_accept(struct conn *conn, void *arg);
 
 /* Set the cluster that the node belongs to; NULL means none. `is_new` means that this node has
@@ -72,8 +73,8 @@ void consensus_accept(struct conn *conn, void *arg);
 void consensus_enter(struct consensus *c, const struct hash *cluster,
                      bool is_new);
 
-/* The feature level of the cluster (base/feature_level.h). Set it before consensus_enter(), and
- * whenever it changes. */
+/* Set the feature level of the cluster (base/feature_level.h). Call this before consensus_enter(),
+ * and whenever the level changes. */
 void consensus_set_level(struct consensus *c, uint32_t level);
 
 /* Call this before a member leaves or is removed. If the cluster needs that member's vote,
@@ -84,7 +85,8 @@ typedef void consensus_left_fn(enum err e, void *arg);
 void consensus_leave(struct consensus *c, const struct node_id *id,
                      consensus_left_fn *done, void *arg);
 
-/* Continue with this member's keys after the majority of the voters is permanently lost.
+/* Begin a new Raft log from this member's copy of the keys. Use this when the majority of the
+ * voters is permanently lost.
  *   ERR_UNSUPPORTED  this node is not in a cluster
  *   ERR_EXISTS       the cluster has a leader
  *   ERR_IO           Raft cannot run on this node */
@@ -103,22 +105,23 @@ enum consensus_state {
 /* A histogram of the round-trip times of the leader's AppendEntries messages, in seconds. If a
  * message carries entries, its time includes the follower's disk write. */
 #define CONSENSUS_BEAT_BOUNDS {0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.5}
-#define CONSENSUS_BEAT_BUCKETS 9 /* the last one has no bound */
+#define CONSENSUS_BEAT_BUCKETS 9 /* the last bucket has no upper bound */
 struct consensus_beats {
     uint64_t count[CONSENSUS_BEAT_BUCKETS];
     double sum_s;
 };
 
 #define CONSENSUS_WHY_SIZE 256
-/* Explains ERR_NO_SPACE. */
+/* The message for ERR_NO_SPACE. */
 #define CONSENSUS_NO_SPACE                                                     \
     "keys cannot be written, because too many voters have a full disk; free "  \
     "some space in their data_dir"
 
 struct consensus_info {
     enum consensus_state state;
-    /* The expected outcome of a write: ERR_OK, ERR_UNREACHABLE, ERR_NO_SPACE or ERR_UNSUPPORTED.
-     * A node whose process has failed forwards its writes, so it can report ERR_OK too. */
+    /* The expected outcome of a write: ERR_OK, ERR_UNREACHABLE, ERR_NO_SPACE or ERR_UNSUPPORTED. A
+     * node whose process has failed forwards its writes to the leader, so even that node can
+     * report ERR_OK. */
     enum err write;
     const char *why; /* "" or a sentence without its full stop; borrowed */
     bool has_leader;
@@ -136,7 +139,8 @@ bool consensus_is_responsive(const struct consensus *c,
 
 /* ---- keys -----------------------------------------------------------------*/
 
-/* `e` is the status of struct kv_result if the leader has processed the call, and otherwise:
+/* If the leader has processed the call, `e` is the status from struct kv_result. Otherwise `e` is
+ * one of:
  *   ERR_UNREACHABLE  no leader was reached in time; nothing was done
  *   ERR_TIMEOUT      the write may have been applied, or may still be applied
  *   ERR_LIMIT        too many calls are pending
@@ -157,5 +161,5 @@ void consensus_read(struct consensus *c, const struct consensus_query *r,
                     struct slice key, struct slice after, uint64_t timeout_ms,
                     consensus_done_fn *done, void *arg);
 
-/* Take the next entry of a result. False: no entries remain. */
+/* Decode the next entry of a result and advance `entries`. Returns false if no entries remain. */
 bool consensus_next_entry(struct slice *entries, struct kv_entry *out);

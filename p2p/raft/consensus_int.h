@@ -21,7 +21,7 @@ struct timer;
 struct raft_member {
     struct hash cluster;
     uint64_t epoch; /* incremented by consensus_recover() */
-    uint64_t id;    /* in Raft; 0: none yet */
+    uint64_t id;    /* the Raft id; 0: none yet */
     bool is_first;  /* see process_config */
 };
 
@@ -32,8 +32,9 @@ struct process_call {
                  struct slice entries);
 };
 
-/* The condition of a member. This byte is appended to the requests LEADER and JOIN and to their
- * responses; nodes of feature level 1 ignore it. The values are part of the protocol. */
+/* Flags that describe a member's health and its part in beginning the log. They form one byte,
+ * which is appended to the requests LEADER and JOIN and to their responses; nodes of feature level
+ * 1 ignore that byte. The values are part of the protocol. */
 enum raft_flag {
     RAFT_FLAG_FAILED = 1,    /* its Raft process cannot run */
     RAFT_FLAG_UNFIT = 2,     /* it should not remain a voter */
@@ -45,9 +46,9 @@ enum raft_flag {
 /* The latest information about a member, mostly from its responses. */
 struct member_status {
     struct node_id node;
-    uint64_t id;           /* in Raft; 0: unknown */
+    uint64_t id;           /* its Raft id; 0: unknown */
     uint64_t epoch;        /* 0: it has no keys */
-    uint64_t responded_ms; /* its last response; 0: none */
+    uint64_t responded_ms; /* when it last responded; 0: never */
     bool has_leader;
     /* False once a response to LEAVE shows that the leaving member is no longer a server. */
     bool is_listed;
@@ -62,7 +63,8 @@ struct member_status {
     uint64_t flags_ms;  /* when `flags` was received */
     uint8_t sent_flags; /* this node's flags in its last request */
     bool has_appointed; /* its last response had RAFT_FLAG_BEGIN */
-    /* The time of its last Raft message, or since which a message has been expected. */
+    /* When the member's last Raft message arrived, or when this node began to expect messages from
+     * it, whichever is later. */
     uint64_t message_ms;
 };
 
@@ -74,25 +76,27 @@ struct consensus {
     bool is_in_cluster;
     bool is_closing, is_reconciling;
     struct raft_member member;
-    bool had_member_state; /* the file "member" existed on entry */
+    /* the file "member" existed when consensus_enter() was called */
+    bool had_member_state;
     /* This node has just created the cluster and has no Raft id yet. */
     bool is_founder;
-    /* the directory must be moved aside before it is used */
+    /* The directory may hold the files of a former cluster, which must be moved aside first. */
     bool has_former_data;
     bool has_heir; /* `heir` was appointed to begin the log */
     struct node_id heir;
     uint32_t level;
     char why[CONSENSUS_WHY_SIZE]; /* why there is no Raft id yet */
 
-    struct frames *frames; /* NULL: the process does not run */
-    /* The socket of a former cluster's process, until that process exits. */
+    struct frames *frames; /* NULL: the process is not running */
+    /* The socket to the Raft process of a former cluster. It stays open until that process
+     * exits. */
     struct frames *ending;
     pid_t pid;        /* 0: none */
     bool has_started; /* the process has reported its state */
     char exit_reason[CONSENSUS_WHY_SIZE]; /* from FRAME_FAILURE */
     enum process_exit failure;            /* PROCESS_OK: the process can run */
     char failure_reason[CONSENSUS_WHY_SIZE];
-    /* The leader's revision, polled while the process cannot run. */
+    /* The leader's revision, polled while this node's Raft process cannot run. */
     uint64_t polled_revision;
     struct backoff restart;
     uint64_t restart_ms;
@@ -113,7 +117,7 @@ struct consensus {
     struct list forwarded; /* struct forwarded_call */
 
     uint64_t session;
-    uint64_t next_write; /* number in the session */
+    uint64_t next_write; /* the sequence number of the next write */
     struct consensus_beats beats;
     struct list local_calls; /* struct local_call */
     size_t local_calls_len;
@@ -134,10 +138,10 @@ struct member_status *consensus_member_status(struct consensus *c,
                                               const struct node_id *id);
 
 ERR_RESULT enum err consensus_save_member(const struct consensus *c);
-/* False: this node has no member state for this cluster. */
+/* Returns false if this node has no member state for this cluster. */
 bool consensus_load_member(struct consensus *c, const struct hash *cluster);
 
-/* Numbers are part of the protocol. */
+/* The numeric values are part of the protocol. */
 enum raft_request_kind {
     RAFT_REQUEST_WRITE = 1,  /* command of kv.h */
     RAFT_REQUEST_READ = 2,   /* is_list, limit, key, after */
@@ -165,7 +169,7 @@ void consensus_handle_request(struct consensus *c, struct stream *s,
 
 /* ---- connections to other members (raft_links.c) --------------------------*/
 
-/* With ERR_OK, `a` is the response, borrowed for the call. */
+/* If `e` is ERR_OK, `a` is the response, borrowed for the call. */
 typedef void raft_response_fn(enum err e, const struct raft_response *a,
                               void *arg);
 
@@ -178,7 +182,7 @@ ERR_RESULT enum err links_request(struct consensus *c, const struct node_id *to,
                                   struct slice content, uint64_t timeout_ms,
                                   raft_response_fn *done, void *arg,
                                   struct raft_request **out);
-/* The callback will not run. `a` may be NULL. */
+/* Cancel a request, so that its callback never runs. `a` may be NULL. */
 void links_request_cancel(struct raft_request *a);
 /* Could the request have reached the member? `a` may be NULL. */
 bool links_request_was_sent(const struct raft_request *a);

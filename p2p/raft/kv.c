@@ -9,18 +9,19 @@
 
 #define MAGIC UINT64_C(0x31766b6e72696600) /* "\0firnkv1" */
 
-/* Key and value follow in one block. */
+/* The key and the value follow the entry in the same allocation. */
 struct kv_item {
     struct kv_entry e;
     uint8_t bytes[];
 };
 
-/* The commands that one run of a node has sent. */
+/* The commands that a node has sent between one startup and the next. */
 struct kv_session {
     struct list node; /* kv.sessions */
     uint64_t id;
-    uint64_t answered; /* results of lower numbers are discarded */
-    uint64_t last;     /* the highest number applied */
+    /* Results of commands with a lower sequence number are discarded. */
+    uint64_t answered;
+    uint64_t last;                       /* the highest number applied */
     struct kv_result results[KV_WINDOW]; /* by number modulo KV_WINDOW */
     bool is_known[KV_WINDOW];
 };
@@ -36,7 +37,8 @@ struct kv {
 
 /* ---- command encoding -----------------------------------------------------*/
 
-/* The indexes are stored and sent, and never change. */
+/* Indexes into this table are stored in snapshots and sent on the wire, so the order must never
+ * change. */
 static const enum err statuses[] = {ERR_OK,        ERR_CONFLICT, ERR_NOT_FOUND,
                                     ERR_TOO_LARGE, ERR_PARSE,    ERR_RANGE};
 #define STATUSES_LEN (sizeof statuses / sizeof *statuses)
@@ -268,7 +270,8 @@ static bool is_repeated(struct kv_session *s, const struct kv_command *c,
 
     if (c->answered > s->answered)
         s->answered = c->answered;
-    /* Free the slots of the skipped numbers, whose commands may still arrive. */
+    /* Clear the result slots of any skipped sequence numbers, because those commands may still
+     * arrive. */
     for (uint64_t i = 0; i < KV_WINDOW && s->last + i < c->number; i++)
         s->is_known[(c->number - i) % KV_WINDOW] = false;
     if (s->last < c->number)

@@ -1,8 +1,8 @@
 /* The state machine behind the Raft log: a sorted set of keys and values.
  *
  * Every member applies the same commands in the same order and so reaches the same state. The
- * result of a command therefore never depends on time, randomness or available memory. A command
- * that fails has an ordinary result.
+ * result of a command therefore never depends on time, randomness or available memory. If a
+ * command fails, the failure is an ordinary result that every member computes.
  *
  *     writer   kv_put_command() -> log -> kv_apply() on every member
  *     reader   kv_get(), kv_next()
@@ -36,9 +36,11 @@
  * that this node never saw, and their revisions must not be reused. */
 #define KV_REVISIONS_LOST UINT64_C(1000000000)
 
-/* The number of results kept for each session. A node must not have more commands pending. */
+/* The number of results kept for each session. A node must not have more than this many commands
+ * pending. */
 #define KV_WINDOW 256
-#define KV_MAX_SESSIONS 1024 /* the least recently used is evicted */
+/* If there are more sessions, the least recently used session is evicted. */
+#define KV_MAX_SESSIONS 1024
 
 struct kv;
 
@@ -51,14 +53,14 @@ struct kv_entry {
     uint64_t renewals; /* since `revision` */
 };
 
-/* Numbers are part of the log and never change. */
+/* The numeric values are stored in the log and never change. */
 enum kv_kind {
     KV_PUT = 1,
     KV_DELETE = 2,
     KV_RENEW = 3,  /* extend the life of a key with a ttl */
     KV_EXPIRE = 4, /* delete the key if `renewals` still matches */
     /* These two copy the keys of an earlier log into a new log: */
-    KV_BEGIN = 5, /* no key; continue above `revision` */
+    KV_BEGIN = 5, /* has no key; later revisions exceed `revision` */
     KV_LOAD = 6   /* restore an entry with its revision */
 };
 
@@ -72,8 +74,8 @@ enum kv_condition {
 struct kv_command {
     enum kv_kind kind;
     uint64_t session;  /* 0: repetitions are not detected */
-    uint64_t number;   /* in the session, starting at 1 */
-    uint64_t answered; /* all lower numbers have completed */
+    uint64_t number;   /* sequence number in the session, from 1 */
+    uint64_t answered; /* all commands with a lower number have completed */
     struct slice key, value;
     enum kv_condition condition;
     uint64_t revision; /* for KV_REVISION, KV_BEGIN and KV_LOAD */
@@ -81,27 +83,29 @@ struct kv_command {
     uint64_t renewals; /* for KV_EXPIRE */
 };
 
-/* The outcome of a command. Every member computes the same one:
+/* The outcome of a command. Every member computes the same status:
  *   ERR_OK
  *   ERR_CONFLICT   the condition is not met
  *   ERR_NOT_FOUND  the key does not exist
  *   ERR_TOO_LARGE  KV_MAX_KEYS or KV_MAX_BYTES would be exceeded
  *   ERR_PARSE      the command is malformed, or comes from a later version
- *   ERR_RANGE      the command may have been applied, but its result has left the session's window */
+ *   ERR_RANGE      the command may have been applied, but its result is no longer stored */
 struct kv_result {
     enum err status;
-    uint64_t revision; /* ERR_OK: of the change; otherwise of the key, or 0 */
+    /* On success, the revision of the change. Otherwise the key's revision, or 0. */
+    uint64_t revision;
 };
 
-/* The number of a status in snapshots and on the wire; -1 if no command has that outcome. */
+/* Return the code that represents `status` in snapshots and on the wire, or -1 if no command can
+ * have that status. */
 int kv_encode_status(enum err status);
-/* False: the number is unknown. */
+/* Returns false if the code is unknown. */
 bool kv_decode_status(uint64_t number, enum err *out);
 
 /* Append the encoded command, padded to a multiple of 8 bytes. ERR_INVALID, ERR_TOO_LARGE,
  * ERR_NOMEM */
 ERR_RESULT enum err kv_put_command(struct buf *out, const struct kv_command *c);
-/* Borrows from the bytes. ERR_PROTO */
+/* Decode a command. Its key and value point into `bytes`. ERR_PROTO */
 ERR_RESULT enum err kv_read_command(const uint8_t *bytes, size_t len,
                                     struct kv_command *out);
 
@@ -124,7 +128,7 @@ ERR_RESULT enum err kv_apply(struct kv *kv, const uint8_t *bytes, size_t len,
 uint64_t kv_revision(const struct kv *kv); /* of the last change */
 size_t kv_len(const struct kv *kv);
 const struct kv_entry *kv_get(const struct kv *kv, struct slice key);
-/* The first key after `key` in byte order. An empty `key` gives the first of all keys. */
+/* The first key after `key` in byte order. An empty `key` returns the very first key. */
 const struct kv_entry *kv_next(const struct kv *kv, struct slice key);
 /* The entry at this index in key order, or NULL. */
 const struct kv_entry *kv_at(const struct kv *kv, size_t number);

@@ -26,14 +26,16 @@
 #define SNAPSHOT_MS 5000 /* timeout for installing a snapshot */
 /* Size of a log segment; three are preallocated. */
 #define SEGMENT_BYTES (4u << 20)
-#define UNSENT_MAX (64u << 20) /* above this, messages are dropped */
+/* Messages are dropped while this many bytes are queued for the node. */
+#define UNSENT_MAX (64u << 20)
 #define QUIET_MS 1000
 #define LEADER_SILENT_MS (3 * QUIET_MS)
 #define DISK_RETRY_MS 500
 #define LOCK_TRIES 50
 #define LOCK_PAUSE_US 100000
-#define LIST_BYTES_MAX (8u << 20) /* Bytes of one page of a list. */
-#define LOG_ENTRIES_MAX 8192      /* retained for members that lag */
+/* The maximum size in bytes of one page of a key listing. */
+#define LIST_BYTES_MAX (8u << 20)
+#define LOG_ENTRIES_MAX 8192 /* retained for members that lag */
 #define LOG_ENTRIES_MIN 64
 #define LOG_BYTES_MAX (64u << 20)
 #define DUMP_PAUSE_MS 5000
@@ -85,7 +87,8 @@ struct raft_process *process_of(struct raft_io *io)
 static void send_frame(struct raft_process *proc, enum frame_type type,
                        struct slice head, struct slice content)
 {
-    /* Without this frame the node would wait forever. Exit, so that it starts a new process. */
+    /* Without this frame the node would wait forever. Exit, so that the node starts a new
+     * process. */
     if (frames_send(proc->frames, type, head, content) != ERR_OK)
         process_fail(proc, PROCESS_FAILED, PROCESS_NO_MEMORY);
 }
@@ -126,8 +129,8 @@ static bool is_leader_alive(const struct raft_process *proc, raft_id leader)
            loop_now_ms(proc->loop) - proc->leader_seen_ms < LEADER_SILENT_MS;
 }
 
-/* Without snapshots the log grows forever, so such a process runs only while the cluster needs
- * its vote. */
+/* A process that cannot write snapshots has a log that grows forever. Such a process therefore
+ * runs only while the cluster needs its vote. */
 static bool has_lost_vote(struct raft *r)
 {
     for (unsigned i = 0; i < r->configuration.n; i++)
@@ -200,16 +203,16 @@ static void on_log(enum log_level level, const char *subject,
 
 /* ---- messages -------------------------------------------------------------
  *
- * libraft would open its own connections. These functions replace its transport and send every
- * message through the node, which has a connection to each member. */
+ * By default, libraft opens its own connections. These functions replace its transport and send
+ * every message through the node, which has a connection to each member. */
 
 struct process_peer_head {
     uint64_t id;
     struct node_id node;
 };
 
-/* A non-voter has no election timeout. It receives a heartbeat only when the commit index has
- * changed, and otherwise once a second. This reduces the leader's load in a large cluster. */
+/* A non-voter has no election timeout. It therefore receives a heartbeat only once a second,
+ * unless the commit index has changed. This reduces the leader's load in a large cluster. */
 static bool is_redundant_heartbeat(struct raft_process *proc,
                                    const struct raft_message *m)
 {
@@ -294,8 +297,8 @@ static void on_receive(struct raft_process *proc, struct slice content)
     report_state(proc);
 }
 
-/* Make the leader send heartbeats on every tick. libraft would skip a heartbeat shortly after
- * another message, mistake the resulting silence for a broken link, and delay the next write
+/* Make the leader send heartbeats on every tick. Otherwise libraft would skip a heartbeat shortly
+ * after another message, mistake the resulting silence for a broken link, and delay the next write
  * until the following heartbeat. */
 static void on_tick(struct raft_io *io)
 {
@@ -428,7 +431,7 @@ static enum err status_of(int rc)
     return rc == RAFT_NOSPACE ? ERR_NO_SPACE : ERR_BUSY;
 }
 
-/* ERR_OK: on_written() follows. */
+/* If this returns ERR_OK, on_written() is called later. */
 static enum err append_command(struct raft_process *proc, uint64_t number,
                                struct slice command)
 {
@@ -478,7 +481,8 @@ static void handle_write(struct raft_process *proc, uint64_t number,
         send_status(proc, number, status);
 }
 
-/* Append a command that the process itself has generated. False: try again later. */
+/* Append a command that the process itself has generated. Returns false if the caller must try
+ * again later. */
 static bool propose_command(struct raft_process *proc,
                             const struct kv_command *c)
 {
@@ -529,7 +533,8 @@ static void import_old_keys(struct raft_process *proc)
     }
 }
 
-/* Adapt the length of the log to the mean entry size, to bound its size in bytes. */
+/* Adapt the number of retained log entries to the mean entry size, to limit the log's size in
+ * bytes. */
 static void limit_log(struct raft_process *proc, size_t len)
 {
     size_t mean, max;
@@ -682,7 +687,7 @@ static void serve_read(struct raft_process *proc, uint64_t number,
 
 static void start_barrier(struct raft_process *proc);
 
-/* All entries that were committed when the barrier started have now been applied. */
+/* Called when all entries that were committed when the barrier started have been applied. */
 static void on_barrier(struct raft_barrier *req, int status)
 {
     struct raft_process *proc = req->data;
@@ -802,7 +807,7 @@ static void state_path(const struct raft_process *proc,
     snprintf(out, PATH_MAX + 8, "%s/state", proc->cfg.dir);
 }
 
-/* `out` stays empty if the file is missing or damaged. */
+/* Read the file "state". `out` stays empty if the file is missing or damaged. */
 static enum err read_state(const struct raft_process *proc, struct buf *out)
 {
     char path[PATH_MAX + 8];
@@ -874,7 +879,7 @@ static void write_dump(struct work *w)
                proc->dump_bytes.len - HASH_SIZE, &h);
     memcpy(proc->dump_bytes.ptr, h.b, HASH_SIZE);
     state_path(proc, path);
-    /* A failure is harmless: the next dump follows soon. */
+    /* A failure is harmless: the file is soon written again. */
     (void)!buf_save(&proc->dump_bytes, path);
 }
 
@@ -886,8 +891,8 @@ static void on_dumped(struct work *w)
     buf_clear(&proc->dump_bytes);
 }
 
-/* The dump must not be ahead of the local log, because entries that are not yet on this disk can
- * be lost in a crash. */
+/* The file "state" must not be ahead of the local log, because entries that are not yet on this
+ * disk can be lost in a crash. */
 static bool is_disk_behind(const struct raft_process *proc)
 {
     return proc->is_dumping || proc->raft.last_stored < proc->applied;
@@ -911,7 +916,8 @@ static bool prepare_dump(struct raft_process *proc)
     return true;
 }
 
-/* Write the file "state" after the loop has stopped. Runs the loop while writes are pending. */
+/* Write the file "state" after the loop has stopped. This function runs the loop again while disk
+ * writes are pending. */
 static void dump_before_exit(struct raft_process *proc)
 {
     uint64_t until_ms = clock_mono_ms() + LAST_DUMP_MS;
@@ -1050,7 +1056,8 @@ static int start_raft(struct raft_process *proc)
     process_limit_log(proc, LOG_ENTRIES_MAX);
     raft_set_max_inflight_entries(r, RAFT_MAX_ENTRIES / 4);
     raft_set_pre_vote(r, true);
-    /* libraft's limit would also refuse reads; see process_check_space(). */
+    /* Disable libraft's free-space threshold, because it would also refuse reads.
+     * process_check_space() checks the space instead. */
     raft_set_capacity_threshold(r, 0);
     if (proc->cfg.is_first)
         rc = begin_log(proc, address);
@@ -1151,7 +1158,8 @@ static void on_member(struct raft_process *proc, uint64_t number,
         rc = change_member(proc, &m);
     }
     if (rc != 0) {
-        /* libraft keeps the request after some errors, and would call back later. */
+        /* After some errors libraft keeps the request and would run its callback later, so clear
+         * the request. */
         proc->raft.legacy.change = NULL;
         status = ERR_REFUSED;
     }
@@ -1264,6 +1272,6 @@ enum process_exit process_run(int fd)
     if (proc->is_started && proc->exit == PROCESS_OK)
         dump_before_exit(proc);
     (void)frames_flush(proc->frames);
-    /* Acknowledged entries are on disk, and the system frees all memory. */
+    /* No cleanup is needed: acknowledged entries are on disk, and the kernel frees all memory. */
     return proc->exit;
 }

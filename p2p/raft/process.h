@@ -11,7 +11,7 @@
  *
  * The directory contains libraft's files and the file "state", a copy of the keys that is a few
  * seconds old. With that copy the node can serve local reads before it reaches other members,
- * detect a truncated log, and recover after the majority is lost.
+ * detect that its log was truncated, and recover after the majority is lost.
  *
  * Both sides are the same program, so frames contain structs in their memory layout. */
 #pragma once
@@ -30,7 +30,8 @@
 
 #define FRAME_MAX (128u << 20) /* bytes of the content */
 
-/* X(NUMBER, NAME) and the content. A Raft id has 8 bytes, and a node id 32. */
+/* Each line is X(NUMBER, NAME), with a comment that describes the frame's content. A Raft id has 8
+ * bytes, and a node id 32. */
 #define FRAME_TYPES(X)                                                         \
     /* to the process */                                                       \
     X(1, OPEN)    /* struct process_config: the first frame */                 \
@@ -60,8 +61,8 @@ struct process_config {
     char dir[PATH_MAX]; /* must exist */
     uint64_t id;        /* the Raft id; new for each log */
     struct node_id node;
-    /* Begin a log with this member as the only voter and with the keys of "state". The node sets
-     * this on every start until process_state.is_complete has been true. */
+    /* Begin a log with this member as the only voter and with the keys from the file "state". The
+     * node sets this on every start until the process has reported process_state.is_complete. */
     bool is_first;
     uint64_t election_ms, heartbeat_ms;
     uint32_t level; /* base/feature_level.h */
@@ -70,13 +71,14 @@ struct process_config {
 /* FRAME_STATE, sent whenever the state changes. The server list follows. */
 struct process_state {
     uint64_t term;
-    uint64_t last_index; /* of the log, at the start of the process */
+    uint64_t last_index; /* the last log index when the process started */
     uint64_t revision;   /* of the keys */
     bool is_complete;    /* all keys of an earlier log are imported */
     bool is_leader;
-    bool has_leader;      /* a leader has sent a message recently */
-    bool is_full;         /* the leader refuses writes with ERR_NO_SPACE */
-    bool lacks_snapshots; /* the process exits once it loses its vote */
+    bool has_leader; /* a leader has sent a message recently */
+    bool is_full;    /* the leader refuses writes with ERR_NO_SPACE */
+    /* Snapshots cannot be written, so the process exits once it is no longer a voter. */
+    bool lacks_snapshots;
     struct node_id leader;
     uint64_t changes; /* changes whenever the server list does */
     size_t servers_len;
@@ -100,11 +102,12 @@ struct server_change {
     struct consensus_server server;
 };
 
-/* FRAME_READ. The key follows, and for a list also the key after which the list starts. */
+/* FRAME_READ. The key follows this struct. A list request then adds a second key, after which the
+ * listing starts. */
 struct consensus_query {
-    /* A linearizable read at the leader; otherwise a read of the local copy. */
+    /* If true, the leader performs a linearizable read. If false, the local copy is read. */
     bool is_strong;
-    bool is_list; /* keys that begin with `key` */
+    bool is_list; /* list the keys that begin with `key` */
     size_t limit;
     size_t key_len, after_len;
 };
@@ -149,10 +152,10 @@ enum process_exit {
 /* Run the process on the socket `fd`, whose other end the node holds. */
 enum process_exit process_run(int fd);
 
-/* Explains process_state.lacks_snapshots. */
+/* The message for process_state.lacks_snapshots. */
 #define PROCESS_NO_SNAPSHOTS                                                   \
     "Raft cannot write snapshots, because the file system of data_dir lacks "  \
     "O_TMPFILE or /proc is not mounted; move data_dir to ext4, XFS or Btrfs"
 
-/* `PROGRAM PROCESS_FLAG DESCRIPTOR` must call process_run(). */
+/* When the program is run as `PROGRAM PROCESS_FLAG DESCRIPTOR`, it must call process_run(). */
 #define PROCESS_FLAG "--raft-process"

@@ -15,10 +15,12 @@
 /* Client writes leave this much of the preallocated log unused. Reads, elections and changes of
  * voters need the reserve, because they append entries too. */
 #define RESERVE_KIB 2048
-/* The log is short of space for a moment whenever writes outrun the allocation of segments. */
+/* A shortage of space must last this long to count as a full disk. Brief shortages occur whenever
+ * writes are faster than the allocation of new segments. */
 #define FULL_AFTER_MS 3000
 #define CAPACITY_VALID_MS 2000
-/* With less free space than this, a failed start is reported as a full disk. */
+/* If Raft fails to start and the disk has less free space than this, the failure is reported as a
+ * full disk. */
 #define START_BYTES (1u << 20)
 
 /* ---- at start -------------------------------------------------------------*/
@@ -95,7 +97,8 @@ void process_note_capacity(struct raft_process *proc,
                 .received_ms = loop_now_ms(proc->loop)};
 }
 
-/* The capacity of the server at this index. False: that server has not reported recently. */
+/* Get the unused log space of the server at index `at`. Returns false if that server has not
+ * reported recently. */
 static bool get_capacity(const struct raft_process *proc, unsigned at,
                          unsigned *kib)
 {
@@ -145,7 +148,8 @@ enum err process_check_space(struct raft_process *proc)
         proc->is_full = false;
         return ERR_OK;
     }
-    /* A member that started on a full disk allocates a segment only when an entry waits. */
+    /* A member that started on a full disk allocates a segment only when an entry is waiting to be
+     * written, so append a barrier entry. */
     if (s.is_any_exhausted)
         process_barrier(proc);
     proc->is_full = now - proc->had_space_ms >= FULL_AFTER_MS;

@@ -57,11 +57,12 @@ struct raft_process {
     uint64_t change_number;
     bool is_changing;
     struct raft_transfer transfer;
-    uint64_t leader_seen_ms; /* the leader's last message */
+    uint64_t leader_seen_ms; /* when the leader's last message arrived */
 
     unsigned log_max;    /* entries between two snapshots */
     bool wants_snapshot; /* The snapshot on disk is damaged or has no hash. */
-    /* The snapshot that libraft is loading is not needed. */
+    /* The keys were rebuilt from the file "state" and the log, so the snapshot that libraft is
+     * loading is not needed. */
     bool is_snapshot_replaced;
 
     /* Indexed like the server list. */
@@ -88,7 +89,8 @@ struct raft_process {
         uint64_t id, commit, sent_ms;
     } last_sent[RAFT_MAX_SERVERS];
 
-    uint64_t dumped; /* `applied` of the last dump */
+    /* the value of `applied` at the last dump to the file "state" */
+    uint64_t dumped;
     uint64_t dumped_ms;
     struct work dump;
     struct buf dump_bytes;
@@ -106,7 +108,8 @@ _Noreturn void process_fail(struct raft_process *proc, enum process_exit code,
 /* Apply a committed log entry to the keys. */
 void process_apply(struct raft_process *proc, uint64_t index,
                    struct slice command);
-/* Append an entry without a command, unless one is waiting to be committed. */
+/* Append a barrier, which is a log entry without a command. Does nothing if a barrier is already
+ * waiting to be committed. */
 void process_barrier(struct raft_process *proc);
 
 /* Append the index of the last applied entry, then the keys. */
@@ -118,11 +121,12 @@ ERR_RESULT enum err process_restore(struct raft_process *proc,
 
 /* ---- the disk (process_disk.c) ---------------------------------------------*/
 
-/* Before libraft starts. May call process_fail(). */
+/* Check that the system has the disk features that libraft needs. Call this before libraft starts.
+ * May call process_fail(). */
 void process_probe_disk(struct raft_process *proc);
-/* Call process_fail() with an explanation of an error from libraft's start. */
+/* Call process_fail() with an explanation of the error that libraft returned at startup. */
 _Noreturn void process_fail_start(struct raft_process *proc, int rc);
-/* `m` is the result of an AppendEntries. */
+/* Record the free log space that a server reports in `m`, an AppendEntries result. */
 void process_note_capacity(struct raft_process *proc,
                            const struct raft_message *m);
 /* Can a majority of the voters store a write? Returns ERR_BUSY for a brief shortage and
@@ -131,14 +135,15 @@ enum err process_check_space(struct raft_process *proc);
 
 /* ---- snapshots (process_snapshots.c) ---------------------------------------*/
 
-/* Set the snapshot functions of `fsm` and `io`, before raft_init(). */
+/* Set the snapshot functions of `fsm` and `io`. Call this before raft_init(). */
 void process_guard_snapshots(struct raft_process *proc);
-/* Take a snapshot every `entries` entries, and retain that many entries before it. */
+/* Take a snapshot every `entries` entries, and retain that many entries from before the
+ * snapshot. */
 void process_limit_log(struct raft_process *proc, unsigned entries);
-/* False: a new snapshot will replace this one. */
+/* Returns false if the snapshot must not be sent; a new snapshot will then replace it. */
 bool process_may_send_snapshot(struct raft_process *proc,
                                const struct raft_buffer *data);
-/* False: the snapshot must be discarded. */
+/* Returns false if a received snapshot must be discarded. */
 bool process_may_store_snapshot(const struct raft_process *proc,
                                 const struct raft_buffer *data,
                                 const struct node_id *sender);

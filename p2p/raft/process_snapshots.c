@@ -1,9 +1,9 @@
 /* Snapshots in the Raft process. A snapshot is verified (snapshot.h) at three points:
  *
- *     on loading     a damaged one is rebuilt from the file "state" and the log; if that is
+ *     on loading     a damaged snapshot is rebuilt from the file "state" and the log; if that is
  *                    impossible, the member rejoins and receives the keys from the others
- *     on sending     the leader replaces one that is damaged or has no hash
- *     on receiving   a damaged one is discarded before libraft stores it */
+ *     on sending     the leader replaces a snapshot that is damaged or has no hash
+ *     on receiving   a damaged snapshot is discarded before libraft stores it */
 #include <stdlib.h>
 
 #include "base/feature_level.h"
@@ -38,7 +38,8 @@ static int take_snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs,
     struct raft_process *proc = fsm->data;
     struct buf out;
 
-    /* After a start, the file "state" may be ahead of libraft. libraft retries later. */
+    /* After startup, the keys loaded from the file "state" may be ahead of the entries that
+     * libraft has applied. Refuse the snapshot for now; libraft retries later. */
     if (proc->applied > raft_last_applied(&proc->raft))
         return RAFT_BUSY;
     buf_init(&out, RAFT_MESSAGE_MAX);
@@ -55,7 +56,8 @@ static int take_snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs,
     return 0;
 }
 
-/* libraft would ignore an error and apply later commands to the wrong keys. */
+/* Exit on any error, because libraft would ignore the error and apply later commands to the wrong
+ * state. */
 static int restore_snapshot(struct raft_fsm *fsm, struct raft_buffer *buf)
 {
     struct raft_process *proc = fsm->data;
@@ -80,8 +82,9 @@ static int restore_snapshot(struct raft_fsm *fsm, struct raft_buffer *buf)
 
 /* ---- loading --------------------------------------------------------------*/
 
-/* Bring the keys of the file "state" up to the snapshot by applying the log, whose first entry
- * has the index `begin`. False: the log lacks some of the entries. */
+/* Apply log entries to the keys from the file "state" until they reach the snapshot's index. The
+ * first of `entries` has the index `begin`. Returns false if the log lacks some of the required
+ * entries. */
 static bool replay_log(struct raft_process *proc,
                        const struct raft_snapshot *snapshot, raft_index begin,
                        const struct raft_entry *entries, size_t len)
@@ -115,7 +118,8 @@ static int load_log(struct raft_io *io, raft_term *term, raft_id *voted_for,
         return RAFT_NOMEM;
     if (e == ERR_OK && snapshot_has_hash(bytes))
         return 0;
-    /* The log has checksums, so it is also preferred to a snapshot without a hash. */
+    /* The log has checksums, so replaying it is also safer than loading a snapshot that has no
+     * hash. */
     proc->is_snapshot_replaced =
         replay_log(proc, *snapshot, *begin, *entries, *len);
     if (e != ERR_OK && !proc->is_snapshot_replaced)
@@ -138,8 +142,8 @@ struct process_snapshot_read {
     struct raft_process *proc;
 };
 
-/* After a failed read libraft frees uninitialized pointers. It is given an empty snapshot
- * instead, which process_may_send_snapshot() then finds damaged. */
+/* If it is told that the read failed, libraft frees uninitialized pointers. Give libraft an empty
+ * snapshot instead; process_may_send_snapshot() then rejects that snapshot as damaged. */
 static void on_snapshot_read(struct raft_io_snapshot_get *req,
                              struct raft_snapshot *snapshot, int status)
 {

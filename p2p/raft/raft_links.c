@@ -1,11 +1,11 @@
-/* Connections of `/firn/raft/1`, one to each member that this node communicates with.
+/* The `/firn/raft/1` connections. There is one to each member that this node communicates with.
  *
  *     messages   a unidirectional stream that lasts as long as the connection
  *     snapshot   a separate unidirectional stream, so that it does not delay heartbeats
  *     request    a bidirectional stream for each request of consensus.c
  *
- * Messages may be lost, because Raft retransmits them. A message therefore never waits for a
- * connection, and a silent connection is closed early. */
+ * Messages may be lost, because Raft retransmits them. A message is therefore dropped if there is
+ * no connection, and a connection that receives nothing is closed after a short timeout. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -35,7 +35,8 @@
 
 enum raft_stream { STREAM_MESSAGES = 1, STREAM_SNAPSHOT = 2 };
 
-/* Close codes. With OLD and FORGOT, the reason string is the sender's Raft id. */
+/* Close codes. For OLD and FORGOT, the reason string is the Raft id of the member whose stream was
+ * rejected. */
 enum raft_close {
     RAFT_CLOSE_END = 0,
     RAFT_CLOSE_FOREIGN = 1, /* not a member of the cluster */
@@ -59,7 +60,8 @@ struct raft_link {
     struct stream *out;   /* messages */
     uint64_t out_to;      /* Raft ids */
     struct list requests; /* struct raft_request */
-    /* The entries that the member has acknowledged under this id, to detect their loss. */
+    /* How much of the log the member has acknowledged under this Raft id. This is used to detect
+     * that the member has lost entries. */
     uint64_t id, run, term, last_index;
     /* The send times of unacknowledged AppendEntries messages, oldest first. Responses arrive in
      * the same order. */
@@ -88,7 +90,7 @@ struct raft_in {
     bool is_for_us;
 };
 
-/* The head of a stream of messages or of a snapshot. */
+/* The header that starts a message stream or a snapshot stream. */
 struct raft_head {
     enum raft_stream kind;
     uint64_t epoch;
@@ -200,8 +202,8 @@ static enum err put_head(struct buf *out, const struct raft_head *h)
     return e == ERR_OK ? buf_add_varint(out, h->last_index) : e;
 }
 
-/* A node that was restored from a snapshot has an old log but the same Raft id. If that node
- * voted, an entry that it has acknowledged could be lost. */
+/* A node that was restored from a disk or VM snapshot has an old log but the same Raft id. If that
+ * node voted, an entry that it has acknowledged could be lost. */
 static bool has_lost_entries(struct raft_link *l, const struct raft_head *h)
 {
     struct member_status *m = consensus_member_status(l->c, &l->node);
@@ -292,7 +294,7 @@ static void deliver_message(struct raft_in *in, struct slice message)
                        (struct slice){head, sizeof head}, message);
 }
 
-/* False: the connection is closed. */
+/* Returns false if the header was rejected and the connection closed. */
 static bool take_head(struct raft_in *in, const struct raft_head *h)
 {
     struct consensus *c = in->c;
@@ -440,7 +442,8 @@ static void on_conn_closed(struct conn *conn, const struct conn_end *end,
 
     if (l != NULL && l->conn == conn)
         release_conn(l);
-    /* Ignore a reason that names an earlier Raft id: another member has already reported it. */
+    /* Ignore a close reason that names an earlier Raft id of this node: another member has already
+     * reported the same problem. */
     if (!end->by_peer || !end->is_app ||
         strtoull(end->reason, NULL, 10) != c->member.id)
         return;
@@ -458,7 +461,8 @@ static const struct conn_ops conn_ops = {
 
 static void send_requests(struct raft_link *l);
 
-/* The feature level that the ALPN stands for; 0: another protocol. */
+/* Return the feature level that the connection's ALPN stands for, or 0 if the ALPN is not
+ * Raft's. */
 static uint32_t level_of(const struct conn *conn)
 {
     for (uint32_t i = 0; i < FEATURE_LEVEL_MAX; i++)

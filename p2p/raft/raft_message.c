@@ -135,7 +135,8 @@ static bool read_entry(struct cursor *c, struct raft_entry *out,
     return true;
 }
 
-/* All entries share one block of data, which libraft frees together with the last entry. */
+/* All entries share one block of data, and libraft frees that block together with the last
+ * entry. */
 static enum err read_entries(struct cursor *c, struct raft_append_entries *a)
 {
     struct cursor begin = *c;

@@ -1,4 +1,4 @@
-/* The wire format of Raft messages: libraft's structs to bytes and back. docs/protocol.md,
+/* Converts Raft messages between libraft's structs and the wire format. docs/protocol.md,
  * "Consensus", is the specification.
  *
  * libraft trusts its input, so the reader validates everything that libraft does not, including
@@ -16,11 +16,12 @@
 
 #define RAFT_ADDRESS_MAX 64 /* the id of a node in hex digits */
 #define RAFT_MAX_SERVERS 1024
-#define RAFT_MAX_ENTRIES 1024 /* of one message */
+#define RAFT_MAX_ENTRIES 1024 /* per message */
 #define RAFT_ENTRY_MAX (1u << 20)
 #define RAFT_MESSAGE_MAX (96u << 20) /* a snapshot is the largest */
 
-/* Append the message, without `server_id` and `server_address`. ERR_TOO_LARGE, ERR_NOMEM */
+/* Append the encoded message to `out`, omitting `server_id` and `server_address`. ERR_TOO_LARGE,
+ * ERR_NOMEM */
 ERR_RESULT enum err raft_put_message(struct buf *out,
                                      const struct raft_message *m);
 

@@ -5,8 +5,8 @@
 #include "crypto/hash.h"
 #include "raft/kv.h"
 
-/* The content ends with a varint, whose last byte is below 0x80, so it never ends with this
- * mark. If the mark is damaged, kv_restore() rejects the trailer as surplus bytes. */
+/* The content ends with a varint, whose last byte is below 0x80, so the content itself never ends
+ * with this mark. If the mark is damaged, kv_restore() rejects the trailer as surplus bytes. */
 static const uint8_t mark[8] = {'f', 'i', 'r', 'n', 'b', '3', 0x01, 0xff};
 
 #define TRAILER_SIZE (HASH_SIZE + sizeof mark)
@@ -47,7 +47,7 @@ static enum err check_syntax(struct slice content)
     e = kv_restore(kv, content.ptr + sizeof(uint64_t),
                    content.len - sizeof(uint64_t));
     kv_free(kv);
-    /* A later format would have a trailer. */
+    /* A snapshot in a newer format would have a trailer, so this snapshot is corrupt. */
     return e == ERR_NEWER ? ERR_CORRUPT : e;
 }
 

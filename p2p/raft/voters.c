@@ -161,7 +161,8 @@ static const struct consensus_server *best_follower(const struct voters *v)
     return best;
 }
 
-/* The voter to demote: the one that has been offline longest, and never the leader. */
+/* Choose the voter to demote: a leaving or unfit voter if there is one, otherwise the voter that
+ * has been offline longest. The leader is never chosen. */
 static const struct consensus_server *worst_voter(const struct voters *v)
 {
     const struct consensus_server *worst = NULL;

@@ -1,4 +1,4 @@
-/* The choice of voters: the leader's next change to the Raft server list.
+/* Chooses the voters, by computing the leader's next change to the Raft server list.
  *
  * Every member of the cluster has the keys, but only one, three or five members vote. A write
  * commits when a majority of the voters has it on disk. More voters would slow writes down, and
@@ -24,16 +24,18 @@ struct voter_view {
     uint64_t offline_ms; /* how long it has been absent from Raft; 0: present */
     uint32_t site;       /* equal for nodes at one site; 0: unknown */
     bool is_leaving;
-    bool is_unfit; /* it votes only while no other member can */
+    /* The member is a voter only while no other member can replace it. */
+    bool is_unfit;
 };
 
 struct voters_config {
-    size_t max; /* of voters: 1, 3 or 5 */
+    size_t max; /* maximum number of voters: 1, 3 or 5 */
     /* A voter that is offline for this long is replaced. */
     uint64_t replace_after_ms;
 };
 
-/* `members` lists the entire cluster, and `self` is the leader. False: no change is needed. */
+/* Compute the next change to the server list. `members` lists the entire cluster, and `self` is
+ * the leader. Returns false if no change is needed. */
 bool voters_next(const struct voters_config *cfg, const struct node_id *self,
                  const struct voter_view *members, size_t members_len,
                  const struct consensus_server *servers, size_t servers_len,

@@ -23,19 +23,20 @@
 #define DATAGRAM_MAX 65527
 #define FRAME_DATAGRAM 1
 #define WAITING_MAX (128u << 10) /* queued while a circuit opens */
-/* Above this, datagrams are dropped, as on a congested link. */
+/* If more than this many bytes are unsent, datagrams are dropped, as on a congested link. */
 #define UNSENT_MAX (256u << 10)
 #define DIAL_MS 5000
 #define TICK_MS 250
-#define USED_MS 5000     /* a circuit is in use for this long after a send */
-#define SILENT_MS 2000   /* then the first hop counts as offline */
+#define USED_MS 5000 /* a circuit is in use for this long after a send */
+/* A first hop that sends nothing for this long counts as offline. */
+#define SILENT_MS 2000
 #define RESPONSE_MS 6000 /* must exceed the dial timeout of the hops */
-/* Without any reply for this long, the first hop is assumed to drop the data. */
+/* If no reply arrives for this long, the first hop is assumed to be dropping the data. */
 #define NO_REPLY_MS 3000
 #define PROBE_MS 500
 #define IDLE_MS 60000
 #define BAD_MS 10000
-#define PAUSE_MS 2000 /* after no path was found */
+#define PAUSE_MS 2000 /* retry delay after no path was found */
 #define TUNNEL_PAUSE_MS 10000
 
 static const struct framing datagram_frames = {FRAMING_VARINT, DATAGRAM_MAX};
@@ -245,8 +246,8 @@ static size_t read_frame(struct circuit *ci, size_t at)
     return len - in.len;
 }
 
-/* Delivering a datagram runs arbitrary callbacks, which may even close the relay. False: the
- * circuit was freed. */
+/* Delivering a datagram runs arbitrary callbacks, which may even close the relay. Returns false if
+ * the circuit was freed. */
 static bool read_frames(struct circuit *ci)
 {
     size_t at = 0, used;
@@ -482,8 +483,8 @@ static bool is_tunnel(const struct circuit *ci)
     return quic_detour_kind(&ci->addr) == QUIC_BY_HTTPS;
 }
 
-/* Report a failed tunnel to QUIC, so that dials stop waiting for it. A relayed circuit is not
- * reported, because a path may still be found. */
+/* Report a failed tunnel to QUIC, so that dials stop waiting for it. The failure of a relayed
+ * circuit is not reported, because a path may still be found. */
 static void report_failure(struct circuit *ci)
 {
     ci->state = CIRCUIT_IDLE;
@@ -660,8 +661,8 @@ void relay_find(const struct relay *r, struct node_addr *node)
 
 /* ---- timeouts -------------------------------------------------------------*/
 
-/* Has the first hop failed to respond or to forward data? It may have advertised a path that it
- * lacks. */
+/* Has the first hop failed to respond or to forward data? The hop may have advertised a path that
+ * it does not have. */
 static bool is_hop_stalled(const struct circuit *ci, uint64_t now)
 {
     return (ci->state == CIRCUIT_REQUESTED &&
@@ -678,7 +679,8 @@ static void check_circuit(struct circuit *ci, uint64_t now)
         free_circuit(ci);
         return;
     }
-    /* Keep the entry: a connection that has moved to a direct path may return to it. */
+    /* Close an idle circuit but keep its table entry, because a connection that has moved to a
+     * direct path may return to the circuit. */
     if (now - ci->used_ms > IDLE_MS && ci->state != CIRCUIT_IDLE)
         close_circuit(ci);
     if (is_used && is_hop_stalled(ci, now)) {
@@ -732,8 +734,9 @@ static struct circuit *get_circuit(struct relay *r,
     return ci;
 }
 
-/* A tunnel's id is the second part of the peer's id, because the first part identifies the
- * relayed circuit. For an unknown peer, the id is derived from its address. */
+/* A tunnel's id is the second QUIC_DETOUR_ID bytes of the peer's node id, because the first
+ * QUIC_DETOUR_ID bytes identify the relayed circuit. If the peer is unknown, the tunnel's id is
+ * derived from the peer's address. */
 static void make_tunnel_id(const struct node_id *peer, const struct addr *at,
                            uint8_t out[static QUIC_DETOUR_ID])
 {

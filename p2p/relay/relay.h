@@ -1,4 +1,5 @@
-/* Connections to unreachable nodes, through nodes that can reach both ends.
+/* Connects to nodes that cannot be reached directly, by relaying through nodes that can reach both
+ * ends.
  *
  *     A cannot reach C, but B can  ->  A opens a stream to B and names C
  *     B opens a stream to C        ->  B forwards the bytes in both directions
@@ -32,9 +33,9 @@ struct relay;
 struct relay_config {
     struct loop *loop; /* borrowed */
     struct node_id self;
-    /* Find the next hop on the best path to `target` that avoids all nodes in `avoid`. With
-     * `is_first`, the hop must not be the target itself, and may be a guess. False: no path
-     * exists. */
+    /* Find the next hop on the best path to `target` that avoids all nodes in `avoid`. If
+     * `is_first` is set, the hop must not be the target itself, and it may be a guess. Returns
+     * false if no path exists. */
     bool (*next)(const struct node_id *target, const struct node_id *avoid,
                  size_t avoid_len, bool is_first, struct node_id *out,
                  void *arg);
@@ -46,16 +47,17 @@ struct relay_config {
     /* Only cluster members may open circuits to or through this node. */
     bool (*is_member)(const struct node_id *peer, void *arg);
     bool serves_others; /* members may reach each other through this node */
-    /* For networks that block UDP. has_tunnel() reports whether HTTPS could reach a node at
-     * these addresses. open_tunnel() starts to connect, and relay_tunnel_opened() completes the
-     * attempt; it returns false if it cannot start. */
+    /* For networks that block UDP. has_tunnel() reports whether HTTPS could reach a node at these
+     * addresses. open_tunnel() starts to connect, or returns false if it cannot. The outcome is
+     * later reported through relay_tunnel_opened(). */
     bool (*has_tunnel)(const struct addr *addrs, size_t len, void *arg);
     bool (*open_tunnel)(const uint8_t id[static QUIC_DETOUR_ID],
                         const struct addr *addrs, size_t len, void *arg);
     void *arg;
-    size_t max_passing;          /* concurrently forwarded streams */
-    size_t max_passing_per_peer; /* the same limit for one peer */
-    bool is_https_first;         /* try HTTPS before a relayed circuit */
+    size_t max_passing; /* maximum number of streams forwarded at once */
+    /* maximum number of those streams for one peer */
+    size_t max_passing_per_peer;
+    bool is_https_first; /* try HTTPS before a relayed circuit */
     /* Borrowed. Forwarded bytes have the lowest priority. */
     struct limits *limits;
     uint64_t max_speed; /* forwarded bytes per second; 0: no limit */
@@ -63,29 +65,30 @@ struct relay_config {
 
 ERR_RESULT enum err relay_new(const struct relay_config *cfg,
                               struct relay **out);
-/* The endpoint must be closed. May be NULL. */
+/* The QUIC endpoint must already be closed. `r` may be NULL. */
 void relay_free(struct relay *r);
 
-/* For quic_config. */
+/* The relay's protocol entry for struct quic_config. */
 struct quic_protocol relay_protocol(struct relay *r);
 /* The relay stays attached until the endpoint closes. */
 void relay_attach(struct relay *r, struct quic *q);
 
-/* Add the addresses of `node` that work with HTTPS: those at which a tunnel was tried, and that
- * of a tunnel which `node` has opened. */
+/* Add the addresses at which `node` may be reachable over HTTPS. These are the addresses to which
+ * this node has tried a tunnel, and the address of an incoming tunnel from `node`. */
 void relay_find(const struct relay *r, struct node_addr *node);
 
-/* Complete open_tunnel(). `fd` is a socket that carries one datagram per frame (base/frames.h);
- * a thread connects its other end to HTTPS. The relay takes ownership of `fd`. On failure `fd`
- * is -1, and `why` (copied) is the cause, or "" if the cause is unknown. */
+/* Report the outcome of open_tunnel(). `fd` is a socket that carries one datagram per frame
+ * (base/frames.h); a thread connects its other end to HTTPS. The relay takes ownership of `fd`. On
+ * failure `fd` is -1, and `why` (copied) is the cause, or "" if the cause is unknown. */
 void relay_tunnel_opened(struct relay *r,
                          const uint8_t id[static QUIC_DETOUR_ID], int fd,
                          const char *why);
-/* Take over such a socket for an incoming tunnel. `id` receives the id of the tunnel. */
+/* Take ownership of the socket of an incoming tunnel. `fd` carries frames as in
+ * relay_tunnel_opened(). `id` receives the id of the tunnel. */
 void relay_tunnel_accept(struct relay *r, int fd,
                          uint8_t id[static QUIC_DETOUR_ID]);
-/* Has a peer proved its key in this accepted tunnel? A connection that was established
- * elsewhere and has moved into the tunnel is a proof too. */
+/* Has a peer authenticated itself in this incoming tunnel? A connection that was established on
+ * another path and then migrated into the tunnel also counts. */
 bool relay_tunnel_is_proven(const struct relay *r,
                             const uint8_t id[static QUIC_DETOUR_ID]);
 
@@ -94,7 +97,7 @@ bool relay_tunnel_is_proven(const struct relay *r,
 size_t relay_hops(const struct relay *r, const struct addr *remote,
                   struct node_id out[static RELAY_MAX_HOPS]);
 
-/* Numbers are part of the protocol. */
+/* The numeric values are part of the protocol. */
 enum relay_answer {
     RELAY_ACCEPTED = 0,
     RELAY_NO_WAY = 1,

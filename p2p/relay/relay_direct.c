@@ -43,7 +43,8 @@ void relay_called(const struct node_id *peer, const struct addr *from,
 
     uint64_t now = loop_now_ms(r->cfg.loop);
 
-    /* Limit the rate, because each call makes this node ping addresses that the peer has chosen. */
+    /* Limit the rate, because each such message makes this node ping addresses that the peer has
+     * chosen. */
     if (ci == NULL || ci->state != CIRCUIT_OPEN ||
         now < ci->called_ms + CALLED_MS || !r->cfg.is_member(peer, r->cfg.arg))
         return;
@@ -57,8 +58,8 @@ void relay_called(const struct node_id *peer, const struct addr *from,
         circuit_punch(ci);
 }
 
-/* If the peer has an IPv6 address, the first round accepts only IPv6. Such a path rarely depends
- * on a NAT mapping that can expire. */
+/* If the peer has an IPv6 address, the first round of hole punching accepts only IPv6 paths. An
+ * IPv6 path rarely depends on a NAT mapping that can expire. */
 static bool must_wait(const struct circuit *ci, const struct addr *at)
 {
     for (size_t i = 0; i < ci->peer_addrs_len && ci->calls <= 1; i++)
@@ -67,8 +68,8 @@ static bool must_wait(const struct circuit *ci, const struct addr *at)
     return false;
 }
 
-/* A symmetric NAT uses a different address for each destination, so only the peer's pings reveal
- * that address. */
+/* A symmetric NAT gives the peer a different public address for each destination. This node can
+ * learn that address only from the source of the peer's pings. */
 void relay_seen(const struct node_id *peer, const struct addr *at, bool is_pong,
                 void *arg)
 {

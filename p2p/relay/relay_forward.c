@@ -10,12 +10,12 @@
 
 #define REQUEST_MAX 1024 /* bytes accepted before the response */
 
-/* One direction. Received bytes are charged to the node's speed limits before the sender may
- * send more. */
+/* One direction of a forwarded stream. Received bytes are charged to the node's speed limits
+ * before the sender may send more. */
 struct lane {
     struct transit *transit;
     int from;
-    size_t owed;    /* received, but not yet returned to the window */
+    size_t owed; /* received, but not yet returned to the flow-control window */
     size_t counted; /* the part of `owed` charged as download */
     struct limit_flow down, up;
 };
@@ -24,7 +24,8 @@ struct transit {
     struct list node;
     struct relay *r;
     struct node_id requester; /* the node that the request came from */
-    /* the requester's, the next hop's; NULL if closed */
+    /* side[0] is the requester's stream, and side[1] is the stream to the next hop. Each is NULL
+     * once it is closed. */
     struct stream *side[2];
     struct lane lanes[2]; /* lanes[i] reads from side[i] */
     struct buf in;        /* the request, then the response */
@@ -35,8 +36,9 @@ struct transit {
     bool is_open;      /* the circuit was accepted */
 };
 
-/* The queued bytes of an open stream are still sent, because they may close a connection. The
- * other end reads them and then finishes its own direction. */
+/* If the circuit is open, the stream's queued bytes are still sent, because they may contain a
+ * packet that closes a connection. The other end reads them and then finishes its own
+ * direction. */
 static void drop_stream(struct stream **s, bool is_open)
 {
     if (*s == NULL)
@@ -70,7 +72,8 @@ static void end_transit(struct transit *p)
 
 /* ---- forwarding -----------------------------------------------------------*/
 
-/* Return credit to the sender if the other side keeps up and the speed limits allow it. */
+/* Return flow-control credit to the sender if the other side keeps up and the speed limits allow
+ * it. */
 static void return_credit(struct lane *l)
 {
     const struct transit *p = l->transit;
@@ -363,7 +366,7 @@ static size_t count_transits(const struct relay *r, const struct node_id *peer)
     return n;
 }
 
-/* Above a limit the stream gets no callbacks, so the endpoint resets it. */
+/* If a relay limit is exceeded, install no callbacks; the endpoint then resets the stream. */
 static void on_stream(struct conn *c, struct stream *s, void *arg)
 {
     struct relay *r = arg;

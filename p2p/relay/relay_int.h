@@ -73,17 +73,18 @@ struct circuit {
     struct buf waiting; /* frames queued until the circuit opens */
     uint64_t used_ms;   /* when the last datagram was sent */
     uint64_t requested_ms;
-    uint64_t unanswered_ms; /* the first send without a reply; 0: none */
-    uint64_t pause_ms;      /* the earliest time to reopen */
-    uint64_t call_ms;       /* the next search for a direct path */
+    /* when the oldest unanswered datagram was sent; 0: none */
+    uint64_t unanswered_ms;
+    uint64_t pause_ms; /* the earliest time to reopen */
+    uint64_t call_ms;  /* when to search for a direct path next */
     unsigned calls;
-    uint64_t called_ms; /* the peer's last search */
-    uint64_t move_ms;   /* a migration may last until then */
+    uint64_t called_ms; /* when the peer last searched for a direct path */
+    uint64_t move_ms;   /* a migration may be in progress until this time */
     /* the addresses that the peer reported */
     struct addr peer_addrs[DISCO_MAX_ADDRS];
     size_t peer_addrs_len;
     struct defer work; /* opens the circuit, or reads from it */
-    bool has_failed;   /* not yet reported to QUIC */
+    bool has_failed;   /* the failure is not yet reported to QUIC */
     /* The peer has finished the stream; the circuit closes once `in` is read. */
     bool has_ended;
     bool is_reading, is_freed;
@@ -102,14 +103,16 @@ struct relay {
         uint64_t until_ms;
     } bad[BAD_MAX];
     size_t bad_next;
-    bool is_dialling;     /* dialling a hop, which must not use a circuit */
-    struct list transits; /* struct transit */
+    /* A hop is being dialled, and that dial must not use a relayed circuit. */
+    bool is_dialling;
+    struct list transits;              /* struct transit */
     struct limit_own own_down, own_up; /* for all forwarded bytes */
     struct relay_stats stats;
 };
 
 /* Connect to a hop without using a relayed circuit. `done` runs once, from the loop, unless
- * hop_cancel() is called first. It receives a reference to the connection, or NULL on failure. */
+ * hop_cancel() is called first. `done` receives a reference to the connection, or NULL on
+ * failure. */
 typedef void hop_fn(struct conn *c, void *arg);
 struct hop_dial;
 ERR_RESULT enum err hop_connect(struct relay *r, const struct node_id *hop,

@@ -5,8 +5,8 @@
  *
  *     firn/channels/NAME/CHANNEL = VERSION        "" if the channel was deleted
  *
- * Each channel is also an entry of the catalogue, for members that cannot read these keys. A
- * node without a cluster has only the catalogue entries.
+ * Each channel is also stored as an entry in the image catalogue, for members that cannot read
+ * these keys. A node without a cluster has only the catalogue entries.
  *
  * Thread: the loop. */
 #pragma once
@@ -29,7 +29,7 @@ void node_channels_free(struct node_channels *ch);
 void node_channels_set(struct node_channels *ch, const char *name,
                        const char *channel, const char *version,
                        catalogue_done_fn *done, void *arg);
-/* Clear the channels of a version that is about to be deleted, so that they do not name it if it
- * is added again. */
+/* Clear the channels that point to a version that is about to be deleted. Otherwise they would
+ * point to that version again if it were added later. */
 void node_channels_drop(struct node_channels *ch, const char *name,
                         const char *version);

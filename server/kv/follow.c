@@ -13,7 +13,7 @@ struct kv_follow {
     struct kv_follow_config cfg;
     struct kv_watcher watcher;
     uint64_t seen;   /* the latest revision examined */
-    uint64_t resets; /* node_kv_resets() at that time */
+    uint64_t resets; /* node_kv_resets() when `seen` was set */
     bool is_reading;
     bool is_stale;  /* a key has changed since reading began */
     bool is_closed; /* freed when the pending read completes */

@@ -2,7 +2,8 @@
  *
  *     kv_follow_new() -> begin, take for each key, end -> a key changes -> begin, ...
  *
- * The reads use this node's own copy, so they also work without a majority.
+ * The reads use this node's own copy of the keys, so they work even if a majority of the voters is
+ * offline.
  *
  * Thread: the loop. */
 #pragma once
@@ -27,5 +28,5 @@ struct kv_follow_config {
 /* The first read starts immediately. ERR_NOMEM */
 ERR_RESULT enum err kv_follow_new(const struct kv_follow_config *cfg,
                                   struct kv_follow **out);
-/* Call this before node_kv_free(). No callback runs afterwards. May be NULL. */
+/* Call this before node_kv_free(). No callback runs afterwards. `f` may be NULL. */
 void kv_follow_free(struct kv_follow *f);

@@ -18,7 +18,7 @@
 
 #define TICK_MS 1000
 #define TRIAL_MS (UINT64_C(120) * 1000)
-/* A trial fails after this much time without any other member. */
+/* A trial fails once the node has spent this long with no connection to any other member. */
 #define ISOLATED_MS 10000
 #define RETRY_FIRST_MS 10000
 #define RETRY_MAX_MS (UINT64_C(24) * 3600 * 1000)
@@ -29,7 +29,8 @@ struct node_settings {
     struct shared_settings start; /* in effect when the node started */
     struct shared_settings held;  /* the values in `now` */
     struct shared_settings old;   /* before the trial */
-    struct shared_settings read;  /* the cluster's latest complete values */
+    /* the values from the last complete read of the keys */
+    struct shared_settings read;
     struct shared_settings next;
     struct kv_follow *keys;
     struct timer *timer;   /* runs during a trial, and until a retry */
@@ -129,8 +130,8 @@ static bool is_isolated(const struct node *n)
     return true;
 }
 
-/* Two related settings arrive as separate writes and may conflict in between, so the first
- * failure is retried without logging. */
+/* Two related settings arrive as separate writes, so they may conflict until the second write
+ * arrives. The first failure is therefore retried without being logged. */
 static void reject_settings(struct node_settings *s, const struct errmsg *em)
 {
     snprintf(s->problem, sizeof s->problem, "%s", em->text);
@@ -190,8 +191,8 @@ static void roll_back(struct node_settings *s)
     s->retry_ms =
         loop_now_ms(s->cfg.node->loop) + backoff_fail(&s->retry, rng_u64());
     snprintf(s->problem, sizeof s->problem,
-             "this node lost all other members after the shared settings "
-             "changed, so it restored the previous settings");
+             "this node lost contact with all other members after the shared "
+             "settings changed, so it restored the previous settings");
     log_error(LOG_NODE, "%s", s->problem);
 }
 

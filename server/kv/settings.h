@@ -2,9 +2,9 @@
  *
  *     the keys change -> select those for this node (shared_settings.h) -> reconfigure modules
  *
- * New settings are on trial for two minutes. If this node loses all other members during the
- * trial, it restores the previous settings and retries later. Otherwise a wrong value could
- * isolate the node, and no correction could reach it.
+ * New settings are on trial for two minutes. If this node loses its connections to all other
+ * members during the trial, it restores the previous settings and retries later. Otherwise a wrong
+ * value could isolate the node, and no correction could reach it.
  *
  * Thread: the loop. */
 #pragma once
@@ -32,7 +32,8 @@ void node_settings_free(struct node_settings *s);
 
 /* The settings in effect. Borrowed until control returns to the loop. */
 const struct config *node_settings_now(const struct node_settings *s);
-/* The value that a setting will have after a restart, or NULL if it will not change. */
+/* The value that the setting at index `at` will have after a restart, or NULL if it will not
+ * change. */
 const char *node_settings_next(const struct node_settings *s, size_t at);
 /* Why the shared settings are not in effect on this node; "" if they are. */
 const char *node_settings_trouble(const struct node_settings *s);

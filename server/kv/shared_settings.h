@@ -6,8 +6,9 @@
  *     firn/settings/log.level/rack=a    nodes with this label in node.labels
  *     firn/settings/log.level/id=ID     one node
  *
- * A key lower in this list takes precedence. Of two labels, the one that comes first in
- * node.labels wins. A node's own file, environment and flags override all shared values.
+ * A key lower in this list takes precedence. If keys exist for two of a node's labels, the label
+ * that comes first in node.labels wins. A node's own configuration file, environment and flags
+ * override all shared values.
  *
  * The values that apply are saved in the file `settings` in data_dir, for the next start:
  *
@@ -27,7 +28,8 @@
 #include "server/config/config.h"
 
 #define SHARED_PREFIX "firn/settings/"
-#define SHARED_LABEL_SIZE 304 /* the limit of node.labels, with the NUL */
+/* the maximum size of a label, including the NUL */
+#define SHARED_LABEL_SIZE 304
 #define SHARED_VALUE_SIZE 64
 
 /* Indexed like config_settings. */
@@ -39,7 +41,7 @@ struct shared_settings {
     } at[CONFIG_MAX_SETTINGS];
 };
 
-/* False for settings that differ on each node or that control access to it. */
+/* False for settings that differ on each node or that control access to the node. */
 bool setting_is_shared(const struct setting *s);
 /* True if a change takes effect immediately, and false if it needs a restart. */
 bool setting_is_live(const struct setting *s);
@@ -54,12 +56,14 @@ ERR_RESULT enum err shared_check(const char *name, const char *value,
 #define SHARED_KEY_SIZE 400
 void shared_key(const char *name, const char *label,
                 char out[static SHARED_KEY_SIZE]);
-/* Split a key. Both results are empty if it is not the key of a setting. */
+/* Split a key into the setting's name and the label. Both are empty if `key` is not the key of a
+ * setting. */
 void shared_key_parts(struct slice key, char name[static SHARED_LABEL_SIZE],
                       char label[static SHARED_LABEL_SIZE]);
 
-/* Store a key in `s` if it is valid, applies to the node with these labels and this id, and
- * takes precedence over the current value. */
+/* Store the setting given by `key` and `value` in `s`. The setting is ignored unless it is valid,
+ * applies to the node identified by `labels` and `self`, and takes precedence over the value
+ * already in `s`. */
 void shared_take(struct shared_settings *s, const struct config_texts *labels,
                  const struct node_id *self, struct slice key,
                  struct slice value);
@@ -67,8 +71,9 @@ void shared_take(struct shared_settings *s, const struct config_texts *labels,
 /* At startup: apply the shared values to the settings that still have their defaults. ERR_NOMEM */
 ERR_RESULT enum err shared_apply(const struct shared_settings *s,
                                  struct config *c);
-/* For a running node: set `now` to `start` plus the shared values that take effect immediately.
- * `now` borrows from both and must not be cleared. ERR_NOMEM, or the errors of config_check() */
+/* For a running node: set `now` to the startup configuration `start`, updated with the shared
+ * values that take effect immediately. `now` borrows from `s` and `start`, and must not be
+ * cleared. ERR_NOMEM, or the errors of config_check() */
 ERR_RESULT enum err shared_update(const struct shared_settings *s,
                                   const struct config *start,
                                   struct config *now, struct errmsg *em);

@@ -125,7 +125,7 @@ test('a node that loses all members after a change rolls it back until they retu
     await b.stop();
     await untilLogged(a, 'restored the previous settings');
     await holds([a], 'peers.dead_after', '12s');
-    assert.match((await a.api('GET', '/config')).trouble, /lost all other members/);
+    assert.match((await a.api('GET', '/config')).trouble, /lost contact with all other members/);
     await b.restart({ samePort: true });
     await untilLogged(a, 'peers.dead_after is 40s', 2);
     assert.equal((await setting(a, 'peers.dead_after')).text, '40s');
