@@ -7,7 +7,7 @@
 
 const struct opt cmd_options[] = {
     {"url", 0, "URL", OPT_NOTHING,
-     "the node (FIRN_URL, or http://127.0.0.1:8420)"},
+     "node URL (FIRN_URL, or http://127.0.0.1:8420)"},
     {"node", 0, "NAME", OPT_NODES,
      "run the command on another node of the cluster"},
     {"json", 0, NULL, OPT_NOTHING,

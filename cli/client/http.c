@@ -611,8 +611,8 @@ static enum err translate(struct http *h, CURLcode rc, struct errmsg *em)
         err_set(
             em,
             "the node at %s is not the one that issued the token, or it has a "
-            "new certificate that does not verify for this address; name "
-            "its issuer in SSL_CERT_FILE, or run `firn login %s`",
+            "new certificate that does not verify for this address; set "
+            "SSL_CERT_FILE to the issuer's certificate, or run `firn login %s`",
             h->base, h->base);
         return ERR_AUTH;
     case CURLE_SSL_CACERT_BADFILE:
@@ -625,7 +625,7 @@ static enum err translate(struct http *h, CURLcode rc, struct errmsg *em)
     case CURLE_PEER_FAILED_VERIFICATION:
         err_set(em,
                 "the certificate of %s is not known; run `firn login %s`, or "
-                "name its authority in SSL_CERT_FILE",
+                "set SSL_CERT_FILE to the certificate of its authority",
                 h->base, h->base);
         return ERR_AUTH;
     case CURLE_WEIRD_SERVER_REPLY:

@@ -142,7 +142,7 @@ static enum err take_cursor(const json_t *page, char **next, struct errmsg *em)
     char *copy = NULL;
 
     if (*after != '\0' && *next != NULL && strcmp(after, *next) == 0) {
-        err_set(em, "the node sends the same page of a list again");
+        err_set(em, "the node sent the same page of a list twice");
         return ERR_PROTO;
     }
     if (*after != '\0' && (copy = strdup(after)) == NULL)

@@ -27,7 +27,7 @@ static const struct advice {
     enum detail_use detail;
     const char *text;
 } advice_table[] = {
-    {"bad_request", SHOW, "Check that --url names a Firn node."},
+    {"bad_request", SHOW, "Check that --url points to a Firn node."},
     {"invalid_request", SHOW,
      "Correct the command; `firn help COMMAND` describes its arguments."},
     {"partial_upload", HIDE,
@@ -40,19 +40,21 @@ static const struct advice {
     {"invalid_address", SHOW,
      "Write ID@IP:PORT, ID@[IP]:PORT, or the ID alone."},
     {"invalid_peer_id", SHOW, "`firn peers` lists the ids of the peers."},
-    {"peer_is_self", HIDE, "Name another node."},
+    {"peer_is_self", HIDE, "Specify a different node."},
     {"invalid_doc_ticket", SHOW,
      "Copy the complete ticket. It begins with \"doc\"."},
     {"doc_value_empty", HIDE, "To delete a key, run `firn docs rm`."},
     {"peer_banned", HIDE, "`firn unban PEER` lifts the ban."},
     {"doc_read_only", HIDE,
-     "Join it again with a ticket from `firn docs share --write`."},
-    {"origin_not_allowed", HIDE, "Check that --url names the node itself."},
+     "Join the document again with a ticket from `firn docs share --write`."},
+    {"origin_not_allowed", HIDE,
+     "Check that --url points directly to the node."},
     {"route_not_found", HIDE,
-     "The node is older than this program, or newer; see `firn version`."},
+     "The node runs an older or newer version than this program; see `firn "
+     "version`."},
     {"blob_not_found", HIDE,
-     "Store it with `firn add`, or fetch it with `firn get TICKET` or --peer "
-     "ID@IP:PORT."},
+     "Store the file with `firn add`, or fetch it with `firn get TICKET` or "
+     "`firn get HASH --peer ID@IP:PORT`."},
     {"collection_not_found", HIDE, "Fetch it with `firn get TICKET`."},
     {"file_not_found", SHOW, "Check the path within the folder."},
     {"tag_not_found", HIDE, "`firn tags` lists the tags."},
@@ -60,19 +62,20 @@ static const struct advice {
     {"image_exists", HIDE,
      "The content of a version never changes. Add a new version."},
     {"image_word_taken", HIDE, "Choose another name."},
-    {"image_changes", SHOW, "Name the version instead of the channel."},
+    {"image_changes", SHOW, "Specify the version instead of the channel."},
     {"tag_reserved", SHOW,
-     "Only the node changes the tags image:NAME:VERSION and image-lease:HASH. "
-     "`firn images rm` deletes an image."},
+     "The tags image:NAME:VERSION and image-lease:HASH are managed by the "
+     "node. `firn images rm` deletes an image."},
     {"last_replica", SHOW, "`firn images rm` deletes the image."},
     {"image_refused", SHOW, "See `firn help images add`."},
     {"transfer_not_found", HIDE, "`firn transfers` lists the transfers."},
     {"peer_not_found", HIDE, "`firn peers` lists the peers."},
     {"doc_not_found", HIDE, "`firn docs ls` lists the documents."},
-    {"doc_key_not_found", HIDE, "`firn docs ls DOC` lists its keys."},
+    {"doc_key_not_found", HIDE,
+     "`firn docs ls DOC` lists the keys of the document."},
     {"author_not_found", HIDE,
      "`firn docs authors` lists the authors of this node."},
-    {"asset_not_found", HIDE, "Check that --url names the node itself."},
+    {"asset_not_found", HIDE, "Check that --url points directly to the node."},
     {"token_required", SHOW,
      "Run `firn login`. On the node's machine, you can also use sudo or set "
      "FIRN_DATA_DIR."},
@@ -82,23 +85,24 @@ static const struct advice {
     {"no_password", HIDE, "Run `sudo firn passwd` on the node's machine."},
     {"page_header_missing", HIDE, "Run `firn login`, or set FIRN_TOKEN."},
     {"owner_required", HIDE,
-     "Run `sudo firn passwd`, or run it as the user of the node."},
+     "Run `sudo firn passwd`, or run the command as the account that runs the "
+     "node."},
     {"user_not_found", HIDE, "`firn user ls` lists the users."},
     {"scope_missing", SHOW, "`firn help token` lists the scopes."},
     {"token_not_found", HIDE, "`firn token ls` lists the tokens."},
     {"token_name_taken", HIDE,
      "Choose another name, or delete the old token with `firn token rm`."},
     {"cluster_not_found", HIDE,
-     "`firn cluster ls` lists the members, and `firn cluster codes` the "
+     "`firn cluster ls` lists the members, and `firn cluster codes` lists the "
      "invitations."},
     {"cluster_exists", HIDE,
      "To add a node, run `firn cluster invite`. To change clusters, run `firn "
      "cluster leave` first."},
     {"cluster_secret", HIDE,
-     "To add a node, set the same cluster.secret on it. To use invitations "
-     "instead, remove the setting and restart the node."},
+     "To add a node, set the same cluster.secret on that node. To use "
+     "invitations instead, remove the setting and restart the node."},
     {"cluster_refused", SHOW,
-     "`firn cluster invite` on a member creates a new invitation."},
+     "To create a new invitation, run `firn cluster invite` on a member."},
     {"ticket_not_found", SHOW, "`firn access` lists the shares."},
     {"login_ends_here", HIDE,
      "Run `firn login`, or set FIRN_TOKEN to a token from `firn token new "
@@ -121,22 +125,32 @@ static const struct advice {
      "Both nodes must be in the same cluster and run a version that supports "
      "--node."},
     {"node_unreachable", HIDE,
-     "Check that it is running; `firn nodes` shows which members are online."},
+     "Check that the node is running; `firn nodes` shows which members are "
+     "online."},
     {"method_not_allowed", HIDE,
-     "The node is older than this program, or newer; see `firn version`."},
-    {"blob_tagged", SHOW, "`firn rm --force` removes it with its tags."},
+     "The node runs an older or newer version than this program; see `firn "
+     "version`."},
+    {"blob_tagged", SHOW,
+     "`firn rm --force` removes the file together with its tags."},
     {"blob_partial", HIDE,
-     "Fetch the rest with `firn get TICKET`, or with --peer."},
+     "Fetch the rest with `firn get TICKET`, or with `firn get HASH --peer "
+     "ID@IP:PORT`."},
     {"file_missing", SHOW, "Run the command again to add the missing file."},
     {"blob_busy", HIDE,
-     "Wait for its transfer to end, or stop the transfer with `firn cancel`."},
+     "Wait for the file's transfer to end, or stop the transfer with `firn "
+     "cancel`."},
     {"range_not_held", HIDE,
-     "Fetch the rest with `firn get TICKET`, or with --peer."},
-    {"bandwidth_test_runs", HIDE, "Try again when that test has ended."},
-    {"transfer_ended", HIDE, "`firn transfers` shows its result."},
-    {"peer_not_connected", HIDE, "Connect to it with `firn connect PEER`."},
+     "Fetch the rest with `firn get TICKET`, or with `firn get HASH --peer "
+     "ID@IP:PORT`."},
+    {"bandwidth_test_runs", HIDE,
+     "Try again when the running bandwidth test has ended."},
+    {"transfer_ended", HIDE,
+     "`firn transfers` shows the result of the transfer."},
+    {"peer_not_connected", HIDE,
+     "Connect to the peer with `firn connect PEER`."},
     {"doc_name_taken", HIDE, "Choose another name."},
-    {"doc_shared", HIDE, "`firn docs rm DOC KEY` deletes its keys."},
+    {"doc_shared", HIDE,
+     "`firn docs rm DOC KEY` deletes keys from the document."},
     {"doc_removes_keys", HIDE,
      "Choose another key, or delete the longer keys with --prefix."},
     {"doc_clock", SHOW,
@@ -159,34 +173,35 @@ static const struct advice {
      "Ask the peer's operator for its current id and address."},
     {"doc_lines_failed", SHOW, "Correct those lines and import them again."},
     {"peer_refused", HIDE,
-     "It may have banned this node or reached its peer limit."},
+     "The peer may have banned this node or reached its peer limit."},
     {"headers_too_large", HIDE,
      "Check FIRN_TOKEN, and any proxy in front of the node."},
     {"blob_damaged", HIDE,
      "`firn verify` finds the damaged parts; then fetch the file again."},
     {"database_damaged", SHOW,
-     "Check the disk of data_dir, then restore firn.db from a backup."},
+     "Check the disk that holds data_dir, then restore firn.db from a backup."},
     {"internal", SHOW, "Please report this error."},
     {"fetch_failed", HIDE, "`firn peers` lists the connected peers."},
     {"too_busy", SHOW, "Try again in a moment."},
-    {"p2p_stopped", HIDE, "Start it in the dashboard, or restart the node."},
+    {"p2p_stopped", HIDE,
+     "Start peer-to-peer networking in the dashboard, or restart the node."},
     {"p2p_disabled", HIDE, "Set p2p.enabled=true and restart the node."},
     {"p2p_cannot_start", SHOW, "Fix the cause, then restart the node."},
     {"shutting_down", HIDE, "Try again after the node has restarted."},
     {"fetch_timeout", HIDE,
-     "Connect to a node that has it with `firn connect`, or add --peer "
+     "Connect to a node that has the file with `firn connect`, or add --peer "
      "ID@IP:PORT."},
     {"timeout", HIDE, "Try again, or raise the node's http.request_timeout."},
     {"peer_unreachable", HIDE,
-     "Give its address with `firn connect ID@IP:PORT`."},
+     "Give the peer's address with `firn connect ID@IP:PORT`."},
     {"peer_timeout", HIDE,
-     "Check that it is running and that UDP traffic reaches it."},
+     "Check that the peer is running and that UDP traffic reaches it."},
     {"doc_value_missing", HIDE,
-     "No connected node has it now; --timeout waits longer."},
+     "No connected node has the value now; use --timeout to wait longer."},
     {"no_space", SHOW,
      "`firn prune` deletes cached files, and `firn rm` deletes the files that "
      "you name."},
-    {"storage_failed", SHOW, "Check the disk of data_dir."},
+    {"storage_failed", SHOW, "Check the disk that holds data_dir."},
 };
 
 static bool is_verbose;
@@ -313,7 +328,10 @@ static void write_message(const struct http_reply *r, const json_t *doc,
         append_text(em, "\n%s", hint);
     if (r->status >= 500 && *request != '\0' &&
         (r->status == 500 || is_verbose))
-        append_text(em, "\nThe node's log has more under request %s.", request);
+        append_text(em,
+                    "\n"
+                    "The node's log has details under request %s.",
+                    request);
     if (!shows_detail)
         problem_add_details(em, api_str(doc, "detail"));
 }

@@ -181,8 +181,8 @@ static enum err choose_match(struct cli *c, const json_t *response,
 
     if (len == 0) {
         err_set(em, "nothing on this node has this name or hash\n"
-                    "`firn ls` lists files, `firn tags` tags, `firn images "
-                    "ls` images.");
+                    "`firn ls` lists files, `firn tags` lists tags, and `firn "
+                    "images ls` lists images.");
         return ERR_NOT_FOUND;
     }
     if (len > 1 && json_object_get(v, "peers") != NULL)

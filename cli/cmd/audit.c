@@ -218,8 +218,9 @@ static const struct opt audit_options[] = {
     {"lines", 'n', "N", OPT_NOTHING, "number of lines (default 100)"},
     {"since", 0, "TIME", OPT_NOTHING,
      "start time: 2026-11-20 or 2026-11-20T10:11:12Z"},
-    {"name", 0, "NAME", OPT_NOTHING, "show only this token or user"},
-    {"from", 0, "IP", OPT_NOTHING, "show only this address"},
+    {"name", 0, "NAME", OPT_NOTHING,
+     "show only requests by this token or user"},
+    {"from", 0, "IP", OPT_NOTHING, "show only requests from this address"},
     {"target", 0, "TEXT", OPT_NOTHING, "show only paths that contain TEXT"},
     {"refused", 0, NULL, OPT_NOTHING, "show only refused requests"},
     {0},
@@ -232,9 +233,10 @@ const struct cmd audit_commands[] = {
      .help =
          "Show the requests that changed something on the node or were\n"
          "refused, oldest first. Each line has the time, token or user,\n"
-         "address, HTTP status and target. \"local\" is a caller on the\n"
-         "node's own machine. From other machines, the command requires the\n"
-         "scope admin.\n"
+         "address, HTTP status and target. \"local\" is a caller on the "
+         "node's\n"
+         "own machine. If you run the command from another machine, you need\n"
+         "the admin scope.\n"
          "\n"
          "In a pipe, the fields are separated by tabs and times are in UTC.",
      .options = audit_options,

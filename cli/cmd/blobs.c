@@ -880,7 +880,7 @@ static const struct opt ticket_options[] = {
     {"endpoint", 'e', NULL, OPT_NOTHING,
      "print only the node's ticket, for iroh 1.x"},
     {"sequence", 's', NULL, OPT_NOTHING,
-     "also include the hashes that WHAT lists"},
+     "treat WHAT as a hash list; include its entries"},
     {0},
 };
 
@@ -916,9 +916,9 @@ const struct cmd blobs_commands[] = {
      .summary = "list the files and folders on the node",
      .help =
          "List the files and folders on the node. A terminal shows the size\n"
-         "in binary units (1 KiB is 1024 bytes), the part that is stored, the\n"
-         "first digits of the hash, the name and the tags. A folder is one\n"
-         "line with the total size of its files.\n"
+         "in binary units (1 KiB is 1024 bytes), the percentage that is\n"
+         "stored, the first digits of the hash, the name and the tags. A\n"
+         "folder is shown as one line with the total size of its files.\n"
          "\n"
          "In a pipe, the tab-separated fields are hash, size in bytes, stored\n"
          "bytes, state and tags. Tags are joined by commas; a comma or\n"
@@ -963,15 +963,16 @@ const struct cmd blobs_commands[] = {
      .summary = "share a stored file or folder and print its ticket",
      .help =
          "Print a ticket with which another node can download WHAT from this\n"
-         "node, using `firn get` or iroh 0.35. In a cluster, this creates a\n"
-         "share: anyone who has the ticket can download for a week, or until\n"
-         "`firn access --withdraw` revokes the share. Creating a share\n"
-         "requires the scope blobs:write; without it, the ticket grants no\n"
-         "access.\n"
+         "node, using `firn get` or iroh 0.35. In a cluster, the command also\n"
+         "creates a share: anyone who has the ticket can download for a week,\n"
+         "or until `firn access --withdraw` revokes the share. Creating a\n"
+         "share requires the scope blobs:write; without that scope, the\n"
+         "ticket grants no access.\n"
          "\n"
          "In all commands, WHAT is a complete hash, a tag, a file name, or\n"
-         "the first 8 or more digits of a hash, tried in this order. If WHAT\n"
-         "is ambiguous, the command lists the matches and does nothing.",
+         "the first 8 or more digits of a hash. These interpretations are\n"
+         "tried in that order. If WHAT is ambiguous, the command lists the\n"
+         "matches and does nothing.",
      .options = ticket_options,
      .min_args = 1,
      .max_args = 1,
@@ -1004,11 +1005,11 @@ const struct cmd blobs_commands[] = {
     {.name = "prune",
      .synopsis = "",
      .summary = "delete cached files to free space",
-     .help =
-         "Delete cached files, which the node fetched only to write them to\n"
-         "disk or to forward them. The node also evicts them by itself when\n"
-         "it needs space. Files that were added or tagged, or that belong to\n"
-         "a document or a folder, are kept.",
+     .help = "Delete cached files. A cached file is one that the node fetched\n"
+             "only to write it to disk or to forward it. The node also evicts\n"
+             "cached files automatically when it needs space. Files that were\n"
+             "added or tagged, or that belong to a document or a folder, are\n"
+             "kept.",
      .options = prune_options,
      .exec = cmd_prune},
     {0},

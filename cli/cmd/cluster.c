@@ -171,11 +171,12 @@ static enum err invite(struct cli *c, const json_t *body, struct errmsg *em)
     } else if (e == ERR_OK) {
         printf("%s%s\n", c->quiet ? "" : "firn cluster join ",
                api_str(code, "code"));
-        cli_note(c, "%s",
-                 is_reusable
-                     ? "Run this command on each node that should join."
-                     : "Run this command on the other node. It works once; "
-                       "`firn cluster invite` creates another invitation.");
+        cli_note(
+            c, "%s",
+            is_reusable
+                ? "Run this command on each node that should join."
+                : "Run this command on the other node. The invitation works "
+                  "once; `firn cluster invite` creates another invitation.");
     }
     json_decref(code);
     return explain_no_cluster(c, e, em);
@@ -304,7 +305,7 @@ static void report_join(struct cli *c, bool was_member)
     else if (connected == 0 && len > 1)
         cli_note(c,
                  "This node is already a member of %s, but no other member "
-                 "responds. Give the address of one with --address.",
+                 "responds. Give the address of a member with --address.",
                  name);
     else
         cli_note(c,
@@ -414,12 +415,13 @@ static enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
         return explain_no_cluster(c, e, em);
     /* Not a note: --quiet and --json must not hide it. */
     if (opens && !asks)
-        fputs("Warning: any node on the local network can now find and "
-              "download the files of\n"
-              "this node. `firn cluster new` closes them; `firn cluster leave "
-              "--stay-closed`\n"
-              "leaves without opening them.\n",
-              stderr);
+        fputs(
+            "Warning: any node on the local network can now find and download "
+            "the files of\n"
+            "this node. `firn cluster new` restricts access to members again.\n"
+            "`firn cluster leave --stay-closed` leaves without opening the "
+            "files.\n",
+            stderr);
     else
         cli_note(c, "Left the cluster.%s",
                  opens ? "" : " The files stay closed; see `firn access`.");
@@ -498,7 +500,8 @@ static enum err find_member(const json_t *members, const char *text,
                     "the members");
         return ERR_NOT_FOUND;
     }
-    err_set(em, "%zu members have that name; use the id of one", found);
+    err_set(em, "%zu members have that name; use the member's id instead",
+            found);
     return ERR_INVALID;
 }
 
@@ -669,7 +672,7 @@ static enum err print_access(const struct cli *c, const json_t *access)
         puts(json_string_value(peers));
     else if (json_array_size(peers) == 0)
         cli_note(c, "No other node may read without a ticket. `firn access "
-                    "anyone` opens this node.");
+                    "anyone` allows all nodes to read.");
     json_array_foreach(peers, i, one) puts(json_string_value(one));
     if (json_array_size(tickets) == 0)
         return ERR_OK;
@@ -698,7 +701,7 @@ static enum err cmd_access(struct cli *c, const struct opts *o,
         e = thing_call(c, &t, NULL, NULL, em);
         if (e == ERR_OK && term_is_tty(stderr))
             cli_note(c, "The share is revoked on this node. Other nodes that "
-                        "have a copy apply their own rules.");
+                        "have a copy apply their own access rules.");
         return e;
     }
     if (opts_args(o) > 0)
@@ -755,8 +758,8 @@ static const struct cmd cluster_subcommands[] = {
      .summary = "create a cluster",
      .help =
          "Create a cluster with this node as its first member, and print the\n"
-         "command with which another node joins. The content of the shared\n"
-         "documents is carried over.",
+         "command that another node runs to join. The content of the shared\n"
+         "documents is carried over into the new cluster.",
      .options = code_options,
      .max_args = 1,
      .exec = cmd_cluster_new},
@@ -765,12 +768,13 @@ static const struct cmd cluster_subcommands[] = {
      .summary = "join a cluster with an invitation",
      .help =
          "Join a cluster. CODE is the invitation that `firn cluster new` or\n"
-         "`firn cluster invite` printed on a member. A node that is already a\n"
-         "member reconnects to the addresses in the invitation. With\n"
-         "--address, PORT defaults to the port in the invitation.\n"
+         "`firn cluster invite` printed on a member. If this node is already\n"
+         "a member, it reconnects to the addresses in the invitation. If\n"
+         "--address has no PORT, the port in the invitation is used.\n"
          "\n"
-         "Other users of this machine can see command arguments. If CODE is\n"
-         "\"-\", the invitation is read from standard input.",
+         "Other users of this machine can see command arguments. To keep the\n"
+         "invitation private, give \"-\" as CODE; the invitation is then read\n"
+         "from standard input.",
      .options = join_options,
      .max_args = 1,
      .exec = cmd_cluster_join},
@@ -778,8 +782,8 @@ static const struct cmd cluster_subcommands[] = {
      .synopsis = "",
      .summary = "create an invitation for another node",
      .help =
-         "Create an invitation and print the command with which another node\n"
-         "joins. Unless --reusable is given, the invitation admits one node\n"
+         "Create an invitation and print the command that another node runs\n"
+         "to join. Unless --reusable is given, the invitation admits one node\n"
          "and works only while this node is running.",
      .options = code_options,
      .exec = cmd_cluster_invite},
@@ -791,10 +795,9 @@ static const struct cmd cluster_subcommands[] = {
     {.name = "cluster remove",
      .synopsis = "NAME...",
      .summary = "remove nodes from the cluster",
-     .help =
-         "Remove nodes from the cluster, by name or id. The other members\n"
-         "reject them immediately, and they need a new invitation to rejoin.\n"
-         "All reusable invitations are revoked.",
+     .help = "Remove nodes from the cluster, by name or id. The other members\n"
+             "reject a removed node immediately, and that node needs a new\n"
+             "invitation to rejoin. All reusable invitations are revoked.",
      .min_args = 1,
      .max_args = CMD_MANY,
      .exec = cmd_cluster_remove},
@@ -815,9 +818,10 @@ static const struct cmd cluster_subcommands[] = {
      .summary = "recover after the permanent loss of most nodes",
      .help =
          "Make the keys of `firn kv` writable again after a majority of the\n"
-         "voters is permanently lost. The cluster continues from this node's\n"
-         "copy of the keys, so changes that only the lost nodes had are lost\n"
-         "too. The remaining nodes follow this node as soon as they reach it.\n"
+         "voters (the members that vote on each write) is permanently lost.\n"
+         "The cluster continues from this node's copy of the keys, so changes\n"
+         "that only the lost nodes had are lost too. The remaining nodes\n"
+         "follow this node as soon as they reach it.\n"
          "\n"
          "Run this command on one node only, and never for a temporary\n"
          "outage. Otherwise both parts of the cluster accept writes, and the\n"
@@ -828,13 +832,14 @@ static const struct cmd cluster_subcommands[] = {
      .synopsis = "",
      .summary = "leave the cluster",
      .help =
-         "Leave the cluster. This node keeps its files and documents. Without\n"
-         "a cluster, any node on the local network can find and download the\n"
-         "files, so the command prints a warning and, on a terminal, asks for\n"
-         "confirmation.\n"
+         "Leave the cluster. This node keeps its files and documents. Once\n"
+         "this node has left, any node on the local network can find and\n"
+         "download its files. The command therefore prints a warning and, on\n"
+         "a terminal, asks for confirmation.\n"
          "\n"
-         "With --stay-closed, other nodes need a ticket to download, until\n"
-         "this node joins a cluster again or `firn access` changes the rule.",
+         "With --stay-closed, other nodes need a ticket to download. This\n"
+         "restriction lasts until this node joins a cluster again or you\n"
+         "change the access rule with `firn access`.",
      .options = leave_options,
      .exec = cmd_cluster_leave},
     {0},
@@ -846,7 +851,7 @@ const struct cmd cluster_commands[] = {
      .summary = "create or join a cluster, and manage its nodes",
      .help =
          "The nodes of a cluster trust each other, share documents and find\n"
-         "each other's files. Other nodes can see neither files nor\n"
+         "each other's files. Non-members can see neither the files nor the\n"
          "documents. On the first node, run:\n"
          "  firn cluster new\n"
          "Then run the command that it prints on the next node.\n"
@@ -861,10 +866,11 @@ const struct cmd cluster_commands[] = {
      .help =
          "Without arguments, show which nodes may read the files and\n"
          "documents of this node, and list the shares. An argument changes\n"
-         "the rule immediately: \"members\" admits the members of the\n"
-         "cluster, \"anyone\" admits anyone who knows a hash, and a list of\n"
-         "ids admits those nodes. Without a cluster, the nodes on the local\n"
-         "network count as members.\n"
+         "the access rule immediately: \"members\" admits the members of the\n"
+         "cluster, \"anyone\" admits anyone who knows a hash, and a list of "
+         "ids\n"
+         "admits those nodes. If this node is not in a cluster, the nodes on\n"
+         "the local network count as members.\n"
          "\n"
          "See also docs/access.md.",
      .options = access_options,

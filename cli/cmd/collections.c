@@ -485,7 +485,7 @@ const struct cmd collections_commands[] = {
      .summary = "share files and folders with another node",
      .help =
          "Store the files and folders on the node and print the command that\n"
-         "downloads them on another node. The node serves them, also after a\n"
+         "downloads them on another node. The node serves them, even after a\n"
          "restart, until `firn rm` removes them. In a cluster, anyone who has\n"
          "the ticket can download them for a week, or until\n"
          "`firn access --withdraw` revokes the share.\n"

@@ -199,11 +199,11 @@ const struct cmd discovery_commands[] = {
      .synopsis = "",
      .summary = "show how this node finds other nodes",
      .help =
-         "Show each discovery source: its state, whether it announces this\n"
-         "node, how many nodes it sees now and has found in total, its error\n"
-         "count and its latest error. Then list the nodes that each source\n"
-         "sees. In a pipe, each line begins with \"source\" or \"sighting\".\n"
-         "With --json, each line is one source.\n"
+         "Show each discovery source (a method of finding nodes): its state,\n"
+         "whether it announces this node, how many nodes it sees now and has\n"
+         "found in total, its error count and its latest error. Then list the\n"
+         "nodes that each source sees. In a pipe, each line begins with\n"
+         "\"source\" or \"sighting\". With --json, each line is one source.\n"
          "\n"
          "  static    the list in the settings\n"
          "  mdns      Avahi, on the local network\n"

@@ -315,7 +315,7 @@ static void say_not_bound(struct doctor *d, const char *check,
     size_t i;
 
     snprintf(hint, sizeof hint,
-             "Another program may use that port (`ss -lntup` lists them), or "
+             "Another program may use that port (check with `ss -lntup`), or "
              "this machine does not have that address: see %s.",
              setting);
     json_array_foreach(list, i, v)
@@ -337,18 +337,21 @@ static void check_certificate(struct doctor *d)
 
     if (*problem != '\0')
         doctor_say(d, DOCTOR_FAIL, "tls",
-                   "Put a valid certificate and its key into the files; the "
-                   "node reloads them automatically.",
+                   "Put a valid certificate and its key into the files named "
+                   "by http.tls_cert and http.tls_key; the node reloads them "
+                   "automatically.",
                    "http.tls_cert has changed and cannot be used: %s", problem);
     if (!when_parse(expires, &expires_ms))
         return;
     if (expires_ms <= now)
         doctor_say(d, DOCTOR_FAIL, "tls",
-                   "Renew the files of http.tls_cert and http.tls_key.",
+                   "Renew the certificate in the files named by http.tls_cert "
+                   "and http.tls_key.",
                    "the certificate expired at %s", expires);
     else if (expires_ms - now < EXPIRY_DAYS * UINT64_C(86400000))
         doctor_say(d, DOCTOR_WARN, "tls",
-                   "Renew the files of http.tls_cert and http.tls_key.",
+                   "Renew the certificate in the files named by http.tls_cert "
+                   "and http.tls_key.",
                    "the certificate expires at %s", expires);
     else if (*problem == '\0')
         doctor_say(d, DOCTOR_OK, "tls", NULL,
@@ -381,7 +384,7 @@ static void check_http(struct doctor *d)
     }
     if (open == 0)
         doctor_say(d, DOCTOR_OK, "http", NULL,
-                   "only this machine reaches the HTTP interface");
+                   "only this machine can reach the HTTP interface");
     else if (needs_token)
         doctor_say(d, DOCTOR_OK, "http", NULL,
                    "other machines need a token for the HTTP interface");
@@ -417,12 +420,12 @@ static void check_clock(struct doctor *d)
     off = offset_ms(d, theirs);
     if (llabs(off) < CLOCK_LIMIT_MS)
         doctor_say(d, DOCTOR_OK, "clock", NULL,
-                   "the node's clock agrees with this one");
+                   "the node's clock agrees with this machine's clock");
     else
         doctor_say(d, DOCTOR_WARN, "clock",
-                   "Let NTP set both clocks, so that the times of nodes can be "
-                   "compared.",
-                   "the node's clock is %.1f s %s this one",
+                   "Synchronize both clocks with NTP, so that timestamps from "
+                   "different nodes can be compared.",
+                   "the node's clock is %.1f s %s this machine's clock",
                    (double)llabs(off) / 1000, off > 0 ? "ahead of" : "behind");
 }
 
@@ -452,8 +455,8 @@ static void check_disk(struct doctor *d)
 
 static void check_files(struct doctor *d)
 {
-    static const char hint[] = "Raise the limit: LimitNOFILE= in the unit of "
-                               "the service, or `ulimit -Hn`.";
+    static const char hint[] = "Raise the limit with LimitNOFILE= in the "
+                               "systemd unit, or with `ulimit -Hn`.";
     double max, open;
 
     if (!find_metric(d, "process_max_fds", &max) ||
@@ -487,7 +490,7 @@ static void check_data(struct doctor *d)
                    damaged);
     else
         doctor_say(d, DOCTOR_OK, "data", NULL,
-                   "no damaged data was read since the start");
+                   "no damaged data was read since the node started");
 }
 
 /* ---- background work ---- */
@@ -570,7 +573,7 @@ static void say_sockets(struct doctor *d, const json_t *p2p)
         if (json_is_string(v))
             doctor_say(
                 d, DOCTOR_WARN, "p2p",
-                "Another program may use that port (`ss -lnup` lists them), or "
+                "Another program may use that port (check with `ss -lnup`), or "
                 "this machine does not have that address: see p2p.listen.",
                 "not bound: %s", json_string_value(v));
     }
@@ -590,11 +593,12 @@ static void doctor_p2p(struct doctor *d)
                    "disabled by p2p.enabled; the node only serves HTTP");
     else if (strcmp(state, "stopped") == 0)
         doctor_say(d, DOCTOR_WARN, "p2p",
-                   "Start it in the dashboard, or restart the node.",
+                   "Start peer-to-peer networking in the dashboard, or restart "
+                   "the node.",
                    "stopped by request; other nodes cannot reach this one");
     else
         doctor_say(d, DOCTOR_FAIL, "p2p",
-                   "Another program may use the port (`ss -lnup` lists them): "
+                   "Another program may use the port (check with `ss -lnup`): "
                    "see p2p.listen. The node retries automatically.",
                    "not running: %s", api_str(p2p, "error"));
 }
@@ -621,8 +625,8 @@ static void doctor_cluster(struct doctor *d)
 
     if (strcmp(state, "none") == 0)
         doctor_say(d, DOCTOR_WARN, "cluster",
-                   "`firn cluster new` creates one, and prints the command for "
-                   "the other nodes.",
+                   "`firn cluster new` creates a cluster and prints the "
+                   "command that other nodes run to join.",
                    "this node is not in a cluster: any node on the local "
                    "network may write the "
                    "shared documents");
@@ -678,7 +682,7 @@ static void say_own(struct doctor *d, const json_t *own)
     else
         doctor_say(d, DOCTOR_WARN, "addresses",
                    "Check that a network is up (`ip addr`) and that p2p.listen "
-                   "is not only a loopback address.",
+                   "is not limited to a loopback address.",
                    "no other machine can reach this node: %s",
                    *text != '\0' ? text : "it has no address");
 }
@@ -699,8 +703,8 @@ static bool is_among(const json_t *list, const char *text)
 }
 
 static const char forward_port[] =
-    "If the router can forward the UDP port of p2p.listen to this machine, all "
-    "nodes reach it directly.";
+    "If possible, forward the UDP port of p2p.listen from the router to this "
+    "machine, so that all nodes can reach this node directly.";
 
 /* The addresses at which peers see this node, and which it does not have: they belong to a
  * router between them. Another port for each peer makes a direct way to nodes behind other
@@ -728,9 +732,9 @@ static void say_observed(struct doctor *d, const json_t *own,
         addr_format(&first, text);
     if (ports > 1)
         doctor_say(d, DOCTOR_WARN, "nat", forward_port,
-                   "behind a router that gives each connection another port "
-                   "(symmetric NAT), at %s and %zu more; many nodes behind "
-                   "routers are reached only through others",
+                   "behind a router that gives each connection a different "
+                   "port (symmetric NAT), at %s and %zu more; many other nodes "
+                   "behind routers can be reached only through a relay",
                    text, ports - 1);
     else if (foreign > 0 &&
              strcmp(api_str(json_object_get(d->node, "cluster"), "state"),
@@ -743,8 +747,8 @@ static void say_observed(struct doctor *d, const json_t *own,
     else if (foreign > 0)
         doctor_say(d, DOCTOR_WARN, "nat", forward_port,
                    "behind a router (NAT): peers see this node at %s, which is "
-                   "not one of its own addresses. It can connect to nodes "
-                   "outside, but they cannot connect to it",
+                   "not one of its own addresses. This node can connect to "
+                   "nodes beyond the router, but they cannot connect to it",
                    text);
     else if (json_array_size(observed) > 0)
         doctor_say(d, DOCTOR_OK, "nat", NULL,
@@ -770,8 +774,8 @@ static const char *source_hint(const char *name)
         return "Install and start avahi-daemon (`systemctl start "
                "avahi-daemon`), or set discovery.mdns.enabled=false.";
     if (strcmp(name, "lan") == 0)
-        return "It needs a network with multicast; discovery.lan.enabled=false "
-               "disables it.";
+        return "LAN discovery needs a network with multicast. To disable it, "
+               "set discovery.lan.enabled=false.";
     if (strcmp(name, "dns") == 0)
         return "Check discovery.dns.domains and discovery.dns.servers.";
     return strcmp(name, "static") == 0 ? "Check discovery.static." : NULL;
@@ -802,7 +806,7 @@ static void say_source(struct doctor *d, const json_t *v)
     else
         doctor_say(d, DOCTOR_OK, name, NULL, "%s, sees %zu node%s%s", state,
                    seen, seen == 1 ? "" : "s",
-                   is_out ? ", announces this one" : "");
+                   is_out ? ", announces this node" : "");
 }
 
 static void doctor_discovery(struct doctor *d)
@@ -904,13 +908,14 @@ static void say_census(struct doctor *d, const struct census *n)
 
     if (n->known == 0)
         doctor_say(d, DOCTOR_WARN, "peers",
-                   "Run `firn node` on another node and connect to it with "
-                   "`firn connect ID@IP:PORT`, or use discovery.static.",
+                   "Run `firn node` on another node to see its id and address. "
+                   "Then run `firn connect ID@IP:PORT` here, or add that node "
+                   "to discovery.static.",
                    "no other node was found");
     else if (n->connected == 0)
         doctor_say(d, DOCTOR_WARN, "peers",
-                   "Check that they are running, and that no firewall blocks "
-                   "UDP in either direction.",
+                   "Check that the peers are running, and that no firewall "
+                   "blocks UDP in either direction.",
                    "none of %zu known peers is connected", n->known);
     else
         doctor_say(d, DOCTOR_OK, "peers", NULL,
@@ -920,13 +925,14 @@ static void say_census(struct doctor *d, const struct census *n)
         doctor_say(d, DOCTOR_WARN, "peers",
                    "`firn ping PEER` prints the path. A relayed path is only "
                    "as fast as its slowest node.",
-                   "the path to %zu of them leads through other nodes",
+                   "the path to %zu of the peers leads through other nodes",
                    n->relayed);
     if (n->failed > 0)
         doctor_say(d, DOCTOR_WARN, "peers",
-                   "`firn peers --state failed` lists them, `firn disconnect "
-                   "PEER` forgets one.",
-                   "%zu cannot be reached; the most frequent error (%lld): %s",
+                   "`firn peers --state failed` lists these peers, and `firn "
+                   "disconnect PEER` forgets a peer.",
+                   "%zu of the peers cannot be reached; the most frequent "
+                   "error (count: %lld): %s",
                    n->failed, (long long)times, why);
 }
 
@@ -1033,15 +1039,16 @@ static void doctor_buffers(struct doctor *d)
     }
     human_size(rmem, rtext);
     human_size(wmem, wtext);
-    snprintf(
-        hint, sizeof hint,
-        "As root: `sysctl -w net.core.rmem_max=%.0f "
-        "net.core.wmem_max=%.0f` (permanently: in a file in /etc/sysctl.d).",
-        want, want);
-    doctor_say(d, DOCTOR_WARN, "buffers", hint,
-               "the kernel allows UDP sockets %s in and %s out, less than "
-               "p2p.socket_buffer; fast transfers lose packets",
-               rtext, wtext);
+    snprintf(hint, sizeof hint,
+             "As root, run `sysctl -w net.core.rmem_max=%.0f "
+             "net.core.wmem_max=%.0f`. To keep the values, put them in a file "
+             "in /etc/sysctl.d.",
+             want, want);
+    doctor_say(
+        d, DOCTOR_WARN, "buffers", hint,
+        "the kernel limits UDP socket buffers to %s for receiving and %s for "
+        "sending, less than p2p.socket_buffer; fast transfers lose packets",
+        rtext, wtext);
 }
 
 /* ---- multicast ----------------------------------------------------------*/
@@ -1172,10 +1179,11 @@ static void doctor_config(struct doctor *d)
         if (*files[i] == '\0' || access(files[i], F_OK) != 0)
             continue;
         doctor_say(d, DOCTOR_OK, "settings",
-                   "`firn doctor` does not read this file: give its data_dir "
-                   "with --data-dir DIR, its p2p.listen with FIRN_P2P_LISTEN.",
+                   "`firn doctor` does not read this file. If the file sets "
+                   "data_dir or p2p.listen, pass those values with --data-dir "
+                   "DIR and FIRN_P2P_LISTEN.",
                    "a node started here reads %s; `firnd --check-config` "
-                   "checks it",
+                   "checks that file",
                    files[i]);
         return;
     }
@@ -1194,8 +1202,8 @@ static void say_unreadable(struct doctor *d, int why)
                    d->data_dir);
     else
         doctor_say(d, DOCTOR_WARN, "data_dir",
-                   "It may belong to another user: run the command as that "
-                   "user, or with sudo.",
+                   "The directory may belong to another user: run the command "
+                   "as that user, or with sudo.",
                    "%s cannot be read: %s", d->data_dir, strerror(why));
 }
 
@@ -1207,7 +1215,7 @@ static void say_locked(struct doctor *d, int fd)
     pid[n > 0 ? strspn(pid, "0123456789") : 0] = '\0';
     snprintf(hint, sizeof hint,
              "The node runs, but not at this URL: `ss -ltnp | grep pid=%s,` "
-             "shows its address; use it with --url.",
+             "shows its address; pass that address with --url.",
              *pid != '\0' ? pid : "PID");
     doctor_say(d, DOCTOR_FAIL, "data_dir", hint, "%s is in use by process %s",
                d->data_dir, *pid != '\0' ? pid : "(unknown)");
@@ -1340,8 +1348,8 @@ static void doctor_limits(struct doctor *d)
         return;
     if (r.rlim_max < 4096)
         doctor_say(d, DOCTOR_WARN, "files",
-                   "Raise it in /etc/security/limits.conf, or LimitNOFILE= of "
-                   "the unit.",
+                   "Raise the limit in /etc/security/limits.conf, or with "
+                   "LimitNOFILE= in the systemd unit.",
                    "a node started here may open %" PRIu64 " files at most",
                    (uint64_t)r.rlim_max);
     else
@@ -1400,8 +1408,8 @@ static void say_no_node(struct doctor *d, const struct errmsg *why)
         return;
     }
     doctor_say(d, DOCTOR_FAIL, "node",
-               d->is_here ? "Start it with `firnd`, or if it is installed as a "
-                            "service with `systemctl start firnd`."
+               d->is_here ? "Start the node with `firnd`. If it is installed "
+                            "as a service, use `systemctl start firnd`."
                           : "Run `firn doctor` on that machine.",
                "no node answers at %s", http_base(d->c->http));
 }
@@ -1457,9 +1465,9 @@ const struct cmd doctor_commands[] = {
          "peers, clock, disk, limits and background tasks.\n"
          "\n"
          "If no node responds on this machine, the command checks whether the\n"
-         "data directory is in use and whether the ports are free. It then\n"
-         "takes the settings from the environment (such as FIRN_DATA_DIR and\n"
-         "FIRN_P2P_LISTEN), or uses the defaults.\n"
+         "data directory is in use and whether the ports are free. In that\n"
+         "case, it takes the settings from the environment (such as\n"
+         "FIRN_DATA_DIR and FIRN_P2P_LISTEN), or uses the defaults.\n"
          "\n"
          "With --json, each line is\n"
          "{\"check\",\"verdict\",\"text\",\"hint\"}. -q prints only problems.\n"

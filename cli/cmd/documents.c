@@ -1411,9 +1411,9 @@ static const struct opt sync_options[] = {
 
 static const struct opt policy_options[] = {
     {"except", 0, "PREFIX", OPT_NOTHING,
-     "exception for keys with PREFIX; can be repeated"},
+     "exempt keys that begin with PREFIX; can be repeated"},
     {"except-key", 0, "KEY", OPT_NOTHING,
-     "exception for this key; can be repeated"},
+     "exempt this key from the policy; can be repeated"},
     {ESCAPED},
     {0},
 };
@@ -1444,8 +1444,8 @@ static const struct cmd docs_subcommands[] = {
      .summary = "create a document",
      .help =
          "Create a document and print its id and name. If a document with\n"
-         "this name exists, it is left unchanged. The name is local to this\n"
-         "node.",
+         "this name already exists, that document is left unchanged. The name\n"
+         "is local to this node.",
      .max_args = 1,
      .exec = cmd_docs_new},
     {.name = "docs ls",
@@ -1457,10 +1457,12 @@ static const struct cmd docs_subcommands[] = {
          "neighbours (nodes that receive changes immediately) and time of the\n"
          "latest sync.\n"
          "\n"
-         "With DOC, list its keys, or those that begin with PREFIX, with the\n"
-         "size, time and author of each value and whether the node has it. In\n"
-         "a pipe, the tab-separated fields are key, bytes, time, author,\n"
-         "hash, and \"held\" or \"missing\". -q prints only the keys.",
+         "With DOC, list the keys of that document, or only those that begin\n"
+         "with PREFIX. Each line shows the size, time and author of the\n"
+         "value, and whether the node has the value. In a pipe, the\n"
+         "tab-separated fields are key, bytes, time, author, hash, and "
+         "\"held\"\n"
+         "or \"missing\". -q prints only the keys.",
      .options = ls_options,
      .max_args = 2,
      .complete = OPT_DOC_KEYS,
@@ -1469,17 +1471,20 @@ static const struct cmd docs_subcommands[] = {
      .synopsis = "DOC KEY [VALUE|@FILE]",
      .summary = "write a value",
      .help =
-         "Store VALUE, or the content of FILE, under KEY. With neither, or\n"
-         "with \"-\", the value is read from standard input. Put \"--\"\n"
-         "before a VALUE that begins with \"-\", and use standard input for a\n"
-         "value that begins with \"@\". When the command exits, the value is\n"
-         "on disk and the other nodes have been notified.\n"
+         "Store VALUE, or the content of FILE, under KEY. If neither is\n"
+         "given, or VALUE is \"-\", the value is read from standard input. "
+         "Put\n"
+         "\"--\" before a VALUE that begins with \"-\", and use standard "
+         "input\n"
+         "for a value that begins with \"@\". When the command exits, the "
+         "value\n"
+         "is on disk and the other nodes have been notified.\n"
          "\n"
-         "The new value always replaces the current one, even if that was\n"
-         "written by a node whose clock is ahead.\n"
+         "The new value always replaces the current one, even if the current\n"
+         "value was written by a node whose clock is ahead.\n"
          "\n"
          "Creating a key deletes all longer keys that begin with it (\"a\"\n"
-         "deletes \"a/b\"), so the command refuses in that case unless\n"
+         "deletes \"a/b\"). If such keys exist, the command fails unless\n"
          "--prefix is given. Changing the value of an existing key leaves\n"
          "longer keys intact.",
      .options = set_options,
@@ -1492,9 +1497,9 @@ static const struct cmd docs_subcommands[] = {
      .summary = "print a value",
      .help =
          "Print the latest value of KEY, byte for byte. On a terminal,\n"
-         "control characters are escaped unless -o - is given. A value that\n"
-         "the node lacks is fetched first. The exit code is 4 if the key does\n"
-         "not exist.",
+         "control characters are escaped unless -o - is given. If the node\n"
+         "does not have the value, it fetches the value first. The exit code\n"
+         "is 4 if the key does not exist.",
      .options = get_options,
      .min_args = 2,
      .max_args = 2,
@@ -1505,7 +1510,8 @@ static const struct cmd docs_subcommands[] = {
      .summary = "delete keys",
      .help =
          "Delete each KEY on all nodes. If longer keys begin with KEY, the\n"
-         "command refuses; with --prefix, it deletes them too.",
+         "command fails unless --prefix is given. With --prefix, it deletes\n"
+         "the longer keys too.",
      .options = rm_options,
      .min_args = 1,
      .max_args = CMD_MANY,
@@ -1517,12 +1523,14 @@ static const struct cmd docs_subcommands[] = {
      .help =
          "Print one line for each event of the document until interrupted:\n"
          "local and remote writes, downloaded values, syncs and changes of\n"
-         "neighbours. PREFIX selects the keys that begin with it. -q prints\n"
+         "neighbours (nodes that receive changes immediately). If PREFIX is\n"
+         "given, only keys that begin with PREFIX are reported. -q prints\n"
          "only the keys that were written or deleted.\n"
          "\n"
-         "After a lost connection, the command continues with the next event.\n"
-         "The event \"reset\" means that events may be missing, for example\n"
-         "after a restart of the node; read the keys again in that case.\n"
+         "After a lost connection, the command continues from the first event\n"
+         "that it has not yet printed. The event \"reset\" means that events\n"
+         "may be missing, for example after a restart of the node; read the\n"
+         "keys again in that case.\n"
          "\n"
          "  firn docs watch -q notes | while read -r key; do    # until "
          "Ctrl-C\n"
@@ -1539,8 +1547,9 @@ static const struct cmd docs_subcommands[] = {
      .help =
          "Print a ticket with which another node can join the document, using\n"
          "`firn docs join` or iroh. The ticket is read-only unless --write is\n"
-         "given. iroh 0.94 and later need --format iroh-0.94 to find the\n"
-         "addresses of the node; Firn reads both formats.",
+         "given. If the recipient uses iroh 0.94 or later, give --format\n"
+         "iroh-0.94 so that iroh can read the addresses of this node. Firn\n"
+         "reads both formats.",
      .options = share_options,
      .min_args = 1,
      .max_args = 1,
@@ -1567,8 +1576,8 @@ static const struct cmd docs_subcommands[] = {
          "the command stops waiting for unresponsive peers and reports them\n"
          "in the last column.\n"
          "\n"
-         "The command then prints statistics for each peer since the node\n"
-         "started: syncs, failures, messages, entries and bytes in each\n"
+         "The command then prints statistics for each peer, counted since the\n"
+         "node started: syncs, failures, messages, entries and bytes in each\n"
          "direction, received entries that were outdated, and the delay of\n"
          "changes from that peer.",
      .options = sync_options,
@@ -1580,10 +1589,11 @@ static const struct cmd docs_subcommands[] = {
      .synopsis = "DOC [everything|nothing]",
      .summary = "choose which values this node fetches",
      .help =
-         "A node always receives all entries of a document. The policy\n"
-         "selects the values that it fetches: everything or nothing, with\n"
-         "optional exceptions. Reading a value always fetches it. With only\n"
-         "DOC, the command prints the policy.\n"
+         "A node always receives all entries (keys and their metadata) of a\n"
+         "document. The policy selects which values the node also fetches:\n"
+         "everything or nothing, with optional exceptions. Reading a value\n"
+         "always fetches it, regardless of the policy. If only DOC is given,\n"
+         "the command prints the policy.\n"
          "\n"
          "  firn docs policy notes nothing --except thumbnails/",
      .options = policy_options,
@@ -1595,10 +1605,12 @@ static const struct cmd docs_subcommands[] = {
      .synopsis = "DOC [PREFIX]",
      .summary = "write a document as JSON lines",
      .help =
-         "Write each key and its value as one line,\n"
-         "{\"key\":...,\"value\":...}. Binary data is written as \"key_b64\"\n"
-         "and \"value_b64\". The command streams, so documents and values can\n"
-         "have any size. Authors and times are not exported.",
+         "Write each key and its value as one line, "
+         "{\"key\":...,\"value\":...}.\n"
+         "Binary data is written as \"key_b64\" and \"value_b64\". The output "
+         "is\n"
+         "streamed, so documents and values can have any size. Authors and\n"
+         "times are not exported.",
      .options = export_options,
      .min_args = 1,
      .max_args = 2,
@@ -1611,8 +1623,8 @@ static const struct cmd docs_subcommands[] = {
          "Read lines in the format of `firn docs export` from FILE or\n"
          "standard input, and write them into the document in order. The line\n"
          "{\"key\":...,\"delete\":true} deletes a key. A line that cannot be\n"
-         "written is reported with its number, and the import continues. The\n"
-         "input is UTF-8, or UTF-16 as saved by Windows.",
+         "written is reported with its line number, and the import continues.\n"
+         "The input is UTF-8, or UTF-16 as saved by Windows.",
      .options = import_options,
      .min_args = 1,
      .max_args = 2,
@@ -1622,8 +1634,8 @@ static const struct cmd docs_subcommands[] = {
      .synopsis = "",
      .summary = "list the authors of this node",
      .help =
-         "List the ids of this node's authors. Writes use the first author\n"
-         "unless --author is given.",
+         "List the ids of this node's authors. Writes use the first author in\n"
+         "the list unless --author is given.",
      .options = authors_options,
      .exec = cmd_docs_authors},
     {0},

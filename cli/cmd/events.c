@@ -517,9 +517,10 @@ const struct cmd events_commands[] = {
      .summary = "print events as they happen",
      .help =
          "Print one line for each event of the node until interrupted. After\n"
-         "a lost connection, the command continues with the next event. The\n"
-         "event \"reset\" means that events were lost. With --json, each line\n"
-         "is {\"event\":...,\"id\":...,\"data\":...}.",
+         "a lost connection, the command continues from the first event that\n"
+         "it has not yet printed. The event \"reset\" means that events were\n"
+         "lost. With --json, each line is "
+         "{\"event\":...,\"id\":...,\"data\":...}.",
      .options = events_options,
      .exec = cmd_events},
     {0},

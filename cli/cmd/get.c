@@ -1300,7 +1300,9 @@ static void report_fetched(const struct cli *c, const json_t *transfer,
     human_size(t.copied, copied);
     human_rate(fetched * 1000 / (ms > 0 ? ms : 1), rate);
     if (t.copied > 0)
-        cli_note(c, "%s from %zu peer%s in %.1f s, %s from the older version",
+        cli_note(c,
+                 "%s from %zu peer%s in %.1f s, and %s copied from the older "
+                 "version",
                  size, t.sources, t.sources == 1 ? "" : "s", (double)ms / 1000,
                  copied);
     else if (t.sources == 0)
@@ -1442,13 +1444,13 @@ static void explain_word(const char *word, struct errmsg *em)
              len >= HASH_TEXT_SIZE)
         err_set(em, "this is the ticket of a node; use `firn connect`");
     else if (len >= 40 && strspn(word, "0123456789abcdefABCDEF") == len)
-        err_set(em, "a hash has %d digits, this one has %zu",
+        err_set(em, "a hash has %d digits, but this one has %zu",
                 HASH_TEXT_SIZE - 1, len);
     else
         err_set(
             em,
             "neither this node nor a connected node has a file with this name\n"
-            "To get it from another node, run `firn send` there.");
+            "To get it from another node, run `firn send` on that node.");
 }
 
 static json_t *ticket_peers(const struct ticket *t)
@@ -1735,10 +1737,10 @@ static const struct opt get_options[] = {
     {"peer", 'p', "ID@IP:PORT", OPT_NOTHING,
      "also try this node; can be repeated"},
     {"base", 'b', "WHAT", OPT_THINGS,
-     "fetch only the changes from this older version"},
+     "fetch only what differs from this older version"},
     {"tag", 't', "NAME", OPT_TAGS, "tag the download on the node"},
     {"sequence", 's', NULL, OPT_NOTHING,
-     "also fetch the hashes that HASH lists"},
+     "treat HASH as a hash list; fetch its entries too"},
     {"timeout", 0, "SECONDS", OPT_NOTHING,
      "cancel the transfer after this time"},
     {"priority", 0, "LEVEL", OPT_NOTHING, "low, normal, high or critical"},
@@ -1765,22 +1767,22 @@ const struct cmd get_commands[] = {
          "\n"
          "Local files that are already identical are skipped. Without\n"
          "--force, a file that differs is not replaced, and existing files\n"
-         "and folders keep their modes. A file appears under its name only\n"
-         "when it is complete. Ctrl-C cancels the transfer; run the command\n"
-         "again to resume it.\n"
+         "and folders keep their permissions. A file appears under its name\n"
+         "only when it is complete. Ctrl-C cancels the transfer; run the\n"
+         "command again to resume it.\n"
          "\n"
-         "Without a cluster, any node on the local network can offer a name.\n"
-         "The command then reports which node it was, and writes nothing but\n"
-         "./NAME.\n"
+         "If this node is not in a cluster, any node on the local network can\n"
+         "offer a file under the requested name. The command then reports\n"
+         "which node offered the file, and writes only to ./NAME.\n"
          "\n"
          "With --base, only the changed parts of a disk image are downloaded,\n"
          "provided that the image is raw and was modified in place.\n"
          "\n"
          "When standard output is not a terminal and -o is not given, the\n"
-         "content of a HASH goes to standard output. A TICKET without a name\n"
-         "is then only downloaded to the node, and its hash is printed. The\n"
-         "node fetches missing parts of a HASH from the nodes given with\n"
-         "--peer, or from connected nodes.\n"
+         "content of a HASH goes to standard output. In the same situation, a\n"
+         "TICKET that contains no file name is only downloaded to the node,\n"
+         "and the hash is printed. The node fetches missing parts of a HASH\n"
+         "from the nodes given with --peer, or from connected nodes.\n"
          "\n"
          "See also docs/files.md.",
      .options = get_options,

@@ -237,9 +237,10 @@ static enum err print_overlay(struct cli *c, struct overlay *v,
     cli_note(c, "Created %s, an overlay of %s:%s.", v->file, name, version);
     image_warn_if_archive(c, image, "");
     if (!v->is_loopback && http_login(c->http)->pin[0] != '\0')
-        cli_note(c,
-                 "Warning: qemu accepts only a certificate that this host "
-                 "trusts. Set http.tls_cert on the node, or run a node here.");
+        cli_note(
+            c,
+            "Warning: qemu accepts only a certificate that this host trusts. "
+            "Set http.tls_cert on the node, or run a node on this host.");
     if (!c->json)
         return ERR_OK;
     result = json_pack("{s:s, s:s, s:s, s:s, s:s}", "name", name, "version",

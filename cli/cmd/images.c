@@ -735,11 +735,11 @@ static enum err print_added(const struct cli *c, const struct add_request *w,
     image_warn_if_archive(c, image, w->file);
     if (image_readers(image, api_str(image, "hash"), true, readers,
                       sizeof readers))
-        cli_note(
-            c,
-            "Warning: different content of this version was read in the last "
-            "day on %s. Existing overlays and URLs keep that content.",
-            readers);
+        cli_note(c,
+                 "Warning: this version previously had different content, "
+                 "which was read in the last day on %s. Existing overlays and "
+                 "URLs keep using that content.",
+                 readers);
     return ERR_OK;
 }
 
@@ -912,7 +912,7 @@ static void warn_about_policy(const json_t *placement, bool is_new)
     if (*spread != '\0' && !has_any_label(placement, spread)) {
         err_set(&em,
                 "warning: --spread has no effect, because none of these nodes "
-                "has the label \"%s\". Set it in node.labels.",
+                "has the label \"%s\". Set the label in node.labels.",
                 spread);
         cli_complain(ERR_OK, &em);
     }
@@ -1755,8 +1755,9 @@ static const struct opt add_options[] = {
 };
 
 static const struct opt ls_options[] = {
-    {"os", 0, "NAME", OPT_NOTHING, "list only this operating system"},
-    {"arch", 0, "NAME", OPT_NOTHING, "list only this architecture"},
+    {"os", 0, "NAME", OPT_NOTHING,
+     "list only images for this operating system"},
+    {"arch", 0, "NAME", OPT_NOTHING, "list only images for this architecture"},
     {"label", 'l', "KEY[=VALUE]", OPT_NOTHING,
      "list only images with this label"},
     {"format", 0, "FORMAT", OPT_NOTHING,
@@ -1794,7 +1795,7 @@ static const struct opt copies_options[] = {
     {"where", 0, "KEY=VALUE", OPT_NOTHING,
      "use only nodes with this label; can be repeated"},
     {"spread", 0, "KEY", OPT_NOTHING,
-     "use nodes that differ in this label, such as rack"},
+     "spread replicas by this label, such as rack"},
     {0},
 };
 
@@ -1809,7 +1810,8 @@ static const struct opt prefetch_options[] = {
 };
 
 static const struct opt rm_options[] = {
-    {"hash", 0, "HASH", OPT_NOTHING, "in a conflict, delete only this content"},
+    {"hash", 0, "HASH", OPT_NOTHING,
+     "if a version has a conflict, delete only this hash"},
     {0},
 };
 
@@ -1836,9 +1838,10 @@ static const struct cmd images_subcommands[] = {
      .synopsis = "[NAME]",
      .summary = "list images",
      .help =
-         "List the images, with the latest version of each last. A terminal\n"
-         "shows the file size, the virtual disk size if it differs, the\n"
-         "channels, and whether this node has the file.\n"
+         "List the images. The latest version of each image is listed last. A\n"
+         "terminal shows the file size, the virtual disk size if it differs\n"
+         "from the file size, the channels, and whether this node has the\n"
+         "file.\n"
          "\n"
          "In a pipe, the tab-separated fields are NAME:VERSION, format, file\n"
          "size and disk size in bytes, os, arch, channels (joined by commas),\n"
@@ -1854,7 +1857,7 @@ static const struct cmd images_subcommands[] = {
          "Write the image to a file such as debian-12.4.qcow2. The default\n"
          "VERSION is the latest. Missing parts are fetched from other nodes;\n"
          "if the node has another version, it fetches only the changes.\n"
-         "`firn get NAME:VERSION` does the same.",
+         "`firn get NAME:VERSION` is equivalent to this command.",
      .options = get_options,
      .min_args = 1,
      .max_args = 2,
@@ -1892,12 +1895,11 @@ static const struct cmd images_subcommands[] = {
     {.name = "images promote",
      .synopsis = "NAME:VERSION CHANNEL",
      .summary = "point a channel at a version",
-     .help =
-         "Point CHANNEL, a name such as stable, at this version. A channel\n"
-         "can be used wherever a version can.\n"
-         "\n"
-         "  firn images promote debian:12.4 stable\n"
-         "  firn images get debian:stable",
+     .help = "Point CHANNEL, a name such as stable, at this version. Commands\n"
+             "that accept a version also accept a channel.\n"
+             "\n"
+             "  firn images promote debian:12.4 stable\n"
+             "  firn images get debian:stable",
      .min_args = 2,
      .max_args = 3,
      .complete = OPT_IMAGES,
@@ -1906,12 +1908,13 @@ static const struct cmd images_subcommands[] = {
      .synopsis = "NAME:VERSION [N|all|none]",
      .summary = "show or set the replicas of an image",
      .help =
-         "Show which nodes have a replica and which are due to get one. With\n"
-         "N, set the number of replicas: the cluster chooses N nodes, which\n"
-         "fetch the image and keep it. A node that is offline for longer than\n"
-         "images.grace (default 10 minutes) is replaced. With \"none\", the\n"
-         "cluster stops maintaining a number and leaves the existing replicas\n"
-         "as they are.\n"
+         "Show which nodes have a replica and which are due to get one. If N\n"
+         "is given, set the number of replicas: the cluster chooses N nodes,\n"
+         "which fetch the image and keep it. A node that is offline for\n"
+         "longer than images.grace (default 10 minutes) is replaced by\n"
+         "another node. With \"none\", the cluster no longer enforces a "
+         "replica\n"
+         "count; existing replicas are kept.\n"
          "\n"
          "  firn images copies debian:12.4 3 --where site=berlin --spread "
          "rack\n"
@@ -1926,9 +1929,9 @@ static const struct cmd images_subcommands[] = {
      .synopsis = "NAME[:VERSION]",
      .summary = "fetch an image before it is needed",
      .help =
-         "Fetch the image to this node or to other nodes. It is stored as a\n"
-         "cached file, which a node evicts when it needs space. --all and\n"
-         "--on require a login.\n"
+         "Fetch the image to this node or to other nodes. The image is stored\n"
+         "as a cached file, which a node evicts when it needs space. --all\n"
+         "and --on require a login.\n"
          "\n"
          "  export FIRN_TOKEN=$(firn token new -q me)\n"
          "  firn images prefetch debian:12.4 --all",
@@ -1940,9 +1943,10 @@ static const struct cmd images_subcommands[] = {
     {.name = "images pin",
      .synopsis = "NAME:VERSION",
      .summary = "keep a replica on this node",
-     .help = "Fetch the image to this node (with --node, to another node) and\n"
-             "keep it until `firn images unpin`, regardless of the number of\n"
-             "replicas.",
+     .help =
+         "Fetch the image to this node and keep it until you run\n"
+         "`firn images unpin`, regardless of the replica count. To pin the\n"
+         "image on another node, use --node.",
      .min_args = 1,
      .max_args = 1,
      .complete = OPT_IMAGES,
@@ -1952,7 +1956,7 @@ static const struct cmd images_subcommands[] = {
      .summary = "undo `firn images pin`",
      .help =
          "Turn the pinned replica on this node into a cached file. The node\n"
-         "still keeps it if `firn images copies` placed a replica here.",
+         "still keeps the file if `firn images copies` placed a replica here.",
      .min_args = 1,
      .max_args = 1,
      .complete = OPT_IMAGES,
@@ -1990,7 +1994,7 @@ const struct cmd images_commands[] = {
          "\n"
          "NAME without a version means the latest version, as does\n"
          "NAME:latest. A pre-release such as 2.0-rc1 is the latest version\n"
-         "only if the image has no other kind.\n"
+         "only if the image has only pre-releases.\n"
          "\n"
          "See also docs/images.md.",
      .min_args = 1,

@@ -212,8 +212,8 @@ static enum err read_value(char **out, size_t *len, struct errmsg *em)
         free(value);
         err_set(em, ferror(stdin)
                         ? "standard input cannot be read"
-                        : "a value has at most 64 KiB; add larger content as a "
-                          "file, and store its hash in the key");
+                        : "a value can be at most 64 KiB; add larger content "
+                          "as a file, and store its hash in the key");
         return ferror(stdin) ? ERR_IO : ERR_INVALID;
     }
     *out = value;
@@ -590,7 +590,8 @@ static enum err cmd_kv_lock(struct cli *c, const struct opts *o,
 /* ---- options and help ---- */
 
 static const struct opt read_options[] = {
-    {"local", 0, NULL, OPT_NOTHING, "read this node's copy; needs no majority"},
+    {"local", 0, NULL, OPT_NOTHING,
+     "read this node's copy, even without a majority"},
     {0},
 };
 
@@ -610,7 +611,7 @@ static const struct opt rm_options[] = {
 
 static const struct opt lock_options[] = {
     {"ttl", 0, "TIME", OPT_NOTHING,
-     "expiry of the lock without contact (default 15s)"},
+     "lock expiry time if not renewed (default 15s)"},
     {"timeout", 0, "TIME", OPT_NOTHING, "maximum time to wait for the lock"},
     {0},
 };
@@ -666,9 +667,9 @@ static const struct cmd kv_subcommands[] = {
          "If this node loses contact with the majority of the cluster,\n"
          "COMMAND receives SIGTERM and then SIGKILL before anyone else can\n"
          "acquire the lock. The environment variable FIRN_LOCK_REVISION holds\n"
-         "a fencing token, which increases with each holder. A service that\n"
-         "COMMAND writes to can reject a token lower than the highest it has\n"
-         "seen.",
+         "a fencing token: a number that increases with each new holder of\n"
+         "the lock. If COMMAND passes this token to a service, the service\n"
+         "can reject any token lower than the highest it has seen.",
      .options = lock_options,
      .min_args = 2,
      .max_args = CMD_MANY,
@@ -682,11 +683,12 @@ const struct cmd kv_commands[] = {
      .summary = "manage consistent keys and locks",
      .help =
          "Consistent keys have the same value on all nodes of the cluster. A\n"
-         "write succeeds once a majority of the voters has stored it on disk;\n"
-         "without a majority, writes fail. Use these keys for values that\n"
-         "must never differ, such as the released version or the owner of a\n"
-         "job. The keys of a document (`firn docs`) can be written at any\n"
-         "time instead, and converge later.\n"
+         "write succeeds once a majority of the voters (the members that vote\n"
+         "on each write) has stored it on disk; without a majority, writes\n"
+         "fail. Use these keys for values that must never differ, such as the\n"
+         "released version or the owner of a job. In contrast, the keys of a\n"
+         "document (`firn docs`) can be written at any time, and the nodes\n"
+         "agree on their values later.\n"
          "\n"
          "  firn kv set app/released v42\n"
          "  firn kv get app/released                      # on any node\n"

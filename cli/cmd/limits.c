@@ -445,7 +445,7 @@ static const struct opt limits_options[] = {
 
 static const struct opt schedule_options[] = {
     {"days", 0, "DAYS", OPT_NOTHING,
-     "days on which it starts, such as mon-fri or sat,sun"},
+     "days when the period starts: mon-fri, sat,sun, etc."},
     {"upload", 0, "SPEED", OPT_NOTHING, "total upload limit"},
     {"download", 0, "SPEED", OPT_NOTHING, "total download limit"},
     {"remove", 0, "N", OPT_NOTHING, "remove the entry with this number"},
@@ -457,12 +457,14 @@ const struct cmd limits_commands[] = {
      .synopsis = "",
      .summary = "show or change speed limits",
      .help =
-         "Show the speed limits for the node (configured and currently in\n"
-         "effect), for each peer, for each priority and in the schedule.\n"
+         "Show the speed limits for the whole node, for each peer and for\n"
+         "each priority, and the limits in the schedule. For the node, both\n"
+         "the configured limits and those currently in effect are shown.\n"
          "\n"
          "Options change the limits immediately and permanently, and override\n"
          "the settings. SPEED is a rate such as 10MB/s or 500KiB/s, \"none\"\n"
-         "for no limit, or \"default\" to return to the setting.\n"
+         "for no limit, or \"default\" to use the value from the settings\n"
+         "again.\n"
          "\n"
          "In a pipe, the tab-separated fields are name, upload limit and\n"
          "download limit, in bytes per second; 0 means no limit.\n"
@@ -476,7 +478,7 @@ const struct cmd limits_commands[] = {
      .summary = "show or change the weekly schedule of speed limits",
      .help =
          "Show the periods in which the node uses different speed limits, or\n"
-         "add or remove one. WHEN is a period such as 08:00-18:00 in the\n"
+         "add or remove a period. WHEN is a period such as 08:00-18:00 in the\n"
          "node's local time. If the end is earlier than the start, the period\n"
          "ends on the next day. If several entries match, the first applies.\n"
          "SPEED is a rate such as 10MB/s; \"none\" or an omitted option means\n"

@@ -258,8 +258,9 @@ static enum err check_may_set_password(struct cli *c, struct errmsg *em)
     if (!is_refused)
         return ERR_OK;
     if (is_first)
-        err_set(em, "Setting the first password needs root or the user of the "
-                    "node.\nRun `sudo firn passwd` on the node's machine.");
+        err_set(em, "Setting the first password needs root or the account that "
+                    "runs the node.\n"
+                    "Run `sudo firn passwd` on the node's machine.");
     else
         err_set(em,
                 "Changing a password needs root or a login.\nRun `sudo firn "
@@ -351,11 +352,11 @@ static enum err pin_node(struct cli *c, const struct opts *o,
     snprintf(pin, 64, "%s", api_str(session, "fingerprint"));
     json_decref(session);
     if (*pin == '\0' || login_pin(pin, login->pin) != ERR_OK) {
-        err_set(
-            em,
-            "the certificate of %s is neither signed by a trusted authority "
-            "nor the node's own; name the authority in SSL_CERT_FILE",
-            http_base(c->http));
+        err_set(em,
+                "the certificate of %s is neither signed by a trusted "
+                "authority nor the node's own; set SSL_CERT_FILE to the "
+                "certificate of the authority",
+                http_base(c->http));
         return ERR_AUTH;
     }
     e = confirm_pin(c, o, pin, em);
@@ -578,8 +579,8 @@ const struct cmd login_commands[] = {
      .help =
          "Set the password of USER (default admin) for the dashboard and\n"
          "`firn login`. The command prompts for the password or reads it from\n"
-         "standard input. Logins that used the old password end. Users other\n"
-         "than admin are viewers unless --role is given.\n"
+         "standard input. Logins that used the old password are revoked.\n"
+         "Users other than admin are viewers unless --role is given.\n"
          "\n"
          "Until the first password is set, every user of this machine has\n"
          "full access without a login. Setting the first password requires\n"

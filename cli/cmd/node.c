@@ -174,8 +174,8 @@ const struct cmd node_commands[] = {
      .summary = "list the nodes that --node accepts",
      .help =
          "Print the name and id of each node of the cluster, this node first.\n"
-         "With --node NAME, the local node forwards a command to the node\n"
-         "NAME:\n"
+         "If you add --node NAME to a command, the local node forwards that\n"
+         "command to the node NAME:\n"
          "\n"
          "  export FIRN_TOKEN=$(firn token new -q me)\n"
          "  firn --node atlas ls\n"

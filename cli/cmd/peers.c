@@ -612,8 +612,8 @@ static void print_statistics(struct cli *c, const char *who, const json_t *v)
     term_line(stdout, api_str(v, "peer"));
     print_path(c, who);
     if (is_quic)
-        puts("a stock iroh endpoint does not answer pings; these are the "
-             "measurements of QUIC");
+        puts("a stock iroh endpoint does not answer pings; these values were "
+             "measured by QUIC instead");
     else
         printf("%" PRIu64 " sent with %" PRIu64 " bytes each, %" PRIu64
                " received, %.3g%% lost%s\n",
@@ -727,8 +727,8 @@ static enum err choose_address(struct cli *c, const char *whom,
     }
     if (addr_parse(whom, &address, NULL) == ERR_OK) {
         err_set(em,
-                "the address needs the id of the node before it: ID@%s\n`firn "
-                "node -q` on that node prints it",
+                "the address needs the id of the node before it: ID@%s\n"
+                "`firn node -q` on that node prints the id",
                 whom);
         return ERR_INVALID;
     }
@@ -830,7 +830,7 @@ static enum err cmd_unban(struct cli *c, const struct opts *o,
 
 static const struct opt peers_options[] = {
     {"state", 's', "STATE", OPT_PEER_STATES,
-     "comma-separated states; \"closed\": not connected"},
+     "comma-separated states; \"closed\" = not connected"},
     {"sort", 0, "ORDER", OPT_PEER_ORDERS,
      "sort by id, name, score, rtt, goodput or since"},
     {0},
@@ -858,10 +858,10 @@ const struct cmd peers_commands[] = {
      .summary = "list the other nodes that are connected or known",
      .help =
          "List the peers. A terminal shows name, first digits of the id,\n"
-         "state, kind (firn, or iroh for a stock iroh endpoint), round-trip\n"
-         "time, loss, incoming and outgoing rate, score from 0 to 1, time in\n"
-         "this state, address and latest error. A narrow terminal shows fewer\n"
-         "columns.\n"
+         "state, kind (firn, or iroh for an unmodified iroh endpoint),\n"
+         "round-trip time, loss, incoming and outgoing rate, score from 0 to\n"
+         "1, time in this state, address and latest error. A narrow terminal\n"
+         "shows fewer columns.\n"
          "\n"
          "In a pipe, the same fields are separated by tabs, with the complete\n"
          "id, the round-trip time in milliseconds, loss from 0 to 1, rates in\n"
@@ -878,9 +878,10 @@ const struct cmd peers_commands[] = {
      .synopsis = "PEER",
      .summary = "show the details of another node",
      .help =
-         "Show the state of a peer and the reason for it, the address in use\n"
-         "and why it was chosen, and the quality of the connection. For each\n"
-         "known address, show its source and when it last worked.",
+         "Show the state of a peer and the reason for that state, the address\n"
+         "in use and why that address was chosen, and the quality of the\n"
+         "connection. For each known address, show how it was discovered and\n"
+         "when it last worked.",
      .min_args = 1,
      .max_args = 1,
      .complete = OPT_PEERS,
@@ -889,10 +890,10 @@ const struct cmd peers_commands[] = {
      .synopsis = "ID@IP:PORT|TICKET|PEER...",
      .summary = "connect to other nodes",
      .help =
-         "Connect to each node and print its id once it has proven its\n"
-         "identity. The node then reconnects whenever the connection is lost.\n"
-         "For an id or a name without an address, the node uses the addresses\n"
-         "that it knows or discovers.",
+         "Connect to each given node and print its id once it has proven its\n"
+         "identity. This node then reconnects whenever the connection is\n"
+         "lost. If you give an id or a name without an address, this node\n"
+         "uses the addresses that it knows or discovers.",
      .options = connect_options,
      .min_args = 1,
      .max_args = CMD_MANY,
@@ -912,7 +913,7 @@ const struct cmd peers_commands[] = {
      .synopsis = "PEER...",
      .summary = "disconnect from nodes and refuse their connections",
      .help =
-         "Disconnect from each peer and refuse its connections, also after a\n"
+         "Disconnect from each peer and refuse its connections, even after a\n"
          "restart. To ban an unknown peer, give its complete id.",
      .min_args = 1,
      .max_args = CMD_MANY,
@@ -930,9 +931,10 @@ const struct cmd peers_commands[] = {
      .synopsis = "PEER",
      .summary = "measure the round-trip time to another node",
      .help =
-         "Ping a connected peer from the node. Print the number of replies\n"
+         "Make the node ping a connected peer. Print the number of replies\n"
          "and the minimum, mean and maximum round-trip time; -q prints only\n"
-         "the mean, in milliseconds. The exit code is 6 if no reply arrives.\n"
+         "the mean, in milliseconds. The exit code is 6 if no reply "
+         "arrives.\n"
          "\n"
          "With --bandwidth, the node sends to the peer and then receives from\n"
          "it at full speed, for three seconds each. Both nodes must be\n"

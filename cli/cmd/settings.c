@@ -220,11 +220,12 @@ static const struct cmd config_subcommands[] = {
      .help =
          "Change settings of this node or, with --all or --label, of several\n"
          "nodes. Most settings take effect immediately; the command reports\n"
-         "those that require a restart of firnd. A node's own file,\n"
-         "environment and flags take precedence.\n"
+         "those that require a restart of firnd. A node's own configuration\n"
+         "file, environment variables and flags take precedence over values\n"
+         "set with this command.\n"
          "\n"
-         "A node that loses contact with all other nodes within two minutes\n"
-         "of a change reverts to its previous settings.",
+         "If a node loses contact with all other nodes within two minutes of\n"
+         "a change, it reverts to its previous settings.",
      .options = change_options,
      .min_args = 1,
      .max_args = CMD_MANY,

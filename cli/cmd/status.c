@@ -251,9 +251,9 @@ static void print_cluster(const json_t *cluster)
 
     if (strcmp(state, "none") == 0) {
         puts("cluster    none: any node on the local network shares the "
-             "documents (`firn cluster new` makes one)");
+             "documents (`firn cluster new` creates a cluster)");
     } else if (strcmp(state, "removed") == 0) {
-        puts("cluster    this node was removed from it");
+        puts("cluster    this node was removed from the cluster");
     } else if (strcmp(state, "member") == 0) {
         fputs("cluster    ", stdout);
         term_line(stdout, api_str(cluster, "name"));
@@ -419,9 +419,10 @@ const struct cmd status_commands[] = {
          "Show the health, storage, peers and transfers of the node.\n"
          "\n"
          "With --all, print one line for each node that shares settings with\n"
-         "this one, as that node reported it within the past minute. In a\n"
-         "pipe, the tab-separated fields are name, state, used bytes, free\n"
-         "bytes on the disk, connected peers, version and id.\n"
+         "this node. Each line shows the status that the node reported within\n"
+         "the past minute. In a pipe, the tab-separated fields are name,\n"
+         "state, used bytes, free bytes on the disk, connected peers, version\n"
+         "and id.\n"
          "\n"
          "See also docs/monitoring.md.",
      .options = status_options,

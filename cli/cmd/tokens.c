@@ -215,8 +215,8 @@ const struct cmd tokens_commands[] = {
      .summary = "manage tokens for scripts and remote access",
      .help =
          "If other machines can reach an address in http.listen, the node\n"
-         "serves it with TLS and requires a login or a token for each\n"
-         "request. Create a token on the node's own machine:\n"
+         "serves that address with TLS and requires a login or a token for\n"
+         "each request. Create a token on the node's own machine:\n"
          "\n"
          "  firn token new laptop                # prints the token, once\n"
          "  export FIRN_URL=https://HOST:8420 FIRN_TOKEN=...    # on the "

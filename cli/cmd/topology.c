@@ -380,12 +380,13 @@ const struct cmd topology_commands[] = {
      .help =
          "Show the network as this node knows it: first the nodes, then the\n"
          "links. The incoming and outgoing rates of a link are measured by\n"
-         "its first node.\n"
+         "the first of the two nodes listed.\n"
          "\n"
          "In a pipe, fields are separated by tabs. A node line has \"node\",\n"
          "name, id, state, version, uptime in seconds, blobs and bytes. A\n"
          "link line has \"link\", two ids, round-trip time in milliseconds,\n"
-         "loss, incoming and outgoing bytes per second, path and start time.\n"
+         "loss, incoming and outgoing bytes per second, path and start "
+         "time.\n"
          "\n"
          "  firn topology --dot | dot -Tsvg > firn.svg",
      .options = topology_options,

@@ -605,7 +605,8 @@ const struct cmd transfers_commands[] = {
          "the exit code reflects its result. Without TRANSFER, print each\n"
          "event of the node until interrupted.\n"
          "\n"
-         "With --json, each line is the transfer object or, without TRANSFER,\n"
+         "With --json, each line is the transfer object. If TRANSFER is\n"
+         "omitted, each line is instead "
          "{\"event\":...,\"id\":...,\"data\":...}.",
      .max_args = 1,
      .complete = OPT_TRANSFERS,
@@ -634,8 +635,9 @@ const struct cmd transfers_commands[] = {
     {.name = "resume",
      .synopsis = "TRANSFER...",
      .summary = "resume paused downloads",
-     .help = "Return each transfer to its previous position in the queue. A\n"
-             "transfer that is waiting to retry does so immediately.",
+     .help =
+         "Return each transfer to its previous position in the queue. If a\n"
+         "transfer is waiting to retry, it retries immediately.",
      .min_args = 1,
      .max_args = CMD_MANY,
      .complete = OPT_TRANSFERS,

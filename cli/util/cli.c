@@ -55,9 +55,11 @@ void cli_note_share(const struct cli *c, const json_t *response, const char *id)
     const char *expires = api_str(response, "expires");
 
     if (strcmp(readers, "anyone") == 0)
-        cli_note(c, "Anyone with the ticket can download, without a time "
-                    "limit: this node is\n"
-                    "open to all nodes. To end that, see `firn help access`.");
+        cli_note(
+            c,
+            "Anyone with the ticket can download, without a time limit: this "
+            "node is\n"
+            "open to all nodes. To restrict access, see `firn help access`.");
     else if (strcmp(readers, "ticket") == 0 &&
              strlen(expires) >= sizeof "2026-01-31T12:00")
         cli_note(c,
@@ -71,7 +73,7 @@ void cli_note_share(const struct cli *c, const json_t *response, const char *id)
                  "Sharing with others needs the scope blobs:write.",
                  strcmp(readers, "members") == 0
                      ? "members of the cluster"
-                     : "the nodes in `firn access`");
+                     : "the nodes listed by `firn access`");
 }
 
 void cli_complain(enum err e, const struct errmsg *em)

@@ -130,7 +130,7 @@ static void kill_descendants(void)
         idle = signal_descendants(SIGKILL, -1) ? 0 : idle + 1;
         if (idle == KILL_IDLE_ROUNDS) {
             fputs("firn: A process that the command started cannot be ended. "
-                  "It continues without the lock.\n",
+                  "That process keeps running without the lock.\n",
                   stderr);
             return;
         }

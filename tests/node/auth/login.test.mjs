@@ -26,7 +26,7 @@ test('with a password, loopback clients other than the owner must log in', async
   // A caller without a login may not set the first password.
   const anonymous = await firn(['passwd'], { url: node.url(''), input: 'mine mine\n' });
   assert.equal(anonymous.code, 1);
-  assert.match(anonymous.err, /needs root or the user of the node/);
+  assert.match(anonymous.err, /needs root or the account that runs the node/);
   assert.equal((await node.call('PUT', '/api/v1/users/admin',
     { json: { password: 'mine mine' } })).body.code, 'owner_required');
   assert.equal((await here(['node'])).code, 0);

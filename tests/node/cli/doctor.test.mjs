@@ -130,7 +130,7 @@ const troubles = [
     { node: { observed_addresses: ['203.0.113.5:40771', '203.0.113.5:40772'] } },
     [/^warn nat: .*\(symmetric NAT\), at 203\.0\.113\.5:40771 and 1 more;/]],
   ['peers behind others', { peers: [peer(1, { path: { kind: 'relay', addr: null, why: 'x' } })] },
-    [/^warn peers: the path to 1 of them leads through other nodes$/]],
+    [/^warn peers: the path to 1 of the peers leads through other nodes$/]],
   ['a source that fails', { discovery: [source('mdns', { state: 'failed', announced: false,
     error: 'avahi-daemon is not running' }), source('lan')] },
   [/^warn mdns: failed: avahi-daemon is not running$/]],
@@ -140,7 +140,7 @@ const troubles = [
   ['peers that fail', { peers: [peer(1),
     ...[2, 3].map((n) => peer(n, { state: 'failed', last_error: `192.0.2.${n}:1: no answer` })),
     peer(4, { state: 'failed', last_error: 'refused' })] },
-  [/^warn peers: 3 cannot be reached; the most frequent error \(2\): no answer$/]],
+  [/^warn peers: 3 of the peers cannot be reached; the most frequent error \(count: 2\): no answer$/]],
   ['a full disk', { values: { firn_disk_free_bytes: 1e6 } }, [/^fail disk: 976 KiB free, 0% of/]],
   ['a disk that fills', { values: { firn_disk_free_bytes: 4e10 } }, [/^warn disk: 37\.2 GiB free, 4% of/]],
   ['damaged blobs', { values: { 'firn_store_damaged_groups_total{found_by="verify"}': 2 } },
@@ -150,9 +150,9 @@ const troubles = [
   ['work that fails', { tasks: [task({ name: 'peers.save', errors: 3, last_error: 'disk full',
     last_error_at: ago(5) })] }, [/^warn tasks: peers\.save failed recently \(3 of 10 times\): disk full$/]],
   ['a clock that is ahead', { aheadS: 90 },
-    [/^warn clock: the node's clock is [6-9]\d\.\d s ahead of this one$/]],
+    [/^warn clock: the node's clock is [6-9]\d\.\d s ahead of this machine's clock$/]],
   ['a clock that is behind', { aheadS: -3600 },
-    [/^warn clock: the node's clock is (359\d|36[0-2]\d)\.\d s behind this one$/]],
+    [/^warn clock: the node's clock is (359\d|36[0-2]\d)\.\d s behind this machine's clock$/]],
 ];
 
 for (const [name, trouble, want] of troubles) {

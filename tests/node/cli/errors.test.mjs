@@ -94,7 +94,7 @@ test('an error names the command and its argument; an internal error names the r
     const rm = await firn(['rm', hash], { url: fake.url });
     assert.equal(rm.code, code.failed);
     assert.equal(rm.err, `firn: rm ${hash}: The tag base keeps it.\n` +
-      '      `firn rm --force` removes it with its tags.\n');
+      '      `firn rm --force` removes the file together with its tags.\n');
     const ls = await firn(['ls'], { url: fake.url });
     assert.equal(ls.code, code.failed);
     assert.match(ls.err, /A check failed\.\n[^]*under request abcdef-1\./);
@@ -187,7 +187,7 @@ test('lists are read page by page, and a repeated cursor is an error',
     });
     const got = await firn(['ls', '-q', '--state=complete'], { url: fake.url });
     assert.equal(got.code, code.failed);
-    assert.match(got.err, /the node sends the same page of a list again/);
+    assert.match(got.err, /the node sent the same page of a list twice/);
     assert.equal(got.out, `${'a'.repeat(64)}\n${'b'.repeat(64)}\n`);
     assert.match(fake.requests[1].url, /state=complete.*cursor=x%26y/);
   });

@@ -511,5 +511,5 @@ test('an unsupported request is reported as a version difference', async (t) => 
   const fake = await node(t, {});
   const got = await firn(['discovery'], { url: fake.url });
   assert.equal(got.code, code.notFound);
-  assert.match(got.err, /older than this program, or newer; see `firn version`/);
+  assert.match(got.err, /older or newer version than this program; see `firn version`/);
 });

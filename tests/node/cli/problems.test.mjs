@@ -180,7 +180,7 @@ test('errors of clusters name the node and the next command', async (t) => {
 test('with cluster.secret, invite advises setting the secret on the new node', async (t) => {
   const node = await Firnd.start(t); // with a random cluster.secret
   await assertFails(node, ['cluster', 'invite'], code.failed,
-    /To add a node, set the same cluster\.secret on it\./);
+    /To add a node, set the same cluster\.secret on that node\./);
 });
 
 test('rm of a file in a folder names the folder', async (t) => {

@@ -67,7 +67,7 @@ test('addresses that were read keep their bytes when a version is added again', 
   await node.api('DELETE', '/images/base/1');
   await assertServes(OLD, node, 'base/1');
   const added = await images(node, ['add', 'base:1', '-'], { input: NEW });
-  assert.match(added.err, /Warning: different content of this version was read/);
+  assert.match(added.err, /Warning: this version previously had different content, which was read/);
   const { hash: after } = await node.api('GET', '/images/base/1');
 
   await node.kill9();
