@@ -26,10 +26,10 @@
 struct recorded_boot {
     struct hash hash;
     struct boot_recorder recorder;
-    uint64_t started_ms; /* start of the last transfer; 0: none */
+    uint64_t started_ms; /* when the last transfer started; 0 if none */
     bool is_known;       /* the catalogue already had a profile */
     uint64_t since_ms;
-    uint64_t published; /* recorder.count when it was last published */
+    uint64_t published; /* recorder.count when the profile was last published */
     bool is_retained;   /* the store keeps the disk for STAY_MS */
 };
 
@@ -73,11 +73,12 @@ static void on_published(enum err e, void *arg)
 {
     struct boot_profiles *b = arg;
 
-    (void)e; /* the next boot is recorded again */
+    (void)e; /* after a failure, the next boot is recorded again */
     b->alive--;
 }
 
-/* Encode the ranges for parse_boot() in catalogue_entry.c. ERR_TOO_LARGE */
+/* Encode the ranges for parse_boot() in catalogue_entry.c. Returns ERR_TOO_LARGE if they do not
+ * fit into `out`. */
 static enum err write_ranges(const struct ranges *r, struct buf *out)
 {
     uint64_t end = 0;
@@ -94,7 +95,7 @@ static enum err write_ranges(const struct ranges *r, struct buf *out)
     return e == ERR_OK ? buf_add(out, "]}", sizeof "]}") : e;
 }
 
-/* Encode the profile, merging ranges until it fits into an entry. */
+/* Encode the profile, merging ranges until the result fits into a catalogue entry. */
 static enum err encode_profile(const struct recorded_boot *w, struct buf *out)
 {
     struct ranges ranges;
@@ -142,7 +143,8 @@ static void on_tick(struct timer *t, void *arg)
             store_keep_until(b->cfg.store, &w->hash, clock_wall_ms() + STAY_MS);
         }
         is_over = boot_recorder_is_over(&w->recorder, now);
-        /* Publish once early, so that other nodes benefit soon, and again at the end. */
+        /* Publish once early, so that other nodes benefit soon, and again when the recording
+         * ends. */
         if (!w->is_known && w->published != w->recorder.count &&
             (is_over || (w->published == 0 && now - w->since_ms >= EARLY_MS))) {
             w->published = w->recorder.count;
@@ -187,7 +189,7 @@ static void start_transfer(struct boot_profiles *b, const struct hash *hash,
     (void)!transfer_start(b->cfg.transfers, &rq, NULL, NULL, &id);
 }
 
-/* A VM starts from an image that was not being recorded. */
+/* Called when a VM starts from an image whose boot is not already being recorded. */
 static void note_start(struct boot_profiles *b, const struct hash *hash)
 {
     struct hash next;

@@ -1,7 +1,6 @@
-/* Boot profiles: this module records which parts of an image the first VM reads while
- * it boots, and publishes them in the catalogue. Other nodes then fetch those parts
- * first. A disk that was read stays on the node for a day, because the VM may start
- * again.
+/* Boot profiles: this module records which parts of an image the first VM reads while it boots,
+ * and publishes them in the catalogue. Other nodes then fetch those parts first. After a VM has
+ * read a disk, the node keeps that disk for a day, because the VM may start again.
  *
  * Thread: the loop. */
 #pragma once
@@ -23,28 +22,28 @@ struct boot_profiles_config {
     struct catalogue *catalogue;
     struct store *store;
     struct transfers *transfers;
-    /* When a VM starts, prefetch the image that usually starts next (prediction.h). */
+    /* When a VM starts, prefetch the image that is usually booted next; see prediction.h. */
     bool prefetches;
 };
 
-/* Make the transfer fetch the image's boot profile first, if there is one. `rq` borrows
- * the ranges until the next loop iteration. */
+/* If the image has a boot profile, make the transfer fetch the profile's byte ranges first.
+ * `rq` borrows the ranges until the next loop iteration. */
 void boot_profiles_prioritize(const struct catalogue *c,
                               const struct hash *hash,
                               struct transfer_request *rq);
 
-/* ERR_NOMEM */
+/* May fail with ERR_NOMEM. */
 ERR_RESULT enum err boot_profiles_new(const struct boot_profiles_config *cfg,
                                       struct boot_profiles **out);
 /* Change boot_profiles_config.prefetches. */
 void boot_profiles_set_prefetch(struct boot_profiles *b, bool prefetches);
-/* Call it before catalogue_free(). `b` may be NULL. */
+/* Call this before catalogue_free(). `b` may be NULL. */
 void boot_profiles_free(struct boot_profiles *b);
 
 /* Counters since boot_profiles_new(). */
 struct boot_profiles_stats {
     uint64_t hits;       /* reads of disks that were at least partly local */
-    uint64_t misses;     /* reads of other disks */
+    uint64_t misses;     /* reads of disks with no local data */
     uint64_t prefetched; /* images that were prefetched */
     uint64_t
         prefetches_used; /* prefetched images from which a VM then started */
@@ -52,8 +51,9 @@ struct boot_profiles_stats {
 void boot_profiles_get_stats(const struct boot_profiles *b,
                              struct boot_profiles_stats *out);
 
-/* Record that a VM reads `len` bytes of its disk. Unless some of the disk `is_local`,
- * start a transfer with `base` as in transfer.h; `base` may be NULL. */
+/* Record that a VM reads `len` bytes of its disk. If `is_local` is false, this node has no part
+ * of the disk, and the function starts a transfer. `base` becomes the transfer's base (see
+ * transfer.h) and may be NULL. */
 void boot_profiles_read(struct boot_profiles *b, const struct image *im,
                         uint64_t offset, uint64_t len, bool is_local,
                         const struct hash *base);

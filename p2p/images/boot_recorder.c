@@ -68,8 +68,8 @@ enum err boot_recorder_read(struct boot_recorder *b, uint64_t now_ms,
     return e;
 }
 
-/* Binary search for the smallest gap size such that merging all smaller gaps leaves at
- * most `max` ranges. */
+/* Ranges are merged if the gap between them is below a threshold. Find, by binary search, the
+ * smallest threshold that leaves at most `max` ranges. */
 static uint64_t least_gap(const struct ranges *r, size_t max)
 {
     uint64_t low = 1, high = UINT64_MAX;

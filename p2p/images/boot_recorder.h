@@ -2,9 +2,9 @@
  *
  *     boot_recorder_init -> boot_recorder_read ... -> boot_recorder_list -> clear
  *
- * Recording lasts BOOT_MS from the first read. A run of sequential reads is recorded
- * only up to BOOT_RUN_MAX bytes. A longer run is a copy or a check of the disk, which
- * ordinary read-ahead handles.
+ * Recording lasts BOOT_MS from the first read. A run of sequential reads is recorded only up to
+ * BOOT_RUN_MAX bytes. A longer run means that the disk is being copied or checked, and ordinary
+ * read-ahead handles that case.
  *
  * Thread: any, one at a time. */
 #pragma once
@@ -22,13 +22,14 @@
 #define BOOT_RUNS 16 /* runs that are tracked concurrently */
 
 struct boot_run {
-    uint64_t begin, end; /* bytes; equal if the slot is unused */
-    uint64_t last_read;  /* number of the last read that belongs to it */
+    uint64_t begin, end; /* byte offsets; equal if the slot is unused */
+    uint64_t last_read;  /* sequence number of the run's last read */
 };
 
 struct boot_recorder {
-    struct ranges groups; /* of TREE_GROUP bytes */
-    uint64_t count;       /* number of groups */
+    /* The groups that were read, each of TREE_GROUP bytes. */
+    struct ranges groups;
+    uint64_t count; /* number of groups */
     uint64_t begin_ms;
     bool has_begun;
     struct boot_run runs[BOOT_RUNS];
@@ -38,16 +39,17 @@ struct boot_recorder {
 void boot_recorder_init(struct boot_recorder *b);
 void boot_recorder_clear(struct boot_recorder *b);
 
-/* Record a read of `len` bytes at `offset`. ERR_NOMEM: the read is not recorded. */
+/* Record a read of `len` bytes at `offset`. If this returns ERR_NOMEM, the read was not
+ * recorded. */
 ERR_RESULT enum err boot_recorder_read(struct boot_recorder *b, uint64_t now_ms,
                                        uint64_t offset, uint64_t len);
 
 /* Has the recording reached its time or size limit? */
 bool boot_recorder_is_over(const struct boot_recorder *b, uint64_t now_ms);
 
-/* Store the profile in `out` as at most `max` sorted byte ranges; `max` must be at
- * least 1. If there are more, the ranges with the smallest gaps between them are
- * merged. Each range ends at a multiple of TREE_GROUP, so the last one may extend past
- * the end of the image. ERR_NOMEM */
+/* Store the profile in `out` as at most `max` sorted byte ranges; `max` must be at least 1. If
+ * more ranges were recorded, those with the smallest gaps between them are merged. Each range
+ * ends at a multiple of TREE_GROUP, so the last one may extend past the end of the image. May
+ * fail with ERR_NOMEM. */
 ERR_RESULT enum err boot_recorder_list(const struct boot_recorder *b,
                                        size_t max, struct ranges *out);

@@ -1,14 +1,14 @@
-/* The catalogue follows its document by reading entries after each event:
+/* The catalogue stays in sync with its document by reading entries after each of these events:
  *
- *     start, or another document  ->  all entries, page by page (a "full read")
+ *     startup, or a new document  ->  all entries are read, page by page (a "full read")
  *     one entry has changed       ->  its key is queued and read again
- *     many entries have changed   ->  all entries
+ *     many entries have changed   ->  all entries are read again
  *
- * A guarded catalogue makes each read twice: first for this node's entries, and then
- * for the newest entries of all authors.
+ * A guarded catalogue (see catalogue.h) performs each read twice: first for this node's
+ * entries, and then for the newest entries of all authors.
  *
- * Writes run one at a time, each after all earlier changes have been read, so two
- * clients that add the same version on this node cannot create a conflict.
+ * Writes run one at a time, and each write waits until all earlier changes have been read. Two
+ * clients that add the same version on this node therefore cannot create a conflict.
  *
  * Channels that are stored in Raft are records in a separate map. They take precedence
  * over the document's records in catalogue_sort(). */
@@ -26,10 +26,10 @@
 #include "images/placement.h"
 
 #define PAGE 1000
-/* With more changed keys than this, a full read is faster. */
+/* If more keys than this have changed, a full read is faster than reading each key. */
 #define QUEUE_MAX 100
 
-/* The backoff between reads while values are missing. */
+/* The backoff between reads while the values of some entries have not arrived. */
 #define PAUSE_MIN_MS 100
 #define PAUSE_MAX_MS 60000
 
@@ -251,7 +251,8 @@ static void notify_changed(struct catalogue *c)
         c->cfg.changed(c->cfg.arg);
 }
 
-/* Complete the waits whose changes have been read, or all waits after an error. */
+/* Complete each catalogue_sync() call whose changes have been read. If `e` is an error,
+ * complete all of them. */
 static void finish_waits(struct catalogue *c, enum err e)
 {
     LIST_FOREACH (it, tmp, &c->waits) {
@@ -292,7 +293,7 @@ static void clear_queue(struct catalogue *c)
     c->queue_len = 0;
 }
 
-/* A full read has ended, or the queue of changed keys is empty. After an error, the
+/* Called when a full read has ended or the queue of changed keys is empty. After an error, the
  * next catalogue_sync() starts a full read. */
 static void end_reading(struct catalogue *c, enum err e)
 {
@@ -308,7 +309,8 @@ static void end_reading(struct catalogue *c, enum err e)
     else if (!c->is_due)
         c->known = c->changes;
     c->is_full_read = false;
-    /* The event for a value is missed if it arrives while its entry is being read. */
+    /* Retry later: if a value arrives while its entry is being read, the event that announces
+     * the value is missed. */
     if (c->has_missing && !timer_is_active(c->timer))
         timer_start(c->timer, backoff_fail(&c->backoff, 0));
     if (!c->has_missing)
@@ -437,8 +439,8 @@ static void read_key(struct catalogue *c, struct doc *doc)
         LIST_ENTRY(list_pop_front(&c->queue), struct changed_key, list));
 }
 
-/* Return the cluster's document. If it has changed, drop all records and schedule a
- * full read. */
+/* Return the cluster's document. If it is a different document than before, drop all records
+ * and schedule a full read. */
 static struct doc *find_document(struct catalogue *c)
 {
     struct doc *doc = docs_shared(c->cfg.docs, c->cfg.document);
@@ -507,7 +509,7 @@ static void queue_changed_key(struct catalogue *c, struct slice key)
     c->queue_len++;
 }
 
-/* Does an entry that arrived before its value wait for this hash? */
+/* An entry can arrive before its value. Is any entry waiting for the value with this hash? */
 static bool lacks_value(const struct catalogue *c, const struct hash *value)
 {
     struct catalogue_record *r;
@@ -536,9 +538,9 @@ static void on_doc(const struct doc_event *e, void *arg)
     }
 }
 
-/* Events of the new document are ignored until find_document() has seen it. A full read
- * is needed in any case, because a read during the change used the former cluster's
- * result of trusts_writers(). */
+/* Events of the new document are ignored until find_document() has seen it. A full read is
+ * always needed, because any read that ran during the change of cluster used the result of
+ * trusts_writers() for the former cluster. */
 static void on_cluster_changed(void *arg)
 {
     struct catalogue *c = arg;
@@ -632,7 +634,8 @@ const struct image *catalogue_version(struct catalogue *c, const char *name,
     return found;
 }
 
-/* The newest version, preferring one that is not a prerelease. */
+/* Find the newest version that is not a prerelease. If there are only prereleases, return the
+ * newest of them. */
 static const struct image *find_latest(struct catalogue *c, const char *name)
 {
     const struct image *newest = NULL;
@@ -928,7 +931,7 @@ static void on_written(enum err e, void *arg)
     catalogue_sync(c, on_applied, x);
 }
 
-/* Allocate space for `len` writes. ERR_NOMEM */
+/* Allocate space for `len` writes. May fail with ERR_NOMEM. */
 static enum err make_writes(struct catalogue_change *x, size_t len)
 {
     size_t cap = x->c->is_guarded ? 2 * len : len; /* see add_write() */
@@ -951,8 +954,9 @@ static void append_write(struct catalogue_change *x, const char *key,
     x->len++;
 }
 
-/* doc_write() skips the deletion of a key that another author has deleted, so the
- * guarded entry would remain. The key therefore first gets a placeholder value. */
+/* doc_write() skips the deletion of a key that another author has already deleted. In a guarded
+ * catalogue, this node's own entry would then stay in effect. To prevent that, write a
+ * placeholder value before deleting the key. */
 static void add_write(struct catalogue_change *x, const char *key,
                       const char *value)
 {
@@ -961,7 +965,7 @@ static void add_write(struct catalogue_change *x, const char *key,
     append_write(x, key, value);
 }
 
-/* Members of `patch` replace those of `to`, and remove them where they are null. */
+/* Each member of `patch` replaces the same member of `to`. A null value removes the member. */
 static int merge_patch(json_t *to, const json_t *patch)
 {
     const char *key;
@@ -993,7 +997,7 @@ static enum err make_metadata(struct catalogue_change *x,
     json_t *all = im != NULL ? json_loads(im->json, 0, NULL) : json_object();
     char *text = NULL;
 
-    /* The name, version and hash are stored in the key instead. */
+    /* The name, version and hash are stored in the key, not in the value. */
     for (size_t i = 0; i < 5 && im != NULL; i++)
         (void)json_object_del(i < 2 ? patch : all, fixed[i]);
     if (patch != NULL && all != NULL && merge_patch(all, patch) == 0)
@@ -1156,7 +1160,7 @@ static void run_change(struct catalogue *c)
                    LIST_ENTRY(c->todo.next, struct catalogue_change, list));
 }
 
-/* Returns NULL after calling `done` with an error. */
+/* On failure, calls `done` with the error and returns NULL. */
 static struct catalogue_change *new_change(struct catalogue *c,
                                            const char *name,
                                            catalogue_done_fn *done, void *arg)

@@ -1,21 +1,21 @@
 /* The catalogue of a cluster's images: names and versions for files, usually VM disks.
  *
- * The catalogue is a document that every node of the cluster replicates. In a document,
- * a key removes the same author's longer keys that begin with it. All keys therefore
- * end with "/", which no name contains:
+ * The catalogue is a document that every node of the cluster replicates. In a document, writing
+ * a key removes all longer keys of the same author that have this key as their prefix. To
+ * prevent that, all catalogue keys end with "/", which cannot occur in a name:
  *
  *     image/NAME/VERSION/HASH/    JSON: size, format, os ...
  *     channel/NAME/CHANNEL/       JSON: version
  *
- * The hash is part of the key. If two nodes concurrently add one version with different
- * content, the result is two entries, which are shown as a conflict. The entry that was
- * added first wins.
+ * The hash is part of the key. If two nodes concurrently add the same version with different
+ * content, the result is two entries, which are shown as a conflict. The entry that was added
+ * first wins.
  *
- * Without a cluster, every node on the local network can write to the document. The
- * catalogue is then "guarded": an entry that this node wrote stays in effect even if
- * another node replaces or deletes it, and it wins a conflict. This needs no extra
- * state, because the document keeps each author's entries. Policies and boot profiles
- * are not guarded.
+ * Without a cluster, every node on the local network can write to the document. The catalogue
+ * is then "guarded": an entry that this node wrote stays in effect even if another node
+ * replaces or deletes it, and that entry wins any conflict. Guarding needs no extra state,
+ * because the document stores each author's entries separately. Policies and boot profiles are
+ * not guarded.
  *
  * This module keeps all entries in memory, sorted. When the node founds, joins or
  * leaves a cluster, the module reads the document of the new cluster.
@@ -46,12 +46,13 @@ struct image {
     struct hash hash;
     uint64_t size;
     enum image_format format;
-    /* When it was added, by the adding node's clock; "": unknown. */
+    /* When the version was added, by the clock of the node that added it; "" if unknown. */
     char added[CLOCK_RFC3339_SIZE];
-    char os[IMAGE_WORD_SIZE], arch[IMAGE_WORD_SIZE]; /* "": unknown */
-    const char *description;                         /* "": none */
-    const char *labels; /* "KEY=VALUE\n" for each */
-    bool is_conflict;   /* another entry of this version has other content */
+    char os[IMAGE_WORD_SIZE], arch[IMAGE_WORD_SIZE]; /* "" if unknown */
+    const char *description;                         /* "" if there is none */
+    const char *labels; /* one "KEY=VALUE\n" line per label */
+    /* Another entry has the same version but different content. */
+    bool is_conflict;
     /* A JSON object with all metadata, including the fields above except is_conflict. */
     const char *json;
 };
@@ -60,17 +61,18 @@ struct catalogue_config {
     struct loop *loop; /* borrowed, as are `docs` and `document` */
     struct docs *docs;
     const char *document; /* see docs_shared() */
-    /* Called when the catalogue has changed. It must not modify the catalogue. May be
+    /* Called when the catalogue has changed. The callback must not modify the catalogue. May be
      * NULL. */
     void (*changed)(void *arg);
-    /* Returns whether other writers of the document may change this node's images.
-     * Called before each full read of the document, such as after a change of cluster.
-     * NULL means that they may. */
+    /* Returns whether other writers of the document may change this node's images. Called
+     * before each full read of the document, such as after a change of cluster. If the callback
+     * is NULL, all writers are trusted. */
     bool (*trusts_writers)(void *arg);
     void *arg;
 };
 
-/* Starts reading the document; catalogue_sync() waits for the result. ERR_NOMEM */
+/* Starts reading the document; catalogue_sync() waits for the result. May fail with
+ * ERR_NOMEM. */
 ERR_RESULT enum err catalogue_new(const struct catalogue_config *cfg,
                                   struct catalogue **out);
 /* Pending calls complete with ERR_CLOSED inside this call. The documents module must
@@ -79,31 +81,33 @@ void catalogue_free(struct catalogue *c);
 
 typedef void catalogue_done_fn(enum err e, void *arg);
 
-/* Wait until every entry that this node has received is in memory. `done` may run
- * inside the call. ERR_NOT_FOUND: this node does not have the document. */
+/* Wait until every entry that this node has received is in memory. `done` may run inside the
+ * call. The result is ERR_NOT_FOUND if this node does not have the document. */
 void catalogue_sync(struct catalogue *c, catalogue_done_fn *done, void *arg);
 
 /* ---- reading ------------------------------------------------------------*/
 
-/* Iterate over the images by name, then from the oldest version to the newest. The
- * winner of a conflict comes first. Start with *it = 0. Returns NULL at the end. */
+/* Iterate over the images by name, then from the oldest version to the newest. If two entries
+ * conflict, the winning entry comes first. Start with *it = 0. Returns NULL at the end. */
 const struct image *catalogue_next(struct catalogue *c, size_t *it);
 size_t catalogue_len(struct catalogue *c);
 /* The position of the first image after this name and version, for catalogue_next(). */
 size_t catalogue_after(struct catalogue *c, const char *name,
                        const char *version);
 
-/* Find an image by `word`, which is a version, a channel or "latest". *is_fixed is set
- * if it is a version, whose content never changes. Returns NULL if there is no match. */
+/* Find an image by `word`, which is a version, a channel or "latest". *is_fixed is set to true
+ * if `word` is a version, because the content of a version never changes. Returns NULL if there
+ * is no match. */
 const struct image *catalogue_find(struct catalogue *c, const char *name,
                                    const char *word, bool *is_fixed);
 
-/* The version with exactly this content, on either side of a conflict. NULL: there is none. */
+/* Find the entry for this version that has exactly this content, even if the entry lost a
+ * conflict. Returns NULL if there is none. */
 const struct image *catalogue_content(struct catalogue *c, const char *name,
                                       const char *version,
                                       const struct hash *hash);
 
-/* Is this blob the content of any version? Linear in the number of versions. */
+/* Is this blob the content of any version? Takes time linear in the number of versions. */
 bool catalogue_has_hash(struct catalogue *c, const struct hash *hash);
 
 /* Copy the hashes of up to `max` other versions of this image to `out`, and return
@@ -120,29 +124,29 @@ const char *catalogue_next_channel(const struct catalogue *c, size_t *it,
 
 /* ---- writing: `done` runs when the change is on disk and in memory --------*/
 
-/* Add a version, or change its metadata. `json` is a merge patch (RFC 7396): its
- * members replace the existing ones, and null removes a member. It is copied. If `hash`
+/* Add a version, or change its metadata. `json` is a merge patch (RFC 7396): its members
+ * replace the existing ones, and null removes a member. The function copies `json`. If `hash`
  * is NULL, the version must already exist.
  *   ERR_NOT_FOUND  there is no such version
- *   ERR_EXISTS     the version has different content
- *   ERR_CONFLICT   a channel has this name
+ *   ERR_EXISTS     the version already exists with different content
+ *   ERR_CONFLICT   a channel has the same name as the version
  *   ERR_TOO_LARGE  the metadata exceeds IMAGE_JSON_MAX bytes
  * Other errors are those of doc_write(). */
 void catalogue_put(struct catalogue *c, const char *name, const char *version,
                    const struct hash *hash, const char *json,
                    catalogue_done_fn *done, void *arg);
 
-/* Delete the version with this content. If `hash` is NULL, delete both sides of a
- * conflict, the policy, and the channels that point to the version. Returns
+/* Delete the version with this content. If `hash` is NULL, delete all entries of the version,
+ * including conflicting ones, as well as its policy and the channels that point to it. Returns
  * ERR_NOT_FOUND or an error of doc_write(). */
 void catalogue_delete(struct catalogue *c, const char *name,
                       const char *version, const struct hash *hash,
                       catalogue_done_fn *done, void *arg);
 
-/* Report a channel that is stored in Raft; it overrides the document's entry. The
- * caller reports every such channel and then calls catalogue_agreed(), which drops
- * those that were not reported. An empty `version` means that the channel was deleted.
- * ERR_INVALID, ERR_NOMEM */
+/* Report a channel that is stored in Raft; it overrides the document's entry. The caller
+ * reports every such channel and then calls catalogue_agreed(), which drops the Raft channels
+ * that were not reported again. An empty `version` means that the channel was deleted. May fail
+ * with ERR_INVALID or ERR_NOMEM. */
 ERR_RESULT enum err catalogue_agree(struct catalogue *c, const char *name,
                                     const char *channel, const char *version);
 void catalogue_agreed(struct catalogue *c);
@@ -155,7 +159,7 @@ ERR_RESULT enum err catalogue_check_channel(struct catalogue *c,
                                             const char *version);
 /* Point the channel to this version, or delete the channel if `version` is NULL.
  *   ERR_NOT_FOUND  there is no such version, or no such channel
- *   ERR_CONFLICT   the channel's name is that of a version, or is "latest"
+ *   ERR_CONFLICT   the channel has the same name as a version, or is named "latest"
  * Other errors are those of doc_write(). */
 void catalogue_set_channel(struct catalogue *c, const char *name,
                            const char *channel, const char *version,

@@ -232,7 +232,8 @@ static bool parse_lease(struct catalogue_record *r, json_t *metadata)
     return read_ms > 0;
 }
 
-/* The array alternates between a count of skipped groups and a count of read groups. */
+/* The "groups" array consists of pairs: the number of groups that the VM skipped, followed by
+ * the number that it read. A group is TREE_GROUP bytes. */
 static bool parse_boot(struct catalogue_record *r, json_t *metadata)
 {
     const json_t *groups = json_object_get(metadata, "groups");

@@ -1,4 +1,4 @@
-/* The records of the catalogue, for the other files of this folder.
+/* The catalogue's in-memory records. Only the files in this folder use this header.
  *
  * Thread: the loop. */
 #pragma once
@@ -30,7 +30,7 @@ enum entry_kind {
     ENTRY_NODE,   /* a node that can hold replicas */
     ENTRY_POLICY, /* how many replicas a version needs, and where */
     ENTRY_COPY,   /* a node holds a replica */
-    ENTRY_LEASE,  /* a node has served this content to a VM: leases.h */
+    ENTRY_LEASE,  /* a node served this content to a VM; see leases.h */
     ENTRY_BOOT    /* the boot profile of an image */
 };
 
@@ -39,22 +39,25 @@ struct catalogue_record {
     enum entry_kind kind;
     char key[CATALOGUE_KEY_MAX + 1];
     struct hash value;
-    bool is_read;       /* the value has arrived and is valid */
-    bool is_own;        /* this node has written it */
-    unsigned seen;      /* the last full read that included it */
-    uint64_t known_ms;  /* when its key was first read; the loop's clock */
-    bool is_guarded;    /* own entry that other authors cannot override */
-    bool is_inherited;  /* COPY: the replica is from a former cluster */
-    struct image image; /* POLICY: `hash` is the content, or zero */
+    bool is_read;      /* the value has arrived and is valid */
+    bool is_own;       /* this node wrote the entry */
+    unsigned seen;     /* number of the last full read that found the entry */
+    uint64_t known_ms; /* when the key was first read, by the loop's clock */
+    /* This node wrote the entry, and other authors cannot override it. */
+    bool is_guarded;
+    bool is_inherited; /* COPY: the replica is from a former cluster */
+    /* POLICY: `image.hash` is the content that the policy was set for, or zero if unknown. */
+    struct image image;
     char *json, *description; /* owned; `image` points to them */
     /* Labels of an image or a node, or those that a policy requires. */
     char *labels;
-    /* NODE, COPY, LEASE: the node in the key. IMAGE: the node that added it, or zero. */
+    /* For NODE, COPY and LEASE, the node named in the key. For IMAGE, the node that added the
+     * image, or zero if unknown. */
     struct node_id node;
     uint8_t weight;                /* NODE: see placement.h */
     size_t replicas;               /* POLICY: the number of replicas */
     char spread[IMAGE_WORD_SIZE];  /* POLICY */
-    bool is_full;                  /* NODE: it has no space for more replicas */
+    bool is_full;                  /* NODE: no space for more replicas */
     char day[11];                  /* NODE: date of the entry, "2026-12-24" */
     struct ranges boot;            /* BOOT */
     uint64_t read_ms;              /* LEASE: wall clock */
@@ -67,10 +70,10 @@ struct catalogue {
     struct node_id doc; /* the document that the records are from */
     bool has_doc;
     bool is_guarded;       /* see catalogue.h; set by each full read */
-    struct node_id author; /* of this node's entries */
+    struct node_id author; /* the author of this node's entries */
     struct map by_key;     /* the hash of a key -> struct catalogue_record */
-    struct map agreed;     /* likewise, for the channels in Raft */
-    unsigned agreeing;     /* counts catalogue_agreed() */
+    struct map agreed;     /* like `by_key`, for the channels in Raft */
+    unsigned agreeing;     /* number of calls to catalogue_agreed() */
     struct catalogue_record **images; /* sorted */
     size_t images_len, images_cap;
     struct catalogue_record **channels;
@@ -84,26 +87,29 @@ struct catalogue {
     struct changed_key *key; /* the key that is being read */
     bool is_due;             /* a full read is needed */
     bool is_reading;         /* a query for a page or a key is running */
-    bool is_stale;           /* that query is for a former document */
+    bool is_stale;           /* the running query is for a former document */
     bool is_full_read;       /* a full read is running, page by page */
-    bool reads_own;          /* guarded: own entries are read first */
-    unsigned reading;        /* counts full reads */
+    /* The current query reads only this node's entries, which a guarded catalogue does
+     * first. */
+    bool reads_own;
+    unsigned reading; /* number of full reads started */
     struct buf after;
     uint64_t changes;          /* counter of changes to the document */
     uint64_t changes_at_start; /* `changes` when the full read began */
-    uint64_t known;            /* changes that are in memory */
+    uint64_t known;            /* how many of `changes` are in memory */
     struct list waits;
-    struct list todo; /* struct catalogue_change; the first one runs */
+    struct list todo; /* struct catalogue_change; only the first runs */
     bool is_changing;
     bool has_missing; /* the current read found an entry without its value */
     struct timer *timer;
     struct backoff backoff;
     bool is_closing;
-    size_t alive; /* running calls to documents */
+    size_t alive; /* running calls to the documents module */
     struct defer defer;
 };
 
-/* Set the kind and the fields that the key contains. A malformed key gets ENTRY_OTHER. */
+/* Set the record's kind and the fields that its key contains. If the key is malformed, the kind
+ * is ENTRY_OTHER. */
 void entry_parse_key(struct catalogue_record *r);
 /* Returns false if the value is malformed or has not arrived. */
 bool entry_parse_value(struct catalogue_record *r, const struct slice *value);
@@ -112,16 +118,19 @@ void entry_free(struct catalogue_record *r);
 /* Rebuild and sort the lists if a record has changed. */
 void catalogue_sort(struct catalogue *c);
 
-/* Find a version; in a conflict, the winner. Returns NULL if there is none. */
+/* Find a version. If its entries conflict, return the winning entry. Returns NULL if the
+ * version does not exist. */
 const struct image *catalogue_version(struct catalogue *c, const char *name,
                                       const char *version);
 const struct catalogue_record *
 catalogue_channel(struct catalogue *c, const char *name, const char *channel);
 
 /* Is there an entry with this name, version and hash? Unlike catalogue_version() this also
- * finds an entry whose value has not arrived yet, as after an edit on another node. */
+ * finds an entry whose value has not arrived yet, for example just after an edit on another
+ * node. */
 bool catalogue_has_entry(const struct catalogue *c, const struct image *im);
-/* Is the catalogue guarded, and was this version added or edited on this node? */
+/* Is the catalogue guarded (see catalogue.h), and was this version added or edited on this
+ * node? */
 bool catalogue_guards(const struct catalogue *c, const struct image *im);
 
 /* The placement policy of a version, or NULL if it has none. */
@@ -139,7 +148,7 @@ bool catalogue_has_copy(const struct catalogue *c, const struct image *im,
 const struct ranges *catalogue_boot(const struct catalogue *c,
                                     const struct hash *image);
 
-/* Write an entry, or delete it if `json` is NULL. ERR_CANCELLED: the node has changed
- * its cluster since the call. Other errors are those of doc_write(). */
+/* Write an entry, or delete it if `json` is NULL. The result is ERR_CANCELLED if the node has
+ * changed clusters since the call. Other errors are those of doc_write(). */
 void catalogue_write(struct catalogue *c, const char *key, const char *json,
                      catalogue_done_fn *done, void *arg);

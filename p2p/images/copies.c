@@ -18,15 +18,18 @@
 #define TICK_MS 1000
 #define RETRY_FIRST_MS 2000
 #define RETRY_MAX_MS 600000
-/* Writing pauses this long after a failure, as on a full disk. */
+/* After a write to the catalogue fails, for example because the disk is full, no entry is
+ * written for this long. */
 #define QUIET_MS 30000
 #define FETCHES 4 /* concurrent transfers */
 #define SLICE 200 /* images checked per loop iteration */
 /* A node that has not refreshed its entry for this long is ignored. */
 #define FORGET_DAYS 7
-#define PROBE_MS 5000 /* between two checks that files of replicas exist */
-#define PROBES 64     /* replicas in one such check */
-/* A new version appears in the catalogue shortly before its first replica is reported. */
+/* Interval between probes, which check that the files of replicas still exist. */
+#define PROBE_MS 5000
+#define PROBES 64 /* replicas probed per interval */
+/* A new version appears in the catalogue shortly before its first replica is reported. For this
+ * long, a version without a policy is therefore not counted as lacking a replica. */
 #define NEW_IMAGE_MS 5000
 #define TAG "image:"
 
@@ -43,30 +46,34 @@ struct own_copy {
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
     struct hash hash;
     enum own_state state;
-    bool was_listed;   /* the image was in the catalogue of this cluster */
-    bool has_tag;      /* with state NONE: the replica is damaged */
-    bool is_wanted;    /* the node must fetch it if it is missing */
-    bool is_probing;   /* KEPT: the store checks its files */
-    bool is_leaving;   /* a query for another replica is running */
-    bool is_inherited; /* guarded: the replica predates its catalogue entry */
-    bool is_admitted;  /* it is being fetched or tagged */
-    bool is_refused;   /* a guest for which there was no space */
-    bool is_measured;  /* `size` is that of the store, not of the catalogue */
-    uint64_t size;     /* bytes */
+    bool was_listed; /* the image was in the catalogue of this cluster */
+    /* The tag is set; in state NONE, this means that the replica is damaged. */
+    bool has_tag;
+    bool is_wanted;  /* the node must fetch the replica if it is missing */
+    bool is_probing; /* KEPT: the store is checking the blob's files */
+    bool is_leaving; /* a query is checking that another node has a replica */
+    /* The replica is older than its entry in a guarded catalogue; see note_listed(). */
+    bool is_inherited;
+    bool is_admitted; /* the replica is being fetched or tagged */
+    /* There was no space for this guest replica (see copies.h). */
+    bool is_refused;
+    bool is_measured; /* `size` comes from the store, not the catalogue */
+    uint64_t size;    /* bytes */
     struct store_presence presence; /* result of a running look-up */
     uint64_t transfer;              /* FETCHING: the transfer's id */
     struct transfer_watcher watch;
     struct backoff backoff;
-    uint64_t retry_ms;       /* NONE: time of the next attempt */
-    uint64_t surplus_ms;     /* KEPT: when it became surplus; 0: it is not */
+    uint64_t retry_ms; /* NONE: time of the next attempt */
+    /* KEPT: when the replica became surplus; 0 if it is not surplus. */
+    uint64_t surplus_ms;
     bool is_publishing;      /* its entry is being written */
     catalogue_done_fn *done; /* callback of the running copies_keep() */
     void *arg;
     struct {
-        catalogue_done_fn *done; /* NULL: none */
+        catalogue_done_fn *done; /* NULL if no call is queued */
         void *arg;
         struct hash hash;
-    } queued; /* a copies_keep() that waits for the end of OWN_BUSY */
+    } queued; /* a copies_keep() call that waits until OWN_BUSY ends */
 };
 
 /* When a node was last seen online, on the loop's clock. */
@@ -80,7 +87,7 @@ struct copies {
     struct timer *timer;
     struct defer defer;
     struct store_watcher watcher;
-    /* The catalogue's document at the last pass; zero at first. */
+    /* The catalogue's document at the last pass; zero before the first pass. */
     struct node_id doc;
     struct map own;       /* the hash of "NAME/VERSION" -> struct own_copy */
     struct map seen;      /* node id -> struct node_sighting */
@@ -89,7 +96,7 @@ struct copies {
     bool is_due;          /* a pass is scheduled or running */
     bool has_tags;        /* the tags of earlier runs have been read */
     bool has_majority;
-    bool has_changed_cluster; /* since the start */
+    bool has_changed_cluster; /* since startup */
     bool needs_pass;          /* the next tick must start another pass */
     uint64_t fingerprint;     /* membership_fingerprint() at the last pass */
     uint64_t quiet_ms;        /* no entry is written before this time */
@@ -110,7 +117,8 @@ struct copies {
 
 /* ---- the nodes of the cluster ---------------------------------------------*/
 
-/* The subtraction is clamped, because an unset clock starts in 1970. */
+/* Format the date `days_ago` days ago. The subtraction is clamped at zero, because an unset
+ * clock starts in 1970. */
 static void format_day(char out[static 11], uint64_t days_ago)
 {
     uint64_t now_ms = clock_wall_ms(), ago_ms = days_ago * 86400000;
@@ -192,8 +200,8 @@ static void list_nodes(struct copies *k)
     }
 }
 
-/* Update when each node was last seen. Time without a majority does not count as
- * absence, because this node may be the one that is cut off. */
+/* Update when each node was last seen. While this node cannot reach a majority, all nodes count
+ * as seen, because this node may itself be cut off from the cluster. */
 static void update_nodes(struct copies *k)
 {
     uint64_t now = loop_now_ms(k->cfg.loop);
@@ -259,7 +267,7 @@ static void on_node_published(enum err e, void *arg)
     k->is_publishing = false;
 }
 
-/* Write an entry. Takes the reference to `metadata`. */
+/* Write an entry. Takes over the caller's reference to `metadata`. */
 static void write_entry(struct copies *k, const char *key, json_t *metadata,
                         catalogue_done_fn *done, void *arg)
 {
@@ -376,7 +384,7 @@ static bool is_listed(const struct own_copy *o)
     return catalogue_has_entry(o->copies->cfg.catalogue, &im);
 }
 
-/* The entry that reports this node's replica. Returns NULL if there is none, or if a
+/* The entry that reports this node's replica. Returns NULL if there is no such entry, or if a
  * non-member wrote it. */
 static const struct catalogue_record *find_report(const struct copies *k,
                                                   const struct image *im)
@@ -406,15 +414,16 @@ static bool is_added_here(const struct own_copy *o)
     return catalogue_guards(o->copies->cfg.catalogue, &im);
 }
 
-/* Is the replica protected from changes by non-members? */
+/* Must the node keep this replica regardless of what non-members write to the catalogue? */
 static bool is_guarded(const struct own_copy *o)
 {
     return o->is_inherited || is_added_here(o);
 }
 
-/* Record that the image is in the catalogue. A non-member could add an entry for a
- * former cluster's replica and then delete it to force a release. Such a replica is
- * therefore marked as inherited, and its entry keeps the mark across restarts. */
+/* Record that the image is in the catalogue. If this node has a replica from a former cluster,
+ * a non-member could add an entry for that image and then delete the entry, to make the node
+ * release the replica. Such a replica is therefore marked as inherited. The mark is stored in
+ * the replica's entry, so it survives restarts. */
 static void note_listed(struct own_copy *o)
 {
     if (!o->was_listed && o->copies->cfg.catalogue->is_guarded) {
@@ -426,10 +435,11 @@ static void note_listed(struct own_copy *o)
     o->was_listed = true;
 }
 
-/* Was the image deleted? Images of a former cluster are also missing from the
- * catalogue, but they keep their replicas. A replica's entry proves that its image was
- * listed before this start. After a join it proves nothing, because it may arrive
- * before the image's entry. */
+/* Was the image deleted? Images of a former cluster are also missing from the catalogue, but
+ * their replicas must be kept. If the catalogue has an entry for this node's replica, the image
+ * was in the catalogue before the node started, so it has been deleted. That inference does not
+ * hold after the node joins a cluster, because the replica's entry may arrive before the
+ * image's entry. */
 static bool is_deleted(const struct own_copy *o)
 {
     const struct catalogue_record *r;
@@ -442,8 +452,9 @@ static bool is_deleted(const struct own_copy *o)
     return r != NULL && !r->is_inherited && !o->copies->has_changed_cluster;
 }
 
-/* Switch the version to different content, to which its tag will move. The content from
- * a former cluster is kept as a file, because this node may have its only copy. */
+/* Switch the version to different content. The version's tag will move to the new content. If
+ * the old content is from a former cluster, it is kept as an ordinary file, because this node
+ * may have its only copy. */
 static void change_content(struct own_copy *o, const struct hash *hash)
 {
     if (hash_equal(&o->hash, hash))
@@ -534,8 +545,9 @@ static bool is_guest(const struct own_copy *o)
              hash_equal(&policy->image.hash, &(struct hash){0}));
 }
 
-/* Guests may use half of the sum of the free space and their own size. At least as much
- * space as they occupy thus remains for the node's own files. */
+/* Guest replicas may use at most half of the space available to them, which is the free space
+ * plus the space that they already occupy. The node thus has at least as much space left for
+ * its own files as the guest replicas use. */
 static bool has_space_for_guest(const struct own_copy *o)
 {
     struct copies *k = o->copies;
@@ -566,12 +578,13 @@ static bool admit_replica(struct own_copy *o)
     if (o->is_refused && !was_refused)
         log_warn(LOG_BLOBS,
                  "image %s:%s: this node refuses the replica, because replicas "
-                 "for non-members may use only half of its space",
+                 "requested by non-members may use only half of its space",
                  o->name, o->version);
     return o->is_admitted;
 }
 
-/* The writer of an entry may state any size, so the store's size counts once it is known. */
+/* The writer of an entry may state any size, so use the size that the store reports once it is
+ * known. */
 static void note_size(struct own_copy *o)
 {
     const struct image *im = catalogue_content(o->copies->cfg.catalogue,
@@ -642,7 +655,7 @@ static void on_hold_probed(enum err e, void *arg)
 
     make_tag(o, &tag);
     if (e == ERR_OK && !o->is_measured)
-        on_held(ERR_BUSY, o); /* it was completed after the look-up */
+        on_held(ERR_BUSY, o); /* the blob was completed after the look-up */
     else if (e == ERR_OK && !o->copies->is_closing)
         store_tag_hold(o->copies->cfg.store, &tag, on_held, o);
     else
@@ -663,7 +676,8 @@ static void on_hold_measured(enum err e, void *arg)
         on_held(e, o);
 }
 
-/* Keep the blob if it is complete, else fetch it if it is wanted. */
+/* If the blob is complete, tag it as the replica. Otherwise, fetch it if the node should have a
+ * replica. */
 static void hold_replica(struct own_copy *o)
 {
     struct copies *k = o->copies;
@@ -673,7 +687,7 @@ static void hold_replica(struct own_copy *o)
     store_look_up(k->cfg.store, &o->hash, 1, &o->presence, on_hold_measured, o);
 }
 
-/* A guest may turn out to be larger than its entry states. */
+/* A guest replica may turn out to be larger than its entry states. */
 static void on_fetch_sized(struct transfer_watcher *w)
 {
     struct own_copy *o = LIST_ENTRY(w, struct own_copy, watch);
@@ -767,7 +781,7 @@ static void start_fetch(struct own_copy *o)
     store_look_up(k->cfg.store, b->hashes, b->len, b->presence, on_bases, b);
 }
 
-/* The space for guests may have grown. */
+/* Retry the refused guest replicas, because more space may be available now. */
 static void retry_refused(struct copies *k)
 {
     struct own_copy *o;
@@ -812,16 +826,17 @@ static void release_replica(struct own_copy *o)
 
 /* ---- the last replica is never released -----------------------------------*/
 
-/* The catalogue may be out of date. A node that wants to release a replica therefore
- * first stops offering it, and then queries the members for its tag. If all holders do
- * this concurrently, the last one to begin gets no confirmation and keeps its replica. */
+/* The catalogue may be out of date. A node that wants to release a replica therefore first
+ * stops offering it, and then asks the other members whether they have a replica under the same
+ * tag. If all holders do this concurrently, the holder that begins last gets no confirmation
+ * and keeps its replica. */
 
 /* A forced deletion of a blob, which may be the replica of several versions. */
 struct removal {
     struct list node;
     struct copies *copies;
     struct hash hash;
-    size_t pending; /* versions that are not decided yet */
+    size_t pending; /* versions whose query has not finished yet */
     enum err err;
     char last_of[COPIES_REF_SIZE];
     copies_deleted_fn *done;
@@ -830,7 +845,7 @@ struct removal {
 
 typedef void confirmed_fn(bool is_confirmed, const char *ref, void *arg);
 
-/* A query for another replica of one version. */
+/* A query that checks whether another node has a replica of one version. */
 struct copies_query {
     struct copies *copies;
     struct store_tag tag;
@@ -955,7 +970,7 @@ void copies_delete_blob(struct copies *k, const struct hash *hash,
         done(k->has_tags ? ERR_NOMEM : ERR_BUSY, "", arg);
         return;
     }
-    /* This function holds one count of `pending`, so that a callback cannot free the
+    /* `pending` starts at 1 on behalf of this function, so that a callback cannot free the
      * removal during the `for` loop below. */
     *r = (struct removal){
         .copies = k, .hash = *hash, .pending = 1, .done = done, .arg = arg};
@@ -975,11 +990,13 @@ static void lose_replica(struct own_copy *o)
     if (o->state != OWN_KEPT)
         return;
     if (is_listed(o))
-        log_warn(LOG_BLOBS,
-                 "image %s:%s: the replica on this node is damaged or deleted",
-                 o->name, o->version);
+        log_warn(
+            LOG_BLOBS,
+            "image %s:%s: the replica on this node is damaged or was deleted",
+            o->name, o->version);
     o->state = OWN_NONE;
-    /* The store can often repair the blob from its own disk meanwhile. */
+    /* Wait before fetching, because the store can often repair the blob from its own disk in
+     * the meantime. */
     try_later(o);
     copies_reconcile(o->copies);
 }
@@ -1002,7 +1019,8 @@ static void probe_replica(struct own_copy *o)
     store_probe(o->copies->cfg.store, &o->hash, on_probed, o);
 }
 
-/* The store does not notice a removed file before it is read or scrubbed. */
+/* Check that the files of the next few replicas still exist. On its own, the store notices a
+ * removed file only when the blob is read or scrubbed. */
 static void probe_next_replicas(struct copies *k)
 {
     uint64_t now = loop_now_ms(k->cfg.loop);
@@ -1082,9 +1100,9 @@ bool copies_get_policy(const struct copies *k, const struct image *im,
     return true;
 }
 
-/* The placement state of one node; call it for the nodes in order of preference.
- * `chosen` counts the nodes that should hold a replica, and `kept` counts those that
- * hold one and are online. */
+/* Return the placement state of one node. Call this for each node in order of preference.
+ * `chosen` counts the nodes that should hold a replica, and `kept` counts the chosen nodes that
+ * have a replica and are online. */
 static enum copies_state state_of(const struct copies *k,
                                   const struct image *im, size_t node,
                                   size_t replicas, size_t *chosen, size_t *kept)
@@ -1129,7 +1147,7 @@ static bool is_excluded_holder(const struct copies *k, const struct image *im,
            catalogue_has_copy(k->cfg.catalogue, im, &k->nodes[node].id);
 }
 
-/* Without a policy one replica is enough, even on a node that is offline. */
+/* If a version has no policy, one replica is enough, even on a node that is offline. */
 static void survey_without_policy(const struct copies *k,
                                   const struct image *im,
                                   struct copies_count *out)
@@ -1148,7 +1166,7 @@ static void survey_without_policy(const struct copies *k,
     out->is_short = holders == 0 && !is_new_image(k, im);
 }
 
-/* Uses the nodes of the last update_nodes(). */
+/* Uses the list of nodes from the last call to update_nodes(). */
 static struct image_survey survey_image(struct copies *k,
                                         const struct image *im)
 {
@@ -1207,8 +1225,8 @@ void copies_describe(const struct image *im, const struct copies_count *count,
                  count->excluded == 1 ? "holds" : "hold");
     if (count->unreported > 0 && count->possible < count->wanted)
         snprintf(unreported, sizeof unreported,
-                 "; %zu %s not reported yet (an older version of Firn "
-                 "reports after a restart)",
+                 "; %zu %s not reported yet (older Firn versions "
+                 "report only after a restart)",
                  count->unreported,
                  count->unreported == 1 ? "node has" : "nodes have");
     if (count->has_policy)
@@ -1250,7 +1268,7 @@ static void fetch_or_keep(struct copies *k, struct own_copy *o)
         hold_replica(o);
 }
 
-/* Start to release a surplus replica once the chosen nodes have held theirs for the
+/* Start to release a surplus replica once the chosen nodes have held their replicas for the
  * grace period. */
 static void check_surplus(struct copies *k, struct own_copy *o, bool is_enough)
 {
@@ -1266,8 +1284,9 @@ static void check_surplus(struct copies *k, struct own_copy *o, bool is_enough)
     }
 }
 
-/* May the node switch this version to different content? In a conflict the node keeps
- * the content that it has. The replica of a deleted image is released first. */
+/* May the node switch this version to different content? If the version has conflicting
+ * entries, the node keeps the content that it has. If the image was deleted, the old replica
+ * must be released first. */
 static bool can_change_content(const struct own_copy *o)
 {
     return (o->state == OWN_NONE || o->state == OWN_KEPT) && !is_listed(o) &&
@@ -1280,7 +1299,8 @@ static void reconcile_image(struct copies *k, const struct image *im)
     struct image_survey s = survey_image(k, im);
     bool is_chosen = s.own == COPY_KEPT || s.own == COPY_WANTED;
     bool is_known = o != NULL && hash_equal(&o->hash, &im->hash);
-    /* The entry may be stale: the tag was lost, or the node has left and rejoined. */
+    /* The entry that reports this node's replica may be stale, because the tag was lost or the
+     * node has left and rejoined the cluster. */
     bool is_unconfirmed = !is_known && find_report(k, im) != NULL;
 
     if (im == catalogue_version(k->cfg.catalogue, im->name, im->version))
@@ -1308,8 +1328,8 @@ static void reconcile_image(struct copies *k, const struct image *im)
         o->surplus_ms = 0;
 }
 
-/* Make the tag and the entry of a replica match its state. Unless the replica is
- * stable, schedule another pass, which may switch the version to different content. */
+/* Make the tag and the entry of a replica match its state. If the replica's state is still
+ * changing, schedule another pass. That pass may switch the version to different content. */
 static void reconcile_replica(struct copies *k, struct own_copy *o)
 {
     bool is_kept = o->state == OWN_KEPT, is_idle = o->state == OWN_NONE;
@@ -1337,7 +1357,8 @@ static void reconcile_replicas(struct copies *k)
     size_t it = 0;
 
     while ((o = map_next(&k->own, &it, NULL)) != NULL) {
-        /* The entry of the image may lack its value. */
+        /* reconcile_image() does not see an image whose entry has no value yet, so record the
+         * image as listed here. */
         if (k->cfg.catalogue->is_guarded && is_listed(o))
             note_listed(o);
         reconcile_replica(k, o);
@@ -1450,7 +1471,8 @@ static void on_tick(struct timer *t, void *arg)
         return;
     probe_next_replicas(k);
     store_get_stats(k->cfg.store, &st);
-    /* Clear the full flag only above 5 % free space, so that placement does not flap. */
+    /* Clear the full flag only when more than 5 % of the disk is free, so that placement does
+     * not flap. */
     if (k->is_full && store_room(k->cfg.store) > st.disk_total / 20) {
         k->is_full = false;
         k->needs_pass = true;
@@ -1588,7 +1610,7 @@ size_t copies_places(struct copies *k, const struct image *im,
 
 static void read_tags(struct copies *k, const char *after);
 
-/* The look-up of the size of a replica from an earlier run. */
+/* A store query for the size of a replica that was kept in an earlier run. */
 struct size_query {
     struct copies *copies;
     struct store_tag tag;

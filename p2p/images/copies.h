@@ -1,25 +1,28 @@
 /* The replicas of images: which ones this node holds, and which it should hold.
  *
- *     an image is added here      the node keeps it with a tag
- *     a policy is set             the nodes that placement.h chooses fetch and keep it
+ *     an image is added here      the node keeps its blob by setting a tag on it
+ *     a policy is set             the nodes that placement.h chooses fetch and keep the image
  *     a replica is surplus        it becomes a cached file when all chosen nodes report
- *                                 their replicas and one node confirms its replica
+ *                                 their replicas and another node, when queried, confirms
+ *                                 that it has a replica
  *     there is no policy          every holder keeps its replica
  *     the image is deleted        the replica becomes a cached file at once
  *     the blob is damaged, or     the node does not count as a holder until it has
  *     its file is removed         fetched the blob again
  *     the node changes clusters   it keeps the replicas of the former cluster
  *
- * While the catalogue is guarded (catalogue.h), non-members can write it. Then:
+ * Without a cluster, non-members can write to the catalogue, which is then called "guarded"
+ * (see catalogue.h). Two more rules apply in that case:
  *
  *   - The node never releases the replica of an image that was added here, or a replica
  *     from a former cluster.
  *   - A replica that only another node has requested is a "guest". The node accepts a new
  *     guest only if all guests together use at most half of the available space.
  *
- * Each node decides for itself, based on the catalogue and on which nodes are online. A
- * node that stays offline for the grace period is replaced. A node that sees no majority
- * changes nothing, because it may be the one that is cut off.
+ * Each node decides for itself, based on the catalogue and on which nodes are online. If a node
+ * stays offline for the grace period, another node is chosen in its place. A node that cannot
+ * reach a majority of the nodes changes nothing, because it may itself be cut off from the
+ * cluster.
  *
  * Thread: the loop. */
 #pragma once
@@ -47,34 +50,36 @@ struct copies_config {
     struct store *store;
     struct transfers *transfers;
     struct node_id self;
-    uint64_t grace_ms;  /* a node that is offline this long is replaced */
-    const char *labels; /* of this node: "KEY=VALUE\n" for each */
+    uint64_t grace_ms; /* a node that is offline this long is replaced */
+    /* This node's labels, one "KEY=VALUE\n" line per label. */
+    const char *labels;
     /* Is `node` connected to this node, directly or through a neighbour? */
     bool (*is_online)(const struct node_id *node, void *arg);
     /* Does `node` belong to the cluster? */
     bool (*is_member)(const struct node_id *node, void *arg);
-    /* Query the connected members for the blobs that they have under this tag. Call
-     * copies_end_query() once, within COPIES_CONFIRM_MS. */
+    /* Query the connected members for the blobs that they have under this tag. The callback
+     * must call copies_end_query() exactly once, within COPIES_CONFIRM_MS. */
     void (*find_tag)(const char *tag, struct copies_query *q, void *arg);
-    /* Returns the number of members including this node, or 0 without a member list. */
+    /* Returns the number of members including this node, or 0 if there is no member list. */
     size_t (*count_members)(void *arg);
     void *arg;
 };
 
-/* ERR_NOMEM */
+/* May fail with ERR_NOMEM. */
 ERR_RESULT enum err copies_new(const struct copies_config *cfg,
                                struct copies **out);
-/* Call it before catalogue_free(). `k` may be NULL. */
+/* Call this before catalogue_free(). `k` may be NULL. */
 void copies_free(struct copies *k);
 
 /* Change copies_config.grace_ms. */
 void copies_set_grace(struct copies *k, uint64_t ms);
 
-/* Schedule a pass over all images. Call it when the catalogue has changed. */
+/* Schedule a pass that reconciles this node's replicas with all images in the catalogue. Call
+ * this when the catalogue has changed. */
 void copies_reconcile(struct copies *k);
 
-/* Keep a local blob as the replica of a new image. ERR_NOT_FOUND: the blob is not
- * complete. ERR_BUSY: another call for this version is running. */
+/* Keep a local blob as the replica of a new image. The result is ERR_NOT_FOUND if the blob is
+ * not complete, or ERR_BUSY if another call for this version is running. */
 void copies_keep(struct copies *k, const char *name, const char *version,
                  const struct hash *hash, catalogue_done_fn *done, void *arg);
 
@@ -100,31 +105,34 @@ struct copies_place {
     const char *labels; /* valid until the next loop iteration */
     enum copies_state state;
     bool is_online;
-    bool is_full;     /* it has no free space and is skipped */
+    bool is_full;     /* the node has no free space, so placement skips it */
     bool is_origin;   /* the image was added on this node */
-    bool is_excluded; /* it lacks the labels of the policy */
-    bool is_damaged;  /* this node only: its replica is damaged */
-    bool is_guarded;  /* this node only: its replica is never surplus */
-    bool is_refused;  /* this node only: it has no space for this guest */
+    bool is_excluded; /* the node lacks the labels that the policy requires */
+    /* The following flags are set only for the local node. */
+    bool is_damaged; /* its replica is damaged */
+    bool is_guarded; /* it keeps its replica regardless of the policy */
+    bool is_refused; /* it has no space for this guest replica */
 };
 
-/* The replicas of one version. With a policy, only nodes with its labels count. */
+/* Replica counts for one version. If the version has a policy, only nodes with the required
+ * labels are counted. */
 struct copies_count {
-    size_t wanted;     /* 1 without a policy */
+    size_t wanted;     /* required replicas; 1 if there is no policy */
     size_t online;     /* replicas on nodes that are online */
-    size_t possible;   /* nodes that can hold one; at most `wanted` */
-    size_t excluded;   /* replicas on nodes without the labels */
+    size_t possible;   /* nodes that can hold a replica; at most `wanted` */
+    size_t excluded;   /* replicas on nodes without the required labels */
     size_t unreported; /* members that have no entry in the catalogue */
     bool has_policy;
-    bool has_no_match; /* no node has the labels of the policy */
-    /* Too few replicas are online; without a policy, no node has one. */
+    bool has_no_match; /* no node has the required labels */
+    /* Too few replicas are online. If there is no policy, this is set only when no node has a
+     * replica. */
     bool is_short;
 };
 void copies_count(struct copies *k, const struct image *im,
                   struct copies_count *out);
 
-/* Describe a count that `is_short`, as in "debian:12 has 2 of 3 replicas", and add the
- * cause if the policy cannot be met. Thread: any. */
+/* Describe a shortage of replicas, as in "debian:12 has 2 of 3 replicas". `count->is_short`
+ * must be set. If the policy cannot be met, the text also gives the cause. Thread: any. */
 #define COPIES_TEXT_SIZE (2 * IMAGE_NAME_SIZE + 320)
 void copies_describe(const struct image *im, const struct copies_count *count,
                      char out[static COPIES_TEXT_SIZE]);
@@ -132,24 +140,25 @@ void copies_describe(const struct image *im, const struct copies_count *count,
 /* Versions that have too few replicas. */
 struct copies_shortage {
     uint64_t underreplicated;
-    /* Those for which too few nodes can hold a replica. */
+    /* Underreplicated versions for which too few nodes can hold a replica. */
     uint64_t unsatisfiable;
-    /* Describes the version with the fewest replicas; "": none. */
+    /* Describes the version with the fewest replicas; "" if no version has too few. */
     char worst[COPIES_TEXT_SIZE];
     size_t worst_online;
 };
 
-/* Is this blob the replica of a version on this node? Then `ref` gets "NAME:VERSION". */
+/* Is this blob the replica of a version on this node? If so, `ref` is set to "NAME:VERSION". */
 #define COPIES_REF_SIZE (2 * IMAGE_NAME_SIZE)
 bool copies_find_replica(const struct copies *k, const struct hash *hash,
                          char ref[static COPIES_REF_SIZE]);
 
 /* Delete a blob with its tags, as store_delete() does, unless it is the last replica of a
- * version. Other nodes have COPIES_CONFIRM_MS to confirm theirs. `done` may run inside the
- * call.
- *   ERR_CONFLICT  no node has confirmed a replica of the version `last_of` ("NAME:VERSION";
- *                 borrowed for the call, and "" with other results)
- *   ERR_BUSY      the node is still starting */
+ * version. Other nodes have COPIES_CONFIRM_MS to confirm that they have a replica. `done` may
+ * run inside the call.
+ *   ERR_CONFLICT  no node has confirmed a replica of the version `last_of`
+ *   ERR_BUSY      the node is still starting
+ * `last_of` has the form "NAME:VERSION" and is valid only during the callback. It is "" unless
+ * the result is ERR_CONFLICT. */
 #define COPIES_CONFIRM_MS 3000
 typedef void copies_deleted_fn(enum err e, const char *last_of, void *arg);
 void copies_delete_blob(struct copies *k, const struct hash *hash,
@@ -158,15 +167,15 @@ void copies_delete_blob(struct copies *k, const struct hash *hash,
 /* Deliver the result of copies_config.find_tag(). Frees `q`. */
 void copies_end_query(struct copies_query *q, const struct hash *found,
                       size_t len);
-/* May the node confirm this tag to a member that queries it? Returns false for a
- * replica that is damaged or about to be released. */
+/* When a member queries this tag, may the node confirm that it has the blob? Returns false for
+ * a replica that is damaged or about to be released. */
 bool copies_offers_tag(const struct copies *k, const char *tag);
 
-/* Is this the tag "image:NAME:VERSION", by which a node keeps a replica? Only this module
- * may set such tags. Any thread. */
+/* Does this tag have the form "image:NAME:VERSION"? A node keeps each replica under such a tag,
+ * and only this module may set one. Thread: any. */
 bool copies_parse_tag(const char *tag, char name[static IMAGE_NAME_SIZE],
                       char version[static IMAGE_NAME_SIZE]);
-/* Does such a tag keep the replica of a version that is in the catalogue? */
+/* Does this "image:" tag keep the replica of a version that is in the catalogue? */
 bool copies_needs_tag(const struct copies *k, const char *tag);
 
 struct copies_stats {
@@ -177,8 +186,8 @@ struct copies_stats {
 };
 void copies_get_stats(const struct copies *k, struct copies_stats *out);
 
-/* List the nodes that may hold a replica, in order of preference, followed by the
- * holders that lack the policy's labels. Fills in at most `max` and returns the total
- * number. */
+/* List the nodes that may hold a replica, in order of preference, followed by the holders that
+ * lack the policy's labels. Fills in at most `max` elements and returns the total number of
+ * nodes. */
 size_t copies_places(struct copies *k, const struct image *im,
                      struct copies_place *out, size_t max);

@@ -16,7 +16,7 @@ struct image_file {
     image_read_fn *read;
     void *arg;
     uint64_t size;
-    uint64_t table_bytes; /* read by table_next() so far */
+    uint64_t table_bytes; /* bytes read by table_next() so far */
     struct errmsg *em;
 };
 
@@ -105,7 +105,7 @@ static enum err read_required(const struct image_file *f, uint64_t at,
     return e == ERR_OK ? f->read(f->arg, at, out, len) : e;
 }
 
-/* Read these bytes, with zeros for those beyond the end of the file. */
+/* Read these bytes. Any part beyond the end of the file is filled with zeros. */
 static enum err read_padded(const struct image_file *f, uint64_t at, void *out,
                             size_t len)
 {
@@ -117,8 +117,8 @@ static enum err read_padded(const struct image_file *f, uint64_t at, void *out,
     return f->read(f->arg, at, out, len);
 }
 
-/* Read the string at `at`, up to a NUL, `max` bytes or the end of the file. The caller
- * frees it, even after an error. */
+/* Read the string at `at`, up to a NUL, `max` bytes or the end of the file. The caller frees
+ * `*out`, even after an error. */
 static enum err read_string(const struct image_file *f, uint64_t at, size_t max,
                             char **out)
 {
@@ -143,9 +143,9 @@ static void table_start(struct image_table *t, uint64_t at, uint64_t entries,
     t->pos = t->len = 0;
 }
 
-/* Read the next entry, which must exist. The tables of a valid file do not overlap, so
- * together they are smaller than the file. That limit bounds the work for a crafted
- * file. */
+/* Read the next entry, which must exist. The tables of a valid file do not overlap, so together
+ * they are smaller than the file. Enforcing that limit bounds the work that a crafted file can
+ * cause. */
 static enum err table_next(struct image_file *f, struct image_table *t,
                            const uint8_t **out)
 {
@@ -179,8 +179,8 @@ static uint64_t count_blocks(struct block_layout b)
     return divide_up(b.disk_bytes, b.block_bytes);
 }
 
-/* Check that the file contains block `index` of the disk at offset `at`. The last block
- * may be short. */
+/* Check that the file contains block `index` of the disk at offset `at`. The last block may be
+ * shorter than the others. */
 static enum err check_block(const struct image_file *f, struct block_layout b,
                             uint64_t index, uint64_t at)
 {
@@ -192,18 +192,20 @@ static enum err check_block(const struct image_file *f, struct block_layout b,
 
 /* ---- qcow2 ------------------------------------------------------------------*/
 
-#define QCOW2_CORRUPT 2       /* incompatible features */
-#define QCOW2_EXTERNAL_DATA 4 /* likewise */
+#define QCOW2_CORRUPT 2       /* incompatible-feature bit */
+#define QCOW2_EXTERNAL_DATA 4 /* incompatible-feature bit */
 #define QCOW2_LARGE_ENTRIES 16
-#define QCOW2_ZERO 1 /* this and the next two are bits of a table entry */
+/* This constant and the next two are bit masks for a table entry. */
+#define QCOW2_ZERO 1
 #define QCOW2_OFFSET UINT64_C(0x00fffffffffffe00)
 #define QCOW2_COMPRESSED (UINT64_C(1) << 62)
 #define QCOW2_SUBCLUSTERS 32
 
 struct qcow2_layout {
     struct block_layout clusters;
-    unsigned bits;     /* log2 of the cluster size */
-    size_t entry_size; /* in a second-level table: 16 with subclusters, or 8 */
+    unsigned bits; /* log2 of the cluster size */
+    /* Bytes per entry of a second-level table: 16 if the image has subclusters, otherwise 8. */
+    size_t entry_size;
 };
 
 static enum err check_cluster(const struct image_file *f,
@@ -213,7 +215,7 @@ static enum err check_cluster(const struct image_file *f,
     uint64_t word = get_be(entry, 8), at = word & QCOW2_OFFSET;
 
     if (word & QCOW2_COMPRESSED) {
-        /* The length counts sectors, of which the last one may be partial. */
+        /* The length is given in sectors, and the last sector may be incomplete. */
         unsigned shift = 62 - (q->bits - 8);
         uint64_t more = (word & (QCOW2_COMPRESSED - 1)) >> shift;
 
@@ -282,7 +284,8 @@ static enum err read_qcow2(struct image_file *f, uint64_t *virtual_size)
     if (get_be(h + 8, 8) != 0)
         return refuse(f,
                       "the image has a backing file, which other nodes do not "
-                      "have; merge them: qemu-img convert -O qcow2 OLD NEW");
+                      "have; merge both into one file: qemu-img convert -O "
+                      "qcow2 OLD NEW");
     bits = get_be(h + 20, 4);
     l1_end = get_be(h + 40, 8);
     if (bits < 9 || bits > 21 || l1_end > f->size ||
@@ -296,8 +299,9 @@ static enum err read_qcow2(struct image_file *f, uint64_t *virtual_size)
         return e;
     features = get_be(h + 72, 8);
     if (features & QCOW2_EXTERNAL_DATA)
-        return refuse(f, "the image keeps its data in another file; merge "
-                         "them: qemu-img convert -O qcow2 OLD NEW");
+        return refuse(f,
+                      "the image keeps its data in another file; merge "
+                      "both into one file: qemu-img convert -O qcow2 OLD NEW");
     if (features & QCOW2_CORRUPT)
         return refuse(
             f, "the image is marked as corrupt; try qemu-img check -r all");
@@ -310,14 +314,15 @@ static enum err read_qcow2(struct image_file *f, uint64_t *virtual_size)
 #define VMDK_TABLES_AT_END UINT64_MAX
 #define VMDK_MARKER 12 /* bytes before a compressed grain: sector, length */
 #define VMDK_FOOTER_MARKER 3
-/* qemu searches these bytes after the header for a parent, even if the header places
- * the descriptor elsewhere. */
+/* qemu searches this many bytes after the header for the name of a parent disk, even if the
+ * header places the descriptor elsewhere. */
 #define VMDK_USUAL_DESCRIPTOR (20 * (size_t)SECTOR)
-#define VMDK_TEXT_MAX (1u << 20) /* what qemu reads of a descriptor file */
+/* Qemu reads at most this many bytes of a descriptor file. */
+#define VMDK_TEXT_MAX (1u << 20)
 
 static const char vmdk_others[] =
     "the image refers to other files, which other nodes do not have; merge "
-    "them: qemu-img convert -O vmdk OLD NEW";
+    "them into one file: qemu-img convert -O vmdk OLD NEW";
 
 /* The value of a line NAME=VALUE, without quotes; "" when there is none. */
 static void find_value(const char *text, const char *name, char *out,
@@ -342,8 +347,8 @@ static void find_value(const char *text, const char *name, char *out,
     }
 }
 
-/* Is there exactly one line like `RW 4192256 SPARSE "disk.vmdk"`? It means the file
- * itself; an extent of any other type is another file or a device. */
+/* Is there exactly one line like `RW 4192256 SPARSE "disk.vmdk"`? Such a line refers to the
+ * file itself. An extent of any other type is another file or a device. */
 static bool has_own_extent_only(const char *text)
 {
     size_t extents = 0, sparse = 0;
@@ -366,7 +371,8 @@ static bool has_own_extent_only(const char *text)
     return extents == 1 && sparse == 1;
 }
 
-/* qemu follows the hint whatever parentCID says, and even in a comment. */
+/* qemu follows parentFileNameHint regardless of parentCID, even if the hint is inside a
+ * comment. */
 static bool names_parent(const char *text)
 {
     return strcasestr(text, "parentFileNameHint") != NULL;
@@ -391,8 +397,9 @@ static enum err check_descriptor(const struct image_file *f, const uint8_t *h)
     enum err e;
 
     if (at == 0 || len == 0 || get_le(h + 12, 8) == 0)
-        return refuse(f, "the file is one of several parts of a disk; merge "
-                         "them: qemu-img convert -O vmdk OLD NEW");
+        return refuse(
+            f, "the file is one of several parts of a disk; merge "
+               "the parts into one file: qemu-img convert -O vmdk OLD NEW");
     if (at > f->size / SECTOR || len > DESCRIPTOR_MAX / SECTOR)
         return refuse_damaged(f);
     e = check_range(f, at * SECTOR, len * SECTOR);
@@ -407,8 +414,8 @@ static enum err check_descriptor(const struct image_file *f, const uint8_t *h)
     return e;
 }
 
-/* A file that was written as a stream ends with three sectors: a marker, the final
- * header, and zeros. That header replaces `h`. */
+/* A file that was written as a stream ends with three sectors: a marker, the final header, and
+ * zeros. This function replaces `h` with the final header. */
 static enum err read_footer(const struct image_file *f,
                             uint8_t h[static SECTOR])
 {
@@ -435,7 +442,7 @@ static enum err check_compressed_grain(const struct image_file *f, uint64_t at)
                : e;
 }
 
-/* Grains do not overlap, so only the one that begins last can be incomplete. */
+/* Grains do not overlap, so only the grain with the highest offset can be incomplete. */
 static enum err check_grains(struct image_file *f, const uint8_t *h)
 {
     uint64_t sectors = get_le(h + 12, 8), grain = get_le(h + 20, 8);
@@ -489,8 +496,9 @@ static enum err read_vmdk(struct image_file *f, uint64_t *virtual_size)
     return e;
 }
 
-/* Refuse a descriptor that is a separate file. Its title is only a comment: qemu
- * recognizes it by its version line and requires a createType. */
+/* Refuse a descriptor that is a separate file. The line "# Disk DescriptorFile" is only a
+ * comment and may be missing. qemu recognizes a descriptor by its version line, and also
+ * requires a createType. */
 static enum err check_not_descriptor(const struct image_file *f,
                                      const char *head)
 {
@@ -510,16 +518,18 @@ static enum err check_not_descriptor(const struct image_file *f,
 
 /* ---- VHDX -------------------------------------------------------------------*/
 
-#define VHDX_REGIONS (192u << 10) /* and a copy 64 KiB later */
+/* Offset of the region table; a copy follows 64 KiB later. */
+#define VHDX_REGIONS (192u << 10)
 #define VHDX_ENTRY 32
 #define VHDX_MAX_ENTRIES 32
 #define VHDX_HAS_PARENT 2
 #define VHDX_MIB (UINT64_C(1) << 20) /* the unit of offsets and of blocks */
-#define VHDX_STATE 7                 /* bits of an entry of the block table */
-#define VHDX_PRESENT 6               /* this state and the next have data */
+#define VHDX_STATE 7                 /* state bits of a block table entry */
+/* Blocks in this state or the next have data. */
+#define VHDX_PRESENT 6
 #define VHDX_BITMAP_SECTORS (UINT64_C(1) << 23)
 
-/* GUIDs as they are in the file. */
+/* GUIDs, in the byte order of the file. */
 static const uint8_t vhdx_blocks[16] = {0x66, 0x77, 0xc2, 0x2d, 0x23, 0xf6,
                                         0x00, 0x42, 0x9d, 0x64, 0x11, 0x5e,
                                         0x9b, 0xfd, 0x4a, 0x08};
@@ -587,8 +597,8 @@ static enum err read_item(const struct image_file *f, uint64_t at,
     return e;
 }
 
-/* After each chunk of blocks the table has an entry for a sector bitmap, which only
- * files with a parent use. */
+/* After each chunk of blocks the table has an entry for a sector bitmap, which is used only by
+ * files that have a parent. */
 static enum err check_vhdx_blocks(struct image_file *f,
                                   struct block_layout blocks, uint64_t sector)
 {
@@ -625,8 +635,10 @@ static enum err read_vhdx(struct image_file *f, uint64_t *virtual_size)
     if (e != ERR_OK)
         return e;
     if ((parameters >> 32) & VHDX_HAS_PARENT)
-        return refuse(f, "the image has a parent, which other nodes do not "
-                         "have; merge them: qemu-img convert -O vhdx OLD NEW");
+        return refuse(
+            f,
+            "the image has a parent disk, which other nodes do not "
+            "have; merge both into one file: qemu-img convert -O vhdx OLD NEW");
     e = read_item(f, at, vhdx_disk_size, 8, virtual_size);
     if (e == ERR_OK)
         e = read_item(f, at, vhdx_sector_size, 4, &sector);
@@ -644,8 +656,8 @@ static enum err read_vhdx(struct image_file *f, uint64_t *virtual_size)
 #define ISO_MAX_DESCRIPTORS 32
 #define ISO_PRIMARY 1
 
-/* Leaves *format alone if the file has no volume descriptor. The file may be longer than
- * its volume: installation media append partitions. */
+/* Leaves *format unchanged if the file has no volume descriptor. The file may be longer than
+ * its volume, because installation media have partitions appended. */
 static enum err read_iso(const struct image_file *f, enum image_format *format)
 {
     for (uint64_t i = 0; i < ISO_MAX_DESCRIPTORS; i++) {
@@ -673,7 +685,8 @@ struct image_magic {
 
 #define MAGIC(at, bytes, name) {at, sizeof(bytes) - 1, bytes, name}
 
-/* A VM would read the headers of these formats as its disk. */
+/* These formats are refused. If they were treated as raw, a VM would read their headers as part
+ * of its disk. */
 static const struct image_magic unsupported[] = {
     MAGIC(64, "\x7f\x10\xda\xbe", "VDI"),
     MAGIC(0, "conectix", "VHD"),
@@ -765,6 +778,8 @@ enum err image_format_read(image_read_fn *read, void *arg, uint64_t size,
         e = read_other(&f, head, out);
     }
     if (e == ERR_OK && out->virtual_size > INT64_MAX)
-        e = refuse(&f, "the file is damaged: its disk would be too large");
+        e = refuse(
+            &f,
+            "the file is damaged: the disk size that it states is too large");
     return e;
 }

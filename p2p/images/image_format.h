@@ -41,15 +41,15 @@ struct image_format_info {
     const char *archive;
 };
 
-/* These first bytes of a file identify every format but ISO 9660. */
+/* This many bytes at the start of a file identify every format except ISO 9660. */
 #define IMAGE_MAGIC_BYTES 512
 
-/* Read exactly `len` bytes at offset `at`; they lie within the file. An error aborts
- * image_format_read(), which returns it. */
+/* Read exactly `len` bytes at offset `at`. The range is always within the file. If the callback
+ * fails, image_format_read() stops and returns the same error. */
 typedef enum err image_read_fn(void *arg, uint64_t at, void *out, size_t len);
 
-/* Read the headers and allocation tables of a file of `size` bytes. A file that matches
- * no other format is raw. The work is at most proportional to `size`.
+/* Read the headers and allocation tables of a file of `size` bytes. A file that matches no
+ * other format is raw. The running time is at most proportional to `size`.
  *   ERR_INVALID  the file is damaged or depends on other files; `em` has the reason */
 ERR_RESULT enum err image_format_read(image_read_fn *read, void *arg,
                                       uint64_t size,

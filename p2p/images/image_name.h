@@ -12,7 +12,7 @@
 /* The alias for the newest version. */
 #define IMAGE_LATEST "latest"
 
-/* The rule of image_name_is_valid(), for error messages. */
+/* The rule that image_name_is_valid() checks, for error messages. */
 #define IMAGE_NAME_RULE                                                        \
     "a name must have 1 to 100 of the characters a-z A-Z 0-9 . _ - + ~ and "   \
     "begin with a letter or digit"

@@ -1,5 +1,5 @@
-/* Labels of nodes and images as one string with a line "KEY=VALUE\n" for each label, so
- * that a search need not parse JSON. Values contain no line breaks.
+/* The labels of a node or an image are held in one string, with one "KEY=VALUE\n" line per
+ * label, so that a search does not have to parse JSON. Values contain no line breaks.
  *
  * Thread: any; no state. */
 #pragma once
@@ -8,13 +8,13 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Convert a JSON object, skipping members that are not strings. `labels` may be NULL.
- * The caller frees the result, which is NULL if memory runs out. */
+/* Convert a JSON object to a label string, skipping members that are not strings. `labels` may
+ * be NULL. The caller frees the result, which is NULL if memory runs out. */
 char *labels_from_json(const json_t *labels);
 /* Returns a new reference. */
 json_t *labels_to_json(const char *labels);
 
-/* Returns the value of a label and sets its length, or returns NULL if the label is
+/* Returns the value of a label and stores its length in `*len`. Returns NULL if the label is
  * missing. */
 const char *labels_find(const char *labels, const char *key, size_t *len);
 /* Does `labels` contain every label in `wanted`? */

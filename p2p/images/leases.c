@@ -1,13 +1,14 @@
-/* The node's own leases are in memory and in the file "disk-leases", one a line:
+/* The node's own leases are held in memory and in the file "disk-leases", one per line:
  *
  *     NAME VERSION HASH ADDRESS READ_MS    ADDRESS is "hash" or "name"
  *
- * Everything else is derived from them and from the catalogue by one idempotent
- * pass, which runs after each change and every RECONCILE_MS:
+ * One idempotent pass derives all other state from these leases and from the catalogue. The
+ * pass runs after each change and every RECONCILE_MS:
  *
  *     drop expired leases -> save the file
  *     -> publish the leases as entries lease/NAME/VERSION/HASH/NODE/
- *     -> tag the leased contents that the catalogue lacks, and untag others */
+ *     -> tag each leased blob that is no longer in the catalogue, and remove all
+ *        other lease tags */
 #include "images/leases.h"
 
 #include <assert.h>
@@ -23,19 +24,20 @@
 #include "images/catalogue_int.h"
 #include "store/store.h"
 
-/* The time of a lease advances in steps of RENEW_MS, so that reads seldom cause
- * writes. A lease lasts that much longer instead. */
+/* A lease's timestamp is updated at most once per RENEW_MS, so that reads seldom cause writes.
+ * To compensate, a lease lasts RENEW_MS longer than LEASE_MS. */
 #define RENEW_MS (UINT64_C(3600) * 1000)
 #define RECONCILE_MS 60000
 #define QUIET_MS 1000
-#define TAGS_MAX 256 /* checked in one pass */
+#define TAGS_MAX 256 /* lease tags checked in one pass */
 #define LINE_SIZE 400
 
 struct lease {
-    struct disk_address address; /* `hash` is set even without `has_hash` */
+    struct disk_address address; /* `hash` is set even if `has_hash` is false */
     uint64_t read_ms;            /* wall clock */
-    uint64_t change;             /* leases.changes when it was created */
-    uint64_t quiet_ms; /* loop clock: earliest time to publish it again */
+    uint64_t change;             /* leases.changes when the lease was created */
+    /* Earliest time to publish the lease again, by the loop's clock. */
+    uint64_t quiet_ms;
     bool has_warned;
 };
 
@@ -52,13 +54,14 @@ struct leases {
     char path[PATH_MAX + 16];
     struct map own; /* address_id() -> struct lease */
 
-    uint64_t changes;    /* counter of changes to `own` */
-    uint64_t saving;     /* changes that `text` includes */
-    uint64_t attempted;  /* changes whose save has ended */
+    uint64_t changes; /* counter of changes to `own` */
+    uint64_t saving;  /* value of `changes` when `text` was built */
+    /* Value of `changes` that the last finished save covered, even if it failed. */
+    uint64_t attempted;
     struct list waiters; /* struct lease_waiter */
     struct work save;
     struct buf text;   /* the worker owns this and `save_err` during a save */
-    enum err save_err; /* of the latest save */
+    enum err save_err; /* result of the latest save */
 
     struct timer *timer;
     struct defer defer;
@@ -68,7 +71,8 @@ struct leases {
     bool is_closing;
 };
 
-/* A clock that is far ahead must not make a lease permanent. */
+/* A timestamp far in the future does not count as current. Otherwise, a wrong clock could make
+ * a lease permanent. */
 static bool is_current(uint64_t read_ms)
 {
     uint64_t now = clock_wall_ms();
@@ -96,7 +100,7 @@ static struct lease *find_lease(const struct leases *l,
     return map_get(&l->own, &id);
 }
 
-/* NULL: out of memory. */
+/* Returns NULL if memory runs out. */
 static struct lease *add_lease(struct leases *l, const struct disk_address *a,
                                uint64_t read_ms)
 {
@@ -182,7 +186,8 @@ static enum err format_leases(const struct leases *l, struct buf *out)
     return e;
 }
 
-/* On a worker: a flush can take seconds while the node fetches a disk. */
+/* Runs on a worker thread, because flushing the file can take seconds while the node is
+ * fetching a disk. */
 static void write_file(struct work *w)
 {
     struct leases *l = LIST_ENTRY(w, struct leases, save);
@@ -205,7 +210,8 @@ static void finish_save(struct work *w)
     struct leases *l = LIST_ENTRY(w, struct leases, save);
 
     if (l->save_err != ERR_OK)
-        log_warn(LOG_IMAGES, "save %s: %s", l->path, err_text(l->save_err));
+        log_warn(LOG_IMAGES, "cannot save the leases to %s: %s", l->path,
+                 err_text(l->save_err));
     buf_clear(&l->text);
     l->attempted = l->saving;
     LIST_FOREACH (it, tmp, &l->waiters) {
@@ -264,9 +270,10 @@ static void write_entry(struct leases *l, const char *key, const char *json)
     catalogue_write(l->cfg.catalogue, key, json, end_call, l);
 }
 
-/* The addresses with and without a hash share one entry, which has the later time. Each
- * write causes another pass, so a write that has no effect must not be repeated at
- * once. */
+/* The leases for the address with a hash and the address without one share a catalogue entry,
+ * which holds the later of their timestamps. Each write triggers another pass. A lease is
+ * therefore published at most once per QUIET_MS, so that a write without effect does not repeat
+ * in a tight loop. */
 static void publish_lease(struct leases *l, struct lease *lease)
 {
     const struct disk_address *a = &lease->address;
@@ -298,7 +305,8 @@ static void publish_leases(struct leases *l)
     struct lease *lease;
     size_t it = 0;
 
-    /* Deletions come first, because a lease may have the key of an expired one. */
+    /* Deletions come first, because a current lease may have the same key as an expired
+     * entry. */
     while (l->is_sweep_due && (r = next_entry(l, &it)) != NULL)
         if (node_id_equal(&r->node, &l->cfg.self) && !is_current(r->read_ms))
             write_entry(l, r->key, NULL);
@@ -308,11 +316,11 @@ static void publish_leases(struct leases *l)
             publish_lease(l, lease);
 }
 
-/* ---- protecting removed contents ----------------------------------------- */
+/* ---- keeping removed content that is leased ------------------------------ */
 
-/* Collect the leased contents that the catalogue lacks; only the keys of `out` matter.
- * The leases of non-members are ignored, or they could fill the store with removed
- * images. */
+/* Collect the hashes of leased blobs that are no longer in the catalogue, as the keys of `out`.
+ * The leases of non-members are ignored, because a non-member could otherwise fill the store
+ * with removed images. */
 static enum err find_removed(struct leases *l, struct map *out)
 {
     const struct catalogue_record *r;
@@ -328,7 +336,7 @@ static enum err find_removed(struct leases *l, struct map *out)
     return e;
 }
 
-/* The store refuses this if the node lacks a part of the content. */
+/* The store refuses to set the tag if the blob is incomplete on this node. */
 static void tag_content(struct leases *l, const struct hash *hash)
 {
     struct store_tag tag = {.hash = *hash};
@@ -398,7 +406,7 @@ static void expire_leases(struct timer *t, void *arg)
     const struct lease *lease;
     size_t it = 0;
 
-    /* A lease from the future is kept: the clock may not be set yet. */
+    /* Keep a lease whose timestamp is in the future, because the clock may not be set yet. */
     while ((lease = map_next(&l->own, &it, NULL)) != NULL)
         if (!is_current(lease->read_ms) && lease->read_ms < clock_wall_ms())
             drop_lease(l, lease);
@@ -423,9 +431,10 @@ static enum err resolve_name(struct leases *l, struct disk_address *a)
     return is_version ? ERR_OK : ERR_CONFLICT;
 }
 
-/* The hash must belong to an image, so that a client that may read images cannot read
- * any file whose hash it knows. If only another version has the content, `a` becomes
- * that version's address, so that clients cannot create leases for arbitrary names. */
+/* The hash must belong to an image, so that a client that may read images cannot read other
+ * files just by knowing their hashes. If the content belongs only to another version, `a` is
+ * changed to that version's address. This prevents clients from creating leases for arbitrary
+ * names. */
 static enum err resolve_hash(struct leases *l, struct disk_address *a)
 {
     struct catalogue *c = l->cfg.catalogue;
@@ -477,9 +486,9 @@ static void warn_if_replaced(struct leases *l, struct lease *lease)
     lease->has_warned = true;
     log_warn(
         LOG_IMAGES,
-        "%s:%s has new content, but its address without hash still serves "
-        "the earlier content, which was read in the last day; `firn images "
-        "url` prints the new address",
+        "%s:%s has new content, but its URL without a hash still serves "
+        "the earlier content, because that content was read within the last "
+        "day; `firn images url` prints the URL of the new content",
         a->name, a->version);
 }
 
@@ -544,8 +553,8 @@ enum err leases_new(const struct leases_config *cfg, struct leases **out)
         return e;
     }
     if (e != ERR_OK)
-        log_warn(LOG_IMAGES, "read %s: %s; some leases are lost", l->path,
-                 err_text(e));
+        log_warn(LOG_IMAGES, "cannot read %s: %s; some leases are lost",
+                 l->path, err_text(e));
     timer_start_repeat(l->timer, RECONCILE_MS);
     *out = l;
     return ERR_OK;

@@ -1,15 +1,17 @@
 /* A lease guarantees that a VM can continue to read the disk that it started with.
  *
- * Each read of an image's address starts or renews a lease that lasts at least
- * LEASE_MS. While a lease lasts:
+ * A VM reads its disk from an address, which consists of the image's name, its version and
+ * optionally its hash. Each read starts or renews a lease that lasts at least LEASE_MS. While a
+ * lease lasts:
  *
  *   - The address serves the same bytes, even if the version is removed, is
  *     added again with other content, or loses a conflict. The node saves its
- *     leases in a file, so this holds across restarts and changes of cluster.
+ *     leases in a file, so this guarantee survives restarts and changes of cluster.
  *   - The catalogue lists the node as a reader of that content.
  *   - If the content is no longer in the catalogue, every node that has the
- *     complete blob protects it with the tag LEASE_TAG HASH, because the reader
- *     may lack parts. Without a cluster, only the reader sets the tag.
+ *     complete blob keeps it under a tag, because the reading node may still need
+ *     to fetch parts of it. The tag is LEASE_TAG followed by the hash. Without a
+ *     cluster, only the reading node sets the tag.
  *
  * Thread: the loop. */
 #pragma once
@@ -41,14 +43,14 @@ struct leases_config {
     struct node_id self;
 };
 
-/* Loads the leases of earlier runs. A file that cannot be read is logged.
- * ERR_NOMEM */
+/* Loads the leases of earlier runs. If the lease file cannot be read, a warning is logged. May
+ * fail with ERR_NOMEM. */
 ERR_RESULT enum err leases_new(const struct leases_config *cfg,
                                struct leases **out);
-/* Waits for running writes. Call it before catalogue_free(). May be NULL. */
+/* Waits for running writes. Call this before catalogue_free(). `l` may be NULL. */
 void leases_free(struct leases *l);
 
-/* Schedule a pass over the leases. Call it when the catalogue has changed. */
+/* Schedule a pass over the leases. Call this when the catalogue has changed. */
 void leases_reconcile(struct leases *l);
 
 /* The address of a disk. */
@@ -58,13 +60,13 @@ struct disk_address {
     struct hash hash;
 };
 
-/* Resolves the address for a read, and starts or renews its lease. The caller
- * has waited for catalogue_sync().
+/* Resolves the address for a read, and starts or renews its lease. The caller must first wait
+ * for catalogue_sync().
  *
- * ERR_OK: `a->hash` is the content to serve. `done` runs, possibly inside this
- * call, when the bytes may be served: a new lease is saved first. If saving
- * fails, the node logs that, tries again later, and still serves the disk.
- * On any other result `done` does not run:
+ * If the result is ERR_OK, `a->hash` is the content to serve. `done` runs when the bytes may be
+ * served, possibly inside this call. A new lease is saved before `done` runs. If saving fails,
+ * the node logs the error, tries again later, and still serves the disk. If the result is one
+ * of these errors, `done` does not run:
  *   ERR_NOT_FOUND  neither the catalogue nor a lease has this content
  *   ERR_CONFLICT   the address has no hash and names a channel or "latest"
  *   ERR_NOMEM */
@@ -75,12 +77,13 @@ ERR_RESULT enum err leases_acquire(struct leases *l, struct disk_address *a,
 struct lease_reader {
     struct node_id node;
     struct hash hash;
-    uint64_t read_ms; /* wall clock; the latest read is up to an hour later */
+    /* Wall-clock time of a recent read; the latest read may be up to an hour later. */
+    uint64_t read_ms;
 };
 
-/* Iterate over the readers of any content of this version, in no particular order.
- * Start with *it = 0. Returns false at the end. The iteration must finish within one
- * loop callback. */
+/* Iterate, in no particular order, over the nodes that have a lease on this version, whichever
+ * content they read. Start with *it = 0. Returns false at the end. The iteration must finish
+ * within one loop callback. */
 bool leases_next_reader(const struct leases *l, const char *name,
                         const char *version, size_t *it,
                         struct lease_reader *out);

@@ -24,7 +24,7 @@ uint8_t placement_weight(uint64_t bytes)
 struct placement_choice {
     uint64_t cost;
     size_t node;
-    /* The number of cheaper nodes that have the same value of the spread label. */
+    /* The number of nodes with a lower cost that have the same value of the spread label. */
     size_t before;
 };
 
@@ -44,7 +44,7 @@ static uint64_t first_bytes(const uint8_t *at)
     return v;
 }
 
-/* -log2(x / 2^64) with 32 fractional bits. Integer arithmetic gives every node exactly
+/* Compute -log2(x / 2^64) with 32 fractional bits. Integer arithmetic gives every node exactly
  * the same result. */
 static uint64_t minus_log2(uint64_t x)
 {
@@ -55,7 +55,7 @@ static uint64_t minus_log2(uint64_t x)
         x <<= 1;
         integer++;
     }
-    /* x / 2^63 is in [1, 2): each squaring gives a bit of its logarithm. */
+    /* x / 2^63 is in [1, 2): each squaring yields one bit of its logarithm. */
     for (int i = 0; i < 32; i++) {
         unsigned __int128 square = (unsigned __int128)x * x;
 
@@ -104,8 +104,8 @@ static bool has_same_label(const char *a, const char *b, const char *key)
            (x == NULL || memcmp(x, y, a_len) == 0);
 }
 
-/* Reorder the nodes so that the cheapest node for each value of the label comes first,
- * then the second cheapest for each value, and so on. */
+/* Reorder the nodes so that the node with the lowest cost for each value of the label comes
+ * first, then the node with the second lowest cost for each value, and so on. */
 static void spread(const struct placement_node *nodes, const char *key,
                    struct placement_choice *at, size_t len)
 {

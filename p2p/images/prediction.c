@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #define PAIRS_MAX 1024
-/* The longest time between two starts that form a sequence. */
+/* Two VM starts count as a sequence only if they are at most this far apart. */
 #define APART_MS (UINT64_C(3600) * 1000)
 #define TIMES_MIN 3
 
@@ -14,7 +14,8 @@ struct image_pair {
 struct image_sequence {
     struct hash next;
     uint64_t times;
-    bool is_predicted; /* predicted, and not started since */
+    /* `next` was predicted, and no VM has started from it since. */
+    bool is_predicted;
 };
 
 void prediction_init(struct prediction *h)

@@ -1,5 +1,5 @@
-/* Prefetch prediction: learns which image VMs usually start from after a given image.
- * It does no I/O and reads no clock.
+/* Prefetch prediction: learns which image is usually booted after a given image. The module
+ * does no I/O and reads no clock.
  *
  * Thread: any, one at a time. */
 #pragma once
@@ -26,7 +26,7 @@ void prediction_clear(struct prediction *h);
 void prediction_record(struct prediction *h, uint64_t now_ms,
                        const struct hash *image);
 
-/* Predict the image that has most often followed the last one, at least three times.
- * Returns false if there is none, or if it was already predicted and has not started
- * since. */
+/* Predict the image that has most often followed the last recorded image. The sequence must
+ * have occurred at least three times. Returns false if there is no such image, or if that image
+ * was already predicted and no VM has started from it since. */
 bool prediction_next(struct prediction *h, struct hash *out);

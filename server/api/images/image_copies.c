@@ -17,7 +17,7 @@
 /* In the job, the parameters are above the dashed line and the results below it. */
 
 struct placement_job {
-    struct image_job image; /* the image in the path */
+    struct image_job image; /* the image named in the request URL */
     bool is_delete;
     size_t replicas;
     struct buf where; /* as in struct placement_policy */
@@ -26,7 +26,7 @@ struct placement_job {
     bool has_policy;
     json_t *items;
     struct copies_count count;
-    char warning[COPIES_TEXT_SIZE]; /* "": there are enough replicas */
+    char warning[COPIES_TEXT_SIZE]; /* "" if there are enough replicas */
 };
 
 /* ---- on the loop --------------------------------------------------------*/
@@ -49,17 +49,18 @@ static const char *reason_of_holder(const struct copies_place *p,
                                     bool has_policy)
 {
     if (!p->is_online)
-        return "it is offline; it had a replica when it was last seen";
+        return "this node is offline; it had a replica when it was last seen";
     if (p->is_guarded && has_policy)
-        return "without a cluster, it keeps its own replica regardless of the "
-               "policy";
+        return "this node is not in a cluster, so it keeps its own replica "
+               "regardless of the policy";
     if (p->is_excluded)
-        return "it lacks the labels, but keeps its replica until the chosen "
-               "nodes have theirs";
+        return "this node lacks the required labels, but keeps its replica "
+               "until the selected nodes have theirs";
     if (has_policy)
-        return p->state == COPY_KEPT ? "it is chosen and has a replica"
-                                     : "other nodes are chosen; it releases "
-                                       "its replica when they have theirs";
+        return p->state == COPY_KEPT
+                   ? "this node was selected and has a replica"
+                   : "other nodes were selected; this node releases "
+                     "its replica when they have theirs";
     return p->is_origin ? "the image was added here"
                         : "without a policy, existing replicas stay";
 }
@@ -72,24 +73,27 @@ static const char *reason_of(const struct copies_place *p, bool has_policy,
     if (is_holder(p))
         return reason_of_holder(p, has_policy);
     if (p->is_refused)
-        return "replicas for non-members may take only half of its space";
+        return "this node allows replicas requested by non-members to use "
+               "only half of its space";
     if (p->is_damaged)
-        return has_source ? "its replica is damaged and is being fetched again"
-                          : "its replica is damaged, and no node that is "
-                            "online has another";
-    if (!p->is_online)
-        return p->state == COPY_WANTED
-                   ? "it is offline, and will be replaced if it does not return"
-                   : "it is offline";
-    if (p->state == COPY_WANTED)
         return has_source
-                   ? "it is chosen and is fetching a replica"
-                   : "it is chosen, but no node that is online has a replica";
+                   ? "this node's replica is damaged and is being fetched again"
+                   : "this node's replica is damaged, and no online "
+                     "node has a copy";
+    if (!p->is_online)
+        return p->state == COPY_WANTED ? "this node is offline; if it does not "
+                                         "return, another node will be selected"
+                                       : "this node is offline";
+    if (p->state == COPY_WANTED)
+        return has_source ? "this node was selected and is fetching a replica"
+                          : "this node was selected to hold a replica, but no "
+                            "online node has a copy";
     if (!has_policy)
         return p->is_origin && !has_source
-                   ? "it added the image, but has no intact replica"
+                   ? "this node added the image, but has no intact replica"
                    : "no policy requires a replica here";
-    return p->is_full ? "it has no free space" : "other nodes are chosen";
+    return p->is_full ? "this node has no free space"
+                      : "other nodes were selected";
 }
 
 static json_t *json_place(const struct node *n, const struct copies_place *p,
@@ -199,7 +203,7 @@ static void release_job(void *arg)
 
 /* ---- http ---------------------------------------------------------------*/
 
-/* NULL: replied. */
+/* Returns NULL if an error response has already been sent. */
 static struct placement_job *make_job(struct call *c, job_fn *run)
 {
     struct placement_job *p = image_job_open(c, sizeof *p, run, release_job);
@@ -292,9 +296,10 @@ static void read_where(struct json_in *in, struct buf *out)
         if (*key == '\0' || strlen(key) >= IMAGE_WORD_SIZE ||
             strchr(key, '=') != NULL || !uri_is_text(key) || text == NULL ||
             strlen(text) > 255 || !uri_is_text(text))
-            json_in_refuse(in, "where",
-                           "each label must have a valid key and a string of "
-                           "at most 255 bytes as its value");
+            json_in_refuse(
+                in, "where",
+                "each label must have a valid key, and its value must "
+                "be a string of at most 255 bytes");
         else if (e == ERR_OK)
             e = buf_printf(out, "%s=%s\n", key, text);
     }

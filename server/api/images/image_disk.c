@@ -1,11 +1,11 @@
 /* GET of an image's bytes by name, which is how a VM reads its disk.
  *
- * Missing bytes are fetched from peers, beginning with the boot profile. Bytes that another
- * local version shares are copied from that version. images/leases.h decides which content
- * an address serves.
+ * Missing bytes are fetched from peers, beginning with the ranges in the boot profile. If
+ * another local version has the same bytes, they are copied from that version instead.
+ * images/leases.h decides which content an address serves.
  *
- * Each read is one job, even for a complete disk, because only the loop may renew the lease
- * and record the boot profile. */
+ * Each read runs a job on the loop, even for a complete disk, because only the loop may renew
+ * the lease and record the boot profile. */
 #include <stdio.h>
 
 #include "images/boot_profiles.h"
@@ -22,11 +22,12 @@ struct disk_job {
     struct disk_address address;
     /* ---- */
     bool is_leased; /* any error concerns the blob, not the address */
-    bool is_listed; /* the catalogue has this content, as `image` */
-    /* Without its strings. After ERR_CONFLICT it is the channel's target. */
+    bool is_listed; /* the catalogue has this content; `image` is its entry */
+    /* The string pointers in `image` must not be used. After ERR_CONFLICT, `image` is the
+     * version that the channel points to. */
     struct image image;
-    struct hash
-        hashes[1 + IMAGE_OTHERS]; /* of the image, then of other versions */
+    /* The hash of the image, followed by the hashes of other versions. */
+    struct hash hashes[1 + IMAGE_OTHERS];
     struct store_presence presence[1 + IMAGE_OTHERS];
 };
 
@@ -67,7 +68,8 @@ static void on_looked_up(enum err e, void *arg)
     blob_open_run(get);
 }
 
-/* A complete disk that is open needs neither a base nor the store thread. */
+/* If the disk's blob is complete and already open, no base version is needed, so skip the
+ * look-up on the store thread. */
 static void look_up_versions(struct disk_job *disk, size_t len)
 {
     struct store *store = disk->get.job.node->store;

@@ -181,9 +181,10 @@ static void read_labels(struct json_in *in, json_t *metadata)
             (!json_is_null(value) && (!json_is_string(value) ||
                                       !uri_is_text(json_string_value(value)) ||
                                       json_string_length(value) > 255)))
-            json_in_refuse(in, "labels",
-                           "each label must have a key without = or comma, and "
-                           "a one-line string as its value");
+            json_in_refuse(
+                in, "labels",
+                "each label must have a valid key without = or a comma, and "
+                "its value must be a one-line string");
     }
     (void)json_object_set(metadata, "labels", labels);
 }
@@ -251,7 +252,8 @@ static void refuse_format(struct call *c, enum image_format declared,
                                         : image_format_text(detected));
 }
 
-/* Add the file's size and format to the metadata. False: replied. */
+/* Add the file's size and format to the metadata. Returns false if an error response has
+ * already been sent. */
 static bool read_file(struct call *c, struct blob *b,
                       enum image_format declared, json_t *metadata)
 {
@@ -284,7 +286,7 @@ static bool read_file(struct call *c, struct blob *b,
     return true;
 }
 
-/* Add the blob to the catalogue. Takes the reference to `metadata`. */
+/* Add the blob to the catalogue. Takes over the caller's reference to `metadata`. */
 static void put_blob(struct call *c, struct blob *b, enum image_format declared,
                      json_t *metadata)
 {
@@ -311,7 +313,7 @@ static void put_blob(struct call *c, struct blob *b, enum image_format declared,
     call_run_any(c, image_changed);
 }
 
-/* Opens the blob of an upload or of a given hash. */
+/* A job that opens a blob, which was either uploaded or specified by its hash. */
 struct image_file_job {
     struct upload_job up; /* for a hash, only `up.job` is used */
     struct hash hash;
@@ -359,7 +361,8 @@ static void file_added(struct upload_job *u)
     store_get(u->job.node->store, &u->added.hash, file_opened, u);
 }
 
-/* Take the blob from the job, which the call's next job will replace. */
+/* Take over the job's reference to the blob, because the call's next job will replace this
+ * job. */
 static struct blob *take_blob(struct image_file_job *file)
 {
     struct blob *b = file->blob;
@@ -376,8 +379,8 @@ static void file_release(void *arg)
     blob_unref(file->blob);
 }
 
-/* `curl -d JSON` labels its body as a form, and so does `curl --data-binary @FILE`.
- * Only the content shows which of them the client meant. */
+/* `curl -d JSON` and `curl --data-binary @FILE` both send the Content-Type of a form. Only the
+ * body shows whether the client meant to send a JSON request or a file. */
 static bool is_json_sent_as_form(const struct call *c, struct blob *b)
 {
     static const char form[] = "application/x-www-form-urlencoded";
@@ -483,7 +486,8 @@ static void json_arrived(struct call *c)
     version_text = json_in_text(&in, "version");
     is_hash = hash_text != NULL;
     if (is_hash == (version_text != NULL))
-        json_in_refuse(&in, "", "the body must have either hash or version");
+        json_in_refuse(&in, "",
+                       "the body must have either `hash` or `version`");
     else if (is_hash && hash_parse(hash_text, &hash) != ERR_OK)
         json_in_refuse(&in, "hash", "the value must be a hash");
     else if (is_hash)
@@ -507,7 +511,7 @@ static size_t take_json(struct call *c, const char *bytes, size_t len)
     return len;
 }
 
-/* The first piece of a file, for image_format_read(). */
+/* The first bytes of an upload, as input for image_format_read(). */
 struct image_begin {
     const char *bytes;
     size_t len;
@@ -523,8 +527,8 @@ static enum err read_begin(void *arg, uint64_t at, void *out, size_t len)
     return ERR_OK;
 }
 
-/* Most unusable files can be recognized by their first bytes, which saves the client
- * from sending gigabytes. */
+/* Most unusable files can be recognized by their first bytes. Refusing them early saves the
+ * client from sending gigabytes. */
 static void check_first_bytes(struct call *c, const char *bytes, size_t len)
 {
     struct image_begin begin = {bytes, len};

@@ -22,11 +22,12 @@
 /* In each job, the parameters are above the dashed line and the results below it. */
 
 struct image_filter {
-    char name[IMAGE_NAME_SIZE]; /* "" matches any value, in all fields */
+    /* In each of these strings, "" matches any value. */
+    char name[IMAGE_NAME_SIZE];
     char os[IMAGE_WORD_SIZE], arch[IMAGE_WORD_SIZE];
     char label[256];          /* "KEY" or "KEY=VALUE" */
     char *text;               /* part of the name or the description */
-    enum image_format format; /* IMAGE_FORMAT_COUNT: any */
+    enum image_format format; /* IMAGE_FORMAT_COUNT matches any format */
 };
 
 struct image_list_job {
@@ -40,12 +41,12 @@ struct image_list_job {
     struct hash *hashes;
     struct store_presence *presence;
     size_t len;
-    char next[CURSOR_SIZE]; /* "": no more */
+    char next[CURSOR_SIZE]; /* "" on the last page */
 };
 
 /* ---- on the loop: an image as JSON ----------------------------------------*/
 
-/* Append the image as a JSON object that is still open; add_presence() closes it. */
+/* Append the image as a JSON object without its closing brace, which add_presence() adds. */
 static enum err add_image(struct buf *out, struct catalogue *c,
                           const struct image *im)
 {
@@ -189,8 +190,8 @@ static enum err add_items(struct image_list_job *list)
     while (e == ERR_OK && (im = catalogue_next(c, &it)) != NULL) {
         if (!matches_filter(&list->filter, im))
             continue;
-        /* Both sides of a conflict must be on one page, because the cursor skips the
-         * entire version. */
+        /* Conflicting entries of a version must be on the same page, because the cursor skips
+         * the entire version. */
         if (last != NULL && list->len >= list->limit &&
             (strcmp(last->name, im->name) != 0 ||
              strcmp(last->version, im->version) != 0)) {
@@ -432,7 +433,8 @@ static void reply_image_list(struct call *c)
     buf_clear(&out);
 }
 
-/* Copy a query parameter of limited length. False: replied. */
+/* Copy a query parameter of limited length. Returns false if an error response has already been
+ * sent. */
 static bool read_word(struct call *c, const char *name, char *out, size_t size)
 {
     const char *text = uri_param(&c->uri, name);
@@ -489,8 +491,9 @@ void handle_image_list(struct call *c)
         !read_word(c, "cursor", list->after, sizeof list->after))
         return;
     if (list->after[0] != '\0' && !image_name_split(list->after, name, version))
-        reply_invalid(c, "?cursor",
-                      "the cursor must be `next` of another page");
+        reply_invalid(
+            c, "?cursor",
+            "the cursor must be the `next` value from a previous response");
     else
         call_run(c, SUBJECT_NODE, reply_image_list);
 }

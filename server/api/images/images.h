@@ -21,17 +21,18 @@ struct image_job {
     char version[IMAGE_NAME_SIZE]; /* put: the channel's target */
     char *json;                    /* put, patch */
     /* ---- */
-    struct image image; /* get; without its strings */
+    struct image image; /* get; its string pointers must not be used */
     bool is_fixed, is_new, is_channel;
     struct buf text;
     struct store_presence presence;
 };
 
-/* [http] Create a job for the image in the path. NULL: replied. */
+/* [http] Create a job for the image named in the request URL. Returns NULL if an error response
+ * has already been sent. */
 struct image_job *image_job_new(struct call *c, job_fn *run);
 
-/* [http] Like image_job_new(), for a struct of `size` bytes that begins with a struct
- * image_job. Its `release` must call image_job_release(). */
+/* [http] Like image_job_new(), but allocates a struct of `size` bytes that begins with a struct
+ * image_job. The `release` function must call image_job_release(). */
 void *image_job_open(struct call *c, size_t size, job_fn *run, job_fn *release);
 job_fn image_job_release;
 /* [loop] The callback for node_channels_set(); it finishes the job. */
@@ -39,12 +40,13 @@ catalogue_done_fn image_channel_set;
 /* [http] Reply with the error of a failed job about an image. */
 void image_reply_err(struct call *c, const struct http_job *job);
 
-/* [http] For call_run_any() with a struct image_job that changes an image: replies with
- * the changed image. */
+/* [http] Pass this to call_run_any() for a struct image_job that changes an image. It replies
+ * with the changed image. */
 call_fn image_changed;
 
-/* [http] Read "?format", which gives IMAGE_FORMAT_COUNT if it is absent. False:
- * replied. */
+/* [http] Read the query parameter "format". If it is absent, `*out` is IMAGE_FORMAT_COUNT.
+ * Returns false if an error response has already been sent. */
 bool image_read_format(struct call *c, enum image_format *out);
-/* [http] Validate a name, version or channel. False: replied. */
+/* [http] Validate a name, version or channel. Returns false if an error response has already
+ * been sent. */
 bool image_check_name(struct call *c, const char *pointer, const char *text);

@@ -136,7 +136,7 @@ describe('replicas', TOGETHER, () => {
       await counts(a, image, 3);
       const { out, err } =
         await succeed(a, ['images', 'copies', 'x:1', '2', '--where', 'site=nowhere']);
-      assert.equal(out.match(/^[abc]\tyes\tit lacks the labels/gm).length, 3);
+      assert.equal(out.match(/^[abc]\tyes\tthis node lacks the required labels/gm).length, 3);
       assert.match(err, /0 of 2 replicas.*3 nodes without the labels still hold the image/);
 
       await succeed(a, ['images', 'copies', 'x:1', 'none']);
@@ -155,9 +155,9 @@ describe('replicas', TOGETHER, () => {
       (await placement(a, image).catch(() => ({}))).online === 1);
     await b.stop();
     await counts(a, image, 0);
-    assert.match(await table(a, image), /^b\toffline\tit is offline/m);
+    assert.match(await table(a, image), /^b\toffline\tthis node is offline/m);
     await succeed(a, ['images', 'copies', 'x:1', 'all']);
-    assert.match(await table(a, image), /^a\tmissing\t.*no node that is online has a replica/m);
+    assert.match(await table(a, image), /^a\tmissing\t.*no online node has a copy/m);
   });
 
   test('a node of the released version is shown as unreported, and confirms a replica', { skip: old.skip },
@@ -287,7 +287,7 @@ describe('replicas', TOGETHER, () => {
     await until('the node has noticed', async () => await stateOf(a, image.hash) === 'partial');
     await until('status says so',
       async () => (await succeed(a, ['status'])).out.includes('x:1 has no replica'));
-    assert.match(await table(a, image), /^a\tmissing\tits replica is damaged/m);
+    assert.match(await table(a, image), /^a\tmissing\tthis node's replica is damaged/m);
     await succeed(a, ['images', 'add', 'x:1', '-'], { input: image.bytes });
     await allHave([a], image);
     await counts(a, image, 1);
