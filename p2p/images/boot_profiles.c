@@ -224,7 +224,7 @@ void boot_profiles_read(struct boot_profiles *b, const struct image *im,
         w->started_ms = now;
         start_transfer(b, &im->hash, base, PRIORITY_HIGH);
     }
-    /* If memory runs out, the profile only lacks this read. */
+    /* If memory runs out, this read is left out of the profile. */
     (void)!boot_recorder_read(&w->recorder, now, offset, len);
 }
 

@@ -3,7 +3,7 @@
  *     boot_recorder_init -> boot_recorder_read ... -> boot_recorder_list -> clear
  *
  * Recording lasts BOOT_MS from the first read. A run of sequential reads is recorded only up to
- * BOOT_RUN_MAX bytes. A longer run means that the disk is being copied or checked, and ordinary
+ * BOOT_RUN_MAX bytes. A longer run means that the disk is being copied or checked. Ordinary
  * read-ahead handles that case.
  *
  * Thread: any, one at a time. */
@@ -47,9 +47,9 @@ ERR_RESULT enum err boot_recorder_read(struct boot_recorder *b, uint64_t now_ms,
 /* Has the recording reached its time or size limit? */
 bool boot_recorder_is_over(const struct boot_recorder *b, uint64_t now_ms);
 
-/* Store the profile in `out` as at most `max` sorted byte ranges; `max` must be at least 1. If
- * more ranges were recorded, those with the smallest gaps between them are merged. Each range
- * ends at a multiple of TREE_GROUP, so the last one may extend past the end of the image. May
+/* Store the profile in `out` as at most `max` sorted byte ranges; `max` must be at least 1. If more
+ * than `max` ranges were recorded, the ranges with the smallest gaps between them are merged. Each
+ * range ends at a multiple of TREE_GROUP, so the last one may extend past the end of the image. May
  * fail with ERR_NOMEM. */
 ERR_RESULT enum err boot_recorder_list(const struct boot_recorder *b,
                                        size_t max, struct ranges *out);

@@ -7,11 +7,11 @@
  * A guarded catalogue (see catalogue.h) performs each read twice: first for this node's
  * entries, and then for the newest entries of all authors.
  *
- * Writes run one at a time, and each write waits until all earlier changes have been read. Two
- * clients that add the same version on this node therefore cannot create a conflict.
+ * Writes run one at a time. Each write waits until all earlier changes have been read. Two clients
+ * that add the same version on this node therefore cannot create a conflict.
  *
- * Channels that are stored in Raft are records in a separate map. They take precedence
- * over the document's records in catalogue_sort(). */
+ * Channels that are stored in Raft are records in a separate map. In catalogue_sort(), those
+ * records take precedence over the document's records. */
 #include "images/catalogue_int.h"
 
 #include <assert.h>
@@ -41,7 +41,7 @@ struct changed_key {
 
 struct catalogue_wait {
     struct list list;
-    uint64_t number; /* the last change that it waits for */
+    uint64_t number; /* the last change that must be read */
     catalogue_done_fn *done;
     void *arg;
 };
@@ -252,7 +252,7 @@ static void notify_changed(struct catalogue *c)
 }
 
 /* Complete each catalogue_sync() call whose changes have been read. If `e` is an error,
- * complete all of them. */
+ * complete every waiting call. */
 static void finish_waits(struct catalogue *c, enum err e)
 {
     LIST_FOREACH (it, tmp, &c->waits) {
@@ -439,8 +439,8 @@ static void read_key(struct catalogue *c, struct doc *doc)
         LIST_ENTRY(list_pop_front(&c->queue), struct changed_key, list));
 }
 
-/* Return the cluster's document. If it is a different document than before, drop all records
- * and schedule a full read. */
+/* Return the cluster's document. If the cluster's document has a different id than at the last
+ * call, drop all records and schedule a full read. */
 static struct doc *find_document(struct catalogue *c)
 {
     struct doc *doc = docs_shared(c->cfg.docs, c->cfg.document);
@@ -538,9 +538,9 @@ static void on_doc(const struct doc_event *e, void *arg)
     }
 }
 
-/* Events of the new document are ignored until find_document() has seen it. A full read is
- * always needed, because any read that ran during the change of cluster used the result of
- * trusts_writers() for the former cluster. */
+/* Events of the new document are ignored until find_document() has seen it. Always schedule a full
+ * read here. A read may have run while the node was changing clusters. If so, that read used an
+ * outdated result of trusts_writers(). */
 static void on_cluster_changed(void *arg)
 {
     struct catalogue *c = arg;
@@ -877,8 +877,8 @@ struct catalogue_change {
     struct hash hash;
     char *json;
     char key[CATALOGUE_KEY_MAX + 1]; /* ENTRY */
-    struct node_id doc;       /* ENTRY: the document that it is meant for */
-    struct doc_write *writes; /* their keys are in `keys` */
+    struct node_id doc;              /* ENTRY: the document to write to */
+    struct doc_write *writes;        /* their keys are in `keys` */
     char (*keys)[CATALOGUE_KEY_MAX + 1];
     size_t len;
     char text[IMAGE_NAME_SIZE + 16];
@@ -965,7 +965,8 @@ static void add_write(struct catalogue_change *x, const char *key,
     append_write(x, key, value);
 }
 
-/* Each member of `patch` replaces the same member of `to`. A null value removes the member. */
+/* Each member of `patch` replaces the member of `to` that has the same name. A null value removes
+ * the member. */
 static int merge_patch(json_t *to, const json_t *patch)
 {
     const char *key;

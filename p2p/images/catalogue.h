@@ -1,8 +1,8 @@
 /* The catalogue of a cluster's images: names and versions for files, usually VM disks.
  *
- * The catalogue is a document that every node of the cluster replicates. In a document, writing
- * a key removes all longer keys of the same author that have this key as their prefix. To
- * prevent that, all catalogue keys end with "/", which cannot occur in a name:
+ * The catalogue is a document that every node of the cluster replicates. When an author writes a
+ * key to a document, the write removes that author's longer keys that start with the written key.
+ * To prevent this removal, all catalogue keys end with "/", which cannot occur in a name:
  *
  *     image/NAME/VERSION/HASH/    JSON: size, format, os ...
  *     channel/NAME/CHANNEL/       JSON: version
@@ -13,9 +13,9 @@
  *
  * Without a cluster, every node on the local network can write to the document. The catalogue
  * is then "guarded": an entry that this node wrote stays in effect even if another node
- * replaces or deletes it, and that entry wins any conflict. Guarding needs no extra state,
- * because the document stores each author's entries separately. Policies and boot profiles are
- * not guarded.
+ * replaces or deletes it. This node's entry also wins any conflict. Guarding needs no extra state,
+ * because the document stores each author's entries separately. Policies and boot profiles are not
+ * guarded.
  *
  * This module keeps all entries in memory, sorted. When the node founds, joins or
  * leaves a cluster, the module reads the document of the new cluster.
@@ -64,9 +64,9 @@ struct catalogue_config {
     /* Called when the catalogue has changed. The callback must not modify the catalogue. May be
      * NULL. */
     void (*changed)(void *arg);
-    /* Returns whether other writers of the document may change this node's images. Called
-     * before each full read of the document, such as after a change of cluster. If the callback
-     * is NULL, all writers are trusted. */
+    /* Returns whether other writers of the document may change this node's images. Called before
+     * each full read of the document. A change of cluster, for example, causes a full read. If the
+     * callback is NULL, all writers are trusted. */
     bool (*trusts_writers)(void *arg);
     void *arg;
 };
@@ -110,9 +110,9 @@ const struct image *catalogue_content(struct catalogue *c, const char *name,
 /* Is this blob the content of any version? Takes time linear in the number of versions. */
 bool catalogue_has_hash(struct catalogue *c, const struct hash *hash);
 
-/* Copy the hashes of up to `max` other versions of this image to `out`, and return
- * their number. Older versions come first, nearest first, because a new version often
- * shares most of its bytes with them. */
+/* Copy the hashes of up to `max` other versions of this image to `out`, and return the number of
+ * hashes. Older versions come first, nearest first, because a new version often shares most of its
+ * bytes with its predecessors. */
 #define IMAGE_OTHERS 8
 size_t catalogue_others(struct catalogue *c, const struct image *im,
                         struct hash *out, size_t max);
@@ -143,10 +143,10 @@ void catalogue_delete(struct catalogue *c, const char *name,
                       const char *version, const struct hash *hash,
                       catalogue_done_fn *done, void *arg);
 
-/* Report a channel that is stored in Raft; it overrides the document's entry. The caller
- * reports every such channel and then calls catalogue_agreed(), which drops the Raft channels
- * that were not reported again. An empty `version` means that the channel was deleted. May fail
- * with ERR_INVALID or ERR_NOMEM. */
+/* Report a channel that is stored in Raft; it overrides the document's entry. The caller must
+ * report every Raft channel before it calls catalogue_agreed(). That function drops the Raft
+ * channels that were not reported again. An empty `version` means that the channel was deleted. May
+ * fail with ERR_INVALID or ERR_NOMEM. */
 ERR_RESULT enum err catalogue_agree(struct catalogue *c, const char *name,
                                     const char *channel, const char *version);
 void catalogue_agreed(struct catalogue *c);

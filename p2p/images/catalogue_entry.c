@@ -1,5 +1,5 @@
-/* Parses the keys and values of catalogue entries. Any member can write them, so they
- * are untrusted. */
+/* Parses the keys and values of catalogue entries. Any member can write entries, so this input is
+ * untrusted. */
 #include "images/catalogue_int.h"
 
 #include <jansson.h>

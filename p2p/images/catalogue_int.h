@@ -89,8 +89,7 @@ struct catalogue {
     bool is_reading;         /* a query for a page or a key is running */
     bool is_stale;           /* the running query is for a former document */
     bool is_full_read;       /* a full read is running, page by page */
-    /* The current query reads only this node's entries, which a guarded catalogue does
-     * first. */
+    /* The current query reads only this node's entries. A guarded catalogue reads those first. */
     bool reads_own;
     unsigned reading; /* number of full reads started */
     struct buf after;
@@ -125,9 +124,9 @@ const struct image *catalogue_version(struct catalogue *c, const char *name,
 const struct catalogue_record *
 catalogue_channel(struct catalogue *c, const char *name, const char *channel);
 
-/* Is there an entry with this name, version and hash? Unlike catalogue_version() this also
- * finds an entry whose value has not arrived yet, for example just after an edit on another
- * node. */
+/* Is there an entry with this name, version and hash? Unlike catalogue_version(), this function
+ * also finds an entry whose value has not arrived yet. That can happen just after an edit on
+ * another node. */
 bool catalogue_has_entry(const struct catalogue *c, const struct image *im);
 /* Is the catalogue guarded (see catalogue.h), and was this version added or edited on this
  * node? */

@@ -28,8 +28,8 @@
 /* Interval between probes, which check that the files of replicas still exist. */
 #define PROBE_MS 5000
 #define PROBES 64 /* replicas probed per interval */
-/* A new version appears in the catalogue shortly before its first replica is reported. For this
- * long, a version without a policy is therefore not counted as lacking a replica. */
+/* A new version appears in the catalogue shortly before its first replica is reported. A version
+ * without a policy therefore does not count as lacking a replica until this time has passed. */
 #define NEW_IMAGE_MS 5000
 #define TAG "image:"
 
@@ -47,7 +47,7 @@ struct own_copy {
     struct hash hash;
     enum own_state state;
     bool was_listed; /* the image was in the catalogue of this cluster */
-    /* The tag is set; in state NONE, this means that the replica is damaged. */
+    /* The tag is set. If the state is NONE, a tagged replica is damaged. */
     bool has_tag;
     bool is_wanted;  /* the node must fetch the replica if it is missing */
     bool is_probing; /* KEPT: the store is checking the blob's files */
@@ -421,8 +421,8 @@ static bool is_guarded(const struct own_copy *o)
 }
 
 /* Record that the image is in the catalogue. If this node has a replica from a former cluster,
- * a non-member could add an entry for that image and then delete the entry, to make the node
- * release the replica. Such a replica is therefore marked as inherited. The mark is stored in
+ * a non-member could add and then delete an entry for that image. The deletion would make the node
+ * release the replica. To prevent that, the replica is marked as inherited. The mark is stored in
  * the replica's entry, so it survives restarts. */
 static void note_listed(struct own_copy *o)
 {
@@ -436,10 +436,10 @@ static void note_listed(struct own_copy *o)
 }
 
 /* Was the image deleted? Images of a former cluster are also missing from the catalogue, but
- * their replicas must be kept. If the catalogue has an entry for this node's replica, the image
- * was in the catalogue before the node started, so it has been deleted. That inference does not
- * hold after the node joins a cluster, because the replica's entry may arrive before the
- * image's entry. */
+ * their replicas must be kept. An entry for this node's replica shows that the image was in the
+ * catalogue before the node started. In that case, the missing image has been deleted. That
+ * inference does not hold after the node joins a cluster, because the replica's entry may arrive
+ * before the image's entry. */
 static bool is_deleted(const struct own_copy *o)
 {
     const struct catalogue_record *r;
@@ -545,9 +545,9 @@ static bool is_guest(const struct own_copy *o)
              hash_equal(&policy->image.hash, &(struct hash){0}));
 }
 
-/* Guest replicas may use at most half of the space available to them, which is the free space
- * plus the space that they already occupy. The node thus has at least as much space left for
- * its own files as the guest replicas use. */
+/* Guest replicas may use at most half of the available space. The available space is the free space
+ * plus the space that guest replicas already occupy. The node thus has at least as much space left
+ * for its own files as the guest replicas use. */
 static bool has_space_for_guest(const struct own_copy *o)
 {
     struct copies *k = o->copies;
@@ -583,8 +583,8 @@ static bool admit_replica(struct own_copy *o)
     return o->is_admitted;
 }
 
-/* The writer of an entry may state any size, so use the size that the store reports once it is
- * known. */
+/* The writer of an entry may state any size, so use the store's size as soon as the store knows
+ * it. */
 static void note_size(struct own_copy *o)
 {
     const struct image *im = catalogue_content(o->copies->cfg.catalogue,
@@ -826,10 +826,10 @@ static void release_replica(struct own_copy *o)
 
 /* ---- the last replica is never released -----------------------------------*/
 
-/* The catalogue may be out of date. A node that wants to release a replica therefore first
- * stops offering it, and then asks the other members whether they have a replica under the same
- * tag. If all holders do this concurrently, the holder that begins last gets no confirmation
- * and keeps its replica. */
+/* The catalogue may be out of date. A node that wants to release a replica therefore stops offering
+ * it first. Next, the node asks the other members whether they have a replica under that replica's
+ * tag. If all holders do this concurrently, the last holder to stop offering its replica gets no
+ * confirmation and keeps its replica. */
 
 /* A forced deletion of a blob, which may be the replica of several versions. */
 struct removal {
@@ -1367,8 +1367,8 @@ static void reconcile_replicas(struct copies *k)
 
 /* ---- scheduling passes ----------------------------------------------------*/
 
-/* A pass must not run during a change of cluster: the catalogue may then have a
- * replica's entry without its image's entry, which would look like a deletion. */
+/* A pass must not run during a change of cluster. At that time, the catalogue may have a replica's
+ * entry but not the image's entry. The image would appear to have been deleted. */
 static bool is_ready(const struct copies *k)
 {
     const struct catalogue *c = k->cfg.catalogue;

@@ -11,8 +11,8 @@
  *     its file is removed         fetched the blob again
  *     the node changes clusters   it keeps the replicas of the former cluster
  *
- * Without a cluster, non-members can write to the catalogue, which is then called "guarded"
- * (see catalogue.h). Two more rules apply in that case:
+ * If the node has no cluster, non-members can write to the catalogue. This kind of catalogue is
+ * called "guarded" (see catalogue.h). Two more rules apply to a guarded catalogue:
  *
  *   - The node never releases the replica of an image that was added here, or a replica
  *     from a former cluster.
@@ -109,9 +109,9 @@ struct copies_place {
     bool is_origin;   /* the image was added on this node */
     bool is_excluded; /* the node lacks the labels that the policy requires */
     /* The following flags are set only for the local node. */
-    bool is_damaged; /* its replica is damaged */
-    bool is_guarded; /* it keeps its replica regardless of the policy */
-    bool is_refused; /* it has no space for this guest replica */
+    bool is_damaged; /* the replica is damaged */
+    bool is_guarded; /* the replica is kept regardless of the policy */
+    bool is_refused; /* there is no space for this guest replica */
 };
 
 /* Replica counts for one version. If the version has a policy, only nodes with the required
@@ -124,7 +124,7 @@ struct copies_count {
     size_t unreported; /* members that have no entry in the catalogue */
     bool has_policy;
     bool has_no_match; /* no node has the required labels */
-    /* Too few replicas are online. If there is no policy, this is set only when no node has a
+    /* Too few replicas are online. If there is no policy, this flag is set only when no node has a
      * replica. */
     bool is_short;
 };
@@ -171,8 +171,8 @@ void copies_end_query(struct copies_query *q, const struct hash *found,
  * a replica that is damaged or about to be released. */
 bool copies_offers_tag(const struct copies *k, const char *tag);
 
-/* Does this tag have the form "image:NAME:VERSION"? A node keeps each replica under such a tag,
- * and only this module may set one. Thread: any. */
+/* Does this tag have the form "image:NAME:VERSION"? A node keeps each replica under a tag of this
+ * form. Only this module may set these tags. Thread: any. */
 bool copies_parse_tag(const char *tag, char name[static IMAGE_NAME_SIZE],
                       char version[static IMAGE_NAME_SIZE]);
 /* Does this "image:" tag keep the replica of a version that is in the catalogue? */

@@ -347,7 +347,7 @@ static void find_value(const char *text, const char *name, char *out,
     }
 }
 
-/* Is there exactly one line like `RW 4192256 SPARSE "disk.vmdk"`? Such a line refers to the
+/* Is there exactly one line like `RW 4192256 SPARSE "disk.vmdk"`? A SPARSE extent refers to the
  * file itself. An extent of any other type is another file or a device. */
 static bool has_own_extent_only(const char *text)
 {
@@ -461,7 +461,7 @@ static enum err check_grains(struct image_file *f, const uint8_t *h)
         const uint8_t *entry;
 
         e = table_next(f, &directory, &entry);
-        /* In both tables 0 means unallocated, and 1 means zeros. */
+        /* In both tables, an entry of 0 means "unallocated". An entry of 1 means "all zeros". */
         if (e != ERR_OK || get_le(entry, 4) <= 1)
             continue;
         table_start(&table, get_le(entry, 4) * SECTOR, per_table, 4);
@@ -597,8 +597,8 @@ static enum err read_item(const struct image_file *f, uint64_t at,
     return e;
 }
 
-/* After each chunk of blocks the table has an entry for a sector bitmap, which is used only by
- * files that have a parent. */
+/* After each chunk of blocks, the table has an entry for a sector bitmap. Only files that have a
+ * parent use these bitmaps. */
 static enum err check_vhdx_blocks(struct image_file *f,
                                   struct block_layout blocks, uint64_t sector)
 {
@@ -702,7 +702,7 @@ static const struct image_magic archives[] = {
     MAGIC(4, "1AY&SY", "bzip2"),          MAGIC(0, "\3757zXZ\0", "xz"),
     MAGIC(0, "\x28\xb5\x2f\xfd", "zstd"), {0}};
 
-/* The name of the first match, or NULL. */
+/* The name of the first entry in `m` that matches `head`, or NULL. */
 static const char *match_magic(const struct image_magic *m, const char *head)
 {
     while (m->name != NULL && memcmp(head + m->at, m->bytes, m->len) != 0)

@@ -1,8 +1,8 @@
 /* Detects the format of a disk image from its bytes.
  *
- * An image that refers to other files is refused: a VM that starts from it would read
- * those files on its host, and other hosts would not have them. A truncated file is also
- * refused, because qemu reads zeros where data is missing.
+ * An image that refers to other files is refused. A VM would read those files from its own host,
+ * but other hosts would not have them. A truncated file is also refused, because qemu reads zeros
+ * where data is missing.
  *
  * Thread: any; no state. */
 #pragma once
@@ -45,7 +45,7 @@ struct image_format_info {
 #define IMAGE_MAGIC_BYTES 512
 
 /* Read exactly `len` bytes at offset `at`. The range is always within the file. If the callback
- * fails, image_format_read() stops and returns the same error. */
+ * fails, image_format_read() stops and returns the callback's error. */
 typedef enum err image_read_fn(void *arg, uint64_t at, void *out, size_t len);
 
 /* Read the headers and allocation tables of a file of `size` bytes. A file that matches no

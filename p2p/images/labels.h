@@ -1,5 +1,5 @@
-/* The labels of a node or an image are held in one string, with one "KEY=VALUE\n" line per
- * label, so that a search does not have to parse JSON. Values contain no line breaks.
+/* The labels of a node or an image are held in one string, with one "KEY=VALUE\n" line per label. A
+ * search therefore does not have to parse JSON. Values contain no line breaks.
  *
  * Thread: any; no state. */
 #pragma once

@@ -270,10 +270,10 @@ static void write_entry(struct leases *l, const char *key, const char *json)
     catalogue_write(l->cfg.catalogue, key, json, end_call, l);
 }
 
-/* The leases for the address with a hash and the address without one share a catalogue entry,
- * which holds the later of their timestamps. Each write triggers another pass. A lease is
- * therefore published at most once per QUIET_MS, so that a write without effect does not repeat
- * in a tight loop. */
+/* A version can be leased under two addresses: with its hash and without. Both leases share one
+ * catalogue entry, which holds the later timestamp. Each write triggers another pass. A lease is
+ * therefore published at most once per QUIET_MS, so that a write without effect does not repeat in
+ * a tight loop. */
 static void publish_lease(struct leases *l, struct lease *lease)
 {
     const struct disk_address *a = &lease->address;
@@ -431,10 +431,9 @@ static enum err resolve_name(struct leases *l, struct disk_address *a)
     return is_version ? ERR_OK : ERR_CONFLICT;
 }
 
-/* The hash must belong to an image, so that a client that may read images cannot read other
- * files just by knowing their hashes. If the content belongs only to another version, `a` is
- * changed to that version's address. This prevents clients from creating leases for arbitrary
- * names. */
+/* The hash must belong to an image. Otherwise, a client with permission to read images could read
+ * any file whose hash it knows. If the content belongs only to another version, `a` is changed to
+ * that version's address. This prevents clients from creating leases for arbitrary names. */
 static enum err resolve_hash(struct leases *l, struct disk_address *a)
 {
     struct catalogue *c = l->cfg.catalogue;

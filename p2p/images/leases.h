@@ -9,9 +9,9 @@
  *     leases in a file, so this guarantee survives restarts and changes of cluster.
  *   - The catalogue lists the node as a reader of that content.
  *   - If the content is no longer in the catalogue, every node that has the
- *     complete blob keeps it under a tag, because the reading node may still need
- *     to fetch parts of it. The tag is LEASE_TAG followed by the hash. Without a
- *     cluster, only the reading node sets the tag.
+ *     complete blob keeps it under a tag. The reading node may still need to fetch parts of the
+ *     blob. The tag is LEASE_TAG followed by the hash. Without a cluster, only the reading node
+ *     sets the tag.
  *
  * Thread: the loop. */
 #pragma once

@@ -70,8 +70,8 @@ static uint64_t minus_log2(uint64_t x)
     return ((integer + 1) << 32) - fraction;
 }
 
-/* The cost is exponentially distributed with the capacity as its rate, so a node's
- * chance of having the lowest cost is proportional to its capacity. */
+/* The cost is exponentially distributed, with the capacity as its rate. A node's chance of having
+ * the lowest cost is therefore proportional to its capacity. */
 static uint64_t cost_of(const struct placement_node *n,
                         const struct hash *image)
 {
@@ -104,8 +104,8 @@ static bool has_same_label(const char *a, const char *b, const char *key)
            (x == NULL || memcmp(x, y, a_len) == 0);
 }
 
-/* Reorder the nodes so that the node with the lowest cost for each value of the label comes
- * first, then the node with the second lowest cost for each value, and so on. */
+/* Reorder the nodes in rounds. The first round takes the lowest-cost node for each value of the
+ * label. The second round takes the next node for each value, and so on. */
 static void spread(const struct placement_node *nodes, const char *key,
                    struct placement_choice *at, size_t len)
 {

@@ -27,6 +27,6 @@ void prediction_record(struct prediction *h, uint64_t now_ms,
                        const struct hash *image);
 
 /* Predict the image that has most often followed the last recorded image. The sequence must
- * have occurred at least three times. Returns false if there is no such image, or if that image
- * was already predicted and no VM has started from it since. */
+ * have occurred at least three times. Returns false if no image qualifies. Also returns false if
+ * the image was already predicted and no VM has started from it since. */
 bool prediction_next(struct prediction *h, struct hash *out);

@@ -1,15 +1,14 @@
 /* Checks connections against the member list (members.h) and replicates the list.
  *
- * Only members may connect with NODE_ALPN. Each end of a new connection sends the records
- * that prove its membership, and the fingerprint of its list. If the two fingerprints differ,
- * each node sends its complete list, so that the lists converge. A node does not send the
- * complete list again until its own fingerprint changes. It also forwards every record that
- * is new to it.
+ * Only members may connect with NODE_ALPN. Each end of a new connection sends its list's
+ * fingerprint and the records that prove its membership. If the two fingerprints differ, each node
+ * sends its complete list, so that the lists converge. A node does not send the complete list again
+ * until its own fingerprint changes. A node also forwards every new record that it receives.
  *
  * A node that is missing from the local list may have been admitted while this node was
- * offline. Such a node is called an applicant. It receives nothing and is hidden from the
- * core (the peers state machine) until its records prove its membership. An applicant that
- * was removed from the cluster is notified of its removal. */
+ * offline. A connected node that is not on the list is called an applicant. Until its records prove
+ * its membership, an applicant receives nothing and is hidden from the core (the peers state
+ * machine). An applicant that was removed from the cluster is notified of its removal. */
 #include <string.h>
 
 #include "base/clock.h"
@@ -175,9 +174,9 @@ void peers_set_cluster(struct peers *p, const char *secret,
     LIST_FOREACH (it, tmp, &p->links) {
         struct link *l = LIST_ENTRY(it, struct link, node);
 
-        /* Close the links of applicants: they applied to the former cluster, and there may no
-         * longer be a member list to check them against. If a link is still delivering the
-         * record of a removal, let it time out instead. */
+        /* Close the links of applicants, because they applied to the former cluster. There may no
+         * longer be a member list to check the applicants against. If a link is still delivering
+         * the record of a removal, let that link time out instead. */
         if (l->is_applicant) {
             if (!l->has_sent_all && !l->is_over)
                 link_close(l, NODE_CLOSE_FOREIGN, "the cluster has changed");
@@ -248,8 +247,8 @@ void cluster_hear(struct link *l, const struct node_frame *f)
 
 /* ---- applicants ---------------------------------------------------------*/
 
-/* Close the link of a non-member. If the node was removed from the cluster, send it the
- * member records instead; it then disconnects by itself. */
+/* Close the link of a non-member. If the node was removed from the cluster, send it the member
+ * records instead. The removed node disconnects by itself after reading them. */
 static void refuse_applicant(struct link *l)
 {
     const struct members *m = l->peers->cfg.members;
@@ -319,8 +318,8 @@ void cluster_hear_applicant(struct link *l)
         refuse_applicant(l);
 }
 
-/* Close the link of each applicant whose timeout has expired, either because it sent nothing
- * or because it stayed connected after being notified of its removal. */
+/* Close the link of each applicant whose timeout has expired. The applicant either sent nothing or
+ * stayed connected after being notified of its removal. */
 void cluster_check_applicants(struct peers *p)
 {
     LIST_FOREACH (it, tmp, &p->links) {

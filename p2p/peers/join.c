@@ -427,9 +427,9 @@ static void get_responder(const struct join_attempt *a, struct node_addr *out)
         (void)!node_addr_add(out, &a->code.addrs[i]);
 }
 
-/* After a refusal, dial the invitation's remaining addresses. This is needed because a
- * private address in the invitation may belong to an unrelated node in the joiner's network,
- * and that node may respond first. Returns false if no other address is left. */
+/* After a refusal, dial the invitation's remaining addresses. A private address in the invitation
+ * may belong to an unrelated node in the joiner's network. That node may have responded first.
+ * Returns false if no other address is left. */
 static bool dial_other_addresses(struct join_attempt *a)
 {
     struct addr remote;

@@ -7,7 +7,7 @@
  *     joiner   checks that the responding node is itself a member
  *
  * The signature covers the ids of both nodes, so neither an eavesdropper nor a
- * node that poses as a member can reuse it.
+ * node that poses as a member can reuse the signature.
  *
  * Thread: the loop. */
 #pragma once
@@ -97,8 +97,8 @@ struct quic_protocol join_protocol(struct join *j);
 
 /* Request admission from the members at the code's addresses. `done` is called once, possibly
  * before this function returns. On ERR_OK, `done` takes ownership of cluster->members, and
- * `from` is the member that responded. On failure, `cluster` is NULL, `em` contains the
- * reason, and `from` is the node that refused, or NULL if none did.
+ * `from` is the member that responded. On failure, `cluster` is NULL and `em` contains the reason.
+ * If a node refused, `from` is that node; otherwise `from` is NULL.
  *   ERR_ACCESS       a member refused
  *   ERR_AUTH         the responding node is not a member
  *   ERR_TIMEOUT, ERR_UNREACHABLE, ERR_CLOSED, ERR_PROTO, ERR_NOMEM */

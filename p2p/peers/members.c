@@ -125,8 +125,8 @@ static const struct member_record *find_add(const struct members *m,
     return NULL;
 }
 
-/* Follow the chains of admissions, starting at the founder. This runs twice. The first pass
- * ignores removals and sets `was_admitted`. The second pass (`with_removals`) skips cancelled
+/* Follow the chains of admissions, starting at the founder. This function runs twice. The first
+ * pass ignores removals and sets `was_admitted`. The second pass (`with_removals`) skips cancelled
  * ADDs and sets `counts`. */
 static void follow_chains(struct members *m, bool with_removals)
 {
@@ -681,8 +681,8 @@ static enum err end_record(struct members *m, const struct key *key,
     return e == ERR_TOO_LARGE ? ERR_LIMIT : e;
 }
 
-/* Returns the epoch for a new membership of `id`. It is higher than the epoch of every known
- * removal of that node. */
+/* Returns the epoch for a new membership of `id`. This epoch is higher than the epoch of every
+ * known removal of that node. */
 static uint32_t next_epoch(const struct members *m, const struct node_id *id)
 {
     const struct member_record *r;
@@ -748,16 +748,16 @@ static void mark_needed(struct members *m, const struct node_id *leaving)
             (void)mark_membership(m, &m->list[i].id, m->list[i].epoch);
     while (is_more) {
         is_more = false;
-        /* Iterate backwards, because the ADD that admitted a signer usually arrived before
-         * the records that it signed. */
+        /* Iterate backwards, because the ADD that admitted a signer usually arrived before that
+         * signer's records. */
         for (size_t i = m->len; i-- > 0;)
             if (m->at[i].is_needed)
                 is_more |= mark_membership(m, &m->at[i].by, m->at[i].by_epoch);
     }
 }
 
-/* True if `id` signed this ADD and a current member depends on it. A REMOVE of `id` must then
- * list the ADD's node in `keeps`, so that the ADD stays valid. */
+/* True if `id` signed this ADD and a current member depends on the ADD. In that case, a REMOVE of
+ * `id` must list the ADD's node in `keeps`, so that the ADD stays valid. */
 static bool needs_vouching(const struct member_record *r,
                            const struct node_id *id)
 {

@@ -7,9 +7,9 @@
  *     WITHDRAW revokes an invitation
  *     LEVEL    raises the feature level (base/feature_level.h)
  *
- * The set only grows, and membership is computed from the set alone. Nodes with the same
- * records therefore agree on the members, regardless of the order in which the records
- * arrived. These rules decide which records count (take effect):
+ * The set only grows. Membership is computed from the set alone. Nodes with the same records
+ * therefore agree on the members, regardless of the order in which the records arrived. These rules
+ * decide which records count (take effect):
  *
  *   - An ADD counts if its signer was admitted. Every chain of admissions begins with
  *     the founder.
@@ -56,7 +56,7 @@ struct members_code {
     struct node_id used_by; /* the first node that used it */
 };
 
-/* Create an empty member list. It accepts only records that were signed for the cluster whose
+/* Create an empty member list. The list accepts only records that were signed for the cluster whose
  * id is `cluster`. May return ERR_NOMEM. */
 ERR_RESULT enum err members_new(const struct hash *cluster,
                                 const struct node_id *founder,
@@ -86,7 +86,7 @@ uint64_t members_removed_ms(const struct members *m, const struct node_id *id);
 bool members_removal(const struct members *m, size_t number, struct node_id *id,
                      struct node_id *by);
 
-/* Find the invitation with this id. Returns false if it is unknown, was revoked, or was
+/* Find the invitation with this id. Returns false if the invitation is unknown, was revoked, or was
  * created by a node that has since been removed. Expiry is not checked. */
 bool members_code(const struct members *m, const struct node_id *id,
                   struct members_code *out);
@@ -147,7 +147,8 @@ ERR_RESULT enum err members_read(struct members *m, const uint8_t *bytes,
 /* Records are numbered from 0 in the order of their arrival at this node. */
 size_t members_records(const struct members *m);
 struct slice members_record(const struct members *m, size_t number);
-/* Returns false if the record belongs to an expired invitation. No node needs such a record. */
+/* Returns false if the record belongs to an expired invitation. No node needs the records of
+ * expired invitations. */
 bool members_is_current(const struct members *m, size_t number,
                         uint64_t now_ms);
 /* Drop the records of expired invitations. This renumbers the records. */

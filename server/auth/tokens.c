@@ -278,7 +278,7 @@ static bool is_name(const char *name)
            strpbrk(name, "\r\n\t") == NULL;
 }
 
-/* A new login replaces the previous login of the same user and machine. */
+/* A new login replaces the user's previous login from that machine. */
 static enum err replace_entry(struct access *a, struct entry *at,
                               const struct entry *new)
 {

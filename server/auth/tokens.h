@@ -67,8 +67,8 @@ struct hash;
 struct users;
 
 /* True if a token was ever created in this data directory. The result stays true after all
- * tokens are deleted, so that a restarted node listens on the same addresses and still
- * requires a login. */
+ * tokens are deleted. A restarted node therefore keeps its listening addresses and still requires a
+ * login. */
 bool access_has_tokens(const char *data_dir);
 
 /* Load the tokens and the users. Returns ERR_CORRUPT if either file is malformed. Other
@@ -121,9 +121,9 @@ bool access_is_valid(struct access *a, const struct hash *id);
 /* ---- the owner of the node ------------------------------------------------*/
 
 /* The file "owner" in the data directory holds the owner token and the addresses at which it
- * is valid. This token has all scopes and is replaced each time the node starts. Root and the
- * Unix user that runs the node can read the file, so they need no login and can verify which
- * node they are connecting to. */
+ * is valid. This token has all scopes and is replaced each time the node starts. The file is
+ * readable by root and by the Unix user that runs the node. These users need no login, and they can
+ * verify which node they are connecting to. */
 #define ACCESS_OWNER_FILE "owner"
 #define ACCESS_OWNER_HEAD "firn-owner 1\n"
 

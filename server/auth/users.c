@@ -28,7 +28,8 @@
 #define SESSIONS_MAX 1000
 #define SESSION_MAX_MS (UINT64_C(30) * 24 * 3600 * 1000)
 
-/* A dummy password hash for unknown users. Checking it takes as long as checking a real hash. */
+/* A dummy password hash for unknown users. Checking this hash takes as long as checking a real
+ * hash. */
 #define DUMMY_HASH                                                             \
     "$argon2id$v=19$m=32768,t=3,p=1$AAAAAAAAAAAAAAAAAAAAAA"                    \
     "$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"

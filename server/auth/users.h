@@ -63,7 +63,7 @@ struct user *users_list(struct users *u, size_t *len);
 /* ---- the first password ---------------------------------------------------*/
 
 /* The setup code lets anyone who can read the node's log set the first password in a
- * browser. It is valid until a password is set or the node stops. */
+ * browser. The code is valid until a password is set or the node stops. */
 #define USERS_CODE_SIZE 15 /* "abcd-efgh-ijkl" */
 void users_make_code(struct users *u, char out[static USERS_CODE_SIZE]);
 bool users_has_code(struct users *u);

@@ -255,9 +255,8 @@ static enum err read_response(const ldns_pkt *response, bool is_authentic,
     return ERR_REFUSED;
 }
 
-/* This uses ldns_send() because, unlike ldns_resolver_send_pkt(), it returns the response
- * even if the response's signature is wrong or missing. That is the case when the server
- * rejects the key. */
+/* Use ldns_send() instead of ldns_resolver_send_pkt(). When the server rejects the key, the
+ * response's signature is wrong or missing. Only ldns_send() still returns that response. */
 static enum err exchange_update(ldns_resolver *r, const ldns_pkt *rq,
                                 const struct dns_update *u, struct errmsg *em)
 {

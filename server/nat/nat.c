@@ -30,7 +30,7 @@ struct nat {
     bool is_busy;
     struct work work;
     struct addr own, mapped; /* local and external address; family 0: none */
-    struct port_mapping mapping; /* the latest one that the router granted */
+    struct port_mapping mapping; /* the latest mapping the router granted */
     struct node_addr now;
     enum err port_result, dns_result;
     struct errmsg port_em, dns_em;

@@ -1,6 +1,6 @@
 /* Makes this node reachable from other networks by port mapping and dynamic
- * DNS. Both are off by default. When enabled, they are renewed periodically and
- * whenever the node's addresses change.
+ * DNS. Both are off by default. When enabled, the mapping and the DNS records are renewed
+ * periodically and whenever the node's addresses change.
  *
  * Thread: the loop. */
 #pragma once

@@ -43,8 +43,8 @@ static bool is_carrier_nat(const struct addr *a)
            (ntohl(a->in.sin_addr.s_addr) & 0xffc00000) == 0x64400000;
 }
 
-/* Some routers that are behind a second NAT report a private external address; others report
- * no address at all. */
+/* Some routers that are behind a second NAT report a private external address; other routers in
+ * that position report no address at all. */
 static enum err get_public_address(const struct router *r, struct addr *out,
                                    struct errmsg *em)
 {

@@ -58,7 +58,7 @@ static enum step read_tls(const struct https *s, void *out, size_t cap,
     }
 }
 
-/* After STEP_WAIT the caller must repeat the call with the same bytes. */
+/* After STEP_WAIT the caller must repeat the call with unchanged data. */
 static enum step write_tls(const struct https *s, const void *bytes, size_t len,
                            size_t *put)
 {

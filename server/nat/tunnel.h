@@ -27,11 +27,11 @@ struct tunnel_io {
 };
 
 /* Calls `opened` once with the result of connecting, before any byte is
- * forwarded. Returns when either side ends, and closes neither `socket` nor
+ * forwarded. Returns when either side of the tunnel closes. Does not close `socket` or
  * `accepted`. */
 void tunnel_run(struct tunnel_io *t, void (*opened)(bool is_open, void *arg),
                 void *arg);
 
-/* Generate credentials with a self-signed certificate. The caller frees them.
- * Returns NULL on failure. Thread: any. */
+/* Generate credentials with a self-signed certificate. The caller frees the credentials. Returns
+ * NULL on failure. Thread: any. */
 gnutls_certificate_credentials_t tunnel_identity(void);

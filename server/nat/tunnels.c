@@ -242,9 +242,9 @@ static bool open_tunnel(const uint8_t *id, const struct addr *addrs, size_t len,
     if (t == NULL)
         return false;
     memcpy(t->id, id, sizeof t->id);
-    /* Skip this node's own addresses. Container bridges have the same addresses on many
-     * machines, so dialling one would connect to this node's own listener, and no further
-     * address would be tried. */
+    /* Skip this node's own addresses. Container bridges have the same addresses on many machines.
+     * Dialling one of those addresses would connect to this node's own listener. No further address
+     * would be tried. */
     for (size_t i = 0; i < len && remote_len < TUNNEL_URLS; i++)
         if (q == NULL || !quic_is_own_address(q, &addrs[i]))
             remote[remote_len++] = addrs[i];
@@ -300,7 +300,7 @@ static bool evict_unproven(const struct tunnel_census *n)
 }
 
 /* If a tunnel limit is reached, make a slot for the new client by evicting the oldest client
- * that has not authenticated. Returns false if there is no such client. */
+ * that has not authenticated. Returns false if no client can be evicted. */
 static bool free_slot(struct tunnels *ts, const struct addr *from)
 {
     struct tunnel_census n = count_accepted(ts, from);

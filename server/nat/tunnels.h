@@ -4,9 +4,9 @@
  *
  * A node accepts tunnels on the TCP port with the same number as p2p.listen. A tunnel carries
  * QUIC datagrams, and QUIC authenticates both ends. The TLS certificate is therefore not
- * checked, and any client may open a tunnel. A client must then authenticate by proving that
- * it holds a node key. If it does not, it is disconnected after 10 s, or earlier if a new
- * client needs its slot.
+ * checked, and any client may open a tunnel. After connecting, a client must authenticate by
+ * proving that it holds a node key. An unauthenticated client is disconnected after 10 s, or
+ * earlier if a new client needs its slot.
  *
  * Thread: the loop. */
 #pragma once

@@ -31,8 +31,8 @@
  * MiB). */
 #define MAX_CHILDREN (1u << 20)
 
-/* If the same peer is repeatedly refused the same object, the refusal is reported only once
- * per interval. */
+/* If one peer is repeatedly refused access to one object, the refusal is reported only once per
+ * interval. */
 #define REFUSED_MS 60000
 
 /* Check for expired tickets at least this often. Expiry times use the wall clock, which may
@@ -320,7 +320,7 @@ static bool has_blob_ticket(struct node *n, const struct hash *h,
         if (with_children ? t->is_sequence && hash_equal(&t->id, h)
                           : hash_equal(&t->id, h) || is_child(t, h))
             return true;
-        /* The sequence may have become local since the last attempt to read it. Load its
+        /* The sequence may have become local since the last attempt to read it. Load the sequence's
          * children for the next request. */
         read_children(n, t);
     }
@@ -432,11 +432,11 @@ static void report_refusal(struct node *n, const struct node_id *peer,
 
 /* ---- blobs --------------------------------------------------------------*/
 
-/* Record in `blob` whether a document refers to the blob, and whether the peer has a ticket
- * for it through that document. Returns ERR_AGAIN while documents are still being indexed.
+/* Record in `blob` whether a document refers to the blob. Also record whether the peer has a ticket
+ * for the blob through that document. Returns ERR_AGAIN while documents are still being indexed.
  *
- * If the access rule lets any peer sync, a peer that has named the document is treated as
- * holding its ticket. Otherwise a document's ticket grants access only to values that members
+ * If the access rule lets any peer sync, a peer that has named the document is treated as holding
+ * the document's ticket. Otherwise a document's ticket grants access only to values that members
  * wrote, because a non-member could write an entry with the hash of any blob. */
 static enum err describe_value(struct node *n, const struct node_id *peer,
                                const struct hash *h, struct acl_object *blob)
@@ -462,8 +462,8 @@ static enum err describe_value(struct node *n, const struct node_id *peer,
     return is_pending && !blob->has_ticket ? ERR_AGAIN : ERR_OK;
 }
 
-/* The inputs for acl_check() are collected cheapest first, stopping as soon as they can no
- * longer change the verdict. Errors: ERR_ACCESS, ERR_AGAIN */
+/* The inputs for acl_check() are collected cheapest first. Collection stops as soon as the
+ * remaining inputs cannot change the verdict. Errors: ERR_ACCESS, ERR_AGAIN */
 static enum err check_blob(struct node *n, const struct node_id *id,
                            const struct hash *h, bool with_children)
 {
@@ -482,7 +482,8 @@ static enum err check_blob(struct node *n, const struct node_id *id,
     e = describe_value(n, id, h, &blob);
     if (e != ERR_OK)
         return e;
-    /* A document's ticket never grants access to other blobs that one of its values lists. */
+    /* A document value may list other blobs. The document's ticket never grants access to those
+     * blobs. */
     blob.has_ticket &= !with_children;
     return is_allowed(&peer, ACL_READ, blob) ? ERR_OK : ERR_ACCESS;
 }
@@ -508,8 +509,8 @@ enum err node_may_see_blob(const struct node_id *peer, const struct hash *h,
 /* ---- documents ----------------------------------------------------------*/
 
 /* If cluster.secret is set, a peer proves its membership when it establishes a link. If there
- * are more nodes than the maximum number of links, most members never link to this node. The
- * signatures on their entries then serve as the proof, because the key of a system document
+ * are more nodes than the maximum number of links, most members never link to this node. For those
+ * members, the signatures on their entries serve as the proof, because the key of a system document
  * is derived from the secret. */
 static bool has_unlinked_members(const struct node *n)
 {

@@ -79,8 +79,8 @@ enum scope acl_scope(enum acl_action action, const struct acl_object *object)
     }
 }
 
-/* An intruder on one node must not gain lasting control of the others, so
- * secrets and access rules can be managed only on the node that owns them. */
+/* An intruder on one node must not gain lasting control of other nodes. Secrets and access rules
+ * can therefore be managed only on the node that owns them. */
 static bool can_be_forwarded(enum acl_action action,
                              const struct acl_object *object)
 {

@@ -78,8 +78,8 @@ struct acl_object {
     enum scope scope; /* ACL_ROUTE: the scope that the route requires */
     bool is_local_only; /* ACL_ROUTE: calls to the route cannot be forwarded */
     bool is_value;      /* ACL_BLOB: a document entry refers to the blob */
-    /* True if the object is a document that all nodes without a cluster have, and the peer is
-     * outside the local network. */
+    /* True if the peer is outside the local network and the object is a document shared by all
+     * nodes that have no cluster. */
     bool is_beyond_lan;
     /* ACL_JOIN: the invitation was created after the peer's removal */
     bool is_newer_than_removal;

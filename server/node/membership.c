@@ -84,7 +84,7 @@ static enum err save_cluster(const struct node *n, const struct join_cluster *c)
     return e;
 }
 
-/* Save the current cluster, unless the file already describes the next one. Records of the
+/* Save the current cluster, unless the file already describes the next cluster. Records of the
  * former cluster may still arrive while the node is changing clusters. */
 static enum err save_current(const struct node *n)
 {
@@ -227,8 +227,8 @@ static enum err add_links(struct node *n, const struct node_id *from,
 }
 
 /* Find the nodes that are connected to this one, directly or through others. The link record
- * of a dead node remains for a minute, so a record is used only if the node that published it
- * is itself online. */
+ * of a dead node remains for a minute. A record is therefore used only if the node that published
+ * it is itself online. */
 static enum err find_online_nodes(struct node *n, struct record_links *links)
 {
     const struct records *all = core_records(peers_core(n->peers));
@@ -308,8 +308,8 @@ static void on_members_changed(void *arg)
     notify_raft(n, false);
 }
 
-/* Every member writes a removal to its own audit log, because the log of the removing node
- * may be unavailable, for example if that node was stolen. */
+/* Every member writes a removal to its own audit log. The log of the removing node may be
+ * unavailable, for example if that node was stolen. */
 static void on_member_removed(const struct node_id *id,
                               const struct node_id *by, void *arg)
 {
@@ -362,8 +362,8 @@ static void on_added(const struct node_id *id, size_t first, void *arg)
     peers_members_changed(n->peers, first);
 }
 
-/* When an existing member presents a single-use invitation, no ADD record marks
- * it as used. Revoke it so that it cannot admit another node. */
+/* When an existing member presents a single-use invitation, no ADD record marks the invitation as
+ * used. Revoke the invitation so that it cannot admit another node. */
 static void on_member_presented(const struct node_id *id, void *arg)
 {
     struct node *n = arg;
@@ -659,16 +659,16 @@ static void merge_members(struct node *n, const struct members *from)
     }
 }
 
-/* Handles the response when this node is already a member. A member needs no admission, so it
- * can reconnect through the addresses of an invitation even if that invitation is used or
- * expired. It remains a member even if no node responds. */
+/* Handles the response when this node is already a member. A member needs no admission. It can
+ * therefore reconnect through the addresses of a used or expired invitation. This node remains a
+ * member even if no node responds. */
 static void on_member_response(enum err e, const struct join_cluster *c,
                                const struct node_addr *from,
                                const struct errmsg *em, void *arg)
 {
     struct cluster_change *x = arg;
     struct node *n = x->node;
-    /* The same founder may have created a different cluster since this node joined. */
+    /* The cluster's founder may have created a different cluster since this node joined. */
     bool is_other = c != NULL && strcmp(c->secret, n->cluster.now->secret) != 0;
     const struct peer *peer;
 
@@ -810,8 +810,8 @@ static void leave_when_linked(struct timer *t, void *arg)
             "no member is connected, so the cluster still lists this node; "
             "run `firn cluster remove` on a member to remove this node");
     e = remove_member(n, &n->key.id, &em);
-    /* Only an error with a message aborts the leave. If this node was already removed, or its
-     * member list is full, it leaves without a REMOVE record. */
+    /* The node stays in the cluster only if the error has a message. If this node was already
+     * removed, or its member list is full, it leaves without a REMOVE record. */
     if (em.text[0] != '\0') {
         end_change(x, e, &em);
         return;

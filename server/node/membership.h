@@ -23,14 +23,14 @@ struct timer;
 
 /* A cluster with a member list is created by cluster_new() and joined with an invitation. It
  * is stored in the file "cluster" of the data directory. A node without a member list belongs
- * to the cluster defined by its cluster.secret setting. If that is not set either, the node
+ * to the cluster defined by its cluster.secret setting. If that setting is empty too, the node
  * belongs to the implicit cluster of all nodes that have no secret. */
 struct node_cluster {
     struct join_cluster *now; /* NULL if there is no member list */
     struct join *join;
     bool is_changing;   /* a create, join or leave is running */
     bool is_superseded; /* the file already describes the next cluster */
-    /* a leave that is waiting for a link to a member */
+    /* a cluster_leave() call that waits for a link */
     struct cluster_change *leaving;
     struct timer *level_timer; /* used by level.c */
     /* Cache of node_is_online(): the ids of online nodes, and the time of the
@@ -62,8 +62,8 @@ bool node_is_member(const struct node *n, const struct node_id *id);
 /* True if `id` is connected to this node, directly or through other nodes. */
 bool node_is_online(struct node *n, const struct node_id *id);
 
-/* Create a cluster with this node as its only member. The entries of the shared
- * documents are copied into it. On failure `em` explains the cause.
+/* Create a cluster with this node as its only member. The entries of the shared documents are
+ * copied into the new cluster. On failure `em` explains the cause.
  *   ERR_EXISTS     the node already belongs to a cluster
  *   ERR_CONFLICT   the setting cluster.secret determines its cluster
  *   ERR_BUSY       another change is running
@@ -72,9 +72,9 @@ typedef void cluster_done_fn(enum err e, const struct errmsg *em, void *arg);
 void cluster_new(struct node *n, const char *name, cluster_done_fn *done,
                  void *arg);
 
-/* Join a cluster with an invitation. If `chosen` contains addresses, they replace those in
- * the invitation; their default port is the port of the invitation's first address. If this
- * node is already a member of the invitation's cluster, it only reconnects, and the call
+/* Join a cluster with an invitation. If `chosen` contains addresses, they replace the invitation's
+ * addresses. The default port for `chosen` is the port of the invitation's first address. If this
+ * node is already a member of the invitation's cluster, it only reconnects. In that case, the call
  * succeeds even if no node responds. The errors are those of cluster_new() and join_start(). */
 void cluster_join(struct node *n, const char *code,
                   const struct join_addrs *chosen, cluster_done_fn *done,
@@ -157,8 +157,8 @@ enum access_rule node_access_rule(const struct node *n);
  * callback only. */
 struct acl_peer node_acl_peer(const struct node *n, const struct node_id *id);
 
-/* Set and save the rule. It applies at once, also to open connections. `nodes`
- * is copied. ERR_LIMIT, ERR_NOMEM, ERR_IO, ERR_NO_SPACE */
+/* Set and save the rule. The rule applies at once, including to existing connections. `nodes` is
+ * copied. ERR_LIMIT, ERR_NOMEM, ERR_IO, ERR_NO_SPACE */
 ERR_RESULT enum err node_access_set(struct node *n, enum access_rule rule,
                                     const struct node_id *nodes, size_t len);
 
@@ -189,6 +189,6 @@ bool node_may_use_cluster(const struct node *n, const struct node_id *peer);
  * values to be indexed. */
 void node_access_resume(void *arg);
 
-/* Call this after the members, the rule or the tickets have changed. It closes
- * the connections that are no longer allowed. */
+/* Call this after the members, the rule or the tickets have changed. This function closes the
+ * connections that are no longer allowed. */
 void node_access_check(struct node *n);

@@ -151,8 +151,8 @@ static bool field_matches(const json_t *line, const char *member,
     return want == NULL || (text != NULL && strcmp(text, want) == 0);
 }
 
-/* A token created by `firn login` is named USER@MACHINE. A filter for USER also matches the
- * audit lines of such tokens. */
+/* A token created by `firn login` is named USER@MACHINE. A filter for USER also matches the audit
+ * lines of that user's login tokens. */
 static bool has_name(const json_t *line, const char *want)
 {
     const char *name = json_string_value(json_object_get(line, "name"));

@@ -36,8 +36,8 @@ void call_client(const struct call *c, char out[static CALL_CLIENT_SIZE])
               out, CALL_CLIENT_SIZE);
     if (!addr_is_loopback(&from) || list == NULL)
         return;
-    /* Only the last entry of X-Forwarded-For comes from the proxy; the client may have forged
-     * the others. */
+    /* Only the last entry of X-Forwarded-For comes from the proxy; the client may have forged the
+     * earlier entries. */
     last = strrchr(list, ',');
     last = last != NULL ? last + 1 : list;
     last += strspn(last, " ");
@@ -188,7 +188,7 @@ static void refuse_anonymous(struct call *c)
 }
 
 /* Returns false if a modifying request is authenticated by a session cookie but lacks
- * PAGE_HEADER. Another site may have sent such a request (CSRF). */
+ * PAGE_HEADER. Another site may have sent that request (CSRF). */
 static bool passes_csrf_check(const struct call *c)
 {
     return c->caller.kind != CALLER_SESSION ||
@@ -216,13 +216,13 @@ struct decision caller_decide_route(const struct caller *who,
                              .scope = r->scope,
                              .is_local_only = is_local_only(r)});
 
-    /* The key-value routes use the document scopes. However, access.peers does not apply to
-     * them, because every member holds all keys. */
+    /* The key-value routes use the document scopes. However, access.peers does not apply to these
+     * routes, because every member holds all keys. */
     if (d.verdict != ACL_ALLOWED ||
         strncmp(r->path, KEYS_PATH, strlen(KEYS_PATH)) == 0)
         return d;
-    /* Infer from the route's scope which kind of object the route serves, and check access to
-     * that kind. */
+    /* Use the route's scope to infer which kind of object the route serves. Check access to that
+     * kind of object. */
     for (size_t i = 0; i < sizeof stored / sizeof *stored; i++) {
         struct decision read = caller_decide(who, ACL_READ, stored[i]);
         struct decision write = caller_decide(who, ACL_WRITE, stored[i]);

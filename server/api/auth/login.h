@@ -12,11 +12,11 @@
 /* The dashboard sends this header with each request; pages of other sites cannot. */
 #define PAGE_HEADER "X-Firn-Page"
 
-/* Identify the caller and check that it has the scope that the route requires. Returns false
- * if access is refused; an error response has then already been sent. */
+/* Identify the caller and check that it has the scope that the route requires. If access is
+ * refused, sends an error response and returns false. */
 bool call_is_allowed(struct call *c);
 
-/* Write the call and its status to the audit log if it is a modifying call or was refused. A
+/* If the call is a modifying call or was refused, write the call and its status to the audit log. A
  * call is recorded at most once. Defined in audit.c. */
 void call_audit(struct call *c);
 
@@ -43,8 +43,8 @@ void call_find_login(struct call *c);
 struct decision caller_decide_route(const struct caller *who,
                                     const struct route *r);
 
-/* Check that c->caller may call the route. Returns false if access is refused; an error
- * response has then already been sent. */
+/* Check that c->caller may call the route. If access is refused, sends an error response and
+ * returns false. */
 bool call_check_route(struct call *c);
 
 /* Convert a bit mask of enum scope to a JSON array of scope names. */

@@ -104,8 +104,8 @@ static struct password_job *new_password_job(struct call *c)
 #define FREE_PER_LOGIN 5    /* for one user from one address */
 #define FREE_PER_ADDRESS 10 /* for all user names from one address */
 #define DELAY_MAX_MS 900000
-/* The maximum delay for loopback clients. Behind a proxy that does not send X-Forwarded-For,
- * all clients share the loopback address, and therefore its delay. */
+/* The maximum delay for loopback clients. If a proxy does not send X-Forwarded-For, all its clients
+ * appear to have the loopback address. They therefore share one delay. */
 #define LOOPBACK_DELAY_MAX_MS 30000
 
 static const struct attempts_rule rule_user = {.free = 20, .max_ms = 60000};
@@ -119,7 +119,7 @@ struct subjects {
     bool is_loopback;
 };
 
-/* IPv6 clients are counted by /64 prefix, because a client can use any address in it. */
+/* IPv6 clients are counted by /64 prefix, because a client can use any address in its prefix. */
 static void name_subjects(const struct call *c, const char *user,
                           struct subjects *out)
 {
@@ -162,7 +162,7 @@ static uint64_t try_password(struct call *c, const char *user)
                   {s.user, rule_user}};
     size_t len = attempts_has(a, s.known_address) ? 2 : 3;
 
-    /* Check all counters first: if any of them delays the attempt, none may be incremented. */
+    /* Check all counters before incrementing any. A delayed attempt must not be counted. */
     for (size_t i = 0; i < len; i++) {
         uint64_t one = attempts_wait_ms(a, counts[i].subject, now);
 
@@ -496,9 +496,9 @@ void handle_user_list(struct call *c)
     free(list);
 }
 
-/* At an address that requires no login, a caller may do everything except set passwords,
- * because setting one would lock out the other callers. Only the owner of the node may set
- * the first password. */
+/* At an address that requires no login, a caller may do everything except set passwords. Setting a
+ * password would lock out the other callers. Only the owner of the node may set the first
+ * password. */
 static bool may_set_passwords(struct call *c)
 {
     bool is_first = !users_any(access_users(api_access(c->api)));

@@ -1,7 +1,7 @@
 /* GET of an image's bytes by name, which is how a VM reads its disk.
  *
- * Missing bytes are fetched from peers, beginning with the ranges in the boot profile. If
- * another local version has the same bytes, they are copied from that version instead.
+ * Missing bytes are fetched from peers. The ranges in the boot profile are fetched first. If
+ * another local version contains the missing bytes, they are copied from that version instead.
  * images/leases.h decides which content an address serves.
  *
  * Each read runs a job on the loop, even for a complete disk, because only the loop may renew

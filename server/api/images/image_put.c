@@ -331,8 +331,8 @@ static void file_opened(enum err e, struct blob *b, void *arg)
     job_finish(&file->up.job, e);
 }
 
-/* Adding an image makes its blob readable, so the caller must already be able to read
- * that content, either as a blob or as another image. */
+/* Adding an image makes its blob readable. The caller must therefore already be able to read that
+ * content, either as a blob or as another image. */
 static void open_if_allowed(enum err e, void *arg)
 {
     struct image_file_job *file = arg;
@@ -527,7 +527,7 @@ static enum err read_begin(void *arg, uint64_t at, void *out, size_t len)
     return ERR_OK;
 }
 
-/* Most unusable files can be recognized by their first bytes. Refusing them early saves the
+/* Most unusable files can be recognized by their first bytes. Refusing those files early saves the
  * client from sending gigabytes. */
 static void check_first_bytes(struct call *c, const char *bytes, size_t len)
 {

@@ -40,8 +40,8 @@ catalogue_done_fn image_channel_set;
 /* [http] Reply with the error of a failed job about an image. */
 void image_reply_err(struct call *c, const struct http_job *job);
 
-/* [http] Pass this to call_run_any() for a struct image_job that changes an image. It replies
- * with the changed image. */
+/* [http] Reply with the changed image. Pass this function to call_run_any() for a struct image_job
+ * that changes an image. */
 call_fn image_changed;
 
 /* [http] Read the query parameter "format". If it is absent, `*out` is IMAGE_FORMAT_COUNT.
