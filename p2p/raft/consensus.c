@@ -3,17 +3,17 @@
  *
  *     enter a cluster -> poll the other members for the leader
  *         some have keys  -> take a new Raft id -> start the process -> join the leader
- *         none has keys   -> the member with the lowest node id begins the log
+ *         none has keys   -> the member with the lowest node id creates the log
  *     as the leader -> change the server list, one server at a time (voters.h)
  *
- * The node restarts a Raft process that exits. A member whose log is lost, or lacks entries that
- * it has acknowledged, rejoins with a new Raft id. Each recovery from a lost majority
- * (consensus_recover) begins a new log with a higher epoch number. A member that sees a higher
- * epoch than its own joins that new log.
+ * The node restarts a Raft process that exits. A member rejoins with a new Raft id if it has lost
+ * its log or any acknowledged entries. Each recovery from a lost majority (consensus_recover)
+ * creates a new log with a higher epoch number. A member that sees a higher epoch than its own
+ * joins the log of that epoch.
  *
- * A member whose process cannot run reports the failure to the other members (enum raft_flag),
- * loses its vote, and forwards all calls to the leader. If that member was due to begin the log,
- * it appoints exactly one other member instead. */
+ * A member whose process cannot run reports the failure to the other members (enum raft_flag). The
+ * failed member loses its vote and forwards all calls to the leader. If the failed member was due
+ * to create the log, it appoints exactly one other member to do so. */
 #include "raft/consensus.h"
 
 #include <assert.h>
@@ -73,14 +73,14 @@ static enum err predict_write(const struct consensus *c);
  *
  * The directory contains the file "member", the saved keys ("state") and libraft's log.
  *
- * A member that joins receives all keys from the others. Its own saved keys belong to a log that
- * no longer exists, so the file "state" is renamed to "state.old". If the other members are lost
- * before they have sent their keys, an operator can recover the cluster from that file
- * (consensus_recover).
+ * A member that joins receives all keys from the other members. The joining member's saved keys
+ * belong to a log that no longer exists, so the file "state" is renamed to "state.old". If the
+ * other members are lost before they have sent their keys, an operator can recover the cluster
+ * from "state.old" (consensus_recover).
  *
  * The files of the previous cluster are kept in "former.1", and those of earlier clusters in
- * "former.2" and "former.3". They are kept because a node may have been removed by mistake while
- * it held the last copy of the keys. */
+ * "former.2" and "former.3". These files are kept because a node may have been removed by mistake
+ * while it held the last copy of the keys. */
 
 static void file_path(const struct consensus *c, const char *name,
                       char out[static PATH_MAX + 16])
@@ -327,8 +327,8 @@ static void delay_restart(struct consensus *c)
         loop_now_ms(c->cfg.loop) + backoff_fail(&c->restart, rng_u64());
 }
 
-/* Record that the process cannot run. Each reason is logged once, however often the start is
- * retried. */
+/* Record that the process cannot run. Each reason is logged only once, even if the node retries
+ * starting the process. */
 static void set_failure(struct consensus *c, enum process_exit failure,
                         const char *reason)
 {
@@ -522,7 +522,7 @@ static enum err spawn_process(struct consensus *c, int fd)
     posix_spawnattr_init(&attr);
     posix_spawnattr_setsigmask(&attr, &none);
     posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK);
-    /* This also keeps the descriptor open in the new program. */
+    /* dup2 also keeps the descriptor open across exec. */
     posix_spawn_file_actions_adddup2(&actions, fd, PROCESS_FD);
     rc = posix_spawn(&c->pid, c->cfg.program, &actions, &attr, argv, environ);
     posix_spawnattr_destroy(&attr);
@@ -612,7 +612,7 @@ static void take_new_id(struct consensus *c, uint64_t epoch, bool is_first)
     start_process(c);
 }
 
-/* Begin a log in the next epoch, with the keys that this member has. */
+/* Create a log in the next epoch, with the keys that this member has. */
 static void begin_next_epoch(struct consensus *c)
 {
     c->is_recovering = c->pid != 0;
@@ -668,7 +668,7 @@ static void reap_process(struct consensus *c)
 {
     int status;
 
-    /* Read the last frames first, because they contain the reason for the exit. */
+    /* Read the remaining frames now, because they contain the reason for the exit. */
     if (c->pid == 0 || c->frames != NULL || c->ending != NULL ||
         waitpid(c->pid, &status, WNOHANG) != c->pid)
         return;
@@ -805,13 +805,14 @@ static const struct member_status *find_leader(const struct consensus *c)
     return NULL;
 }
 
-/* ---- the right to begin the log -------------------------------------------
+/* ---- the right to create the log ------------------------------------------
  *
- * Exactly one member has the right to begin the log: the founder (the node that created the
- * cluster), or otherwise the member with the lowest node id. If its process cannot run, that
- * member first records on disk that it gives up the right, and then appoints one other member, the
- * heir. Two members therefore never have the right at once. The heir begins in the next epoch, so
- * that its log prevails even if the founder is restored from an earlier backup. */
+ * Exactly one member has the right to create the log. That member is the founder (the node that
+ * created the cluster), or otherwise the member with the lowest node id. If that member's Raft
+ * process cannot run, the member records on disk that it gives up the right. Only after that write
+ * does it appoint one other member, called the heir. Two members therefore never have the right at
+ * once. The heir creates its log in the next epoch, so that this log prevails even if the founder
+ * is restored from an earlier backup. */
 
 static bool can_begin(const struct consensus *c)
 {
@@ -844,7 +845,7 @@ static void appoint_heir(struct consensus *c, const struct node_id *heir)
             return;
         }
     }
-    /* This member has given up its right to begin the log, and appoints only one heir. */
+    /* This member has given up its right to create the log, and appoints only one heir. */
     assert(!c->has_heir && c->pid == 0);
     c->is_founder = false;
     c->has_heir = true;
@@ -877,7 +878,7 @@ static uint8_t condition_flags(const struct consensus *c)
            (c->state.is_full ? RAFT_FLAG_FULL : 0);
 }
 
-/* The flags for a response to `peer`. This may appoint `peer` to begin the log. */
+/* The flags for a response to `peer`. This function may appoint `peer` to create the log. */
 static uint8_t response_flags(struct consensus *c,
                               const struct member_status *peer)
 {
@@ -898,7 +899,7 @@ static void finish_leaving(struct consensus *c, enum err e)
     consensus_left_fn *left = c->left;
 
     c->left = NULL;
-    /* The member may remain in the cluster after all. */
+    /* After an error, the leaving member may remain in the cluster. */
     if (s != NULL && e != ERR_OK)
         s->is_leaving = false;
     if (left != NULL)
@@ -928,8 +929,8 @@ static void on_status_response(enum err e, const struct raft_response *a,
     s->has_appointed = (s->flags & RAFT_FLAG_BEGIN) != 0;
 }
 
-/* Without a majority, every member polls all others. Most members of a large cluster are not
- * voters and play no part in an election, so they poll less often. */
+/* Without a majority, every member polls all other members. Most members of a large cluster are
+ * not voters and play no part in an election, so they poll less often. */
 static uint64_t poll_interval_ms(const struct consensus *c,
                                  enum raft_request_kind kind)
 {
@@ -966,8 +967,8 @@ static void poll_member(struct consensus *c, struct member_status *s,
                          on_status_response, s, &s->request);
 }
 
-/* Keep sending this member's flags while any flag is set. When the last flag is cleared, send them
- * one more time. */
+/* Keep sending this member's flags while any flag is set. When the last flag is cleared, send the
+ * cleared flags once. */
 static void publish_flags(struct consensus *c)
 {
     uint8_t flags = condition_flags(c);
@@ -1004,7 +1005,7 @@ static uint64_t highest_epoch(const struct consensus *c)
     return epoch;
 }
 
-/* Acquire a Raft id: join a member that has keys, or begin the log. */
+/* Acquire a Raft id: join a member that has keys, or create the log. */
 static void join_or_begin_log(struct consensus *c)
 {
     uint64_t epoch = highest_epoch(c);
@@ -1043,8 +1044,9 @@ static void join_or_begin_log(struct consensus *c)
         take_new_id(c, 1, true);
 }
 
-/* A node whose process cannot run receives no Raft messages. It learns of changed keys, and of a
- * new epoch, from the responses of the others. */
+/* A node whose process cannot run receives no Raft messages. Instead, the node polls the leader.
+ * The revision and the epoch in the leader's response show whether the keys have changed or a new
+ * log exists. */
 static void follow_without_process(struct consensus *c)
 {
     const struct member_status *leader = find_leader(c);
@@ -1070,9 +1072,9 @@ static void on_changed(struct process_call *call,
         reconcile(c);
 }
 
-/* How long a member has been absent from Raft; 0 if it is taking part. A member can be connected
- * and still be absent: its Raft process may hang, or the process may have failed on an older
- * version that does not send flags. */
+/* How long a member has been absent from Raft; 0 if it is taking part. A connected member is
+ * absent if its Raft process hangs. A connected member is also absent if its process has failed
+ * and its version is too old to send flags. */
 static uint64_t absent_ms(const struct consensus *c,
                           const struct member_status *s)
 {
@@ -1127,7 +1129,7 @@ static void change_servers(struct consensus *c)
 /* ---- response encoding ----------------------------------------------------*/
 
 /* On the wire, a status is a pair of numbers: an index into this table, and the result of
- * kv_encode_status(). The second number is used only if the first is 0. */
+ * kv_encode_status(). The second number is used only if the index is 0. */
 static const enum err call_statuses[] = {
     ERR_OK, ERR_UNREACHABLE, ERR_TIMEOUT, ERR_BUSY, ERR_NO_SPACE, ERR_REFUSED};
 #define CALL_STATUSES_LEN (sizeof call_statuses / sizeof *call_statuses)
@@ -1304,7 +1306,7 @@ static void expire_call(struct local_call *w)
 {
     enum err e = ERR_UNREACHABLE;
 
-    /* A request that is still pending may yet be applied. */
+    /* The leader may still apply a pending request. */
     if (w->was_sent ||
         (w->kind == RAFT_REQUEST_WRITE &&
          (w->call.number != 0 || links_request_was_sent(w->request))))
@@ -1356,7 +1358,7 @@ static void on_response(enum err e, const struct raft_response *a, void *arg)
 
     w->request = NULL;
     if (e != ERR_OK) {
-        /* The request may have arrived. */
+        /* The leader may have received the request. */
         w->was_sent |= w->kind == RAFT_REQUEST_WRITE && e != ERR_UNREACHABLE;
         c->has_hint = false;
         schedule_retry(c);
@@ -1440,7 +1442,7 @@ static uint64_t first_pending_write(const struct consensus *c)
     return c->next_write;
 }
 
-/* Returns NULL if the call has failed; `done` has then already run. */
+/* Returns NULL if the call has failed; in that case, `done` has already run. */
 static struct local_call *new_call(struct consensus *c,
                                    enum raft_request_kind kind,
                                    uint64_t timeout_ms, consensus_done_fn *done,
@@ -1512,7 +1514,7 @@ void consensus_read(struct consensus *c, const struct consensus_query *r,
 
 /* ---- requests of other members --------------------------------------------*/
 
-/* A write or read that another member has forwarded and that the Raft process is handling. */
+/* A write or read forwarded by another member, while the Raft process is handling it. */
 struct forwarded_call {
     struct list node; /* consensus.forwarded */
     struct consensus *c;
@@ -1525,8 +1527,8 @@ static void send_response(struct consensus *c, struct stream *s,
 {
     struct buf out;
 
-    /* A node that is about to begin the log reports epoch 1. If it reported epoch 0, another node
-     * would begin a second log. */
+    /* A node that is about to create the log reports epoch 1. If it reported epoch 0, another node
+     * would create a second log. */
     a->epoch = c->member.id != 0 ? c->member.epoch : c->is_founder ? 1 : 0;
     a->id = c->member.id;
     a->has_leader = c->frames != NULL && c->state.has_leader;

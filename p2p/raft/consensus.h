@@ -45,9 +45,9 @@ struct consensus_config {
     struct loop *loop; /* borrowed */
     struct node_id self;
     const char *dir; /* The Raft directory, which need not exist yet. */
-    /* The program to run as the Raft process. It must call process_run() with the file descriptor
-     * given as its last argument. If NULL, the current process is forked instead, which is safe
-     * only in tests without threads. */
+    /* The program to run as the Raft process. The program receives a file descriptor as its last
+     * argument and must pass that descriptor to process_run(). If this field is NULL, the current
+     * process is forked instead. Forking is safe only in tests without threads. */
     const char *program;
     struct consensus_members members;
     struct voters_config voters;
@@ -85,7 +85,7 @@ typedef void consensus_left_fn(enum err e, void *arg);
 void consensus_leave(struct consensus *c, const struct node_id *id,
                      consensus_left_fn *done, void *arg);
 
-/* Begin a new Raft log from this member's copy of the keys. Use this when the majority of the
+/* Create a new Raft log from this member's copy of the keys. Use this when the majority of the
  * voters is permanently lost.
  *   ERR_UNSUPPORTED  this node is not in a cluster
  *   ERR_EXISTS       the cluster has a leader
@@ -119,9 +119,9 @@ struct consensus_beats {
 
 struct consensus_info {
     enum consensus_state state;
-    /* The expected outcome of a write: ERR_OK, ERR_UNREACHABLE, ERR_NO_SPACE or ERR_UNSUPPORTED. A
-     * node whose process has failed forwards its writes to the leader, so even that node can
-     * report ERR_OK. */
+    /* The expected outcome of a write: ERR_OK, ERR_UNREACHABLE, ERR_NO_SPACE or ERR_UNSUPPORTED.
+     * The value can be ERR_OK even if this node's Raft process has failed, because the node
+     * forwards its writes to the leader. */
     enum err write;
     const char *why; /* "" or a sentence without its full stop; borrowed */
     bool has_leader;
@@ -156,7 +156,8 @@ typedef void consensus_done_fn(enum err e,
 void consensus_write(struct consensus *c, const struct kv_command *command,
                      uint64_t timeout_ms, consensus_done_fn *done, void *arg);
 
-/* Read one key, or list the keys after `after`. This function fills in key_len and after_len. */
+/* Read one key, or list the keys that sort after `after`. This function fills in key_len and
+ * after_len. */
 void consensus_read(struct consensus *c, const struct consensus_query *r,
                     struct slice key, struct slice after, uint64_t timeout_ms,
                     consensus_done_fn *done, void *arg);

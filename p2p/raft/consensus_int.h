@@ -32,15 +32,15 @@ struct process_call {
                  struct slice entries);
 };
 
-/* Flags that describe a member's health and its part in beginning the log. They form one byte,
- * which is appended to the requests LEADER and JOIN and to their responses; nodes of feature level
+/* Flags that describe a member's health and its part in creating the log. The flags form one byte,
+ * which is appended to the requests LEADER and JOIN and to their responses. Nodes of feature level
  * 1 ignore that byte. The values are part of the protocol. */
 enum raft_flag {
-    RAFT_FLAG_FAILED = 1,    /* its Raft process cannot run */
-    RAFT_FLAG_UNFIT = 2,     /* it should not remain a voter */
-    RAFT_FLAG_FULL = 4,      /* it is the leader and lacks disk space */
-    RAFT_FLAG_CAN_BEGIN = 8, /* its process runs, and it knows of no log */
-    RAFT_FLAG_BEGIN = 16     /* the requester must begin the log */
+    RAFT_FLAG_FAILED = 1,    /* the sender's process cannot run */
+    RAFT_FLAG_UNFIT = 2,     /* the sender should not stay a voter */
+    RAFT_FLAG_FULL = 4,      /* the leader (sender) lacks disk space */
+    RAFT_FLAG_CAN_BEGIN = 8, /* the sender runs Raft but knows no log */
+    RAFT_FLAG_BEGIN = 16     /* the requester must create the log */
 };
 
 /* The latest information about a member, mostly from its responses. */
@@ -63,8 +63,8 @@ struct member_status {
     uint64_t flags_ms;  /* when `flags` was received */
     uint8_t sent_flags; /* this node's flags in its last request */
     bool has_appointed; /* its last response had RAFT_FLAG_BEGIN */
-    /* When the member's last Raft message arrived, or when this node began to expect messages from
-     * it, whichever is later. */
+    /* The arrival time of the member's last Raft message. If this node began to expect messages
+     * from the member at a later time, that later time is stored. */
     uint64_t message_ms;
 };
 
@@ -82,13 +82,13 @@ struct consensus {
     bool is_founder;
     /* The directory may hold the files of a former cluster, which must be moved aside first. */
     bool has_former_data;
-    bool has_heir; /* `heir` was appointed to begin the log */
+    bool has_heir; /* `heir` was appointed to create the log */
     struct node_id heir;
     uint32_t level;
     char why[CONSENSUS_WHY_SIZE]; /* why there is no Raft id yet */
 
     struct frames *frames; /* NULL: the process is not running */
-    /* The socket to the Raft process of a former cluster. It stays open until that process
+    /* The socket to the Raft process of a former cluster. The socket stays open until that process
      * exits. */
     struct frames *ending;
     pid_t pid;        /* 0: none */
@@ -107,7 +107,7 @@ struct consensus {
     uint64_t next_call;
     struct map calls;           /* number -> struct process_call */
     struct process_call change; /* a change to the server list */
-    bool is_recovering;         /* begin a new epoch once the process exits */
+    bool is_recovering;         /* enter a new epoch once the process exits */
 
     struct map statuses; /* id of a member -> struct member_status */
     bool has_hint;

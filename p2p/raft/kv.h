@@ -8,11 +8,11 @@
  *     reader   kv_get(), kv_next()
  *
  * Each change increments the revision. A key with a time to live (ttl) is deleted by KV_EXPIRE
- * unless its owner renews it. The leader measures the time and proposes that command.
+ * unless its owner renews it. The leader measures the time and proposes KV_EXPIRE.
  *
  * A command that is resent after a lost response must not be applied twice. Each command
- * therefore carries its node's session and a sequence number, and the state includes the results
- * of the latest commands.
+ * therefore carries its node's session and a sequence number. The state includes the results of
+ * the latest commands.
  *
  * Thread: none of its own. */
 #pragma once
@@ -33,13 +33,13 @@
 #define KV_COMMAND_MAX (KV_KEY_MAX + KV_VALUE_MAX + 128)
 
 /* After a recovery, the revision jumps by this amount. The lost members may have made changes
- * that this node never saw, and their revisions must not be reused. */
+ * that this node never saw. The revisions of those changes must not be reused. */
 #define KV_REVISIONS_LOST UINT64_C(1000000000)
 
 /* The number of results kept for each session. A node must not have more than this many commands
  * pending. */
 #define KV_WINDOW 256
-/* If there are more sessions, the least recently used session is evicted. */
+/* If the number of sessions exceeds this limit, the least recently used session is evicted. */
 #define KV_MAX_SESSIONS 1024
 
 struct kv;
@@ -59,7 +59,7 @@ enum kv_kind {
     KV_DELETE = 2,
     KV_RENEW = 3,  /* extend the life of a key with a ttl */
     KV_EXPIRE = 4, /* delete the key if `renewals` still matches */
-    /* These two copy the keys of an earlier log into a new log: */
+    /* KV_BEGIN and KV_LOAD copy the keys of an earlier log into a new log: */
     KV_BEGIN = 5, /* has no key; later revisions exceed `revision` */
     KV_LOAD = 6   /* restore an entry with its revision */
 };

@@ -129,8 +129,8 @@ static bool is_leader_alive(const struct raft_process *proc, raft_id leader)
            loop_now_ms(proc->loop) - proc->leader_seen_ms < LEADER_SILENT_MS;
 }
 
-/* A process that cannot write snapshots has a log that grows forever. Such a process therefore
- * runs only while the cluster needs its vote. */
+/* A process that cannot write snapshots has a log that grows forever. The process therefore runs
+ * only while the cluster needs its vote. */
 static bool has_lost_vote(struct raft *r)
 {
     for (unsigned i = 0; i < r->configuration.n; i++)
@@ -211,8 +211,9 @@ struct process_peer_head {
     struct node_id node;
 };
 
-/* A non-voter has no election timeout. It therefore receives a heartbeat only once a second,
- * unless the commit index has changed. This reduces the leader's load in a large cluster. */
+/* A non-voter has no election timeout. The non-voter therefore receives a heartbeat only once a
+ * second, unless the commit index has changed. This reduces the leader's load in a large
+ * cluster. */
 static bool is_redundant_heartbeat(struct raft_process *proc,
                                    const struct raft_message *m)
 {
@@ -298,8 +299,8 @@ static void on_receive(struct raft_process *proc, struct slice content)
 }
 
 /* Make the leader send heartbeats on every tick. Otherwise libraft would skip a heartbeat shortly
- * after another message, mistake the resulting silence for a broken link, and delay the next write
- * until the following heartbeat. */
+ * after another message, and would mistake the resulting silence for a broken link. That mistake
+ * would delay the next write until the following heartbeat. */
 static void on_tick(struct raft_io *io)
 {
     struct raft_process *proc = process_of(io);
@@ -397,8 +398,8 @@ static void renew_lease(struct raft_process *proc, struct slice key)
         l->since_ms = clock_mono_ms();
 }
 
-/* Only the leader expires leases. A new leader does not know when they were last renewed, so it
- * restarts each one with its full ttl. */
+/* Only the leader expires leases. A new leader does not know when the leases were last renewed, so
+ * it restarts each lease with its full ttl. */
 static void begin_leadership(struct raft_process *proc)
 {
     LIST_FOREACH (it, tmp, &proc->leases)
@@ -590,9 +591,10 @@ void process_apply(struct raft_process *proc, uint64_t index,
     /* The file "state" or a snapshot already includes this entry. */
     if (index <= proc->applied)
         return;
-    /* A leader at the base feature level appends any command, and all members skip those that
-     * they cannot read. At higher levels the leader validates commands, so an unreadable one
-     * comes from a newer version. Skipping it would make this member's keys diverge. */
+    /* A leader at the base feature level appends commands without validation. At that level, all
+     * members skip unreadable commands. At higher levels the leader validates commands, so an
+     * unreadable command must come from a newer version. Skipping that command would make this
+     * member's keys diverge. */
     if (kv_read_command(command.ptr, command.len, &c) != ERR_OK &&
         proc->cfg.level > FEATURE_LEVEL_BASE)
         process_fail(proc, PROCESS_INCAPABLE,
@@ -687,7 +689,8 @@ static void serve_read(struct raft_process *proc, uint64_t number,
 
 static void start_barrier(struct raft_process *proc);
 
-/* Called when all entries that were committed when the barrier started have been applied. */
+/* Called once the process has applied every entry that was committed before the barrier
+ * started. */
 static void on_barrier(struct raft_barrier *req, int status)
 {
     struct raft_process *proc = req->data;
@@ -759,8 +762,8 @@ static void handle_read(struct raft_process *proc, uint64_t number,
 
 /* ---- saved state ----------------------------------------------------------
  *
- * The state is the index of the last command, followed by the output of kv_save(). A snapshot
- * has a hash after these bytes (snapshot.h); the file "state" has a hash before them. */
+ * The state is the index of the last command, followed by the output of kv_save(). In a snapshot,
+ * a hash follows the state (snapshot.h). In the file "state", a hash precedes the state. */
 
 enum err process_save(const struct raft_process *proc, struct buf *out)
 {
@@ -999,7 +1002,7 @@ static enum err lock_dir(struct raft_process *proc)
     proc->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (proc->lock < 0)
         return err_from_errno(errno);
-    /* The process of a node that was just killed may still hold the lock. */
+    /* If the node was just killed, its previous Raft process may still hold the lock. */
     for (int i = 0; i < LOCK_TRIES; i++) {
         if (flock(proc->lock, LOCK_EX | LOCK_NB) == 0)
             return ERR_OK;
@@ -1056,7 +1059,7 @@ static int start_raft(struct raft_process *proc)
     process_limit_log(proc, LOG_ENTRIES_MAX);
     raft_set_max_inflight_entries(r, RAFT_MAX_ENTRIES / 4);
     raft_set_pre_vote(r, true);
-    /* Disable libraft's free-space threshold, because it would also refuse reads.
+    /* Disable libraft's free-space threshold, because the threshold would also make reads fail.
      * process_check_space() checks the space instead. */
     raft_set_capacity_threshold(r, 0);
     if (proc->cfg.is_first)
@@ -1259,8 +1262,8 @@ enum process_exit process_run(int fd)
 {
     struct raft_process *proc = calloc(1, sizeof *proc);
 
-    /* A terminal or systemd sends these signals to both processes, but only the node decides
-     * when this process exits. */
+    /* A terminal or systemd sends these signals to both the node and the Raft process. Only the
+     * node decides when the Raft process exits. */
     signal(SIGINT, SIG_IGN);
     signal(SIGTERM, SIG_IGN);
     signal(SIGHUP, SIG_IGN);

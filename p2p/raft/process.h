@@ -1,4 +1,5 @@
-/* The process that runs Raft for a node. It contains libraft, the log on disk, and the keys.
+/* The process that runs Raft for a node. The process contains libraft, the log on disk, and the
+ * keys.
  *
  * Raft has its own process because libraft trusts its input and blocks on the disk. If the
  * process crashes, the node restarts it and loses no connection. The process communicates only
@@ -10,10 +11,11 @@
  *     FRAME_CLOSE          -> the process transfers leadership, saves its keys, and exits
  *
  * The directory contains libraft's files and the file "state", a copy of the keys that is a few
- * seconds old. With that copy the node can serve local reads before it reaches other members,
- * detect that its log was truncated, and recover after the majority is lost.
+ * seconds old. That copy lets the node serve local reads before it reaches other members. The node
+ * also uses the copy to detect a truncated log, and to recover after the majority is lost.
  *
- * Both sides are the same program, so frames contain structs in their memory layout. */
+ * The node and the Raft process run the same program, so frames contain structs in their memory
+ * layout. */
 #pragma once
 
 #include <limits.h>
@@ -61,8 +63,9 @@ struct process_config {
     char dir[PATH_MAX]; /* must exist */
     uint64_t id;        /* the Raft id; new for each log */
     struct node_id node;
-    /* Begin a log with this member as the only voter and with the keys from the file "state". The
-     * node sets this on every start until the process has reported process_state.is_complete. */
+    /* Create a log with this member as the only voter and with the keys from the file "state". The
+     * node sets this flag each time it starts the process, until the process has reported
+     * process_state.is_complete. */
     bool is_first;
     uint64_t election_ms, heartbeat_ms;
     uint32_t level; /* base/feature_level.h */
@@ -102,8 +105,8 @@ struct server_change {
     struct consensus_server server;
 };
 
-/* FRAME_READ. The key follows this struct. A list request then adds a second key, after which the
- * listing starts. */
+/* FRAME_READ. The key follows this struct. In a list request, a second key of `after_len` bytes
+ * follows the first. If the second key is not empty, only keys that sort after it are listed. */
 struct consensus_query {
     /* If true, the leader performs a linearizable read. If false, the local copy is read. */
     bool is_strong;

@@ -12,8 +12,8 @@
 #include "base/loop.h"
 #include "raft/process_int.h"
 
-/* Client writes leave this much of the preallocated log unused. Reads, elections and changes of
- * voters need the reserve, because they append entries too. */
+/* Client writes leave this much of the preallocated log unused. This reserve is for reads,
+ * elections and changes of voters, which also append entries. */
 #define RESERVE_KIB 2048
 /* A shortage of space must last this long to count as a full disk. Brief shortages occur whenever
  * writes are faster than the allocation of new segments. */
@@ -46,8 +46,8 @@ void process_probe_disk(struct raft_process *proc)
 {
     aio_context_t context = 0;
 
-    /* On tmpfs and ZFS libraft skips its own probe, but it still needs asynchronous I/O for
-     * every segment. The context is not destroyed, because io_destroy() would delay the start. */
+    /* On tmpfs and ZFS libraft skips its own probe, but libraft still needs asynchronous I/O for
+     * every segment. The context is not destroyed, because io_destroy() would delay startup. */
     if (syscall(SYS_io_setup, 1, &context) != 0)
         process_fail(proc, PROCESS_UNSUPPORTED,
                      "Raft needs asynchronous I/O, but io_setup failed: %s; "
@@ -149,7 +149,7 @@ enum err process_check_space(struct raft_process *proc)
         return ERR_OK;
     }
     /* A member that started on a full disk allocates a segment only when an entry is waiting to be
-     * written, so append a barrier entry. */
+     * written. Append a barrier entry to trigger that allocation. */
     if (s.is_any_exhausted)
         process_barrier(proc);
     proc->is_full = now - proc->had_space_ms >= FULL_AFTER_MS;

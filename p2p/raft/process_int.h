@@ -115,7 +115,7 @@ void process_barrier(struct raft_process *proc);
 /* Append the index of the last applied entry, then the keys. */
 ERR_RESULT enum err process_save(const struct raft_process *proc,
                                  struct buf *out);
-/* Restore the output of process_save(), unless it is older than the current state. */
+/* Restore the output of process_save(), unless that output is older than the current state. */
 ERR_RESULT enum err process_restore(struct raft_process *proc,
                                     struct slice bytes);
 
@@ -140,7 +140,7 @@ void process_guard_snapshots(struct raft_process *proc);
 /* Take a snapshot every `entries` entries, and retain that many entries from before the
  * snapshot. */
 void process_limit_log(struct raft_process *proc, unsigned entries);
-/* Returns false if the snapshot must not be sent; a new snapshot will then replace it. */
+/* Returns false if the snapshot must not be sent; in that case, a new snapshot will replace it. */
 bool process_may_send_snapshot(struct raft_process *proc,
                                const struct raft_buffer *data);
 /* Returns false if a received snapshot must be discarded. */

@@ -1,7 +1,7 @@
 /* Snapshots in the Raft process. A snapshot is verified (snapshot.h) at three points:
  *
  *     on loading     a damaged snapshot is rebuilt from the file "state" and the log; if that is
- *                    impossible, the member rejoins and receives the keys from the others
+ *                    impossible, the member rejoins and receives the keys from other members
  *     on sending     the leader replaces a snapshot that is damaged or has no hash
  *     on receiving   a damaged snapshot is discarded before libraft stores it */
 #include <stdlib.h>
@@ -82,7 +82,7 @@ static int restore_snapshot(struct raft_fsm *fsm, struct raft_buffer *buf)
 
 /* ---- loading --------------------------------------------------------------*/
 
-/* Apply log entries to the keys from the file "state" until they reach the snapshot's index. The
+/* Replay the log up to the snapshot's index, on top of the keys loaded from the file "state". The
  * first of `entries` has the index `begin`. Returns false if the log lacks some of the required
  * entries. */
 static bool replay_log(struct raft_process *proc,
@@ -91,7 +91,8 @@ static bool replay_log(struct raft_process *proc,
 {
     if (proc->applied >= snapshot->index)
         return true;
-    /* If the last entry matches, so do all before it: Raft's log matching property. */
+    /* If the entry at the snapshot's index has the snapshot's term, all earlier entries match too
+     * (Raft's log matching property). */
     if (proc->applied + 1 < begin || snapshot->index >= begin + len ||
         entries[snapshot->index - begin].term != snapshot->term)
         return false;
@@ -118,8 +119,8 @@ static int load_log(struct raft_io *io, raft_term *term, raft_id *voted_for,
         return RAFT_NOMEM;
     if (e == ERR_OK && snapshot_has_hash(bytes))
         return 0;
-    /* The log has checksums, so replaying it is also safer than loading a snapshot that has no
-     * hash. */
+    /* The log has checksums, so replaying the log is also safer than loading a snapshot that has
+     * no hash. */
     proc->is_snapshot_replaced =
         replay_log(proc, *snapshot, *begin, *entries, *len);
     if (e != ERR_OK && !proc->is_snapshot_replaced)
@@ -142,8 +143,8 @@ struct process_snapshot_read {
     struct raft_process *proc;
 };
 
-/* If it is told that the read failed, libraft frees uninitialized pointers. Give libraft an empty
- * snapshot instead; process_may_send_snapshot() then rejects that snapshot as damaged. */
+/* libraft frees uninitialized pointers if the read is reported as failed. Give libraft an empty
+ * snapshot instead; process_may_send_snapshot() later rejects the empty snapshot as damaged. */
 static void on_snapshot_read(struct raft_io_snapshot_get *req,
                              struct raft_snapshot *snapshot, int status)
 {

@@ -1,11 +1,12 @@
-/* The `/firn/raft/1` connections. There is one to each member that this node communicates with.
+/* The `/firn/raft/1` connections. This node has one connection to each member that it communicates
+ * with.
  *
  *     messages   a unidirectional stream that lasts as long as the connection
  *     snapshot   a separate unidirectional stream, so that it does not delay heartbeats
  *     request    a bidirectional stream for each request of consensus.c
  *
  * Messages may be lost, because Raft retransmits them. A message is therefore dropped if there is
- * no connection, and a connection that receives nothing is closed after a short timeout. */
+ * no connection. A connection that receives nothing is closed after a short timeout. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -203,7 +204,7 @@ static enum err put_head(struct buf *out, const struct raft_head *h)
 }
 
 /* A node that was restored from a disk or VM snapshot has an old log but the same Raft id. If that
- * node voted, an entry that it has acknowledged could be lost. */
+ * node voted, an entry that the node has acknowledged could be lost. */
 static bool has_lost_entries(struct raft_link *l, const struct raft_head *h)
 {
     struct member_status *m = consensus_member_status(l->c, &l->node);
@@ -442,8 +443,8 @@ static void on_conn_closed(struct conn *conn, const struct conn_end *end,
 
     if (l != NULL && l->conn == conn)
         release_conn(l);
-    /* Ignore a close reason that names an earlier Raft id of this node: another member has already
-     * reported the same problem. */
+    /* Ignore a close reason that names an earlier Raft id of this node. This node has already
+     * given up that id, for example because another member rejected the id first. */
     if (!end->by_peer || !end->is_app ||
         strtoull(end->reason, NULL, 10) != c->member.id)
         return;

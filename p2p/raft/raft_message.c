@@ -93,7 +93,8 @@ enum err raft_put_message(struct buf *out, const struct raft_message *m)
 
 /* ---- reading --------------------------------------------------------------*/
 
-/* Can libraft decode this server list without reading past its end or rejecting a server? */
+/* Can libraft decode this server list without reading past the end of the list or rejecting a
+ * server? */
 static bool is_configuration(struct slice s)
 {
     struct cursor c;

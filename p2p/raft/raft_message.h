@@ -1,8 +1,8 @@
 /* Converts Raft messages between libraft's structs and the wire format. docs/protocol.md,
  * "Consensus", is the specification.
  *
- * libraft trusts its input, so the reader validates everything that libraft does not, including
- * the server lists inside log entries.
+ * libraft trusts its input, so the decoder performs every check that libraft omits. The decoder
+ * also validates the server lists inside log entries.
  *
  * Thread: any; no state. */
 #pragma once
@@ -26,7 +26,8 @@ ERR_RESULT enum err raft_put_message(struct buf *out,
                                      const struct raft_message *m);
 
 /* Decode a message, leaving `server_id` and `server_address` empty. Either give the message to
- * libraft, which then owns its memory, or call raft_clear_message(). ERR_PROTO, ERR_NOMEM */
+ * libraft, which takes ownership of its memory, or call raft_clear_message(). ERR_PROTO,
+ * ERR_NOMEM */
 ERR_RESULT enum err raft_read_message(const uint8_t *bytes, size_t len,
                                       struct raft_message *out);
 void raft_clear_message(struct raft_message *m);

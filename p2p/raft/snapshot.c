@@ -5,8 +5,9 @@
 #include "crypto/hash.h"
 #include "raft/kv.h"
 
-/* The content ends with a varint, whose last byte is below 0x80, so the content itself never ends
- * with this mark. If the mark is damaged, kv_restore() rejects the trailer as surplus bytes. */
+/* The content ends with a varint, whose last byte is below 0x80. The content itself therefore
+ * never ends with this mark. If the mark is damaged, kv_restore() rejects the trailer as surplus
+ * bytes. */
 static const uint8_t mark[8] = {'f', 'i', 'r', 'n', 'b', '3', 0x01, 0xff};
 
 #define TRAILER_SIZE (HASH_SIZE + sizeof mark)

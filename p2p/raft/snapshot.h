@@ -3,8 +3,8 @@
  *     content   the index of the last command as u64 LE, then the bytes of kv_save()
  *     trailer   the BLAKE3 hash of the content, then an 8-byte mark
  *
- * Nodes of feature level 1 do not write the trailer, but they ignore it when reading. This version
- * can therefore always write the trailer.
+ * Nodes of feature level 1 do not write the trailer, but they ignore a trailer when reading. This
+ * version can therefore always write the trailer.
  *
  * Thread: any; no state. */
 #pragma once

@@ -192,7 +192,7 @@ static bool is_leaving(const struct voters *v, const struct node_id *node)
     return m == NULL || m->is_leaving;
 }
 
-/* Transfer leadership. The next leader then removes or demotes this server. */
+/* Transfer leadership. The next leader will remove or demote this server. */
 static bool hand_over(const struct voters *v, struct server_change *out)
 {
     for (size_t i = 0; i < v->servers_len; i++) {

@@ -1,11 +1,11 @@
 /* Chooses the voters, by computing the leader's next change to the Raft server list.
  *
  * Every member of the cluster has the keys, but only one, three or five members vote. A write
- * commits when a majority of the voters has it on disk. More voters would slow writes down, and
- * two voters would tolerate no failure. Voters are spread over sites where possible.
+ * commits when a majority of the voters has it on disk. More than five voters would slow writes
+ * down. Two voters would tolerate no failure. Voters are spread over sites where possible.
  *
- * A server that has lost all or part of its log rejoins with a new Raft id. Its old id is
- * removed first.
+ * A server that has lost all or part of its log rejoins with a new Raft id. The leader removes the
+ * old id before adding the new id.
  *
  * Thread: none of its own. No I/O and no clock. */
 #pragma once

@@ -2,8 +2,8 @@
  *
  *     a datagram for a circuit's address -> the circuit is opened -> frames on a stream
  *
- * The node that started a circuit can reopen it through other nodes. QUIC at the other end then
- * receives datagrams from a new address, and migrates the connection. */
+ * The node that started a circuit can reopen it through other nodes. After a reopen, QUIC at the
+ * other end receives datagrams from a new address, and migrates the connection. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -151,7 +151,8 @@ static void close_circuit(struct circuit *ci)
         ci->in.len = 0;
 }
 
-/* The circuit has failed. If this node started it, the next datagram opens a new one. */
+/* The circuit has failed. If this node started the circuit, the next datagram opens a new
+ * circuit. */
 static void lose_circuit(struct circuit *ci)
 {
     if (ci->state == CIRCUIT_OPEN)
@@ -679,8 +680,8 @@ static void check_circuit(struct circuit *ci, uint64_t now)
         free_circuit(ci);
         return;
     }
-    /* Close an idle circuit but keep its table entry, because a connection that has moved to a
-     * direct path may return to the circuit. */
+    /* Close an idle circuit but keep its table entry. A connection that has moved to a direct path
+     * may return to the circuit. */
     if (now - ci->used_ms > IDLE_MS && ci->state != CIRCUIT_IDLE)
         close_circuit(ci);
     if (is_used && is_hop_stalled(ci, now)) {
@@ -734,9 +735,9 @@ static struct circuit *get_circuit(struct relay *r,
     return ci;
 }
 
-/* A tunnel's id is the second QUIC_DETOUR_ID bytes of the peer's node id, because the first
- * QUIC_DETOUR_ID bytes identify the relayed circuit. If the peer is unknown, the tunnel's id is
- * derived from the peer's address. */
+/* A tunnel's id is taken from the peer's node id. The first QUIC_DETOUR_ID bytes of the node id
+ * identify the relayed circuit, so the tunnel uses the next QUIC_DETOUR_ID bytes. If the peer is
+ * unknown, the tunnel's id is derived from the peer's address. */
 static void make_tunnel_id(const struct node_id *peer, const struct addr *at,
                            uint8_t out[static QUIC_DETOUR_ID])
 {

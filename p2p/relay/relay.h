@@ -5,9 +5,9 @@
  *     B opens a stream to C        ->  B forwards the bytes in both directions
  *     A and C                      ->  run a QUIC connection inside this circuit
  *
- * To the layers above, C has one more address (quic_detour_addr()), which a dial tries when the
- * other addresses do not respond. If B fails, the next datagram opens another circuit, and the
- * connection continues there.
+ * To the layers above, C has one more address (quic_detour_addr()). A dial tries this address when
+ * C's other addresses do not respond. If B fails, the next datagram opens another circuit. The
+ * connection continues on the new circuit.
  *
  * docs/protocol.md, "Relays", specifies the wire format.
  *
@@ -34,8 +34,8 @@ struct relay_config {
     struct loop *loop; /* borrowed */
     struct node_id self;
     /* Find the next hop on the best path to `target` that avoids all nodes in `avoid`. If
-     * `is_first` is set, the hop must not be the target itself, and it may be a guess. Returns
-     * false if no path exists. */
+     * `is_first` is set, the hop may be a guess, but must not be the target itself. Returns false
+     * if no path exists. */
     bool (*next)(const struct node_id *target, const struct node_id *avoid,
                  size_t avoid_len, bool is_first, struct node_id *out,
                  void *arg);
@@ -78,8 +78,9 @@ void relay_attach(struct relay *r, struct quic *q);
 void relay_find(const struct relay *r, struct node_addr *node);
 
 /* Report the outcome of open_tunnel(). `fd` is a socket that carries one datagram per frame
- * (base/frames.h); a thread connects its other end to HTTPS. The relay takes ownership of `fd`. On
- * failure `fd` is -1, and `why` (copied) is the cause, or "" if the cause is unknown. */
+ * (base/frames.h); a thread connects the other end of the socket to HTTPS. The relay takes
+ * ownership of `fd`. On failure, `fd` is -1. `why` is the cause of the failure, or "" if the cause
+ * is unknown. The relay copies `why`. */
 void relay_tunnel_opened(struct relay *r,
                          const uint8_t id[static QUIC_DETOUR_ID], int fd,
                          const char *why);
@@ -88,7 +89,7 @@ void relay_tunnel_opened(struct relay *r,
 void relay_tunnel_accept(struct relay *r, int fd,
                          uint8_t id[static QUIC_DETOUR_ID]);
 /* Has a peer authenticated itself in this incoming tunnel? A connection that was established on
- * another path and then migrated into the tunnel also counts. */
+ * another path also counts if it has migrated into the tunnel. */
 bool relay_tunnel_is_proven(const struct relay *r,
                             const uint8_t id[static QUIC_DETOUR_ID]);
 

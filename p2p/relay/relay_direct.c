@@ -43,8 +43,8 @@ void relay_called(const struct node_id *peer, const struct addr *from,
 
     uint64_t now = loop_now_ms(r->cfg.loop);
 
-    /* Limit the rate, because each such message makes this node ping addresses that the peer has
-     * chosen. */
+    /* Limit the rate, because each hole-punching request makes this node ping addresses that the
+     * peer has chosen. */
     if (ci == NULL || ci->state != CIRCUIT_OPEN ||
         now < ci->called_ms + CALLED_MS || !r->cfg.is_member(peer, r->cfg.arg))
         return;

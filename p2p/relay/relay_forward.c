@@ -1,5 +1,5 @@
 /* Forwarding for other nodes: bytes are copied between the requester's stream and the stream to
- * the next hop. Each side is read only as fast as the other side accepts the bytes. */
+ * the next hop. Each stream is read only as fast as the other stream accepts the bytes. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -37,8 +37,8 @@ struct transit {
 };
 
 /* If the circuit is open, the stream's queued bytes are still sent, because they may contain a
- * packet that closes a connection. The other end reads them and then finishes its own
- * direction. */
+ * packet that closes a connection. The other end reads those bytes before it finishes its own
+ * direction of the stream. */
 static void drop_stream(struct stream **s, bool is_open)
 {
     if (*s == NULL)
@@ -72,8 +72,8 @@ static void end_transit(struct transit *p)
 
 /* ---- forwarding -----------------------------------------------------------*/
 
-/* Return flow-control credit to the sender if the other side keeps up and the speed limits allow
- * it. */
+/* Return flow-control credit to the sender if the receiving stream keeps up and the speed limits
+ * allow more data. */
 static void return_credit(struct lane *l)
 {
     const struct transit *p = l->transit;

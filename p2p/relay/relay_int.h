@@ -134,8 +134,8 @@ void transit_close_all(struct relay *r);
 
 /* ---- relay_direct.c -------------------------------------------------------*/
 
-/* Send this node's addresses to the peer, and ping all of the peer's addresses. The pings of
- * each side open its own NAT for the packets of the other side. */
+/* Send this node's addresses to the peer, and ping all of the peer's addresses. A node's outgoing
+ * pings make its NAT accept packets from the peer. */
 void circuit_punch(struct circuit *ci);
 /* Callbacks of struct quic_detour. */
 void relay_seen(const struct node_id *peer, const struct addr *at, bool is_pong,

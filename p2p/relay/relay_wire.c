@@ -15,7 +15,7 @@ static enum err put_ids(struct buf *out, const struct node_id *ids, size_t len)
     return e;
 }
 
-/* False: more bytes are needed. */
+/* Returns false if more bytes are needed. */
 static bool take_ids(struct cursor *c, size_t max, struct node_id *out,
                      size_t *len, enum err *e)
 {

@@ -20,7 +20,8 @@ struct node_kv;
 /* `kv` and `c` are borrowed and must outlive the result. ERR_NOMEM */
 ERR_RESULT enum err node_channels_new(struct node_kv *kv, struct catalogue *c,
                                       struct node_channels **out);
-/* Pending changes are not cancelled; they complete at the latest in node_kv_free(). May be NULL. */
+/* Pending changes are not cancelled; they complete at the latest in node_kv_free(). The argument
+ * may be NULL. */
 void node_channels_free(struct node_channels *ch);
 
 /* Like catalogue_set_channel(), with these additional errors:
@@ -29,7 +30,7 @@ void node_channels_free(struct node_channels *ch);
 void node_channels_set(struct node_channels *ch, const char *name,
                        const char *channel, const char *version,
                        catalogue_done_fn *done, void *arg);
-/* Clear the channels that point to a version that is about to be deleted. Otherwise they would
- * point to that version again if it were added later. */
+/* Clear the channels that point to a version that is about to be deleted. Otherwise those channels
+ * would become valid again if the version were added again later. */
 void node_channels_drop(struct node_channels *ch, const char *name,
                         const char *version);

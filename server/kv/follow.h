@@ -1,9 +1,10 @@
-/* Follow the consistent keys under a prefix: all of them are read again whenever one changes.
+/* Follow the consistent keys under a prefix: all of these keys are read again whenever one key
+ * changes.
  *
  *     kv_follow_new() -> begin, take for each key, end -> a key changes -> begin, ...
  *
- * The reads use this node's own copy of the keys, so they work even if a majority of the voters is
- * offline.
+ * The reads use this node's own copy of the keys, so reading works even if a majority of the
+ * voters is offline.
  *
  * Thread: the loop. */
 #pragma once

@@ -1,8 +1,8 @@
 /* The consistent keys of the cluster. This module connects raft/consensus.h to the node, and
  * retains recent changes for watchers.
  *
- * The keys exist only in a cluster with a member list, because a majority is undefined without
- * such a list.
+ * The keys exist only in a cluster with a member list, because a majority is undefined without a
+ * member list.
  *
  * Thread: the loop. */
 #pragma once
@@ -20,7 +20,7 @@ struct node;
 struct node_kv;
 
 ERR_RESULT enum err node_kv_new(struct node *n, struct node_kv **out);
-/* Call this before the node is closed. May be NULL. */
+/* Call this before the node is closed. The argument may be NULL. */
 void node_kv_free(struct node_kv *kv);
 
 /* The consensus module, for reading and writing keys. The pointer is borrowed. */
@@ -48,8 +48,8 @@ const struct kv_change *node_kv_after(const struct node_kv *kv,
 const struct kv_change *node_kv_next(const struct node_kv *kv,
                                      const struct kv_change *c);
 uint64_t node_kv_revision(const struct node_kv *kv); /* of the latest change */
-/* The number of times that all keys were replaced, for example by a snapshot. Such a reset can
- * lower the revision. For example, the revision is 0 after the node has left its cluster. */
+/* The number of times that all keys were replaced, for example by a snapshot. Replacing the keys
+ * can lower the revision. For example, the revision is 0 after the node has left its cluster. */
 uint64_t node_kv_resets(const struct node_kv *kv);
 
 /* Embedded in the caller's struct; `fn` runs after each change. */

@@ -96,7 +96,8 @@ static enum err apply_settings(struct node_settings *s,
     return e;
 }
 
-/* Save the settings for the next start. Values on trial are saved only after the trial succeeds. */
+/* Save the settings for the node's next startup. Values on trial are saved only after the trial
+ * succeeds. */
 static void save_settings(struct node_settings *s)
 {
     struct shared_settings *file = &s->next;

@@ -4,7 +4,7 @@
  *
  * New settings are on trial for two minutes. If this node loses its connections to all other
  * members during the trial, it restores the previous settings and retries later. Otherwise a wrong
- * value could isolate the node, and no correction could reach it.
+ * value could isolate the node, so that it could never receive a corrected value.
  *
  * Thread: the loop. */
 #pragma once
@@ -27,7 +27,7 @@ struct node_settings_config {
 
 ERR_RESULT enum err node_settings_new(const struct node_settings_config *cfg,
                                       struct node_settings **out);
-/* Call this before freeing the objects in the config. May be NULL. */
+/* Call this before freeing the objects in the config. The argument may be NULL. */
 void node_settings_free(struct node_settings *s);
 
 /* The settings in effect. Borrowed until control returns to the loop. */

@@ -10,7 +10,7 @@
  * that comes first in node.labels wins. A node's own configuration file, environment and flags
  * override all shared values.
  *
- * The values that apply are saved in the file `settings` in data_dir, for the next start:
+ * The values that apply are saved in the file `settings` in data_dir, for the node's next startup:
  *
  *     firn-settings 1
  *     log.level debug rack=a
@@ -61,9 +61,9 @@ void shared_key(const char *name, const char *label,
 void shared_key_parts(struct slice key, char name[static SHARED_LABEL_SIZE],
                       char label[static SHARED_LABEL_SIZE]);
 
-/* Store the setting given by `key` and `value` in `s`. The setting is ignored unless it is valid,
- * applies to the node identified by `labels` and `self`, and takes precedence over the value
- * already in `s`. */
+/* Store the setting given by `key` and `value` in `s`. The setting is ignored if it is invalid or
+ * does not apply to the node identified by `labels` and `self`. The setting is also ignored unless
+ * it takes precedence over the value already in `s`. */
 void shared_take(struct shared_settings *s, const struct config_texts *labels,
                  const struct node_id *self, struct slice key,
                  struct slice value);
