@@ -41,3 +41,6 @@ install(FILES ${PROJECT_SOURCE_DIR}/packaging/prometheus/firn.rules.yml
   DESTINATION ${CMAKE_INSTALL_DATADIR}/firn)
 install(FILES ${PROJECT_SOURCE_DIR}/packaging/firn.yaml
   DESTINATION ${CMAKE_INSTALL_DOCDIR})
+# The help refers to these pages. The container image is built without them.
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION ${CMAKE_INSTALL_DOCDIR} OPTIONAL
+  FILES_MATCHING PATTERN *.md)

@@ -252,7 +252,7 @@ static void print_ids(const json_t *nodes)
 /* Every word is quoted. Inside quotes Graphviz reads \" as a quote, \ and a
  * letter in a label as a command, and &name; as a character, so a text that
  * someone else chose has all three neutralised, after control characters
- * (term.h). */
+ * (table.h). */
 enum { WORD_MAX = 512 };
 
 static void put_escaped(FILE *f, const char *text)

@@ -1,4 +1,4 @@
-/* Notes of deleted blobs; deleted.h explains them. */
+/* Notes of deleted blobs; sweep.h explains them. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

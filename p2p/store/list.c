@@ -2,7 +2,7 @@
  *
  *     store_delete:
  *       enter the gate -> no user of a partial blob -> row and tags are removed and
- *       the hash is noted (deleted.h), in one commit -> the handle leaves the table
+ *       the hash is noted (sweep.h), in one commit -> the handle leaves the table
  *       -> files are removed -> answer
  *
  * Files are removed last. If a crash leaves some of them, the sweep after the start
@@ -654,7 +654,7 @@ struct remove_op {
     int64_t doubt;  /* the note of REMOVE_DOUBTFUL */
     bool stays;     /* it is needed */
     bool has_files;
-    uint64_t number; /* of its note in deleted.h, if is_noted */
+    uint64_t number; /* of its note in sweep.h, if is_noted */
     bool is_noted;
     bool had_children;
     uint64_t size;

@@ -33,7 +33,7 @@
  *     add, renamed and not committed   files without a row       adopted (sweep.h)
  *     filling a partial blob           partial, old set          scanned
  *     flush of a complete blob         row "not flushed"         partial, scanned
- *     deletion                         note, perhaps files       removed (deleted.h)
+ *     deletion                         note, perhaps files       removed (sweep.h)
  *     removal of unused contents       notes in doc_gone         checked again
  */
 

@@ -10,7 +10,7 @@
  *     all groups are valid, or only the tree is wrong   complete, with a new tree
  *     some groups are valid                             partial
  *     none                                              left alone, counted in the log
- *     no byte of content, or deleted (deleted.h)        removed
+ *     no byte of content, or deleted (see below)        removed
  *
  * Size and date are those of the file. Tags, documents and blobs of at most 16 KiB are
  * only in firn.db, and do not come back.
