@@ -851,8 +851,8 @@ static void appoint_heir(struct consensus *c, const struct node_id *heir)
     c->has_heir = true;
     c->heir = *heir;
     node_id_short(heir, id);
-    log_info(LOG_CLUSTER, "node %s begins the Raft log in place of this node",
-             id);
+    log_info(LOG_CLUSTER,
+             "this node cannot create the Raft log, so node %s creates it", id);
 }
 
 static void accept_appointment(struct consensus *c)

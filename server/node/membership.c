@@ -84,7 +84,8 @@ static enum err save_cluster(const struct node *n, const struct join_cluster *c)
     return e;
 }
 
-/* Save the current cluster, unless the file already describes the next cluster. Records of the
+/* Save the member list, unless the node is changing clusters and the file already describes
+ * the new one. Records of the
  * former cluster may still arrive while the node is changing clusters. */
 static enum err save_current(const struct node *n)
 {
