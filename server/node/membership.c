@@ -85,8 +85,7 @@ static enum err save_cluster(const struct node *n, const struct join_cluster *c)
 }
 
 /* Save the member list, unless the node is changing clusters and the file already describes
- * the new one. Records of the
- * former cluster may still arrive while the node is changing clusters. */
+ * the new one. Records of the former cluster may still arrive during that change. */
 static enum err save_current(const struct node *n)
 {
     return n->cluster.is_superseded ? ERR_OK : save_cluster(n, n->cluster.now);
