@@ -36,7 +36,7 @@ TEST(redact, other_strings_are_unchanged)
         "/authors/1?secret=true",
         "/x?token=&name=code",
         "firn_transfers_total joined documents",
-        "node" KEY32 "doc" KEY32,
+        ("node" KEY32 "doc" KEY32),
     };
 
     for (size_t i = 0; i < sizeof same / sizeof *same; i++)
