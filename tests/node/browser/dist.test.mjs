@@ -16,8 +16,7 @@ const files = ['index.html',
 const read = (name) => readFileSync(join(web, 'dist', name));
 
 test('the page is small', () => {
-  // The node serves the files at this level.
-  const total = files.reduce((sum, f) => sum + gzipSync(read(f), { level: 9 }).length, 0);
+  const total = files.reduce((sum, f) => sum + gzipSync(read(f)).length, 0);
   assert.ok(total < 100 * 1024, `${total} bytes gzipped`);
 });
 
