@@ -21,7 +21,7 @@
 
 struct core;
 
-/* What a connected peer can learn from the node protocol. */
+/* The information that a connected peer may receive by the node protocol. */
 enum peer_right {
     PEER_SEES_GRAPH,
     PEER_SEES_ANNOUNCEMENTS,

@@ -12,7 +12,7 @@
 
 #include "server/node/membership.h"
 
-/* Who can read one blob or document from this node. */
+/* The peers that can read one blob or document from this node. */
 struct share {
     enum access_rule rule;
     bool is_opened;      /* this request created or extended the share */

@@ -350,7 +350,7 @@ char *problem_document(enum problem p, const char *detail, const char *pointer,
  * two meet.
  *
  * Thread: any; no state. */
-/* What the request was about: says which "not found" and "conflict" it is. */
+/* The subject of a request selects the problem for "not found" and "conflict". */
 enum subject {
     SUBJECT_NODE,
     SUBJECT_BLOB,
@@ -363,5 +363,5 @@ enum subject {
     SUBJECT_AUTHOR
 };
 
-/* What to reply when a job about `s` ended with `e`, not ERR_OK. */
+/* The problem to report when a job about `s` has failed with `e`. */
 enum problem problem_from_err(enum err e, enum subject s);

@@ -42,7 +42,7 @@ struct acl_peer {
     bool is_listed; /* the peer is on the list of ACCESS_LIST */
 };
 
-/* Who makes the request. For a peer, only `peer` is set. For a direct API caller, only
+/* The origin of a request. For a peer, only `peer` is set. For a direct API caller, only
  * `is_caller` is set. For an API caller whose request a peer has forwarded, both are set. */
 struct acl_who {
     const struct acl_peer *peer;
