@@ -1765,6 +1765,7 @@ static void leave_cluster(struct consensus *c)
         drop_status(c, s);
     c->member = (struct raft_member){0};
     c->has_former_data = true;
+    c->hinted_voters_len = 0;
     c->is_founder = c->has_heir = c->has_hint = c->is_recovering = false;
     c->why[0] = '\0';
     /* Revisions restart in the next cluster. */
@@ -1804,6 +1805,29 @@ void consensus_set_level(struct consensus *c, uint32_t level)
         (void)!frames_send(c->frames, FRAME_LEVEL,
                            (struct slice){(uint8_t *)&level, sizeof level},
                            (struct slice){0});
+}
+
+size_t consensus_get_voters(const struct consensus *c,
+                            struct node_id out[static CONSENSUS_VOTERS_MAX])
+{
+    size_t len = 0;
+
+    for (size_t i = 0; i < c->state.servers_len; i++)
+        if (c->servers[i].role == CONSENSUS_VOTER && len < CONSENSUS_VOTERS_MAX)
+            out[len++] = c->servers[i].node;
+    if (len > 0)
+        return len;
+    memcpy(out, c->hinted_voters, c->hinted_voters_len * sizeof *out);
+    return c->hinted_voters_len;
+}
+
+void consensus_hint_voters(struct consensus *c, const struct node_id *ids,
+                           size_t len)
+{
+    c->hinted_voters_len = 0;
+    for (size_t i = 0; i < len && i < CONSENSUS_VOTERS_MAX; i++)
+        c->hinted_voters[c->hinted_voters_len++] = ids[i];
+    reconcile(c);
 }
 
 /* Would the online voters still be a majority without this member? */

@@ -77,6 +77,19 @@ void consensus_enter(struct consensus *c, const struct hash *cluster,
  * and whenever the level changes. */
 void consensus_set_level(struct consensus *c, uint32_t level);
 
+/* The most voters that a server list has: five, and those that are being replaced. */
+#define CONSENSUS_VOTERS_MAX 10
+
+/* Copy the voters of this node's server list to `out`, and return their number. A node that has no
+ * server list yet returns the members of consensus_hint_voters(). */
+size_t consensus_get_voters(const struct consensus *c,
+                            struct node_id out[static CONSENSUS_VOTERS_MAX]);
+/* Name the members that this node queries first when it knows no leader, such as the voters in a
+ * join response. Call this after consensus_enter(). A wrong hint only delays the search. Ids
+ * beyond CONSENSUS_VOTERS_MAX are ignored. */
+void consensus_hint_voters(struct consensus *c, const struct node_id *ids,
+                           size_t len);
+
 /* Call this before a member leaves or is removed. If the cluster needs that member's vote,
  * another member becomes a voter. `done` runs once, within a few seconds.
  *   ERR_TIMEOUT  the remaining members may lack a majority

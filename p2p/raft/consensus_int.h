@@ -112,6 +112,9 @@ struct consensus {
     struct map statuses; /* id of a member -> struct member_status */
     bool has_hint;
     struct node_id hint; /* the leader according to another member */
+    /* from consensus_hint_voters() */
+    struct node_id hinted_voters[CONSENSUS_VOTERS_MAX];
+    size_t hinted_voters_len;
 
     struct map links;      /* id of a node -> struct raft_link */
     struct list forwarded; /* struct forwarded_call */

@@ -160,6 +160,18 @@ static void on_accept(struct conn *c, void *arg)
     consensus_accept(c, ((struct node_kv *)arg)->consensus);
 }
 
+_Static_assert(NODE_VOTERS_MAX == CONSENSUS_VOTERS_MAX, "the same limit");
+
+static size_t get_voters(struct node_id *out, void *arg)
+{
+    return consensus_get_voters(((struct node_kv *)arg)->consensus, out);
+}
+
+static void hint_voters(const struct node_id *ids, size_t len, void *arg)
+{
+    consensus_hint_voters(((struct node_kv *)arg)->consensus, ids, len);
+}
+
 /* ---- creation and shutdown ------------------------------------------------*/
 
 enum err node_kv_new(struct node *n, struct node_kv **out)
@@ -196,8 +208,11 @@ enum err node_kv_new(struct node *n, struct node_kv **out)
         free(kv);
         return e;
     }
-    n->raft = (struct node_raft){
-        .accept = on_accept, .changed = on_cluster, .arg = kv};
+    n->raft = (struct node_raft){.accept = on_accept,
+                                 .changed = on_cluster,
+                                 .get_voters = get_voters,
+                                 .hint_voters = hint_voters,
+                                 .arg = kv};
     on_cluster(false, kv);
     *out = kv;
     return ERR_OK;

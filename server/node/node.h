@@ -186,8 +186,13 @@ struct node_raft {
     /* The node belongs to another cluster, or to none, or the list of members is another
      * one. `is_new`: it has made the cluster just now. */
     void (*changed)(bool is_new, void *arg);
+    /* As consensus_get_voters(); `out` has space for NODE_VOTERS_MAX ids. */
+    size_t (*get_voters)(struct node_id *out, void *arg);
+    /* As consensus_hint_voters(). Call this after `changed`. */
+    void (*hint_voters)(const struct node_id *ids, size_t len, void *arg);
     void *arg;
 };
+#define NODE_VOTERS_MAX 10
 
 /* Connections by HTTPS (server/nat/tunnels.h), as in relay_config. */
 struct node_tunnels {
