@@ -68,15 +68,15 @@ export class Firnd {
    * namespace to run in (netns.mjs); it then listens there on all addresses.
    * `http`: an address there that serves HTTP to other namespaces as well.
    * `shell`: a line for sh that becomes the node by `exec "$0" "$@"`.
-   * `program`: instead of $FIRND. */
+   * `program`: instead of $FIRND. `listen`: the address for peers. */
   static async start(scope, { dir, args = [], env = {}, discovery = [],
-    cluster = randomUUID(), ns, http, shell, program } = {}) {
+    cluster = randomUUID(), ns, http, shell, program, listen } = {}) {
     const node = new Firnd();
     node.#ns = ns;
     node.#shell = shell;
     node.#program = program ?? process.env.FIRND;
     node.#open = http;
-    node.#listen = ns ? '0.0.0.0:0' : '127.0.0.1:0';
+    node.#listen = listen ?? (ns ? '0.0.0.0:0' : '127.0.0.1:0');
     const own = { after() {} };
     node.dir = dir ?? tempDir(own);
     node.#args = [...SOURCES.map((name) =>

@@ -1,0 +1,124 @@
+// Measurements of large clusters of real nodes; ./run describes them. Each node has default
+// settings, an address of its own behind an Ethernet MTU, and its data in memory.
+//
+//   fleet.mjs NAME [NODES] [TIMES]
+
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { median, MiB, note, table } from '../bench/runs.mjs';
+import { cpuOf, Fleet, watchIdle } from '../node/lib/fleet.mjs';
+import { scoped } from '../node/lib/scope.mjs';
+
+const BATCH = 15;
+const SETTLE_MS = 90_000; // unused connections are closed after a minute
+const WATCH_MS = 60_000;
+
+const rows = [];
+
+function report(what, value, limit) {
+  const isMissed = value > limit;
+  if (isMissed) process.exitCode = 1;
+  rows.push([what, value.toFixed(2), limit === undefined ? '' : `${limit}${isMissed ? ' MISSED' : ''}`]);
+  note(rows.at(-1).join('  '));
+}
+
+const createFleet = (scope, args) => Fleet.create(scope,
+  { args, ms: 180_000, address: (i) => `10.77.${1 + Math.floor(i / 250)}.${1 + i % 250}` });
+
+async function growTo(fleet, size) {
+  while (fleet.nodes.length < size) {
+    await fleet.grow(Math.min(BATCH, size - fleet.nodes.length));
+    note(`${fleet.nodes.length} members`);
+  }
+}
+
+/** Returns the mean CPU time of a node from its start until 10 s after the last node is ready. */
+const joinAtOnce = (size) => scoped(async (scope) => {
+  const fleet = await createFleet(scope);
+  const start = performance.now();
+  await fleet.grow(size - 1);
+  report(`${size} nodes join at once, s`, (performance.now() - start) / 1000, 90);
+  await sleep(10_000);
+  const cpu = fleet.nodes.reduce((sum, node) => sum + cpuOf(node), 0) / size;
+  report(`CPU time of each of ${size} nodes, s`, cpu);
+  return cpu;
+});
+
+async function join(size = 64) {
+  const small = await joinAtOnce(16);
+  report(`CPU time of a node at ${size} / at 16`, await joinAtOnce(size) / small, 5);
+}
+
+const rollout = (size = 64, times = 5) => scoped(async (scope) => {
+  const fleet = await createFleet(scope);
+  const copies = [];
+  await growTo(fleet, size);
+  await sleep(30_000);
+  for (let i = 0; i < times; i++) {
+    const start = performance.now();
+    copies.push(await fleet.rollOut(`image-${i}`, 30 * MiB));
+    note(`${copies[i].toFixed(2)} copies in ${((performance.now() - start) / 1000).toFixed(1)} s`);
+    await sleep(5000);
+  }
+  report(`copies that the origin sends to ${size} nodes, median`, median(copies), 3);
+  report('the same, most', Math.max(...copies), 3);
+});
+
+async function measureIdle(fleet) {
+  const size = fleet.nodes.length;
+  await sleep(SETTLE_MS);
+  const leader = fleet.nodes.indexOf(await fleet.leader());
+  const idle = await watchIdle(fleet.nodes, WATCH_MS);
+  report(`${size} idle nodes: datagrams/s, median`, median(idle.datagrams), 40);
+  report('datagrams/s, mean, counted by the kernel', idle.kernelDatagrams);
+  report('datagrams/s, leader', idle.datagrams[leader]);
+  report('% of a core, median', 100 * median(idle.cpu), 1);
+  report('% of a core, leader', 100 * idle.cpu[leader], 3);
+  report('resident MiB, most', Math.max(...idle.memory) / MiB, 64);
+}
+
+const idle = (size = 100) => scoped(async (scope) => {
+  const fleet = await createFleet(scope);
+  for (const step of size > 30 ? [30, size] : [size]) {
+    await growTo(fleet, step);
+    await measureIdle(fleet);
+  }
+  await fleet.fetchEverywhere();
+  report('nodes that fetched by name, by hash and as an image', size);
+  await fleet.callEverywhere();
+  report('nodes that called all others', size);
+});
+
+const churn = (size = 300) => scoped(async (scope) => {
+  const fleet = await createFleet(scope, ['--cluster.expire_after=20s']);
+  const settled = async () => {
+    await sleep(SETTLE_MS);
+    return watchIdle(fleet.nodes, WATCH_MS);
+  };
+  await growTo(fleet, 5);
+  const before = await settled();
+  for (let done = 0; done < size; done += 10) {
+    await fleet.churn(Math.min(10, size - done));
+    note(`${Math.min(done + 10, size)} ephemeral nodes have come and gone`);
+  }
+  await fleet.untilExpired();
+  const after = await settled();
+  for (const what of ['datagrams', 'memory']) {
+    note(`${what} before: ${before[what].map(Math.round)}; after: ${after[what].map(Math.round)}`);
+    report(`${what} after ${size} ephemeral nodes / before, most`,
+      Math.max(...after[what].map((value, i) => value / before[what][i])), 1.5);
+  }
+});
+
+if (readFileSync('/proc/net/dev', 'latin1').match(/^ *\S+:/gm).length !== 1) {
+  throw new Error('these measurements need a network namespace of their own');
+}
+execFileSync('ip', ['link', 'set', 'lo', 'mtu', '1500']);
+execFileSync('ip', ['addr', 'add', '10.77.0.1/16', 'dev', 'lo']);
+process.env.FIRN_TMP ??= '/dev/shm';
+
+const [name, ...numbers] = process.argv.slice(2);
+await { join, rollout, idle, churn }[name](...numbers.map((n) => Number(n) || undefined));
+console.log(`${table(name, ['', 'measured', 'limit'], rows)}\n`);
