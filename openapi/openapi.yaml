@@ -3038,7 +3038,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Cluster"}
-              example: {state: member, name: office, founder: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, members: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, name: garage, since: "2026-11-20T10:11:12.345Z", added_by: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, connected: true, self: false}], keys: {state: ready, error: null, leader: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, voters: [ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6], term: 1, revision: 17}, feature_level: {current: 2, supported: 2, held_back_by: []}}
+              example: {state: member, name: office, founder: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, members: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, name: garage, since: "2026-11-20T10:11:12.345Z", added_by: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, connected: true, self: false}], keys: {state: ready, error: null, leader: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, voters: [ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6], term: 1, revision: 17}, feature_level: {current: 3, supported: 3, held_back_by: []}}
         default: {$ref: "#/components/responses/Problem"}
     post:
       operationId: newCluster

@@ -15,10 +15,13 @@ enum feature_level {
     FEATURE_LEVEL_BASE = 1,
     /* Raft snapshots must have a hash; the member list has LEVEL records. */
     FEATURE_LEVEL_SNAPSHOT_HASH,
+    /* The member list has ephemeral members, expiries and checkpoints. */
+    FEATURE_LEVEL_FLEET,
 
-    FEATURE_LEVEL_MAX = FEATURE_LEVEL_SNAPSHOT_HASH
+    FEATURE_LEVEL_MAX = FEATURE_LEVEL_FLEET
 };
 
 /* The ALPN of Raft at each level, from FEATURE_LEVEL_BASE on. It keeps a member
  * that does not support the cluster's level away from the log. */
-#define FEATURE_LEVEL_RAFT_ALPNS {"/firn/raft/1", "/firn/raft/2"}
+#define FEATURE_LEVEL_RAFT_ALPNS                                               \
+    {"/firn/raft/1", "/firn/raft/2", "/firn/raft/3"}

@@ -221,7 +221,8 @@ static const char *check_invitation(const struct join *j,
     if (!node_id_equal(&code.by, &j->cfg.key->id))
         return "This invitation works only at the node that created it.";
     if (code.is_used && (!node_id_equal(&code.used_by, guest) ||
-                         members_was_removed(c->members, guest)))
+                         (members_was_removed(c->members, guest) &&
+                          !members_was_expired(c->members, guest))))
         return "This invitation was already used.";
     return NULL;
 }

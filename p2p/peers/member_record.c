@@ -29,13 +29,14 @@ static bool read_u32(struct cursor *c, uint32_t max, uint32_t *out)
     return true;
 }
 
-static bool read_flag(struct cursor *c, bool *out)
+static bool read_flags(struct cursor *c, bool *first, bool *is_ephemeral)
 {
     uint8_t v;
 
-    if (!cursor_u8(c, &v) || v > 1)
+    if (!cursor_u8(c, &v) || v > (1 | MEMBER_IS_EPHEMERAL))
         return false;
-    *out = v == 1;
+    *first = (v & 1) != 0;
+    *is_ephemeral = (v & MEMBER_IS_EPHEMERAL) != 0;
     return true;
 }
 
@@ -44,7 +45,7 @@ static bool read_add(struct cursor *c, struct member_record *r)
     uint64_t len;
 
     return read_u32(c, EPOCH_MAX, &r->epoch) && r->epoch > 0 &&
-           read_flag(c, &r->has_code) &&
+           read_flags(c, &r->has_code, &r->is_ephemeral) &&
            (!r->has_code || read_id(c, &r->code)) &&
            field_number(c, NODE_NAME_MAX, &len) &&
            cursor_slice(c, len, &r->name) &&
@@ -69,7 +70,7 @@ static bool read_body(struct cursor *c, struct member_record *r)
 {
     uint8_t kind;
 
-    if (!cursor_u8(c, &kind) || kind < MEMBER_ADD || kind > MEMBER_LEVEL ||
+    if (!cursor_u8(c, &kind) || kind < MEMBER_ADD || kind > MEMBER_EXPIRE ||
         !read_id(c, &r->subject) || !read_id(c, &r->by) ||
         !read_u32(c, EPOCH_MAX, &r->by_epoch) ||
         !field_number(c, MEMBER_TIME_MAX, &r->at_ms))
@@ -80,9 +81,13 @@ static bool read_body(struct cursor *c, struct member_record *r)
         return read_add(c, r);
     case MEMBER_REMOVE:
         return read_remove(c, r);
+    case MEMBER_EXPIRE:
+        r->kind = MEMBER_REMOVE;
+        r->is_expiry = true;
+        return read_u32(c, EPOCH_MAX, &r->epoch) && r->epoch > 0;
     case MEMBER_INVITE:
         return field_number(c, MEMBER_TIME_MAX, &r->expires_ms) &&
-               read_flag(c, &r->is_reusable);
+               read_flags(c, &r->is_reusable, &r->is_ephemeral);
     case MEMBER_WITHDRAW:
         return true;
     case MEMBER_LEVEL:

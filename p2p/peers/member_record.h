@@ -23,8 +23,15 @@ enum member_kind {
     MEMBER_REMOVE,
     MEMBER_INVITE,
     MEMBER_WITHDRAW,
-    MEMBER_LEVEL /* requires FEATURE_LEVEL_SNAPSHOT_HASH or higher */
+    MEMBER_LEVEL, /* requires FEATURE_LEVEL_SNAPSHOT_HASH or higher */
+    /* Requires FEATURE_LEVEL_FLEET. It is parsed as a REMOVE with `is_expiry`. */
+    MEMBER_EXPIRE
 };
+
+/* The bits of the flag byte of an ADD and of an INVITE. */
+#define MEMBER_HAS_CODE 1     /* ADD */
+#define MEMBER_IS_REUSABLE 1  /* INVITE */
+#define MEMBER_IS_EPHEMERAL 2 /* requires FEATURE_LEVEL_FLEET */
 
 /* If only some kinds of record use a field, the field's comment names those kinds. */
 struct member_record {
@@ -45,6 +52,8 @@ struct member_record {
     size_t keeps_len;          /* number of ids in `keeps` */
     uint64_t expires_ms;       /* INVITE */
     bool is_reusable;          /* INVITE */
+    bool is_ephemeral;         /* ADD, INVITE */
+    bool is_expiry;            /* REMOVE */
     uint32_t level;            /* LEVEL */
     bool was_admitted, counts; /* computed by members.c */
     bool is_needed;            /* working state of members_remove() */

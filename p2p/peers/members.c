@@ -110,7 +110,7 @@ static bool is_ended(const struct members *m, const struct member_record *add)
     return false;
 }
 
-/* Find an ADD for `id` and `epoch`. If `must_count` is true, the ADD must have `counts` set;
+/* Find an ADD that lets `id` sign records in `epoch`, which an ephemeral ADD does not. If `must_count` is true, the ADD must have `counts` set;
  * otherwise it must have `was_admitted` set. */
 static const struct member_record *find_add(const struct members *m,
                                             const struct node_id *id,
@@ -119,7 +119,7 @@ static const struct member_record *find_add(const struct members *m,
     const struct member_record *r;
 
     for (size_t it = first_about(m, id); (r = next_about(m, id, &it)) != NULL;)
-        if (r->kind == MEMBER_ADD && r->epoch == epoch &&
+        if (r->kind == MEMBER_ADD && r->epoch == epoch && !r->is_ephemeral &&
             (must_count ? r->counts : r->was_admitted))
             return r;
     return NULL;
@@ -146,6 +146,22 @@ static void follow_chains(struct members *m, bool with_removals)
                 *mark = is_more = true;
         }
     }
+}
+
+/* True if a node ends its own membership with this record. */
+static bool is_departure(const struct members *m, const struct member_record *r)
+{
+    const struct member_record *add;
+
+    if (r->kind != MEMBER_REMOVE || r->is_expiry || r->epoch != r->by_epoch ||
+        !node_id_equal(&r->subject, &r->by))
+        return false;
+    for (size_t it = first_about(m, &r->by);
+         (add = next_about(m, &r->by, &it)) != NULL;)
+        if (add->kind == MEMBER_ADD && add->was_admitted &&
+            add->epoch == r->epoch)
+            return true;
+    return false;
 }
 
 static uint32_t removed_epoch(const struct members *m, const struct node_id *id)
@@ -195,7 +211,8 @@ static void list_members(struct members *m)
         *one = (struct cluster_member){.id = r->subject,
                                        .epoch = r->epoch,
                                        .by = r->by,
-                                       .since_ms = r->at_ms};
+                                       .since_ms = r->at_ms,
+                                       .is_ephemeral = r->is_ephemeral};
         memcpy(one->name, r->name.ptr, r->name.len);
         m->list_len++;
     }
@@ -215,7 +232,8 @@ static void evaluate_records(struct members *m)
         struct member_record *r = &m->at[i];
 
         if (r->kind == MEMBER_REMOVE || r->kind == MEMBER_LEVEL)
-            r->counts = find_add(m, &r->by, r->by_epoch, false) != NULL;
+            r->counts = find_add(m, &r->by, r->by_epoch, false) != NULL ||
+                        is_departure(m, r);
         if (r->kind == MEMBER_LEVEL && r->counts && r->level > m->level)
             m->level = r->level;
     }
@@ -551,23 +569,37 @@ bool members_was_removed(const struct members *m, const struct node_id *id)
     return false;
 }
 
+/* How a membership ended. If several removals are concurrent, the highest value applies. */
+enum ending { ENDED_EXPIRED, ENDED_LEFT, ENDED_EXPELLED };
+
+static enum ending find_ending(const struct members *m,
+                               const struct node_id *id)
+{
+    uint32_t epoch = removed_epoch(m, id);
+    /* Without a removal, the node's admission was cancelled. */
+    enum ending how = epoch == 0 ? ENDED_EXPELLED : ENDED_EXPIRED;
+    const struct member_record *r;
+
+    for (size_t it = first_about(m, id);
+         (r = next_about(m, id, &it)) != NULL;) {
+        if (r->kind != MEMBER_REMOVE || !r->counts || r->epoch != epoch ||
+            r->is_expiry)
+            continue;
+        if (!node_id_equal(&r->by, id))
+            return ENDED_EXPELLED;
+        how = ENDED_LEFT;
+    }
+    return how;
+}
+
 bool members_was_expelled(const struct members *m, const struct node_id *id)
 {
-    const struct member_record *r, *last = NULL;
+    return members_was_removed(m, id) && find_ending(m, id) == ENDED_EXPELLED;
+}
 
-    for (size_t it = first_about(m, id); (r = next_about(m, id, &it)) != NULL;)
-        if (r->kind == MEMBER_REMOVE && r->counts &&
-            (last == NULL || r->at_ms > last->at_ms))
-            last = r;
-    if (last == NULL || !node_id_equal(&last->by, id))
-        return members_was_removed(m, id);
-    /* A node that left voluntarily still counts as expelled if another member also removed
-     * it. */
-    for (size_t it = first_about(m, id); (r = next_about(m, id, &it)) != NULL;)
-        if (r->kind == MEMBER_REMOVE && r->counts && r->epoch == last->epoch &&
-            !node_id_equal(&r->by, id))
-            return members_was_removed(m, id);
-    return false;
+bool members_was_expired(const struct members *m, const struct node_id *id)
+{
+    return members_was_removed(m, id) && find_ending(m, id) == ENDED_EXPIRED;
 }
 
 uint64_t members_removed_ms(const struct members *m, const struct node_id *id)
@@ -612,8 +644,8 @@ static void find_use(const struct members *m, struct members_code *out)
     for (size_t i = 0; i < m->len; i++) {
         const struct member_record *r = &m->at[i];
 
-        if (r->kind != MEMBER_ADD || !r->has_code || r->at_ms >= first ||
-            !node_id_equal(&r->code, &out->id))
+        if (r->kind != MEMBER_ADD || !r->was_admitted || !r->has_code ||
+            r->at_ms >= first || !node_id_equal(&r->code, &out->id))
             continue;
         first = r->at_ms;
         out->is_used = true;
@@ -627,13 +659,14 @@ static bool read_code(const struct members *m, const struct member_record *r,
     const struct cluster_member *by = members_get(m, &r->by);
 
     if (r->kind != MEMBER_INVITE || by == NULL || by->epoch != r->by_epoch ||
-        is_revoked(m, &r->subject))
+        by->is_ephemeral || is_revoked(m, &r->subject))
         return false;
     *out = (struct members_code){.id = r->subject,
                                  .by = r->by,
                                  .made_ms = r->at_ms,
                                  .expires_ms = r->expires_ms,
-                                 .is_reusable = r->is_reusable};
+                                 .is_reusable = r->is_reusable,
+                                 .is_ephemeral = r->is_ephemeral};
     find_use(m, out);
     return true;
 }
@@ -663,6 +696,15 @@ bool members_next_code(const struct members *m, uint64_t now_ms, size_t *it,
 }
 
 /* ---- changes ------------------------------------------------------------*/
+
+/* Returns NULL unless `key` belongs to a member that may change the list. */
+static const struct cluster_member *get_signer(const struct members *m,
+                                               const struct key *key)
+{
+    const struct cluster_member *by = members_get(m, &key->id);
+
+    return by != NULL && !by->is_ephemeral ? by : NULL;
+}
 
 /* Sign and add the record, then free `b`. */
 static enum err end_record(struct members *m, const struct key *key,
@@ -701,8 +743,10 @@ enum err members_add(struct members *m, const struct key *key,
     bool is_first = m->len == 0 && node_id_equal(&key->id, &m->founder) &&
                     node_id_equal(id, &m->founder);
     struct cluster_member founder = {.id = key->id, .epoch = 1};
-    const struct cluster_member *by =
-        is_first ? &founder : members_get(m, &key->id);
+    const struct cluster_member *by = is_first ? &founder : get_signer(m, key);
+    struct members_code known;
+    bool is_ephemeral =
+        code != NULL && members_code(m, code, &known) && known.is_ephemeral;
     struct field_writer w;
     struct buf b;
 
@@ -714,7 +758,8 @@ enum err members_add(struct members *m, const struct key *key,
         return ERR_LIMIT;
     w = member_record_begin(&b, MEMBER_ADD, id, &by->id, by->epoch, now_ms);
     field_put_varint(&w, next_epoch(m, id));
-    field_put_u8(&w, code != NULL);
+    field_put_u8(&w, (code != NULL ? MEMBER_HAS_CODE : 0) |
+                         (is_ephemeral ? MEMBER_IS_EPHEMERAL : 0));
     if (code != NULL)
         field_put_bytes(&w, code->b, NODE_ID_LEN);
     field_put_text(&w, name, strlen(name));
@@ -773,7 +818,7 @@ enum err members_remove(struct members *m, const struct key *key,
     size_t vouched = 0;
     struct buf b;
 
-    if (by == NULL)
+    if (by == NULL || (by->is_ephemeral && by != one))
         return ERR_ACCESS;
     if (one == NULL)
         return ERR_NOT_FOUND;
@@ -791,11 +836,30 @@ enum err members_remove(struct members *m, const struct key *key,
     return end_record(m, key, &b, &w);
 }
 
-enum err members_invite(struct members *m, const struct key *key,
-                        const struct node_id *code, uint64_t expires_ms,
-                        bool is_reusable, uint64_t now_ms)
+enum err members_expire(struct members *m, const struct key *key,
+                        const struct node_id *id, uint64_t now_ms)
 {
-    const struct cluster_member *by = members_get(m, &key->id);
+    const struct cluster_member *by = get_signer(m, key);
+    const struct cluster_member *one = members_get(m, id);
+    struct field_writer w;
+    struct buf b;
+
+    if (by == NULL)
+        return ERR_ACCESS;
+    if (one == NULL)
+        return ERR_NOT_FOUND;
+    if (!one->is_ephemeral)
+        return ERR_INVALID;
+    w = member_record_begin(&b, MEMBER_EXPIRE, id, &by->id, by->epoch, now_ms);
+    field_put_varint(&w, one->epoch);
+    return end_record(m, key, &b, &w);
+}
+
+static enum err invite(struct members *m, const struct key *key,
+                       const struct node_id *code, uint64_t expires_ms,
+                       uint8_t flags, uint64_t now_ms)
+{
+    const struct cluster_member *by = get_signer(m, key);
     struct field_writer w;
     struct buf b;
 
@@ -805,14 +869,34 @@ enum err members_invite(struct members *m, const struct key *key,
                             now_ms);
     field_put_varint(&w, expires_ms < MEMBER_TIME_MAX ? expires_ms
                                                       : MEMBER_TIME_MAX);
-    field_put_u8(&w, is_reusable);
+    field_put_u8(&w, flags);
     return end_record(m, key, &b, &w);
+}
+
+enum err members_invite(struct members *m, const struct key *key,
+                        const struct node_id *code, uint64_t expires_ms,
+                        bool is_reusable, uint64_t now_ms)
+{
+    return invite(m, key, code, expires_ms,
+                  is_reusable ? MEMBER_IS_REUSABLE : 0, now_ms);
+}
+
+enum err members_invite_ephemeral(struct members *m, const struct key *key,
+                                  const struct node_id *code,
+                                  uint64_t expires_ms, bool is_reusable,
+                                  uint64_t now_ms)
+{
+    if (m->level < FEATURE_LEVEL_FLEET)
+        return ERR_UNSUPPORTED;
+    return invite(m, key, code, expires_ms,
+                  MEMBER_IS_EPHEMERAL | (is_reusable ? MEMBER_IS_REUSABLE : 0),
+                  now_ms);
 }
 
 enum err members_revoke(struct members *m, const struct key *key,
                         const struct node_id *code, uint64_t now_ms)
 {
-    const struct cluster_member *by = members_get(m, &key->id);
+    const struct cluster_member *by = get_signer(m, key);
     struct members_code known;
     struct field_writer w;
     struct buf b;
@@ -829,7 +913,7 @@ enum err members_revoke(struct members *m, const struct key *key,
 enum err members_raise_level(struct members *m, const struct key *key,
                              uint32_t level, uint64_t now_ms)
 {
-    const struct cluster_member *by = members_get(m, &key->id);
+    const struct cluster_member *by = get_signer(m, key);
     struct field_writer w;
     struct buf b;
 

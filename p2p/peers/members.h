@@ -3,6 +3,7 @@
  *
  *     ADD      admits a node. Each new membership of a node has a higher number, its epoch
  *     REMOVE   ends one membership of a node, and all its earlier memberships
+ *     EXPIRE   a REMOVE of an ephemeral member that does not expel it
  *     INVITE   announces an invitation ("code") by its public key
  *     WITHDRAW revokes an invitation
  *     LEVEL    raises the feature level (base/feature_level.h)
@@ -20,6 +21,7 @@
  *     the REMOVE lists as still admitted (it "vouches" for them). Without this rule, a stolen
  *     node could admit a new key through a member that has not yet received the removal.
  *   - A LEVEL counts if its signer was ever admitted, so the feature level never decreases.
+ *   - The only record of an ephemeral member that counts is the REMOVE of itself.
  *
  * docs/protocol.md, "Clusters", describes the encoding.
  *
@@ -44,6 +46,7 @@ struct cluster_member {
     uint32_t epoch;
     struct node_id by; /* the admitting node; for the founder, itself */
     uint64_t since_ms; /* time of admission, by the wall clock of `by` */
+    bool is_ephemeral; /* admitted with an ephemeral invitation */
     char name[NODE_NAME_MAX + 1]; /* name at admission; "" if unknown */
 };
 
@@ -51,7 +54,8 @@ struct members_code {
     struct node_id id; /* public half of the code's key */
     struct node_id by;
     uint64_t made_ms, expires_ms;
-    bool is_reusable; /* any member accepts it, from any number of nodes */
+    bool is_reusable;  /* any member accepts it, from any number of nodes */
+    bool is_ephemeral; /* the nodes that it admits are ephemeral members */
     bool is_used;
     struct node_id used_by; /* the first node that used it */
 };
@@ -76,8 +80,10 @@ const struct cluster_member *members_next(const struct members *m, size_t *it);
 size_t members_len(const struct members *m);
 /* True if `id` was a member and no longer is. */
 bool members_was_removed(const struct members *m, const struct node_id *id);
-/* As members_was_removed(), but false for a node that left voluntarily. */
+/* As members_was_removed(), but false for a node that left voluntarily or expired. */
 bool members_was_expelled(const struct members *m, const struct node_id *id);
+/* True if the node's latest membership ended by members_expire() alone. */
+bool members_was_expired(const struct members *m, const struct node_id *id);
 /* The time of the node's latest removal, or 0 if it was never removed. */
 uint64_t members_removed_ms(const struct members *m, const struct node_id *id);
 
@@ -105,12 +111,13 @@ const struct hash *members_fingerprint(const struct members *m);
 
 /* Each function signs a record with a member's key and adds it. `now_ms` is the
  * wall clock.
- *   ERR_ACCESS     `key` does not belong to a member
+ *   ERR_ACCESS     `key` does not belong to a member, or belongs to an ephemeral member
+ *                  that does anything but remove itself
  *   ERR_LIMIT      there are too many members or records
  *   ERR_NOMEM */
 
 /* Returns ERR_EXISTS if `id` is already a member. `code` may be NULL and `name`
- * may be "". The founder adds itself first. */
+ * may be "". The founder adds itself first. The new member is ephemeral if `code` is. */
 ERR_RESULT enum err members_add(struct members *m, const struct key *key,
                                 const struct node_id *id,
                                 const struct node_id *code, const char *name,
@@ -121,10 +128,22 @@ ERR_RESULT enum err members_add(struct members *m, const struct key *key,
  *                  stay admitted */
 ERR_RESULT enum err members_remove(struct members *m, const struct key *key,
                                    const struct node_id *id, uint64_t now_ms);
+/* Ends the membership of an ephemeral member, which may then rejoin with its invitation.
+ *   ERR_NOT_FOUND  `id` is not a member
+ *   ERR_INVALID    `id` is not ephemeral */
+ERR_RESULT enum err members_expire(struct members *m, const struct key *key,
+                                   const struct node_id *id, uint64_t now_ms);
 ERR_RESULT enum err members_invite(struct members *m, const struct key *key,
                                    const struct node_id *code,
                                    uint64_t expires_ms, bool is_reusable,
                                    uint64_t now_ms);
+/* As members_invite(), for ephemeral members. Returns ERR_UNSUPPORTED if the cluster is below
+ * FEATURE_LEVEL_FLEET. */
+ERR_RESULT enum err members_invite_ephemeral(struct members *m,
+                                             const struct key *key,
+                                             const struct node_id *code,
+                                             uint64_t expires_ms,
+                                             bool is_reusable, uint64_t now_ms);
 /* Revoke an invitation. Returns ERR_NOT_FOUND if members_code() does not find it. */
 ERR_RESULT enum err members_revoke(struct members *m, const struct key *key,
                                    const struct node_id *code, uint64_t now_ms);

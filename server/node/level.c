@@ -96,7 +96,9 @@ static void check_level(struct timer *t, void *arg)
     if (n->cluster.now == NULL || n->cluster.is_changing)
         return;
     /* Only one member signs, so that each level needs only one record. */
-    first = members_next(n->cluster.now->members, &it);
+    do
+        first = members_next(n->cluster.now->members, &it);
+    while (first != NULL && first->is_ephemeral);
     if (first == NULL || !node_id_equal(&first->id, &n->key.id))
         return;
     current = members_level(n->cluster.now->members);

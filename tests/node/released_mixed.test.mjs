@@ -74,7 +74,7 @@ describe('feature level', { concurrency: true }, () => {
       await allVote([atlas, birch, cedar]);
       await checkAgreement([atlas, birch, cedar], 'mixed');
       await until('status names both old nodes', async () =>
-        /level 2 is held back by an older version of Firn on (atlas, cedar|cedar, atlas)\n/
+        /level 3 is held back by an older version of Firn on (atlas, cedar|cedar, atlas)\n/
           .test(await status(birch)));
 
       // The old client uses the new node, which takes a replica for an old one.
@@ -102,7 +102,7 @@ describe('feature level', { concurrency: true }, () => {
       cpSync(cedar.dir, backup, { recursive: true });
       cedar = await replace(t, cedar, 'cedar');
       await until('the level rises on every disk',
-        () => [atlas, birch, cedar].every((node) => storedLevel(node) === 2));
+        () => [atlas, birch, cedar].every((node) => storedLevel(node) === 3));
       await checkAgreement([atlas, birch, cedar], 'upgraded');
       assert.doesNotMatch(await status(birch), /feature level/);
 
@@ -156,18 +156,18 @@ describe('feature level', { concurrency: true }, () => {
     await birch.stop();
     atlas = await replace(t, atlas, 'atlas');
     assert.deepEqual(await levelOf(atlas), {
-      current: 1, supported: 2,
+      current: 1, supported: 3,
       held_back_by: [{ id: birch.id, name: 'birch', reason: 'offline' }],
     });
     assert.match(await status(atlas), /held back by offline members: birch\n/);
     await cli(atlas, 'cluster', 'remove', 'birch');
-    await until('the level rises', () => storedLevel(atlas) === 2);
+    await until('the level rises', () => storedLevel(atlas) === 3);
   });
 
   test('a new cluster begins at the highest level', async (t) => {
     const node = await start(t, 'atlas');
     assert.equal(await levelOf(node), null);
     await cli(node, 'cluster', 'new');
-    assert.deepEqual(await levelOf(node), { current: 2, supported: 2, held_back_by: [] });
+    assert.deepEqual(await levelOf(node), { current: 3, supported: 3, held_back_by: [] });
   });
 });

@@ -4,6 +4,7 @@
 
 #include "base/feature_level.h"
 #include "base/rng.h"
+#include "peers/member_record.h"
 #include "test.h"
 
 /* Node 0 is the founder. */
@@ -323,6 +324,94 @@ TEST(members, changed_bytes_and_records_of_other_clusters_are_refused)
     members_free(a);
     members_free(b);
     members_free(other);
+}
+
+/* ---- ephemeral members --------------------------------------------------*/
+
+/* Nodes 0 and 1 are permanent; 2 and 3 are ephemeral, by the invitation 7. */
+static struct members *create_fleet(void)
+{
+    struct members *m = create_cluster(1);
+
+    CHECK_ERR(
+        members_invite_ephemeral(m, &key[0], &key[7].id, 9000, true, 1000),
+        ERR_UNSUPPORTED);
+    CHECK_OK(members_raise_level(m, &key[0], FEATURE_LEVEL_FLEET, 1000));
+    CHECK_OK(
+        members_invite_ephemeral(m, &key[0], &key[7].id, 9000, true, 1000));
+    for (int i = 2; i <= 3; i++)
+        CHECK_OK(members_add(m, &key[1], &key[i].id, &key[7].id, "", 1000));
+    return m;
+}
+
+TEST(members, an_expired_member_is_not_expelled_and_rejoins)
+{
+    struct members *a = create_fleet(), *b = copy(a);
+    struct members_code code;
+
+    CHECK(members_get(b, &key[2].id)->is_ephemeral);
+    CHECK(!members_get(b, &key[1].id)->is_ephemeral);
+    CHECK_ERR(members_expire(a, &key[0], &key[1].id, 2000), ERR_INVALID);
+    CHECK_OK(members_expire(a, &key[0], &key[2].id, 2000));
+    CHECK_OK(members_expire(a, &key[0], &key[3].id, 3000));
+    CHECK_OK(members_remove(b, &key[1], &key[3].id, 2000));
+    exchange(a, b, "01");
+    CHECK(members_was_expired(b, &key[2].id) &&
+          !members_was_expelled(b, &key[2].id));
+    CHECK(!members_was_expired(b, &key[3].id) &&
+          members_was_expelled(b, &key[3].id));
+    CHECK(members_code(b, &key[7].id, &code) && code.is_ephemeral);
+    CHECK_OK(members_add(b, &key[1], &key[2].id, &key[7].id, "", 4000));
+    exchange(a, b, "012");
+    members_free(a);
+    members_free(b);
+}
+
+/* Sign a record as a modified program would, without any check. */
+static void forge(struct members *m, int by, enum member_kind kind, int subject,
+                  const char *fields, size_t len)
+{
+    struct buf b, framed;
+    struct field_writer w =
+        member_record_begin(&b, kind, &key[subject].id, &key[by].id, 1, 2000);
+    size_t added;
+
+    field_put_bytes(&w, fields, len);
+    CHECK_OK(field_end(&w));
+    CHECK_OK(member_record_sign(&b, &key[by], &cluster));
+    buf_init(&framed, 1000);
+    CHECK_OK(buf_add_varint(&framed, b.len));
+    CHECK_OK(buf_add(&framed, b.ptr, b.len));
+    CHECK_OK(members_read(m, framed.ptr, framed.len, &added));
+    buf_clear(&framed);
+    buf_clear(&b);
+}
+
+TEST(members, an_ephemeral_member_can_only_leave)
+{
+    struct members *m = create_fleet();
+    struct members_code code;
+
+    CHECK_ERR(add(m, 2, 4), ERR_ACCESS);
+    CHECK_ERR(members_remove(m, &key[2], &key[1].id, 2000), ERR_ACCESS);
+    CHECK_ERR(members_expire(m, &key[2], &key[3].id, 2000), ERR_ACCESS);
+    CHECK_ERR(members_invite(m, &key[2], &key[6].id, 9000, true, 2000),
+              ERR_ACCESS);
+    CHECK_ERR(members_revoke(m, &key[2], &key[7].id, 2000), ERR_ACCESS);
+    forge(m, 2, MEMBER_ADD, 4, "\1\0\0", 3);
+    forge(m, 2, MEMBER_ADD, 2, "\2\0\0", 3);
+    forge(m, 2, MEMBER_REMOVE, 1, "\1\0", 2);
+    forge(m, 2, MEMBER_EXPIRE, 3, "\1", 1);
+    forge(m, 2, MEMBER_INVITE, 6, "\x7f\1", 2);
+    forge(m, 2, MEMBER_WITHDRAW, 7, "", 0);
+    check_members(m, "0123");
+    CHECK(members_get(m, &key[2].id)->is_ephemeral);
+    CHECK(!members_code(m, &key[6].id, &code));
+    CHECK(members_code(m, &key[7].id, &code));
+    CHECK_OK(members_remove(m, &key[2], &key[2].id, 2000));
+    check_members(m, "013");
+    CHECK(!members_was_expelled(m, &key[2].id));
+    members_free(m);
 }
 
 /* ---- random histories ---------------------------------------------------*/
