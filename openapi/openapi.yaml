@@ -3122,7 +3122,9 @@ paths:
       description: |
         All members reject the node immediately. It can rejoin only with an invitation created
         later. Reusable invitations are revoked, because the removed node may know them.
+        The invitations that the node created always end with its membership.
       parameters:
+        - {name: keep_invitations, in: query, description: Do not revoke the reusable invitations. Anyone who knows one can still join with a new key., schema: {type: boolean, default: false}}
         - {name: id, in: path, required: true, description: Id of the node., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
       responses:
         "200":
@@ -3130,8 +3132,8 @@ paths:
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
-              schema: {type: object, required: [withdrawn_codes, documents], properties: {withdrawn_codes: {type: integer}, documents: {type: array, description: Names of the documents that the removed node has. That node keeps its copies., items: {type: string}}}}
-              example: {withdrawn_codes: 1, documents: [metadata, node-state, cluster-config]}
+              schema: {type: object, required: [withdrawn_codes, revoked_invitations, documents], properties: {withdrawn_codes: {type: integer}, revoked_invitations: {type: array, description: The invitations that were usable before the removal and no longer are., items: {$ref: "#/components/schemas/Invitation"}}, documents: {type: array, description: Names of the documents that the removed node has. That node keeps its copies., items: {type: string}}}}
+              example: {withdrawn_codes: 0, revoked_invitations: [], documents: [metadata, node-state, cluster-config]}
         "403": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
@@ -3149,7 +3151,7 @@ paths:
           content:
             application/json:
               schema: {type: object, required: [items], properties: {items: {type: array, items: {$ref: "#/components/schemas/Invitation"}}}}
-              example: {items: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, made_by: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, created: "2026-11-20T10:11:12.345Z", expires: "2026-11-20T10:11:12.345Z", reusable: false, used_by: null}]}
+              example: {items: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, made_by: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, created: "2026-11-20T10:11:12.345Z", expires: "2026-11-20T10:11:12.345Z", reusable: false, ephemeral: false, used_by: null}]}
         default: {$ref: "#/components/responses/Problem"}
     post:
       operationId: addInvitation
@@ -3172,8 +3174,8 @@ paths:
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
-              schema: {type: object, required: [id, code, expires, reusable], properties: {id: {type: string}, code: {type: string}, expires: {type: string, format: date-time}, reusable: {type: boolean}}}
-              example: {id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, code: joinafcxd..., expires: "2026-11-20T10:11:12.345Z", reusable: false}
+              schema: {type: object, required: [id, code, expires, reusable, ephemeral], properties: {id: {type: string}, code: {type: string}, expires: {type: string, format: date-time}, reusable: {type: boolean}, ephemeral: {type: boolean}}}
+              example: {id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, code: joinafcxd..., expires: "2026-11-20T10:11:12.345Z", reusable: false, ephemeral: false}
         "400": {$ref: "#/components/responses/Problem"}
         "403": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
@@ -4227,13 +4229,14 @@ components:
           description: "`IP` or `IP:PORT`, dialled instead of the addresses in the code. The default port is that of the code's first address."
     Invitation:
       type: object
-      required: [id, made_by, created, expires, reusable, used_by]
+      required: [id, made_by, created, expires, reusable, ephemeral, used_by]
       properties:
         id: {type: string}
         made_by: {type: string}
         created: {type: string, format: date-time}
         expires: {type: string, format: date-time}
         reusable: {type: boolean}
+        ephemeral: {type: boolean}
         used_by: {type: [string, "null"]}
     InvitationAdd:
       type: object
@@ -4241,6 +4244,12 @@ components:
       properties:
         expires_s: {type: integer, minimum: 1, maximum: 31536000, default: 3600}
         reusable: {type: boolean, default: false}
+        ephemeral:
+          type: boolean
+          default: false
+          description: |
+            Admit ephemeral members. They are removed after `cluster.expire_after` offline, and
+            they neither vote, invite, admit nor remove other nodes. Needs feature level 3.
         addresses:
           type: array
           maxItems: 3
@@ -5674,6 +5683,8 @@ components:
         - user_not_found
         - scope_missing
         - cluster_refused
+        - cluster_ephemeral
+        - cluster_level
         - login_ends_here
         - no_cluster
         - kv_not_found

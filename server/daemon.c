@@ -20,6 +20,7 @@
 #include "server/http/server.h"
 #include "server/kv/channels.h"
 #include "server/kv/kv.h"
+#include "server/kv/member_expiry.h"
 #include "server/kv/settings.h"
 #include "server/nat/nat.h"
 #include "server/nat/tunnels.h"
@@ -43,6 +44,9 @@ static void on_tick(struct timer *t, void *arg)
     diag_look(d->diag);
     transfers_tick(d->node->transfers);
     collection_cache_sweep(d->collections);
+    if (d->expiry != NULL)
+        member_expiry_tick(
+            d->expiry, node_settings_now(d->settings)->cluster_expire_after_ms);
     if (d->api != NULL)
         api_sweep(d->api);
 }
@@ -221,6 +225,8 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
                               &d->settings);
     if (e == ERR_OK)
         e = node_channels_new(d->kv, d->images, &d->channels);
+    if (e == ERR_OK)
+        e = member_expiry_new(d->node, node_kv_consensus(d->kv), &d->expiry);
     return e;
 }
 
@@ -367,6 +373,7 @@ void daemon_free(struct daemon *d)
     if (d->events != NULL)
         daemon_close(d);
 
+    member_expiry_free(d->expiry);
     node_channels_free(d->channels);
     node_settings_free(d->settings);
     node_kv_free(d->kv);

@@ -50,6 +50,7 @@ struct daemon {
     struct node_kv *kv;
     struct node_settings *settings;
     struct node_channels *channels;
+    struct member_expiry *expiry;
 
     /* Set by daemon_serve(). */
     struct api *api;

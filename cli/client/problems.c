@@ -103,6 +103,10 @@ static const struct advice {
      "invitations instead, remove the setting and restart the node."},
     {"cluster_refused", SHOW,
      "To create a new invitation, run `firn cluster invite` on a member."},
+    {"cluster_ephemeral", SHOW,
+     "Run the command on a permanent member. `firn nodes` shows the roles."},
+    {"cluster_level", SHOW,
+     "`firn status` names the members that hold the level back."},
     {"ticket_not_found", SHOW, "`firn access` lists the shares."},
     {"login_ends_here", HIDE,
      "Run `firn login`, or set FIRN_TOKEN to a token from `firn token new "

@@ -157,6 +157,10 @@ static enum err read_invitation(const struct opts *o, json_t **out,
 
     *out = json_pack("{s:I, s:b}", "expires_s", (json_int_t)seconds, "reusable",
                      (int)opts_has(o, "reusable"));
+    /* Older nodes refuse the field, even if it is false. */
+    if (opts_has(o, "ephemeral") &&
+        json_object_set_new(*out, "ephemeral", json_true()) != 0)
+        return ERR_NOMEM;
     return e == ERR_OK ? add_addresses(o, *out, em) : e;
 }
 
@@ -231,21 +235,26 @@ static enum err print_codes(const json_t *items)
 {
     static const struct table_column columns[] = {
         {"ID"}, {"EXPIRES"}, {"FOR"}, {"USED BY"}};
+    bool is_tty = term_is_tty(stdout);
     struct table t;
     const json_t *code;
     enum err e;
     size_t i;
 
-    table_init(&t, columns, 4, term_is_tty(stdout), stdout);
+    table_init(&t, columns, 4, is_tty, stdout);
     json_array_foreach(items, i, code)
     {
         const char *used = api_str(code, "used_by");
 
         table_cell(&t, api_str(code, "id"));
         table_cell(&t, api_str(code, "expires"));
-        table_cell(&t, json_is_true(json_object_get(code, "reusable"))
-                           ? "any number"
-                           : "one machine");
+        table_cellf(&t, "%s%s",
+                    json_is_true(json_object_get(code, "reusable"))
+                        ? "any number"
+                        : "one machine",
+                    is_tty && json_is_true(json_object_get(code, "ephemeral"))
+                        ? ", ephemeral"
+                        : "");
         table_cell(&t, *used != '\0' ? used : "-");
     }
     e = table_print(&t);
@@ -531,45 +540,57 @@ static void report_removal(const struct cli *c, const char *name,
         "  the tokens and logins that were stored on it; see `firn token ls`");
 }
 
-/* A removal revokes all reusable invitations; `before` lists the invitations
- * that were valid until then. */
-static void report_revoked(const struct cli *c, const json_t *before)
+static void report_revoked(const struct cli *c, const char *name,
+                           const json_t *response)
 {
+    const json_t *revoked = json_object_get(response, "revoked_invitations");
+    uint64_t reusable = api_u64(response, "withdrawn_codes", 0);
     const json_t *one;
     size_t i;
 
-    cli_note(c, "These reusable invitations were revoked, because the node may "
-                "know them:");
-    json_array_foreach(json_object_get(before, "items"), i, one)
+    if (reusable == 0 && json_array_size(revoked) == 0)
+        return;
+    /* Older nodes report only the number. */
+    if (revoked == NULL)
+        cli_note(
+            c,
+            "All reusable invitations were revoked, because %s may know them.",
+            name);
+    else
+        cli_note(c,
+                 "These %sinvitations were revoked, because %s may know them:",
+                 json_array_size(revoked) == reusable ? "reusable " : "", name);
+    json_array_foreach(revoked, i, one)
     {
-        if (json_is_true(json_object_get(one, "reusable")))
-            cli_note(c, "  %.10s, created %.10s", api_str(one, "id"),
-                     api_str(one, "created"));
+        cli_note(c, "  %.10s, created %.10s", api_str(one, "id"),
+                 api_str(one, "created"));
     }
     cli_note(c, "`firn cluster invite --reusable` creates a new one.");
+    if (reusable > 0)
+        cli_note(c, "`firn cluster remove --keep-invitations` removes a node "
+                    "without revoking them.");
 }
 
 static enum err remove_one(struct cli *c, const struct opts *o,
                            const char *name, struct errmsg *em)
 {
     struct thing t = {.method = "DELETE", .prefix = CLUSTER_PATH "/members/"};
-    json_t *cluster = NULL, *invitations = NULL, *response = NULL;
+    json_t *cluster = NULL, *response = NULL;
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
 
+    if (opts_has(o, "keep-invitations"))
+        t.query = "?keep_invitations=true";
     if (e == ERR_OK)
         e = find_member(json_object_get(cluster, "members"), name, &t.name, em);
-    if (e == ERR_OK) {
-        (void)!api_call(c, "GET", CODES_PATH, NULL, &invitations, NULL);
+    if (e == ERR_OK)
         e = thing_call(c, &t, NULL, &response, em);
-    }
     if (e == ERR_OK && c->json)
         e = cli_print_json(response);
     else if (e == ERR_OK)
         report_removal(c, name, response);
-    if (e == ERR_OK && api_u64(response, "withdrawn_codes", 0) > 0)
-        report_revoked(c, invitations);
+    if (e == ERR_OK)
+        report_revoked(c, name, response);
     json_decref(response);
-    json_decref(invitations);
     json_decref(cluster);
     return e;
 }
@@ -720,6 +741,8 @@ static enum err cmd_access(struct cli *c, const struct opts *o,
 static const struct opt code_options[] = {
     {"reusable", 'r', NULL, OPT_NOTHING,
      "admit any number of nodes, through any member"},
+    {"ephemeral", 0, NULL, OPT_NOTHING,
+     "admit nodes that expire when they stay offline"},
     {"expires", 0, "TIME", OPT_NOTHING,
      "lifetime of the invitation (default 1h)"},
     {"address", 0, "HOST[:PORT]", OPT_NOTHING,
@@ -731,6 +754,12 @@ static const struct opt join_options[] = {
     {"address", 0, "HOST[:PORT]", OPT_NOTHING,
      "use this address instead of the invitation's"},
     {"code-file", 0, "FILE", OPT_FILES, "read the invitation from FILE"},
+    {0},
+};
+
+static const struct opt remove_options[] = {
+    {"keep-invitations", 0, NULL, OPT_NOTHING,
+     "do not revoke the reusable invitations"},
     {0},
 };
 
@@ -784,7 +813,11 @@ static const struct cmd cluster_subcommands[] = {
      .help =
          "Create an invitation and print the command that another node runs\n"
          "to join. Unless --reusable is given, the invitation admits one node\n"
-         "and works only while this node is running.",
+         "and works only while this node is running.\n"
+         "\n"
+         "With --ephemeral, the cluster removes each admitted node once that\n"
+         "node has been offline for cluster.expire_after. Ephemeral members\n"
+         "neither vote, invite, admit nor remove other nodes.",
      .options = code_options,
      .exec = cmd_cluster_invite},
     {.name = "cluster ls",
@@ -795,9 +828,13 @@ static const struct cmd cluster_subcommands[] = {
     {.name = "cluster remove",
      .synopsis = "NAME...",
      .summary = "remove nodes from the cluster",
-     .help = "Remove nodes from the cluster, by name or id. The other members\n"
-             "reject a removed node immediately, and that node needs a new\n"
-             "invitation to rejoin. All reusable invitations are revoked.",
+     .help =
+         "Remove nodes from the cluster, by name or id. The other members\n"
+         "reject a removed node immediately, and that node needs a new\n"
+         "invitation to rejoin. All reusable invitations are revoked, because\n"
+         "the node may know them. If its machine was destroyed, keep them\n"
+         "with --keep-invitations.",
+     .options = remove_options,
      .min_args = 1,
      .max_args = CMD_MANY,
      .exec = cmd_cluster_remove},

@@ -241,8 +241,8 @@ ROUTE("DELETE", V1 "/cluster", "leaveCluster", "stay_closed", BODY_NONE,
       SCOPE_ADMIN, handle_cluster_leave)
 ROUTE("POST", V1 "/cluster/join", "joinCluster", "", BODY_JSON, SCOPE_ADMIN,
       handle_cluster_join)
-ROUTE("DELETE", V1 "/cluster/members/{id}", "removeMember", "", BODY_NONE,
-      SCOPE_ADMIN, handle_member_delete)
+ROUTE("DELETE", V1 "/cluster/members/{id}", "removeMember", "keep_invitations",
+      BODY_NONE, SCOPE_ADMIN, handle_member_delete)
 ROUTE("GET", V1 "/cluster/invitations", "listInvitations", "", BODY_NONE,
       SCOPE_ADMIN, handle_invitation_list)
 ROUTE("POST", V1 "/cluster/invitations", "addInvitation", "",

@@ -129,6 +129,7 @@ struct config {
     uint64_t docs_report_interval_ms;
     uint64_t images_grace_ms;
     uint64_t cluster_voters, cluster_replace_after_ms;
+    uint64_t cluster_expire_after_ms;
     uint64_t cluster_max_feature_level; /* 0: no limit */
     bool images_prefetch;
 

@@ -262,6 +262,11 @@ const struct setting config_settings[] = {
              30 * 24 * HOUR,
              "replace a voter with another member after the voter has been "
              "offline for this long"),
+    DURATION("cluster.expire_after", cluster_expire_after_ms, "1h", SECOND,
+             8760 * HOUR,
+             "remove an ephemeral member after it has been offline for this "
+             "long. The value of the Raft leader applies, so set it for all "
+             "nodes with `firn config set --all`"),
     INT("cluster.max_feature_level", cluster_max_feature_level, "0", 0, 1000,
         "highest feature level (set of cluster features that all members must "
         "support) that the cluster may enable; 0: no limit. Set it so that "
@@ -486,7 +491,8 @@ static const char page_top[] =
     "to its previous settings until contact is restored. `data_dir` and the "
     "groups `node`,\n"
     "`http`, `p2p`, `discovery`, `cluster` and `access` can only be set "
-    "locally.\n";
+    "locally, except for\n"
+    "`cluster.expire_after`.\n";
 
 /* Escapes "|", which would end the table cell. */
 static void put_cell(FILE *out, const char *text)

@@ -155,6 +155,14 @@
       "The cluster refused the request",                                       \
       "See `detail` for the reason. To create a new invitation, run `firn "    \
       "cluster invite` on a member.")                                          \
+    X(CLUSTER_EPHEMERAL, "cluster_ephemeral", 403, false,                      \
+      "An ephemeral member cannot change the cluster",                         \
+      "Send the request to a permanent member. GET /api/v1/nodes shows the "   \
+      "role of each member.")                                                  \
+    X(CLUSTER_LEVEL, "cluster_level", 409, false,                              \
+      "The feature level of the cluster is too low",                           \
+      "`feature_level` of GET /api/v1/cluster names the members that hold "    \
+      "the level back.")                                                       \
     X(TICKET_NOT_FOUND, "ticket_not_found", 404, false,                        \
       "The share does not exist", "GET /api/v1/access lists all shares.")      \
     X(LOGIN_ENDS_HERE, "login_ends_here", 403, false,                          \

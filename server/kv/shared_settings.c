@@ -26,7 +26,7 @@ bool setting_is_shared(const struct setting *s)
                                       "http.",    "p2p.",   "discovery.",
                                       "access.",  "relay.", NULL};
 
-    return !is_in(s->name, own);
+    return !is_in(s->name, own) || strcmp(s->name, "cluster.expire_after") == 0;
 }
 
 bool setting_is_live(const struct setting *s)
@@ -42,6 +42,7 @@ bool setting_is_live(const struct setting *s)
                                        "store.eviction",
                                        "limits.",
                                        "store.scrub_interval",
+                                       "cluster.expire_after",
                                        NULL};
 
     return is_in(s->name, live);

@@ -315,12 +315,15 @@ static void on_member_removed(const struct node_id *id,
 {
     struct node *n = arg;
     char name[NODE_ID_HEX_SIZE], target[NODE_ID_HEX_SIZE];
+    const char *action = members_was_expired(n->cluster.now->members, id)
+                             ? "expireMember"
+                             : "removeMember";
 
     node_id_hex(by, name);
     node_id_hex(id, target);
     audit_add(n->audit, &(struct audit_entry){.by = "peer",
                                               .name = name,
-                                              .action = "removeMember",
+                                              .action = action,
                                               .target = target});
 }
 
@@ -918,7 +921,7 @@ static void choose_invite_addrs(const struct node *n, struct join_code *c,
 }
 
 enum err cluster_invite(struct node *n, uint64_t expires_ms, bool is_reusable,
-                        const struct join_addrs *chosen,
+                        bool is_ephemeral, const struct join_addrs *chosen,
                         char out[static JOIN_CODE_SIZE], struct errmsg *em)
 {
     struct join_code c = {0};
@@ -938,8 +941,14 @@ enum err cluster_invite(struct node *n, uint64_t expires_ms, bool is_reusable,
     join_code_key(&c, &key);
     members_forget_codes(n->cluster.now->members, clock_wall_ms());
     first = members_records(n->cluster.now->members);
-    e = members_invite(n->cluster.now->members, &n->key, &key.id, expires_ms,
-                       is_reusable, clock_wall_ms());
+    e = (is_ephemeral ? members_invite_ephemeral : members_invite)(
+        n->cluster.now->members, &n->key, &key.id, expires_ms, is_reusable,
+        clock_wall_ms());
+    if (e == ERR_UNSUPPORTED)
+        err_set(em,
+                "Ephemeral members need feature level %u, but the cluster "
+                "uses level %u.",
+                FEATURE_LEVEL_FLEET, members_level(n->cluster.now->members));
     if (e == ERR_OK)
         e = publish_records(n, first);
     if (e == ERR_OK)
@@ -981,7 +990,8 @@ static size_t revoke_reusable_codes(struct node *n)
 }
 
 enum err cluster_remove(struct node *n, const struct node_id *id,
-                        size_t *revoked, struct errmsg *em)
+                        bool keeps_invitations, size_t *revoked,
+                        struct errmsg *em)
 {
     size_t first;
     enum err e = check_cluster(n, em);
@@ -992,8 +1002,59 @@ enum err cluster_remove(struct node *n, const struct node_id *id,
     e = remove_member(n, id, em);
     if (e != ERR_OK)
         return e;
-    *revoked = is_in_cluster(n) ? revoke_reusable_codes(n) : 0;
+    *revoked =
+        is_in_cluster(n) && !keeps_invitations ? revoke_reusable_codes(n) : 0;
     return publish_records(n, first);
+}
+
+static enum err expire_member(struct node *n, const struct node_id *id)
+{
+    struct members *m = n->cluster.now->members;
+    const struct cluster_member *member = members_get(m, id);
+    char name[NODE_NAME_MAX + 1], text[NODE_ID_SHORT_SIZE];
+    char hex[NODE_ID_HEX_SIZE];
+    enum err e;
+
+    snprintf(name, sizeof name, "%s", member != NULL ? member->name : "");
+    e = members_expire(m, &n->key, id, clock_wall_ms());
+    if (e != ERR_OK)
+        return e;
+    node_id_short(id, text);
+    log_info(LOG_NODE,
+             "the ephemeral member %s %s has expired: it was offline for "
+             "cluster.expire_after",
+             text, name);
+    node_id_hex(id, hex);
+    audit_add(n->audit, &(struct audit_entry){.by = "node",
+                                              .action = "expireMember",
+                                              .target = hex});
+    return ERR_OK;
+}
+
+enum err cluster_expire(struct node *n, const struct node_id *ids, size_t len)
+{
+    size_t first = members_records(n->cluster.now->members), done = 0;
+    enum err e = ERR_OK, saved = ERR_OK;
+
+    while (done < len && (e = expire_member(n, &ids[done])) == ERR_OK)
+        done++;
+    if (done > 0)
+        saved = publish_records(n, first);
+    return e != ERR_OK ? e : saved;
+}
+
+enum err cluster_check_permanent(const struct node *n, const char *action,
+                                 struct errmsg *em)
+{
+    const struct cluster_member *self =
+        n->cluster.now != NULL
+            ? members_get(n->cluster.now->members, &n->key.id)
+            : NULL;
+
+    if (self == NULL || !self->is_ephemeral)
+        return ERR_OK;
+    err_set(em, "This node is an ephemeral member, so it cannot %s.", action);
+    return ERR_ACCESS;
 }
 
 enum err cluster_raise_level(struct node *n, uint32_t level)

@@ -89,21 +89,32 @@ void cluster_leave(struct node *n, cluster_done_fn *done, void *arg);
  * best addresses.
  *   ERR_NOT_FOUND  the node has no member list
  *   ERR_ACCESS     the node was removed
- *   ERR_CLOSED     p2p is off */
+ *   ERR_CLOSED     p2p is off
+ *   ERR_UNSUPPORTED  `is_ephemeral` is set, and the feature level is too low */
 ERR_RESULT enum err cluster_invite(struct node *n, uint64_t expires_ms,
-                                   bool is_reusable,
+                                   bool is_reusable, bool is_ephemeral,
                                    const struct join_addrs *chosen,
                                    char out[static JOIN_CODE_SIZE],
                                    struct errmsg *em);
 /* Revoke the invitation with the id `code`. ERR_NOT_FOUND */
 ERR_RESULT enum err cluster_revoke(struct node *n, const struct node_id *code,
                                    struct errmsg *em);
-/* Remove a member. Also revoke all reusable invitations, because the removed node may know
- * them. `*revoked` receives the number of revoked invitations.
+/* Remove a member. Unless `keeps_invitations` is set, also revoke all reusable invitations,
+ * because the removed node may know them. `*revoked` receives their number.
  *   ERR_NOT_FOUND  `id` is not a member
  *   ERR_ACCESS     other members would be removed with it */
 ERR_RESULT enum err cluster_remove(struct node *n, const struct node_id *id,
-                                   size_t *revoked, struct errmsg *em);
+                                   bool keeps_invitations, size_t *revoked,
+                                   struct errmsg *em);
+/* Remove ephemeral members without revoking any invitation. Fails if members_expire() fails or
+ * the member list cannot be saved. The members before the failed one are still removed. */
+ERR_RESULT enum err cluster_expire(struct node *n, const struct node_id *ids,
+                                   size_t len);
+/* Returns ERR_ACCESS if this node is an ephemeral member. `em` then says that the node cannot
+ * perform `action`, such as "remove other members". */
+ERR_RESULT enum err cluster_check_permanent(const struct node *n,
+                                            const char *action,
+                                            struct errmsg *em);
 /* Raise the cluster's feature level. Called by level.c after it has checked that all members
  * support `level`. Fails if members_raise_level() fails or the member list cannot be saved. */
 ERR_RESULT enum err cluster_raise_level(struct node *n, uint32_t level);

@@ -25,12 +25,16 @@ struct cluster_job {
     char name[CLUSTER_NAME_MAX + 1];
     char code[JOIN_CODE_SIZE]; /* input of join; result of invite */
     uint64_t expires_ms;
-    bool is_reusable;
+    bool is_reusable, is_ephemeral;
+    bool keeps_invitations;  /* input of remove */
     bool stays_closed;       /* input of leave */
     struct join_addrs addrs; /* for join and invite */
     struct node_id id;       /* of a member or an invitation */
     /* ---- */
+    bool needs_permanent; /* refused, because this node is ephemeral */
     size_t revoked;
+    struct members_code *ended; /* the invitations that a removal has ended */
+    size_t ended_len;
     json_t *documents; /* names of documents that the removed node synced */
 };
 
@@ -130,21 +134,66 @@ static void leave_run(void *arg)
         job_finish(&job->job, e);
 }
 
+/* If this node is an ephemeral member, fail the job and return false. */
+static bool require_permanent(struct cluster_job *job, const char *action)
+{
+    enum err e = cluster_check_permanent(job->job.node, action, &job->job.em);
+
+    if (e == ERR_OK)
+        return true;
+    job->needs_permanent = true;
+    job_finish(&job->job, e);
+    return false;
+}
+
 static void invite_run(void *arg)
 {
     struct cluster_job *job = arg;
 
-    job_finish(&job->job,
-               cluster_invite(job->job.node, job->expires_ms, job->is_reusable,
-                              &job->addrs, job->code, &job->job.em));
+    if (require_permanent(job, "create invitations"))
+        job_finish(&job->job,
+                   cluster_invite(job->job.node, job->expires_ms,
+                                  job->is_reusable, job->is_ephemeral,
+                                  &job->addrs, job->code, &job->job.em));
 }
 
 static void withdraw_run(void *arg)
 {
     struct cluster_job *job = arg;
 
-    job_finish(&job->job,
-               cluster_revoke(job->job.node, &job->id, &job->job.em));
+    if (require_permanent(job, "revoke invitations"))
+        job_finish(&job->job,
+                   cluster_revoke(job->job.node, &job->id, &job->job.em));
+}
+
+/* Put the invitations that can still admit a node into job->ended. */
+static enum err list_usable_codes(struct cluster_job *job)
+{
+    const struct join_cluster *cluster = job->job.node->cluster.now;
+    struct members_code code;
+    size_t it = 0;
+
+    if (cluster == NULL)
+        return ERR_OK;
+    job->ended = calloc(members_records(cluster->members) + 1, sizeof code);
+    if (job->ended == NULL)
+        return ERR_NOMEM;
+    while (members_next_code(cluster->members, clock_wall_ms(), &it, &code))
+        if (code.is_reusable || !code.is_used)
+            job->ended[job->ended_len++] = code;
+    return ERR_OK;
+}
+
+static void drop_valid_codes(struct cluster_job *job)
+{
+    const struct members *m = job->job.node->cluster.now->members;
+    struct members_code code;
+    size_t len = 0;
+
+    for (size_t i = 0; i < job->ended_len; i++)
+        if (!members_code(m, &job->ended[i].id, &code))
+            job->ended[len++] = job->ended[i];
+    job->ended_len = len;
 }
 
 static void remove_now(enum err e, void *arg)
@@ -152,16 +201,23 @@ static void remove_now(enum err e, void *arg)
     struct cluster_job *job = arg;
 
     job->documents = list_documents(job->job.node, &job->id);
-    job_finish(&job->job, cluster_remove(job->job.node, &job->id, &job->revoked,
-                                         &job->job.em));
+    e = list_usable_codes(job);
+    if (e == ERR_OK)
+        e = cluster_remove(job->job.node, &job->id, job->keeps_invitations,
+                           &job->revoked, &job->job.em);
+    if (e == ERR_OK)
+        drop_valid_codes(job);
+    job_finish(&job->job, e);
 }
 
 static void remove_run(void *arg)
 {
     struct cluster_job *job = arg;
 
-    consensus_leave(node_kv_consensus(job->job.daemon->kv), &job->id,
-                    remove_now, job);
+    if (node_id_equal(&job->id, &job->job.node->key.id) ||
+        require_permanent(job, "remove other members"))
+        consensus_leave(node_kv_consensus(job->job.daemon->kv), &job->id,
+                        remove_now, job);
 }
 
 static void cluster_release(void *arg)
@@ -169,6 +225,7 @@ static void cluster_release(void *arg)
     struct cluster_job *job = arg;
 
     explicit_bzero(job->code, sizeof job->code);
+    free(job->ended);
     json_decref(job->documents);
 }
 
@@ -409,8 +466,10 @@ void handle_cluster(struct call *c)
         call_run(c, SUBJECT_NODE, view_answered);
 }
 
-static void reply_cluster_err(struct call *c, const struct http_job *job)
+static void reply_cluster_err(struct call *c)
 {
+    const struct cluster_job *change = c->job;
+    const struct http_job *job = &change->job;
     const char *text =
         job->em.text[0] != '\0' ? job->em.text : err_text(job->err);
 
@@ -426,7 +485,10 @@ static void reply_cluster_err(struct call *c, const struct http_job *job)
         break;
     case ERR_ACCESS:
     case ERR_AUTH:
-        reply_problem(c, PROBLEM_CLUSTER_REFUSED, "%s", text);
+        reply_problem(c,
+                      change->needs_permanent ? PROBLEM_CLUSTER_EPHEMERAL
+                                              : PROBLEM_CLUSTER_REFUSED,
+                      "%s", text);
         break;
     case ERR_PARSE:
         reply_invalid(c, "/code", "%s", text);
@@ -449,7 +511,7 @@ static void changed_answered(struct call *c)
     if (job->err == ERR_OK)
         reply_no_content(c);
     else
-        reply_cluster_err(c, job);
+        reply_cluster_err(c);
 }
 
 static struct cluster_job *new_job(struct call *c, job_fn *run)
@@ -539,10 +601,10 @@ void handle_cluster_leave(struct call *c)
 static json_t *json_code(const struct members_code *code)
 {
     return json_pack(
-        "{s:o, s:o, s:o, s:o, s:b, s:o}", "id", json_node_id(&code->id),
+        "{s:o, s:o, s:o, s:o, s:b, s:b, s:o}", "id", json_node_id(&code->id),
         "made_by", json_node_id(&code->by), "created", json_time(code->made_ms),
         "expires", json_time(code->expires_ms), "reusable",
-        (int)code->is_reusable, "used_by",
+        (int)code->is_reusable, "ephemeral", (int)code->is_ephemeral, "used_by",
         code->is_used ? json_node_id(&code->used_by) : json_null());
 }
 
@@ -566,8 +628,12 @@ static void invite_answered(struct call *c)
     struct join_code code;
     struct key key;
 
+    if (job->job.err == ERR_UNSUPPORTED) {
+        reply_problem(c, PROBLEM_CLUSTER_LEVEL, "%s", job->job.em.text);
+        return;
+    }
     if (job->job.err != ERR_OK) {
-        reply_cluster_err(c, &job->job);
+        reply_cluster_err(c);
         return;
     }
     if (join_code_parse(job->code, &code, NULL) != ERR_OK) {
@@ -576,12 +642,22 @@ static void invite_answered(struct call *c)
     }
     join_code_key(&code, &key);
     reply_json(c, 201,
-               json_pack("{s:o, s:s, s:o, s:b}", "id", json_node_id(&key.id),
-                         "code", job->code, "expires",
+               json_pack("{s:o, s:s, s:o, s:b, s:b}", "id",
+                         json_node_id(&key.id), "code", job->code, "expires",
                          json_time(job->expires_ms), "reusable",
-                         (int)job->is_reusable));
+                         (int)job->is_reusable, "ephemeral",
+                         (int)job->is_ephemeral));
     key_wipe(&key);
     explicit_bzero(&code, sizeof code);
+}
+
+static bool read_boolean(struct json_in *in, const char *name)
+{
+    const json_t *value = json_in_any(in, name);
+
+    if (value != NULL && !json_is_boolean(value))
+        json_in_refuse(in, name, "the value must be true or false");
+    return json_is_true(value);
 }
 
 void handle_invitation_add(struct call *c)
@@ -589,16 +665,13 @@ void handle_invitation_add(struct call *c)
     struct cluster_job *job = new_job(c, invite_run);
     uint64_t seconds = CODE_DEFAULT_S;
     struct json_in in;
-    const json_t *reusable;
 
     if (job == NULL || !json_in_open(&in, c))
         return;
     json_in_integer(&in, "expires_s", 1, 365 * DAY_S, &seconds);
-    reusable = json_in_any(&in, "reusable");
-    if (reusable != NULL && !json_is_boolean(reusable))
-        json_in_refuse(&in, "reusable", "the value must be true or false");
+    job->is_reusable = read_boolean(&in, "reusable");
+    job->is_ephemeral = read_boolean(&in, "ephemeral");
     read_addresses(&in, &job->addrs);
-    job->is_reusable = json_is_true(reusable);
     job->expires_ms = clock_wall_ms() + seconds * 1000;
     if (json_in_end(&in))
         call_run_any(c, invite_answered);
@@ -629,18 +702,20 @@ static void remove_answered(struct call *c)
 
     if (job->job.err == ERR_OK)
         reply_json(c, 200,
-                   json_pack("{s:o, s:O?}", "withdrawn_codes",
-                             json_u64(job->revoked), "documents",
-                             job->documents));
+                   json_pack("{s:o, s:o, s:O?}", "withdrawn_codes",
+                             json_u64(job->revoked), "revoked_invitations",
+                             json_list(job->ended, job->ended_len, json_code),
+                             "documents", job->documents));
     else
-        reply_cluster_err(c, &job->job);
+        reply_cluster_err(c);
 }
 
 void handle_member_delete(struct call *c)
 {
     struct cluster_job *job = new_job(c, remove_run);
 
-    if (job != NULL && read_id(c, &job->id))
+    if (job != NULL && read_id(c, &job->id) &&
+        read_flag(c, "keep_invitations", &job->keeps_invitations))
         call_run_any(c, remove_answered);
 }
 

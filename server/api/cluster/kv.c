@@ -442,9 +442,12 @@ void handle_kv_list(struct call *c)
 static void recover_run(void *arg)
 {
     struct http_job *job = arg;
+    enum err e =
+        cluster_check_permanent(job->node, "recover the keys", &job->em);
 
-    job_finish(job,
-               consensus_recover(node_kv_consensus(job->daemon->kv), &job->em));
+    if (e == ERR_OK)
+        e = consensus_recover(node_kv_consensus(job->daemon->kv), &job->em);
+    job_finish(job, e);
 }
 
 static void reply_recovery(struct call *c)
@@ -453,6 +456,8 @@ static void reply_recovery(struct call *c)
 
     if (job->err == ERR_EXISTS)
         reply_problem(c, PROBLEM_KV_HAS_MAJORITY, "%s", job->em.text);
+    else if (job->err == ERR_ACCESS)
+        reply_problem(c, PROBLEM_CLUSTER_EPHEMERAL, "%s", job->em.text);
     else if (job->err != ERR_OK)
         reply_kv_err(c, job);
     else
