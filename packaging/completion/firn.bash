@@ -89,11 +89,11 @@ _firn()
         config\ set) kind=nothing; options=" --all --label --url --node --json --quiet --verbose --help " ;;
         config\ rm) kind=nothing; options=" --all --label --url --node --json --quiet --verbose --help " ;;
         cluster) kind=cluster-commands; options=" --url --node --json --quiet --verbose --help " ;;
-        cluster\ new) kind=nothing; options=" --reusable --expires --address --url --node --json --quiet --verbose --help " ;;
+        cluster\ new) kind=nothing; options=" --reusable --ephemeral --expires --address --url --node --json --quiet --verbose --help " ;;
         cluster\ join) kind=nothing; options=" --address --code-file --url --node --json --quiet --verbose --help " ;;
-        cluster\ invite) kind=nothing; options=" --reusable --expires --address --url --node --json --quiet --verbose --help " ;;
+        cluster\ invite) kind=nothing; options=" --reusable --ephemeral --expires --address --url --node --json --quiet --verbose --help " ;;
         cluster\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
-        cluster\ remove) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
+        cluster\ remove) kind=nothing; options=" --keep-invitations --url --node --json --quiet --verbose --help " ;;
         cluster\ codes) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         cluster\ withdraw) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         cluster\ recover) kind=nothing; options=" --yes --url --node --json --quiet --verbose --help " ;;
