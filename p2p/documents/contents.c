@@ -184,6 +184,7 @@ static enum err ask_small(struct content_want *w, const struct node_id *from)
     enum err e;
 
     node_addr_init(&at, from);
+    partners_find_addrs(w->doc, &at);
     e = smalls_get(w->doc->docs->cfg.transfers, &w->hash, &at, on_small, w);
     if (e == ERR_OK)
         doc_hold(w->doc);
@@ -215,6 +216,8 @@ static enum err ask_transfer(struct content_want *w, const struct node_id *from)
         return ERR_LIMIT;
     node_addr_init(&at[0], from);
     rq.sources_len = 1 + partners_list(w->doc, at + 1, ASKED_AT_ONCE);
+    for (size_t i = 0; i < rq.sources_len; i++)
+        partners_find_addrs(w->doc, &at[i]);
     w->watch.done = on_transfer_done;
     e = transfer_start(w->doc->docs->cfg.transfers, &rq, NULL, NULL,
                        &w->transfer);

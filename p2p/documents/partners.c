@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "base/rng.h"
 #include "documents/documents_int.h"
+#include "gossip/gossip.h"
 
 #define RETRY_FIRST_MS 500
 #define RETRY_MAX_MS 60000
@@ -173,6 +174,26 @@ static void set_hint(struct partner *p, const struct node_addr *node)
         *p->hint = *node;
 }
 
+/* The address of a relay circuit is valid only while the circuit exists. */
+static void add_remote(struct node_addr *node, const struct addr *remote)
+{
+    if (addr_port(remote) != 0 && quic_detour_id(remote) == NULL)
+        (void)!node_addr_add(node, remote);
+}
+
+void partners_find_addrs(const struct doc *doc, struct node_addr *node)
+{
+    const struct partner *p = map_get(&doc->partners.by_id, &node->id);
+    struct addr remote;
+
+    if (p != NULL && p->hint != NULL)
+        *node = *p->hint;
+    if (p != NULL)
+        add_remote(node, &p->remote);
+    if (gossip_remote(doc->docs->cfg.gossip, &node->id, &remote))
+        add_remote(node, &remote);
+}
+
 void partners_sync_at(struct doc *doc, const struct node_addr *node,
                       bool is_origin)
 {
@@ -276,10 +297,8 @@ static void save_partner(struct partner *p)
     s = calloc(1, sizeof *s);
     if (s == NULL)
         return;
-    if (p->hint != NULL)
-        at = *p->hint;
-    else
-        node_addr_init(&at, &p->id);
+    node_addr_init(&at, &p->id);
+    partners_find_addrs(doc, &at);
     docs_find_addrs(doc->docs, &at);
     s->doc = doc;
     s->number = doc->row.number;

@@ -93,6 +93,11 @@ bool partners_look(struct doc *doc);
  * ones. */
 void partners_close(struct doc *doc);
 
+/* Add the addresses of a node that this document knows: those of a ticket, and those from
+ * which the node has connected. A node that is not a member has no link, so other modules may
+ * know no address of it. */
+void partners_find_addrs(const struct doc *doc, struct node_addr *node);
+
 /* Neighbours, and nodes with which a sync succeeded; at most `max`. Returns
  * their number. */
 size_t partners_list(const struct doc *doc, struct node_addr *out, size_t max);
@@ -108,6 +113,7 @@ struct partner {
     struct doc *doc;
     struct node_id id;
     struct node_addr *hint;  /* addresses; NULL: only what other modules know */
+    struct addr remote;      /* of the last sync that it began; port 0: none */
     struct list node;        /* in docs.waiting */
     struct sync_run *out;    /* our dial, and the sync that follows */
     struct sync_run *in;     /* the sync that the peer began */

@@ -113,6 +113,7 @@ static enum sync_refusal on_asked(struct session *s,
     p = partner_get(doc, session_peer(s));
     if (p == NULL)
         return SYNC_INTERNAL;
+    p->remote = remote;
     if (!may_accept(run->docs, p)) {
         doubt_run(p->in);
         doubt_run(p->out);
@@ -239,10 +240,8 @@ static enum err dial_peer(struct sync_run *run)
     struct docs *d = run->docs;
     struct node_addr at;
 
-    if (p->hint != NULL)
-        at = *p->hint;
-    else
-        node_addr_init(&at, &p->id);
+    node_addr_init(&at, &p->id);
+    partners_find_addrs(p->doc, &at);
     docs_find_addrs(d, &at);
     if (at.len == 0)
         return ERR_UNREACHABLE;

@@ -354,6 +354,17 @@ size_t gossip_neighbors(const struct gossip_topic *t, struct node_id *out,
     return len;
 }
 
+bool gossip_remote(const struct gossip *g, const struct node_id *peer,
+                   struct addr *out)
+{
+    const struct contact *c = map_get(&g->contacts, peer);
+
+    if (c == NULL || c->out == NULL)
+        return false;
+    conn_remote(c->out->conn, out);
+    return true;
+}
+
 static void free_topic(struct gossip_topic *t)
 {
     while (!list_is_empty(&t->given)) {

@@ -133,6 +133,10 @@ void gossip_leave(struct gossip_topic *t);
 size_t gossip_neighbors(const struct gossip_topic *t, struct node_id *out,
                         size_t max);
 
+/* The address of the newest gossip connection to this peer. False: there is none. */
+bool gossip_remote(const struct gossip *g, const struct node_id *peer,
+                   struct addr *out);
+
 /* Counters since the start, and gauges. */
 struct gossip_stats {
     uint64_t topics, conns, neighbors; /* gauges; neighbours of all topics */

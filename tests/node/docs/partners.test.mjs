@@ -1,4 +1,4 @@
-// Nodes that share a document with one that hangs: the others continue without it.
+// The nodes that share a document: one that hangs, and one that is not a member.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -119,4 +119,25 @@ test('a value that only a slow node has comes from there', async (t) => {
     return { asked };
   });
   assert.deepEqual((await answer.asked).body, value);
+});
+
+test('a member fetches values from a writer outside its cluster, and syncs with it', async (t) => {
+  const [member, guest] = await Promise.all([1, 2].map(() => Firnd.start(t, { cluster: '' })));
+  await member.api('POST', '/cluster', { json: {} });
+  const doc = await FirnDoc.create(member, 'guest');
+  const ticket = await doc.share('write');
+  // The writer has no gossip neighbour yet, so the entry arrives in a sync, without its value.
+  const theirs = await whileFrozen(member, async () => {
+    const joined = await FirnDoc.join(guest, ticket, 'guest');
+    await joined.put('early', '1');
+    return joined;
+  });
+  await arrives(doc, 'early', '1');
+  // Gossip carries neither of these values.
+  for (const size of [5_000, 100_000]) {
+    await theirs.put(`${size} bytes`, pattern(size));
+    await arrives(doc, `${size} bytes`, pattern(size));
+  }
+  await doc.sync();
+  assert.equal((await doc.syncedWith(guest.id)).error, null);
 });
