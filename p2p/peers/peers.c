@@ -123,6 +123,8 @@ static void notify_listeners(struct peers *p, const struct peers_news *n)
     if (n->news == CORE_NEWS_FORGOTTEN) {
         if (peer == NULL)
             meter_forget(p, &n->id);
+        if (peer == NULL && p->quic != NULL)
+            quic_forget_peer(p->quic, &n->id);
         peer = &gone;
     } else if (peer == NULL) {
         return;

@@ -41,7 +41,11 @@ struct attempt {
     size_t len;
     struct list dials; /* who waits for it */
     struct timer *timer;
-    uint64_t https_at_ms;   /* not before, while others may still answer */
+    /* While a direct address may still respond, no circuit starts before this. */
+    uint64_t detour_at_ms;
+    bool has_late_detours;  /* the circuits were looked up again at that time */
+    bool has_pong;          /* a direct address has responded to a ping */
+    uint64_t https_at_ms;   /* a relayed circuit has a lead until then */
     uint64_t start_at_ms;   /* next QUIC start */
     uint64_t give_up_at_ms; /* somebody refused: the others have so long */
     uint64_t ping_at_ms;
@@ -404,6 +408,7 @@ void dial_close_all(struct quic *q)
  *    75 ms   no pong: QUIC to the first address
  *  +250 ms   and to the next one, as long as none has finished
  *   300 ms   pings again, then after twice as long each time
+ *   1.5 s    no direct address has responded: QUIC through a circuit
  *  refused   QUIC to all others at once; 250 ms later it is over
  *
  * Without the peer's id there are no pings, and QUIC starts to all addresses at
@@ -417,7 +422,11 @@ void dial_close_all(struct quic *q)
 #define NEXT_ADDRESS_MS 250
 #define FIRST_PING_AGAIN_MS 300
 #define REFUSED_WAIT_MS 250
-#define HTTPS_WAIT_MS 1500
+#define DETOUR_WAIT_MS 1500
+/* Added after a pong. The peer is then probably busy, but the path may also drop
+ * datagrams of the size that a handshake needs. */
+#define DETOUR_PONG_MS 2000
+#define RELAY_LEAD_MS 1000
 
 static void release_candidates(struct attempt *a)
 {
@@ -544,36 +553,56 @@ static void start(struct attempt *a, struct candidate *k)
     k->tried_ms = loop_now_ms(q->loop);
     k->c->attempt = a;
     k->c->candidate = (size_t)(k - a->candidates);
+    if (quic_detour_kind(&k->addr) == QUIC_BY_NODES)
+        a->https_at_ms = k->tried_ms + RELAY_LEAD_MS;
 }
 
-/* HTTPS is for where no UDP gets through, not for where it is slow. */
-static bool must_wait(const struct attempt *a, const struct candidate *k)
+/* The earliest start of a candidate. A circuit is for a peer that UDP does not
+ * reach, not for one that responds slowly. */
+static uint64_t earliest_start(const struct attempt *a,
+                               const struct candidate *k)
 {
-    if (quic_detour_kind(&k->addr) != QUIC_BY_HTTPS ||
-        loop_now_ms(a->q->loop) >= a->https_at_ms)
-        return false;
-    for (size_t i = 0; i < a->len; i++)
-        if (&a->candidates[i] != k &&
-            a->candidates[i].state != CANDIDATE_FAILED)
-            return true;
-    return false;
+    enum quic_detour_kind kind = quic_detour_kind(&k->addr);
+    uint64_t at_ms = 0;
+
+    for (size_t i = 0; i < a->len && kind != QUIC_NO_DETOUR; i++) {
+        const struct candidate *other = &a->candidates[i];
+        uint64_t until_ms =
+            a->detour_at_ms + (a->has_pong ? DETOUR_PONG_MS : 0);
+
+        if (other == k || other->state == CANDIDATE_FAILED)
+            continue;
+        if (quic_detour_id(&other->addr) != NULL)
+            until_ms = kind == QUIC_BY_HTTPS ? a->https_at_ms : 0;
+        else if (other->c != NULL && other->c->packets_rx > 0)
+            return UINT64_MAX;
+        at_ms = until_ms > at_ms ? until_ms : at_ms;
+    }
+    return at_ms;
 }
 
 static struct candidate *next_waiting(struct attempt *a)
 {
     for (size_t i = 0; i < a->len; i++)
         if (a->candidates[i].state == CANDIDATE_WAITING &&
-            !must_wait(a, &a->candidates[i]))
+            earliest_start(a, &a->candidates[i]) <= loop_now_ms(a->q->loop))
             return &a->candidates[i];
     return NULL;
 }
 
-static bool has_waiting(const struct attempt *a)
+/* UINT64_MAX: no candidate is waiting for a time. */
+static uint64_t next_start_ms(const struct attempt *a)
 {
-    for (size_t i = 0; i < a->len; i++)
-        if (a->candidates[i].state == CANDIDATE_WAITING)
-            return true;
-    return false;
+    uint64_t first_ms = UINT64_MAX;
+
+    for (size_t i = 0; i < a->len; i++) {
+        uint64_t at_ms = a->candidates[i].state == CANDIDATE_WAITING
+                             ? earliest_start(a, &a->candidates[i])
+                             : UINT64_MAX;
+
+        first_ms = at_ms < first_ms ? at_ms : first_ms;
+    }
+    return first_ms;
 }
 
 static bool is_hopeless(const struct attempt *a)
@@ -612,7 +641,28 @@ static void start_next(struct attempt *a, uint64_t now_ms)
         a->start_at_ms = now_ms + NEXT_ADDRESS_MS;
         return;
     }
-    a->start_at_ms = has_waiting(a) ? a->https_at_ms : UINT64_MAX;
+    a->start_at_ms = next_start_ms(a);
+}
+
+static void add_detours(struct attempt *a, const struct addr *addrs,
+                        size_t addrs_len);
+
+/* A path to a new node may have become known since the attempt began. */
+static void add_late_detours(struct attempt *a, uint64_t now_ms)
+{
+    struct addr addrs[QUIC_MAX_DIAL_ADDRS];
+    size_t before = a->len, len = 0;
+
+    if (a->has_late_detours || now_ms < a->detour_at_ms)
+        return;
+    a->has_late_detours = true;
+    for (size_t i = 0; i < a->len; i++)
+        if (quic_detour_id(&a->candidates[i].addr) == NULL)
+            addrs[len++] = a->candidates[i].addr;
+    if (len > 0)
+        add_detours(a, addrs, len);
+    if (a->len > before)
+        a->start_at_ms = now_ms;
 }
 
 /* All that is due, then set the timer. May free the attempt. */
@@ -627,6 +677,7 @@ static void attempt_step(struct attempt *a)
         return;
     }
     send_pings(a, now_ms);
+    add_late_detours(a, now_ms);
     start_next(a, now_ms);
     if (is_hopeless(a) || now_ms >= a->give_up_at_ms) {
         dial_give_up(a);
@@ -636,6 +687,8 @@ static void attempt_step(struct attempt *a)
     at_ms = a->ping_at_ms < at_ms ? a->ping_at_ms : at_ms;
     at_ms = a->start_at_ms < at_ms ? a->start_at_ms : at_ms;
     at_ms = a->give_up_at_ms < at_ms ? a->give_up_at_ms : at_ms;
+    if (!a->has_late_detours && a->detour_at_ms < at_ms)
+        at_ms = a->detour_at_ms;
     timer_start(a->timer, at_ms > now_ms ? at_ms - now_ms : 0);
 }
 
@@ -657,8 +710,10 @@ void dial_pong(struct quic *q, const struct node_id *from,
         for (size_t i = 0; i < a->len; i++) {
             struct candidate *k = &a->candidates[i];
 
-            if (k->state != CANDIDATE_WAITING ||
-                memcmp(k->tx, tx, sizeof(k->tx)) != 0)
+            if (memcmp(k->tx, tx, sizeof(k->tx)) != 0)
+                continue;
+            a->has_pong = true;
+            if (k->state != CANDIDATE_WAITING)
                 continue;
             start(a, k);
             a->start_at_ms = loop_now_ms(q->loop) + NEXT_ADDRESS_MS;
@@ -756,7 +811,7 @@ static void attempt_add(struct attempt *a, const struct addr *addrs, size_t len)
     uint64_t now_ms = loop_now_ms(a->q->loop);
 
     if (a->len == 0)
-        a->https_at_ms = now_ms + HTTPS_WAIT_MS;
+        a->detour_at_ms = now_ms + DETOUR_WAIT_MS;
     if (a->len == 0)
         a->start_at_ms = now_ms + (len == 1 ? PONG_WAIT_ONE_MS : PONG_WAIT_MS);
     if (a->is_blind)
@@ -764,6 +819,8 @@ static void attempt_add(struct attempt *a, const struct addr *addrs, size_t len)
     for (size_t i = 0; i < len; i++)
         add_address(a, &addrs[i]);
     add_detours(a, addrs, len);
+    if (a->start_at_ms > now_ms + NEXT_ADDRESS_MS)
+        a->start_at_ms = now_ms; /* a new address need not wait for a circuit */
     a->ping_at_ms = now_ms;
     timer_start(a->timer, 0);
 }

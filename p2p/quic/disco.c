@@ -38,6 +38,16 @@ void ping_clear(struct ping *p)
     map_clear(&p->keys);
 }
 
+void quic_forget_peer(struct quic *q, const struct node_id *peer)
+{
+    struct ping_key *k = map_get(&q->ping.keys, peer);
+
+    if (k != NULL)
+        drop_key(&q->ping, k);
+    if (q->detour.forget != NULL)
+        q->detour.forget(peer, q->detour.arg);
+}
+
 static enum err make_key(struct quic *q, const struct node_id *peer,
                          struct ping_key **out)
 {

@@ -68,6 +68,8 @@ struct quic_detour {
                    const struct addr *addrs, size_t len, void *arg);
     /* A connection that came by this detour proves who is at its other end. */
     void (*met)(const struct node_id *peer, const struct addr *from, void *arg);
+    /* See quic_forget_peer(). May be NULL. */
+    void (*forget)(const struct node_id *peer, void *arg);
     /* The endpoint closes, and what went by detours has been sent. Last call. */
     void (*closed)(void *arg);
     void *arg;
@@ -172,6 +174,9 @@ void quic_set_detour(struct quic *q, const struct quic_detour *d);
  * connection or a stream. */
 void quic_detour_received(struct quic *q, const struct addr *from,
                           const uint8_t *datagram, size_t len);
+
+/* Release what is cached for a peer that is not expected to return. */
+void quic_forget_peer(struct quic *q, const struct node_id *peer);
 
 /* Does an established connection use this address at present? */
 bool quic_has_connection_at(const struct quic *q, const struct addr *remote);

@@ -676,7 +676,8 @@ static void check_circuit(struct circuit *ci, uint64_t now)
 {
     bool is_used = now - ci->used_ms < USED_MS;
 
-    if (now - ci->used_ms > IDLE_MS && !ci->is_origin) {
+    if ((now - ci->used_ms > IDLE_MS && !ci->is_origin) ||
+        (ci->is_forgotten && ci->state == CIRCUIT_IDLE)) {
         free_circuit(ci);
         return;
     }
@@ -732,6 +733,8 @@ static struct circuit *get_circuit(struct relay *r,
     if (ci == NULL && may_begin &&
         new_circuit(r, id, kind, peer, &ci) == ERR_OK)
         ci->is_origin = true;
+    if (ci != NULL)
+        ci->is_forgotten = false;
     return ci;
 }
 
@@ -778,6 +781,17 @@ static struct circuit *find_tunnel(struct relay *r, const struct node_id *peer,
     return ci;
 }
 
+static bool may_reach(const struct relay *r, const struct node_id *peer,
+                      bool has_addrs)
+{
+    const struct relay_config *cfg = &r->cfg;
+    struct node_id hop;
+
+    if (cfg->may_reach != NULL)
+        return cfg->may_reach(peer, has_addrs, cfg->arg);
+    return cfg->next(peer, NULL, 0, true, &hop, cfg->arg);
+}
+
 static size_t find_circuits(const struct node_id *peer,
                             const struct addr *addrs, size_t len,
                             struct quic_way out[static QUIC_WAYS_MAX],
@@ -787,22 +801,36 @@ static size_t find_circuits(const struct node_id *peer,
     const struct relay_config *cfg = &r->cfg;
     bool is_direct = peer != NULL && cfg->is_direct(peer, cfg->arg);
     struct circuit *found[QUIC_WAYS_MAX] = {NULL};
-    struct node_id hop;
     size_t out_len = 0;
 
-    if (!r->is_dialling && peer != NULL)
-        found[0] = get_circuit(
-            r, peer->b, QUIC_BY_NODES, peer,
-            !is_direct && cfg->next(peer, NULL, 0, true, &hop, cfg->arg));
+    if (!r->is_dialling && peer != NULL && may_reach(r, peer, len > 0))
+        found[0] = get_circuit(r, peer->b, QUIC_BY_NODES, peer, !is_direct);
     found[1] = find_tunnel(r, peer, addrs, len, is_direct);
     for (size_t i = 0; i < QUIC_WAYS_MAX; i++) {
         const struct circuit *ci = found[cfg->is_https_first ? 1 - i : i];
 
         if (ci != NULL)
-            out[out_len++] = (struct quic_way){
-                .addr = ci->addr, .is_open = ci->state == CIRCUIT_OPEN};
+            out[out_len++] =
+                (struct quic_way){.addr = ci->addr,
+                                  .is_open = ci->state == CIRCUIT_OPEN &&
+                                             (is_tunnel(ci) || !is_direct)};
     }
     return out_len;
+}
+
+/* An open circuit may still carry the packet that closes a connection, so the timer
+ * frees the circuits once they are closed. */
+static void on_forget(const struct node_id *peer, void *arg)
+{
+    struct relay *r = arg;
+    struct circuit *ci;
+    size_t it = 0;
+
+    while ((ci = map_next(&r->circuits, &it, NULL)) != NULL)
+        if (node_id_equal(&ci->peer, peer)) {
+            ci->is_forgotten = true;
+            set_tick(r);
+        }
 }
 
 static void on_endpoint_closed(void *arg)
@@ -825,6 +853,7 @@ void relay_attach(struct relay *r, struct quic *q)
                             .seen = relay_seen,
                             .called = relay_called,
                             .met = on_met,
+                            .forget = on_forget,
                             .closed = on_endpoint_closed,
                             .arg = r};
 

@@ -39,6 +39,9 @@ struct relay_config {
     bool (*next)(const struct node_id *target, const struct node_id *avoid,
                  size_t avoid_len, bool is_first, struct node_id *out,
                  void *arg);
+    /* Is a circuit to `target` worth trying? Called for each dial, so it must be cheap.
+     * `has_addrs`: the dial also has direct addresses. NULL: next() decides. */
+    bool (*may_reach)(const struct node_id *target, bool has_addrs, void *arg);
     /* Is `node` connected over a direct path? */
     bool (*is_direct)(const struct node_id *node, void *arg);
     void (*find)(struct node_addr *node, void *arg); /* adds known addresses */

@@ -8,6 +8,9 @@
 #define CALL_MS 30000
 #define MOVE_MS 1000
 #define CALLED_MS (CALL_FIRST_MS / 2)
+/* Pings answered with a ping in each round. The peer answers these pings in the
+ * same way, so the exchange would never end without a limit. */
+#define PING_BACKS 2
 
 void circuit_punch(struct circuit *ci)
 {
@@ -16,6 +19,7 @@ void circuit_punch(struct circuit *ci)
     size_t len = r->cfg.own(own, DISCO_MAX_ADDRS, r->cfg.arg);
 
     ci->calls++;
+    ci->ping_backs = PING_BACKS;
     ci->call_ms = loop_now_ms(r->cfg.loop) +
                   (ci->calls < CALLS_FIRST ? CALL_FIRST_MS : CALL_MS);
     quic_call_me(r->q, &ci->peer, &ci->addr, own, len);
@@ -80,10 +84,11 @@ void relay_seen(const struct node_id *peer, const struct addr *at, bool is_pong,
 
     if (ci == NULL || now < ci->move_ms)
         return;
-    if (!is_pong) {
+    if (is_pong) {
+        if (!must_wait(ci, at) && quic_move(r->q, peer, at))
+            ci->move_ms = now + MOVE_MS;
+    } else if (ci->ping_backs > 0) {
+        ci->ping_backs--;
         quic_ping(r->q, peer, at);
-        return;
     }
-    if (!must_wait(ci, at) && quic_move(r->q, peer, at))
-        ci->move_ms = now + MOVE_MS;
 }

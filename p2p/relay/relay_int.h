@@ -78,8 +78,9 @@ struct circuit {
     uint64_t pause_ms; /* the earliest time to reopen */
     uint64_t call_ms;  /* when to search for a direct path next */
     unsigned calls;
-    uint64_t called_ms; /* when the peer last searched for a direct path */
-    uint64_t move_ms;   /* a migration may be in progress until this time */
+    uint64_t called_ms;  /* when the peer last searched for a direct path */
+    unsigned ping_backs; /* pings that may still be answered with a ping */
+    uint64_t move_ms;    /* a migration may be in progress until this time */
     /* the addresses that the peer reported */
     struct addr peer_addrs[DISCO_MAX_ADDRS];
     size_t peer_addrs_len;
@@ -87,6 +88,8 @@ struct circuit {
     bool has_failed;   /* the failure is not yet reported to QUIC */
     /* The peer has finished the stream; the circuit closes once `in` is read. */
     bool has_ended;
+    bool
+        is_forgotten; /* the peer is gone; free the circuit once it is closed */
     bool is_reading, is_freed;
 };
 

@@ -48,8 +48,8 @@ static bool is_in(const struct node_id *id, const struct node_id *list,
     return false;
 }
 
-/* A new node is not in the graph yet, but a directly connected member may know
- * it. */
+/* The graph may lack a new link, but a directly connected member may know the
+ * target. */
 static bool guess_next_hop(const struct node *n, const struct node_id *target,
                            const struct node_id *avoid, size_t avoid_len,
                            struct node_id *out)
@@ -80,12 +80,26 @@ static bool find_next_hop(const struct node_id *target,
         *out = *target;
         return true;
     }
+    if (!node_is_online(n, target))
+        return false;
     graph = graph_of(n);
     if (graph != NULL &&
         ways_next(graph, &n->key.id, target, avoid, avoid_len, is_first, out) &&
         is_direct(out, n))
         return true;
     return is_first && guess_next_hop(n, target, avoid, avoid_len, out);
+}
+
+/* No circuit leads to a node that is offline. A node publishes its addresses before
+ * its links, so without its link record the addresses are probably still on their way. */
+static bool may_reach(const struct node_id *target, bool has_addrs, void *arg)
+{
+    struct node *n = arg;
+    struct record_key key = {.origin = *target, .kind = RECORD_LINKS};
+
+    return node_is_online(n, target) &&
+           (has_addrs ||
+            records_get(core_records(peers_core(n->peers)), &key) != NULL);
 }
 
 static uint64_t rtt_between(const struct topology *t, const struct node_id *a,
@@ -161,6 +175,7 @@ enum err node_relay_open(struct node *n)
         .loop = n->loop,
         .self = n->key.id,
         .next = find_next_hop,
+        .may_reach = may_reach,
         .is_direct = is_direct,
         .find = node_peers_find,
         .own = own_addresses,

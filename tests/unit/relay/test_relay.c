@@ -1,6 +1,9 @@
 /* Endpoints that reach each other only through relaying nodes. */
 #include "relay/relay.h"
 
+#include <sys/socket.h>
+#include <unistd.h>
+
 #include "../quic/quic_pair.h"
 #include "quic/conn_int.h"
 #include "relay/relay_int.h"
@@ -16,7 +19,8 @@ static struct net {
     } hosts[HOSTS];
     size_t len, non_member; /* SIZE_MAX: none */
     bool is_cable[HOSTS][HOSTS];
-    bool is_forged; /* all hosts route along a false ring */
+    bool is_forged;   /* all hosts route along a false ring */
+    bool shows_addrs; /* hole punching succeeds */
 } net;
 
 static size_t host_of(const struct node_id *id)
@@ -88,9 +92,10 @@ static void find_host(struct node_addr *node, void *arg)
         CHECK_OK(node_addr_add(node, &net.hosts[host_of(&node->id)].p.addr));
 }
 
-static size_t no_addresses(struct addr *out, size_t max, void *arg)
+static size_t own_addresses(struct addr *out, size_t max, void *arg)
 {
-    return 0;
+    out[0] = ((struct host *)arg)->p.addr;
+    return net.shows_addrs ? 1 : 0;
 }
 
 static bool is_member(const struct node_id *peer, void *arg)
@@ -109,7 +114,7 @@ static void open_host(struct host *h, uint8_t seed, size_t per_peer)
                                .next = next_host,
                                .is_direct = has_cable,
                                .find = find_host,
-                               .own = no_addresses,
+                               .own = own_addresses,
                                .is_member = is_member,
                                .serves_others = true,
                                .has_tunnel = no_tunnel,
@@ -301,6 +306,75 @@ TEST(relay, the_close_of_a_connection_is_forwarded)
     net.len = 3;
     RUN_UNTIL(net.loop, p->conns_closed == 1);
     CHECK_ERR(p->end.err, ERR_CLOSED);
+    net_close();
+}
+
+static void open_chain_of_three(void)
+{
+    net_open(3, 10);
+    cable(0, 1);
+    cable(1, 2);
+}
+
+static uint64_t pings_of(size_t host)
+{
+    struct quic_stats s;
+
+    quic_get_stats(net.hosts[host].p.q, &s);
+    return s.disco_pings_rx;
+}
+
+static unsigned punch_rounds(void)
+{
+    const struct circuit *ci =
+        map_get(&net.hosts[0].relay->circuits, net.hosts[2].p.key.id.b);
+
+    return ci->calls;
+}
+
+TEST(relay, hole_punching_sends_few_pings_in_each_round)
+{
+    open_chain_of_three();
+    net.shows_addrs = true;
+    CHECK_OK(dial(0, &net.hosts[2].p.key.id));
+    RUN_UNTIL(net.loop, punch_rounds() >= 7);
+    CHECK(pings_of(0) > 0 && pings_of(2) > 0);
+    CHECK(pings_of(0) + pings_of(2) <= 10 * punch_rounds());
+    net_close();
+}
+
+TEST(relay, a_short_silence_of_the_direct_address_opens_no_circuit)
+{
+    const struct node_id *to = &net.hosts[2].p.key.id;
+    struct sockaddr_in at = {.sin_family = AF_INET,
+                             .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t len = sizeof at;
+    int fd = socket(AF_INET, SOCK_DGRAM, 0);
+    struct addr silent;
+
+    CHECK(fd >= 0 && bind(fd, (struct sockaddr *)&at, len) == 0 &&
+          getsockname(fd, (struct sockaddr *)&at, &len) == 0);
+    CHECK_OK(addr_from_sockaddr((struct sockaddr *)&at, &silent));
+    open_chain_of_three();
+    CHECK_ERR(peer_try_dial(&net.hosts[0].p, to, &silent, 1, PAIR_ALPN, 700),
+              ERR_TIMEOUT);
+    CHECK_EQ_U64(stats_of(0).ways_opened, 0);
+    CHECK_OK(peer_try_dial(&net.hosts[0].p, to, &silent, 1, PAIR_ALPN, 15000));
+    CHECK(stats_of(0).ways_opened > 0);
+    net_close();
+    close(fd);
+}
+
+TEST(relay, the_closed_circuit_of_a_forgotten_peer_is_freed)
+{
+    const struct host *to = &net.hosts[2];
+
+    open_chain_of_three();
+    CHECK_OK(peer_try_dial(&net.hosts[0].p, &to->p.key.id, &to->p.addr, 1,
+                           PAIR_ALPN, 15000));
+    CHECK_EQ_U64(stats_of(0).ways, 1);
+    quic_forget_peer(net.hosts[0].p.q, &to->p.key.id);
+    RUN_UNTIL(net.loop, stats_of(0).ways == 0);
     net_close();
 }
 
