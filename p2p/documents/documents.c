@@ -319,6 +319,16 @@ static void on_round_time(struct timer *t, void *arg)
         partners_round(d->at[i]);
         value_index_drop(&d->at[i]->values);
     }
+    purge_soon(d);
+}
+
+static void on_purge_time(struct timer *t, void *arg)
+{
+    struct docs *d = arg;
+
+    (void)t;
+    for (size_t i = 0; i < d->len; i++)
+        purge_start(d->at[i]);
 }
 
 /* ---- the clock ---------------------------------------------------------*/
@@ -495,6 +505,8 @@ enum err docs_new(const struct docs_config *cfg, struct docs **out,
     if (e == ERR_OK)
         e = timer_new(cfg->loop, on_round_time, d, &d->rounds);
     if (e == ERR_OK)
+        e = timer_new(cfg->loop, on_purge_time, d, &d->purges);
+    if (e == ERR_OK)
         e = timer_new(cfg->loop, on_clock_time, d, &d->clock_looks);
     if (e == ERR_OK)
         e = read_documents(d, em);
@@ -508,6 +520,7 @@ enum err docs_new(const struct docs_config *cfg, struct docs **out,
     timer_start_repeat(d->clock_looks, CLOCK_MS);
     docs_check_clock(d);
     renew_all(d);
+    purge_soon(d);
     *out = d;
     return ERR_OK;
 }
@@ -519,6 +532,7 @@ void docs_free(struct docs *d)
     d->is_closing = true;
     timer_free(d->alarm);
     timer_free(d->rounds);
+    timer_free(d->purges);
     timer_free(d->clock_looks);
     while (d->len > 0) {
         struct doc *doc = d->at[d->len - 1];

@@ -51,6 +51,10 @@ struct docs_shared {
      * along that an untrusted writer has made, and of this node's own entries none whose
      * key has this prefix. */
     const char *guarded_except;
+    /* The keys that describe one node, and are obsolete once that node is removed from the
+     * cluster (purge.h). Each pattern is the beginning of a key; in it `@` stands for the node's
+     * id in hex, and `*` for any text without a slash. Ends with NULL; NULL: no patterns. */
+    const char *const *node_keys;
 };
 
 /* A peer is about to read a document whose id it knows, or to write it. */
@@ -81,6 +85,9 @@ struct docs_config {
     size_t shared_len;                /* at most DOCS_MAX_SHARED */
     /* Is the access allowed? Must not call back. NULL: always. */
     bool (*may_access)(const struct doc_access *a, void *arg);
+    /* Was this node a member that no longer is one? Called with `access_arg`; must not call
+     * back. May be NULL. */
+    bool (*is_removed)(const struct node_id *id, void *arg);
     /* doc_find_value() can now give a result that it had to delay. May be NULL. */
     void (*values_indexed)(void *arg);
     void *access_arg;
@@ -130,7 +137,7 @@ void docs_change_cluster(struct docs *d, const char *secret, bool takes_along,
 bool docs_is_changing(const struct docs *d);
 
 /* Call `may_access` again for running syncs and gossip neighbours, and close the connections
- * that are no longer allowed. */
+ * that are no longer allowed. Soon afterwards, forget the nodes for which `is_removed` is true. */
 void docs_check_access(struct docs *d);
 
 /* ---- documents ---------------------------------------------------------*/
@@ -303,6 +310,9 @@ struct docs_listener {
     /* docs_change_cluster() has ended, so docs_shared() may return other documents.
      * May be NULL. */
     void (*cluster_changed)(void *arg);
+    /* An entry with this key was removed from this node's store, because the key describes a
+     * removed node. May be NULL. */
+    void (*purged)(const struct node_id *doc, struct slice key, void *arg);
     void *arg;
 };
 void docs_listen(struct docs *d, struct docs_listener *l);

@@ -21,6 +21,7 @@
 #include "documents/keyring.h"
 #include "documents/live.h"
 #include "documents/partners.h"
+#include "documents/purge.h"
 #include "documents/renew.h"
 #include "documents/value_index.h"
 #include "documents/write.h"
@@ -43,6 +44,7 @@ struct doc {
     struct partners partners;
     struct contents contents;
     struct resync resync;
+    struct purge purge;
     struct value_index values;
 };
 
@@ -67,6 +69,7 @@ struct docs {
     struct clock_watch clock;
     struct timer *clock_looks;
     struct timer *rounds;
+    struct timer *purges;
     struct timer *alarm; /* runs while a document has something to do later */
     size_t alive;        /* documents, also deleted ones, and calls of make.c:
                             docs_free() waits for them */

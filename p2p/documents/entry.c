@@ -108,6 +108,7 @@ const char *entry_fault_text(enum entry_fault f)
         [ENTRY_MALFORMED] = "the entry's size contradicts its hash",
         [ENTRY_LONG] = "the entry's key is too long",
         [ENTRY_DENIED] = "the peer may not write this document",
+        [ENTRY_OBSOLETE] = "the entry describes a removed node",
     };
 
     return texts[f];

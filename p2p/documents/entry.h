@@ -46,6 +46,7 @@ enum entry_fault {
     ENTRY_MALFORMED, /* size zero without the hash of no bytes, or reverse */
     ENTRY_LONG,      /* its key is longer than DOC_KEY_MAX */
     ENTRY_DENIED,    /* the peer that sent it may not write the document */
+    ENTRY_OBSOLETE,  /* it describes a removed node; not an error (purge.h) */
     ENTRY_FAULTS
 };
 

@@ -223,7 +223,8 @@ static void on_received(struct gossip_topic *t, const struct gossip_message *m,
         return;
     switch (msg.kind) {
     case LIVE_PUT:
-        intake_add(doc, &msg, m->from);
+        if (!purge_ignores(doc, msg.entry.key))
+            intake_add(doc, &msg, m->from);
         break;
     case LIVE_CONTENT_READY:
         contents_ready(doc, &msg.hash, m->from);
@@ -283,6 +284,17 @@ void live_add_peer(struct doc *doc, const struct node_addr *peer)
     if (doc->live.topic != NULL &&
         gossip_add_peer(doc->live.topic, peer) != ERR_OK)
         log_debug(LOG_DOCS, "cannot add a peer to a document: out of memory");
+}
+
+static bool is_removed(const struct node_id *peer, void *arg)
+{
+    return partners_is_obsolete(arg, peer);
+}
+
+void live_prune(struct doc *doc)
+{
+    if (doc->live.topic != NULL)
+        gossip_forget_peers(doc->live.topic, is_removed, doc);
 }
 
 void live_open(struct doc *doc)

@@ -60,6 +60,9 @@ void live_check_access(struct doc *doc);
 /* One more node that has the document. */
 void live_add_peer(struct doc *doc, const struct node_addr *peer);
 
+/* Forget the peers for which partners_is_obsolete() is true. */
+void live_prune(struct doc *doc);
+
 /* Send an entry that was written here, with its content if that is short and at
  * hand (else empty). */
 void live_put(struct doc *doc, const struct doc_entry *e, struct slice content);

@@ -74,6 +74,7 @@ void docs_check_access(struct docs *d)
         while ((p = map_next(&doc->partners.by_id, &it, NULL)) != NULL)
             partner_check_access(p);
     }
+    purge_soon(d);
 }
 
 void members_clear(struct docs *d)

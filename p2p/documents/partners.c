@@ -41,8 +41,8 @@ static void forget_partner(struct partners *ps, struct partner *p)
     free(p);
 }
 
-/* Forget the partner whose last sync is the oldest. */
-static void make_room(struct partners *ps)
+/* Forget the partner whose last sync is the oldest. False: none is idle. */
+static bool make_room(struct partners *ps)
 {
     struct partner *p, *oldest = NULL;
     size_t it = 0;
@@ -53,6 +53,7 @@ static void make_room(struct partners *ps)
             oldest = p;
     if (oldest != NULL)
         forget_partner(ps, oldest);
+    return oldest != NULL;
 }
 
 struct partner *partner_get(struct doc *doc, const struct node_id *id)
@@ -63,7 +64,7 @@ struct partner *partner_get(struct doc *doc, const struct node_id *id)
     if (p != NULL)
         return p;
     if (ps->by_id.len == PARTNERS_MAX)
-        make_room(ps);
+        (void)make_room(ps);
     p = calloc(1, sizeof *p);
     if (p == NULL || map_set(&ps->by_id, id, p) != ERR_OK) {
         free(p);
@@ -311,6 +312,58 @@ static void save_partner(struct partner *p)
     store_step(doc->docs->cfg.store, STORE_WRITE, save_peer_step, on_saved, s);
 }
 
+/* ---- removed nodes -----------------------------------------------------*/
+
+bool partners_is_obsolete(const struct doc *doc, const struct node_id *id)
+{
+    const struct partner *p = map_get(&doc->partners.by_id, id);
+
+    return (doc->shared != NULL || p == NULL || !p->is_origin) &&
+           purge_is_removed(doc->docs, id);
+}
+
+static enum err delete_peer_step(struct db *db, void *arg)
+{
+    const struct peer_save *s = arg;
+
+    return doc_peer_delete(db, s->number, &s->peer.id);
+}
+
+static void delete_known(struct doc *doc, size_t i)
+{
+    struct peer_save *s = calloc(1, sizeof *s);
+
+    if (s == NULL)
+        return;
+    s->doc = doc;
+    s->number = doc->row.number;
+    s->peer.id = doc->known[i].id;
+    memmove(&doc->known[i], &doc->known[i + 1],
+            (--doc->known_len - i) * sizeof *doc->known);
+    doc_hold(doc);
+    store_step(doc->docs->cfg.store, STORE_WRITE, delete_peer_step, on_saved,
+               s);
+}
+
+void partners_prune(struct doc *doc)
+{
+    struct partners *ps = &doc->partners;
+    struct partner *p;
+    size_t it = 0;
+
+    live_prune(doc);
+    for (size_t i = doc->known_len; i-- > 0;)
+        if ((doc->shared != NULL || !partner_row_is_origin(&doc->known[i])) &&
+            partners_is_obsolete(doc, &doc->known[i].id))
+            delete_known(doc, i);
+    while ((p = map_next(&ps->by_id, &it, NULL)) != NULL)
+        if (is_idle(p) && partners_is_obsolete(doc, &p->id))
+            forget_partner(ps, p);
+    while (doc->shared != NULL && ps->by_id.len > PARTNERS_SHARED)
+        if (!make_room(ps))
+            break;
+}
+
 /* ---- counters ----------------------------------------------------------*/
 
 static void describe_refused(struct doc_sync_peer *s,
@@ -437,6 +490,8 @@ void partner_ended(struct partner *p, const struct session_result *r)
         finish_good_sync(p, r);
     else
         plan_retry(p);
+    if (r->err != ERR_OK && purge_is_removed(doc->docs, &p->id))
+        purge_soon(doc->docs);
     notify_finished(p);
     sync_wait_ended(&p->waits, r->err, r->error);
     p->is_requested &= !list_is_empty(&p->later);
@@ -467,6 +522,8 @@ void partners_neighbor(struct doc *doc, const struct node_id *id, bool is_up)
     p->retry_ms = 0;
     if (is_up)
         request_news_sync(p);
+    else if (purge_is_removed(doc->docs, id))
+        purge_soon(doc->docs);
 }
 
 void partners_lag(struct doc *doc, const struct node_id *id, uint64_t lag_us)
@@ -570,7 +627,11 @@ size_t partners_list(const struct doc *doc, struct node_addr *out, size_t max)
     size_t it = 0, len = 0;
 
     while (len < max && (p = map_next(&doc->partners.by_id, &it, NULL)) != NULL)
-        if (p->is_neighbor || p->stats.last_ok_ms > 0)
+        if (p->is_neighbor)
+            node_addr_init(&out[len++], &p->id);
+    it = 0;
+    while (len < max && (p = map_next(&doc->partners.by_id, &it, NULL)) != NULL)
+        if (!p->is_neighbor && p->stats.last_ok_ms > 0)
             node_addr_init(&out[len++], &p->id);
     return len;
 }

@@ -41,7 +41,8 @@ struct conn;
 struct sync_run;
 struct sync_wait;
 
-#define PARTNERS_MAX 256 /* of a document; above it idle ones are forgotten */
+#define PARTNERS_MAX 256   /* of a document; above it idle ones are forgotten */
+#define PARTNERS_SHARED 16 /* kept by a document of the cluster */
 
 struct partners {
     struct map by_id; /* struct partner */
@@ -86,6 +87,13 @@ void partners_retry(struct doc *doc);
 /* Sync with one random neighbour, for changes that no message announced. */
 void partners_round(struct doc *doc);
 
+/* Is this a removed node that the document has no reason to dial again? The node of a
+ * ticket is kept, because it may still share the document. */
+bool partners_is_obsolete(const struct doc *doc, const struct node_id *id);
+/* Forget obsolete nodes: as partners, as gossip peers and in the store. A document of the
+ * cluster also forgets idle partners above PARTNERS_SHARED. */
+void partners_prune(struct doc *doc);
+
 /* Continue delayed work. True: call it again soon. */
 bool partners_look(struct doc *doc);
 
@@ -98,7 +106,7 @@ void partners_close(struct doc *doc);
  * know no address of it. */
 void partners_find_addrs(const struct doc *doc, struct node_addr *node);
 
-/* Neighbours, and nodes with which a sync succeeded; at most `max`. Returns
+/* Neighbours, and then nodes with which a sync succeeded; at most `max`. Returns
  * their number. */
 size_t partners_list(const struct doc *doc, struct node_addr *out, size_t max);
 

@@ -88,6 +88,8 @@ struct session_ops {
     bool (*yields)(void *arg);
     /* May the entries that the peer has just sent be stored? NULL: yes. */
     bool (*may_store)(void *arg);
+    /* Is a received entry with this key dropped without an error? NULL: none is. */
+    bool (*ignores)(struct slice key, void *arg);
 };
 
 struct session_config {

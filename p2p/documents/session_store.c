@@ -366,6 +366,22 @@ static uint64_t now_us(const struct session *s)
                                       : clock_wall_ms() * 1000;
 }
 
+/* Runs before the signatures are checked, which would be wasted work. */
+static void mark_obsolete(const struct session *s, struct entry_batch *b)
+{
+    struct doc_entry entry;
+
+    for (size_t i = 0; i < b->len; i++) {
+        struct batch_part *p = &b->parts[i];
+
+        if (p->kind != PART_VALUE || p->fault != ENTRY_GOOD)
+            continue;
+        read_entry(b, p, &entry);
+        if (s->cfg.ops->ignores(entry.key, s->cfg.arg))
+            p->fault = ENTRY_OBSOLETE;
+    }
+}
+
 void session_submit(struct session *s, bool must)
 {
     const struct session_ops *ops = s->cfg.ops;
@@ -384,6 +400,8 @@ void session_submit(struct session *s, bool must)
     if (ops->may_store != NULL && !ops->may_store(s->cfg.arg))
         for (size_t i = 0; i < p->batch.len; i++)
             p->batch.parts[i].fault = ENTRY_DENIED;
+    if (ops->ignores != NULL)
+        mark_obsolete(s, &p->batch);
     p->state = PARCEL_CHECKING;
     p->rules = (struct entry_rules){.doc = s->doc_id,
                                     .now_us = now_us(s),
@@ -407,7 +425,7 @@ static void count_faults(struct session *s, const struct entry_batch *b)
     for (size_t i = 0; i < b->len; i++) {
         const struct batch_part *p = &b->parts[i];
 
-        if (p->kind != PART_VALUE)
+        if (p->kind != PART_VALUE || p->fault == ENTRY_OBSOLETE)
             continue;
         if (p->fault == ENTRY_GOOD) {
             batch_entry(b, p, &entry);

@@ -174,12 +174,18 @@ static bool on_may_store(void *arg)
     return members_may_write(p->doc, &p->id);
 }
 
+static bool on_ignores(struct slice key, void *arg)
+{
+    return purge_ignores(((const struct sync_run *)arg)->partner->doc, key);
+}
+
 static const struct session_ops run_ops = {.asked = on_asked,
                                            .stored = on_stored,
                                            .ended = on_ended,
                                            .now_us = on_clock,
                                            .yields = on_yields,
-                                           .may_store = on_may_store};
+                                           .may_store = on_may_store,
+                                           .ignores = on_ignores};
 
 static void configure(struct sync_run *run, struct session_config *cfg)
 {

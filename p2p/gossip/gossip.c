@@ -100,6 +100,22 @@ void topic_hints(const struct gossip_topic *t, struct node_addr *na)
         add_hints(m->data, m->data_len, na);
 }
 
+/* Drop the addresses of `replaced` (may be NULL), and of peers that the views have
+ * forgotten. */
+static void drop_given_addrs(struct gossip_topic *t,
+                             const struct node_id *replaced)
+{
+    LIST_FOREACH (it, tmp, &t->given) {
+        struct given_message *old = LIST_ENTRY(it, struct given_message, node);
+
+        if (views_find(&t->core.views, &old->id) != NULL &&
+            (replaced == NULL || !node_id_equal(&old->id, replaced)))
+            continue;
+        list_remove(&old->node);
+        free(old);
+    }
+}
+
 /* Replaces what the user gave for this peer before. */
 static enum err keep_given_addrs(struct gossip_topic *t,
                                  const struct node_addr *peer)
@@ -117,14 +133,7 @@ static enum err keep_given_addrs(struct gossip_topic *t,
     given->id = peer->id;
     given->len = b.len;
     memcpy(given->bytes, bytes, b.len);
-    LIST_FOREACH (it, tmp, &t->given) {
-        struct given_message *old = LIST_ENTRY(it, struct given_message, node);
-
-        if (!node_id_equal(&old->id, &peer->id))
-            continue;
-        list_remove(&old->node);
-        free(old);
-    }
+    drop_given_addrs(t, &peer->id);
     list_push_back(&t->given, &given->node);
     return ERR_OK;
 }
@@ -341,6 +350,21 @@ enum err gossip_add_peer(struct gossip_topic *t, const struct node_addr *peer)
     if (err == ERR_OK)
         topic_step(t, &e);
     return err;
+}
+
+void gossip_forget_peers(struct gossip_topic *t,
+                         bool (*is_gone)(const struct node_id *peer, void *arg),
+                         void *arg)
+{
+    for (size_t i = 0; i < VIEWS_MAX; i++) {
+        const struct member *m = &t->core.views.at[i];
+        struct node_id id = m->id;
+
+        if (m->state != MEMBER_NONE && is_gone(&id, arg))
+            topic_step(
+                t, &(struct topic_event){.kind = TOPIC_FORGET, .peer = &id});
+    }
+    drop_given_addrs(t, NULL);
 }
 
 size_t gossip_neighbors(const struct gossip_topic *t, struct node_id *out,

@@ -111,6 +111,12 @@ ERR_RESULT enum err gossip_join(struct gossip *g,
 ERR_RESULT enum err gossip_add_peer(struct gossip_topic *t,
                                     const struct node_addr *peer);
 
+/* Forget the peers for which `is_gone` is true, except neighbours. `is_gone` must not call
+ * gossip functions. */
+void gossip_forget_peers(struct gossip_topic *t,
+                         bool (*is_gone)(const struct node_id *peer, void *arg),
+                         void *arg);
+
 /* Send a message; the bytes are copied. Having no neighbours is no error. The
  * same bytes sent again within 90 s are a duplicate, which reaches no node.
  *   ERR_AGAIN      for GOSSIP_NEIGHBORS: the queue of a neighbour is full, and

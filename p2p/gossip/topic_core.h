@@ -30,6 +30,7 @@ enum topic_event_kind {
     TOPIC_ONLINE,    /* the endpoint is open */
     TOPIC_OFFLINE,   /* it is closed, and so are all connections */
     TOPIC_ADD,       /* `peer`: given by the user */
+    TOPIC_FORGET,    /* `peer`: views_forget() */
     TOPIC_CONNECTED, /* `peer`: the connection to a held peer is open */
     TOPIC_LOST,      /* `peer`: it ended or could not be opened; `is_orderly`:
                         the peer closed it */

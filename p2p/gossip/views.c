@@ -385,6 +385,16 @@ void views_add(struct views *v, uint64_t now_ms, const struct node_id *id,
         member_move(&s, m, v->is_online ? MEMBER_PASSIVE : MEMBER_KNOWN);
 }
 
+void views_forget(struct views *v, uint64_t now_ms, const struct node_id *id,
+                  struct topic_acts *acts)
+{
+    struct views_step s = {v, now_ms, acts, NULL};
+    struct member *m = member_find(v, id);
+
+    if (m != NULL && m->state != MEMBER_ACTIVE)
+        clear_member(&s, m);
+}
+
 static void set_deadline(struct views *v, const struct node_id *id,
                          uint64_t at_ms)
 {

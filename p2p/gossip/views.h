@@ -71,6 +71,10 @@ void views_online(struct views *v, uint64_t now_ms, bool is_online,
 void views_add(struct views *v, uint64_t now_ms, const struct node_id *id,
                struct topic_acts *acts);
 
+/* Forget a peer, unless it is a neighbour. */
+void views_forget(struct views *v, uint64_t now_ms, const struct node_id *id,
+                  struct topic_acts *acts);
+
 /* Handle a membership message. */
 void views_take(struct views *v, uint64_t now_ms, const struct node_id *from,
                 const struct topic_msg *m, struct topic_acts *acts);

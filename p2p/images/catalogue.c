@@ -538,6 +538,14 @@ static void on_doc(const struct doc_event *e, void *arg)
     }
 }
 
+static void on_purged(const struct node_id *doc, struct slice key, void *arg)
+{
+    struct catalogue *c = arg;
+
+    if (c->has_doc && node_id_equal(doc, &c->doc))
+        queue_changed_key(c, key);
+}
+
 /* Events of the new document are ignored until find_document() has seen it. Always schedule a full
  * read here. A read may have run while the node was changing clusters. If so, that read used an
  * outdated result of trusts_writers(). */
@@ -1267,8 +1275,10 @@ enum err catalogue_new(const struct catalogue_config *cfg,
     list_init(&c->waits);
     list_init(&c->todo);
     buf_init(&c->after, 1u << 20);
-    c->listener = (struct docs_listener){
-        .fn = on_doc, .cluster_changed = on_cluster_changed, .arg = c};
+    c->listener = (struct docs_listener){.fn = on_doc,
+                                         .cluster_changed = on_cluster_changed,
+                                         .purged = on_purged,
+                                         .arg = c};
     docs_listen(cfg->docs, &c->listener);
     schedule_read(c);
     *out = c;

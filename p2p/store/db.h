@@ -191,6 +191,7 @@ struct store;
                      "WHERE doc = ?1 ORDER BY used_ms DESC, peer LIMIT ?2")    \
     X(DOC_PEER_SET, "REPLACE INTO doc_peers (doc, peer, addrs, used_ms) "      \
                     "VALUES (?1, ?2, ?3, ?4)")                                 \
+    X(DOC_PEER_DELETE, "DELETE FROM doc_peers WHERE doc = ?1 AND peer = ?2")   \
     X(DOC_PEER_CLEAR, "DELETE FROM doc_peers WHERE doc = ?1")                  \
     X(DOC_PEER_TRIM, "DELETE FROM doc_peers WHERE doc = ?1 AND peer NOT IN "   \
                      "(SELECT peer FROM doc_peers WHERE doc = ?1 "             \

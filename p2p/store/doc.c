@@ -379,6 +379,15 @@ enum err doc_peer_save(struct db *db, int64_t doc, const struct doc_peer *peer)
     return db_done(db, st);
 }
 
+enum err doc_peer_delete(struct db *db, int64_t doc, const struct node_id *peer)
+{
+    sqlite3_stmt *st = db_stmt(db, DB_DOC_PEER_DELETE);
+
+    sqlite3_bind_int64(st, 1, doc);
+    sqlite3_bind_blob(st, 2, peer->b, NODE_ID_LEN, SQLITE_STATIC);
+    return db_done(db, st);
+}
+
 /* A row that makes no sense is left out: there will be others. */
 static bool read_peer(sqlite3_stmt *st, struct doc_peer *out)
 {

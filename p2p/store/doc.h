@@ -72,6 +72,9 @@ struct doc_peer {
 /* Insert or replace. The DOC_PEERS peers that were used last are kept. */
 ERR_RESULT enum err doc_peer_save(struct db *db, int64_t doc,
                                   const struct doc_peer *peer);
+/* An unknown peer is no error. */
+ERR_RESULT enum err doc_peer_delete(struct db *db, int64_t doc,
+                                    const struct node_id *peer);
 /* Those used last first. `out` has room for DOC_PEERS. */
 ERR_RESULT enum err doc_peer_list(struct db *db, int64_t doc,
                                   struct doc_peer *out, size_t *len);

@@ -229,13 +229,21 @@ void node_close(struct node *n)
 _Static_assert(NODE_DOCS_PROTOCOLS == GOSSIP_PROTOCOLS + 1,
                "those of gossip, and that of syncs");
 
+static const char *const state_node_keys[] = {"@/", NULL};
+/* The entries of images stay when the node that added them is removed. */
+static const char *const image_node_keys[] = {
+    "node/@/", "drain/@/", "copy/*/*/@/", "lease/*/*/*/@/", NULL};
+
 /* The entry of a replica without that of its image would read as a deletion. The node
  * reports its replicas again. */
 static const struct docs_shared shared[] = {
     {.name = NODE_DOC_METADATA},
-    {.name = NODE_DOC_STATE},
+    {.name = NODE_DOC_STATE, .node_keys = state_node_keys},
     {.name = NODE_DOC_CONFIG},
-    {.name = NODE_DOC_IMAGES, .gives_way = true, .guarded_except = "copy/"}};
+    {.name = NODE_DOC_IMAGES,
+     .gives_way = true,
+     .guarded_except = "copy/",
+     .node_keys = image_node_keys}};
 
 bool node_trusts_image_writers(const struct node *n)
 {
@@ -254,6 +262,15 @@ bool node_trusts_image_writers(const struct node *n)
 static bool trusts_writers(void *arg)
 {
     return node_trusts_image_writers(arg);
+}
+
+static bool is_removed(const struct node_id *id, void *arg)
+{
+    const struct node *n = arg;
+
+    /* While the cluster changes, the documents and the member list do not match. */
+    return n->cluster.now != NULL && !n->cluster.is_changing &&
+           members_was_removed(n->cluster.now->members, id);
 }
 
 static enum err open_gossip(struct node *n)
@@ -292,6 +309,7 @@ enum err node_docs_open(struct node *n, struct errmsg *em)
     cfg.cluster_secret = node_cluster_secret(n);
     cfg.may_access = node_may_access_doc;
     cfg.values_indexed = node_access_resume;
+    cfg.is_removed = is_removed;
     cfg.access_arg = n;
     cfg.trusts_writers = trusts_writers;
     cfg.shared = shared;

@@ -1,0 +1,35 @@
+/* Forgetting the nodes that were removed from the cluster.
+ *
+ * Only its author can delete an entry, and a removed node no longer can. Each member therefore
+ * removes the entries that describe such a node from its own store (docs_shared.node_keys),
+ * and ignores them when a peer that still has them sends them again.
+ *
+ *     member list changed, or every 5 minutes -> purge_soon -> each document: purge_start
+ *     purge_start: forget partners -> read keys (store) -> choose (loop) -> remove (store)
+ *
+ * Thread: the loop. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/buf.h"
+#include "crypto/id.h"
+
+struct doc;
+struct docs;
+
+struct purge {
+    bool is_running;
+    bool is_due;      /* run again afterwards */
+    bool has_ignored; /* a received entry was obsolete since the last run */
+};
+
+/* Was this node removed from the cluster? Never true of the local node. */
+bool purge_is_removed(const struct docs *d, const struct node_id *id);
+
+/* Must an entry with this key, which a peer has sent, be ignored? */
+bool purge_ignores(struct doc *doc, struct slice key);
+
+/* Purge all documents after a delay that combines several changes of the member list. */
+void purge_soon(struct docs *d);
+void purge_start(struct doc *doc);
