@@ -63,6 +63,7 @@ extern const struct cmd topology_commands[];
 extern const struct cmd transfers_commands[];
 
 /* These commands are outside the file that has their table. */
+cmd_fn cmd_cluster_prepare;
 cmd_fn cmd_docs_export;
 cmd_fn cmd_docs_import;
 cmd_fn cmd_images_overlay;

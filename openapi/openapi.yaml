@@ -4109,6 +4109,22 @@ components:
         members: {type: array, items: {$ref: "#/components/schemas/Member"}}
         keys: {$ref: "#/components/schemas/ClusterKeys"}
         feature_level: {$ref: "#/components/schemas/FeatureLevel"}
+        join: {$ref: "#/components/schemas/ClusterJoin"}
+    ClusterJoin:
+      description: |
+        The progress of joining from the settings `cluster.join` and `cluster.founder`, or their
+        files. `null`: none of these settings is set.
+      type: [object, "null"]
+      required: [state, reason, failed_attempts]
+      properties:
+        state:
+          type: string
+          enum: [joining, joined, ignored, stopped]
+          description: |
+            `ignored`: this node is a member of another cluster. `stopped`: this node was removed or
+            has left, and waits for a new invitation or a restart.
+        reason: {type: [string, "null"], description: Why this node has not joined.}
+        failed_attempts: {type: integer, minimum: 0, description: Counted since the node started.}
     FeatureLevel:
       description: |
         The cluster uses new stored and wire formats only when every member supports them.
@@ -4530,6 +4546,7 @@ components:
             state: {type: string, enum: [none, secret, member, removed]}
             name: {type: [string, "null"]}
             feature_level: {$ref: "#/components/schemas/FeatureLevel"}
+            join: {$ref: "#/components/schemas/ClusterJoin"}
         http_socket: {type: [string, "null"], description: Path of the Unix socket that serves this interface.}
         http_certificate:
           type: [object, "null"]

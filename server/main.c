@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 
@@ -164,6 +165,35 @@ static enum err read_shared(struct config *c, const char *dir,
     return e;
 }
 
+/* Use a systemd credential as the default of the file setting `name`. The unit substitutes a
+ * single newline for a missing file. */
+static enum err use_credential(struct config *c, const char *credential,
+                               const char *name, struct errmsg *em)
+{
+    const char *dir = getenv("CREDENTIALS_DIRECTORY");
+    char path[PATH_MAX];
+    struct stat st;
+
+    if (dir == NULL)
+        return ERR_OK;
+    snprintf(path, sizeof path, "%s/%s", dir, credential);
+    if (stat(path, &st) != 0 || st.st_size <= 1)
+        return ERR_OK;
+    return config_set(c, name, path, CONFIG_ENV, "CREDENTIALS_DIRECTORY", em);
+}
+
+static enum err use_credentials(struct config *c, struct errmsg *em)
+{
+    enum err e = ERR_OK;
+
+    if (*c->cluster_join == '\0' && *c->cluster_join_file == '\0')
+        e = use_credential(c, "firn.join", "cluster.join_file", em);
+    if (e == ERR_OK && *c->cluster_founder == '\0' &&
+        *c->cluster_founder_file == '\0')
+        e = use_credential(c, "firn.founder", "cluster.founder_file", em);
+    return e;
+}
+
 static enum err read_settings(struct config *c, struct options *o, int argc,
                               char **argv, struct config_warnings *warnings,
                               struct errmsg *em)
@@ -180,6 +210,8 @@ static enum err read_settings(struct config *c, struct options *o, int argc,
         e = config_read_env(c, (const char *const *)environ, warnings, em);
     if (e == ERR_OK)
         e = read_flags(c, argc, argv, em);
+    if (e == ERR_OK)
+        e = use_credentials(c, em);
     if (e == ERR_OK)
         e = node_data_dir(c, dir, em);
     if (e == ERR_OK)

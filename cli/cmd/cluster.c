@@ -11,6 +11,7 @@
 #include "cli/util/opts.h"
 #include "cli/util/secret.h"
 #include "cli/util/table.h"
+#include "crypto/invitation.h"
 
 #define CLUSTER_PATH "/api/v1/cluster"
 #define EXPIRES_MAX_S (365 * 86400) /* the limit of the node */
@@ -315,6 +316,36 @@ static void report_join(struct cli *c, bool was_member)
     json_decref(cluster);
 }
 
+/* A node resolves the host names of a prepared invitation only when it joins from its settings.
+ * The node reports a malformed code. */
+static enum err add_code_hosts(const char *text, json_t *body,
+                               struct errmsg *em)
+{
+    char host[JOIN_HOST_SIZE + 8], ip[ADDR_TEXT_SIZE];
+    struct join_code code;
+    enum err e = ERR_OK;
+
+    if (join_code_parse(text, &code, NULL) != ERR_OK || code.hosts_len == 0)
+        return ERR_OK;
+    explicit_bzero(code.seed, sizeof code.seed);
+    for (size_t i = 0; i < code.hosts_len && code.addrs_len < JOIN_ADDRS; i++) {
+        snprintf(host, sizeof host, "%s:%u", code.hosts[i].name,
+                 code.hosts[i].port);
+        e = resolve_address(host, &code.addrs[code.addrs_len], em);
+        code.addrs_len += e == ERR_OK;
+    }
+    if (code.addrs_len == 0)
+        return e;
+    json_object_set_new(body, "addresses", json_array());
+    for (size_t i = 0; i < code.addrs_len; i++) {
+        addr_format(&code.addrs[i], ip);
+        json_array_append_new(json_object_get(body, "addresses"),
+                              json_string(ip));
+    }
+    *em = (struct errmsg){0};
+    return ERR_OK;
+}
+
 /* The input may also be the complete command that `firn cluster invite` prints. */
 static enum err read_code(const struct opts *o, json_t **body,
                           struct errmsg *em)
@@ -338,7 +369,8 @@ static enum err read_code(const struct opts *o, json_t **body,
     skip = strncmp(code, command, strlen(command)) == 0 ? strlen(command) : 0;
     *body = json_pack("{s:s}", "code", code + skip);
     if (*body != NULL)
-        return add_addresses(o, *body, em);
+        return opts_has(o, "address") ? add_addresses(o, *body, em)
+                                      : add_code_hosts(code + skip, *body, em);
     err_set(em, "The code is not text. Copy it again.");
     return ERR_INVALID;
 }
@@ -433,11 +465,17 @@ static enum err print_members(const struct cli *c, const json_t *cluster)
     static const struct table_column columns[] = {
         {"NAME", .spare = 1}, {"STATE"}, {"SINCE"}, {"ID"}};
     const char *state = api_str(cluster, "state");
+    const char *reason = api_str(json_object_get(cluster, "join"), "reason");
     const json_t *members = json_object_get(cluster, "members"), *m;
     struct table t;
     enum err e;
     size_t i;
 
+    if (*reason != '\0')
+        cli_note(c, "%s%s", strcmp(state, "member") != 0 ? "Not joined: " : "",
+                 reason);
+    if (strcmp(state, "none") == 0 && *reason != '\0')
+        return ERR_OK;
     if (strcmp(state, "none") == 0) {
         cli_note(c, "This node is not in a cluster, so it shares its documents "
                     "with any node on the local network. `firn cluster new` "
@@ -734,6 +772,17 @@ static const struct opt join_options[] = {
     {0},
 };
 
+static const struct opt prepare_options[] = {
+    {"name", 0, "NAME", OPT_NOTHING, "name of the cluster (default firn)"},
+    {"address", 0, "HOST[:PORT]", OPT_NOTHING,
+     "address or host name of members; up to three"},
+    {"expires", 0, "TIME", OPT_NOTHING,
+     "lifetime of the invitations (default 365d)"},
+    {"ephemeral", 0, NULL, OPT_NOTHING,
+     "also write an invitation for ephemeral members"},
+    {0},
+};
+
 static const struct opt recover_options[] = {
     {"yes", 'y', NULL, OPT_NOTHING, "do not ask for confirmation"},
     {0},
@@ -787,6 +836,25 @@ static const struct cmd cluster_subcommands[] = {
          "and works only while this node is running.",
      .options = code_options,
      .exec = cmd_cluster_invite},
+    {.name = "cluster prepare",
+     .synopsis = "FOLDER",
+     .summary = "write the secrets for a cluster that starts from settings",
+     .help =
+         "Write the files \"founder\" and \"invitation\" to FOLDER. No node "
+         "has\n"
+         "to be running. The node that has the founder secret in\n"
+         "cluster.founder_file creates the cluster when it is started with\n"
+         "cluster.bootstrap=true. Any number of nodes then join with the\n"
+         "invitation in cluster.join_file. The nodes resolve host names each\n"
+         "time that they try to join.\n"
+         "\n"
+         "See also docs/clusters.md.",
+     .options = prepare_options,
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_FILES,
+     .is_local = true,
+     .exec = cmd_cluster_prepare},
     {.name = "cluster ls",
      .synopsis = "",
      .summary = "list the nodes of the cluster",

@@ -248,8 +248,12 @@ static void print_feature_level(const json_t *level)
 static void print_cluster(const json_t *cluster)
 {
     const char *state = api_str(cluster, "state");
+    const json_t *join = json_object_get(cluster, "join");
 
-    if (strcmp(state, "none") == 0) {
+    if (strcmp(state, "member") != 0 && *api_str(join, "reason") != '\0') {
+        fputs("cluster    not joined: ", stdout);
+        term_line(stdout, api_str(join, "reason"));
+    } else if (strcmp(state, "none") == 0) {
         puts("cluster    none: any node on the local network shares the "
              "documents (`firn cluster new` creates a cluster)");
     } else if (strcmp(state, "removed") == 0) {

@@ -1,13 +1,13 @@
 #include "peers/join.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
-#include "base/base64.h"
 #include "base/clock.h"
 #include "base/feature_level.h"
+#include "base/list.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/text.h"
@@ -17,16 +17,19 @@
 #include "quic/conn.h"
 #include "quic/stream.h"
 
-static const char prefix[] = "join";
 static const char domain[] = "firn join 1";
 
-#define CODE_VERSION 1
 #define REQUEST_MAX 512
 #define RESPONSE_MAX (MEMBERS_MAX_BYTES + (1u << 20))
 #define REASON_MAX 200
 
-/* The first byte of a response. */
-enum verdict { REFUSED, WELCOME };
+/* The shortest interval between two batches of admissions. */
+#define BATCH_MS 100
+#define RECENT_GUESTS 128
+
+/* The first byte of a response. The last two verdicts are sent only in response to a request that
+ * names the founder, because released versions reject them. */
+enum verdict { REFUSED, WELCOME, REFUSED_WITH_REASON, WELCOME_WITH_HINTS };
 
 void join_cluster_id(const char *secret, struct hash *out)
 {
@@ -38,85 +41,22 @@ void join_short_name(const char *name, char out[static NODE_NAME_MAX + 1])
     core_set_name(out, name, strlen(name));
 }
 
-/* ---- codes --------------------------------------------------------------*/
-
-void join_code_key(const struct join_code *c, struct key *out)
-{
-    struct hash seed;
-    char hex[2 * JOIN_SEED_LEN + 1];
-
-    for (size_t i = 0; i < JOIN_SEED_LEN; i++)
-        snprintf(hex + 2 * i, 3, "%02x", c->seed[i]);
-    cluster_key(hex, "code", "", &seed);
-    key_from_seed(seed.b, out);
-    explicit_bzero(hex, sizeof hex);
-    explicit_bzero(&seed, sizeof seed);
-}
-
-void join_code_format(const struct join_code *c,
-                      char out[static JOIN_CODE_SIZE])
-{
-    struct field_writer w;
-    struct buf b;
-
-    buf_init(&b, JOIN_CODE_SIZE / 2);
-    w = field_begin(&b);
-    field_put_u8(&w, CODE_VERSION);
-    field_put_bytes(&w, c->founder.b, NODE_ID_LEN);
-    field_put_bytes(&w, c->seed, JOIN_SEED_LEN);
-    field_put_u8(&w, (uint8_t)c->addrs_len);
-    for (size_t i = 0; i < c->addrs_len; i++)
-        field_put_addr(&w, &c->addrs[i]);
-    memcpy(out, prefix, sizeof prefix);
-    if (field_end(&w) == ERR_OK)
-        base32_encode(BASE32_RFC4648, b.ptr, b.len, out + strlen(prefix));
-    explicit_bzero(b.ptr, b.len);
-    buf_clear(&b);
-}
-
-static bool read_code(struct cursor *c, struct join_code *out)
-{
-    uint8_t id[NODE_ID_LEN], version, len;
-
-    if (!cursor_u8(c, &version) || version != CODE_VERSION ||
-        !cursor_bytes(c, id, sizeof id) ||
-        node_id_from_bytes(id, &out->founder) != ERR_OK ||
-        !cursor_bytes(c, out->seed, JOIN_SEED_LEN) || !cursor_u8(c, &len) ||
-        len > JOIN_ADDRS)
-        return false;
-    for (size_t i = 0; i < len; i++)
-        if (!field_addr(c, &out->addrs[i]))
-            return false;
-    out->addrs_len = len;
-    return cursor_left(c) == 0;
-}
-
-enum err join_code_parse(const char *text, struct join_code *out,
-                         struct errmsg *em)
-{
-    char clean[JOIN_CODE_SIZE];
-    uint8_t bytes[JOIN_CODE_SIZE];
-    const char *at = clean + strlen(prefix);
-    struct cursor c;
-
-    *out = (struct join_code){0};
-    if (pasted_clean(text, clean, sizeof clean) == ERR_OK &&
-        strncasecmp(clean, prefix, strlen(prefix)) == 0 &&
-        base32_decode(BASE32_RFC4648, at, strlen(at), bytes) == ERR_OK) {
-        cursor_init(&c, bytes, BASE32_BYTES_LEN(strlen(at)));
-        if (read_code(&c, out))
-            return ERR_OK;
-    }
-    err_set(em, "This is not a complete invitation. Copy the entire code that "
-                "`firn cluster invite` prints.");
-    return ERR_PARSE;
-}
-
 /* ---- both sides ---------------------------------------------------------*/
 
 struct join {
     struct join_config cfg;
+    struct list waiting; /* the guests of the next batch */
+    struct timer *batch_timer;
+    bool is_pausing; /* `batch_timer` is running */
+    /* A ring of the latest admitted nodes, whose addresses no link has reported yet. */
+    struct {
+        struct node_id id;
+        struct addr at;
+    } recent[RECENT_GUESTS];
+    size_t recent_total;
 };
+
+static void on_batch_timer(struct timer *t, void *arg);
 
 /* Build the message that the joining node signs with the invitation's key. */
 static void proof_text(const struct node_id *joiner,
@@ -132,46 +72,73 @@ enum err join_new(const struct join_config *cfg, struct join **out)
 {
     struct join *j = calloc(1, sizeof *j);
 
-    if (j == NULL)
+    if (j == NULL ||
+        timer_new(cfg->loop, on_batch_timer, j, &j->batch_timer) != ERR_OK) {
+        free(j);
         return ERR_NOMEM;
+    }
     j->cfg = *cfg;
+    list_init(&j->waiting);
     *out = j;
     return ERR_OK;
 }
 
 void join_free(struct join *j)
 {
+    if (j == NULL)
+        return;
+    timer_free(j->batch_timer);
     free(j);
 }
 
 /* ---- the member ---------------------------------------------------------*/
-
-/* A node that requests admission. */
-struct guest {
-    struct join *join;
-    struct buf request;
-    bool has_responded;
-};
 
 struct join_request {
     struct node_id code;
     uint8_t sig[KEY_SIG_LEN];
     char name[NODE_NAME_MAX + 1];
     uint64_t level; /* the highest feature level that the node supports */
+    bool has_founder;
+    struct node_id founder; /* as named in the invitation */
 };
+
+/* A node that requests admission. */
+struct guest {
+    struct list node; /* in join.waiting, or in the running batch */
+    struct join *join;
+    struct stream *stream;
+    struct buf request;
+    struct join_request parsed;
+    bool has_responded; /* or is waiting for a batch */
+    bool was_member;
+};
+
+static const struct node_id *guest_id(const struct guest *g)
+{
+    return conn_peer(stream_conn(g->stream));
+}
+
+static bool read_id(struct cursor *c, struct node_id *out)
+{
+    uint8_t id[NODE_ID_LEN];
+
+    return cursor_bytes(c, id, sizeof id) &&
+           node_id_from_bytes(id, out) == ERR_OK;
+}
 
 static bool read_request(const struct guest *g, struct join_request *out)
 {
-    uint8_t id[NODE_ID_LEN];
     struct cursor c;
 
     cursor_init(&c, g->request.ptr, g->request.len);
     out->level = FEATURE_LEVEL_BASE;
-    return cursor_bytes(&c, id, sizeof id) &&
-           node_id_from_bytes(id, &out->code) == ERR_OK &&
-           cursor_bytes(&c, out->sig, sizeof out->sig) &&
-           field_name(&c, out->name) &&
-           (cursor_left(&c) == 0 || cursor_varint(&c, &out->level));
+    if (!read_id(&c, &out->code) ||
+        !cursor_bytes(&c, out->sig, sizeof out->sig) ||
+        !field_name(&c, out->name) ||
+        (cursor_left(&c) > 0 && !cursor_varint(&c, &out->level)))
+        return false;
+    out->has_founder = cursor_left(&c) > 0;
+    return !out->has_founder || read_id(&c, &out->founder);
 }
 
 static void send_bytes(struct stream *s, const uint8_t *bytes, size_t len)
@@ -188,16 +155,25 @@ static void send_bytes(struct stream *s, const uint8_t *bytes, size_t len)
         stream_reset(s, 1);
 }
 
-static void refuse_guest(struct guest *g, struct stream *s, const char *why)
+static void refuse_guest(struct guest *g, enum join_refusal refusal,
+                         const char *why)
 {
-    uint8_t bytes[REASON_MAX + 1] = {REFUSED};
-    size_t len = strnlen(why, REASON_MAX);
+    uint8_t bytes[REASON_MAX + 2] = {REFUSED};
+    size_t len = strnlen(why, REASON_MAX), at = 1;
     char id[NODE_ID_SHORT_SIZE];
 
-    node_id_short(conn_peer(stream_conn(s)), id);
-    log_warn(LOG_PEERS, "node %s was refused admission: %s", id, why);
-    memcpy(bytes + 1, why, len);
-    send_bytes(s, bytes, len + 1);
+    node_id_short(guest_id(g), id);
+    /* A node that joins from its settings tries every node that it finds. */
+    if (refusal < JOIN_REFUSED && g->parsed.has_founder)
+        log_debug(LOG_PEERS, "node %s was refused admission: %s", id, why);
+    else
+        log_warn(LOG_PEERS, "node %s was refused admission: %s", id, why);
+    if (g->parsed.has_founder) {
+        bytes[0] = REFUSED_WITH_REASON;
+        bytes[at++] = (uint8_t)refusal;
+    }
+    memcpy(bytes + at, why, len);
+    send_bytes(g->stream, bytes, at + len);
 }
 
 /* Returns the reason for a refusal, or NULL if the code admits this node. */
@@ -208,6 +184,11 @@ static const char *check_invitation(const struct join *j,
 {
     struct members_code code;
 
+    /* A founder that lost its data returns with the key in its founder secret, possibly after
+     * the invitation in that secret has expired. The handshake has proved its membership. */
+    if (node_id_equal(guest, members_founder(c->members)) &&
+        members_has(c->members, guest))
+        return NULL;
     if (!members_code(c->members, id, &code))
         return "This invitation was revoked, or its creator has left the "
                "cluster.";
@@ -227,14 +208,18 @@ static const char *check_invitation(const struct join *j,
     return NULL;
 }
 
-static enum err write_cluster(const struct join_cluster *c, struct buf *out)
+/* `hints` is NULL for a guest that cannot parse them. */
+static enum err write_cluster(const struct join_cluster *c,
+                              const struct join_hints *hints, struct buf *out)
 {
     struct field_writer w = field_begin(out);
 
-    field_put_u8(&w, WELCOME);
+    field_put_u8(&w, hints != NULL ? WELCOME_WITH_HINTS : WELCOME);
     field_put_text(&w, c->name, strlen(c->name));
     field_put_varint(&w, strlen(c->secret));
     field_put_bytes(&w, c->secret, strlen(c->secret));
+    if (hints != NULL)
+        join_hints_write(&w, hints);
     for (size_t i = 0; i < members_records(c->members); i++) {
         struct slice r = members_record(c->members, i);
 
@@ -246,75 +231,170 @@ static enum err write_cluster(const struct join_cluster *c, struct buf *out)
     return field_end(&w);
 }
 
-static void admit_guest(struct guest *g, struct stream *s,
-                        const struct join_request *r)
-{
-    const struct join_config *cfg = &g->join->cfg;
-    const struct join_cluster *c = cfg->cluster(cfg->arg);
-    const struct node_id *id = conn_peer(stream_conn(s));
-    size_t first = members_records(c->members);
-    enum err e = members_add(c->members, cfg->key, id, &r->code, r->name,
-                             clock_wall_ms());
-    struct buf response;
-
-    if (e != ERR_OK && e != ERR_EXISTS) {
-        refuse_guest(g, s, err_text(e));
-        return;
-    }
-    buf_init(&response, RESPONSE_MAX);
-    if (write_cluster(c, &response) == ERR_OK)
-        send_bytes(s, response.ptr, response.len);
-    else
-        refuse_guest(g, s, err_text(ERR_NOMEM));
-    explicit_bzero(response.ptr, response.len);
-    buf_clear(&response);
-    if (e == ERR_OK)
-        cfg->added(id, first, cfg->arg);
-    else if (cfg->reconnected != NULL)
-        cfg->reconnected(&r->code, cfg->arg);
-}
-
-static void refuse_invitation(struct guest *g, struct stream *s,
-                              const struct join_cluster *c, const char *why)
+static void refuse_invitation(struct guest *g, const struct join_cluster *c,
+                              const char *why)
 {
     const char *name = members_get(c->members, &g->join->cfg.key->id)->name;
     char text[REASON_MAX + 1];
 
     snprintf(text, sizeof text, "%s Run `firn cluster invite` on %.80s.", why,
              *name != '\0' ? name : "a member");
-    refuse_guest(g, s, text);
+    refuse_guest(g,
+                 members_was_expelled(c->members, guest_id(g)) ? JOIN_EXPELLED
+                                                               : JOIN_REFUSED,
+                 text);
 }
 
-static void respond_to_guest(struct guest *g, struct stream *s)
+/* Returns true if the guest may join; otherwise sends the refusal. `c` may be NULL. */
+static bool check_guest(struct guest *g, const struct join_cluster *c)
 {
-    const struct join_config *cfg = &g->join->cfg;
-    const struct join_cluster *c = cfg->cluster(cfg->arg);
-    const struct node_id *id = conn_peer(stream_conn(s));
-    uint8_t text[sizeof domain + 2 * NODE_ID_LEN];
-    struct join_request r;
+    const struct join_request *r = &g->parsed;
+    const struct cluster_member *self =
+        c != NULL ? members_get(c->members, &g->join->cfg.key->id) : NULL;
     const char *why;
 
-    proof_text(id, &cfg->key->id, text);
-    if (!read_request(g, &r) ||
-        key_verify(&r.code, text, sizeof text, r.sig) != ERR_OK) {
-        refuse_guest(g, s, "The join request is malformed.");
-        return;
-    }
-    if (c == NULL || !members_has(c->members, &cfg->key->id)) {
+    if (self == NULL)
         refuse_guest(
-            g, s, "The node at the invitation's address is not in a cluster.");
-        return;
-    }
-    why = check_invitation(g->join, c, id, &r.code);
-    if (why != NULL)
-        refuse_invitation(g, s, c, why);
-    else if (r.level < members_level(c->members))
+            g, JOIN_NO_CLUSTER,
+            "The node at the invitation's address is not in a cluster.");
+    else if (r->has_founder &&
+             !node_id_equal(&r->founder, members_founder(c->members)))
+        refuse_guest(g, JOIN_OTHER_CLUSTER,
+                     "The node at the invitation's address belongs to another "
+                     "cluster.");
+    else if (self->is_ephemeral)
+        refuse_guest(g, JOIN_CANNOT_ADMIT,
+                     "The node at the invitation's address is an ephemeral "
+                     "member, which cannot admit nodes.");
+    else if ((why = check_invitation(g->join, c, guest_id(g), &r->code)) !=
+             NULL)
+        refuse_invitation(g, c, why);
+    else if (r->level < members_level(c->members))
         refuse_guest(
-            g, s,
+            g, JOIN_REFUSED,
             "The cluster uses features that the joining node's version of Firn "
             "lacks; upgrade that node, then join again.");
     else
-        admit_guest(g, s, &r);
+        return true;
+    return false;
+}
+
+/* Returns true if the guest is now a member; otherwise sends the refusal. */
+static bool admit_guest(struct guest *g, const struct join_cluster *c)
+{
+    struct join *j = g->join;
+    size_t slot = j->recent_total % RECENT_GUESTS;
+    enum err e = members_add(c->members, j->cfg.key, guest_id(g),
+                             &g->parsed.code, g->parsed.name, clock_wall_ms());
+
+    if (e != ERR_OK && e != ERR_EXISTS) {
+        refuse_guest(g, JOIN_REFUSED, err_text(e));
+        return false;
+    }
+    g->was_member = e == ERR_EXISTS;
+    j->recent[slot].id = *guest_id(g);
+    conn_remote(stream_conn(g->stream), &j->recent[slot].at);
+    j->recent_total++;
+    if (!g->was_member)
+        j->cfg.added(guest_id(g), j->cfg.arg);
+    return true;
+}
+
+static void collect_hints(const struct join *j, const struct join_cluster *c,
+                          struct join_hints *out)
+{
+    if (j->cfg.hints != NULL)
+        j->cfg.hints(out, j->cfg.arg);
+    for (size_t age = 1; age <= RECENT_GUESTS && age <= j->recent_total;
+         age++) {
+        size_t slot = (j->recent_total - age) % RECENT_GUESTS;
+
+        if (members_has(c->members, &j->recent[slot].id))
+            join_hints_add(out, &j->recent[slot].id, &j->recent[slot].at, 1);
+    }
+}
+
+/* `hints` is NULL if memory is short. */
+static void welcome_guest(struct guest *g, const struct join_cluster *c,
+                          const struct join_hints *hints)
+{
+    const struct join_config *cfg = &g->join->cfg;
+    struct node_id code = g->parsed.code;
+    bool was_member = g->was_member;
+    struct buf response;
+
+    buf_init(&response, RESPONSE_MAX);
+    if (write_cluster(c, g->parsed.has_founder ? hints : NULL, &response) ==
+        ERR_OK)
+        send_bytes(g->stream, response.ptr, response.len);
+    else
+        refuse_guest(g, JOIN_REFUSED, err_text(ERR_NOMEM));
+    if (response.ptr != NULL)
+        explicit_bzero(response.ptr, response.len);
+    buf_clear(&response);
+    if (was_member && cfg->reconnected != NULL)
+        cfg->reconnected(&code, cfg->arg);
+}
+
+static struct guest *pop_guest(struct list *guests)
+{
+    return list_is_empty(guests)
+               ? NULL
+               : LIST_ENTRY(list_pop_front(guests), struct guest, node);
+}
+
+/* The records are published before the responses are sent, so that the other members usually know
+ * a new member by the time that it dials them. */
+static void admit_batch(struct join *j)
+{
+    const struct join_cluster *c = j->cfg.cluster(j->cfg.arg);
+    size_t first = c != NULL ? members_records(c->members) : 0;
+    struct join_hints *hints;
+    struct list admitted;
+    struct guest *g;
+
+    list_init(&admitted);
+    while ((g = pop_guest(&j->waiting)) != NULL)
+        if (check_guest(g, c) && admit_guest(g, c))
+            list_push_back(&admitted, &g->node);
+    if (c != NULL && members_records(c->members) > first &&
+        j->cfg.publish != NULL)
+        j->cfg.publish(first, j->cfg.arg);
+    if (list_is_empty(&admitted))
+        return;
+    j->is_pausing = true;
+    timer_start(j->batch_timer, BATCH_MS);
+    hints = calloc(1, sizeof *hints);
+    if (hints != NULL)
+        collect_hints(j, c, hints);
+    while ((g = pop_guest(&admitted)) != NULL)
+        welcome_guest(g, c, hints);
+    free(hints);
+}
+
+static void on_batch_timer(struct timer *t, void *arg)
+{
+    struct join *j = arg;
+
+    j->is_pausing = false;
+    admit_batch(j);
+}
+
+static void respond_to_guest(struct guest *g)
+{
+    struct join *j = g->join;
+    uint8_t text[sizeof domain + 2 * NODE_ID_LEN];
+
+    proof_text(guest_id(g), &j->cfg.key->id, text);
+    if (!read_request(g, &g->parsed) ||
+        key_verify(&g->parsed.code, text, sizeof text, g->parsed.sig) !=
+            ERR_OK) {
+        refuse_guest(g, JOIN_REFUSED, "The join request is malformed.");
+        return;
+    }
+    list_push_back(&j->waiting, &g->node);
+    if (!j->is_pausing)
+        admit_batch(j);
 }
 
 static void on_request(struct stream *s, const uint8_t *bytes, size_t len,
@@ -331,17 +411,23 @@ static void on_request(struct stream *s, const uint8_t *bytes, size_t len,
         stream_reset(s, 1);
     } else if (fin) {
         g->has_responded = true;
-        respond_to_guest(g, s);
+        respond_to_guest(g);
     }
 }
 
 static void on_request_reset(struct stream *s, uint64_t code, void *arg)
 {
+    struct guest *g = arg;
+
+    list_remove(&g->node);
     stream_reset(s, 1);
 }
 
 static void on_response_stopped(struct stream *s, uint64_t code, void *arg)
 {
+    struct guest *g = arg;
+
+    list_remove(&g->node);
     stream_stop(s, 1);
 }
 
@@ -349,6 +435,7 @@ static void on_guest_closed(struct stream *s, enum err e, void *arg)
 {
     struct guest *g = arg;
 
+    list_remove(&g->node);
     buf_clear(&g->request);
     free(g);
 }
@@ -364,7 +451,9 @@ static void on_guest(struct conn *c, struct stream *s, void *arg)
 
     if (g == NULL)
         return;
+    list_init(&g->node);
     g->join = arg;
+    g->stream = s;
     buf_init(&g->request, REQUEST_MAX);
     stream_set_ops(s, &guest_ops, g);
 }
@@ -387,33 +476,31 @@ struct quic_protocol join_protocol(struct join *j)
 /* After a refusal, the invitation's remaining addresses are dialled with this timeout. */
 #define OTHER_ADDRESSES_MS 2000
 
-struct join_refusal {
-    enum err err; /* ERR_OK if no node has refused */
-    struct errmsg em;
-    struct node_addr from;
-};
-
-struct join_attempt {
+/* The state of one join_start(), which passes from each attempt to the next. */
+struct join_search {
     struct join *join;
-    struct join_code code;
-    char name[NODE_NAME_MAX + 1];
-    struct conn *conn; /* holds a reference */
-    struct buf response;
-    struct timer *timer;
-    bool is_over;
     struct quic *quic;
-    struct join_refusal refusal; /* received at an address dialled earlier */
+    struct join_code code;
+    struct addr addrs[JOIN_DIAL_ADDRS]; /* those that have not refused */
+    size_t addrs_len;
+    char name[NODE_NAME_MAX + 1];
+    struct join_result refused; /* the most informative refusal so far */
+    struct node_addr refused_by;
     join_done_fn *done;
     void *arg;
 };
 
+struct join_attempt {
+    struct join_search search;
+    struct conn *conn; /* holds a reference */
+    struct buf response;
+    struct timer *timer;
+    bool is_over;
+};
+
 static const struct conn_ops joiner_ops = {0};
 
-static void start_attempt(struct join *j, struct quic *q,
-                          const struct join_code *code, const char *name,
-                          uint64_t timeout_ms,
-                          const struct join_refusal *refusal,
-                          join_done_fn *done, void *arg);
+static void start_attempt(const struct join_search *s, uint64_t timeout_ms);
 
 static void get_responder(const struct join_attempt *a, struct node_addr *out)
 {
@@ -423,9 +510,9 @@ static void get_responder(const struct join_attempt *a, struct node_addr *out)
     conn_remote(a->conn, &remote);
     if (quic_detour_id(&remote) == NULL)
         (void)!node_addr_add(out, &remote); /* cannot fail: the list is empty */
-    for (size_t i = 0; i < a->code.addrs_len && quic_detour_id(&remote) != NULL;
-         i++)
-        (void)!node_addr_add(out, &a->code.addrs[i]);
+    for (size_t i = 0;
+         i < a->search.addrs_len && quic_detour_id(&remote) != NULL; i++)
+        (void)!node_addr_add(out, &a->search.addrs[i]);
 }
 
 /* After a refusal, dial the invitation's remaining addresses. A private address in the invitation
@@ -433,54 +520,59 @@ static void get_responder(const struct join_attempt *a, struct node_addr *out)
  * Returns false if no other address is left. */
 static bool dial_other_addresses(struct join_attempt *a)
 {
+    struct join_search *s = &a->search;
     struct addr remote;
     size_t len = 0;
 
     conn_remote(a->conn, &remote);
-    for (size_t i = 0; i < a->code.addrs_len; i++)
-        if (!addr_equal(&a->code.addrs[i], &remote))
-            a->code.addrs[len++] = a->code.addrs[i];
-    if (len == 0 || len == a->code.addrs_len)
+    for (size_t i = 0; i < s->addrs_len; i++)
+        if (!addr_equal(&s->addrs[i], &remote))
+            s->addrs[len++] = s->addrs[i];
+    if (len == 0 || len == s->addrs_len)
         return false;
-    a->code.addrs_len = len;
-    start_attempt(a->join, a->quic, &a->code, a->name, OTHER_ADDRESSES_MS,
-                  &a->refusal, a->done, a->arg);
+    s->addrs_len = len;
+    start_attempt(s, OTHER_ADDRESSES_MS);
     return true;
 }
 
 /* Report the result once. The attempt is freed later: when its stream closes,
  * or by on_dialled() if it has no stream. */
-static void finish_attempt(struct join_attempt *a, enum err e,
-                           const struct join_cluster *c,
-                           const struct errmsg *em)
+static void finish_attempt(struct join_attempt *a, struct join_result *r)
 {
-    struct join_refusal *r = &a->refusal;
+    struct join_search *s = &a->search;
     struct node_addr from;
 
     if (a->is_over)
         return;
     a->is_over = true;
     timer_stop(a->timer);
-    if (c != NULL) {
+    if (r->err == ERR_OK) {
         get_responder(a, &from);
-        a->done(e, c, &from, em, a->arg);
+        r->from = &from;
+        s->done(r, s->arg);
+        r->from = NULL;
         return;
     }
-    if (a->conn != NULL && (e == ERR_ACCESS || e == ERR_AUTH)) {
-        *r = (struct join_refusal){.err = e, .em = *em};
-        get_responder(a, &r->from);
+    if (r->refusal != JOIN_NOT_REFUSED) {
+        if (r->refusal >= s->refused.refusal) {
+            s->refused = *r;
+            get_responder(a, &s->refused_by);
+        }
         if (dial_other_addresses(a))
             return;
     }
-    if (r->err != ERR_OK)
-        a->done(r->err, NULL, &r->from, &r->em, a->arg);
-    else
-        a->done(e, NULL, NULL, em, a->arg);
+    s->refused.from = &s->refused_by;
+    s->done(s->refused.refusal != JOIN_NOT_REFUSED ? &s->refused : r, s->arg);
+}
+
+static void fail_attempt(struct join_attempt *a, enum err e)
+{
+    finish_attempt(a, &(struct join_result){.err = e});
 }
 
 static void free_attempt(struct join_attempt *a)
 {
-    explicit_bzero(&a->code, sizeof a->code);
+    explicit_bzero(&a->search.code, sizeof a->search.code);
     conn_unref(a->conn);
     timer_free(a->timer);
     buf_clear(&a->response);
@@ -497,58 +589,83 @@ static bool read_cluster(struct cursor *c, struct join_cluster *out)
            utf8_is_text(out->secret, len) && strlen(out->secret) == len;
 }
 
-/* Returns ERR_AUTH if the responding node is not a member. */
+/* Returns ERR_AUTH if the responding node is not a member. `hints` is NULL if the response has
+ * none. */
 static enum err accept_cluster(const struct join_attempt *a, struct cursor *c,
-                               struct join_cluster *out)
+                               struct join_cluster *out,
+                               struct join_hints *hints)
 {
     struct hash id;
     size_t added;
     enum err e;
 
-    if (!read_cluster(c, out))
+    if (!read_cluster(c, out) || (hints != NULL && !join_hints_read(c, hints)))
         return ERR_PROTO;
     join_cluster_id(out->secret, &id);
-    e = members_new(&id, &a->code.founder, &out->members);
+    e = members_new(&id, &a->search.code.founder, &out->members);
     if (e == ERR_OK)
         e = members_read(out->members, c->ptr, cursor_left(c), &added);
-    if (e == ERR_OK && (!members_has(out->members, conn_peer(a->conn)) ||
-                        !members_has(out->members, &a->join->cfg.key->id)))
+    if (e == ERR_OK &&
+        (!members_has(out->members, conn_peer(a->conn)) ||
+         !members_has(out->members, &a->search.join->cfg.key->id)))
         e = ERR_AUTH;
     return e;
 }
 
+static void read_refusal(struct join_attempt *a, struct cursor *c,
+                         bool has_reason)
+{
+    struct join_result r = {.err = ERR_ACCESS, .refusal = JOIN_UNEXPLAINED};
+    uint8_t reason;
+    size_t len;
+
+    if (has_reason && cursor_u8(c, &reason) && reason > JOIN_NOT_REFUSED &&
+        reason <= JOIN_EXPELLED)
+        r.refusal = (enum join_refusal)reason;
+    len = cursor_left(c) < REASON_MAX ? cursor_left(c) : REASON_MAX;
+    if (utf8_is_text(c->ptr, len))
+        err_set(&r.em, "%.*s", (int)len, (const char *)c->ptr);
+    finish_attempt(a, &r);
+}
+
+static void read_welcome(struct join_attempt *a, struct cursor *c,
+                         bool has_hints)
+{
+    struct join_hints *hints = calloc(1, sizeof *hints);
+    struct join_cluster cluster = {0};
+    struct join_result r = {.err = ERR_NOMEM};
+
+    if (hints != NULL)
+        r.err = accept_cluster(a, c, &cluster, has_hints ? hints : NULL);
+    if (r.err == ERR_AUTH) {
+        r.refusal = JOIN_OTHER_CLUSTER;
+        err_set(&r.em,
+                "The node at the invitation's address is not a member of "
+                "the cluster.");
+    }
+    if (r.err == ERR_OK) {
+        r.cluster = &cluster;
+        r.hints = hints;
+    } else {
+        members_free(cluster.members);
+    }
+    finish_attempt(a, &r);
+    explicit_bzero(&cluster, sizeof cluster);
+    free(hints);
+}
+
 static void read_response(struct join_attempt *a)
 {
-    struct join_cluster cluster = {0};
-    struct errmsg em = {0};
-    uint8_t verdict = REFUSED;
+    uint8_t verdict;
     struct cursor c;
-    enum err e;
 
     cursor_init(&c, a->response.ptr, a->response.len);
-    if (!cursor_u8(&c, &verdict) || verdict > WELCOME) {
-        finish_attempt(a, ERR_PROTO, NULL, &em);
-        return;
-    }
-    if (verdict == REFUSED) {
-        int len =
-            (int)(cursor_left(&c) < REASON_MAX ? cursor_left(&c) : REASON_MAX);
-
-        if (utf8_is_text(c.ptr, (size_t)len))
-            err_set(&em, "%.*s", len, (const char *)c.ptr);
-        finish_attempt(a, ERR_ACCESS, NULL, &em);
-        return;
-    }
-    e = accept_cluster(a, &c, &cluster);
-    if (e == ERR_AUTH)
-        err_set(&em, "The node at the invitation's address is not a member of "
-                     "the cluster.");
-    if (e != ERR_OK) {
-        members_free(cluster.members);
-        cluster.members = NULL;
-    }
-    finish_attempt(a, e, e == ERR_OK ? &cluster : NULL, &em);
-    explicit_bzero(&cluster, sizeof cluster);
+    if (!cursor_u8(&c, &verdict) || verdict > WELCOME_WITH_HINTS)
+        fail_attempt(a, ERR_PROTO);
+    else if (verdict == REFUSED || verdict == REFUSED_WITH_REASON)
+        read_refusal(a, &c, verdict == REFUSED_WITH_REASON);
+    else
+        read_welcome(a, &c, verdict == WELCOME_WITH_HINTS);
 }
 
 static void on_response(struct stream *s, const uint8_t *bytes, size_t len,
@@ -560,7 +677,7 @@ static void on_response(struct stream *s, const uint8_t *bytes, size_t len,
     if (a->is_over)
         return;
     if (buf_add(&a->response, bytes, len) != ERR_OK) {
-        finish_attempt(a, ERR_TOO_LARGE, NULL, &(struct errmsg){0});
+        fail_attempt(a, ERR_TOO_LARGE);
         stream_stop(s, 1);
     } else if (fin) {
         read_response(a);
@@ -570,14 +687,14 @@ static void on_response(struct stream *s, const uint8_t *bytes, size_t len,
 
 static void on_response_reset(struct stream *s, uint64_t code, void *arg)
 {
-    finish_attempt(arg, ERR_RESET, NULL, &(struct errmsg){0});
+    fail_attempt(arg, ERR_RESET);
 }
 
 static void on_response_closed(struct stream *s, enum err e, void *arg)
 {
     struct join_attempt *a = arg;
 
-    finish_attempt(a, e != ERR_OK ? e : ERR_CLOSED, NULL, &(struct errmsg){0});
+    fail_attempt(a, e != ERR_OK ? e : ERR_CLOSED);
     free_attempt(a);
 }
 
@@ -595,15 +712,16 @@ static enum err send_request(struct join_attempt *a)
     struct buf b;
     enum err e;
 
-    join_code_key(&a->code, &key);
-    proof_text(&a->join->cfg.key->id, conn_peer(a->conn), text);
+    join_code_key(&a->search.code, &key);
+    proof_text(&a->search.join->cfg.key->id, conn_peer(a->conn), text);
     key_sign(&key, text, sizeof text, sig);
     buf_init(&b, REQUEST_MAX);
     w = field_begin(&b);
     field_put_bytes(&w, key.id.b, NODE_ID_LEN);
     field_put_bytes(&w, sig, sizeof sig);
-    field_put_text(&w, a->name, strlen(a->name));
+    field_put_text(&w, a->search.name, strlen(a->search.name));
     field_put_varint(&w, FEATURE_LEVEL_MAX);
+    field_put_bytes(&w, a->search.code.founder.b, NODE_ID_LEN);
     key_wipe(&key);
     e = field_end(&w);
     if (e == ERR_OK)
@@ -626,7 +744,7 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
         if (e == ERR_OK)
             return; /* on_response_closed() frees the attempt */
     }
-    finish_attempt(a, e, NULL, em);
+    finish_attempt(a, &(struct join_result){.err = e, .em = *em});
     if (c != NULL)
         conn_close(c, 0, "");
     free_attempt(a);
@@ -636,47 +754,48 @@ static void on_timeout(struct timer *t, void *arg)
 {
     struct join_attempt *a = arg;
 
-    finish_attempt(a, ERR_TIMEOUT, NULL, &(struct errmsg){0});
+    fail_attempt(a, ERR_TIMEOUT);
     if (a->conn != NULL)
         conn_close(a->conn, 0, "");
 }
 
-static void start_attempt(struct join *j, struct quic *q,
-                          const struct join_code *code, const char *name,
-                          uint64_t timeout_ms,
-                          const struct join_refusal *refusal,
-                          join_done_fn *done, void *arg)
+static void start_attempt(const struct join_search *s, uint64_t timeout_ms)
 {
     struct join_attempt *a = calloc(1, sizeof *a);
     enum err e = a == NULL ? ERR_NOMEM : ERR_OK;
 
     if (e == ERR_OK)
-        e = timer_new(j->cfg.loop, on_timeout, a, &a->timer);
+        e = timer_new(s->join->cfg.loop, on_timeout, a, &a->timer);
     if (e == ERR_OK) {
-        a->join = j;
-        a->quic = q;
-        a->code = *code;
-        a->refusal = *refusal;
-        a->done = done;
-        a->arg = arg;
-        join_short_name(name, a->name);
+        a->search = *s;
         buf_init(&a->response, RESPONSE_MAX);
-        e = quic_dial_fresh(q, NULL, code->addrs, code->addrs_len, JOIN_ALPN,
+        e = quic_dial_fresh(s->quic, NULL, s->addrs, s->addrs_len, JOIN_ALPN,
                             timeout_ms, on_dialled, a, NULL);
     }
     if (e == ERR_OK) {
         timer_start(a->timer, timeout_ms + 5000);
         return;
     }
-    done(e, NULL, NULL, &(struct errmsg){0}, arg);
+    s->done(&(struct join_result){.err = e}, s->arg);
     if (a != NULL)
         free_attempt(a);
 }
 
 void join_start(struct join *j, struct quic *q, const struct join_code *code,
-                const char *name, uint64_t timeout_ms, join_done_fn *done,
-                void *arg)
+                const struct addr *addrs, size_t len, const char *name,
+                uint64_t timeout_ms, join_done_fn *done, void *arg)
 {
-    start_attempt(j, q, code, name, timeout_ms, &(struct join_refusal){0}, done,
-                  arg);
+    struct join_search s = {.join = j,
+                            .quic = q,
+                            .code = *code,
+                            .addrs_len = len,
+                            .done = done,
+                            .arg = arg};
+
+    assert(len <= JOIN_DIAL_ADDRS);
+    for (size_t i = 0; i < len; i++)
+        s.addrs[i] = addrs[i];
+    join_short_name(name, s.name);
+    start_attempt(&s, timeout_ms);
+    explicit_bzero(&s.code, sizeof s.code);
 }

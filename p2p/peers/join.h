@@ -9,6 +9,9 @@
  * The signature covers the ids of both nodes, so neither an eavesdropper nor a
  * node that poses as a member can reuse the signature.
  *
+ * A member admits the nodes that arrive within a short interval as one batch, so that the member
+ * list is saved and published once for all of them.
+ *
  * Thread: the loop. */
 #pragma once
 
@@ -18,18 +21,14 @@
 
 #include "base/addr.h"
 #include "base/err.h"
+#include "crypto/invitation.h"
 #include "crypto/key.h"
 #include "crypto/node_addr.h"
+#include "peers/join_hints.h"
 #include "peers/members.h"
 #include "quic/endpoint.h"
 
 #define JOIN_ALPN "/firn/join/1"
-
-/* ---- codes --------------------------------------------------------------*/
-
-#define JOIN_SEED_LEN 16
-#define JOIN_ADDRS 3
-#define JOIN_CODE_SIZE 256 /* including the NUL */
 
 /* Addresses that a user has chosen for an invitation. Port 0 stands for the default port. */
 struct join_addrs {
@@ -37,25 +36,8 @@ struct join_addrs {
     size_t len; /* 0: none were chosen */
 };
 
-struct join_code {
-    struct node_id founder; /* the node that created the cluster */
-    uint8_t seed[JOIN_SEED_LEN];
-    struct addr addrs[JOIN_ADDRS]; /* addresses of members */
-    size_t addrs_len;
-};
-
-void join_code_format(const struct join_code *c,
-                      char out[static JOIN_CODE_SIZE]);
-/* Parse a code, ignoring case and any white space added by pasting. Returns ERR_PARSE if the
- * code is malformed. */
-ERR_RESULT enum err join_code_parse(const char *text, struct join_code *out,
-                                    struct errmsg *em);
-/* Derive the code's key pair. The public key is the code's id. */
-void join_code_key(const struct join_code *c, struct key *out);
-
 /* ---- the cluster --------------------------------------------------------*/
 
-#define CLUSTER_NAME_MAX 63
 #define CLUSTER_SECRET_MAX 255
 
 struct join_cluster {
@@ -82,8 +64,13 @@ struct join_config {
     /* Returns true if node `id` may join with a valid invitation that was created at
      * `made_ms` (wall clock). */
     bool (*may_join)(const struct node_id *id, uint64_t made_ms, void *arg);
-    /* Called after a node has been admitted. The records numbered `first` and higher are new. */
-    void (*added)(const struct node_id *id, size_t first, void *arg);
+    /* Called after a node has been admitted. */
+    void (*added)(const struct node_id *id, void *arg);
+    /* Called once for a batch of added nodes, before they receive their responses. The records
+     * numbered `first` and higher are new. May be NULL. */
+    void (*publish)(size_t first, void *arg);
+    /* Fills in the hints for a response; `out` is empty. May be NULL. */
+    void (*hints)(struct join_hints *out, void *arg);
     /* Called when an existing member presents the valid invitation `code`. May be NULL. */
     void (*reconnected)(const struct node_id *code, void *arg);
     void *arg;
@@ -95,16 +82,40 @@ ERR_RESULT enum err join_new(const struct join_config *cfg, struct join **out);
 void join_free(struct join *j);
 struct quic_protocol join_protocol(struct join *j);
 
-/* Request admission from the members at the code's addresses. `done` is called once, possibly
- * before this function returns. On ERR_OK, `done` takes ownership of cluster->members, and
- * `from` is the member that responded. On failure, `cluster` is NULL and `em` contains the reason.
- * If a node refused, `from` is that node; otherwise `from` is NULL.
- *   ERR_ACCESS       a member refused
+/* Why a node refused a join request. The numbers are part of the protocol. A higher number says
+ * more about the invitation, so it is reported in preference to a lower one. */
+enum join_refusal {
+    JOIN_NOT_REFUSED,
+    JOIN_NO_CLUSTER,    /* the node is not in a cluster */
+    JOIN_OTHER_CLUSTER, /* its cluster has another founder */
+    JOIN_UNEXPLAINED,   /* a released version, which sends no reason */
+    /* The following reasons come from members of the invitation's cluster. */
+    JOIN_CANNOT_ADMIT, /* the member is ephemeral */
+    JOIN_REFUSED,      /* the invitation or the request is not acceptable */
+    JOIN_EXPELLED      /* the joining node was removed by an operator */
+};
+
+/* `err` is one of:
+ *   ERR_OK
+ *   ERR_ACCESS       a node refused
  *   ERR_AUTH         the responding node is not a member
- *   ERR_TIMEOUT, ERR_UNREACHABLE, ERR_CLOSED, ERR_PROTO, ERR_NOMEM */
-typedef void join_done_fn(enum err e, const struct join_cluster *cluster,
-                          const struct node_addr *from, const struct errmsg *em,
-                          void *arg);
+ *   ERR_TIMEOUT, ERR_UNREACHABLE, ERR_CLOSED, ERR_PROTO, ERR_NOMEM
+ * The pointers are valid during the callback. */
+struct join_result {
+    enum err err;
+    struct errmsg em;
+    enum join_refusal refusal;
+    /* NULL on failure. The callback takes ownership of cluster->members. */
+    const struct join_cluster *cluster;
+    const struct join_hints *hints; /* NULL on failure */
+    const struct node_addr *from;   /* the node that responded, or NULL */
+};
+
+/* Request admission from the nodes at `addrs`; the code's own addresses are not used. All
+ * addresses are dialled at once. After a refusal, the remaining ones are dialled again. `len` is
+ * at most JOIN_DIAL_ADDRS. `done` is called once, possibly before this function returns. */
+#define JOIN_DIAL_ADDRS 8
+typedef void join_done_fn(const struct join_result *r, void *arg);
 void join_start(struct join *j, struct quic *q, const struct join_code *code,
-                const char *name, uint64_t timeout_ms, join_done_fn *done,
-                void *arg);
+                const struct addr *addrs, size_t len, const char *name,
+                uint64_t timeout_ms, join_done_fn *done, void *arg);

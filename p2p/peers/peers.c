@@ -574,6 +574,15 @@ void peers_seen(struct peers *p, const struct sighting *s,
         peers_step(p, &e);
 }
 
+void peers_learn(struct peers *p, const struct node_addr *node)
+{
+    struct core_event e = {
+        .kind = CORE_SEEN, .node = node, .source = PEER_SOURCE_EXCHANGE};
+
+    if (p->is_loaded)
+        peers_step(p, &e);
+}
+
 /* The peer may still run, so only its connection counts. */
 void peers_unseen(struct peers *p, const struct node_id *id,
                   enum discovery_kind k)

@@ -111,6 +111,11 @@ void peers_unseen(struct peers *p, const struct node_id *id,
  * and become peers if they are members. To be repeated from time to time, or the
  * addresses are forgotten. */
 void peers_seen_at(struct peers *p, const struct addr *addrs, size_t len);
+/* Call `fn` for each address that peers_seen_at() has reported and that is not forgotten. */
+void peers_each_seen_at(const struct peers *p,
+                        void (*fn)(const struct addr *a, void *arg), void *arg);
+/* Another member has reported these addresses of a member. */
+void peers_learn(struct peers *p, const struct node_addr *node);
 
 /* ---- the cluster --------------------------------------------------------*/
 

@@ -108,6 +108,14 @@ void peers_seen_at(struct peers *p, const struct addr *addrs, size_t len)
     strangers_dial(p);
 }
 
+void peers_each_seen_at(const struct peers *p,
+                        void (*fn)(const struct addr *a, void *arg), void *arg)
+{
+    LIST_FOREACH (it, tmp, &p->strangers.all) {
+        fn(&LIST_ENTRY(it, struct stranger, node)->addr, arg);
+    }
+}
+
 void strangers_clear(struct peers *p)
 {
     LIST_FOREACH (it, tmp, &p->strangers.all) {

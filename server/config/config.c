@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "base/units.h"
 #include "crypto/id.h"
+#include "crypto/invitation.h"
 
 #define ENV_PREFIX "FIRN_"
 
@@ -861,6 +862,62 @@ static enum err check_access_peers(const struct config_texts *peers,
     return ERR_OK;
 }
 
+/* The messages never quote a value, because it may be a secret. */
+static enum err check_secret_pair(const char *name, const char *value,
+                                  const char *file, struct errmsg *em)
+{
+    struct founder_secret f;
+    bool is_secret = join_code_parse(file, &f.code, NULL) == ERR_OK ||
+                     founder_secret_parse(file, &f, NULL) == ERR_OK;
+
+    explicit_bzero(&f, sizeof f);
+    if (is_secret)
+        err_set(em, "%s_file must name a file; put the secret itself into %s",
+                name, name);
+    else if (*value != '\0' && *file != '\0')
+        err_set(em, "set either %s or %s_file, not both", name, name);
+    else
+        return ERR_OK;
+    return ERR_INVALID;
+}
+
+static enum err check_secret_values(const struct config *c, struct errmsg *em)
+{
+    struct founder_secret f;
+    enum err e = ERR_INVALID;
+
+    if (*c->cluster_join != '\0' &&
+        join_code_parse(c->cluster_join, &f.code, em) != ERR_OK)
+        err_wrap(em, "cluster.join");
+    else if (*c->cluster_founder != '\0' &&
+             founder_secret_parse(c->cluster_founder, &f, em) != ERR_OK)
+        err_wrap(em, "cluster.founder");
+    else
+        e = ERR_OK;
+    explicit_bzero(&f, sizeof f);
+    return e;
+}
+
+/* cluster.bootstrap is allowed without a founder secret, so that all nodes can share it. */
+static enum err check_provisioning(const struct config *c, struct errmsg *em)
+{
+    enum err e = check_secret_pair("cluster.join", c->cluster_join,
+                                   c->cluster_join_file, em);
+
+    if (e == ERR_OK)
+        e = check_secret_pair("cluster.founder", c->cluster_founder,
+                              c->cluster_founder_file, em);
+    if (e == ERR_OK)
+        e = check_secret_values(c, em);
+    if (e != ERR_OK || *c->cluster_secret == '\0' ||
+        (*c->cluster_join == '\0' && *c->cluster_join_file == '\0' &&
+         *c->cluster_founder == '\0' && *c->cluster_founder_file == '\0'))
+        return e;
+    err_set(em, "cluster.secret cannot be combined with an invitation or a "
+                "founder secret; remove one of them");
+    return ERR_INVALID;
+}
+
 enum err config_check(const struct config *c, struct errmsg *em)
 {
     enum err e = check_exposure(c, em);
@@ -873,6 +930,8 @@ enum err config_check(const struct config *c, struct errmsg *em)
         e = check_node_name(c->node_name, em);
     if (e == ERR_OK)
         e = check_access_peers(&c->access_peers, em);
+    if (e == ERR_OK)
+        e = check_provisioning(c, em);
     if (e == ERR_OK)
         e = check_order("p2p.stream_window", c->quic.stream_window,
                         "p2p.max_stream_window", c->quic.max_stream_window, em);

@@ -115,6 +115,9 @@ struct config {
     struct config_addrs discovery_dns_servers;
 
     char *cluster_secret;
+    char *cluster_join, *cluster_join_file;
+    char *cluster_founder, *cluster_founder_file;
+    bool cluster_bootstrap;
     struct config_texts access_peers;
     enum { CALLS_NONE, CALLS_VIEWER, CALLS_OPERATOR } access_calls;
     enum { RELAY_MEMBERS, RELAY_NOBODY } relay_serve;

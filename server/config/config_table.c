@@ -254,6 +254,23 @@ const struct setting config_settings[] = {
            "local network only. Set the secret in the settings file or in an "
            "environment variable, because other users of the machine can see "
            "command-line flags"),
+    SECRET("cluster.join", cluster_join, "",
+           "invitation with which the node joins a cluster; the node retries "
+           "until it is admitted. A member ignores this setting"),
+    TEXT("cluster.join_file", cluster_join_file, "",
+         "file that contains the value of cluster.join; the file may appear "
+         "or change while the node runs. Default: the systemd credential "
+         "firn.join"),
+    SECRET("cluster.founder", cluster_founder, "",
+           "founder secret from `firn cluster prepare`, for one node only. The "
+           "node takes its key from the secret and joins the existing "
+           "cluster, or creates the cluster if cluster.bootstrap is set"),
+    TEXT("cluster.founder_file", cluster_founder_file, "",
+         "file that contains the value of cluster.founder. Default: the "
+         "systemd credential firn.founder"),
+    BOOL("cluster.bootstrap", cluster_bootstrap, "false",
+         "let the node with the founder secret create the cluster if it has "
+         "no data and no member responds; set it for the first start only"),
     INT("cluster.voters", cluster_voters, "3", 1, 5,
         "number of members that vote on changes to the keys of `firn kv`: 1, 3 "
         "or 5. If the cluster has too few members, it uses a smaller odd "
@@ -459,9 +476,10 @@ static const char page_top[] =
     "variable is ignored.\n"
     "\n"
     "In YAML, `null`, `~` and a missing value leave the setting unset. The "
-    "exception is\n"
-    "`cluster.secret`: if it is null, the node does not start. To run without "
-    "a secret, write\n"
+    "exceptions are\n"
+    "`cluster.secret`, `cluster.join` and `cluster.founder`: if one is null, "
+    "the node does\n"
+    "not start. To run without a secret, write\n"
     "`\"\"`. `firnd` does not expand variables in values, and logs a warning "
     "for a value that looks like `${VARIABLE}`.\n"
     "\n"

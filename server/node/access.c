@@ -351,6 +351,8 @@ enum access_rule node_access_rule(const struct node *n)
      * empty list instead. */
     if (n->access.rule == ACCESS_CLOSED)
         return node_has_cluster(n) ? ACCESS_MEMBERS : ACCESS_LIST;
+    if (node_awaits_cluster(n) && n->access.rule != ACCESS_ANYONE)
+        return ACCESS_LIST;
     if (n->access.rule != ACCESS_DEFAULT)
         return n->access.rule;
     return n->cluster.now != NULL ? ACCESS_MEMBERS : ACCESS_ANYONE;

@@ -343,7 +343,7 @@ static const struct join_cluster *get_cluster(void *arg)
     return n->cluster.now;
 }
 
-static void on_added(const struct node_id *id, size_t first, void *arg)
+static void on_added(const struct node_id *id, void *arg)
 {
     struct node *n = arg;
     const struct cluster_member *m = members_get(n->cluster.now->members, id);
@@ -358,8 +358,43 @@ static void on_added(const struct node_id *id, size_t first, void *arg)
                                     .name = hex,
                                     .action = "joinCluster",
                                     .target = m != NULL ? m->name : NULL});
+}
+
+static void on_batch_added(size_t first, void *arg)
+{
+    struct node *n = arg;
+
     (void)!save_current(n);
     peers_members_changed(n->peers, first);
+}
+
+_Static_assert(NODE_VOTERS_MAX <= JOIN_HINT_VOTERS,
+               "the hints hold all voters");
+
+static void add_hint(const struct node *n, const struct node_id *id,
+                     struct join_hints *out)
+{
+    const struct peer *peer = peers_get(n->peers, id);
+    struct addr addrs[PEER_MAX_ADDRS];
+
+    if (peer != NULL && !peer->is_banned)
+        join_hints_add(out, id, addrs,
+                       peer_try_addrs(peer, addrs, PEER_MAX_ADDRS));
+}
+
+/* The voters come first, in case the hints cannot hold all members. */
+static void get_hints(struct join_hints *out, void *arg)
+{
+    const struct node *n = arg;
+    const struct cluster_member *m;
+
+    if (n->raft.get_voters != NULL)
+        out->voters_len = n->raft.get_voters(out->voters, n->raft.arg);
+    for (size_t i = 0; i < out->voters_len; i++)
+        add_hint(n, &out->voters[i], out);
+    for (size_t it = 0;
+         (m = members_next(n->cluster.now->members, &it)) != NULL;)
+        add_hint(n, &m->id, out);
 }
 
 /* When an existing member presents a single-use invitation, no ADD record marks the invitation as
@@ -383,6 +418,8 @@ enum err node_cluster_open(struct node *n, struct errmsg *em)
                               .cluster = get_cluster,
                               .may_join = node_may_join,
                               .added = on_added,
+                              .publish = on_batch_added,
+                              .hints = get_hints,
                               .reconnected = on_member_presented,
                               .arg = n};
     enum err e = join_new(&cfg, &n->cluster.join);
@@ -406,6 +443,7 @@ struct cluster_change {
     struct node *node;
     struct join_cluster *next; /* the new cluster; NULL when leaving */
     struct node_addr from; /* a member of `next`; len is 0 if there is none */
+    struct join_hints *hints; /* from that member; owned; may be NULL */
     bool keeps_documents;
     /* `timer` and `deadline_ms` are used only when leaving */
     struct timer *timer;
@@ -420,6 +458,7 @@ static void end_change(struct cluster_change *x, enum err e,
     x->node->cluster.is_changing = false;
     timer_free(x->timer);
     x->done(e, em, x->arg);
+    free(x->hints);
     free(x);
 }
 
@@ -443,6 +482,22 @@ static void report_sighting(struct node *n, const struct node_addr *at)
         peers_seen(n->peers, &s, DISCOVERY_STATIC);
 }
 
+/* Start at a random node, so that nodes that join together dial different members first. */
+static void learn_addresses(struct node *n, const struct join_hints *h)
+{
+    size_t start = (size_t)(rng_u64() % JOIN_HINT_NODES);
+
+    for (size_t i = 0; i < h->nodes_len && n->peers != NULL; i++) {
+        const struct join_hint *one = &h->nodes[(start + i) % h->nodes_len];
+        struct node_addr at;
+
+        node_addr_init(&at, &one->id);
+        for (size_t k = 0; k < one->len; k++)
+            (void)!node_addr_add(&at, &one->addrs[k]); /* the list has space */
+        peers_learn(n->peers, &at);
+    }
+}
+
 static void on_documents(enum err e, const struct errmsg *em, void *arg)
 {
     struct cluster_change *x = arg;
@@ -461,10 +516,15 @@ static void on_documents(enum err e, const struct errmsg *em, void *arg)
                           x->next != NULL ? x->next->members : NULL);
     free_cluster(old);
     report_sighting(n, &x->from);
+    if (x->hints != NULL)
+        learn_addresses(n, x->hints);
     node_access_check(n);
     /* Only a cluster's founder keeps its documents, so `keeps_documents` also means that the
      * cluster is new. */
     notify_raft(n, x->keeps_documents);
+    if (x->hints != NULL && n->raft.hint_voters != NULL)
+        n->raft.hint_voters(x->hints->voters, x->hints->voters_len,
+                            n->raft.arg);
     end_change(x, e, em);
 }
 
@@ -546,6 +606,29 @@ static void refuse_second_cluster(struct cluster_change *x)
 
 /* ---- new, join, leave ---------------------------------------------------*/
 
+/* Announce the invitations of a founder secret. */
+static enum err add_prepared_codes(const struct node *n,
+                                   const struct founder_secret *f,
+                                   struct members *m)
+{
+    struct join_code code;
+    struct key key;
+    enum err e;
+
+    join_code_key(&f->code, &key);
+    e = members_invite(m, &n->key, &key.id, f->expires_ms, true,
+                       clock_wall_ms());
+    if (e == ERR_OK && f->has_ephemeral) {
+        founder_secret_ephemeral_code(f, &code);
+        join_code_key(&code, &key);
+        e = members_invite_ephemeral(m, &n->key, &key.id, f->expires_ms, true,
+                                     clock_wall_ms());
+    }
+    key_wipe(&key);
+    explicit_bzero(&code, sizeof code);
+    return e;
+}
+
 static enum err create_cluster(const struct node *n, const char *name,
                                struct join_cluster *c)
 {
@@ -570,8 +653,10 @@ static enum err create_cluster(const struct node *n, const char *name,
     return e;
 }
 
-void cluster_new(struct node *n, const char *name, cluster_done_fn *done,
-                 void *arg)
+/* `prepared` may be NULL. */
+static void found_cluster(struct node *n, const char *name,
+                          const struct founder_secret *prepared,
+                          cluster_done_fn *done, void *arg)
 {
     struct cluster_change *x = new_change(n, done, arg);
     enum err e;
@@ -584,6 +669,8 @@ void cluster_new(struct node *n, const char *name, cluster_done_fn *done,
     }
     x->next = calloc(1, sizeof *x->next);
     e = x->next == NULL ? ERR_NOMEM : create_cluster(n, name, x->next);
+    if (e == ERR_OK && prepared != NULL)
+        e = add_prepared_codes(n, prepared, x->next->members);
     if (e != ERR_OK) {
         free_cluster(x->next);
         end_change(x, e, &(struct errmsg){0});
@@ -593,12 +680,25 @@ void cluster_new(struct node *n, const char *name, cluster_done_fn *done,
     start_change(x);
 }
 
-static void on_joined(enum err e, const struct join_cluster *c,
-                      const struct node_addr *from, const struct errmsg *em,
-                      void *arg)
+void cluster_new(struct node *n, const char *name, cluster_done_fn *done,
+                 void *arg)
+{
+    found_cluster(n, name, NULL, done, arg);
+}
+
+void cluster_new_prepared(struct node *n, const struct founder_secret *f,
+                          cluster_done_fn *done, void *arg)
+{
+    found_cluster(n, f->name, f, done, arg);
+}
+
+static void on_joined(const struct join_result *r, void *arg)
 {
     struct cluster_change *x = arg;
+    const struct join_cluster *c = r->cluster;
+    const struct errmsg *em = &r->em;
     struct errmsg no_response;
+    enum err e = r->err;
 
     if (e == ERR_TIMEOUT || e == ERR_UNREACHABLE) {
         err_set(&no_response,
@@ -619,8 +719,25 @@ static void on_joined(enum err e, const struct join_cluster *c,
         return;
     }
     *x->next = *c;
-    x->from = *from;
+    x->from = *r->from;
+    x->hints = malloc(sizeof *x->hints);
+    if (x->hints != NULL)
+        *x->hints = *r->hints;
     start_change(x);
+}
+
+void cluster_enter(struct node *n, const struct join_result *r,
+                   cluster_done_fn *done, void *arg)
+{
+    struct cluster_change *x = new_change(n, done, arg);
+
+    if (x != NULL && !is_in_cluster(n)) {
+        on_joined(r, x);
+        return;
+    }
+    members_free(r->cluster->members);
+    if (x != NULL)
+        refuse_second_cluster(x);
 }
 
 static void on_reconnected(enum err e, const struct errmsg *em, void *arg)
@@ -662,10 +779,11 @@ static void merge_members(struct node *n, const struct members *from)
 /* Handles the response when this node is already a member. A member needs no admission. It can
  * therefore reconnect through the addresses of a used or expired invitation. This node remains a
  * member even if no node responds. */
-static void on_member_response(enum err e, const struct join_cluster *c,
-                               const struct node_addr *from,
-                               const struct errmsg *em, void *arg)
+static void on_member_response(const struct join_result *r, void *arg)
 {
+    const struct join_cluster *c = r->cluster;
+    const struct node_addr *from = r->from;
+    const struct errmsg *em = &r->em;
     struct cluster_change *x = arg;
     struct node *n = x->node;
     /* The cluster's founder may have created a different cluster since this node joined. */
@@ -681,7 +799,7 @@ static void on_member_response(enum err e, const struct join_cluster *c,
         return;
     }
     if (from == NULL || !node_is_member(n, &from->id)) {
-        on_reconnected(e, em, x);
+        on_reconnected(r->err, em, x);
         return;
     }
     peer = peers_get(n->peers, &from->id);
@@ -712,7 +830,9 @@ static void choose_join_addrs(const struct node *n, struct join_code *c,
     size_t len = 0;
 
     if (chosen->len > 0)
-        use_chosen_addrs(c, chosen, addr_port(&c->addrs[0]));
+        use_chosen_addrs(c, chosen,
+                         c->addrs_len > 0 ? addr_port(&c->addrs[0])
+                                          : c->hosts[0].port);
     for (size_t i = 0; i < c->addrs_len; i++)
         if (!quic_is_own_address(n->quic, &c->addrs[i]))
             c->addrs[len++] = c->addrs[i];
@@ -727,8 +847,8 @@ static void reconnect_member(struct cluster_change *x,
     if (c->addrs_len == 0)
         on_reconnected(ERR_OK, NULL, x);
     else
-        join_start(n->cluster.join, n->quic, c, n->name, RECONNECT_MS,
-                   on_member_response, x);
+        join_start(n->cluster.join, n->quic, c, c->addrs, c->addrs_len, n->name,
+                   RECONNECT_MS, on_member_response, x);
 }
 
 void cluster_join(struct node *n, const char *code,
@@ -754,8 +874,8 @@ void cluster_join(struct node *n, const char *code,
     else if (is_in_cluster(n))
         refuse_second_cluster(x);
     else
-        join_start(n->cluster.join, n->quic, &c, n->name, JOIN_MS, on_joined,
-                   x);
+        join_start(n->cluster.join, n->quic, &c, c.addrs, c.addrs_len, n->name,
+                   JOIN_MS, on_joined, x);
     explicit_bzero(&c, sizeof c);
 }
 

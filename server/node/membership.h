@@ -17,6 +17,7 @@
 
 struct doc_access;
 struct node;
+struct provision;
 struct timer;
 
 /* ---- members (membership.c) ----------------------------------------------*/
@@ -28,7 +29,8 @@ struct timer;
 struct node_cluster {
     struct join_cluster *now; /* NULL if there is no member list */
     struct join *join;
-    bool is_changing;   /* a create, join or leave is running */
+    struct provision *provision; /* provision.c; NULL if it is not in use */
+    bool is_changing;            /* a create, join or leave is running */
     bool is_superseded; /* the file already describes the next cluster */
     /* a cluster_leave() call that waits for a link */
     struct cluster_change *leaving;
@@ -71,6 +73,17 @@ bool node_is_online(struct node *n, const struct node_id *id);
 typedef void cluster_done_fn(enum err e, const struct errmsg *em, void *arg);
 void cluster_new(struct node *n, const char *name, cluster_done_fn *done,
                  void *arg);
+
+/* As cluster_new(), with the name and the invitations of a founder secret. The cluster secret is
+ * random, so founding twice creates two separate clusters, never two Raft logs of one cluster.
+ * Fails with ERR_UNSUPPORTED if the feature level does not allow an ephemeral invitation. */
+void cluster_new_prepared(struct node *n, const struct founder_secret *f,
+                          cluster_done_fn *done, void *arg);
+
+/* Switch to the cluster that has admitted this node. `r` is a successful result of join_start();
+ * this function takes ownership of its member list. The errors are those of cluster_new(). */
+void cluster_enter(struct node *n, const struct join_result *r,
+                   cluster_done_fn *done, void *arg);
 
 /* Join a cluster with an invitation. If `chosen` contains addresses, they replace the invitation's
  * addresses. The default port for `chosen` is the port of the invitation's first address. If this

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/log.h"
 #include "base/loop.h"
 #include "base/text.h"
 #include "base/workers.h"
@@ -166,6 +167,8 @@ enum err node_open(const struct config *config, struct node **out,
 
     e = open_dir(n, em);
     if (e == ERR_OK)
+        e = node_provision_open(n, em);
+    if (e == ERR_OK)
         e = open_key(n, em);
     if (e == ERR_OK)
         e = open_loop(n, em);
@@ -191,6 +194,8 @@ enum err node_open(const struct config *config, struct node **out,
         e = node_p2p_open(n, em);
     if (e == ERR_OK)
         e = node_level_open(n);
+    if (e == ERR_OK)
+        e = node_provision_start(n);
     if (e != ERR_OK) {
         node_close(n);
         return e;
@@ -214,6 +219,7 @@ void node_close(struct node *n)
     transfers_free(n->transfers);
     node_relay_close(n);
     node_peers_close(n);
+    node_provision_close(n);
     node_cluster_close(n);
     store_close(n->store);
     node_access_close(n);
@@ -389,14 +395,14 @@ static enum err replace_key(const char *path, const char *aside,
     return e;
 }
 
-static enum err renew_key(const char *dir, struct node_id *old_id,
-                          struct node_id *new_id,
+static enum err renew_key(const char *dir, const struct key *fresh,
+                          struct node_id *old_id,
                           char kept[static IDENTITY_OLD_SIZE],
                           struct errmsg *em)
 {
     char path[PATH_SIZE], aside[PATH_SIZE + IDENTITY_OLD_SIZE];
     char id[NODE_ID_SHORT_SIZE];
-    struct key old, fresh;
+    struct key old;
     enum err e;
 
     snprintf(path, sizeof path, "%s/key", dir);
@@ -408,11 +414,7 @@ static enum err renew_key(const char *dir, struct node_id *old_id,
     node_id_short(old_id, id);
     snprintf(kept, IDENTITY_OLD_SIZE, "key.old.%s", id);
     snprintf(aside, sizeof aside, "%s/%s", dir, kept);
-    key_generate(&fresh);
-    *new_id = fresh.id;
-    e = replace_key(path, aside, &fresh, em);
-    key_wipe(&fresh);
-    return e;
+    return replace_key(path, aside, fresh, em);
 }
 
 enum err identity_renew(const struct config *c, struct node_id *old_id,
@@ -421,12 +423,47 @@ enum err identity_renew(const struct config *c, struct node_id *old_id,
 {
     char dir[PATH_MAX];
     int lock = -1;
+    struct key fresh;
     enum err e = node_data_dir(c, dir, em);
 
+    key_generate(&fresh);
+    *new_id = fresh.id;
     if (e == ERR_OK)
         e = lock_dir(dir, &lock, em);
     if (e == ERR_OK)
-        e = renew_key(dir, old_id, new_id, kept, em);
+        e = renew_key(dir, &fresh, old_id, kept, em);
+    key_wipe(&fresh);
+    if (lock >= 0)
+        close(lock);
+    return e;
+}
+
+enum err identity_adopt(const char *dir, const struct key *key,
+                        struct errmsg *em)
+{
+    char path[PATH_SIZE], kept[IDENTITY_OLD_SIZE];
+    struct node_id old_id;
+    struct key old;
+    int lock = -1;
+    enum err e;
+
+    snprintf(path, sizeof path, "%s/key", dir);
+    e = key_load(path, &old, em);
+    if (e != ERR_OK)
+        return e == ERR_NOT_FOUND ? key_save(path, key, em) : e;
+    old_id = old.id;
+    key_wipe(&old);
+    if (node_id_equal(&old_id, &key->id))
+        return ERR_OK;
+    snprintf(path, sizeof path, "%s/cluster", dir);
+    if (access(path, F_OK) == 0)
+        return ERR_EXISTS;
+    e = lock_dir(dir, &lock, em);
+    if (e == ERR_OK)
+        e = renew_key(dir, key, &old_id, kept, em);
+    if (e == ERR_OK)
+        log_warn(LOG_NODE, "this node has a new key; its old key is in %s/%s",
+                 dir, kept);
     if (lock >= 0)
         close(lock);
     return e;

@@ -15,6 +15,7 @@
 #include "server/node/limits.h"
 #include "server/node/membership.h"
 #include "server/node/p2p.h"
+#include "server/node/provision.h"
 
 struct hash;
 struct holders_inquiry;
@@ -267,4 +268,10 @@ ERR_RESULT enum err identity_renew(const struct config *c,
                                    struct node_id *old_id,
                                    struct node_id *new_id,
                                    char kept[static IDENTITY_OLD_SIZE],
+                                   struct errmsg *em);
+
+/* Make `key` the key of the stopped node in `dir`. A different existing key is kept aside.
+ *   ERR_EXISTS  the node has a different key and a member list; nothing is changed
+ * The other errors are those of identity_renew(). */
+ERR_RESULT enum err identity_adopt(const char *dir, const struct key *key,
                                    struct errmsg *em);

@@ -25,7 +25,7 @@ static bool may_join(const struct node_id *id, uint64_t made_ms, void *arg)
     return true;
 }
 
-static void on_added(const struct node_id *id, size_t first, void *arg)
+static void on_added(const struct node_id *id, void *arg)
 {
     REQUIRE(!was_added && node_id_equal(id, &fuzz_key(FUZZ_PEER)->id));
     was_added = true;
@@ -98,6 +98,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     mock_quic_close();
     mock_quic_reset();
     join_free(j);
+    loop_run_once(fuzz_loop(), 0);
     if (was_added) {
         members_free(cluster.members);
         cluster.members = NULL;

@@ -20,18 +20,20 @@ static bool is_text(const char *s)
     return utf8_is_text(s, strlen(s));
 }
 
-static void on_done(enum err e, const struct join_cluster *c,
-                    const struct node_addr *from, const struct errmsg *em,
-                    void *arg)
+static void on_done(const struct join_result *r, void *arg)
 {
+    const struct join_cluster *c = r->cluster;
+
     ++*(unsigned *)arg;
-    REQUIRE((e == ERR_OK) == (c != NULL) && is_text(em->text));
+    REQUIRE((r->err == ERR_OK) == (c != NULL) && is_text(r->em.text));
     if (c == NULL)
         return;
     /* Both become lines of the file "cluster". */
     REQUIRE(is_text(c->name) && is_text(c->secret) && *c->secret != '\0');
     REQUIRE(members_has(c->members, &fuzz_key(FUZZ_SELF)->id));
-    REQUIRE(members_has(c->members, &from->id));
+    REQUIRE(members_has(c->members, &r->from->id));
+    REQUIRE(r->hints->nodes_len <= JOIN_HINT_NODES &&
+            r->hints->voters_len <= JOIN_HINT_VOTERS);
     members_free(c->members);
 }
 
@@ -47,7 +49,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     if (len == 0)
         return 0;
     REQUIRE_OK(join_new(&cfg, &j));
-    join_start(j, NULL, &code, "self", 1000, on_done, &ends);
+    join_start(j, NULL, &code, NULL, 0, "self", 1000, on_done, &ends);
     s = mock_answer_dials();
     REQUIRE(s != NULL && s->is_finished);
     mock_deliver(s, (struct slice){data + 1, len - 1}, data[0], true);

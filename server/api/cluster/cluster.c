@@ -189,6 +189,7 @@ struct cluster_view_job {
     struct member_view *members;
     size_t members_len;
     json_t *feature_level;
+    struct provision_status join;
     struct members_code *codes;
     size_t codes_len;
     struct consensus_info keys;
@@ -279,6 +280,7 @@ static void view_run(void *arg)
     enum err e = view_keys(view);
 
     view->state = node_cluster_state(n);
+    node_provision_status(n, &view->join);
     view->feature_level = json_feature_level(n);
     if (e == ERR_OK)
         e = n->cluster.now != NULL ? view_list(n, view)
@@ -395,11 +397,12 @@ static void view_answered(struct call *c)
 
     reply_json(
         c, 200,
-        json_pack("{s:s, s:o, s:o, s:o, s:o, s:O}", "state", v->state, "name",
-                  json_text(v->name), "founder",
+        json_pack("{s:s, s:o, s:o, s:o, s:o, s:O, s:o}", "state", v->state,
+                  "name", json_text(v->name), "founder",
                   v->has_founder ? json_node_id(&v->founder) : json_null(),
                   "members", json_list(v->members, v->members_len, json_member),
-                  "keys", json_keys(v), "feature_level", v->feature_level));
+                  "keys", json_keys(v), "feature_level", v->feature_level,
+                  "join", json_provision(&v->join)));
 }
 
 void handle_cluster(struct call *c)

@@ -509,6 +509,19 @@ static void report_keys(struct health_report *r, const struct stats_job *s)
             why[0] != '\0' ? why : "waiting for the other members to respond");
 }
 
+/* A node whose settings name a cluster is not ready until it is a member. */
+static void report_join(struct health_report *r,
+                        const struct provision_status *s)
+{
+    if (s->state == PROVISION_OFF || s->has_left)
+        return;
+    if (s->state == PROVISION_IGNORED)
+        report_degraded(r, "join", s->reason.text);
+    else
+        report_add(r, "join",
+                   s->state != PROVISION_JOINED ? s->reason.text : NULL);
+}
+
 static void report_images(struct health_report *r, const struct copies_stats *s)
 {
     uint64_t count = s->shortage.underreplicated;
@@ -561,6 +574,7 @@ static void ready_answered(struct call *c)
     if (e == ERR_OK) {
         report_store(&r, &s->store);
         report_docs(&r, s);
+        report_join(&r, &s->join);
         report_keys(&r, s);
         report_images(&r, &s->copies);
         report_p2p(&r, s);

@@ -37,6 +37,7 @@ struct node_job {
     const char *cluster;       /* node_cluster_state() */
     char cluster_name[CLUSTER_NAME_MAX + 1];
     json_t *feature_level;
+    struct provision_status join;
     bool has_clone; /* another node uses this node's key */
     struct addr clone;
 };
@@ -103,6 +104,15 @@ static void node_release(void *arg)
     json_decref(job->feature_level);
 }
 
+json_t *json_provision(const struct provision_status *s)
+{
+    if (s->state == PROVISION_OFF)
+        return json_null();
+    return json_pack("{s:s, s:o, s:o}", "state", provision_state_name(s->state),
+                     "reason", json_text(s->reason.text), "failed_attempts",
+                     json_u64(s->attempts));
+}
+
 static void node_run(void *arg)
 {
     struct node_job *job = arg;
@@ -111,6 +121,7 @@ static void node_run(void *arg)
 
     job->bound_len = node_p2p_bound(n, job->bound, QUIC_MAX_SOCKETS);
     job->cluster = node_cluster_state(n);
+    node_provision_status(n, &job->join);
     job->feature_level = json_feature_level(n);
     if (n->cluster.now != NULL)
         memcpy(job->cluster_name, n->cluster.now->name,
@@ -206,6 +217,7 @@ void stats_run(void *arg)
         err_set(&stats->keys_missing, "%s", stats->keys.why);
     else if (stats->keys.state != CONSENSUS_NONE)
         kv_describe_missing(daemon, &stats->keys_missing);
+    node_provision_status(n, &stats->join);
     stats->leads = stats->keys.has_leader &&
                    node_id_equal(&stats->keys.leader, &n->key.id);
     stats->event_clients = events_sinks(daemon->events);
@@ -291,17 +303,18 @@ static json_t *network_info(const struct call *c, const struct node_job *job)
     size_t http_len = api_bound(c->api, http, CONFIG_MAX_ADDRS);
 
     return json_pack(
-        "{s:{s:s, s:o, s:O}, s:o, s:o, s:o, s:o, s:s, s:{s:o, s:o}, s:o, s:o, "
+        "{s:{s:s, s:o, s:O, s:o}, s:o, s:o, s:o, s:o, s:s, s:{s:o, s:o}, s:o, "
+        "s:o, "
         "s:o, "
         "s:o, s:b, s:o, s:o, s:o}",
         "cluster", "state", job->cluster, "name", json_text(job->cluster_name),
-        "feature_level", job->feature_level, "addresses",
-        json_addresses(job->node.addrs, job->node.len), "observed_addresses",
-        json_addresses(job->observed, job->observed_len), "clones",
-        json_addresses(&job->clone, job->has_clone), "p2p", p2p_info(job),
-        "p2p_state", p2p_state_name(job->p2p), "peers", "connected",
-        json_u64(job->connected), "known", json_u64(job->known), "http",
-        http_len > 0 ? json_address(&http[0]) : json_string(""),
+        "feature_level", job->feature_level, "join", json_provision(&job->join),
+        "addresses", json_addresses(job->node.addrs, job->node.len),
+        "observed_addresses", json_addresses(job->observed, job->observed_len),
+        "clones", json_addresses(&job->clone, job->has_clone), "p2p",
+        p2p_info(job), "p2p_state", p2p_state_name(job->p2p), "peers",
+        "connected", json_u64(job->connected), "known", json_u64(job->known),
+        "http", http_len > 0 ? json_address(&http[0]) : json_string(""),
         "http_listening", json_addresses(http, http_len), "http_socket",
         json_text(api_socket(c->api)), "http_certificate",
         http_certificate(c->api), "http_protected",

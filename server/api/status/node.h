@@ -34,6 +34,7 @@ struct stats_job {
     struct boot_profiles_stats profiles;
     struct consensus_info keys; /* without `servers` */
     struct errmsg keys_missing; /* why keys are unavailable, or "" */
+    struct provision_status join;
     bool leads;
     size_t event_clients;
     uint64_t events; /* published since the start */
@@ -56,3 +57,5 @@ job_fn stats_run, stats_release;
 /* [loop] The feature levels of this node and its cluster (schema FeatureLevel). NULL:
  * out of memory. */
 json_t *json_feature_level(const struct node *n);
+/* The schema ClusterJoin. Thread: any. */
+json_t *json_provision(const struct provision_status *s);

@@ -1,0 +1,472 @@
+#include "server/node/provision.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/loop.h"
+#include "base/rng.h"
+#include "server/node/join_targets.h"
+#include "server/node/node.h"
+
+#define POLL_MS 1000 /* of the membership and of cluster.join_file */
+#define RETRY_FIRST_MS 500
+#define RETRY_MAX_MS 15000
+#define DIAL_MS 4000
+/* Many waiting nodes may have discovered each other, so a round tries only this many of the
+ * addresses that are not in the invitation. A founder tries all of them. */
+#define ROUND_OTHERS 32
+/* A founder creates the cluster after this many rounds. The pauses between the rounds give
+ * discovery time to find the members of an existing cluster. */
+#define BOOTSTRAP_ROUNDS 3
+#define FILE_SIZE 2048
+
+struct provision {
+    struct node *node;
+    struct provision_status status;
+    struct timer *timer;
+    struct backoff backoff;
+    uint64_t next_ms; /* the start of the next round */
+
+    bool has_code, is_founder;
+    struct join_code code;
+    struct errmsg code_error; /* why `has_code` is false */
+    struct founder_secret founder;
+    bool
+        has_list; /* as of the latest check; `firn cluster leave` drops the list */
+    bool had_list;      /* the node has had a member list since it started */
+    bool cluster_found; /* a member of the invitation's cluster has responded */
+
+    /* The current round. */
+    struct join_targets targets;
+    size_t tried;
+    enum join_refusal refusal; /* the most informative one */
+    struct errmsg refusal_text;
+};
+
+const char *provision_state_name(enum provision_state s)
+{
+    static const char *const names[] = {[PROVISION_OFF] = "off",
+                                        [PROVISION_JOINING] = "joining",
+                                        [PROVISION_JOINED] = "joined",
+                                        [PROVISION_IGNORED] = "ignored",
+                                        [PROVISION_STOPPED] = "stopped"};
+
+    return names[s];
+}
+
+/* A reason is logged once, however often it recurs in a row. */
+static void set_status(struct provision *p, enum provision_state state,
+                       const char *reason)
+{
+    bool is_new =
+        state != p->status.state || strcmp(reason, p->status.reason.text) != 0;
+
+    p->status.state = state;
+    err_set(&p->status.reason, "%s", reason);
+    if (!is_new || *reason == '\0')
+        return;
+    if (state == PROVISION_STOPPED && !p->status.has_left)
+        log_error(LOG_NODE, "cannot join the cluster: %s", reason);
+    else if (state == PROVISION_JOINING)
+        log_warn(LOG_NODE, "this node has not joined its cluster yet: %s",
+                 reason);
+    else
+        log_warn(LOG_NODE, "%s", reason);
+}
+
+/* ---- the settings -------------------------------------------------------*/
+
+/* O_NONBLOCK keeps a named pipe from blocking the loop. */
+static enum err read_secret_file(const char *path, char out[static FILE_SIZE],
+                                 struct errmsg *em)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+    ssize_t len = fd >= 0 ? read(fd, out, FILE_SIZE - 1) : -1;
+    enum err e = len < 0 ? err_from_errno(errno) : ERR_OK;
+
+    if (len < 0)
+        err_set(em, "%s.", strerror(errno));
+    out[len > 0 ? len : 0] = '\0';
+    if (fd >= 0)
+        close(fd);
+    return e;
+}
+
+static enum err read_code(const struct config *c, struct join_code *out,
+                          struct errmsg *em)
+{
+    char text[FILE_SIZE];
+    enum err e;
+
+    if (*c->cluster_join != '\0')
+        return join_code_parse(c->cluster_join, out, em);
+    if (*c->cluster_join_file == '\0')
+        return ERR_NOT_FOUND;
+    e = read_secret_file(c->cluster_join_file, text, em);
+    if (e == ERR_OK)
+        e = join_code_parse(text, out, em);
+    if (e != ERR_OK)
+        err_wrap(em, "Cannot read an invitation from %.200s",
+                 c->cluster_join_file);
+    explicit_bzero(text, sizeof text);
+    return e;
+}
+
+/* Returns true if the invitation has changed. If its file becomes unreadable, the previous
+ * invitation stays in use, so that an expired member can still rejoin. */
+static bool refresh_code(struct provision *p)
+{
+    struct join_code code;
+    bool is_new;
+
+    if (read_code(p->node->config, &code, &p->code_error) != ERR_OK)
+        return false;
+    is_new =
+        !p->has_code || memcmp(code.seed, p->code.seed, sizeof code.seed) != 0;
+    p->code = code;
+    p->has_code = true;
+    explicit_bzero(&code, sizeof code);
+    return is_new;
+}
+
+static enum err read_founder(const struct config *c, struct founder_secret *out,
+                             struct errmsg *em)
+{
+    char text[FILE_SIZE];
+    enum err e;
+
+    if (*c->cluster_founder != '\0')
+        return founder_secret_parse(c->cluster_founder, out, em);
+    e = read_secret_file(c->cluster_founder_file, text, em);
+    if (e == ERR_OK)
+        e = founder_secret_parse(text, out, em);
+    if (e != ERR_OK)
+        err_wrap(em, "cluster.founder_file %.200s", c->cluster_founder_file);
+    explicit_bzero(text, sizeof text);
+    return e;
+}
+
+static enum err become_founder(struct provision *p, struct errmsg *em)
+{
+    struct key key;
+    enum err e = read_founder(p->node->config, &p->founder, em);
+
+    if (e != ERR_OK)
+        return e;
+    key_from_seed(p->founder.key_seed, &key);
+    e = identity_adopt(p->node->data_dir, &key, em);
+    key_wipe(&key);
+    explicit_bzero(p->founder.key_seed, sizeof p->founder.key_seed);
+    p->is_founder = e == ERR_OK;
+    p->code = p->founder.code;
+    p->has_code = true;
+    if (e != ERR_EXISTS)
+        return e;
+    log_warn(LOG_NODE, "this node has a member list and a key of its own, so "
+                       "it does not use the key in the founder secret");
+    return ERR_OK;
+}
+
+/* ---- the end of a round -------------------------------------------------*/
+
+static bool is_member(const struct node *n)
+{
+    return n->cluster.now != NULL && node_is_member(n, &n->key.id);
+}
+
+static bool has_just_left(const struct provision *p)
+{
+    return p->has_list && p->node->cluster.now == NULL;
+}
+
+static void retry_later(struct provision *p, const char *reason)
+{
+    uint64_t wait_ms = backoff_fail(&p->backoff, rng_u64());
+
+    set_status(p, PROVISION_JOINING, reason);
+    p->next_ms = loop_now_ms(p->node->loop) + wait_ms;
+    timer_start(p->timer, wait_ms < POLL_MS ? wait_ms : POLL_MS);
+}
+
+static void note_membership(struct provision *p)
+{
+    const struct join_cluster *c = p->node->cluster.now;
+
+    p->has_list = p->had_list = true;
+    p->status.has_left = false;
+    backoff_reset(&p->backoff);
+    p->next_ms = 0;
+    if (p->has_code &&
+        !node_id_equal(&p->code.founder, members_founder(c->members)))
+        set_status(p, PROVISION_IGNORED,
+                   "The invitation in the settings is ignored, because it is "
+                   "for another cluster. To use it, run `firn cluster leave` "
+                   "and restart this node.");
+    else
+        set_status(p, PROVISION_JOINED, "");
+}
+
+static void on_entered(enum err e, const struct errmsg *em, void *arg)
+{
+    struct provision *p = arg;
+    struct errmsg why;
+
+    if (is_member(p->node)) {
+        log_info(LOG_NODE, "this node is now a member of the cluster %s",
+                 p->node->cluster.now->name);
+        note_membership(p);
+        timer_start(p->timer, POLL_MS);
+        return;
+    }
+    if (e == ERR_UNSUPPORTED)
+        err_set(&why, "The founder secret has an ephemeral invitation, which "
+                      "cluster.max_feature_level does not allow.");
+    else
+        err_set(&why, "Cannot switch to the cluster: %.400s",
+                em->text[0] != '\0' ? em->text : err_text(e));
+    retry_later(p, why.text);
+}
+
+static bool is_new_founder(const struct provision *p)
+{
+    return p->is_founder && !p->had_list && !p->cluster_found &&
+           node_id_equal(&p->code.founder, &p->node->key.id);
+}
+
+/* Only the daemon can begin the Raft log, so libfirn never founds a cluster. */
+static void end_founder_round(struct provision *p)
+{
+    struct node *n = p->node;
+
+    if (!n->config->cluster_bootstrap) {
+        retry_later(p, "No member of this founder's cluster responds. If the "
+                       "cluster does not exist yet, start this node once with "
+                       "cluster.bootstrap=true.");
+    } else if (p->status.attempts < BOOTSTRAP_ROUNDS ||
+               n->raft.changed == NULL) {
+        retry_later(p, "This founder is searching for existing members before "
+                       "it creates the cluster.");
+    } else {
+        log_warn(LOG_NODE, "no member responds, so this node creates the "
+                           "cluster; remove cluster.bootstrap from its "
+                           "settings now");
+        if (p->founder.expires_ms <= clock_wall_ms())
+            log_error(LOG_NODE, "the prepared invitations have expired; create "
+                                "new ones with `firn cluster invite`");
+        cluster_new_prepared(n, &p->founder, on_entered, p);
+    }
+}
+
+/* Any node can send a refusal. The attempts therefore stop only if this node's own member list
+ * confirms the removal. */
+static bool is_expelled(const struct provision *p)
+{
+    const struct node *n = p->node;
+
+    return p->refusal == JOIN_EXPELLED && n->cluster.now != NULL &&
+           members_was_expelled(n->cluster.now->members, &n->key.id);
+}
+
+static const char *explain_round(const struct provision *p)
+{
+    if (p->refusal == JOIN_EXPELLED)
+        return "This node was removed from the cluster. To admit it again, "
+               "run `firn cluster invite` on a member and put the new "
+               "invitation into cluster.join or cluster.join_file.";
+    if (p->refusal == JOIN_CANNOT_ADMIT)
+        return "Only ephemeral members respond, and they cannot admit nodes.";
+    if (p->refusal >= JOIN_UNEXPLAINED && p->refusal_text.text[0] != '\0')
+        return p->refusal_text.text;
+    if (p->targets.len == 0)
+        return "No address of a member is known. Set discovery.static, and "
+               "check that its host names resolve.";
+    return "No member of the cluster responds at the addresses in the "
+           "invitation or at those from discovery.";
+}
+
+static void end_round(struct provision *p)
+{
+    p->cluster_found |= p->refusal >= JOIN_CANNOT_ADMIT;
+    if (is_new_founder(p)) {
+        end_founder_round(p);
+    } else if (is_expelled(p)) {
+        set_status(p, PROVISION_STOPPED, explain_round(p));
+        timer_start(p->timer, POLL_MS);
+    } else {
+        retry_later(p, explain_round(p));
+    }
+}
+
+/* ---- a round ------------------------------------------------------------*/
+
+static void dial_next(void *arg);
+
+static void on_response(const struct join_result *r, void *arg)
+{
+    struct provision *p = arg;
+
+    if (r->err == ERR_OK) {
+        p->cluster_found = true;
+        cluster_enter(p->node, r, on_entered, p);
+        return;
+    }
+    if (r->refusal > p->refusal) {
+        p->refusal = r->refusal;
+        p->refusal_text = r->em;
+    }
+    dial_next(p);
+}
+
+/* The addresses of the invitation are dialled before the others, and not together with them. */
+static void dial_next(void *arg)
+{
+    struct provision *p = arg;
+    struct node *n = p->node;
+    const struct join_targets *t = &p->targets;
+    size_t first = p->tried, end = first < t->invited ? t->invited : t->len;
+
+    if (n->quic == NULL || is_member(n) || has_just_left(p)) {
+        timer_start(p->timer, POLL_MS);
+        return;
+    }
+    if (first == t->len ||
+        (!p->is_founder && first >= t->invited + ROUND_OTHERS)) {
+        p->status.attempts++;
+        end_round(p);
+        return;
+    }
+    p->tried = end - first < JOIN_DIAL_ADDRS ? end : first + JOIN_DIAL_ADDRS;
+    join_start(n->cluster.join, n->quic, &p->code, t->at + first,
+               p->tried - first, n->name, DIAL_MS, on_response, p);
+}
+
+/* Returns true if the node should try to join. */
+static bool check_non_member(struct provision *p)
+{
+    struct node *n = p->node;
+    bool is_new_code = refresh_code(p);
+
+    if (has_just_left(p)) {
+        p->has_list = false;
+        p->status.has_left = true;
+        set_status(p, PROVISION_STOPPED,
+                   "This node has left its cluster. Unless the invitation is "
+                   "removed from its settings, it joins again when it "
+                   "restarts.");
+    } else if (is_new_code) {
+        backoff_reset(&p->backoff);
+        p->next_ms = 0;
+        p->status.has_left = false;
+        set_status(p, PROVISION_JOINING, "");
+    }
+    if (p->status.state == PROVISION_STOPPED)
+        return false;
+    if (!p->has_code)
+        set_status(p, PROVISION_JOINING, p->code_error.text);
+    else if (n->quic == NULL)
+        set_status(p, PROVISION_JOINING,
+                   "Peer-to-peer networking (p2p) is off on this node.");
+    else if (p->status.state != PROVISION_JOINING)
+        set_status(p, PROVISION_JOINING, "");
+    return p->has_code && n->quic != NULL;
+}
+
+/* The timer is stopped during a round. */
+static void on_timer(struct timer *t, void *arg)
+{
+    struct provision *p = arg;
+    struct node *n = p->node;
+    uint64_t now_ms = loop_now_ms(n->loop);
+
+    timer_start(t, POLL_MS);
+    if (n->cluster.is_changing || n->p2p.is_ending)
+        return;
+    if (is_member(n)) {
+        note_membership(p);
+        return;
+    }
+    if (!check_non_member(p))
+        return;
+    if (now_ms < p->next_ms) {
+        if (p->next_ms - now_ms < POLL_MS)
+            timer_start(t, p->next_ms - now_ms);
+        return;
+    }
+    timer_stop(t);
+    p->tried = 0;
+    p->refusal = JOIN_NOT_REFUSED;
+    join_targets_collect(&p->targets, n, &p->code, dial_next, p);
+}
+
+/* ---- interface ----------------------------------------------------------*/
+
+enum err node_provision_open(struct node *n, struct errmsg *em)
+{
+    const struct config *c = n->config;
+    bool has_founder =
+        *c->cluster_founder != '\0' || *c->cluster_founder_file != '\0';
+    struct provision *p;
+
+    if (!has_founder && *c->cluster_join == '\0' &&
+        *c->cluster_join_file == '\0')
+        return ERR_OK;
+    p = calloc(1, sizeof *p);
+    if (p == NULL)
+        return ERR_NOMEM;
+    n->cluster.provision = p;
+    p->node = n;
+    p->status.state = PROVISION_JOINING;
+    backoff_init(&p->backoff, RETRY_FIRST_MS, RETRY_MAX_MS);
+    return has_founder ? become_founder(p, em) : ERR_OK;
+}
+
+enum err node_provision_start(struct node *n)
+{
+    struct provision *p = n->cluster.provision;
+    enum err e;
+
+    if (p == NULL)
+        return ERR_OK;
+    e = timer_new(n->loop, on_timer, p, &p->timer);
+    if (e != ERR_OK)
+        return e;
+    (void)refresh_code(p);
+    p->has_list = p->had_list = n->cluster.now != NULL;
+    if (is_member(n))
+        note_membership(p);
+    timer_start(p->timer, 0);
+    return ERR_OK;
+}
+
+void node_provision_close(struct node *n)
+{
+    struct provision *p = n->cluster.provision;
+
+    if (p == NULL)
+        return;
+    join_targets_clear(&p->targets);
+    timer_free(p->timer);
+    explicit_bzero(p, sizeof *p);
+    free(p);
+    n->cluster.provision = NULL;
+}
+
+void node_provision_status(const struct node *n, struct provision_status *out)
+{
+    const struct provision *p = n->cluster.provision;
+
+    *out = p != NULL ? p->status : (struct provision_status){0};
+    if (out->state == PROVISION_JOINING && out->reason.text[0] == '\0')
+        err_set(&out->reason, "This node is contacting the members.");
+}
+
+bool node_awaits_cluster(const struct node *n)
+{
+    return n->cluster.provision != NULL && !n->cluster.provision->had_list &&
+           n->cluster.now == NULL;
+}
