@@ -27,7 +27,7 @@ const untilKeys = (node, subject, keys) => until(`the keys about the node are "$
 
 /** Three members. The last one holds an image, and the others have its entries. */
 async function clusterWithImage(t, secondOptions) {
-  const nodes = await Promise.all([start(t, { args: ['--cluster.max_feature_level=2'] }),
+  const nodes = await Promise.all([start(t, { args: ['--cluster.max_feature_level=1'] }),
     start(t, secondOptions), start(t)]);
   const [founder, second, last] = nodes;
   const code = await cli(founder, 'cluster', 'new', '--reusable');
