@@ -48,6 +48,9 @@ static enum err parse_text(const struct statefile *format, char *text,
         char *stop = newline != NULL ? newline : end;
         enum err e = ERR_CORRUPT;
 
+        if (newline == NULL && format->appends_from > 0 &&
+            (size_t)(line - text) >= format->appends_from)
+            break;
         *stop = '\0';
         if (line + strlen(line) == stop &&
             (newline != NULL || !format->needs_final_newline))

@@ -21,6 +21,9 @@ struct statefile {
      * ERR_CORRUPT if the line is malformed. */
     enum err (*parse_line)(char *line, void *arg);
     bool needs_final_newline; /* otherwise the file counts as truncated */
+    /* If not 0, the owner appends to a file of at least this many bytes. An incomplete last line
+     * beyond that size is left by a crash, and is ignored. */
+    size_t appends_from;
     bool skips_damage; /* read past damaged lines, then return ERR_CORRUPT */
 };
 

@@ -1,23 +1,21 @@
 /* Checks connections against the member list (members.h) and replicates the list.
  *
  * Only members may connect with NODE_ALPN. Each end of a new connection sends its list's
- * fingerprint and the records that prove its membership. If the two fingerprints differ, each node
- * sends its complete list, so that the lists converge. A node does not send the complete list again
- * until its own fingerprint changes. A node also forwards every new record that it receives.
+ * fingerprint and the records that prove its membership. member_sync.h decides what follows; this
+ * file sets the pace.
  *
  * A node that is missing from the local list may have been admitted while this node was
  * offline. A connected node that is not on the list is called an applicant. Until its records prove
  * its membership, an applicant receives nothing and is hidden from the core (the peers state
  * machine). An applicant that was removed from the cluster is notified of its removal. */
-#include <string.h>
-
+#include "crypto/cluster.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "crypto/cluster.h"
 #include "peers/core_int.h"
-#include "peers/members.h"
+#include "peers/member_checkpoint.h"
 #include "peers/peers_int.h"
 #include "quic/conn.h"
+#include "quic/stream.h"
 
 static const char not_a_member[] =
     "this node is not a member of that peer's cluster; see `firn cluster join`";
@@ -30,87 +28,85 @@ bool cluster_is_foreign(const struct peers *p, const struct node_id *id)
 
 /* ---- sending ------------------------------------------------------------*/
 
-/* Collects the records to be sent on one link, packing as many as fit into each frame. */
-struct members_parcel {
-    struct link *link;
-    struct buf records;
-};
+/* A long list is sent at one frame in this interval, which is about the rate at which the peer can
+ * verify signatures. */
+#define PACE_MS 50
+/* A node forwards the records of other nodes at most this often. When many nodes join, each link
+ * then carries a few frames instead of one for each record. */
+#define FORWARD_MS 500
+/* No frame is added to a larger backlog, so that the other frames have space. */
+#define BACKLOG_MAX (NODE_BACKLOG_MAX / 4)
 
-/* Maximum bytes of records per frame. This leaves space for the frame's other fields. */
-#define PARCEL_MAX (NODE_FRAME_MAX - 100)
-
-static void send_parcel(struct members_parcel *a, bool is_last)
+static void send_soon(struct peers *p, uint64_t at_ms)
 {
-    struct members *m = a->link->peers->cfg.members;
-    struct buf frame;
+    struct cluster_state *c = &p->cluster;
+    uint64_t now_ms = peers_now(p);
 
-    buf_init(&frame, NODE_FRAME_MAX + 10);
-    if (node_write_members(&frame, members_fingerprint(m), is_last,
-                           &a->records) == ERR_OK)
-        link_send(a->link, frame.ptr, frame.len);
-    buf_clear(&frame);
-    a->records.len = 0;
-}
-
-static void add_record(struct members_parcel *a, struct slice record)
-{
-    if (a->records.len + record.len + 10 > PARCEL_MAX)
-        send_parcel(a, false);
-    if (buf_add_varint(&a->records, record.len) != ERR_OK ||
-        buf_add(&a->records, record.ptr, record.len) != ERR_OK)
-        log_warn(LOG_PEERS, "cannot send a member record: out of memory");
-}
-
-static struct members_parcel begin_parcel(struct link *l)
-{
-    struct members_parcel a = {.link = l};
-
-    buf_init(&a.records, PARCEL_MAX);
-    return a;
-}
-
-static void end_parcel(struct members_parcel *a)
-{
-    send_parcel(a, true);
-    buf_clear(&a->records);
-}
-
-static void send_from(struct link *l, size_t first)
-{
-    const struct members *m = l->peers->cfg.members;
-    struct members_parcel a = begin_parcel(l);
-
-    for (size_t i = first; i < members_records(m); i++)
-        if (members_is_current(m, i, clock_wall_ms()))
-            add_record(&a, members_record(m, i));
-    end_parcel(&a);
-}
-
-static void send_all(struct link *l)
-{
-    const struct hash *sum = members_fingerprint(l->peers->cfg.members);
-
-    if (l->has_sent_all && hash_equal(&l->sent_sum, sum))
+    if (timer_is_active(c->timer) && c->due_ms <= at_ms)
         return;
-    l->has_sent_all = true;
-    l->sent_sum = *sum;
-    send_from(l, 0);
+    c->due_ms = at_ms;
+    timer_start(c->timer, at_ms > now_ms ? at_ms - now_ms : 0);
+}
+
+static void send_frames(struct link *l, enum err e, struct buf *frames)
+{
+    if (e != ERR_OK)
+        log_warn(LOG_PEERS, "cannot send member records: %s", err_text(e));
+    if (frames->len > 0)
+        link_send(l, frames->ptr, frames->len);
+    buf_clear(frames);
+}
+
+static void send_next(struct link *l)
+{
+    struct peers *p = l->peers;
+    const struct members *m = p->cfg.members;
+    uint64_t now_ms = peers_now(p);
+    struct buf frames;
+
+    if (l->is_over || !member_sync_has_more(&l->sync, m, now_ms))
+        return;
+    buf_init(&frames, NODE_BACKLOG_MAX);
+    if ((l->stream != NULL ? stream_unsent(l->stream) : l->out.len) <
+        BACKLOG_MAX)
+        send_frames(
+            l, member_sync_next(&l->sync, m, now_ms, clock_wall_ms(), &frames),
+            &frames);
+    if (member_sync_has_more(&l->sync, m, now_ms))
+        send_soon(p, now_ms + PACE_MS);
+}
+
+static void on_send_timer(struct timer *t, void *arg)
+{
+    struct peers *p = arg;
+
+    p->cluster.forward_ms = peers_now(p) + FORWARD_MS;
+    LIST_FOREACH (it, tmp, &p->links)
+        send_next(LIST_ENTRY(it, struct link, node));
+}
+
+enum err cluster_init(struct peers *p)
+{
+    return timer_new(p->cfg.loop, on_send_timer, p, &p->cluster.timer);
+}
+
+void cluster_clear(struct peers *p)
+{
+    timer_free(p->cluster.timer);
 }
 
 void cluster_greet(struct link *l)
 {
     const struct peers *p = l->peers;
-    size_t numbers[4 * MEMBERS_MAX_CHAIN], len;
-    struct members_parcel a;
+    struct buf frames;
 
     if (p->cfg.members == NULL || l->is_self)
         return;
-    a = begin_parcel(l);
-    len = members_greeting(p->cfg.members, &p->cfg.key->id, clock_wall_ms(),
-                           numbers, sizeof numbers / sizeof *numbers);
-    for (size_t i = 0; i < len; i++)
-        add_record(&a, members_record(p->cfg.members, numbers[i]));
-    end_parcel(&a);
+    buf_init(&frames, NODE_BACKLOG_MAX);
+    send_frames(l,
+                member_sync_greet(&l->sync, p->cfg.members, &p->cfg.key->id,
+                                  l->number, clock_wall_ms(), &frames),
+                &frames);
 }
 
 /* ---- changes ------------------------------------------------------------*/
@@ -131,35 +127,37 @@ static void notify_core(struct peers *p, const struct core_cluster *to)
 
 static void part(struct link *l)
 {
+    send_next(l);
+    l->sync = (struct member_sync){0};
     link_part(l);
-    l->is_applicant = l->is_stranger = l->has_sent_all = true;
+    l->is_applicant = l->is_stranger = l->is_parting = true;
     l->up_ms = peers_now(l->peers) + PARTING_MS - l->peers->cfg.dial_ms;
 }
 
-static void forward_records(struct peers *p, size_t first,
-                            const struct link *from)
+/* Disconnect the nodes that are no longer members. */
+static void check_links(struct peers *p)
 {
     LIST_FOREACH (it, tmp, &p->links) {
         struct link *l = LIST_ENTRY(it, struct link, node);
 
         /* If a removed node has rejoined, close its old link: this node no longer reads from
          * that link. */
-        if (l->is_applicant && l->has_sent_all && !l->is_over &&
+        if (l->is_applicant && l->is_parting && !l->is_over &&
             !cluster_is_foreign(p, &l->id))
             link_close(l, NODE_CLOSE_FOREIGN, "the member list has changed");
         if (!l->is_node || !l->is_up || l->is_self || l->is_over)
             continue;
-        if (l != from)
-            send_from(l, first);
         if (cluster_is_foreign(p, &l->id))
             part(l);
     }
     notify_core(p, NULL);
 }
 
-void peers_members_changed(struct peers *p, size_t first)
+void peers_members_changed(struct peers *p)
 {
-    forward_records(p, first, NULL);
+    LIST_FOREACH (it, tmp, &p->links)
+        send_next(LIST_ENTRY(it, struct link, node));
+    check_links(p);
 }
 
 void peers_set_cluster(struct peers *p, const char *secret,
@@ -169,20 +167,21 @@ void peers_set_cluster(struct peers *p, const char *secret,
 
     p->cfg.cluster_secret = secret;
     p->cfg.members = members;
+    p->cluster.has_new = false;
     cluster_key(secret, "member", "", &to.key);
     notify_core(p, &to);
     LIST_FOREACH (it, tmp, &p->links) {
         struct link *l = LIST_ENTRY(it, struct link, node);
 
+        l->sync = (struct member_sync){0};
         /* Close the links of applicants, because they applied to the former cluster. There may no
          * longer be a member list to check the applicants against. If a link is still delivering
          * the record of a removal, let that link time out instead. */
         if (l->is_applicant) {
-            if (!l->has_sent_all && !l->is_over)
+            if (!l->is_parting && !l->is_over)
                 link_close(l, NODE_CLOSE_FOREIGN, "the cluster has changed");
             continue;
         }
-        l->has_sent_all = false;
         if (l->is_node && l->is_up && !l->is_over)
             cluster_greet(l);
     }
@@ -201,15 +200,36 @@ void peers_check_conns(struct peers *p, peers_may_stay_fn *may_stay, void *arg)
 
 /* ---- receiving ----------------------------------------------------------*/
 
-static void changed(struct peers *p, size_t first, const struct link *from)
+/* Remember that the records from the serial number `first` on came from a peer. */
+static void note_new_records(struct peers *p, uint64_t first)
 {
-    const struct members *m = p->cfg.members;
+    if (p->cluster.has_new || members_serial(p->cfg.members) == first)
+        return;
+    p->cluster.has_new = true;
+    p->cluster.first_new = first;
+}
+
+static void apply_new_records(struct peers *p)
+{
+    struct members *m = p->cfg.members;
     struct node_id id, by;
 
-    forward_records(p, first, from);
-    for (size_t i = first; i < members_records(m); i++)
-        if (p->cfg.member_removed != NULL && members_removal(m, i, &id, &by))
+    if (!p->cluster.has_new)
+        return;
+    p->cluster.has_new = false;
+    members_evaluate(m);
+    check_links(p);
+    send_soon(p, p->cluster.forward_ms);
+    for (size_t i = members_find_serial(m, p->cluster.first_new);
+         i < members_records(m); i++) {
+        if (!members_removal(m, i, &id, &by))
+            continue;
+        /* A removal does not wait for other records. */
+        send_soon(p, peers_now(p));
+        if (p->cfg.member_removed != NULL &&
+            !node_id_equal(&by, &p->cfg.key->id))
             p->cfg.member_removed(&id, &by, p->cfg.members_arg);
+    }
     if (p->cfg.members_changed != NULL)
         p->cfg.members_changed(p->cfg.members_arg);
 }
@@ -218,34 +238,56 @@ void cluster_hear(struct link *l, const struct node_frame *f)
 {
     struct peers *p = l->peers;
     struct members *m = p->cfg.members;
-    size_t first, added;
+    const struct core_conn *conn = core_conn(p->core, l->number);
+    bool has_summaries =
+        conn != NULL && (conn->capabilities & NODE_CAP_SUMMARY) != 0;
+    enum node_members_part part;
     struct slice records;
     struct hash sum;
-    bool is_last;
+    uint64_t first;
     enum err e;
 
     /* Ignore the frame if this node or the peer has just changed to another cluster. */
-    if (m == NULL || cluster_is_foreign(p, &l->id))
+    if (m == NULL || cluster_is_foreign(p, &l->id) ||
+        node_read_members(f, &sum, &part, &records) != ERR_OK)
         return;
-    first = members_records(m);
-    e = node_read_members(f, &sum, &is_last, &records);
-    if (e == ERR_OK)
-        e = members_read(m, records.ptr, records.len, &added);
-    if (e == ERR_PROTO) {
+    first = members_serial(m);
+    e = member_sync_receive(&l->sync, m, f, has_summaries, peers_now(p),
+                            clock_wall_ms());
+    if (e == ERR_PROTO)
         log_debug(
             LOG_PEERS,
             "a peer's member list is malformed or belongs to another cluster");
-        return;
-    }
-    if (e != ERR_OK)
+    else if (e != ERR_OK)
         log_warn(LOG_PEERS, "cannot update the member list: %s", err_text(e));
-    if (members_records(m) > first)
-        changed(p, first, l);
-    if (!l->is_over && is_last && !hash_equal(&sum, members_fingerprint(m)))
-        send_all(l);
+    note_new_records(p, first);
+    if (part == NODE_MEMBERS_MORE)
+        return;
+    apply_new_records(p);
+    if (member_sync_is_behind(&l->sync, m, peers_now(p)))
+        send_next(l);
 }
 
 /* ---- applicants ---------------------------------------------------------*/
+
+static void notify_removed(struct link *l)
+{
+    const struct peers *p = l->peers;
+    const struct members *m = p->cfg.members;
+    struct buf notice, frame;
+
+    l->is_parting = true;
+    buf_init(&notice, MEMBERS_RECORD_MAX);
+    buf_init(&frame, NODE_FRAME_MAX);
+    if (checkpoint_write_notice(m, p->cfg.key, &l->id, &notice) == ERR_OK)
+        send_frames(l,
+                    node_write_members(&frame, members_fingerprint(m),
+                                       NODE_MEMBERS_LAST, &notice),
+                    &frame);
+    buf_clear(&notice);
+    member_sync_send_all(&l->sync, m);
+    send_next(l);
+}
 
 /* Close the link of a non-member. If the node was removed from the cluster, send it the member
  * records instead. The removed node disconnects by itself after reading them. */
@@ -257,8 +299,8 @@ static void refuse_applicant(struct link *l)
     node_id_short(&l->id, id);
     log_info(LOG_PEERS, "node %s is refused: it is not a member of the cluster",
              id);
-    if (members_was_removed(m, &l->id) && !l->has_sent_all)
-        send_all(l);
+    if (members_was_removed(m, &l->id) && !l->is_parting)
+        notify_removed(l);
     else
         link_close(l, NODE_CLOSE_REMOVED, not_a_member);
 }
@@ -267,23 +309,24 @@ static void check_applicant(struct link *l, const struct node_frame *f)
 {
     struct peers *p = l->peers;
     struct members *m = p->cfg.members;
-    size_t first = members_records(m), added;
+    uint64_t first = members_serial(m);
     struct slice records;
     struct hash sum;
-    bool is_last;
+    enum node_members_part part;
 
-    if (node_read_members(f, &sum, &is_last, &records) != ERR_OK ||
+    if (node_read_members(f, &sum, &part, &records) != ERR_OK ||
+        part == NODE_MEMBERS_SUMMARY ||
         (cluster_is_foreign(p, &l->id) &&
          !members_would_have(m, &l->id, records.ptr, records.len))) {
         refuse_applicant(l);
         return;
     }
-    if (members_read(m, records.ptr, records.len, &added) != ERR_OK)
+    if (members_put(m, records, 0) != ERR_OK)
         log_debug(
             LOG_PEERS,
             "some member records of a connecting node could not be added");
-    if (members_records(m) > first)
-        changed(p, first, l);
+    note_new_records(p, first);
+    apply_new_records(p);
     if (cluster_is_foreign(p, &l->id))
         refuse_applicant(l);
     else
@@ -297,7 +340,7 @@ void cluster_hear_applicant(struct link *l)
     size_t at = 0, used;
     enum err e;
 
-    if (!l->peers->is_loaded || l->has_sent_all)
+    if (!l->peers->is_loaded || l->is_parting)
         return;
     /* Leave the frames in the buffer, because the core reads them later. */
     while ((e = node_frame_read(l->in.ptr + at, l->in.len - at, &f, &used)) ==
@@ -320,17 +363,30 @@ void cluster_hear_applicant(struct link *l)
 
 /* Close the link of each applicant whose timeout has expired. The applicant either sent nothing or
  * stayed connected after being notified of its removal. */
-void cluster_check_applicants(struct peers *p)
+static void check_applicants(struct peers *p)
 {
     LIST_FOREACH (it, tmp, &p->links) {
         struct link *l = LIST_ENTRY(it, struct link, node);
 
         if (!l->is_applicant || l->is_over)
             continue;
-        if (p->is_loaded && !l->has_sent_all && l->in.len > 0)
+        if (p->is_loaded && !l->is_parting && l->in.len > 0)
             cluster_hear_applicant(l);
         if (l->is_applicant && !l->is_over &&
             peers_now(p) - l->up_ms >= p->cfg.dial_ms)
             link_close(l, NODE_CLOSE_REMOVED, not_a_member);
+    }
+}
+
+/* A long list takes effect in steps, even if its last frame never arrives. */
+void cluster_tick(struct peers *p)
+{
+    apply_new_records(p);
+    check_applicants(p);
+    LIST_FOREACH (it, tmp, &p->links) {
+        struct link *l = LIST_ENTRY(it, struct link, node);
+
+        if (member_sync_is_behind(&l->sync, p->cfg.members, peers_now(p)))
+            send_next(l);
     }
 }

@@ -428,9 +428,9 @@ static enum err read_members(struct core *c, struct core_conn *conn,
 {
     struct slice records;
     struct hash sum;
-    bool is_last;
+    enum node_members_part part;
 
-    return node_read_members(f, &sum, &is_last, &records);
+    return node_read_members(f, &sum, &part, &records);
 }
 
 static reader *const readers[NODE_MSG_TYPE_END] = {

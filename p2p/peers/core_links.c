@@ -255,7 +255,8 @@ static void send_hello(struct core *c, const struct core_conn *conn)
     struct node_hello h = {
         .version = NODE_VERSION,
         .capabilities =
-            NODE_CAPS | (c->cfg.members != NULL ? NODE_CAP_MEMBERS : 0),
+            NODE_CAPS |
+            (c->cfg.members != NULL ? NODE_CAP_MEMBERS | NODE_CAP_SUMMARY : 0),
         .session = c->cfg.session,
         .name = {c->name, strlen(c->name)},
         .agent = {c->agent, strlen(c->agent)},

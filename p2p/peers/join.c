@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "crypto/cluster.h"
 #include "peers/core_int.h"
+#include "peers/member_checkpoint.h"
 #include "peers/peer_wire.h"
 #include "quic/conn.h"
 #include "quic/stream.h"
@@ -223,7 +224,7 @@ static enum err write_cluster(const struct join_cluster *c,
     for (size_t i = 0; i < members_records(c->members); i++) {
         struct slice r = members_record(c->members, i);
 
-        if (!members_is_current(c->members, i, clock_wall_ms()))
+        if (!members_is_for_newcomer(c->members, i, clock_wall_ms()))
             continue;
         field_put_varint(&w, r.len);
         field_put_bytes(&w, r.ptr, r.len);
@@ -348,7 +349,7 @@ static struct guest *pop_guest(struct list *guests)
 static void admit_batch(struct join *j)
 {
     const struct join_cluster *c = j->cfg.cluster(j->cfg.arg);
-    size_t first = c != NULL ? members_records(c->members) : 0;
+    uint64_t first = c != NULL ? members_serial(c->members) : 0;
     struct join_hints *hints;
     struct list admitted;
     struct guest *g;
@@ -357,9 +358,9 @@ static void admit_batch(struct join *j)
     while ((g = pop_guest(&j->waiting)) != NULL)
         if (check_guest(g, c) && admit_guest(g, c))
             list_push_back(&admitted, &g->node);
-    if (c != NULL && members_records(c->members) > first &&
+    if (c != NULL && members_serial(c->members) > first &&
         j->cfg.publish != NULL)
-        j->cfg.publish(first, j->cfg.arg);
+        j->cfg.publish(j->cfg.arg);
     if (list_is_empty(&admitted))
         return;
     j->is_pausing = true;
@@ -605,6 +606,8 @@ static enum err accept_cluster(const struct join_attempt *a, struct cursor *c,
     e = members_new(&id, &a->search.code.founder, &out->members);
     if (e == ERR_OK)
         e = members_read(out->members, c->ptr, cursor_left(c), &added);
+    if (e == ERR_OK)
+        e = checkpoint_accept_all(out->members);
     if (e == ERR_OK &&
         (!members_has(out->members, conn_peer(a->conn)) ||
          !members_has(out->members, &a->search.join->cfg.key->id)))

@@ -66,9 +66,9 @@ struct join_config {
     bool (*may_join)(const struct node_id *id, uint64_t made_ms, void *arg);
     /* Called after a node has been admitted. */
     void (*added)(const struct node_id *id, void *arg);
-    /* Called once for a batch of added nodes, before they receive their responses. The records
-     * numbered `first` and higher are new. May be NULL. */
-    void (*publish)(size_t first, void *arg);
+    /* Called once for a batch of added nodes, before they receive their responses. May be
+     * NULL. */
+    void (*publish)(void *arg);
     /* Fills in the hints for a response; `out` is empty. May be NULL. */
     void (*hints)(struct join_hints *out, void *arg);
     /* Called when an existing member presents the valid invitation `code`. May be NULL. */

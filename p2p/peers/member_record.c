@@ -10,13 +10,59 @@ static const char domain[] = "firn member 1";
 
 #define EPOCH_MAX 1000000
 
+/* ---- entries of a checkpoint --------------------------------------------*/
+
+#define ENDED_EPOCH_AT NODE_ID_LEN
+#define ENDED_FLAGS_AT (ENDED_EPOCH_AT + 4)
+#define ENDED_TIME_AT (ENDED_FLAGS_AT + 1)
+
+_Static_assert(NODE_ID_LEN == HASH_SIZE,
+               "ids and hashes are items of one size");
+
+static uint64_t read_big_endian(const uint8_t *at, const uint8_t *end)
+{
+    uint64_t v = 0;
+
+    while (at < end)
+        v = v << 8 | *at++;
+    return v;
+}
+
+static void write_big_endian(const uint8_t *at, uint8_t *end, uint64_t v)
+{
+    for (; end > at; v >>= 8)
+        *--end = (uint8_t)v;
+}
+
+struct member_ended
+member_ended_read(const uint8_t entry[static MEMBER_ENDED_LEN])
+{
+    struct member_ended e = {
+        .epoch = (uint32_t)read_big_endian(entry + ENDED_EPOCH_AT,
+                                           entry + ENDED_FLAGS_AT),
+        .how = (enum member_ending)(entry[ENDED_FLAGS_AT] >> 1),
+        .is_ephemeral = (entry[ENDED_FLAGS_AT] & 1) != 0,
+        .at_ms =
+            read_big_endian(entry + ENDED_TIME_AT, entry + MEMBER_ENDED_LEN)};
+
+    memcpy(e.id.b, entry, NODE_ID_LEN);
+    return e;
+}
+
+void member_ended_write(const struct member_ended *e,
+                        uint8_t out[static MEMBER_ENDED_LEN])
+{
+    memcpy(out, e->id.b, NODE_ID_LEN);
+    write_big_endian(out + ENDED_EPOCH_AT, out + ENDED_FLAGS_AT, e->epoch);
+    out[ENDED_FLAGS_AT] = (uint8_t)(2 * e->how + e->is_ephemeral);
+    write_big_endian(out + ENDED_TIME_AT, out + MEMBER_ENDED_LEN, e->at_ms);
+}
+
 /* ---- reading ------------------------------------------------------------*/
 
 static bool read_id(struct cursor *c, struct node_id *out)
 {
-    uint8_t b[NODE_ID_LEN];
-
-    return cursor_bytes(c, b, sizeof b) && node_id_from_bytes(b, out) == ERR_OK;
+    return cursor_bytes(c, out->b, NODE_ID_LEN);
 }
 
 static bool read_u32(struct cursor *c, uint32_t max, uint32_t *out)
@@ -52,17 +98,49 @@ static bool read_add(struct cursor *c, struct member_record *r)
            utf8_is_text(r->name.ptr, r->name.len);
 }
 
-static bool read_remove(struct cursor *c, struct member_record *r)
+static bool read_items(struct cursor *c, uint64_t max, size_t size,
+                       struct member_record *r)
 {
-    struct slice ids;
+    struct slice items;
     uint64_t len;
 
-    if (!read_u32(c, EPOCH_MAX, &r->epoch) || r->epoch == 0 ||
-        !field_number(c, MEMBERS_MAX, &len) ||
-        !cursor_slice(c, len * NODE_ID_LEN, &ids))
+    if (!field_number(c, max, &len) || !cursor_slice(c, len * size, &items))
         return false;
-    r->keeps = ids.ptr;
-    r->keeps_len = len;
+    r->items = items.ptr;
+    r->items_len = len;
+    return true;
+}
+
+static bool read_remove(struct cursor *c, struct member_record *r)
+{
+    r->how = node_id_equal(&r->subject, &r->by) ? MEMBER_LEFT : MEMBER_EXPELLED;
+    return read_u32(c, EPOCH_MAX, &r->epoch) && r->epoch > 0 &&
+           read_items(c, MEMBERS_MAX, NODE_ID_LEN, r);
+}
+
+/* The subject of a CHECKPOINT or an ENDORSE is its signer. */
+static bool read_own_items(struct cursor *c, uint64_t max, size_t size,
+                           struct member_record *r)
+{
+    r->epoch = r->by_epoch;
+    return node_id_equal(&r->subject, &r->by) && read_items(c, max, size, r) &&
+           r->items_len > 0;
+}
+
+static bool read_checkpoint(struct cursor *c, struct member_record *r)
+{
+    if (!read_own_items(c, MEMBERS_CHECKPOINT_MAX, MEMBER_ENDED_LEN, r))
+        return false;
+    for (size_t i = 0; i < r->items_len; i++) {
+        const uint8_t *entry = r->items + i * MEMBER_ENDED_LEN;
+        struct member_ended e;
+
+        if (entry[ENDED_FLAGS_AT] >> 1 > MEMBER_EXPELLED)
+            return false;
+        e = member_ended_read(entry);
+        if (e.epoch == 0 || e.epoch > EPOCH_MAX || e.at_ms > MEMBER_TIME_MAX)
+            return false;
+    }
     return true;
 }
 
@@ -70,7 +148,7 @@ static bool read_body(struct cursor *c, struct member_record *r)
 {
     uint8_t kind;
 
-    if (!cursor_u8(c, &kind) || kind < MEMBER_ADD || kind > MEMBER_EXPIRE ||
+    if (!cursor_u8(c, &kind) || kind < MEMBER_ADD || kind > MEMBER_ENDORSE ||
         !read_id(c, &r->subject) || !read_id(c, &r->by) ||
         !read_u32(c, EPOCH_MAX, &r->by_epoch) ||
         !field_number(c, MEMBER_TIME_MAX, &r->at_ms))
@@ -83,8 +161,12 @@ static bool read_body(struct cursor *c, struct member_record *r)
         return read_remove(c, r);
     case MEMBER_EXPIRE:
         r->kind = MEMBER_REMOVE;
-        r->is_expiry = true;
+        r->how = MEMBER_EXPIRED;
         return read_u32(c, EPOCH_MAX, &r->epoch) && r->epoch > 0;
+    case MEMBER_CHECKPOINT:
+        return read_checkpoint(c, r);
+    case MEMBER_ENDORSE:
+        return read_own_items(c, MEMBERS_MAX_CHECKPOINTS, HASH_SIZE, r);
     case MEMBER_INVITE:
         return field_number(c, MEMBER_TIME_MAX, &r->expires_ms) &&
                read_flags(c, &r->is_reusable, &r->is_ephemeral);
@@ -109,6 +191,20 @@ bool member_record_parse(uint8_t *bytes, size_t len, struct member_record *out)
     return read_body(&c, out) && !c.failed && cursor_left(&c) == 0;
 }
 
+bool member_record_is_permanent(const struct member_record *r)
+{
+    return r->kind != MEMBER_INVITE && r->kind != MEMBER_WITHDRAW;
+}
+
+bool member_record_lists(const struct member_record *r,
+                         const uint8_t item[static HASH_SIZE])
+{
+    for (size_t i = 0; i < r->items_len; i++)
+        if (memcmp(r->items + i * HASH_SIZE, item, HASH_SIZE) == 0)
+            return true;
+    return false;
+}
+
 /* ---- signatures ---------------------------------------------------------*/
 
 /* The signature covers a fixed prefix (for domain separation), the cluster id and the
@@ -123,6 +219,13 @@ static enum err signed_bytes(const struct hash *cluster, const uint8_t *body,
     return e == ERR_OK ? buf_add(out, body, len) : e;
 }
 
+static bool is_key(const struct node_id *id)
+{
+    struct node_id copy;
+
+    return node_id_from_bytes(id->b, &copy) == ERR_OK;
+}
+
 enum err member_record_verify(const struct member_record *r,
                               const struct hash *cluster)
 {
@@ -130,6 +233,9 @@ enum err member_record_verify(const struct member_record *r,
     struct buf b;
     enum err e;
 
+    if (!is_key(&r->subject) || !is_key(&r->by) ||
+        (r->has_code && !is_key(&r->code)))
+        return ERR_AUTH;
     buf_init(&b, MEMBERS_RECORD_MAX + 2 * sizeof domain + HASH_SIZE);
     e = signed_bytes(cluster, r->bytes, len, &b);
     if (e == ERR_OK)
@@ -139,6 +245,15 @@ enum err member_record_verify(const struct member_record *r,
 }
 
 /* ---- writing ------------------------------------------------------------*/
+
+enum err member_record_append(struct buf *out, struct slice record)
+{
+    struct field_writer w = field_begin(out);
+
+    field_put_varint(&w, record.len);
+    field_put_bytes(&w, record.ptr, record.len);
+    return field_end(&w);
+}
 
 struct field_writer member_record_begin(struct buf *b, enum member_kind kind,
                                         const struct node_id *subject,

@@ -24,9 +24,24 @@ enum member_kind {
     MEMBER_INVITE,
     MEMBER_WITHDRAW,
     MEMBER_LEVEL, /* requires FEATURE_LEVEL_SNAPSHOT_HASH or higher */
-    /* Requires FEATURE_LEVEL_FLEET. It is parsed as a REMOVE with `is_expiry`. */
-    MEMBER_EXPIRE
+    /* The following kinds require FEATURE_LEVEL_FLEET. */
+    MEMBER_EXPIRE, /* parsed as a REMOVE with MEMBER_EXPIRED */
+    MEMBER_CHECKPOINT,
+    MEMBER_ENDORSE
 };
+
+/* How a membership ended. If several removals are concurrent, the highest value applies. */
+enum member_ending { MEMBER_EXPIRED, MEMBER_LEFT, MEMBER_EXPELLED };
+
+/* An entry of a checkpoint. Encoded entries sort by id, epoch and ending. */
+struct member_ended {
+    struct node_id id; /* not checked to be a valid key */
+    uint32_t epoch;
+    enum member_ending how;
+    bool is_ephemeral;
+    uint64_t at_ms;
+};
+#define MEMBER_ENDED_LEN 44
 
 /* The bits of the flag byte of an ADD and of an INVITE. */
 #define MEMBER_HAS_CODE 1     /* ADD */
@@ -43,29 +58,52 @@ struct member_record {
     struct node_id by;
     uint32_t by_epoch; /* the epoch of `by` when it signed */
     uint64_t at_ms;
-    uint32_t epoch;      /* ADD, REMOVE */
-    bool has_code;       /* ADD */
+    uint32_t epoch; /* ADD, REMOVE; for CHECKPOINT and ENDORSE, `by_epoch` */
+    bool has_code;  /* ADD */
     struct node_id code; /* ADD */
     struct slice name;   /* ADD; points into `bytes` */
-    /* REMOVE: ids of nodes that stay admitted; points into `bytes` */
-    const uint8_t *keeps;
-    size_t keeps_len;          /* number of ids in `keeps` */
-    uint64_t expires_ms;       /* INVITE */
-    bool is_reusable;          /* INVITE */
-    bool is_ephemeral;         /* ADD, INVITE */
-    bool is_expiry;            /* REMOVE */
-    uint32_t level;            /* LEVEL */
-    bool was_admitted, counts; /* computed by members.c */
-    bool is_needed;            /* working state of members_remove() */
+    /* Points into `bytes`. REMOVE: ids of nodes that stay admitted. CHECKPOINT: entries.
+     * ENDORSE: hashes of checkpoints. */
+    const uint8_t *items;
+    size_t items_len;       /* the number of items */
+    uint64_t expires_ms;    /* INVITE */
+    bool is_reusable;       /* INVITE */
+    bool is_ephemeral;      /* ADD, INVITE */
+    enum member_ending how; /* REMOVE */
+    uint32_t level;         /* LEVEL */
+
+    /* The state of the record in a member list. */
+    uint64_t serial;
+    uint64_t source;           /* the link on which it arrived, or 0 */
+    bool is_accepted;          /* CHECKPOINT */
+    bool was_admitted, counts; /* computed by member_rules.c */
+    bool is_marked;            /* working state */
 };
 
 /* Returns false if the record is malformed. `out` borrows the bytes. The
- * signature is not checked. */
+ * expensive checks are left to member_record_verify(). */
 bool member_record_parse(uint8_t *bytes, size_t len, struct member_record *out);
-/* Returns ERR_AUTH if the signature is invalid or was made for another cluster. May also
- * return ERR_NOMEM. */
+/* Returns ERR_AUTH if an id is not a valid key, or if the signature is invalid or was made for
+ * another cluster. May also return ERR_NOMEM. */
 ERR_RESULT enum err member_record_verify(const struct member_record *r,
                                          const struct hash *cluster);
+
+/* INVITE and WITHDRAW records are not permanent: they are dropped after their invitation has
+ * expired, and are not part of the fingerprint. */
+bool member_record_is_permanent(const struct member_record *r);
+/* True if a REMOVE lists this id, or an ENDORSE lists this hash. */
+bool member_record_lists(const struct member_record *r,
+                         const uint8_t item[static HASH_SIZE]);
+
+/* Decode an entry that member_record_parse() has checked. */
+struct member_ended
+member_ended_read(const uint8_t entry[static MEMBER_ENDED_LEN]);
+/* Encode an entry. Its time must not exceed MEMBER_TIME_MAX. */
+void member_ended_write(const struct member_ended *e,
+                        uint8_t out[static MEMBER_ENDED_LEN]);
+
+/* Append a record with its length. ERR_NOMEM, ERR_TOO_LARGE */
+ERR_RESULT enum err member_record_append(struct buf *out, struct slice record);
 
 /* Initialize `b` and write the fields that all records share. The caller appends the fields
  * specific to `kind` and then calls member_record_sign(). */

@@ -5,241 +5,7 @@
 #include <string.h>
 
 #include "base/feature_level.h"
-#include "base/map.h"
-#include "peers/member_record.h"
-#include "peers/peer_wire.h"
-
-struct members {
-    struct hash cluster;
-    struct node_id founder;
-    struct member_record *at;
-    size_t len, cap;
-    size_t bytes;
-    struct map by_hash; /* the set of record hashes */
-    uint32_t *about;    /* indexes of the ADDs and REMOVEs, sorted by subject */
-    size_t about_len;
-    struct cluster_member *list; /* sorted by id */
-    size_t list_len;
-    struct hash sum;
-    uint32_t level;
-};
-
-/* INVITE and WITHDRAW records are dropped after their invitation has expired. All other
- * records are kept permanently. */
-static bool is_permanent(const struct member_record *r)
-{
-    return r->kind != MEMBER_INVITE && r->kind != MEMBER_WITHDRAW;
-}
-
-/* ---- records about one node ---------------------------------------------*/
-
-static int by_subject(const void *a, const void *b, void *arg)
-{
-    const struct member_record *at = arg;
-    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-    int order = node_id_compare(&at[x].subject, &at[y].subject);
-
-    return order != 0 ? order : (x > y) - (x < y);
-}
-
-static void sort_by_subject(struct members *m)
-{
-    m->about_len = 0;
-    for (size_t i = 0; i < m->len; i++)
-        if (m->at[i].kind <= MEMBER_REMOVE)
-            m->about[m->about_len++] = (uint32_t)i;
-    if (m->about_len > 0)
-        qsort_r(m->about, m->about_len, sizeof *m->about, by_subject, m->at);
-}
-
-/* Iterate over the ADDs and REMOVEs of a node. Start with *it = first_about();
- * returns NULL at the end. */
-static const struct member_record *
-next_about(const struct members *m, const struct node_id *id, size_t *it)
-{
-    const struct member_record *r;
-
-    if (*it >= m->about_len)
-        return NULL;
-    r = &m->at[m->about[(*it)++]];
-    return node_id_equal(&r->subject, id) ? r : NULL;
-}
-
-static size_t first_about(const struct members *m, const struct node_id *id)
-{
-    size_t low = 0, high = m->about_len;
-
-    while (low < high) {
-        size_t mid = low + (high - low) / 2;
-
-        if (node_id_compare(&m->at[m->about[mid]].subject, id) < 0)
-            low = mid + 1;
-        else
-            high = mid;
-    }
-    return low;
-}
-
-/* ---- evaluating the records ---------------------------------------------*/
-
-static bool is_founding(const struct members *m, const struct member_record *r)
-{
-    return r->epoch == 1 && node_id_equal(&r->subject, &m->founder) &&
-           node_id_equal(&r->by, &m->founder);
-}
-
-static bool is_vouched_for(const struct member_record *removal,
-                           const struct node_id *id)
-{
-    for (size_t i = 0; i < removal->keeps_len; i++)
-        if (memcmp(removal->keeps + i * NODE_ID_LEN, id->b, NODE_ID_LEN) == 0)
-            return true;
-    return false;
-}
-
-/* True if this ADD was cancelled because the node that signed it was removed. */
-static bool is_ended(const struct members *m, const struct member_record *add)
-{
-    const struct member_record *r;
-
-    for (size_t it = first_about(m, &add->by);
-         (r = next_about(m, &add->by, &it)) != NULL;)
-        if (r->kind == MEMBER_REMOVE && r->counts &&
-            r->epoch >= add->by_epoch && !is_vouched_for(r, &add->subject))
-            return true;
-    return false;
-}
-
-/* Find an ADD that lets `id` sign records in `epoch`, which an ephemeral ADD does not. If `must_count` is true, the ADD must have `counts` set;
- * otherwise it must have `was_admitted` set. */
-static const struct member_record *find_add(const struct members *m,
-                                            const struct node_id *id,
-                                            uint32_t epoch, bool must_count)
-{
-    const struct member_record *r;
-
-    for (size_t it = first_about(m, id); (r = next_about(m, id, &it)) != NULL;)
-        if (r->kind == MEMBER_ADD && r->epoch == epoch && !r->is_ephemeral &&
-            (must_count ? r->counts : r->was_admitted))
-            return r;
-    return NULL;
-}
-
-/* Follow the chains of admissions, starting at the founder. This function runs twice. The first
- * pass ignores removals and sets `was_admitted`. The second pass (`with_removals`) skips cancelled
- * ADDs and sets `counts`. */
-static void follow_chains(struct members *m, bool with_removals)
-{
-    bool is_more = true;
-
-    while (is_more) {
-        is_more = false;
-        for (size_t i = 0; i < m->len; i++) {
-            struct member_record *r = &m->at[i];
-            bool *mark = with_removals ? &r->counts : &r->was_admitted;
-
-            if (r->kind != MEMBER_ADD || *mark)
-                continue;
-            if (is_founding(m, r) ||
-                (find_add(m, &r->by, r->by_epoch, with_removals) != NULL &&
-                 !(with_removals && is_ended(m, r))))
-                *mark = is_more = true;
-        }
-    }
-}
-
-/* True if a node ends its own membership with this record. */
-static bool is_departure(const struct members *m, const struct member_record *r)
-{
-    const struct member_record *add;
-
-    if (r->kind != MEMBER_REMOVE || r->is_expiry || r->epoch != r->by_epoch ||
-        !node_id_equal(&r->subject, &r->by))
-        return false;
-    for (size_t it = first_about(m, &r->by);
-         (add = next_about(m, &r->by, &it)) != NULL;)
-        if (add->kind == MEMBER_ADD && add->was_admitted &&
-            add->epoch == r->epoch)
-            return true;
-    return false;
-}
-
-static uint32_t removed_epoch(const struct members *m, const struct node_id *id)
-{
-    const struct member_record *r;
-    uint32_t epoch = 0;
-
-    for (size_t it = first_about(m, id); (r = next_about(m, id, &it)) != NULL;)
-        if (r->kind == MEMBER_REMOVE && r->counts && r->epoch > epoch)
-            epoch = r->epoch;
-    return epoch;
-}
-
-static int by_id(const void *a, const void *b)
-{
-    const struct cluster_member *x = a, *y = b;
-
-    return node_id_compare(&x->id, &y->id);
-}
-
-/* True if this is the ADD to show for its node. If one membership has several ADDs, all nodes
- * choose the ADD with the lowest hash. */
-static bool is_first_add(const struct members *m,
-                         const struct member_record *add)
-{
-    const struct member_record *r;
-
-    for (size_t it = first_about(m, &add->subject);
-         (r = next_about(m, &add->subject, &it)) != NULL;)
-        if (r->kind == MEMBER_ADD && r->counts &&
-            (r->epoch > add->epoch || (r->epoch == add->epoch &&
-                                       hash_compare(&r->hash, &add->hash) < 0)))
-            return false;
-    return true;
-}
-
-static void list_members(struct members *m)
-{
-    m->list_len = 0;
-    for (size_t i = 0; i < m->len; i++) {
-        const struct member_record *r = &m->at[i];
-        struct cluster_member *one = &m->list[m->list_len];
-
-        if (r->kind != MEMBER_ADD || !r->counts || !is_first_add(m, r) ||
-            r->epoch <= removed_epoch(m, &r->subject))
-            continue;
-        *one = (struct cluster_member){.id = r->subject,
-                                       .epoch = r->epoch,
-                                       .by = r->by,
-                                       .since_ms = r->at_ms,
-                                       .is_ephemeral = r->is_ephemeral};
-        memcpy(one->name, r->name.ptr, r->name.len);
-        m->list_len++;
-    }
-    if (m->list_len > 0)
-        qsort(m->list, m->list_len, sizeof *m->list, by_id);
-}
-
-/* Compute the membership from the records. The evaluation is not circular: `was_admitted`
- * determines which REMOVEs count, and those REMOVEs determine which ADDs count. */
-static void evaluate_records(struct members *m)
-{
-    for (size_t i = 0; i < m->len; i++)
-        m->at[i].was_admitted = m->at[i].counts = false;
-    sort_by_subject(m);
-    follow_chains(m, false);
-    for (size_t i = 0; i < m->len; i++) {
-        struct member_record *r = &m->at[i];
-
-        if (r->kind == MEMBER_REMOVE || r->kind == MEMBER_LEVEL)
-            r->counts = find_add(m, &r->by, r->by_epoch, false) != NULL ||
-                        is_departure(m, r);
-        if (r->kind == MEMBER_LEVEL && r->counts && r->level > m->level)
-            m->level = r->level;
-    }
-    follow_chains(m, true);
-    list_members(m);
-}
+#include "peers/members_int.h"
 
 /* ---- the set ------------------------------------------------------------*/
 
@@ -268,108 +34,249 @@ void members_free(struct members *m)
     free(m->at);
     free(m->list);
     free(m->about);
+    free(m->signed_by);
+    free(m->queue);
+    free(m->ended);
     free(m);
 }
 
-static enum err grow_records(struct members *m)
+static bool resize_indexes(uint32_t **indexes, size_t cap)
 {
-    size_t cap = m->cap > 0 ? 2 * m->cap : 16;
-    struct member_record *at;
-    struct cluster_member *list;
-    uint32_t *about;
+    uint32_t *resized = reallocarray(*indexes, cap, sizeof *resized);
 
-    if (m->len < m->cap)
-        return ERR_OK;
-    at = reallocarray(m->at, cap, sizeof *at);
+    if (resized != NULL)
+        *indexes = resized;
+    return resized != NULL;
+}
+
+/* After a failure, every array still has space for `m->cap` elements. */
+static enum err resize_arrays(struct members *m, size_t cap)
+{
+    struct member_record *at = reallocarray(m->at, cap, sizeof *at);
+    struct cluster_member *list;
+
     if (at == NULL)
         return ERR_NOMEM;
     m->at = at;
+    m->cap = cap < m->cap ? cap : m->cap;
     list = reallocarray(m->list, cap, sizeof *list);
     if (list == NULL)
         return ERR_NOMEM;
     m->list = list;
-    about = reallocarray(m->about, cap, sizeof *about);
-    if (about == NULL)
+    if (!resize_indexes(&m->about, cap) ||
+        !resize_indexes(&m->signed_by, cap) || !resize_indexes(&m->queue, cap))
         return ERR_NOMEM;
-    m->about = about;
     m->cap = cap;
     return ERR_OK;
 }
 
-/* Takes ownership of r->bytes on ERR_OK. The caller must call
- * evaluate_records(). */
-static enum err put_record(struct members *m, const struct member_record *r)
+/* Adds the record to the fingerprint, or takes it out again. */
+static void toggle_fingerprint(struct members *m, const struct member_record *r)
 {
-    enum err e;
+    for (size_t i = 0; i < HASH_SIZE && member_record_is_permanent(r); i++)
+        m->sum.b[i] ^= r->hash.b[i];
+}
+
+/* Takes ownership of r->bytes on ERR_OK. */
+static enum err store_record(struct members *m, struct member_record *r)
+{
+    enum err e = ERR_OK;
 
     if (m->len == MEMBERS_MAX_RECORDS || m->bytes + r->len > MEMBERS_MAX_BYTES)
         return ERR_LIMIT;
-    e = grow_records(m);
+    if (m->len == m->cap)
+        e = resize_arrays(m, m->cap > 0 ? 2 * m->cap : 16);
     if (e == ERR_OK)
         e = map_set(&m->by_hash, &r->hash, m);
     if (e != ERR_OK)
         return e;
+    r->serial = m->next_serial++;
     m->at[m->len++] = *r;
     m->bytes += r->len;
-    for (size_t i = 0; i < HASH_SIZE && is_permanent(r); i++)
-        m->sum.b[i] ^= r->hash.b[i];
+    m->checkpoints += r->kind == MEMBER_CHECKPOINT;
+    m->is_stale = true;
+    toggle_fingerprint(m, r);
     return ERR_OK;
 }
 
-/* Sets `*added` if the record is new. If `is_verified` is true, the signature is not checked;
- * this is for records copied from another member list. */
+/* Skips a record that is known, or that a checkpoint has replaced. */
 static enum err read_record(struct members *m, struct slice bytes,
-                            bool is_verified, bool *added)
+                            bool is_verified, uint64_t source)
 {
     struct member_record r;
-    uint8_t *own;
-    struct hash h;
+    uint8_t *own = malloc(bytes.len + 1);
     enum err e;
 
-    *added = false;
-    hash_bytes(bytes.ptr, bytes.len, &h);
-    if (map_get(&m->by_hash, &h) != NULL)
-        return ERR_OK;
-    own = malloc(bytes.len + 1);
     if (own == NULL)
         return ERR_NOMEM;
     memcpy(own, bytes.ptr, bytes.len);
     e = member_record_parse(own, bytes.len, &r) ? ERR_OK : ERR_PROTO;
+    if (e == ERR_OK && (map_get(&m->by_hash, &r.hash) != NULL ||
+                        member_rules_is_covered(m, &r))) {
+        free(own);
+        return ERR_OK;
+    }
+    r.source = source;
     if (e == ERR_OK && !is_verified)
         e = member_record_verify(&r, &m->cluster);
     if (e == ERR_OK)
-        e = put_record(m, &r);
-    *added = e == ERR_OK;
+        e = store_record(m, &r);
     if (e != ERR_OK)
         free(own);
     return e == ERR_AUTH ? ERR_PROTO : e;
 }
 
+static bool next_record(struct cursor *c, struct slice *out)
+{
+    uint64_t size;
+
+    return field_number(c, MEMBERS_RECORD_MAX, &size) &&
+           cursor_slice(c, size, out);
+}
+
+enum err members_put(struct members *m, struct slice records, uint64_t source)
+{
+    enum err e = ERR_OK;
+    struct slice one;
+    struct cursor c;
+
+    cursor_init(&c, records.ptr, records.len);
+    while (e == ERR_OK && cursor_left(&c) > 0)
+        e = next_record(&c, &one) ? read_record(m, one, false, source)
+                                  : ERR_PROTO;
+    return e;
+}
+
 enum err members_read(struct members *m, const uint8_t *bytes, size_t len,
                       size_t *added)
 {
-    enum err e = ERR_OK;
-    struct cursor c;
+    uint64_t first = m->next_serial;
+    enum err e = members_put(m, (struct slice){bytes, len}, 0);
 
-    *added = 0;
-    cursor_init(&c, bytes, len);
-    while (e == ERR_OK && cursor_left(&c) > 0) {
-        struct slice one;
-        uint64_t size;
-        bool is_new;
-
-        if (!field_number(&c, MEMBERS_RECORD_MAX, &size) ||
-            !cursor_slice(&c, size, &one)) {
-            e = ERR_PROTO;
-            break;
-        }
-        e = read_record(m, one, false, &is_new);
-        *added += is_new;
-    }
-    if (*added > 0)
-        evaluate_records(m);
+    members_evaluate(m);
+    *added = m->len - members_find_serial(m, first);
     return e;
 }
+
+enum err members_accept_record(struct members *m, struct member_record *r)
+{
+    const uint8_t **ended =
+        reallocarray(m->ended, m->ended_len + r->items_len, sizeof *ended);
+
+    assert(r->kind == MEMBER_CHECKPOINT && !r->is_accepted);
+    if (ended == NULL)
+        return ERR_NOMEM;
+    m->ended = ended;
+    for (size_t i = 0; i < r->items_len; i++)
+        ended[m->ended_len++] = r->items + i * MEMBER_ENDED_LEN;
+    r->is_accepted = m->is_stale = true;
+    m->accepted++;
+    return ERR_OK;
+}
+
+enum err members_restore(struct members *m, struct slice record,
+                         enum members_trust trust)
+{
+    size_t number = m->len;
+    /* The first signature shows whether the cluster id is the right one. */
+    enum err e =
+        record.len > MEMBERS_RECORD_MAX
+            ? ERR_PROTO
+            : read_record(m, record, trust != MEMBERS_UNVERIFIED && number > 0,
+                          0);
+
+    if (e != ERR_OK || trust != MEMBERS_ACCEPTED || m->len == number)
+        return e;
+    return m->at[number].kind == MEMBER_CHECKPOINT
+               ? members_accept_record(m, &m->at[number])
+               : ERR_PROTO;
+}
+
+/* ---- dropping records ---------------------------------------------------*/
+
+/* Drop the marked records, and evaluate the rest if there were any. */
+static void drop_marked(struct members *m)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < m->len; i++) {
+        struct member_record *r = &m->at[i];
+
+        if (!r->is_marked) {
+            m->at[kept++] = *r;
+            continue;
+        }
+        map_remove(&m->by_hash, &r->hash);
+        toggle_fingerprint(m, r);
+        m->bytes -= r->len;
+        free(r->bytes);
+    }
+    if (kept == m->len)
+        return;
+    m->len = kept;
+    if (kept > 0 && kept < m->cap / 4)
+        (void)!resize_arrays(m, 2 * kept); /* a failure only wastes memory */
+    member_rules_apply(m);
+}
+
+/* Of the endorsements of one membership, the longest replaces the others. */
+static bool is_superseded(const struct members *m,
+                          const struct member_record *r)
+{
+    const struct member_record *other;
+    struct member_scan s;
+
+    if (r->kind != MEMBER_ENDORSE)
+        return false;
+    s = member_scan_epoch(m, MEMBER_ENDORSE, &r->by, r->by_epoch);
+    while ((other = member_scan_next(&s)) != NULL)
+        if (other->items_len > r->items_len ||
+            (other->items_len == r->items_len &&
+             hash_compare(&other->hash, &r->hash) < 0))
+            return true;
+    return false;
+}
+
+void members_evaluate(struct members *m)
+{
+    if (!m->is_stale)
+        return;
+    member_rules_apply(m);
+    for (size_t i = 0; i < m->len; i++)
+        m->at[i].is_marked = member_rules_is_covered(m, &m->at[i]) ||
+                             is_superseded(m, &m->at[i]);
+    drop_marked(m);
+}
+
+/* A revocation is needed until its invitation expires. */
+bool members_is_current(const struct members *m, size_t number, uint64_t now_ms)
+{
+    const struct member_record *r = &m->at[number], *code;
+    struct member_scan s;
+    bool is_known = false;
+
+    if (member_record_is_permanent(r))
+        return true;
+    if (r->kind == MEMBER_INVITE)
+        return r->expires_ms > now_ms;
+    s = member_scan_all(m, MEMBER_INVITE, &r->subject);
+    while ((code = member_scan_next(&s)) != NULL) {
+        if (code->expires_ms > now_ms)
+            return true;
+        is_known = true;
+    }
+    return !is_known;
+}
+
+void members_forget_codes(struct members *m, uint64_t now_ms)
+{
+    members_evaluate(m);
+    for (size_t i = 0; i < m->len; i++)
+        m->at[i].is_marked = !members_is_current(m, i, now_ms);
+    drop_marked(m);
+}
+
+/* ---- records by number --------------------------------------------------*/
 
 size_t members_records(const struct members *m)
 {
@@ -381,138 +288,126 @@ struct slice members_record(const struct members *m, size_t number)
     return (struct slice){m->at[number].bytes, m->at[number].len};
 }
 
-/* A revocation is needed until its invitation expires. */
-bool members_is_current(const struct members *m, size_t number, uint64_t now_ms)
+enum members_trust members_record_trust(const struct members *m, size_t number)
+{
+    return m->at[number].is_accepted ? MEMBERS_ACCEPTED : MEMBERS_VERIFIED;
+}
+
+bool members_is_for_newcomer(const struct members *m, size_t number,
+                             uint64_t now_ms)
 {
     const struct member_record *r = &m->at[number];
-    bool is_known = false;
 
-    if (is_permanent(r))
-        return true;
-    if (r->kind == MEMBER_INVITE)
-        return r->expires_ms > now_ms;
-    for (size_t i = 0; i < m->len; i++) {
-        const struct member_record *code = &m->at[i];
+    return r->kind == MEMBER_CHECKPOINT ? r->is_accepted
+                                        : members_is_current(m, number, now_ms);
+}
 
-        if (code->kind != MEMBER_INVITE ||
-            !node_id_equal(&code->subject, &r->subject))
-            continue;
-        if (code->expires_ms > now_ms)
-            return true;
-        is_known = true;
+uint64_t members_serial(const struct members *m)
+{
+    return m->next_serial;
+}
+
+size_t members_find_serial(const struct members *m, uint64_t serial)
+{
+    size_t low = 0, high = m->len;
+
+    while (low < high) {
+        size_t mid = low + (high - low) / 2;
+
+        if (m->at[mid].serial < serial)
+            low = mid + 1;
+        else
+            high = mid;
     }
-    return !is_known;
+    return low;
 }
 
-static void forget_records(struct members *m, enum member_kind kind,
-                           uint64_t now_ms)
+/* ---- proofs of membership -----------------------------------------------*/
+
+/* Find an ADD that counts, even if the membership has since ended. An ADD that lets the node
+ * sign comes first. */
+static const struct member_record *
+find_add(const struct members *m, const struct node_id *id, uint32_t epoch)
 {
-    size_t kept = 0;
+    struct member_scan s = member_scan_epoch(m, MEMBER_ADD, id, epoch);
+    const struct member_record *r, *found = NULL;
 
-    for (size_t i = 0; i < m->len; i++) {
-        struct member_record *r = &m->at[i];
-
-        if (r->kind != kind || members_is_current(m, i, now_ms)) {
-            m->at[kept++] = *r;
-            continue;
-        }
-        map_remove(&m->by_hash, &r->hash);
-        m->bytes -= r->len;
-        free(r->bytes);
-    }
-    m->len = kept;
-}
-
-/* Drop revocations first, because the expiry time of a revocation is found in its
- * invitation's record. */
-void members_forget_codes(struct members *m, uint64_t now_ms)
-{
-    forget_records(m, MEMBER_WITHDRAW, now_ms);
-    forget_records(m, MEMBER_INVITE, now_ms);
-    evaluate_records(m);
-}
-
-/* Returns the index of the ADD that began the node's current membership, or SIZE_MAX if there
- * is none. */
-static size_t find_current_add(const struct members *m,
-                               const struct node_id *id)
-{
-    const struct cluster_member *one = members_get(m, id);
-
-    for (size_t i = 0; i < m->len && one != NULL; i++)
-        if (m->at[i].kind == MEMBER_ADD && m->at[i].counts &&
-            m->at[i].epoch == one->epoch &&
-            node_id_equal(&m->at[i].by, &one->by) &&
-            node_id_equal(&m->at[i].subject, id))
-            return i;
-    return SIZE_MAX;
-}
-
-/* Returns the index of the ADD that admitted this record's signer, even if the signer's
- * membership has since ended. */
-static size_t find_signer(const struct members *m,
-                          const struct member_record *r)
-{
-    const struct member_record *by = find_add(m, &r->by, r->by_epoch, true);
-
-    return by != NULL ? (size_t)(by - m->at) : SIZE_MAX;
+    while ((r = member_scan_next(&s)) != NULL)
+        if (r->counts &&
+            (found == NULL || (found->is_ephemeral && !r->is_ephemeral)))
+            found = r;
+    return found;
 }
 
 size_t members_greeting(const struct members *m, const struct node_id *id,
                         uint64_t now_ms, size_t *numbers, size_t max)
 {
+    const struct cluster_member *one = members_get(m, id);
+    const struct member_record *r =
+        one != NULL ? find_add(m, id, one->epoch) : NULL;
     size_t len = 0;
 
-    for (size_t at = find_current_add(m, id);
-         at != SIZE_MAX && len < max && len < MEMBERS_MAX_CHAIN;
-         at = is_founding(m, &m->at[at]) ? SIZE_MAX
-                                         : find_signer(m, &m->at[at]))
-        numbers[len++] = at;
+    while (r != NULL && len < max && len < MEMBERS_MAX_CHAIN) {
+        numbers[len++] = (size_t)(r - m->at);
+        r = member_rules_is_founding(m, r) ? NULL
+                                           : find_add(m, &r->by, r->by_epoch);
+    }
     for (size_t i = 0; i < m->len && len < max; i++)
-        if (m->at[i].kind > MEMBER_REMOVE && members_is_current(m, i, now_ms))
+        if ((m->at[i].kind == MEMBER_LEVEL ||
+             !member_record_is_permanent(&m->at[i])) &&
+            members_is_current(m, i, now_ms))
             numbers[len++] = i;
     return len;
 }
 
-/* True if `id` is in `known`, or was admitted through a chain of current members that leads
- * to a node in `known`. Records signed by removed members are not accepted, because a node
- * could have forged them after its removal. */
-static bool is_by_member(const struct members *all, const struct members *known,
-                         const struct node_id *id)
+/* Find an ADD of `id` among `records`, with any epoch if `epoch` is 0. `out` borrows the bytes. */
+static bool find_proof(struct slice records, const struct node_id *id,
+                       uint32_t epoch, struct member_record *out)
 {
-    const struct cluster_member *one = members_get(all, id);
+    struct slice one;
+    struct cursor c;
 
-    /* Limit the number of steps: if two members admitted each other, the chain is a cycle. */
-    for (size_t steps = 0; one != NULL && !members_has(known, &one->id);
-         steps++) {
-        if (steps == all->list_len || !members_has(all, &one->by))
-            return false;
-        one = members_get(all, &one->by);
-    }
-    return one != NULL;
+    cursor_init(&c, records.ptr, records.len);
+    while (next_record(&c, &one))
+        if (one.len > NODE_ID_LEN && one.ptr[0] == MEMBER_ADD &&
+            memcmp(one.ptr + 1, id->b, NODE_ID_LEN) == 0 &&
+            member_record_parse((uint8_t *)(uintptr_t)one.ptr, one.len, out) &&
+            (epoch == 0 || out->epoch == epoch))
+            return true;
+    return false;
 }
 
+/* Follow the ADDs from `id` to a current member. The chain must not pass through a removed member,
+ * because that node could have forged an ADD after its removal. */
+static bool follow_proof(const struct members *m, const struct node_id *id,
+                         struct slice records, bool verifies)
+{
+    struct member_record r = {.by = *id};
+
+    for (size_t steps = 0; steps < MEMBERS_MAX_CHAIN; steps++) {
+        struct node_id subject = r.by;
+        const struct cluster_member *by;
+
+        if (!find_proof(records, &subject, r.by_epoch, &r) || r.by_epoch == 0 ||
+            (steps > 0 && r.is_ephemeral) ||
+            r.epoch <= member_rules_last_ending(m, &subject).epoch ||
+            (verifies && member_record_verify(&r, &m->cluster) != ERR_OK))
+            return false;
+        by = members_get_signer(m, &r.by);
+        if (by != NULL && by->epoch == r.by_epoch)
+            return true;
+    }
+    return false;
+}
+
+/* The first pass is cheap, and refuses most non-members. */
 bool members_would_have(const struct members *m, const struct node_id *id,
                         const uint8_t *bytes, size_t len)
 {
-    struct members *all;
-    size_t added;
-    bool is_in = false;
-    enum err e = members_new(&m->cluster, &m->founder, &all);
+    struct slice records = {bytes, len};
 
-    if (e != ERR_OK)
-        return false;
-    for (size_t i = 0; i < m->len && e == ERR_OK; i++) {
-        bool is_new;
-
-        e = read_record(all, members_record(m, i), true, &is_new);
-    }
-    if (e == ERR_OK)
-        e = members_read(all, bytes, len, &added);
-    if (e == ERR_OK)
-        is_in = is_by_member(all, m, id);
-    members_free(all);
-    return is_in;
+    return members_has(m, id) || (follow_proof(m, id, records, false) &&
+                                  follow_proof(m, id, records, true));
 }
 
 /* ---- reading ------------------------------------------------------------*/
@@ -530,6 +425,13 @@ uint32_t members_level(const struct members *m)
 const struct hash *members_fingerprint(const struct members *m)
 {
     return &m->sum;
+}
+
+static int by_id(const void *a, const void *b)
+{
+    const struct cluster_member *x = a, *y = b;
+
+    return node_id_compare(&x->id, &y->id);
 }
 
 const struct cluster_member *members_get(const struct members *m,
@@ -557,60 +459,52 @@ size_t members_len(const struct members *m)
     return m->list_len;
 }
 
-bool members_was_removed(const struct members *m, const struct node_id *id)
-{
-    const struct member_record *r;
-
-    if (members_has(m, id))
-        return false;
-    for (size_t it = first_about(m, id); (r = next_about(m, id, &it)) != NULL;)
-        if (r->kind == MEMBER_ADD && r->was_admitted)
-            return true;
-    return false;
-}
-
-/* How a membership ended. If several removals are concurrent, the highest value applies. */
-enum ending { ENDED_EXPIRED, ENDED_LEFT, ENDED_EXPELLED };
-
-static enum ending find_ending(const struct members *m,
+/* The highest epoch in which `id` was admitted, or 0. */
+static uint32_t admitted_epoch(const struct members *m,
                                const struct node_id *id)
 {
-    uint32_t epoch = removed_epoch(m, id);
-    /* Without a removal, the node's admission was cancelled. */
-    enum ending how = epoch == 0 ? ENDED_EXPELLED : ENDED_EXPIRED;
+    struct member_scan s = member_scan_all(m, MEMBER_ADD, id);
     const struct member_record *r;
+    struct member_ended e;
+    uint32_t epoch =
+        member_rules_find_ended(m, id, UINT32_MAX, &e) ? e.epoch : 0;
 
-    for (size_t it = first_about(m, id);
-         (r = next_about(m, id, &it)) != NULL;) {
-        if (r->kind != MEMBER_REMOVE || !r->counts || r->epoch != epoch ||
-            r->is_expiry)
-            continue;
-        if (!node_id_equal(&r->by, id))
-            return ENDED_EXPELLED;
-        how = ENDED_LEFT;
-    }
-    return how;
+    while ((r = member_scan_next(&s)) != NULL)
+        if (r->was_admitted && r->epoch > epoch)
+            epoch = r->epoch;
+    return epoch;
+}
+
+bool members_was_removed(const struct members *m, const struct node_id *id)
+{
+    return !members_has(m, id) && admitted_epoch(m, id) > 0;
+}
+
+/* Without a removal, the node's admission was cancelled, which counts as an expulsion. */
+static bool has_ended_as(const struct members *m, const struct node_id *id,
+                         enum member_ending how)
+{
+    struct member_ended last;
+
+    if (!members_was_removed(m, id))
+        return false;
+    last = member_rules_last_ending(m, id);
+    return how == (last.epoch > 0 ? last.how : MEMBER_EXPELLED);
 }
 
 bool members_was_expelled(const struct members *m, const struct node_id *id)
 {
-    return members_was_removed(m, id) && find_ending(m, id) == ENDED_EXPELLED;
+    return has_ended_as(m, id, MEMBER_EXPELLED);
 }
 
 bool members_was_expired(const struct members *m, const struct node_id *id)
 {
-    return members_was_removed(m, id) && find_ending(m, id) == ENDED_EXPIRED;
+    return has_ended_as(m, id, MEMBER_EXPIRED);
 }
 
 uint64_t members_removed_ms(const struct members *m, const struct node_id *id)
 {
-    const struct member_record *r;
-    uint64_t last = 0;
-
-    for (size_t it = first_about(m, id); (r = next_about(m, id, &it)) != NULL;)
-        if (r->kind == MEMBER_REMOVE && r->counts && r->at_ms > last)
-            last = r->at_ms;
-    return last;
+    return member_rules_last_ending(m, id).at_ms;
 }
 
 bool members_removal(const struct members *m, size_t number, struct node_id *id,
@@ -627,13 +521,12 @@ bool members_removal(const struct members *m, size_t number, struct node_id *id,
 
 static bool is_revoked(const struct members *m, const struct node_id *code)
 {
-    for (size_t i = 0; i < m->len; i++) {
-        const struct member_record *r = &m->at[i];
+    struct member_scan s = member_scan_all(m, MEMBER_WITHDRAW, code);
+    const struct member_record *r;
 
-        if (r->kind == MEMBER_WITHDRAW && node_id_equal(&r->subject, code) &&
-            find_add(m, &r->by, r->by_epoch, false) != NULL)
+    while ((r = member_scan_next(&s)) != NULL)
+        if (r->counts)
             return true;
-    }
     return false;
 }
 
@@ -674,10 +567,11 @@ static bool read_code(const struct members *m, const struct member_record *r,
 bool members_code(const struct members *m, const struct node_id *id,
                   struct members_code *out)
 {
-    for (size_t i = 0; i < m->len; i++)
-        if (m->at[i].kind == MEMBER_INVITE &&
-            node_id_equal(&m->at[i].subject, id) &&
-            read_code(m, &m->at[i], out))
+    struct member_scan s = member_scan_all(m, MEMBER_INVITE, id);
+    const struct member_record *r;
+
+    while ((r = member_scan_next(&s)) != NULL)
+        if (read_code(m, r, out))
             return true;
     return false;
 }
@@ -697,43 +591,43 @@ bool members_next_code(const struct members *m, uint64_t now_ms, size_t *it,
 
 /* ---- changes ------------------------------------------------------------*/
 
-/* Returns NULL unless `key` belongs to a member that may change the list. */
-static const struct cluster_member *get_signer(const struct members *m,
-                                               const struct key *key)
+const struct cluster_member *members_get_signer(const struct members *m,
+                                                const struct node_id *id)
 {
-    const struct cluster_member *by = members_get(m, &key->id);
+    const struct cluster_member *by = members_get(m, id);
 
     return by != NULL && !by->is_ephemeral ? by : NULL;
 }
 
-/* Sign and add the record, then free `b`. */
-static enum err end_record(struct members *m, const struct key *key,
-                           struct buf *b, struct field_writer *w)
+enum err members_end_record(struct members *m, const struct key *key,
+                            struct buf *b, struct field_writer *w)
 {
     enum err e = field_end(w);
-    bool is_new;
 
     if (e == ERR_OK)
         e = member_record_sign(b, key, &m->cluster);
     if (e == ERR_OK)
-        e = read_record(m, (struct slice){b->ptr, b->len}, false, &is_new);
-    if (e == ERR_OK)
-        evaluate_records(m);
+        e = read_record(m, (struct slice){b->ptr, b->len}, false, 0);
+    members_evaluate(m);
     buf_clear(b);
     return e == ERR_TOO_LARGE ? ERR_LIMIT : e;
+}
+
+static bool is_full(const struct members *m)
+{
+    return m->len >= (m->level >= FEATURE_LEVEL_FLEET
+                          ? MEMBERS_FULL_RECORDS
+                          : MEMBERS_FULL_RECORDS_OLD);
 }
 
 /* Returns the epoch for a new membership of `id`. This epoch is higher than the epoch of every
  * known removal of that node. */
 static uint32_t next_epoch(const struct members *m, const struct node_id *id)
 {
-    const struct member_record *r;
-    uint32_t last = removed_epoch(m, id);
+    uint32_t admitted = admitted_epoch(m, id),
+             removed = member_rules_last_ending(m, id).epoch;
 
-    for (size_t it = first_about(m, id); (r = next_about(m, id, &it)) != NULL;)
-        if (r->kind == MEMBER_ADD && r->was_admitted && r->epoch > last)
-            last = r->epoch;
-    return last + 1;
+    return (admitted > removed ? admitted : removed) + 1;
 }
 
 enum err members_add(struct members *m, const struct key *key,
@@ -743,7 +637,8 @@ enum err members_add(struct members *m, const struct key *key,
     bool is_first = m->len == 0 && node_id_equal(&key->id, &m->founder) &&
                     node_id_equal(id, &m->founder);
     struct cluster_member founder = {.id = key->id, .epoch = 1};
-    const struct cluster_member *by = is_first ? &founder : get_signer(m, key);
+    const struct cluster_member *by =
+        is_first ? &founder : members_get_signer(m, &key->id);
     struct members_code known;
     bool is_ephemeral =
         code != NULL && members_code(m, code, &known) && known.is_ephemeral;
@@ -754,7 +649,7 @@ enum err members_add(struct members *m, const struct key *key,
         return ERR_ACCESS;
     if (members_has(m, id))
         return ERR_EXISTS;
-    if (m->list_len >= MEMBERS_MAX)
+    if (m->list_len >= MEMBERS_MAX || is_full(m))
         return ERR_LIMIT;
     w = member_record_begin(&b, MEMBER_ADD, id, &by->id, by->epoch, now_ms);
     field_put_varint(&w, next_epoch(m, id));
@@ -763,50 +658,30 @@ enum err members_add(struct members *m, const struct key *key,
     if (code != NULL)
         field_put_bytes(&w, code->b, NODE_ID_LEN);
     field_put_text(&w, name, strlen(name));
-    return end_record(m, key, &b, &w);
+    return members_end_record(m, key, &b, &w);
 }
 
-/* Mark the ADDs of one membership as needed. Returns true if any was not yet marked. */
-static bool mark_membership(struct members *m, const struct node_id *id,
-                            uint32_t epoch)
-{
-    const struct member_record *r;
-    bool is_new = false;
-
-    for (size_t it = first_about(m, id); (r = next_about(m, id, &it)) != NULL;)
-        if (r->kind == MEMBER_ADD && r->counts && r->epoch == epoch &&
-            !r->is_needed)
-            is_new = m->at[r - m->at].is_needed = true;
-    return is_new;
-}
-
-/* Mark every ADD on a chain from the founder to a member other than `leaving`.
- * A chain may pass through nodes that were removed long ago. */
+/* Mark every ADD on a chain from the founder to a member other than `leaving`. */
 static void mark_needed(struct members *m, const struct node_id *leaving)
 {
-    bool is_more = true;
+    for (size_t i = 0; i < m->len; i++) {
+        struct member_record *r = &m->at[i];
+        const struct cluster_member *one = r->kind == MEMBER_ADD && r->counts
+                                               ? members_get(m, &r->subject)
+                                               : NULL;
 
-    for (size_t i = 0; i < m->len; i++)
-        m->at[i].is_needed = false;
-    for (size_t i = 0; i < m->list_len; i++)
-        if (!node_id_equal(&m->list[i].id, leaving))
-            (void)mark_membership(m, &m->list[i].id, m->list[i].epoch);
-    while (is_more) {
-        is_more = false;
-        /* Iterate backwards, because the ADD that admitted a signer usually arrived before that
-         * signer's records. */
-        for (size_t i = m->len; i-- > 0;)
-            if (m->at[i].is_needed)
-                is_more |= mark_membership(m, &m->at[i].by, m->at[i].by_epoch);
+        r->is_marked = one != NULL && one->epoch == r->epoch &&
+                       !node_id_equal(&one->id, leaving);
     }
+    member_rules_mark_chains(m, true);
 }
 
 /* True if `id` signed this ADD and a current member depends on the ADD. In that case, a REMOVE of
- * `id` must list the ADD's node in `keeps`, so that the ADD stays valid. */
+ * `id` must list the ADD's node, so that the ADD stays valid. */
 static bool needs_vouching(const struct member_record *r,
                            const struct node_id *id)
 {
-    return r->is_needed && node_id_equal(&r->by, id);
+    return r->is_marked && node_id_equal(&r->by, id);
 }
 
 enum err members_remove(struct members *m, const struct key *key,
@@ -833,13 +708,13 @@ enum err members_remove(struct members *m, const struct key *key,
     for (size_t i = 0; i < m->len; i++)
         if (needs_vouching(&m->at[i], id))
             field_put_bytes(&w, m->at[i].subject.b, NODE_ID_LEN);
-    return end_record(m, key, &b, &w);
+    return members_end_record(m, key, &b, &w);
 }
 
 enum err members_expire(struct members *m, const struct key *key,
                         const struct node_id *id, uint64_t now_ms)
 {
-    const struct cluster_member *by = get_signer(m, key);
+    const struct cluster_member *by = members_get_signer(m, &key->id);
     const struct cluster_member *one = members_get(m, id);
     struct field_writer w;
     struct buf b;
@@ -852,25 +727,27 @@ enum err members_expire(struct members *m, const struct key *key,
         return ERR_INVALID;
     w = member_record_begin(&b, MEMBER_EXPIRE, id, &by->id, by->epoch, now_ms);
     field_put_varint(&w, one->epoch);
-    return end_record(m, key, &b, &w);
+    return members_end_record(m, key, &b, &w);
 }
 
 static enum err invite(struct members *m, const struct key *key,
                        const struct node_id *code, uint64_t expires_ms,
                        uint8_t flags, uint64_t now_ms)
 {
-    const struct cluster_member *by = get_signer(m, key);
+    const struct cluster_member *by = members_get_signer(m, &key->id);
     struct field_writer w;
     struct buf b;
 
     if (by == NULL)
         return ERR_ACCESS;
+    if (is_full(m))
+        return ERR_LIMIT;
     w = member_record_begin(&b, MEMBER_INVITE, code, &by->id, by->epoch,
                             now_ms);
     field_put_varint(&w, expires_ms < MEMBER_TIME_MAX ? expires_ms
                                                       : MEMBER_TIME_MAX);
     field_put_u8(&w, flags);
-    return end_record(m, key, &b, &w);
+    return members_end_record(m, key, &b, &w);
 }
 
 enum err members_invite(struct members *m, const struct key *key,
@@ -896,7 +773,7 @@ enum err members_invite_ephemeral(struct members *m, const struct key *key,
 enum err members_revoke(struct members *m, const struct key *key,
                         const struct node_id *code, uint64_t now_ms)
 {
-    const struct cluster_member *by = get_signer(m, key);
+    const struct cluster_member *by = members_get_signer(m, &key->id);
     struct members_code known;
     struct field_writer w;
     struct buf b;
@@ -907,13 +784,13 @@ enum err members_revoke(struct members *m, const struct key *key,
         return ERR_NOT_FOUND;
     w = member_record_begin(&b, MEMBER_WITHDRAW, code, &by->id, by->epoch,
                             now_ms);
-    return end_record(m, key, &b, &w);
+    return members_end_record(m, key, &b, &w);
 }
 
 enum err members_raise_level(struct members *m, const struct key *key,
                              uint32_t level, uint64_t now_ms)
 {
-    const struct cluster_member *by = get_signer(m, key);
+    const struct cluster_member *by = members_get_signer(m, &key->id);
     struct field_writer w;
     struct buf b;
 
@@ -923,5 +800,5 @@ enum err members_raise_level(struct members *m, const struct key *key,
     w = member_record_begin(&b, MEMBER_LEVEL, &by->id, &by->id, by->epoch,
                             now_ms);
     field_put_varint(&w, level);
-    return end_record(m, key, &b, &w);
+    return members_end_record(m, key, &b, &w);
 }

@@ -8,9 +8,10 @@
  *     WITHDRAW revokes an invitation
  *     LEVEL    raises the feature level (base/feature_level.h)
  *
- * The set only grows. Membership is computed from the set alone. Nodes with the same records
- * therefore agree on the members, regardless of the order in which the records arrived. These rules
- * decide which records count (take effect):
+ * CHECKPOINT and ENDORSE records compact the set; see member_checkpoint.h.
+ *
+ * Membership is computed from the records and the accepted checkpoints alone, regardless of the
+ * order in which the records arrived. These rules decide which records count (take effect):
  *
  *   - An ADD counts if its signer was admitted. Every chain of admissions begins with
  *     the founder.
@@ -103,8 +104,7 @@ bool members_next_code(const struct members *m, uint64_t now_ms, size_t *it,
 /* The feature level of the cluster: FEATURE_LEVEL_BASE to FEATURE_LEVEL_MAX. */
 uint32_t members_level(const struct members *m);
 
-/* A fingerprint that is equal on nodes with the same ADD, REMOVE and LEVEL
- * records. */
+/* A fingerprint that is equal on nodes with the same records, apart from those of invitations. */
 const struct hash *members_fingerprint(const struct members *m);
 
 /* ---- changes ------------------------------------------------------------*/
@@ -163,9 +163,36 @@ ERR_RESULT enum err members_raise_level(struct members *m,
 ERR_RESULT enum err members_read(struct members *m, const uint8_t *bytes,
                                  size_t len, size_t *added);
 
-/* Records are numbered from 0 in the order of their arrival at this node. */
+/* As members_read(), but the records take effect only at the next members_evaluate() or change.
+ * `source` identifies the link on which they arrived. */
+ERR_RESULT enum err members_put(struct members *m, struct slice records,
+                                uint64_t source);
+/* Compute the membership if records were added, and drop the records that others replace. */
+void members_evaluate(struct members *m);
+
+/* What this node knew about a record when it saved the record. */
+enum members_trust {
+    MEMBERS_UNVERIFIED,
+    MEMBERS_VERIFIED, /* the signature is valid */
+    MEMBERS_ACCEPTED  /* a verified checkpoint that is in effect */
+};
+/* As members_put(), for one record without a length, from this node's own storage. */
+ERR_RESULT enum err members_restore(struct members *m, struct slice record,
+                                    enum members_trust trust);
+
+/* Records are numbered from 0 in the order of their arrival at this node. Any change of the list
+ * may drop records and renumber the rest. */
 size_t members_records(const struct members *m);
 struct slice members_record(const struct members *m, size_t number);
+enum members_trust members_record_trust(const struct members *m, size_t number);
+/* Each record also has a serial number, which never changes. Returns that of the next record. */
+uint64_t members_serial(const struct members *m);
+/* Returns the number of the first record whose serial number is at least `serial`, or
+ * members_records(). */
+size_t members_find_serial(const struct members *m, uint64_t serial);
+/* As members_is_current(), but false for a checkpoint that this node has not accepted. */
+bool members_is_for_newcomer(const struct members *m, size_t number,
+                             uint64_t now_ms);
 /* Returns false if the record belongs to an expired invitation. No node needs the records of
  * expired invitations. */
 bool members_is_current(const struct members *m, size_t number,

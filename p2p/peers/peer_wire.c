@@ -397,16 +397,17 @@ enum err node_read_member(const struct node_frame *f, struct hash *proof)
 }
 
 enum err node_read_members(const struct node_frame *f, struct hash *sum,
-                           bool *is_last, struct slice *records)
+                           enum node_members_part *part, struct slice *records)
 {
     struct cursor c;
-    uint8_t last;
+    uint8_t flag;
 
     open_body(&c, f);
-    if (!cursor_bytes(&c, sum->b, sizeof sum->b) || !cursor_u8(&c, &last) ||
-        last > 1 || !cursor_slice(&c, cursor_left(&c), records))
+    if (!cursor_bytes(&c, sum->b, sizeof sum->b) || !cursor_u8(&c, &flag) ||
+        flag > NODE_MEMBERS_SUMMARY ||
+        !cursor_slice(&c, cursor_left(&c), records))
         return ERR_PROTO;
-    *is_last = last == 1;
+    *part = (enum node_members_part)flag;
     return ERR_OK;
 }
 
@@ -650,14 +651,15 @@ enum err node_write_member(struct buf *b, const struct hash *proof)
     return end_frame(&f);
 }
 
-enum err node_write_members(struct buf *b, const struct hash *sum, bool is_last,
+enum err node_write_members(struct buf *b, const struct hash *sum,
+                            enum node_members_part part,
                             const struct buf *records)
 {
     struct field_writer f;
 
     begin_frame(&f, b, NODE_MSG_MEMBERS);
     field_put_bytes(&f, sum->b, sizeof sum->b);
-    field_put_u8(&f, is_last);
+    field_put_u8(&f, (uint8_t)part);
     field_put_bytes(&f, records->ptr, records->len);
     return end_frame(&f);
 }

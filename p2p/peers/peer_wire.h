@@ -62,6 +62,7 @@ const char *node_msg_type_name(uint64_t type);
 #define NODE_CAP_FIND (1u << 3)    /* FIND, FOUND */
 #define NODE_CAP_MEMBERS                                                       \
     (1u << 4) /* MEMBERS: it belongs to a cluster with a list */
+#define NODE_CAP_SUMMARY (1u << 6) /* MEMBERS with NODE_MEMBERS_SUMMARY */
 #define NODE_CAPS                                                              \
     (NODE_CAP_RECORDS | NODE_CAP_HAVE | NODE_CAP_MEMBER | NODE_CAP_FIND)
 
@@ -200,10 +201,16 @@ ERR_RESULT enum err node_read_found(const struct node_frame *f,
                                     uint64_t *request, struct node_match *out,
                                     size_t *len);
 
-/* `sum`: members_fingerprint() of the sender, valid with the last frame of a row.
- * `records` as members_read() takes them. */
+enum node_members_part {
+    NODE_MEMBERS_MORE,   /* records; more frames follow */
+    NODE_MEMBERS_LAST,   /* records */
+    NODE_MEMBERS_SUMMARY /* checksums instead of records; see member_sync.h */
+};
+
+/* `sum` is members_fingerprint() of the sender. `records` are as members_read() takes them. */
 ERR_RESULT enum err node_read_members(const struct node_frame *f,
-                                      struct hash *sum, bool *is_last,
+                                      struct hash *sum,
+                                      enum node_members_part *part,
                                       struct slice *records);
 
 /* ---- writing ------------------------------------------------------------*/
@@ -230,7 +237,8 @@ ERR_RESULT enum err node_write_member(struct buf *b, const struct hash *proof);
 ERR_RESULT enum err node_write_find(struct buf *b, uint64_t request,
                                     const struct slice *name);
 ERR_RESULT enum err node_write_members(struct buf *b, const struct hash *sum,
-                                       bool is_last, const struct buf *records);
+                                       enum node_members_part part,
+                                       const struct buf *records);
 ERR_RESULT enum err node_write_found(struct buf *b, uint64_t request,
                                      const struct node_match *m, size_t len);
 

@@ -301,7 +301,7 @@ static void on_timer(struct timer *t, void *arg)
         every_ms = every_ms < MEASURE_MS ? every_ms : MEASURE_MS;
         p->measure_ms = peers_now(p) + (every_ms > 0 ? every_ms : 1);
         peers_measure(p);
-        cluster_check_applicants(p);
+        cluster_tick(p);
     }
     peers_step(p, &tick);
     set_timer(p, p->measure_ms);
@@ -497,6 +497,8 @@ enum err peers_new(const struct peers_config *cfg, struct peers **out)
     if (e == ERR_OK)
         e = have_init(p);
     if (e == ERR_OK)
+        e = cluster_init(p);
+    if (e == ERR_OK)
         e = rows_new(p, &p->rows);
     if (e != ERR_OK) {
         peers_free(p);
@@ -535,6 +537,7 @@ void peers_free(struct peers *p)
     questions_close(p, true);
     rows_free(p->rows);
     have_clear(p);
+    cluster_clear(p);
     timer_free(p->timer);
     loop_defer_cancel(&p->notify);
     meters_clear(p);

@@ -124,9 +124,9 @@ void peers_learn(struct peers *p, const struct node_addr *node);
 void peers_set_cluster(struct peers *p, const char *secret,
                        struct members *members);
 
-/* This node has added records to the list, from number `first` on. They are sent to all
- * members, and those who are none any more are disconnected. */
-void peers_members_changed(struct peers *p, size_t first);
+/* This node has changed the list. The new records are sent to all members, and the nodes that
+ * are no longer members are disconnected. */
+void peers_members_changed(struct peers *p);
 
 /* Close the connections of other protocols on which `may_stay` is false. */
 typedef bool peers_may_stay_fn(const struct node_id *id, const char *alpn,

@@ -30,6 +30,7 @@
 #include "base/loop.h"
 #include "base/map.h"
 #include "crypto/id.h"
+#include "peers/member_sync.h"
 #include "peers/peers.h"
 
 struct conn;
@@ -120,6 +121,17 @@ struct find {
     void *arg;
 };
 
+/* ---- cluster.c: replication of the member list --------------------------*/
+
+struct cluster_state {
+    struct timer *timer; /* sends the next frames */
+    uint64_t due_ms;     /* when the timer fires, if it is active */
+    uint64_t
+        forward_ms; /* received records are not forwarded before this time */
+    uint64_t first_new; /* the serial number of the first unreported record */
+    bool has_new;       /* there is such a record */
+};
+
 /* ---- peers.c ------------------------------------------------------------*/
 
 struct peers_news {
@@ -156,6 +168,7 @@ struct peers {
     uint64_t last_request;
     struct have have;
     struct find find;
+    struct cluster_state cluster;
     struct saved_peers *rows;
 
     struct defer notify; /* news, and the results of requests */
@@ -209,8 +222,8 @@ struct link {
     bool is_early;     /* UP waits until the rows are read */
     bool is_stranger;  /* UP waits until it has proved that it is a member */
     bool is_applicant; /* the same, and it dialled: see cluster.c */
-    bool has_sent_all; /* the list of members, when its sum was: */
-    struct hash sent_sum;
+    bool is_parting;   /* an applicant that is being notified of its removal */
+    struct member_sync sync;
     bool is_over;          /* closing: what arrives is ignored */
     bool is_new;           /* dialled, and the dial has not yet been answered */
     struct stream *stream; /* control; NULL: not yet, or closed */
@@ -421,6 +434,9 @@ bool strangers_is_refused(const struct peers *p, const struct node_id *id);
 
 /* ---- cluster.c ----------------------------------------------------------*/
 
+ERR_RESULT enum err cluster_init(struct peers *p); /* ERR_NOMEM */
+void cluster_clear(struct peers *p);
+
 /* Is there a list of members, and is this node not on it? */
 bool cluster_is_foreign(const struct peers *p, const struct node_id *id);
 /* The connection is up: say which members we know. */
@@ -430,7 +446,7 @@ void cluster_hear(struct link *l, const struct node_frame *f);
 /* More frames of an applicant are in l->in. */
 void cluster_hear_applicant(struct link *l);
 /* Once a second. */
-void cluster_check_applicants(struct peers *p);
+void cluster_tick(struct peers *p);
 
 /* ---- saved.c ------------------------------------------------------------*/
 

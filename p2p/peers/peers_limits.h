@@ -59,6 +59,16 @@
  * in, so it may be long. */
 #define MEMBERS_MAX 1000
 #define MEMBERS_RECORD_MAX 40000
-#define MEMBERS_MAX_RECORDS 16384
-#define MEMBERS_MAX_BYTES (8u << 20)
-#define MEMBERS_MAX_CHAIN 64 /* from the founder to a member */
+#define MEMBERS_MAX_RECORDS 65536
+#define MEMBERS_MAX_BYTES (32u << 20)
+/* From this many records on, a node refuses to admit or invite. The rest is reserved for the
+ * removals, levels and checkpoints that make the list smaller again. */
+#define MEMBERS_FULL_RECORDS (MEMBERS_MAX_RECORDS - 4096)
+/* The same below FEATURE_LEVEL_FLEET, where older members store no more. */
+#define MEMBERS_FULL_RECORDS_OLD 16384
+/* ADDs in a greeting, from a member towards the founder. They fit into one frame. */
+#define MEMBERS_MAX_CHAIN 256
+/* Ended memberships in one checkpoint. */
+#define MEMBERS_CHECKPOINT_MIN 512
+#define MEMBERS_CHECKPOINT_MAX 850
+#define MEMBERS_MAX_CHECKPOINTS 1200 /* in one endorsement */

@@ -1,4 +1,4 @@
-/* This node's cluster: the file that stores it, and creating, joining and leaving a cluster.
+/* This node's cluster: creating, joining and leaving it, and changes of its member list.
  *
  * A change from one cluster to another proceeds in this order:
  *
@@ -7,11 +7,9 @@
  * A node that stops midway therefore restarts in the new cluster. */
 #include "server/node/membership.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/base64.h"
 #include "base/clock.h"
@@ -19,7 +17,6 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
-#include "base/statefile.h"
 #include "base/text.h"
 #include "documents/documents.h"
 #include "peers/peers.h"
@@ -27,7 +24,6 @@
 #include "server/node/level.h"
 #include "server/node/node.h"
 
-#define MAGIC "firn-cluster"
 #define SECRET_BYTES 32
 #define JOIN_MS 10000
 #define LEAVE_WAIT_MS 3000
@@ -35,60 +31,16 @@
 #define RECONNECT_MS 4000
 #define ONLINE_CACHE_MS 900
 
-/* ---- the file -----------------------------------------------------------
- *
- *     firn-cluster LEVEL   the feature level, so that an older version refuses the file
- *     name NAME
- *     secret SECRET
- *     founder ID
- *     record BASE64        as members_record(), any number of them */
-
-static void path_of(const struct node *n, char out[static PATH_MAX + 16])
-{
-    snprintf(out, PATH_MAX + 16, "%s/cluster", n->data_dir);
-}
-
-static enum err put_record(struct buf *out, struct slice r)
-{
-    char *text = malloc(BASE64_SIZE(r.len));
-    enum err e = text == NULL ? ERR_NOMEM : ERR_OK;
-
-    if (e == ERR_OK) {
-        base64_format(r.ptr, r.len, text);
-        e = buf_printf(out, "record %s\n", text);
-    }
-    free(text);
-    return e;
-}
-
-static enum err save_cluster(const struct node *n, const struct join_cluster *c)
-{
-    char path[PATH_MAX + 16], founder[NODE_ID_HEX_SIZE];
-    struct buf text;
-    enum err e;
-
-    path_of(n, path);
-    buf_init(&text, 2 * MEMBERS_MAX_BYTES);
-    node_id_hex(members_founder(c->members), founder);
-    e = buf_printf(&text, "%s %u\nname %s\nsecret %s\nfounder %s\n", MAGIC,
-                   members_level(c->members), c->name, c->secret, founder);
-    for (size_t i = 0; i < members_records(c->members) && e == ERR_OK; i++)
-        e = put_record(&text, members_record(c->members, i));
-    if (e == ERR_OK)
-        e = buf_save(&text, path);
-    if (text.ptr != NULL)
-        explicit_bzero(text.ptr, text.len);
-    buf_clear(&text);
-    if (e != ERR_OK)
-        log_error(LOG_NODE, "cannot save %s: %s", path, err_text(e));
-    return e;
-}
+/* ---- the file -----------------------------------------------------------*/
 
 /* Save the member list, unless the node is changing clusters and the file already describes
  * the new one. Records of the former cluster may still arrive during that change. */
-static enum err save_current(const struct node *n)
+static enum err save_current(struct node *n)
 {
-    return n->cluster.is_superseded ? ERR_OK : save_cluster(n, n->cluster.now);
+    return n->cluster.is_superseded
+               ? ERR_OK
+               : cluster_file_save(&n->cluster.file, n->data_dir,
+                                   n->cluster.now);
 }
 
 static void free_cluster(struct join_cluster *c)
@@ -100,82 +52,14 @@ static void free_cluster(struct join_cluster *c)
     free(c);
 }
 
-static enum err parse_record(struct join_cluster *c, char *text)
-{
-    size_t len = strlen(text), added;
-    uint8_t *bytes = malloc(len + 3);
-    struct buf one;
-    enum err e = bytes == NULL ? ERR_NOMEM : ERR_OK;
-
-    buf_init(&one, MEMBERS_RECORD_MAX + 10);
-    if (e == ERR_OK)
-        e = base64_parse(text, len, bytes, &len);
-    if (e == ERR_OK)
-        e = buf_add_varint(&one, len);
-    if (e == ERR_OK)
-        e = buf_add(&one, bytes, len);
-    if (e == ERR_OK)
-        e = members_read(c->members, one.ptr, one.len, &added);
-    buf_clear(&one);
-    free(bytes);
-    return e;
-}
-
-static enum err parse_founder(struct join_cluster *c, const char *text)
-{
-    struct node_id founder;
-    struct hash id;
-    enum err e = node_id_parse(text, &founder, NULL);
-
-    join_cluster_id(c->secret, &id);
-    if (e != ERR_OK || c->members != NULL)
-        return ERR_CORRUPT;
-    return members_new(&id, &founder, &c->members);
-}
-
-static enum err parse_line(char *line, void *arg)
-{
-    struct join_cluster *c = arg;
-    char *value = strchr(line, ' ');
-
-    if (value == NULL)
-        return ERR_CORRUPT;
-    *value++ = '\0';
-    if (strcmp(line, "record") == 0 && c->members != NULL)
-        return parse_record(c, value);
-    if (strcmp(line, "founder") == 0 && *c->secret != '\0')
-        return parse_founder(c, value);
-    if (strcmp(line, "name") == 0 && strlen(value) <= CLUSTER_NAME_MAX)
-        utf8_copy_text(c->name, sizeof c->name, value, strlen(value));
-    else if (strcmp(line, "secret") == 0 && c->members == NULL &&
-             strlen(value) <= CLUSTER_SECRET_MAX)
-        snprintf(c->secret, sizeof c->secret, "%s", value);
-    else
-        return ERR_CORRUPT;
-    return ERR_OK;
-}
-
-static const struct statefile cluster_file = {
-    .magic = MAGIC,
-    .version = FEATURE_LEVEL_MAX,
-    .parse_line = parse_line,
-    .needs_final_newline = true,
-};
-
 static enum err load_cluster(struct node *n, struct errmsg *em)
 {
     struct join_cluster *c = calloc(1, sizeof *c);
-    char path[PATH_MAX + 16];
     enum err e;
 
     if (c == NULL)
         return ERR_NOMEM;
-    path_of(n, path);
-    e = statefile_read(&cluster_file, path, c, em);
-    if (e == ERR_OK && c->members == NULL) {
-        e = ERR_CORRUPT;
-        err_set(em, "read %s: %s", path, err_text(e));
-    }
+    e = cluster_file_load(&n->cluster.file, n->data_dir, c, em);
     if (e == ERR_OK)
         n->cluster.now = c;
     else
@@ -310,14 +194,11 @@ static void on_members_changed(void *arg)
 
 /* Every member writes a removal to its own audit log. The log of the removing node may be
  * unavailable, for example if that node was stolen. */
-static void on_member_removed(const struct node_id *id,
-                              const struct node_id *by, void *arg)
+void cluster_audit_removal(struct node *n, const struct node_id *id,
+                           const struct node_id *by, bool is_expiry)
 {
-    struct node *n = arg;
     char name[NODE_ID_HEX_SIZE], target[NODE_ID_HEX_SIZE];
-    const char *action = members_was_expired(n->cluster.now->members, id)
-                             ? "expireMember"
-                             : "removeMember";
+    const char *action = is_expiry ? "expireMember" : "removeMember";
 
     node_id_hex(by, name);
     node_id_hex(id, target);
@@ -325,6 +206,15 @@ static void on_member_removed(const struct node_id *id,
                                               .name = name,
                                               .action = action,
                                               .target = target});
+}
+
+static void on_member_removed(const struct node_id *id,
+                              const struct node_id *by, void *arg)
+{
+    struct node *n = arg;
+
+    cluster_audit_removal(n, id, by,
+                          members_was_expired(n->cluster.now->members, id));
 }
 
 void node_cluster_configure(struct node *n, struct peers_config *cfg)
@@ -363,12 +253,12 @@ static void on_added(const struct node_id *id, void *arg)
                                     .target = m != NULL ? m->name : NULL});
 }
 
-static void on_batch_added(size_t first, void *arg)
+static void on_batch_added(void *arg)
 {
     struct node *n = arg;
 
     (void)!save_current(n);
-    peers_members_changed(n->peers, first);
+    peers_members_changed(n->peers);
 }
 
 _Static_assert(NODE_VOTERS_MAX <= JOIN_HINT_VOTERS,
@@ -533,13 +423,12 @@ static void on_documents(enum err e, const struct errmsg *em, void *arg)
 
 static enum err save_change(const struct cluster_change *x)
 {
-    char path[PATH_MAX + 16];
+    struct node *n = x->node;
 
-    if (x->next != NULL)
-        return save_cluster(x->node, x->next);
-    path_of(x->node, path);
-    return unlink(path) == 0 || errno == ENOENT ? ERR_OK
-                                                : err_from_errno(errno);
+    n->cluster.file = (struct cluster_file){0};
+    return x->next != NULL
+               ? cluster_file_save(&n->cluster.file, n->data_dir, x->next)
+               : cluster_file_delete(n->data_dir);
 }
 
 static void start_change(struct cluster_change *x)
@@ -756,7 +645,7 @@ static void on_reconnected(enum err e, const struct errmsg *em, void *arg)
 static void merge_members(struct node *n, const struct members *from)
 {
     struct members *m = n->cluster.now->members;
-    size_t first = members_records(m), added;
+    size_t added = 0;
     enum err e = ERR_OK;
     struct buf all;
 
@@ -773,8 +662,8 @@ static void merge_members(struct node *n, const struct members *from)
     if (e != ERR_OK)
         log_warn(LOG_NODE, "cannot merge the member list: %s", err_text(e));
     buf_clear(&all);
-    if (members_records(m) > first) {
-        peers_members_changed(n->peers, first);
+    if (added > 0) {
+        peers_members_changed(n->peers);
         on_members_changed(n);
     }
 }
@@ -918,7 +807,6 @@ static void leave_when_linked(struct timer *t, void *arg)
 {
     struct cluster_change *x = arg;
     struct node *n = x->node;
-    size_t first = members_records(n->cluster.now->members);
     struct errmsg em = {0};
     enum err e;
 
@@ -940,7 +828,7 @@ static void leave_when_linked(struct timer *t, void *arg)
         return;
     }
     if (e == ERR_OK)
-        peers_members_changed(n->peers, first);
+        peers_members_changed(n->peers);
     start_change(x);
 }
 
@@ -984,14 +872,12 @@ static enum err check_cluster(const struct node *n, struct errmsg *em)
     return ERR_ACCESS;
 }
 
-/* Save the records that this node has added, starting at index `first`, and send them to the
- * members. */
-static enum err publish_records(struct node *n, size_t first)
+enum err cluster_publish(struct node *n)
 {
     enum err e = save_current(n);
 
     if (n->peers != NULL)
-        peers_members_changed(n->peers, first);
+        peers_members_changed(n->peers);
     node_access_check(n);
     notify_raft(n, false);
     return e;
@@ -1046,7 +932,6 @@ enum err cluster_invite(struct node *n, uint64_t expires_ms, bool is_reusable,
 {
     struct join_code c = {0};
     struct key key;
-    size_t first;
     enum err e = check_cluster(n, em);
 
     if (e == ERR_OK && n->quic == NULL) {
@@ -1060,7 +945,6 @@ enum err cluster_invite(struct node *n, uint64_t expires_ms, bool is_reusable,
     choose_invite_addrs(n, &c, chosen, is_reusable);
     join_code_key(&c, &key);
     members_forget_codes(n->cluster.now->members, clock_wall_ms());
-    first = members_records(n->cluster.now->members);
     e = (is_ephemeral ? members_invite_ephemeral : members_invite)(
         n->cluster.now->members, &n->key, &key.id, expires_ms, is_reusable,
         clock_wall_ms());
@@ -1070,7 +954,7 @@ enum err cluster_invite(struct node *n, uint64_t expires_ms, bool is_reusable,
                 "uses level %u.",
                 FEATURE_LEVEL_FLEET, members_level(n->cluster.now->members));
     if (e == ERR_OK)
-        e = publish_records(n, first);
+        e = cluster_publish(n);
     if (e == ERR_OK)
         join_code_format(&c, out);
     key_wipe(&key);
@@ -1081,14 +965,12 @@ enum err cluster_invite(struct node *n, uint64_t expires_ms, bool is_reusable,
 enum err cluster_revoke(struct node *n, const struct node_id *code,
                         struct errmsg *em)
 {
-    size_t first;
     enum err e = check_cluster(n, em);
 
     if (e != ERR_OK)
         return e;
-    first = members_records(n->cluster.now->members);
     e = members_revoke(n->cluster.now->members, &n->key, code, clock_wall_ms());
-    return e == ERR_OK ? publish_records(n, first) : e;
+    return e == ERR_OK ? cluster_publish(n) : e;
 }
 
 /* Revoke all reusable invitations, because a removed node could use one to rejoin under a new
@@ -1113,18 +995,16 @@ enum err cluster_remove(struct node *n, const struct node_id *id,
                         bool keeps_invitations, size_t *revoked,
                         struct errmsg *em)
 {
-    size_t first;
     enum err e = check_cluster(n, em);
 
     if (e != ERR_OK)
         return e;
-    first = members_records(n->cluster.now->members);
     e = remove_member(n, id, em);
     if (e != ERR_OK)
         return e;
     *revoked =
         is_in_cluster(n) && !keeps_invitations ? revoke_reusable_codes(n) : 0;
-    return publish_records(n, first);
+    return cluster_publish(n);
 }
 
 static enum err expire_member(struct node *n, const struct node_id *id)
@@ -1153,13 +1033,13 @@ static enum err expire_member(struct node *n, const struct node_id *id)
 
 enum err cluster_expire(struct node *n, const struct node_id *ids, size_t len)
 {
-    size_t first = members_records(n->cluster.now->members), done = 0;
+    size_t done = 0;
     enum err e = ERR_OK, saved = ERR_OK;
 
     while (done < len && (e = expire_member(n, &ids[done])) == ERR_OK)
         done++;
     if (done > 0)
-        saved = publish_records(n, first);
+        saved = cluster_publish(n);
     return e != ERR_OK ? e : saved;
 }
 
@@ -1180,8 +1060,7 @@ enum err cluster_check_permanent(const struct node *n, const char *action,
 enum err cluster_raise_level(struct node *n, uint32_t level)
 {
     struct members *m = n->cluster.now->members;
-    size_t first = members_records(m);
     enum err e = members_raise_level(m, &n->key, level, clock_wall_ms());
 
-    return e == ERR_OK ? publish_records(n, first) : e;
+    return e == ERR_OK ? cluster_publish(n) : e;
 }

@@ -14,6 +14,8 @@
 #include "peers/core.h"
 #include "peers/join.h"
 #include "server/node/acl.h"
+#include "server/node/cluster_file.h"
+#include "server/node/compaction.h"
 
 struct doc_access;
 struct node;
@@ -34,6 +36,8 @@ struct node_cluster {
     bool is_superseded; /* the file already describes the next cluster */
     /* a cluster_leave() call that waits for a link */
     struct cluster_change *leaving;
+    struct cluster_file file;
+    struct node_compaction compaction;
     struct timer *level_timer; /* used by level.c */
     /* Cache of node_is_online(): the ids of online nodes, and the time of the
      * scan. */
@@ -131,6 +135,13 @@ ERR_RESULT enum err cluster_check_permanent(const struct node *n,
 /* Raise the cluster's feature level. Called by level.c after it has checked that all members
  * support `level`. Fails if members_raise_level() fails or the member list cannot be saved. */
 ERR_RESULT enum err cluster_raise_level(struct node *n, uint32_t level);
+
+/* Save the member list after this node has changed it, send the new records to the members, and
+ * apply the list to connections and Raft. Fails if the list cannot be saved. */
+ERR_RESULT enum err cluster_publish(struct node *n);
+/* Write to the audit log that the member `by` has removed `id`. */
+void cluster_audit_removal(struct node *n, const struct node_id *id,
+                           const struct node_id *by, bool is_expiry);
 
 /* ---- access of peers (access.c) -----------------------------------------*/
 

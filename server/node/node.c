@@ -195,6 +195,8 @@ enum err node_open(const struct config *config, struct node **out,
     if (e == ERR_OK)
         e = node_level_open(n);
     if (e == ERR_OK)
+        e = node_compaction_open(n);
+    if (e == ERR_OK)
         e = node_provision_start(n);
     if (e != ERR_OK) {
         node_close(n);
@@ -211,6 +213,7 @@ void node_close(struct node *n)
     if (n->transfers != NULL)
         transfers_leave(n->transfers);
     node_level_close(n);
+    node_compaction_close(n);
     node_repair_close(n);
     node_report_close(n);
     node_p2p_close(n);

@@ -119,14 +119,14 @@ static inline enum err members_again(struct buf *b, const struct node_frame *f)
     struct slice records;
     struct buf copy;
     struct hash sum;
-    bool is_last;
-    enum err e = node_read_members(f, &sum, &is_last, &records);
+    enum node_members_part part;
+    enum err e = node_read_members(f, &sum, &part, &records);
 
     buf_init(&copy, NODE_FRAME_MAX);
     if (e == ERR_OK)
         e = buf_add(&copy, records.ptr, records.len);
     if (e == ERR_OK)
-        e = node_write_members(b, &sum, is_last, &copy);
+        e = node_write_members(b, &sum, part, &copy);
     buf_clear(&copy);
     return e;
 }
