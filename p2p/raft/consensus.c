@@ -1,9 +1,9 @@
 /* A cluster member's part in Raft: its directory, its Raft process, the writes and reads of this
  * node, and the requests of other members.
  *
- *     enter a cluster -> poll the other members for the leader
+ *     enter a cluster -> search for the leader (polls.c)
  *         some have keys  -> take a new Raft id -> start the process -> join the leader
- *         none has keys   -> the member with the lowest node id creates the log
+ *         none has keys   -> the permanent member with the lowest node id creates the log
  *     as the leader -> change the server list, one server at a time (voters.h)
  *
  * The node restarts a Raft process that exits. A member rejoins with a new Raft id if it has lost
@@ -41,13 +41,7 @@
 #include "quic/stream.h"
 #include "raft/consensus_int.h"
 
-#define RECONCILE_MS 100
-#define POLL_INTERVAL_MS 400
-#define REQUEST_TIMEOUT_MS 2000
-#define POLL_SPREAD_MS 25 /* per member: see poll_interval_ms() */
-#define RESPONSE_VALID_MS 5000
-/* A server that sends no Raft message for this long counts as offline. */
-#define SILENT_MS 5000
+#define REST_MS 1000 /* replaces RAFT_TICK_MS while nothing is pending */
 #define LEAVE_MS 5000
 #define CLOSE_MS 2000
 #define ELECTION_MS 500
@@ -306,19 +300,12 @@ static void set_why(struct consensus *c, const char *fmt, ...)
     va_end(args);
 }
 
-/* NULL if the member is not in the server list. */
-static const struct consensus_server *find_server(const struct consensus *c,
-                                                  const struct node_id *id)
+static bool has_server(const struct consensus *c, const struct node_id *id)
 {
     for (size_t i = 0; i < c->state.servers_len; i++)
         if (node_id_equal(&c->servers[i].node, id))
-            return &c->servers[i];
-    return NULL;
-}
-
-static bool has_server(const struct consensus *c, const struct node_id *id)
-{
-    return find_server(c, id) != NULL;
+            return true;
+    return false;
 }
 
 static void delay_restart(struct consensus *c)
@@ -362,6 +349,16 @@ static void report_reset(const struct consensus *c, uint64_t revision)
         c->cfg.changed(&x, (struct slice){0}, (struct slice){0}, c->cfg.arg);
 }
 
+/* A follower is not informed when a member takes a new Raft id. The new leader would replace the
+ * listed id with an outdated one, so it waits until each member reports its id again. */
+static void forget_reported_ids(struct consensus *c)
+{
+    struct member_status *s;
+
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
+        s->id = 0;
+}
+
 static void take_state(struct consensus *c, struct slice content)
 {
     struct process_state s;
@@ -376,9 +373,11 @@ static void take_state(struct consensus *c, struct slice content)
     c->servers = servers;
     if (c->state.term == 0)
         c->first_term = s.term;
-    if (s.is_leader && !c->state.is_leader)
+    if (s.is_leader && !c->state.is_leader) {
         log_info(LOG_CLUSTER, "this node is the Raft leader in term %" PRIu64,
                  s.term);
+        forget_reported_ids(c);
+    }
     if (s.lacks_snapshots && !c->has_started)
         log_warn(LOG_CLUSTER,
                  "this node will transfer its vote to another member as soon "
@@ -394,8 +393,10 @@ static void take_state(struct consensus *c, struct slice content)
         c->member.is_first = false;
         (void)!consensus_save_member(c);
     }
+    statuses_refresh(c);
     retry_calls(c);
     reconcile(c);
+    consensus_wake(c);
 }
 
 static void take_result(struct consensus *c, struct slice content)
@@ -482,6 +483,7 @@ static void detach_process(struct consensus *c)
     c->frames = NULL;
     c->state = (struct process_state){0};
     drop_calls(c);
+    consensus_wake(c);
 }
 
 static void on_socket_lost(void *arg)
@@ -706,125 +708,31 @@ static void forget_process_call(struct consensus *c, struct process_call *call)
     call->number = 0;
 }
 
-/* ---- the other members ----------------------------------------------------*/
-
-static bool is_member(const struct consensus *c, const struct node_id *id)
-{
-    const struct consensus_members *m = &c->cfg.members;
-    const struct node_id *one;
-    size_t it = 0;
-
-    while (c->is_in_cluster && (one = m->next(&it, m->arg)) != NULL)
-        if (node_id_equal(one, id))
-            return true;
-    return false;
-}
-
-struct member_status *consensus_member_status(struct consensus *c,
-                                              const struct node_id *id)
-{
-    struct member_status *s = map_get(&c->statuses, id);
-
-    if (s != NULL || !is_member(c, id))
-        return s;
-    s = calloc(1, sizeof *s);
-    if (s == NULL || map_set(&c->statuses, id, s) != ERR_OK) {
-        free(s);
-        return NULL;
-    }
-    s->node = *id;
-    s->disconnected_ms = loop_now_ms(c->cfg.loop);
-    return s;
-}
-
-static void drop_status(struct consensus *c, struct member_status *s)
-{
-    map_remove(&c->statuses, &s->node);
-    links_request_cancel(s->request);
-    free(s);
-}
-
-static bool has_responded(const struct member_status *s)
-{
-    return s->responded_ms != 0 &&
-           clock_mono_ms() - s->responded_ms < RESPONSE_VALID_MS;
-}
-
-/* A flag counts only if it was received recently. Members keep resending the flags that still
- * apply. */
-static bool has_flag(const struct member_status *s, enum raft_flag flag)
-{
-    return (s->flags & flag) != 0 &&
-           clock_mono_ms() - s->flags_ms < RESPONSE_VALID_MS;
-}
-
-static bool expects_messages(const struct consensus *c,
-                             const struct node_id *id)
-{
-    const struct consensus_server *server =
-        c->state.is_leader ? find_server(c, id) : NULL;
-
-    return server != NULL && server->role != CONSENSUS_SPARE &&
-           !node_id_equal(id, &c->cfg.self);
-}
-
-/* Forget removed members, and record which members are online. */
-static void refresh_members(struct consensus *c)
-{
-    const struct consensus_members *m = &c->cfg.members;
-    uint64_t now = loop_now_ms(c->cfg.loop);
-    const struct node_id *id;
-    struct member_status *s;
-
-    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
-        if (!is_member(c, &s->node))
-            drop_status(c, s);
-    for (size_t it = 0;
-         c->is_in_cluster && (id = m->next(&it, m->arg)) != NULL;) {
-        s = consensus_member_status(c, id);
-        if (s == NULL)
-            continue;
-        if (node_id_equal(id, &c->cfg.self) || m->is_connected(id, m->arg))
-            s->disconnected_ms = 0;
-        else if (s->disconnected_ms == 0)
-            s->disconnected_ms = now;
-        if (s->message_ms == 0 || !expects_messages(c, id))
-            s->message_ms = now;
-    }
-}
-
-/* The member that has reported itself as the leader, or NULL. */
-static const struct member_status *find_leader(const struct consensus *c)
-{
-    const struct member_status *s;
-
-    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
-        if (has_responded(s) && s->has_leader &&
-            node_id_equal(&s->leader, &s->node))
-            return s;
-    return NULL;
-}
-
 /* ---- the right to create the log ------------------------------------------
  *
  * Exactly one member has the right to create the log. That member is the founder (the node that
- * created the cluster), or otherwise the member with the lowest node id. If that member's Raft
- * process cannot run, the member records on disk that it gives up the right. Only after that write
- * does it appoint one other member, called the heir. Two members therefore never have the right at
+ * created the cluster), or otherwise the permanent member with the lowest node id. If that member's
+ * Raft process cannot run, the member records on disk that it gives up the right. Only then does it
+ * appoint one other member, called the heir. Two members therefore never have the right at
  * once. The heir creates its log in the next epoch, so that this log prevails even if the founder
  * is restored from an earlier backup. */
 
-static bool can_begin(const struct consensus *c)
+static bool is_permanent(const struct member_status *s)
+{
+    return s != NULL && !s->member.is_ephemeral;
+}
+
+bool consensus_can_begin(const struct consensus *c)
 {
     const struct member_status *s;
 
     if (c->frames == NULL || !c->has_started || c->state.term != 0 ||
-        c->is_recovering)
+        c->is_recovering || !is_permanent(statuses_self(c)))
         return false;
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
         if (node_id_equal(&s->node, &c->cfg.self))
             continue;
-        if (has_responded(s) ? s->has_leader : s->disconnected_ms == 0)
+        if (status_has_responded(s) ? s->has_leader : s->disconnected_ms == 0)
             return false;
     }
     return true;
@@ -860,7 +768,8 @@ static void accept_appointment(struct consensus *c)
     struct member_status *s;
 
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
-        if (!s->has_appointed || s->epoch < c->member.epoch || !can_begin(c))
+        if (!s->has_appointed || s->epoch < c->member.epoch ||
+            !consensus_can_begin(c))
             continue;
         s->has_appointed = false;
         c->member.epoch = s->epoch;
@@ -870,8 +779,7 @@ static void accept_appointment(struct consensus *c)
 
 /* ---- requests to the other members ----------------------------------------*/
 
-/* The flags that this member must publish even when it has no other request to send. */
-static uint8_t condition_flags(const struct consensus *c)
+uint8_t consensus_flags(const struct consensus *c)
 {
     return (c->failure != PROCESS_OK ? RAFT_FLAG_FAILED : 0) |
            (c->state.lacks_snapshots ? RAFT_FLAG_UNFIT : 0) |
@@ -882,14 +790,14 @@ static uint8_t condition_flags(const struct consensus *c)
 static uint8_t response_flags(struct consensus *c,
                               const struct member_status *peer)
 {
-    if (!has_flag(peer, RAFT_FLAG_CAN_BEGIN))
-        return condition_flags(c);
+    if (!status_has_flag(peer, RAFT_FLAG_CAN_BEGIN) || !is_permanent(peer))
+        return consensus_flags(c);
     if (!c->has_heir)
         appoint_heir(c, &peer->node);
     /* Repeat the appointment, in case the previous response was lost. */
     if (c->has_heir && node_id_equal(&c->heir, &peer->node))
-        return condition_flags(c) | RAFT_FLAG_BEGIN;
-    return condition_flags(c);
+        return consensus_flags(c) | RAFT_FLAG_BEGIN;
+    return consensus_flags(c);
 }
 
 static void finish_leaving(struct consensus *c, enum err e)
@@ -906,93 +814,6 @@ static void finish_leaving(struct consensus *c, enum err e)
         left(e, c->left_arg);
 }
 
-static void on_status_response(enum err e, const struct raft_response *a,
-                               void *arg)
-{
-    struct member_status *s = arg;
-
-    s->request = NULL;
-    if (e != ERR_OK) {
-        s->has_leader = false;
-        return;
-    }
-    s->id = a->id;
-    s->epoch = a->epoch;
-    s->responded_ms = clock_mono_ms();
-    s->leader = a->leader;
-    s->has_leader = a->has_leader;
-    /* Only the response to LEAVE says whether the leaving member is still listed. */
-    s->is_listed = s->request_kind != RAFT_REQUEST_LEAVE || a->result.has_more;
-    s->revision = a->result.revision;
-    s->flags = a->entries.len > 0 ? a->entries.ptr[0] : 0;
-    s->flags_ms = s->responded_ms;
-    s->has_appointed = (s->flags & RAFT_FLAG_BEGIN) != 0;
-}
-
-/* Without a majority, every member polls all other members. Most members of a large cluster are
- * not voters and play no part in an election, so they poll less often. */
-static uint64_t poll_interval_ms(const struct consensus *c,
-                                 enum raft_request_kind kind)
-{
-    const struct consensus_server *self =
-        kind == RAFT_REQUEST_JOIN ? find_server(c, &c->cfg.self) : NULL;
-
-    if (self == NULL || self->role == CONSENSUS_VOTER)
-        return POLL_INTERVAL_MS;
-    return POLL_INTERVAL_MS + POLL_SPREAD_MS * c->statuses.len;
-}
-
-static void poll_member(struct consensus *c, struct member_status *s,
-                        enum raft_request_kind kind)
-{
-    uint64_t now = clock_mono_ms();
-    uint8_t bytes[sizeof c->member.id + 1];
-    struct slice content = {bytes, sizeof bytes};
-
-    if (s->request != NULL ||
-        now - s->requested_ms < poll_interval_ms(c, kind) ||
-        node_id_equal(&s->node, &c->cfg.self))
-        return;
-    if (kind == RAFT_REQUEST_LEAVE) {
-        content = (struct slice){c->left_id.b, NODE_ID_LEN};
-    } else {
-        s->sent_flags = condition_flags(c);
-        memcpy(bytes, &c->member.id, sizeof c->member.id);
-        bytes[sizeof c->member.id] =
-            s->sent_flags | (can_begin(c) ? RAFT_FLAG_CAN_BEGIN : 0);
-    }
-    s->requested_ms = now;
-    s->request_kind = (uint8_t)kind;
-    (void)!links_request(c, &s->node, kind, content, REQUEST_TIMEOUT_MS,
-                         on_status_response, s, &s->request);
-}
-
-/* Keep sending this member's flags while any flag is set. When the last flag is cleared, send the
- * cleared flags once. */
-static void publish_flags(struct consensus *c)
-{
-    uint8_t flags = condition_flags(c);
-    struct member_status *s;
-
-    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
-        if (s->disconnected_ms == 0 && (flags != 0 || s->sent_flags != 0))
-            poll_member(c, s, RAFT_REQUEST_LEADER);
-}
-
-/* Poll all members, and take a leader hint from their responses. */
-static void poll_members(struct consensus *c, enum raft_request_kind kind)
-{
-    struct member_status *s;
-
-    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
-        if (s->has_leader && has_responded(s)) {
-            c->has_hint = true;
-            c->hint = s->leader;
-        }
-        poll_member(c, s, s->disconnected_ms == 0 ? kind : RAFT_REQUEST_LEADER);
-    }
-}
-
 /* Returns 0 if none of the members that responded has keys. */
 static uint64_t highest_epoch(const struct consensus *c)
 {
@@ -1000,48 +821,78 @@ static uint64_t highest_epoch(const struct consensus *c)
     uint64_t epoch = 0;
 
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
-        if (has_responded(s) && s->epoch > epoch)
+        if (status_has_responded(s) && s->epoch > epoch)
             epoch = s->epoch;
     return epoch;
+}
+
+static bool is_lowest_permanent(const struct consensus *c)
+{
+    const struct member_status *s;
+
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
+        if (is_permanent(s) && node_id_compare(&s->node, &c->cfg.self) < 0)
+            return false;
+    return is_permanent(statuses_self(c));
+}
+
+/* Might this node have to create the log? It must then poll all members. */
+static bool may_create_log(const struct consensus *c)
+{
+    const struct member_status *s;
+    bool has_response = false, has_failure = false;
+
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
+        if (status_has_responded(s) && s->has_leader)
+            return false;
+        has_response |= status_has_responded(s);
+        has_failure |= status_has_flag(s, RAFT_FLAG_FAILED);
+    }
+    if (c->member.id != 0)
+        return has_failure && c->has_started && c->state.term == 0 &&
+               is_permanent(statuses_self(c));
+    return has_response && !c->had_member_state && c->hinted_voters_len == 0 &&
+           highest_epoch(c) == 0 && is_lowest_permanent(c);
 }
 
 /* Acquire a Raft id: join a member that has keys, or create the log. */
 static void join_or_begin_log(struct consensus *c)
 {
     uint64_t epoch = highest_epoch(c);
-    bool is_lowest = true, are_all_known = true;
-    struct member_status *s;
+    const struct member_status *s, *unknown = NULL;
+    bool are_all_recent = true;
+    char id[NODE_ID_SHORT_SIZE];
 
     if (epoch > 0) {
         take_new_id(c, epoch, false);
         return;
     }
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
-        bool is_known = has_responded(s);
-        char id[NODE_ID_SHORT_SIZE];
-
         if (node_id_equal(&s->node, &c->cfg.self))
             continue;
-        if (!is_known) {
-            node_id_short(&s->node, id);
-            set_why(c,
-                    "this node is waiting for node %s to report whether it has "
-                    "keys",
-                    id);
-        }
-        are_all_known &= is_known;
-        is_lowest &= node_id_compare(&c->cfg.self, &s->node) < 0;
+        are_all_recent &= status_has_responded(s);
+        /* Prefer a member that was polled, because the message names that member. */
+        if (s->has_failed || s->epoch > 0 ||
+            (s->responded_ms == 0 && (unknown == NULL || s->request != NULL)))
+            unknown = s;
     }
-    if (c->had_member_state && are_all_known)
+    if (c->had_member_state && unknown == NULL) {
         set_why(c, "all members have lost their Raft logs, for example by "
                    "being restored from backups; run `firn cluster recover` to "
                    "continue with this node's keys");
-    else if (c->had_member_state)
+    } else if (c->had_member_state) {
         set_why(
             c, "this node has lost its Raft log, for example by being restored "
                "from a backup, and is waiting for a member that has the log");
-    else if (are_all_known && is_lowest)
+    } else if (are_all_recent && is_lowest_permanent(c)) {
         take_new_id(c, 1, true);
+    } else if (unknown != NULL) {
+        node_id_short(&unknown->node, id);
+        set_why(c,
+                "this node is waiting for node %s to report whether it has "
+                "keys",
+                id);
+    }
 }
 
 /* A node whose process cannot run receives no Raft messages. Instead, the node polls the leader.
@@ -1049,7 +900,7 @@ static void join_or_begin_log(struct consensus *c)
  * log exists. */
 static void follow_without_process(struct consensus *c)
 {
-    const struct member_status *leader = find_leader(c);
+    const struct member_status *leader = polls_find_leader(c);
 
     if (leader == NULL)
         return;
@@ -1070,39 +921,40 @@ static void on_changed(struct process_call *call,
 
     if (r->status == ERR_OK)
         reconcile(c);
-}
-
-/* How long a member has been absent from Raft; 0 if it is taking part. A connected member is
- * absent if its Raft process hangs. A connected member is also absent if its process has failed
- * and its version is too old to send flags. */
-static uint64_t absent_ms(const struct consensus *c,
-                          const struct member_status *s)
-{
-    uint64_t now = loop_now_ms(c->cfg.loop);
-    uint64_t offline_ms =
-        s->disconnected_ms > 0 ? now - s->disconnected_ms + 1 : 0;
-    uint64_t silent_ms = s->message_ms > 0 ? now - s->message_ms : 0;
-
-    if (has_flag(s, RAFT_FLAG_FAILED))
-        return UINT64_MAX;
-    return silent_ms > SILENT_MS && silent_ms > offline_ms ? silent_ms
-                                                           : offline_ms;
+    consensus_wake(c);
 }
 
 static struct voter_view view_of(const struct consensus *c,
                                  const struct member_status *s)
 {
-    const struct consensus_members *m = &c->cfg.members;
     bool is_self = node_id_equal(&s->node, &c->cfg.self);
 
     return (struct voter_view){
         .node = s->node,
         .id = is_self ? c->member.id : s->id,
-        .offline_ms = absent_ms(c, s),
-        .site = m->site != NULL ? m->site(&s->node, m->arg) : 0,
+        .offline_ms = status_absent_ms(c, s),
+        .is_ephemeral = s->member.is_ephemeral,
         .is_leaving = s->is_leaving,
-        .is_unfit =
-            is_self ? c->state.lacks_snapshots : has_flag(s, RAFT_FLAG_UNFIT)};
+        .is_unfit = is_self ? c->state.lacks_snapshots
+                            : status_has_flag(s, RAFT_FLAG_UNFIT)};
+}
+
+static bool choose_change(const struct consensus *c, struct voter_view *views,
+                          size_t len, struct server_change *out)
+{
+    const struct consensus_members *m = &c->cfg.members;
+
+    if (!voters_next(&c->cfg.voters, &c->cfg.self, views, len, c->servers,
+                     c->state.servers_len, out))
+        return false;
+    if (out->what != SERVER_SET_ROLE || out->server.role != CONSENSUS_VOTER ||
+        m->site == NULL)
+        return true;
+    /* Sites are costly to look up, and matter only for the choice of a new voter. */
+    for (size_t i = 0; i < len; i++)
+        views[i].site = m->site(&views[i].node, m->arg);
+    return voters_next(&c->cfg.voters, &c->cfg.self, views, len, c->servers,
+                       c->state.servers_len, out);
 }
 
 static void change_servers(struct consensus *c)
@@ -1117,8 +969,7 @@ static void change_servers(struct consensus *c)
         return;
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
         views[len++] = view_of(c, s);
-    if (voters_next(&c->cfg.voters, &c->cfg.self, views, len, c->servers,
-                    c->state.servers_len, &next)) {
+    if (choose_change(c, views, len, &next)) {
         c->change.done = on_changed;
         (void)!call_with_frame(c, &c->change, FRAME_MEMBER,
                                (struct slice){(uint8_t *)&next, sizeof next});
@@ -1400,7 +1251,7 @@ static void try_call(struct local_call *w)
         e = call_process(c, &w->call, w->kind, content, !w->is_local);
     else if (leader != NULL && !node_id_equal(leader, &c->cfg.self)) {
         w->recipient = *leader;
-        e = links_request(c, leader, w->kind, content, REQUEST_TIMEOUT_MS,
+        e = links_request(c, leader, w->kind, content, RAFT_REQUEST_TIMEOUT_MS,
                           on_response, w, &w->request);
     }
     if (e != ERR_OK)
@@ -1648,7 +1499,9 @@ void consensus_handle_request(struct consensus *c, struct stream *s,
         if (cursor_u64le(&in, &id))
             m->id = id;
         m->is_leaving = false;
+        m->disconnected_ms = 0;
         read_flags(&in, m);
+        consensus_resume(c, m);
         break;
     case RAFT_REQUEST_LEAVE:
         if (!read_leaving(c, &in, &left)) {
@@ -1671,7 +1524,10 @@ void consensus_handle_request(struct consensus *c, struct stream *s,
     a.entries = (struct slice){&flags, sizeof flags};
     a.result.revision = c->state.revision;
     send_response(c, s, &a);
-    reconcile(c);
+    if (kind == RAFT_REQUEST_LEADER)
+        consensus_wake(c);
+    else
+        reconcile(c);
 }
 
 /* ---- periodic work --------------------------------------------------------*/
@@ -1693,7 +1549,7 @@ static void advance_leaving(struct consensus *c)
     else if (clock_mono_ms() - c->left_since_ms > LEAVE_MS)
         finish_leaving(c, ERR_TIMEOUT);
     else
-        poll_members(c, RAFT_REQUEST_LEAVE);
+        polls_announce_leaving(c);
 }
 
 static void bring_up_process(struct consensus *c)
@@ -1717,19 +1573,35 @@ static void reconcile(struct consensus *c)
         advance_leaving(c);
     if (c->frames == NULL || c->failure != PROCESS_OK) {
         /* Without a process, the leader can only be found by polling. */
-        poll_members(c, RAFT_REQUEST_LEADER);
+        polls_search(c, RAFT_REQUEST_LEADER, may_create_log(c));
         if (c->failure != PROCESS_OK)
             follow_without_process(c);
         bring_up_process(c);
     } else if (c->state.has_leader) {
+        c->search.began_ms = 0;
         if (c->state.is_leader && c->change.number == 0)
             change_servers(c);
-        publish_flags(c);
+        polls_publish_flags(c);
     } else if (c->has_started) {
-        poll_members(c, RAFT_REQUEST_JOIN);
+        polls_search(c, RAFT_REQUEST_JOIN, may_create_log(c));
         accept_appointment(c);
     }
     c->is_reconciling = false;
+}
+
+/* Can the periodic work wait until something calls consensus_wake()? */
+static bool is_settled(const struct consensus *c)
+{
+    if (!c->is_in_cluster)
+        return c->pid == 0;
+    return c->state.has_leader && c->left == NULL && consensus_flags(c) == 0;
+}
+
+void consensus_wake(struct consensus *c)
+{
+    if (c->is_resting)
+        timer_start_repeat(c->reconcile_timer, RAFT_TICK_MS);
+    c->is_resting = false;
 }
 
 static void on_reconcile_timer(struct timer *t, void *arg)
@@ -1737,9 +1609,14 @@ static void on_reconcile_timer(struct timer *t, void *arg)
     struct consensus *c = arg;
 
     reap_process(c);
-    refresh_members(c);
-    links_tick(c);
+    statuses_refresh(c);
     reconcile(c);
+    if (links_tick(c) || !is_settled(c)) {
+        consensus_wake(c);
+    } else if (!c->is_resting) {
+        c->is_resting = true;
+        timer_start_repeat(t, REST_MS);
+    }
 }
 
 static void on_retry_timer(struct timer *t, void *arg)
@@ -1751,9 +1628,6 @@ static void on_retry_timer(struct timer *t, void *arg)
 
 static void leave_cluster(struct consensus *c)
 {
-    struct member_status *s;
-    size_t it = 0;
-
     c->is_in_cluster = false;
     fail_local_calls(c, ERR_UNSUPPORTED);
     request_close(c);
@@ -1761,8 +1635,8 @@ static void leave_cluster(struct consensus *c)
         c->ending = c->frames;
     c->frames = NULL;
     detach_process(c);
-    while ((s = map_next(&c->statuses, &it, NULL)) != NULL)
-        drop_status(c, s);
+    statuses_clear(c);
+    c->search.began_ms = 0;
     c->member = (struct raft_member){0};
     c->has_former_data = true;
     c->hinted_voters_len = 0;
@@ -1775,6 +1649,7 @@ static void leave_cluster(struct consensus *c)
 void consensus_enter(struct consensus *c, const struct hash *cluster,
                      bool is_new)
 {
+    consensus_wake(c);
     if (cluster != NULL && c->is_in_cluster &&
         hash_equal(cluster, &c->member.cluster))
         return;
@@ -1790,7 +1665,7 @@ void consensus_enter(struct consensus *c, const struct hash *cluster,
         return;
     c->is_in_cluster = true;
     c->member.cluster = *cluster;
-    refresh_members(c);
+    statuses_refresh(c);
     c->is_founder = is_new;
     reconcile(c);
 }
@@ -1842,7 +1717,8 @@ static bool can_spare(const struct consensus *c, const struct node_id *id)
         if (s->role != CONSENSUS_VOTER || node_id_equal(&s->node, id))
             continue;
         others++;
-        online += m != NULL && absent_ms(c, m) == 0;
+        online += m != NULL && status_absent_ms(c, m) == 0 &&
+                  consensus_is_responsive(c, &s->node);
     }
     return 2 * online > others;
 }
@@ -1859,6 +1735,7 @@ void consensus_leave(struct consensus *c, const struct node_id *id,
     c->left_id = *id;
     c->left_arg = arg;
     c->left_since_ms = clock_mono_ms();
+    consensus_wake(c);
     reconcile(c);
 }
 
@@ -1892,7 +1769,7 @@ enum err consensus_recover(struct consensus *c, struct errmsg *em)
 static const struct member_status *remote_leader(const struct consensus *c)
 {
     if (c->failure != PROCESS_OK)
-        return find_leader(c);
+        return polls_find_leader(c);
     return c->state.has_leader && !c->state.is_leader
                ? map_get(&c->statuses, &c->state.leader)
                : NULL;
@@ -1907,7 +1784,7 @@ static enum err predict_write(const struct consensus *c)
     if (c->state.is_leader)
         return c->state.is_full ? ERR_NO_SPACE : ERR_OK;
     if (leader != NULL)
-        return has_flag(leader, RAFT_FLAG_FULL) ? ERR_NO_SPACE : ERR_OK;
+        return status_has_flag(leader, RAFT_FLAG_FULL) ? ERR_NO_SPACE : ERR_OK;
     return c->failure == PROCESS_DISK_FULL ? ERR_NO_SPACE : ERR_UNREACHABLE;
 }
 
@@ -1978,7 +1855,7 @@ enum err consensus_new(const struct consensus_config *cfg,
         consensus_free(c);
         return e;
     }
-    timer_start_repeat(c->reconcile_timer, RECONCILE_MS);
+    timer_start_repeat(c->reconcile_timer, RAFT_TICK_MS);
     *out = c;
     return ERR_OK;
 }
@@ -2010,15 +1887,12 @@ void consensus_close(struct consensus *c)
 
 void consensus_free(struct consensus *c)
 {
-    struct member_status *s;
     struct raft_link *l;
-    size_t it = 0;
 
     if (c == NULL)
         return;
-    while ((s = map_next(&c->statuses, &it, NULL)) != NULL)
-        drop_status(c, s);
-    for (it = 0; (l = map_next(&c->links, &it, NULL)) != NULL;)
+    statuses_clear(c);
+    for (size_t it = 0; (l = map_next(&c->links, &it, NULL)) != NULL;)
         free(l);
     map_clear(&c->statuses);
     map_clear(&c->links);

@@ -29,11 +29,20 @@ struct conn;
 struct consensus;
 struct loop;
 
+struct consensus_member {
+    struct node_id admitted_by;
+    bool is_ephemeral; /* never votes, leads or creates the log */
+};
+
 /* The members of the cluster, including this node. */
 struct consensus_members {
     /* Iterate in order of id. Start with *it = 0; returns NULL at the end. */
     const struct node_id *(*next)(size_t *it, void *arg);
-    bool (*is_connected)(const struct node_id *id, void *arg);
+    /* Returns false if the node is not a member. */
+    bool (*get)(const struct node_id *id, struct consensus_member *out,
+                void *arg);
+    /* Is the member connected to this node, directly or through other nodes? */
+    bool (*is_online)(const struct node_id *id, void *arg);
     uint32_t (*site)(const struct node_id *id, void *arg); /* 0: unknown */
     /* Add the known addresses of the member to `node`. */
     void (*find)(struct node_addr *node, void *arg);
@@ -146,7 +155,9 @@ struct consensus_info {
     struct consensus_beats beats; /* measured while this node was leader */
 };
 void consensus_get_info(const struct consensus *c, struct consensus_info *out);
-/* Has this node received a packet from the member in the last two seconds? */
+/* Is the member alive? Between two voters, this means that a packet has arrived in the last two
+ * seconds. The leader allows a non-voter three heartbeats. Other members have no Raft connection to
+ * each other, so consensus_members.is_online decides. */
 bool consensus_is_responsive(const struct consensus *c,
                              const struct node_id *id);
 

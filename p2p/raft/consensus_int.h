@@ -1,4 +1,4 @@
-/* Declarations shared by consensus.c and raft_links.c.
+/* Declarations shared by consensus.c, statuses.c, polls.c and raft_links.c.
  *
  * Thread: the loop. */
 #pragma once
@@ -46,6 +46,11 @@ enum raft_flag {
 /* The latest information about a member, mostly from its responses. */
 struct member_status {
     struct node_id node;
+    struct consensus_member member;
+    uint64_t server_id; /* its id in the server list; 0: it is not listed */
+    enum consensus_role role;
+    bool is_online;        /* according to the graph of links */
+    bool has_failed;       /* the last poll got no response */
     uint64_t id;           /* its Raft id; 0: unknown */
     uint64_t epoch;        /* 0: it has no keys */
     uint64_t responded_ms; /* when it last responded; 0: never */
@@ -68,13 +73,20 @@ struct member_status {
     uint64_t message_ms;
 };
 
+/* The state of polls_search(). */
+struct leader_search {
+    uint64_t began_ms; /* 0: this node has a leader */
+    uint64_t sweep_ms; /* when to poll further members */
+};
+
 struct consensus {
     struct consensus_config cfg;
     char *dir;
-    struct timer *reconcile_timer; /* periodic */
+    struct timer *reconcile_timer; /* periodic; slow while nothing is pending */
     struct timer *retry_timer;     /* retries calls that wait for a leader */
     bool is_in_cluster;
     bool is_closing, is_reconciling;
+    bool is_resting; /* `reconcile_timer` has its long interval */
     struct raft_member member;
     /* the file "member" existed when consensus_enter() was called */
     bool had_member_state;
@@ -110,13 +122,17 @@ struct consensus {
     bool is_recovering;         /* enter a new epoch once the process exits */
 
     struct map statuses; /* id of a member -> struct member_status */
+    struct leader_search search;
     bool has_hint;
     struct node_id hint; /* the leader according to another member */
     /* from consensus_hint_voters() */
     struct node_id hinted_voters[CONSENSUS_VOTERS_MAX];
     size_t hinted_voters_len;
 
-    struct map links;      /* id of a node -> struct raft_link */
+    struct map links; /* id of a node -> struct raft_link */
+    /* The dials to non-voters that began since `dials_ms`. */
+    unsigned dials;
+    uint64_t dials_ms;
     struct list forwarded; /* struct forwarded_call */
 
     uint64_t session;
@@ -136,9 +152,13 @@ struct consensus {
 /* Give up the Raft id and rejoin. This is needed when the member has lost acknowledged entries,
  * or when the cluster has continued in a later epoch. */
 void consensus_retire(struct consensus *c, uint64_t epoch, const char *why);
-/* NULL if the node is not a member. */
-struct member_status *consensus_member_status(struct consensus *c,
-                                              const struct node_id *id);
+/* Run the periodic work within RAFT_TICK_MS. */
+#define RAFT_TICK_MS 100
+void consensus_wake(struct consensus *c);
+/* The flags that this member must publish even when it has no other request to send. */
+uint8_t consensus_flags(const struct consensus *c);
+/* May this member accept an appointment to create the log? */
+bool consensus_can_begin(const struct consensus *c);
 
 ERR_RESULT enum err consensus_save_member(const struct consensus *c);
 /* Returns false if this node has no member state for this cluster. */
@@ -152,6 +172,8 @@ enum raft_request_kind {
     RAFT_REQUEST_JOIN = 4,   /* the sender's Raft id */
     RAFT_REQUEST_LEAVE = 5   /* the node id of the leaving member */
 };
+
+#define RAFT_REQUEST_TIMEOUT_MS 2000
 
 struct raft_response {
     uint64_t epoch;
@@ -169,6 +191,47 @@ ERR_RESULT enum err raft_read_response(struct slice bytes,
 /* Handle a complete request from another member, and respond on `s`. */
 void consensus_handle_request(struct consensus *c, struct stream *s,
                               const struct node_id *from, struct slice request);
+
+/* ---- the other members (statuses.c) ---------------------------------------*/
+
+/* NULL if the node is not a member. */
+struct member_status *consensus_member_status(struct consensus *c,
+                                              const struct node_id *id);
+/* NULL if this node is not a member. */
+const struct member_status *statuses_self(const struct consensus *c);
+/* Forget removed members, and record the role and the presence of the others. */
+void statuses_refresh(struct consensus *c);
+void statuses_clear(struct consensus *c);
+/* Has the member responded to a poll recently? */
+bool status_has_responded(const struct member_status *s);
+/* A flag counts only if it was received recently. Members keep resending the flags that still
+ * apply. */
+bool status_has_flag(const struct member_status *s, enum raft_flag flag);
+/* In these two functions, `s` may be NULL. */
+bool status_is_voter(const struct member_status *s);
+bool statuses_are_both_voters(const struct consensus *c,
+                              const struct member_status *s);
+/* How long a member has been absent from Raft; 0 if it is taking part. A connected member is
+ * absent if its Raft process hangs. A connected member is also absent if its process has failed
+ * and its version is too old to send flags. */
+uint64_t status_absent_ms(const struct consensus *c,
+                          const struct member_status *s);
+/* End the leader's backoff (pacing.h) for a member that is reachable again. `s` may be NULL. */
+void consensus_resume(struct consensus *c, const struct member_status *s);
+
+/* ---- polls (polls.c) ------------------------------------------------------*/
+
+/* Continue the search for the leader with requests of this kind. Call this periodically. If
+ * `polls_all` is set, every member is polled. */
+void polls_search(struct consensus *c, enum raft_request_kind kind,
+                  bool polls_all);
+/* The member that has reported itself as the leader, or NULL. */
+const struct member_status *polls_find_leader(const struct consensus *c);
+/* Keep sending this member's flags while any flag is set, and send them once more when the last
+ * flag is cleared. The leader sends its flags to all members, and a follower to the leader. */
+void polls_publish_flags(struct consensus *c);
+/* Send the request LEAVE for `left_id` to the voters. */
+void polls_announce_leaving(struct consensus *c);
 
 /* ---- connections to other members (raft_links.c) --------------------------*/
 
@@ -192,4 +255,9 @@ bool links_request_was_sent(const struct raft_request *a);
 /* Close the connections whose feature level is below c->level. */
 void links_close_outdated(struct consensus *c);
 void links_close(struct consensus *c);
-void links_tick(struct consensus *c);
+/* Is there a connection on which a packet has arrived in the last `within_ms`? */
+bool links_has_received(const struct consensus *c, const struct node_id *id,
+                        uint64_t within_ms);
+/* Expire requests, connect the voters to each other, close idle connections and forget removed
+ * members. Returns true if a request or a dial is waiting. */
+bool links_tick(struct consensus *c);

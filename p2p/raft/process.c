@@ -28,15 +28,13 @@
 #define SEGMENT_BYTES (4u << 20)
 /* Messages are dropped while this many bytes are queued for the node. */
 #define UNSENT_MAX (64u << 20)
-#define QUIET_MS 1000
-#define LEADER_SILENT_MS (3 * QUIET_MS)
+#define NON_VOTER_TIMER_MS 1000
 #define DISK_RETRY_MS 500
 #define LOCK_TRIES 50
 #define LOCK_PAUSE_US 100000
 /* The maximum size in bytes of one page of a key listing. */
 #define LIST_BYTES_MAX (8u << 20)
 #define LOG_ENTRIES_MAX 8192 /* retained for members that lag */
-#define LOG_ENTRIES_MIN 64
 #define LOG_BYTES_MAX (64u << 20)
 #define DUMP_PAUSE_MS 5000
 /* How long the final dump waits for pending disk writes. */
@@ -126,18 +124,59 @@ static void send_state(struct raft_process *proc, const struct process_state *s)
 static bool is_leader_alive(const struct raft_process *proc, raft_id leader)
 {
     return leader == proc->raft.id ||
-           loop_now_ms(proc->loop) - proc->leader_seen_ms < LEADER_SILENT_MS;
+           loop_now_ms(proc->loop) - proc->leader_seen_ms <
+               pacing_lost_ms(proc->raft.configuration.n);
+}
+
+/* NULL if the server is not in the server list. */
+static const struct raft_server *find_server(const struct raft *r, raft_id id)
+{
+    for (unsigned i = 0; i < r->configuration.n; i++)
+        if (r->configuration.servers[i].id == id)
+            return &r->configuration.servers[i];
+    return NULL;
+}
+
+static bool is_voter(const struct raft *r, raft_id id)
+{
+    const struct raft_server *server = find_server(r, id);
+
+    return server != NULL && server->role == RAFT_VOTER;
 }
 
 /* A process that cannot write snapshots has a log that grows forever. The process therefore runs
  * only while the cluster needs its vote. */
-static bool has_lost_vote(struct raft *r)
+static bool has_lost_vote(const struct raft *r)
 {
-    for (unsigned i = 0; i < r->configuration.n; i++)
-        if (r->configuration.servers[i].id == r->id &&
-            r->configuration.servers[i].role == RAFT_VOTER)
-            return false;
-    return r->configuration_uncommitted_index == 0;
+    return !is_voter(r, r->id) && r->configuration_uncommitted_index == 0;
+}
+
+/* A non-voter neither sends heartbeats nor starts elections, so it wakes up less often. */
+static void adapt_timer(struct raft_process *proc)
+{
+    struct raft *r = &proc->raft;
+    uint64_t ms = raft_state(r) != RAFT_FOLLOWER || is_voter(r, r->id)
+                      ? proc->cfg.heartbeat_ms
+                      : NON_VOTER_TIMER_MS;
+
+    if (ms != proc->timer_ms)
+        timer_start_repeat(proc->timer, ms);
+    proc->timer_ms = ms;
+}
+
+/* Forget the servers that are no longer this node's followers. */
+static void prune_pacings(struct raft_process *proc)
+{
+    struct pacing *p;
+    const void *key;
+    raft_id id;
+
+    for (size_t it = 0; (p = map_next(&proc->pacings, &it, &key)) != NULL;) {
+        memcpy(&id, key, sizeof id);
+        if (raft_state(&proc->raft) != RAFT_LEADER ||
+            find_server(&proc->raft, id) == NULL)
+            free(map_remove(&proc->pacings, &id));
+    }
 }
 
 /* Send the state to the node if it has changed. */
@@ -171,6 +210,10 @@ static void report_state(struct raft_process *proc)
         s.changes == proc->reported.changes &&
         (!s.has_leader || node_id_equal(&s.leader, &proc->reported.leader)))
         return;
+    if ((uint32_t)s.changes != (uint32_t)proc->reported.changes)
+        process_count_list(proc);
+    adapt_timer(proc);
+    prune_pacings(proc);
     s.revision = kv_revision(proc->kv);
     proc->reported = s;
     send_state(proc, &s);
@@ -204,36 +247,35 @@ static void on_log(enum log_level level, const char *subject,
 /* ---- messages -------------------------------------------------------------
  *
  * By default, libraft opens its own connections. These functions replace its transport and send
- * every message through the node, which has a connection to each member. */
+ * every message through the node, which dials the members. */
 
 struct process_peer_head {
     uint64_t id;
     struct node_id node;
 };
 
-/* A non-voter has no election timeout. The non-voter therefore receives a heartbeat only once a
- * second, unless the commit index has changed. This reduces the leader's load in a large
- * cluster. */
-static bool is_redundant_heartbeat(struct raft_process *proc,
-                                   const struct raft_message *m)
+/* Returns true if the message is dropped; see pacing.h. A server that is about to become a voter
+ * receives every message. */
+static bool drops_message(struct raft_process *proc,
+                          const struct raft_message *m)
 {
-    const struct raft_append_entries *a = &m->append_entries;
-    const struct raft_configuration *c = &proc->raft.configuration;
+    const struct raft *r = &proc->raft;
     uint64_t now = loop_now_ms(proc->loop);
-    unsigned i = 0;
+    struct pacing *p;
 
-    while (i < c->n && c->servers[i].id != m->server_id)
-        i++;
-    if (m->type != RAFT_APPEND_ENTRIES || i >= c->n || i >= RAFT_MAX_SERVERS)
+    if (m->type != RAFT_APPEND_ENTRIES)
         return false;
-    if (c->servers[i].role != RAFT_VOTER && a->n_entries == 0 &&
-        proc->last_sent[i].id == m->server_id &&
-        proc->last_sent[i].commit == a->leader_commit &&
-        now - proc->last_sent[i].sent_ms < QUIET_MS)
+    p = map_get(&proc->pacings, &m->server_id);
+    if (p == NULL) {
+        p = calloc(1, sizeof *p);
+        if (p == NULL || map_set(&proc->pacings, &m->server_id, p) != ERR_OK)
+            process_fail(proc, PROCESS_FAILED, PROCESS_NO_MEMORY);
+    }
+    if (!pacing_allows(p, &m->append_entries, r->configuration.n, now) &&
+        m->server_id != r->leader_state.promotee_id &&
+        !is_voter(r, m->server_id))
         return true;
-    proc->last_sent[i].id = m->server_id;
-    proc->last_sent[i].commit = a->leader_commit;
-    proc->last_sent[i].sent_ms = now;
+    pacing_note_sent(p, &m->append_entries, now);
     return false;
 }
 
@@ -251,8 +293,7 @@ static int on_send(struct raft_io *io, struct raft_io_send *req,
         !process_may_send_snapshot(proc, &m->install_snapshot.data))
         return RAFT_CORRUPT;
     proc->message.len = 0;
-    if (!is_redundant_heartbeat(proc, m) &&
-        frames_unsent(proc->frames) < UNSENT_MAX &&
+    if (!drops_message(proc, m) && frames_unsent(proc->frames) < UNSENT_MAX &&
         node_id_reread(m->server_address, &to.node) &&
         raft_put_message(&proc->message, m) == ERR_OK) {
         send_frame(proc, FRAME_SEND, process_bytes(&to, sizeof to),
@@ -264,6 +305,44 @@ static int on_send(struct raft_io *io, struct raft_io_send *req,
     if (cb != NULL)
         cb(req, 0);
     return 0;
+}
+
+/* libraft records a received server list under the index of the first new entry of the message. If
+ * that index is wrong, the list never counts as committed: the member would write an outdated list
+ * into its snapshots, and could not change the list as a leader. Deliver the message in parts that
+ * each begin with a list. */
+static void deliver_parts(struct raft_process *proc, struct raft_message *m)
+{
+    struct raft_append_entries *a = &m->append_entries;
+    unsigned i = 1;
+
+    while (i < a->n_entries) {
+        struct raft_message part = *m;
+
+        /* A part that ends before the commit index would make libraft lower that index. */
+        if (a->entries[i].type != RAFT_CHANGE ||
+            a->prev_log_index + i < raft_commit_index(&proc->raft)) {
+            i++;
+            continue;
+        }
+        if (raft_split_entries(a, i, &part.append_entries) != ERR_OK)
+            process_fail(proc, PROCESS_FAILED, PROCESS_NO_MEMORY);
+        proc->receive(&proc->io, &part);
+        if (proc->raft.configuration_committed_index ==
+            part.append_entries.prev_log_index + 1)
+            process_count_list(proc);
+        i = 1;
+    }
+}
+
+static void note_result(struct raft_process *proc, const struct raft_message *m)
+{
+    struct pacing *p = map_get(&proc->pacings, &m->server_id);
+
+    process_note_capacity(proc, m);
+    if (p != NULL)
+        pacing_note_result(p, &m->append_entries_result,
+                           loop_now_ms(proc->loop));
 }
 
 static void on_receive(struct raft_process *proc, struct slice content)
@@ -291,9 +370,11 @@ static void on_receive(struct raft_process *proc, struct slice content)
     m.server_id = from.id;
     m.server_address = address;
     if (m.type == RAFT_APPEND_ENTRIES_RESULT)
-        process_note_capacity(proc, &m);
+        note_result(proc, &m);
     if (m.type == RAFT_APPEND_ENTRIES || m.type == RAFT_INSTALL_SNAPSHOT)
         proc->leader_seen_ms = loop_now_ms(proc->loop);
+    if (m.type == RAFT_APPEND_ENTRIES)
+        deliver_parts(proc, &m);
     proc->receive(&proc->io, &m);
     report_state(proc);
 }
@@ -301,18 +382,16 @@ static void on_receive(struct raft_process *proc, struct slice content)
 /* Make the leader send heartbeats on every tick. Otherwise libraft would skip a heartbeat shortly
  * after another message, and would mistake the resulting silence for a broken link. That mistake
  * would delay the next write until the following heartbeat. */
-static void on_tick(struct raft_io *io)
+static void tick_raft(struct raft_process *proc)
 {
-    struct raft_process *proc = process_of(io);
-
     raft_set_heartbeat_timeout(&proc->raft, 1);
-    proc->tick(io);
+    proc->tick(&proc->io);
     raft_set_heartbeat_timeout(&proc->raft, (unsigned)proc->cfg.heartbeat_ms);
     report_state(proc);
 }
 
-/* Intercept the callbacks that libraft registers, so that on_tick() and on_receive() can wrap
- * them. */
+/* Intercept the callbacks that libraft registers, so that tick_raft() and on_receive() can wrap
+ * them. on_timer() replaces libraft's timer, whose interval cannot change. */
 static int on_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick,
                     raft_io_recv_cb receive)
 {
@@ -320,7 +399,7 @@ static int on_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick,
 
     proc->tick = tick;
     proc->receive = receive;
-    return proc->start(io, msecs, on_tick, receive);
+    return proc->start(io, UINT_MAX, NULL, receive);
 }
 
 static int transport_init(struct raft_uv_transport *t, raft_id id,
@@ -541,13 +620,13 @@ static void limit_log(struct raft_process *proc, size_t len)
     size_t mean, max;
 
     proc->log_bytes += len;
-    if (++proc->log_entries < LOG_ENTRIES_MIN)
+    if (++proc->log_entries < PROCESS_LOG_ENTRIES_MIN)
         return;
     mean = proc->log_bytes / proc->log_entries + 64;
     max = LOG_BYTES_MAX / 2 / mean;
-    max = max > LOG_ENTRIES_MAX   ? LOG_ENTRIES_MAX
-          : max < LOG_ENTRIES_MIN ? LOG_ENTRIES_MIN
-                                  : max;
+    max = max > LOG_ENTRIES_MAX           ? LOG_ENTRIES_MAX
+          : max < PROCESS_LOG_ENTRIES_MIN ? PROCESS_LOG_ENTRIES_MIN
+                                          : max;
     process_limit_log(proc, (unsigned)max);
     proc->log_bytes /= 2;
     proc->log_entries /= 2;
@@ -933,9 +1012,11 @@ static void dump_before_exit(struct raft_process *proc)
 
 /* ---- the timer ------------------------------------------------------------*/
 
+/* Every member drops the leases of deleted and replaced keys. Only the leader expires keys. */
 static void expire_leases(struct raft_process *proc, uint64_t now)
 {
-    assert(raft_state(&proc->raft) == RAFT_LEADER);
+    bool is_leader = raft_state(&proc->raft) == RAFT_LEADER;
+
     LIST_FOREACH (it, tmp, &proc->leases) {
         struct key_lease *l = LIST_ENTRY(it, struct key_lease, node);
         struct slice key = {l->key, l->key_len};
@@ -945,7 +1026,7 @@ static void expire_leases(struct raft_process *proc, uint64_t now)
             drop_lease(proc, l);
             continue;
         }
-        if (now - l->since_ms < l->ttl_ms ||
+        if (!is_leader || now - l->since_ms < l->ttl_ms ||
             now - l->tried_ms < EXPIRE_AGAIN_MS)
             continue;
         l->tried_ms = now;
@@ -965,8 +1046,8 @@ static void on_timer(struct timer *t, void *arg)
 
     if (!proc->is_started)
         return;
-    if (raft_state(&proc->raft) == RAFT_LEADER)
-        expire_leases(proc, now);
+    tick_raft(proc);
+    expire_leases(proc, clock_mono_ms());
     (void)process_check_space(proc);
     /* libraft takes a snapshot only after a new entry. */
     if (proc->wants_snapshot && !proc->raft.legacy.snapshot_taking)
@@ -1122,6 +1203,30 @@ static void on_leadership_moved(struct raft_transfer *req)
     on_member_changed(&proc->change, 0);
 }
 
+/* Make all spare servers standbys in one entry, which libraft encodes from its own server list.
+ * This is safe because the voters stay the same. After many nodes have joined at once, each of them
+ * then receives one change instead of one for every later node. */
+static int start_followers(struct raft_process *proc, raft_id id)
+{
+    struct raft_configuration *c = &proc->raft.configuration;
+    bool was_spare[RAFT_MAX_SERVERS] = {0};
+    unsigned len = c->n < RAFT_MAX_SERVERS ? c->n : RAFT_MAX_SERVERS;
+    int rc;
+
+    for (unsigned i = 0; i < len; i++) {
+        was_spare[i] =
+            c->servers[i].role == RAFT_SPARE && c->servers[i].id != id;
+        if (was_spare[i])
+            c->servers[i].role = RAFT_STANDBY;
+    }
+    rc = raft_assign(&proc->raft, &proc->change, id, RAFT_STANDBY,
+                     on_member_changed);
+    for (unsigned i = 0; rc != 0 && i < len; i++)
+        if (was_spare[i])
+            c->servers[i].role = RAFT_SPARE;
+    return rc;
+}
+
 static int change_member(struct raft_process *proc,
                          const struct server_change *m)
 {
@@ -1139,6 +1244,8 @@ static int change_member(struct raft_process *proc,
                              on_leadership_moved);
     if (m->what == SERVER_REMOVE)
         return raft_remove(r, &proc->change, m->server.id, on_member_changed);
+    if (m->server.role == CONSENSUS_STANDBY)
+        return start_followers(proc, m->server.id);
     return raft_assign(r, &proc->change, m->server.id, (int)m->server.role,
                        on_member_changed);
 }
@@ -1217,6 +1324,8 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
         on_receive(proc, content);
     else if (type == FRAME_SENT)
         (void)map_remove(&proc->snapshots, content.ptr);
+    else if (type == FRAME_RESUME)
+        free(map_remove(&proc->pacings, content.ptr));
     else if (type == FRAME_WRITE)
         handle_write(proc, number, rest);
     else if (type == FRAME_READ)
@@ -1242,6 +1351,7 @@ static enum err init_process(struct raft_process *proc, int fd)
     list_init(&proc->reads);
     list_init(&proc->leases);
     map_init(&proc->snapshots, sizeof(uint64_t), RAFT_MAX_SERVERS);
+    map_init(&proc->pacings, sizeof(uint64_t), SIZE_MAX);
     map_init(&proc->by_revision, sizeof(uint64_t), SIZE_MAX);
     buf_init(&proc->message, RAFT_MESSAGE_MAX + (1u << 20));
     if (e == ERR_OK)
@@ -1253,8 +1363,6 @@ static enum err init_process(struct raft_process *proc, int fd)
     if (e == ERR_OK)
         e = frames_new(proc->loop, fd, FRAME_MAX, on_frame, on_node_lost, proc,
                        &proc->frames);
-    if (e == ERR_OK)
-        timer_start_repeat(proc->timer, PROCESS_TIMER_MS);
     return e;
 }
 

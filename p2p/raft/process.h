@@ -44,6 +44,7 @@
     X(6, MEMBER)  /* number, struct server_change */                           \
     X(7, CLOSE)   /* save the keys and exit */                                 \
     X(8, LEVEL)   /* uint32_t: the cluster's feature level has risen */        \
+    X(9, RESUME)  /* id: this server is reachable again; see pacing.h */       \
     /* from the process */                                                     \
     X(20, SEND)    /* id, node, message */                                     \
     X(21, RESULT)  /* struct consensus_result, entries */                      \
@@ -99,7 +100,8 @@ struct consensus_server {
     enum consensus_role role;
 };
 
-/* FRAME_MEMBER: a change to the server list. Only one can be pending. */
+/* FRAME_MEMBER: a change to the server list. Only one can be pending. A change that makes a spare
+ * server a standby applies to all spare servers. */
 struct server_change {
     enum { SERVER_ADD, SERVER_SET_ROLE, SERVER_REMOVE, SERVER_HAND_OVER } what;
     struct consensus_server server;

@@ -10,6 +10,7 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "base/workers.h"
+#include "raft/pacing.h"
 #include "raft/process.h"
 #include "raft/raft_message.h"
 
@@ -17,6 +18,7 @@ struct loop;
 struct timer;
 
 #define PROCESS_TIMER_MS 100
+#define PROCESS_LOG_ENTRIES_MIN 64 /* retained for members that lag */
 #define PROCESS_NO_MEMORY "the Raft process is out of memory"
 
 /* The preallocated part of a server's log that is still unused, as the server reported it. */
@@ -34,6 +36,7 @@ struct raft_process {
     struct workers *workers;
     int lock; /* descriptor of the file "lock" */
     bool is_started, is_ending;
+    uint64_t timer_ms; /* the interval of `timer` */
     enum process_exit exit;
 
     struct raft raft;
@@ -59,7 +62,14 @@ struct raft_process {
     struct raft_transfer transfer;
     uint64_t leader_seen_ms; /* when the leader's last message arrived */
 
-    unsigned log_max;    /* entries between two snapshots */
+    unsigned log_max; /* entries between two snapshots */
+    /* The server lists that were committed since the last snapshot: their total size, and the
+     * index of the first. */
+    size_t list_bytes;
+    uint64_t list_index;
+    size_t snapshot_bytes; /* of the last snapshot that was taken or restored */
+    /* The entries to retain from before the last snapshot, if that is less than `log_max`; else 0 */
+    unsigned short_trailing;
     bool wants_snapshot; /* The snapshot on disk is damaged or has no hash. */
     /* The keys were rebuilt from the file "state" and the log, so the snapshot that libraft is
      * loading is not needed. */
@@ -84,10 +94,7 @@ struct raft_process {
     struct kv *old;  /* keys to import from an earlier log, or NULL */
     size_t old_next; /* 1 + the next index in `old`; 0: not started */
 
-    /* The last AppendEntries sent to each server, indexed like the server list. */
-    struct {
-        uint64_t id, commit, sent_ms;
-    } last_sent[RAFT_MAX_SERVERS];
+    struct map pacings; /* id of a follower -> struct pacing */
 
     /* the value of `applied` at the last dump to the file "state" */
     uint64_t dumped;
@@ -140,6 +147,9 @@ void process_guard_snapshots(struct raft_process *proc);
 /* Take a snapshot every `entries` entries, and retain that many entries from before the
  * snapshot. */
 void process_limit_log(struct raft_process *proc, unsigned entries);
+/* Call this when a new server list is committed. Each list names all servers, so a large cluster
+ * takes a snapshot early to keep the lists from filling the log. */
+void process_count_list(struct raft_process *proc);
 /* Returns false if the snapshot must not be sent; in that case, a new snapshot will replace it. */
 bool process_may_send_snapshot(struct raft_process *proc,
                                const struct raft_buffer *data);

@@ -11,6 +11,10 @@
 #include "raft/process_int.h"
 #include "raft/snapshot.h"
 
+/* The size of one server in a server list: its id, address and role. */
+#define SERVER_BYTES (8 + RAFT_ADDRESS_MAX + 2)
+#define LIST_BYTES_MIN (256u << 10)
+
 static struct slice slice_of_buffer(const struct raft_buffer *b)
 {
     return process_bytes(b->base, b->len);
@@ -24,12 +28,45 @@ static void set_wants_snapshot(struct raft_process *proc, bool wants_snapshot)
     process_limit_log(proc, proc->log_max);
 }
 
+/* A snapshot is worthwhile once the server lists in the log are larger than the snapshot. */
+static bool has_many_lists(const struct raft_process *proc)
+{
+    return proc->list_bytes > LIST_BYTES_MIN &&
+           proc->list_bytes > proc->snapshot_bytes;
+}
+
 void process_limit_log(struct raft_process *proc, unsigned entries)
 {
+    unsigned trailing = proc->short_trailing;
+
     proc->log_max = entries;
-    raft_set_snapshot_threshold(&proc->raft,
-                                proc->wants_snapshot ? 1 : entries);
-    raft_set_snapshot_trailing(&proc->raft, entries);
+    raft_set_snapshot_threshold(&proc->raft, proc->wants_snapshot ? 1
+                                             : has_many_lists(proc)
+                                                 ? PROCESS_LOG_ENTRIES_MIN
+                                                 : entries);
+    raft_set_snapshot_trailing(
+        &proc->raft, trailing != 0 && trailing < entries ? trailing : entries);
+}
+
+void process_count_list(struct raft_process *proc)
+{
+    if (proc->list_bytes == 0)
+        proc->list_index = proc->raft.configuration_committed_index;
+    proc->list_bytes += proc->raft.configuration.n * (size_t)SERVER_BYTES;
+    process_limit_log(proc, proc->log_max);
+}
+
+/* After an early snapshot, retain only the entries since the first list that was counted. */
+static void note_snapshot(struct raft_process *proc, size_t bytes)
+{
+    uint64_t entries = raft_last_applied(&proc->raft) - proc->list_index;
+
+    if (entries < PROCESS_LOG_ENTRIES_MIN)
+        entries = PROCESS_LOG_ENTRIES_MIN;
+    proc->short_trailing =
+        has_many_lists(proc) && entries < proc->log_max ? (unsigned)entries : 0;
+    proc->list_bytes = 0;
+    proc->snapshot_bytes = bytes;
 }
 
 static int take_snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs,
@@ -52,6 +89,7 @@ static int take_snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs,
     }
     **bufs = (struct raft_buffer){.base = out.ptr, .len = out.len};
     *len = 1;
+    note_snapshot(proc, out.len);
     set_wants_snapshot(proc, false);
     return 0;
 }
@@ -74,6 +112,7 @@ static int restore_snapshot(struct raft_fsm *fsm, struct raft_buffer *buf)
         process_fail(proc, e == ERR_NOMEM ? PROCESS_FAILED : PROCESS_LOST_LOG,
                      "a Raft snapshot cannot be read: %s", err_text(e));
     proc->is_snapshot_replaced = false;
+    proc->snapshot_bytes = bytes.len;
     if (!snapshot_has_hash(bytes))
         set_wants_snapshot(proc, true);
     raft_free(buf->base);

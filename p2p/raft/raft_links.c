@@ -6,7 +6,9 @@
  *     request    a bidirectional stream for each request of consensus.c
  *
  * Messages may be lost, because Raft retransmits them. A message is therefore dropped if there is
- * no connection. A connection that receives nothing is closed after a short timeout. */
+ * no connection. Any member is dialled on demand, whether or not it has a link to this node. A
+ * connection is closed if it is idle, or if the member does not acknowledge what was sent. Only the
+ * connections between voters are kept open, so that an election need not wait for a handshake. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -27,9 +29,12 @@
 #define DIAL_AGAIN_FIRST_MS 50
 #define DIAL_AGAIN_MAX_MS 1000
 #define BEATS_MAX 64
-#define SILENT_MS 1500 /* checked when there is data to send */
-#define PROBE_MS 300
-#define RESPONSIVE_MS 2000
+#define SILENT_MS 1500 /* without an acknowledgement */
+#define PROBE_MS 1000  /* between voters */
+#define IDLE_MS 15000  /* longer than pacing_lost_ms() */
+/* The most dials to non-voters in RAFT_TICK_MS. A new leader dials every server, and must keep
+ * sending heartbeats meanwhile. */
+#define DIALS_PER_TICK 16
 #define UNSENT_MAX (4u << 20)
 #define REQUEST_MAX (KV_COMMAND_MAX + 64)
 #define RESPONSE_MAX (16u << 20)
@@ -57,9 +62,15 @@ struct raft_link {
     struct conn *conn; /* a reference; NULL: none */
     struct dial *dial;
     struct backoff backoff;
-    uint64_t dial_ms;     /* the earliest time of the next dial */
-    struct stream *out;   /* messages */
-    uint64_t out_to;      /* Raft ids */
+    uint64_t dial_ms; /* the earliest time of the next dial */
+    bool is_dial_due; /* DIALS_PER_TICK has delayed a dial */
+    bool is_probed;
+    uint64_t used_ms; /* when data was last sent or received */
+    uint64_t
+        waiting_ms;     /* when the first data after the last packet was sent */
+    struct stream *out; /* messages */
+    uint64_t out_to;    /* the Raft id in the header of `out` */
+    uint64_t out_run;   /* the run in that header */
     struct list requests; /* struct raft_request */
     /* How much of the log the member has acknowledged under this Raft id. This is used to detect
      * that the member has lost entries. */
@@ -87,8 +98,7 @@ struct raft_in {
     struct buf bytes;  /* the head, a snapshot or a request */
     struct framing_reader messages;
     enum raft_stream kind; /* 0: the head has not arrived */
-    uint64_t from;
-    bool is_for_us;
+    uint64_t from, to;     /* Raft ids */
 };
 
 /* The header that starts a message stream or a snapshot stream. */
@@ -166,7 +176,34 @@ static void release_conn(struct raft_link *l)
         stream_set_ops(l->out, NULL, NULL);
     l->out = NULL;
     l->conn = NULL;
+    if (l->is_probed && conn_is_open(conn))
+        conn_set_probe(conn, 0);
+    l->is_probed = false;
     conn_unref(conn);
+}
+
+static void close_conn(struct raft_link *l, enum raft_close code,
+                       const char *reason)
+{
+    if (l->conn != NULL)
+        conn_close(l->conn, code, reason);
+    release_conn(l);
+}
+
+/* Record that the member must acknowledge a packet. */
+static void expect_packet(struct raft_link *l)
+{
+    if (l->waiting_ms <= conn_heard_ms(l->conn))
+        l->waiting_ms = loop_now_ms(l->c->cfg.loop);
+    l->used_ms = loop_now_ms(l->c->cfg.loop);
+}
+
+static void note_received(const struct raft_in *in)
+{
+    struct raft_link *l = map_get(&in->c->links, conn_peer(in->conn));
+
+    if (l != NULL)
+        l->used_ms = loop_now_ms(in->c->cfg.loop);
 }
 
 /* ---- incoming streams -----------------------------------------------------*/
@@ -282,7 +319,7 @@ static void deliver_message(struct raft_in *in, struct slice message)
     uint8_t head[sizeof(uint64_t) + NODE_ID_LEN];
 
     assert(in->kind == STREAM_MESSAGES || in->kind == STREAM_SNAPSHOT);
-    if (l == NULL || c->frames == NULL || !in->is_for_us ||
+    if (l == NULL || c->frames == NULL || in->to != c->member.id ||
         frames_unsent(c->frames) > RAFT_MESSAGE_MAX)
         return;
     if (m != NULL)
@@ -322,7 +359,7 @@ static bool take_head(struct raft_in *in, const struct raft_head *h)
                          "the cluster was recovered from another member");
     in->kind = h->kind;
     in->from = h->from;
-    in->is_for_us = h->to == c->member.id;
+    in->to = h->to;
     return true;
 }
 
@@ -345,6 +382,7 @@ static void on_in_data(struct stream *s, const uint8_t *bytes, size_t len,
     struct raft_head h;
 
     stream_consume(s, len);
+    note_received(in);
     if (in->kind == STREAM_MESSAGES) {
         read_messages(in, (struct slice){bytes, len});
         return;
@@ -407,6 +445,7 @@ static void on_request_data(struct stream *s, const uint8_t *bytes, size_t len,
     struct raft_in *in = arg;
 
     stream_consume(s, len);
+    note_received(in);
     if (buf_add(&in->bytes, bytes, len) != ERR_OK) {
         stream_reset(s, 0);
         stream_stop(s, 0);
@@ -493,10 +532,15 @@ static void use_conn(struct raft_link *l, struct conn *conn)
 {
     release_conn(l);
     l->conn = conn;
-    conn_set_probe(conn, PROBE_MS);
+    /* A connection that a newer one replaces then ends by QUIC's idle timeout. */
+    conn_set_keep_alive(conn, 0);
+    l->used_ms = loop_now_ms(l->c->cfg.loop);
+    l->waiting_ms = 0;
+    l->is_dial_due = false;
     backoff_reset(&l->backoff);
     l->dial_ms = 0;
     send_requests(l);
+    consensus_resume(l->c, map_get(&l->c->statuses, &l->node));
 }
 
 void consensus_accept(struct conn *conn, void *arg)
@@ -515,8 +559,8 @@ void consensus_accept(struct conn *conn, void *arg)
         return;
     }
     conn_set_ops(conn, &conn_ops, c);
-    if (l->conn == NULL || !conn_is_open(l->conn))
-        use_conn(l, conn_ref(conn));
+    /* The member may have restarted, in which case the older connection is dead. */
+    use_conn(l, conn_ref(conn));
 }
 
 static void on_dialled(struct conn *conn, enum err e, const struct errmsg *em,
@@ -539,6 +583,29 @@ static void on_dialled(struct conn *conn, enum err e, const struct errmsg *em,
         fail_requests(l, ERR_UNREACHABLE);
 }
 
+static bool is_silent(const struct raft_link *l)
+{
+    return l->waiting_ms > conn_heard_ms(l->conn) &&
+           loop_now_ms(l->c->cfg.loop) - l->waiting_ms > SILENT_MS;
+}
+
+static bool may_dial(struct raft_link *l)
+{
+    struct consensus *c = l->c;
+    uint64_t now = loop_now_ms(c->cfg.loop);
+
+    if (now - c->dials_ms >= RAFT_TICK_MS) {
+        c->dials_ms = now;
+        c->dials = 0;
+    }
+    if (status_is_voter(map_get(&c->statuses, &l->node)) ||
+        c->dials++ < DIALS_PER_TICK)
+        return true;
+    l->is_dial_due = true;
+    consensus_wake(c);
+    return false;
+}
+
 /* Does the link have a live connection? If not, start a dial. */
 static bool has_conn(struct raft_link *l)
 {
@@ -546,15 +613,15 @@ static bool has_conn(struct raft_link *l)
     uint64_t now = loop_now_ms(l->c->cfg.loop);
     struct node_addr at;
 
-    if (l->conn != NULL && conn_is_open(l->conn) &&
-        conn_heard_ms(l->conn) + SILENT_MS >= now)
+    l->is_dial_due = false;
+    if (l->conn != NULL && conn_is_open(l->conn) && !is_silent(l))
         return true;
     if (l->conn != NULL) {
-        conn_close(l->conn, RAFT_CLOSE_END, "nothing was heard");
-        release_conn(l);
+        close_conn(l, RAFT_CLOSE_END, "nothing was heard");
         fail_requests(l, ERR_TIMEOUT);
     }
-    if (l->dial != NULL || m->quic(m->arg) == NULL || now < l->dial_ms)
+    if (l->dial != NULL || m->quic(m->arg) == NULL || now < l->dial_ms ||
+        !may_dial(l))
         return false;
     node_addr_init(&at, &l->node);
     m->find(&at, m->arg);
@@ -565,13 +632,13 @@ static bool has_conn(struct raft_link *l)
     return false;
 }
 
-bool consensus_is_responsive(const struct consensus *c,
-                             const struct node_id *id)
+bool links_has_received(const struct consensus *c, const struct node_id *id,
+                        uint64_t within_ms)
 {
     const struct raft_link *l = map_get(&c->links, id);
 
     return l != NULL && l->conn != NULL && conn_is_open(l->conn) &&
-           conn_heard_ms(l->conn) + RESPONSIVE_MS >= loop_now_ms(c->cfg.loop);
+           conn_heard_ms(l->conn) + within_ms >= loop_now_ms(c->cfg.loop);
 }
 
 /* ---- messages to others ---------------------------------------------------*/
@@ -661,7 +728,7 @@ static void send_snapshot(struct raft_link *l, uint64_t to,
 
 static bool open_messages(struct raft_link *l, uint64_t to, struct buf *out)
 {
-    if (l->out != NULL && l->out_to == to)
+    if (l->out != NULL && l->out_to == to && l->out_run == l->c->run)
         return true;
     if (l->out != NULL) {
         stream_set_ops(l->out, NULL, NULL);
@@ -669,6 +736,7 @@ static bool open_messages(struct raft_link *l, uint64_t to, struct buf *out)
         l->out = NULL;
     }
     l->out_to = to;
+    l->out_run = l->c->run;
     l->sent_len = 0;
     return begin_stream(l, STREAM_MESSAGES, to, out) == ERR_OK &&
            conn_open_uni_stream(l->conn, &out_ops, l, &l->out) == ERR_OK;
@@ -689,6 +757,7 @@ void links_send(struct consensus *c, const struct node_id *to, uint64_t id,
                                (struct slice){0});
         return;
     }
+    expect_packet(l);
     if (is_snapshot) {
         send_snapshot(l, id, message);
         return;
@@ -748,6 +817,7 @@ static void send_requests(struct raft_link *l)
             continue;
         if (conn_open_stream(l->conn, &response_ops, a, &a->stream) != ERR_OK)
             return; /* links_tick() tries again */
+        expect_packet(l);
         if (send_bytes(a->stream, &a->request))
             stream_finish(a->stream);
         buf_init(&a->request, SIZE_MAX);
@@ -781,28 +851,91 @@ enum err links_request(struct consensus *c, const struct node_id *to,
     list_push_back(&l->requests, &a->node);
     if (out != NULL)
         *out = a;
+    consensus_wake(c);
     if (has_conn(l))
         send_requests(l);
     return ERR_OK;
 }
 
-void links_tick(struct consensus *c)
+/* ---- periodic work --------------------------------------------------------*/
+
+static void retry_requests(struct raft_link *l)
 {
-    uint64_t now = loop_now_ms(c->cfg.loop);
-    struct raft_link *l;
-    size_t it = 0;
+    uint64_t now = loop_now_ms(l->c->cfg.loop);
 
-    while ((l = map_next(&c->links, &it, NULL)) != NULL) {
-        LIST_FOREACH (a, tmp, &l->requests) {
-            struct raft_request *pending =
-                LIST_ENTRY(a, struct raft_request, node);
+    LIST_FOREACH (it, tmp, &l->requests) {
+        struct raft_request *a = LIST_ENTRY(it, struct raft_request, node);
 
-            if (now >= pending->until_ms)
-                finish_request(pending, ERR_TIMEOUT, NULL);
-        }
-        if (!list_is_empty(&l->requests) && has_conn(l))
-            send_requests(l);
+        if (now >= a->until_ms)
+            finish_request(a, ERR_TIMEOUT, NULL);
     }
+    if ((l->is_dial_due || !list_is_empty(&l->requests)) && has_conn(l))
+        send_requests(l);
+}
+
+/* Probe the connection if both ends are voters. Otherwise close the connection once it is idle. */
+static void check_conn(struct raft_link *l, bool is_kept)
+{
+    uint64_t now = loop_now_ms(l->c->cfg.loop);
+
+    if (l->conn == NULL || !conn_is_open(l->conn))
+        return;
+    if (l->is_probed != is_kept)
+        conn_set_probe(l->conn, is_kept ? PROBE_MS : 0);
+    l->is_probed = is_kept;
+    if (is_kept && conn_heard_ms(l->conn) + PROBE_MS < now)
+        expect_packet(l);
+    if (!is_kept && now - l->used_ms > IDLE_MS && list_is_empty(&l->requests))
+        close_conn(l, RAFT_CLOSE_END, "idle");
+}
+
+static void connect_voters(struct consensus *c)
+{
+    for (size_t i = 0; i < c->state.servers_len; i++) {
+        const struct consensus_server *server = &c->servers[i];
+        const struct member_status *s =
+            server->role == CONSENSUS_VOTER
+                ? map_get(&c->statuses, &server->node)
+                : NULL;
+        struct raft_link *l;
+
+        if (!statuses_are_both_voters(c, s) || s == statuses_self(c))
+            continue;
+        l = get_link(c, &s->node);
+        if (l != NULL && (s->is_online || l->conn != NULL))
+            (void)has_conn(l);
+    }
+}
+
+/* Forget a node that is no longer a member. The link stays until its dial has ended. */
+static void drop_link(struct raft_link *l)
+{
+    fail_requests(l, ERR_UNREACHABLE);
+    close_conn(l, RAFT_CLOSE_FOREIGN, "not a member");
+    if (l->dial != NULL)
+        return;
+    map_remove(&l->c->links, &l->node);
+    free(l);
+}
+
+bool links_tick(struct consensus *c)
+{
+    bool is_busy = false;
+    struct raft_link *l;
+
+    connect_voters(c);
+    for (size_t it = 0; (l = map_next(&c->links, &it, NULL)) != NULL;) {
+        const struct member_status *s = map_get(&c->statuses, &l->node);
+
+        if (s == NULL) {
+            drop_link(l);
+            continue;
+        }
+        retry_requests(l);
+        check_conn(l, statuses_are_both_voters(c, s));
+        is_busy |= l->is_dial_due || !list_is_empty(&l->requests);
+    }
+    return is_busy;
 }
 
 /* ---- shutdown -------------------------------------------------------------*/

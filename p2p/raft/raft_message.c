@@ -1,5 +1,6 @@
 #include "raft/raft_message.h"
 
+#include <assert.h>
 #include <string.h>
 
 /* The version of libraft's encoding of a server list. */
@@ -311,4 +312,40 @@ void raft_clear_message(struct raft_message *m)
         raft_free(m->install_snapshot.data.base);
     }
     *m = (struct raft_message){0};
+}
+
+enum err raft_split_entries(struct raft_append_entries *a, unsigned len,
+                            struct raft_append_entries *first)
+{
+    struct raft_entry *entries;
+    const uint8_t *begin;
+    uint8_t *batch;
+    size_t bytes;
+
+    assert(len > 0 && len < a->n_entries);
+    /* read_entries() stores the data of the entries without gaps. */
+    begin = a->entries[0].buf.base;
+    bytes = (size_t)((const uint8_t *)a->entries[len].buf.base - begin);
+    entries = raft_calloc(len, sizeof *entries);
+    batch = raft_malloc(bytes);
+    if (entries == NULL || batch == NULL) {
+        raft_free(entries);
+        raft_free(batch);
+        return ERR_NOMEM;
+    }
+    memcpy(batch, begin, bytes);
+    for (unsigned i = 0; i < len; i++) {
+        entries[i] = a->entries[i];
+        entries[i].buf.base =
+            batch + ((const uint8_t *)a->entries[i].buf.base - begin);
+        entries[i].batch = batch;
+    }
+    *first = *a;
+    first->entries = entries;
+    first->n_entries = len;
+    a->prev_log_index += len;
+    a->prev_log_term = entries[len - 1].term;
+    a->n_entries -= len;
+    memmove(a->entries, a->entries + len, a->n_entries * sizeof *a->entries);
+    return ERR_OK;
 }

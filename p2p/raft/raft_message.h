@@ -31,3 +31,9 @@ ERR_RESULT enum err raft_put_message(struct buf *out,
 ERR_RESULT enum err raft_read_message(const uint8_t *bytes, size_t len,
                                       struct raft_message *out);
 void raft_clear_message(struct raft_message *m);
+
+/* Move the first `len` entries of a decoded message into `first`. Both are then valid messages that
+ * own their memory. Asserts that neither becomes empty. ERR_NOMEM */
+ERR_RESULT enum err raft_split_entries(struct raft_append_entries *a,
+                                       unsigned len,
+                                       struct raft_append_entries *first);

@@ -2,6 +2,8 @@
 
 #include <assert.h>
 
+#include "raft/raft_message.h"
+
 struct voters {
     const struct voters_config *cfg;
     const struct node_id *self;
@@ -48,7 +50,7 @@ static bool is_fit(const struct voters *v, const struct consensus_server *s)
 {
     const struct voter_view *m = find_member(v, &s->node);
 
-    return m != NULL && !m->is_leaving && !m->is_unfit &&
+    return m != NULL && !m->is_leaving && !m->is_unfit && !m->is_ephemeral &&
            m->offline_ms < v->cfg->replace_after_ms;
 }
 
@@ -57,10 +59,8 @@ static size_t wanted_voters(const struct voters *v)
 {
     size_t fit = 0;
 
-    for (size_t i = 0; i < v->servers_len; i++)
+    for (size_t i = 0; i < v->servers_len && fit < v->cfg->max; i++)
         fit += is_fit(v, &v->servers[i]);
-    if (fit > v->cfg->max)
-        fit = v->cfg->max;
     return fit % 2 == 1 ? fit : fit > 0 ? fit - 1 : 1;
 }
 
@@ -69,10 +69,11 @@ static size_t voters_at(const struct voters *v, uint32_t site)
     size_t len = 0;
 
     for (size_t i = 0; i < v->servers_len; i++) {
-        const struct voter_view *m = find_member(v, &v->servers[i].node);
+        const struct voter_view *m = v->servers[i].role == CONSENSUS_VOTER
+                                         ? find_member(v, &v->servers[i].node)
+                                         : NULL;
 
-        len += v->servers[i].role == CONSENSUS_VOTER && m != NULL &&
-               site != 0 && m->site == site;
+        len += m != NULL && site != 0 && m->site == site;
     }
     return len;
 }
@@ -109,6 +110,9 @@ static bool correct_list(const struct voters *v, struct server_change *out)
             return true;
         }
     }
+    /* The followers would reject a longer list. */
+    if (v->servers_len >= RAFT_MAX_SERVERS)
+        return false;
     for (size_t i = 0; i < v->members_len; i++) {
         const struct voter_view *m = &v->members[i];
 
@@ -176,7 +180,8 @@ static const struct consensus_server *worst_voter(const struct voters *v)
         if (s->role != CONSENSUS_VOTER || is_self(v, s) || m == NULL ||
             !can_spare(v, s))
             continue;
-        ms = m->is_leaving || m->is_unfit ? UINT64_MAX : m->offline_ms;
+        ms = m->is_leaving || m->is_unfit || m->is_ephemeral ? UINT64_MAX
+                                                             : m->offline_ms;
         if (worst == NULL || ms > worst_ms) {
             worst = s;
             worst_ms = ms;

@@ -24,6 +24,7 @@ struct voter_view {
     uint64_t offline_ms; /* how long it has been absent from Raft; 0: present */
     uint32_t site;       /* equal for nodes at one site; 0: unknown */
     bool is_leaving;
+    bool is_ephemeral; /* never becomes a voter */
     /* The member is a voter only while no other member can replace it. */
     bool is_unfit;
 };

@@ -103,12 +103,23 @@ static const struct node_id *next_member(size_t *it, void *arg)
     return m != NULL ? &m->id : NULL;
 }
 
-static bool is_connected(const struct node_id *id, void *arg)
+static bool get_member(const struct node_id *id, struct consensus_member *out,
+                       void *arg)
 {
     const struct node *n = ((struct node_kv *)arg)->node;
-    const struct peer *p = n->peers != NULL ? peers_get(n->peers, id) : NULL;
+    const struct cluster_member *m =
+        n->cluster.now != NULL ? members_get(n->cluster.now->members, id)
+                               : NULL;
 
-    return p != NULL && p->state == PEER_CONNECTED;
+    if (m != NULL)
+        *out = (struct consensus_member){.admitted_by = m->by,
+                                         .is_ephemeral = m->is_ephemeral};
+    return m != NULL;
+}
+
+static bool is_online(const struct node_id *id, void *arg)
+{
+    return node_is_online(((struct node_kv *)arg)->node, id);
 }
 
 /* A hash of the site's name, which is sufficient to distinguish sites. */
@@ -182,7 +193,8 @@ enum err node_kv_new(struct node *n, struct node_kv **out)
         .self = n->key.id,
         .program = "/proc/self/exe",
         .members = {.next = next_member,
-                    .is_connected = is_connected,
+                    .get = get_member,
+                    .is_online = is_online,
                     .site = site_of,
                     .find = find_member,
                     .quic = endpoint,

@@ -103,6 +103,14 @@ static const struct node_id *next_member(size_t *it, void *arg)
     return &fuzz_key((enum fuzz_role)(*it))->id;
 }
 
+static bool get_member(const struct node_id *id, struct consensus_member *out,
+                       void *arg)
+{
+    *out = (struct consensus_member){0};
+    return (flags & IS_NON_MEMBER) == 0 ||
+           node_id_equal(id, &fuzz_key(FUZZ_SELF)->id);
+}
+
 static struct quic *no_endpoint(void *arg)
 {
     return NULL;
@@ -138,11 +146,12 @@ static void run_stream(struct consensus *c, size_t piece)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
-    const struct consensus_config cfg = {
-        .loop = fuzz_loop(),
-        .self = fuzz_key(FUZZ_SELF)->id,
-        .dir = fuzz_dir(),
-        .members = {.next = next_member, .quic = no_endpoint}};
+    const struct consensus_config cfg = {.loop = fuzz_loop(),
+                                         .self = fuzz_key(FUZZ_SELF)->id,
+                                         .dir = fuzz_dir(),
+                                         .members = {.next = next_member,
+                                                     .get = get_member,
+                                                     .quic = no_endpoint}};
     struct consensus *c;
 
     if (len < 2)

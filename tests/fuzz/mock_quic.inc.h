@@ -289,6 +289,11 @@ void __wrap_conn_set_probe(struct conn *c, uint64_t ms)
 {
 }
 
+MOCK(conn_set_keep_alive);
+void __wrap_conn_set_keep_alive(struct conn *c, uint64_t ms)
+{
+}
+
 MOCK(conn_heard_ms);
 uint64_t __wrap_conn_heard_ms(const struct conn *c)
 {

@@ -1,0 +1,66 @@
+#include "raft/pacing.h"
+
+#define QUIET_PER_SERVER_MS 50
+#define QUIET_MIN_MS 1000
+#define QUIET_MAX_MS 2500
+
+static uint64_t clamp_ms(uint64_t ms, uint64_t min, uint64_t max)
+{
+    return ms < min ? min : ms > max ? max : ms;
+}
+
+uint64_t pacing_quiet_ms(size_t servers)
+{
+    return clamp_ms(servers * QUIET_PER_SERVER_MS, QUIET_MIN_MS, QUIET_MAX_MS);
+}
+
+uint64_t pacing_lost_ms(size_t servers)
+{
+    return 3 * pacing_quiet_ms(servers);
+}
+
+/* Each pause is as long as the silence before it, so the pauses double. */
+static bool is_retry_due(const struct pacing *p, uint64_t now_ms)
+{
+    uint64_t last_ms = p->sent_ms > p->silent_ms ? p->sent_ms : p->silent_ms;
+
+    return now_ms - last_ms >= clamp_ms(last_ms - p->silent_ms,
+                                        PACING_RETRY_FIRST_MS,
+                                        PACING_RETRY_MAX_MS);
+}
+
+bool pacing_allows(const struct pacing *p, const struct raft_append_entries *a,
+                   size_t servers, uint64_t now_ms)
+{
+    if (p->silent_ms != 0)
+        return is_retry_due(p, now_ms);
+    if (p->sent_ms == 0 || p->was_rejected ||
+        now_ms - p->sent_ms >= pacing_quiet_ms(servers))
+        return true;
+    /* The follower would reject entries that follow a dropped message. It rejects the next
+     * heartbeat instead, and libraft then sends all missing entries together. */
+    if (a->n_entries > 0)
+        return a->prev_log_index <= p->end;
+    return a->prev_log_index != p->end || a->leader_commit != p->commit;
+}
+
+void pacing_note_sent(struct pacing *p, const struct raft_append_entries *a,
+                      uint64_t now_ms)
+{
+    p->sent_ms = now_ms;
+    if (p->silent_ms == 0)
+        p->silent_ms = now_ms;
+    p->end = a->prev_log_index + a->n_entries;
+    p->commit = a->leader_commit;
+}
+
+void pacing_note_result(struct pacing *p,
+                        const struct raft_append_entries_result *r,
+                        uint64_t now_ms)
+{
+    p->was_rejected = r->rejected != 0;
+    /* A follower may acknowledge a message in several parts. */
+    p->silent_ms = p->was_rejected || r->last_log_index >= p->end ? 0 : now_ms;
+    if (!p->was_rejected && r->last_log_index > p->end)
+        p->end = r->last_log_index;
+}

@@ -1,0 +1,187 @@
+/* What this node knows of each member: its role, whether it is present, and its last response.
+ *
+ * Raft connects only the voters to each other, and the leader to every server. For all other
+ * members, the graph of links shows whether they are online. */
+#include <stdlib.h>
+
+#include "base/loop.h"
+#include "raft/consensus_int.h"
+#include "raft/pacing.h"
+
+#define RESPONSE_VALID_MS 5000
+#define RESPONSIVE_MS 2000
+/* A server that sends no Raft message for this long counts as offline. */
+#define SILENT_MS 5000
+
+static bool get_member(const struct consensus *c, const struct node_id *id,
+                       struct consensus_member *out)
+{
+    return c->is_in_cluster && c->cfg.members.get(id, out, c->cfg.members.arg);
+}
+
+struct member_status *consensus_member_status(struct consensus *c,
+                                              const struct node_id *id)
+{
+    struct member_status *s = map_get(&c->statuses, id);
+    struct consensus_member member;
+
+    if (s != NULL || !get_member(c, id, &member))
+        return s;
+    s = calloc(1, sizeof *s);
+    if (s == NULL || map_set(&c->statuses, id, s) != ERR_OK) {
+        free(s);
+        return NULL;
+    }
+    s->node = *id;
+    s->member = member;
+    return s;
+}
+
+static void drop_status(struct consensus *c, struct member_status *s)
+{
+    map_remove(&c->statuses, &s->node);
+    links_request_cancel(s->request);
+    free(s);
+}
+
+void statuses_clear(struct consensus *c)
+{
+    struct member_status *s;
+
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
+        drop_status(c, s);
+}
+
+bool status_has_responded(const struct member_status *s)
+{
+    return s->responded_ms != 0 &&
+           clock_mono_ms() - s->responded_ms < RESPONSE_VALID_MS;
+}
+
+bool status_has_flag(const struct member_status *s, enum raft_flag flag)
+{
+    return (s->flags & flag) != 0 &&
+           clock_mono_ms() - s->flags_ms < RESPONSE_VALID_MS;
+}
+
+bool status_is_voter(const struct member_status *s)
+{
+    return s != NULL && s->server_id != 0 && s->role == CONSENSUS_VOTER;
+}
+
+const struct member_status *statuses_self(const struct consensus *c)
+{
+    return map_get(&c->statuses, &c->cfg.self);
+}
+
+bool statuses_are_both_voters(const struct consensus *c,
+                              const struct member_status *s)
+{
+    return status_is_voter(s) && status_is_voter(statuses_self(c));
+}
+
+/* Does this node, as the leader, send the log to the member? */
+static bool is_follower(const struct consensus *c,
+                        const struct member_status *s)
+{
+    return c->state.is_leader && s->server_id != 0 &&
+           s->role != CONSENSUS_SPARE && !node_id_equal(&s->node, &c->cfg.self);
+}
+
+bool consensus_is_responsive(const struct consensus *c,
+                             const struct node_id *id)
+{
+    const struct member_status *s = map_get(&c->statuses, id);
+
+    if (node_id_equal(id, &c->cfg.self) ||
+        links_has_received(c, id, RESPONSIVE_MS))
+        return true;
+    if (s == NULL || statuses_are_both_voters(c, s))
+        return false;
+    if (is_follower(c, s))
+        return links_has_received(c, id, pacing_lost_ms(c->state.servers_len));
+    /* The graph is slower than a request to show that a member has died. */
+    if (s->has_failed && !c->state.has_leader)
+        return false;
+    return c->cfg.members.is_online(id, c->cfg.members.arg);
+}
+
+uint64_t status_absent_ms(const struct consensus *c,
+                          const struct member_status *s)
+{
+    uint64_t now = loop_now_ms(c->cfg.loop);
+    uint64_t offline_ms =
+        s->disconnected_ms > 0 ? now - s->disconnected_ms + 1 : 0;
+    uint64_t silent_ms = s->message_ms > 0 ? now - s->message_ms : 0;
+
+    if (status_has_flag(s, RAFT_FLAG_FAILED))
+        return UINT64_MAX;
+    return silent_ms > SILENT_MS && silent_ms > offline_ms ? silent_ms
+                                                           : offline_ms;
+}
+
+void consensus_resume(struct consensus *c, const struct member_status *s)
+{
+    if (s != NULL && c->frames != NULL && is_follower(c, s))
+        (void)!frames_send(
+            c->frames, FRAME_RESUME,
+            (struct slice){(const uint8_t *)&s->server_id, sizeof s->server_id},
+            (struct slice){0});
+}
+
+static void refresh_presence(struct consensus *c, struct member_status *s)
+{
+    bool was_online = s->is_online;
+
+    s->is_online = c->cfg.members.is_online(&s->node, c->cfg.members.arg);
+    if (s->is_online && !was_online)
+        consensus_resume(c, s);
+    if (consensus_is_responsive(c, &s->node))
+        s->disconnected_ms = 0;
+    else if (s->disconnected_ms == 0)
+        s->disconnected_ms = loop_now_ms(c->cfg.loop);
+}
+
+static void refresh_roles(struct consensus *c)
+{
+    const struct consensus_members *m = &c->cfg.members;
+    const struct node_id *id;
+    struct member_status *s;
+
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
+        s->server_id = 0;
+        if (!get_member(c, &s->node, &s->member))
+            drop_status(c, s);
+    }
+    for (size_t it = 0;
+         c->is_in_cluster && (id = m->next(&it, m->arg)) != NULL;)
+        (void)consensus_member_status(c, id);
+    for (size_t i = 0; i < c->state.servers_len; i++) {
+        s = map_get(&c->statuses, &c->servers[i].node);
+        if (s == NULL)
+            continue;
+        s->server_id = c->servers[i].id;
+        s->role = c->servers[i].role;
+    }
+}
+
+void statuses_refresh(struct consensus *c)
+{
+    struct member_status *s;
+    bool needs_presence;
+
+    refresh_roles(c);
+    /* A non-voter with a leader decides nothing about other members, so it does not walk the
+     * graph. */
+    needs_presence = !c->state.has_leader || status_is_voter(statuses_self(c));
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
+        if (needs_presence)
+            refresh_presence(c, s);
+        else
+            s->disconnected_ms = 0;
+        if (c->state.has_leader)
+            s->has_failed = false;
+        if (s->message_ms == 0 || !is_follower(c, s))
+            s->message_ms = loop_now_ms(c->cfg.loop);
+    }
+}
