@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/log.h"
 #include "base/loop.h"
 #include "base/text.h"
 #include "base/workers.h"
@@ -166,6 +167,8 @@ enum err node_open(const struct config *config, struct node **out,
 
     e = open_dir(n, em);
     if (e == ERR_OK)
+        e = node_provision_open(n, em);
+    if (e == ERR_OK)
         e = open_key(n, em);
     if (e == ERR_OK)
         e = open_loop(n, em);
@@ -191,6 +194,8 @@ enum err node_open(const struct config *config, struct node **out,
         e = node_p2p_open(n, em);
     if (e == ERR_OK)
         e = node_level_open(n);
+    if (e == ERR_OK)
+        e = node_provision_start(n);
     if (e != ERR_OK) {
         node_close(n);
         return e;
@@ -214,6 +219,7 @@ void node_close(struct node *n)
     transfers_free(n->transfers);
     node_relay_close(n);
     node_peers_close(n);
+    node_provision_close(n);
     node_cluster_close(n);
     store_close(n->store);
     node_access_close(n);
@@ -229,13 +235,21 @@ void node_close(struct node *n)
 _Static_assert(NODE_DOCS_PROTOCOLS == GOSSIP_PROTOCOLS + 1,
                "those of gossip, and that of syncs");
 
+static const char *const state_node_keys[] = {"@/", NULL};
+/* The entries of images stay when the node that added them is removed. */
+static const char *const image_node_keys[] = {
+    "node/@/", "drain/@/", "copy/*/*/@/", "lease/*/*/*/@/", NULL};
+
 /* The entry of a replica without that of its image would read as a deletion. The node
  * reports its replicas again. */
 static const struct docs_shared shared[] = {
     {.name = NODE_DOC_METADATA},
-    {.name = NODE_DOC_STATE},
+    {.name = NODE_DOC_STATE, .node_keys = state_node_keys},
     {.name = NODE_DOC_CONFIG},
-    {.name = NODE_DOC_IMAGES, .gives_way = true, .guarded_except = "copy/"}};
+    {.name = NODE_DOC_IMAGES,
+     .gives_way = true,
+     .guarded_except = "copy/",
+     .node_keys = image_node_keys}};
 
 bool node_trusts_image_writers(const struct node *n)
 {
@@ -254,6 +268,15 @@ bool node_trusts_image_writers(const struct node *n)
 static bool trusts_writers(void *arg)
 {
     return node_trusts_image_writers(arg);
+}
+
+static bool is_removed(const struct node_id *id, void *arg)
+{
+    const struct node *n = arg;
+
+    /* While the cluster changes, the documents and the member list do not match. */
+    return n->cluster.now != NULL && !n->cluster.is_changing &&
+           members_was_removed(n->cluster.now->members, id);
 }
 
 static enum err open_gossip(struct node *n)
@@ -292,6 +315,7 @@ enum err node_docs_open(struct node *n, struct errmsg *em)
     cfg.cluster_secret = node_cluster_secret(n);
     cfg.may_access = node_may_access_doc;
     cfg.values_indexed = node_access_resume;
+    cfg.is_removed = is_removed;
     cfg.access_arg = n;
     cfg.trusts_writers = trusts_writers;
     cfg.shared = shared;
@@ -389,14 +413,14 @@ static enum err replace_key(const char *path, const char *aside,
     return e;
 }
 
-static enum err renew_key(const char *dir, struct node_id *old_id,
-                          struct node_id *new_id,
+static enum err renew_key(const char *dir, const struct key *fresh,
+                          struct node_id *old_id,
                           char kept[static IDENTITY_OLD_SIZE],
                           struct errmsg *em)
 {
     char path[PATH_SIZE], aside[PATH_SIZE + IDENTITY_OLD_SIZE];
     char id[NODE_ID_SHORT_SIZE];
-    struct key old, fresh;
+    struct key old;
     enum err e;
 
     snprintf(path, sizeof path, "%s/key", dir);
@@ -408,11 +432,7 @@ static enum err renew_key(const char *dir, struct node_id *old_id,
     node_id_short(old_id, id);
     snprintf(kept, IDENTITY_OLD_SIZE, "key.old.%s", id);
     snprintf(aside, sizeof aside, "%s/%s", dir, kept);
-    key_generate(&fresh);
-    *new_id = fresh.id;
-    e = replace_key(path, aside, &fresh, em);
-    key_wipe(&fresh);
-    return e;
+    return replace_key(path, aside, fresh, em);
 }
 
 enum err identity_renew(const struct config *c, struct node_id *old_id,
@@ -421,12 +441,47 @@ enum err identity_renew(const struct config *c, struct node_id *old_id,
 {
     char dir[PATH_MAX];
     int lock = -1;
+    struct key fresh;
     enum err e = node_data_dir(c, dir, em);
 
+    key_generate(&fresh);
+    *new_id = fresh.id;
     if (e == ERR_OK)
         e = lock_dir(dir, &lock, em);
     if (e == ERR_OK)
-        e = renew_key(dir, old_id, new_id, kept, em);
+        e = renew_key(dir, &fresh, old_id, kept, em);
+    key_wipe(&fresh);
+    if (lock >= 0)
+        close(lock);
+    return e;
+}
+
+enum err identity_adopt(const char *dir, const struct key *key,
+                        struct errmsg *em)
+{
+    char path[PATH_SIZE], kept[IDENTITY_OLD_SIZE];
+    struct node_id old_id;
+    struct key old;
+    int lock = -1;
+    enum err e;
+
+    snprintf(path, sizeof path, "%s/key", dir);
+    e = key_load(path, &old, em);
+    if (e != ERR_OK)
+        return e == ERR_NOT_FOUND ? key_save(path, key, em) : e;
+    old_id = old.id;
+    key_wipe(&old);
+    if (node_id_equal(&old_id, &key->id))
+        return ERR_OK;
+    snprintf(path, sizeof path, "%s/cluster", dir);
+    if (access(path, F_OK) == 0)
+        return ERR_EXISTS;
+    e = lock_dir(dir, &lock, em);
+    if (e == ERR_OK)
+        e = renew_key(dir, key, &old_id, kept, em);
+    if (e == ERR_OK)
+        log_warn(LOG_NODE, "this node has a new key; its old key is in %s/%s",
+                 dir, kept);
     if (lock >= 0)
         close(lock);
     return e;
