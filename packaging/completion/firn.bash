@@ -92,6 +92,7 @@ _firn()
         cluster\ new) kind=nothing; options=" --reusable --ephemeral --expires --address --url --node --json --quiet --verbose --help " ;;
         cluster\ join) kind=nothing; options=" --address --code-file --url --node --json --quiet --verbose --help " ;;
         cluster\ invite) kind=nothing; options=" --reusable --ephemeral --expires --address --url --node --json --quiet --verbose --help " ;;
+        cluster\ prepare) kind=files; options=" --name --address --expires --ephemeral --url --node --json --quiet --verbose --help " ;;
         cluster\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         cluster\ remove) kind=nothing; options=" --keep-invitations --url --node --json --quiet --verbose --help " ;;
         cluster\ codes) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
@@ -202,6 +203,9 @@ _firn()
         cluster\ join:--code-file) kind=files ;;
         cluster\ invite:--expires) kind=nothing ;;
         cluster\ invite:--address) kind=nothing ;;
+        cluster\ prepare:--name) kind=nothing ;;
+        cluster\ prepare:--address) kind=nothing ;;
+        cluster\ prepare:--expires) kind=nothing ;;
         access:--withdraw) kind=nothing ;;
         login:--user|login:-u) kind=nothing ;;
         login:--fingerprint) kind=nothing ;;

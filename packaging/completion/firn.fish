@@ -277,6 +277,12 @@ complete -c firn -n '__firn_in cluster invite' -l reusable -s r -d 'admit any nu
 complete -c firn -n '__firn_in cluster invite' -l ephemeral -d 'admit nodes that expire when they stay offline'
 complete -c firn -n '__firn_in cluster invite' -l expires -x -d 'lifetime of the invitation (default 1h)'
 complete -c firn -n '__firn_in cluster invite' -l address -x -d 'address to put in the invitation; up to three'
+complete -c firn -n '__firn_at cluster ' -a prepare -d 'write the secrets for a cluster that starts from settings'
+complete -c firn -n '__firn_in cluster prepare' -l name -x -d 'name of the cluster (default firn)'
+complete -c firn -n '__firn_in cluster prepare' -l address -x -d 'address or host name of members; up to three'
+complete -c firn -n '__firn_in cluster prepare' -l expires -x -d 'lifetime of the invitations (default 365d)'
+complete -c firn -n '__firn_in cluster prepare' -l ephemeral -d 'also write an invitation for ephemeral members'
+complete -c firn -n '__firn_in cluster prepare' -F
 complete -c firn -n '__firn_at cluster ' -a ls -d 'list the nodes of the cluster'
 complete -c firn -n '__firn_at cluster ' -a remove -d 'remove nodes from the cluster'
 complete -c firn -n '__firn_in cluster remove' -l keep-invitations -d 'do not revoke the reusable invitations'
