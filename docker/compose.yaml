@@ -1,9 +1,9 @@
-# Three nodes and Prometheus on one machine. From the top folder of the repository:
+# Three nodes and Prometheus on one machine. docs/containers.md shows how to write the
+# secrets to docker/.env. For the first start, from the top folder of the repository:
 #
-#     echo "FIRN_CLUSTER_SECRET=$(openssl rand -hex 32)" >docker/.env
-#     docker compose -f docker/compose.yaml up --build --detach
+#     FIRN_BOOTSTRAP=true docker compose -f docker/compose.yaml up --detach --wait
 #
-# docs/containers.md explains it.
+# Then run the command again without FIRN_BOOTSTRAP.
 name: firn
 
 x-node: &node
@@ -18,8 +18,10 @@ x-node: &node
   # Running transfers get time to complete, as http.drain_timeout says.
   stop_grace_period: 60s
   environment: &settings
-    FIRN_CLUSTER_SECRET: ${FIRN_CLUSTER_SECRET:?put a secret of your own into docker/.env}
-    # The secret alone does not keep non-members from downloading files.
+    FIRN_CLUSTER_JOIN: ${FIRN_INVITATION:-}
+    # For an existing deployment with a shared secret instead of an invitation. The
+    # secret alone does not keep non-members from downloading files.
+    FIRN_CLUSTER_SECRET: ${FIRN_CLUSTER_SECRET:-}
     FIRN_ACCESS_PEERS: members
     # All nodes have this name, and each dials the others.
     FIRN_DISCOVERY_STATIC: firn:8421
@@ -36,6 +38,11 @@ services:
   firn1:
     <<: *node
     hostname: firn1
+    # Only one node may have the founder secret.
+    environment:
+      <<: *settings
+      FIRN_CLUSTER_FOUNDER: ${FIRN_FOUNDER:-}
+      FIRN_CLUSTER_BOOTSTRAP: ${FIRN_BOOTSTRAP:-false}
     ports: ["127.0.0.1:8420:8420"]
     volumes: ["firn1:/var/lib/firn"]
   firn2:

@@ -1,9 +1,10 @@
-# Three nodes in a cluster of Kubernetes:
+# Three nodes in Kubernetes. docs/containers.md shows how to write docker/.env.
 #
-#     kubectl create secret generic firn --from-literal=secret="$(openssl rand -hex 32)"
+#     kubectl create secret generic firn --from-env-file=docker/.env
+#     kubectl create configmap firn-bootstrap --from-literal=bootstrap=true
 #     kubectl apply -f docker/kubernetes.yaml
-#
-# docs/containers.md explains it.
+#     kubectl rollout status statefulset firn
+#     kubectl delete configmap firn-bootstrap
 apiVersion: v1
 kind: Service
 metadata:
@@ -53,15 +54,37 @@ spec:
       containers:
         - name: firn
           image: firn
+          # All pods have the same template, but only firn-0 may be the founder.
+          command:
+            - sh
+            - -c
+            - |
+              : "${FIRN_CLUSTER_JOIN:-${FIRN_CLUSTER_SECRET:?the Secret firn has no invitation}}"
+              [ "$POD_NAME" = firn-0 ] || unset FIRN_CLUSTER_FOUNDER
+              exec firnd
           ports:
             - {name: http, containerPort: 8420, protocol: TCP}
             - {name: p2p, containerPort: 8421, protocol: UDP}
             - {name: p2p-tcp, containerPort: 8421, protocol: TCP}
           env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+            - name: FIRN_CLUSTER_JOIN
+              valueFrom:
+                secretKeyRef: {name: firn, key: FIRN_INVITATION, optional: true}
+            - name: FIRN_CLUSTER_FOUNDER
+              valueFrom:
+                secretKeyRef: {name: firn, key: FIRN_FOUNDER, optional: true}
+            # This ConfigMap should exist only during the first start.
+            - name: FIRN_CLUSTER_BOOTSTRAP
+              valueFrom:
+                configMapKeyRef: {name: firn-bootstrap, key: bootstrap, optional: true}
+            # For an existing deployment with a shared secret instead of an invitation. The
+            # secret alone does not keep non-members from downloading files.
             - name: FIRN_CLUSTER_SECRET
               valueFrom:
-                secretKeyRef: {name: firn, key: secret}
-            # The secret alone does not keep non-members from downloading files.
+                secretKeyRef: {name: firn, key: secret, optional: true}
             - {name: FIRN_ACCESS_PEERS, value: members}
             - {name: FIRN_DISCOVERY_STATIC, value: "firn:8421"}
             # HTTP without TLS and tokens; the policy below says who reaches it.

@@ -19,6 +19,12 @@
 #   # If false, the node has no UDP socket and serves blobs over HTTP only:
 #   enabled: true
 
+# cluster:
+#   # The service joins a cluster with the invitation in /etc/firn/join, and becomes its
+#   # founder with the secret in /etc/firn/founder; see "firn help cluster prepare".
+#   # Set this to true for the first start of the founder only:
+#   bootstrap: false
+
 # peers:
 #   max_links: 32
 

@@ -1,0 +1,238 @@
+// Clusters that form from settings: cluster.join, cluster.founder and `firn cluster prepare`.
+
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+
+import { code, firn } from '../lib/cli.mjs';
+import { cli } from '../lib/kv.mjs';
+import { allHaveKeys, clusterOf, joinState, prepare, startNode } from '../lib/provision.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const BOOTSTRAP = '--cluster.bootstrap=true';
+const via = (...nodes) => `--discovery.static=${nodes.map((node) => node.p2p[0])}`;
+const startWith = (t, invitation, args = [], options = {}) =>
+  startNode(t, args, { env: { FIRN_CLUSTER_JOIN: invitation }, ...options });
+const startFounder = (t, prepared, args, options) =>
+  startNode(t, [`--cluster.founder_file=${prepared.founder_file}`, ...args], options);
+const run = (node, ...args) => firn(args, { url: node.url('') });
+const isListed = async (at, node) => (await clusterOf(at)).members.some((m) => m.id === node.id);
+const secretOf = (node) => readFileSync(join(node.dir, 'cluster'), 'utf8').match(/^secret (.*)/m)[1];
+
+describe('provisioning', { concurrency: 3 }, () => {
+  test('a node joins when its file appears and the inviting node returns', async (t) => {
+    const file = join(tempDir(t), 'invitation');
+    const [member, node] =
+      await Promise.all([startNode(t), startNode(t, [`--cluster.join_file=${file}`])]);
+    assert.equal((await clusterOf(member)).join, null);
+    const printed = (await run(member, 'cluster', 'new')).out;
+    await member.stop();
+
+    await joinState(node, 'joining', /Cannot read an invitation from .*No such file/);
+    assert.match((await run(node, 'status')).out, /not joined: Cannot read an invitation/);
+    assert.match((await run(node, 'cluster', 'ls')).err, /Not joined: Cannot read/);
+    assert.equal((await node.call('GET', '/readyz')).status, 503);
+    writeFileSync(file, printed.slice(0, 60));
+    await joinState(node, 'joining', /not a complete invitation/);
+    writeFileSync(file, printed);
+    await joinState(node, 'joining', /No member of the cluster responds/);
+
+    await member.restart({ samePort: true });
+    await joinState(node, 'joined');
+    await allHaveKeys([member, node]);
+    assert.equal((await node.call('GET', '/readyz')).status, 200);
+    assert.ok(!node.log.includes(printed.slice(30, 60)));
+  });
+
+  test('a waiting node refuses its neighbours and reveals no secret', async (t) => {
+    const prepared = await prepare(t);
+    const [node, neighbour] = await Promise.all([
+      startNode(t, [], { env: { FIRN_CLUSTER_JOIN: prepared.invitation,
+        FIRN_CLUSTER_FOUNDER: prepared.secret } }),
+      startNode(t)]);
+    await joinState(node, 'joining', /cluster\.bootstrap=true/);
+    const { hash } = await node.addBytes(Buffer.from('private'));
+    await assert.rejects(neighbour.fetch({ hash, peers: [node.peer] }));
+    const shown = JSON.stringify([await node.api('GET', '/config'), await node.api('GET', '/diag'),
+      await node.node(), node.log]);
+    for (const secret of [prepared.invitation, prepared.secret]) {
+      assert.ok(!shown.includes(secret.slice(-40)));
+    }
+    const shared = await run(node, 'config', 'set', '--all', `cluster.join=${prepared.invitation}`);
+    assert.notEqual(shared.code, code.ok);
+    assert.ok(!shared.err.includes(prepared.invitation));
+  });
+
+  test('a member ignores the setting, and stays out after leaving until it restarts', async (t) => {
+    const [member, other] = await Promise.all([startNode(t), prepare(t)]);
+    const node = await startWith(t, await cli(member, 'cluster', 'new', '--reusable'));
+    await joinState(node, 'joined');
+    await cli(node, 'cluster', 'leave');
+    await joinState(node, 'stopped', /has left/);
+    assert.equal((await clusterOf(node)).state, 'none');
+    await node.stop();
+    await node.restart();
+    await joinState(node, 'joined');
+
+    await node.stop();
+    const again = await startWith(t, other.invitation, [], { dir: node.dir });
+    await joinState(again, 'ignored', /another cluster/);
+    assert.equal((await clusterOf(again)).founder, member.id);
+    await again.stop();
+  });
+
+  test('an expired node rejoins while it runs; a removed one waits for a new invitation',
+    async (t) => {
+      const member = await startNode(t, ['--cluster.expire_after=1s', '--peers.ping_interval=500ms',
+        '--peers.dead_after=2s']);
+      const file = join(tempDir(t), 'invitation');
+      await cli(member, 'cluster', 'new');
+      writeFileSync(file, await cli(member, 'cluster', 'invite', '--reusable', '--ephemeral'));
+      const node = await startNode(t, [`--cluster.join_file=${file}`]);
+      await allHaveKeys([member, node]);
+      node.freeze(true);
+      try {
+        await until('the node has expired', async () => !await isListed(member, node));
+      } finally {
+        node.freeze(false);
+      }
+      await until('the node has rejoined', () => isListed(member, node));
+      await allHaveKeys([member, node]);
+
+      await until('the node is removed', async () =>
+        (await member.call('DELETE', `/api/v1/cluster/members/${node.id}`)).status < 300);
+      await joinState(node, 'stopped', /was removed/);
+      await until('the node logs an error', () => /error.*cannot join the cluster/i.test(node.log));
+      assert.equal(await isListed(member, node), false);
+      writeFileSync(file, await cli(member, 'cluster', 'invite'));
+      await joinState(node, 'joined');
+    });
+
+  test('a prepared cluster forms, and outlives the disk and the membership of its founder',
+    async (t) => {
+      const prepared = await prepare(t, '--name', 'fleet', '--ephemeral');
+      const founder = await startFounder(t, prepared, [BOOTSTRAP]);
+      const [second, third] = await Promise.all(
+        [1, 2].map(() => startWith(t, prepared.invitation, [via(founder)])));
+      await allHaveKeys([founder, second, third]);
+      assert.equal(founder.id, prepared.founder);
+      assert.equal((await clusterOf(second)).name, 'fleet');
+      await until('all three vote', async () => (await clusterOf(second)).keys.voters.length === 3);
+      await cli(founder, 'kv', 'set', 'colour', 'blue');
+      await founder.kill9();
+
+      const worker = await startWith(t, prepared.ephemeral, [via(second)]);
+      await joinState(worker, 'joined');
+      const late = await startWith(t, prepared.invitation, [via(worker)]);
+      await joinState(late, 'joining', /Only ephemeral members respond/);
+      await late.stop();
+
+      // The founder needs no valid invitation, and cluster.bootstrap does no harm.
+      for (const { id } of (await second.api('GET', '/cluster/invitations')).items) {
+        await cli(second, 'cluster', 'withdraw', id);
+      }
+      const returned = await startFounder(t, prepared, [BOOTSTRAP, via(worker, second)]);
+      await allHaveKeys([returned, second, third, worker]);
+      assert.equal(secretOf(returned), secretOf(second));
+      await until('the founder reads the old key', async () =>
+        (await run(returned, 'kv', 'get', 'colour')).out.trim() === 'blue');
+      await returned.kill9();
+
+      await cli(second, 'cluster', 'remove', prepared.founder);
+      const removed = await startFounder(t, prepared, [BOOTSTRAP, via(second)]);
+      await until('the founder has been refused often enough to have founded', async () =>
+        (await joinState(removed, 'joining', /was removed/)).failed_attempts > 3);
+      assert.equal(existsSync(join(removed.dir, 'cluster')), false);
+    });
+
+  test('an invitation does not found a cluster, and founding twice gives two clusters',
+    async (t) => {
+      const prepared = await prepare(t);
+      const used = await startNode(t);
+      await used.stop();
+      const [holder, first, second] = await Promise.all([
+        startWith(t, prepared.invitation, [BOOTSTRAP]),
+        startFounder(t, prepared, [BOOTSTRAP]),
+        startFounder(t, prepared, [BOOTSTRAP], { dir: used.dir })]);
+      await Promise.all([first, second].map((node) => joinState(node, 'joined')));
+      assert.equal(second.id, prepared.founder, 'an earlier key is replaced');
+      assert.notEqual(secretOf(first), secretOf(second));
+      await until('the holder has tried often enough to have founded', async () =>
+        (await joinState(holder, 'joining', /No address/)).failed_attempts > 3);
+      assert.notEqual(holder.id, prepared.founder);
+      await second.stop();
+    });
+
+  test('host names in an invitation work in the settings and on the command line', async (t) => {
+    const [probe, manual] = await Promise.all([startNode(t), startNode(t)]);
+    const port = probe.p2p[0].split(':')[1];
+    const prepared = await prepare(t, '--address', `localhost:${port}`);
+    const node = await startWith(t, prepared.invitation);
+    await probe.stop();
+    const founder = await startFounder(t, prepared, [BOOTSTRAP], { listen: probe.p2p[0] });
+    await joinState(node, 'joined');
+    await cli(manual, 'cluster', 'join', prepared.invitation);
+    await allHaveKeys([founder, node, manual]);
+  });
+
+  test('a new member learns the addresses of the others from the join response', async (t) => {
+    const alone = () => startNode(t, ['--relay.serve=none'], { discovery: [] });
+    const [founder, ...nodes] = await Promise.all([1, 2, 3, 4].map(alone));
+    const invitation = await cli(founder, 'cluster', 'new', '--reusable');
+    await Promise.all(nodes.map((node) =>
+      node.api('POST', '/cluster/join', { json: { code: invitation } })));
+    for (const [i, node] of nodes.entries()) {
+      await until('two new members are linked', () => node.isLinkedTo(nodes[(i + 1) % 3].id));
+    }
+  });
+
+  const old = releasedPrograms('6f22737');
+  test('a released member admits a node that joins from its settings', { skip: old.skip },
+    async (t) => {
+      const member = await startNode(t, [], { program: old.firnd });
+      const node = await startWith(t, await cli(member, 'cluster', 'new'));
+      await allHaveKeys([member, node]);
+    });
+});
+
+test('cluster prepare writes private files, and never overwrites them', async (t) => {
+  const dir = join(tempDir(t), 'secrets');
+  const done = await firn(['cluster', 'prepare', '--name', 'fleet', '--expires', '30d',
+    '--address', '192.0.2.1', '--ephemeral', dir]);
+  const names = ['founder', 'invitation', 'invitation-ephemeral'];
+  assert.equal(done.out, names.map((name) => `${join(dir, name)}\n`).join(''));
+  for (const name of names) assert.equal(statSync(join(dir, name)).mode & 0o777, 0o600);
+  const before = readFileSync(join(dir, 'founder'), 'utf8');
+  assert.match((await firn(['cluster', 'prepare', dir])).err, /already exists/);
+  assert.equal(readFileSync(join(dir, 'founder'), 'utf8'), before);
+
+  const empty = tempDir(t);
+  const long = `--address=${'a'.repeat(60)}.example`;
+  for (const wrong of [['--expires=0'], ['--expires=9999d'], ['--address=a b'], ['--address=a:0'],
+    ['--address=10.0.0.256'], ['--name='], [long, long]]) {
+    assert.equal((await firn(['cluster', 'prepare', ...wrong, empty])).code, code.usage, `${wrong}`);
+  }
+  assert.deepEqual(readdirSync(empty), []);
+});
+
+test('contradictory or malformed settings are refused without quoting a secret', async (t) => {
+  const { invitation, secret } = await prepare(t);
+  for (const [env, message] of [
+    [{ FIRN_CLUSTER_JOIN: invitation.slice(0, -5) }, /not a complete invitation/],
+    [{ FIRN_CLUSTER_JOIN: secret }, /not a complete invitation/],
+    [{ FIRN_CLUSTER_FOUNDER: invitation }, /not a complete founder secret/],
+    [{ FIRN_CLUSTER_JOIN_FILE: invitation }, /must name a file/],
+    [{ FIRN_CLUSTER_JOIN: invitation, FIRN_CLUSTER_JOIN_FILE: 'file' }, /not both/],
+    [{ FIRN_CLUSTER_JOIN: invitation, FIRN_CLUSTER_SECRET: 'sesame' }, /cannot be combined/],
+  ]) {
+    const got = spawnSync(process.env.FIRND, ['--check-config', `--data_dir=${tempDir(t)}`],
+      { env, encoding: 'utf8' });
+    assert.equal(got.status, 2);
+    assert.match(got.stderr, message);
+    assert.doesNotMatch(got.stderr, /[a-z2-7]{40}/i);
+  }
+});

@@ -1,0 +1,83 @@
+// The Compose file, the Kubernetes manifest and the cloud-init example, without their platforms:
+// real nodes get the environment and the files that the platform would give them.
+
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+
+import YAML from 'yaml';
+
+import { cli } from '../lib/kv.mjs';
+import { allHaveKeys, clusterOf, prepare, startNode } from '../lib/provision.mjs';
+import { tempDir } from '../lib/scope.mjs';
+
+const read = (path) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
+
+/** `values` is the content of docker/.env. */
+function composeNode(index, values, isFirstStart) {
+  const { services } = YAML.parse(read('docker/compose.yaml'), { merge: true });
+  const all = { ...values, ...isFirstStart && { FIRN_BOOTSTRAP: 'true' } };
+  return { env: Object.fromEntries(Object.entries(services[`firn${index + 1}`].environment)
+    .map(([name, value]) => [name,
+      value.replace(/\$\{(\w+):-(.*)\}/, (_, key, fallback) => all[key] ?? fallback)])) };
+}
+
+/** `values` is the content of the Secret. */
+function kubernetesNode(index, values, isFirstStart) {
+  const [container] = YAML.parseAllDocuments(read('docker/kubernetes.yaml'))
+    .map((document) => document.toJS())
+    .find(({ kind }) => kind === 'StatefulSet').spec.template.spec.containers;
+  const env = {};
+  for (const { name, value, valueFrom: from } of container.env) {
+    const found = from === undefined ? value
+      : from.fieldRef ? `firn-${index}`
+        : from.secretKeyRef ? values[from.secretKeyRef.key]
+          : isFirstStart ? 'true' : undefined;
+    if (found === undefined) assert.ok(Object.values(from)[0].optional, name);
+    else env[name] = found;
+  }
+  return { env, shell: container.command.at(-1).replace('exec firnd', 'exec "$0" "$@"') };
+}
+
+describe('deployments', { concurrency: 3 }, () => {
+  for (const [platform, node, secretKey] of [['Compose', composeNode, 'FIRN_CLUSTER_SECRET'],
+    ['Kubernetes', kubernetesNode, 'secret']]) {
+    test(`the nodes of ${platform} form a cluster with keys`, async (t) => {
+      const { invitation, secret, founder } = await prepare(t);
+      const values = { FIRN_INVITATION: invitation, FIRN_FOUNDER: secret };
+      const first = await startNode(t, ['--discovery.static='], node(0, values, true));
+      const others = await Promise.all([1, 2].map((i) => startNode(t,
+        [`--discovery.static=localhost:${first.p2p[0].split(':')[1]}`], node(i, values, true))));
+      await allHaveKeys([first, ...others]);
+      assert.deepEqual([first, ...others].map(({ id }) => id === founder), [true, false, false]);
+      assert.notEqual(node(0, values, false).env.FIRN_CLUSTER_BOOTSTRAP, 'true');
+    });
+
+    test(`a deployment of ${platform} with cluster.secret keeps working`, async (t) => {
+      const one = await startNode(t, ['--discovery.static='], node(0, { [secretKey]: 'sesame' }));
+      assert.equal((await clusterOf(one)).state, 'secret');
+    });
+  }
+
+  test('a machine from cloud-init joins with the credentials of the unit', async (t) => {
+    const member = await startNode(t);
+    const invitation = await cli(member, 'cluster', 'new');
+    const files = YAML.parse(read('examples/cloud-init.yaml').replace(/: INVITATION/, `: ${invitation}`))
+      .write_files;
+    const unit = read('packaging/firnd.service');
+    const dir = tempDir(t);
+    for (const [, name, fallback] of unit.matchAll(/^SetCredential=(.*?):(.*)$/gm)) {
+      writeFileSync(join(dir, name), fallback.replace('\\n', '\n'));
+    }
+    const options = { env: { CREDENTIALS_DIRECTORY: dir } };
+    const args = [`--config=${dir}/firn.yaml`, '--discovery.static='];
+    assert.equal((await clusterOf(await startNode(t, args, options))).join, null);
+
+    for (const [, name, path] of unit.matchAll(/^LoadCredential=(.*?):(.*)$/gm)) {
+      const file = files.find((one) => one.path === path);
+      if (file) writeFileSync(join(dir, name), file.content);
+    }
+    await allHaveKeys([member, await startNode(t, args, options)]);
+  });
+});
