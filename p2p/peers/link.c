@@ -80,7 +80,12 @@ static void give_frame(struct link *l, const struct node_frame *f)
         return;
     }
     pings_note_frame(&l->peers->pings, f);
-    peers_step(l->peers, &e);
+    /* A member sends no HELLO to a node that it has removed, only the records of the removal. The
+     * core would close the link for that. */
+    l->has_heard_hello |= f->type == NODE_MSG_HELLO;
+    if (l->has_heard_hello || f->type != NODE_MSG_MEMBERS ||
+        l->peers->cfg.members == NULL)
+        peers_step(l->peers, &e);
     if (f->type == NODE_MSG_MEMBERS && !l->is_over)
         cluster_hear(l, f);
 }

@@ -209,6 +209,7 @@ struct link {
     bool is_early;     /* UP waits until the rows are read */
     bool is_stranger;  /* UP waits until it has proved that it is a member */
     bool is_applicant; /* the same, and it dialled: see cluster.c */
+    bool has_heard_hello;
     bool has_sent_all; /* the list of members, when its sum was: */
     struct hash sent_sum;
     bool is_over;          /* closing: what arrives is ignored */

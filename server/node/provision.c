@@ -46,6 +46,7 @@ struct provision {
     size_t tried;
     enum join_refusal refusal; /* the most informative one */
     struct errmsg refusal_text;
+    struct node_id refused_by;
 };
 
 const char *provision_state_name(enum provision_state s)
@@ -263,13 +264,14 @@ static void end_founder_round(struct provision *p)
 }
 
 /* Any node can send a refusal. The attempts therefore stop only if this node's own member list
- * confirms the removal. */
+ * confirms the removal, or contains the refusing node. */
 static bool is_expelled(const struct provision *p)
 {
     const struct node *n = p->node;
 
     return p->refusal == JOIN_EXPELLED && n->cluster.now != NULL &&
-           members_was_expelled(n->cluster.now->members, &n->key.id);
+           (members_was_expelled(n->cluster.now->members, &n->key.id) ||
+            members_has(n->cluster.now->members, &p->refused_by));
 }
 
 static const char *explain_round(const struct provision *p)
@@ -318,6 +320,7 @@ static void on_response(const struct join_result *r, void *arg)
     if (r->refusal > p->refusal) {
         p->refusal = r->refusal;
         p->refusal_text = r->em;
+        p->refused_by = r->from->id;
     }
     dial_next(p);
 }

@@ -1,5 +1,6 @@
 /* links: firn_peers */
-/* Records of members, as another member sends them, and codes as people paste them. */
+/* Records of members, as another member sends them, and codes and founder secrets as people
+ * paste them. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,6 +13,7 @@ static void read_code(const uint8_t *data, size_t size)
 {
     char *text = malloc(size + 1);
     struct join_code code;
+    struct founder_secret founder;
     struct errmsg em = {0};
 
     if (text == NULL)
@@ -19,6 +21,7 @@ static void read_code(const uint8_t *data, size_t size)
     memcpy(text, data, size);
     text[size] = '\0';
     (void)!join_code_parse(text, &code, &em);
+    (void)!founder_secret_parse(text, &founder, &em);
     free(text);
 }
 

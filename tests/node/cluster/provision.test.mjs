@@ -87,12 +87,12 @@ describe('provisioning', { concurrency: 3 }, () => {
 
   test('an expired node rejoins while it runs; a removed one waits for a new invitation',
     async (t) => {
-      const member = await startNode(t, ['--cluster.expire_after=1s', '--peers.ping_interval=500ms',
-        '--peers.dead_after=2s']);
+      const fast = ['--peers.ping_interval=500ms', '--peers.dead_after=2s'];
+      const member = await startNode(t, ['--cluster.expire_after=1s', ...fast]);
       const file = join(tempDir(t), 'invitation');
       await cli(member, 'cluster', 'new');
       writeFileSync(file, await cli(member, 'cluster', 'invite', '--reusable', '--ephemeral'));
-      const node = await startNode(t, [`--cluster.join_file=${file}`]);
+      const node = await startNode(t, [`--cluster.join_file=${file}`, ...fast]);
       await allHaveKeys([member, node]);
       node.freeze(true);
       try {
@@ -111,6 +111,17 @@ describe('provisioning', { concurrency: 3 }, () => {
       writeFileSync(file, await cli(member, 'cluster', 'invite'));
       await joinState(node, 'joined');
     });
+
+  test('a node that was removed while it was offline learns of the removal', async (t) => {
+    const member = await startNode(t);
+    const node = await startWith(t, await cli(member, 'cluster', 'new', '--reusable'));
+    await allHaveKeys([member, node]);
+    await node.stop();
+    await cli(member, 'cluster', 'remove', '--keep-invitations', node.id);
+    await node.restart();
+    await joinState(node, 'stopped', /was removed/);
+    assert.equal((await clusterOf(node)).state, 'removed');
+  });
 
   test('a prepared cluster forms, and outlives the disk and the membership of its founder',
     async (t) => {
