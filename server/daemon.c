@@ -8,6 +8,7 @@
 #include "base/rng.h"
 #include "images/boot_profiles.h"
 #include "images/copies.h"
+#include "images/holders.h"
 #include "images/leases.h"
 #include "server/api/auth/login.h"
 #include "server/api/blobs/collection_open.h"
@@ -131,12 +132,34 @@ static void on_tag_found(const struct peers_match *at, size_t len, void *arg)
     copies_end_query(arg, found, len);
 }
 
+static bool is_source(const struct node_id *id, void *arg)
+{
+    return !node_id_equal(id, &((struct daemon *)arg)->node->key.id) &&
+           is_online(id, arg);
+}
+
+static void find_holders(const struct hash *h, struct lookup_options *out,
+                         void *arg)
+{
+    out->hints_len = image_holders(((struct daemon *)arg)->images, h, is_source,
+                                   arg, out->hints, LOOKUP_HINTS_MAX);
+}
+
 static void find_tag(const char *tag, struct copies_query *q, void *arg)
 {
-    struct peers *peers = ((struct daemon *)arg)->node->peers;
+    const struct daemon *d = arg;
+    struct peers_search search = {.options.reach = LOOKUP_MEMBERS};
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    const struct image *im = NULL;
+    bool is_fixed;
 
-    if (peers != NULL)
-        peers_find_name(peers, tag, COPIES_CONFIRM_MS, on_tag_found, q);
+    if (copies_parse_tag(tag, name, version))
+        im = catalogue_find(d->images, name, version, &is_fixed);
+    if (im != NULL)
+        find_holders(&im->hash, &search.options, arg);
+    if (d->node->peers != NULL)
+        peers_search_name(d->node->peers, tag, &search, COPIES_CONFIRM_MS,
+                          on_tag_found, q);
     else
         copies_end_query(q, NULL, 0);
 }
@@ -191,6 +214,8 @@ static enum err open_images(struct daemon *d)
 
     if (e == ERR_OK)
         e = catalogue_new(&cfg, &d->images);
+    if (e == ERR_OK)
+        d->node->catalogue = (struct node_catalogue){find_holders, d};
     profiles.catalogue = copies.catalogue = d->images;
     copies.labels = d->labels;
     if (e == ERR_OK)
@@ -382,6 +407,8 @@ void daemon_free(struct daemon *d)
     boot_profiles_free(d->profiles);
     copies_free(d->copies);
     d->copies = NULL; /* members may still query tags */
+    if (d->node != NULL)
+        d->node->catalogue = (struct node_catalogue){0};
     catalogue_free(d->images);
     free(d->labels);
 

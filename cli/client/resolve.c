@@ -172,6 +172,44 @@ static void merge_sent(struct cli *c, json_t *matches)
             json_array_remove(matches, i);
 }
 
+/* At most this many members are named for each reason. */
+#define MISSING_NAMED 8
+
+static void note_missing_for(struct cli *c, const json_t *missing,
+                             const char *reason, const char *heading)
+{
+    struct buf names;
+    const json_t *v;
+    size_t i, len = 0;
+
+    buf_init(&names, SIZE_MAX / 2);
+    json_array_foreach(missing, i, v)
+    {
+        const char *name = api_str(v, "name");
+
+        if (strcmp(api_str(v, "reason"), reason) != 0 || ++len > MISSING_NAMED)
+            continue;
+        (void)!buf_printf(&names, "%s%.*s", len > 1 ? ", " : "",
+                          *name != '\0' ? (int)strlen(name) : DIGITS,
+                          *name != '\0' ? name : api_str(v, "id"));
+    }
+    if (len > MISSING_NAMED)
+        (void)!buf_printf(&names, " and %zu more", len - MISSING_NAMED);
+    if (len > 0 && buf_add_u8(&names, 0) == ERR_OK)
+        cli_note(c, "The search is incomplete. %s: %s.", heading,
+                 (const char *)names.ptr);
+    buf_clear(&names);
+}
+
+void resolve_note_missing(struct cli *c, const json_t *response)
+{
+    const json_t *missing = json_object_get(response, "missing");
+
+    note_missing_for(c, missing, "unreachable", "These nodes are unreachable");
+    note_missing_for(c, missing, "no_response", "These nodes did not respond");
+    note_missing_for(c, missing, "not_asked", "These nodes were not asked");
+}
+
 static enum err choose_match(struct cli *c, const json_t *response,
                              struct resolved *out, struct errmsg *em)
 {
@@ -180,6 +218,7 @@ static enum err choose_match(struct cli *c, const json_t *response,
     size_t len = json_array_size(matches);
 
     if (len == 0) {
+        resolve_note_missing(c, response);
         err_set(em, "nothing on this node has this name or hash\n"
                     "`firn ls` lists files, `firn tags` lists tags, and `firn "
                     "images ls` lists images.");

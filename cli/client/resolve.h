@@ -47,3 +47,6 @@ ERR_RESULT enum err resolve_local(struct cli *c, const char *word,
 ERR_RESULT enum err resolve_each(struct cli *c, const struct opts *o,
                                  size_t from, const char *verb,
                                  cli_each_fn *fn);
+
+/* Name the members in the field `missing` of a response, if there are any. */
+void resolve_note_missing(struct cli *c, const json_t *response);

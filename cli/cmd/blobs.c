@@ -721,6 +721,8 @@ static enum err cmd_providers(struct cli *c, const struct opts *o,
         print_ids(items);
     else if (e == ERR_OK)
         e = print_providers(c, items);
+    if (e == ERR_OK)
+        resolve_note_missing(c, v);
     if (e == ERR_OK && json_array_size(items) == 0) {
         err_set(em, "no connected node has this file");
         e = ERR_NOT_FOUND;

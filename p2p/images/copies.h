@@ -57,7 +57,7 @@ struct copies_config {
     bool (*is_online)(const struct node_id *node, void *arg);
     /* Does `node` belong to the cluster? */
     bool (*is_member)(const struct node_id *node, void *arg);
-    /* Query the connected members for the blobs that they have under this tag. The callback
+    /* Query the other members for the blobs that they have under this tag. The callback
      * must call copies_end_query() exactly once, within COPIES_CONFIRM_MS. */
     void (*find_tag)(const char *tag, struct copies_query *q, void *arg);
     /* Returns the number of members including this node, or 0 if there is no member list. */

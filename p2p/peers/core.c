@@ -196,6 +196,8 @@ static void init_lists(struct core *c)
     list_init(&c->asked);
     list_init(&c->to_ask);
     list_init(&c->requests);
+    list_init(&c->lookups);
+    list_init(&c->forwards);
     map_init(&c->by_id, sizeof(struct node_id), SIZE_MAX);
     map_init(&c->conns, sizeof(uint64_t), SIZE_MAX);
     map_init(&c->asks, sizeof(struct record_key), CORE_ASKS_MAX);
@@ -258,6 +260,7 @@ void core_free(struct core *c)
         return;
     core_drop_asks(c);
     core_drop_requests(c);
+    core_drop_lookups(c);
     core_drop_conns(c);
     core_drop_table(c);
     map_clear(&c->asks);
@@ -305,6 +308,7 @@ static void on_offline(struct core *c)
     c->is_online = false;
     core_drop_asks(c);
     core_drop_requests(c);
+    core_drop_lookups(c);
     for (size_t i = 0; i < c->table_len; i++)
         core_cancel_dial(c, c->table[i]);
     core_drop_conns(c);
@@ -398,6 +402,16 @@ static void handle_event(struct core *c, const struct core_event *e)
     case CORE_FIND:
         core_on_find(c, e);
         break;
+    case CORE_END_LOOKUP:
+        core_end_lookup(c, e->request);
+        break;
+    case CORE_MATCHED:
+        core_on_matched(c, e);
+        break;
+    case CORE_REACH:
+    case CORE_REACH_FAILED:
+        core_on_reach(c, e);
+        break;
     case CORE_CLUSTER:
         core_on_cluster(c, e->cluster);
         break;
@@ -488,6 +502,7 @@ void core_check(const struct core *c)
     assert(c->dialling_len <= PEERS_MAX_DIALS);
     assert(list_len(&c->asked) + list_len(&c->to_ask) == c->asks.len);
     assert(list_len(&c->requests) == c->requests_len);
+    assert(list_len(&c->forwards) == c->forwards_len);
 }
 
 /* ---- steps --------------------------------------------------------------*/
@@ -513,6 +528,7 @@ static void do_due(struct core *c)
         tick(c);
     core_choose_mesh(c);
     core_dial_due(c);
+    core_poll_lookups(c);
     core_publish_due(c);
     core_offer_due(c);
     core_update_looking(c);
@@ -565,6 +581,8 @@ uint64_t core_next_ms(const struct core *c)
     next = sooner(next, c->dial_ms);
     next = sooner(next, c->own[RECORD_ADDRESSES].due_ms);
     next = sooner(next, c->own[RECORD_LINKS].due_ms);
+    if (!list_is_empty(&c->lookups) || c->forwards_len > 0)
+        next = sooner(next, c->lookups_ms);
     if (c->has_offers)
         next = sooner(next, c->offers_ms);
     if (c->is_mesh_stale)

@@ -13,6 +13,7 @@
 #pragma once
 
 #include "crypto/key.h"
+#include "peers/lookup.h"
 #include "peers/members.h"
 #include "peers/peer.h"
 #include "peers/peer_wire.h"
@@ -25,7 +26,9 @@ struct core;
 enum peer_right {
     PEER_SEES_GRAPH,
     PEER_SEES_ANNOUNCEMENTS,
-    PEER_SEES_NAMES /* in our queries, and in responses to its own */
+    PEER_SEES_NAMES, /* in our queries, and in responses to its own */
+    /* Every blob. The peer need not be connected: a member vouches for its membership. */
+    PEER_READS_AS_MEMBER
 };
 
 /* Must have no side effects. It may read the table of peers. */
@@ -79,9 +82,13 @@ enum core_event_kind {
     CORE_SAMPLE,      /* `conn`, `quality`, `heard_ms`: when the connection last
                          received anything */
     CORE_DEED,        /* `id`, `deed` */
-    CORE_ASK_HAVE,    /* `conn` (0: all), `request`, `hashes` */
+    CORE_ASK_HAVE,    /* `conn` (0: all), `request`, `hashes`, `lookup` */
     CORE_ANNOUNCE,    /* `haves`: announce them to all */
-    CORE_FIND,        /* `request`, `file_name`: ask all members */
+    CORE_FIND, /* `request`, `file_name`, `lookup`: ask the linked members */
+    CORE_END_LOOKUP,   /* `request`: its time is over */
+    CORE_MATCHED,      /* `request`, one of `haves`; NULL: undecided */
+    CORE_REACH,        /* `id`: open a temporary link, or keep it open */
+    CORE_REACH_FAILED, /* `id` */
     CORE_CLUSTER /* `cluster`: this node belongs to another one. NULL: the members
                          have changed */
 };
@@ -119,6 +126,8 @@ struct core_event {
     size_t len;
     struct slice file_name;
     const struct core_cluster *cluster;
+    /* Extends the query to a lookup, which ends in CORE_DO_LOOKED. May be NULL. */
+    const struct lookup_options *lookup;
 };
 
 enum core_action_kind {
@@ -137,10 +146,16 @@ enum core_action_kind {
     CORE_DO_LOOK,    /* `is_looking`: turn the search of discovery on or off */
     CORE_DO_HAVE,    /* `conn`, `request`, `hashes`: look, and answer by
                          core_answer_have() */
-    CORE_DO_HEARD,   /* `id`, `request`, `haves`: the answer of a peer */
-    CORE_DO_HOLDS,   /* `id`, `haves`: an announcement of a peer */
-    CORE_DO_PONG,    /* `conn`, `token` */
-    CORE_DO_FIND,    /* `conn`, `request`, `file_name`: a member asks; look, and
+    CORE_DO_HEARD, /* `id`, `request`, `haves`: the answer of a peer. `conn` is 0 if
+                         another member forwarded it */
+    CORE_DO_REACH, /* `id`, `addrs`: dial with NODE_ALPN; ends in CORE_UP or
+                         CORE_REACH_FAILED */
+    CORE_DO_MATCH, /* `request`, `file_name` or else one of `hashes`: check what
+                         `id` may see of it, and answer by CORE_MATCHED */
+    CORE_DO_LOOKED, /* `request`, `bytes`: an array of struct lookup_missing */
+    CORE_DO_HOLDS,  /* `id`, `haves`: an announcement of a peer */
+    CORE_DO_PONG,   /* `conn`, `token` */
+    CORE_DO_FIND,   /* `conn`, `request`, `file_name`: a member asks; look, and
                          answer by core_answer_find() */
     CORE_DO_FOUND /* `conn`, `id`, `request`, `matches`: the answer of a peer */
 };
@@ -165,7 +180,7 @@ struct core_action {
     struct addr addrs[PEER_MAX_ADDRS];
     size_t addrs_len;
     uint64_t request, token;
-    size_t begin, end;         /* SEND: in core_actions.bytes */
+    size_t begin, end;         /* SEND, LOOKED: in core_actions.bytes */
     const struct hash *hashes; /* borrowed until the next step */
     const struct node_have *haves;
     const struct node_match *matches; /* names are borrowed from the frame, as
@@ -216,6 +231,9 @@ const struct peer *core_next_peer(const struct core *c, size_t *it);
 const struct records *core_records(const struct core *c);
 const struct holders *core_holders(const struct core *c);
 bool core_is_banned(const struct core *c, const struct node_id *id);
+/* With cluster.secret and more peers than links: is this a node that may be a member, but that has
+ * no link to prove it? */
+bool core_is_unproven(const struct core *c, const struct node_id *id);
 
 struct core_stats {
     uint64_t peers[PEER_STATES]; /* gauges, as `banned` */

@@ -186,6 +186,8 @@ static enum err read_have(struct core *c, struct core_conn *conn,
     for (size_t i = 0; i < len; i++)
         c->haves[i].hash = r->hashes[i];
     note_haves(c, conn, len, CORE_DO_HEARD, request);
+    core_lookup_response(c, conn, request,
+                         len == 1 && c->haves[0].state == NODE_HAVE_WHOLE);
     return ERR_OK;
 }
 
@@ -233,6 +235,15 @@ static bool has_blobs(const struct core_conn *conn)
     return (conn->capabilities & NODE_CAP_HAVE) != 0;
 }
 
+bool core_takes_question(const struct core *c, const struct core_conn *conn,
+                         enum node_msg_type type)
+{
+    if (type == NODE_MSG_HAVE_ASK)
+        return has_blobs(conn);
+    return (conn->capabilities & NODE_CAP_FIND) != 0 &&
+           core_may(c, conn, PEER_SEES_NAMES);
+}
+
 void core_on_ask_have(struct core *c, const struct core_event *e)
 {
     struct core_conn *only = e->conn == 0 ? NULL : core_conn(c, e->conn);
@@ -253,6 +264,8 @@ void core_on_ask_have(struct core *c, const struct core_event *e)
             c, conn, begin, NODE_MSG_HAVE_ASK,
             node_write_have_ask(&c->out->bytes, e->request, e->hashes, e->len));
     }
+    if (e->lookup != NULL)
+        core_begin_lookup(c, e);
 }
 
 static void send_announce(struct core *c, const struct node_have *haves,
@@ -357,6 +370,7 @@ static enum err read_found(struct core *c, struct core_conn *conn,
         a->matches = c->matches;
         a->len = len;
     }
+    core_lookup_response(c, conn, request, len > 0);
     return ERR_OK;
 }
 
@@ -366,12 +380,13 @@ void core_on_find(struct core *c, const struct core_event *e)
         const struct core_conn *conn = LIST_ENTRY(it, struct core_conn, node);
         size_t begin = core_begin(c);
 
-        if ((conn->capabilities & NODE_CAP_FIND) != 0 &&
-            core_may(c, conn, PEER_SEES_NAMES))
+        if (core_takes_question(c, conn, NODE_MSG_FIND))
             core_send(
                 c, conn, begin, NODE_MSG_FIND,
                 node_write_find(&c->out->bytes, e->request, &e->file_name));
     }
+    if (e->lookup != NULL)
+        core_begin_lookup(c, e);
 }
 
 /* ---- all frames ---------------------------------------------------------*/
@@ -441,6 +456,7 @@ static reader *const readers[NODE_MSG_TYPE_END] = {
     [NODE_MSG_ANNOUNCE] = read_announce,  [NODE_MSG_ERROR] = read_error,
     [NODE_MSG_MEMBER] = core_read_member, [NODE_MSG_FIND] = read_find,
     [NODE_MSG_FOUND] = read_found,        [NODE_MSG_MEMBERS] = read_members,
+    [NODE_MSG_QUERY] = core_read_query,   [NODE_MSG_REPORT] = core_read_report,
 };
 
 void core_on_frame(struct core *c, const struct core_event *e)

@@ -6,6 +6,9 @@
  *   core_links.c    connections, and the state of a peer that follows from them
  *   core_frames.c   frames of peers; which peer has which blob, by hash or name
  *   core_records.c  records: our own, and those that neighbours pass on
+ *   core_lookup.c   queries of this node to unlinked members
+ *   core_forward.c  such queries of other members
+ *   core_reach.c    temporary links
  *   clones.c        two nodes with one key
  *
  * Thread: the core's. */
@@ -61,6 +64,20 @@ struct core_process {
     uint64_t since; /* core.ups when it replaced another process */
 };
 
+/* Temporary links to a peer. Each field is a time; 0: never. */
+struct core_reach {
+    uint64_t dial_ms; /* a dial began, and the peer has sent no proof since */
+    uint64_t failed_ms, outsider_ms; /* the dial failed; the proof was wrong */
+};
+
+/* A blob for which unlinked members were recently asked. */
+#define CORE_RECENT 128
+struct core_recent {
+    struct hash key;
+    uint64_t asked_ms, cached_ms; /* when, and for how long the result counts */
+    uint64_t tree_ms;             /* when the last tree started; 0: never */
+};
+
 struct core_peer {
     struct peer p;
     struct core_process processes[CORE_PROCESSES]; /* the newest first */
@@ -81,6 +98,7 @@ struct core_peer {
     bool is_handover;  /* the greeted connection was replaced by another one,
                          whose HELLO is on its way */
     uint64_t dial_end_ms;
+    struct core_reach reach;
     uint64_t connected_ms, lost_ms, resolve_ms, unwanted_ms, reputation_ms;
     uint64_t tokens, tokens_ms; /* frames it may send, in thousandths */
     uint32_t over;              /* frames ignored since the tokens were full */
@@ -161,6 +179,13 @@ struct core {
     struct hash hashes[NODE_LIST_MAX];
     struct node_have haves[NODE_LIST_MAX];
     struct node_match matches[NODE_MATCHES_MAX];
+
+    struct list lookups, forwards; /* struct core_lookup, core_forward */
+    size_t forwards_len;
+    uint64_t lookups_ms; /* when both lists are polled next */
+    uint64_t last_query; /* request number of QUERY */
+    uint64_t trees_ms;   /* when the token bucket of the trees is full again */
+    struct core_recent recent[CORE_RECENT];
 
     uint64_t steps; /* counted in builds that check them */
     struct core_stats stats;
@@ -313,6 +338,9 @@ void core_malformed(struct core *c, struct core_conn *conn, uint64_t type);
 void core_on_ask_have(struct core *c, const struct core_event *e);
 void core_on_announce(struct core *c, const struct core_event *e);
 void core_on_find(struct core *c, const struct core_event *e);
+/* May this link receive a query of this type, HAVE_ASK or FIND? */
+bool core_takes_question(const struct core *c, const struct core_conn *conn,
+                         enum node_msg_type type);
 /* Forget old questions, or all. */
 void core_expire_requests(struct core *c);
 void core_drop_requests(struct core *c);
@@ -326,6 +354,55 @@ enum err core_read_ask(struct core *c, struct core_conn *conn,
                        const struct node_frame *f);
 enum err core_read_record(struct core *c, struct core_conn *conn,
                           const struct node_frame *f);
+
+/* ---- core_lookup.c ------------------------------------------------------*/
+
+/* The query of `e` was just sent to the links. */
+void core_begin_lookup(struct core *c, const struct core_event *e);
+void core_end_lookup(struct core *c, uint64_t request);
+/* HAVE or FOUND arrived. This may close the connection. */
+void core_lookup_response(struct core *c, struct core_conn *conn,
+                          uint64_t request, bool is_found);
+void core_lookup_report(struct core *c, const struct core_conn *conn,
+                        const struct node_results *r);
+/* Advance the lookups and the forwarded queries, if it is time; or free them without actions. */
+void core_poll_lookups(struct core *c);
+void core_drop_lookups(struct core *c);
+
+/* ---- core_forward.c -----------------------------------------------------*/
+
+/* The link to a member that accepts QUERY, or NULL. */
+struct core_conn *core_query_link(const struct core *c,
+                                  const struct node_id *id);
+/* ERR_PROTO: malformed. */
+enum err core_read_query(struct core *c, struct core_conn *conn,
+                         const struct node_frame *frame);
+enum err core_read_report(struct core *c, struct core_conn *conn,
+                          const struct node_frame *frame);
+/* CORE_MATCHED. */
+void core_on_matched(struct core *c, const struct core_event *e);
+void core_poll_forwards(struct core *c);
+void core_drop_forwards(struct core *c);
+
+/* ---- core_reach.c -------------------------------------------------------*/
+
+/* Is this another member? With cluster.secret: has it not been shown to be a non-member? */
+bool core_may_be_member(const struct core *c, const struct node_id *id);
+/* Did the peer recently send a wrong proof? */
+bool core_is_outsider(const struct core *c, const struct core_peer *cp);
+/* Open a temporary link, or postpone the closing of the existing one. */
+void core_reach(struct core *c, struct core_peer *cp);
+bool core_is_reaching(const struct core *c, const struct core_peer *cp);
+/* Does the mesh want a link that it has lost or cannot open? */
+bool core_is_mesh_failing(const struct core *c, const struct core_peer *cp);
+/* The same, or a temporary link recently failed. */
+bool core_has_failed(const struct core *c, const struct core_peer *cp);
+/* Close a temporary link early, if this node has too many links. */
+void core_release_link(struct core *c, struct core_peer *cp);
+/* CORE_REACH, CORE_REACH_FAILED. */
+void core_on_reach(struct core *c, const struct core_event *e);
+/* MEMBER arrived, and was checked. */
+void core_note_proof(struct core *c, struct core_peer *cp);
 
 /* ---- core_records.c -----------------------------------------------------*/
 

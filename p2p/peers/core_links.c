@@ -465,6 +465,7 @@ enum err core_read_member(struct core *c, struct core_conn *conn,
         return e;
     cp->proof = got;
     check_proof(c, cp);
+    core_note_proof(c, cp);
     return ERR_OK;
 }
 

@@ -24,7 +24,6 @@ struct name_question {
     struct finding *at;
     size_t len, cap;
     peers_matches_fn *done;
-    void *arg;
 };
 
 void find_heard(struct peers *p, const struct core_action *a)
@@ -97,13 +96,22 @@ static void notify_matches(struct question *question, bool is_over)
         for (size_t i = 0; i < q->len; i++)
             if (q->at[i].place == place)
                 add_finding(question->peers, out, &len, &q->at[i]);
-    q->done(out, len, q->arg);
+    q->done(out, len, question->arg);
     free(out);
     free(q->at);
 }
 
 void peers_find_name(struct peers *p, const char *name, uint64_t timeout_ms,
                      peers_matches_fn *done, void *arg)
+{
+    static const struct peers_search links = {.options.reach = LOOKUP_LINKS};
+
+    peers_search_name(p, name, &links, timeout_ms, done, arg);
+}
+
+void peers_search_name(struct peers *p, const char *name,
+                       const struct peers_search *search, uint64_t timeout_ms,
+                       peers_matches_fn *done, void *arg)
 {
     struct name_question *q = calloc(1, sizeof *q);
     struct core_event e = {.kind = CORE_FIND,
@@ -113,9 +121,10 @@ void peers_find_name(struct peers *p, const char *name, uint64_t timeout_ms,
         q->question.type = NODE_MSG_FIND;
         q->question.notify = notify_matches;
         q->done = done;
-        q->arg = arg;
+        q->question.arg = arg;
     }
-    if (q == NULL || question_ask(p, &q->question, &e, timeout_ms) != ERR_OK) {
+    if (q == NULL ||
+        question_ask(p, &q->question, &e, search, timeout_ms) != ERR_OK) {
         free(q);
         done(NULL, 0, arg);
     }

@@ -18,7 +18,6 @@ struct holders_question {
     size_t len, cap;
     size_t told; /* of them, to `heard` */
     peers_holders_fn *heard, *done;
-    void *arg;
 };
 
 /* Each connection answers once, so there are no more answers to each question about a blob
@@ -54,10 +53,10 @@ static void notify_holders(struct question *question, bool is_over)
 
     q->told = q->len;
     if (q->heard != NULL && begin < q->len)
-        q->heard(q->at + begin, q->len - begin, q->arg);
+        q->heard(q->at + begin, q->len - begin, question->arg);
     if (!is_over)
         return;
-    q->done(q->at, q->len, q->arg);
+    q->done(q->at, q->len, question->arg);
     free(q->at);
 }
 
@@ -74,10 +73,10 @@ void peers_ask_holders(struct peers *p, const struct peers_question *question)
         q->hashes = question->len;
         q->heard = question->heard;
         q->done = question->done;
-        q->arg = question->arg;
+        q->question.arg = question->arg;
     }
-    if (q == NULL ||
-        question_ask(p, &q->question, &e, question->timeout_ms) != ERR_OK) {
+    if (q == NULL || question_ask(p, &q->question, &e, &question->search,
+                                  question->timeout_ms) != ERR_OK) {
         free(q);
         question->done(NULL, 0, question->arg);
     }
@@ -158,7 +157,7 @@ void peers_resume_answers(struct peers *p)
     }
 }
 
-static void read_item(const struct store_item *item, struct node_have *out)
+void have_from_item(const struct store_item *item, struct node_have *out)
 {
     if (item->complete) {
         out->state = NODE_HAVE_WHOLE;
@@ -179,7 +178,7 @@ static void on_stat(enum err e, const struct store_item *items, size_t len,
     struct have_answer *an = at->answer;
 
     if (e == ERR_OK && len == 1)
-        read_item(&items[0], &at->have);
+        have_from_item(&items[0], &at->have);
     if (--an->left == 0)
         end_answer(an);
 }

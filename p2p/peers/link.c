@@ -31,6 +31,7 @@ struct peer_dial {
     struct node_id id;
     struct dial *dial; /* NULL: it could not be started */
     bool is_node;
+    bool is_temporary;  /* CORE_DO_REACH */
     struct defer defer; /* reports that */
     enum err err;
 };
@@ -530,7 +531,8 @@ static void log_dial_failure(const struct peer_dial *d, enum err e,
 static void on_dial_failed(struct peers *p, const struct peer_dial *d,
                            enum err e, const char *text)
 {
-    struct core_event ev = {.kind = CORE_DIAL_FAILED,
+    struct core_event ev = {.kind = d->is_temporary ? CORE_REACH_FAILED
+                                                    : CORE_DIAL_FAILED,
                             .id = d->id,
                             .err = e,
                             .text = text != NULL ? text : err_text(e)};
@@ -602,6 +604,7 @@ void dial_start(struct peers *p, const struct core_action *a)
     d->peers = p;
     d->id = a->id;
     d->is_node = a->is_node;
+    d->is_temporary = a->kind == CORE_DO_REACH;
     list_push_back(&p->dials, &d->node);
     d->err = begin_dial(p, d, a);
     if (d->err == ERR_OK)
@@ -628,7 +631,7 @@ void dial_stop(struct peers *p, const struct node_id *id)
     LIST_FOREACH (it, tmp, &p->dials) {
         struct peer_dial *d = LIST_ENTRY(it, struct peer_dial, node);
 
-        if (node_id_equal(&d->id, id))
+        if (!d->is_temporary && node_id_equal(&d->id, id))
             drop_dial(p, d);
     }
 }

@@ -466,6 +466,100 @@ enum err node_read_found(const struct node_frame *f, uint64_t *request,
     return ERR_OK;
 }
 
+_Static_assert(sizeof(struct node_branch) == NODE_ID_LEN + 2 &&
+                   _Alignof(struct node_branch) == 1,
+               "a tree is borrowed from the bytes of its frame");
+
+size_t node_branch_len(const struct node_branch *b)
+{
+    return (size_t)b->below[1] << 8 | b->below[0];
+}
+
+/* Do the branches at the top of this tree fill it exactly? */
+static bool is_forest(const struct node_branch *tree, size_t len)
+{
+    size_t i = 0;
+
+    while (i < len)
+        i += 1 + node_branch_len(&tree[i]);
+    return i == len;
+}
+
+static bool take_tree(struct cursor *c, struct node_query *q)
+{
+    struct slice bytes;
+    uint64_t len;
+
+    if (!field_number(c, NODE_TREE_MAX, &len) ||
+        !cursor_slice(c, (size_t)len * sizeof *q->tree, &bytes))
+        return false;
+    q->tree = (const struct node_branch *)bytes.ptr;
+    q->tree_len = (size_t)len;
+    for (size_t i = 0; i < q->tree_len; i++) {
+        size_t below = node_branch_len(&q->tree[i]);
+
+        if (below >= q->tree_len - i || !is_forest(&q->tree[i + 1], below))
+            return false;
+    }
+    return true;
+}
+
+enum err node_read_query(const struct node_frame *f, struct node_query *out)
+{
+    struct node_query q = {0};
+    struct slice path;
+    struct cursor c;
+    uint64_t len;
+
+    open_body(&c, f);
+    if (!cursor_varint(&c, &q.request) || !take_file_name(&c, &q.name) ||
+        (q.name.len == 0 && !cursor_bytes(&c, q.hash.b, sizeof q.hash.b)) ||
+        !field_number(&c, NODE_PATH_MAX, &len) || len == 0 ||
+        !cursor_slice(&c, (size_t)len * sizeof *q.path, &path) ||
+        !take_tree(&c, &q))
+        return ERR_PROTO;
+    q.path = (const struct node_id *)path.ptr;
+    q.path_len = (size_t)len;
+    *out = q;
+    return ERR_OK;
+}
+
+static bool take_result(struct cursor *c, struct node_result *out)
+{
+    uint8_t withheld;
+    uint64_t len;
+
+    out->have = (struct node_have){0};
+    if (!cursor_bytes(c, out->id.b, sizeof out->id.b) ||
+        !cursor_u8(c, &withheld) || withheld > 1 ||
+        !take_state(c, &out->have) || !field_number(c, NODE_RESULT_ADDRS, &len))
+        return false;
+    out->is_withheld = withheld == 1;
+    out->addrs_len = (size_t)len;
+    for (size_t i = 0; i < out->addrs_len; i++)
+        if (!field_addr(c, &out->addrs[i]))
+            return false;
+    return true;
+}
+
+enum err node_read_report(const struct node_frame *f, struct node_results *out)
+{
+    struct cursor c;
+    uint64_t count;
+    uint8_t last;
+
+    open_body(&c, f);
+    if (!cursor_varint(&c, &out->request) || !cursor_u8(&c, &last) ||
+        last > 1 || !take_count(&c, &count))
+        return ERR_PROTO;
+    out->is_last = last == 1;
+    out->len = (size_t)count;
+    for (size_t i = 0; i < out->len; i++)
+        if (!take_result(&c, &out->at[i]))
+            return ERR_PROTO;
+    return ERR_OK;
+}
+
 /* ---- writing ------------------------------------------------------------*/
 
 static void put_u64le(struct field_writer *f, uint64_t v)
@@ -694,6 +788,45 @@ enum err node_write_found(struct buf *b, uint64_t request,
         field_put_u8(&f, m[i].is_sequence);
         field_put_varint(&f, m[i].size);
         put_file_name(&f, &m[i].name);
+    }
+    return end_frame(&f);
+}
+
+enum err node_write_query(struct buf *b, const struct node_query *q)
+{
+    struct field_writer f;
+
+    assert(q->path_len >= 1 && q->path_len <= NODE_PATH_MAX);
+    assert(q->tree_len <= NODE_TREE_MAX);
+    begin_frame(&f, b, NODE_MSG_QUERY);
+    field_put_varint(&f, q->request);
+    put_file_name(&f, &q->name);
+    if (q->name.len == 0)
+        field_put_bytes(&f, q->hash.b, sizeof q->hash.b);
+    field_put_varint(&f, q->path_len);
+    field_put_bytes(&f, q->path, q->path_len * sizeof *q->path);
+    field_put_varint(&f, q->tree_len);
+    field_put_bytes(&f, q->tree, q->tree_len * sizeof *q->tree);
+    return end_frame(&f);
+}
+
+enum err node_write_report(struct buf *b, uint64_t request, bool is_last,
+                           const struct node_result *r, size_t len)
+{
+    struct field_writer f;
+
+    begin_frame(&f, b, NODE_MSG_REPORT);
+    field_put_varint(&f, request);
+    field_put_u8(&f, is_last);
+    put_count(&f, len);
+    for (size_t i = 0; i < len; i++) {
+        assert(r[i].addrs_len <= NODE_RESULT_ADDRS);
+        field_put_bytes(&f, r[i].id.b, sizeof r[i].id.b);
+        field_put_u8(&f, r[i].is_withheld);
+        put_state(&f, &r[i].have);
+        field_put_varint(&f, r[i].addrs_len);
+        for (size_t k = 0; k < r[i].addrs_len; k++)
+            field_put_addr(&f, &r[i].addrs[k]);
     }
     return end_frame(&f);
 }

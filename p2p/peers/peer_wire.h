@@ -42,14 +42,16 @@
     X(11, MEMBER, "member")    /* proof that the sender knows the secret */    \
     X(12, FIND, "find")        /* which blobs have this name? */               \
     X(13, FOUND, "found")      /* the answer */                                \
-    X(14, MEMBERS, "members")  /* records of members.h */
+    X(14, MEMBERS, "members")  /* records of members.h */                      \
+    X(15, QUERY, "query")      /* HAVE_ASK or FIND, forwarded along a tree */  \
+    X(16, REPORT, "report")    /* the results of a branch of that tree */
 
 enum node_msg_type {
 #define NODE_MSG_ENUM(number, name, text) NODE_MSG_##name = (number),
     NODE_MSG_TYPES(NODE_MSG_ENUM)
 #undef NODE_MSG_ENUM
 };
-#define NODE_MSG_TYPE_END 15 /* one more than the highest */
+#define NODE_MSG_TYPE_END 17 /* one more than the highest */
 
 /* "hello", ...; NULL: unknown. */
 const char *node_msg_type_name(uint64_t type);
@@ -62,8 +64,10 @@ const char *node_msg_type_name(uint64_t type);
 #define NODE_CAP_FIND (1u << 3)    /* FIND, FOUND */
 #define NODE_CAP_MEMBERS                                                       \
     (1u << 4) /* MEMBERS: it belongs to a cluster with a list */
+#define NODE_CAP_QUERY (1u << 5) /* QUERY, REPORT */
 #define NODE_CAPS                                                              \
-    (NODE_CAP_RECORDS | NODE_CAP_HAVE | NODE_CAP_MEMBER | NODE_CAP_FIND)
+    (NODE_CAP_RECORDS | NODE_CAP_HAVE | NODE_CAP_MEMBER | NODE_CAP_FIND |      \
+     NODE_CAP_QUERY)
 
 /* Text that a peer sent: borrowed, and checked by utf8_is_text(). */
 struct node_text {
@@ -107,6 +111,40 @@ struct node_match {
     bool is_sequence;
     uint64_t size;     /* of the blob; of a sequence: of the list of hashes */
     struct slice name; /* the newest file name; empty: it has none */
+};
+
+/* A node of the tree in a QUERY, laid out as in the frame. Its descendants follow it. */
+struct node_branch {
+    struct node_id id;
+    uint8_t below[2]; /* read it with node_branch_len() */
+};
+/* The number of its descendants. */
+size_t node_branch_len(const struct node_branch *b);
+
+struct node_query {
+    uint64_t request;
+    struct slice name; /* empty: the query is for `hash` */
+    struct hash hash;
+    const struct node_id *path;     /* from the origin to the sender */
+    size_t path_len;                /* 1 to NODE_PATH_MAX */
+    const struct node_branch *tree; /* the descendants of the receiver */
+    size_t tree_len;                /* at most NODE_TREE_MAX */
+};
+
+/* The result of a QUERY at one member. */
+struct node_result {
+    struct node_id id;
+    bool is_withheld;      /* the origin must ask this member directly */
+    struct node_have have; /* without the hash */
+    struct addr addrs[NODE_RESULT_ADDRS];
+    size_t addrs_len;
+};
+
+struct node_results { /* REPORT */
+    uint64_t request;
+    bool is_last;
+    size_t len;
+    struct node_result at[NODE_LIST_MAX];
 };
 
 enum node_error_code {
@@ -206,6 +244,12 @@ ERR_RESULT enum err node_read_members(const struct node_frame *f,
                                       struct hash *sum, bool *is_last,
                                       struct slice *records);
 
+/* Each branch of the tree is checked to lie within its parent. */
+ERR_RESULT enum err node_read_query(const struct node_frame *f,
+                                    struct node_query *out);
+ERR_RESULT enum err node_read_report(const struct node_frame *f,
+                                     struct node_results *out);
+
 /* ---- writing ------------------------------------------------------------*/
 
 /* Each appends a whole frame, or nothing on failure. Arguments must keep to the
@@ -233,6 +277,10 @@ ERR_RESULT enum err node_write_members(struct buf *b, const struct hash *sum,
                                        bool is_last, const struct buf *records);
 ERR_RESULT enum err node_write_found(struct buf *b, uint64_t request,
                                      const struct node_match *m, size_t len);
+ERR_RESULT enum err node_write_query(struct buf *b, const struct node_query *q);
+ERR_RESULT enum err node_write_report(struct buf *b, uint64_t request,
+                                      bool is_last, const struct node_result *r,
+                                      size_t len);
 
 /* ---- fields of messages and records -------------------------------------*/
 

@@ -199,7 +199,7 @@ static void send_frame(struct peers *p, const struct core_action *a)
     if (l == NULL)
         return;
     link_send(l, frame, a->end - a->begin);
-    questions_sent(p, a->conn, frame, a->end - a->begin);
+    questions_sent(p, l, frame, a->end - a->begin);
 }
 
 static void ask_discovery(struct peers *p, const struct core_action *a)
@@ -216,6 +216,7 @@ static void carry_out(struct peers *p, const struct core_action *a)
 {
     switch (a->kind) {
     case CORE_DO_DIAL:
+    case CORE_DO_REACH:
         dial_start(p, a);
         break;
     case CORE_DO_CANCEL:
@@ -258,6 +259,12 @@ static void carry_out(struct peers *p, const struct core_action *a)
         break;
     case CORE_DO_FIND:
         find_asked(p, a);
+        break;
+    case CORE_DO_MATCH:
+        match_start(p, a);
+        break;
+    case CORE_DO_LOOKED:
+        questions_looked(p, a);
         break;
     case CORE_DO_FOUND:
         find_heard(p, a);
@@ -318,6 +325,7 @@ static void on_notify(struct defer *d)
     p->has_newcomer = false;
     adds_notify(p);
     pings_notify(p);
+    matches_notify(p);
     questions_notify(p);
 }
 
@@ -401,6 +409,7 @@ void peers_attach(struct peers *p, struct quic *q, struct discovery *d)
         pings_close(p, false);
         have_close(p);
         find_close(p);
+        matches_close(p);
         questions_close(p, false);
     } else if (is_same) {
         peers_see_again(p);
@@ -474,6 +483,7 @@ static void init_tables(struct peers *p)
     questions_init(p);
     list_init(&p->have.answers);
     list_init(&p->find.answers);
+    list_init(&p->matches);
     p->notify.fn = on_notify;
     p->armed_ms = UINT64_MAX;
 }
@@ -532,6 +542,7 @@ void peers_free(struct peers *p)
     pings_close(p, true);
     have_close(p);
     find_close(p);
+    matches_close(p);
     questions_close(p, true);
     rows_free(p->rows);
     have_clear(p);
@@ -622,6 +633,12 @@ void peers_listen(struct peers *p, peers_listener_fn *fn, void *arg)
 {
     p->listener = fn;
     p->listener_arg = arg;
+}
+
+void peers_reach(struct peers *p, const struct node_id *id)
+{
+    if (p->is_online)
+        peers_step(p, &(struct core_event){.kind = CORE_REACH, .id = *id});
 }
 
 /* ---- reading ------------------------------------------------------------*/

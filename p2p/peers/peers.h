@@ -172,6 +172,23 @@ void peers_ping(struct peers *p, const struct node_id *id, uint32_t count,
                 size_t size, uint64_t timeout_ms, peers_ping_fn *done,
                 void *arg);
 
+/* Open a temporary link to a known peer, or keep the existing one open for a few more seconds. The
+ * link proves membership to both ends. peers_get() shows the result. */
+void peers_reach(struct peers *p, const struct node_id *id);
+
+/* How far a query goes beyond the links; see lookup.h. A query for several hashes goes only to the
+ * links.
+ *
+ * `missing` runs once, just before `done` and with the same argument, unless memory is short. It
+ * receives the linked peers that did not respond. Unless a member has the blob and the reach is
+ * less than LOOKUP_ALL, it also receives the members that were not asked. It may be NULL. */
+typedef void peers_missing_fn(const struct lookup_missing *at, size_t len,
+                              void *arg);
+struct peers_search {
+    struct lookup_options options;
+    peers_missing_fn *missing;
+};
+
 /* Ask every connected Firn peer which of these blobs it has. To a question about one, a
  * peer without it answers NODE_HAVE_NOT; of many, only those that it has are told. Both callbacks run from the loop, never inside the
  * call:
@@ -183,6 +200,7 @@ struct peers_question {
     const struct hash *hashes; /* borrowed for the call */
     size_t len;                /* 1 to NODE_LIST_MAX */
     uint64_t timeout_ms;
+    struct peers_search search;
     peers_holders_fn *heard, *done;
     void *arg;
 };
@@ -211,6 +229,10 @@ typedef void peers_matches_fn(const struct peers_match *at, size_t len,
                               void *arg); /* at most NODE_MATCHES_MAX */
 void peers_find_name(struct peers *p, const char *name, uint64_t timeout_ms,
                      peers_matches_fn *done, void *arg);
+/* The same, extended to unlinked members. */
+void peers_search_name(struct peers *p, const char *name,
+                       const struct peers_search *search, uint64_t timeout_ms,
+                       peers_matches_fn *done, void *arg);
 
 /* A member that asks for a tag gets its blob only if `offers` returns true at the moment of
  * the response. There is one such function; NULL removes it. */

@@ -8,6 +8,7 @@
  *   question.c  questions to many peers at a time
  *   have.c      which peer has which blob
  *   find.c      which member of the cluster has a blob of this name
+ *   match.c     the same questions, forwarded by another member
  *   strangers.c nodes whose address is known, but not the id
  *   clones.c    other nodes with the same key
  *   saved.c     rows of the store
@@ -36,6 +37,7 @@ struct conn;
 struct conn_end;
 struct conn_stats;
 struct saved_peers;
+struct store_item;
 struct store_peer;
 struct stream;
 
@@ -80,10 +82,17 @@ struct question {
     struct peers *peers;
     uint64_t request;
     struct timer *timer;
-    uint64_t *asked; /* connections that have not answered */
+    struct question_link {
+        uint64_t conn;
+        struct node_id id;
+    } *asked; /* the links that have not answered */
     size_t asked_len, asked_cap;
+    struct buf missing; /* of struct lookup_missing */
     bool is_sent, is_over;
-    enum node_msg_type type; /* set by the user, as the next */
+    bool has_lookup;         /* the core may still ask further members */
+    enum node_msg_type type; /* set by the user, as all that follow */
+    peers_missing_fn *report_missing; /* may be NULL */
+    void *arg;
     /* There are new answers, or it is over: then it is freed after the call. Runs
      * from the loop. */
     void (*notify)(struct question *q, bool is_over);
@@ -156,6 +165,7 @@ struct peers {
     uint64_t last_request;
     struct have have;
     struct find find;
+    struct list matches; /* struct match */
     struct saved_peers *rows;
 
     struct defer notify; /* news, and the results of requests */
@@ -261,7 +271,7 @@ void links_begin(struct peers *p);
 /* The endpoint is closing: the core gets no more events of any link. */
 void links_detach(struct peers *p);
 
-/* CORE_DO_DIAL, CORE_DO_CANCEL; at most one dial per peer. */
+/* CORE_DO_DIAL, CORE_DO_REACH, CORE_DO_CANCEL; at most one dial of each kind per peer. */
 void dial_start(struct peers *p, const struct core_action *a);
 void dial_stop(struct peers *p, const struct node_id *id);
 /* Cancel all dials; the core gets no result. */
@@ -352,7 +362,9 @@ void questions_init(struct peers *p);
 /* Send the question of `e`. `q` is the begin of a block of malloc() with its
  * user's fields, taken on ERR_OK. ERR_NOMEM, ERR_LIMIT */
 ERR_RESULT enum err question_ask(struct peers *p, struct question *q,
-                                 struct core_event *e, uint64_t timeout_ms);
+                                 struct core_event *e,
+                                 const struct peers_search *search,
+                                 uint64_t timeout_ms);
 /* An answer arrived. NULL: this peer has none to give. */
 struct question *question_answered(struct peers *p, enum node_msg_type type,
                                    const struct core_action *a);
@@ -360,8 +372,10 @@ struct question *question_answered(struct peers *p, enum node_msg_type type,
 bool question_grow(void **at, size_t len, size_t *cap, size_t size);
 
 /* A frame was sent; if it is a question of ours, wait for its answer. */
-void questions_sent(struct peers *p, uint64_t conn, const uint8_t *frame,
+void questions_sent(struct peers *p, const struct link *l, const uint8_t *frame,
                     size_t len);
+/* CORE_DO_LOOKED. */
+void questions_looked(struct peers *p, const struct core_action *a);
 void questions_link_gone(struct peers *p, uint64_t conn);
 /* Pass on new answers, and end the questions that are over. */
 void questions_notify(struct peers *p);
@@ -372,6 +386,9 @@ void questions_close(struct peers *p, bool now);
 
 ERR_RESULT enum err have_init(struct peers *p); /* ERR_NOMEM, ERR_LIMIT */
 void have_clear(struct peers *p);
+
+/* Set the state, size and held bytes of `out`, unless no part of the blob is stored. */
+void have_from_item(const struct store_item *item, struct node_have *out);
 
 /* CORE_DO_HAVE: a peer asks. CORE_DO_HEARD: a peer answers. */
 void have_asked(struct peers *p, const struct core_action *a);
@@ -386,6 +403,14 @@ void find_asked(struct peers *p, const struct core_action *a);
 void find_heard(struct peers *p, const struct core_action *a);
 /* Peers get no more answers. */
 void find_close(struct peers *p);
+
+/* ---- match.c ------------------------------------------------------------*/
+
+/* CORE_DO_MATCH. */
+void match_start(struct peers *p, const struct core_action *a);
+/* Pass the finished results to the core, or cancel all checks. */
+void matches_notify(struct peers *p);
+void matches_close(struct peers *p);
 
 /* ---- clones.c -----------------------------------------------------------*/
 

@@ -19,6 +19,12 @@
 #define NODE_FILE_NAME_MAX 255 /* bytes of a file name */
 #define NODE_MATCHES_MAX 20    /* blobs in the answer to a name */
 
+/* A forwarded query: the nodes that it has passed, the nodes that it has yet to reach, and the
+ * addresses in the result of one member. */
+#define NODE_PATH_MAX 32
+#define NODE_TREE_MAX 1024
+#define NODE_RESULT_ADDRS 4
+
 /* Records. */
 #define RECORD_BODY_MAX (24u << 10)
 #define RECORD_MAX_ADDRS 16

@@ -6,6 +6,9 @@
  * source is used as soon as it is known, so a peer that does not answer delays
  * only the failure of a transfer without sources, by SEARCH_TIMEOUT_MS a round.
  *
+ * Members without a link are expensive to ask. A transfer with given sources asks them only if it
+ * is still running after FAR_LATER_MS, and later rounds accept a cached result.
+ *
  * A peer with a bad reputation becomes a reserve (scheduler.h). Sources that
  * the request names are used whatever their reputation. */
 #include <stdlib.h>
@@ -17,6 +20,7 @@
 #include "transfers/transfer_int.h"
 
 #define HEARD_MAX 8 /* announcements at once; the next round finds others */
+#define FAR_LATER_MS 1000
 
 /* A peer that does not have the blob, or did not answer. */
 struct answerer {
@@ -38,9 +42,12 @@ struct search {
     struct node_id heard[HEARD_MAX]; /* announced, and not yet added */
     size_t heard_len;
     struct defer wake;
-    uint64_t asked_ms; /* start of the last round, on the loop's clock */
-    bool is_repeated;  /* the first round; see was_cut_short() */
-    bool is_done;      /* the first round */
+    uint64_t asked_ms;       /* start of the last round, on the loop's clock */
+    enum search_reach reach; /* of the last round */
+    bool has_holder;         /* a peer has reported the complete blob */
+    bool has_unasked, has_denial; /* in the last round, even if `no` is full */
+    bool is_repeated;             /* the first round; see was_cut_short() */
+    bool is_done;                 /* the first round */
 };
 
 /* ---- sources that are found ---------------------------------------------*/
@@ -62,6 +69,9 @@ static void add_source(struct search *s, const struct node_addr *node,
         t->sources.at[i]->is_reserve =
             p->is_trusted != NULL && !p->is_trusted(&node->id, p->arg);
     }
+    /* The first query for the name went only to the peers that were linked then. */
+    if (is_new && is_sure && t->sources.len == 1)
+        transfer_find_name(t);
     if (t->base_copy != NULL)
         base_copy_source(t->base_copy);
     if (t->blob_fetch != NULL)
@@ -74,6 +84,7 @@ static void clear_answers(struct search *s)
 {
     while (s->no_len > 0)
         free(s->no[--s->no_len]);
+    s->has_unasked = s->has_denial = false;
 }
 
 static void note_answer(struct search *s, const struct node_addr *node,
@@ -81,6 +92,8 @@ static void note_answer(struct search *s, const struct node_addr *node,
 {
     struct answerer *a;
 
+    s->has_unasked |= what == PEER_HAS_NOT_BEEN_ASKED;
+    s->has_denial |= what == PEER_HAS_NONE;
     if (s->no_len == TRANSFER_MAX_SOURCES)
         return;
     a = malloc(sizeof *a);
@@ -96,18 +109,22 @@ static void on_found(const struct node_addr *node, enum peer_has what, void *to)
 
     if (s == NULL)
         return;
-    if (what == PEER_HAS_NONE || what == PEER_HAS_NOT_ANSWERED)
-        note_answer(s, node, what);
-    else
+    s->has_holder |= what == PEER_HAS_ALL;
+    if (what == PEER_HAS_ALL || what == PEER_HAS_PART || what == PEER_HAS_MAYBE)
         add_source(s, node, what != PEER_HAS_MAYBE);
+    else
+        note_answer(s, node, what);
 }
 
 /* A round that ends before its timeout without the answer of a connected peer
- * has missed that peer: its connection was made or replaced meanwhile. */
+ * has missed that peer: its connection was made or replaced meanwhile. The round is also incomplete
+ * if it found no holder and left members out. */
 static bool was_cut_short(const struct search *s)
 {
     uint64_t now_ms = loop_now_ms(s->transfer->transfers->cfg.loop);
 
+    if (s->has_unasked && !s->has_holder)
+        return true;
     for (size_t i = 0; i < s->no_len; i++)
         if (s->no[i]->what == PEER_HAS_NOT_ANSWERED)
             return now_ms - s->asked_ms + SEARCH_LATER_MS < SEARCH_TIMEOUT_MS;
@@ -127,7 +144,9 @@ static void on_done(void *to)
         return;
     if (!s->is_repeated && was_cut_short(s)) {
         s->is_repeated = true;
-        timer_start(s->timer, SEARCH_LATER_MS);
+        timer_start(s->timer, s->reach == SEARCH_LINKS && s->has_unasked
+                                  ? FAR_LATER_MS
+                                  : SEARCH_LATER_MS);
         return;
     }
     s->is_done = true;
@@ -158,7 +177,12 @@ static void on_timer(struct timer *timer, void *arg)
     s->asked_ms = loop_now_ms(s->transfer->transfers->cfg.loop);
     q->search = s;
     s->inquiry = q;
+    if (s->is_done)
+        s->reach = SEARCH_MEMBERS_CACHED;
+    else if (s->is_repeated)
+        s->reach = SEARCH_MEMBERS;
     to.to = q;
+    to.reach = s->reach;
     p->holders(&s->transfer->hash, SEARCH_TIMEOUT_MS, &to, p->arg);
 }
 
@@ -198,6 +222,7 @@ enum err transfer_search(struct transfer *t)
         return ERR_NOMEM;
     s->transfer = t;
     s->wake.fn = on_wake;
+    s->reach = t->sources.len > 0 ? SEARCH_LINKS : SEARCH_MEMBERS;
     e = timer_new(t->transfers->cfg.loop, on_timer, s, &s->timer);
     if (e != ERR_OK) {
         search_free(s);
@@ -227,12 +252,18 @@ bool transfer_is_searching(const struct transfer *t)
 
 /* ---- failure ------------------------------------------------------------*/
 
-static bool has_answer(const struct search *s)
+static const char *describe_answer(enum peer_has what)
 {
-    for (size_t i = 0; i < s->no_len; i++)
-        if (s->no[i]->what == PEER_HAS_NONE)
-            return true;
-    return false;
+    switch (what) {
+    case PEER_HAS_NONE:
+        return "reports that it does not have it";
+    case PEER_HAS_NOT_BEEN_ASKED:
+        return "was not asked";
+    case PEER_HAS_NO_CONNECTION:
+        return "is unreachable, and was not asked";
+    default:
+        return "did not respond to the query";
+    }
 }
 
 /* The peers that were asked are listed among the sources with their answers, as
@@ -245,7 +276,7 @@ enum err transfer_explain_failure(struct transfer *t, enum err e,
 
     if (e != ERR_NOT_FOUND || s == NULL)
         return e;
-    if (all->len == 0 && !has_answer(s))
+    if (all->len == 0 && !s->has_denial)
         e = ERR_TIMEOUT;
     for (size_t i = 0; i < s->no_len; i++) {
         const struct answerer *a = s->no[i];
@@ -256,8 +287,7 @@ enum err transfer_explain_failure(struct transfer *t, enum err e,
             continue;
         all->at[all->len - 1]->is_asked_only = true;
         source_fail(all->at[all->len - 1], is_no ? ERR_NOT_FOUND : ERR_TIMEOUT,
-                    is_no ? "reports that it does not have it"
-                          : "did not respond to the query");
+                    describe_answer(a->what));
     }
     if (all->len > 0)
         sources_describe_errors(all, e, em);

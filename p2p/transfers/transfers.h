@@ -70,11 +70,20 @@ void transfers_free(struct transfers *ts);
 
 /* What is known of a peer about one blob. */
 enum peer_has {
-    PEER_HAS_NONE,        /* it said that it has nothing */
-    PEER_HAS_PART,        /* it said so */
-    PEER_HAS_ALL,         /* it said so */
-    PEER_HAS_MAYBE,       /* it cannot be asked, as stock iroh: try it */
-    PEER_HAS_NOT_ANSWERED /* it was asked and did not answer */
+    PEER_HAS_NONE,           /* it said that it has nothing */
+    PEER_HAS_PART,           /* it said so */
+    PEER_HAS_ALL,            /* it said so */
+    PEER_HAS_MAYBE,          /* it cannot be asked, as stock iroh: try it */
+    PEER_HAS_NOT_ANSWERED,   /* it was asked and did not answer */
+    PEER_HAS_NOT_BEEN_ASKED, /* another round may reach it */
+    PEER_HAS_NO_CONNECTION   /* a member that could not be dialled */
+};
+
+/* Whom a round of the search asks if no linked peer has the blob. */
+enum search_reach {
+    SEARCH_LINKS,         /* nobody else */
+    SEARCH_MEMBERS,       /* the other members */
+    SEARCH_MEMBERS_CACHED /* the other members, unless they were asked recently */
 };
 
 /* The answers to transfers_peers.holders: `found` for each peer as soon as
@@ -84,6 +93,7 @@ struct holders_inquiry {
     void (*found)(const struct node_addr *peer, enum peer_has what, void *to);
     void (*done)(void *to);
     void *to;
+    enum search_reach reach;
 };
 
 /* Callbacks to the module that knows the peers. Each may be NULL. They run

@@ -559,8 +559,21 @@ bool node_may_use_cluster(const struct node *n, const struct node_id *peer)
     return may_in_cluster(n, peer, ACL_READ);
 }
 
+/* Without a member list, the word of the member that forwarded a query replaces the proof. */
+static bool reads_as_member(const struct node *n, const struct node_id *id)
+{
+    struct acl_peer peer = node_acl_peer(n, id);
+
+    if (peer.cluster == ACL_CLUSTER_SECRET)
+        peer.standing = ACL_MEMBER;
+    return is_allowed(&peer, ACL_READ,
+                      (struct acl_object){.kind = ACL_BLOB, .is_value = true});
+}
+
 bool node_may_see(const struct node_id *peer, enum peer_right right, void *arg)
 {
+    if (right == PEER_READS_AS_MEMBER)
+        return reads_as_member(arg, peer);
     return may_in_cluster(arg, peer,
                           right == PEER_SEES_GRAPH ? ACL_LINK : ACL_READ);
 }

@@ -203,6 +203,14 @@ struct node_tunnels {
     void *arg;
 };
 
+/* The catalogue of images, which only the daemon has. */
+struct node_catalogue {
+    /* Set the hints of `out` to online holders of the blob, if the blob is an image. */
+    void (*find_holders)(const struct hash *h, struct lookup_options *out,
+                         void *arg);
+    void *arg;
+};
+
 struct node {
     const struct config *config; /* borrowed */
     char data_dir[PATH_MAX];     /* absolute where the setting was */
@@ -232,6 +240,7 @@ struct node {
     struct node_calls calls;
     struct node_raft raft;
     struct node_tunnels tunnels;
+    struct node_catalogue catalogue;
 };
 
 /* The setting, with "~/" as the home of the user who runs the program.

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/loop.h"
+#include "base/map.h"
 #include "peers/peers_limits.h"
 #include "peers/records.h"
 #include "server/node/node.h"
@@ -10,7 +11,8 @@
 
 /* Finds the peers that can provide a blob. They are reported in this order:
  *
- *   1. At once: peers that respond that they have all or part of the blob.
+ *   1. At once: peers that respond that they have all or part of the blob. If no linked peer has
+ *      it, these include the catalogue's holders and the other members (peers/lookup.h).
  *   2. After all responses, or after GUESS_AFTER_MS: peers that announced the blob
  *      earlier, and stock iroh nodes, which cannot be queried.
  *
@@ -26,6 +28,7 @@ struct source_inquiry {
     struct holders_inquiry to;
     struct timer *guess_timer; /* NULL: no memory; wait for all responses */
     bool has_guessed;          /* uncertain sources were reported */
+    struct map covered;        /* the ids that on_missing() has reported */
 };
 
 static void report_source(const struct source_inquiry *q,
@@ -107,19 +110,35 @@ static void report_uncertain(struct source_inquiry *q)
     find_iroh(q);
 }
 
-static void find_silent(const struct source_inquiry *q,
-                        const struct holder *answers, size_t len)
+static void on_missing(const struct lookup_missing *at, size_t len, void *arg)
 {
-    struct holder announced[HOLDERS_MAX_PEERS];
-    size_t announced_len = get_announced(q, announced);
+    static const enum peer_has what[] = {
+        [LOOKUP_NOT_ASKED] = PEER_HAS_NOT_BEEN_ASKED,
+        [LOOKUP_UNREACHABLE] = PEER_HAS_NO_CONNECTION,
+        [LOOKUP_NO_RESPONSE] = PEER_HAS_NOT_ANSWERED};
+    struct source_inquiry *q = arg;
+
+    report_uncertain(q);
+    for (size_t i = 0; i < len; i++) {
+        report_source(q, &at[i].id, what[at[i].reason]);
+        (void)!map_set(&q->covered, &at[i].id, q);
+    }
+}
+
+/* Peers whose link was made or replaced while the query was running. The lookup itself covers the members. */
+static void find_newcomers(const struct source_inquiry *q,
+                           const struct holder *answers, size_t len)
+{
+    const struct node *n = q->node;
     const struct peer *p;
     size_t it = 0;
 
-    while ((p = peers_next(q->node->peers, &it)) != NULL)
+    while ((p = peers_next(n->peers, &it)) != NULL)
         if (p->state == PEER_CONNECTED && p->kind == PEER_FIRN &&
-            !p->is_banned && !is_among(answers, len, &p->id) &&
-            !is_among(announced, announced_len, &p->id))
-            report_source(q, &p->id, PEER_HAS_NOT_ANSWERED);
+            !is_among(answers, len, &p->id) &&
+            map_get(&q->covered, &p->id) == NULL &&
+            !(node_has_cluster(n) && node_is_member(n, &p->id)))
+            report_source(q, &p->id, PEER_HAS_NOT_BEEN_ASKED);
 }
 
 static void on_guess_timer(struct timer *t, void *arg)
@@ -141,24 +160,31 @@ static void on_done(const struct holder *at, size_t len, void *arg)
     struct source_inquiry *q = arg;
 
     report_uncertain(q);
-    find_silent(q, at, len);
+    find_newcomers(q, at, len);
     find_state(q, at, len, NODE_HAVE_NOT, PEER_HAS_NONE);
     q->to.done(q->to.to);
     timer_free(q->guess_timer);
+    map_clear(&q->covered);
     free(q);
 }
 
 void node_sources_ask(const struct hash *h, uint64_t timeout_ms,
                       const struct holders_inquiry *to, void *arg)
 {
+    static const enum lookup_reach reaches[] = {
+        [SEARCH_LINKS] = LOOKUP_LINKS,
+        [SEARCH_MEMBERS] = LOOKUP_MEMBERS,
+        [SEARCH_MEMBERS_CACHED] = LOOKUP_MEMBERS_CACHED};
     struct node *n = arg;
     struct source_inquiry *q = calloc(1, sizeof *q);
-    struct peers_question question = {.hashes = h,
-                                      .len = 1,
-                                      .timeout_ms = timeout_ms,
-                                      .heard = on_responses,
-                                      .done = on_done,
-                                      .arg = q};
+    struct peers_question question = {
+        .hashes = h,
+        .len = 1,
+        .timeout_ms = timeout_ms,
+        .search = {.options.reach = reaches[to->reach], .missing = on_missing},
+        .heard = on_responses,
+        .done = on_done,
+        .arg = q};
 
     if (q == NULL) {
         to->done(to->to);
@@ -167,6 +193,10 @@ void node_sources_ask(const struct hash *h, uint64_t timeout_ms,
     q->node = n;
     q->hash = *h;
     q->to = *to;
+    map_init(&q->covered, NODE_ID_LEN, SIZE_MAX);
+    if (to->reach != SEARCH_LINKS && n->catalogue.find_holders != NULL)
+        n->catalogue.find_holders(h, &question.search.options,
+                                  n->catalogue.arg);
     if (timer_new(n->loop, on_guess_timer, q, &q->guess_timer) == ERR_OK)
         timer_start(q->guess_timer, GUESS_AFTER_MS);
     peers_ask_holders(n->peers, &question);

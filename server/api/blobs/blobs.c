@@ -16,6 +16,7 @@
 #include "server/api/auth/login.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/collection_open.h"
+#include "server/api/blobs/missing.h"
 #include "server/api/routes.h"
 #include "server/api/share.h"
 #include "server/http/json.h"
@@ -188,6 +189,7 @@ struct resolve_job {
     size_t len;
     struct peers_match *found; /* on other nodes; NULL: not asked */
     size_t found_len;
+    json_t *missing;
     bool has_cluster; /* only members were asked */
 };
 
@@ -444,6 +446,23 @@ static void peers_answered(const struct peers_match *at, size_t len, void *arg)
     job_finish(&r->job, e);
 }
 
+static void peers_missed(const struct lookup_missing *at, size_t len, void *arg)
+{
+    struct resolve_job *r = arg;
+
+    if (job_is_open(&r->job))
+        r->missing = json_missing(r->job.node, at, len);
+}
+
+static void ask_peers(struct resolve_job *r)
+{
+    struct peers_search search = {.options.reach = LOOKUP_MEMBERS,
+                                  .missing = peers_missed};
+
+    peers_search_name(r->job.node->peers, r->what, &search, RESOLVE_PEERS_MS,
+                      peers_answered, r);
+}
+
 static bool can_ask_peers(const struct resolve_job *r)
 {
     return r->asks_peers && job_is_open(&r->job) && r->job.node->quic != NULL &&
@@ -472,8 +491,7 @@ static void resolved(enum err e, enum store_level level,
             break;
     }
     if (e == ERR_OK && (r->len == 0 || is_absent_hash(r)) && can_ask_peers(r))
-        peers_find_name(r->job.node->peers, r->what, RESOLVE_PEERS_MS,
-                        peers_answered, r);
+        ask_peers(r);
     else
         job_finish(&r->job, e);
 }
@@ -492,6 +510,7 @@ static void resolve_release(void *arg)
     for (size_t i = 0; i < r->len; i++)
         blob_item_clear(&r->matches[i].item);
     free(r->found);
+    json_decref(r->missing);
 }
 
 /* ---- http: list ---------------------------------------------------------*/
@@ -807,9 +826,11 @@ static void resolve_answered(struct call *c)
     }
     reply_json(
         c, 200,
-        json_pack("{s:s, s:o, s:o}", "what", r->what, "level",
-                  r->len > 0 ? json_string(levels[r->level]) : json_null(),
-                  "matches", json_list(r->matches, r->len, json_match)));
+        json_put_missing(
+            json_pack("{s:s, s:o, s:o}", "what", r->what, "level",
+                      r->len > 0 ? json_string(levels[r->level]) : json_null(),
+                      "matches", json_list(r->matches, r->len, json_match)),
+            r->missing));
 }
 
 /* Which blob is meant by a hash, a tag, a file name or the first digits of a hash. If

@@ -6,6 +6,7 @@
 #include "base/loop.h"
 #include "peers/core.h"
 #include "peers/peers.h"
+#include "server/api/blobs/missing.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -32,6 +33,7 @@ struct blob_providers_job {
     /* ---- */
     struct blob_provider *items; /* by id */
     size_t len;
+    json_t *missing;
 };
 
 /* One of many blobs, and a peer that has all of it. */
@@ -48,6 +50,7 @@ struct holders_job {
     /* ---- */
     struct blob_copy *copies; /* in order of `which` */
     size_t len;
+    json_t *missing;
 };
 
 /* ---- on the loop: of one blob ----------------------------------------------*/
@@ -110,14 +113,25 @@ static void providers_done(const struct holder *at, size_t len, void *arg)
     job_finish(&p->job, p->items != NULL ? ERR_OK : ERR_NOMEM);
 }
 
+static void providers_missed(const struct lookup_missing *at, size_t len,
+                             void *arg)
+{
+    struct blob_providers_job *p = arg;
+
+    if (job_is_open(&p->job))
+        p->missing = json_missing(p->job.node, at, len);
+}
+
 static void providers_run(void *arg)
 {
     struct blob_providers_job *p = arg;
-    struct peers_question question = {.hashes = &p->hash,
-                                      .len = 1,
-                                      .timeout_ms = p->timeout_ms,
-                                      .done = providers_done,
-                                      .arg = p};
+    struct peers_question question = {
+        .hashes = &p->hash,
+        .len = 1,
+        .timeout_ms = p->timeout_ms,
+        .search = {.options.reach = LOOKUP_ALL, .missing = providers_missed},
+        .done = providers_done,
+        .arg = p};
 
     if (p->job.node->quic == NULL)
         providers_done(NULL, 0, p);
@@ -127,7 +141,10 @@ static void providers_run(void *arg)
 
 static void providers_release(void *arg)
 {
-    free(((struct blob_providers_job *)arg)->items);
+    struct blob_providers_job *p = arg;
+
+    free(p->items);
+    json_decref(p->missing);
 }
 
 /* ---- on the loop: of many blobs --------------------------------------------*/
@@ -159,12 +176,22 @@ static void holders_done(const struct holder *at, size_t len, void *arg)
     job_finish(&h->job, h->copies != NULL ? ERR_OK : ERR_NOMEM);
 }
 
+static void holders_missed(const struct lookup_missing *at, size_t len,
+                           void *arg)
+{
+    struct holders_job *h = arg;
+
+    if (job_is_open(&h->job))
+        h->missing = json_missing(h->job.node, at, len);
+}
+
 static void holders_run(void *arg)
 {
     struct holders_job *h = arg;
     struct peers_question question = {.hashes = h->hashes,
                                       .len = h->hashes_len,
                                       .timeout_ms = h->timeout_ms,
+                                      .search.missing = holders_missed,
                                       .done = holders_done,
                                       .arg = h};
 
@@ -176,7 +203,10 @@ static void holders_run(void *arg)
 
 static void holders_release(void *arg)
 {
-    free(((struct holders_job *)arg)->copies);
+    struct holders_job *h = arg;
+
+    free(h->copies);
+    json_decref(h->missing);
 }
 
 /* ---- http ------------------------------------------------------------------*/
@@ -191,11 +221,17 @@ static json_t *provider(const struct blob_provider *p)
         json_time(p->heard_wall_ms));
 }
 
+static void reply_partial(struct call *c, json_t *items, json_t *missing)
+{
+    reply_json(c, 200,
+               json_put_missing(json_pack("{s:o}", "items", items), missing));
+}
+
 static void providers_answered(struct call *c)
 {
     const struct blob_providers_job *p = c->job;
 
-    reply_items(c, json_list(p->items, p->len, provider));
+    reply_partial(c, json_list(p->items, p->len, provider), p->missing);
 }
 
 void handle_blob_providers(struct call *c)
@@ -231,7 +267,7 @@ static void holders_answered(struct call *c)
                           json_pack("{s:o, s:o}", "hash",
                                     json_hash(&h->hashes[i]), "peers", peers));
     }
-    reply_items(c, items);
+    reply_partial(c, items, h->missing);
 }
 
 /* "HASH,HASH,..." */

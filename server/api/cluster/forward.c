@@ -1,7 +1,8 @@
 /* Forwarding requests to other members of the cluster: the entry node's side.
  *
  *   1. forward_new: the http thread writes the request head into `up` and posts it
- *   2. the loop finds the member, and dials it or reuses a connection
+ *   2. the loop finds the member, and dials it or reuses a connection. With cluster.secret, an
+ *      unlinked node first gets a temporary link, on which both ends prove their membership
  *   3. the request body flows through `up`, and the response through `down`
  *   4. forward_leave: the http thread releases the call, and the loop frees it
  *
@@ -28,6 +29,8 @@
 
 #define SWEEP_MS 1000
 #define DIAL_MS 10000
+#define OFFLINE_DIAL_MS 2000 /* to a member that no node is connected to */
+#define PROOF_POLL_MS 20
 #define PROBE_MS 2000   /* ping a silent member after this time */
 #define SILENT_MS 10000 /* give up on it after this time */
 #define ANSWER_MS                                                              \
@@ -65,6 +68,8 @@ struct forward {
     bool has_begun;
     bool is_free; /* released; a pending dial still holds it */
     struct node_id peer;
+    uint64_t
+        proof_end_ms; /* waits for proofs of membership until then; 0: does not wait */
     struct dial *dial;
     struct conn *link;
     struct stream *stream;
@@ -75,7 +80,7 @@ struct forwards {
     struct api *api;
     struct node *node;
     struct mailbox *mailbox;
-    struct timer *sweep;
+    struct timer *sweep, *proof_poll;
     struct list all;
     size_t len;
     bool is_closing;
@@ -338,7 +343,8 @@ static void dial(struct forward *f)
 
     node_addr_init(&at, &f->peer);
     (void)peers_find(n->peers, &f->peer, &at);
-    e = quic_dial(n->quic, &f->peer, at.addrs, at.len, FORWARD_ALPN, DIAL_MS,
+    e = quic_dial(n->quic, &f->peer, at.addrs, at.len, FORWARD_ALPN,
+                  node_is_online(n, &f->peer) ? DIAL_MS : OFFLINE_DIAL_MS,
                   on_dialled, f, &f->dial);
     if (e != ERR_OK)
         end_call(f, FORWARD_UNREACHABLE, err_text(e));
@@ -376,6 +382,7 @@ static void add_match(struct forward_named *m, const struct node_id *id)
 static void find_matches(const struct node *n, const char *to,
                          struct forward_named *m)
 {
+    const struct cluster_member *listed;
     const struct peer *p;
     size_t it = 0;
 
@@ -389,9 +396,16 @@ static void find_matches(const struct node *n, const char *to,
         else
             m->known = p;
     }
+    /* A member of the list may never have been seen by this node. */
+    for (it = 0; m->len == 0 && n->peers != NULL && n->cluster.now != NULL &&
+                 (listed = members_next(n->cluster.now->members, &it)) != NULL;)
+        if (peers_get(n->peers, &listed->id) == NULL &&
+            matches_node(to, &listed->id, listed->name) &&
+            forward_is_member(n, &listed->id))
+            add_match(m, &listed->id);
 }
 
-enum forward_end forward_find(const struct node *n, const char *to,
+enum forward_end forward_find(struct node *n, const char *to,
                               struct node_id at[static FORWARD_MATCHES_MAX],
                               size_t *len, const char **why)
 {
@@ -416,11 +430,35 @@ enum forward_end forward_find(const struct node *n, const char *to,
     *why = "the node is not a member of this cluster";
     if (m.len == 0 && m.known->state == PEER_CONNECTED)
         return FORWARD_REFUSED;
-    *why = n->quic != NULL ? "the node is not connected"
-                           : "p2p is off on this node";
-    if (member == NULL || member->state != PEER_CONNECTED)
+    *why = "p2p is off on this node";
+    if (n->quic == NULL)
+        return FORWARD_UNREACHABLE;
+    *why = "the node is not connected";
+    if (m.len == 0)
+        return FORWARD_UNREACHABLE;
+    *why = "no address of the node is known, so the request was not sent";
+    if (member == NULL)
+        return FORWARD_UNREACHABLE;
+    *why = "the node is offline, so the request was not sent";
+    if (member->state != PEER_CONNECTED && member->failures > 0 &&
+        !node_is_online(n, at))
         return FORWARD_UNREACHABLE;
     return FORWARD_RUNNING;
+}
+
+/* List the nodes that match `to` and have yet to prove their membership. */
+static size_t find_unproven(const struct node *n, const char *to,
+                            struct node_id out[static FORWARD_MATCHES_MAX])
+{
+    const struct peer *p;
+    size_t it = 0, len = 0;
+
+    while (n->quic != NULL && len < FORWARD_MATCHES_MAX &&
+           (p = peers_next(n->peers, &it)) != NULL)
+        if (core_is_unproven(peers_core(n->peers), &p->id) &&
+            matches_node(to, &p->id, p->name))
+            out[len++] = p->id;
+    return len;
 }
 
 static size_t calls_to(const struct forwards *fs, const struct node_id *id)
@@ -454,21 +492,57 @@ static enum forward_end choose_member(struct forward *f, const char **why)
     return FORWARD_RUNNING;
 }
 
-static void begin(struct forward *f)
+static void call_member(struct forward *f)
 {
-    struct forwards *fs = f->home;
     enum forward_end end = FORWARD_CLOSED;
     const char *why = "";
 
-    f->has_begun = true;
-    list_push_back(&fs->all, &f->node);
-    fs->len++;
-    if (!fs->is_closing)
+    f->proof_end_ms = 0;
+    if (!f->home->is_closing)
         end = choose_member(f, &why);
     if (end == FORWARD_RUNNING)
         dial(f);
     else
         end_call(f, end, why);
+}
+
+static void on_proof_poll(struct timer *t, void *arg)
+{
+    struct forwards *fs = arg;
+    struct node_id ids[FORWARD_MATCHES_MAX];
+
+    LIST_FOREACH (it, tmp, &fs->all) {
+        struct forward *f = LIST_ENTRY(it, struct forward, node);
+
+        if (f->proof_end_ms == 0 || f->end != FORWARD_RUNNING)
+            continue;
+        if (loop_now_ms(fs->node->loop) < f->proof_end_ms &&
+            find_unproven(fs->node, f->to, ids) > 0)
+            timer_start(t, PROOF_POLL_MS);
+        else
+            call_member(f);
+    }
+}
+
+static void begin(struct forward *f)
+{
+    struct forwards *fs = f->home;
+    struct node *n = fs->node;
+    struct node_id ids[FORWARD_MATCHES_MAX];
+    size_t len = fs->is_closing ? 0 : find_unproven(n, f->to, ids);
+
+    f->has_begun = true;
+    list_push_back(&fs->all, &f->node);
+    fs->len++;
+    if (len == 0) {
+        call_member(f);
+        return;
+    }
+    for (size_t i = 0; i < len; i++)
+        peers_reach(n->peers, &ids[i]);
+    f->proof_end_ms = loop_now_ms(n->loop) +
+                      (node_is_online(n, ids) ? DIAL_MS : OFFLINE_DIAL_MS);
+    timer_start(fs->proof_poll, PROOF_POLL_MS);
 }
 
 static void on_mail(struct mail *m, void *arg)
@@ -536,6 +610,8 @@ enum err forwards_new(struct api *api, struct node *node, struct forwards **out)
     e = mailbox_new_loop(node->loop, on_mail, fs, &fs->mailbox);
     if (e == ERR_OK)
         e = timer_new(node->loop, on_sweep, fs, &fs->sweep);
+    if (e == ERR_OK)
+        e = timer_new(node->loop, on_proof_poll, fs, &fs->proof_poll);
     if (e != ERR_OK) {
         forwards_free(fs);
         return e;
@@ -562,6 +638,7 @@ void forwards_free(struct forwards *fs)
     while (fs->len > 0)
         loop_run_once(fs->node->loop, 100);
     timer_free(fs->sweep);
+    timer_free(fs->proof_poll);
     mailbox_free(fs->mailbox);
     free(fs);
 }

@@ -64,7 +64,7 @@ enum forward_end {
  * FORWARD_RUNNING the member is at[0] and can be called. Otherwise `*why` gives the
  * reason, and `at` lists all matching nodes. */
 #define FORWARD_MATCHES_MAX 16
-enum forward_end forward_find(const struct node *n, const char *to,
+enum forward_end forward_find(struct node *n, const char *to,
                               struct node_id at[static FORWARD_MATCHES_MAX],
                               size_t *len, const char **why);
 
