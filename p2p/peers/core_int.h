@@ -8,7 +8,7 @@
  *   core_records.c  records: our own, and those that neighbours pass on
  *   core_lookup.c   queries of this node to unlinked members
  *   core_forward.c  such queries of other members
- *   core_reach.c    temporary links
+ *   core_demand.c   temporary links
  *   clones.c        two nodes with one key
  *
  * Thread: the core's. */
@@ -384,7 +384,7 @@ void core_on_matched(struct core *c, const struct core_event *e);
 void core_poll_forwards(struct core *c);
 void core_drop_forwards(struct core *c);
 
-/* ---- core_reach.c -------------------------------------------------------*/
+/* ---- core_demand.c ------------------------------------------------------*/
 
 /* Is this another member? With cluster.secret: has it not been shown to be a non-member? */
 bool core_may_be_member(const struct core *c, const struct node_id *id);

@@ -7,7 +7,7 @@
  *            Further rounds route around the members that failed to forward
  *   DIRECT   the members that are still without a result are asked directly
  *
- * "Directly" means HAVE_ASK or FIND over a temporary link (core_reach.c). A match in a report is
+ * "Directly" means HAVE_ASK or FIND over a temporary link (core_demand.c). A match in a report is
  * also confirmed directly, so the caller only acts on responses that the holder itself has sent.
  *
  * Two limits protect the cluster. Trees for the same blob start at least GAP_MS apart, and one

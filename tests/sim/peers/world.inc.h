@@ -18,7 +18,9 @@
 #define WALL UINT64_C(1700000000000)
 #define PING_MS 4000
 #define DIAL_MS 5000
+#ifndef MAX_NODES
 #define MAX_NODES 256
+#endif
 
 enum ev_kind { EV_TICK, EV_DIAL, EV_PUMP, EV_DOWN, EV_SAMPLE };
 
@@ -29,6 +31,7 @@ struct ev {
     unsigned life, token;
     uint64_t conn, begun;
     bool is_node;
+    bool is_temporary; /* a dial for CORE_DO_REACH */
 };
 
 struct msg {
@@ -63,6 +66,7 @@ struct sim_node {
     uint64_t left[MAX_NODES];     /* how often that peer left CONNECTED */
     enum peer_state seen[MAX_NODES];
     bool is_looking;
+    bool is_old; /* its peers do not see NODE_CAP_QUERY */
 };
 
 struct world {
@@ -78,7 +82,10 @@ struct world {
     struct pipe **pipes; /* number - 1 */
     size_t pipes_len, pipes_cap;
     struct map by_id;
-    uint64_t steps;
+    uint64_t steps, temporary_dials;
+    /* Receives the actions that the world does not carry out. May be NULL. */
+    void (*on_action)(struct world *w, size_t i, const struct core_action *a);
+    peer_may_fn *may; /* receives the struct sim_node. May be NULL. */
 };
 
 static void world_step(struct world *w, size_t i, struct core_event *e);
@@ -275,15 +282,18 @@ static void start_dial(struct world *w, size_t i, const struct core_action *a)
 {
     size_t peer = index_of(w, &a->id);
     struct sim_node *n = &w->node[i];
+    bool is_temporary = a->kind == CORE_DO_REACH;
 
-    CHECK(a->addrs_len > 0 && peer < w->len && peer != i);
+    CHECK((is_temporary || a->addrs_len > 0) && peer < w->len && peer != i);
+    w->temporary_dials += is_temporary;
     post(w,
          w->now + (has_addr(a, &w->node[peer].addr) ? 2 * one_way(w) : DIAL_MS),
          (struct ev){.kind = EV_DIAL,
                      .node = i,
                      .peer = peer,
                      .life = n->life,
-                     .token = ++n->dial_token[peer],
+                     .token = is_temporary ? 0 : ++n->dial_token[peer],
+.is_temporary = is_temporary,
                      .begun = w->now,
                      .is_node = a->is_node});
 }
@@ -308,14 +318,29 @@ static void close_pipe(struct world *w, size_t i, const struct core_action *a)
     push(w, a->conn, 1 - mine, m);
 }
 
+/* In HELLO, the capabilities follow a version of one byte. */
+static void hide_capability(struct msg *m)
+{
+    struct node_frame f;
+    size_t used;
+
+    CHECK_OK(node_frame_read(m->bytes, m->len, &f, &used));
+    if (f.type == NODE_MSG_HELLO)
+        m->bytes[f.body + 1 - m->bytes] &= (uint8_t)~NODE_CAP_QUERY;
+}
+
 static void send_bytes(struct world *w, size_t i, const struct core_action *a)
 {
     struct pipe *p = w->pipes[a->conn - 1];
     int mine = end_of(p, i);
+    struct msg *m;
 
-    if (p->is_up[mine])
-        push(w, a->conn, 1 - mine,
-             new_msg(w->node[i].acts.bytes.ptr + a->begin, a->end - a->begin));
+    if (!p->is_up[mine])
+        return;
+    m = new_msg(w->node[i].acts.bytes.ptr + a->begin, a->end - a->begin);
+    if (w->node[i].is_old)
+        hide_capability(m);
+    push(w, a->conn, 1 - mine, m);
 }
 
 static void save_row(struct world *w, size_t i, const struct core_action *a)
@@ -350,6 +375,7 @@ static void carry_out(struct world *w, size_t i, const struct core_action *a)
 
     switch (a->kind) {
     case CORE_DO_DIAL:
+    case CORE_DO_REACH:
         start_dial(w, i, a);
         break;
     case CORE_DO_CANCEL:
@@ -375,6 +401,8 @@ static void carry_out(struct world *w, size_t i, const struct core_action *a)
         n->is_looking = a->is_looking;
         break;
     default:
+        if (w->on_action != NULL)
+            w->on_action(w, i, a);
         break;
     }
 }
@@ -423,13 +451,13 @@ static void up(struct world *w, uint64_t number, int end)
 static void on_dial(struct world *w, const struct ev *ev)
 {
     struct sim_node *n = &w->node[ev->node], *to = &w->node[ev->peer];
-    struct core_event e = {.kind = CORE_DIAL_FAILED,
+    struct core_event e = {.kind = ev->is_temporary ? CORE_REACH_FAILED : CORE_DIAL_FAILED,
                            .id = to->key.id,
                            .err = ERR_TIMEOUT,
                            .text = "no answer"};
 
     if (!n->is_alive || n->life != ev->life ||
-        n->dial_token[ev->peer] != ev->token)
+        (!ev->is_temporary && n->dial_token[ev->peer] != ev->token))
         return;
     if (w->now - ev->begun >= DIAL_MS) {
         world_step(w, ev->node, &e);
@@ -628,7 +656,9 @@ static void world_start(struct world *w, size_t i)
                               .forget_ms = UINT64_C(7) * 86400000,
                               .links_ms = 5000,
                               .is_exchange_on = !w->is_exchange_off,
-                              .is_reconnect_on = true};
+                              .is_reconnect_on = true,
+.may = w->may,
+.may_arg = n};
     struct core_event e = {
         .kind = CORE_ONLINE, .addrs = &n->addr, .addrs_len = 1};
 

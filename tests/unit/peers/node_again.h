@@ -131,6 +131,22 @@ static inline enum err members_again(struct buf *b, const struct node_frame *f)
     return e;
 }
 
+static inline enum err query_again(struct buf *b, const struct node_frame *f)
+{
+    struct node_query q;
+    enum err e = node_read_query(f, &q);
+
+    return e != ERR_OK ? e : node_write_query(b, &q);
+}
+
+static inline enum err report_again(struct buf *b, const struct node_frame *f)
+{
+    static struct node_results r;
+    enum err e = node_read_report(f, &r);
+
+    return e != ERR_OK ? e : node_write_report(b, r.request, r.is_last, r.at, r.len);
+}
+
 /* ERR_UNSUPPORTED: not a type that we know. */
 static inline enum err write_again(struct buf *b, const struct node_frame *f)
 {
@@ -149,7 +165,9 @@ static inline enum err write_again(struct buf *b, const struct node_frame *f)
         [NODE_MSG_MEMBER] = member_again,
         [NODE_MSG_FIND] = find_again,
         [NODE_MSG_FOUND] = found_again,
-        [NODE_MSG_MEMBERS] = members_again};
+        [NODE_MSG_MEMBERS] = members_again,
+[NODE_MSG_QUERY] = query_again,
+[NODE_MSG_REPORT] = report_again};
 
     if (f->type >= NODE_MSG_TYPE_END || again[f->type] == NULL)
         return ERR_UNSUPPORTED;
