@@ -692,9 +692,9 @@ paths:
       tags: [blobs, peers]
       summary: List the peers that have a blob
       description: |
-        Queries every connected Firn node, and includes earlier announcements from peers. A peer
-        that does not respond within `timeout` is omitted. A peer's response is only a claim; a
-        transfer verifies it.
+        Queries every linked Firn node and every member of the cluster, and includes earlier
+        announcements from peers. `missing` lists the nodes without a result within `timeout`. A
+        peer's response is only a claim; a transfer verifies it.
       parameters:
         - name: timeout
           in: query
@@ -712,6 +712,7 @@ paths:
                 required: [items]
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/Provider"}}
+                  missing: {$ref: "#/components/schemas/Missing"}
               example:
                 items:
                   - {peer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: complete, size: 1073741824, held_bytes: 1073741824, heard: "2026-11-20T10:11:12.345Z"}
@@ -725,9 +726,9 @@ paths:
       tags: [blobs, peers]
       summary: List the peers that have each of several blobs
       description: |
-        Sends one query for all hashes to every connected Firn node. Peers that have only part
-        of a blob, or that do not respond within `timeout`, are omitted. A peer's response is
-        only a claim; a transfer verifies it.
+        Sends one query for all hashes to every linked Firn node. Peers that have only part of a
+        blob are omitted. `missing` lists the members without a link, and the peers that do not
+        respond within `timeout`. A peer's response is only a claim; a transfer verifies it.
       parameters:
         - name: hashes
           in: query
@@ -758,6 +759,7 @@ paths:
                       properties:
                         hash: {$ref: "#/components/schemas/Hash"}
                         peers: {type: array, items: {$ref: "#/components/schemas/NodeId"}}
+                  missing: {$ref: "#/components/schemas/Missing"}
               example:
                 items:
                   - {hash: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262, peers: [ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6]}
@@ -2351,10 +2353,11 @@ paths:
         digits. The response contains up to 20 blobs from the first level that matches. If
         nothing matches, the list is empty.
 
-        With `peers=true` and no local match, the node queries the connected members of the
+        With `peers=true` and no local match, the node queries the other members of the
         cluster for a tag or file name, for up to 2 seconds. The level is then `peer`, and each
         match lists the `peers` that have the blob. For a full hash that is not on this node,
         the node queries the members for its name and format; the level remains `hash`.
+        Members without a link are queried only if no linked member has a match.
       parameters:
         - name: what
           in: query
@@ -2379,6 +2382,7 @@ paths:
                   level: {type: [string, "null"], enum: [hash, tag, name, prefix, peer, null]}
                   from_members: {type: boolean, description: "Present only for matches from other nodes. If false, this node has no cluster, so any node on the local network may have supplied the names and the content."}
                   matches: {type: array, maxItems: 20, items: {$ref: "#/components/schemas/Match"}}
+                  missing: {$ref: "#/components/schemas/Missing"}
               example:
                 what: disk.qcow2
                 level: name
@@ -4754,6 +4758,19 @@ components:
             mean: {type: number, minimum: 0}
             max: {type: number, minimum: 0}
         error: {type: [string, "null"], description: Why some replies are missing.}
+    Missing:
+      description: The nodes that the query did not cover. The field is absent if there are none.
+      type: array
+      items:
+        type: object
+        required: [id, name, reason]
+        properties:
+          id: {$ref: "#/components/schemas/NodeId"}
+          name: {type: string, description: Empty if unknown.}
+          reason:
+            type: string
+            enum: [not_asked, unreachable, no_response]
+            description: "Only a node with the reason `no_response` is known to have been asked."
     Provider:
       type: object
       required: [peer, state, size, held_bytes, heard]

@@ -21,7 +21,7 @@ struct outcome {
 static struct {
     struct world *world;
     bool holds[MAX_NODES];
-    size_t guard;    /* the node whose rule is a list */
+    size_t guard; /* the node whose rule is a list */
     bool is_listed[MAX_NODES];
     size_t reported; /* matches that `guard` has given to the tree */
     uint64_t requests;
@@ -152,7 +152,8 @@ static const struct outcome *finish(struct world *w, size_t i, uint64_t request)
 {
     struct core_event e = {.kind = CORE_END_LOOKUP, .request = request};
 
-    for (uint64_t ms = 0; ms < TIMEOUT_MS && !outcome_of(request)->is_over; ms++)
+    for (uint64_t ms = 0; ms < TIMEOUT_MS && !outcome_of(request)->is_over;
+         ms++)
         run(w, 1);
     world_step(w, i, &e);
     CHECK(outcome_of(request)->is_over);
@@ -254,7 +255,8 @@ static void check_found(struct world *w, unsigned times)
         size_t asker = any_alive(w), holder = place_far(w, asker);
 
         CHECK_EQ_U64(look(w, asker, n % 2 == 0, LOOKUP_MEMBERS)->holders, 1);
-        CHECK(core_peer(w->node[holder].core, &w->node[asker].key.id)->is_member);
+        CHECK(
+            core_peer(w->node[holder].core, &w->node[asker].key.id)->is_member);
     }
     memset(sim.holds, 0, sizeof sim.holds);
 }
@@ -268,11 +270,13 @@ static void check_miss(struct world *w, bool by_name)
     cost(w);
     o = look(w, asker, by_name, LOOKUP_MEMBERS);
     c = cost(w);
-    printf("# a miss among %zu members: %zu queries, %zu responses, %zu dials\n",
-           others + 1, (size_t)c.queries, (size_t)c.responses, (size_t)c.dials);
+    printf(
+        "# a miss among %zu members: %zu queries, %zu responses, %zu dials\n",
+        others + 1, (size_t)c.queries, (size_t)c.responses, (size_t)c.dials);
     CHECK_EQ_U64(o->holders + count_missing(o), 0);
     /* A link receives the query, and then the tree. */
-    CHECK(c.queries >= others && c.queries <= others + world_connected(w, asker));
+    CHECK(c.queries >= others &&
+          c.queries <= others + world_connected(w, asker));
     CHECK(c.responses <= c.queries + others / 8);
     CHECK_EQ_U64(c.dials, 0);
 }
@@ -292,7 +296,8 @@ static void check_repeated_misses(struct world *w)
 
     /* Concurrent requests share a tree. */
     for (size_t n = 0; n < 10; n++)
-        requests[n] = begin(w, 3, false, (struct lookup_options){.reach = LOOKUP_MEMBERS});
+        requests[n] = begin(w, 3, false,
+                            (struct lookup_options){.reach = LOOKUP_MEMBERS});
     for (size_t n = 0; n < 10; n++)
         CHECK_EQ_U64(count_missing(finish(w, 3, requests[n])), 0);
     CHECK(cost(w).queries <= 10 * links + w->len);
@@ -398,7 +403,8 @@ TEST(lookup, members_die_return_and_are_partitioned)
         w->node[i].side = i % 3 == 2;
     run(w, 60000);
     check_found(w, 6);
-    request = begin(w, 0, false, (struct lookup_options){.reach = LOOKUP_MEMBERS});
+    request =
+        begin(w, 0, false, (struct lookup_options){.reach = LOOKUP_MEMBERS});
     o = finish(w, 0, request);
     for (size_t i = 1; i < w->len; i++)
         CHECK_EQ_U64(o->is_missing[i], !can_reach(w, 0, i));

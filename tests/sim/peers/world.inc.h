@@ -293,7 +293,7 @@ static void start_dial(struct world *w, size_t i, const struct core_action *a)
                      .peer = peer,
                      .life = n->life,
                      .token = is_temporary ? 0 : ++n->dial_token[peer],
-.is_temporary = is_temporary,
+                     .is_temporary = is_temporary,
                      .begun = w->now,
                      .is_node = a->is_node});
 }
@@ -451,7 +451,8 @@ static void up(struct world *w, uint64_t number, int end)
 static void on_dial(struct world *w, const struct ev *ev)
 {
     struct sim_node *n = &w->node[ev->node], *to = &w->node[ev->peer];
-    struct core_event e = {.kind = ev->is_temporary ? CORE_REACH_FAILED : CORE_DIAL_FAILED,
+    struct core_event e = {.kind = ev->is_temporary ? CORE_REACH_FAILED
+                                                    : CORE_DIAL_FAILED,
                            .id = to->key.id,
                            .err = ERR_TIMEOUT,
                            .text = "no answer"};
@@ -657,8 +658,8 @@ static void world_start(struct world *w, size_t i)
                               .links_ms = 5000,
                               .is_exchange_on = !w->is_exchange_off,
                               .is_reconnect_on = true,
-.may = w->may,
-.may_arg = n};
+                              .may = w->may,
+                              .may_arg = n};
     struct core_event e = {
         .kind = CORE_ONLINE, .addrs = &n->addr, .addrs_len = 1};
 

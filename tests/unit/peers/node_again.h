@@ -144,7 +144,9 @@ static inline enum err report_again(struct buf *b, const struct node_frame *f)
     static struct node_results r;
     enum err e = node_read_report(f, &r);
 
-    return e != ERR_OK ? e : node_write_report(b, r.request, r.is_last, r.at, r.len);
+    return e != ERR_OK
+               ? e
+               : node_write_report(b, r.request, r.is_last, r.at, r.len);
 }
 
 /* ERR_UNSUPPORTED: not a type that we know. */
@@ -166,8 +168,8 @@ static inline enum err write_again(struct buf *b, const struct node_frame *f)
         [NODE_MSG_FIND] = find_again,
         [NODE_MSG_FOUND] = found_again,
         [NODE_MSG_MEMBERS] = members_again,
-[NODE_MSG_QUERY] = query_again,
-[NODE_MSG_REPORT] = report_again};
+        [NODE_MSG_QUERY] = query_again,
+        [NODE_MSG_REPORT] = report_again};
 
     if (f->type >= NODE_MSG_TYPE_END || again[f->type] == NULL)
         return ERR_UNSUPPORTED;
