@@ -3142,6 +3142,60 @@ paths:
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/cluster/members/{id}/drain:
+    get:
+      operationId: getDrain
+      security: [{token: ["images:read"]}]
+      tags: [images]
+      summary: List the images that depend on a member
+      description: |
+        Reports the progress of a drain. For a member that is not draining, the response shows what
+        a drain would have to copy. Check `at_risk` before a member leaves or is removed.
+      parameters:
+        - {name: id, in: path, required: true, description: Id of the node., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+      responses:
+        "200":
+          description: The state of the drain.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Drain"}
+              example: {node: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: none, images: 4, remaining: 1, remaining_bytes: 1048576, at_risk: 1, items: [{name: debian, version: "12.4", size: 1048576, wanted: 1, placed: 0, elsewhere: 0, online_elsewhere: 0, state: copying, reason: other nodes can take its replicas}]}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    put:
+      operationId: startDrain
+      security: [{token: ["admin"]}]
+      tags: [images]
+      summary: Drain a member
+      description: |
+        Takes the member out of placement. Other nodes copy the images that exist only on that
+        member or would fall below their number of replicas. The request returns at once, and any
+        member accepts it. A cluster with a member list needs feature level 3.
+      parameters:
+        - {name: id, in: path, required: true, description: Id of the node., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+      responses:
+        "200":
+          description: The state of the drain.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Drain"}
+              example: {node: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: copying, images: 4, remaining: 1, remaining_bytes: 1048576, at_risk: 1, items: [{name: debian, version: "12.4", size: 1048576, wanted: 1, placed: 0, elsewhere: 0, online_elsewhere: 0, state: copying, reason: other nodes can take its replicas}]}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    delete:
+      operationId: endDrain
+      security: [{token: ["admin"]}]
+      tags: [images]
+      summary: Let a member take replicas again
+      parameters:
+        - {name: id, in: path, required: true, description: Id of the node., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+      responses:
+        "204": {$ref: "#/components/responses/Done"}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/cluster/invitations:
     get:
       operationId: listInvitations
@@ -5278,6 +5332,46 @@ components:
                   | `none` | the node has no replica, but may be assigned one if other nodes go offline |
               connected: {type: boolean, description: "`false`: the node is offline, and `state` is the last one known."}
               full: {type: boolean, description: The node has no space for more replicas.}
+              reason: {type: string, description: A human-readable explanation of the state.}
+    Drain:
+      type: object
+      required: [node, state, images, remaining, remaining_bytes, at_risk, items]
+      properties:
+        node: {type: string, description: Id of the member.}
+        state:
+          type: string
+          enum: [none, copying, blocked, done]
+          description: "`none`: the member is not draining. `blocked`: none of the remaining images can be copied at present."
+        images: {type: integer, description: Versions of which the member has a replica.}
+        remaining: {type: integer, description: Versions that have too few replicas without the member.}
+        remaining_bytes: {type: integer, description: Total size of the remaining versions.}
+        at_risk: {type: integer, description: Versions of which no other online member has a replica.}
+        items:
+          type: array
+          maxItems: 1000
+          description: The remaining versions, those at risk first.
+          items:
+            type: object
+            required: [name, version, size, wanted, placed, elsewhere, online_elsewhere, state, reason]
+            properties:
+              name: {$ref: "#/components/schemas/ImageWord"}
+              version: {$ref: "#/components/schemas/ImageWord"}
+              size: {type: integer, description: Bytes of the file.}
+              wanted: {type: integer, description: "Replicas that other nodes must have; 1 without a policy and for `all`."}
+              placed: {type: integer, description: Online replicas that count towards `wanted`.}
+              elsewhere: {type: integer, description: Replicas on any other members.}
+              online_elsewhere: {type: integer, description: Replicas on other members that are online.}
+              state:
+                type: string
+                enum: [copying, no_source, node_offline, no_space, no_node]
+                description: |
+                  | State | Meaning |
+                  |---|---|
+                  | `copying` | other nodes fetch the missing replicas, or would in a drain |
+                  | `no_source` | no node that has a replica is online |
+                  | `node_offline` | a node that should hold a replica is offline |
+                  | `no_space` | the other nodes have no space |
+                  | `no_node` | too few other nodes match the policy |
               reason: {type: string, description: A human-readable explanation of the state.}
     ImageFacts:
       type: object

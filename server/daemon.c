@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
@@ -104,11 +105,22 @@ static bool is_online(const struct node_id *id, void *arg)
 }
 
 /* Without a member list, any node that can write to the catalogue counts as a member. */
-static bool is_member(const struct node_id *id, void *arg)
+static bool get_member(const struct node_id *id, struct survey_member *out,
+                       void *arg)
 {
     const struct node *n = ((struct daemon *)arg)->node;
+    const struct cluster_member *m;
 
-    return n->cluster.now == NULL || node_is_member(n, id);
+    if (n->cluster.now == NULL)
+        return true;
+    m = members_get(n->cluster.now->members, id);
+    if (m == NULL)
+        return false;
+    out->epoch = m->epoch;
+    out->is_ephemeral =
+        m->is_ephemeral &&
+        members_level(n->cluster.now->members) >= FEATURE_LEVEL_FLEET;
+    return true;
 }
 
 static bool trusts_writers(void *arg)
@@ -116,11 +128,24 @@ static bool trusts_writers(void *arg)
     return node_trusts_image_writers(((struct daemon *)arg)->node);
 }
 
-static size_t count_members(void *arg)
+static size_t count_members(bool with_ephemeral, void *arg)
 {
     const struct node *n = ((struct daemon *)arg)->node;
+    const struct cluster_member *m;
+    size_t it = 0, len = 0;
 
-    return n->cluster.now != NULL ? members_len(n->cluster.now->members) : 0;
+    while (n->cluster.now != NULL &&
+           (m = members_next(n->cluster.now->members, &it)) != NULL)
+        len += with_ephemeral || !m->is_ephemeral;
+    return len;
+}
+
+static void on_members_changed(void *arg)
+{
+    struct daemon *d = arg;
+
+    if (d->copies != NULL)
+        copies_note_members(d->copies);
 }
 
 static void on_tag_found(const struct peers_match *at, size_t len, void *arg)
@@ -200,9 +225,10 @@ static enum err open_images(struct daemon *d)
                                    .transfers = d->node->transfers,
                                    .self = d->node->key.id,
                                    .grace_ms = d->node->config->images_grace_ms,
-                                   .is_online = is_online,
-                                   .is_member = is_member,
-                                   .count_members = count_members,
+                                   .cluster = {.is_online = is_online,
+                                               .get_member = get_member,
+                                               .count_members = count_members,
+                                               .arg = d},
                                    .find_tag = find_tag,
                                    .arg = d};
     struct boot_profiles_config profiles = {
@@ -220,6 +246,7 @@ static enum err open_images(struct daemon *d)
     copies.labels = d->labels;
     if (e == ERR_OK)
         e = copies_new(&copies, &d->copies);
+    d->node->images = (struct node_images){on_members_changed, d};
     if (d->node->peers != NULL)
         peers_filter_tags(d->node->peers, offers_tag, d);
     if (e == ERR_OK)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/units.h"
+#include "cli/cmd/drain.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
@@ -407,7 +408,7 @@ static enum err cmd_cluster_join(struct cli *c, const struct opts *o,
     return e;
 }
 
-static bool confirm(const char *question)
+bool cluster_confirm(const char *question)
 {
     char answer[8] = "";
 
@@ -439,9 +440,12 @@ static enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
     bool opens = !stays_closed && leaving_opens_files(c);
     bool asks = opens && !opts_has(o, "yes") && term_is_tty(stdin) &&
                 term_is_tty(stderr);
-    enum err e;
+    enum err e = drain_confirm_loss(c, o, NULL, em);
 
-    if (asks && !confirm("Without a cluster, any node on the local network can "
+    if (e != ERR_OK)
+        return e;
+    if (asks &&
+        !cluster_confirm("Without a cluster, any node on the local network can "
                          "find and download the\n"
                          "files of this node. `firn cluster leave "
                          "--stay-closed` prevents that.\n"
@@ -525,9 +529,8 @@ static enum err cmd_cluster_ls(struct cli *c, const struct opts *o,
     return e;
 }
 
-/* Finds the member whose name is `text`, or whose id begins with `text`. */
-static enum err find_member(const json_t *members, const char *text,
-                            const char **id, struct errmsg *em)
+enum err cluster_find_member(const json_t *members, const char *text,
+                             const char **id, struct errmsg *em)
 {
     const json_t *m;
     size_t i, len = strlen(text), found = 0;
@@ -619,7 +622,10 @@ static enum err remove_one(struct cli *c, const struct opts *o,
     if (opts_has(o, "keep-invitations"))
         t.query = "?keep_invitations=true";
     if (e == ERR_OK)
-        e = find_member(json_object_get(cluster, "members"), name, &t.name, em);
+        e = cluster_find_member(json_object_get(cluster, "members"), name,
+                                &t.name, em);
+    if (e == ERR_OK)
+        e = drain_confirm_loss(c, o, t.name, em);
     if (e == ERR_OK)
         e = thing_call(c, &t, NULL, &response, em);
     if (e == ERR_OK && c->json)
@@ -670,7 +676,7 @@ static enum err confirm_recovery(const json_t *cluster, struct errmsg *em)
             "). Changes that only\nthese nodes have will be lost:\n",
             api_u64(json_object_get(cluster, "keys"), "revision", 0));
     print_lost(cluster);
-    if (confirm("Continue?"))
+    if (cluster_confirm("Continue?"))
         return ERR_OK;
     err_set(em,
             "Nothing was changed. To recover without confirmation, use --yes.");
@@ -809,6 +815,7 @@ static const struct opt prepare_options[] = {
 static const struct opt remove_options[] = {
     {"keep-invitations", 0, NULL, OPT_NOTHING,
      "do not revoke the reusable invitations"},
+    {"yes", 'y', NULL, OPT_NOTHING, "do not ask for confirmation"},
     {0},
 };
 
@@ -893,6 +900,23 @@ static const struct cmd cluster_subcommands[] = {
      .summary = "list the nodes of the cluster",
      .help = "List the members of the cluster.",
      .exec = cmd_cluster_ls},
+    {.name = "cluster drain",
+     .synopsis = "NAME",
+     .summary = "move the images of a node to other nodes",
+     .help =
+         "Prepare a node for its removal. The node takes no more replicas, "
+         "and\n"
+         "other nodes copy the images that exist only there or would fall "
+         "below\n"
+         "their number of replicas. The command waits until that is done, and\n"
+         "fails if an image cannot be copied.\n"
+         "\n"
+         "Run the command on any member. The drain continues without it, also\n"
+         "across restarts, until the node is removed or --undo is given.",
+     .options = drain_options,
+     .min_args = 1,
+     .max_args = 1,
+     .exec = cmd_cluster_drain},
     {.name = "cluster remove",
      .synopsis = "NAME...",
      .summary = "remove nodes from the cluster",
@@ -901,7 +925,10 @@ static const struct cmd cluster_subcommands[] = {
          "reject a removed node immediately, and that node needs a new\n"
          "invitation to rejoin. All reusable invitations are revoked, because\n"
          "the node may know them. If its machine was destroyed, keep them\n"
-         "with --keep-invitations.",
+         "with --keep-invitations.\n"
+         "\n"
+         "If an image has no replica on another node, the command names it\n"
+         "and, on a terminal, asks for confirmation. See `firn cluster drain`.",
      .options = remove_options,
      .min_args = 1,
      .max_args = CMD_MANY,
@@ -940,7 +967,8 @@ static const struct cmd cluster_subcommands[] = {
          "Leave the cluster. This node keeps its files and documents. Once\n"
          "this node has left, any node on the local network can find and\n"
          "download its files. The command therefore prints a warning and, on\n"
-         "a terminal, asks for confirmation.\n"
+         "a terminal, asks for confirmation. It does the same if an image has\n"
+         "no replica on another node; see `firn cluster drain`.\n"
          "\n"
          "With --stay-closed, other nodes need a ticket to download. This\n"
          "restriction lasts until this node joins a cluster again or you\n"

@@ -2,6 +2,7 @@
  *
  *     startup, or a new document  ->  all entries are read, page by page (a "full read")
  *     one entry has changed       ->  its key is queued and read again
+ *     a missing value has arrived ->  the keys that wait for it are queued
  *     many entries have changed   ->  all entries are read again
  *
  * A guarded catalogue (see catalogue.h) performs each read twice: first for this node's
@@ -69,6 +70,62 @@ static void clear_records(struct map *records)
     map_clear(records);
 }
 
+void catalogue_version_id(const char *name, const char *version,
+                          struct hash *out)
+{
+    char text[2 * IMAGE_NAME_SIZE];
+    int len = snprintf(text, sizeof text, "%s/%s", name, version);
+
+    hash_bytes(text, (size_t)len, out);
+}
+
+static struct list *find_copies(const struct catalogue *c,
+                                const struct image *im)
+{
+    struct hash id;
+
+    catalogue_version_id(im->name, im->version, &id);
+    return map_get(&c->copies, &id);
+}
+
+static enum err link_copy(struct catalogue *c, struct catalogue_record *r)
+{
+    struct list *head = find_copies(c, &r->image);
+    struct hash id;
+
+    if (head == NULL) {
+        head = malloc(sizeof *head);
+        catalogue_version_id(r->image.name, r->image.version, &id);
+        if (head == NULL || map_set(&c->copies, &id, head) != ERR_OK) {
+            free(head);
+            return ERR_NOMEM;
+        }
+        list_init(head);
+    }
+    list_push_back(head, &r->copies);
+    r->copies_head = head;
+    return ERR_OK;
+}
+
+static void unlink_copy(struct catalogue *c, struct catalogue_record *r)
+{
+    struct hash id;
+
+    list_remove(&r->copies);
+    if (!list_is_empty(r->copies_head))
+        return;
+    catalogue_version_id(r->image.name, r->image.version, &id);
+    free(map_remove(&c->copies, &id));
+}
+
+static void mark_unsorted(struct catalogue *c, enum entry_kind kind)
+{
+    if (kind == ENTRY_IMAGE || kind == ENTRY_CHANNEL)
+        c->is_sorted = false;
+    else if (kind == ENTRY_NODE || kind == ENTRY_DRAIN)
+        c->are_nodes_sorted = false;
+}
+
 /* Remove the record from the map. The next sort removes it from the lists. */
 static void drop_record(struct catalogue *c, struct catalogue_record *r)
 {
@@ -76,7 +133,9 @@ static void drop_record(struct catalogue *c, struct catalogue_record *r)
 
     hash_bytes(r->key, strlen(r->key), &id);
     map_remove(&c->by_key, &id);
-    c->is_sorted = false;
+    if (r->copies_head != NULL)
+        unlink_copy(c, r);
+    mark_unsorted(c, r->kind);
     entry_free(r);
 }
 
@@ -92,8 +151,10 @@ static enum err add_record(struct catalogue *c, const struct hash *id,
     entry_parse_key(r);
     r->known_ms = loop_now_ms(c->cfg.loop);
     e = map_set(&c->by_key, id, r);
+    if (e == ERR_OK && r->kind == ENTRY_COPY)
+        e = link_copy(c, r);
     if (e != ERR_OK) {
-        entry_free(r);
+        drop_record(c, r);
         return e;
     }
     *out = r;
@@ -130,15 +191,19 @@ static enum err update_record(struct catalogue *c, const struct doc_item *item)
     r->is_own = is_own;
     if (r->is_guarded != (c->is_guarded && is_own && can_be_guarded(r->kind))) {
         r->is_guarded = !r->is_guarded;
-        c->is_sorted = false;
+        mark_unsorted(c, r->kind);
     }
     if (r->kind == ENTRY_OTHER ||
-        (r->is_read && hash_equal(&r->value, &item->hash)))
+        (r->is_read && !r->is_missing && hash_equal(&r->value, &item->hash)))
         return ERR_OK;
-    c->is_sorted = false;
+    mark_unsorted(c, r->kind);
     r->value = item->hash;
-    r->is_read = entry_parse_value(r, &item->value);
-    c->has_missing |= item->value.len == 0;
+    r->is_missing = item->value.len == 0;
+    c->has_missing |= r->is_missing;
+    /* A node keeps its former value until the new one arrives. Otherwise, each refresh of a node's
+     * entry would briefly move that node's replicas to other nodes. */
+    if (!r->is_missing || r->kind != ENTRY_NODE)
+        r->is_read = entry_parse_value(r, &item->value);
     return ERR_OK;
 }
 
@@ -173,8 +238,9 @@ static int compare_nodes(const void *a, const void *b)
 {
     const struct catalogue_record *x = *(struct catalogue_record *const *)a;
     const struct catalogue_record *y = *(struct catalogue_record *const *)b;
+    int order = memcmp(x->node.b, y->node.b, NODE_ID_LEN);
 
-    return memcmp(x->node.b, y->node.b, NODE_ID_LEN);
+    return order != 0 ? order : (int)x->kind - (int)y->kind;
 }
 
 static bool is_same_version(const struct image *a, const struct image *b)
@@ -207,7 +273,7 @@ void catalogue_sort(struct catalogue *c)
 
     if (c->is_sorted)
         return;
-    c->images_len = c->channels_len = c->nodes_len = 0;
+    c->images_len = c->channels_len = 0;
     while (e == ERR_OK && (r = map_next(&c->by_key, &it, NULL)) != NULL) {
         if (r->kind == ENTRY_IMAGE && r->is_read)
             e = push_record(&c->images, &c->images_len, &c->images_cap, r);
@@ -215,8 +281,6 @@ void catalogue_sort(struct catalogue *c)
                  get_record(&c->agreed, r->key) == NULL)
             e = push_record(&c->channels, &c->channels_len, &c->channels_cap,
                             r);
-        else if (r->kind == ENTRY_NODE && r->is_read)
-            e = push_record(&c->nodes, &c->nodes_len, &c->nodes_cap, r);
     }
     for (it = 0; e == ERR_OK && (r = map_next(&c->agreed, &it, NULL)) != NULL;)
         if (*r->image.version != '\0')
@@ -230,8 +294,6 @@ void catalogue_sort(struct catalogue *c)
     if (c->channels_len > 0)
         qsort(c->channels, c->channels_len, sizeof *c->channels,
               compare_channels);
-    if (c->nodes_len > 0)
-        qsort(c->nodes, c->nodes_len, sizeof *c->nodes, compare_nodes);
     for (size_t i = 0; i < c->images_len; i++)
         c->images[i]->image.is_conflict = false;
     for (size_t i = 1; i < c->images_len; i++) {
@@ -241,6 +303,23 @@ void catalogue_sort(struct catalogue *c)
             a->is_conflict = b->is_conflict = true;
     }
     c->is_sorted = e == ERR_OK;
+}
+
+void catalogue_sort_nodes(struct catalogue *c)
+{
+    struct catalogue_record *r;
+    size_t it = 0;
+    enum err e = ERR_OK;
+
+    if (c->are_nodes_sorted)
+        return;
+    c->nodes_len = 0;
+    while (e == ERR_OK && (r = map_next(&c->by_key, &it, NULL)) != NULL)
+        if ((r->kind == ENTRY_NODE || r->kind == ENTRY_DRAIN) && r->is_read)
+            e = push_record(&c->nodes, &c->nodes_len, &c->nodes_cap, r);
+    if (c->nodes_len > 0)
+        qsort(c->nodes, c->nodes_len, sizeof *c->nodes, compare_nodes);
+    c->are_nodes_sorted = e == ERR_OK;
 }
 
 /* ---- reading the document -----------------------------------------------------*/
@@ -268,10 +347,14 @@ static void finish_waits(struct catalogue *c, enum err e)
 
 static void drop_all(struct catalogue *c)
 {
+    struct list *head;
+
+    for (size_t it = 0; (head = map_next(&c->copies, &it, NULL)) != NULL;)
+        free(head);
+    map_clear(&c->copies);
     clear_records(&c->by_key);
-    map_init(&c->by_key, HASH_SIZE, SIZE_MAX);
     c->images_len = c->channels_len = c->nodes_len = 0;
-    c->is_sorted = false;
+    c->is_sorted = c->are_nodes_sorted = false;
 }
 
 static void drop_unseen(struct catalogue *c)
@@ -509,17 +592,17 @@ static void queue_changed_key(struct catalogue *c, struct slice key)
     c->queue_len++;
 }
 
-/* An entry can arrive before its value. Is any entry waiting for the value with this hash? */
-static bool lacks_value(const struct catalogue *c, const struct hash *value)
+/* An entry can arrive before its value. Read the entries again that wait for the value with this
+ * hash, or for any value if `value` is NULL. */
+static void queue_missing(struct catalogue *c, const struct hash *value)
 {
     struct catalogue_record *r;
     size_t it = 0;
 
     while ((r = map_next(&c->by_key, &it, NULL)) != NULL)
-        if (r->kind != ENTRY_OTHER && !r->is_read &&
-            hash_equal(&r->value, value))
-            return true;
-    return false;
+        if (r->is_missing && (value == NULL || hash_equal(&r->value, value)))
+            queue_changed_key(
+                c, (struct slice){(const uint8_t *)r->key, strlen(r->key)});
 }
 
 static void on_doc(const struct doc_event *e, void *arg)
@@ -528,14 +611,10 @@ static void on_doc(const struct doc_event *e, void *arg)
 
     if (!c->has_doc || !node_id_equal(e->doc, &c->doc))
         return;
-    if (e->news == DOC_INSERT_LOCAL || e->news == DOC_INSERT_REMOTE) {
+    if (e->news == DOC_INSERT_LOCAL || e->news == DOC_INSERT_REMOTE)
         queue_changed_key(c, e->entry->key);
-    } else if (e->news == DOC_CONTENT_READY && !c->is_due &&
-               lacks_value(c, e->hash)) {
-        c->changes++;
-        c->is_due = true;
-        schedule_read(c);
-    }
+    else if (e->news == DOC_CONTENT_READY && !c->is_due)
+        queue_missing(c, e->hash);
 }
 
 static void on_purged(const struct node_id *doc, struct slice key, void *arg)
@@ -562,12 +641,8 @@ static void on_cluster_changed(void *arg)
 
 static void on_retry_timer(struct timer *t, void *arg)
 {
-    struct catalogue *c = arg;
-
     (void)t;
-    c->changes++;
-    c->is_due = true;
-    schedule_read(c);
+    queue_missing(arg, NULL);
 }
 
 void catalogue_sync(struct catalogue *c, catalogue_done_fn *done, void *arg)
@@ -775,6 +850,25 @@ const struct catalogue_record *catalogue_policy(const struct catalogue *c,
     return find_key(c, key);
 }
 
+void catalogue_node_key(const char *prefix, const struct node_id *node,
+                        char out[static CATALOGUE_NODE_KEY_SIZE])
+{
+    char id[NODE_ID_HEX_SIZE];
+
+    node_id_hex(node, id);
+    snprintf(out, CATALOGUE_NODE_KEY_SIZE, "%s%s/", prefix, id);
+}
+
+const struct catalogue_record *catalogue_node_entry(const struct catalogue *c,
+                                                    const char *prefix,
+                                                    const struct node_id *node)
+{
+    char key[CATALOGUE_NODE_KEY_SIZE];
+
+    catalogue_node_key(prefix, node, key);
+    return find_key(c, key);
+}
+
 const struct catalogue_record *catalogue_copy(const struct catalogue *c,
                                               const struct image *im,
                                               const struct node_id *node)
@@ -788,10 +882,25 @@ const struct catalogue_record *catalogue_copy(const struct catalogue *c,
     return r != NULL && hash_equal(&r->image.hash, &im->hash) ? r : NULL;
 }
 
-bool catalogue_has_copy(const struct catalogue *c, const struct image *im,
-                        const struct node_id *node)
+const struct catalogue_record *
+catalogue_next_copy(const struct catalogue *c, const struct image *im,
+                    const struct catalogue_record *previous)
 {
-    return catalogue_copy(c, im, node) != NULL;
+    const struct list *head =
+        previous != NULL ? previous->copies_head : find_copies(c, im);
+
+    if (head == NULL)
+        return NULL;
+    for (const struct list *it = previous != NULL ? previous->copies.next
+                                                  : head->next;
+         it != head; it = it->next) {
+        const struct catalogue_record *r =
+            LIST_ENTRY(it, const struct catalogue_record, copies);
+
+        if (r->is_read && hash_equal(&r->image.hash, &im->hash))
+            return r;
+    }
+    return NULL;
 }
 
 const struct image *catalogue_content(struct catalogue *c, const char *name,
@@ -1270,6 +1379,7 @@ enum err catalogue_new(const struct catalogue_config *cfg,
     docs_default_author(cfg->docs, &c->author);
     backoff_init(&c->backoff, PAUSE_MIN_MS, PAUSE_MAX_MS);
     map_init(&c->by_key, HASH_SIZE, SIZE_MAX);
+    map_init(&c->copies, HASH_SIZE, SIZE_MAX);
     map_init(&c->agreed, HASH_SIZE, SIZE_MAX);
     list_init(&c->queue);
     list_init(&c->waits);
@@ -1300,7 +1410,7 @@ void catalogue_free(struct catalogue *c)
     loop_defer_cancel(&c->defer);
     timer_free(c->timer);
     clear_queue(c);
-    clear_records(&c->by_key);
+    drop_all(c);
     clear_records(&c->agreed);
     buf_clear(&c->after);
     free(c->images);

@@ -39,12 +39,16 @@ static bool take_name(const char **at, char out[static IMAGE_NAME_SIZE])
     return take_part(at, out, IMAGE_NAME_SIZE) && image_name_is_valid(out);
 }
 
+/* Only one spelling of an id is accepted, so that a node cannot be counted twice. */
 static bool take_node(const char **at, struct node_id *out)
 {
-    char hex[NODE_ID_HEX_SIZE];
+    char hex[NODE_ID_HEX_SIZE], canonical[NODE_ID_HEX_SIZE];
 
-    return take_part(at, hex, sizeof hex) &&
-           node_id_parse(hex, out, NULL) == ERR_OK;
+    if (!take_part(at, hex, sizeof hex) ||
+        node_id_parse(hex, out, NULL) != ERR_OK)
+        return false;
+    node_id_hex(out, canonical);
+    return strcmp(hex, canonical) == 0;
 }
 
 static bool parse_image_key(const char **at, struct catalogue_record *r)
@@ -98,6 +102,7 @@ static const struct {
                   [ENTRY_POLICY] = {POLICY_KEY, parse_version_key},
                   [ENTRY_COPY] = {COPY_KEY, parse_copy_key},
                   [ENTRY_LEASE] = {LEASE_KEY, parse_lease_key},
+                  [ENTRY_DRAIN] = {DRAIN_KEY, parse_node_key},
                   [ENTRY_BOOT] = {BOOT_KEY, parse_boot_key}};
 
 void entry_parse_key(struct catalogue_record *r)
@@ -192,12 +197,23 @@ static bool take_labels(struct catalogue_record *r, const json_t *labels)
 static bool parse_node(struct catalogue_record *r, json_t *metadata)
 {
     const char *day = json_string_value(json_object_get(metadata, "day"));
+    json_int_t full_from =
+        json_integer_value(json_object_get(metadata, "full_from"));
 
     r->weight =
         (uint8_t)json_integer_value(json_object_get(metadata, "weight"));
     r->is_full = json_is_true(json_object_get(metadata, "full"));
+    r->full_from = full_from > 0 ? (uint64_t)full_from : 0;
     snprintf(r->day, sizeof r->day, "%s", day != NULL ? day : "");
     return take_labels(r, json_object_get(metadata, "labels"));
+}
+
+static bool parse_drain(struct catalogue_record *r, json_t *metadata)
+{
+    const json_t *epoch = json_object_get(metadata, "epoch");
+
+    r->epoch = (uint32_t)json_integer_value(epoch);
+    return json_is_integer(epoch) && json_integer_value(epoch) == r->epoch;
 }
 
 static bool parse_policy(struct catalogue_record *r, json_t *metadata)
@@ -261,7 +277,7 @@ bool entry_parse_value(struct catalogue_record *r, const struct slice *value)
         [ENTRY_IMAGE] = parse_image, [ENTRY_CHANNEL] = parse_channel,
         [ENTRY_NODE] = parse_node,   [ENTRY_POLICY] = parse_policy,
         [ENTRY_COPY] = parse_copy,   [ENTRY_BOOT] = parse_boot,
-        [ENTRY_LEASE] = parse_lease};
+        [ENTRY_LEASE] = parse_lease, [ENTRY_DRAIN] = parse_drain};
     json_t *metadata = value->len > 0 && value->len <= IMAGE_JSON_MAX
                            ? json_loadb((const char *)value->ptr, value->len,
                                         JSON_REJECT_DUPLICATES, NULL)

@@ -22,6 +22,7 @@
 #define COPY_KEY "copy/"
 #define BOOT_KEY "boot/"
 #define LEASE_KEY "lease/"
+#define DRAIN_KEY "drain/"
 
 enum entry_kind {
     ENTRY_OTHER,
@@ -31,6 +32,7 @@ enum entry_kind {
     ENTRY_POLICY, /* how many replicas a version needs, and where */
     ENTRY_COPY,   /* a node holds a replica */
     ENTRY_LEASE,  /* a node served this content to a VM; see leases.h */
+    ENTRY_DRAIN,  /* a node is taken out of placement; see drain.h */
     ENTRY_BOOT    /* the boot profile of an image */
 };
 
@@ -40,6 +42,7 @@ struct catalogue_record {
     char key[CATALOGUE_KEY_MAX + 1];
     struct hash value;
     bool is_read;      /* the value has arrived and is valid */
+    bool is_missing;   /* the latest value has not arrived */
     bool is_own;       /* this node wrote the entry */
     unsigned seen;     /* number of the last full read that found the entry */
     uint64_t known_ms; /* when the key was first read, by the loop's clock */
@@ -51,13 +54,17 @@ struct catalogue_record {
     char *json, *description; /* owned; `image` points to them */
     /* Labels of an image or a node, or those that a policy requires. */
     char *labels;
-    /* For NODE, COPY and LEASE, the node named in the key. For IMAGE, the node that added the
+    /* For NODE, COPY, LEASE and DRAIN, the node named in the key. For IMAGE, the node that added the
      * image, or zero if unknown. */
     struct node_id node;
-    uint8_t weight;                /* NODE: see placement.h */
-    size_t replicas;               /* POLICY: the number of replicas */
-    char spread[IMAGE_WORD_SIZE];  /* POLICY */
-    bool is_full;                  /* NODE: no space for more replicas */
+    uint8_t weight;               /* NODE: see placement.h */
+    size_t replicas;              /* POLICY: the number of replicas */
+    char spread[IMAGE_WORD_SIZE]; /* POLICY */
+    bool is_full;                 /* NODE: no space for more replicas */
+    uint64_t full_from; /* NODE: `is_full` applies from this size on; bytes */
+    uint32_t epoch;     /* DRAIN: the membership that is drained */
+    struct list copies; /* COPY: in the list of the version's replicas */
+    struct list *copies_head;      /* COPY: the head of that list */
     char day[11];                  /* NODE: date of the entry, "2026-12-24" */
     struct ranges boot;            /* BOOT */
     uint64_t read_ms;              /* LEASE: wall clock */
@@ -73,14 +80,17 @@ struct catalogue {
     struct node_id author; /* the author of this node's entries */
     struct map by_key;     /* the hash of a key -> struct catalogue_record */
     struct map agreed;     /* like `by_key`, for the channels in Raft */
-    unsigned agreeing;     /* number of calls to catalogue_agreed() */
+    struct map
+        copies; /* catalogue_version_id() -> struct list of COPY records */
+    unsigned agreeing; /* number of calls to catalogue_agreed() */
     struct catalogue_record **images; /* sorted */
     size_t images_len, images_cap;
     struct catalogue_record **channels;
     size_t channels_len, channels_cap;
-    struct catalogue_record **nodes; /* by id */
-    size_t nodes_len, nodes_cap;
     bool is_sorted;
+    struct catalogue_record **nodes; /* NODE and DRAIN, by id, NODE first */
+    size_t nodes_len, nodes_cap;
+    bool are_nodes_sorted;
 
     struct list queue; /* struct changed_key */
     size_t queue_len;
@@ -114,8 +124,14 @@ void entry_parse_key(struct catalogue_record *r);
 bool entry_parse_value(struct catalogue_record *r, const struct slice *value);
 void entry_free(struct catalogue_record *r);
 
-/* Rebuild and sort the lists if a record has changed. */
+/* Rebuild and sort the lists of images and channels if one of their records has changed. */
 void catalogue_sort(struct catalogue *c);
+/* The same for the list of nodes. */
+void catalogue_sort_nodes(struct catalogue *c);
+
+/* A key for maps of versions. */
+void catalogue_version_id(const char *name, const char *version,
+                          struct hash *out);
 
 /* Find a version. If its entries conflict, return the winning entry. Returns NULL if the
  * version does not exist. */
@@ -135,13 +151,23 @@ bool catalogue_guards(const struct catalogue *c, const struct image *im);
 /* The placement policy of a version, or NULL if it has none. */
 const struct catalogue_record *catalogue_policy(const struct catalogue *c,
                                                 const struct image *im);
+/* Format the key of a node's entry. `prefix` is NODE_KEY or DRAIN_KEY. */
+#define CATALOGUE_NODE_KEY_SIZE (sizeof DRAIN_KEY + NODE_ID_HEX_SIZE)
+void catalogue_node_key(const char *prefix, const struct node_id *node,
+                        char out[static CATALOGUE_NODE_KEY_SIZE]);
+/* The entry with that key, or NULL. */
+const struct catalogue_record *catalogue_node_entry(const struct catalogue *c,
+                                                    const char *prefix,
+                                                    const struct node_id *node);
 /* The entry in which a node reports its replica, or NULL. */
 const struct catalogue_record *catalogue_copy(const struct catalogue *c,
                                               const struct image *im,
                                               const struct node_id *node);
-/* Does the node report a replica of this image? */
-bool catalogue_has_copy(const struct catalogue *c, const struct image *im,
-                        const struct node_id *node);
+/* Iterate over the entries that report a replica of this image, in no particular order. Start
+ * with `previous` = NULL. Returns NULL at the end. */
+const struct catalogue_record *
+catalogue_next_copy(const struct catalogue *c, const struct image *im,
+                    const struct catalogue_record *previous);
 
 /* The boot profile of this content as byte ranges, or NULL if none is recorded. */
 const struct ranges *catalogue_boot(const struct catalogue *c,

@@ -15,7 +15,12 @@
 #include "store/store.h"
 #include "transfers/transfer.h"
 
+/* The delay of a pass that follows up on unfinished work. */
 #define TICK_MS 1000
+/* Changes of the catalogue start a pass at most once in this time per image, up to TICK_MS. */
+#define GAP_PER_IMAGE_MS 1
+/* Interval between ticks while the catalogue has no image. */
+#define EMPTY_TICK_MS 60000
 #define RETRY_FIRST_MS 2000
 #define RETRY_MAX_MS 600000
 /* After a write to the catalogue fails, for example because the disk is full, no entry is
@@ -23,14 +28,11 @@
 #define QUIET_MS 30000
 #define FETCHES 4 /* concurrent transfers */
 #define SLICE 200 /* images checked per loop iteration */
-/* A node that has not refreshed its entry for this long is ignored. */
-#define FORGET_DAYS 7
 /* Interval between probes, which check that the files of replicas still exist. */
 #define PROBE_MS 5000
 #define PROBES 64 /* replicas probed per interval */
-/* A new version appears in the catalogue shortly before its first replica is reported. A version
- * without a policy therefore does not count as lacking a replica until this time has passed. */
-#define NEW_IMAGE_MS 5000
+/* How long an ephemeral member that has joined waits for the entries of the permanent members. */
+#define NEWCOMER_MS 30000
 #define TAG "image:"
 
 enum own_state {
@@ -63,6 +65,7 @@ struct own_copy {
     uint64_t transfer;              /* FETCHING: the transfer's id */
     struct transfer_watcher watch;
     struct backoff backoff;
+    size_t sources;    /* online holders at the last pass */
     uint64_t retry_ms; /* NONE: time of the next attempt */
     /* KEPT: when the replica became surplus; 0 if it is not surplus. */
     uint64_t surplus_ms;
@@ -76,172 +79,65 @@ struct own_copy {
     } queued; /* a copies_keep() call that waits until OWN_BUSY ends */
 };
 
-/* When a node was last seen online, on the loop's clock. */
-struct node_sighting {
-    struct node_id id;
-    uint64_t seen_ms;
-};
-
 struct copies {
     struct copies_config cfg;
+    struct survey survey;
     struct timer *timer;
+    uint64_t tick_ms; /* when the timer fires */
     struct defer defer;
     struct store_watcher watcher;
     /* The catalogue's document at the last pass; zero before the first pass. */
     struct node_id doc;
     struct map own;       /* the hash of "NAME/VERSION" -> struct own_copy */
-    struct map seen;      /* node id -> struct node_sighting */
     struct list removals; /* struct removal */
     size_t position;      /* the next image of the running pass */
     bool is_due;          /* a pass is scheduled or running */
     bool has_tags;        /* the tags of earlier runs have been read */
-    bool has_majority;
     bool has_changed_cluster; /* since startup */
-    bool needs_pass;          /* the next tick must start another pass */
-    uint64_t fingerprint;     /* membership_fingerprint() at the last pass */
-    uint64_t quiet_ms;        /* no entry is written before this time */
-    uint64_t probe_ms;        /* when the next replicas are probed */
-    size_t probe_it;          /* iterator of `own` for the next probe */
+    bool is_waiting;          /* see is_newcomer() */
+    uint64_t joined_ms;       /* the first pass in this cluster */
+    uint64_t pass_ms;         /* the start of the last pass */
+    uint64_t
+        next_pass_ms; /* when another pass must start; 0 if none is needed */
+    uint64_t fingerprint; /* membership_fingerprint() at the last pass */
+    uint64_t quiet_ms;    /* no entry is written before this time */
+    uint64_t probe_ms;    /* when the next replicas are probed */
+    size_t probe_it;      /* iterator of `own` for the next probe */
     struct copies_shortage shortage; /* result of the last complete pass */
     struct copies_shortage counted;  /* accumulated by the running pass */
     bool is_full, is_publishing;
+    uint64_t full_from; /* the smallest image that did not fit; bytes */
     bool is_closing;
     size_t fetching;
     size_t alive; /* running calls to the store and catalogue */
-    /* The nodes that take part in placement, as input for placement_order(). */
-    struct placement_node *nodes;
-    const struct catalogue_record **records;
-    size_t *order;
-    size_t nodes_len, nodes_cap;
 };
 
-/* ---- the nodes of the cluster ---------------------------------------------*/
+/* ---- the timer ------------------------------------------------------------*/
 
-/* Format the date `days_ago` days ago. The subtraction is clamped at zero, because an unset
- * clock starts in 1970. */
-static void format_day(char out[static 11], uint64_t days_ago)
-{
-    uint64_t now_ms = clock_wall_ms(), ago_ms = days_ago * 86400000;
-    char now[CLOCK_RFC3339_SIZE];
+static void start_pass(struct copies *k);
 
-    clock_rfc3339(now_ms > ago_ms ? now_ms - ago_ms : 0, now);
-    snprintf(out, 11, "%.10s", now);
-}
-
-static bool is_self(const struct copies *k, const struct node_id *id)
-{
-    return node_id_equal(&k->cfg.self, id);
-}
-
-static bool is_online(const struct copies *k, const struct node_id *id)
-{
-    return is_self(k, id) || k->cfg.is_online(id, k->cfg.arg);
-}
-
-static struct node_sighting *get_sighting(struct copies *k,
-                                          const struct node_id *id)
-{
-    struct node_sighting *s = map_get(&k->seen, id);
-
-    if (s != NULL)
-        return s;
-    s = malloc(sizeof *s);
-    if (s == NULL || map_set(&k->seen, id, s) != ERR_OK) {
-        free(s);
-        return NULL;
-    }
-    *s = (struct node_sighting){.id = *id, .seen_ms = loop_now_ms(k->cfg.loop)};
-    return s;
-}
-
-static enum err reserve_nodes(struct copies *k, size_t len)
-{
-    struct placement_node *nodes;
-    const struct catalogue_record **records;
-    size_t *order;
-
-    if (len <= k->nodes_cap)
-        return ERR_OK;
-    nodes = reallocarray(k->nodes, len, sizeof *nodes);
-    if (nodes != NULL)
-        k->nodes = nodes;
-    records = reallocarray(k->records, len, sizeof *records);
-    if (records != NULL)
-        k->records = records;
-    order = reallocarray(k->order, len, sizeof *order);
-    if (order != NULL)
-        k->order = order;
-    if (nodes == NULL || records == NULL || order == NULL)
-        return ERR_NOMEM;
-    k->nodes_cap = len;
-    return ERR_OK;
-}
-
-/* List the members that can hold replicas. */
-static void list_nodes(struct copies *k)
-{
-    struct catalogue *c = k->cfg.catalogue;
-    char oldest[11];
-
-    catalogue_sort(c);
-    format_day(oldest, FORGET_DAYS);
-    k->nodes_len = 0;
-    if (reserve_nodes(k, c->nodes_len) != ERR_OK)
-        return;
-    for (size_t i = 0; i < c->nodes_len; i++) {
-        const struct catalogue_record *r = c->nodes[i];
-
-        if (!is_self(k, &r->node) && (strcmp(r->day, oldest) < 0 ||
-                                      !k->cfg.is_member(&r->node, k->cfg.arg)))
-            continue;
-        k->records[k->nodes_len] = r;
-        k->nodes[k->nodes_len++] = (struct placement_node){
-            .id = r->node, .weight = r->weight, .labels = r->labels};
-    }
-}
-
-/* Update when each node was last seen. While this node cannot reach a majority, all nodes count
- * as seen, because this node may itself be cut off from the cluster. */
-static void update_nodes(struct copies *k)
+/* Make the timer fire at `at_ms` or earlier. */
+static void schedule_tick(struct copies *k, uint64_t at_ms)
 {
     uint64_t now = loop_now_ms(k->cfg.loop);
-    size_t online = 0;
 
-    list_nodes(k);
-    for (size_t i = 0; i < k->nodes_len; i++)
-        online += is_online(k, &k->nodes[i].id);
-    k->has_majority = 2 * online > k->nodes_len;
-    for (size_t i = 0; i < k->nodes_len; i++) {
-        struct node_sighting *s = get_sighting(k, &k->nodes[i].id);
-
-        if (s != NULL && (!k->has_majority || is_online(k, &s->id)))
-            s->seen_ms = now;
-    }
+    if (k->is_closing || (timer_is_active(k->timer) && k->tick_ms <= at_ms))
+        return;
+    k->tick_ms = at_ms;
+    timer_start(k->timer, at_ms > now ? at_ms - now : 0);
 }
 
-static bool is_past_grace(const struct copies *k, const struct node_id *id)
+/* Start a pass at `at_ms` or earlier. */
+static void schedule_pass(struct copies *k, uint64_t at_ms)
 {
-    const struct node_sighting *s = map_get(&k->seen, id);
-
-    return s != NULL &&
-           loop_now_ms(k->cfg.loop) - s->seen_ms >= k->cfg.grace_ms;
+    if (k->next_pass_ms == 0 || at_ms < k->next_pass_ms)
+        k->next_pass_ms = at_ms;
+    schedule_tick(k, at_ms);
 }
 
-/* A value that changes when a node is added, removed, goes online or offline, or
- * exceeds the grace period. */
-static uint64_t membership_fingerprint(const struct copies *k)
+static void schedule_pass_soon(struct copies *k)
 {
-    uint64_t sum = k->has_majority + 2 * k->cfg.count_members(k->cfg.arg);
-
-    for (size_t i = 0; i < k->nodes_len; i++) {
-        const struct node_id *id = &k->nodes[i].id;
-        uint64_t one;
-
-        memcpy(&one, id->b, sizeof one);
-        sum += one * (1 + 2 * (uint64_t)is_online(k, id) +
-                      4 * (uint64_t)is_past_grace(k, id));
-    }
-    return sum;
+    schedule_pass(k, loop_now_ms(k->cfg.loop) + TICK_MS);
 }
 
 /* ---- the entry of this node -----------------------------------------------------*/
@@ -255,8 +151,10 @@ static bool may_publish(const struct copies *k)
 static void end_publish(struct copies *k, enum err e)
 {
     k->alive--;
-    if (e != ERR_OK && e != ERR_CANCELLED)
+    if (e != ERR_OK && e != ERR_CANCELLED) {
         k->quiet_ms = loop_now_ms(k->cfg.loop) + QUIET_MS;
+        schedule_tick(k, k->quiet_ms);
+    }
 }
 
 static void on_node_published(enum err e, void *arg)
@@ -265,6 +163,8 @@ static void on_node_published(enum err e, void *arg)
 
     end_publish(k, e);
     k->is_publishing = false;
+    /* The entry may have become outdated while it was being written. */
+    schedule_tick(k, loop_now_ms(k->cfg.loop) + TICK_MS);
 }
 
 /* Write an entry. Takes over the caller's reference to `metadata`. */
@@ -281,51 +181,75 @@ static void write_entry(struct copies *k, const char *key, json_t *metadata,
     free(json);
 }
 
-static void publish_node(struct copies *k)
+static uint64_t get_capacity(const struct copies *k)
 {
-    const struct catalogue_record *r = NULL;
-    char key[sizeof NODE_KEY + NODE_ID_HEX_SIZE], id[NODE_ID_HEX_SIZE];
     struct store_stats st;
-    char day[11];
-    uint8_t weight;
 
     store_get_stats(k->cfg.store, &st);
-    weight = placement_weight(st.quota != 0 ? st.quota : st.disk_total);
-    format_day(day, 0);
-    for (size_t i = 0; i < k->nodes_len; i++)
-        if (is_self(k, &k->nodes[i].id))
-            r = k->records[i];
+    return st.quota != 0 ? st.quota : st.disk_total;
+}
+
+static bool is_nearly_full(const struct copies *k)
+{
+    return store_room(k->cfg.store) <= get_capacity(k) / 20;
+}
+
+/* Record that an image of `size` bytes did not fit. The node still accepts smaller images, unless
+ * it is nearly full. */
+static void note_full(struct copies *k, uint64_t size)
+{
+    if (is_nearly_full(k))
+        size = 0;
+    if (!k->is_full || size < k->full_from)
+        k->full_from = size;
+    k->is_full = true;
+}
+
+/* Clear the full flag only when more than 5 % is free and the image would fit with its hash tree,
+ * so that placement does not flap. */
+static void check_full(struct copies *k)
+{
+    if (!k->is_full || is_nearly_full(k) ||
+        store_room(k->cfg.store) / 21 * 20 <= k->full_from)
+        return;
+    k->is_full = false;
+    k->full_from = 0;
+}
+
+static void publish_node(struct copies *k)
+{
+    const struct catalogue_record *r =
+        catalogue_node_entry(k->cfg.catalogue, NODE_KEY, &k->cfg.self);
+    uint8_t weight = placement_weight(get_capacity(k));
+    char key[CATALOGUE_NODE_KEY_SIZE], day[11];
+
+    survey_format_day(day, 0);
     if (k->is_publishing || !may_publish(k) ||
         (r != NULL && r->weight == weight && r->is_full == k->is_full &&
-         strcmp(r->day, day) == 0 && strcmp(r->labels, k->cfg.labels) == 0))
+         r->full_from == k->full_from && strcmp(r->day, day) == 0 &&
+         strcmp(r->labels, k->cfg.labels) == 0))
         return;
-    node_id_hex(&k->cfg.self, id);
-    snprintf(key, sizeof key, NODE_KEY "%s/", id);
+    catalogue_node_key(NODE_KEY, &k->cfg.self, key);
     k->is_publishing = true;
     k->alive++;
     write_entry(k, key,
-                json_pack("{s:s, s:i, s:b, s:o}", "day", day, "weight", weight,
-                          "full", k->is_full, "labels",
-                          labels_to_json(k->cfg.labels)),
+                json_pack("{s:s, s:i, s:b, s:o*, s:o}", "day", day, "weight",
+                          weight, "full", k->is_full, "full_from",
+                          k->full_from > 0
+                              ? json_integer((json_int_t)k->full_from)
+                              : NULL,
+                          "labels", labels_to_json(k->cfg.labels)),
                 on_node_published, k);
 }
 
 /* ---- this node's replicas -------------------------------------------------*/
-
-static void version_id(const char *name, const char *version, struct hash *out)
-{
-    char text[2 * IMAGE_NAME_SIZE];
-    int len = snprintf(text, sizeof text, "%s/%s", name, version);
-
-    hash_bytes(text, (size_t)len, out);
-}
 
 static struct own_copy *find_own(const struct copies *k, const char *name,
                                  const char *version)
 {
     struct hash id;
 
-    version_id(name, version, &id);
+    catalogue_version_id(name, version, &id);
     return map_get(&k->own, &id);
 }
 
@@ -338,7 +262,7 @@ static struct own_copy *make_own(struct copies *k, const char *name,
     if (o != NULL)
         return o;
     o = calloc(1, sizeof *o);
-    version_id(name, version, &id);
+    catalogue_version_id(name, version, &id);
     if (o == NULL || map_set(&k->own, &id, o) != ERR_OK) {
         free(o);
         return NULL;
@@ -355,7 +279,7 @@ static void drop_own(struct copies *k, struct own_copy *o)
 {
     struct hash id;
 
-    version_id(o->name, o->version, &id);
+    catalogue_version_id(o->name, o->version, &id);
     map_remove(&k->own, &id);
     free(o);
 }
@@ -633,7 +557,7 @@ static void on_held(enum err e, void *arg)
     o->state = e == ERR_OK ? OWN_KEPT : OWN_NONE;
     o->surplus_ms = 0;
     o->is_admitted = false;
-    k->needs_pass = true;
+    schedule_pass_soon(k);
     if (e == ERR_OK) {
         o->has_tag = true;
         backoff_reset(&o->backoff);
@@ -699,6 +623,15 @@ static void on_fetch_sized(struct transfer_watcher *w)
         (void)!transfer_cancel(o->copies->cfg.transfers, o->transfer);
 }
 
+/* The size by which other nodes judge whether the image fits here. */
+static uint64_t size_of(const struct own_copy *o)
+{
+    const struct image *im = catalogue_content(o->copies->cfg.catalogue,
+                                               o->name, o->version, &o->hash);
+
+    return im != NULL ? im->size : o->size;
+}
+
 static void on_fetch_done(struct transfer_watcher *w, enum err e)
 {
     struct own_copy *o = LIST_ENTRY(w, struct own_copy, watch);
@@ -711,10 +644,11 @@ static void on_fetch_done(struct transfer_watcher *w, enum err e)
     o->is_admitted = false;
     if (e == ERR_OK) {
         hold_replica(o);
-        copies_reconcile(k); /* the next fetch may start */
+        start_pass(k); /* the next fetch may start */
     } else {
-        k->is_full |= e == ERR_NO_SPACE;
-        k->needs_pass = true;
+        if (e == ERR_NO_SPACE)
+            note_full(k, size_of(o));
+        schedule_pass_soon(k);
         try_later(o);
     }
 }
@@ -910,7 +844,7 @@ static void on_surplus_confirmed(bool is_confirmed, const char *ref, void *arg)
         release_replica(o);
     else
         o->surplus_ms = 0; /* retry after another grace period */
-    o->copies->needs_pass = true;
+    schedule_pass_soon(o->copies);
 }
 
 static void end_removal(enum err e, void *arg)
@@ -998,7 +932,7 @@ static void lose_replica(struct own_copy *o)
     /* Wait before fetching, because the store can often repair the blob from its own disk in
      * the meantime. */
     try_later(o);
-    copies_reconcile(o->copies);
+    start_pass(o->copies);
 }
 
 static void on_probed(enum err e, void *arg)
@@ -1027,7 +961,8 @@ static void probe_next_replicas(struct copies *k)
 
     if (now < k->probe_ms)
         return;
-    k->probe_ms = now + PROBE_MS;
+    k->probe_ms =
+        now + PROBE_MS - TICK_MS / 2; /* a tick may come slightly early */
     for (size_t n = 0; n < PROBES; n++) {
         struct own_copy *o = map_next(&k->own, &k->probe_it, NULL);
 
@@ -1051,7 +986,7 @@ static void note_untagged(struct copies *k, const struct hash *h,
         return;
     o->has_tag = false;
     lose_replica(o);
-    copies_reconcile(k);
+    start_pass(k);
 }
 
 static void note_blob_state(struct copies *k, const struct hash *h,
@@ -1065,7 +1000,7 @@ static void note_blob_state(struct copies *k, const struct hash *h,
             continue;
         if (is_complete) {
             o->retry_ms = 0;
-            copies_reconcile(k);
+            start_pass(k);
         } else {
             lose_replica(o);
         }
@@ -1082,7 +1017,7 @@ static void on_store_change(enum store_change change, const struct hash *h,
         note_untagged(k, h, tag);
     else if (change == STORE_DAMAGED)
         note_blob_state(k, h, false);
-    else if (change == STORE_COMPLETED && k->needs_pass)
+    else if (change == STORE_COMPLETED && k->next_pass_ms != 0)
         note_blob_state(k, h, true);
 }
 
@@ -1091,119 +1026,7 @@ static void on_store_change(enum store_change change, const struct hash *h,
 bool copies_get_policy(const struct copies *k, const struct image *im,
                        struct placement_policy *out)
 {
-    const struct catalogue_record *r = catalogue_policy(k->cfg.catalogue, im);
-
-    if (r == NULL)
-        return false;
-    *out = (struct placement_policy){
-        .replicas = r->replicas, .where = r->labels, .spread = r->spread};
-    return true;
-}
-
-/* Return the placement state of one node. Call this for each node in order of preference.
- * `chosen` counts the nodes that should hold a replica, and `kept` counts the chosen nodes that
- * have a replica and are online. */
-static enum copies_state state_of(const struct copies *k,
-                                  const struct image *im, size_t node,
-                                  size_t replicas, size_t *chosen, size_t *kept)
-{
-    const struct node_id *id = &k->nodes[node].id;
-    bool has = catalogue_has_copy(k->cfg.catalogue, im, id);
-
-    if (*chosen >= replicas || is_past_grace(k, id) ||
-        (k->records[node]->is_full && !has))
-        return has ? COPY_SURPLUS : COPY_NONE;
-    ++*chosen;
-    *kept += has && is_online(k, id);
-    return has ? COPY_KEPT : COPY_WANTED;
-}
-
-/* The placement of one image, as this node sees it. */
-struct image_survey {
-    struct copies_count count;
-    enum copies_state own;
-    bool is_placed; /* all chosen nodes are online and have their replicas */
-};
-
-static bool is_new_image(const struct copies *k, const struct image *im)
-{
-    const struct catalogue_record *r =
-        LIST_ENTRY(im, const struct catalogue_record, image);
-
-    return loop_now_ms(k->cfg.loop) - r->known_ms < NEW_IMAGE_MS;
-}
-
-static bool is_origin(const struct image *im, const struct node_id *id)
-{
-    return node_id_equal(
-        &LIST_ENTRY(im, const struct catalogue_record, image)->node, id);
-}
-
-static bool is_excluded_holder(const struct copies *k, const struct image *im,
-                               size_t node,
-                               const struct placement_policy *policy)
-{
-    return !labels_have(k->nodes[node].labels, policy->where) &&
-           catalogue_has_copy(k->cfg.catalogue, im, &k->nodes[node].id);
-}
-
-/* If a version has no policy, one replica is enough, even on a node that is offline. */
-static void survey_without_policy(const struct copies *k,
-                                  const struct image *im,
-                                  struct copies_count *out)
-{
-    size_t holders = 0;
-
-    for (size_t i = 0; i < k->nodes_len; i++) {
-        const struct node_id *id = &k->nodes[i].id;
-
-        if (!catalogue_has_copy(k->cfg.catalogue, im, id))
-            continue;
-        holders++;
-        out->online += is_online(k, id);
-    }
-    out->wanted = out->possible = 1;
-    out->is_short = holders == 0 && !is_new_image(k, im);
-}
-
-/* Uses the list of nodes from the last call to update_nodes(). */
-static struct image_survey survey_image(struct copies *k,
-                                        const struct image *im)
-{
-    struct image_survey s = {.own = COPY_NONE};
-    struct copies_count *count = &s.count;
-    struct placement_policy policy;
-    size_t len, chosen = 0, kept = 0, remaining = 0;
-    size_t members = k->cfg.count_members(k->cfg.arg);
-
-    count->has_policy = copies_get_policy(k, im, &policy);
-    if (!count->has_policy) {
-        survey_without_policy(k, im, count);
-        return s;
-    }
-    len = placement_order(k->nodes, k->nodes_len, &policy, &im->hash, k->order);
-    for (size_t i = 0; i < len; i++) {
-        const struct node_id *id = &k->nodes[k->order[i]].id;
-        enum copies_state state =
-            state_of(k, im, k->order[i], policy.replicas, &chosen, &kept);
-
-        if (is_self(k, id))
-            s.own = state;
-        remaining += !is_past_grace(k, id);
-        count->online +=
-            (state == COPY_KEPT || state == COPY_SURPLUS) && is_online(k, id);
-    }
-    count->wanted = policy.replicas != PLACEMENT_ALL ? policy.replicas
-                    : remaining > 0                  ? remaining
-                                                     : 1;
-    for (size_t i = 0; i < k->nodes_len; i++)
-        count->excluded += is_excluded_holder(k, im, i, &policy);
-    count->unreported = members > k->nodes_len ? members - k->nodes_len : 0;
-    count->possible = chosen;
-    count->has_no_match = len == 0 && policy.where[0] != '\0';
-    count->is_short = count->online < count->wanted;
-    s.is_placed = kept == chosen && chosen > 0;
-    return s;
+    return survey_policy(&k->survey, im, out);
 }
 
 void copies_describe(const struct image *im, const struct copies_count *count,
@@ -1243,8 +1066,9 @@ static void count_shortage(struct copies *k, const struct image *im,
 {
     struct copies_shortage *s = &k->counted;
 
-    /* A new image without a replica counts as a shortage after NEW_IMAGE_MS. */
-    k->needs_pass |= count->online == 0 && is_new_image(k, im);
+    /* An image without a replica counts as a shortage once it is no longer new. */
+    if (count->online == 0 && survey_is_new(&k->survey, im))
+        schedule_pass_soon(k);
     if (!count->is_short)
         return;
     if (s->underreplicated == 0 || count->online < s->worst_online) {
@@ -1270,15 +1094,14 @@ static void fetch_or_keep(struct copies *k, struct own_copy *o)
 
 /* Start to release a surplus replica once the chosen nodes have held their replicas for the
  * grace period. */
-static void check_surplus(struct copies *k, struct own_copy *o, bool is_enough)
+static void check_surplus(struct copies *k, struct own_copy *o,
+                          const struct assignment *a)
 {
-    uint64_t now = loop_now_ms(k->cfg.loop);
+    const struct survey *s = &k->survey;
 
-    if (!is_enough || !k->has_majority) {
-        o->surplus_ms = 0;
-    } else if (o->surplus_ms == 0) {
-        o->surplus_ms = now;
-    } else if (now - o->surplus_ms >= k->cfg.grace_ms && !o->is_leaving) {
+    if (assignment_releases(a, &s->roster, s->self, loop_now_ms(k->cfg.loop),
+                            s->grace_ms, &o->surplus_ms) &&
+        !o->is_leaving) {
         o->is_leaving = true;
         confirm_other_replica(o, on_surplus_confirmed, o);
     }
@@ -1293,18 +1116,34 @@ static bool can_change_content(const struct own_copy *o)
            !is_deleted(o);
 }
 
+/* Must this node have a replica of the image that was surveyed last? Without a policy, a holder
+ * merely keeps what it has. */
+static bool is_chosen_here(const struct copies *k, const struct image *im)
+{
+    const struct survey *s = &k->survey;
+    struct placement_policy policy = {0};
+
+    if (s->self == ROSTER_NONE || s->states[s->self] == COPY_NONE ||
+        s->states[s->self] == COPY_SURPLUS)
+        return false;
+    if (s->states[s->self] == COPY_KEPT)
+        return survey_policy(s, im, &policy);
+    return !k->is_waiting ||
+           (survey_policy(s, im, &policy) && policy.replicas == PLACEMENT_ALL);
+}
+
 static void reconcile_image(struct copies *k, const struct image *im)
 {
     struct own_copy *o = find_own(k, im->name, im->version);
-    struct image_survey s = survey_image(k, im);
-    bool is_chosen = s.own == COPY_KEPT || s.own == COPY_WANTED;
+    struct assignment a = survey_image(&k->survey, im);
+    bool is_chosen = is_chosen_here(k, im);
     bool is_known = o != NULL && hash_equal(&o->hash, &im->hash);
     /* The entry that reports this node's replica may be stale, because the tag was lost or the
      * node has left and rejoined the cluster. */
     bool is_unconfirmed = !is_known && find_report(k, im) != NULL;
 
     if (im == catalogue_version(k->cfg.catalogue, im->name, im->version))
-        count_shortage(k, im, &s.count);
+        count_shortage(k, im, &a.count);
     if (!is_known) {
         if (!is_chosen && !is_unconfirmed)
             return;
@@ -1316,16 +1155,29 @@ static void reconcile_image(struct copies *k, const struct image *im)
         change_content(o, &im->hash);
     }
     note_listed(o);
+    if (a.sources > o->sources)
+        o->retry_ms = 0;
+    o->sources = a.sources;
     /* A damaged replica is repaired even if it is surplus: it may be the last one. */
     o->is_wanted = is_chosen || (o->has_tag && o->state != OWN_KEPT);
     if (o->is_wanted)
         fetch_or_keep(k, o);
     else if (is_unconfirmed)
         hold_replica(o);
-    else if (o->state == OWN_KEPT && s.count.has_policy && !is_guarded(o))
-        check_surplus(k, o, s.is_placed);
+    else if (o->state == OWN_KEPT && !is_guarded(o))
+        check_surplus(k, o, &a);
     else
         o->surplus_ms = 0;
+}
+
+/* The time before which a pass cannot change anything for this replica, or 0. */
+static uint64_t waits_until(const struct own_copy *o)
+{
+    if (o->is_publishing || o->is_leaving)
+        return 0;
+    if (o->state == OWN_KEPT && o->surplus_ms != 0)
+        return o->surplus_ms + o->copies->survey.grace_ms;
+    return o->state == OWN_NONE && o->is_wanted ? o->retry_ms : 0;
 }
 
 /* Make the tag and the entry of a replica match its state. If the replica's state is still
@@ -1347,8 +1199,11 @@ static void reconcile_replica(struct copies *k, struct own_copy *o)
                (is_kept || o->state == OWN_FETCHING ||
                 (is_idle && o->has_tag && !is_listed(o)))) {
         return;
+    } else if (waits_until(o) > loop_now_ms(k->cfg.loop) + TICK_MS) {
+        schedule_pass(k, waits_until(o));
+        return;
     }
-    k->needs_pass = true;
+    schedule_pass_soon(k);
 }
 
 static void reconcile_replicas(struct copies *k)
@@ -1377,7 +1232,7 @@ static bool is_ready(const struct copies *k)
            !docs_is_changing(c->cfg.docs);
 }
 
-/* A node that has come online may have the blobs that could not be fetched before. */
+/* A node that has returned may have the blobs that could not be fetched before. */
 static void retry_fetches(struct copies *k)
 {
     struct own_copy *o;
@@ -1390,7 +1245,6 @@ static void retry_fetches(struct copies *k)
 /* Reset the state that applied only to the former cluster. */
 static void note_cluster(struct copies *k)
 {
-    struct node_sighting *s;
     struct own_copy *o;
 
     if (node_id_equal(&k->doc, &k->cfg.catalogue->doc))
@@ -1398,12 +1252,63 @@ static void note_cluster(struct copies *k)
     k->has_changed_cluster = !node_id_equal(&k->doc, &(struct node_id){0});
     k->doc = k->cfg.catalogue->doc;
     k->quiet_ms = 0;
-    for (size_t it = 0; (s = map_next(&k->seen, &it, NULL)) != NULL;)
-        s->seen_ms = loop_now_ms(k->cfg.loop);
+    k->position = 0;
+    k->joined_ms = loop_now_ms(k->cfg.loop);
+    roster_clear(&k->survey.roster);
     for (size_t it = 0; (o = map_next(&k->own, &it, NULL)) != NULL;) {
         o->was_listed = o->is_wanted = o->is_inherited = false;
         o->surplus_ms = o->retry_ms = 0;
     }
+}
+
+/* An ephemeral member that has just joined may lack the entries of the permanent members. Without
+ * those entries, it would fetch the replicas that belong on those members. */
+static bool is_newcomer(const struct copies *k)
+{
+    const struct survey *s = &k->survey;
+    size_t permanent = 0;
+
+    if (s->self == ROSTER_NONE || !s->roster.nodes[s->self].is_ephemeral ||
+        loop_now_ms(k->cfg.loop) - k->joined_ms >= NEWCOMER_MS)
+        return false;
+    for (size_t i = 0; i < s->roster.len; i++)
+        permanent +=
+            !s->roster.nodes[i].is_ephemeral && s->roster.status[i].is_online;
+    return permanent < s->cluster.count_members(false, s->cluster.arg);
+}
+
+static uint64_t membership_fingerprint(const struct copies *k)
+{
+    return k->survey.roster.fingerprint + 2 * k->survey.unreported;
+}
+
+static void begin_pass(struct copies *k)
+{
+    if (k->survey.roster.has_returned)
+        retry_fetches(k);
+    k->survey.roster.has_returned = false;
+    k->fingerprint = membership_fingerprint(k);
+    k->pass_ms = loop_now_ms(k->cfg.loop);
+    k->next_pass_ms = 0;
+    k->counted = (struct copies_shortage){0};
+    k->is_waiting = is_newcomer(k);
+    if (k->is_waiting)
+        schedule_pass(k, k->joined_ms + NEWCOMER_MS);
+}
+
+/* An idle node polls for changes that cause no event: missing files, and distant members that go
+ * offline. */
+static void schedule_poll(struct copies *k)
+{
+    uint64_t ms = k->survey.grace_ms / 4;
+
+    if (catalogue_len(k->cfg.catalogue) == 0 && k->own.len == 0)
+        ms = EMPTY_TICK_MS;
+    else
+        ms = ms < TICK_MS ? TICK_MS : ms > PROBE_MS ? PROBE_MS : ms;
+    schedule_tick(k, loop_now_ms(k->cfg.loop) + ms);
+    if (k->next_pass_ms != 0)
+        schedule_tick(k, k->next_pass_ms);
 }
 
 /* Continue the pass with the next SLICE images. After the last image, reconcile this
@@ -1414,15 +1319,10 @@ static void continue_pass(struct copies *k)
 
     if (k->is_closing || !is_ready(k) || !k->is_due)
         return;
-    if (k->position == 0) {
-        note_cluster(k);
-        update_nodes(k);
-        if (membership_fingerprint(k) != k->fingerprint)
-            retry_fetches(k);
-        k->fingerprint = membership_fingerprint(k);
-        k->needs_pass = false;
-        k->counted = (struct copies_shortage){0};
-    }
+    note_cluster(k);
+    survey_nodes(&k->survey);
+    if (k->position == 0)
+        begin_pass(k);
     for (size_t n = 0; n < SLICE; n++) {
         im = catalogue_next(k->cfg.catalogue, &k->position);
         if (im == NULL) {
@@ -1431,6 +1331,7 @@ static void continue_pass(struct copies *k)
             k->shortage = k->counted;
             reconcile_replicas(k);
             publish_node(k);
+            schedule_poll(k);
             return;
         }
         reconcile_image(k, im);
@@ -1443,12 +1344,42 @@ static void on_defer(struct defer *d)
     continue_pass(LIST_ENTRY(d, struct copies, defer));
 }
 
-void copies_reconcile(struct copies *k)
+/* A running pass is not restarted, because frequent changes would then keep it from reaching the
+ * last image. Another pass follows instead. */
+static void start_pass(struct copies *k)
 {
+    if (k->position > 0)
+        schedule_pass(k, loop_now_ms(k->cfg.loop));
     k->is_due = true;
-    k->position = 0;
     k->defer.fn = on_defer;
     loop_defer(k->cfg.loop, &k->defer);
+    schedule_tick(k, loop_now_ms(k->cfg.loop) + TICK_MS);
+}
+
+/* The earliest time of a pass that another node causes. The cost of a pass grows with the number
+ * of images, and a large cluster changes all the time. */
+static uint64_t paced_ms(const struct copies *k)
+{
+    uint64_t gap = catalogue_len(k->cfg.catalogue) * GAP_PER_IMAGE_MS;
+
+    return k->pass_ms + (gap < TICK_MS ? gap : TICK_MS);
+}
+
+void copies_reconcile(struct copies *k)
+{
+    if (loop_now_ms(k->cfg.loop) >= paced_ms(k)) {
+        start_pass(k);
+        return;
+    }
+    schedule_pass(k, paced_ms(k));
+    if (k->is_due) /* the pass may have been waiting for the catalogue */
+        loop_defer(k->cfg.loop, &k->defer);
+}
+
+void copies_note_members(struct copies *k)
+{
+    if (catalogue_len(k->cfg.catalogue) > 0)
+        schedule_tick(k, paced_ms(k));
 }
 
 static void ignore_result(enum err e, void *arg)
@@ -1460,28 +1391,33 @@ static void ignore_result(enum err e, void *arg)
 static void on_tick(struct timer *t, void *arg)
 {
     struct copies *k = arg;
-    struct store_stats st;
+    uint64_t now = loop_now_ms(k->cfg.loop);
 
     (void)t;
     /* After an error, only catalogue_sync() makes the catalogue read its document
      * again. */
     if (k->has_tags && !is_ready(k))
         catalogue_sync(k->cfg.catalogue, ignore_result, NULL);
-    if (!is_ready(k) || k->is_due)
+    if (!is_ready(k) || k->is_due) {
+        schedule_tick(k, now + TICK_MS);
+        /* The pass continues as soon as the catalogue has been read. */
+        if (k->is_due)
+            loop_defer(k->cfg.loop, &k->defer);
+        else if (k->next_pass_ms != 0 && now >= k->next_pass_ms)
+            start_pass(k);
         return;
-    probe_next_replicas(k);
-    store_get_stats(k->cfg.store, &st);
-    /* Clear the full flag only when more than 5 % of the disk is free, so that placement does
-     * not flap. */
-    if (k->is_full && store_room(k->cfg.store) > st.disk_total / 20) {
-        k->is_full = false;
-        k->needs_pass = true;
     }
-    update_nodes(k);
-    if (k->needs_pass || membership_fingerprint(k) != k->fingerprint)
+    probe_next_replicas(k);
+    check_full(k);
+    survey_nodes(&k->survey);
+    if (k->next_pass_ms != 0 && now >= k->next_pass_ms) {
+        start_pass(k);
+        return;
+    }
+    if (membership_fingerprint(k) != k->fingerprint)
         copies_reconcile(k);
-    else
-        publish_node(k);
+    publish_node(k);
+    schedule_poll(k);
 }
 
 /* ---- public functions -----------------------------------------------------*/
@@ -1538,8 +1474,13 @@ void copies_get_stats(const struct copies *k, struct copies_stats *out)
 void copies_count(struct copies *k, const struct image *im,
                   struct copies_count *out)
 {
-    update_nodes(k);
-    *out = survey_image(k, im).count;
+    survey_nodes(&k->survey);
+    *out = survey_image(&k->survey, im).count;
+}
+
+struct survey *copies_survey(struct copies *k)
+{
+    return &k->survey;
 }
 
 bool copies_needs_tag(const struct copies *k, const char *tag)
@@ -1553,12 +1494,13 @@ bool copies_needs_tag(const struct copies *k, const char *tag)
 }
 
 static struct copies_place make_place(const struct copies *k,
-                                      const struct image *im, size_t node,
-                                      enum copies_state state)
+                                      const struct image *im, size_t node)
 {
-    const struct node_id *id = &k->nodes[node].id;
+    const struct placement_node *n = &k->survey.roster.nodes[node];
+    const struct roster_status *status = &k->survey.roster.status[node];
+    enum copies_state state = k->survey.states[node];
     const struct own_copy *o =
-        is_self(k, id) ? find_own(k, im->name, im->version) : NULL;
+        node == k->survey.self ? find_own(k, im->name, im->version) : NULL;
     bool is_known = o != NULL && hash_equal(&o->hash, &im->hash);
     bool is_damaged =
         is_known && o->has_tag && o->is_wanted && o->state != OWN_KEPT;
@@ -1569,12 +1511,15 @@ static struct copies_place make_place(const struct copies *k,
         state = COPY_KEPT;
     else if (is_refused)
         state = COPY_NONE;
-    return (struct copies_place){.node = *id,
-                                 .labels = k->nodes[node].labels,
+    return (struct copies_place){.node = n->id,
+                                 .labels = n->labels,
                                  .state = is_damaged ? COPY_WANTED : state,
-                                 .is_online = is_online(k, id),
-                                 .is_full = k->records[node]->is_full,
-                                 .is_origin = is_origin(im, id),
+                                 .is_online = status->is_online,
+                                 .is_full = status->is_full &&
+                                            im->size >= status->full_from,
+                                 .is_origin = survey_is_origin(im, &n->id),
+                                 .is_ephemeral = n->is_ephemeral,
+                                 .is_draining = n->is_draining,
                                  .is_damaged = is_damaged,
                                  .is_guarded = stays,
                                  .is_refused = is_refused};
@@ -1584,24 +1529,29 @@ size_t copies_places(struct copies *k, const struct image *im,
                      struct copies_place *out, size_t max)
 {
     struct placement_policy policy = {0, "", ""};
-    bool has_policy = copies_get_policy(k, im, &policy);
-    size_t matching, len, chosen = 0, kept = 0;
+    struct survey *s = &k->survey;
+    struct placement_pool *pool;
+    size_t len;
 
-    update_nodes(k);
-    len = matching =
-        placement_order(k->nodes, k->nodes_len, &policy, &im->hash, k->order);
-    for (size_t i = 0; i < k->nodes_len; i++)
-        if (is_excluded_holder(k, im, i, &policy))
-            k->order[len++] = i;
-    for (size_t i = 0; i < len && i < max; i++) {
-        size_t at = k->order[i];
-        enum copies_state state = state_of(
-            k, im, at, i < matching ? policy.replicas : 0, &chosen, &kept);
+    (void)survey_policy(s, im, &policy);
+    survey_nodes(s);
+    (void)survey_image(s, im);
+    pool = roster_pool(&s->roster, &policy);
+    placement_start(pool, &im->hash);
+    for (len = 0; len < pool->len; len++)
+        if (len < max)
+            out[len] = make_place(k, im, placement_next(pool));
+    for (size_t i = 0; i < s->roster.len; i++) {
+        const struct placement_node *n = &s->roster.nodes[i];
+        bool is_excluded = !labels_have(n->labels, policy.where);
 
-        if (!has_policy && state == COPY_SURPLUS)
-            state = COPY_KEPT;
-        out[i] = make_place(k, im, at, state);
-        out[i].is_excluded = i >= matching;
+        if (is_excluded ? s->states[i] == COPY_NONE : !n->is_draining)
+            continue;
+        if (len < max) {
+            out[len] = make_place(k, im, i);
+            out[len].is_excluded = is_excluded;
+        }
+        len++;
     }
     return len;
 }
@@ -1675,7 +1625,7 @@ static void on_tags(enum err e, const struct store_tag *tags, size_t len,
     if (e != ERR_OK)
         log_warn(LOG_BLOBS, "cannot read the tags of images: %s", err_text(e));
     k->has_tags = e == ERR_OK;
-    copies_reconcile(k);
+    start_pass(k);
 }
 
 static void read_tags(struct copies *k, const char *after)
@@ -1694,13 +1644,16 @@ enum err copies_new(const struct copies_config *cfg, struct copies **out)
     k->cfg = *cfg;
     list_init(&k->removals);
     map_init(&k->own, HASH_SIZE, SIZE_MAX);
-    map_init(&k->seen, NODE_ID_LEN, SIZE_MAX);
+    k->survey = (struct survey){.loop = cfg->loop,
+                                .catalogue = cfg->catalogue,
+                                .cluster = cfg->cluster,
+                                .self_id = cfg->self,
+                                .grace_ms = cfg->grace_ms};
     e = timer_new(cfg->loop, on_tick, k, &k->timer);
     if (e != ERR_OK) {
         free(k);
         return e;
     }
-    timer_start_repeat(k->timer, TICK_MS);
     k->watcher = (struct store_watcher){.fn = on_store_change, .arg = k};
     store_watch(cfg->store, &k->watcher);
     read_tags(k, "image"); /* sorts just before "image:" */
@@ -1710,7 +1663,8 @@ enum err copies_new(const struct copies_config *cfg, struct copies **out)
 
 void copies_set_grace(struct copies *k, uint64_t ms)
 {
-    k->cfg.grace_ms = ms;
+    k->survey.grace_ms = ms;
+    schedule_pass_soon(k);
 }
 
 void copies_free(struct copies *k)
@@ -1730,12 +1684,7 @@ void copies_free(struct copies *k)
     loop_defer_cancel(&k->defer);
     for (size_t it = 0; (at = map_next(&k->own, &it, NULL)) != NULL;)
         free(at);
-    for (size_t it = 0; (at = map_next(&k->seen, &it, NULL)) != NULL;)
-        free(at);
     map_clear(&k->own);
-    map_clear(&k->seen);
-    free(k->nodes);
-    free(k->records);
-    free(k->order);
+    survey_clear(&k->survey);
     free(k);
 }

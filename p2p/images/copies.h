@@ -1,7 +1,7 @@
 /* The replicas of images: which ones this node holds, and which it should hold.
  *
  *     an image is added here      the node keeps its blob by setting a tag on it
- *     a policy is set             the nodes that placement.h chooses fetch and keep the image
+ *     a policy is set             the nodes that assignment.h chooses fetch and keep the image
  *     a replica is surplus        it becomes a cached file when all chosen nodes report
  *                                 their replicas and another node, when queried, confirms
  *                                 that it has a replica
@@ -19,10 +19,8 @@
  *   - A replica that only another node has requested is a "guest". The node accepts a new
  *     guest only if all guests together use at most half of the available space.
  *
- * Each node decides for itself, based on the catalogue and on which nodes are online. If a node
- * stays offline for the grace period, another node is chosen in its place. A node that cannot
- * reach a majority of the nodes changes nothing, because it may itself be cut off from the
- * cluster.
+ * Each node decides for itself, based on the catalogue and on which nodes are online;
+ * assignment.h has the rules.
  *
  * Thread: the loop. */
 #pragma once
@@ -35,7 +33,7 @@
 #include "crypto/hash.h"
 #include "crypto/id.h"
 #include "images/catalogue.h"
-#include "images/placement.h"
+#include "images/survey.h"
 
 struct copies;
 struct copies_query;
@@ -53,15 +51,10 @@ struct copies_config {
     uint64_t grace_ms; /* a node that is offline this long is replaced */
     /* This node's labels, one "KEY=VALUE\n" line per label. */
     const char *labels;
-    /* Is `node` connected to this node, directly or through a neighbour? */
-    bool (*is_online)(const struct node_id *node, void *arg);
-    /* Does `node` belong to the cluster? */
-    bool (*is_member)(const struct node_id *node, void *arg);
+    struct survey_cluster cluster;
     /* Query the other members for the blobs that they have under this tag. The callback
      * must call copies_end_query() exactly once, within COPIES_CONFIRM_MS. */
     void (*find_tag)(const char *tag, struct copies_query *q, void *arg);
-    /* Returns the number of members including this node, or 0 if there is no member list. */
-    size_t (*count_members)(void *arg);
     void *arg;
 };
 
@@ -77,6 +70,12 @@ void copies_set_grace(struct copies *k, uint64_t ms);
 /* Schedule a pass that reconciles this node's replicas with all images in the catalogue. Call
  * this when the catalogue has changed. */
 void copies_reconcile(struct copies *k);
+/* Call this when the member list has changed, or a member has connected or disconnected. Other
+ * changes of the online nodes are noticed within a few seconds. */
+void copies_note_members(struct copies *k);
+
+/* The module's view of the nodes, for drain.h. Valid until copies_free(). */
+struct survey *copies_survey(struct copies *k);
 
 /* Keep a local blob as the replica of a new image. The result is ERR_NOT_FOUND if the blob is
  * not complete, or ERR_BUSY if another call for this version is running. */
@@ -93,13 +92,6 @@ void copies_set_policy(struct copies *k, const struct image *im,
 bool copies_get_policy(const struct copies *k, const struct image *im,
                        struct placement_policy *out);
 
-enum copies_state {
-    COPY_KEPT,    /* the node has a replica and keeps it */
-    COPY_WANTED,  /* the node is chosen and will fetch a replica */
-    COPY_SURPLUS, /* the node has a replica but is not chosen */
-    COPY_NONE     /* the node has no replica and is not chosen */
-};
-
 struct copies_place {
     struct node_id node;
     const char *labels; /* valid until the next loop iteration */
@@ -108,26 +100,14 @@ struct copies_place {
     bool is_full;     /* the node has no free space, so placement skips it */
     bool is_origin;   /* the image was added on this node */
     bool is_excluded; /* the node lacks the labels that the policy requires */
+    bool is_ephemeral, is_draining;
     /* The following flags are set only for the local node. */
     bool is_damaged; /* the replica is damaged */
     bool is_guarded; /* the replica is kept regardless of the policy */
     bool is_refused; /* there is no space for this guest replica */
 };
 
-/* Replica counts for one version. If the version has a policy, only nodes with the required
- * labels are counted. */
-struct copies_count {
-    size_t wanted;     /* required replicas; 1 if there is no policy */
-    size_t online;     /* replicas on nodes that are online */
-    size_t possible;   /* nodes that can hold a replica; at most `wanted` */
-    size_t excluded;   /* replicas on nodes without the required labels */
-    size_t unreported; /* members that have no entry in the catalogue */
-    bool has_policy;
-    bool has_no_match; /* no node has the required labels */
-    /* Too few replicas are online. If there is no policy, this flag is set only when no node has a
-     * replica. */
-    bool is_short;
-};
+/* Count the replicas of one version, with the current view of the nodes. */
 void copies_count(struct copies *k, const struct image *im,
                   struct copies_count *out);
 
@@ -186,8 +166,8 @@ struct copies_stats {
 };
 void copies_get_stats(const struct copies *k, struct copies_stats *out);
 
-/* List the nodes that may hold a replica, in order of preference, followed by the holders that
- * lack the policy's labels. Fills in at most `max` elements and returns the total number of
+/* List the nodes that may hold a replica, in order of preference, followed by the draining
+ * nodes and the holders that lack the policy's labels. Fills in at most `max` elements and returns the total number of
  * nodes. */
 size_t copies_places(struct copies *k, const struct image *im,
                      struct copies_place *out, size_t max);

@@ -7,6 +7,7 @@ size_t image_holders(struct catalogue *c, const struct hash *hash,
                      image_holder_fn *is_usable, void *arg, struct node_id *out,
                      size_t max)
 {
+    const struct catalogue_record *r = NULL;
     const struct image *im;
     size_t it = 0, seen = 0;
 
@@ -14,11 +15,11 @@ size_t image_holders(struct catalogue *c, const struct hash *hash,
         im = catalogue_next(c, &it);
     while (im != NULL && !hash_equal(&im->hash, hash));
     /* Reservoir sampling. */
-    for (size_t i = 0; im != NULL && i < c->nodes_len; i++) {
-        const struct node_id *node = &c->nodes[i]->node;
+    while (im != NULL && (r = catalogue_next_copy(c, im, r)) != NULL) {
+        const struct node_id *node = &r->node;
         size_t slot;
 
-        if (!catalogue_has_copy(c, im, node) || !is_usable(node, arg))
+        if (!is_usable(node, arg))
             continue;
         slot = seen < max ? seen : (size_t)(rng_u64() % (seen + 1));
         if (slot < max)

@@ -1,5 +1,6 @@
 #include "images/placement.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,14 +20,6 @@ uint8_t placement_weight(uint64_t bytes)
 }
 
 /* ---- the order ------------------------------------------------------------*/
-
-/* A node's rank for one image. */
-struct placement_choice {
-    uint64_t cost;
-    size_t node;
-    /* The number of nodes with a lower cost that have the same value of the spread label. */
-    size_t before;
-};
 
 static uint64_t mix(uint64_t z)
 {
@@ -70,28 +63,36 @@ static uint64_t minus_log2(uint64_t x)
     return ((integer + 1) << 32) - fraction;
 }
 
+/* A node of a pool. */
+struct placement_candidate {
+    size_t node;
+    uint64_t seed;  /* derived from the node's id */
+    unsigned shift; /* a node with less capacity has a larger shift */
+    bool is_ephemeral;
+    size_t group; /* equal for nodes with the same value of the spread label */
+    /* For the current image: */
+    uint64_t random;
+    uint64_t cost; /* a lower bound unless `is_exact`; TAKEN once ranked */
+    bool is_exact;
+};
+
+#define TAKEN UINT64_MAX
+
 /* The cost is exponentially distributed, with the capacity as its rate. A node's chance of having
  * the lowest cost is therefore proportional to its capacity. */
-static uint64_t cost_of(const struct placement_node *n,
-                        const struct hash *image)
+static void compute_cost(struct placement_candidate *c)
 {
-    uint64_t random = mix(first_bytes(image->b) ^ mix(first_bytes(n->id.b)));
-    uint8_t weight = n->weight < WEIGHT_MIN   ? WEIGHT_MIN
-                     : n->weight > WEIGHT_MAX ? WEIGHT_MAX
-                                              : n->weight;
-
-    return minus_log2(random) << (WEIGHT_MAX - weight);
+    if (!c->is_exact)
+        c->cost = minus_log2(c->random) << c->shift;
+    c->is_exact = true;
 }
 
-static int compare_choices(const void *a, const void *b)
+/* 1 - x is at most -log2(x). This bound rules out most nodes without a logarithm. */
+static void estimate_cost(struct placement_candidate *c, uint64_t image)
 {
-    const struct placement_choice *x = a, *y = b;
-
-    if (x->before != y->before)
-        return x->before < y->before ? -1 : 1;
-    if (x->cost != y->cost)
-        return x->cost < y->cost ? -1 : 1;
-    return x->node < y->node ? -1 : 1;
+    c->random = mix(image ^ c->seed);
+    c->cost = ~c->random >> 32 << c->shift;
+    c->is_exact = false;
 }
 
 static bool has_same_label(const char *a, const char *b, const char *key)
@@ -104,38 +105,145 @@ static bool has_same_label(const char *a, const char *b, const char *key)
            (x == NULL || memcmp(x, y, a_len) == 0);
 }
 
-/* Reorder the nodes in rounds. The first round takes the lowest-cost node for each value of the
- * label. The second round takes the next node for each value, and so on. */
-static void spread(const struct placement_node *nodes, const char *key,
-                   struct placement_choice *at, size_t len)
+/* Groups are numbered by their first candidate. */
+static size_t find_group(const struct placement_pool *p,
+                         const struct placement_node *nodes, size_t node,
+                         const char *key)
 {
-    for (size_t i = 0; i < len; i++)
-        for (size_t k = i; k-- > 0;)
-            if (has_same_label(nodes[at[i].node].labels,
-                               nodes[at[k].node].labels, key)) {
-                at[i].before = at[k].before + 1;
-                break;
+    if (*key == '\0')
+        return 0;
+    for (size_t i = 0; i < p->len; i++)
+        if (p->at[i].group == i && has_same_label(nodes[p->at[i].node].labels,
+                                                  nodes[node].labels, key))
+            return i;
+    return p->len;
+}
+
+static int compare_candidates(const void *a, const void *b)
+{
+    const struct placement_candidate *x = a, *y = b;
+
+    if (x->is_ephemeral != y->is_ephemeral)
+        return x->is_ephemeral ? 1 : -1;
+    if (x->group != y->group)
+        return x->group < y->group ? -1 : 1;
+    return x->node < y->node ? -1 : 1;
+}
+
+enum err placement_pool_init(struct placement_pool *p,
+                             const struct placement_node *nodes, size_t len,
+                             const struct placement_policy *policy)
+{
+    *p = (struct placement_pool){.at = calloc(len + 1, sizeof *p->at),
+                                 .round = calloc(len + 1, sizeof *p->round)};
+    if (p->at == NULL || p->round == NULL) {
+        placement_pool_clear(p);
+        return ERR_NOMEM;
+    }
+    for (size_t i = 0; i < len; i++) {
+        const struct placement_node *n = &nodes[i];
+        unsigned weight = n->weight < WEIGHT_MIN   ? WEIGHT_MIN
+                          : n->weight > WEIGHT_MAX ? WEIGHT_MAX
+                                                   : n->weight;
+
+        if (n->is_draining || !labels_have(n->labels, policy->where))
+            continue;
+        p->at[p->len] = (struct placement_candidate){
+            .node = i,
+            .seed = mix(first_bytes(n->id.b)),
+            .shift = WEIGHT_MAX - weight,
+            .is_ephemeral = n->is_ephemeral,
+            .group = find_group(p, nodes, i, policy->spread)};
+        p->len++;
+        p->permanent += !n->is_ephemeral;
+    }
+    if (policy->spread[0] != '\0' || p->permanent < p->len)
+        qsort(p->at, p->len, sizeof *p->at, compare_candidates);
+    return ERR_OK;
+}
+
+void placement_pool_clear(struct placement_pool *p)
+{
+    free(p->at);
+    free(p->round);
+    *p = (struct placement_pool){0};
+}
+
+size_t placement_pool_node(const struct placement_pool *p, size_t i)
+{
+    assert(i < p->len);
+    return p->at[i].node;
+}
+
+void placement_start(struct placement_pool *p, const struct hash *image)
+{
+    p->image = first_bytes(image->b);
+    p->ranked = p->round_len = 0;
+}
+
+/* Collect the cheapest remaining candidate of each group. The permanent candidates are used up
+ * before any ephemeral candidate is considered. */
+static void start_round(struct placement_pool *p)
+{
+    size_t begin = p->ranked < p->permanent ? 0 : p->permanent;
+    size_t end = p->ranked < p->permanent ? p->permanent : p->len;
+
+    for (size_t i = begin; i < end && p->ranked == begin; i++)
+        estimate_cost(&p->at[i], p->image);
+    for (size_t i = begin; i < end;) {
+        size_t group = p->at[i].group, best = 0;
+        uint64_t least = TAKEN;
+
+        for (; i < end && p->at[i].group == group; i++) {
+            if (p->at[i].cost >= least)
+                continue;
+            compute_cost(&p->at[i]);
+            if (p->at[i].cost < least) {
+                least = p->at[i].cost;
+                best = i;
             }
-    qsort(at, len, sizeof *at, compare_choices);
+        }
+        if (least != TAKEN)
+            p->round[p->round_len++] = best;
+    }
+}
+
+size_t placement_next(struct placement_pool *p)
+{
+    struct placement_candidate *best;
+    size_t at = 0;
+
+    assert(p->ranked < p->len);
+    if (p->round_len == 0)
+        start_round(p);
+    best = &p->at[p->round[0]];
+    for (size_t i = 1; i < p->round_len; i++) {
+        struct placement_candidate *c = &p->at[p->round[i]];
+
+        if (c->cost < best->cost ||
+            (c->cost == best->cost && c->node < best->node)) {
+            best = c;
+            at = i;
+        }
+    }
+    p->round[at] = p->round[--p->round_len];
+    p->ranked++;
+    best->cost = TAKEN;
+    return best->node;
 }
 
 size_t placement_order(const struct placement_node *nodes, size_t len,
                        const struct placement_policy *policy,
                        const struct hash *image, size_t *out)
 {
-    struct placement_choice *at = calloc(len + 1, sizeof *at);
-    size_t n = 0;
+    struct placement_pool pool;
+    size_t n;
 
-    for (size_t i = 0; i < len && at != NULL; i++)
-        if (labels_have(nodes[i].labels, policy->where))
-            at[n++] = (struct placement_choice){
-                .cost = cost_of(&nodes[i], image), .node = i};
-    if (n > 0)
-        qsort(at, n, sizeof *at, compare_choices);
-    if (n > 0 && policy->spread[0] != '\0')
-        spread(nodes, policy->spread, at, n);
-    for (size_t i = 0; i < n; i++)
-        out[i] = at[i].node;
-    free(at);
+    if (placement_pool_init(&pool, nodes, len, policy) != ERR_OK)
+        return 0;
+    placement_start(&pool, image);
+    for (n = 0; n < pool.len; n++)
+        out[n] = placement_next(&pool);
+    placement_pool_clear(&pool);
     return n;
 }

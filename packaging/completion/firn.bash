@@ -94,7 +94,8 @@ _firn()
         cluster\ invite) kind=nothing; options=" --reusable --ephemeral --expires --address --url --node --json --quiet --verbose --help " ;;
         cluster\ prepare) kind=files; options=" --name --address --expires --ephemeral --url --node --json --quiet --verbose --help " ;;
         cluster\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
-        cluster\ remove) kind=nothing; options=" --keep-invitations --url --node --json --quiet --verbose --help " ;;
+        cluster\ drain) kind=nothing; options=" --no-wait --status --undo --url --node --json --quiet --verbose --help " ;;
+        cluster\ remove) kind=nothing; options=" --keep-invitations --yes --url --node --json --quiet --verbose --help " ;;
         cluster\ codes) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         cluster\ withdraw) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         cluster\ recover) kind=nothing; options=" --yes --url --node --json --quiet --verbose --help " ;;

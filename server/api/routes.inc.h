@@ -243,6 +243,12 @@ ROUTE("POST", V1 "/cluster/join", "joinCluster", "", BODY_JSON, SCOPE_ADMIN,
       handle_cluster_join)
 ROUTE("DELETE", V1 "/cluster/members/{id}", "removeMember", "keep_invitations",
       BODY_NONE, SCOPE_ADMIN, handle_member_delete)
+ROUTE("GET", V1 "/cluster/members/{id}/drain", "getDrain", "", BODY_NONE,
+      SCOPE_IMAGES_READ, handle_drain_get)
+ROUTE("PUT", V1 "/cluster/members/{id}/drain", "startDrain", "", BODY_NONE,
+      SCOPE_ADMIN, handle_drain_put)
+ROUTE("DELETE", V1 "/cluster/members/{id}/drain", "endDrain", "", BODY_NONE,
+      SCOPE_ADMIN, handle_drain_delete)
 ROUTE("GET", V1 "/cluster/invitations", "listInvitations", "", BODY_NONE,
       SCOPE_ADMIN, handle_invitation_list)
 ROUTE("POST", V1 "/cluster/invitations", "addInvitation", "",

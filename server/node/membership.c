@@ -293,6 +293,8 @@ static void notify_raft(const struct node *n, bool is_new)
 {
     if (n->raft.changed != NULL)
         n->raft.changed(is_new, n->raft.arg);
+    if (n->images.members_changed != NULL)
+        n->images.members_changed(n->images.arg);
 }
 
 static void on_members_changed(void *arg)

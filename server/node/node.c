@@ -362,6 +362,8 @@ void node_docs_member(const struct peer *peer, bool is_there, void *arg)
     node_peers_find(&at, n);
     if (n->docs != NULL)
         docs_member(n->docs, &at, is_there);
+    if (n->images.members_changed != NULL)
+        n->images.members_changed(n->images.arg);
 }
 
 /* ---- a new identity --------------------------------------------------------*/

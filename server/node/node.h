@@ -195,6 +195,13 @@ struct node_raft {
 };
 #define NODE_VOTERS_MAX 10
 
+/* The placement of images (images/copies.h), which only the daemon has. */
+struct node_images {
+    /* The member list has changed, or a member has connected or disconnected. May be NULL. */
+    void (*members_changed)(void *arg);
+    void *arg;
+};
+
 /* Connections by HTTPS (server/nat/tunnels.h), as in relay_config. */
 struct node_tunnels {
     bool (*has)(const struct addr *addrs, size_t len, void *arg);
@@ -240,6 +247,7 @@ struct node {
     struct node_watch watch;
     struct node_calls calls;
     struct node_raft raft;
+    struct node_images images;
     struct node_tunnels tunnels;
     struct node_catalogue catalogue;
 };

@@ -53,6 +53,10 @@ static const char *reason_of_holder(const struct copies_place *p,
     if (p->is_guarded && has_policy)
         return "this node is not in a cluster, so it keeps its own replica "
                "regardless of the policy";
+    if (p->is_draining)
+        return has_policy ? "this node is draining, and releases its replica "
+                            "when the selected nodes have theirs"
+                          : "this node is draining";
     if (p->is_excluded)
         return "this node lacks the required labels, but keeps its replica "
                "until the selected nodes have theirs";
@@ -81,19 +85,24 @@ static const char *reason_of(const struct copies_place *p, bool has_policy,
                    : "this node's replica is damaged, and no online "
                      "node has a copy";
     if (!p->is_online)
-        return p->state == COPY_WANTED ? "this node is offline; if it does not "
-                                         "return, another node will be selected"
+        return p->state == COPY_WANTED ? "this node is offline, and no online "
+                                         "node can take its place"
                                        : "this node is offline";
     if (p->state == COPY_WANTED)
         return has_source ? "this node was selected and is fetching a replica"
                           : "this node was selected to hold a replica, but no "
                             "online node has a copy";
+    if (p->is_draining)
+        return "this node is draining";
     if (!has_policy)
         return p->is_origin && !has_source
                    ? "this node added the image, but has no intact replica"
                    : "no policy requires a replica here";
-    return p->is_full ? "this node has no free space"
-                      : "other nodes were selected";
+    if (p->is_full)
+        return "this node has no free space";
+    return p->is_ephemeral
+               ? "other nodes were selected; permanent members come first"
+               : "other nodes were selected";
 }
 
 static json_t *json_place(const struct node *n, const struct copies_place *p,

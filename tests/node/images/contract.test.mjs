@@ -118,6 +118,21 @@ test('images: disk and placement', async () => {
   await refused(404, 'image_not_found', 'deleteImagePlacement', nowhere);
 });
 
+test('images: the drain of a member', async () => {
+  const drain = `/api/v1/cluster/members/${node.id}/drain`;
+  const started = await expect(200, 'startDrain', drain);
+  assert.deepEqual([started.body.state, started.body.items[0].state], ['blocked', 'no_node']);
+  await expect(204, 'endDrain', drain);
+  await expect(204, 'endDrain', drain);
+  const { body } = await expect(200, 'getDrain', drain);
+  assert.deepEqual([body.state, body.at_risk], ['none', body.images]);
+  for (const operation of ['getDrain', 'startDrain', 'endDrain']) {
+    for (const id of ['x', `58${'66'.repeat(31)}`]) {
+      await refused(404, 'cluster_not_found', operation, `/api/v1/cluster/members/${id}/drain`);
+    }
+  }
+});
+
 test('every operation was called with good and with bad input', () => {
   assert.deepEqual(contract.missing((tags) => tags.includes('images')), { good: [], bad: [] });
 });

@@ -43,6 +43,7 @@ static void make_cluster(struct cluster *c)
     c->len = 3 + any(NODES - 2);
     c->weights = 0;
     for (size_t i = 0; i < c->len; i++) {
+        c->nodes[i] = (struct placement_node){0};
         make_bytes(c->nodes[i].id.b);
         c->nodes[i].weight = (uint8_t)(38 + any(3));
         c->nodes[i].labels = racks[any(4)];
@@ -70,6 +71,12 @@ static size_t count_images(const struct cluster *c)
     return (size_t)(PLACES * c->weights / least);
 }
 
+static size_t first(struct placement_pool *pool, const struct hash *image)
+{
+    placement_start(pool, image);
+    return placement_next(pool);
+}
+
 /* With one replica per image, the loads follow the weights, and removing a node moves
  * only that node's replicas. */
 static void check_cluster(const struct cluster *c, bool counts_loads)
@@ -78,22 +85,30 @@ static void check_cluster(const struct cluster *c, bool counts_loads)
     size_t load[NODES] = {0}, at[NODES], after[NODES], moved = 0;
     size_t images = counts_loads ? count_images(c) : 50;
     struct cluster less = *c;
+    struct placement_pool pool, smaller;
     size_t gone = c->len - 1;
 
     less.len--;
+    CHECK_OK(placement_pool_init(&pool, c->nodes, c->len, &one));
+    CHECK_OK(placement_pool_init(&smaller, less.nodes, less.len, &one));
     for (size_t i = 0; i < images; i++) {
         struct hash image;
 
         make_bytes(image.b);
+        at[0] = first(&pool, &image);
+        load[at[0]]++;
+        moved += at[0] != first(&smaller, &image);
+        if (i >= 5)
+            continue;
+        /* The remaining nodes keep their order. */
         order(c, &one, &image, at);
         order(&less, &one, &image, after);
-        load[at[0]]++;
-        moved += at[0] != after[0];
-        /* The remaining nodes keep their order. */
-        for (size_t k = 0, l = 0; k < c->len && i < 5; k++)
+        for (size_t k = 0, l = 0; k < c->len; k++)
             if (at[k] != gone)
                 CHECK_EQ_U64(at[k], after[l++]);
     }
+    placement_pool_clear(&pool);
+    placement_pool_clear(&smaller);
     CHECK_EQ_U64(moved, load[gone]);
     for (size_t i = 0; i < c->len && counts_loads; i++) {
         double fair = (double)images * exp2(c->nodes[i].weight) / c->weights;
@@ -158,4 +173,30 @@ TEST(placement, only_nodes_with_the_labels_are_chosen)
     CHECK(labels_find(nodes[3].labels, "sit", &len) == NULL);
     CHECK_EQ_U64(placement_weight(UINT64_C(1) << 40), 40);
     CHECK_EQ_U64(placement_weight((UINT64_C(1) << 41) - 1), 40);
+}
+
+/* The checksum was computed with the ranking of the release 6f22737. Nodes of both versions must
+ * choose the same nodes during a rolling upgrade. */
+TEST(placement, the_order_is_that_of_the_released_version)
+{
+    static const struct placement_policy policies[] = {
+        {3, "", ""}, {3, "", "rack"}, {3, "rack=b\n", ""}, {3, "", "none"}};
+    struct cluster *c = malloc(sizeof *c);
+    uint64_t sum = 0;
+    size_t at[NODES];
+
+    state = 3;
+    for (int i = 0; i < 400; i++) {
+        struct hash image;
+        size_t len;
+
+        make_cluster(c);
+        make_bytes(image.b);
+        c->nodes[0].weight = (uint8_t)any(64);
+        len = placement_order(c->nodes, c->len, &policies[i % 4], &image, at);
+        for (size_t k = 0; k < len; k++)
+            sum = (sum * 1000003 + at[k]) % UINT64_C(4294967291);
+    }
+    CHECK_EQ_U64(sum, 3658748406);
+    free(c);
 }

@@ -1,0 +1,294 @@
+/* firn cluster drain, and the check for images that a leaving member would take with it. */
+#include "cli/cmd/drain.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "cli/util/human.h"
+#include "cli/util/table.h"
+
+#define CLUSTER_PATH "/api/v1/cluster"
+#define POLL_MS 500
+/* A drain counts as blocked only after this many polls in a row, because the nodes learn of each
+ * other's replicas and free space with a delay. */
+#define BLOCKED_POLLS 5
+
+static enum err call_drain(struct cli *c, const char *method, const char *id,
+                           json_t **out, struct errmsg *em)
+{
+    struct thing t = {.method = method,
+                      .prefix = CLUSTER_PATH "/members/",
+                      .name = id,
+                      .suffix = "/drain"};
+
+    return thing_call(c, &t, NULL, out, em);
+}
+
+static bool has_state(const json_t *v, const char *state)
+{
+    return strcmp(api_str(v, "state"), state) == 0;
+}
+
+/* Print "  NAME:VERSION (SIZE): REMARK". `remark` may be "". */
+static void print_image(FILE *f, const json_t *item, const char *remark)
+{
+    char size[HUMAN_SIZE], line[512];
+
+    human_size(api_u64(item, "size", 0), size);
+    snprintf(line, sizeof line, "  %s:%s (%s)%s%s", api_str(item, "name"),
+             api_str(item, "version"), size, *remark != '\0' ? ": " : "",
+             remark);
+    term_line(f, line);
+}
+
+static void print_omitted(FILE *f, uint64_t all, size_t listed)
+{
+    if (all > listed)
+        fprintf(f, "  and %" PRIu64 " more\n", all - listed);
+}
+
+/* ---- before a removal ---------------------------------------------------*/
+
+/* Returns NULL for the only member, because no cluster remains that could lose an image. */
+static const json_t *find_leaver(const json_t *cluster, const char *id)
+{
+    const json_t *members = json_object_get(cluster, "members"), *m;
+    size_t i;
+
+    if (json_array_size(members) < 2)
+        return NULL;
+    json_array_foreach(members, i, m)
+    {
+        if (id != NULL ? strcmp(api_str(m, "id"), id) == 0
+                       : json_is_true(json_object_get(m, "self")))
+            return m;
+    }
+    return NULL;
+}
+
+/* These lines are not notes: --quiet and --json must not hide them. */
+static void print_loss(const json_t *drain, const char *name)
+{
+    const json_t *item;
+    size_t i, listed = 0;
+
+    fprintf(stderr,
+            "Warning: without %s, the cluster has no replica of these "
+            "images:\n",
+            name);
+    json_array_foreach(json_object_get(drain, "items"), i, item)
+    {
+        if (api_u64(item, "online_elsewhere", 0) > 0)
+            continue;
+        print_image(stderr, item,
+                    api_u64(item, "elsewhere", 0) > 0
+                        ? "its other replicas are on offline nodes"
+                        : "");
+        listed++;
+    }
+    print_omitted(stderr, api_u64(drain, "at_risk", 0), listed);
+    fprintf(stderr,
+            "While %s is an online member, `firn cluster drain %s` copies "
+            "them to other nodes.\n",
+            name, name);
+}
+
+enum err drain_confirm_loss(struct cli *c, const struct opts *o, const char *id,
+                            struct errmsg *em)
+{
+    json_t *cluster = NULL, *drain = NULL;
+    const json_t *member = NULL;
+    char name[80];
+    enum err e = ERR_OK;
+
+    if (api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, NULL) == ERR_OK &&
+        has_state(cluster, "member"))
+        member = find_leaver(cluster, id);
+    if (member != NULL &&
+        call_drain(c, "GET", api_str(member, "id"), &drain, NULL) == ERR_OK &&
+        api_u64(drain, "at_risk", 0) > 0) {
+        term_clean(api_str(member, *api_str(member, "name") ? "name" : "id"),
+                   name, sizeof name);
+        print_loss(drain, name);
+        if (!opts_has(o, "yes") && term_is_tty(stdin) && term_is_tty(stderr) &&
+            !cluster_confirm("Continue without these images?")) {
+            err_set(em, "%s is still a member of the cluster.", name);
+            e = ERR_CANCELLED;
+        }
+    }
+    json_decref(drain);
+    json_decref(cluster);
+    return e;
+}
+
+/* ---- the command --------------------------------------------------------*/
+
+static void print_remaining(FILE *f, const json_t *drain)
+{
+    const json_t *items = json_object_get(drain, "items"), *item;
+    size_t i;
+
+    json_array_foreach(items, i, item)
+        print_image(f, item, api_str(item, "reason"));
+    print_omitted(f, api_u64(drain, "remaining", 0), json_array_size(items));
+}
+
+static void describe_remaining(const json_t *drain, char *out, size_t size)
+{
+    uint64_t remaining = api_u64(drain, "remaining", 0);
+    char bytes[HUMAN_SIZE];
+
+    human_size(api_u64(drain, "remaining_bytes", 0), bytes);
+    snprintf(out, size, "%" PRIu64 " image%s (%s)", remaining,
+             remaining == 1 ? "" : "s", bytes);
+}
+
+static enum err show_status(struct cli *c, const char *name,
+                            const json_t *drain)
+{
+    char remaining[80];
+
+    if (c->json)
+        return cli_print_json(drain);
+    describe_remaining(drain, remaining, sizeof remaining);
+    term_put(stdout, name);
+    if (has_state(drain, "done"))
+        puts(" is drained.");
+    else if (has_state(drain, "none"))
+        printf(" is not draining. A drain would copy %s.\n", remaining);
+    else
+        printf(" is draining, with %s left to copy.\n", remaining);
+    print_remaining(stdout, drain);
+    return ERR_OK;
+}
+
+/* Poll until the drain is done, blocked or undone. `*drain` is the latest response. */
+static enum err wait_for_drain(struct cli *c, const char *name, const char *id,
+                               json_t **drain, struct errmsg *em)
+{
+    char shown[80] = "", remaining[80];
+    unsigned blocked = 0;
+    enum err e = ERR_OK;
+
+    while (e == ERR_OK && blocked < BLOCKED_POLLS &&
+           (has_state(*drain, "copying") || has_state(*drain, "blocked"))) {
+        describe_remaining(*drain, remaining, sizeof remaining);
+        if (strcmp(remaining, shown) != 0)
+            cli_note(c, "Draining %s: %s left to copy.", name, remaining);
+        memcpy(shown, remaining, sizeof shown);
+        nanosleep(&(struct timespec){.tv_nsec = POLL_MS * 1000000L}, NULL);
+        json_decref(*drain);
+        *drain = NULL;
+        e = interrupt_seen() ? ERR_CANCELLED
+                             : call_drain(c, "GET", id, drain, em);
+        blocked = has_state(*drain, "blocked") ? blocked + 1 : 0;
+    }
+    if (e == ERR_CANCELLED)
+        err_set(em, "Stopped waiting, but the drain continues. To end it, add "
+                    "--undo.");
+    return e;
+}
+
+static enum err report_end(struct cli *c, const char *name, const json_t *drain,
+                           struct errmsg *em)
+{
+    enum err e = c->json ? cli_print_json(drain) : ERR_OK;
+
+    if (has_state(drain, "done")) {
+        cli_note(c,
+                 "%s is drained, and can be removed without losing an image.",
+                 name);
+        return e;
+    }
+    if (has_state(drain, "none")) {
+        err_set(em, "The drain of %.64s was undone.", name);
+        return ERR_CANCELLED;
+    }
+    fputs("These images cannot be copied:\n", stderr);
+    print_remaining(stderr, drain);
+    err_set(em,
+            "The drain of %.64s cannot finish.\nIt resumes by itself when you "
+            "start or add a node, free space, or change the policy with `firn "
+            "images copies`. To end it, add --undo.",
+            name);
+    return ERR_CONFLICT;
+}
+
+static enum err drain_member(struct cli *c, const struct opts *o,
+                             const char *name, const char *id,
+                             struct errmsg *em)
+{
+    const char *method = opts_has(o, "undo")     ? "DELETE"
+                         : opts_has(o, "status") ? "GET"
+                                                 : "PUT";
+    json_t *drain = NULL;
+    enum err e = call_drain(c, method, id, &drain, em);
+
+    if (e == ERR_OK && opts_has(o, "undo")) {
+        cli_note(c, "%s takes replicas again.", name);
+    } else if (e == ERR_OK &&
+               (opts_has(o, "status") || opts_has(o, "no-wait"))) {
+        e = show_status(c, name, drain);
+    } else if (e == ERR_OK) {
+        e = wait_for_drain(c, name, id, &drain, em);
+        if (e == ERR_OK)
+            e = report_end(c, name, drain, em);
+    }
+    json_decref(drain);
+    return e;
+}
+
+/* A cluster with a secret has no member list, so its nodes are looked up among the peers. */
+static enum err list_members(struct cli *c, json_t **out, struct errmsg *em)
+{
+    json_t *cluster = NULL, *nodes = NULL;
+    enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
+
+    if (e == ERR_OK && has_state(cluster, "secret")) {
+        e = api_call(c, "GET", "/api/v1/nodes", NULL, &nodes, em);
+        *out = json_incref(json_object_get(nodes, "items"));
+    } else if (e == ERR_OK && has_state(cluster, "member")) {
+        *out = json_incref(json_object_get(cluster, "members"));
+    } else if (e == ERR_OK) {
+        err_set(em, "This node is not in a cluster, so no other node can take "
+                    "its images.");
+        e = ERR_NOT_FOUND;
+    }
+    json_decref(nodes);
+    json_decref(cluster);
+    return e;
+}
+
+enum err cmd_cluster_drain(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
+{
+    const char *name = opts_arg(o, 0), *id = NULL;
+    json_t *members = NULL;
+    enum err e;
+
+    if (opts_has(o, "undo") + opts_has(o, "status") + opts_has(o, "no-wait") >
+        1) {
+        err_set(em, "Give only one of --undo, --status and --no-wait.");
+        return ERR_INVALID;
+    }
+    e = list_members(c, &members, em);
+    if (e == ERR_OK)
+        e = cluster_find_member(members, name, &id, em);
+    if (e == ERR_OK)
+        e = drain_member(c, o, name, id, em);
+    json_decref(members);
+    return e;
+}
+
+/* ---- options ---- */
+
+const struct opt drain_options[] = {
+    {"no-wait", 0, NULL, OPT_NOTHING,
+     "start the drain, but do not wait for it"},
+    {"status", 0, NULL, OPT_NOTHING,
+     "only show the images that depend on the node"},
+    {"undo", 0, NULL, OPT_NOTHING, "let the node take replicas again"},
+    {0},
+};

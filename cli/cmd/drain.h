@@ -1,0 +1,32 @@
+/* What cluster.c and drain.c share.
+ *
+ * Thread: main. */
+#pragma once
+
+#include <jansson.h>
+#include <stdbool.h>
+
+#include "base/err.h"
+#include "cli/commands.h"
+
+/* ---- cluster.c ---- */
+
+/* Ask a question on standard error. Returns true if the answer is yes. */
+bool cluster_confirm(const char *question);
+
+/* Find the member whose name is `text`, or whose id begins with `text`. `*id` is borrowed from
+ * `members`. Fails with ERR_NOT_FOUND, or with ERR_INVALID if several members match. */
+ERR_RESULT enum err cluster_find_member(const json_t *members, const char *text,
+                                        const char **id, struct errmsg *em);
+
+/* ---- drain.c ---- */
+
+cmd_fn cmd_cluster_drain;
+extern const struct opt drain_options[];
+
+/* Name, on standard error, the images that the cluster would lose with the member `id`, or with
+ * the node itself if `id` is NULL. On a terminal without --yes, ask for confirmation, and return
+ * ERR_CANCELLED if it is refused. Failed requests are ignored, because an older node lacks the
+ * route, and the removal itself reports any other error. */
+ERR_RESULT enum err drain_confirm_loss(struct cli *c, const struct opts *o,
+                                       const char *id, struct errmsg *em);

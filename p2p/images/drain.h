@@ -1,0 +1,35 @@
+/* Draining a node: moving its replicas to other nodes before it is removed.
+ *
+ * A drain is an entry of the catalogue, so any member can start or end it, and it survives
+ * restarts. Every node reads the entry, and assignment.h then chooses other nodes for the
+ * replicas. No node coordinates the drain; its progress follows from the reported replicas.
+ *
+ * Thread: the loop. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "images/survey.h"
+
+/* Start or end the drain of a member. The result is ERR_NOT_FOUND if `node` is not a member. Other
+ * errors are those of doc_write(). `done` may run inside the call. */
+void drain_set(struct survey *s, const struct node_id *node, bool is_draining,
+               catalogue_done_fn *done, void *arg);
+
+/* An image of which a node has a replica. */
+struct drain_item {
+    const struct image *image;
+    enum drain_state state;
+    /* The replicas that the remaining nodes need, and those that they have online. */
+    size_t needed, safe;
+    /* Replicas on any other members, and on those of them that are online. */
+    size_t elsewhere, online_elsewhere;
+};
+
+/* Call `fn` for each image of which `node` has a replica, in the order of catalogue_next(). If the
+ * node is not draining, the items describe what a drain would have to do. */
+typedef void drain_item_fn(const struct drain_item *item, void *arg);
+void drain_list(struct survey *s, const struct node_id *node, drain_item_fn *fn,
+                void *arg);

@@ -1,0 +1,168 @@
+#include "images/survey.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "images/catalogue_int.h"
+
+/* A node that has not refreshed its entry for this long is ignored. */
+#define FORGET_DAYS 7
+#define NEW_IMAGE_MS 5000
+
+void survey_clear(struct survey *s)
+{
+    roster_clear(&s->roster);
+    free(s->states);
+    free(s->holders);
+}
+
+/* The subtraction is clamped at zero, because an unset clock starts in 1970. */
+void survey_format_day(char out[static 11], uint64_t days_ago)
+{
+    uint64_t now_ms = clock_wall_ms(), ago_ms = days_ago * 86400000;
+    char now[CLOCK_RFC3339_SIZE];
+
+    clock_rfc3339(now_ms > ago_ms ? now_ms - ago_ms : 0, now);
+    snprintf(out, 11, "%.10s", now);
+}
+
+/* A drain ends with the membership that it was started for. Without a cluster, any neighbour could
+ * write the entry, so it has no effect. */
+static bool is_drained_by(const struct survey *s,
+                          const struct catalogue_record *r,
+                          const struct survey_member *member)
+{
+    return r->kind == ENTRY_DRAIN && r->epoch == member->epoch &&
+           !s->catalogue->is_guarded;
+}
+
+bool survey_is_draining(const struct survey *s, const struct node_id *node)
+{
+    const struct catalogue_record *r =
+        catalogue_node_entry(s->catalogue, DRAIN_KEY, node);
+    struct survey_member member = {0};
+
+    return r != NULL && s->cluster.get_member(node, &member, s->cluster.arg) &&
+           is_drained_by(s, r, &member);
+}
+
+static enum err reserve_nodes(struct survey *s, size_t len)
+{
+    enum err e = roster_begin(&s->roster, len);
+
+    if (e != ERR_OK || len <= s->cap)
+        return e;
+    free(s->states);
+    free(s->holders);
+    s->states = malloc(len);
+    s->holders = calloc(len, sizeof *s->holders);
+    s->cap = s->states != NULL && s->holders != NULL ? len : 0;
+    return s->cap == len ? ERR_OK : ERR_NOMEM;
+}
+
+/* Add the node whose entry is at index `at` of the catalogue's list. */
+static void add_node(struct survey *s, size_t at, const char *oldest)
+{
+    const struct catalogue *c = s->catalogue;
+    const struct catalogue_record *r = c->nodes[at];
+    const struct catalogue_record *next =
+        at + 1 < c->nodes_len ? c->nodes[at + 1] : NULL;
+    const struct survey_cluster *cluster = &s->cluster;
+    struct survey_member member = {0};
+    bool is_self = node_id_equal(&r->node, &s->self_id);
+    bool is_member = cluster->get_member(&r->node, &member, cluster->arg);
+
+    if (!is_self && (!is_member || strcmp(r->day, oldest) < 0))
+        return;
+    if (is_self)
+        s->self = s->roster.len;
+    roster_add(
+        &s->roster,
+        &(struct placement_node){.id = r->node,
+                                 .weight = r->weight,
+                                 .labels = r->labels,
+                                 .is_ephemeral = member.is_ephemeral,
+                                 .is_draining =
+                                     next != NULL &&
+                                     node_id_equal(&next->node, &r->node) &&
+                                     is_drained_by(s, next, &member)},
+        &(struct roster_status){
+            .is_online = is_self || cluster->is_online(&r->node, cluster->arg),
+            .is_full = r->is_full,
+            .full_from = r->full_from});
+}
+
+void survey_nodes(struct survey *s)
+{
+    struct catalogue *c = s->catalogue;
+    size_t members = s->cluster.count_members(true, s->cluster.arg);
+    char oldest[11];
+
+    catalogue_sort_nodes(c);
+    survey_format_day(oldest, FORGET_DAYS);
+    s->self = ROSTER_NONE;
+    if (reserve_nodes(s, c->nodes_len) == ERR_OK)
+        for (size_t i = 0; i < c->nodes_len; i++)
+            if (c->nodes[i]->kind == ENTRY_NODE)
+                add_node(s, i, oldest);
+    roster_end(&s->roster, loop_now_ms(s->loop), s->grace_ms);
+    s->unreported = members > s->roster.len ? members - s->roster.len : 0;
+}
+
+bool survey_policy(const struct survey *s, const struct image *im,
+                   struct placement_policy *out)
+{
+    const struct catalogue_record *r = catalogue_policy(s->catalogue, im);
+
+    if (r == NULL)
+        return false;
+    *out = (struct placement_policy){
+        .replicas = r->replicas, .where = r->labels, .spread = r->spread};
+    return true;
+}
+
+static const struct catalogue_record *record_of(const struct image *im)
+{
+    return LIST_ENTRY(im, const struct catalogue_record, image);
+}
+
+bool survey_is_new(const struct survey *s, const struct image *im)
+{
+    return loop_now_ms(s->loop) - record_of(im)->known_ms < NEW_IMAGE_MS;
+}
+
+bool survey_is_origin(const struct image *im, const struct node_id *node)
+{
+    return node_id_equal(&record_of(im)->node, node);
+}
+
+struct assignment survey_image(struct survey *s, const struct image *im)
+{
+    const struct catalogue_record *r = NULL;
+    struct placement_policy policy;
+    struct assignment a;
+
+    s->holders_len = 0;
+    while ((r = catalogue_next_copy(s->catalogue, im, r)) != NULL) {
+        size_t node = roster_find(&s->roster, &r->node);
+
+        if (node != ROSTER_NONE)
+            s->holders[s->holders_len++] = node;
+    }
+    a = assignment_make(
+        &s->roster,
+        &(struct assignment_image){
+            .hash = &im->hash,
+            .size = im->size,
+            .policy = survey_policy(s, im, &policy) ? &policy : NULL,
+            .holders = s->holders,
+            .holders_len = s->holders_len},
+        s->states);
+    if (a.count.has_policy)
+        a.count.unreported = s->unreported;
+    else if (survey_is_new(s, im))
+        a.count.is_short = false;
+    return a;
+}

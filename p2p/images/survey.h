@@ -1,0 +1,76 @@
+/* Reads the nodes, policies and holders from the catalogue, and passes them to roster.h and
+ * assignment.h. The results of a survey are valid until the next loop iteration; after that,
+ * survey_nodes() must be called again.
+ *
+ * Thread: the loop. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "crypto/id.h"
+#include "images/assignment.h"
+#include "images/catalogue.h"
+#include "images/roster.h"
+
+struct survey_member {
+    uint32_t epoch; /* rises when a node rejoins; 0 without a member list */
+    bool is_ephemeral;
+};
+
+/* The cluster, as the node's other modules know it. */
+struct survey_cluster {
+    /* Is `node` connected to this node, directly or through other nodes? */
+    bool (*is_online)(const struct node_id *node, void *arg);
+    /* Returns false if `node` does not belong to the cluster. */
+    bool (*get_member)(const struct node_id *node, struct survey_member *out,
+                       void *arg);
+    /* Returns the number of members including this node, or 0 if there is no member list. */
+    size_t (*count_members)(bool with_ephemeral, void *arg);
+    void *arg;
+};
+
+struct survey {
+    /* The owner sets these fields, and zeroes the others. */
+    struct loop *loop;           /* borrowed */
+    struct catalogue *catalogue; /* borrowed */
+    struct survey_cluster cluster;
+    struct node_id self_id;
+    uint64_t grace_ms;
+
+    /* Results of survey_nodes(). */
+    struct roster roster;
+    size_t self;       /* this node's index in the roster, or ROSTER_NONE */
+    size_t unreported; /* members that are not in the roster */
+    /* Results of survey_image(), with space for each node of the roster. */
+    uint8_t *states; /* enum copies_state */
+    size_t *holders;
+    size_t holders_len;
+    size_t cap;
+};
+
+void survey_clear(struct survey *s);
+
+/* Rebuild the roster. If memory runs out, the roster is empty, and nothing is fetched or
+ * released. */
+void survey_nodes(struct survey *s);
+
+/* Decide the placement of one image. */
+struct assignment survey_image(struct survey *s, const struct image *im);
+
+/* Returns false if the version has no policy. */
+bool survey_policy(const struct survey *s, const struct image *im,
+                   struct placement_policy *out);
+
+/* A new version appears in the catalogue shortly before its first replica is reported. Is the
+ * version still that new? */
+bool survey_is_new(const struct survey *s, const struct image *im);
+/* Was the image added on this node? */
+bool survey_is_origin(const struct image *im, const struct node_id *node);
+
+/* Is this member taken out of placement? Needs no call to survey_nodes(). */
+bool survey_is_draining(const struct survey *s, const struct node_id *node);
+
+/* Format the date `days_ago` days ago, as in the entries of nodes. */
+void survey_format_day(char out[static 11], uint64_t days_ago);

@@ -1,0 +1,183 @@
+// Members that leave: draining, the warning about lost images, and replicas of new images while
+// most members are offline. The tests inspect the disks of the nodes that must act.
+
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { describe, test } from 'node:test';
+
+import { code, firn, program } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { hasReplica, holdersOf, storedEntries, untilValuesStored } from '../lib/stored.mjs';
+import { onTerminal } from '../lib/terminal.mjs';
+import { until } from '../lib/wait.mjs';
+
+const run = (node, args, options) => firn(args, { url: node.url(''), ...options });
+
+async function succeed(node, args, options) {
+  const done = await run(node, args, options);
+  assert.equal(done.code, code.ok, `firn ${args.join(' ')}: ${done.err}`);
+  return done;
+}
+
+const startNodes = (t, names, args = []) => Promise.all([...names].map((name) => Firnd.start(t,
+  { cluster: '', discovery: ['exchange'], args: [`--node.name=${name}`, ...args] })));
+
+async function admit(member, nodes, ...flags) {
+  const { out } = await succeed(member, ['cluster', 'invite', '--reusable', '-q', ...flags]);
+  for (const node of nodes) await succeed(node, ['cluster', 'join', out.trim()]);
+}
+
+async function formCluster([founder, ...others]) {
+  await succeed(founder, ['cluster', 'new']);
+  await until('the feature level has risen',
+    async () => (await founder.api('GET', '/cluster')).feature_level.current >= 3);
+  await admit(founder, others);
+}
+
+const catalogueKeys = async (node) =>
+  (await storedEntries(node, 'image-catalogue')).map(({ key }) => key.toString());
+
+async function untilAllKnown(nodes) {
+  for (const node of nodes) {
+    await until('each node has the entries of all', async () => {
+      const keys = await catalogueKeys(node);
+      return nodes.every(({ id }) => keys.includes(`node/${id}/`));
+    });
+    await untilValuesStored(node, 'image-catalogue');
+  }
+}
+
+async function addImage(node, ref, size = 100_000) {
+  const bytes = randomBytes(size);
+  const { hash } = await node.api('PUT', `/images/${ref.replace(':', '/')}`, { body: bytes });
+  return { ref, bytes, hash };
+}
+
+const drainOf = (node, member) => node.api('GET', `/cluster/members/${member.id}/drain`);
+const untilHolds = (node, member, images) => until(`${images} replicas are reported`, async () => {
+  await untilValuesStored(node, 'image-catalogue');
+  return (await drainOf(node, member)).images === images &&
+    (await catalogueKeys(node)).filter((key) => key.endsWith(`/${member.id}/`) &&
+      key.startsWith('copy/')).length === images;
+});
+
+describe('members that leave', { concurrency: 4 }, () => {
+  test('a drain moves the images, survives a restart, and can be undone', async (t) => {
+    const nodes = await startNodes(t, 'abc', ['--images.grace=1s']);
+    const [a, b, c] = nodes;
+    await formCluster(nodes);
+    await untilAllKnown(nodes);
+    const [only, everywhere] = [await addImage(c, 'only:1'), await addImage(c, 'three:1')];
+    await succeed(c, ['images', 'copies', 'three:1', '3']);
+    await untilHolds(a, c, 2);
+    await untilHolds(a, b, 1);
+    await untilHolds(a, a, 1);
+    assert.match((await succeed(a, ['cluster', 'drain', 'c', '--status'])).out,
+      /^c is not draining\. A drain would copy 2 images.*\n {2}only:1 /);
+    assert.deepEqual(await holdersOf(nodes, only), [c]);
+
+    const blocked = await run(a, ['cluster', 'drain', 'c']);
+    assert.equal(blocked.code, code.failed);
+    assert.match(blocked.err, /three:1 .*needs 3 replicas, but only 2 other nodes match/);
+    assert.match(blocked.err, /The drain of c cannot finish/);
+    assert.equal((await holdersOf([a, b], only)).length, 1);
+    assert.ok(await hasReplica(c, everywhere));
+
+    await a.kill9();
+    await a.restart({ samePort: true });
+    assert.match((await succeed(a, ['images', 'copies', 'three:1', '2'])).out,
+      /^c\t.*(draining|offline)/m);
+    await until('the drain is done', async () => (await drainOf(a, c)).state === 'done');
+    assert.match((await succeed(a, ['cluster', 'drain', 'c'])).err, /c is drained/);
+    await until('the drained node has released its replica',
+      async () => !await hasReplica(c, everywhere));
+    assert.deepEqual(await holdersOf(nodes, everywhere), [a, b]);
+
+    await succeed(b, ['cluster', 'drain', 'c', '--undo']);
+    await succeed(b, ['images', 'copies', 'three:1', 'all']);
+    await until('the node takes replicas again', () => hasReplica(c, everywhere));
+    assert.equal((await run(a, ['cluster', 'drain', 'z'])).code, code.notFound);
+    assert.equal((await run(a, ['cluster', 'drain', 'c', '--undo', '--status'])).code, code.usage);
+  });
+
+  test('a drain reports a lack of space, and a node that is offline', async (t) => {
+    const [[a], [b]] = await Promise.all(
+      [startNodes(t, 'a', ['--store.quota=2MiB']), startNodes(t, 'b')]);
+    await formCluster([a, b]);
+    await addImage(b, 'large:1', 3 << 20);
+    await untilHolds(a, b, 1);
+    assert.match((await succeed(a, ['cluster', 'drain', 'b', '--no-wait'])).out, /^b is draining/);
+    const isBlockedBy = (state) => async () => {
+      const drain = await drainOf(a, b);
+      return drain.state === 'blocked' && drain.remaining === 1 && drain.items[0].state === state;
+    };
+    await until('the drain lacks space', isBlockedBy('no_space'));
+    const small = await addImage(b, 'small:1');
+    await until('a smaller image still fits', () => hasReplica(a, small));
+    await b.stop();
+    await until('the drain lacks a source', isBlockedBy('no_source'));
+  });
+
+  test('leave and remove name the images that the cluster loses', async (t) => {
+    const nodes = await startNodes(t, 'abc');
+    const [a, b, c] = nodes;
+    await formCluster(nodes);
+    await addImage(b, 'golden:1');
+    await addImage(c, 'silver:1');
+    await untilHolds(a, b, 1);
+    await untilHolds(a, c, 1);
+    const typed = (node, args, input) =>
+      onTerminal([program, 'cluster', ...args], { env: { FIRN_URL: node.url('') }, input });
+
+    for (const [node, args] of [[a, ['remove', 'b']], [b, ['leave', '--stay-closed']]]) {
+      const refused = await typed(node, args, 'n\n');
+      assert.match(refused.screen, /golden:1[^]*firn cluster drain b[^]*\[y\/N\]/);
+      assert.equal(refused.code, code.cancelled);
+    }
+    assert.equal((await a.api('GET', '/cluster')).members.length, 3);
+
+    const left = await succeed(c, ['cluster', 'leave', '--stay-closed', '-q']);
+    assert.equal(left.out, '');
+    assert.match(left.err, /^Warning: without c, .*\n {2}silver:1 /);
+    const removed = await typed(a, ['remove', 'b', '--yes']);
+    assert.equal(removed.code, code.ok);
+    assert.match(removed.screen, /golden:1/);
+    assert.doesNotMatch(removed.screen, /silver|y\/N/);
+
+    const { items } = await a.api('GET', '/images/golden/1/placement');
+    assert.ok(!items.some(({ node }) => node === b.id));
+    await until('the entries of both nodes are purged', async () =>
+      !(await catalogueKeys(a)).some((key) => key.includes(b.id) || key.includes(c.id)));
+    assert.equal((await a.api('GET', '/images')).items.length, 2);
+  });
+
+  test('new images get replicas on the permanent members that are online', async (t) => {
+    const nodes = await startNodes(t, 'abcde');
+    const [a, b, c, d, ephemeral] = nodes;
+    await formCluster([a, b, c, d]);
+    await admit(a, [ephemeral], '--ephemeral');
+    await untilAllKnown(nodes);
+    for (const node of [c, d]) await node.stop();
+    await until('the nodes are seen as offline', async () =>
+      (await a.api('GET', '/cluster')).members.filter((m) => m.connected).length <= 3);
+
+    const images = [];
+    for (const replicas of [2, 2, 2, 2, 2, 'all']) {
+      const image = await addImage(a, `x:${images.length}`);
+      await succeed(a, ['images', 'copies', image.ref, String(replicas)]);
+      images.push(image);
+    }
+    for (const image of images) await until(`b has ${image.ref}`, () => hasReplica(b, image));
+    await until('"all" includes the ephemeral member', () => hasReplica(ephemeral, images[5]));
+    const { items } = await a.api('GET', '/images/x/0/placement');
+    assert.equal(items.at(-1).node, ephemeral.id);
+  });
+
+  test('a drain waits for feature level 3', async (t) => {
+    const [a] = await startNodes(t, 'a', ['--cluster.max_feature_level=2']);
+    await succeed(a, ['cluster', 'new']);
+    const refused = await run(a, ['cluster', 'drain', 'a']);
+    assert.equal(refused.code, code.failed);
+    assert.match(refused.err, /feature level 3/);
+  });
+});
