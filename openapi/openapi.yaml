@@ -692,9 +692,9 @@ paths:
       tags: [blobs, peers]
       summary: List the peers that have a blob
       description: |
-        Queries every connected Firn node, and includes earlier announcements from peers. A peer
-        that does not respond within `timeout` is omitted. A peer's response is only a claim; a
-        transfer verifies it.
+        Queries every linked Firn node and every member of the cluster, and includes earlier
+        announcements from peers. `missing` lists the nodes without a result within `timeout`. A
+        peer's response is only a claim; a transfer verifies it.
       parameters:
         - name: timeout
           in: query
@@ -712,6 +712,7 @@ paths:
                 required: [items]
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/Provider"}}
+                  missing: {$ref: "#/components/schemas/Missing"}
               example:
                 items:
                   - {peer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: complete, size: 1073741824, held_bytes: 1073741824, heard: "2026-11-20T10:11:12.345Z"}
@@ -725,9 +726,9 @@ paths:
       tags: [blobs, peers]
       summary: List the peers that have each of several blobs
       description: |
-        Sends one query for all hashes to every connected Firn node. Peers that have only part
-        of a blob, or that do not respond within `timeout`, are omitted. A peer's response is
-        only a claim; a transfer verifies it.
+        Sends one query for all hashes to every linked Firn node. Peers that have only part of a
+        blob are omitted. `missing` lists the members without a link, and the peers that do not
+        respond within `timeout`. A peer's response is only a claim; a transfer verifies it.
       parameters:
         - name: hashes
           in: query
@@ -758,6 +759,7 @@ paths:
                       properties:
                         hash: {$ref: "#/components/schemas/Hash"}
                         peers: {type: array, items: {$ref: "#/components/schemas/NodeId"}}
+                  missing: {$ref: "#/components/schemas/Missing"}
               example:
                 items:
                   - {hash: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262, peers: [ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6]}
@@ -2351,10 +2353,11 @@ paths:
         digits. The response contains up to 20 blobs from the first level that matches. If
         nothing matches, the list is empty.
 
-        With `peers=true` and no local match, the node queries the connected members of the
+        With `peers=true` and no local match, the node queries the other members of the
         cluster for a tag or file name, for up to 2 seconds. The level is then `peer`, and each
         match lists the `peers` that have the blob. For a full hash that is not on this node,
         the node queries the members for its name and format; the level remains `hash`.
+        Members without a link are queried only if no linked member has a match.
       parameters:
         - name: what
           in: query
@@ -2379,6 +2382,7 @@ paths:
                   level: {type: [string, "null"], enum: [hash, tag, name, prefix, peer, null]}
                   from_members: {type: boolean, description: "Present only for matches from other nodes. If false, this node has no cluster, so any node on the local network may have supplied the names and the content."}
                   matches: {type: array, maxItems: 20, items: {$ref: "#/components/schemas/Match"}}
+                  missing: {$ref: "#/components/schemas/Missing"}
               example:
                 what: disk.qcow2
                 level: name
@@ -3137,6 +3141,60 @@ paths:
         "403": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/cluster/members/{id}/drain:
+    get:
+      operationId: getDrain
+      security: [{token: ["images:read"]}]
+      tags: [images]
+      summary: List the images that depend on a member
+      description: |
+        Reports the progress of a drain. For a member that is not draining, the response shows what
+        a drain would have to copy. Check `at_risk` before a member leaves or is removed.
+      parameters:
+        - {name: id, in: path, required: true, description: Id of the node., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+      responses:
+        "200":
+          description: The state of the drain.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Drain"}
+              example: {node: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: none, images: 4, remaining: 1, remaining_bytes: 1048576, at_risk: 1, items: [{name: debian, version: "12.4", size: 1048576, wanted: 1, placed: 0, elsewhere: 0, online_elsewhere: 0, state: copying, reason: other nodes can take its replicas}]}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    put:
+      operationId: startDrain
+      security: [{token: ["admin"]}]
+      tags: [images]
+      summary: Drain a member
+      description: |
+        Takes the member out of placement. Other nodes copy the images that exist only on that
+        member or would fall below their number of replicas. The request returns at once, and any
+        member accepts it. A cluster with a member list needs feature level 3.
+      parameters:
+        - {name: id, in: path, required: true, description: Id of the node., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+      responses:
+        "200":
+          description: The state of the drain.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Drain"}
+              example: {node: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: copying, images: 4, remaining: 1, remaining_bytes: 1048576, at_risk: 1, items: [{name: debian, version: "12.4", size: 1048576, wanted: 1, placed: 0, elsewhere: 0, online_elsewhere: 0, state: copying, reason: other nodes can take its replicas}]}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    delete:
+      operationId: endDrain
+      security: [{token: ["admin"]}]
+      tags: [images]
+      summary: Let a member take replicas again
+      parameters:
+        - {name: id, in: path, required: true, description: Id of the node., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+      responses:
+        "204": {$ref: "#/components/responses/Done"}
+        "404": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/cluster/invitations:
     get:
@@ -4754,6 +4812,19 @@ components:
             mean: {type: number, minimum: 0}
             max: {type: number, minimum: 0}
         error: {type: [string, "null"], description: Why some replies are missing.}
+    Missing:
+      description: The nodes that the query did not cover. The field is absent if there are none.
+      type: array
+      items:
+        type: object
+        required: [id, name, reason]
+        properties:
+          id: {$ref: "#/components/schemas/NodeId"}
+          name: {type: string, description: Empty if unknown.}
+          reason:
+            type: string
+            enum: [not_asked, unreachable, no_response]
+            description: "Only a node with the reason `no_response` is known to have been asked."
     Provider:
       type: object
       required: [peer, state, size, held_bytes, heard]
@@ -5261,6 +5332,46 @@ components:
                   | `none` | the node has no replica, but may be assigned one if other nodes go offline |
               connected: {type: boolean, description: "`false`: the node is offline, and `state` is the last one known."}
               full: {type: boolean, description: The node has no space for more replicas.}
+              reason: {type: string, description: A human-readable explanation of the state.}
+    Drain:
+      type: object
+      required: [node, state, images, remaining, remaining_bytes, at_risk, items]
+      properties:
+        node: {type: string, description: Id of the member.}
+        state:
+          type: string
+          enum: [none, copying, blocked, done]
+          description: "`none`: the member is not draining. `blocked`: none of the remaining images can be copied at present."
+        images: {type: integer, description: Versions of which the member has a replica.}
+        remaining: {type: integer, description: Versions that have too few replicas without the member.}
+        remaining_bytes: {type: integer, description: Total size of the remaining versions.}
+        at_risk: {type: integer, description: Versions of which no other online member has a replica.}
+        items:
+          type: array
+          maxItems: 1000
+          description: The remaining versions, those at risk first.
+          items:
+            type: object
+            required: [name, version, size, wanted, placed, elsewhere, online_elsewhere, state, reason]
+            properties:
+              name: {$ref: "#/components/schemas/ImageWord"}
+              version: {$ref: "#/components/schemas/ImageWord"}
+              size: {type: integer, description: Bytes of the file.}
+              wanted: {type: integer, description: "Replicas that other nodes must have; 1 without a policy and for `all`."}
+              placed: {type: integer, description: Online replicas that count towards `wanted`.}
+              elsewhere: {type: integer, description: Replicas on any other members.}
+              online_elsewhere: {type: integer, description: Replicas on other members that are online.}
+              state:
+                type: string
+                enum: [copying, no_source, node_offline, no_space, no_node]
+                description: |
+                  | State | Meaning |
+                  |---|---|
+                  | `copying` | other nodes fetch the missing replicas, or would in a drain |
+                  | `no_source` | no node that has a replica is online |
+                  | `node_offline` | a node that should hold a replica is offline |
+                  | `no_space` | the other nodes have no space |
+                  | `no_node` | too few other nodes match the policy |
               reason: {type: string, description: A human-readable explanation of the state.}
     ImageFacts:
       type: object
