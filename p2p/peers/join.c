@@ -26,6 +26,7 @@ static const char domain[] = "firn join 1";
 /* The shortest interval between two batches of admissions. */
 #define BATCH_MS 100
 #define RECENT_GUESTS 128
+#define WARNING_MS 60000
 
 /* The first byte of a response. The last two verdicts are sent only in response to a request that
  * names the founder, because released versions reject them. */
@@ -54,6 +55,7 @@ struct join {
         struct addr at;
     } recent[RECENT_GUESTS];
     size_t recent_total;
+    uint64_t next_warning_ms; /* see should_warn() */
 };
 
 static void on_batch_timer(struct timer *t, void *arg);
@@ -155,6 +157,20 @@ static void send_bytes(struct stream *s, const uint8_t *bytes, size_t len)
         stream_reset(s, 1);
 }
 
+/* A node that joins from its settings repeatedly tries every node that it finds, so the refusals
+ * of nodes that cannot admit it are routine. */
+static bool should_warn(struct join *j, enum join_refusal refusal)
+{
+    uint64_t now_ms = loop_now_ms(j->cfg.loop);
+
+    if (refusal >= JOIN_REFUSED)
+        return true;
+    if (now_ms < j->next_warning_ms)
+        return false;
+    j->next_warning_ms = now_ms + WARNING_MS;
+    return true;
+}
+
 static void refuse_guest(struct guest *g, enum join_refusal refusal,
                          const char *why)
 {
@@ -163,11 +179,10 @@ static void refuse_guest(struct guest *g, enum join_refusal refusal,
     char id[NODE_ID_SHORT_SIZE];
 
     node_id_short(guest_id(g), id);
-    /* A node that joins from its settings tries every node that it finds. */
-    if (refusal < JOIN_REFUSED && g->parsed.has_founder)
-        log_debug(LOG_PEERS, "node %s was refused admission: %s", id, why);
-    else
+    if (should_warn(g->join, refusal))
         log_warn(LOG_PEERS, "node %s was refused admission: %s", id, why);
+    else
+        log_debug(LOG_PEERS, "node %s was refused admission: %s", id, why);
     if (g->parsed.has_founder) {
         bytes[0] = REFUSED_WITH_REASON;
         bytes[at++] = (uint8_t)refusal;
