@@ -4169,8 +4169,8 @@ components:
         members: {type: array, items: {$ref: "#/components/schemas/Member"}}
         keys: {$ref: "#/components/schemas/ClusterKeys"}
         feature_level: {$ref: "#/components/schemas/FeatureLevel"}
-        join: {$ref: "#/components/schemas/ClusterJoin"}
-    ClusterJoin:
+        join: {$ref: "#/components/schemas/ClusterJoinState"}
+    ClusterJoinState:
       description: |
         The progress of joining from the settings `cluster.join` and `cluster.founder`, or their
         files. `null`: none of these settings is set.
@@ -4613,7 +4613,7 @@ components:
             state: {type: string, enum: [none, secret, member, removed]}
             name: {type: [string, "null"]}
             feature_level: {$ref: "#/components/schemas/FeatureLevel"}
-            join: {$ref: "#/components/schemas/ClusterJoin"}
+            join: {$ref: "#/components/schemas/ClusterJoinState"}
         http_socket: {type: [string, "null"], description: Path of the Unix socket that serves this interface.}
         http_certificate:
           type: [object, "null"]
