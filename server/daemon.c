@@ -1,5 +1,6 @@
 #include "server/daemon.h"
 
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -29,6 +30,16 @@
 #define TICK_MS 500
 #define TICKS_PER_SECOND 2
 #define TICKS_PER_SAMPLE 4 /* of the history */
+#define TICKS_PER_TRIM 40
+
+/* The allocator keeps freed pages that lie between used ones. Without this call, a
+ * node would stay as large as it was at its busiest moment. */
+static void release_free_memory(void)
+{
+#ifdef __GLIBC__
+    (void)malloc_trim(0);
+#endif
+}
 
 static void on_tick(struct timer *t, void *arg)
 {
@@ -39,6 +50,8 @@ static void on_tick(struct timer *t, void *arg)
     long_polls_check(d, false);
     if (++d->ticks % TICKS_PER_SAMPLE == 0)
         history_sample(d);
+    if (d->ticks % TICKS_PER_TRIM == 0)
+        release_free_memory();
     if (d->ticks % TICKS_PER_SECOND != 0)
         return;
     diag_look(d->diag);

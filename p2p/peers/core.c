@@ -1,6 +1,7 @@
 /* One step: the event changes what it is about, and then everything that is due
  * is done, in this order:
  *
+ *   reach     the nodes that are online, if links have changed
  *   choose    the peers to be connected to, if the known peers have changed
  *   dial      the peers whose time has come
  *   publish   our records, if they changed or are old
@@ -197,6 +198,7 @@ static void init_lists(struct core *c)
     list_init(&c->to_ask);
     list_init(&c->requests);
     map_init(&c->by_id, sizeof(struct node_id), SIZE_MAX);
+    map_init(&c->reachable, sizeof(struct node_id), SIZE_MAX);
     map_init(&c->conns, sizeof(uint64_t), SIZE_MAX);
     map_init(&c->asks, sizeof(struct record_key), CORE_ASKS_MAX);
     buf_init(&c->body, RECORD_BODY_MAX);
@@ -263,6 +265,7 @@ void core_free(struct core *c)
     map_clear(&c->asks);
     map_clear(&c->conns);
     map_clear(&c->by_id);
+    map_clear(&c->reachable);
     buf_clear(&c->body);
     buf_clear(&c->record);
     free(c->links_body);
@@ -499,7 +502,7 @@ static void tick(struct core *c)
     core_check_links(c);
     core_expire_asks(c);
     core_expire_requests(c);
-    (void)records_expire(c->records, c->now);
+    c->is_reach_stale |= records_expire(c->records, c->now) > 0;
     core_count_nodes(c);
     if (c->now >= c->save_ms)
         core_save_unsaved(c);
@@ -511,6 +514,7 @@ static void do_due(struct core *c)
 {
     if (c->now >= c->tick_ms)
         tick(c);
+    core_update_reach(c);
     core_choose_mesh(c);
     core_dial_due(c);
     core_publish_due(c);
@@ -567,6 +571,8 @@ uint64_t core_next_ms(const struct core *c)
     next = sooner(next, c->own[RECORD_LINKS].due_ms);
     if (c->has_offers)
         next = sooner(next, c->offers_ms);
+    if (c->is_reach_stale)
+        next = sooner(next, c->reach_ms);
     if (c->is_mesh_stale)
         next = sooner(next, c->mesh_ms);
     return next;

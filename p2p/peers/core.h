@@ -215,6 +215,9 @@ const struct peer *core_peer(const struct core *c, const struct node_id *id);
 const struct peer *core_next_peer(const struct core *c, size_t *it);
 const struct records *core_records(const struct core *c);
 const struct holders *core_holders(const struct core *c);
+/* Is the node connected, or does a path of links lead to it? Follows the link records
+ * with a delay of up to about a second. */
+bool core_is_reachable(const struct core *c, const struct node_id *id);
 bool core_is_banned(const struct core *c, const struct node_id *id);
 
 struct core_stats {

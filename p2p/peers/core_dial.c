@@ -21,6 +21,11 @@
 #define SLOW_FAILURES 60
 #define SLOW_FACTOR 8
 
+/* If more than FEW_FAILING wanted peers do not respond, the waits grow with their
+ * number, so that all of them together cost no more than FAILING_SHARE peers. */
+#define FEW_FAILING 4
+#define FAILING_SHARE 2
+
 /* Discovery is asked for the addresses of one peer at most every RESOLVE_MS,
  * and when all known ones were not confirmed for STALE_MS. */
 #define RESOLVE_MS 30000
@@ -32,6 +37,17 @@
 /* A mesh of a part of the peers is chosen at most this often. While many peers
  * become known at once, most of the first choices would not stay. */
 #define MESH_MS 1000
+
+/* With more than FEW_PEERS known, the choice waits until no further peer has been
+ * discovered for a time that grows with their number, but at most for GROWING_MS.
+ * Each link of an early choice would cost a handshake and two link records. */
+#define FEW_PEERS 12
+#define QUIET_PER_PEER_MS 50
+#define QUIET_MAX_MS 1500
+#define GROWING_MS 5000
+
+/* Offline peers that are dialled because they were connected most recently. */
+#define RECENT_PEERS 2
 
 /* Successors on the ring of ids. With two of them the graph stays in one piece
  * even when any one node stops. */
@@ -131,17 +147,25 @@ bool core_wants(const struct core *c, const struct core_peer *cp)
     return cp->p.is_pinned || cp->is_wanted;
 }
 
-enum choice { ALL_FIRN, PRESENT_FIRN, ALL_IROH };
+enum choice { ALL_FIRN, PRESENT_FIRN, REACHABLE_FIRN, ALL_IROH };
 
-/* A peer that does not answer is dialled if ALL_FIRN chooses it, but it does
- * not take a place of PRESENT_FIRN. */
+/* One failed dial is enough evidence if the graph does not lead to the peer either. */
+static bool is_absent(const struct core_peer *cp)
+{
+    return cp->p.state != PEER_CONNECTED &&
+           cp->p.failures >= (cp->is_reachable ? CORE_GONE_FAILURES : 1);
+}
+
+/* An absent peer is dialled if ALL_FIRN chooses it, but it does not take a place
+ * in the other choices. */
 static bool is_candidate(const struct core_peer *cp, enum choice what)
 {
     if (cp->p.is_banned || !peer_is_trusted(&cp->p) ||
         (cp->p.kind == PEER_IROH) != (what == ALL_IROH))
         return false;
-    return what != PRESENT_FIRN || cp->p.state == PEER_CONNECTED ||
-           cp->p.failures < CORE_GONE_FAILURES;
+    if (what == ALL_FIRN || what == ALL_IROH)
+        return true;
+    return !is_absent(cp) && (what == PRESENT_FIRN || cp->is_reachable);
 }
 
 /* Mark the chosen peers as wanted. */
@@ -155,10 +179,47 @@ static void choose_from(struct core *c, struct mesh_peer *room,
             room[len++].id = c->table[i]->p.id;
     if (what == ALL_IROH && max / 4 >= MESH_MIN)
         max /= 4;
+    if (what == REACHABLE_FIRN)
+        max = MESH_MIN;
     mesh_choose(&c->self, room, len, max);
     for (size_t i = 0; i < len; i++)
         if (room[i].is_wanted)
             core_find(c, &room[i].id)->is_wanted = true;
+}
+
+/* If most known peers are dead, ALL_FIRN may choose no live peer on the other side
+ * of a partition. The peers that were lost last are the most likely to be alive. */
+static void choose_recent(struct core *c)
+{
+    for (size_t n = 0; n < RECENT_PEERS; n++) {
+        struct core_peer *last = NULL;
+
+        for (size_t i = 0; i < c->table_len; i++) {
+            struct core_peer *cp = c->table[i];
+
+            if (!cp->is_wanted && !cp->is_reachable && cp->p.is_lost &&
+                is_candidate(cp, ALL_FIRN) &&
+                (last == NULL || cp->lost_ms > last->lost_ms))
+                last = cp;
+        }
+        if (last != NULL)
+            last->is_wanted = true;
+    }
+}
+
+void core_delay_mesh(struct core *c)
+{
+    uint64_t quiet_ms = c->table_len * QUIET_PER_PEER_MS;
+    bool is_large = c->cfg.members != NULL &&
+                    members_len(c->cfg.members) > c->cfg.max_links + FEW_PEERS;
+
+    if (!c->is_online || c->table_len <= (is_large ? MESH_MIN : FEW_PEERS))
+        return;
+    if (c->growing_ms == 0)
+        c->growing_ms = c->now;
+    c->mesh_ms = c->now + (quiet_ms < QUIET_MAX_MS ? quiet_ms : QUIET_MAX_MS);
+    if (c->mesh_ms > c->growing_ms + GROWING_MS)
+        c->mesh_ms = c->growing_ms + GROWING_MS;
 }
 
 /* An unwanted link is closed later. Closing it at once would divide a mesh
@@ -177,27 +238,36 @@ static void mark_unwanted(struct core *c, struct core_peer *cp)
 /* The choice from all known peers includes those on the other side of a
  * partition, which must be tried again. The choice from the present ones
  * makes the mesh work in the meantime. A present peer of the first choice is
- * also in the second, so this does not add links. */
+ * also in the second, so this does not add links. Finding the present peers among
+ * many dead ones takes minutes; until then, a ring of the reachable peers keeps the
+ * graph connected. */
 void core_choose_mesh(struct core *c)
 {
     struct mesh_peer *room;
     bool is_large = c->table_len > c->cfg.max_links;
 
-    if (!c->is_mesh_stale || (is_large && c->now < c->mesh_ms))
+    if (!c->is_mesh_stale || !c->is_online ||
+        ((is_large || c->growing_ms != 0) && c->now < c->mesh_ms))
         return;
     room = calloc(c->table_len + 1, sizeof *room);
     if (room == NULL)
         return;
     c->is_mesh_stale = false;
     c->has_unwanted = false;
+    c->growing_ms = 0;
+    c->failing = 0;
     c->mesh_ms = c->now + MESH_MS;
     for (size_t i = 0; i < c->table_len; i++)
         c->table[i]->is_wanted = false;
     choose_from(c, room, ALL_FIRN);
     choose_from(c, room, PRESENT_FIRN);
+    choose_from(c, room, REACHABLE_FIRN);
     choose_from(c, room, ALL_IROH);
+    choose_recent(c);
     free(room);
     for (size_t i = 0; i < c->table_len; i++) {
+        c->failing += c->table[i]->is_wanted &&
+                      c->table[i]->p.failures >= CORE_GONE_FAILURES;
         mark_unwanted(c, c->table[i]);
         core_plan_dial(c, c->table[i]);
     }
@@ -257,10 +327,12 @@ void core_dial_at(struct core *c, struct core_peer *cp, uint64_t at_ms)
 void core_back_off(struct core *c, struct core_peer *cp)
 {
     uint64_t wait = backoff_fail(&cp->p.backoff, core_random(c, 0));
+    uint64_t factor = cp->p.failures >= SLOW_FAILURES ? SLOW_FACTOR : 1;
 
-    if (cp->p.failures >= SLOW_FAILURES)
-        wait *= SLOW_FACTOR;
-    core_dial_at(c, cp, c->now + wait);
+    if (cp->p.failures >= CORE_GONE_FAILURES && !cp->p.is_pinned &&
+        c->failing > FEW_FAILING && c->failing / FAILING_SHARE > factor)
+        factor = c->failing / FAILING_SHARE;
+    core_dial_at(c, cp, c->now + wait * factor);
 }
 
 /* ---- dialling -----------------------------------------------------------*/
@@ -376,7 +448,7 @@ static void on_dial_ended(struct core *c, struct core_peer *cp, enum err e,
     cp->is_failed = true;
     if (cp->p.failures < UINT32_MAX)
         cp->p.failures++;
-    if (cp->p.failures == CORE_GONE_FAILURES)
+    if (cp->p.failures <= CORE_GONE_FAILURES)
         c->is_mesh_stale = true;
     if (!c->cfg.is_reconnect_on)
         cp->is_asked = false;

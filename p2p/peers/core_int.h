@@ -6,6 +6,7 @@
  *   core_links.c    connections, and the state of a peer that follows from them
  *   core_frames.c   frames of peers; which peer has which blob, by hash or name
  *   core_records.c  records: our own, and those that neighbours pass on
+ *   core_reach.c    which nodes are online
  *   clones.c        two nodes with one key
  *
  * Thread: the core's. */
@@ -70,6 +71,8 @@ struct core_peer {
     struct list unsaved; /* core.unsaved */
     struct list dial;    /* core.dialling or core.waiting */
     bool is_wanted;      /* by the mesh */
+    bool is_reachable;   /* in core.reachable */
+    bool is_listed;      /* belongs in this node's link record */
     bool is_asked;       /* CORE_WANT, and not yet connected nor failed */
     bool is_dialling, dial_is_node;
     bool is_refused;   /* refused NODE_ALPN, the last time it was tried */
@@ -141,6 +144,13 @@ struct core {
     bool is_mesh_stale;
     bool has_unwanted;
     uint64_t mesh_ms; /* not to be chosen before */
+    uint64_t
+        growing_ms; /* since when new peers delay the choice; 0: they do not */
+    size_t
+        failing; /* wanted peers with CORE_GONE_FAILURES, at the last choice */
+    struct map reachable; /* a set of ids */
+    bool is_reach_stale;
+    uint64_t reach_ms; /* not to be computed before */
     struct list unsaved;
     uint64_t save_ms, sweep_ms, tick_ms;
 
@@ -237,6 +247,8 @@ void mesh_choose(const struct node_id *self, struct mesh_peer *peers,
                  size_t len, size_t max);
 /* Choose the mesh, if the choice may have changed. */
 void core_choose_mesh(struct core *c);
+/* A peer was discovered. More may follow, so the choice of the mesh waits for them. */
+void core_delay_mesh(struct core *c);
 
 /* Should the peer be connected? By the mesh, or by an operator. */
 bool core_wants(const struct core *c, const struct core_peer *cp);
@@ -296,6 +308,11 @@ void core_update_member(struct core *c, struct core_peer *cp);
 /* Once a second: close connections without HELLO, and unwanted ones. */
 void core_check_links(struct core *c);
 
+/* ---- core_reach.c -------------------------------------------------------*/
+
+/* Compute core.reachable, if it is stale and its time has come. */
+void core_update_reach(struct core *c);
+
 /* ---- clones.c -----------------------------------------------------------*/
 
 /* HELLO named the session of this connection. False: the connection is closed,
@@ -329,6 +346,9 @@ enum err core_read_record(struct core *c, struct core_conn *conn,
 
 /* ---- core_records.c -----------------------------------------------------*/
 
+/* Read the link record of a node. Without a record, `out` has no links. */
+void core_read_links_of(const struct core *c, const struct node_id *id,
+                        struct record_links *out);
 /* Update core.nodes. */
 void core_count_nodes(struct core *c);
 /* What our records say changed: soon there will be new ones. */

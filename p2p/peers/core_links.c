@@ -74,13 +74,14 @@ void core_set_lost(struct core *c, struct core_peer *cp, bool is_lost)
 static void on_connected(struct core *c, struct core_peer *cp)
 {
     struct peer *p = &cp->p;
+    bool is_first = p->last_connected_ms == 0;
 
     if (p->is_lost) {
         p->reconnects++;
         c->stats.reconnects++;
     }
     core_set_lost(c, cp, false);
-    if (p->failures >= CORE_GONE_FAILURES)
+    if (p->failures > 0)
         c->is_mesh_stale = true;
     p->failures = 0;
     p->last_connected_ms = c->wall;
@@ -89,7 +90,10 @@ static void on_connected(struct core *c, struct core_peer *cp)
     cp->is_failed = false;
     cp->is_asked = false;
     records_set_proven(c->records, &p->id);
-    core_save(c, cp);
+    if (is_first || p->conn != 0)
+        core_save(c, cp);
+    else
+        core_save_later(c, cp);
 }
 
 static void on_left(struct core *c, struct core_peer *cp)
@@ -108,6 +112,30 @@ static void on_left(struct core *c, struct core_peer *cp)
     core_save_later(c, cp);
 }
 
+static bool publishes_records(const struct core *c, const struct node_id *id)
+{
+    struct record_key addresses = {*id, RECORD_ADDRESSES};
+    struct record_key links = {*id, RECORD_LINKS};
+
+    return (c->cfg.members != NULL && members_has(c->cfg.members, id)) ||
+           records_get(c->records, &addresses) != NULL ||
+           records_get(c->records, &links) != NULL;
+}
+
+/* Between two nodes that exchange records, only a control connection is a link. Other
+ * nodes rely on a listed link to carry records, and each connection for a single request
+ * would send two records through the whole cluster. */
+static void update_listed(struct core *c, struct core_peer *cp)
+{
+    bool is_listed =
+        cp->p.state == PEER_CONNECTED && (cp->p.conn != 0 || cp->is_handover ||
+                                          !publishes_records(c, &cp->p.id));
+
+    if (is_listed != cp->is_listed)
+        core_links_changed(c);
+    cp->is_listed = is_listed;
+}
+
 void core_update_state(struct core *c, struct core_peer *cp)
 {
     enum peer_state old = cp->p.state, state = derive_state(cp);
@@ -122,9 +150,10 @@ void core_update_state(struct core *c, struct core_peer *cp)
         if (old == PEER_CONNECTED)
             on_left(c, cp);
         if (state == PEER_CONNECTED || old == PEER_CONNECTED)
-            core_links_changed(c);
+            c->is_reach_stale = true;
         core_notify(c, cp, CORE_NEWS_STATE);
     }
+    update_listed(c, cp);
     core_plan_dial(c, cp);
 }
 
@@ -496,12 +525,20 @@ static void forget_foreign_records(struct core *c)
         if (!core_is_foreign(c, &origin))
             continue;
         records_forget(c->records, &origin);
+        c->is_reach_stale = true;
         it = 0;
     }
 }
 
+static bool is_silent(const struct core_peer *cp)
+{
+    return cp->p.failures > 0 &&
+           (cp->p.last_err == ERR_TIMEOUT || cp->p.last_err == ERR_UNREACHABLE);
+}
+
 /* Who is not on the list is forgotten, but for peers that an operator added. A member
- * need not wait for its next dial: it was perhaps refused until now. */
+ * need not wait for its next dial: it was perhaps refused until now. A member that is
+ * offline keeps its backoff. */
 void core_on_cluster(struct core *c, const struct core_cluster *to)
 {
     if (to != NULL)
@@ -515,7 +552,8 @@ void core_on_cluster(struct core *c, const struct core_cluster *to)
             /* Failures in the former cluster say nothing about this one. */
             if (c->cfg.members != NULL && to != NULL)
                 backoff_reset(&cp->p.backoff);
-            if (c->cfg.members != NULL && cp->p.conn == 0)
+            if (c->cfg.members != NULL && cp->p.conn == 0 &&
+                (to != NULL || !is_silent(cp)))
                 core_dial_at(c, cp, c->now);
         } else if (cp->p.is_banned ||
                    (cp->p.is_pinned &&

@@ -35,7 +35,13 @@
 #define ASK_TRIES 3
 #define MUTE_MS 30000
 
+/* A record without news only has to arrive before its predecessor becomes stale. Its
+ * offer waits for this part of the predecessor's ttl, to share a frame with others. */
+#define REPEAT_TTL_PART 100
+
+/* The interval of address records grows with the number of nodes. */
 #define ADDRESSES_MS 300000
+#define ADDRESSES_PER_NODE_MS 10000
 #define ADDRESSES_TTL_S 3600
 
 /* Times of our link records grow with the number of nodes, so that a node does
@@ -329,9 +335,8 @@ static void remove_offer(struct core_conn *conn, const struct record_key *key)
     }
 }
 
-/* The nodes that a node is connected to, according to its record. */
-static void read_links_of(const struct core *c, const struct node_id *id,
-                          struct record_links *out)
+void core_read_links_of(const struct core *c, const struct node_id *id,
+                        struct record_links *out)
 {
     struct record_key key = {*id, RECORD_LINKS};
     const struct records_entry *r = records_get(c->records, &key);
@@ -367,7 +372,7 @@ static bool has_relays(const struct core *c, const struct record_links *origin,
         has_link_to(origin, &c->self) ? id_distance(&c->self, to) : UINT64_MAX;
     size_t closer = 0;
 
-    read_links_of(c, to, c->relays_body);
+    core_read_links_of(c, to, c->relays_body);
     for (size_t i = 0; i < c->relays_body->len && closer < RELAYS; i++) {
         const struct node_id *id = &c->relays_body->links[i].to;
 
@@ -382,10 +387,14 @@ static bool has_relays(const struct core *c, const struct record_links *origin,
  * to every other. A record with news goes all ways, because the graph that
  * the relays follow from may have just changed. */
 static void spread_record(struct core *c, const struct record_key *key,
-                          const struct core_ask *ask)
+                          const struct core_ask *ask, uint64_t wait_ms)
 {
+    uint64_t at_ms = c->offered_ms + BATCH_MS + c->nodes * BATCH_PER_NODE_MS;
+
+    if (wait_ms > 0 && at_ms < c->now + wait_ms)
+        at_ms = c->now + wait_ms;
     if (ask != NULL)
-        read_links_of(c, &key->origin, c->links_body);
+        core_read_links_of(c, &key->origin, c->links_body);
     LIST_FOREACH (it, tmp, &c->links) {
         struct core_conn *conn = LIST_ENTRY(it, struct core_conn, node);
 
@@ -398,9 +407,10 @@ static void spread_record(struct core *c, const struct record_key *key,
                has_relays(c, c->links_body, &conn->peer->p.id)))))
             continue;
         note_offer(c, conn, key);
+        if (!c->has_offers || at_ms < c->offers_ms)
+            c->offers_ms = at_ms;
         c->has_offers = true;
     }
-    c->offers_ms = c->offered_ms + BATCH_MS + c->nodes * BATCH_PER_NODE_MS;
 }
 
 void core_offer_due(struct core *c)
@@ -545,19 +555,23 @@ static uint64_t mix_bytes(uint64_t sum, const uint8_t *bytes, size_t len)
 }
 
 /* A checksum over the facts of a record: the links without their
- * measurements. 0: there is none. */
+ * measurements, and what other nodes base decisions on. 0: there is none. */
 static uint64_t sum_facts(const struct core *c, const struct record_key *key)
 {
     const struct records_entry *r = records_get(c->records, key);
+    const struct record_links *b = c->links_body;
     uint64_t sum = UINT64_C(0xcbf29ce484222325);
 
     if (r == NULL)
         return 0;
     if (key->kind != RECORD_LINKS)
         return mix_bytes(sum, r->record.body, r->record.body_len);
-    read_links_of(c, &key->origin, c->links_body);
-    for (size_t i = 0; i < c->links_body->len; i++)
-        sum = mix_bytes(sum, c->links_body->links[i].to.b, NODE_ID_LEN);
+    core_read_links_of(c, &key->origin, c->links_body);
+    sum = mix_bytes(sum, (const uint8_t *)b->site, strlen(b->site));
+    sum += (b->bytes >> 20 << 16) + (b->level << 8) + b->level_limit;
+    /* The order of the links has no meaning. */
+    for (size_t i = 0; i < b->len; i++)
+        sum += mix_bytes(1, b->links[i].to.b, NODE_ID_LEN);
     return sum;
 }
 
@@ -566,16 +580,20 @@ static void take_record(struct core *c, struct core_conn *conn,
                         uint64_t age_ms)
 {
     const struct records_entry *r;
+    const struct records_entry *old = records_get(c->records, &ask->key);
+    uint64_t wait_ms =
+        old != NULL ? old->record.ttl_s * UINT64_C(1000) / REPEAT_TTL_PART : 0;
     uint64_t before = sum_facts(c, &ask->key);
     enum err e = records_put(c->records, c->now, bytes, len, age_ms,
                              is_proven(c, &ask->key.origin), &r);
 
     if (e == ERR_OK) {
         ask->is_repeat = before == sum_facts(c, &ask->key);
+        c->is_reach_stale |= !ask->is_repeat && r->key.kind == RECORD_LINKS;
         if (node_id_equal(&r->key.origin, &c->self))
             continue_own(c, &r->record);
         else
-            spread_record(c, &r->key, ask);
+            spread_record(c, &r->key, ask, ask->is_repeat ? wait_ms : 0);
         use_addresses(c, &r->record);
     } else if (e != ERR_EXISTS) {
         c->stats.records_refused++;
@@ -643,7 +661,7 @@ static void put_own(struct core *c, enum record_kind kind, uint32_t ttl_s)
         e = records_put(c->records, c->now, c->record.ptr, c->record.len, 0,
                         true, NULL);
     if (e == ERR_OK)
-        spread_record(c, &key, NULL);
+        spread_record(c, &key, NULL, 0);
     else if (e == ERR_NOMEM)
         c->out->is_short = true;
     else
@@ -652,18 +670,23 @@ static void put_own(struct core *c, enum record_kind kind, uint32_t ttl_s)
 
 static void publish_addresses(struct core *c)
 {
+    const uint64_t longest_ms = RECORD_TTL_MAX_S * 1000 / (TTL_INTERVALS + 1);
+    uint64_t interval = c->nodes * ADDRESSES_PER_NODE_MS;
     struct record_addresses a;
 
+    interval = interval < ADDRESSES_MS ? ADDRESSES_MS : interval;
+    interval = interval > longest_ms ? longest_ms : interval;
     memcpy(a.name, c->name, sizeof a.name);
     memcpy(a.agent, c->agent, sizeof a.agent);
     node_addr_init(&a.node, &c->self);
     for (size_t i = 0; i < c->own_addrs_len; i++)
         if (node_addr_add(&a.node, &c->own_addrs[i]) != ERR_OK)
             break;
-    c->own[RECORD_ADDRESSES].due_ms = c->now + ADDRESSES_MS;
+    c->own[RECORD_ADDRESSES].due_ms = c->now + interval;
     c->body.len = 0;
     if (record_write_addresses(&c->body, &a) == ERR_OK)
-        put_own(c, RECORD_ADDRESSES, ADDRESSES_TTL_S);
+        put_own(c, RECORD_ADDRESSES,
+                interval > ADDRESSES_MS ? RECORD_TTL_MAX_S : ADDRESSES_TTL_S);
     else
         c->out->is_short = true;
 }
@@ -696,7 +719,7 @@ static void gather_links(struct core *c, struct record_links *b)
     memcpy(b->site, c->site, sizeof b->site);
     b->len = 0;
     for (size_t i = 0; i < c->table_len; i++) {
-        if (c->table[i]->p.state != PEER_CONNECTED)
+        if (!c->table[i]->is_listed)
             continue;
         if (b->len == RECORD_MAX_LINKS)
             break;

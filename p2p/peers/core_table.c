@@ -152,10 +152,12 @@ struct core_peer *core_add(struct core *c, const struct node_id *id,
     cp->reputation_ms = c->now;
     cp->tokens = NODE_FRAMES_BURST * UINT64_C(1000);
     cp->tokens_ms = c->now;
+    cp->is_reachable = map_get(&c->reachable, id) != NULL;
     cp->index = c->table_len;
     c->table[c->table_len++] = cp;
     c->count[PEER_DISCONNECTED]++;
     c->is_mesh_stale = true;
+    core_delay_mesh(c);
     return cp;
 }
 
@@ -235,6 +237,12 @@ void core_on_row(struct core *c, const struct peer *row)
 
     if (node_id_equal(&row->id, &c->self) || core_find(c, &row->id) != NULL)
         return;
+    /* The node stopped before it could delete the row of a removed member. */
+    if (!row->is_banned && !row->is_pinned && core_is_foreign(c, &row->id) &&
+        members_was_removed(c->cfg.members, &row->id)) {
+        core_act(c, CORE_DO_FORGET, &row->id);
+        return;
+    }
     cp = core_add(c, &row->id, row->discovered_by);
     if (cp == NULL)
         return;
@@ -366,6 +374,7 @@ static void ban_peer(struct core *c, struct core_peer *cp)
     core_close_all(c, cp, NODE_CLOSE_BANNED);
     core_set_lost(c, cp, false);
     records_forget(c->records, &cp->p.id);
+    c->is_reach_stale = true;
     holders_forget_peer(c->holders, &cp->p.id);
 }
 

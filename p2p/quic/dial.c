@@ -570,6 +570,9 @@ static uint64_t earliest_start(const struct attempt *a,
         uint64_t until_ms =
             a->detour_at_ms + (a->has_pong ? DETOUR_PONG_MS : 0);
 
+        /* The pong shows that the refusal came from the peer itself. */
+        if (other->err == ERR_REFUSED && a->has_pong)
+            return UINT64_MAX;
         if (other == k || other->state == CANDIDATE_FAILED)
             continue;
         if (quic_detour_id(&other->addr) != NULL)

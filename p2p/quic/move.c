@@ -94,7 +94,7 @@ void quic_detour_lost(struct quic *q, const struct addr *detour,
     struct conn *c;
 
     snprintf(end.reason, sizeof end.reason, "%s", why);
-    for (size_t i = 0; i < QUIC_MAX_DIALS; i++)
-        if ((c = find_dialling(q, detour)) != NULL)
-            conn_drop(c, &end);
+    for (size_t i = 0;
+         i < QUIC_MAX_DIALS && (c = find_dialling(q, detour)) != NULL; i++)
+        conn_drop(c, &end);
 }

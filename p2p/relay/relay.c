@@ -792,6 +792,15 @@ static bool may_reach(const struct relay *r, const struct node_id *peer,
     return cfg->next(peer, NULL, 0, true, &hop, cfg->arg);
 }
 
+/* A circuit stays open for a while after hole punching has succeeded. New dials
+ * must not prefer it then, or they would keep it open indefinitely. */
+static bool is_needed(const struct circuit *ci)
+{
+    return ci->state == CIRCUIT_OPEN &&
+           (ci->pong_ms == 0 ||
+            loop_now_ms(ci->r->cfg.loop) - ci->pong_ms > IDLE_MS);
+}
+
 static size_t find_circuits(const struct node_id *peer,
                             const struct addr *addrs, size_t len,
                             struct quic_way out[static QUIC_WAYS_MAX],
@@ -810,10 +819,9 @@ static size_t find_circuits(const struct node_id *peer,
         const struct circuit *ci = found[cfg->is_https_first ? 1 - i : i];
 
         if (ci != NULL)
-            out[out_len++] =
-                (struct quic_way){.addr = ci->addr,
-                                  .is_open = ci->state == CIRCUIT_OPEN &&
-                                             (is_tunnel(ci) || !is_direct)};
+            out[out_len++] = (struct quic_way){
+                .addr = ci->addr,
+                .is_open = is_needed(ci) && (is_tunnel(ci) || !is_direct)};
     }
     return out_len;
 }

@@ -72,6 +72,16 @@ static bool must_wait(const struct circuit *ci, const struct addr *at)
     return false;
 }
 
+static void note_pong(struct relay *r, const struct node_id *peer)
+{
+    struct circuit *ci;
+    size_t it = 0;
+
+    while ((ci = map_next(&r->circuits, &it, NULL)) != NULL)
+        if (node_id_equal(&ci->peer, peer))
+            ci->pong_ms = loop_now_ms(r->cfg.loop);
+}
+
 /* A symmetric NAT gives the peer a different public address for each destination. This node can
  * learn that address only from the source of the peer's pings. */
 void relay_seen(const struct node_id *peer, const struct addr *at, bool is_pong,
@@ -82,6 +92,8 @@ void relay_seen(const struct node_id *peer, const struct addr *at, bool is_pong,
     struct circuit *ci = find_open_circuit(r, peer);
     uint64_t now = loop_now_ms(r->cfg.loop);
 
+    if (ci != NULL && is_pong)
+        note_pong(r, peer);
     if (ci == NULL || now < ci->move_ms)
         return;
     if (is_pong) {

@@ -33,7 +33,6 @@
 #define LEAVE_WAIT_MS 3000
 #define LEAVE_POLL_MS 20
 #define RECONNECT_MS 4000
-#define ONLINE_CACHE_MS 900
 
 /* ---- the file -----------------------------------------------------------
  *
@@ -204,77 +203,9 @@ bool node_has_cluster(const struct node *n)
     return *node_cluster_secret(n) != '\0';
 }
 
-/* Mark as online the nodes that `from` lists in its link record. */
-static enum err add_links(struct node *n, const struct node_id *from,
-                          struct record_links *links, bool *has_more)
-{
-    struct record_key key = {.origin = *from, .kind = RECORD_LINKS};
-    const struct records_entry *r =
-        records_get(core_records(peers_core(n->peers)), &key);
-    enum err e = ERR_OK;
-
-    if (r == NULL || record_read_links(&r->record, links) != ERR_OK)
-        return ERR_OK;
-    for (size_t i = 0; i < links->len && e == ERR_OK; i++) {
-        const struct node_id *to = &links->links[i].to;
-
-        if (map_get(&n->cluster.online, to) != NULL)
-            continue;
-        e = map_set(&n->cluster.online, to, n);
-        *has_more = true;
-    }
-    return e;
-}
-
-/* Find the nodes that are connected to this one, directly or through others. The link record
- * of a dead node remains for a minute. A record is therefore used only if the node that published
- * it is itself online. */
-static enum err find_online_nodes(struct node *n, struct record_links *links)
-{
-    const struct records *all = core_records(peers_core(n->peers));
-    const struct records_entry *r;
-    const struct peer *peer;
-    bool has_more = true;
-    enum err e = ERR_OK;
-
-    for (size_t it = 0;
-         e == ERR_OK && (peer = peers_next(n->peers, &it)) != NULL;)
-        if (peer->state == PEER_CONNECTED)
-            e = map_set(&n->cluster.online, &peer->id, n);
-    /* Each round follows one more link; most clusters need at most two. */
-    while (e == ERR_OK && has_more) {
-        has_more = false;
-        for (size_t it = 0;
-             e == ERR_OK && (r = records_next(all, &it)) != NULL;)
-            if (r->key.kind == RECORD_LINKS &&
-                map_get(&n->cluster.online, &r->key.origin) != NULL)
-                e = add_links(n, &r->key.origin, links, &has_more);
-    }
-    return e;
-}
-
 bool node_is_online(struct node *n, const struct node_id *id)
 {
-    const struct peer *peer;
-
-    if (n->peers == NULL)
-        return false;
-    peer = peers_get(n->peers, id);
-    if (peer != NULL && peer->state == PEER_CONNECTED)
-        return true;
-    if (n->cluster.online_ms == 0 ||
-        loop_now_ms(n->loop) - n->cluster.online_ms >= ONLINE_CACHE_MS) {
-        struct record_links *links = malloc(sizeof *links);
-
-        n->cluster.online_ms = loop_now_ms(n->loop);
-        map_clear(&n->cluster.online);
-        map_init(&n->cluster.online, NODE_ID_LEN, SIZE_MAX);
-        if (links == NULL || find_online_nodes(n, links) != ERR_OK)
-            log_warn(LOG_PEERS,
-                     "out of memory; some nodes may be reported as offline");
-        free(links);
-    }
-    return map_get(&n->cluster.online, id) != NULL;
+    return n->peers != NULL && core_is_reachable(peers_core(n->peers), id);
 }
 
 bool node_is_member(const struct node *n, const struct node_id *id)
@@ -470,7 +401,6 @@ void node_cluster_close(struct node *n)
     if (n->cluster.leaving != NULL)
         end_change(n->cluster.leaving, ERR_CLOSED, &(struct errmsg){0});
     n->cluster.leaving = NULL;
-    map_clear(&n->cluster.online);
     join_free(n->cluster.join);
     n->cluster.join = NULL;
     free_cluster(n->cluster.now);

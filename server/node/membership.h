@@ -35,10 +35,6 @@ struct node_cluster {
     /* a cluster_leave() call that waits for a link */
     struct cluster_change *leaving;
     struct timer *level_timer; /* used by level.c */
-    /* Cache of node_is_online(): the ids of online nodes, and the time of the
-     * scan. */
-    struct map online;
-    uint64_t online_ms;
 };
 
 /* Call this before documents and peers start. ERR_CORRUPT, ERR_NEWER, ERR_IO,

@@ -18,7 +18,7 @@
 #define WALL UINT64_C(1700000000000)
 #define PING_MS 4000
 #define DIAL_MS 5000
-#define MAX_NODES 256
+#define MAX_NODES 320
 
 enum ev_kind { EV_TICK, EV_DIAL, EV_PUMP, EV_DOWN, EV_SAMPLE };
 
@@ -71,6 +71,7 @@ struct world {
     unsigned loss_permille;
     size_t max_links;
     bool is_exchange_off;
+    const struct members *members; /* shared by all nodes; NULL: no list */
     struct sim_node node[MAX_NODES];
     size_t len;
     struct ev *heap;
@@ -620,6 +621,7 @@ static void world_start(struct world *w, size_t i)
                               .name = "node",
                               .agent = "firn/0.1.0",
                               .session = world_chance(w, UINT64_MAX),
+                              .members = w->members,
                               .max_links = w->max_links,
                               .dead_ms = 12000,
                               .retry_first_ms = 500,
