@@ -156,7 +156,8 @@ struct core {
 
     struct records *records;
     struct core_own own[RECORD_LINKS + 1]; /* by kind */
-    size_t nodes; /* with a link record; as of the last tick */
+    size_t nodes;           /* with a link record; as of the last tick */
+    size_t counted_records; /* when `nodes` was counted */
     bool has_offers;
     uint64_t offers_ms, offered_ms;
     struct map asks; /* record_key: struct core_ask */

@@ -13,13 +13,13 @@
 #define GAP_PER_NODE_MS 3
 
 /* A breadth-first search. */
-struct search {
+struct reach_search {
     struct map found; /* a set of ids */
     struct node_id *queue;
     size_t len, cap;
 };
 
-static enum err visit(struct search *s, const struct node_id *id)
+static enum err visit(struct reach_search *s, const struct node_id *id)
 {
     struct node_id *queue;
 
@@ -33,7 +33,7 @@ static enum err visit(struct search *s, const struct node_id *id)
     return map_set(&s->found, id, (void *)1);
 }
 
-static enum err run_search(struct core *c, struct search *s)
+static enum err run_search(struct core *c, struct reach_search *s)
 {
     enum err e = ERR_OK;
 
@@ -78,7 +78,7 @@ static void mark_peers(struct core *c)
 
 void core_update_reach(struct core *c)
 {
-    struct search s = {0};
+    struct reach_search s = {0};
 
     if (!c->is_reach_stale || c->now < c->reach_ms)
         return;

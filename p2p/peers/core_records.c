@@ -641,6 +641,10 @@ void core_count_nodes(struct core *c)
     const struct records_entry *r;
     size_t it = 0;
 
+    /* Once a minute, the count also follows changes that cancel out. */
+    if (records_len(c->records) == c->counted_records && c->now < c->sweep_ms)
+        return;
+    c->counted_records = records_len(c->records);
     c->nodes = 0;
     while ((r = records_next(c->records, &it)) != NULL)
         c->nodes += r->key.kind == RECORD_LINKS;

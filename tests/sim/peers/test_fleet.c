@@ -3,7 +3,7 @@
 #include "world.inc.h"
 
 #ifdef __OPTIMIZE__
-#define MEMBERS 60
+#define MEMBERS 48
 #else
 #define MEMBERS 36
 #endif
