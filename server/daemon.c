@@ -4,11 +4,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
 #include "images/boot_profiles.h"
 #include "images/copies.h"
+#include "images/holders.h"
 #include "images/leases.h"
 #include "server/api/auth/login.h"
 #include "server/api/blobs/collection_open.h"
@@ -116,11 +118,22 @@ static bool is_online(const struct node_id *id, void *arg)
 }
 
 /* Without a member list, any node that can write to the catalogue counts as a member. */
-static bool is_member(const struct node_id *id, void *arg)
+static bool get_member(const struct node_id *id, struct survey_member *out,
+                       void *arg)
 {
     const struct node *n = ((struct daemon *)arg)->node;
+    const struct cluster_member *m;
 
-    return n->cluster.now == NULL || node_is_member(n, id);
+    if (n->cluster.now == NULL)
+        return true;
+    m = members_get(n->cluster.now->members, id);
+    if (m == NULL)
+        return false;
+    out->epoch = m->epoch;
+    out->is_ephemeral =
+        m->is_ephemeral &&
+        members_level(n->cluster.now->members) >= FEATURE_LEVEL_FLEET;
+    return true;
 }
 
 static bool trusts_writers(void *arg)
@@ -128,11 +141,24 @@ static bool trusts_writers(void *arg)
     return node_trusts_image_writers(((struct daemon *)arg)->node);
 }
 
-static size_t count_members(void *arg)
+static size_t count_members(bool with_ephemeral, void *arg)
 {
     const struct node *n = ((struct daemon *)arg)->node;
+    const struct cluster_member *m;
+    size_t it = 0, len = 0;
 
-    return n->cluster.now != NULL ? members_len(n->cluster.now->members) : 0;
+    while (n->cluster.now != NULL &&
+           (m = members_next(n->cluster.now->members, &it)) != NULL)
+        len += with_ephemeral || !m->is_ephemeral;
+    return len;
+}
+
+static void on_members_changed(void *arg)
+{
+    struct daemon *d = arg;
+
+    if (d->copies != NULL)
+        copies_note_members(d->copies);
 }
 
 static void on_tag_found(const struct peers_match *at, size_t len, void *arg)
@@ -144,12 +170,34 @@ static void on_tag_found(const struct peers_match *at, size_t len, void *arg)
     copies_end_query(arg, found, len);
 }
 
+static bool is_source(const struct node_id *id, void *arg)
+{
+    return !node_id_equal(id, &((struct daemon *)arg)->node->key.id) &&
+           is_online(id, arg);
+}
+
+static void find_holders(const struct hash *h, struct lookup_options *out,
+                         void *arg)
+{
+    out->hints_len = image_holders(((struct daemon *)arg)->images, h, is_source,
+                                   arg, out->hints, LOOKUP_HINTS_MAX);
+}
+
 static void find_tag(const char *tag, struct copies_query *q, void *arg)
 {
-    struct peers *peers = ((struct daemon *)arg)->node->peers;
+    const struct daemon *d = arg;
+    struct peers_search search = {.options.reach = LOOKUP_MEMBERS};
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    const struct image *im = NULL;
+    bool is_fixed;
 
-    if (peers != NULL)
-        peers_find_name(peers, tag, COPIES_CONFIRM_MS, on_tag_found, q);
+    if (copies_parse_tag(tag, name, version))
+        im = catalogue_find(d->images, name, version, &is_fixed);
+    if (im != NULL)
+        find_holders(&im->hash, &search.options, arg);
+    if (d->node->peers != NULL)
+        peers_search_name(d->node->peers, tag, &search, COPIES_CONFIRM_MS,
+                          on_tag_found, q);
     else
         copies_end_query(q, NULL, 0);
 }
@@ -190,9 +238,10 @@ static enum err open_images(struct daemon *d)
                                    .transfers = d->node->transfers,
                                    .self = d->node->key.id,
                                    .grace_ms = d->node->config->images_grace_ms,
-                                   .is_online = is_online,
-                                   .is_member = is_member,
-                                   .count_members = count_members,
+                                   .cluster = {.is_online = is_online,
+                                               .get_member = get_member,
+                                               .count_members = count_members,
+                                               .arg = d},
                                    .find_tag = find_tag,
                                    .arg = d};
     struct boot_profiles_config profiles = {
@@ -204,10 +253,13 @@ static enum err open_images(struct daemon *d)
 
     if (e == ERR_OK)
         e = catalogue_new(&cfg, &d->images);
+    if (e == ERR_OK)
+        d->node->catalogue = (struct node_catalogue){find_holders, d};
     profiles.catalogue = copies.catalogue = d->images;
     copies.labels = d->labels;
     if (e == ERR_OK)
         e = copies_new(&copies, &d->copies);
+    d->node->images = (struct node_images){on_members_changed, d};
     if (d->node->peers != NULL)
         peers_filter_tags(d->node->peers, offers_tag, d);
     if (e == ERR_OK)
@@ -395,6 +447,8 @@ void daemon_free(struct daemon *d)
     boot_profiles_free(d->profiles);
     copies_free(d->copies);
     d->copies = NULL; /* members may still query tags */
+    if (d->node != NULL)
+        d->node->catalogue = (struct node_catalogue){0};
     catalogue_free(d->images);
     free(d->labels);
 

@@ -150,7 +150,7 @@ void core_update_state(struct core *c, struct core_peer *cp)
         if (old == PEER_CONNECTED)
             on_left(c, cp);
         if (state == PEER_CONNECTED || old == PEER_CONNECTED)
-            c->is_reach_stale = true;
+            c->is_reachable_stale = true;
         core_notify(c, cp, CORE_NEWS_STATE);
     }
     update_listed(c, cp);
@@ -494,6 +494,7 @@ enum err core_read_member(struct core *c, struct core_conn *conn,
         return e;
     cp->proof = got;
     check_proof(c, cp);
+    core_note_proof(c, cp);
     return ERR_OK;
 }
 
@@ -525,7 +526,7 @@ static void forget_foreign_records(struct core *c)
         if (!core_is_foreign(c, &origin))
             continue;
         records_forget(c->records, &origin);
-        c->is_reach_stale = true;
+        c->is_reachable_stale = true;
         it = 0;
     }
 }

@@ -589,7 +589,7 @@ static void take_record(struct core *c, struct core_conn *conn,
 
     if (e == ERR_OK) {
         ask->is_repeat = before == sum_facts(c, &ask->key);
-        c->is_reach_stale |= !ask->is_repeat && r->key.kind == RECORD_LINKS;
+        c->is_reachable_stale |= !ask->is_repeat && r->key.kind == RECORD_LINKS;
         if (node_id_equal(&r->key.origin, &c->self))
             continue_own(c, &r->record);
         else

@@ -374,7 +374,7 @@ static void ban_peer(struct core *c, struct core_peer *cp)
     core_close_all(c, cp, NODE_CLOSE_BANNED);
     core_set_lost(c, cp, false);
     records_forget(c->records, &cp->p.id);
-    c->is_reach_stale = true;
+    c->is_reachable_stale = true;
     holders_forget_peer(c->holders, &cp->p.id);
 }
 

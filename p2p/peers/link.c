@@ -31,6 +31,7 @@ struct peer_dial {
     struct node_id id;
     struct dial *dial; /* NULL: it could not be started */
     bool is_node;
+    bool is_temporary;  /* CORE_DO_REACH */
     struct defer defer; /* reports that */
     enum err err;
 };
@@ -80,7 +81,12 @@ static void give_frame(struct link *l, const struct node_frame *f)
         return;
     }
     pings_note_frame(&l->peers->pings, f);
-    peers_step(l->peers, &e);
+    /* A member sends no HELLO to a node that it has removed, only the records of the removal. The
+     * core would close the link for that. */
+    l->has_heard_hello |= f->type == NODE_MSG_HELLO;
+    if (l->has_heard_hello || f->type != NODE_MSG_MEMBERS ||
+        l->peers->cfg.members == NULL)
+        peers_step(l->peers, &e);
     if (f->type == NODE_MSG_MEMBERS && !l->is_over)
         cluster_hear(l, f);
 }
@@ -530,7 +536,8 @@ static void log_dial_failure(const struct peer_dial *d, enum err e,
 static void on_dial_failed(struct peers *p, const struct peer_dial *d,
                            enum err e, const char *text)
 {
-    struct core_event ev = {.kind = CORE_DIAL_FAILED,
+    struct core_event ev = {.kind = d->is_temporary ? CORE_REACH_FAILED
+                                                    : CORE_DIAL_FAILED,
                             .id = d->id,
                             .err = e,
                             .text = text != NULL ? text : err_text(e)};
@@ -602,6 +609,7 @@ void dial_start(struct peers *p, const struct core_action *a)
     d->peers = p;
     d->id = a->id;
     d->is_node = a->is_node;
+    d->is_temporary = a->kind == CORE_DO_REACH;
     list_push_back(&p->dials, &d->node);
     d->err = begin_dial(p, d, a);
     if (d->err == ERR_OK)
@@ -628,7 +636,7 @@ void dial_stop(struct peers *p, const struct node_id *id)
     LIST_FOREACH (it, tmp, &p->dials) {
         struct peer_dial *d = LIST_ENTRY(it, struct peer_dial, node);
 
-        if (node_id_equal(&d->id, id))
+        if (!d->is_temporary && node_id_equal(&d->id, id))
             drop_dial(p, d);
     }
 }

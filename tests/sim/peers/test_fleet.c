@@ -1,5 +1,6 @@
 /* The links of a large cluster with a member list, while members join, die and are cut
  * off. SIM_MEMBERS=300 selects the full size. */
+#define MAX_NODES 320
 #include "world.inc.h"
 
 #ifdef __OPTIMIZE__

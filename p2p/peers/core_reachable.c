@@ -76,18 +76,18 @@ static void mark_peers(struct core *c)
     }
 }
 
-void core_update_reach(struct core *c)
+void core_update_reachable(struct core *c)
 {
     struct reach_search s = {0};
 
-    if (!c->is_reach_stale || c->now < c->reach_ms)
+    if (!c->is_reachable_stale || c->now < c->reachable_ms)
         return;
-    c->reach_ms = c->now + GAP_MS + c->nodes * GAP_PER_NODE_MS;
+    c->reachable_ms = c->now + GAP_MS + c->nodes * GAP_PER_NODE_MS;
     map_init(&s.found, sizeof(struct node_id), SIZE_MAX);
     if (run_search(c, &s) == ERR_OK) {
         map_clear(&c->reachable);
         c->reachable = s.found;
-        c->is_reach_stale = false;
+        c->is_reachable_stale = false;
         mark_peers(c);
     } else {
         map_clear(&s.found);
