@@ -39,10 +39,6 @@ struct node_cluster {
     struct cluster_file file;
     struct node_compaction compaction;
     struct timer *level_timer; /* used by level.c */
-    /* Cache of node_is_online(): the ids of online nodes, and the time of the
-     * scan. */
-    struct map online;
-    uint64_t online_ms;
 };
 
 /* Call this before documents and peers start. ERR_CORRUPT, ERR_NEWER, ERR_IO,
