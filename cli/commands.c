@@ -56,6 +56,7 @@ static const struct {
     {login_commands, NULL},
     {tokens_commands, NULL},
     {node_commands, "This node"},
+    {nodes_commands, NULL},
     {doctor_commands, NULL},
     {diag_commands, NULL},
     {events_commands, NULL},

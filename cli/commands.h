@@ -55,6 +55,7 @@ extern const struct cmd kv_commands[];
 extern const struct cmd limits_commands[];
 extern const struct cmd login_commands[];
 extern const struct cmd node_commands[];
+extern const struct cmd nodes_commands[];
 extern const struct cmd peers_commands[];
 extern const struct cmd settings_commands[];
 extern const struct cmd status_commands[];

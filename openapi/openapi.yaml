@@ -188,6 +188,53 @@ paths:
           content:
             text/plain: {schema: {type: string}}
         default: {$ref: "#/components/responses/Problem"}
+  /prometheus/targets:
+    get:
+      operationId: getPrometheusTargets
+      security: [{token: ["metrics:read"]}]
+      tags: [node]
+      summary: All members as targets for Prometheus' HTTP service discovery
+      description: |
+        Each member, online or offline, is one target. Its address is the `Host` of this
+        request, and its path is that of `getMemberMetrics`. `instance` is the name of the member,
+        followed by a part of its id if the name is not unique. If the caller also has the scope
+        `node:read`, each label of the member appears as `__meta_firn_label_KEY`.
+      responses:
+        "200":
+          description: The targets, in the format of `http_sd_configs`.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  type: object
+                  required: [targets, labels]
+                  properties:
+                    targets: {type: array, items: {type: string}}
+                    labels: {type: object, additionalProperties: {type: string}}
+              example:
+                - targets: ["192.0.2.7:8420"]
+                  labels: {__metrics_path__: /prometheus/metrics/ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, instance: atlas, __meta_firn_id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, ephemeral: "false"}
+        default: {$ref: "#/components/responses/Problem"}
+  /prometheus/metrics/{id}:
+    get:
+      operationId: getMemberMetrics
+      security: [{token: ["metrics:read"]}]
+      tags: [node]
+      summary: The metrics of any member
+      description: |
+        This node forwards `GET /metrics` to the member, or responds itself to its own id. A
+        request for another member needs a login, also at a loopback address (`login_ends_here`).
+      parameters:
+        - {name: id, in: path, required: true, description: Id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+      responses:
+        "200":
+          description: As `GET /metrics` on that member.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            text/plain: {schema: {type: string}}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/node:
     get:
       operationId: getNode
@@ -3038,7 +3085,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Cluster"}
-              example: {state: member, name: office, founder: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, members: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, name: garage, since: "2026-11-20T10:11:12.345Z", added_by: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, connected: true, self: false}], keys: {state: ready, error: null, leader: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, voters: [ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6], term: 1, revision: 17}, feature_level: {current: 3, supported: 3, held_back_by: []}}
+              example: {state: member, name: office, founder: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, members: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, name: garage, since: "2026-11-20T10:11:12.345Z", added_by: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, connected: true, self: false, state: online, last_seen: null, role: leader}], keys: {state: ready, error: null, leader: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, voters: [ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6], term: 1, revision: 17}, feature_level: {current: 3, supported: 3, held_back_by: []}}
         default: {$ref: "#/components/responses/Problem"}
     post:
       operationId: newCluster
@@ -3523,10 +3570,11 @@ paths:
       operationId: listNodes
       security: [{token: ["node:read"]}]
       tags: [nodes]
-      summary: List the nodes that can be reached through this node
+      summary: List the members and their state
       description: |
-        Lists this node and each known member of its cluster. Without a cluster, the list
-        contains only this node.
+        Lists this node and each member of its cluster, without querying any of them. The values
+        of an offline member are the last known ones. A cluster with `cluster.secret` has no member
+        list, so only linked nodes are listed. Without a cluster, the list contains only this node.
       responses:
         "200":
           description: The nodes, beginning with this node.
@@ -3540,7 +3588,7 @@ paths:
                   items: {type: array, items: {$ref: "#/components/schemas/ClusterNode"}}
               example:
                 items:
-                  - {id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, name: atlas, self: true, connected: true}
+                  - {id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, name: atlas, self: true, connected: true, linked: false, address: "192.0.2.7:8421", version: 0.1.0, labels: {rack: a}, free_bytes: 500000000000, state: online, last_seen: null, role: leader}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/nodes/{node}/{path}:
     parameters:
@@ -4203,14 +4251,31 @@ components:
         lost: {type: boolean}
     Member:
       type: object
-      required: [id, name, since, added_by, connected, self]
+      required: [id, name, since, added_by, connected, self, state, last_seen, role]
       properties:
         id: {type: string}
         name: {type: [string, "null"]}
         since: {type: [string, "null"], format: date-time}
         added_by: {type: [string, "null"]}
-        connected: {type: boolean}
+        connected: {type: boolean, description: This node has a direct link to the member.}
         self: {type: boolean, description: The member is this node.}
+        state: {$ref: "#/components/schemas/MemberState"}
+        last_seen: {$ref: "#/components/schemas/MemberLastSeen"}
+        role: {$ref: "#/components/schemas/MemberRole"}
+    MemberState:
+      type: string
+      enum: [online, draining, offline]
+      description: |
+        `online`: a path of links leads from this node to the member. `draining`: the member is
+        online, but takes no replicas.
+    MemberLastSeen:
+      type: [string, "null"]
+      format: date-time
+      description: When this node last saw an offline member online. Null if the member is online or was never seen.
+    MemberRole:
+      type: string
+      enum: [leader, voter, member, ephemeral]
+      description: The leader is also a voter. A `member` is permanent and does not vote.
     ClusterNew:
       type: object
       additionalProperties: false
@@ -4348,12 +4413,20 @@ components:
       enum: ["metrics:read", "node:read", "node:write", "blobs:read", "blobs:write", "docs:read", "docs:write", "images:read", "images:write", "admin"]
     ClusterNode:
       type: object
-      required: [id, name, self, connected]
+      required: [id, name, self, connected, linked, address, version, labels, free_bytes, state, last_seen, role]
       properties:
         id: {$ref: "#/components/schemas/NodeId"}
         name: {type: string}
         self: {type: boolean, description: This is the responding node.}
-        connected: {type: boolean}
+        connected: {type: boolean, description: Requests can be forwarded to the member.}
+        linked: {type: boolean, description: The responding node has a direct link to the member.}
+        address: {type: [string, "null"], description: The address of the member for other nodes.}
+        version: {type: [string, "null"]}
+        labels: {type: object, additionalProperties: {type: string}}
+        free_bytes: {type: [integer, "null"], description: The number of bytes that the member can still store.}
+        state: {$ref: "#/components/schemas/MemberState"}
+        last_seen: {$ref: "#/components/schemas/MemberLastSeen"}
+        role: {$ref: "#/components/schemas/MemberRole"}
     Token:
       type: object
       required: [name, scopes, created, expires, used]

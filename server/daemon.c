@@ -24,6 +24,7 @@
 #include "server/kv/settings.h"
 #include "server/nat/nat.h"
 #include "server/nat/tunnels.h"
+#include "server/node/roster.h"
 #include "transfers/transfers.h"
 
 #define TICK_MS 500
@@ -44,6 +45,7 @@ static void on_tick(struct timer *t, void *arg)
     diag_look(d->diag);
     transfers_tick(d->node->transfers);
     collection_cache_sweep(d->collections);
+    roster_tick(d->roster);
     if (d->expiry != NULL)
         member_expiry_tick(
             d->expiry, node_settings_now(d->settings)->cluster_expire_after_ms);
@@ -74,6 +76,8 @@ enum err daemon_new(const struct config *config, struct daemon **out,
     if (e == ERR_OK)
         e = history_new(d->node->loop, d->node->workers, d->node->data_dir,
                         &d->history);
+    if (e == ERR_OK)
+        e = roster_new(d->node, &d->roster);
     if (e == ERR_OK)
         e = collection_cache_new(&d->collections);
     if (e != ERR_OK) {
@@ -389,6 +393,7 @@ void daemon_free(struct daemon *d)
     if (d->node != NULL)
         loop_run_once(d->node->loop, 0);
     collection_cache_free(d->collections);
+    roster_free(d->roster);
     history_free(d->history);
     events_free(d->events);
     diag_free(d->diag);

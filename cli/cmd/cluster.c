@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/units.h"
+#include "cli/cmd/nodes.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
@@ -437,10 +438,36 @@ static enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
     return ERR_OK;
 }
 
+/* In a pipe, the state says only whether this node has a link to the member. */
+static void put_member(struct table *t, const json_t *m)
+{
+    const char *name = api_str(m, "name"), *since = api_str(m, "since");
+    bool is_self = json_is_true(json_object_get(m, "self"));
+    char state[NODES_STATE_SIZE];
+
+    table_cell(t, *name != '\0' ? name : "-");
+    if (t->is_tty) {
+        nodes_format_state(m, state);
+        table_cellf(t, "%s%s", state, is_self ? " (this node)" : "");
+        table_cell(t, api_str(m, "role"));
+    } else {
+        table_cell(t, json_is_true(json_object_get(m, "connected"))
+                          ? "connected"
+                      : is_self ? "this machine"
+                                : "-");
+    }
+    table_cell(t, *since != '\0' ? since : "-");
+    table_cell(t, api_str(m, "id"));
+}
+
 static enum err print_members(const struct cli *c, const json_t *cluster)
 {
-    static const struct table_column columns[] = {
-        {"NAME", .spare = 1}, {"STATE"}, {"SINCE"}, {"ID"}};
+    static const struct table_column columns[] = {{"NAME"},
+                                                  {"STATE"},
+                                                  {"ROLE", .spare = 1},
+                                                  {"SINCE", .spare = 2},
+                                                  {"ID"}};
+    bool is_tty = term_is_tty(stdout);
     const char *state = api_str(cluster, "state");
     const json_t *members = json_object_get(cluster, "members"), *m;
     struct table t;
@@ -455,19 +482,8 @@ static enum err print_members(const struct cli *c, const json_t *cluster)
     }
     if (strcmp(state, "removed") == 0)
         cli_note(c, "This node was removed from the cluster.");
-    table_init(&t, columns, 4, term_is_tty(stdout), stdout);
-    json_array_foreach(members, i, m)
-    {
-        const char *name = api_str(m, "name"), *since = api_str(m, "since");
-
-        table_cell(&t, *name != '\0' ? name : "-");
-        table_cell(&t,
-                   json_is_true(json_object_get(m, "connected")) ? "connected"
-                   : json_is_true(json_object_get(m, "self")) ? "this machine"
-                                                              : "-");
-        table_cell(&t, *since != '\0' ? since : "-");
-        table_cell(&t, api_str(m, "id"));
-    }
+    table_init(&t, columns, is_tty ? 5 : 4, is_tty, stdout);
+    json_array_foreach(members, i, m) put_member(&t, m);
     e = table_print(&t);
     table_clear(&t);
     return e;
@@ -603,7 +619,7 @@ static enum err cmd_cluster_remove(struct cli *c, const struct opts *o,
 
 /* ---- after the loss of a majority ---------------------------------------*/
 
-/* Prints the voters that are not connected. */
+/* Prints the voters that are offline. */
 static void print_lost(const json_t *cluster)
 {
     const json_t *members = json_object_get(cluster, "members"), *m, *v;
@@ -615,8 +631,7 @@ static void print_lost(const json_t *cluster)
         json_array_foreach(members, i, m)
         {
             if (strcmp(api_str(m, "id"), json_string_value(v)) != 0 ||
-                json_is_true(json_object_get(m, "connected")) ||
-                json_is_true(json_object_get(m, "self")))
+                !nodes_is_offline(m))
                 continue;
             fputs("  ", stderr);
             term_put(stderr, api_str(m, "name"));
@@ -823,7 +838,10 @@ static const struct cmd cluster_subcommands[] = {
     {.name = "cluster ls",
      .synopsis = "",
      .summary = "list the nodes of the cluster",
-     .help = "List the members of the cluster.",
+     .help =
+         "List the members of the cluster with their state, role, time of\n"
+         "admission and id. In a pipe, the role is omitted, and the state is\n"
+         "\"connected\" for a member with a direct link to this node.",
      .exec = cmd_cluster_ls},
     {.name = "cluster remove",
      .synopsis = "NAME...",

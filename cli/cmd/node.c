@@ -1,4 +1,4 @@
-/* firn node, nodes and version. */
+/* firn node and firn version. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -87,42 +87,6 @@ static enum err cmd_node(struct cli *c, const struct opts *o, struct errmsg *em)
     return e;
 }
 
-/* ---- firn nodes ---- */
-
-static void print_nodes(const struct cli *c, const json_t *items)
-{
-    const json_t *node;
-    size_t i;
-
-    json_array_foreach(items, i, node)
-    {
-        char name[300];
-
-        term_clean(api_str(node, "name"), name, sizeof name);
-        if (c->quiet)
-            puts(name);
-        else
-            printf("%-20s %s%s\n", name, api_str(node, "id"),
-                   json_is_false(json_object_get(node, "connected"))
-                       ? "  no contact"
-                       : "");
-    }
-}
-
-static enum err cmd_nodes(struct cli *c, const struct opts *o,
-                          struct errmsg *em)
-{
-    json_t *doc = NULL;
-    enum err e = api_call(c, "GET", "/api/v1/nodes", NULL, &doc, em);
-
-    if (e == ERR_OK && c->json)
-        e = cli_print_items(json_object_get(doc, "items"));
-    else if (e == ERR_OK)
-        print_nodes(c, json_object_get(doc, "items"));
-    json_decref(doc);
-    return e;
-}
-
 /* ---- firn version ---- */
 
 /* Returns the node's version, or NULL if no node responds. That is not an
@@ -169,21 +133,6 @@ const struct cmd node_commands[] = {
          "Show the name, id, addresses and uptime of the node, and the ticket\n"
          "with which other nodes can connect to it.",
      .exec = cmd_node},
-    {.name = "nodes",
-     .synopsis = "",
-     .summary = "list the nodes that --node accepts",
-     .help =
-         "Print the name and id of each node of the cluster, this node first.\n"
-         "If you add --node NAME to a command, the local node forwards that\n"
-         "command to the node NAME:\n"
-         "\n"
-         "  export FIRN_TOKEN=$(firn token new -q me)\n"
-         "  firn --node atlas ls\n"
-         "  firn --node atlas get disk.qcow2 -o disk.qcow2\n"
-         "\n"
-         "Forwarding requires a token, even on the node's own machine; see\n"
-         "`firn help token`. Tokens cannot be managed through --node.",
-     .exec = cmd_nodes},
     {.name = "version",
      .synopsis = "",
      .summary = "print the versions of firn and of the node",

@@ -1,5 +1,5 @@
-/* firn status: the state of the node on one screen. The state of the other
- * nodes comes from a shared document that every node writes to. */
+/* firn status: the state of the node on one screen. With --all, the figures of
+ * the other nodes come from a shared document that every node writes to. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "cli/cmd/documents.h"
+#include "cli/cmd/nodes.h"
 #include "cli/cmd/transfers.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
@@ -144,6 +145,7 @@ static void print_transfers(const struct activity *a, const json_t *stats)
 
 struct status {
     json_t *node, *problems, *storage, *stats;
+    json_t *members; /* GET /nodes; NULL without a member list */
     struct activity activity;
 };
 
@@ -161,6 +163,10 @@ static enum err read_status(struct cli *c, struct status *s, struct errmsg *em)
     if (e == ERR_OK)
         e = pages_walk_all(c, "/api/v1/transfers", on_transfer, &s->activity,
                            em);
+    if (e == ERR_OK &&
+        strcmp(api_str(json_object_get(s->node, "cluster"), "state"),
+               "member") == 0)
+        e = api_call(c, "GET", "/api/v1/nodes", NULL, &s->members, em);
     return e;
 }
 
@@ -170,6 +176,7 @@ static void clear_status(struct status *s)
     json_decref(s->problems);
     json_decref(s->storage);
     json_decref(s->stats);
+    json_decref(s->members);
     json_decref(s->activity.running);
 }
 
@@ -192,15 +199,16 @@ static void print_storage(const json_t *storage)
 static enum err print_json(const struct status *s)
 {
     json_t *v = json_pack(
-        "{s:O, s:O, s:O, s:O, s:O, s:{s:I, s:I, s:I, s:O?}, s:O?}", "name",
-        json_object_get(s->node, "name"), "id", json_object_get(s->node, "id"),
-        "problems", s->problems, "storage", s->storage, "peers",
-        json_object_get(s->node, "peers"), "transfers", "running",
-        (json_int_t)s->activity.running_len, "waiting",
+        "{s:O, s:O, s:O, s:O, s:O, s:{s:I, s:I, s:I, s:O?}, s:O?, s:O?}",
+        "name", json_object_get(s->node, "name"), "id",
+        json_object_get(s->node, "id"), "problems", s->problems, "storage",
+        s->storage, "peers", json_object_get(s->node, "peers"), "transfers",
+        "running", (json_int_t)s->activity.running_len, "waiting",
         (json_int_t)s->activity.waiting, "paused",
         (json_int_t)s->activity.paused, "rates",
         json_object_get(s->stats, "rates"), "cluster",
-        json_object_get(s->node, "cluster"));
+        json_object_get(s->node, "cluster"), "nodes",
+        json_object_get(s->members, "items"));
     enum err e = v != NULL ? cli_print_json(v) : ERR_PROTO;
 
     json_decref(v);
@@ -274,6 +282,10 @@ static enum err print_status(const struct cli *c, const struct status *s)
     printf("peers      %" PRIu64 " connected, %" PRIu64 " known\n",
            api_u64(peers, "connected", 0), api_u64(peers, "known", 0));
     print_cluster(json_object_get(s->node, "cluster"));
+    if (s->members != NULL) {
+        fputs("nodes      ", stdout);
+        nodes_print_summary(json_object_get(s->members, "items"));
+    }
     print_transfers(&s->activity, s->stats);
     return ERR_OK;
 }
@@ -282,7 +294,8 @@ static enum err print_status(const struct cli *c, const struct status *s)
 
 #define STATE_DOC "node-state"
 #define STATE_MAX 65536
-#define SILENT_MS (UINT64_C(3) * 60 * 1000) /* nodes write once a minute */
+/* Used only if the node does not report the state of the others. */
+#define SILENT_MS (UINT64_C(3) * 60 * 1000)
 
 static const struct table_column columns[] = {
     {"NAME", false, 0}, {"STATE", false, 0}, {"USED", true, 0},
@@ -296,25 +309,98 @@ struct machines {
     struct cli *c;
     struct table table;
     bool is_tty;
+    /* The nodes by id, each with `state`. NULL: the node does not report states. */
+    json_t *states;
+    bool has_list; /* `states` contains all members, also the offline ones */
 };
+
+static void read_member_states(struct machines *m, json_t *members)
+{
+    json_t *member;
+    size_t i;
+
+    if (json_object_get(json_array_get(members, 0), "state") == NULL)
+        return;
+    m->states = json_object();
+    m->has_list = true;
+    json_array_foreach(members, i, member)
+        json_object_set(m->states, api_str(member, "id"), member);
+}
+
+static void read_graph_states(struct machines *m)
+{
+    json_t *graph = NULL, *node;
+    size_t i;
+
+    if (api_call(m->c, "GET", "/api/v1/topology", NULL, &graph, NULL) != ERR_OK)
+        return;
+    m->states = json_object();
+    json_array_foreach(json_object_get(graph, "nodes"), i, node)
+    {
+        if (strcmp(api_str(node, "state"), "lost") != 0)
+            json_object_set_new(m->states, api_str(node, "id"),
+                                json_pack("{s:s}", "state", "online"));
+    }
+    json_decref(graph);
+}
+
+/* Errors are ignored, because the scope docs:read is sufficient for the command. */
+static void read_states(struct machines *m)
+{
+    json_t *cluster = NULL;
+
+    if (api_call(m->c, "GET", "/api/v1/cluster", NULL, &cluster, NULL) !=
+        ERR_OK)
+        return;
+    if (strcmp(api_str(cluster, "state"), "member") == 0)
+        read_member_states(m, json_object_get(cluster, "members"));
+    else
+        read_graph_states(m);
+    json_decref(cluster);
+}
+
+/* Add `state` and `last_seen` to the report of a node. Returns false if the node was removed. */
+static bool add_state(struct machines *m, json_t *report)
+{
+    json_t *known = json_object_get(m->states, api_str(report, "id"));
+    json_t *seen = json_object_get(known, "last_seen");
+    const char *state = known != NULL ? api_str(known, "state") : "offline";
+    uint64_t time_ms;
+
+    if (m->has_list && known == NULL)
+        return false;
+    if (m->states == NULL && !(when_parse(api_str(report, "time"), &time_ms) &&
+                               clock_wall_ms() > time_ms + SILENT_MS))
+        state = "online";
+    if (!json_is_string(seen) && strcmp(state, "offline") == 0)
+        seen = json_object_get(report, "time");
+    json_object_set_new(report, "state", json_string(state));
+    json_object_set(report, "last_seen", seen != NULL ? seen : json_null());
+    json_object_set(known, "has_report", json_true());
+    return true;
+}
 
 static enum err take_state(void *arg, const void *bytes, size_t len)
 {
     return buf_add(arg, bytes, len);
 }
 
-/* Adds "running", or the time since the node last reported. */
+/* A pipe gets "works" for an online node, and "silent for TIME" for an offline one. */
 static void put_state(struct table *t, const json_t *v)
 {
-    const char *state = api_str(v, "p2p");
-    uint64_t then, now = clock_wall_ms();
-    char ago[HUMAN_SIZE];
+    const char *p2p = api_str(v, "p2p");
+    char text[NODES_STATE_SIZE];
 
-    if (when_parse(api_str(v, "time"), &then) && now > then + SILENT_MS) {
-        when_ago(api_str(v, "time"), ago);
-        table_cellf(t, "silent for %s", ago);
+    if (!nodes_is_offline(v) && *p2p != '\0' && strcmp(p2p, "running") != 0) {
+        table_cell(t, p2p);
+    } else if (t->is_tty) {
+        nodes_format_state(v, text);
+        table_cell(t, text);
+    } else if (nodes_is_offline(v)) {
+        when_ago(api_str(v, "last_seen"), text);
+        table_cellf(t, "silent for %s", text);
     } else {
-        table_cell(t, strcmp(state, "running") == 0 ? "works" : state);
+        table_cell(t, "works");
     }
 }
 
@@ -338,6 +424,35 @@ static void put_machine(struct machines *m, const json_t *v)
     table_cellf(&m->table, "%" PRIu64, api_u64(v, "peers_connected", 0));
     table_cell(&m->table, api_str(v, "version"));
     table_cell(&m->table, api_str(v, "id"));
+}
+
+static enum err print_machine(struct machines *m, const json_t *v)
+{
+    if (m->c->json)
+        return cli_print_json(v);
+    if (m->c->quiet)
+        term_line(stdout, api_str(v, "id"));
+    else
+        put_machine(m, v);
+    return ERR_OK;
+}
+
+/* Adds the members whose report has not arrived. */
+static void put_unreported(struct machines *m)
+{
+    const char *id;
+    json_t *member;
+
+    json_object_foreach(m->states, id, member)
+    {
+        if (json_object_get(member, "has_report") != NULL)
+            continue;
+        table_cell(&m->table, api_str(member, "name"));
+        put_state(&m->table, member);
+        for (size_t i = 2; i < COLUMNS - 1; i++)
+            table_cell(&m->table, "-");
+        table_cell(&m->table, id);
+    }
 }
 
 /* Handles an entry "ID/state". Other nodes wrote the value, so an invalid
@@ -365,12 +480,8 @@ static enum err on_entry(const json_t *entry, void *arg)
     if (e == ERR_UNREACHABLE || e == ERR_CANCELLED)
         return e;
     e = ERR_OK;
-    if (json_is_object(v) && m->c->json)
-        e = cli_print_json(v);
-    else if (json_is_object(v) && m->c->quiet)
-        term_line(stdout, api_str(v, "id"));
-    else if (json_is_object(v))
-        put_machine(m, v);
+    if (json_is_object(v) && add_state(m, v))
+        e = print_machine(m, v);
     json_decref(v);
     return e;
 }
@@ -380,11 +491,15 @@ static enum err print_machines(struct cli *c, struct errmsg *em)
     struct machines m = {.c = c, .is_tty = term_is_tty(stdout)};
     enum err e;
 
+    read_states(&m);
     table_init(&m.table, columns, COLUMNS, m.is_tty, stdout);
     e = pages_walk_all(c, "/api/v1/docs/" STATE_DOC "/entries", on_entry, &m,
                        em);
+    if (m.has_list && m.is_tty && !c->json && !c->quiet)
+        put_unreported(&m);
     if (e == ERR_OK)
         e = table_print(&m.table);
+    json_decref(m.states);
     table_clear(&m.table);
     return e;
 }
@@ -416,13 +531,16 @@ const struct cmd status_commands[] = {
      .synopsis = "",
      .summary = "show a summary of the node",
      .help =
-         "Show the health, storage, peers and transfers of the node.\n"
+         "Show the health, storage, peers and transfers of the node, and the\n"
+         "members of its cluster that are offline.\n"
          "\n"
          "With --all, print one line for each node that shares settings with\n"
-         "this node. Each line shows the status that the node reported within\n"
-         "the past minute. In a pipe, the tab-separated fields are name,\n"
-         "state, used bytes, free bytes on the disk, connected peers, version\n"
-         "and id.\n"
+         "this node, with its state and the figures that it last reported. In "
+         "a\n"
+         "pipe, the tab-separated fields are name, state (\"works\", or "
+         "\"silent\n"
+         "for TIME\" if the node is offline), used bytes, free bytes on the\n"
+         "disk, connected peers, version and id.\n"
          "\n"
          "See also docs/monitoring.md.",
      .options = status_options,

@@ -758,6 +758,18 @@ bool catalogue_has_hash(struct catalogue *c, const struct hash *hash)
     return false;
 }
 
+const char *catalogue_node_labels(const struct catalogue *c,
+                                  const struct node_id *node)
+{
+    char key[CATALOGUE_KEY_MAX + 1], id[NODE_ID_HEX_SIZE];
+    const struct catalogue_record *r;
+
+    node_id_hex(node, id);
+    snprintf(key, sizeof key, NODE_KEY "%s/", id);
+    r = find_key(c, key);
+    return r != NULL ? r->labels : "";
+}
+
 const struct catalogue_record *catalogue_policy(const struct catalogue *c,
                                                 const struct image *im)
 {

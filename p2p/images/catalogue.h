@@ -110,6 +110,10 @@ const struct image *catalogue_content(struct catalogue *c, const char *name,
 /* Is this blob the content of any version? Takes time linear in the number of versions. */
 bool catalogue_has_hash(struct catalogue *c, const struct hash *hash);
 
+/* The labels that a node has published (labels.h), or "" if there are none. */
+const char *catalogue_node_labels(const struct catalogue *c,
+                                  const struct node_id *node);
+
 /* Copy the hashes of up to `max` other versions of this image to `out`, and return the number of
  * hashes. Older versions come first, nearest first, because a new version often shares most of its
  * bytes with its predecessors. */

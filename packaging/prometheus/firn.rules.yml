@@ -11,7 +11,7 @@ groups:
         expr: sum by (instance) (rate(firn_quic_bytes_total{direction="out"}[5m]))
 
       - alert: FirnNodeDown
-        expr: up{job="firn"} == 0
+        expr: up{job="firn", ephemeral!="true"} == 0
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -76,6 +76,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot write the consistent keys of the cluster"
           description: "`firn kv set` and locks fail on this node. Run `firn cluster ls` to see which voters are offline."
+      - alert: FirnVoterOffline
+        expr: firn_cluster_voters{state="offline"} > 0 and ignoring (state) firn_raft_leader == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A voter in the cluster of {{ $labels.instance }} is offline"
+          description: "The loss of more voters can make the keys read-only. Run `firn nodes` to see which voter is offline."
       - alert: FirnTransfersFail
         expr: increase(firn_transfers_total{result="failed"}[15m]) > 5
         labels: {severity: warning}

@@ -19,6 +19,10 @@ ROUTE("GET", "/version", "getVersion", "", BODY_NONE, SCOPE_NONE,
       handle_version)
 ROUTE("GET", "/metrics", "getMetrics", "", BODY_NONE, SCOPE_METRICS_READ,
       handle_metrics)
+ROUTE("GET", "/prometheus/targets", "getPrometheusTargets", "", BODY_NONE,
+      SCOPE_METRICS_READ, handle_prometheus_targets)
+ROUTE("GET", "/prometheus/metrics/{id}", "getMemberMetrics", "", BODY_NONE,
+      SCOPE_METRICS_READ, handle_prometheus_metrics)
 
 ROUTE("GET", V1 "/node", "getNode", "", BODY_NONE, SCOPE_NODE_READ, handle_node)
 ROUTE("POST", V1 "/p2p/start", "startP2p", "", BODY_NONE, SCOPE_NODE_WRITE,

@@ -203,7 +203,10 @@ static bool is_local_only(const struct route *r)
 {
     return (r->scope == SCOPE_NONE && strcmp(r->method, "GET") != 0) ||
            r->handle == handle_dashboard || r->handle == handle_asset ||
-           r->handle == handle_node_call || r->handle == handle_p2p_stop;
+           r->handle == handle_node_call ||
+           r->handle == handle_prometheus_metrics ||
+           r->handle == handle_prometheus_targets ||
+           r->handle == handle_p2p_stop;
 }
 
 struct decision caller_decide_route(const struct caller *who,

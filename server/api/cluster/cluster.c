@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "documents/documents.h"
+#include "server/api/cluster/member_status.h"
 #include "server/api/routes.h"
 #include "server/api/status/node.h"
 #include "server/http/json.h"
@@ -233,7 +234,7 @@ static void cluster_release(void *arg)
 
 struct member_view {
     struct cluster_member member;
-    bool is_connected, is_self;
+    struct member_report report;
 };
 
 struct cluster_view_job {
@@ -253,13 +254,6 @@ struct cluster_view_job {
     char why[CONSENSUS_WHY_SIZE];
 };
 
-static bool is_connected(const struct node *n, const struct node_id *id)
-{
-    const struct peer *p = n->peers != NULL ? peers_get(n->peers, id) : NULL;
-
-    return p != NULL && p->state == PEER_CONNECTED;
-}
-
 /* List the members from the member list. */
 static enum err view_list(const struct node *n, struct cluster_view_job *view)
 {
@@ -273,10 +267,8 @@ static enum err view_list(const struct node *n, struct cluster_view_job *view)
     if (view->members == NULL || view->codes == NULL)
         return ERR_NOMEM;
     while ((one = members_next(m, &it)) != NULL)
-        view->members[view->members_len++] = (struct member_view){
-            .member = *one,
-            .is_connected = is_connected(n, &one->id),
-            .is_self = node_id_equal(&one->id, &n->key.id)};
+        view->members[view->members_len++] =
+            (struct member_view){.member = *one};
     it = 0;
     while (members_next_code(m, clock_wall_ms(), &it, &code))
         view->codes[view->codes_len++] = code;
@@ -307,7 +299,6 @@ static enum err view_connected(const struct node *n,
         if (!p->is_member)
             continue;
         m->member.id = p->id;
-        m->is_connected = true;
         memcpy(m->member.name, p->name, sizeof m->member.name);
         view->members_len++;
     }
@@ -340,6 +331,9 @@ static void view_run(void *arg)
     if (e == ERR_OK)
         e = n->cluster.now != NULL ? view_list(n, view)
                                    : view_connected(n, view);
+    for (size_t i = 0; i < view->members_len; i++)
+        member_describe(view->job.daemon, &view->members[i].member.id,
+                        &view->members[i].report);
     job_finish(&view->job, e);
 }
 
@@ -419,11 +413,13 @@ static json_t *json_member(const struct member_view *v)
 {
     const struct cluster_member *m = &v->member;
 
-    return json_pack(
-        "{s:o, s:o, s:o, s:o, s:b, s:b}", "id", json_node_id(&m->id), "name",
-        json_text(m->name), "since", json_time(m->since_ms), "added_by",
-        m->epoch > 0 ? json_node_id(&m->by) : json_null(), "connected",
-        (int)v->is_connected, "self", (int)v->is_self);
+    return json_merge(
+        json_pack("{s:o, s:o, s:o, s:o, s:b, s:b}", "id", json_node_id(&m->id),
+                  "name", json_text(m->name), "since", json_time(m->since_ms),
+                  "added_by", m->epoch > 0 ? json_node_id(&m->by) : json_null(),
+                  "connected", (int)v->report.is_linked, "self",
+                  (int)v->report.is_self),
+        json_member_state(&v->report));
 }
 
 static json_t *json_keys(const struct cluster_view_job *v)

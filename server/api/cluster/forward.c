@@ -24,6 +24,7 @@
 #include "quic/endpoint.h"
 #include "quic/stream.h"
 #include "server/http/call.h"
+#include "server/http/routes.h"
 #include "server/http/server.h"
 
 #define SWEEP_MS 1000
@@ -40,6 +41,7 @@ struct forward {
     struct MHD_Connection *conn;
     int client_fd;
     char to[256];
+    bool is_scrape; /* counts against the limits for scrapes */
 
     pthread_mutex_t lock; /* guards all up to `matches_len` */
     struct mail mail;
@@ -423,16 +425,24 @@ enum forward_end forward_find(const struct node *n, const char *to,
     return FORWARD_RUNNING;
 }
 
-static size_t calls_to(const struct forwards *fs, const struct node_id *id)
+/* `f` is in the list, but has no peer yet. */
+static bool exceeds_limits(const struct forward *f, const struct node_id *id)
 {
-    size_t len = 0;
+    size_t total = 0, to_member = 0;
 
-    LIST_FOREACH (it, tmp, &fs->all) {
-        const struct forward *f = LIST_ENTRY(it, struct forward, node);
+    LIST_FOREACH (it, tmp, &f->home->all) {
+        const struct forward *other = LIST_ENTRY(it, struct forward, node);
 
-        len += f->end == FORWARD_RUNNING && node_id_equal(&f->peer, id);
+        if (other->is_scrape != f->is_scrape)
+            continue;
+        total++;
+        to_member +=
+            other->end == FORWARD_RUNNING && node_id_equal(&other->peer, id);
     }
-    return len;
+    if (f->is_scrape)
+        return total > FORWARD_MAX_SCRAPES ||
+               to_member >= FORWARD_MAX_SCRAPES_PER_NODE;
+    return total > FORWARD_MAX || to_member >= FORWARD_MAX_PER_NODE;
 }
 
 /* Returns FORWARD_RUNNING if the request can be sent, and the reason otherwise. */
@@ -447,8 +457,7 @@ static enum forward_end choose_member(struct forward *f, const char **why)
     if (end != FORWARD_RUNNING)
         return end;
     *why = "this node has too many forwarded requests in progress";
-    if (fs->len > FORWARD_MAX ||
-        calls_to(fs, f->matches) >= FORWARD_MAX_PER_NODE)
+    if (exceeds_limits(f, f->matches))
         return FORWARD_TOO_MANY;
     f->peer = f->matches[0];
     return FORWARD_RUNNING;
@@ -578,6 +587,7 @@ enum err forward_new(struct forwards *fs, const struct call *c, const char *to,
         return ERR_NOMEM;
     f->home = fs;
     f->conn = c->conn;
+    f->is_scrape = c->route->scope == SCOPE_METRICS_READ;
     f->client_fd =
         MHD_get_connection_info(c->conn, MHD_CONNECTION_INFO_CONNECTION_FD)
             ->connect_fd;

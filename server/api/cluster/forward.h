@@ -36,6 +36,10 @@ struct forward;
 /* Limits on concurrent calls: for each member, and in total. */
 #define FORWARD_MAX_PER_NODE 64
 #define FORWARD_MAX 256
+/* Scrapes of metrics are counted separately, because Prometheus may scrape all members at once,
+ * and because a token for metrics must not be able to block other calls. */
+#define FORWARD_MAX_SCRAPES_PER_NODE 16
+#define FORWARD_MAX_SCRAPES 1024
 
 /* [loop] ERR_NOMEM, ERR_LIMIT */
 ERR_RESULT enum err forwards_new(struct api *api, struct node *node,
@@ -72,6 +76,10 @@ enum forward_end forward_find(const struct node *n, const char *to,
  * and `len` are as above. Defined in nodes.c. */
 void reply_forward_end(struct call *c, const char *to, enum forward_end end,
                        const char *why, const struct node_id *at, size_t len);
+
+/* [http] Reply with the metrics of the member c->args[0]. The member receives no other scope than
+ * metrics:read. Call this from a handler each time that it runs. Defined in nodes.c. */
+void forward_scrape(struct call *c);
 
 /* [http] Forward the request of `c` to the node `to`, a name or an id. All arguments
  * are copied. The call starts immediately and ends with the client's connection.

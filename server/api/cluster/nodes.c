@@ -1,4 +1,4 @@
-/* The list of cluster members, and client requests that are forwarded to a member.
+/* Client requests that are forwarded to a member.
  *
  *     headers      handle_node_call: checks the login, starts the call
  *     body         take: forwards it as buffer space allows
@@ -8,13 +8,13 @@
  * Another node writes the response, but a browser attributes it to this node's origin.
  * Therefore only a few header fields are forwarded, and no content type that a browser
  * would execute or render. */
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/socket.h>
 
-#include "peers/peers.h"
 #include "server/api/auth/login.h"
 #include "server/api/cluster/forward.h"
 #include "server/api/routes.h"
@@ -26,60 +26,6 @@
 #define STREAM_BLOCK_BYTES 2048 /* for a body of unknown length */
 #define EARLY_ANSWER_MAX 65536  /* size of a response to an incomplete body */
 #define ANSWER_CSP "default-src 'none'; sandbox"
-
-/* ---- the list -----------------------------------------------------------*/
-
-struct node_list_job {
-    struct http_job job;
-    /* ---- */
-    json_t *items;
-};
-
-static json_t *json_node(const struct node_id *id, const char *name,
-                         bool is_self, bool is_connected)
-{
-    char hex[NODE_ID_HEX_SIZE];
-
-    node_id_hex(id, hex);
-    return json_pack("{s:s, s:s, s:b, s:b}", "id", hex, "name", name, "self",
-                     (int)is_self, "connected", (int)is_connected);
-}
-
-static void list_run(void *arg)
-{
-    struct node_list_job *list = arg;
-    const struct node *n = list->job.node;
-    const struct peer *p;
-    size_t it = 0;
-
-    list->items =
-        json_push(json_array(), json_node(&n->key.id, n->name, true, true));
-    while (n->peers != NULL && (p = peers_next(n->peers, &it)) != NULL)
-        if (forward_is_member(n, &p->id))
-            list->items =
-                json_push(list->items, json_node(&p->id, p->name, false,
-                                                 p->state == PEER_CONNECTED));
-    job_finish(&list->job, ERR_OK);
-}
-
-static void list_release(void *arg)
-{
-    json_decref(((struct node_list_job *)arg)->items);
-}
-
-static void list_reply(struct call *c)
-{
-    struct node_list_job *list = c->job;
-
-    reply_items(c, json_incref(list->items));
-}
-
-void handle_node_list(struct call *c)
-{
-    if (call_job(c, sizeof(struct node_list_job), list_run, list_release) !=
-        NULL)
-        call_run(c, SUBJECT_NODE, list_reply);
-}
 
 /* ---- the caller ---------------------------------------------------------*/
 
@@ -233,6 +179,19 @@ static const char *inner_target(const struct call *c)
     return p;
 }
 
+/* Prefix the member's path with /nodes/NODE. */
+static void add_location(struct call *c, const struct forward_reply *r)
+{
+    struct slice location = r->fields.at[FORWARD_LOCATION];
+    const char *full = full_target(c);
+    char node_prefix[URI_MAX];
+
+    snprintf(node_prefix, sizeof node_prefix, "%.*s",
+             (int)(inner_target(c) - full), full);
+    if (location.len > 1 && location.ptr[0] == '/' && location.ptr[1] != '/')
+        add_field(c, r, FORWARD_LOCATION, node_prefix);
+}
+
 /* Add the response's header fields, except for the content type. */
 static void add_fields(struct call *c, const struct forward_reply *r)
 {
@@ -240,20 +199,14 @@ static void add_fields(struct call *c, const struct forward_reply *r)
         FORWARD_ACCEPT_RANGES, FORWARD_ALLOW,         FORWARD_CONTENT_RANGE,
         FORWARD_ETAG,          FORWARD_LAST_MODIFIED, FORWARD_RETRY_AFTER,
         FORWARD_FIRN_STATE,    FORWARD_FIRN_AUTHOR,   FORWARD_FIRN_HELD_BYTES};
-    struct slice location = r->fields.at[FORWARD_LOCATION];
     struct slice link = r->fields.at[FORWARD_LINK];
-    const char *full = full_target(c);
-    char node_prefix[URI_MAX];
 
     for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
         add_field(c, r, plain[i], "");
     add_disposition(c, r);
-    /* Prefix the member's path with /nodes/NODE. Links are relative and need no
-     * prefix. */
-    snprintf(node_prefix, sizeof node_prefix, "%.*s",
-             (int)(inner_target(c) - full), full);
-    if (location.len > 1 && location.ptr[0] == '/' && location.ptr[1] != '/')
-        add_field(c, r, FORWARD_LOCATION, node_prefix);
+    if (c->route->handle == handle_node_call)
+        add_location(c, r);
+    /* Links are relative and need no prefix. */
     if (link.len > 2 && memcmp(link.ptr, "<?", 2) == 0)
         add_field(c, r, FORWARD_LINK, "");
     reply_header(c, "Cache-Control", "no-store");
@@ -428,27 +381,20 @@ static struct slice slice_of(const char *text)
     return (struct slice){.ptr = (const uint8_t *)text, .len = strlen(text)};
 }
 
-void handle_node_call(struct call *c)
+/* Forward `r` with the caller's name and those of its scopes that are in `mask`. On failure, replies
+ * and leaves c->state NULL. */
+static void start_forward(struct call *c, struct forward_request r,
+                          unsigned mask)
 {
-    char scopes[200];
-    struct forward_request r = {
-        .method = slice_of(c->is_head ? "HEAD" : c->route->method),
-        .target = slice_of(inner_target(c)),
-        .size = c->is_chunked ? FORWARD_SIZE_UNKNOWN : c->body_len};
     struct forward *f;
+    char scopes[200];
     enum err e;
 
     if (!has_login(c))
         return;
-    write_scopes(c->caller.scopes, scopes, sizeof scopes);
+    write_scopes(c->caller.scopes & mask, scopes, sizeof scopes);
     r.caller = slice_of(c->caller.name);
     r.scopes = slice_of(scopes);
-    for (unsigned i = 1; i < FORWARD_FIELD_END; i++) {
-        const char *value = call_header(c, forward_field_name(i));
-
-        if (value != NULL)
-            r.fields.at[i] = slice_of(value);
-    }
     e = forward_new(c->daemon->forwards, c, c->args[0], &r, &f);
     if (e == ERR_INVALID) {
         reply_problem(c, PROBLEM_BAD_REQUEST,
@@ -461,6 +407,33 @@ void handle_node_call(struct call *c)
     }
     c->state = f;
     c->state_free = leave;
+}
+
+void handle_node_call(struct call *c)
+{
+    struct forward_request r = {
+        .method = slice_of(c->is_head ? "HEAD" : c->route->method),
+        .target = slice_of(inner_target(c)),
+        .size = c->is_chunked ? FORWARD_SIZE_UNKNOWN : c->body_len};
+
+    for (unsigned i = 1; i < FORWARD_FIELD_END; i++) {
+        const char *value = call_header(c, forward_field_name(i));
+
+        if (value != NULL)
+            r.fields.at[i] = slice_of(value);
+    }
     c->take = take;
     c->end = end;
+    start_forward(c, r, UINT_MAX);
+}
+
+void forward_scrape(struct call *c)
+{
+    struct forward_request r = {.method = slice_of(c->is_head ? "HEAD" : "GET"),
+                                .target = slice_of("/metrics")};
+
+    if (c->state == NULL)
+        start_forward(c, r, SCOPE_METRICS_READ);
+    if (c->state != NULL)
+        end(c);
 }

@@ -726,6 +726,24 @@ static void metrics_keys(struct metrics *m, const struct stats_job *s)
     add_beats(m, &s->keys.beats);
 }
 
+static void add_by_state(struct metrics *m, const char *name, const char *help,
+                         const size_t counts[static MEMBER_STATES])
+{
+    metrics_family(m, name, "gauge", help);
+    for (int i = 0; i < MEMBER_STATES; i++)
+        metrics_add(m, "{state=\"%s\"} %zu",
+                    member_state_name((enum member_state)i), counts[i]);
+}
+
+static void metrics_members(struct metrics *m, const struct member_counts *c)
+{
+    add_by_state(m, "firn_cluster_members",
+                 "Members of the cluster including this node, by state.",
+                 c->members);
+    add_by_state(m, "firn_cluster_voters",
+                 "Raft voters including the leader, by state.", c->voters);
+}
+
 static void metrics_peers(struct metrics *m, const struct stats_job *s)
 {
     metrics_family(m, "firn_p2p_running", "gauge",
@@ -850,6 +868,7 @@ static void answered(struct call *c)
     metrics_docs(&m, &s->docs);
     add_images(&m, s);
     metrics_peers(&m, s);
+    metrics_members(&m, &s->members);
     metrics_keys(&m, s);
     metrics_gauge(&m, "firn_http_sse_clients", "Open event streams.",
                   s->event_clients);

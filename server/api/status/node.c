@@ -193,6 +193,7 @@ void stats_run(void *arg)
     struct stats_job *stats = arg;
     struct daemon *daemon = stats->job.daemon;
     struct node *n = daemon->node;
+    enum err e = member_count(daemon, &stats->members);
 
     store_get_stats(n->store, &stats->store);
     node_p2p_get_stats(n, &stats->quic);
@@ -217,7 +218,7 @@ void stats_run(void *arg)
              node_p2p_not_bound(n));
     stats->errors = diag_total(daemon->diag);
     stats->tasks_len = diag_tasks(daemon->diag, stats->tasks);
-    job_finish(&stats->job, add_peers(n, stats));
+    job_finish(&stats->job, e == ERR_OK ? add_peers(n, stats) : e);
 }
 
 void stats_release(void *arg)

@@ -10,6 +10,7 @@
 #include "quic/endpoint.h"
 #include "raft/consensus.h"
 #include "relay/relay.h"
+#include "server/api/cluster/member_status.h"
 #include "server/api/status/health.h"
 #include "server/http/job.h"
 #include "store/store.h"
@@ -35,6 +36,7 @@ struct stats_job {
     struct consensus_info keys; /* without `servers` */
     struct errmsg keys_missing; /* why keys are unavailable, or "" */
     bool leads;
+    struct member_counts members;
     size_t event_clients;
     uint64_t events; /* published since the start */
     enum p2p_state p2p;

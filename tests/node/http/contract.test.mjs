@@ -707,6 +707,12 @@ test('nodes', async () => {
   await until('both are listed', async () =>
     (await calls.expect(200, 'listNodes', `${API}/nodes`)).body.items.length === 2);
   await calls.refused(400, 'invalid_request', 'listNodes', `${API}/nodes?x`);
+  const { body: [, { labels }] } =
+    await calls.expect(200, 'getPrometheusTargets', '/prometheus/targets');
+  await calls.refused(400, 'invalid_request', 'getPrometheusTargets', '/prometheus/targets?x');
+  await calls.expect(200, 'getMemberMetrics', labels.__metrics_path__, { headers });
+  await calls.refused(403, 'login_ends_here', 'getMemberMetrics', labels.__metrics_path__);
+  await calls.refused(404, 'node_not_found', 'getMemberMetrics', '/prometheus/metrics/x');
 
   const { hash } = (await calls.expect(201, 'postToNode', to('/blobs'),
     { body: pattern(1000), headers })).body;
@@ -846,6 +852,9 @@ test('clusters and access', async () => {
   await bad(404, 'cluster_not_found', 'deleteInvitation', `${codes}/${id}`);
   const out = await good(200, 'removeMember', `${path}/members/${second.id}`);
   assert.ok(out.body.documents.includes('metadata'));
+  await bad(400, 'invalid_request', 'removeMember',
+    `${path}/members/${second.id}?keep_invitations=x`);
+  await bad(400, 'invalid_request', 'addInvitation', codes, { json: { ephemeral: 1 } });
   await bad(404, 'cluster_not_found', 'removeMember', `${path}/members/${second.id}`);
 
   const access = `${API}/access`;

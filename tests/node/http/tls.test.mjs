@@ -9,6 +9,7 @@ import { test } from 'node:test';
 
 import { firn } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { cli } from '../lib/kv.mjs';
 import { HOST, LISTEN, noHost as skip } from '../lib/login.mjs';
 import { guard, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -97,10 +98,10 @@ test('an existing token works with a new certificate only if the certificate ver
   assert.match((await add({ SSL_CERT_FILE: `${foreign}.crt` })).err, /does not verify/);
 });
 
-/** The Prometheus configuration from the manual. */
+/** The Prometheus configurations from the manual. */
 function documented() {
   const page = readFileSync(new URL('../../../docs/monitoring.md', import.meta.url), 'utf8');
-  return page.match(/^ {4}scrape_configs:\n(?: {4}.*\n)+/m)[0].replace(/^ {4}/gm, '');
+  return page.match(/^ {4}scrape_configs:\n(?: {4}.*\n)+/gm).map((it) => it.replace(/^ {4}/gm, ''));
 }
 
 function hasPrometheus() {
@@ -111,25 +112,32 @@ function hasPrometheus() {
   }
 }
 
-test('Prometheus scrapes by TLS, with a token that can do nothing else', {
-  skip: skip || (!hasPrometheus() && 'there is no prometheus'),
-}, async (t) => {
-  const { node, token } = await open(t, 'metrics:read');
+const noPrometheus = skip || (!hasPrometheus() && 'there is no prometheus');
+
+/** Starts Prometheus for a node. Returns a function that gives the first value of a query. */
+function startPrometheus(t, node, token, configuration) {
   const dir = tempDir(t);
   copyFileSync(join(node.dir, 'http.crt'), join(dir, 'firn.crt'));
   writeFileSync(join(dir, 'firn.token'), token);
-  const settings = documented().replaceAll('/etc/prometheus/', `${dir}/`);
+  const settings = configuration.replaceAll('/etc/prometheus/', `${dir}/`);
   writeFileSync(join(dir, 'prometheus.yml'), `global: {scrape_interval: 1s}\n${settings}`);
   const child = guard(spawn('prometheus', [`--config.file=${dir}/prometheus.yml`,
     `--storage.tsdb.path=${dir}/data`, '--web.listen-address=127.0.0.1:9090'],
   { stdio: 'ignore' }));
   const ended = new Promise((resolve) => { child.once('exit', resolve); });
   t.after(() => child.kill() && ended);
-  const value = async (query) => {
+  return async (query) => {
     const url = `http://127.0.0.1:9090/api/v1/query?query=${encodeURIComponent(query)}`;
     const answer = await fetch(url).then((r) => r.ok && r.json(), () => undefined);
     return answer && answer.data.result[0]?.value[1];
   };
+}
+
+test('Prometheus scrapes by TLS, with a token that can do nothing else', {
+  skip: noPrometheus,
+}, async (t) => {
+  const { node, token } = await open(t, 'metrics:read');
+  const value = startPrometheus(t, node, token, documented()[0]);
   await until('Prometheus has scraped the node', async () => await value('up{job="firn"}') === '1');
   assert.equal(await value('firn_build_info'), '1');
   assert.ok(await value('firn_http_certificate_expires_timestamp_seconds') > Date.now() / 1000);
@@ -139,4 +147,31 @@ test('Prometheus scrapes by TLS, with a token that can do nothing else', {
       headers: { authorization: `Bearer ${token}` } }, resolve).once('error', reject).end();
   });
   assert.equal(refused.resume().statusCode, 403);
+});
+
+test('Prometheus discovers and scrapes all members through one node', {
+  skip: noPrometheus,
+}, async (t) => {
+  const dir = tempDir(t);
+  const start = (name, options) =>
+    Firnd.start(t, { cluster: '', ...options, args: [`--node.name=${name}`] });
+  const [first, birch, cedar] = await Promise.all([
+    start('atlas', { dir }), start('birch'), start('cedar')]);
+  const { token } =
+    await first.api('POST', '/tokens', { json: { name: 'p', scopes: ['metrics:read'] } });
+  const code = await cli(birch, 'cluster', 'new', '--reusable');
+  for (const node of [first, cedar]) await cli(node, 'cluster', 'join', code);
+  await until('all are linked', async () => await birch.isLinkedTo(first.id) &&
+    (await first.api('GET', '/nodes')).items.length === 3);
+  await Promise.all([first.stop(), cedar.stop()]);
+  const atlas = await Firnd.start(t, { dir, cluster: '', args: [LISTEN, '--node.name=atlas'] });
+
+  const value = startPrometheus(t, atlas, token, documented()[1]);
+  for (const [name, up] of [['atlas', '1'], ['birch', '1'], ['cedar', '0']]) {
+    await until(`up is ${up} for ${name}`, async () =>
+      await value(`up{job="firn", instance="${name}"}`) === up);
+  }
+  await until('the metrics are those of birch', async () =>
+    await value('count(firn_http_certificate_expires_timestamp_seconds)') === '1' &&
+    await value('firn_cluster_members{instance="birch", state="offline"}') === '1');
 });

@@ -1,0 +1,249 @@
+/* firn nodes: the members of the cluster and their state. */
+#include "cli/cmd/nodes.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "cli/commands.h"
+#include "cli/util/cli.h"
+#include "cli/util/human.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+#include "cli/util/when.h"
+
+#define WIDE_COLUMNS 100
+#define NAMES_MAX 4 /* in the summary */
+
+/* ---- the state of a member ----------------------------------------------*/
+
+bool nodes_is_offline(const json_t *member)
+{
+    const char *state = api_str(member, "state");
+
+    if (*state != '\0')
+        return strcmp(state, "offline") == 0;
+    return json_is_false(json_object_get(member, "connected")) &&
+           !json_is_true(json_object_get(member, "self"));
+}
+
+static void format_age(uint64_t seconds, char out[static HUMAN_SIZE])
+{
+    if (seconds < 60)
+        snprintf(out, HUMAN_SIZE, "%" PRIu64 " s", seconds);
+    else if (seconds < 7200)
+        snprintf(out, HUMAN_SIZE, "%" PRIu64 " min", seconds / 60);
+    else if (seconds < 172800)
+        snprintf(out, HUMAN_SIZE, "%" PRIu64 " h", seconds / 3600);
+    else
+        snprintf(out, HUMAN_SIZE, "%" PRIu64 " d", seconds / 86400);
+}
+
+void nodes_format_state(const json_t *member, char out[static NODES_STATE_SIZE])
+{
+    const char *state = api_str(member, "state");
+    uint64_t seen_ms, now_ms = clock_wall_ms();
+    char age[HUMAN_SIZE];
+
+    if (*state == '\0')
+        state = nodes_is_offline(member) ? "no contact" : "online";
+    if (!when_parse(api_str(member, "last_seen"), &seen_ms)) {
+        snprintf(out, NODES_STATE_SIZE, "%s", state);
+        return;
+    }
+    format_age(now_ms > seen_ms ? (now_ms - seen_ms) / 1000 : 0, age);
+    snprintf(out, NODES_STATE_SIZE, "%.20s, %s%s ago", state,
+             term_width() >= WIDE_COLUMNS ? "last seen " : "", age);
+}
+
+void nodes_print_summary(const json_t *items)
+{
+    size_t i, offline = 0, draining = 0, named = 0;
+    const json_t *node;
+
+    json_array_foreach(items, i, node)
+    {
+        if (nodes_is_offline(node))
+            offline++;
+        else
+            draining += strcmp(api_str(node, "state"), "draining") == 0;
+    }
+    printf("%zu online", json_array_size(items) - offline - draining);
+    if (draining > 0)
+        printf(", %zu draining", draining);
+    if (offline > 0)
+        printf(", %zu offline", offline);
+    json_array_foreach(items, i, node)
+    {
+        const char *name = api_str(node, "name");
+
+        if (!nodes_is_offline(node) || named == NAMES_MAX)
+            continue;
+        fputs(named++ == 0 ? ": " : ", ", stdout);
+        term_put(stdout, *name != '\0' ? name : api_str(node, "id"));
+    }
+    if (offline > named)
+        printf(" and %zu more", offline - named);
+    putchar('\n');
+}
+
+/* ---- the table ----------------------------------------------------------*/
+
+/* Offline nodes come last, where they stay visible below a long list. */
+static int compare_nodes(const void *a, const void *b)
+{
+    const json_t *x = *(const json_t *const *)a, *y = *(const json_t *const *)b;
+    int order = (int)nodes_is_offline(x) - (int)nodes_is_offline(y);
+
+    if (order == 0)
+        order = strverscmp(api_str(x, "name"), api_str(y, "name"));
+    return order != 0 ? order : strcmp(api_str(x, "id"), api_str(y, "id"));
+}
+
+/* --node needs the id of a node whose name is missing or not unique. */
+static void put_name(struct table *t, const json_t *node, const json_t *items)
+{
+    const char *name = api_str(node, "name");
+    const json_t *other;
+    size_t i, uses = 0;
+
+    json_array_foreach(items, i, other)
+    {
+        uses += strcmp(api_str(other, "name"), name) == 0;
+    }
+    if (*name == '\0')
+        table_cellf(t, "%.10s", api_str(node, "id"));
+    else if (uses > 1)
+        table_cellf(t, "%s %.10s", name, api_str(node, "id"));
+    else
+        table_cell(t, name);
+}
+
+static void put_labels(struct table *t, json_t *labels)
+{
+    char text[512] = "";
+    const char *key;
+    json_t *value;
+
+    json_object_foreach(labels, key, value)
+    {
+        size_t len = strlen(text);
+
+        snprintf(text + len, sizeof text - len, "%s%s=%s", len > 0 ? "," : "",
+                 key, api_str(labels, key));
+    }
+    table_cell(t, *text != '\0' ? text : "-");
+}
+
+static void put_node(struct table *t, const json_t *node, const json_t *items)
+{
+    char state[NODES_STATE_SIZE], free_bytes[HUMAN_SIZE] = "";
+
+    nodes_format_state(node, state);
+    if (json_is_integer(json_object_get(node, "free_bytes")))
+        human_size(api_u64(node, "free_bytes", 0), free_bytes);
+    put_name(t, node, items);
+    table_cell(t, state);
+    table_cell(t, api_str(node, "role"));
+    table_cell(t, api_str(node, "address"));
+    table_cell(t, api_str(node, "version"));
+    table_cell(t, free_bytes);
+    put_labels(t, json_object_get(node, "labels"));
+}
+
+static enum err print_table(const json_t *items)
+{
+    static const struct table_column columns[] = {
+        {"NAME"},
+        {"STATE"},
+        {"ROLE", .spare = 1},
+        {"ADDRESS", .spare = 3},
+        {"VERSION", .spare = 4},
+        {"FREE", .is_right = true, .spare = 2},
+        {"LABELS"}};
+    size_t len = json_array_size(items);
+    const json_t **sorted = calloc(len + 1, sizeof(json_t *));
+    struct table t;
+    enum err e;
+
+    if (sorted == NULL)
+        return ERR_NOMEM;
+    for (size_t i = 0; i < len; i++)
+        sorted[i] = json_array_get(items, i);
+    qsort(sorted, len, sizeof(json_t *), compare_nodes);
+    table_init(&t, columns, sizeof columns / sizeof *columns, true, stdout);
+    for (size_t i = 0; i < len; i++)
+        put_node(&t, sorted[i], items);
+    e = table_print(&t);
+    table_clear(&t);
+    free(sorted);
+    if (e == ERR_OK && len > 1)
+        nodes_print_summary(items);
+    return e;
+}
+
+/* ---- the command --------------------------------------------------------*/
+
+static void print_lines(const struct cli *c, const json_t *items)
+{
+    const json_t *node;
+    size_t i;
+
+    json_array_foreach(items, i, node)
+    {
+        char name[300];
+
+        term_clean(api_str(node, "name"), name, sizeof name);
+        if (c->quiet)
+            puts(name);
+        else
+            printf("%-20s %s%s\n", name, api_str(node, "id"),
+                   json_is_false(json_object_get(node, "connected"))
+                       ? "  no contact"
+                       : "");
+    }
+}
+
+static enum err cmd_nodes(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
+{
+    json_t *doc = NULL;
+    enum err e = api_call(c, "GET", "/api/v1/nodes", NULL, &doc, em);
+    const json_t *items = json_object_get(doc, "items");
+
+    if (e == ERR_OK && c->json)
+        e = cli_print_items(items);
+    else if (e == ERR_OK && !c->quiet && term_is_tty(stdout))
+        e = print_table(items);
+    else if (e == ERR_OK)
+        print_lines(c, items);
+    json_decref(doc);
+    return e;
+}
+
+/* ---- options and help ---- */
+
+const struct cmd nodes_commands[] = {
+    {.name = "nodes",
+     .synopsis = "",
+     .summary = "list the nodes of the cluster and their state",
+     .help =
+         "List each node of the cluster with its state, role, address,\n"
+         "version, free space and labels. A narrow terminal omits columns;\n"
+         "--json has all of them. In a pipe, each line has the name and id of\n"
+         "a node, this node first, and \"no contact\" if the node is offline.\n"
+         "\n"
+         "If you add --node NAME to a command, the local node forwards that\n"
+         "command to the node NAME:\n"
+         "\n"
+         "  export FIRN_TOKEN=$(firn token new -q me)\n"
+         "  firn --node atlas ls\n"
+         "  firn --node atlas get disk.qcow2 -o disk.qcow2\n"
+         "\n"
+         "Forwarding requires a token, even on the node's own machine; see\n"
+         "`firn help token`. Tokens cannot be managed through --node.",
+     .exec = cmd_nodes},
+    {0},
+};

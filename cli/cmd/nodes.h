@@ -1,0 +1,20 @@
+/* The state of members, in the words that all commands use.
+ *
+ * Thread: main. */
+#pragma once
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/* `member` is an item of GET /nodes, or one of the members in GET /cluster. Older nodes report
+ * only whether they are connected to the member. */
+bool nodes_is_offline(const json_t *member);
+
+/* "online", "draining" or "offline, last seen 3 min ago". The text is shorter on a narrow
+ * terminal. */
+#define NODES_STATE_SIZE 64
+void nodes_format_state(const json_t *member,
+                        char out[static NODES_STATE_SIZE]);
+
+/* Print a line such as "4 online, 2 offline: atlas, birch" for the items of GET /nodes. */
+void nodes_print_summary(const json_t *items);

@@ -1,0 +1,211 @@
+/* The state of each member, and GET /nodes. */
+#include "server/api/cluster/member_status.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "images/catalogue.h"
+#include "images/labels.h"
+#include "server/api/cluster/forward.h"
+#include "server/api/routes.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/kv/kv.h"
+#include "store/store.h"
+
+const char *member_state_name(enum member_state s)
+{
+    static const char *const names[] = {[MEMBER_ONLINE] = "online",
+                                        [MEMBER_DRAINING] = "draining",
+                                        [MEMBER_OFFLINE] = "offline"};
+
+    return names[s];
+}
+
+/* ---- one member ---------------------------------------------------------*/
+
+static enum member_role find_role(struct daemon *d, const struct node_id *id)
+{
+    struct consensus_info raft;
+
+    consensus_get_info(node_kv_consensus(d->kv), &raft);
+    if (raft.has_leader && node_id_equal(&raft.leader, id))
+        return MEMBER_ROLE_LEADER;
+    for (size_t i = 0; i < raft.servers_len; i++)
+        if (raft.servers[i].role == CONSENSUS_VOTER &&
+            node_id_equal(&raft.servers[i].node, id))
+            return MEMBER_ROLE_VOTER;
+    return MEMBER_ROLE_MEMBER;
+}
+
+static void describe_self(const struct node *n, struct roster_entry *out)
+{
+    *out = (struct roster_entry){.is_online = true,
+                                 .last_seen_ms = clock_wall_ms(),
+                                 .version = FIRN_VERSION,
+                                 .has_free_bytes = true,
+                                 .free_bytes = store_room(n->store)};
+    utf8_copy_text(out->name, sizeof out->name, n->name, strlen(n->name));
+    out->has_address = node_p2p_addresses(n, &out->address, 1) > 0;
+}
+
+void member_describe(struct daemon *d, const struct node_id *id,
+                     struct member_report *out)
+{
+    const struct node *n = d->node;
+    const struct peer *p = n->peers != NULL ? peers_get(n->peers, id) : NULL;
+    const struct cluster_member *m =
+        n->cluster.now != NULL ? members_get(n->cluster.now->members, id)
+                               : NULL;
+
+    *out = (struct member_report){
+        .id = *id,
+        .is_self = node_id_equal(id, &n->key.id),
+        .is_linked = p != NULL && p->state == PEER_CONNECTED,
+        .role = m != NULL && m->is_ephemeral ? MEMBER_ROLE_EPHEMERAL
+                                             : find_role(d, id)};
+    if (out->is_self)
+        describe_self(n, &out->known);
+    else
+        roster_get(d->roster, id, &out->known);
+    if (*out->known.name == '\0' && m != NULL)
+        memcpy(out->known.name, m->name, sizeof out->known.name);
+    out->labels =
+        out->is_self ? d->labels : catalogue_node_labels(d->images, id);
+    out->state = out->known.is_online ? MEMBER_ONLINE : MEMBER_OFFLINE;
+}
+
+/* ---- all members --------------------------------------------------------*/
+
+/* Iterate over the members other than this node. A removed node has none. */
+static const struct node_id *next_other(const struct node *n, size_t *it)
+{
+    const struct cluster_member *m;
+    const struct peer *p;
+
+    if (n->cluster.now == NULL) {
+        while (n->peers != NULL && (p = peers_next(n->peers, it)) != NULL)
+            if (forward_is_member(n, &p->id))
+                return &p->id;
+        return NULL;
+    }
+    while (node_is_member(n, &n->key.id) &&
+           (m = members_next(n->cluster.now->members, it)) != NULL)
+        if (!node_id_equal(&m->id, &n->key.id))
+            return &m->id;
+    return NULL;
+}
+
+enum err member_describe_all(struct daemon *d, struct member_report **out,
+                             size_t *len)
+{
+    const struct node_id *id;
+    struct member_report *all;
+    size_t count = 1, it = 0;
+
+    while (next_other(d->node, &it) != NULL)
+        count++;
+    all = calloc(count, sizeof *all);
+    if (all == NULL)
+        return ERR_NOMEM;
+    member_describe(d, &d->node->key.id, &all[0]);
+    it = 0;
+    for (size_t i = 1; (id = next_other(d->node, &it)) != NULL; i++)
+        member_describe(d, id, &all[i]);
+    *out = all;
+    *len = count;
+    return ERR_OK;
+}
+
+enum err member_count(struct daemon *d, struct member_counts *out)
+{
+    struct member_report *all = NULL;
+    size_t len = 0;
+    enum err e = ERR_OK;
+
+    *out = (struct member_counts){0};
+    if (node_has_cluster(d->node) && node_is_member(d->node, &d->node->key.id))
+        e = member_describe_all(d, &all, &len);
+    for (size_t i = 0; i < len; i++) {
+        out->members[all[i].state]++;
+        out->voters[all[i].state] += all[i].role == MEMBER_ROLE_LEADER ||
+                                     all[i].role == MEMBER_ROLE_VOTER;
+    }
+    free(all);
+    return e;
+}
+
+/* ---- GET /nodes ---------------------------------------------------------*/
+
+json_t *json_member_state(const struct member_report *m)
+{
+    static const char *const roles[] = {[MEMBER_ROLE_LEADER] = "leader",
+                                        [MEMBER_ROLE_VOTER] = "voter",
+                                        [MEMBER_ROLE_MEMBER] = "member",
+                                        [MEMBER_ROLE_EPHEMERAL] = "ephemeral"};
+
+    return json_pack("{s:s, s:o, s:s}", "state", member_state_name(m->state),
+                     "last_seen",
+                     json_time(m->known.is_online ? 0 : m->known.last_seen_ms),
+                     "role", roles[m->role]);
+}
+
+static json_t *json_node(const struct node *n, const struct member_report *m)
+{
+    const struct roster_entry *k = &m->known;
+    bool is_connected =
+        m->is_self || (k->is_online && forward_is_member(n, &m->id));
+
+    return json_merge(
+        json_pack("{s:o, s:s, s:b, s:b, s:b, s:o, s:o, s:o, s:o}", "id",
+                  json_node_id(&m->id), "name", m->is_self ? n->name : k->name,
+                  "self", (int)m->is_self, "connected", (int)is_connected,
+                  "linked", (int)m->is_linked, "address",
+                  k->has_address ? json_address(&k->address) : json_null(),
+                  "version", json_text(k->version), "labels",
+                  labels_to_json(m->labels), "free_bytes",
+                  k->has_free_bytes ? json_u64(k->free_bytes) : json_null()),
+        json_member_state(m));
+}
+
+struct node_list_job {
+    struct http_job job;
+    /* ---- */
+    json_t *items;
+};
+
+static void list_run(void *arg)
+{
+    struct node_list_job *list = arg;
+    struct member_report *all = NULL;
+    size_t len = 0;
+    enum err e = member_describe_all(list->job.daemon, &all, &len);
+
+    list->items = json_array();
+    for (size_t i = 0; i < len; i++)
+        list->items =
+            json_push(list->items, json_node(list->job.node, &all[i]));
+    free(all);
+    job_finish(&list->job, e);
+}
+
+static void list_release(void *arg)
+{
+    json_decref(((struct node_list_job *)arg)->items);
+}
+
+static void list_reply(struct call *c)
+{
+    struct node_list_job *list = c->job;
+
+    reply_items(c, json_incref(list->items));
+}
+
+void handle_node_list(struct call *c)
+{
+    if (call_job(c, sizeof(struct node_list_job), list_run, list_release) !=
+        NULL)
+        call_run(c, SUBJECT_NODE, list_reply);
+}

@@ -1,0 +1,59 @@
+/* The state of each member, as every route and metric reports it.
+ *
+ * A member is online if a path of links leads to it (node_is_online()). No member is queried. A
+ * cluster without a member list consists of this node and the linked nodes that know the secret.
+ *
+ * Thread: the loop, unless a function is marked [any]. */
+#pragma once
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/err.h"
+#include "crypto/id.h"
+#include "server/node/roster.h"
+
+struct daemon;
+
+enum member_state {
+    MEMBER_ONLINE,
+    MEMBER_DRAINING, /* online, but taken out of placement */
+    MEMBER_OFFLINE,
+    MEMBER_STATES
+};
+const char *member_state_name(enum member_state s); /* [any] "online", ... */
+
+enum member_role {
+    MEMBER_ROLE_LEADER,
+    MEMBER_ROLE_VOTER,
+    MEMBER_ROLE_MEMBER,
+    MEMBER_ROLE_EPHEMERAL
+};
+
+struct member_report {
+    struct node_id id;
+    bool is_self, is_linked;
+    enum member_state state;
+    enum member_role role;
+    struct roster_entry known;
+    /* One "KEY=VALUE\n" line per label; valid until control returns to the loop. */
+    const char *labels;
+};
+
+/* Describe this node or another member. */
+void member_describe(struct daemon *d, const struct node_id *id,
+                     struct member_report *out);
+
+/* Describe all members, this node first. The caller frees `*out`. ERR_NOMEM */
+ERR_RESULT enum err
+member_describe_all(struct daemon *d, struct member_report **out, size_t *len);
+
+/* [any] The fields `state`, `last_seen` and `role`. NULL: out of memory. */
+json_t *json_member_state(const struct member_report *m);
+
+/* The number of members in each state. All are 0 if this node is not in a cluster. */
+struct member_counts {
+    size_t members[MEMBER_STATES], voters[MEMBER_STATES];
+};
+ERR_RESULT enum err member_count(struct daemon *d, struct member_counts *out);

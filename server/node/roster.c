@@ -1,0 +1,328 @@
+/* The file has one line for each member, with tabs between the fields. An unknown value is empty.
+ *
+ *     firn-roster 1
+ *     ID  LAST_SEEN_MS  FREE_BYTES  ADDRESS  VERSION  NAME */
+#include "server/node/roster.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/loop.h"
+#include "base/statefile.h"
+#include "base/text.h"
+#include "base/units.h"
+#include "base/workers.h"
+#include "peers/member_record.h"
+#include "server/node/node.h"
+
+#define POLL_MS 5000 /* the precision of last_seen_ms */
+/* After a crash of this node, the saved time of an online member is at most this old. */
+#define SAVE_MS 300000
+#define AGENT_PREFIX "firn/"
+
+enum { F_ID, F_SEEN, F_FREE, F_ADDRESS, F_VERSION, F_NAME, FIELDS };
+
+struct roster_slot {
+    struct roster_entry entry;
+    uint64_t seq; /* of the link record that was last read */
+};
+
+struct roster {
+    struct node *node;
+    char path[PATH_MAX + 16];
+    struct map slots; /* node id -> struct roster_slot */
+    uint64_t polled_ms, saved_ms;
+    bool has_changed; /* a member has appeared, gone offline or been removed */
+    bool is_outdated; /* any value differs from the file */
+    bool is_failing;  /* the error of the latest write was logged */
+    bool is_writing;  /* a worker owns the fields below */
+    struct work write;
+    struct buf text;
+    enum err write_err;
+};
+
+/* Returns NULL if memory is short or the roster is full. */
+static struct roster_slot *find_or_add_slot(struct roster *r,
+                                            const struct node_id *id)
+{
+    struct roster_slot *s = map_get(&r->slots, id);
+
+    if (s != NULL)
+        return s;
+    s = calloc(1, sizeof *s);
+    if (s == NULL || map_set(&r->slots, id, s) == ERR_OK)
+        return s;
+    free(s);
+    return NULL;
+}
+
+static void copy_name(char out[static NODE_NAME_MAX + 1], const char *text)
+{
+    if (*text != '\0')
+        utf8_copy_text(out, NODE_NAME_MAX + 1, text, strlen(text));
+}
+
+/* ---- the file -----------------------------------------------------------*/
+
+static enum err parse_line(char *line, void *arg)
+{
+    struct roster_entry e = {0};
+    struct roster_slot *s;
+    struct node_id id;
+    char *f[FIELDS];
+
+    for (size_t i = 0; i < FIELDS; i++)
+        f[i] = strsep(&line, "\t");
+    if (f[F_NAME] == NULL || node_id_parse(f[F_ID], &id, NULL) != ERR_OK ||
+        !units_parse_count(f[F_SEEN], &e.last_seen_ms) ||
+        e.last_seen_ms > MEMBER_TIME_MAX)
+        return ERR_CORRUPT;
+    e.has_free_bytes = units_parse_count(f[F_FREE], &e.free_bytes);
+    e.has_address = addr_parse(f[F_ADDRESS], &e.address, NULL) == ERR_OK;
+    copy_name(e.version, f[F_VERSION]);
+    copy_name(e.name, f[F_NAME]);
+    s = find_or_add_slot(arg, &id);
+    if (s != NULL)
+        s->entry = e;
+    return ERR_OK;
+}
+
+static const struct statefile roster_file = {.magic = "firn-roster",
+                                             .version = 1,
+                                             .parse_line = parse_line,
+                                             .skips_damage = true};
+
+static enum err format_line(struct buf *out, const struct node_id *id,
+                            const struct roster_entry *e)
+{
+    char hex[NODE_ID_HEX_SIZE], address[ADDR_TEXT_SIZE] = "", bytes[24] = "";
+
+    node_id_hex(id, hex);
+    if (e->has_address)
+        addr_format(&e->address, address);
+    if (e->has_free_bytes)
+        snprintf(bytes, sizeof bytes, "%" PRIu64, e->free_bytes);
+    return buf_printf(out, "%s\t%" PRIu64 "\t%s\t%s\t%s\t%s\n", hex,
+                      e->last_seen_ms, bytes, address, e->version, e->name);
+}
+
+static void write_file(struct work *w)
+{
+    struct roster *r = LIST_ENTRY(w, struct roster, write);
+
+    if (r->write_err == ERR_OK)
+        r->write_err = buf_save(&r->text, r->path);
+}
+
+static void on_written(struct work *w)
+{
+    struct roster *r = LIST_ENTRY(w, struct roster, write);
+
+    r->is_writing = false;
+    buf_clear(&r->text);
+    if (r->write_err != ERR_OK && !r->is_failing)
+        log_warn(LOG_NODE, "cannot save %s: %s", r->path,
+                 err_text(r->write_err));
+    r->is_failing = r->write_err != ERR_OK;
+    r->is_outdated |= r->is_failing;
+}
+
+static void start_write(struct roster *r)
+{
+    const struct roster_slot *s;
+    const void *id;
+    size_t it = 0;
+
+    buf_init(&r->text, SIZE_MAX);
+    r->write_err = statefile_header(&roster_file, &r->text);
+    while (r->write_err == ERR_OK &&
+           (s = map_next(&r->slots, &it, &id)) != NULL)
+        r->write_err = format_line(&r->text, id, &s->entry);
+    r->has_changed = r->is_outdated = false;
+    r->saved_ms = loop_now_ms(r->node->loop);
+    r->is_writing = true;
+    r->write = (struct work){.run = write_file, .done = on_written};
+    workers_submit(r->node->workers, &r->write);
+}
+
+static void wait_for_write(struct roster *r)
+{
+    while (r->is_writing)
+        loop_run_once(r->node->loop, 100);
+}
+
+/* ---- observing the members ----------------------------------------------*/
+
+static void copy_identity(struct roster_entry *e, const char *name,
+                          const char *agent)
+{
+    size_t len = strlen(AGENT_PREFIX);
+
+    copy_name(e->name, name);
+    copy_name(e->version,
+              strncmp(agent, AGENT_PREFIX, len) == 0 ? agent + len : agent);
+}
+
+/* Returns false for the placeholder address of a relay circuit or a tunnel. */
+static bool copy_address(struct roster_entry *e, const struct addr *a)
+{
+    enum record_path path = record_path_of(a);
+
+    if (path != RECORD_PATH_IPV4 && path != RECORD_PATH_IPV6)
+        return false;
+    e->address = *a;
+    e->has_address = true;
+    return true;
+}
+
+static void read_peer(struct roster_entry *e, const struct peer *p)
+{
+    struct addr at[PEER_MAX_ADDRS];
+    size_t len;
+
+    /* The peer table may have older values of an unlinked member than its link record. */
+    if (p->state == PEER_CONNECTED || *e->name == '\0')
+        copy_identity(e, p->name, p->agent);
+    /* The peer table knows when a link ended between two polls. */
+    if (p->last_connected_ms > e->last_seen_ms)
+        e->last_seen_ms = p->last_connected_ms;
+    if (p->state == PEER_CONNECTED && copy_address(e, &p->remote))
+        return;
+    len = e->is_online || !e->has_address
+              ? peer_dial_addrs(p, at, PEER_MAX_ADDRS)
+              : 0;
+    for (size_t i = 0; i < len; i++)
+        if (copy_address(e, &at[i]))
+            return;
+}
+
+static void read_link_record(struct roster_slot *s, const struct node *n,
+                             const struct node_id *id)
+{
+    struct record_key key = {.origin = *id, .kind = RECORD_LINKS};
+    const struct records_entry *r =
+        records_get(core_records(peers_core(n->peers)), &key);
+    struct record_links links;
+
+    if (r == NULL || r->seq == s->seq ||
+        record_read_links(&r->record, &links) != ERR_OK)
+        return;
+    s->seq = r->seq;
+    copy_identity(&s->entry, links.name, links.agent);
+    s->entry.has_free_bytes = links.has_room;
+    s->entry.free_bytes = links.room;
+}
+
+static void update_slot(struct roster *r, const struct node_id *id,
+                        struct roster_slot *s)
+{
+    struct node *n = r->node;
+    struct roster_entry *e = &s->entry;
+    bool was_online = e->is_online;
+    const struct peer *p;
+
+    if (n->peers == NULL)
+        return;
+    e->is_online = node_is_online(n, id);
+    read_link_record(s, n, id);
+    p = peers_get(n->peers, id);
+    if (p != NULL)
+        read_peer(e, p);
+    if (e->is_online)
+        e->last_seen_ms = clock_wall_ms();
+    /* Without a member list, no member is ever listed as offline. */
+    if (n->cluster.now != NULL) {
+        r->has_changed |= e->is_online != was_online;
+        r->is_outdated |= e->is_online || was_online;
+    }
+}
+
+void roster_get(struct roster *r, const struct node_id *id,
+                struct roster_entry *out)
+{
+    struct roster_slot spare = {0}, *s = find_or_add_slot(r, id);
+
+    if (s == NULL)
+        s = &spare;
+    update_slot(r, id, s);
+    *out = s->entry;
+}
+
+static void poll_members(struct roster *r)
+{
+    const struct node *n = r->node;
+    const struct cluster_member *m;
+    struct roster_entry unused;
+    const void *key;
+    size_t it = 0;
+
+    while (map_next(&r->slots, &it, &key) != NULL) {
+        struct node_id id = *(const struct node_id *)key;
+
+        if (node_is_member(n, &id))
+            continue;
+        free(map_remove(&r->slots, &id));
+        if (n->cluster.now != NULL)
+            r->has_changed = r->is_outdated = true;
+    }
+    for (it = 0; n->cluster.now != NULL &&
+                 (m = members_next(n->cluster.now->members, &it)) != NULL;)
+        if (!node_id_equal(&m->id, &n->key.id))
+            roster_get(r, &m->id, &unused);
+}
+
+void roster_tick(struct roster *r)
+{
+    uint64_t now_ms = loop_now_ms(r->node->loop);
+
+    if (now_ms - r->polled_ms < POLL_MS)
+        return;
+    r->polled_ms = now_ms;
+    poll_members(r);
+    if (r->is_outdated && !r->is_writing &&
+        (r->has_changed || now_ms - r->saved_ms >= SAVE_MS))
+        start_write(r);
+}
+
+/* ---- creation and shutdown ----------------------------------------------*/
+
+enum err roster_new(struct node *n, struct roster **out)
+{
+    struct roster *r = calloc(1, sizeof *r);
+    struct errmsg em = {0};
+    enum err e;
+
+    if (r == NULL)
+        return ERR_NOMEM;
+    r->node = n;
+    r->polled_ms = r->saved_ms = loop_now_ms(n->loop);
+    map_init(&r->slots, NODE_ID_LEN, 2 * (size_t)MEMBERS_MAX);
+    snprintf(r->path, sizeof r->path, "%s/roster", n->data_dir);
+    e = statefile_read(&roster_file, r->path, r, &em);
+    if (e != ERR_OK && e != ERR_NOT_FOUND)
+        log_warn(LOG_NODE, "%s; details of offline members may be missing",
+                 em.text);
+    *out = r;
+    return ERR_OK;
+}
+
+void roster_free(struct roster *r)
+{
+    struct roster_slot *s;
+
+    if (r == NULL)
+        return;
+    wait_for_write(r);
+    poll_members(r);
+    if (r->is_outdated)
+        start_write(r);
+    wait_for_write(r);
+    for (size_t it = 0; (s = map_next(&r->slots, &it, NULL)) != NULL;)
+        free(s);
+    map_clear(&r->slots);
+    free(r);
+}

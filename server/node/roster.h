@@ -1,0 +1,43 @@
+/* What this node last knew about each other member: name, version, address, free space, and when
+ * the member was last online.
+ *
+ * The values come from the peer table and the signed link records, so no member is queried. Link
+ * records expire soon after a member goes offline. The roster keeps their values until the member
+ * is removed, and saves them in the file "roster" of the data directory. That file is only a
+ * cache: damaged lines are skipped.
+ *
+ * Thread: the loop. A worker writes the file. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/addr.h"
+#include "base/err.h"
+#include "crypto/id.h"
+#include "peers/peers_limits.h"
+
+struct node;
+struct roster;
+
+struct roster_entry {
+    bool is_online;        /* as node_is_online() */
+    uint64_t last_seen_ms; /* this node's wall clock; 0: never seen online */
+    char name[NODE_NAME_MAX + 1];    /* "": unknown */
+    char version[NODE_NAME_MAX + 1]; /* "0.1.0"; "": unknown */
+    bool has_address, has_free_bytes;
+    struct addr address; /* for p2p */
+    uint64_t free_bytes; /* as store_room() */
+};
+
+/* Read the file. `n` is borrowed. ERR_NOMEM */
+ERR_RESULT enum err roster_new(struct node *n, struct roster **out);
+/* Save the file. Runs the loop while a write is in progress. May be NULL. */
+void roster_free(struct roster *r);
+
+/* Call this once a second. */
+void roster_tick(struct roster *r);
+
+/* Update the entry of a member other than this node, and copy the entry to `out`. */
+void roster_get(struct roster *r, const struct node_id *id,
+                struct roster_entry *out);
