@@ -6,3 +6,10 @@ scrape_configs:
   - job_name: firn
     static_configs:
       - targets: ["firn1:8420", "firn2:8420", "firn3:8420"]
+    # With more nodes, let one of them list and forward to the others instead. Forwarding needs
+    # a token from `firn token new prometheus --scope metrics:read`; see docs/monitoring.md.
+    #
+    # authorization: {credentials_file: /etc/prometheus/firn.token}
+    # http_sd_configs:
+    #   - url: http://firn1:8420/prometheus/targets
+    #     authorization: {credentials_file: /etc/prometheus/firn.token}

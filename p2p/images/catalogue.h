@@ -31,6 +31,7 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "crypto/hash.h"
+#include "crypto/id.h"
 #include "images/image_format.h"
 #include "images/image_name.h"
 

@@ -8,12 +8,25 @@ tests:
     input_series:
       - {series: 'up{job="firn", instance="a"}', values: 1x5 0x15}
       - {series: 'up{job="firn", instance="b"}', values: 1x20}
+      - {series: 'up{job="firn", instance="e", ephemeral="true"}', values: 0x20}
       - {series: 'up{job="other", instance="c"}', values: 0x20}
     promql_expr_test:
       - {expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})', eval_time: 7m}
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 9m
         exp_samples: [{labels: '{alertname="FirnNodeDown", instance="a"}', value: 1}]
+
+  - name: an offline voter, which only the leader reports
+    interval: 1m
+    input_series:
+      - {series: 'firn_cluster_voters{instance="a", state="offline"}', values: 1x20}
+      - {series: 'firn_cluster_voters{instance="b", state="offline"}', values: 1x20}
+      - {series: 'firn_raft_leader{instance="a"}', values: 1x20}
+      - {series: 'firn_raft_leader{instance="b"}', values: 0x20}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: [{labels: '{alertname="FirnVoterOffline", instance="a"}', value: 1}]
 
   - name: states of a node
     interval: 1m
