@@ -164,7 +164,8 @@ test('Prometheus discovers and scrapes all members through one node', {
   await until('all are linked', async () => await birch.isLinkedTo(first.id) &&
     (await first.api('GET', '/nodes')).items.length === 3);
   await Promise.all([first.stop(), cedar.stop()]);
-  const atlas = await Firnd.start(t, { dir, cluster: '', args: [LISTEN, '--node.name=atlas'] });
+  const atlas = await Firnd.start(t, { dir, cluster: '', args: [LISTEN, '--node.name=atlas',
+    '--node.labels=rack=a'] });
 
   const value = startPrometheus(t, atlas, token, documented()[1]);
   for (const [name, up] of [['atlas', '1'], ['birch', '1'], ['cedar', '0']]) {
@@ -174,4 +175,11 @@ test('Prometheus discovers and scrapes all members through one node', {
   await until('the metrics are those of birch', async () =>
     await value('count(firn_http_certificate_expires_timestamp_seconds)') === '1' &&
     await value('firn_cluster_members{instance="birch", state="offline"}') === '1');
+
+  const targets = await new Promise((resolve, reject) => {
+    request({ host: HOST, port: 8420, path: '/prometheus/targets', rejectUnauthorized: false,
+      headers: { authorization: `Bearer ${token}` } }, resolve).once('error', reject).end();
+  });
+  assert.equal(targets.statusCode, 200);
+  assert.doesNotMatch((await targets.toArray()).join(''), /rack/, 'labels need node:read');
 });

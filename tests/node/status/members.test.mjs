@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { firn, lines, program } from '../lib/cli.mjs';
 import { fakeNode } from '../lib/fake_node.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { cli, keysOf } from '../lib/kv.mjs';
+import { cli } from '../lib/kv.mjs';
 import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -25,29 +25,30 @@ async function bearerFor(node, scope) {
   return { headers: { authorization: `Bearer ${token}` } };
 }
 
-test('a cluster with more members than links', async (t) => {
-  const nodes = await Promise.all([0, 1, 2, 3, 4, 5, 6].map((i) => Firnd.start(t, {
+test('a cluster whose members are linked only to one of them', async (t) => {
+  const nodes = await Promise.all([0, 1, 2, 3, 4].map((i) => Firnd.start(t, {
     cluster: '', discovery: ['exchange'],
-    args: [`--node.name=n${i}`, `--node.labels=my-rack=r${i}`, '--peers.max_links=4'],
+    args: [`--node.name=n${i}`, `--node.labels=my-rack=r${i}`, '--peers.reconnect=false'],
   })));
-  const [a, ...others] = nodes;
-  const code = await cli(a, 'cluster', 'new', '--reusable');
-  for (const node of others.slice(0, -1)) await cli(node, 'cluster', 'join', code);
-  await cli(nodes[6], 'cluster', 'join', await cli(a, 'cluster', 'invite', '--ephemeral'));
+  const [a, hub, , , far] = nodes;
+  const code = await cli(hub, 'cluster', 'new', '--reusable');
+  const ephemeral = await cli(hub, 'cluster', 'invite', '--ephemeral');
+  for (const node of nodes.filter((it) => it !== hub)) {
+    await cli(node, 'cluster', 'join', node === far ? ephemeral : code);
+    await node.connect(hub.peer);
+  }
   const scraper = await bearerFor(a, 'metrics:read');
-  const targets = async (options = scraper) =>
-    (await a.call('GET', '/prometheus/targets', options)).body.map(({ labels }) => labels);
-  let far;
+  const targets = async () =>
+    (await a.call('GET', '/prometheus/targets', scraper)).body.map(({ labels }) => labels);
 
   await t.test('linked and unlinked members are described alike', async () => {
-    const list = await until('all are known, and one has no link', async () => {
+    const list = await until('all are known', async () => {
       const all = await listOf(a);
-      far = nodes.find(({ id }) =>
-        all.some((it) => it.id === id && !it.self && !it.linked && it.role !== 'leader'));
-      return far && all.length === 7 && all.filter((it) => it.role === 'voter').length === 2 &&
-        all.every((it) => it.state === 'online' && it.free_bytes > 0 && it.labels['my-rack']) &&
-        all;
+      return all.length === 5 && all.filter((it) => it.role === 'voter').length === 2 &&
+        all.every((it) => it.state === 'online' && it.free_bytes && it.address &&
+          it.labels['my-rack']) && all;
     });
+    assert.deepEqual(list.filter((it) => it.linked).map((it) => it.id), [hub.id]);
     const { version } = await a.node();
     for (const [i, node] of nodes.entries()) {
       const it = list.find(({ id }) => id === node.id);
@@ -55,24 +56,23 @@ test('a cluster with more members than links', async (t) => {
         [`n${i}`, node.p2p[0], version, { 'my-rack': `r${i}` }, true, null]);
     }
     assert.deepEqual(list.map((it) => it.role).sort(),
-      ['ephemeral', 'leader', 'member', 'member', 'member', 'voter', 'voter']);
-    assert.equal(await a.metric('firn_cluster_members{state="online"}'), 7);
+      ['ephemeral', 'leader', 'member', 'voter', 'voter']);
+    assert.equal(await a.metric('firn_cluster_members{state="online"}'), 5);
     assert.equal(await a.metric('firn_cluster_voters{state="online"}'), 3);
     await until('all have reported', async () =>
-      lines(await pipe(a, ['status', '--all', '--json'])).length === 7);
+      lines(await pipe(a, ['status', '--all', '--json'])).length === 5);
   });
 
   await t.test('a token for metrics scrapes every member, and can do nothing else', async () => {
     const all = await targets();
     assert.deepEqual(all.map((it) => `${it.instance} ${it.ephemeral}`).sort(),
-      nodes.map((_, i) => `n${i} ${i === 6}`));
+      nodes.map((_, i) => `n${i} ${i === 4}`));
     for (const { __metrics_path__: path } of all) {
       const { status, body } = await a.call('GET', path, scraper);
       assert.equal(status, 200, JSON.stringify(body));
       assert.match(String(body), /^firn_cluster_members/m);
     }
-    assert.doesNotMatch(JSON.stringify(all), /rack/);
-    assert.equal((await targets(await bearerFor(a, 'viewer')))[0].__meta_firn_label_my_rack, 'r0');
+    assert.equal(all[0].__meta_firn_label_my_rack, 'r0');
     for (const path of ['metrics', 'api/v1/node']) {
       assert.equal((await a.call('GET', `/api/v1/nodes/${far.id}/${path}`, scraper)).status, 403);
     }
@@ -87,7 +87,7 @@ test('a cluster with more members than links', async (t) => {
     for (const args of [['nodes'], ['status', '--all'], ['cluster', 'ls']]) {
       assert.match(await screenOf(url, args), row);
     }
-    assert.match(await pipe(a, ['status']), new RegExp(`^nodes +6 online, 1 offline: ${name}$`, 'm'));
+    assert.match(await pipe(a, ['status']), new RegExp(`^nodes +4 online, 1 offline: ${name}$`, 'm'));
     assert.match(await pipe(a, ['nodes']), new RegExp(`^${name} +${far.id}  no contact$`, 'm'));
     assert.match(await pipe(a, ['status', '--all']), new RegExp(`^${name}\\tsilent for `, 'm'));
     assert.match(await pipe(a, ['cluster', 'ls']), new RegExp(`^${name}\\t-\\t\\S+\\t${far.id}$`, 'm'));
@@ -110,12 +110,11 @@ test('a cluster with more members than links', async (t) => {
   });
 
   await t.test('a removed member disappears', async () => {
-    await until('there is a leader', async () => (await keysOf(a)).state === 'ready');
     await cli(a, 'cluster', 'remove', far.id);
     for (const args of [['nodes'], ['status', '--all'], ['cluster', 'ls']]) {
       assert.doesNotMatch(await pipe(a, args), new RegExp(far.id));
     }
-    assert.equal((await targets()).length, 6);
+    assert.equal((await targets()).length, 4);
     await until('the file omits it', () => !rosterOf(a).includes(far.id));
   });
 });
