@@ -12,4 +12,4 @@ scrape_configs:
     # authorization: {credentials_file: /etc/prometheus/firn.token}
     # http_sd_configs:
     #   - url: http://firn1:8420/prometheus/targets
-    #     authorization: {credentials_file: /etc/prometheus/firn.token}
+    #     authorization: {type: Bearer, credentials_file: /etc/prometheus/firn.token}

@@ -25,17 +25,18 @@ async function bearerFor(node, scope) {
   return { headers: { authorization: `Bearer ${token}` } };
 }
 
-test('a cluster whose members are linked only to one of them', async (t) => {
+test('a cluster in which two members have no link to each other', async (t) => {
+  // The first and the last node dial nobody.
   const nodes = await Promise.all([0, 1, 2, 3, 4].map((i) => Firnd.start(t, {
     cluster: '', discovery: ['exchange'],
-    args: [`--node.name=n${i}`, `--node.labels=my-rack=r${i}`, '--peers.reconnect=false'],
+    args: [`--node.name=n${i}`, `--node.labels=my-rack=r${i}`, `--peers.reconnect=${i % 4 > 0}`],
   })));
   const [a, hub, , , far] = nodes;
   const code = await cli(hub, 'cluster', 'new', '--reusable');
   const ephemeral = await cli(hub, 'cluster', 'invite', '--ephemeral');
   for (const node of nodes.filter((it) => it !== hub)) {
     await cli(node, 'cluster', 'join', node === far ? ephemeral : code);
-    await node.connect(hub.peer);
+    await hub.connect(node.peer);
   }
   const scraper = await bearerFor(a, 'metrics:read');
   const targets = async () =>
@@ -46,9 +47,8 @@ test('a cluster whose members are linked only to one of them', async (t) => {
       const all = await listOf(a);
       return all.length === 5 && all.filter((it) => it.role === 'voter').length === 2 &&
         all.every((it) => it.state === 'online' && it.free_bytes && it.address &&
-          it.labels['my-rack']) && all;
+          it.labels['my-rack'] && !(it.id === far.id && it.linked)) && all;
     });
-    assert.deepEqual(list.filter((it) => it.linked).map((it) => it.id), [hub.id]);
     const { version } = await a.node();
     for (const [i, node] of nodes.entries()) {
       const it = list.find(({ id }) => id === node.id);
