@@ -4439,7 +4439,7 @@ components:
         name: {type: string}
         self: {type: boolean, description: This is the responding node.}
         connected: {type: boolean, description: Requests can be forwarded to the member.}
-        linked: {type: boolean, description: The responding node has a direct link to the member.}
+        linked: {type: boolean, description: The responding node has a direct connection to the member.}
         address: {type: [string, "null"], description: The address of the member for other nodes.}
         version: {type: [string, "null"]}
         labels: {type: object, additionalProperties: {type: string}}

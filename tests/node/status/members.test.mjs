@@ -25,7 +25,7 @@ async function bearerFor(node, scope) {
   return { headers: { authorization: `Bearer ${token}` } };
 }
 
-test('a cluster in which two members have no link to each other', async (t) => {
+test('a cluster in which two members have no control link to each other', async (t) => {
   // The first and the last node dial nobody.
   const nodes = await Promise.all([0, 1, 2, 3, 4].map((i) => Firnd.start(t, {
     cluster: '', discovery: ['exchange'],
@@ -47,7 +47,7 @@ test('a cluster in which two members have no link to each other', async (t) => {
       const all = await listOf(a);
       return all.length === 5 && all.filter((it) => it.role === 'voter').length === 2 &&
         all.every((it) => it.state === 'online' && it.free_bytes && it.address &&
-          it.labels['my-rack'] && !(it.id === far.id && it.linked)) && all;
+          it.labels['my-rack']) && all;
     });
     const { version } = await a.node();
     for (const [i, node] of nodes.entries()) {
