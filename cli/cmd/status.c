@@ -331,9 +331,22 @@ static void read_member_states(struct machines *m, json_t *members)
         json_object_set(m->states, api_str(member, "id"), member);
 }
 
+static void mark_online(struct machines *m, const char *id)
+{
+    json_object_set_new(m->states, id, json_pack("{s:s}", "state", "online"));
+}
+
+static enum err on_peer(const json_t *peer, void *arg)
+{
+    if (strcmp(api_str(peer, "state"), "connected") == 0)
+        mark_online(arg, api_str(peer, "id"));
+    return ERR_OK;
+}
+
 static void read_graph_states(struct machines *m)
 {
     json_t *graph = NULL, *node;
+    struct errmsg ignored = {0};
     size_t i;
 
     if (api_call(m->c, "GET", "/api/v1/topology", NULL, &graph, NULL) != ERR_OK)
@@ -342,10 +355,11 @@ static void read_graph_states(struct machines *m)
     json_array_foreach(json_object_get(graph, "nodes"), i, node)
     {
         if (strcmp(api_str(node, "state"), "lost") != 0)
-            json_object_set_new(m->states, api_str(node, "id"),
-                                json_pack("{s:s}", "state", "online"));
+            mark_online(m, api_str(node, "id"));
     }
     json_decref(graph);
+    /* A new link appears in the graph only with the next link record. */
+    (void)!pages_walk_all(m->c, "/api/v1/peers", on_peer, m, &ignored);
 }
 
 /* Errors are ignored, because the scope docs:read is sufficient for the command. */

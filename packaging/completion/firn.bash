@@ -111,8 +111,8 @@ _firn()
         token\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         token\ rm) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         node) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
-        nodes) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         version) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
+        nodes) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         doctor) kind=nothing; options=" --data-dir --url --node --json --quiet --verbose --help " ;;
         diag) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         logs) kind=nothing; options=" --all --follow --level --lines --url --node --json --quiet --verbose --help " ;;
@@ -236,7 +236,7 @@ _firn()
         files)
             compopt -o filenames 2> /dev/null
             mapfile -t COMPREPLY < <(compgen -f -- "$cur") ;;
-        commands) line='send get add ls rm tag tags untag ticket verify providers prune images transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology docs kv config cluster access login logout passwd user token node nodes version doctor diag logs events audit backup demo help completion'
+        commands) line='send get add ls rm tag tags untag ticket verify providers prune images transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology docs kv config cluster access login logout passwd user token node version nodes doctor diag logs events audit backup demo help completion'
             mapfile -t COMPREPLY < <(compgen -W "$line" -- "$cur") ;;
         shells)
             mapfile -t COMPREPLY < <(compgen -W 'bash zsh fish' -- "$cur") ;;
