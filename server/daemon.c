@@ -26,7 +26,7 @@
 #include "server/kv/settings.h"
 #include "server/nat/nat.h"
 #include "server/nat/tunnels.h"
-#include "server/node/roster.h"
+#include "server/node/presence.h"
 #include "transfers/transfers.h"
 
 #define TICK_MS 500
@@ -47,7 +47,7 @@ static void on_tick(struct timer *t, void *arg)
     diag_look(d->diag);
     transfers_tick(d->node->transfers);
     collection_cache_sweep(d->collections);
-    roster_tick(d->roster);
+    presence_tick(d->presence);
     if (d->expiry != NULL)
         member_expiry_tick(
             d->expiry, node_settings_now(d->settings)->cluster_expire_after_ms);
@@ -79,7 +79,7 @@ enum err daemon_new(const struct config *config, struct daemon **out,
         e = history_new(d->node->loop, d->node->workers, d->node->data_dir,
                         &d->history);
     if (e == ERR_OK)
-        e = roster_new(d->node, &d->roster);
+        e = presence_new(d->node, &d->presence);
     if (e == ERR_OK)
         e = collection_cache_new(&d->collections);
     if (e != ERR_OK) {
@@ -447,7 +447,7 @@ void daemon_free(struct daemon *d)
     if (d->node != NULL)
         loop_run_once(d->node->loop, 0);
     collection_cache_free(d->collections);
-    roster_free(d->roster);
+    presence_free(d->presence);
     history_free(d->history);
     events_free(d->events);
     diag_free(d->diag);

@@ -31,7 +31,7 @@ struct daemon {
     struct events *events;
     struct diag *diag;
     struct history *history;
-    struct roster *roster;
+    struct presence *presence;
     struct collection_cache *collections;
     struct list long_polls; /* struct long_poll */
     struct timer *tick;

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/units.h"
-#include "cli/cmd/nodes.h"
 #include "cli/cmd/drain.h"
+#include "cli/cmd/nodes.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"

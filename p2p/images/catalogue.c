@@ -844,12 +844,8 @@ bool catalogue_has_hash(struct catalogue *c, const struct hash *hash)
 const char *catalogue_node_labels(const struct catalogue *c,
                                   const struct node_id *node)
 {
-    char key[CATALOGUE_KEY_MAX + 1], id[NODE_ID_HEX_SIZE];
-    const struct catalogue_record *r;
+    const struct catalogue_record *r = catalogue_node_entry(c, NODE_KEY, node);
 
-    node_id_hex(node, id);
-    snprintf(key, sizeof key, NODE_KEY "%s/", id);
-    r = find_key(c, key);
     return r != NULL ? r->labels : "";
 }
 

@@ -12,7 +12,7 @@
 #include "server/auth/users.h"
 #include "server/kv/shared_settings.h"
 #include "server/node/audit.h"
-#include "server/node/roster.h"
+#include "server/node/presence.h"
 
 /* No ticket may expire between two reads. */
 MOCK(clock_wall_ms);
@@ -206,20 +206,20 @@ static void check_audit(const char *path)
     audit_close(a);
 }
 
-/* A damaged roster never keeps a node from starting, and yields only valid text. */
-static void check_roster(const char *path)
+/* A damaged file never keeps a node from starting, and yields only valid text. */
+static void check_presence(const char *path)
 {
     static struct node n;
-    struct roster_entry e;
-    struct roster *r;
+    struct presence_entry e;
+    struct presence *r;
 
     n = (struct node){.config = &real.config, .loop = real.node->loop};
     snprintf(n.data_dir, sizeof n.data_dir, "%s", fuzz_dir());
-    REQUIRE_OK(roster_new(&n, &r));
-    roster_get(r, &fuzz_key(FUZZ_SELF)->id, &e);
+    REQUIRE_OK(presence_new(&n, &r));
+    presence_get(r, &fuzz_key(FUZZ_SELF)->id, &e);
     REQUIRE(!e.is_online && utf8_is_text(e.name, strlen(e.name)) &&
             utf8_is_text(e.version, strlen(e.version)));
-    roster_free(r);
+    presence_free(r);
 }
 
 static void check_key(const char *path)
@@ -240,7 +240,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
         {"limits", check_limits},      {"settings", check_settings},
         {"disk-leases", check_leases}, {"member", check_member},
         {"audit", check_audit},        {"key", check_key},
-        {"roster", check_roster},
+        {"presence", check_presence},
     };
     const struct slice in = {data, len};
     char path[PATH_MAX + 16];

@@ -7,7 +7,9 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "images/catalogue.h"
+#include "images/copies.h"
 #include "images/labels.h"
+#include "images/survey.h"
 #include "server/api/cluster/forward.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
@@ -40,13 +42,13 @@ static enum member_role find_role(struct daemon *d, const struct node_id *id)
     return MEMBER_ROLE_MEMBER;
 }
 
-static void describe_self(const struct node *n, struct roster_entry *out)
+static void describe_self(const struct node *n, struct presence_entry *out)
 {
-    *out = (struct roster_entry){.is_online = true,
-                                 .last_seen_ms = clock_wall_ms(),
-                                 .version = FIRN_VERSION,
-                                 .has_free_bytes = true,
-                                 .free_bytes = store_room(n->store)};
+    *out = (struct presence_entry){.is_online = true,
+                                   .last_seen_ms = clock_wall_ms(),
+                                   .version = FIRN_VERSION,
+                                   .has_free_bytes = true,
+                                   .free_bytes = store_room(n->store)};
     utf8_copy_text(out->name, sizeof out->name, n->name, strlen(n->name));
     out->has_address = node_p2p_addresses(n, &out->address, 1) > 0;
 }
@@ -69,12 +71,17 @@ void member_describe(struct daemon *d, const struct node_id *id,
     if (out->is_self)
         describe_self(n, &out->known);
     else
-        roster_get(d->roster, id, &out->known);
+        presence_get(d->presence, id, &out->known);
     if (*out->known.name == '\0' && m != NULL)
         memcpy(out->known.name, m->name, sizeof out->known.name);
     out->labels =
         out->is_self ? d->labels : catalogue_node_labels(d->images, id);
-    out->state = out->known.is_online ? MEMBER_ONLINE : MEMBER_OFFLINE;
+    if (!out->known.is_online)
+        out->state = MEMBER_OFFLINE;
+    else if (survey_is_draining(copies_survey(d->copies), id))
+        out->state = MEMBER_DRAINING;
+    else
+        out->state = MEMBER_ONLINE;
 }
 
 /* ---- all members --------------------------------------------------------*/
@@ -154,7 +161,7 @@ json_t *json_member_state(const struct member_report *m)
 
 static json_t *json_node(const struct node *n, const struct member_report *m)
 {
-    const struct roster_entry *k = &m->known;
+    const struct presence_entry *k = &m->known;
     bool is_connected =
         m->is_self || (k->is_online && forward_is_member(n, &m->id));
 

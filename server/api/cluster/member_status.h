@@ -12,7 +12,7 @@
 
 #include "base/err.h"
 #include "crypto/id.h"
-#include "server/node/roster.h"
+#include "server/node/presence.h"
 
 struct daemon;
 
@@ -36,7 +36,7 @@ struct member_report {
     bool is_self, is_linked;
     enum member_state state;
     enum member_role role;
-    struct roster_entry known;
+    struct presence_entry known;
     /* One "KEY=VALUE\n" line per label; valid until control returns to the loop. */
     const char *labels;
 };

@@ -17,8 +17,8 @@ const screenOf = async (url, args, columns = 120) =>
   (await onTerminal([program, '--url', url, ...args], { columns })).screen.replaceAll('\r', '');
 const listOf = async (node) => (await node.api('GET', '/nodes')).items;
 const entryOf = async (node, { id }) => (await listOf(node)).find((it) => it.id === id);
-const rosterOf = ({ dir }) =>
-  existsSync(join(dir, 'roster')) ? readFileSync(join(dir, 'roster'), 'utf8') : '';
+const presenceOf = ({ dir }) =>
+  existsSync(join(dir, 'presence')) ? readFileSync(join(dir, 'presence'), 'utf8') : '';
 
 async function bearerFor(node, scope) {
   const { token } = await node.api('POST', '/tokens', { json: { name: scope, scopes: [scope] } });
@@ -78,6 +78,13 @@ test('a cluster in which two members have no control link to each other', async 
     }
   });
 
+  await t.test('a member that is drained has that state until it goes offline', async () => {
+    await cli(a, 'cluster', 'drain', far.id);
+    await until('it is draining', async () => (await entryOf(a, far)).state === 'draining');
+    assert.match(await pipe(a, ['status']), /^nodes +4 online, 1 draining$/m);
+    assert.equal(await a.metric('firn_cluster_members{state="draining"}'), 1);
+  });
+
   await t.test('a member that stops is offline everywhere', async () => {
     const { name } = await entryOf(a, far);
     await far.stop();
@@ -99,9 +106,9 @@ test('a cluster in which two members have no control link to each other', async 
   await t.test('its details survive a crash of the observer, and a damaged line', async () => {
     const before = await entryOf(a, far);
     await until('the time is saved', () =>
-      rosterOf(a).includes(`${far.id}\t${Date.parse(before.last_seen)}\t`));
+      presenceOf(a).includes(`${far.id}\t${Date.parse(before.last_seen)}\t`));
     await a.kill9();
-    appendFileSync(join(a.dir, 'roster'), 'damaged\n');
+    appendFileSync(join(a.dir, 'presence'), 'damaged\n');
     await a.restart({ samePort: true });
     const after = await entryOf(a, far);
     for (const field of ['name', 'state', 'last_seen', 'address', 'version', 'free_bytes']) {
@@ -115,7 +122,7 @@ test('a cluster in which two members have no control link to each other', async 
       assert.doesNotMatch(await pipe(a, args), new RegExp(far.id));
     }
     assert.equal((await targets()).length, 4);
-    await until('the file omits it', () => !rosterOf(a).includes(far.id));
+    await until('the file omits it', () => !presenceOf(a).includes(far.id));
   });
 });
 

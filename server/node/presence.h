@@ -2,8 +2,8 @@
  * the member was last online.
  *
  * The values come from the peer table and the signed link records, so no member is queried. Link
- * records expire soon after a member goes offline. The roster keeps their values until the member
- * is removed, and saves them in the file "roster" of the data directory. That file is only a
+ * records expire soon after a member goes offline. This module keeps their values until the member
+ * is removed, and saves them in the file "presence" of the data directory. That file is only a
  * cache: damaged lines are skipped.
  *
  * Thread: the loop. A worker writes the file. */
@@ -18,9 +18,9 @@
 #include "peers/peers_limits.h"
 
 struct node;
-struct roster;
+struct presence;
 
-struct roster_entry {
+struct presence_entry {
     bool is_online;        /* as node_is_online() */
     uint64_t last_seen_ms; /* this node's wall clock; 0: never seen online */
     char name[NODE_NAME_MAX + 1];    /* "": unknown */
@@ -31,13 +31,13 @@ struct roster_entry {
 };
 
 /* Read the file. `n` is borrowed. ERR_NOMEM */
-ERR_RESULT enum err roster_new(struct node *n, struct roster **out);
+ERR_RESULT enum err presence_new(struct node *n, struct presence **out);
 /* Save the file. Runs the loop while a write is in progress. May be NULL. */
-void roster_free(struct roster *r);
+void presence_free(struct presence *pr);
 
 /* Call this once a second. */
-void roster_tick(struct roster *r);
+void presence_tick(struct presence *pr);
 
 /* Update the entry of a member other than this node, and copy the entry to `out`. */
-void roster_get(struct roster *r, const struct node_id *id,
-                struct roster_entry *out);
+void presence_get(struct presence *pr, const struct node_id *id,
+                  struct presence_entry *out);

@@ -1,8 +1,8 @@
 /* The file has one line for each member, with tabs between the fields. An unknown value is empty.
  *
- *     firn-roster 1
+ *     firn-presence 1
  *     ID  LAST_SEEN_MS  FREE_BYTES  ADDRESS  VERSION  NAME */
-#include "server/node/roster.h"
+#include "server/node/presence.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -26,15 +26,15 @@
 
 enum { F_ID, F_SEEN, F_FREE, F_ADDRESS, F_VERSION, F_NAME, FIELDS };
 
-struct roster_slot {
-    struct roster_entry entry;
+struct presence_slot {
+    struct presence_entry entry;
     uint64_t seq; /* of the link record that was last read */
 };
 
-struct roster {
+struct presence {
     struct node *node;
     char path[PATH_MAX + 16];
-    struct map slots; /* node id -> struct roster_slot */
+    struct map slots; /* node id -> struct presence_slot */
     uint64_t polled_ms, saved_ms;
     bool has_changed; /* a member has appeared, gone offline or been removed */
     bool is_outdated; /* any value differs from the file */
@@ -45,16 +45,16 @@ struct roster {
     enum err write_err;
 };
 
-/* Returns NULL if memory is short or the roster is full. */
-static struct roster_slot *find_or_add_slot(struct roster *r,
-                                            const struct node_id *id)
+/* Returns NULL if memory is short or the table is full. */
+static struct presence_slot *find_or_add_slot(struct presence *pr,
+                                              const struct node_id *id)
 {
-    struct roster_slot *s = map_get(&r->slots, id);
+    struct presence_slot *s = map_get(&pr->slots, id);
 
     if (s != NULL)
         return s;
     s = calloc(1, sizeof *s);
-    if (s == NULL || map_set(&r->slots, id, s) == ERR_OK)
+    if (s == NULL || map_set(&pr->slots, id, s) == ERR_OK)
         return s;
     free(s);
     return NULL;
@@ -70,8 +70,8 @@ static void copy_name(char out[static NODE_NAME_MAX + 1], const char *text)
 
 static enum err parse_line(char *line, void *arg)
 {
-    struct roster_entry e = {0};
-    struct roster_slot *s;
+    struct presence_entry e = {0};
+    struct presence_slot *s;
     struct node_id id;
     char *f[FIELDS];
 
@@ -91,13 +91,13 @@ static enum err parse_line(char *line, void *arg)
     return ERR_OK;
 }
 
-static const struct statefile roster_file = {.magic = "firn-roster",
-                                             .version = 1,
-                                             .parse_line = parse_line,
-                                             .skips_damage = true};
+static const struct statefile presence_file = {.magic = "firn-presence",
+                                               .version = 1,
+                                               .parse_line = parse_line,
+                                               .skips_damage = true};
 
 static enum err format_line(struct buf *out, const struct node_id *id,
-                            const struct roster_entry *e)
+                            const struct presence_entry *e)
 {
     char hex[NODE_ID_HEX_SIZE], address[ADDR_TEXT_SIZE] = "", bytes[24] = "";
 
@@ -112,52 +112,52 @@ static enum err format_line(struct buf *out, const struct node_id *id,
 
 static void write_file(struct work *w)
 {
-    struct roster *r = LIST_ENTRY(w, struct roster, write);
+    struct presence *pr = LIST_ENTRY(w, struct presence, write);
 
-    if (r->write_err == ERR_OK)
-        r->write_err = buf_save(&r->text, r->path);
+    if (pr->write_err == ERR_OK)
+        pr->write_err = buf_save(&pr->text, pr->path);
 }
 
 static void on_written(struct work *w)
 {
-    struct roster *r = LIST_ENTRY(w, struct roster, write);
+    struct presence *pr = LIST_ENTRY(w, struct presence, write);
 
-    r->is_writing = false;
-    buf_clear(&r->text);
-    if (r->write_err != ERR_OK && !r->is_failing)
-        log_warn(LOG_NODE, "cannot save %s: %s", r->path,
-                 err_text(r->write_err));
-    r->is_failing = r->write_err != ERR_OK;
-    r->is_outdated |= r->is_failing;
+    pr->is_writing = false;
+    buf_clear(&pr->text);
+    if (pr->write_err != ERR_OK && !pr->is_failing)
+        log_warn(LOG_NODE, "cannot save %s: %s", pr->path,
+                 err_text(pr->write_err));
+    pr->is_failing = pr->write_err != ERR_OK;
+    pr->is_outdated |= pr->is_failing;
 }
 
-static void start_write(struct roster *r)
+static void start_write(struct presence *pr)
 {
-    const struct roster_slot *s;
+    const struct presence_slot *s;
     const void *id;
     size_t it = 0;
 
-    buf_init(&r->text, SIZE_MAX);
-    r->write_err = statefile_header(&roster_file, &r->text);
-    while (r->write_err == ERR_OK &&
-           (s = map_next(&r->slots, &it, &id)) != NULL)
-        r->write_err = format_line(&r->text, id, &s->entry);
-    r->has_changed = r->is_outdated = false;
-    r->saved_ms = loop_now_ms(r->node->loop);
-    r->is_writing = true;
-    r->write = (struct work){.run = write_file, .done = on_written};
-    workers_submit(r->node->workers, &r->write);
+    buf_init(&pr->text, SIZE_MAX);
+    pr->write_err = statefile_header(&presence_file, &pr->text);
+    while (pr->write_err == ERR_OK &&
+           (s = map_next(&pr->slots, &it, &id)) != NULL)
+        pr->write_err = format_line(&pr->text, id, &s->entry);
+    pr->has_changed = pr->is_outdated = false;
+    pr->saved_ms = loop_now_ms(pr->node->loop);
+    pr->is_writing = true;
+    pr->write = (struct work){.run = write_file, .done = on_written};
+    workers_submit(pr->node->workers, &pr->write);
 }
 
-static void wait_for_write(struct roster *r)
+static void wait_for_write(struct presence *pr)
 {
-    while (r->is_writing)
-        loop_run_once(r->node->loop, 100);
+    while (pr->is_writing)
+        loop_run_once(pr->node->loop, 100);
 }
 
 /* ---- observing the members ----------------------------------------------*/
 
-static void copy_identity(struct roster_entry *e, const char *name,
+static void copy_identity(struct presence_entry *e, const char *name,
                           const char *agent)
 {
     size_t len = strlen(AGENT_PREFIX);
@@ -168,7 +168,7 @@ static void copy_identity(struct roster_entry *e, const char *name,
 }
 
 /* Returns false for the placeholder address of a relay circuit or a tunnel. */
-static bool copy_address(struct roster_entry *e, const struct addr *a)
+static bool copy_address(struct presence_entry *e, const struct addr *a)
 {
     enum record_path path = record_path_of(a);
 
@@ -179,7 +179,7 @@ static bool copy_address(struct roster_entry *e, const struct addr *a)
     return true;
 }
 
-static void read_peer(struct roster_entry *e, const struct peer *p)
+static void read_peer(struct presence_entry *e, const struct peer *p)
 {
     struct addr at[PEER_MAX_ADDRS];
     size_t len;
@@ -200,7 +200,7 @@ static void read_peer(struct roster_entry *e, const struct peer *p)
             return;
 }
 
-static void read_link_record(struct roster_slot *s, const struct node *n,
+static void read_link_record(struct presence_slot *s, const struct node *n,
                              const struct node_id *id)
 {
     struct record_key key = {.origin = *id, .kind = RECORD_LINKS};
@@ -217,11 +217,11 @@ static void read_link_record(struct roster_slot *s, const struct node *n,
     s->entry.free_bytes = links.room;
 }
 
-static void update_slot(struct roster *r, const struct node_id *id,
-                        struct roster_slot *s)
+static void update_slot(struct presence *pr, const struct node_id *id,
+                        struct presence_slot *s)
 {
-    struct node *n = r->node;
-    struct roster_entry *e = &s->entry;
+    struct node *n = pr->node;
+    struct presence_entry *e = &s->entry;
     bool was_online = e->is_online;
     const struct peer *p;
 
@@ -236,93 +236,93 @@ static void update_slot(struct roster *r, const struct node_id *id,
         e->last_seen_ms = clock_wall_ms();
     /* Without a member list, no member is ever listed as offline. */
     if (n->cluster.now != NULL) {
-        r->has_changed |= e->is_online != was_online;
-        r->is_outdated |= e->is_online || was_online;
+        pr->has_changed |= e->is_online != was_online;
+        pr->is_outdated |= e->is_online || was_online;
     }
 }
 
-void roster_get(struct roster *r, const struct node_id *id,
-                struct roster_entry *out)
+void presence_get(struct presence *pr, const struct node_id *id,
+                  struct presence_entry *out)
 {
-    struct roster_slot spare = {0}, *s = find_or_add_slot(r, id);
+    struct presence_slot spare = {0}, *s = find_or_add_slot(pr, id);
 
     if (s == NULL)
         s = &spare;
-    update_slot(r, id, s);
+    update_slot(pr, id, s);
     *out = s->entry;
 }
 
-static void poll_members(struct roster *r)
+static void poll_members(struct presence *pr)
 {
-    const struct node *n = r->node;
+    const struct node *n = pr->node;
     const struct cluster_member *m;
-    struct roster_entry unused;
+    struct presence_entry unused;
     const void *key;
     size_t it = 0;
 
-    while (map_next(&r->slots, &it, &key) != NULL) {
+    while (map_next(&pr->slots, &it, &key) != NULL) {
         struct node_id id = *(const struct node_id *)key;
 
         if (node_is_member(n, &id))
             continue;
-        free(map_remove(&r->slots, &id));
+        free(map_remove(&pr->slots, &id));
         if (n->cluster.now != NULL)
-            r->has_changed = r->is_outdated = true;
+            pr->has_changed = pr->is_outdated = true;
     }
     for (it = 0; n->cluster.now != NULL &&
                  (m = members_next(n->cluster.now->members, &it)) != NULL;)
         if (!node_id_equal(&m->id, &n->key.id))
-            roster_get(r, &m->id, &unused);
+            presence_get(pr, &m->id, &unused);
 }
 
-void roster_tick(struct roster *r)
+void presence_tick(struct presence *pr)
 {
-    uint64_t now_ms = loop_now_ms(r->node->loop);
+    uint64_t now_ms = loop_now_ms(pr->node->loop);
 
-    if (now_ms - r->polled_ms < POLL_MS)
+    if (now_ms - pr->polled_ms < POLL_MS)
         return;
-    r->polled_ms = now_ms;
-    poll_members(r);
-    if (r->is_outdated && !r->is_writing &&
-        (r->has_changed || now_ms - r->saved_ms >= SAVE_MS))
-        start_write(r);
+    pr->polled_ms = now_ms;
+    poll_members(pr);
+    if (pr->is_outdated && !pr->is_writing &&
+        (pr->has_changed || now_ms - pr->saved_ms >= SAVE_MS))
+        start_write(pr);
 }
 
 /* ---- creation and shutdown ----------------------------------------------*/
 
-enum err roster_new(struct node *n, struct roster **out)
+enum err presence_new(struct node *n, struct presence **out)
 {
-    struct roster *r = calloc(1, sizeof *r);
+    struct presence *pr = calloc(1, sizeof *pr);
     struct errmsg em = {0};
     enum err e;
 
-    if (r == NULL)
+    if (pr == NULL)
         return ERR_NOMEM;
-    r->node = n;
-    r->polled_ms = r->saved_ms = loop_now_ms(n->loop);
-    map_init(&r->slots, NODE_ID_LEN, 2 * (size_t)MEMBERS_MAX);
-    snprintf(r->path, sizeof r->path, "%s/roster", n->data_dir);
-    e = statefile_read(&roster_file, r->path, r, &em);
+    pr->node = n;
+    pr->polled_ms = pr->saved_ms = loop_now_ms(n->loop);
+    map_init(&pr->slots, NODE_ID_LEN, 2 * (size_t)MEMBERS_MAX);
+    snprintf(pr->path, sizeof pr->path, "%s/presence", n->data_dir);
+    e = statefile_read(&presence_file, pr->path, pr, &em);
     if (e != ERR_OK && e != ERR_NOT_FOUND)
         log_warn(LOG_NODE, "%s; details of offline members may be missing",
                  em.text);
-    *out = r;
+    *out = pr;
     return ERR_OK;
 }
 
-void roster_free(struct roster *r)
+void presence_free(struct presence *pr)
 {
-    struct roster_slot *s;
+    struct presence_slot *s;
 
-    if (r == NULL)
+    if (pr == NULL)
         return;
-    wait_for_write(r);
-    poll_members(r);
-    if (r->is_outdated)
-        start_write(r);
-    wait_for_write(r);
-    for (size_t it = 0; (s = map_next(&r->slots, &it, NULL)) != NULL;)
+    wait_for_write(pr);
+    poll_members(pr);
+    if (pr->is_outdated)
+        start_write(pr);
+    wait_for_write(pr);
+    for (size_t it = 0; (s = map_next(&pr->slots, &it, NULL)) != NULL;)
         free(s);
-    map_clear(&r->slots);
-    free(r);
+    map_clear(&pr->slots);
+    free(pr);
 }
