@@ -10,6 +10,7 @@
 #include "quic/endpoint.h"
 #include "raft/consensus.h"
 #include "relay/relay.h"
+#include "server/api/cluster/member_status.h"
 #include "server/api/status/health.h"
 #include "server/http/job.h"
 #include "store/store.h"
@@ -36,6 +37,7 @@ struct stats_job {
     struct errmsg keys_missing; /* why keys are unavailable, or "" */
     struct provision_status join;
     bool leads;
+    struct member_counts members;
     size_t event_clients;
     uint64_t events; /* published since the start */
     enum p2p_state p2p;
@@ -57,5 +59,5 @@ job_fn stats_run, stats_release;
 /* [loop] The feature levels of this node and its cluster (schema FeatureLevel). NULL:
  * out of memory. */
 json_t *json_feature_level(const struct node *n);
-/* The schema ClusterJoin. Thread: any. */
+/* The schema JoinStatus. Thread: any. */
 json_t *json_provision(const struct provision_status *s);
