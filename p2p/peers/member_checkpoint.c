@@ -106,7 +106,7 @@ static void mark_needed(struct members *m)
                   lists_unknown_node(m, r)))
             mark_adds(m, &r->subject, r->epoch);
     }
-    member_rules_mark_chains(m, false);
+    members_mark_chains(m, false);
 }
 
 /* Describe a membership as a checkpoint would. Returns false if the membership is unknown, has no
@@ -116,7 +116,7 @@ static bool describe_ended(const struct members *m, const struct node_id *id,
 {
     struct member_scan s = member_scan_epoch(m, MEMBER_ADD, id, epoch);
     bool is_known =
-        member_rules_find_ended(m, id, epoch, out) && out->epoch == epoch;
+        members_find_ended(m, id, epoch, out) && out->epoch == epoch;
     bool has_ended = is_known;
     const struct member_record *r;
 
@@ -395,8 +395,7 @@ enum err checkpoint_write_notice(const struct members *m, const struct key *key,
 
     if (by == NULL)
         return ERR_ACCESS;
-    if (members_has(m, id) ||
-        !member_rules_find_ended(m, id, UINT32_MAX, &ended))
+    if (members_has(m, id) || !members_find_ended(m, id, UINT32_MAX, &ended))
         return ERR_NOT_FOUND;
     w = member_record_begin(
         &b, ended.how == MEMBER_EXPELLED ? MEMBER_REMOVE : MEMBER_EXPIRE, id,

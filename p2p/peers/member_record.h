@@ -76,7 +76,7 @@ struct member_record {
     uint64_t serial;
     uint64_t source;           /* the link on which it arrived, or 0 */
     bool is_accepted;          /* CHECKPOINT */
-    bool was_admitted, counts; /* computed by member_rules.c */
+    bool was_admitted, counts; /* computed by members.c */
     bool is_marked;            /* working state */
 };
 

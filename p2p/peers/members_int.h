@@ -1,5 +1,4 @@
-/* The inside of a member list, shared by members.c, member_rules.c,
- * member_checkpoint.c and member_sync.c.
+/* The inside of a member list, shared by members.c, member_checkpoint.c and member_sync.c.
  *
  * Thread: none of its own. */
 #pragma once
@@ -26,7 +25,7 @@ struct members {
     uint64_t
         proposed_serial; /* `next_serial` when there was last too little to compact */
 
-    /* The results of member_rules_apply(). Records that were added since then have no effect. */
+    /* The results of members_evaluate(). Records that were added since then have no effect. */
     bool is_stale;
     uint32_t *about; /* indexes of all records, sorted by subject and epoch */
     size_t about_len;
@@ -39,8 +38,6 @@ struct members {
     uint32_t level;
 };
 
-/* ---- members.c ----------------------------------------------------------*/
-
 /* Returns NULL unless `id` is a member that may change the list. */
 const struct cluster_member *members_get_signer(const struct members *m,
                                                 const struct node_id *id);
@@ -50,11 +47,6 @@ ERR_RESULT enum err members_end_record(struct members *m, const struct key *key,
 /* Put a CHECKPOINT into effect at the next evaluation. ERR_NOMEM */
 ERR_RESULT enum err members_accept_record(struct members *m,
                                           struct member_record *r);
-
-/* ---- member_rules.c -----------------------------------------------------*/
-
-/* Compute the membership from the records, in O(n log n). */
-void member_rules_apply(struct members *m);
 
 /* Iterates over the records of one kind that have the same subject. */
 struct member_scan {
@@ -74,19 +66,10 @@ struct member_scan member_scan_epoch(const struct members *m,
 struct member_record *member_scan_next(struct member_scan *s);
 
 /* Find the checkpoint entry of `id` with the highest epoch up to `max_epoch`. */
-bool member_rules_find_ended(const struct members *m, const struct node_id *id,
-                             uint32_t max_epoch, struct member_ended *out);
-/* Describe the latest ended membership of `id`, from REMOVEs and checkpoints. Sets `epoch` to 0
- * if there is none. Does not set `is_ephemeral`. */
-struct member_ended member_rules_last_ending(const struct members *m,
-                                             const struct node_id *id);
-/* True if an accepted checkpoint replaces this record. */
-bool member_rules_is_covered(const struct members *m,
-                             const struct member_record *r);
-bool member_rules_is_founding(const struct members *m,
-                              const struct member_record *add);
+bool members_find_ended(const struct members *m, const struct node_id *id,
+                        uint32_t max_epoch, struct member_ended *out);
 
 /* Extend `is_marked` from the marked ADDs to all ADDs on their chains to the founder. A chain may
  * pass through nodes that were removed long ago. Unless `must_count` is true, it may also pass
  * through cancelled ADDs. */
-void member_rules_mark_chains(struct members *m, bool must_count);
+void members_mark_chains(struct members *m, bool must_count);
