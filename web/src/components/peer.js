@@ -6,6 +6,7 @@ import {
 import { advice } from '../lib/health.js';
 import { call } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
+import { machines } from '../state/machines.js';
 import { now } from '../state/node.js';
 import { complain, go, route, say, units } from '../state/page.js';
 import { loadPeerNow, loadPeers, peerProblem, shownPeer, withNames } from '../state/peers.js';
@@ -30,10 +31,13 @@ export const peerStates = {
 /** @type {Partial<Record<Rest.PeerState, string>>} */
 const peerTones = { connected: 'good', connecting: 'busy', failed: 'bad' };
 
-/** @param {PeerProps} props */
-export const PeerState = ({ peer }) => (peer.banned
-  ? html`<span class="state bad">Banned</span>`
-  : html`<span class=${`state ${peerTones[peer.state] ?? ''}`}>${peerStates[peer.state] ?? peer.state}</span>`);
+/** In a large cluster, most members are online without a link. @param {PeerProps} props */
+export function PeerState({ peer }) {
+  if (peer.banned) return html`<span class="state bad">Banned</span>`;
+  if (peer.state === 'disconnected' && machines.value?.some((m) => m.id === peer.id && m.connected))
+    return html`<span class="state good">Online</span>`;
+  return html`<span class=${`state ${peerTones[peer.state] ?? ''}`}>${peerStates[peer.state] ?? peer.state}</span>`;
+}
 
 // ---- actions ----------------------------------------------------------------
 
