@@ -319,7 +319,14 @@ static void on_round_time(struct timer *t, void *arg)
         partners_round(d->at[i]);
         value_index_drop(&d->at[i]->values);
     }
+    members_round(d);
     purge_soon(d);
+}
+
+static void on_sweep_time(struct timer *t, void *arg)
+{
+    (void)t;
+    partners_sweep(arg);
 }
 
 static void on_purge_time(struct timer *t, void *arg)
@@ -505,6 +512,8 @@ enum err docs_new(const struct docs_config *cfg, struct docs **out,
     if (e == ERR_OK)
         e = timer_new(cfg->loop, on_round_time, d, &d->rounds);
     if (e == ERR_OK)
+        e = timer_new(cfg->loop, on_sweep_time, d, &d->sweep);
+    if (e == ERR_OK)
         e = timer_new(cfg->loop, on_purge_time, d, &d->purges);
     if (e == ERR_OK)
         e = timer_new(cfg->loop, on_clock_time, d, &d->clock_looks);
@@ -533,6 +542,7 @@ void docs_free(struct docs *d)
     timer_free(d->alarm);
     timer_free(d->rounds);
     timer_free(d->purges);
+    timer_free(d->sweep);
     timer_free(d->clock_looks);
     while (d->len > 0) {
         struct doc *doc = d->at[d->len - 1];
@@ -557,10 +567,21 @@ static void on_accept(struct conn *c, void *arg)
     partners_accept(arg, c);
 }
 
+static void on_accept_streams(struct conn *c, void *arg)
+{
+    partners_accept_streams(arg, c);
+}
+
 struct quic_protocol docs_protocol(struct docs *d)
 {
     return (struct quic_protocol){
         .alpn = SYNC_ALPN, .accept = on_accept, .arg = d};
+}
+
+struct quic_protocol docs_streams_protocol(struct docs *d)
+{
+    return (struct quic_protocol){
+        .alpn = SYNC_STREAMS_ALPN, .accept = on_accept_streams, .arg = d};
 }
 
 void docs_attach(struct docs *d, struct quic *q)

@@ -111,6 +111,8 @@ ERR_RESULT enum err docs_new(const struct docs_config *cfg, struct docs **out,
 
 /* What to put into quic_config.protocols. */
 struct quic_protocol docs_protocol(struct docs *d);
+/* The same for many syncs on one connection. Optional: peers fall back to the former. */
+struct quic_protocol docs_streams_protocol(struct docs *d);
 
 /* Set the endpoint to dial with. NULL, before the endpoint is closed: none.
  * Documents can be read and written without one. */

@@ -70,6 +70,8 @@ struct docs {
     struct timer *clock_looks;
     struct timer *rounds;
     struct timer *purges;
+    struct timer *
+        sweep; /* runs while this node has a dialled SYNC_STREAMS_ALPN connection */
     struct timer *alarm; /* runs while a document has something to do later */
     size_t alive;        /* documents, also deleted ones, and calls of make.c:
                             docs_free() waits for them */
@@ -167,6 +169,14 @@ void members_find_public(struct docs *d);
 
 /* All connected members have this document. */
 void members_add_to(struct doc *doc);
+
+/* Set the gossip role of a document, after doc.shared has changed or its topic was joined. */
+void members_set_role(struct doc *doc);
+/* A neighbour of this document came or went. The cluster's other documents follow. */
+void members_neighbor(struct doc *doc, const struct node_id *id, bool is_up);
+/* Sync the cluster's documents with a random connected member. That member need not be a
+ * neighbour, so entries also pass between the parts of a divided swarm. */
+void members_round(struct docs *d);
 
 /* Ask docs_config.may_access. `remote` is NULL if the address was checked before. For
  * `is_chosen` see struct doc_access. */

@@ -247,6 +247,7 @@ static void on_neighbor(struct gossip_topic *t, const struct node_id *peer,
 
     (void)t;
     partners_neighbor(doc, peer, is_up);
+    members_neighbor(doc, peer, is_up);
     docs_notify(doc->docs, &e);
 }
 
@@ -308,6 +309,7 @@ void live_open(struct doc *doc)
     if (e != ERR_OK)
         log_warn(LOG_DOCS, "cannot start live updates for document %s: %s",
                  doc->row.name, err_text(e));
+    members_set_role(doc);
 }
 
 void live_check_access(struct doc *doc)

@@ -7,20 +7,13 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/rng.h"
 #include "crypto/cluster.h"
 #include "documents/documents_int.h"
 #include "documents/read.h"
+#include "gossip/gossip.h"
 
 /* ---- connected members -------------------------------------------------*/
-
-void members_add_to(struct doc *doc)
-{
-    const struct node_addr *at;
-    size_t it = 0;
-
-    while ((at = map_next(&doc->docs->members, &it, NULL)) != NULL)
-        live_add_peer(doc, at);
-}
 
 static bool is_public(const struct docs *d, const struct node_id *doc)
 {
@@ -28,6 +21,79 @@ static bool is_public(const struct docs *d, const struct node_id *doc)
         if (node_id_equal(&d->public_ids[i], doc))
             return true;
     return false;
+}
+
+/* The first document of the cluster chooses the gossip neighbours for all of them. */
+static bool is_leader(const struct doc *doc)
+{
+    return doc->shared != NULL &&
+           strcmp(doc->shared, doc->docs->cfg.shared[0].name) == 0;
+}
+
+void members_set_role(struct doc *doc)
+{
+    enum gossip_role role = GOSSIP_OPEN;
+
+    /* A public document that is not shared remains from the time before this node joined its
+     * cluster. Two neighbours are enough for it. */
+    if (is_leader(doc))
+        role = GOSSIP_LEADER;
+    else if (doc->shared != NULL || is_public(doc->docs, &doc->row.id))
+        role = GOSSIP_FOLLOWER;
+    if (doc->live.topic != NULL)
+        gossip_set_role(doc->live.topic, role);
+}
+
+static bool is_leader_neighbor(const struct docs *d, const struct node_id *id)
+{
+    const struct doc *leader = docs_shared(d, d->cfg.shared[0].name);
+    const struct partner *p =
+        leader != NULL ? map_get(&leader->partners.by_id, id) : NULL;
+
+    return p != NULL && p->is_neighbor;
+}
+
+static void add_member(struct doc *doc, const struct node_addr *peer)
+{
+    live_add_peer(doc, peer);
+    if (doc->shared != NULL && doc->live.topic != NULL &&
+        is_leader_neighbor(doc->docs, &peer->id))
+        gossip_prefer(doc->live.topic, &peer->id, true);
+}
+
+void members_add_to(struct doc *doc)
+{
+    const struct node_addr *at;
+    size_t it = 0;
+
+    while ((at = map_next(&doc->docs->members, &it, NULL)) != NULL)
+        add_member(doc, at);
+}
+
+void members_neighbor(struct doc *doc, const struct node_id *id, bool is_up)
+{
+    struct docs *d = doc->docs;
+
+    /* A non-member with a ticket for the leader must not learn the ids of the others. */
+    if (!is_leader(doc) || (is_up && map_get(&d->members, id) == NULL))
+        return;
+    for (size_t i = 0; i < d->len; i++)
+        if (d->at[i]->shared != NULL && d->at[i]->live.topic != NULL)
+            gossip_prefer(d->at[i]->live.topic, id, is_up);
+}
+
+void members_round(struct docs *d)
+{
+    const struct node_addr *at, *chosen = NULL;
+    size_t it = 0;
+    uint64_t n = 0;
+
+    while ((at = map_next(&d->members, &it, NULL)) != NULL)
+        if (rng_below(++n) == 0)
+            chosen = at;
+    for (size_t i = 0; i < d->len && chosen != NULL; i++)
+        if (d->at[i]->shared != NULL)
+            partners_sync(d->at[i], &chosen->id);
 }
 
 static bool may_access(const struct doc *doc, struct doc_access a)
@@ -96,7 +162,10 @@ static void add_to_docs(struct docs *d, const struct node_addr *peer)
         struct partner *p = map_get(&doc->partners.by_id, &peer->id);
 
         if (doc->shared != NULL || p != NULL)
-            live_add_peer(doc, peer);
+            add_member(doc, peer);
+        /* It may have been upgraded. */
+        if (p != NULL)
+            p->lacks_streams = false;
         /* Its entries arrived before its proof of membership. */
         if (p != NULL && p->was_denied) {
             p->was_denied = false;
@@ -110,6 +179,9 @@ void docs_member(struct docs *d, const struct node_addr *peer, bool is_there)
     struct node_addr *at = map_get(&d->members, &peer->id);
 
     if (!is_there) {
+        for (size_t i = 0; i < d->len && at != NULL; i++)
+            if (d->at[i]->shared != NULL && d->at[i]->live.topic != NULL)
+                gossip_remove_peer(d->at[i]->live.topic, &peer->id);
         map_remove(&d->members, &peer->id);
         free(at);
         return;
@@ -348,8 +420,10 @@ static void on_made(enum err e, struct doc *doc, bool is_new,
         return;
     }
     doc->shared = x->docs->cfg.shared[x->next].name;
-    if (!is_new)
+    if (!is_new) {
+        members_set_role(doc);
         members_add_to(doc);
+    }
     if (!x->takes_along || x->from == NULL) {
         go_on(x, ERR_OK);
         return;
@@ -390,6 +464,7 @@ static void on_renamed(enum err e, struct doc *doc, bool is_new,
         return;
     }
     doc->shared = NULL;
+    members_set_role(doc);
     make_new(x);
 }
 
@@ -442,6 +517,7 @@ static void change_next(struct docs_change *x)
     } else {
         doc_set_key(doc, &key);
         doc->shared = d->cfg.shared[x->next].name;
+        members_set_role(doc);
         go_on(x, ERR_OK);
     }
     key_wipe(&key);

@@ -20,6 +20,10 @@
 #define RETRY_FIRST_MS 500
 #define RETRY_MAX_MS 60000
 
+/* Two members that become neighbours need only one sync. The higher id waits this long, and
+ * dials only if no sync has begun in the meantime. */
+#define SECOND_SYNC_MS 1000
+
 /* After so many syncs in a row that brought nothing there is a pause. The count
  * starts again when none ended within IDLE_COUNTED_MS. */
 #define IDLE_SYNCS 4
@@ -520,10 +524,16 @@ void partners_neighbor(struct doc *doc, const struct node_id *id, bool is_up)
         doc->docs->stats.neighbors--;
     p->is_neighbor = is_up;
     p->retry_ms = 0;
-    if (is_up)
+    if (!is_up) {
+        if (purge_is_removed(doc->docs, id))
+            purge_soon(doc->docs);
+    } else if (doc->shared != NULL && p->out == NULL && p->in == NULL &&
+               node_id_compare(&doc->docs->cfg.self, id) > 0) {
+        p->retry_ms = loop_now_ms(doc->docs->cfg.loop) + SECOND_SYNC_MS;
+        docs_wake(doc->docs);
+    } else {
         request_news_sync(p);
-    else if (purge_is_removed(doc->docs, id))
-        purge_soon(doc->docs);
+    }
 }
 
 void partners_lag(struct doc *doc, const struct node_id *id, uint64_t lag_us)

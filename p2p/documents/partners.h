@@ -15,7 +15,8 @@
  *     entries were written without a new date    all neighbours
  *     a sync with a neighbour failed             it, after 0.5 s up to a minute
  *     for 35 s after a deletion                  neighbours outside the cluster
- *     every 5 minutes                            a random neighbour
+ *     every 5 minutes                            a random neighbour; for the documents
+ *                                                of the cluster also a random member
  *
  * Nodes are known from tickets, the topic and the store; for the documents of
  * the cluster also from members.c.
@@ -112,6 +113,10 @@ size_t partners_list(const struct doc *doc, struct node_addr *out, size_t max);
 
 /* A peer connected with SYNC_ALPN. */
 void partners_accept(struct docs *d, struct conn *c);
+/* A peer connected with SYNC_STREAMS_ALPN. */
+void partners_accept_streams(struct docs *d, struct conn *c);
+/* Close the connections of SYNC_STREAMS_ALPN that this node has dialled and no longer uses. */
+void partners_sweep(struct docs *d);
 /* Start syncs that wait, as many as max_syncs allows. */
 void partners_turn(struct docs *d);
 
@@ -129,9 +134,10 @@ struct partner {
     bool again;              /* sync once more after the running one */
     bool may_have_news;      /* the same, unless there is a pause */
     bool is_neighbor;
-    bool is_origin;    /* named by a ticket with which this node has joined */
-    bool is_requested; /* named by a caller of doc_sync() that still waits */
-    bool was_denied;   /* its entries were refused: members_may_write() */
+    bool is_origin;     /* named by a ticket with which this node has joined */
+    bool is_requested;  /* named by a caller of doc_sync() that still waits */
+    bool was_denied;    /* its entries were refused: members_may_write() */
+    bool lacks_streams; /* it refused SYNC_STREAMS_ALPN */
     struct backoff backoff;
     uint64_t retry_ms;    /* loop's time; 0: not planned */
     uint64_t begun_at;    /* partners.changes when the last sync began */

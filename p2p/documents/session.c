@@ -5,13 +5,15 @@
  *     -> session_read: answer from the store -> send_answer -> ...
  *     no answer needed: FIN -> both directions ended -> linger() -> ended
  *
- * Any error closes the connection. Everything asynchronous holds the session:
+ * Any error closes the connection, or only the stream if other syncs share the
+ * connection. Everything asynchronous holds the session:
  * the stream, the connection, parcels and steps. The user is notified when the
  * last of them has returned. */
 #include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "base/loop.h"
@@ -126,6 +128,26 @@ void session_check_end(struct session *s)
     free_session(s);
 }
 
+/* The connection is shared, and stays open. May free `s`. */
+static void release_conn(struct session *s)
+{
+    conn_set_probe(s->conn, 0);
+    conn_unref(s->conn);
+    s->conn = NULL;
+    session_check_end(s);
+}
+
+/* The peer may be gone, so the session does not wait for the end of the stream. It ends
+ * in on_timer(), because `ended` must not run inside a call. */
+static void abort_stream(struct session *s)
+{
+    stream_reset(s->stream, CODE_FAILED);
+    stream_stop(s->stream, CODE_FAILED);
+    stream_set_ops(s->stream, NULL, NULL);
+    s->stream = NULL;
+    timer_start(s->timer, 0);
+}
+
 void session_fail(struct session *s, enum err e, const char *fmt, ...)
 {
     va_list ap;
@@ -137,7 +159,9 @@ void session_fail(struct session *s, enum err e, const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(s->result.error, sizeof s->result.error, fmt, ap);
     va_end(ap);
-    if (s->conn != NULL)
+    if (s->shares_conn && s->stream != NULL)
+        abort_stream(s);
+    else if (!s->shares_conn && s->conn != NULL)
         conn_close(s->conn, CODE_FAILED, s->result.error);
 }
 
@@ -202,6 +226,9 @@ static void send_frame(struct session *s, struct frame *f)
 
     s->has_begun = true;
     s->turn = TURN_PEER;
+    /* Another sync may have ended, and switched the probes off. */
+    if (s->shares_conn && s->conn != NULL)
+        conn_set_probe(s->conn, PROBE_MS);
     s->result.bytes_tx += len + f->body.len;
     if (s->stream != NULL)
         e = stream_send_copy(s->stream, head, len);
@@ -641,9 +668,16 @@ static void on_stream_closed(struct stream *stream, enum err err, void *arg)
     struct session *s = arg;
 
     (void)stream;
-    (void)err;
     s->stream = NULL;
-    finish_stream(s);
+    if (!s->shares_conn) {
+        finish_stream(s);
+        return;
+    }
+    if (s->turn != TURN_NOBODY || !s->peer_ended)
+        session_fail(s, err == ERR_TIMEOUT ? ERR_TIMEOUT : ERR_CLOSED,
+                     "the connection ended: %s", err_text(err));
+    s->is_decided = true;
+    release_conn(s);
 }
 
 static const struct stream_ops stream_ops = {.data = on_data,
@@ -661,6 +695,16 @@ static void on_timer(struct timer *t, void *arg)
     uint64_t now = loop_now_ms(s->cfg.loop);
 
     (void)t;
+    if (s->shares_conn && s->stream == NULL) {
+        if (s->conn != NULL)
+            release_conn(s);
+        return;
+    }
+    /* A refusal is decided, but the peer has not finished its side of the stream. */
+    if (s->shares_conn && s->is_decided) {
+        abort_stream(s);
+        return;
+    }
     if (unsent != s->unsent || s->checking + s->storing > 0 || s->is_reading)
         s->progress_ms = now;
     s->unsent = unsent;
@@ -698,6 +742,7 @@ static enum err new_session(const struct session_config *cfg, struct conn *c,
     }
     s->cfg = *cfg;
     s->conn = conn_ref(c);
+    s->shares_conn = strcmp(conn_alpn(c), SYNC_STREAMS_ALPN) == 0;
     s->peer = *conn_peer(c);
     s->started_ms = s->progress_ms = loop_now_ms(cfg->loop);
     s->result.refusal = SYNC_ACCEPTED;
@@ -710,7 +755,8 @@ static enum err new_session(const struct session_config *cfg, struct conn *c,
 
 static void begin_session(struct session *s)
 {
-    conn_set_ops(s->conn, &conn_ops, s);
+    if (!s->shares_conn)
+        conn_set_ops(s->conn, &conn_ops, s);
     conn_set_probe(s->conn, PROBE_MS);
     timer_start_repeat(s->timer, s->cfg.stall_ms / 8 + 1);
 }
@@ -750,6 +796,17 @@ enum err session_accept(const struct session_config *cfg, struct conn *c,
     begin_session(s);
     *out = s;
     return ERR_OK;
+}
+
+enum err session_accept_stream(const struct session_config *cfg,
+                               struct stream *stream, struct session **out)
+{
+    struct conn *c = stream_conn(stream);
+    enum err e = session_accept(cfg, c, out);
+
+    if (e == ERR_OK)
+        on_stream(c, stream, *out);
+    return e;
 }
 
 void session_cancel(struct session *s)

@@ -26,9 +26,12 @@ struct conn;
 struct loop;
 struct session;
 struct store;
+struct stream;
 struct workers;
 
 #define SYNC_ALPN "/iroh-sync/1"
+/* The same messages, but each stream of a connection is a sync of its own. */
+#define SYNC_STREAMS_ALPN "/firn/sync/1"
 
 /* Does the sender of an entry hold its content? The numbers are on the wire. */
 enum content_status { CONTENT_COMPLETE, CONTENT_INCOMPLETE, CONTENT_MISSING };
@@ -112,7 +115,8 @@ void session_config_defaults(struct session_config *cfg);
 
 /* Sync this document with the peer of `c`, a connection of SYNC_ALPN by
  * quic_dial_fresh(). The session takes its own reference and closes it at the
- * end. On an error `ended` does not run: ERR_NOMEM, ERR_CLOSED, ERR_AGAIN (the
+ * end. A connection of SYNC_STREAMS_ALPN stays open, and keeps its callbacks.
+ * On an error `ended` does not run: ERR_NOMEM, ERR_CLOSED, ERR_AGAIN (the
  * peer allows no stream), ERR_INVALID (a setting). */
 ERR_RESULT enum err session_dial(const struct session_config *cfg,
                                  struct conn *c, int64_t doc,
@@ -122,6 +126,12 @@ ERR_RESULT enum err session_dial(const struct session_config *cfg,
 /* The same for a peer that has connected; from quic_protocol.accept. */
 ERR_RESULT enum err session_accept(const struct session_config *cfg,
                                    struct conn *c, struct session **out);
+
+/* The same for a stream that the peer has opened on a connection of
+ * SYNC_STREAMS_ALPN; from conn_ops.stream. */
+ERR_RESULT enum err session_accept_stream(const struct session_config *cfg,
+                                          struct stream *stream,
+                                          struct session **out);
 
 /* Stop: `ended` runs with ERR_CANCELLED. */
 void session_cancel(struct session *s);

@@ -74,6 +74,7 @@ struct ahead {
 struct session {
     struct session_config cfg;
     struct conn *conn; /* NULL: closed, or handed to linger() */
+    bool shares_conn;  /* SYNC_STREAMS_ALPN: the sync ends with its stream */
     struct node_id peer;
     struct stream *stream; /* NULL: not open yet, or closed */
     struct timer *timer;
@@ -109,7 +110,7 @@ struct session {
 
 /* ---- session.c ---------------------------------------------------------*/
 
-/* End with an error and close the connection. Only the first call counts. */
+/* End with an error and close the connection, or the stream of a shared one. Only the first call counts. */
 void session_fail(struct session *s, enum err e, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 /* To be called after every asynchronous call has returned: ends and frees `s`

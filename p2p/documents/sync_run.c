@@ -1,19 +1,25 @@
 /* One sync with a partner, from the dial or the peer's connection to its end;
  * and the callers that wait for it.
  *
- *     partner_dial -> quic_dial_fresh -> session_dial ──────────> on_ended
+ *     partner_dial -> dial_peer -> session_dial ────────────────> on_ended
  *     partners_accept -> session_accept -> on_asked: which document -> on_ended
+ *
+ * The documents of the cluster have the same partners and often sync at the same time, so
+ * their syncs share one connection to each partner (SYNC_STREAMS_ALPN). A peer that refuses that
+ * protocol gets one connection for each sync.
  *
  * Every run ends in end_run(), also when the dial fails. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/log.h"
 #include "documents/documents_int.h"
 #include "quic/conn.h"
 
 #define DIAL_SILENT_MS 1000 /* then a dial counts as unanswered */
+#define UNUSED_MS 5000      /* then a shared connection is closed */
 
 struct sync_run {
     struct docs *docs;
@@ -21,6 +27,7 @@ struct sync_run {
     struct dial *dial;
     struct session *session;
     bool is_out;
+    bool shares_conn;  /* it has dialled SYNC_STREAMS_ALPN */
     bool is_chosen;    /* see struct doc_access */
     uint64_t begun_ms; /* loop's time */
 };
@@ -85,6 +92,7 @@ static void begin_run(struct sync_run *run, struct partner *p)
     run->begun_ms = loop_now_ms(run->docs->cfg.loop);
     p->begun_at = p->doc->partners.changes;
     p->may_have_news = false;
+    p->retry_ms = 0;
     *(run->is_out ? &p->out : &p->in) = run;
     run->docs->syncing++;
     doc_hold(p->doc);
@@ -201,6 +209,52 @@ static void configure(struct sync_run *run, struct session_config *cfg)
     cfg->arg = run;
 }
 
+/* ---- shared connections ------------------------------------------------*/
+
+static void on_sync_stream(struct conn *c, struct stream *stream, void *arg)
+{
+    struct sync_run *run;
+    struct session_config cfg;
+
+    /* Only the side that has dialled begins syncs; QUIC resets other streams. */
+    run = conn_was_dialled(c) ? NULL : calloc(1, sizeof *run);
+    if (run == NULL)
+        return;
+    run->docs = arg;
+    configure(run, &cfg);
+    if (session_accept_stream(&cfg, stream, &run->session) != ERR_OK)
+        free(run);
+}
+
+static const struct conn_ops shared_conn_ops = {.stream = on_sync_stream};
+
+void partners_accept_streams(struct docs *d, struct conn *c)
+{
+    conn_set_ops(c, &shared_conn_ops, d);
+}
+
+static void sweep_soon(struct docs *d)
+{
+    if (!d->is_closing && !timer_is_active(d->sweep))
+        timer_start(d->sweep, UNUSED_MS);
+}
+
+static void close_if_unused(struct conn *c, void *arg)
+{
+    if (!conn_was_dialled(c) || strcmp(conn_alpn(c), SYNC_STREAMS_ALPN) != 0)
+        return;
+    if (conn_unused_ms(c) >= UNUSED_MS)
+        conn_close(c, 0, "");
+    else
+        sweep_soon(arg);
+}
+
+void partners_sweep(struct docs *d)
+{
+    if (d->quic != NULL)
+        quic_each_conn(d->quic, close_if_unused, d);
+}
+
 /* ---- dialling ----------------------------------------------------------*/
 
 static void fail_dial(struct sync_run *run, enum err e, const char *text)
@@ -213,6 +267,8 @@ static void fail_dial(struct sync_run *run, enum err e, const char *text)
     fail_run(run, e, text);
 }
 
+static enum err dial_peer(struct sync_run *run);
+
 static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
                        void *arg)
 {
@@ -222,11 +278,23 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
     struct addr remote;
 
     run->dial = NULL;
+    if (e == ERR_REFUSED && run->shares_conn && !doc->is_gone) {
+        run->partner->lacks_streams = true;
+        e = dial_peer(run);
+        if (e != ERR_OK)
+            fail_dial(run, e, NULL);
+        return;
+    }
+    if (e == ERR_OK && run->shares_conn) {
+        conn_set_ops(c, &shared_conn_ops, run->docs);
+        sweep_soon(run->docs);
+    }
     if (e == ERR_OK) {
         /* A sync gives the peer our entries, whichever side has dialled. */
         conn_remote(c, &remote);
         if (!members_may_read(doc, conn_peer(c), &remote, run->is_chosen)) {
-            conn_close(c, 0, "");
+            if (!run->shares_conn)
+                conn_close(c, 0, "");
             conn_unref(c);
             fail_run(run, ERR_REFUSED, "the peer may not read this document");
             return;
@@ -246,11 +314,19 @@ static enum err dial_peer(struct sync_run *run)
     struct docs *d = run->docs;
     struct node_addr at;
 
+    if (d->quic == NULL)
+        return ERR_CLOSED;
     node_addr_init(&at, &p->id);
     partners_find_addrs(p->doc, &at);
     docs_find_addrs(d, &at);
     if (at.len == 0)
         return ERR_UNREACHABLE;
+    /* A caller that waits gets a new connection, because the peer may have restarted. */
+    run->shares_conn =
+        p->doc->shared != NULL && !p->lacks_streams && list_is_empty(&p->waits);
+    if (run->shares_conn)
+        return quic_dial(d->quic, &p->id, at.addrs, at.len, SYNC_STREAMS_ALPN,
+                         d->cfg.dial_ms, on_dialled, run, &run->dial);
     return quic_dial_fresh(d->quic, &p->id, at.addrs, at.len, SYNC_ALPN,
                            d->cfg.dial_ms, on_dialled, run, &run->dial);
 }
@@ -273,7 +349,7 @@ void partner_dial(struct partner *p)
     run->is_chosen =
         p->is_requested || (p->is_origin && p->doc->shared == NULL);
     begin_run(run, p);
-    e = d->quic != NULL ? dial_peer(run) : ERR_CLOSED;
+    e = dial_peer(run);
     if (e != ERR_OK)
         fail_dial(run, e,
                   e == ERR_UNREACHABLE ? "the peer has no known address"

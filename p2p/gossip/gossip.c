@@ -352,6 +352,32 @@ enum err gossip_add_peer(struct gossip_topic *t, const struct node_addr *peer)
     return err;
 }
 
+void gossip_remove_peer(struct gossip_topic *t, const struct node_id *peer)
+{
+    topic_step(t, &(struct topic_event){.kind = TOPIC_REMOVE, .peer = peer});
+}
+
+void gossip_set_role(struct gossip_topic *t, enum gossip_role role)
+{
+    static const enum views_role roles[] = {[GOSSIP_OPEN] = VIEWS_OPEN,
+                                            [GOSSIP_LEADER] = VIEWS_LEADING,
+                                            [GOSSIP_FOLLOWER] =
+                                                VIEWS_FOLLOWING};
+
+    views_set_role(&t->core.views, roles[role]);
+    set_timer(t);
+}
+
+void gossip_prefer(struct gossip_topic *t, const struct node_id *peer,
+                   bool is_preferred)
+{
+    struct topic_event e = {
+        .kind = TOPIC_PREFER, .peer = peer, .is_preferred = is_preferred};
+
+    if (t->core.views.role == VIEWS_FOLLOWING)
+        topic_step(t, &e);
+}
+
 void gossip_forget_peers(struct gossip_topic *t,
                          bool (*is_gone)(const struct node_id *peer, void *arg),
                          void *arg)

@@ -111,6 +111,23 @@ ERR_RESULT enum err gossip_join(struct gossip *g,
 ERR_RESULT enum err gossip_add_peer(struct gossip_topic *t,
                                     const struct node_addr *peer);
 
+/* Undo gossip_add_peer(). The peer stays a neighbour if it is one. */
+void gossip_remove_peer(struct gossip_topic *t, const struct node_id *peer);
+
+/* Topics with the same peers can have the same neighbours, and so share their connections. The
+ * user adds the peers to all of these topics, makes one of them the leader, and calls
+ * gossip_prefer() on the followers whenever the neighbours of the leader change. */
+enum gossip_role {
+    GOSSIP_OPEN, /* the default: find peers through other peers */
+    GOSSIP_LEADER,
+    GOSSIP_FOLLOWER
+};
+void gossip_set_role(struct gossip_topic *t, enum gossip_role role);
+/* Make the peer a neighbour of a follower, or dismiss a peer that was preferred. The peer
+ * learns the topic's id. No effect in other roles. */
+void gossip_prefer(struct gossip_topic *t, const struct node_id *peer,
+                   bool is_preferred);
+
 /* Forget the peers for which `is_gone` is true, except neighbours. `is_gone` must not call
  * gossip functions. */
 void gossip_forget_peers(struct gossip_topic *t,

@@ -75,6 +75,12 @@ void topic_core_step(struct topic_core *c, uint64_t now_ms,
     case TOPIC_ADD:
         views_add(&c->views, now_ms, e->peer, acts);
         break;
+    case TOPIC_REMOVE:
+        views_remove(&c->views, now_ms, e->peer, acts);
+        break;
+    case TOPIC_PREFER:
+        views_prefer(&c->views, now_ms, e->peer, e->is_preferred, acts);
+        break;
     case TOPIC_FORGET:
         views_forget(&c->views, now_ms, e->peer, acts);
         break;

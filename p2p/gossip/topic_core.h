@@ -30,6 +30,8 @@ enum topic_event_kind {
     TOPIC_ONLINE,    /* the endpoint is open */
     TOPIC_OFFLINE,   /* it is closed, and so are all connections */
     TOPIC_ADD,       /* `peer`: given by the user */
+    TOPIC_REMOVE,    /* `peer`: views_remove() */
+    TOPIC_PREFER,    /* `peer`, `is_preferred`: views_prefer() */
     TOPIC_FORGET,    /* `peer`: views_forget() */
     TOPIC_CONNECTED, /* `peer`: the connection to a held peer is open */
     TOPIC_LOST,      /* `peer`: it ended or could not be opened; `is_orderly`:
@@ -44,6 +46,7 @@ struct topic_event {
     enum topic_event_kind kind;
     const struct node_id *peer;
     bool is_orderly;
+    bool is_preferred;
     const struct topic_msg *msg;
     enum plumtree_worth worth; /* from plumtree_weigh() */
 };

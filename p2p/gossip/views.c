@@ -351,18 +351,88 @@ static struct member *pick_ready(struct views_step *s, enum member_state state)
     return found;
 }
 
+static bool lacks_neighbors(const struct views *v)
+{
+    static const size_t spare[] = {[VIEWS_OPEN] = 0,
+                                   [VIEWS_LEADING] = 1,
+                                   [VIEWS_FOLLOWING] = VIEWS_ACTIVE - 2};
+
+    return count_free(v) > spare[v->role];
+}
+
+/* How much a leading or following topic wants to ask this member; 0: not at all. */
+static int rank_candidate(const struct views *v, const struct member *m)
+{
+    if ((m->state != MEMBER_PASSIVE && m->state != MEMBER_KNOWN) ||
+        count_free(v) == 0 || !can_ask(v))
+        return 0;
+    if (m->is_preferred)
+        return 3;
+    if (!lacks_neighbors(v))
+        return 0;
+    if (m->is_given)
+        return 2;
+    return m->state == MEMBER_PASSIVE || v->count[MEMBER_ACTIVE] == 0;
+}
+
+/* A random one among the best candidates that may be asked now; NULL: none. */
+static struct member *pick_candidate(struct views_step *s)
+{
+    struct member *found = NULL;
+    uint64_t seen = 0;
+    int best = 1;
+
+    for (size_t i = 0; i < VIEWS_MAX; i++) {
+        struct member *m = &s->v->at[i];
+        int rank = rank_candidate(s->v, m);
+
+        if (rank < best || ready_ms(s->v, m) > s->now_ms)
+            continue;
+        seen = rank > best ? 1 : seen + 1;
+        best = rank;
+        if (random_below(s->v, seen) == 0)
+            found = m;
+    }
+    return found;
+}
+
 /* Ask peers while places are free. */
 static void fill_places(struct views_step *s)
 {
     struct views *v = s->v;
     struct member *m;
 
+    if (v->role != VIEWS_OPEN) {
+        /* With high priority again, two peers could displace each other endlessly. */
+        while ((m = pick_candidate(s)) != NULL)
+            ask_neighbor(s, m, m->has_parted && v->count[MEMBER_ACTIVE] > 0);
+        return;
+    }
     while (count_free(v) > 0 && can_ask(v) &&
            (m = pick_ready(s, MEMBER_PASSIVE)) != NULL)
         ask_neighbor(s, m, v->count[MEMBER_ACTIVE] > 0);
     while (v->count[MEMBER_ACTIVE] == 0 && count_free(v) > 0 && can_ask(v) &&
            (m = pick_ready(s, MEMBER_KNOWN)) != NULL)
         ask_to_join(s, m);
+}
+
+/* The new peer may be in another part of a divided swarm. A leading topic therefore asks it
+ * even with enough neighbours: with high priority if it is a lost neighbour, and otherwise
+ * only for the spare place. */
+static void add_candidate(struct views_step *s, struct member *m)
+{
+    struct views *v = s->v;
+    bool was_lost = m->state == MEMBER_KNOWN && m->since != 0;
+
+    m->has_parted = false;
+    if (v->role == VIEWS_LEADING && can_ask(v) && was_lost)
+        ask_neighbor(s, m, false);
+    else if (v->role == VIEWS_LEADING && can_ask(v) && count_free(v) > 0 &&
+             v->refill_ms <= s->now_ms)
+        ask_neighbor(s, m, !lacks_neighbors(v));
+    else
+        member_move(s, m, v->is_online ? MEMBER_PASSIVE : MEMBER_KNOWN);
+    fill_places(s);
 }
 
 void views_add(struct views *v, uint64_t now_ms, const struct node_id *id,
@@ -379,10 +449,32 @@ void views_add(struct views *v, uint64_t now_ms, const struct node_id *id,
     m->at_ms = 0;
     m->is_full = false;
     backoff_reset(&m->retry);
-    if (count_free(v) > 0 && can_ask(v))
+    if (v->role != VIEWS_OPEN)
+        add_candidate(&s, m);
+    else if (count_free(v) > 0 && can_ask(v))
         ask_to_join(&s, m);
     else
         member_move(&s, m, v->is_online ? MEMBER_PASSIVE : MEMBER_KNOWN);
+}
+
+void views_remove(struct views *v, uint64_t now_ms, const struct node_id *id,
+                  struct topic_acts *acts)
+{
+    struct views_step s = {v, now_ms, acts, NULL};
+    struct member *m = member_find(v, id);
+
+    if (m == NULL)
+        return;
+    m->is_given = false;
+    if (m->state == MEMBER_KNOWN && m->since == 0)
+        clear_member(&s, m);
+}
+
+void views_set_role(struct views *v, enum views_role role)
+{
+    v->role = role;
+    for (size_t i = 0; i < VIEWS_MAX; i++)
+        v->at[i].is_preferred = false;
 }
 
 void views_forget(struct views *v, uint64_t now_ms, const struct node_id *id,
@@ -437,6 +529,7 @@ static void send_goodbye(struct views_step *s, const struct node_id *id,
 static void move_to_passive(struct views_step *s, struct member *m,
                             bool is_full)
 {
+    m->has_parted = true;
     m->is_full = is_full;
     m->at_ms = s->now_ms + (is_full ? FULL_MS : PAUSE_MS);
     member_move(s, m, MEMBER_PASSIVE);
@@ -470,6 +563,16 @@ static void dismiss_neighbor(struct views_step *s, struct member *m)
     move_to_passive(s, m, true);
 }
 
+static struct member *pick_displaced(struct views *v)
+{
+    struct member *m = member_pick(v, MEMBER_ACTIVE, NULL, NULL);
+
+    for (size_t i = 0; i < VIEWS_MAX && m->is_preferred; i++)
+        if (v->at[i].state == MEMBER_ACTIVE && !v->at[i].is_preferred)
+            m = &v->at[i];
+    return m;
+}
+
 /* Make it a neighbour. If all places are taken, another neighbour goes. */
 static void accept_neighbor(struct views_step *s, struct member *m)
 {
@@ -479,8 +582,9 @@ static void accept_neighbor(struct views_step *s, struct member *m)
      * peers replace each other again and again. */
     s->kept = &m->id;
     if (v->count[MEMBER_ACTIVE] == VIEWS_ACTIVE)
-        dismiss_neighbor(s, member_pick(v, MEMBER_ACTIVE, NULL, NULL));
+        dismiss_neighbor(s, pick_displaced(v));
     member_move(s, m, MEMBER_ACTIVE);
+    m->has_parted = false;
     backoff_reset(&m->retry);
     reset_refusals(v);
     if (count_free(v) > 0)
@@ -499,6 +603,25 @@ void views_drop(struct views *v, uint64_t now_ms, const struct node_id *id,
         return;
     dismiss_neighbor(&s, m);
     fill_places(&s);
+}
+
+void views_prefer(struct views *v, uint64_t now_ms, const struct node_id *id,
+                  bool is_preferred, struct topic_acts *acts)
+{
+    struct views_step s = {v, now_ms, acts, NULL};
+    struct member *m = is_preferred ? member_take(v, id) : member_find(v, id);
+
+    assert(v->role == VIEWS_FOLLOWING);
+    if (m == NULL || m->is_preferred == is_preferred)
+        return;
+    m->is_preferred = is_preferred;
+    if (!is_preferred) {
+        views_drop(v, now_ms, id, acts);
+    } else if (!is_held(m->state)) {
+        m->at_ms = 0;
+        m->is_full = m->has_parted = false;
+        ask_neighbor(&s, m, false);
+    }
 }
 
 /* The peer did not answer, or the connection was lost. */
@@ -783,8 +906,12 @@ static void look_for_lost(struct views_step *s)
 {
     struct member *m = pick_ready(s, MEMBER_KNOWN);
 
-    if (m != NULL && can_ask(s->v))
+    if (m == NULL || !can_ask(s->v))
+        return;
+    if (s->v->role == VIEWS_OPEN)
         ask_to_join(s, m);
+    else if (s->v->role == VIEWS_LEADING)
+        ask_neighbor(s, m, false);
 }
 
 static void on_shuffle_time(struct views_step *s)
@@ -796,7 +923,8 @@ static void on_shuffle_time(struct views_step *s)
     v->shuffle_ms = 0;
     if (v->count[MEMBER_ACTIVE] == 0)
         return;
-    if (v->shuffle_every_ms < SHUFFLE_MS || v->calm++ % CALM_PART == 0)
+    if ((v->role == VIEWS_OPEN || lacks_neighbors(v)) &&
+        (v->shuffle_every_ms < SHUFFLE_MS || v->calm++ % CALM_PART == 0))
         send_shuffle(s);
     if (v->shuffle_every_ms == SHUFFLE_MS)
         look_for_lost(s);
@@ -820,6 +948,8 @@ void views_tick(struct views *v, uint64_t now_ms, struct topic_acts *acts)
 /* Must the topic wake up for this member? */
 static bool has_time(const struct views *v, const struct member *m)
 {
+    if (v->role != VIEWS_OPEN && m->state != MEMBER_ASKED)
+        return rank_candidate(v, m) > 0;
     switch (m->state) {
     case MEMBER_ASKED:
         return true;

@@ -11,11 +11,25 @@
  * the topic has no neighbour, and one of them each minute, so that the parts of
  * a divided swarm find each other.
  *
+ * The topics of a cluster do not need random walks to find peers, because the
+ * user names the linked members: see enum views_role.
+ *
  * Thread: none of its own. */
 #pragma once
 
 #include "base/clock.h"
 #include "gossip/gossip_wire.h"
+
+/* How a topic looks for neighbours. All roles respond to requests in the same way. */
+enum views_role {
+    VIEWS_OPEN, /* HyParView: Join, and fill all places */
+    /* Ask by Neighbor with high priority, and leave one place free. A new node then costs a
+     * few connections, because a displaced neighbour rarely needs a replacement. */
+    VIEWS_LEADING,
+    /* Ask the preferred peers, which are the neighbours of another topic, so that the topics
+     * share their connections. Ask other peers only to have two neighbours. */
+    VIEWS_FOLLOWING
+};
 
 enum member_state {
     MEMBER_NONE, /* a free place */
@@ -30,6 +44,8 @@ struct member {
     struct node_id id;
     enum member_state state;
     bool is_given;      /* by the user: never forgotten */
+    bool is_preferred;  /* by the user: views_prefer() */
+    bool has_parted;    /* one side ended or refused the neighbourhood */
     bool is_full;       /* refused to be a neighbour, for want of room */
     uint64_t at_ms;     /* ASKED: deadline; else: not to be asked before */
     uint64_t answer_ms; /* a Neighbor that comes before is an answer to ours */
@@ -46,6 +62,7 @@ struct views {
     struct node_id self;
     const struct topic_data *own; /* what we say of ourselves; borrowed */
     uint64_t random;
+    enum views_role role;
     bool is_online;
     uint64_t shuffle_ms; /* the next one; 0: none */
     uint64_t shuffle_every_ms;
@@ -70,6 +87,18 @@ void views_online(struct views *v, uint64_t now_ms, bool is_online,
 /* The user names a peer. */
 void views_add(struct views *v, uint64_t now_ms, const struct node_id *id,
                struct topic_acts *acts);
+
+/* The user no longer names the peer, so it is forgotten when it fails. */
+void views_remove(struct views *v, uint64_t now_ms, const struct node_id *id,
+                  struct topic_acts *acts);
+
+/* No peer is preferred afterwards. The neighbours stay. */
+void views_set_role(struct views *v, enum views_role role);
+
+/* A preferred peer is asked at once, and is the last to be displaced. A neighbour that is no
+ * longer preferred is dismissed. Only for VIEWS_FOLLOWING. */
+void views_prefer(struct views *v, uint64_t now_ms, const struct node_id *id,
+                  bool is_preferred, struct topic_acts *acts);
 
 /* Forget a peer, unless it is a neighbour. */
 void views_forget(struct views *v, uint64_t now_ms, const struct node_id *id,

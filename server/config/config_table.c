@@ -325,7 +325,8 @@ const struct setting config_settings[] = {
         "docs.report_interval", docs_report_interval_ms, "1m", SECOND,
         24 * HOUR,
         "interval at which the node writes its status to the document "
-        "node-state; the node also writes its status after the status changes"),
+        "node-state. Above 15 members, the interval grows in proportion to the "
+        "cluster. The node also writes its status after the status changes"),
 
     BOOL("images.prefetch", images_prefetch, "false",
          "when a VM boots from an image on this node, prefetch the image that "

@@ -232,8 +232,8 @@ void node_close(struct node *n)
 
 /* ---- documents ----------------------------------------------------------*/
 
-_Static_assert(NODE_DOCS_PROTOCOLS == GOSSIP_PROTOCOLS + 1,
-               "those of gossip, and that of syncs");
+_Static_assert(NODE_DOCS_PROTOCOLS == GOSSIP_PROTOCOLS + 2,
+               "those of gossip, and those of syncs");
 
 static const char *const state_node_keys[] = {"@/", NULL};
 /* The entries of images stay when the node that added them is removed. */
@@ -339,6 +339,7 @@ void node_docs_protocols(struct node *n,
 {
     gossip_protocols(n->gossip, out);
     out[GOSSIP_PROTOCOLS] = docs_protocol(n->docs);
+    out[GOSSIP_PROTOCOLS + 1] = docs_streams_protocol(n->docs);
 }
 
 void node_docs_attach(struct node *n)

@@ -50,7 +50,7 @@ void node_docs_close(struct node *n);
 bool node_trusts_image_writers(const struct node *n);
 
 /* What to put into quic_config.protocols. */
-#define NODE_DOCS_PROTOCOLS 3
+#define NODE_DOCS_PROTOCOLS 4
 void node_docs_protocols(struct node *n,
                          struct quic_protocol out[static NODE_DOCS_PROTOCOLS]);
 
@@ -103,15 +103,17 @@ void node_repair_close(struct node *n);
 
 /* What this node says of itself in the document node-state, under the key
  * `ID/state`, for all nodes of the cluster to read: once in
- * docs.report_interval, and a moment after something in it has changed.
+ * node_report_interval_ms(), and a moment after something in it has changed.
  *
  * Thread: the loop. */
 
 /* Part of struct node; private to report.c. */
 struct node_report {
     struct timer *timer;
-    uint64_t facts;  /* what was last written, but for what always changes */
-    uint64_t due_ms; /* loop's time */
+    uint64_t facts; /* what was last written, but for what always changes */
+    size_t peers;   /* the counters that were last written */
+    uint64_t disk_free;
+    uint64_t written_ms; /* loop's time */
     bool is_writing;
     struct peers_task_state writes;
 };
@@ -119,6 +121,11 @@ struct node_report {
 /* After the documents are open. ERR_NOMEM */
 ERR_RESULT enum err node_report_open(struct node *n);
 void node_report_close(struct node *n);
+
+/* The time between the reports of an unchanged node. `setting_ms` is docs.report_interval.
+ * `has_released`: a member may judge the state of a node by the age of its report. */
+uint64_t node_report_interval_ms(uint64_t setting_ms, uint64_t members,
+                                 bool has_released);
 
 /* ---- ways through other nodes (relay.c) --------------------------------*/
 

@@ -1,4 +1,4 @@
-
+/* Writes this node's entry in the document node-state; see "its report" in node.h. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,6 +7,7 @@
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/escape.h"
+#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "documents/documents.h"
@@ -17,6 +18,16 @@
 #define FIRST_MS 200
 #define LOOK_MS 3000 /* has something changed? */
 #define TEXT_MAX 8192
+
+/* Every report costs each member two signature checks, a commit and a few datagrams. Above
+ * this number of members the interval grows, so that the cost for each member stays the same. */
+#define SMALL_CLUSTER 15
+
+/* Released versions show a node as silent when its report is three minutes old. */
+#define RELEASED_MAX_MS 150000
+
+/* A change of the free space by this part of the disk is reported. */
+#define DISK_PARTS 50
 
 /* One value on its way. */
 struct state_report {
@@ -51,11 +62,10 @@ static size_t connected(const struct node *n)
     return s.peers[PEER_CONNECTED];
 }
 
-/* A change of these facts is reported at once. */
-static enum err add_facts(struct buf *b, const struct node *n)
+static enum err add_facts(struct buf *b, const struct node *n, size_t peers)
 {
     enum err e = buf_printf(b, ",\"p2p\":\"%s\",\"peers_connected\":%zu",
-                            p2p_state_name(node_p2p_state(n)), connected(n));
+                            p2p_state_name(node_p2p_state(n)), peers);
 
     return e == ERR_OK ? add_addresses(b, n) : e;
 }
@@ -101,7 +111,7 @@ static enum err make_text(struct buf *b, const struct node *n)
     if (e == ERR_OK)
         e = add_ids(b, n);
     if (e == ERR_OK)
-        e = add_facts(b, n);
+        e = add_facts(b, n, connected(n));
     if (e == ERR_OK)
         e = add_store(b, n);
     return e == ERR_OK ? buf_printf(b, "}") : e;
@@ -164,9 +174,61 @@ static enum err write_report(struct node *n)
     return ERR_OK;
 }
 
+/* ---- the interval -------------------------------------------------------*/
+
+struct report_readers {
+    uint64_t count;
+    bool has_released; /* a node may run a version below FEATURE_LEVEL_FLEET */
+};
+
+/* Without a member list, the nodes that publish link records are counted. */
+static struct report_readers find_readers(const struct node *n)
+{
+    struct report_readers out = {0};
+    const struct records_entry *r;
+    struct record_links links;
+    size_t it = 0;
+
+    if (n->cluster.now != NULL) {
+        const struct members *m = n->cluster.now->members;
+
+        return (struct report_readers){members_len(m),
+                                       members_level(m) < FEATURE_LEVEL_FLEET};
+    }
+    while (n->peers != NULL &&
+           (r = records_next(core_records(peers_core(n->peers)), &it)) !=
+               NULL) {
+        if (r->key.kind != RECORD_LINKS ||
+            record_read_links(&r->record, &links) != ERR_OK)
+            continue;
+        out.count++;
+        out.has_released |= links.level < FEATURE_LEVEL_FLEET;
+    }
+    return out;
+}
+
+uint64_t node_report_interval_ms(uint64_t setting_ms, uint64_t members,
+                                 bool has_released)
+{
+    uint64_t ms = setting_ms * members / SMALL_CLUSTER;
+
+    if (has_released && ms > RELEASED_MAX_MS)
+        ms = RELEASED_MAX_MS;
+    return ms > setting_ms ? ms : setting_ms;
+}
+
+/* The least time between reports of changed counters. A joining node changes the counters of
+ * many members, so the pause grows to one second for each member. */
+static uint64_t counters_pause_ms(uint64_t members)
+{
+    return members < SMALL_CLUSTER ? members * members * 1000 / SMALL_CLUSTER
+                                   : members * 1000;
+}
+
 /* ---- the timer ----------------------------------------------------------*/
 
-/* The id of the document is included, because a new cluster has no report yet. */
+/* A change of these facts is reported at once. The id of the document is included, because
+ * a new cluster has no report yet. */
 static uint64_t hash_facts(const struct node *n)
 {
     const struct doc *doc = docs_shared(n->docs, NODE_DOC_STATE);
@@ -178,7 +240,7 @@ static uint64_t hash_facts(const struct node *n)
     buf_init(&b, TEXT_MAX);
     if (doc != NULL)
         doc_get_info(doc, &info);
-    if (add_facts(&b, n) == ERR_OK &&
+    if (add_facts(&b, n, 0) == ERR_OK &&
         buf_add(&b, info.id.b, sizeof info.id.b) == ERR_OK)
         hash_bytes(b.ptr, b.len, &h);
     buf_clear(&b);
@@ -186,19 +248,49 @@ static uint64_t hash_facts(const struct node *n)
     return out;
 }
 
+static bool have_counters_changed(const struct node *n,
+                                  const struct store_stats *s)
+{
+    const struct node_report *r = &n->report;
+    uint64_t change = s->disk_free > r->disk_free ? s->disk_free - r->disk_free
+                                                  : r->disk_free - s->disk_free;
+
+    return connected(n) != r->peers || change > s->disk_total / DISK_PARTS;
+}
+
+/* The cluster may have changed since the last report, so the interval is computed each time. */
+static bool is_report_due(const struct node *n, const struct store_stats *s)
+{
+    uint64_t setting_ms = n->config->docs_report_interval_ms;
+    uint64_t age_ms = loop_now_ms(n->loop) - n->report.written_ms;
+    bool has_changed = have_counters_changed(n, s);
+    struct report_readers readers;
+
+    if (!has_changed && age_ms < setting_ms)
+        return false;
+    readers = find_readers(n);
+    return (has_changed && age_ms >= counters_pause_ms(readers.count)) ||
+           age_ms >= node_report_interval_ms(setting_ms, readers.count,
+                                             readers.has_released);
+}
+
 static void on_look(struct timer *t, void *arg)
 {
     struct node *n = arg;
     struct node_report *r = &n->report;
-    uint64_t now = loop_now_ms(n->loop), facts = hash_facts(n);
+    uint64_t facts = hash_facts(n);
+    struct store_stats s;
     enum err e;
 
     timer_start(t, LOOK_MS);
+    store_get_stats(n->store, &s);
     if (r->is_writing || docs_is_changing(n->docs) ||
-        (facts == r->facts && now < r->due_ms))
+        (facts == r->facts && !is_report_due(n, &s)))
         return;
     r->facts = facts;
-    r->due_ms = now + n->config->docs_report_interval_ms;
+    r->peers = connected(n);
+    r->disk_free = s.disk_free;
+    r->written_ms = loop_now_ms(n->loop);
     e = write_report(n);
     if (e != ERR_OK)
         note_end(r, e);

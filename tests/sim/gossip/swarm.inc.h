@@ -59,6 +59,7 @@ struct swarm_node {
 struct swarm {
     uint64_t chance, now, trace;
     uint64_t delay_ms;
+    enum views_role role; /* of the nodes that start from now on */
     struct topic_acts acts;
     struct swarm_node node[NODES];
     struct way way[NODES][NODES];
@@ -446,6 +447,7 @@ static void swarm_start(struct swarm *s, size_t i, size_t peer, size_t other)
     n->since_ms = s->now;
     n->tick_ms = 0;
     topic_core_init(&n->core, &n->self, s->chance ^ i);
+    views_set_role(&n->core.views, s->role);
     step(s, i, &online);
     if (peer != i)
         swarm_add(s, i, peer);

@@ -4,6 +4,8 @@
 #include "swarm.inc.h"
 
 #define SEEDS 1000
+#define ROLE_SEEDS 100
+#define MAX_JOIN_DIALS 10
 #define SETTLE_MS 90000
 #define LOOK_MS 120000
 
@@ -112,12 +114,14 @@ static void check_heard(struct swarm *s, uint64_t seed)
                       (unsigned long long)seed, i, s->node[i].heard[number]);
 }
 
-static void run_idle(uint64_t seed)
+static void run_idle(uint64_t seed, enum views_role role)
 {
     struct swarm *s = swarm_new(seed);
-    size_t nodes = start_cluster(s, seed);
     uint64_t news[NODES] = {0};
+    size_t nodes;
 
+    s->role = role;
+    nodes = start_cluster(s, seed);
     swarm_run(s, SETTLE_MS);
     for (size_t i = 0; i < nodes; i++) {
         s->node[i].sent = s->node[i].dials = 0;
@@ -134,11 +138,99 @@ TEST(idle, a_cluster_without_news_is_quiet)
     const char *one = getenv("GOSSIP_SEED");
 
     if (one != NULL) {
-        run_idle(strtoull(one, NULL, 10));
+        run_idle(strtoull(one, NULL, 10), VIEWS_OPEN);
         return;
     }
     for (uint64_t seed = 1; seed <= SEEDS; seed++)
-        run_idle(seed);
+        run_idle(seed, VIEWS_OPEN);
+}
+
+TEST(idle, a_leading_topic_is_quiet)
+{
+    for (uint64_t seed = 1; seed <= ROLE_SEEDS; seed++)
+        run_idle(seed, VIEWS_LEADING);
+}
+
+/* All nodes start at once. Each links to the first node, and then to random ones. Returns
+ * the dials of an average node. Every `open_every`-th node is of a released version. */
+static double cost_of_joining(size_t nodes, size_t open_every, uint64_t seed)
+{
+    struct swarm *s = swarm_new(seed);
+    uint64_t dials = 0;
+
+    for (size_t i = 0; i < nodes; i++) {
+        s->role = (i + 1) % open_every == 0 ? VIEWS_OPEN : VIEWS_LEADING;
+        swarm_start(s, i, 0, 0);
+    }
+    for (size_t link = 0; link < 10 * nodes; link++) {
+        size_t a = any(s, nodes), b = any(s, nodes);
+
+        swarm_add(s, a, b);
+        swarm_add(s, b, a);
+        swarm_run(s, any(s, 20));
+    }
+    swarm_run(s, 10000);
+    for (size_t i = 0; i < nodes; i++)
+        dials += s->node[i].dials;
+    check_heard(s, seed);
+    swarm_free(s);
+    return (double)dials / (double)nodes;
+}
+
+TEST(idle, joining_at_once_costs_each_node_few_dials)
+{
+    for (uint64_t seed = 1; seed <= ROLE_SEEDS / 10; seed++) {
+        CHECK(cost_of_joining(12, SIZE_MAX, seed) <= MAX_JOIN_DIALS);
+        CHECK(cost_of_joining(NODES, SIZE_MAX, seed) <= MAX_JOIN_DIALS);
+        (void)cost_of_joining(NODES, 2, seed);
+    }
+}
+
+static void prefer_in_ring(struct swarm *s, size_t distance, bool is_preferred)
+{
+    for (size_t i = 0; i < NODES; i++) {
+        size_t ends[] = {i, (i + distance) % NODES};
+
+        for (size_t k = 0; k < 2; k++)
+            step(s, ends[k],
+                 &(struct topic_event){.kind = TOPIC_PREFER,
+                                       .peer = &s->node[ends[1 - k]].key.id,
+                                       .is_preferred = is_preferred});
+        swarm_run(s, any(s, 20));
+    }
+}
+
+static bool is_neighbor(const struct swarm *s, size_t i, size_t other)
+{
+    const struct member *m =
+        views_find(&s->node[i].core.views, &s->node[other % NODES].key.id);
+
+    return m != NULL && m->state == MEMBER_ACTIVE;
+}
+
+TEST(idle, a_following_topic_has_the_preferred_neighbours)
+{
+    struct swarm *s = swarm_new(1);
+
+    s->role = VIEWS_FOLLOWING;
+    for (size_t i = 0; i < NODES; i++)
+        swarm_start(s, i, i, i);
+    prefer_in_ring(s, 1, true);
+    prefer_in_ring(s, 7, true);
+    swarm_run(s, 3000);
+    prefer_in_ring(s, 7, false);
+    prefer_in_ring(s, 11, true);
+    swarm_run(s, SETTLE_MS);
+    for (size_t i = 0; i < NODES; i++) {
+        CHECK(is_neighbor(s, i, i + 1) && is_neighbor(s, i, i + 11));
+        CHECK(!is_neighbor(s, i, i + 7));
+        s->node[i].sent = 0;
+    }
+    swarm_run(s, LOOK_MS);
+    for (size_t i = 0; i < NODES; i++)
+        CHECK(s->node[i].sent == 0);
+    check_heard(s, 1);
+    swarm_free(s);
 }
 
 /* Messages that a node sends for each that somebody says to all. */

@@ -79,7 +79,8 @@ struct live_node {
     struct node_addr at;
     unsigned news[DOC_NEWS_COUNT];
     bool gone;
-    int64_t ahead_us; /* its clock; may change at any time */
+    bool lacks_streams; /* as a released version */
+    int64_t ahead_us;   /* its clock; may change at any time */
 };
 
 /* In microseconds: of two entries with the same date the one with the larger
@@ -101,13 +102,14 @@ static UNUSED void count_news(const struct doc_event *e, void *arg)
 
 static UNUSED void live_node_listen(struct live_node *n)
 {
-    struct quic_protocol protocols[2 + GOSSIP_PROTOCOLS] = {
+    struct quic_protocol protocols[3 + GOSSIP_PROTOCOLS] = {
         transfers_protocol(n->transfers), docs_protocol(n->docs)};
     struct errmsg em = {0};
     struct quic_config qc;
     struct addr at;
 
     gossip_protocols(n->gossip, protocols + 2);
+    protocols[2 + GOSSIP_PROTOCOLS] = docs_streams_protocol(n->docs);
     CHECK_OK(addr_parse("127.0.0.1:0", &at, NULL));
     quic_config_defaults(&qc);
     qc.loop = n->world->loop;
@@ -115,7 +117,7 @@ static UNUSED void live_node_listen(struct live_node *n)
     qc.listen = &at;
     qc.listen_len = 1;
     qc.protocols = protocols;
-    qc.protocols_len = sizeof protocols / sizeof *protocols;
+    qc.protocols_len = sizeof protocols / sizeof *protocols - n->lacks_streams;
     if (quic_open(&qc, &n->quic, &em) != ERR_OK)
         test_fail(__FILE__, __LINE__, "quic_open: %s", em.text);
     node_addr_init(&n->at, &n->key.id);
