@@ -1,13 +1,16 @@
 #include "server/daemon.h"
 
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
 #include "images/boot_profiles.h"
 #include "images/copies.h"
+#include "images/holders.h"
 #include "images/leases.h"
 #include "server/api/auth/login.h"
 #include "server/api/blobs/collection_open.h"
@@ -24,11 +27,22 @@
 #include "server/kv/settings.h"
 #include "server/nat/nat.h"
 #include "server/nat/tunnels.h"
+#include "server/node/presence.h"
 #include "transfers/transfers.h"
 
 #define TICK_MS 500
 #define TICKS_PER_SECOND 2
 #define TICKS_PER_SAMPLE 4 /* of the history */
+#define TICKS_PER_TRIM 40
+
+/* The allocator keeps freed pages that lie between used ones. Without this call, a
+ * node would stay as large as it was at its busiest moment. */
+static void release_free_memory(void)
+{
+#ifdef __GLIBC__
+    (void)malloc_trim(0);
+#endif
+}
 
 static void on_tick(struct timer *t, void *arg)
 {
@@ -39,11 +53,14 @@ static void on_tick(struct timer *t, void *arg)
     long_polls_check(d, false);
     if (++d->ticks % TICKS_PER_SAMPLE == 0)
         history_sample(d);
+    if (d->ticks % TICKS_PER_TRIM == 0)
+        release_free_memory();
     if (d->ticks % TICKS_PER_SECOND != 0)
         return;
     diag_look(d->diag);
     transfers_tick(d->node->transfers);
     collection_cache_sweep(d->collections);
+    presence_tick(d->presence);
     if (d->expiry != NULL)
         member_expiry_tick(
             d->expiry, node_settings_now(d->settings)->cluster_expire_after_ms);
@@ -75,6 +92,8 @@ enum err daemon_new(const struct config *config, struct daemon **out,
         e = history_new(d->node->loop, d->node->workers, d->node->data_dir,
                         &d->history);
     if (e == ERR_OK)
+        e = presence_new(d->node, &d->presence);
+    if (e == ERR_OK)
         e = collection_cache_new(&d->collections);
     if (e != ERR_OK) {
         daemon_free(d);
@@ -103,11 +122,22 @@ static bool is_online(const struct node_id *id, void *arg)
 }
 
 /* Without a member list, any node that can write to the catalogue counts as a member. */
-static bool is_member(const struct node_id *id, void *arg)
+static bool get_member(const struct node_id *id, struct survey_member *out,
+                       void *arg)
 {
     const struct node *n = ((struct daemon *)arg)->node;
+    const struct cluster_member *m;
 
-    return n->cluster.now == NULL || node_is_member(n, id);
+    if (n->cluster.now == NULL)
+        return true;
+    m = members_get(n->cluster.now->members, id);
+    if (m == NULL)
+        return false;
+    out->epoch = m->epoch;
+    out->is_ephemeral =
+        m->is_ephemeral &&
+        members_level(n->cluster.now->members) >= FEATURE_LEVEL_FLEET;
+    return true;
 }
 
 static bool trusts_writers(void *arg)
@@ -115,11 +145,24 @@ static bool trusts_writers(void *arg)
     return node_trusts_image_writers(((struct daemon *)arg)->node);
 }
 
-static size_t count_members(void *arg)
+static size_t count_members(bool with_ephemeral, void *arg)
 {
     const struct node *n = ((struct daemon *)arg)->node;
+    const struct cluster_member *m;
+    size_t it = 0, len = 0;
 
-    return n->cluster.now != NULL ? members_len(n->cluster.now->members) : 0;
+    while (n->cluster.now != NULL &&
+           (m = members_next(n->cluster.now->members, &it)) != NULL)
+        len += with_ephemeral || !m->is_ephemeral;
+    return len;
+}
+
+static void on_members_changed(void *arg)
+{
+    struct daemon *d = arg;
+
+    if (d->copies != NULL)
+        copies_note_members(d->copies);
 }
 
 static void on_tag_found(const struct peers_match *at, size_t len, void *arg)
@@ -131,12 +174,34 @@ static void on_tag_found(const struct peers_match *at, size_t len, void *arg)
     copies_end_query(arg, found, len);
 }
 
+static bool is_source(const struct node_id *id, void *arg)
+{
+    return !node_id_equal(id, &((struct daemon *)arg)->node->key.id) &&
+           is_online(id, arg);
+}
+
+static void find_holders(const struct hash *h, struct lookup_options *out,
+                         void *arg)
+{
+    out->hints_len = image_holders(((struct daemon *)arg)->images, h, is_source,
+                                   arg, out->hints, LOOKUP_HINTS_MAX);
+}
+
 static void find_tag(const char *tag, struct copies_query *q, void *arg)
 {
-    struct peers *peers = ((struct daemon *)arg)->node->peers;
+    const struct daemon *d = arg;
+    struct peers_search search = {.options.reach = LOOKUP_MEMBERS};
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    const struct image *im = NULL;
+    bool is_fixed;
 
-    if (peers != NULL)
-        peers_find_name(peers, tag, COPIES_CONFIRM_MS, on_tag_found, q);
+    if (copies_parse_tag(tag, name, version))
+        im = catalogue_find(d->images, name, version, &is_fixed);
+    if (im != NULL)
+        find_holders(&im->hash, &search.options, arg);
+    if (d->node->peers != NULL)
+        peers_search_name(d->node->peers, tag, &search, COPIES_CONFIRM_MS,
+                          on_tag_found, q);
     else
         copies_end_query(q, NULL, 0);
 }
@@ -177,9 +242,10 @@ static enum err open_images(struct daemon *d)
                                    .transfers = d->node->transfers,
                                    .self = d->node->key.id,
                                    .grace_ms = d->node->config->images_grace_ms,
-                                   .is_online = is_online,
-                                   .is_member = is_member,
-                                   .count_members = count_members,
+                                   .cluster = {.is_online = is_online,
+                                               .get_member = get_member,
+                                               .count_members = count_members,
+                                               .arg = d},
                                    .find_tag = find_tag,
                                    .arg = d};
     struct boot_profiles_config profiles = {
@@ -191,10 +257,13 @@ static enum err open_images(struct daemon *d)
 
     if (e == ERR_OK)
         e = catalogue_new(&cfg, &d->images);
+    if (e == ERR_OK)
+        d->node->catalogue = (struct node_catalogue){find_holders, d};
     profiles.catalogue = copies.catalogue = d->images;
     copies.labels = d->labels;
     if (e == ERR_OK)
         e = copies_new(&copies, &d->copies);
+    d->node->images = (struct node_images){on_members_changed, d};
     if (d->node->peers != NULL)
         peers_filter_tags(d->node->peers, offers_tag, d);
     if (e == ERR_OK)
@@ -382,6 +451,8 @@ void daemon_free(struct daemon *d)
     boot_profiles_free(d->profiles);
     copies_free(d->copies);
     d->copies = NULL; /* members may still query tags */
+    if (d->node != NULL)
+        d->node->catalogue = (struct node_catalogue){0};
     catalogue_free(d->images);
     free(d->labels);
 
@@ -389,6 +460,7 @@ void daemon_free(struct daemon *d)
     if (d->node != NULL)
         loop_run_once(d->node->loop, 0);
     collection_cache_free(d->collections);
+    presence_free(d->presence);
     history_free(d->history);
     events_free(d->events);
     diag_free(d->diag);

@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "base/units.h"
+#include "cli/cmd/drain.h"
+#include "cli/cmd/nodes.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
@@ -407,7 +409,7 @@ static enum err cmd_cluster_join(struct cli *c, const struct opts *o,
     return e;
 }
 
-static bool confirm(const char *question)
+bool cluster_confirm(const char *question)
 {
     char answer[8] = "";
 
@@ -439,9 +441,12 @@ static enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
     bool opens = !stays_closed && leaving_opens_files(c);
     bool asks = opens && !opts_has(o, "yes") && term_is_tty(stdin) &&
                 term_is_tty(stderr);
-    enum err e;
+    enum err e = drain_confirm_loss(c, o, NULL, em);
 
-    if (asks && !confirm("Without a cluster, any node on the local network can "
+    if (e != ERR_OK)
+        return e;
+    if (asks &&
+        !cluster_confirm("Without a cluster, any node on the local network can "
                          "find and download the\n"
                          "files of this node. `firn cluster leave "
                          "--stay-closed` prevents that.\n"
@@ -469,10 +474,36 @@ static enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
     return ERR_OK;
 }
 
+/* In a pipe, the state says only whether this node has a link to the member. */
+static void put_member(struct table *t, const json_t *m)
+{
+    const char *name = api_str(m, "name"), *since = api_str(m, "since");
+    bool is_self = json_is_true(json_object_get(m, "self"));
+    char state[NODES_STATE_SIZE];
+
+    table_cell(t, *name != '\0' ? name : "-");
+    if (t->is_tty) {
+        nodes_format_state(m, state);
+        table_cellf(t, "%s%s", state, is_self ? " (this node)" : "");
+        table_cell(t, api_str(m, "role"));
+    } else {
+        table_cell(t, json_is_true(json_object_get(m, "connected"))
+                          ? "connected"
+                      : is_self ? "this machine"
+                                : "-");
+    }
+    table_cell(t, *since != '\0' ? since : "-");
+    table_cell(t, api_str(m, "id"));
+}
+
 static enum err print_members(const struct cli *c, const json_t *cluster)
 {
-    static const struct table_column columns[] = {
-        {"NAME", .spare = 1}, {"STATE"}, {"SINCE"}, {"ID"}};
+    static const struct table_column columns[] = {{"NAME"},
+                                                  {"STATE"},
+                                                  {"ROLE", .spare = 1},
+                                                  {"SINCE", .spare = 2},
+                                                  {"ID"}};
+    bool is_tty = term_is_tty(stdout);
     const char *state = api_str(cluster, "state");
     const char *reason = api_str(json_object_get(cluster, "join"), "reason");
     const json_t *members = json_object_get(cluster, "members"), *m;
@@ -493,19 +524,8 @@ static enum err print_members(const struct cli *c, const json_t *cluster)
     }
     if (strcmp(state, "removed") == 0)
         cli_note(c, "This node was removed from the cluster.");
-    table_init(&t, columns, 4, term_is_tty(stdout), stdout);
-    json_array_foreach(members, i, m)
-    {
-        const char *name = api_str(m, "name"), *since = api_str(m, "since");
-
-        table_cell(&t, *name != '\0' ? name : "-");
-        table_cell(&t,
-                   json_is_true(json_object_get(m, "connected")) ? "connected"
-                   : json_is_true(json_object_get(m, "self")) ? "this machine"
-                                                              : "-");
-        table_cell(&t, *since != '\0' ? since : "-");
-        table_cell(&t, api_str(m, "id"));
-    }
+    table_init(&t, columns, is_tty ? 5 : 4, is_tty, stdout);
+    json_array_foreach(members, i, m) put_member(&t, m);
     e = table_print(&t);
     table_clear(&t);
     return e;
@@ -525,9 +545,8 @@ static enum err cmd_cluster_ls(struct cli *c, const struct opts *o,
     return e;
 }
 
-/* Finds the member whose name is `text`, or whose id begins with `text`. */
-static enum err find_member(const json_t *members, const char *text,
-                            const char **id, struct errmsg *em)
+enum err cluster_find_member(const json_t *members, const char *text,
+                             const char **id, struct errmsg *em)
 {
     const json_t *m;
     size_t i, len = strlen(text), found = 0;
@@ -619,7 +638,10 @@ static enum err remove_one(struct cli *c, const struct opts *o,
     if (opts_has(o, "keep-invitations"))
         t.query = "?keep_invitations=true";
     if (e == ERR_OK)
-        e = find_member(json_object_get(cluster, "members"), name, &t.name, em);
+        e = cluster_find_member(json_object_get(cluster, "members"), name,
+                                &t.name, em);
+    if (e == ERR_OK)
+        e = drain_confirm_loss(c, o, t.name, em);
     if (e == ERR_OK)
         e = thing_call(c, &t, NULL, &response, em);
     if (e == ERR_OK && c->json)
@@ -641,7 +663,7 @@ static enum err cmd_cluster_remove(struct cli *c, const struct opts *o,
 
 /* ---- after the loss of a majority ---------------------------------------*/
 
-/* Prints the voters that are not connected. */
+/* Prints the voters that are offline. */
 static void print_lost(const json_t *cluster)
 {
     const json_t *members = json_object_get(cluster, "members"), *m, *v;
@@ -653,8 +675,7 @@ static void print_lost(const json_t *cluster)
         json_array_foreach(members, i, m)
         {
             if (strcmp(api_str(m, "id"), json_string_value(v)) != 0 ||
-                json_is_true(json_object_get(m, "connected")) ||
-                json_is_true(json_object_get(m, "self")))
+                !nodes_is_offline(m))
                 continue;
             fputs("  ", stderr);
             term_put(stderr, api_str(m, "name"));
@@ -670,7 +691,7 @@ static enum err confirm_recovery(const json_t *cluster, struct errmsg *em)
             "). Changes that only\nthese nodes have will be lost:\n",
             api_u64(json_object_get(cluster, "keys"), "revision", 0));
     print_lost(cluster);
-    if (confirm("Continue?"))
+    if (cluster_confirm("Continue?"))
         return ERR_OK;
     err_set(em,
             "Nothing was changed. To recover without confirmation, use --yes.");
@@ -809,6 +830,7 @@ static const struct opt prepare_options[] = {
 static const struct opt remove_options[] = {
     {"keep-invitations", 0, NULL, OPT_NOTHING,
      "do not revoke the reusable invitations"},
+    {"yes", 'y', NULL, OPT_NOTHING, "do not ask for confirmation"},
     {0},
 };
 
@@ -891,8 +913,28 @@ static const struct cmd cluster_subcommands[] = {
     {.name = "cluster ls",
      .synopsis = "",
      .summary = "list the nodes of the cluster",
-     .help = "List the members of the cluster.",
+     .help =
+         "List the members of the cluster with their state, role, time of\n"
+         "admission and id. In a pipe, the role is omitted, and the state is\n"
+         "\"connected\" for a member with a direct link to this node.",
      .exec = cmd_cluster_ls},
+    {.name = "cluster drain",
+     .synopsis = "NAME",
+     .summary = "move the images of a node to other nodes",
+     .help =
+         "Prepare a node for its removal. The node takes no more replicas, "
+         "and\n"
+         "other nodes copy the images that exist only there or would fall "
+         "below\n"
+         "their number of replicas. The command waits until that is done, and\n"
+         "fails if an image cannot be copied.\n"
+         "\n"
+         "Run the command on any member. The drain continues without it, also\n"
+         "across restarts, until the node is removed or --undo is given.",
+     .options = drain_options,
+     .min_args = 1,
+     .max_args = 1,
+     .exec = cmd_cluster_drain},
     {.name = "cluster remove",
      .synopsis = "NAME...",
      .summary = "remove nodes from the cluster",
@@ -901,7 +943,10 @@ static const struct cmd cluster_subcommands[] = {
          "reject a removed node immediately, and that node needs a new\n"
          "invitation to rejoin. All reusable invitations are revoked, because\n"
          "the node may know them. If its machine was destroyed, keep them\n"
-         "with --keep-invitations.",
+         "with --keep-invitations.\n"
+         "\n"
+         "If an image has no replica on another node, the command names it\n"
+         "and, on a terminal, asks for confirmation. See `firn cluster drain`.",
      .options = remove_options,
      .min_args = 1,
      .max_args = CMD_MANY,
@@ -940,7 +985,8 @@ static const struct cmd cluster_subcommands[] = {
          "Leave the cluster. This node keeps its files and documents. Once\n"
          "this node has left, any node on the local network can find and\n"
          "download its files. The command therefore prints a warning and, on\n"
-         "a terminal, asks for confirmation.\n"
+         "a terminal, asks for confirmation. It does the same if an image has\n"
+         "no replica on another node; see `firn cluster drain`.\n"
          "\n"
          "With --stay-closed, other nodes need a ticket to download. This\n"
          "restriction lasts until this node joins a cluster again or you\n"

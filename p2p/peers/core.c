@@ -1,6 +1,7 @@
 /* One step: the event changes what it is about, and then everything that is due
  * is done, in this order:
  *
+ *   reach     the nodes that are online, if links have changed
  *   choose    the peers to be connected to, if the known peers have changed
  *   dial      the peers whose time has come
  *   publish   our records, if they changed or are old
@@ -196,7 +197,10 @@ static void init_lists(struct core *c)
     list_init(&c->asked);
     list_init(&c->to_ask);
     list_init(&c->requests);
+    list_init(&c->lookups);
+    list_init(&c->forwards);
     map_init(&c->by_id, sizeof(struct node_id), SIZE_MAX);
+    map_init(&c->reachable, sizeof(struct node_id), SIZE_MAX);
     map_init(&c->conns, sizeof(uint64_t), SIZE_MAX);
     map_init(&c->asks, sizeof(struct record_key), CORE_ASKS_MAX);
     buf_init(&c->body, RECORD_BODY_MAX);
@@ -258,11 +262,13 @@ void core_free(struct core *c)
         return;
     core_drop_asks(c);
     core_drop_requests(c);
+    core_drop_lookups(c);
     core_drop_conns(c);
     core_drop_table(c);
     map_clear(&c->asks);
     map_clear(&c->conns);
     map_clear(&c->by_id);
+    map_clear(&c->reachable);
     buf_clear(&c->body);
     buf_clear(&c->record);
     free(c->links_body);
@@ -305,6 +311,7 @@ static void on_offline(struct core *c)
     c->is_online = false;
     core_drop_asks(c);
     core_drop_requests(c);
+    core_drop_lookups(c);
     for (size_t i = 0; i < c->table_len; i++)
         core_cancel_dial(c, c->table[i]);
     core_drop_conns(c);
@@ -398,6 +405,16 @@ static void handle_event(struct core *c, const struct core_event *e)
     case CORE_FIND:
         core_on_find(c, e);
         break;
+    case CORE_END_LOOKUP:
+        core_end_lookup(c, e->request);
+        break;
+    case CORE_MATCHED:
+        core_on_matched(c, e);
+        break;
+    case CORE_REACH:
+    case CORE_REACH_FAILED:
+        core_on_reach(c, e);
+        break;
     case CORE_CLUSTER:
         core_on_cluster(c, e->cluster);
         break;
@@ -488,6 +505,7 @@ void core_check(const struct core *c)
     assert(c->dialling_len <= PEERS_MAX_DIALS);
     assert(list_len(&c->asked) + list_len(&c->to_ask) == c->asks.len);
     assert(list_len(&c->requests) == c->requests_len);
+    assert(list_len(&c->forwards) == c->forwards_len);
 }
 
 /* ---- steps --------------------------------------------------------------*/
@@ -499,7 +517,7 @@ static void tick(struct core *c)
     core_check_links(c);
     core_expire_asks(c);
     core_expire_requests(c);
-    (void)records_expire(c->records, c->now);
+    c->is_reachable_stale |= records_expire(c->records, c->now) > 0;
     core_count_nodes(c);
     if (c->now >= c->save_ms)
         core_save_unsaved(c);
@@ -511,8 +529,10 @@ static void do_due(struct core *c)
 {
     if (c->now >= c->tick_ms)
         tick(c);
+    core_update_reachable(c);
     core_choose_mesh(c);
     core_dial_due(c);
+    core_poll_lookups(c);
     core_publish_due(c);
     core_offer_due(c);
     core_update_looking(c);
@@ -565,8 +585,12 @@ uint64_t core_next_ms(const struct core *c)
     next = sooner(next, c->dial_ms);
     next = sooner(next, c->own[RECORD_ADDRESSES].due_ms);
     next = sooner(next, c->own[RECORD_LINKS].due_ms);
+    if (!list_is_empty(&c->lookups) || c->forwards_len > 0)
+        next = sooner(next, c->lookups_ms);
     if (c->has_offers)
         next = sooner(next, c->offers_ms);
+    if (c->is_reachable_stale)
+        next = sooner(next, c->reachable_ms);
     if (c->is_mesh_stale)
         next = sooner(next, c->mesh_ms);
     return next;

@@ -92,8 +92,10 @@ _firn()
         cluster\ new) kind=nothing; options=" --reusable --ephemeral --expires --address --url --node --json --quiet --verbose --help " ;;
         cluster\ join) kind=nothing; options=" --address --code-file --url --node --json --quiet --verbose --help " ;;
         cluster\ invite) kind=nothing; options=" --reusable --ephemeral --expires --address --url --node --json --quiet --verbose --help " ;;
+        cluster\ prepare) kind=files; options=" --name --address --expires --ephemeral --url --node --json --quiet --verbose --help " ;;
         cluster\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
-        cluster\ remove) kind=nothing; options=" --keep-invitations --url --node --json --quiet --verbose --help " ;;
+        cluster\ drain) kind=nothing; options=" --no-wait --status --undo --url --node --json --quiet --verbose --help " ;;
+        cluster\ remove) kind=nothing; options=" --keep-invitations --yes --url --node --json --quiet --verbose --help " ;;
         cluster\ codes) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         cluster\ withdraw) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         cluster\ recover) kind=nothing; options=" --yes --url --node --json --quiet --verbose --help " ;;
@@ -110,8 +112,8 @@ _firn()
         token\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         token\ rm) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         node) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
-        nodes) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         version) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
+        nodes) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         doctor) kind=nothing; options=" --data-dir --url --node --json --quiet --verbose --help " ;;
         diag) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         logs) kind=nothing; options=" --all --follow --level --lines --url --node --json --quiet --verbose --help " ;;
@@ -202,6 +204,9 @@ _firn()
         cluster\ join:--code-file) kind=files ;;
         cluster\ invite:--expires) kind=nothing ;;
         cluster\ invite:--address) kind=nothing ;;
+        cluster\ prepare:--name) kind=nothing ;;
+        cluster\ prepare:--address) kind=nothing ;;
+        cluster\ prepare:--expires) kind=nothing ;;
         access:--withdraw) kind=nothing ;;
         login:--user|login:-u) kind=nothing ;;
         login:--fingerprint) kind=nothing ;;
@@ -232,7 +237,7 @@ _firn()
         files)
             compopt -o filenames 2> /dev/null
             mapfile -t COMPREPLY < <(compgen -f -- "$cur") ;;
-        commands) line='send get add ls rm tag tags untag ticket verify providers prune images transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology docs kv config cluster access login logout passwd user token node nodes version doctor diag logs events audit backup demo help completion'
+        commands) line='send get add ls rm tag tags untag ticket verify providers prune images transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology docs kv config cluster access login logout passwd user token node version nodes doctor diag logs events audit backup demo help completion'
             mapfile -t COMPREPLY < <(compgen -W "$line" -- "$cur") ;;
         shells)
             mapfile -t COMPREPLY < <(compgen -W 'bash zsh fish' -- "$cur") ;;

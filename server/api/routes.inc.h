@@ -19,6 +19,10 @@ ROUTE("GET", "/version", "getVersion", "", BODY_NONE, SCOPE_NONE,
       handle_version)
 ROUTE("GET", "/metrics", "getMetrics", "", BODY_NONE, SCOPE_METRICS_READ,
       handle_metrics)
+ROUTE("GET", "/prometheus/targets", "getPrometheusTargets", "", BODY_NONE,
+      SCOPE_METRICS_READ, handle_prometheus_targets)
+ROUTE("GET", "/prometheus/metrics/{id}", "getMemberMetrics", "", BODY_NONE,
+      SCOPE_METRICS_READ, handle_prometheus_metrics)
 
 ROUTE("GET", V1 "/node", "getNode", "", BODY_NONE, SCOPE_NODE_READ, handle_node)
 ROUTE("POST", V1 "/p2p/start", "startP2p", "", BODY_NONE, SCOPE_NODE_WRITE,
@@ -243,6 +247,12 @@ ROUTE("POST", V1 "/cluster/join", "joinCluster", "", BODY_JSON, SCOPE_ADMIN,
       handle_cluster_join)
 ROUTE("DELETE", V1 "/cluster/members/{id}", "removeMember", "keep_invitations",
       BODY_NONE, SCOPE_ADMIN, handle_member_delete)
+ROUTE("GET", V1 "/cluster/members/{id}/drain", "getDrain", "", BODY_NONE,
+      SCOPE_IMAGES_READ, handle_drain_get)
+ROUTE("PUT", V1 "/cluster/members/{id}/drain", "startDrain", "", BODY_NONE,
+      SCOPE_ADMIN, handle_drain_put)
+ROUTE("DELETE", V1 "/cluster/members/{id}/drain", "endDrain", "", BODY_NONE,
+      SCOPE_ADMIN, handle_drain_delete)
 ROUTE("GET", V1 "/cluster/invitations", "listInvitations", "", BODY_NONE,
       SCOPE_ADMIN, handle_invitation_list)
 ROUTE("POST", V1 "/cluster/invitations", "addInvitation", "",

@@ -202,12 +202,27 @@ struct node_raft {
 };
 #define NODE_VOTERS_MAX 10
 
+/* The placement of images (images/copies.h), which only the daemon has. */
+struct node_images {
+    /* The member list has changed, or a member has connected or disconnected. May be NULL. */
+    void (*members_changed)(void *arg);
+    void *arg;
+};
+
 /* Connections by HTTPS (server/nat/tunnels.h), as in relay_config. */
 struct node_tunnels {
     bool (*has)(const struct addr *addrs, size_t len, void *arg);
     bool (*open)(const uint8_t *id, const struct addr *addrs, size_t len,
                  void *arg);
     void (*changed)(void *arg); /* p2p is on, or off */
+    void *arg;
+};
+
+/* The catalogue of images, which only the daemon has. */
+struct node_catalogue {
+    /* Set the hints of `out` to online holders of the blob, if the blob is an image. */
+    void (*find_holders)(const struct hash *h, struct lookup_options *out,
+                         void *arg);
     void *arg;
 };
 
@@ -239,7 +254,9 @@ struct node {
     struct node_watch watch;
     struct node_calls calls;
     struct node_raft raft;
+    struct node_images images;
     struct node_tunnels tunnels;
+    struct node_catalogue catalogue;
 };
 
 /* The setting, with "~/" as the home of the user who runs the program.
