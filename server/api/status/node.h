@@ -59,5 +59,5 @@ job_fn stats_run, stats_release;
 /* [loop] The feature levels of this node and its cluster (schema FeatureLevel). NULL:
  * out of memory. */
 json_t *json_feature_level(const struct node *n);
-/* The schema JoinStatus. Thread: any. */
+/* The schema ClusterJoinState. Thread: any. */
 json_t *json_provision(const struct provision_status *s);
