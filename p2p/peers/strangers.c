@@ -281,7 +281,10 @@ static void check_proof(struct link *l, const struct node_frame *f)
     cluster_key(secret, "member", "", &key);
     cluster_proof(&key, &l->id, &p->cfg.key->id, &want);
     if (node_read_member(f, &got) != ERR_OK || !hash_equal_secret(&got, &want))
-        refuse_stranger(l, "it has a different cluster.secret");
+        refuse_stranger(
+            l, *secret != '\0'
+                   ? "it has a different cluster.secret"
+                   : "it is in a cluster that this node has not joined");
     else if (*secret == '\0' && !addr_is_local(&l->remote))
         refuse_stranger(l, "its address is public, so both nodes need the same "
                            "cluster.secret");

@@ -29,12 +29,24 @@ static void add_sighting(const struct sighting *s, void *arg)
         add_target(&s->node.addrs[i], arg);
 }
 
+/* Returns the part of a discovery.static entry after "ID@". */
+static const char *skip_id(const char *entry)
+{
+    const char *at = strchr(entry, '@');
+
+    return at != NULL ? at + 1 : entry;
+}
+
 static void add_known_nodes(struct join_targets *t)
 {
     const struct node *n = t->node;
+    const struct config_texts *entries = &n->config->discovery_static;
     struct addr addrs[ADDRS_PER_NODE];
     const struct peer *peer;
 
+    for (size_t i = 0; i < entries->len; i++)
+        if (addr_parse(skip_id(entries->at[i]), &addrs[0], NULL) == ERR_OK)
+            add_target(&addrs[0], t);
     peers_each_seen_at(n->peers, add_target, t);
     for (unsigned k = 0; n->discovery != NULL && k < DISCOVERY_KINDS; k++)
         discovery_each(n->discovery, (enum discovery_kind)k, add_sighting, t);
@@ -92,18 +104,16 @@ static void resolve_next(struct join_targets *t)
     t->done(t->arg);
 }
 
-/* Discovery resolves these names too, but only once a minute, and it does not report when it has
- * finished. A founder must have tried them before it creates a cluster. */
+/* Discovery reports these entries too, but it resolves names only once a minute, and does not say
+ * when it has finished. A founder must have tried them before it creates a cluster. */
 static void add_static_name(struct join_targets *t, const char *entry)
 {
-    const char *at = strchr(entry, '@');
-    const char *host = at != NULL ? at + 1 : entry, *colon = strchr(host, ':');
+    const char *host = skip_id(entry), *colon = strchr(host, ':');
     struct join_host name = {0};
     struct addr a;
 
     if (colon == NULL || addr_parse(host, &a, NULL) == ERR_OK ||
-        !join_host_is_valid(host, (size_t)(colon - host)) ||
-        t->names_len == sizeof t->names / sizeof *t->names)
+        !join_host_is_valid(host, (size_t)(colon - host)))
         return;
     memcpy(name.name, host, (size_t)(colon - host));
     name.port = (uint16_t)strtoul(colon + 1, NULL, 10);

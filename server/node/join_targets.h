@@ -9,6 +9,7 @@
 #include "base/addr.h"
 #include "base/err.h"
 #include "crypto/invitation.h"
+#include "server/config/config.h"
 
 #define JOIN_TARGETS_MAX 512
 
@@ -24,7 +25,7 @@ struct join_targets {
     /* private */
     struct node *node;
     struct hosts *hosts;
-    struct join_host names[JOIN_ADDRS + 16];
+    struct join_host names[JOIN_ADDRS + CONFIG_MAX_TEXTS];
     size_t names_len, names_invited, names_done;
     void (*done)(void *arg);
     void *arg;

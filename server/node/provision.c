@@ -244,14 +244,12 @@ static void end_founder_round(struct provision *p)
 {
     struct node *n = p->node;
 
-    if (!n->config->cluster_bootstrap) {
+    if (p->status.attempts < BOOTSTRAP_ROUNDS || n->raft.changed == NULL) {
+        retry_later(p, "This founder is searching for existing members.");
+    } else if (!n->config->cluster_bootstrap) {
         retry_later(p, "No member of this founder's cluster responds. If the "
                        "cluster does not exist yet, start this node once with "
                        "cluster.bootstrap=true.");
-    } else if (p->status.attempts < BOOTSTRAP_ROUNDS ||
-               n->raft.changed == NULL) {
-        retry_later(p, "This founder is searching for existing members before "
-                       "it creates the cluster.");
     } else {
         log_warn(LOG_NODE, "no member responds, so this node creates the "
                            "cluster; remove cluster.bootstrap from its "
