@@ -153,17 +153,18 @@ bool members_find_ended(const struct members *m, const struct node_id *id,
 
     while (low < high) {
         size_t mid = low + (high - low) / 2;
+        int order = memcmp(m->ended[mid], id->b, NODE_ID_LEN);
 
-        *out = member_ended_read(m->ended[mid]);
-        if (compare_memberships(&out->id, out->epoch, id, max_epoch) <= 0)
+        if (order < 0 ||
+            (order == 0 && member_ended_read(m->ended[mid]).epoch <= max_epoch))
             low = mid + 1;
         else
             high = mid;
     }
-    if (low == 0)
+    if (low == 0 || memcmp(m->ended[low - 1], id->b, NODE_ID_LEN) != 0)
         return false;
     *out = member_ended_read(m->ended[low - 1]);
-    return node_id_equal(&out->id, id);
+    return true;
 }
 
 static bool find_entry(const struct members *m, const struct node_id *id,
@@ -245,36 +246,18 @@ static bool is_cancelled(const struct members *m,
     return false;
 }
 
-/* True if a chain begins at this ADD. A checkpoint confirms that the signer was once admitted,
- * but never makes an ADD count. */
-static bool begins_chain(const struct members *m, const struct member_record *r,
-                         bool with_removals)
-{
-    struct member_ended e;
-
-    return r->kind == MEMBER_ADD &&
-           (is_founding(m, r) ||
-            (!with_removals && find_entry(m, &r->by, r->by_epoch, &e) &&
-             !e.is_ephemeral));
-}
-
 static bool *mark_of(struct member_record *r, bool with_removals)
 {
     return with_removals ? &r->counts : &r->was_admitted;
 }
 
-/* Follow the chains of admissions, starting at the founder. This function runs twice. The first
- * pass ignores removals and sets `was_admitted`. The second pass (`with_removals`) skips cancelled
- * ADDs and sets `counts`. */
-static void follow_chains(struct members *m, bool with_removals)
+/* Mark the ADD at index `first`, and all ADDs on the chains that lead away from it. */
+static void follow_chain(struct members *m, uint32_t first, bool with_removals)
 {
     size_t len = 0;
 
-    for (uint32_t i = 0; i < m->len; i++)
-        if (begins_chain(m, &m->at[i], with_removals)) {
-            *mark_of(&m->at[i], with_removals) = true;
-            m->queue[len++] = i;
-        }
+    *mark_of(&m->at[first], with_removals) = true;
+    m->queue[len++] = first;
     while (len > 0) {
         const struct member_record *by = &m->at[m->queue[--len]];
 
@@ -293,6 +276,24 @@ static void follow_chains(struct members *m, bool with_removals)
             *mark_of(r, with_removals) = true;
             m->queue[len++] = m->signed_by[it];
         }
+    }
+}
+
+/* Follow the chains of admissions, starting at the founder. This function runs twice. The first
+ * pass ignores removals and sets `was_admitted`. The second pass (`with_removals`) skips cancelled
+ * ADDs and sets `counts`. A checkpoint confirms that a signer was once admitted, but never makes
+ * an ADD count. */
+static void follow_chains(struct members *m, bool with_removals)
+{
+    for (uint32_t i = 0; i < m->len; i++) {
+        struct member_record *r = &m->at[i];
+        struct member_ended e;
+
+        if (r->kind == MEMBER_ADD && !*mark_of(r, with_removals) &&
+            (is_founding(m, r) ||
+             (!with_removals && find_entry(m, &r->by, r->by_epoch, &e) &&
+              !e.is_ephemeral)))
+            follow_chain(m, i, with_removals);
     }
 }
 
@@ -625,12 +626,15 @@ static bool is_superseded(const struct members *m,
 
 void members_evaluate(struct members *m)
 {
+    /* read_record() has refused the records that older checkpoints cover. */
+    bool has_new_checkpoint = m->ended_sorted < m->ended_len;
+
     if (!m->is_stale)
         return;
     apply_rules(m);
     for (size_t i = 0; i < m->len; i++)
-        m->at[i].is_marked =
-            is_covered(m, &m->at[i]) || is_superseded(m, &m->at[i]);
+        m->at[i].is_marked = (has_new_checkpoint && is_covered(m, &m->at[i])) ||
+                             is_superseded(m, &m->at[i]);
     drop_marked(m);
 }
 

@@ -1,0 +1,102 @@
+// Checkpoints of the member list. The history of former members is written into the file `cluster`.
+
+import assert from 'node:assert/strict';
+import { createPrivateKey, createPublicKey, randomBytes, sign } from 'node:crypto';
+import { appendFileSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+
+import { cli, joinCluster, keysOf, startCluster } from '../lib/kv.mjs';
+import { until } from '../lib/wait.mjs';
+
+const PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex');
+const CHECKPOINT_MIN = 512;
+
+const fileOf = (node) => readFileSync(join(node.dir, 'cluster'), 'utf8');
+// The file is read, because a request could start the work.
+const hasCheckpoint = (node) => /^accepted /m.test(fileOf(node));
+const clusterOf = (node) => node.api('GET', '/cluster');
+const membersOf = async (node) => (await clusterOf(node)).members.map(({ id }) => id).sort();
+const idsOf = (nodes) => nodes.map(({ id }) => id).sort();
+
+const keyOf = (seed) =>
+  createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, seed]), format: 'der', type: 'pkcs8' });
+const idOf = (key) => Buffer.from(createPublicKey(key).export({ format: 'jwk' }).x, 'base64url');
+
+/** The lines of `count` nodes that `member` has admitted and removed; see docs/protocol.md. */
+async function historyOf(member, count) {
+  const blake3 = async (bytes) => Buffer.from((await member.addBytes(bytes)).hash, 'hex');
+  const parts = [];
+  for (const text of ['firn cluster key 1', fileOf(member).match(/^secret (.*)/m)[1], 'cluster', ''])
+    parts.push(await blake3(Buffer.from(text)));
+  const domain = Buffer.concat([Buffer.from('firn member 1\0'), await blake3(Buffer.concat(parts))]);
+  const key = keyOf(Buffer.from(readFileSync(join(member.dir, 'key'), 'utf8').trim(), 'hex'));
+  const line = (kind, id, fields) => {
+    const body = Buffer.from([kind, ...id, ...Buffer.from(member.id, 'hex'), 1, 1, ...fields]);
+    const signature = sign(null, Buffer.concat([domain, body]), key);
+    return `record ${Buffer.concat([body, signature]).toString('base64')}\n`;
+  };
+  return Array.from({ length: count }, () => idOf(keyOf(randomBytes(32))))
+    .map((id) => line(1, id, [1, 0, 0]) + line(2, id, [1, 0])).join('');
+}
+
+/** Restart `member` with enough former members for a checkpoint. Returns their size in the file. */
+async function addHistory(member) {
+  const history = await historyOf(member, CHECKPOINT_MIN);
+  await member.stop();
+  appendFileSync(join(member.dir, 'cluster'), history);
+  await member.restart({ samePort: true });
+  return history.length;
+}
+
+describe('checkpoints of the member list', { concurrency: true }, () => {
+  test('a majority compacts the list, and a voter that was offline follows', async (t) => {
+    const [a, b, c] = await startCluster(t, 3);
+    const removed = await joinCluster(t, a);
+    await until('it is known', async () => (await membersOf(c)).includes(removed.id));
+    await Promise.all([c.stop(), removed.stop()]);
+    await a.api('DELETE', `/cluster/members/${removed.id}`);
+    const size = await addHistory(a);
+    await until('both voters have compacted their lists', () => [a, b].every(hasCheckpoint));
+    for (const node of [a, b]) assert.ok(fileOf(node).length < size / 2);
+
+    await c.restart({ samePort: true });
+    await until('the third voter has caught up', () => hasCheckpoint(c));
+    assert.deepEqual(await membersOf(c), idsOf([a, b, c]));
+    await until('its audit log has the removal', async () =>
+      (await c.api('GET', '/audit?action=removeMember')).items
+        .some(({ target }) => target === removed.id));
+
+    await Promise.all([a, b, c].map((node) => node.kill9()));
+    await c.restart();
+    assert.deepEqual(await membersOf(c), idsOf([a, b, c]));
+  });
+
+  test('offline nodes learn of a removal after the only voter was replaced', async (t) => {
+    const options = { args: ['--cluster.voters=1'] };
+    const [founder] = await startCluster(t, 1, { options });
+    const offline = await joinCluster(t, founder, options);
+    const removed = await joinCluster(t, founder, options);
+    await until('they are linked', async () =>
+      await removed.isLinkedTo(offline.id) && await offline.isLinkedTo(removed.id));
+    await Promise.all([offline.stop(), removed.stop()]);
+    await founder.api('DELETE', `/cluster/members/${removed.id}`);
+    await addHistory(founder);
+    await until('the list is compacted', () => hasCheckpoint(founder));
+    const successor = await joinCluster(t, founder, options);
+    await until('the successor has the checkpoint', () => hasCheckpoint(successor));
+    await cli(founder, 'cluster', 'leave');
+    await founder.stop();
+    await until('the successor leads', async () =>
+      (await keysOf(successor)).leader === successor.id);
+
+    // No node that the member knows is left. The successor dials it.
+    await offline.restart({ samePort: true });
+    await until('the member has caught up', () => hasCheckpoint(offline));
+    assert.deepEqual(await membersOf(offline), idsOf([offline, successor]));
+
+    await removed.restart({ samePort: true });
+    await until('the removed node knows', async () =>
+      (await clusterOf(removed)).state === 'removed');
+  });
+});
