@@ -1,0 +1,135 @@
+// A cluster with cluster.secret and more members than links. cluster/fleet.test.mjs covers a cluster
+// with a member list.
+
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { code, firn } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { cli } from '../lib/kv.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const old = releasedPrograms('6f22737');
+const SIZE = 11;
+
+test('members without a link', async (t) => {
+  const dir = tempDir(t);
+  const start = async (name, options) => Object.assign(await Firnd.start(t, {
+    cluster: 'unlinked.test', discovery: ['exchange'], ...options,
+    args: [`--node.name=${name}`, '--peers.max_links=4', '--access.peers=members'],
+  }), { name });
+  const nodes = await Promise.all(Array.from({ length: SIZE }, (_, i) => start(`n${i}`)));
+  const released = old.skip ? [] : [await start('released', { program: old.firnd })];
+  const all = [...nodes, ...released];
+  for (const [i, node] of all.slice(1).entries()) await node.connect(all[i].peer);
+
+  /** Waits until one of `askers` has no connection to one of `holders`. Returns both. */
+  const farPair = (askers = nodes, holders = nodes) => until('two members have no link', async () => {
+    for (const asker of askers.filter((node) => node.isRunning)) {
+      const { items } = await asker.api('GET', '/peers');
+      if (items.length < all.length - 1) continue;
+      const graph = await asker.api('GET', '/topology');
+      if (graph.nodes.length < all.length) continue;
+      const far = holders.find(({ id }) =>
+        items.some((peer) => peer.id === id && peer.state === 'disconnected'));
+      if (far) return [asker, far];
+    }
+    return undefined;
+  }, 90_000);
+
+  const add = async (node, name) => {
+    const bytes = randomBytes(30_000);
+    writeFileSync(join(dir, name), bytes);
+    return { bytes, hash: await cli(node, 'add', '-q', join(dir, name)) };
+  };
+  const get = async (node, ...command) => {
+    const out = join(tempDir(t), 'out');
+    await cli(node, ...command, '-o', out);
+    return readFileSync(out);
+  };
+  const resolve = (node, name) => node.api('GET', `/resolve?what=${name}&peers=true`);
+  /** A search has a time limit, which a loaded machine can exceed; the result then says so. */
+  const settled = (node, name) => until('the search is complete', async () => {
+    const result = await resolve(node, name);
+    return result.missing === undefined && result;
+  });
+
+  await t.test('a file is found by name right after a miss', async () => {
+    const [asker, holder] = await farPair();
+    assert.deepEqual((await settled(asker, 'new.bin')).matches, []);
+    const { bytes, hash } = await add(holder, 'new.bin');
+    assert.equal((await settled(asker, 'new.bin')).matches[0]?.hash, hash);
+    assert.deepEqual(await get(asker, 'get', 'new.bin'), bytes);
+  });
+
+  await t.test('the providers of a blob include an unlinked member', async () => {
+    const [asker, holder] = await farPair();
+    const { hash } = await add(holder, 'listed.bin');
+    const { items } = await asker.api('GET', `/blobs/${hash}/providers?timeout=30`);
+    assert.deepEqual(items.map(({ peer, size }) => [peer, size]), [[holder.id, 30_000]]);
+  });
+
+  await t.test('the access rule applies to the node that asks', async () => {
+    const [asker, holder] = await farPair();
+    const { hash } = await add(holder, 'guarded.bin');
+    const allow = (peers) => holder.api('PUT', '/access', { json: { peers } });
+    await allow(all.filter((node) => node !== asker).map(({ id }) => id));
+    assert.deepEqual((await settled(asker, 'guarded.bin')).matches, []);
+    await allow([asker.id]);
+    assert.equal((await settled(asker, 'guarded.bin')).matches[0]?.hash, hash);
+    await allow('members');
+  });
+
+  await t.test('a member of 6f22737 is asked directly', { skip: old.skip }, async () => {
+    const [asker, holder] = await farPair(nodes, released);
+    const { bytes, hash } = await add(holder, 'old.bin');
+    assert.equal((await settled(asker, 'old.bin')).matches[0]?.hash, hash);
+    assert.deepEqual(await get(asker, 'get', hash), bytes);
+  });
+
+  await t.test('an image is read, and an unlinked replica permits a deletion', async () => {
+    const [asker, holder] = await farPair();
+    const bytes = randomBytes(100_000);
+    const { hash } = await holder.api('PUT', '/images/debian/1', { body: bytes });
+    await until('the catalogue has the image',
+      async () => (await asker.call('GET', '/api/v1/images/debian/1')).status === 200);
+    assert.deepEqual((await asker.call('GET', '/api/v1/images/debian/1/disk')).body, bytes);
+
+    await asker.api('PUT', '/images/debian/1/placement', { json: { replicas: 2 } });
+    const keepers = await until('two nodes keep a replica', async () => {
+      const { items } = await asker.api('GET', '/images/debian/1/placement');
+      const kept = nodes.filter(({ id }) => items.some((p) => p.node === id && p.state === 'kept'));
+      return kept.length === 2 && kept;
+    }, 90_000);
+    await until('the deletion is confirmed', async () =>
+      (await keepers[0].call('DELETE', `/api/v1/blobs/${hash}?force=true`)).status === 204);
+  });
+
+  await t.test('--node dials the member, and the idle connection is closed', async () => {
+    const [entry, target] = await farPair();
+    const FIRN_TOKEN = await cli(entry, 'token', 'new', '-q', 'calls', '--scope', 'operator');
+    const options = { url: entry.url(''), env: { FIRN_TOKEN } };
+    const done = await firn(['--node', target.name, 'id'], options);
+    assert.equal(done.out.trim(), target.id, done.err);
+    const logs = await firn(['logs', '--all'], options);
+    for (const { name } of nodes) assert.match(logs.out, new RegExp(`^${name} `, 'm'), logs.err);
+    await farPair([entry], [target]);
+  });
+
+  await t.test('a search names the member that it could not reach', async () => {
+    const [asker, dead] = await farPair();
+    await dead.kill9();
+    await until('only the dead member is missing', async () => {
+      const { missing } = await resolve(asker, 'absent.bin');
+      return missing?.length === 1 && missing[0].id === dead.id && missing[0].reason === 'unreachable';
+    });
+    const done = await firn(['get', 'absent.bin'], { url: asker.url(''), cwd: dir });
+    assert.equal(done.code, code.notFound);
+    assert.match(done.err, new RegExp(`The search is incomplete\\..*\\b${dead.name}\\b`));
+  });
+});
