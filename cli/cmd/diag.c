@@ -107,29 +107,46 @@ static enum err follow_log(struct cli *c, const struct opts *o, uint64_t since,
 
 /* ---- firn logs --all ------------------------------------------------------*/
 
-/* Adds the new lines of one node. An unreachable node is reported only once. */
-static void add_log(struct cli *c, const struct opts *o, json_t *node,
-                    unsigned lines, json_t *all)
+/* Reads the lines of `node`, an item of GET /nodes. A call to an offline node would only wait for
+ * its timeout. */
+static enum err request_node_log(struct cli *c, const struct opts *o,
+                                 const json_t *node, unsigned lines,
+                                 uint64_t *since, json_t **items,
+                                 struct errmsg *em)
 {
-    uint64_t since = api_u64(node, "since", 0);
-    struct errmsg em = {0};
-    json_t *items = NULL, *line;
     enum err e = ERR_OK;
-    size_t i;
 
+    if (strcmp(api_str(node, "state"), "offline") == 0) {
+        err_set(em, "the node is offline, so its log was not requested");
+        return ERR_UNREACHABLE;
+    }
     if (!json_is_true(json_object_get(node, "self")))
         e = http_choose_node(c->http, api_str(node, "id"));
     if (e == ERR_OK)
-        e = request_log(c, o, lines, NULL, &since, &items, &em);
+        e = request_log(c, o, lines, NULL, since, items, em);
     (void)!http_choose_node(c->http, NULL);
-    if (e != ERR_OK && json_object_get(node, "told") == NULL)
+    return e;
+}
+
+/* Adds the new lines of one node. `cursors` maps the id of each node to its position in the log. An
+ * unreachable node is reported only once. */
+static void add_log(struct cli *c, const struct opts *o, const json_t *node,
+                    unsigned lines, json_t *cursors, json_t *all)
+{
+    const json_t *cursor = json_object_get(cursors, api_str(node, "id"));
+    uint64_t since = api_u64(cursor, "since", 0);
+    struct errmsg em = {0};
+    json_t *items = NULL, *line;
+    enum err e = request_node_log(c, o, node, since > 0 ? LINES_MAX : lines,
+                                  &since, &items, &em);
+    size_t i;
+
+    if (e != ERR_OK && !json_is_true(json_object_get(cursor, "failed")))
         cli_note(c, "%s: %s", api_str(node, "name"),
                  em.text[0] != '\0' ? em.text : err_text(e));
-    if (e != ERR_OK)
-        json_object_set_new(node, "told", json_true());
-    else
-        json_object_del(node, "told");
-    json_object_set_new(node, "since", json_integer((json_int_t)since));
+    json_object_set_new(cursors, api_str(node, "id"),
+                        json_pack("{s:I, s:b}", "since", (json_int_t)since,
+                                  "failed", (int)(e != ERR_OK)));
     json_array_foreach(items, i, line)
     {
         json_object_set(line, "node", json_object_get(node, "name"));
@@ -161,12 +178,24 @@ static json_t *sort_lines(const json_t *all)
     return sorted;
 }
 
-/* Prints the lines of all members in chronological order. */
+/* With --follow, members join, fail and return. The former list stays if the request fails. */
+static void refresh_nodes(struct cli *c, json_t **doc)
+{
+    struct errmsg ignored = {0};
+    json_t *fresh = NULL;
+
+    if (api_call(c, "GET", "/api/v1/nodes", NULL, &fresh, &ignored) != ERR_OK)
+        return;
+    json_decref(*doc);
+    *doc = fresh;
+}
+
+/* Prints the lines of all members in chronological order. The members are called one at a time. */
 static enum err read_all(struct cli *c, const struct opts *o, unsigned lines,
                          struct errmsg *em)
 {
     const struct timespec pause = {.tv_sec = 1};
-    json_t *doc = NULL, *node;
+    json_t *doc = NULL, *cursors = json_object(), *node;
     enum err e = api_call(c, "GET", "/api/v1/nodes", NULL, &doc, em);
     size_t i;
 
@@ -174,16 +203,17 @@ static enum err read_all(struct cli *c, const struct opts *o, unsigned lines,
         json_t *all = json_array(), *sorted;
 
         json_array_foreach(json_object_get(doc, "items"), i, node)
-            add_log(c, o, node, lines, all);
+            add_log(c, o, node, lines, cursors, all);
         sorted = sort_lines(all);
         e = print_log(c, sorted);
         json_decref(sorted);
         json_decref(all);
-        lines = LINES_MAX;
         if (!opts_has(o, "follow"))
             break;
         nanosleep(&pause, NULL);
+        refresh_nodes(c, &doc);
     }
+    json_decref(cursors);
     json_decref(doc);
     return e;
 }

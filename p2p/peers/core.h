@@ -231,6 +231,8 @@ const struct peer *core_next_peer(const struct core *c, size_t *it);
 const struct records *core_records(const struct core *c);
 const struct holders *core_holders(const struct core *c);
 bool core_is_banned(const struct core *c, const struct node_id *id);
+/* Is this another member? With cluster.secret: has it not been shown to be a non-member? */
+bool core_may_be_member(const struct core *c, const struct node_id *id);
 /* With cluster.secret and more peers than links: is this a node that may be a member, but that has
  * no link to prove it? */
 bool core_is_unproven(const struct core *c, const struct node_id *id);

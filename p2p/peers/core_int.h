@@ -386,8 +386,6 @@ void core_drop_forwards(struct core *c);
 
 /* ---- core_demand.c ------------------------------------------------------*/
 
-/* Is this another member? With cluster.secret: has it not been shown to be a non-member? */
-bool core_may_be_member(const struct core *c, const struct node_id *id);
 /* Did the peer recently send a wrong proof? */
 bool core_is_outsider(const struct core *c, const struct core_peer *cp);
 /* Open a temporary link, or postpone the closing of the existing one. */

@@ -37,6 +37,9 @@
 
 /* A connection for requests is closed after it has been idle for this long. */
 #define UNUSED_MS 60000
+/* The same for a member without a link. Such a connection needs pings of its own, and one command
+ * can open a connection to every member. */
+#define UNLINKED_UNUSED_MS 5000
 
 /* A control connection that the core does not use is closed after this multiple
  * of the dial timeout. The core's own close action can be lost if memory runs
@@ -335,7 +338,13 @@ static void adapt_ping(struct peers *p, struct link *l, uint64_t now_ms)
  * that none is in progress. */
 static bool is_unused(const struct peers *p, const struct link *l)
 {
-    return find_older_control(p, l) != NULL && conn_was_dialled(l->conn) &&
+    const struct peer *peer = core_peer(p->core, &l->id);
+
+    if (l->is_node || peer == NULL || !conn_was_dialled(l->conn))
+        return false;
+    if (peer->conn == 0 && core_may_be_member(p->core, &l->id))
+        return conn_unused_ms(l->conn) > UNLINKED_UNUSED_MS;
+    return find_older_control(p, l) != NULL &&
            conn_unused_ms(l->conn) > UNUSED_MS;
 }
 

@@ -92,29 +92,30 @@ test('members without a link', async (t) => {
     assert.deepEqual(await get(asker, 'get', hash), bytes);
   });
 
-  await t.test('an image is read, and an unlinked replica permits a deletion', async () => {
+  await t.test('a VM reads the disk of an unlinked member', async () => {
     const [asker, holder] = await farPair();
     const bytes = randomBytes(100_000);
-    const { hash } = await holder.api('PUT', '/images/debian/1', { body: bytes });
+    await holder.api('PUT', '/images/debian/1', { body: bytes });
     await until('the catalogue has the image',
       async () => (await asker.call('GET', '/api/v1/images/debian/1')).status === 200);
     assert.deepEqual((await asker.call('GET', '/api/v1/images/debian/1/disk')).body, bytes);
+  });
 
-    await asker.api('PUT', '/images/debian/1/placement', { json: { replicas: 2 } });
-    const keepers = await until('two nodes keep a replica', async () => {
-      const { items } = await asker.api('GET', '/images/debian/1/placement');
-      const kept = nodes.filter(({ id }) => items.some((p) => p.node === id && p.state === 'kept'));
-      return kept.length === 2 && kept;
-    }, 90_000);
-    await until('the deletion is confirmed', async () =>
-      (await keepers[0].call('DELETE', `/api/v1/blobs/${hash}?force=true`)).status === 204);
+  await t.test('a replica on an unlinked member permits a deletion', async () => {
+    const [first, second] = await farPair();
+    const body = randomBytes(1000);
+    const { hash } = await first.api('PUT', '/images/alpine/1', { body });
+    await second.api('PUT', '/images/alpine/1', { body });
+    const remove = async (node) => (await node.call('DELETE', `/api/v1/blobs/${hash}?force=true`)).status;
+    await until('the other replica is confirmed', async () => await remove(first) === 204);
+    assert.equal(await remove(second), 409);
   });
 
   await t.test('--node dials the member, and the idle connection is closed', async () => {
     const [entry, target] = await farPair();
     const FIRN_TOKEN = await cli(entry, 'token', 'new', '-q', 'calls', '--scope', 'operator');
     const options = { url: entry.url(''), env: { FIRN_TOKEN } };
-    const done = await firn(['--node', target.name, 'id'], options);
+    const done = await firn(['--node', target.name, 'node', '-q'], options);
     assert.equal(done.out.trim(), target.id, done.err);
     const logs = await firn(['logs', '--all'], options);
     for (const { name } of nodes) assert.match(logs.out, new RegExp(`^${name} `, 'm'), logs.err);
