@@ -1,12 +1,15 @@
 /* Temporary links, which this node opens to members outside its mesh. A temporary link is an
  * ordinary control connection that the mesh does not want, so core_links.c closes it after a few
  * seconds. The link proves membership to both ends. Its dial does not wait behind the dials of the
- * mesh. */
+ * mesh. Neither end publishes the link, because each change of a link record reaches every node. */
 #include "peers/core_int.h"
 
 /* How long this node remembers that a peer lacks the secret, or could not be dialled. */
 #define OUTSIDER_MS 600000
 #define FAILED_MS 300000
+
+/* Longer than the life of a link that was used once. */
+#define PROMOTE_MS 15000
 
 static bool is_recent(const struct core *c, uint64_t at_ms, uint64_t for_ms)
 {
@@ -116,4 +119,19 @@ void core_release_link(struct core *c, struct core_peer *cp)
     cp->is_failed = false;
     core_close(c, conn, NODE_CLOSE_UNWANTED);
     core_update_state(c, cp);
+}
+
+void core_promote_links(struct core *c)
+{
+    LIST_FOREACH (it, tmp, &c->links) {
+        struct core_conn *conn = LIST_ENTRY(it, struct core_conn, node);
+
+        if (!conn->is_temporary ||
+            (c->now - conn->up_ms < PROMOTE_MS && !core_wants(c, conn->peer)))
+            continue;
+        conn->is_temporary = false;
+        core_update_state(c, conn->peer);
+        if (conn->capabilities & NODE_CAP_RECORDS)
+            core_offer_all(c, conn);
+    }
 }

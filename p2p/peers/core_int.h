@@ -47,6 +47,7 @@ struct core_conn {
     bool was_dialled, is_node;
     bool is_closing; /* by us; CORE_DOWN is still to come */
     bool has_hello;
+    bool is_temporary; /* carries no records, and is not in the link record */
     uint64_t up_ms, session, capabilities;
     uint64_t order;    /* core.ups when it was opened */
     size_t asked;      /* records requested from it that have not arrived */
@@ -413,6 +414,8 @@ bool core_is_reaching(const struct core *c, const struct core_peer *cp);
 bool core_is_mesh_failing(const struct core *c, const struct core_peer *cp);
 /* The same, or a temporary link recently failed. */
 bool core_has_failed(const struct core *c, const struct core_peer *cp);
+/* Once a second: make a temporary link an ordinary one, if it has lasted or the mesh wants it. */
+void core_promote_links(struct core *c);
 /* Close a temporary link early, if this node has too many links. */
 void core_release_link(struct core *c, struct core_peer *cp);
 /* CORE_REACH, CORE_REACH_FAILED. */

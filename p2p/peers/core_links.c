@@ -127,9 +127,11 @@ static bool publishes_records(const struct core *c, const struct node_id *id)
  * would send two records through the whole cluster. */
 static void update_listed(struct core *c, struct core_peer *cp)
 {
+    const struct core_conn *link = core_conn(c, cp->p.conn);
     bool is_listed =
-        cp->p.state == PEER_CONNECTED && (cp->p.conn != 0 || cp->is_handover ||
-                                          !publishes_records(c, &cp->p.id));
+        cp->p.state == PEER_CONNECTED &&
+        (link != NULL ? !link->is_temporary
+                      : cp->is_handover || !publishes_records(c, &cp->p.id));
 
     if (is_listed != cp->is_listed)
         core_links_changed(c);
@@ -283,8 +285,9 @@ static void send_hello(struct core *c, const struct core_conn *conn)
     size_t begin = core_begin(c);
     struct node_hello h = {
         .version = NODE_VERSION,
-        .capabilities =
-            NODE_CAPS | (c->cfg.members != NULL ? NODE_CAP_MEMBERS : 0),
+        .capabilities = NODE_CAPS |
+                        (c->cfg.members != NULL ? NODE_CAP_MEMBERS : 0) |
+                        (conn->is_temporary ? NODE_CAP_TEMPORARY : 0),
         .session = c->cfg.session,
         .name = {c->name, strlen(c->name)},
         .agent = {c->agent, strlen(c->agent)},
@@ -310,6 +313,8 @@ static struct core_conn *new_conn(struct core *c, struct core_peer *cp,
     conn->remote = e->remote;
     conn->was_dialled = e->was_dialled;
     conn->is_node = e->is_node;
+    conn->is_temporary = e->is_node && e->was_dialled &&
+                         core_is_reaching(c, cp) && !core_wants(c, cp);
     conn->up_ms = c->now;
     conn->order = ++c->ups;
     list_push_back(&cp->conns, &conn->of_peer);
@@ -658,6 +663,7 @@ void core_on_hello(struct core *c, struct core_conn *conn,
     }
     conn->session = h->session;
     conn->capabilities = h->capabilities;
+    conn->is_temporary |= (h->capabilities & NODE_CAP_TEMPORARY) != 0;
     if (!core_meet_process(c, conn) || !keep_one_conn(c, conn)) {
         core_update_state(c, cp);
         return;
@@ -678,7 +684,7 @@ void core_on_hello(struct core *c, struct core_conn *conn,
     core_update_state(c, cp);
     if (conn->capabilities & NODE_CAP_MEMBER)
         send_member(c, conn);
-    if (conn->capabilities & NODE_CAP_RECORDS)
+    if ((conn->capabilities & NODE_CAP_RECORDS) && !conn->is_temporary)
         core_offer_all(c, conn);
 }
 
@@ -838,4 +844,5 @@ void core_check_links(struct core *c)
                            "it did not send its greeting in time");
     }
     close_unwanted_links(c);
+    core_promote_links(c);
 }

@@ -278,7 +278,7 @@ static bool takes_kind(const struct core *c, uint8_t kind)
 
 static bool has_records(const struct core_conn *conn)
 {
-    return (conn->capabilities & NODE_CAP_RECORDS) != 0;
+    return (conn->capabilities & NODE_CAP_RECORDS) != 0 && !conn->is_temporary;
 }
 
 static void send_offers(struct core *c, const struct core_conn *conn,

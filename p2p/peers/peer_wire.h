@@ -65,6 +65,8 @@ const char *node_msg_type_name(uint64_t type);
 #define NODE_CAP_MEMBERS                                                       \
     (1u << 4) /* MEMBERS: it belongs to a cluster with a list */
 #define NODE_CAP_QUERY (1u << 5) /* QUERY, REPORT */
+/* Not a capability: the sender has dialled this link for a single use. */
+#define NODE_CAP_TEMPORARY (1u << 7)
 #define NODE_CAPS                                                              \
     (NODE_CAP_RECORDS | NODE_CAP_HAVE | NODE_CAP_MEMBER | NODE_CAP_FIND |      \
      NODE_CAP_QUERY)

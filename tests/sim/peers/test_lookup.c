@@ -310,7 +310,7 @@ static void check_repeated_misses(struct world *w)
 static void check_hint(struct world *w)
 {
     struct lookup_options options = {.reach = LOOKUP_MEMBERS, .hints_len = 1};
-    size_t links = world_connected(w, 5);
+    size_t links = world_connected(w, 5), nodes, before, after;
     struct cost c;
 
     options.hints[0] = w->node[place_far(w, 5)].key.id;
@@ -319,6 +319,12 @@ static void check_hint(struct world *w)
     c = cost(w);
     CHECK_EQ_U64(c.queries, links + 1);
     CHECK_EQ_U64(c.dials, 1);
+
+    /* The temporary link does not appear in the graph. */
+    world_topology(w, 0, &nodes, &before);
+    run(w, 8000);
+    world_topology(w, 0, &nodes, &after);
+    CHECK(after <= before);
 }
 
 static void check_all_holders(struct world *w)
