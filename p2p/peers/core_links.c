@@ -285,9 +285,10 @@ static void send_hello(struct core *c, const struct core_conn *conn)
     size_t begin = core_begin(c);
     struct node_hello h = {
         .version = NODE_VERSION,
-        .capabilities = NODE_CAPS |
-                        (c->cfg.members != NULL ? NODE_CAP_MEMBERS : 0) |
-                        (conn->is_temporary ? NODE_CAP_TEMPORARY : 0),
+        .capabilities =
+            NODE_CAPS |
+            (c->cfg.members != NULL ? NODE_CAP_MEMBERS | NODE_CAP_SUMMARY : 0) |
+            (conn->is_temporary ? NODE_CAP_TEMPORARY : 0),
         .session = c->cfg.session,
         .name = {c->name, strlen(c->name)},
         .agent = {c->agent, strlen(c->agent)},

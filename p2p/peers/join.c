@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "crypto/cluster.h"
 #include "peers/core_int.h"
+#include "peers/member_checkpoint.h"
 #include "peers/peer_wire.h"
 #include "quic/conn.h"
 #include "quic/stream.h"
@@ -26,6 +27,7 @@ static const char domain[] = "firn join 1";
 /* The shortest interval between two batches of admissions. */
 #define BATCH_MS 100
 #define RECENT_GUESTS 128
+#define WARNING_MS 60000
 
 /* The first byte of a response. The last two verdicts are sent only in response to a request that
  * names the founder, because released versions reject them. */
@@ -54,6 +56,7 @@ struct join {
         struct addr at;
     } recent[RECENT_GUESTS];
     size_t recent_total;
+    uint64_t next_warning_ms; /* see should_warn() */
 };
 
 static void on_batch_timer(struct timer *t, void *arg);
@@ -155,6 +158,20 @@ static void send_bytes(struct stream *s, const uint8_t *bytes, size_t len)
         stream_reset(s, 1);
 }
 
+/* A node that joins from its settings repeatedly tries every node that it finds, so the refusals
+ * of nodes that cannot admit it are routine. */
+static bool should_warn(struct join *j, enum join_refusal refusal)
+{
+    uint64_t now_ms = loop_now_ms(j->cfg.loop);
+
+    if (refusal >= JOIN_REFUSED)
+        return true;
+    if (now_ms < j->next_warning_ms)
+        return false;
+    j->next_warning_ms = now_ms + WARNING_MS;
+    return true;
+}
+
 static void refuse_guest(struct guest *g, enum join_refusal refusal,
                          const char *why)
 {
@@ -163,11 +180,10 @@ static void refuse_guest(struct guest *g, enum join_refusal refusal,
     char id[NODE_ID_SHORT_SIZE];
 
     node_id_short(guest_id(g), id);
-    /* A node that joins from its settings tries every node that it finds. */
-    if (refusal < JOIN_REFUSED && g->parsed.has_founder)
-        log_debug(LOG_PEERS, "node %s was refused admission: %s", id, why);
-    else
+    if (should_warn(g->join, refusal))
         log_warn(LOG_PEERS, "node %s was refused admission: %s", id, why);
+    else
+        log_debug(LOG_PEERS, "node %s was refused admission: %s", id, why);
     if (g->parsed.has_founder) {
         bytes[0] = REFUSED_WITH_REASON;
         bytes[at++] = (uint8_t)refusal;
@@ -223,7 +239,7 @@ static enum err write_cluster(const struct join_cluster *c,
     for (size_t i = 0; i < members_records(c->members); i++) {
         struct slice r = members_record(c->members, i);
 
-        if (!members_is_current(c->members, i, clock_wall_ms()))
+        if (!members_is_for_newcomer(c->members, i, clock_wall_ms()))
             continue;
         field_put_varint(&w, r.len);
         field_put_bytes(&w, r.ptr, r.len);
@@ -348,7 +364,7 @@ static struct guest *pop_guest(struct list *guests)
 static void admit_batch(struct join *j)
 {
     const struct join_cluster *c = j->cfg.cluster(j->cfg.arg);
-    size_t first = c != NULL ? members_records(c->members) : 0;
+    uint64_t first = c != NULL ? members_serial(c->members) : 0;
     struct join_hints *hints;
     struct list admitted;
     struct guest *g;
@@ -357,9 +373,9 @@ static void admit_batch(struct join *j)
     while ((g = pop_guest(&j->waiting)) != NULL)
         if (check_guest(g, c) && admit_guest(g, c))
             list_push_back(&admitted, &g->node);
-    if (c != NULL && members_records(c->members) > first &&
+    if (c != NULL && members_serial(c->members) > first &&
         j->cfg.publish != NULL)
-        j->cfg.publish(first, j->cfg.arg);
+        j->cfg.publish(j->cfg.arg);
     if (list_is_empty(&admitted))
         return;
     j->is_pausing = true;
@@ -605,6 +621,8 @@ static enum err accept_cluster(const struct join_attempt *a, struct cursor *c,
     e = members_new(&id, &a->search.code.founder, &out->members);
     if (e == ERR_OK)
         e = members_read(out->members, c->ptr, cursor_left(c), &added);
+    if (e == ERR_OK)
+        e = checkpoint_accept_all(out->members);
     if (e == ERR_OK &&
         (!members_has(out->members, conn_peer(a->conn)) ||
          !members_has(out->members, &a->search.join->cfg.key->id)))
