@@ -239,6 +239,8 @@ bool core_may_be_member(const struct core *c, const struct node_id *id);
 /* With cluster.secret and more peers than links: is this a node that may be a member, but that has
  * no link to prove it? */
 bool core_is_unproven(const struct core *c, const struct node_id *id);
+/* The same, and no temporary link to the node has failed to deliver the proof. */
+bool core_awaits_proof(const struct core *c, const struct node_id *id);
 
 struct core_stats {
     uint64_t peers[PEER_STATES]; /* gauges, as `banned` */

@@ -69,6 +69,16 @@ bool core_is_unproven(const struct core *c, const struct node_id *id)
            cp != NULL && !cp->p.is_member && core_may_be_member(c, id);
 }
 
+bool core_awaits_proof(const struct core *c, const struct node_id *id)
+{
+    const struct core_peer *cp = core_find(c, id);
+
+    return core_is_unproven(c, id) &&
+           !is_recent(c, cp->reach.failed_ms, FAILED_MS) &&
+           (core_is_reaching(c, cp) ||
+            (cp->reach.dial_ms == 0 && cp->p.conn == 0));
+}
+
 void core_reach(struct core *c, struct core_peer *cp)
 {
     struct core_action *a;

@@ -417,6 +417,13 @@ static void report_refusal(struct node *n, const struct node_id *peer,
 {
     char who[NODE_ID_HEX_SIZE], what[HASH_TEXT_SIZE];
 
+    /* The peer may be a member that has had no link to prove it. The peer's next attempt then
+     * succeeds; otherwise that attempt is reported. */
+    if (node_access_rule(n) != ACCESS_LIST && n->peers != NULL &&
+        core_awaits_proof(peers_core(n->peers), peer)) {
+        peers_reach(n->peers, peer);
+        return;
+    }
     if (was_reported(&n->access, peer, id))
         return;
     node_id_hex(peer, who);

@@ -86,6 +86,13 @@ void member_describe(struct daemon *d, const struct node_id *id,
 
 /* ---- all members --------------------------------------------------------*/
 
+/* With cluster.secret, an unlinked node proves its membership when it is called. */
+static bool may_call(const struct node *n, const struct node_id *id)
+{
+    return forward_is_member(n, id) ||
+           (n->peers != NULL && core_is_unproven(peers_core(n->peers), id));
+}
+
 /* Iterate over the members other than this node. A removed node has none. */
 static const struct node_id *next_other(const struct node *n, size_t *it)
 {
@@ -94,7 +101,7 @@ static const struct node_id *next_other(const struct node *n, size_t *it)
 
     if (n->cluster.now == NULL) {
         while (n->peers != NULL && (p = peers_next(n->peers, it)) != NULL)
-            if (forward_is_member(n, &p->id))
+            if (may_call(n, &p->id))
                 return &p->id;
         return NULL;
     }
@@ -162,8 +169,7 @@ json_t *json_member_state(const struct member_report *m)
 static json_t *json_node(const struct node *n, const struct member_report *m)
 {
     const struct presence_entry *k = &m->known;
-    bool is_connected =
-        m->is_self || (k->is_online && forward_is_member(n, &m->id));
+    bool is_connected = m->is_self || (k->is_online && may_call(n, &m->id));
 
     return json_merge(
         json_pack("{s:o, s:s, s:b, s:b, s:b, s:o, s:o, s:o, s:o}", "id",

@@ -186,7 +186,7 @@ export class Fleet {
       await mapLimited(this.nodes, 4, async ({ id, name }) =>
         assert.equal((await node.api('GET', `/nodes/${name}/node`, { headers })).id, id));
       const { id, name } = this.nodes[(i + (this.nodes.length >> 1)) % this.nodes.length];
-      const done = await firn(['--node', name, 'id'], { url: node.url(''), env: { FIRN_TOKEN: token } });
+      const done = await firn(['--node', name, 'node', '-q'], { url: node.url(''), env: { FIRN_TOKEN: token } });
       assert.equal(done.out.trim(), id, done.err);
     });
   }
