@@ -234,9 +234,13 @@ const struct holders *core_holders(const struct core *c);
  * with a delay of up to about a second. */
 bool core_is_reachable(const struct core *c, const struct node_id *id);
 bool core_is_banned(const struct core *c, const struct node_id *id);
+/* Is this another member? With cluster.secret: has it not been shown to be a non-member? */
+bool core_may_be_member(const struct core *c, const struct node_id *id);
 /* With cluster.secret and more peers than links: is this a node that may be a member, but that has
  * no link to prove it? */
 bool core_is_unproven(const struct core *c, const struct node_id *id);
+/* The same, and no temporary link to the node has failed to deliver the proof. */
+bool core_awaits_proof(const struct core *c, const struct node_id *id);
 
 struct core_stats {
     uint64_t peers[PEER_STATES]; /* gauges, as `banned` */
