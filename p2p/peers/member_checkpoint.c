@@ -141,7 +141,8 @@ static bool describe_ended(const struct members *m, const struct node_id *id,
 }
 
 /* True if this node's own records confirm every entry. Call mark_needed() first. An entry may
- * lack a concurrent removal, whose record then stays. */
+ * lack a concurrent removal, whose record then stays. The time of an expulsion must be exact,
+ * because it decides which invitations the node may use. */
 static bool is_confirmed(const struct members *m,
                          const struct member_record *checkpoint)
 {
@@ -149,7 +150,8 @@ static bool is_confirmed(const struct members *m,
         struct member_ended e = get_entry(checkpoint, i), own;
 
         if (!describe_ended(m, &e.id, e.epoch, &own) || e.how > own.how ||
-            (e.how == own.how && e.at_ms > own.at_ms) ||
+            e.at_ms > own.at_ms ||
+            (e.how == MEMBER_EXPELLED && e.at_ms != own.at_ms) ||
             e.is_ephemeral != own.is_ephemeral)
             return false;
     }

@@ -201,9 +201,11 @@ static void forge(struct members *m, const char *forgers,
 
 TEST(checkpoint, a_minority_with_removed_and_ephemeral_members_cannot_forge_one)
 {
-    for (int lie = 0; lie < 5; lie++) {
+    for (int lie = 0; lie < 6; lie++) {
         struct members *m = create_cluster(4), *newcomer;
         const struct member_ended lies[] = {
+            /* an expulsion, earlier than it was */
+            {.id = key[3].id, .epoch = 1, .how = MEMBER_EXPELLED},
             {.id = key[1].id, .epoch = 1}, /* a member */
             {.id = key[1].id, .epoch = 2}, /* its next epoch */
             {.id = key[7].id, .epoch = 1}, /* an unknown node */
