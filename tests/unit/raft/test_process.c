@@ -1,4 +1,5 @@
 /* The Raft process, with this test as its node and as the leader. */
+#include <glob.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -17,7 +18,7 @@
 static int process_fd;
 static pid_t process;
 static struct node_id node;
-static char frame[4096]; /* the content of the last frame received */
+static char frame[32768]; /* the content of the last frame received */
 
 static void send_frame(enum frame_type type, const void *head, size_t head_len,
                        const struct buf *rest)
@@ -34,21 +35,28 @@ static void send_frame(enum frame_type type, const void *head, size_t head_len,
     buf_clear(&b);
 }
 
-/* The type of the next frame, other than a message, a state or a line of the log. */
-static enum frame_type receive_frame(void)
+static enum frame_type receive_any_frame(void)
 {
     uint8_t head[5];
     size_t len;
 
-    do {
-        CHECK(recv(process_fd, head, sizeof head, MSG_WAITALL) == sizeof head);
-        len = head[0] | (size_t)head[1] << 8;
-        CHECK(len < sizeof frame);
-        CHECK(recv(process_fd, frame, len, MSG_WAITALL) == (ssize_t)len);
-        frame[len] = '\0';
-    } while (head[4] == FRAME_SEND || head[4] == FRAME_STATE ||
-             head[4] == FRAME_LOG);
+    CHECK(recv(process_fd, head, sizeof head, MSG_WAITALL) == sizeof head);
+    len = head[0] | (size_t)head[1] << 8;
+    CHECK(len < sizeof frame);
+    CHECK(recv(process_fd, frame, len, MSG_WAITALL) == (ssize_t)len);
+    frame[len] = '\0';
     return (enum frame_type)head[4];
+}
+
+/* The type of the next frame, other than a message, a state or a line of the log. */
+static enum frame_type receive_frame(void)
+{
+    enum frame_type type;
+
+    do
+        type = receive_any_frame();
+    while (type == FRAME_SEND || type == FRAME_STATE || type == FRAME_LOG);
+    return type;
 }
 
 static void start_process(uint32_t level)
@@ -236,4 +244,77 @@ TEST(process, a_snapshot_without_a_hash_is_stored_at_the_base_level)
     send_snapshot(30, DAMAGED);
     send_snapshot(20, WITHOUT_HASH);
     CHECK_EQ_U64(restored_revision(), 20);
+}
+
+/* Send a committed log of `len` entries: a barrier, and then lists of `servers_len` servers. */
+static void send_lists(unsigned len, unsigned servers_len)
+{
+    struct raft_entry entries[RAFT_MAX_ENTRIES];
+    struct raft_configuration servers;
+    struct raft_buffer list;
+    uint64_t barrier = 0;
+
+    make_servers(&servers);
+    for (unsigned i = 1; i < servers_len; i++) {
+        char address[NODE_ID_HEX_SIZE];
+
+        snprintf(address, sizeof address, "%064u", i);
+        CHECK(raft_configuration_add(&servers, LEADER_ID + i, address,
+                                     RAFT_STANDBY) == 0);
+    }
+    CHECK(raft_configuration_encode(&servers, &list) == 0);
+    entries[0] = (struct raft_entry){
+        .term = 1, .type = RAFT_BARRIER, .buf = {&barrier, sizeof barrier}};
+    for (unsigned i = 1; i < len; i++)
+        entries[i] =
+            (struct raft_entry){.term = 1, .type = RAFT_CHANGE, .buf = list};
+    send_message(&(struct raft_message){.type = RAFT_APPEND_ENTRIES,
+                                        .append_entries = {.term = 1,
+                                                           .leader_commit = len,
+                                                           .entries = entries,
+                                                           .n_entries = len}});
+    raft_free(list.base);
+    raft_configuration_close(&servers);
+}
+
+/* The first state that has a server list. */
+static struct process_state receive_servers(void)
+{
+    struct process_state state = {0};
+
+    while (state.servers_len == 0)
+        if (receive_any_frame() == FRAME_STATE)
+            memcpy(&state, frame, sizeof state);
+    return state;
+}
+
+TEST(process, a_server_list_in_the_middle_of_a_message_is_committed)
+{
+    start_process(FEATURE_LEVEL_MAX);
+    send_lists(3, 2);
+    CHECK_EQ_U64(receive_servers().changes, 3);
+    (void)end_process();
+}
+
+static bool has_snapshot(void)
+{
+    char pattern[PATH_MAX];
+    glob_t found;
+    int rc;
+
+    snprintf(pattern, sizeof pattern, "%s/snapshot-*.meta", test_dir());
+    rc = glob(pattern, 0, NULL, &found);
+    globfree(&found);
+    return rc == 0;
+}
+
+TEST(process, long_server_lists_cause_an_early_snapshot)
+{
+    start_process(FEATURE_LEVEL_MAX);
+    send_lists(80, 300);
+    CHECK_EQ_U64(receive_servers().servers_len, 300);
+    for (int i = 0; i < 3000 && !has_snapshot(); i++)
+        usleep(10000);
+    CHECK(has_snapshot());
+    (void)end_process();
 }

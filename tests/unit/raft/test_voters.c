@@ -195,3 +195,17 @@ TEST(voters, an_unfit_member_votes_only_while_no_other_can)
     member('a')->is_unfit = member('b')->is_unfit = true;
     CHECK_STR(settle(), "C");
 }
+
+TEST(voters, an_ephemeral_member_neither_votes_nor_leads)
+{
+    begin("abcde");
+    member('b')->is_ephemeral = member('c')->is_ephemeral = true;
+    CHECK_STR(settle(), "Ade");
+
+    begin("abc");
+    member('b')->is_ephemeral = member('c')->is_ephemeral = true;
+    CHECK_STR(settle(), "A");
+    CHECK_EQ_U64(servers_len, 3);
+    member('a')->is_leaving = true;
+    CHECK_STR(settle(), "A");
+}
