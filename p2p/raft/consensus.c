@@ -42,6 +42,7 @@
 #include "raft/consensus_int.h"
 
 #define REST_MS 1000 /* replaces RAFT_TICK_MS while nothing is pending */
+#define REQUEST_TIMEOUT_MS 2000
 #define LEAVE_MS 5000
 #define CLOSE_MS 2000
 #define ELECTION_MS 500
@@ -872,7 +873,7 @@ static void join_or_begin_log(struct consensus *c)
             continue;
         are_all_recent &= status_has_responded(s);
         /* Prefer a member that was polled, because the message names that member. */
-        if (s->has_failed || s->epoch > 0 ||
+        if (status_is_unresponsive(s) || s->epoch > 0 ||
             (s->responded_ms == 0 && (unknown == NULL || s->request != NULL)))
             unknown = s;
     }
@@ -1239,9 +1240,10 @@ static void try_call(struct local_call *w)
     /* The recipient is no longer the leader, so it may never respond. */
     if (w->request != NULL && c->frames != NULL && c->state.has_leader &&
         !node_id_equal(&w->recipient, &c->state.leader)) {
+        w->was_sent |=
+            w->kind == RAFT_REQUEST_WRITE && links_request_was_sent(w->request);
         links_request_cancel(w->request);
         w->request = NULL;
-        w->was_sent |= w->kind == RAFT_REQUEST_WRITE;
     }
     if (w->call.number != 0 || w->request != NULL)
         return;
@@ -1251,7 +1253,7 @@ static void try_call(struct local_call *w)
         e = call_process(c, &w->call, w->kind, content, !w->is_local);
     else if (leader != NULL && !node_id_equal(leader, &c->cfg.self)) {
         w->recipient = *leader;
-        e = links_request(c, leader, w->kind, content, RAFT_REQUEST_TIMEOUT_MS,
+        e = links_request(c, leader, w->kind, content, REQUEST_TIMEOUT_MS,
                           on_response, w, &w->request);
     }
     if (e != ERR_OK)
@@ -1579,6 +1581,7 @@ static void reconcile(struct consensus *c)
         bring_up_process(c);
     } else if (c->state.has_leader) {
         c->search.began_ms = 0;
+        c->has_hint = false;
         if (c->state.is_leader && c->change.number == 0)
             change_servers(c);
         polls_publish_flags(c);

@@ -77,6 +77,8 @@ struct member_status {
 struct leader_search {
     uint64_t began_ms; /* 0: this node has a leader */
     uint64_t sweep_ms; /* when to poll further members */
+    /* The further members that were polled last: an online member, and any member. */
+    struct node_id swept[2];
 };
 
 struct consensus {
@@ -173,8 +175,6 @@ enum raft_request_kind {
     RAFT_REQUEST_LEAVE = 5   /* the node id of the leaving member */
 };
 
-#define RAFT_REQUEST_TIMEOUT_MS 2000
-
 struct raft_response {
     uint64_t epoch;
     uint64_t id; /* the responder's Raft id */
@@ -204,6 +204,8 @@ void statuses_refresh(struct consensus *c);
 void statuses_clear(struct consensus *c);
 /* Has the member responded to a poll recently? */
 bool status_has_responded(const struct member_status *s);
+/* Has the last poll failed, or is its response overdue? */
+bool status_is_unresponsive(const struct member_status *s);
 /* A flag counts only if it was received recently. Members keep resending the flags that still
  * apply. */
 bool status_has_flag(const struct member_status *s, enum raft_flag flag);
@@ -235,7 +237,8 @@ void polls_announce_leaving(struct consensus *c);
 
 /* ---- connections to other members (raft_links.c) --------------------------*/
 
-/* If `e` is ERR_OK, `a` is the response, borrowed for the call. */
+/* If `e` is ERR_OK, `a` is the response, borrowed for the call. ERR_UNREACHABLE means that the
+ * request was not sent. */
 typedef void raft_response_fn(enum err e, const struct raft_response *a,
                               void *arg);
 

@@ -17,6 +17,7 @@
 #define POLL_MIN_MS 400
 #define POLL_MAX_MS 3000      /* below the time for which a response is valid */
 #define POLL_PER_MEMBER_MS 25 /* see slow_interval_ms() */
+#define POLL_TIMEOUT_MS 10000
 #define SWEEP_AFTER_MS 2000
 
 /* ---- one request ----------------------------------------------------------*/
@@ -71,7 +72,7 @@ static void poll_member(struct consensus *c, struct member_status *s,
     }
     s->requested_ms = now;
     s->request_kind = (uint8_t)kind;
-    (void)!links_request(c, &s->node, kind, content, RAFT_REQUEST_TIMEOUT_MS,
+    (void)!links_request(c, &s->node, kind, content, POLL_TIMEOUT_MS,
                          on_poll_response, s, &s->request);
 }
 
@@ -106,8 +107,8 @@ const struct member_status *polls_find_leader(const struct consensus *c)
     const struct member_status *s;
 
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
-        if (status_has_responded(s) && s->has_leader &&
-            node_id_equal(&s->leader, &s->node))
+        if (status_has_responded(s) && !status_is_unresponsive(s) &&
+            s->has_leader && node_id_equal(&s->leader, &s->node))
             return s;
     return NULL;
 }
@@ -151,6 +152,20 @@ static struct member_status *next_to_sweep(const struct consensus *c,
     return best;
 }
 
+/* At most two such polls are pending, so a slow cluster is searched slowly. */
+static void sweep(struct consensus *c, enum raft_request_kind kind,
+                  uint64_t interval_ms)
+{
+    for (size_t i = 0; i < 2; i++) {
+        struct member_status *s = map_get(&c->statuses, &c->search.swept[i]);
+
+        s = s == NULL || s->request == NULL ? next_to_sweep(c, i == 0) : NULL;
+        if (s != NULL)
+            c->search.swept[i] = s->node;
+        poll_member(c, s, kind, interval_ms);
+    }
+}
+
 void polls_search(struct consensus *c, enum raft_request_kind kind,
                   bool polls_all)
 {
@@ -184,8 +199,7 @@ void polls_search(struct consensus *c, enum raft_request_kind kind,
     if (now < c->search.sweep_ms)
         return;
     c->search.sweep_ms = now + slow_ms;
-    poll_member(c, next_to_sweep(c, true), kind, slow_ms);
-    poll_member(c, next_to_sweep(c, false), kind, slow_ms);
+    sweep(c, kind, slow_ms);
 }
 
 /* ---- with a leader --------------------------------------------------------*/

@@ -25,13 +25,15 @@
 #include "raft/consensus_int.h"
 #include "raft/raft_message.h"
 
-#define DIAL_MS 1500
+/* The timeout of a dial, and of an acknowledgement. Voters must replace a broken connection
+ * quickly. Other members wait longer, because new handshakes add to the load of a busy member. */
+#define VOTER_TIMEOUT_MS 1500
+#define TIMEOUT_MS 10000
 #define DIAL_AGAIN_FIRST_MS 50
 #define DIAL_AGAIN_MAX_MS 1000
 #define BEATS_MAX 64
-#define SILENT_MS 1500 /* without an acknowledgement */
-#define PROBE_MS 1000  /* between voters */
-#define IDLE_MS 15000  /* longer than pacing_lost_ms() */
+#define PROBE_MS 1000 /* between voters */
+#define IDLE_MS 15000 /* longer than pacing_lost_ms() */
 /* The most dials to non-voters in RAFT_TICK_MS. A new leader dials every server, and must keep
  * sending heartbeats meanwhile. */
 #define DIALS_PER_TICK 16
@@ -137,6 +139,8 @@ static void finish_request(struct raft_request *a, enum err e,
     void *arg = a->arg;
 
     a->done = NULL;
+    if (e == ERR_TIMEOUT && !links_request_was_sent(a))
+        e = ERR_UNREACHABLE;
     if (done != NULL)
         done(e, got, arg);
     links_request_cancel(a);
@@ -583,10 +587,18 @@ static void on_dialled(struct conn *conn, enum err e, const struct errmsg *em,
         fail_requests(l, ERR_UNREACHABLE);
 }
 
-static bool is_silent(const struct raft_link *l)
+static uint64_t timeout_of(const struct raft_link *l)
+{
+    return statuses_are_both_voters(l->c, map_get(&l->c->statuses, &l->node))
+               ? VOTER_TIMEOUT_MS
+               : TIMEOUT_MS;
+}
+
+/* Has the member failed to acknowledge a packet for this long? */
+static bool is_silent(const struct raft_link *l, uint64_t for_ms)
 {
     return l->waiting_ms > conn_heard_ms(l->conn) &&
-           loop_now_ms(l->c->cfg.loop) - l->waiting_ms > SILENT_MS;
+           loop_now_ms(l->c->cfg.loop) - l->waiting_ms > for_ms;
 }
 
 static bool may_dial(struct raft_link *l)
@@ -614,7 +626,8 @@ static bool has_conn(struct raft_link *l)
     struct node_addr at;
 
     l->is_dial_due = false;
-    if (l->conn != NULL && conn_is_open(l->conn) && !is_silent(l))
+    if (l->conn != NULL && conn_is_open(l->conn) &&
+        !is_silent(l, timeout_of(l)))
         return true;
     if (l->conn != NULL) {
         close_conn(l, RAFT_CLOSE_END, "nothing was heard");
@@ -626,8 +639,8 @@ static bool has_conn(struct raft_link *l)
     node_addr_init(&at, &l->node);
     m->find(&at, m->arg);
     if (quic_dial(m->quic(m->arg), &l->node, at.addrs, at.len,
-                  alpns[l->c->level - FEATURE_LEVEL_BASE], DIAL_MS, on_dialled,
-                  l, &l->dial) != ERR_OK)
+                  alpns[l->c->level - FEATURE_LEVEL_BASE], timeout_of(l),
+                  on_dialled, l, &l->dial) != ERR_OK)
         l->dial_ms = now + DIAL_AGAIN_MAX_MS;
     return false;
 }
@@ -810,6 +823,9 @@ static const struct stream_ops response_ops = {.data = on_response_data,
 
 static void send_requests(struct raft_link *l)
 {
+    /* A write that is held back is known not to be applied if the member turns out to be dead. */
+    if (is_silent(l, VOTER_TIMEOUT_MS))
+        return;
     LIST_FOREACH (it, tmp, &l->requests) {
         struct raft_request *a = LIST_ENTRY(it, struct raft_request, node);
 

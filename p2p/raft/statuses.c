@@ -58,6 +58,12 @@ bool status_has_responded(const struct member_status *s)
            clock_mono_ms() - s->responded_ms < RESPONSE_VALID_MS;
 }
 
+bool status_is_unresponsive(const struct member_status *s)
+{
+    return s->has_failed || (s->request != NULL &&
+                             clock_mono_ms() - s->requested_ms > RESPONSIVE_MS);
+}
+
 bool status_has_flag(const struct member_status *s, enum raft_flag flag)
 {
     return (s->flags & flag) != 0 &&
@@ -101,7 +107,7 @@ bool consensus_is_responsive(const struct consensus *c,
     if (is_follower(c, s))
         return links_has_received(c, id, pacing_lost_ms(c->state.servers_len));
     /* The graph is slower than a request to show that a member has died. */
-    if (s->has_failed && !c->state.has_leader)
+    if (!c->state.has_leader && status_is_unresponsive(s))
         return false;
     return c->cfg.members.is_online(id, c->cfg.members.arg);
 }
