@@ -1,5 +1,6 @@
 #include "server/daemon.h"
 
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -26,11 +27,22 @@
 #include "server/kv/settings.h"
 #include "server/nat/nat.h"
 #include "server/nat/tunnels.h"
+#include "server/node/presence.h"
 #include "transfers/transfers.h"
 
 #define TICK_MS 500
 #define TICKS_PER_SECOND 2
 #define TICKS_PER_SAMPLE 4 /* of the history */
+#define TICKS_PER_TRIM 40
+
+/* The allocator keeps freed pages that lie between used ones. Without this call, a
+ * node would stay as large as it was at its busiest moment. */
+static void release_free_memory(void)
+{
+#ifdef __GLIBC__
+    (void)malloc_trim(0);
+#endif
+}
 
 static void on_tick(struct timer *t, void *arg)
 {
@@ -41,11 +53,14 @@ static void on_tick(struct timer *t, void *arg)
     long_polls_check(d, false);
     if (++d->ticks % TICKS_PER_SAMPLE == 0)
         history_sample(d);
+    if (d->ticks % TICKS_PER_TRIM == 0)
+        release_free_memory();
     if (d->ticks % TICKS_PER_SECOND != 0)
         return;
     diag_look(d->diag);
     transfers_tick(d->node->transfers);
     collection_cache_sweep(d->collections);
+    presence_tick(d->presence);
     if (d->expiry != NULL)
         member_expiry_tick(
             d->expiry, node_settings_now(d->settings)->cluster_expire_after_ms);
@@ -76,6 +91,8 @@ enum err daemon_new(const struct config *config, struct daemon **out,
     if (e == ERR_OK)
         e = history_new(d->node->loop, d->node->workers, d->node->data_dir,
                         &d->history);
+    if (e == ERR_OK)
+        e = presence_new(d->node, &d->presence);
     if (e == ERR_OK)
         e = collection_cache_new(&d->collections);
     if (e != ERR_OK) {
@@ -443,6 +460,7 @@ void daemon_free(struct daemon *d)
     if (d->node != NULL)
         loop_run_once(d->node->loop, 0);
     collection_cache_free(d->collections);
+    presence_free(d->presence);
     history_free(d->history);
     events_free(d->events);
     diag_free(d->diag);

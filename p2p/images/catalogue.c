@@ -841,6 +841,14 @@ bool catalogue_has_hash(struct catalogue *c, const struct hash *hash)
     return false;
 }
 
+const char *catalogue_node_labels(const struct catalogue *c,
+                                  const struct node_id *node)
+{
+    const struct catalogue_record *r = catalogue_node_entry(c, NODE_KEY, node);
+
+    return r != NULL ? r->labels : "";
+}
+
 const struct catalogue_record *catalogue_policy(const struct catalogue *c,
                                                 const struct image *im)
 {
