@@ -46,6 +46,8 @@
 #define LEAVE_MS 5000
 #define CLOSE_MS 2000
 #define ELECTION_MS 500
+#define ELECTION_MAX_MS 4000
+#define ELECTION_RTTS 4
 #define HEARTBEAT_MS 100
 #define RESTART_FIRST_MS 100
 #define RESTART_MAX_MS 10000
@@ -62,6 +64,7 @@
 
 static void retry_calls(struct consensus *c);
 static void reconcile(struct consensus *c);
+static void adapt_election_timeout(struct consensus *c);
 static enum err predict_write(const struct consensus *c);
 
 /* ---- the Raft directory ---------------------------------------------------
@@ -395,6 +398,7 @@ static void take_state(struct consensus *c, struct slice content)
         (void)!consensus_save_member(c);
     }
     statuses_refresh(c);
+    adapt_election_timeout(c);
     retry_calls(c);
     reconcile(c);
     consensus_wake(c);
@@ -540,7 +544,7 @@ static enum err open_process(struct consensus *c)
     struct process_config open = {.id = c->member.id,
                                   .node = c->cfg.self,
                                   .is_first = c->member.is_first,
-                                  .election_ms = ELECTION_MS,
+                                  .election_ms = c->election_ms,
                                   .heartbeat_ms = HEARTBEAT_MS,
                                   .level = c->level};
     int pair[2];
@@ -1592,6 +1596,24 @@ static void reconcile(struct consensus *c)
     c->is_reconciling = false;
 }
 
+/* No leader can stay in office if a round trip takes as long as the election timeout, for example
+ * while many nodes join on a shared host. One slow voter does not lengthen the timeout. */
+static void adapt_election_timeout(struct consensus *c)
+{
+    uint64_t rtt_ms, ms;
+
+    if (c->frames == NULL || !links_voter_rtt_ms(c, &rtt_ms))
+        return;
+    ms = (ELECTION_RTTS * rtt_ms / ELECTION_MS + 1) * ELECTION_MS;
+    if (ms > ELECTION_MAX_MS)
+        ms = ELECTION_MAX_MS;
+    if (ms != c->election_ms &&
+        frames_send(c->frames, FRAME_ELECTION,
+                    (struct slice){(uint8_t *)&ms, sizeof ms},
+                    (struct slice){0}) == ERR_OK)
+        c->election_ms = ms;
+}
+
 /* Can the periodic work wait until something calls consensus_wake()? */
 static bool is_settled(const struct consensus *c)
 {
@@ -1613,6 +1635,7 @@ static void on_reconcile_timer(struct timer *t, void *arg)
 
     reap_process(c);
     statuses_refresh(c);
+    adapt_election_timeout(c);
     reconcile(c);
     if (links_tick(c) || !is_settled(c)) {
         consensus_wake(c);
@@ -1842,6 +1865,7 @@ enum err consensus_new(const struct consensus_config *cfg,
     c->cfg = *cfg;
     c->session = (rng_u64() >> 1) + 1;
     c->next_write = 1;
+    c->election_ms = ELECTION_MS;
     c->level = FEATURE_LEVEL_BASE;
     list_init(&c->local_calls);
     list_init(&c->forwarded);

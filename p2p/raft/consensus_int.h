@@ -99,6 +99,8 @@ struct consensus {
     bool has_heir; /* `heir` was appointed to create the log */
     struct node_id heir;
     uint32_t level;
+    uint64_t
+        election_ms; /* the election timeout; longer while the voters are slow */
     char why[CONSENSUS_WHY_SIZE]; /* why there is no Raft id yet */
 
     struct frames *frames; /* NULL: the process is not running */
@@ -261,6 +263,8 @@ void links_close(struct consensus *c);
 /* Is there a connection on which a packet has arrived in the last `within_ms`? */
 bool links_has_received(const struct consensus *c, const struct node_id *id,
                         uint64_t within_ms);
+/* The shortest round-trip time to another voter. Returns false if no voter is connected. */
+bool links_voter_rtt_ms(const struct consensus *c, uint64_t *out);
 /* Expire requests, connect the voters to each other, close idle connections and forget removed
  * members. Returns true if a request or a dial is waiting. */
 bool links_tick(struct consensus *c);

@@ -123,9 +123,11 @@ static void send_state(struct raft_process *proc, const struct process_state *s)
 /* libraft forgets a leader only in an election, and a non-voter never starts an election. */
 static bool is_leader_alive(const struct raft_process *proc, raft_id leader)
 {
+    uint64_t silent_ms = loop_now_ms(proc->loop) - proc->leader_seen_ms;
+
     return leader == proc->raft.id ||
-           loop_now_ms(proc->loop) - proc->leader_seen_ms <
-               pacing_lost_ms(proc->raft.configuration.n);
+           silent_ms < pacing_lost_ms(proc->raft.configuration.n) ||
+           silent_ms < 3 * proc->cfg.election_ms;
 }
 
 /* NULL if the server is not in the server list. */
@@ -1307,6 +1309,13 @@ static void on_close(struct raft_process *proc)
         stop_loop(proc, PROCESS_OK);
 }
 
+static void set_election_timeout(struct raft_process *proc,
+                                 struct slice content)
+{
+    memcpy(&proc->cfg.election_ms, content.ptr, sizeof proc->cfg.election_ms);
+    raft_set_election_timeout(&proc->raft, (unsigned)proc->cfg.election_ms);
+}
+
 static void on_frame(uint8_t type, struct slice content, void *arg)
 {
     struct raft_process *proc = arg;
@@ -1334,6 +1343,8 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
         on_member(proc, number, rest);
     else if (type == FRAME_LEVEL)
         memcpy(&proc->cfg.level, content.ptr, sizeof proc->cfg.level);
+    else if (type == FRAME_ELECTION)
+        set_election_timeout(proc, content);
     else if (type == FRAME_CLOSE)
         on_close(proc);
 }

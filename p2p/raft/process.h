@@ -36,15 +36,16 @@
  * bytes, and a node id 32. */
 #define FRAME_TYPES(X)                                                         \
     /* to the process */                                                       \
-    X(1, OPEN)    /* struct process_config: the first frame */                 \
-    X(2, RECEIVE) /* id, node, message of raft_message.h */                    \
-    X(3, SENT)    /* id: its snapshot was sent or lost */                      \
-    X(4, WRITE)   /* number, command of kv.h */                                \
-    X(5, READ)    /* number, struct consensus_query */                         \
-    X(6, MEMBER)  /* number, struct server_change */                           \
-    X(7, CLOSE)   /* save the keys and exit */                                 \
-    X(8, LEVEL)   /* uint32_t: the cluster's feature level has risen */        \
-    X(9, RESUME)  /* id: this server is reachable again; see pacing.h */       \
+    X(1, OPEN)      /* struct process_config: the first frame */               \
+    X(2, RECEIVE)   /* id, node, message of raft_message.h */                  \
+    X(3, SENT)      /* id: its snapshot was sent or lost */                    \
+    X(4, WRITE)     /* number, command of kv.h */                              \
+    X(5, READ)      /* number, struct consensus_query */                       \
+    X(6, MEMBER)    /* number, struct server_change */                         \
+    X(7, CLOSE)     /* save the keys and exit */                               \
+    X(8, LEVEL)     /* uint32_t: the cluster's feature level has risen */      \
+    X(9, RESUME)    /* id: this server is reachable again; see pacing.h */     \
+    X(10, ELECTION) /* uint64_t: a new value of election_ms */                 \
     /* from the process */                                                     \
     X(20, SEND)    /* id, node, message */                                     \
     X(21, RESULT)  /* struct consensus_result, entries */                      \

@@ -27,7 +27,7 @@
 
 /* The timeout of a dial, and of an acknowledgement. Voters must replace a broken connection
  * quickly. Other members wait longer, because new handshakes add to the load of a busy member. */
-#define VOTER_TIMEOUT_MS 1500
+#define VOTER_TIMEOUT_ELECTIONS 3
 #define TIMEOUT_MS 10000
 #define DIAL_AGAIN_FIRST_MS 50
 #define DIAL_AGAIN_MAX_MS 1000
@@ -590,7 +590,7 @@ static void on_dialled(struct conn *conn, enum err e, const struct errmsg *em,
 static uint64_t timeout_of(const struct raft_link *l)
 {
     return statuses_are_both_voters(l->c, map_get(&l->c->statuses, &l->node))
-               ? VOTER_TIMEOUT_MS
+               ? VOTER_TIMEOUT_ELECTIONS * l->c->election_ms
                : TIMEOUT_MS;
 }
 
@@ -652,6 +652,26 @@ bool links_has_received(const struct consensus *c, const struct node_id *id,
 
     return l != NULL && l->conn != NULL && conn_is_open(l->conn) &&
            conn_heard_ms(l->conn) + within_ms >= loop_now_ms(c->cfg.loop);
+}
+
+bool links_voter_rtt_ms(const struct consensus *c, uint64_t *out)
+{
+    struct node_id voters[CONSENSUS_VOTERS_MAX];
+    size_t len = consensus_get_voters(c, voters);
+    uint64_t least_ns = UINT64_MAX;
+
+    for (size_t i = 0; i < len; i++) {
+        const struct raft_link *l = map_get(&c->links, &voters[i]);
+        struct conn_stats stats;
+
+        if (l == NULL || l->conn == NULL || !conn_is_open(l->conn))
+            continue;
+        conn_get_stats(l->conn, &stats);
+        if (stats.rtt_ns < least_ns)
+            least_ns = stats.rtt_ns;
+    }
+    *out = least_ns / CLOCK_NS_PER_MS;
+    return least_ns != UINT64_MAX;
 }
 
 /* ---- messages to others ---------------------------------------------------*/
@@ -824,7 +844,7 @@ static const struct stream_ops response_ops = {.data = on_response_data,
 static void send_requests(struct raft_link *l)
 {
     /* A write that is held back is known not to be applied if the member turns out to be dead. */
-    if (is_silent(l, VOTER_TIMEOUT_MS))
+    if (is_silent(l, VOTER_TIMEOUT_ELECTIONS * l->c->election_ms))
         return;
     LIST_FOREACH (it, tmp, &l->requests) {
         struct raft_request *a = LIST_ENTRY(it, struct raft_request, node);
