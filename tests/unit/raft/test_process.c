@@ -2,6 +2,7 @@
 #include <glob.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -310,11 +311,15 @@ static bool has_snapshot(void)
 
 TEST(process, long_server_lists_cause_an_early_snapshot)
 {
+    int changes = inotify_init1(IN_CLOEXEC);
+    char events[4096];
+
+    CHECK(inotify_add_watch(changes, test_dir(), IN_CREATE | IN_MOVED_TO) >= 0);
     start_process(FEATURE_LEVEL_MAX);
     send_lists(80, 300);
     CHECK_EQ_U64(receive_servers().servers_len, 300);
-    for (int i = 0; i < 3000 && !has_snapshot(); i++)
-        usleep(10000);
-    CHECK(has_snapshot());
+    while (!has_snapshot())
+        CHECK(read(changes, events, sizeof events) > 0);
+    close(changes);
     (void)end_process();
 }
