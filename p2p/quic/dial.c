@@ -795,12 +795,17 @@ static void add_detours(struct attempt *a, const struct addr *addrs,
                         size_t addrs_len)
 {
     const struct quic_detour *d = &a->q->detour;
+    uint64_t soon_ms = loop_now_ms(a->q->loop) + NEXT_ADDRESS_MS;
     struct quic_way ways[QUIC_WAYS_MAX];
     size_t len = d->find != NULL ? d->find(a->is_blind ? NULL : &a->peer, addrs,
                                            addrs_len, ways, d->arg)
                                  : 0;
 
     for (size_t k = 0; k < len; k++) {
+        /* Dials with a short timeout must reach the circuit eventually. */
+        if (!a->is_blind && ways[k].silent_ms >= DETOUR_WAIT_MS &&
+            a->detour_at_ms > soon_ms)
+            a->detour_at_ms = soon_ms;
         add_address(a, &ways[k].addr);
         for (size_t i = 0; i < a->len && ways[k].is_open; i++)
             if (a->candidates[i].state == CANDIDATE_WAITING &&

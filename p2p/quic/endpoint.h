@@ -43,7 +43,8 @@ struct quic_protocol {
 
 struct quic_way {
     struct addr addr;
-    bool is_open; /* in use, so other addresses did not answer lately */
+    bool is_open;       /* in use, so other addresses did not answer lately */
+    uint64_t silent_ms; /* for how long earlier dials have received no pong */
 };
 #define QUIC_WAYS_MAX 2
 

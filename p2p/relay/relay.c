@@ -35,6 +35,7 @@
 #define NO_REPLY_MS 3000
 #define PROBE_MS 500
 #define IDLE_MS 60000
+#define SERIES_MS 10000 /* dials this close together form a series */
 #define BAD_MS 10000
 #define PAUSE_MS 2000 /* retry delay after no path was found */
 #define TUNNEL_PAUSE_MS 10000
@@ -801,6 +802,17 @@ static bool is_needed(const struct circuit *ci)
             loop_now_ms(ci->r->cfg.loop) - ci->pong_ms > IDLE_MS);
 }
 
+/* Returns the duration of the series of dials that this dial continues. */
+static uint64_t note_dial(struct circuit *ci)
+{
+    uint64_t now = loop_now_ms(ci->r->cfg.loop);
+
+    if (ci->first_dial_ms == 0 || now - ci->last_dial_ms > SERIES_MS)
+        ci->first_dial_ms = now;
+    ci->last_dial_ms = now;
+    return now - ci->first_dial_ms;
+}
+
 static size_t find_circuits(const struct node_id *peer,
                             const struct addr *addrs, size_t len,
                             struct quic_way out[static QUIC_WAYS_MAX],
@@ -816,11 +828,12 @@ static size_t find_circuits(const struct node_id *peer,
         found[0] = get_circuit(r, peer->b, QUIC_BY_NODES, peer, !is_direct);
     found[1] = find_tunnel(r, peer, addrs, len, is_direct);
     for (size_t i = 0; i < QUIC_WAYS_MAX; i++) {
-        const struct circuit *ci = found[cfg->is_https_first ? 1 - i : i];
+        struct circuit *ci = found[cfg->is_https_first ? 1 - i : i];
 
         if (ci != NULL)
             out[out_len++] = (struct quic_way){
                 .addr = ci->addr,
+                .silent_ms = note_dial(ci),
                 .is_open = is_needed(ci) && (is_tunnel(ci) || !is_direct)};
     }
     return out_len;

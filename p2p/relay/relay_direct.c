@@ -78,8 +78,10 @@ static void note_pong(struct relay *r, const struct node_id *peer)
     size_t it = 0;
 
     while ((ci = map_next(&r->circuits, &it, NULL)) != NULL)
-        if (node_id_equal(&ci->peer, peer))
+        if (node_id_equal(&ci->peer, peer)) {
             ci->pong_ms = loop_now_ms(r->cfg.loop);
+            ci->first_dial_ms = 0;
+        }
 }
 
 /* A symmetric NAT gives the peer a different public address for each destination. This node can
@@ -92,7 +94,7 @@ void relay_seen(const struct node_id *peer, const struct addr *at, bool is_pong,
     struct circuit *ci = find_open_circuit(r, peer);
     uint64_t now = loop_now_ms(r->cfg.loop);
 
-    if (ci != NULL && is_pong)
+    if (is_pong)
         note_pong(r, peer);
     if (ci == NULL || now < ci->move_ms)
         return;

@@ -78,8 +78,10 @@ struct circuit {
     uint64_t pause_ms; /* the earliest time to reopen */
     uint64_t call_ms;  /* when to search for a direct path next */
     unsigned calls;
-    uint64_t called_ms;  /* when the peer last searched for a direct path */
-    uint64_t pong_ms;    /* when a direct address last responded; 0: never */
+    uint64_t called_ms; /* when the peer last searched for a direct path */
+    uint64_t pong_ms;   /* when a direct address last responded; 0: never */
+    /* The first and the latest of a series of dials without a pong; 0: none. */
+    uint64_t first_dial_ms, last_dial_ms;
     unsigned ping_backs; /* pings that may still be answered with a ping */
     uint64_t move_ms;    /* a migration may be in progress until this time */
     /* the addresses that the peer reported */

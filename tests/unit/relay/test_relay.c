@@ -359,8 +359,11 @@ TEST(relay, a_short_silence_of_the_direct_address_opens_no_circuit)
     CHECK_ERR(peer_try_dial(&net.hosts[0].p, to, &silent, 1, PAIR_ALPN, 700),
               ERR_TIMEOUT);
     CHECK_EQ_U64(stats_of(0).ways_opened, 0);
-    CHECK_OK(peer_try_dial(&net.hosts[0].p, to, &silent, 1, PAIR_ALPN, 15000));
-    CHECK(stats_of(0).ways_opened > 0);
+    /* A series of short dials counts as one long silence. */
+    for (unsigned n = 0; stats_of(0).ways_opened == 0; n++) {
+        CHECK(n < 30);
+        (void)peer_try_dial(&net.hosts[0].p, to, &silent, 1, PAIR_ALPN, 700);
+    }
     net_close();
     close(fd);
 }
