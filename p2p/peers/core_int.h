@@ -47,6 +47,7 @@ struct core_conn {
     bool was_dialled, is_node;
     bool is_closing; /* by us; CORE_DOWN is still to come */
     bool has_hello;
+    bool is_temporary; /* carries no records, and is not in the link record */
     uint64_t up_ms, session, capabilities;
     uint64_t order;    /* core.ups when it was opened */
     size_t asked;      /* records requested from it that have not arrived */
@@ -404,8 +405,6 @@ void core_drop_forwards(struct core *c);
 
 /* ---- core_demand.c ------------------------------------------------------*/
 
-/* Is this another member? With cluster.secret: has it not been shown to be a non-member? */
-bool core_may_be_member(const struct core *c, const struct node_id *id);
 /* Did the peer recently send a wrong proof? */
 bool core_is_outsider(const struct core *c, const struct core_peer *cp);
 /* Open a temporary link, or postpone the closing of the existing one. */
@@ -415,6 +414,8 @@ bool core_is_reaching(const struct core *c, const struct core_peer *cp);
 bool core_is_mesh_failing(const struct core *c, const struct core_peer *cp);
 /* The same, or a temporary link recently failed. */
 bool core_has_failed(const struct core *c, const struct core_peer *cp);
+/* Once a second: make a temporary link an ordinary one, if it has lasted or the mesh wants it. */
+void core_promote_links(struct core *c);
 /* Close a temporary link early, if this node has too many links. */
 void core_release_link(struct core *c, struct core_peer *cp);
 /* CORE_REACH, CORE_REACH_FAILED. */
