@@ -66,6 +66,8 @@ const char *node_msg_type_name(uint64_t type);
     (1u << 4) /* MEMBERS: it belongs to a cluster with a list */
 #define NODE_CAP_QUERY (1u << 5)   /* QUERY, REPORT */
 #define NODE_CAP_SUMMARY (1u << 6) /* MEMBERS with NODE_MEMBERS_SUMMARY */
+/* Not a capability: the sender has dialled this link for a single use. */
+#define NODE_CAP_TEMPORARY (1u << 7)
 #define NODE_CAPS                                                              \
     (NODE_CAP_RECORDS | NODE_CAP_HAVE | NODE_CAP_MEMBER | NODE_CAP_FIND |      \
      NODE_CAP_QUERY)
