@@ -282,9 +282,10 @@ static bool drops_message(struct raft_process *proc,
 }
 
 static int on_send(struct raft_io *io, struct raft_io_send *req,
-                   const struct raft_message *m, raft_io_send_cb cb)
+                   const struct raft_message *sent, raft_io_send_cb cb)
 {
     struct raft_process *proc = process_of(io);
+    struct raft_message message = *sent, *m = &message;
     struct process_peer_head to = {.id = m->server_id};
     bool is_snapshot = m->type == RAFT_INSTALL_SNAPSHOT;
 
@@ -294,6 +295,10 @@ static int on_send(struct raft_io *io, struct raft_io_send *req,
     if (is_snapshot &&
         !process_may_send_snapshot(proc, &m->install_snapshot.data))
         return RAFT_CORRUPT;
+    /* If a newer snapshot was written while libraft read the file, libraft corrects the index but
+     * not the term. The follower would then refuse all later entries. */
+    if (is_snapshot)
+        m->install_snapshot.last_term = proc->snapshot_term;
     proc->message.len = 0;
     if (!drops_message(proc, m) && frames_unsent(proc->frames) < UNSENT_MAX &&
         node_id_reread(m->server_address, &to.node) &&
@@ -309,10 +314,21 @@ static int on_send(struct raft_io *io, struct raft_io_send *req,
     return 0;
 }
 
+static void deliver_to_raft(struct raft_process *proc, struct raft_message *m)
+{
+    struct raft_append_entries *a = &m->append_entries;
+
+    /* A repeated message that ends before the commit index would make libraft lower that index. */
+    if (m->type == RAFT_APPEND_ENTRIES &&
+        a->prev_log_index + a->n_entries < raft_commit_index(&proc->raft))
+        a->leader_commit = 0;
+    proc->receive(&proc->io, m);
+}
+
 /* libraft records a received server list under the index of the first new entry of the message. If
  * that index is wrong, the list never counts as committed: the member would write an outdated list
  * into its snapshots, and could not change the list as a leader. Deliver the message in parts that
- * each begin with a list. */
+ * each begin with a list. The last part stays in `m`. */
 static void deliver_parts(struct raft_process *proc, struct raft_message *m)
 {
     struct raft_append_entries *a = &m->append_entries;
@@ -321,15 +337,13 @@ static void deliver_parts(struct raft_process *proc, struct raft_message *m)
     while (i < a->n_entries) {
         struct raft_message part = *m;
 
-        /* A part that ends before the commit index would make libraft lower that index. */
-        if (a->entries[i].type != RAFT_CHANGE ||
-            a->prev_log_index + i < raft_commit_index(&proc->raft)) {
+        if (a->entries[i].type != RAFT_CHANGE) {
             i++;
             continue;
         }
         if (raft_split_entries(a, i, &part.append_entries) != ERR_OK)
             process_fail(proc, PROCESS_FAILED, PROCESS_NO_MEMORY);
-        proc->receive(&proc->io, &part);
+        deliver_to_raft(proc, &part);
         if (proc->raft.configuration_committed_index ==
             part.append_entries.prev_log_index + 1)
             process_count_list(proc);
@@ -377,7 +391,7 @@ static void on_receive(struct raft_process *proc, struct slice content)
         proc->leader_seen_ms = loop_now_ms(proc->loop);
     if (m.type == RAFT_APPEND_ENTRIES)
         deliver_parts(proc, &m);
-    proc->receive(&proc->io, &m);
+    deliver_to_raft(proc, &m);
     report_state(proc);
 }
 

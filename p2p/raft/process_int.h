@@ -68,6 +68,8 @@ struct raft_process {
     size_t list_bytes;
     uint64_t list_index;
     size_t snapshot_bytes; /* of the last snapshot that was taken or restored */
+    uint64_t
+        snapshot_term; /* of the last entry in the snapshot that is being sent */
     /* The entries to retain from before the last snapshot, if that is less than `log_max`; else 0 */
     unsigned short_trailing;
     bool wants_snapshot; /* The snapshot on disk is damaged or has no hash. */

@@ -197,6 +197,7 @@ static void on_snapshot_read(struct raft_io_snapshot_get *req,
         if (snapshot->bufs == NULL)
             process_fail(read->proc, PROCESS_FAILED, PROCESS_NO_MEMORY);
     }
+    read->proc->snapshot_term = snapshot->term;
     read->done(read->caller, snapshot, 0);
     free(read);
 }
