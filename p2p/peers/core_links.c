@@ -136,6 +136,7 @@ static void update_listed(struct core *c, struct core_peer *cp)
     if (is_listed != cp->is_listed)
         core_links_changed(c);
     cp->is_listed = is_listed;
+    cp->p.is_temporary = link != NULL && link->is_temporary;
 }
 
 void core_update_state(struct core *c, struct core_peer *cp)

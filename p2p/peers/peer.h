@@ -114,6 +114,7 @@ struct peer {
     bool is_banned;
     bool is_inbound_only; /* it has no address to dial */
     bool is_member;       /* CONNECTED, and it knows the cluster's secret */
+    bool is_temporary;    /* its link was dialled for a single use */
     bool was_dialled;     /* we opened the present connection */
     struct addr remote;   /* CONNECTED: its address */
     bool has_observed;

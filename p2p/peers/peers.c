@@ -137,7 +137,8 @@ static void notify_listeners(struct peers *p, const struct peers_news *n)
         log_state(peer);
     p->has_newcomer |=
         n->news == CORE_NEWS_STATE && peer->state == PEER_CONNECTED;
-    if (p->cfg.member != NULL &&
+    /* Documents would sync with the peer, and keep it as a neighbour. */
+    if (p->cfg.member != NULL && !peer->is_temporary &&
         (n->news == CORE_NEWS_STATE || n->news == CORE_NEWS_MEMBER))
         p->cfg.member(peer, peer->is_member, p->cfg.member_arg);
     if (p->listener != NULL)

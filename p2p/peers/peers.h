@@ -49,7 +49,7 @@ struct peers_config {
                            void *arg);
     void *members_arg;
     /* A peer has become a member of the cluster (connected, and it knows the
-     * secret), or is none; may repeat. Runs from the loop. May be NULL. */
+     * secret), or is none; may repeat. A temporary link is not reported. Runs from the loop. May be NULL. */
     void (*member)(const struct peer *peer, bool is_there, void *arg);
     void *member_arg;
     /* For stock iroh: the protocol to dial with, and a function that gets the

@@ -119,7 +119,7 @@ test('members without a link', async (t) => {
     assert.equal(done.out.trim(), target.id, done.err);
     const logs = await firn(['logs', '--all'], options);
     for (const { name } of nodes) assert.match(logs.out, new RegExp(`^${name} `, 'm'), logs.err);
-    await farPair([entry], [target]);
+    await farPair([entry]);
   });
 
   await t.test('a search names the member that it could not reach', async () => {

@@ -1,6 +1,6 @@
 /* Lookups in a cluster with more members than links: what a miss costs, and whether every holder
  * is found while members die, return and are partitioned. The cluster has 40 members with 6 links;
- * with FIRN_LONG=1 it has 300 members with 32 links. */
+ * with FIRN_SIM_LONG=1 it has 300 members with 32 links. */
 #define MAX_NODES 300
 #include "world.inc.h"
 
@@ -36,7 +36,7 @@ static struct {
 
 static bool is_long(void)
 {
-    return getenv("FIRN_LONG") != NULL;
+    return getenv("FIRN_SIM_LONG") != NULL;
 }
 
 static struct outcome *outcome_of(uint64_t request)

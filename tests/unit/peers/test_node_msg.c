@@ -391,3 +391,33 @@ TEST(node_msg, every_type_and_close_code_has_its_words)
     CHECK_STR(node_close_text(NODE_CLOSE_BANNED), "banned");
     CHECK(node_close_text((enum node_close)1000) != NULL);
 }
+
+/* A forwarding node passes branches on unchanged, so a nested error must be found at once. */
+TEST(node_msg, every_branch_of_a_query_lies_within_its_parent)
+{
+    static const struct {
+        uint8_t below[4];
+        enum err result;
+    } cases[] = {{{0, 0, 0, 0}, ERR_OK},    {{3, 2, 1, 0}, ERR_OK},
+                 {{2, 0, 0, 0}, ERR_OK},    {{4, 0, 0, 0}, ERR_PROTO},
+                 {{1, 1, 0, 0}, ERR_PROTO}, {{0, 0, 0, 1}, ERR_PROTO}};
+    struct node_branch tree[4] = {0};
+    struct node_id origin = {{1}};
+    struct node_query q = {
+        .path = &origin, .path_len = 1, .tree = tree, .tree_len = 4};
+
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct node_query got;
+        struct node_frame f;
+        struct buf b;
+        size_t used;
+
+        for (size_t k = 0; k < 4; k++)
+            tree[k].below[0] = cases[i].below[k];
+        buf_init(&b, NODE_FRAME_MAX);
+        CHECK_OK(node_write_query(&b, &q));
+        CHECK_OK(node_frame_read(b.ptr, b.len, &f, &used));
+        CHECK_EQ_U64(node_read_query(&f, &got), cases[i].result);
+        buf_clear(&b);
+    }
+}
