@@ -742,7 +742,9 @@ static void on_other_ended(struct core *c, struct core_peer *cp,
         return;
     }
     cp->is_failed = false;
-    core_back_off(c, cp);
+    /* Short connections of other protocols must not postpone a planned dial forever. */
+    if (cp->p.kind != PEER_FIRN || !list_is_linked(&cp->dial))
+        core_back_off(c, cp);
     core_update_state(c, cp);
 }
 
