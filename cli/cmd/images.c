@@ -1411,6 +1411,33 @@ static enum err cmd_images_ls(struct cli *c, const struct opts *o,
 
 /* ---- firn images get ---- */
 
+/* If the last holder has left, the transfer's own error names an arbitrary member. */
+static void explain_lost(struct cli *c, const struct image_ref *ref,
+                         struct errmsg *em)
+{
+    json_t *placement = NULL;
+    const json_t *item;
+    bool has_holder = false;
+    struct path p;
+    size_t i;
+
+    image_path(&p, ref->name, *ref->version != '\0' ? ref->version : LATEST,
+               "/placement");
+    if (api_call(c, "GET", path_text(&p), NULL, &placement, NULL) == ERR_OK) {
+        json_array_foreach(json_object_get(placement, "items"), i, item)
+        {
+            has_holder |= strcmp(api_str(item, "state"), "kept") == 0 ||
+                          strcmp(api_str(item, "state"), "surplus") == 0;
+        }
+        if (!has_holder)
+            err_set(em, "No member has a replica of this image.\nAdd the file "
+                        "again with `firn images add`, or remove the version "
+                        "with `firn images rm`.");
+    }
+    json_decref(placement);
+    path_clear(&p);
+}
+
 static enum err cmd_images_get(struct cli *c, const struct opts *o,
                                struct errmsg *em)
 {
@@ -1426,8 +1453,11 @@ static enum err cmd_images_get(struct cli *c, const struct opts *o,
     e = image_ref_read(opts_arg(o, 0), opts_arg(o, 1), &ref, em);
     if (e == ERR_OK)
         e = image_source(c, &ref, &src, em);
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
         e = get_run(c, o, &src, em);
+        if (e == ERR_NOT_FOUND || e == ERR_TIMEOUT)
+            explain_lost(c, &ref, em);
+    }
     return cli_result(e, em, "images get %s", opts_arg(o, 0));
 }
 

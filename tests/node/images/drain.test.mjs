@@ -139,6 +139,10 @@ describe('members that leave', { concurrency: 4 }, () => {
     const left = await succeed(c, ['cluster', 'leave', '--stay-closed', '-q']);
     assert.equal(left.out, '');
     assert.match(left.err, /^Warning: without c, .*\n {2}silver:1 /);
+    await until('the founder knows that the node has left',
+      async () => (await a.api('GET', '/cluster')).members.length === 2);
+    assert.match((await run(a, ['images', 'get', 'silver:1', '-o', '-'])).err,
+      /No member has a replica of this image/);
     const removed = await typed(a, ['remove', 'b', '--yes']);
     assert.equal(removed.code, code.ok);
     assert.match(removed.screen, /golden:1/);
