@@ -12,6 +12,7 @@
 #include "images/boot_profiles.h"
 #include "images/catalogue_int.h"
 #include "images/labels.h"
+#include "images/rollout.h"
 #include "store/store.h"
 #include "transfers/transfer.h"
 
@@ -661,6 +662,37 @@ struct base_search {
     size_t len;
 };
 
+/* If many nodes fetch the image at once, name this node's parent as the source (rollout.h). A holder
+ * is named too, because only a holder can send the hash tree for the comparison with a base. */
+static enum err start_transfer(struct own_copy *o, struct transfer_request rq)
+{
+    struct copies *k = o->copies;
+    struct survey *s = &k->survey;
+    const struct image *im =
+        catalogue_content(k->cfg.catalogue, o->name, o->version, &o->hash);
+    struct node_addr sources[2];
+    struct node_id *spared = NULL;
+    struct rollout place;
+    enum err e;
+
+    survey_nodes(s);
+    if (im != NULL && survey_image(s, im).fetching >= ROLLOUT_MIN_NODES)
+        spared = calloc(s->roster.len, sizeof *spared);
+    if (spared != NULL && rollout_place(&s->roster, s->states, &o->hash,
+                                        s->self, &place, spared)) {
+        node_addr_init(&sources[0], &place.parent);
+        node_addr_init(&sources[1], &spared[0]);
+        rq.sources = sources;
+        rq.sources_len = place.spared_len > 0 ? 2 : 1;
+        rq.spared = spared;
+        rq.spared_len = place.spared_len;
+        rq.spare_ms = place.spare_ms;
+    }
+    e = transfer_start(k->cfg.transfers, &rq, NULL, NULL, &o->transfer);
+    free(spared);
+    return e;
+}
+
 static void on_bases(enum err e, void *arg)
 {
     struct base_search *b = arg;
@@ -681,8 +713,7 @@ static void on_bases(enum err e, void *arg)
         o->state = OWN_NONE;
         o->watch = (struct transfer_watcher){.done = on_fetch_done,
                                              .sized = on_fetch_sized};
-        if (transfer_start(k->cfg.transfers, &rq, NULL, NULL, &o->transfer) ==
-            ERR_OK) {
+        if (start_transfer(o, rq) == ERR_OK) {
             o->state = OWN_FETCHING;
             k->fetching++;
         } else {

@@ -663,7 +663,7 @@ void fetch_source_added(struct fetch *f)
 {
     const struct sources *all = f->cfg.sources;
     struct fetch_event ev = {.kind = FETCH_SOURCE,
-                             .begin = all->at[all->len - 1]->is_reserve};
+                             .begin = sources_is_reserve(all, all->len - 1)};
 
     if (!f->scheduler.is_done)
         fetch_feed(f, ev);
@@ -813,6 +813,7 @@ enum err fetch_new(const struct fetch_config *cfg, struct fetch **out)
         .want_sources = SWARM_SOURCES,
         .max_dials = SWARM_DIALS,
         .wait_ms = cfg->is_searching ? SWARM_WAIT_MS : 0,
+        .spare_ms = cfg->sources->spare_ms,
         .starve_ms = SWARM_STARVE_MS,
     };
     struct fetch *f = calloc(1, sizeof *f);
@@ -847,7 +848,7 @@ static void restore_sources(struct fetch *f)
     for (size_t i = 0; i < f->scheduler.sources; i++) {
         const struct source *s = f->cfg.sources->at[i];
 
-        if (s->is_reserve)
+        if (sources_is_reserve(f->cfg.sources, i))
             scheduler_reserve(&f->scheduler, i);
         if (s->info.state == SOURCE_FAILED && s->info.err == ERR_MISMATCH)
             scheduler_exclude(&f->scheduler, i);

@@ -309,7 +309,10 @@ static enum err on_event(struct scheduler *c, uint64_t now,
 {
     switch (ev->kind) {
     case FETCH_START:
+        c->spare_until_ms = c->cfg.spare_ms > 0 ? now + c->cfg.spare_ms : 0;
         c->search_until_ms = now + c->cfg.wait_ms;
+        if (c->search_until_ms < c->spare_until_ms)
+            c->search_until_ms = c->spare_until_ms;
         c->hope_ms = now;
         break;
     case FETCH_CONNECTED:
@@ -342,7 +345,7 @@ static enum err on_event(struct scheduler *c, uint64_t now,
         on_retry(c, ev->source);
         break;
     case FETCH_SEARCHED:
-        c->search_until_ms = 0;
+        c->search_until_ms = c->spare_until_ms;
         break;
     case FETCH_HOLDS:
         return scheduler_holds(c, now, ev->source, ev->units);
@@ -387,6 +390,9 @@ static int dial_rank(const struct scheduler_source *s)
  * be. */
 static bool must_reserve_wait(const struct scheduler *c, uint64_t now)
 {
+    if (c->cfg.spare_ms > 0 &&
+        (c->reader_unit != UINT64_MAX || c->are_reads_waiting))
+        return false;
     if (now < c->search_until_ms)
         return true;
     for (size_t i = 0; i < c->sources; i++) {

@@ -25,8 +25,8 @@
  *   and again when FETCH_HOLDS reports more, or after a while.
  * - A source that sent wrong data gets no further request. The requests it
  *   already has go on, since most of their data is usually right.
- * - A reserve is a source with a bad reputation. It is dialled when the search
- *   is over and no other source can bring anything.
+ * - A reserve is a source with a bad reputation, or one that is spared. It is dialled when the
+ *   search is over, `spare_ms` have passed, and no other source can bring anything.
  * - A source that is far slower than the others is demoted: it is asked for one
  *   unit at a time until it answers quickly again.
  * - A source whose connection was lost may be restarting, or have moved to
@@ -202,6 +202,9 @@ struct scheduler_config {
     size_t max_dials;    /* at once */
     uint64_t wait_ms;    /* after START the first FETCH_SOURCE is awaited for so
                            long, or until FETCH_SEARCHED */
+    /* No reserve is dialled for this long after START. If this time is not 0, reserves count as
+     * ordinary sources while a reader waits. */
+    uint64_t spare_ms;
     uint64_t
         starve_ms; /* sources that hold a part, but nothing that is missing,
                            are awaited for so long after the last progress */
@@ -301,6 +304,7 @@ struct scheduler {
     uint64_t chances;     /* random numbers drawn so far */
     bool has_started;
     uint64_t search_until_ms; /* sources may be found until then */
+    uint64_t spare_until_ms;  /* the earliest value of `search_until_ms` */
     uint64_t hope_ms;         /* last progress: a unit came, or a source holds
                                  more */
     uint64_t widen_ms;        /* when `is_wide` is set; UINT64_MAX: not known */

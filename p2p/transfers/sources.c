@@ -45,6 +45,22 @@ size_t sources_find(const struct sources *all, const struct node_id *id)
     return i;
 }
 
+bool sources_is_reserve(const struct sources *all, size_t i)
+{
+    for (size_t k = 0; k < all->spared_len; k++)
+        if (node_id_equal(&all->spared[k], &all->at[i]->node.id))
+            return true;
+    return all->at[i]->is_reserve;
+}
+
+void sources_stop_sparing(struct sources *all)
+{
+    free(all->spared);
+    all->spared = NULL;
+    all->spared_len = 0;
+    all->spare_ms = 0;
+}
+
 void sources_drop_asked(struct sources *all)
 {
     size_t kept = 0;
@@ -89,6 +105,7 @@ void sources_clear(struct sources *all)
         free(all->at[i]);
     }
     all->len = 0;
+    sources_stop_sparing(all);
 }
 
 void sources_describe_errors(const struct sources *all, enum err e,

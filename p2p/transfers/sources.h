@@ -41,7 +41,10 @@ struct source {
 struct sources {
     struct source *at[TRANSFER_MAX_SOURCES]; /* in order of preference */
     size_t len;
-    struct limit_own *own; /* speed limit of the transfer; borrowed, or NULL */
+    struct limit_own *own;  /* speed limit of the transfer; borrowed, or NULL */
+    struct node_id *spared; /* owned; see struct transfer_request */
+    size_t spared_len;
+    uint64_t spare_ms;
 };
 
 /* Append one. ERR_LIMIT: the list is full; ERR_NOMEM */
@@ -50,6 +53,10 @@ ERR_RESULT enum err sources_add(struct sources *all,
 
 /* The index of a node; `all->len`: it is not in the list. */
 size_t sources_find(const struct sources *all, const struct node_id *id);
+
+/* Is the source a reserve of the scheduler, because of its reputation or because it is spared? */
+bool sources_is_reserve(const struct sources *all, size_t i);
+void sources_stop_sparing(struct sources *all);
 
 /* Between two attempts: remove those with `is_asked_only` or `is_second`. */
 void sources_drop_asked(struct sources *all);

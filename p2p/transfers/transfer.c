@@ -777,6 +777,7 @@ void transfer_fail(struct transfer *t, enum err e, const struct errmsg *em)
 
     assert(t->state == TRANSFER_RUNNING);
     e = transfer_explain_failure(t, e, &why);
+    sources_stop_sparing(&t->sources);
     note_room(t);
     reset_attempts(t, e);
     if (t->transfers->is_held && !is_local_fault(e))

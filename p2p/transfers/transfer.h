@@ -112,6 +112,12 @@ struct transfer_request {
     const struct hash *base; /* an older version of the blob: what both share is
                                 copied from it (base_copy.h); or NULL; copied;
                                 raw blobs only */
+    /* Nodes that many others download from. They are not used for `spare_ms`, and afterwards only
+     * if no other source has missing data. A waiting reader or a failed attempt lifts this
+     * restriction. The array is copied. */
+    const struct node_id *spared;
+    size_t spared_len;
+    uint64_t spare_ms;
     struct transfer_watcher *watch; /* may be NULL; unused if the start fails */
 };
 

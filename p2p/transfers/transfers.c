@@ -410,7 +410,15 @@ static enum err fill_sources(struct transfer *t,
         return ERR_INVALID;
     for (size_t i = 0; e == ERR_OK && i < rq->sources_len; i++)
         e = sources_add(&t->sources, &rq->sources[i]);
-    return e;
+    if (e != ERR_OK || rq->spared_len == 0)
+        return e;
+    t->sources.spared = calloc(rq->spared_len, sizeof *rq->spared);
+    if (t->sources.spared == NULL)
+        return ERR_NOMEM;
+    memcpy(t->sources.spared, rq->spared, rq->spared_len * sizeof *rq->spared);
+    t->sources.spared_len = rq->spared_len;
+    t->sources.spare_ms = rq->spare_ms;
+    return ERR_OK;
 }
 
 static enum err fill_first(struct transfer *t,

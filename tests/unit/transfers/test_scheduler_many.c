@@ -73,7 +73,8 @@ static void event(uint64_t now, enum fetch_event_kind kind)
 }
 
 /* `wait_ms` as given; endless when `units` is UINT64_MAX. */
-static void start_with(size_t sources, uint64_t units, uint64_t wait_ms)
+static void start_sparing(size_t sources, uint64_t units, uint64_t wait_ms,
+                          uint64_t spare_ms)
 {
     struct scheduler_config cfg = {.sources = sources,
                                    .max_requests = FETCH_MAX_REQUESTS,
@@ -90,6 +91,7 @@ static void start_with(size_t sources, uint64_t units, uint64_t wait_ms)
                                    .want_sources = 8,
                                    .max_dials = 4,
                                    .wait_ms = wait_ms,
+                                   .spare_ms = spare_ms,
                                    .starve_ms = 30000};
     struct ranges missing;
 
@@ -99,6 +101,11 @@ static void start_with(size_t sources, uint64_t units, uint64_t wait_ms)
     ranges_clear(&missing);
     trace[0] = '\0';
     event(0, FETCH_START);
+}
+
+static void start_with(size_t sources, uint64_t units, uint64_t wait_ms)
+{
+    start_sparing(sources, units, wait_ms, 0);
 }
 
 static void start(size_t sources, uint64_t units)
@@ -258,6 +265,25 @@ TEST(scheduler_many, a_reserve_waits_until_the_others_have_failed)
     not_connected(1000, 1, ERR_TIMEOUT);
     check_trace("20: dial 1\n"
                 "1000: dial 0\n");
+}
+
+TEST(scheduler_many, a_spared_source_is_dialled_only_after_its_time)
+{
+    start_sparing(0, UINT64_MAX, 5000, 8000);
+    reserve_found(10);
+    event(300, FETCH_SEARCHED);
+    event(5000, FETCH_TIME);
+    CHECK_EQ_U64(scheduler_due_ms(&core), 8000);
+    event(8000, FETCH_TIME);
+    check_trace("8000: dial 0\n");
+}
+
+TEST(scheduler_many, a_reader_does_not_wait_for_a_spared_source)
+{
+    start_sparing(0, UINT64_MAX, 5000, 8000);
+    reserve_found(10);
+    step(20, (struct fetch_event){.kind = FETCH_READER, .begin = 0});
+    check_trace("20: dial 0\n");
 }
 
 TEST(scheduler_many, others_are_dialled_once_the_blob_is_known_to_be_large)
