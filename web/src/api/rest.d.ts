@@ -10,7 +10,10 @@ declare namespace Rest {
   type KeyChange = { "key": string; "value": string | null; "value_b64"?: string; "revision": number; "deleted": boolean };
   type SharedSetting = { "name": string; "label": string | null; "value": string; "revision": number };
   type KeyChanges = { "items": (KeyChange)[]; "next": number; "lost": boolean };
-  type Member = { "id": string; "name": string | null; "since": string | null; "added_by": string | null; "connected": boolean; "self": boolean };
+  type Member = { "id": string; "name": string | null; "since": string | null; "added_by": string | null; "connected": boolean; "self": boolean; "state": MemberState; "last_seen": MemberLastSeen; "role": MemberRole };
+  type MemberState = "online" | "draining" | "offline";
+  type MemberLastSeen = string | null;
+  type MemberRole = "leader" | "voter" | "member" | "ephemeral";
   type ClusterNew = { "name"?: string };
   type ClusterJoin = { "code": string; "addresses"?: (string)[] };
   type Invitation = { "id": string; "made_by": string; "created": string; "expires": string; "reusable": boolean; "ephemeral": boolean; "used_by": string | null };
@@ -27,7 +30,7 @@ declare namespace Rest {
   type Role = "viewer" | "operator" | "admin";
   type UserPut = { "password"?: string; "role"?: Role };
   type Scope = "metrics:read" | "node:read" | "node:write" | "blobs:read" | "blobs:write" | "docs:read" | "docs:write" | "images:read" | "images:write" | "admin";
-  type ClusterNode = { "id": NodeId; "name": string; "self": boolean; "connected": boolean };
+  type ClusterNode = { "id": NodeId; "name": string; "self": boolean; "connected": boolean; "linked": boolean; "address": string | null; "version": string | null; "labels": Record<string, string>; "free_bytes": number | null; "state": MemberState; "last_seen": MemberLastSeen; "role": MemberRole };
   type Token = { "name": string; "scopes": (Scope)[]; "created": Time; "expires": string | null; "used": string | null };
   type TokenAdd = { "name": string; "scopes": (unknown)[]; "expires_s"?: number };
   type AuditLine = { "id": number; "time": Time; "by"?: string; "name"?: string; "address"?: string; "status"?: number; "method"?: string; "action"?: string; "target"?: string; "request"?: string; "reason"?: string; "count"?: number };

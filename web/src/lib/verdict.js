@@ -15,7 +15,7 @@ import { titleOf } from './names.js';
  * @property {Rest.Node} node
  * @property {Part[] | null} parts
  * @property {Rest.Storage | null} storage
- * @property {Rest.ClusterNode[] | null} machines
+ * @property {Pick<Rest.ClusterNode, 'id' | 'name' | 'self' | 'connected'>[] | null} machines
  * @property {Rest.Transfer[] | null} transfers
  * @property {number} now in ms
  * @property {string} host at which this browser reaches the node
