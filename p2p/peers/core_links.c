@@ -136,6 +136,7 @@ static void update_listed(struct core *c, struct core_peer *cp)
     if (is_listed != cp->is_listed)
         core_links_changed(c);
     cp->is_listed = is_listed;
+    cp->p.is_temporary = link != NULL && link->is_temporary;
 }
 
 void core_update_state(struct core *c, struct core_peer *cp)
@@ -742,7 +743,9 @@ static void on_other_ended(struct core *c, struct core_peer *cp,
         return;
     }
     cp->is_failed = false;
-    core_back_off(c, cp);
+    /* Short connections of other protocols must not postpone a planned dial forever. */
+    if (cp->p.kind != PEER_FIRN || !list_is_linked(&cp->dial))
+        core_back_off(c, cp);
     core_update_state(c, cp);
 }
 

@@ -42,9 +42,12 @@
 #include "raft/consensus_int.h"
 
 #define REST_MS 1000 /* replaces RAFT_TICK_MS while nothing is pending */
+#define REQUEST_TIMEOUT_MS 2000
 #define LEAVE_MS 5000
 #define CLOSE_MS 2000
 #define ELECTION_MS 500
+#define ELECTION_MAX_MS 4000
+#define ELECTION_RTTS 4
 #define HEARTBEAT_MS 100
 #define RESTART_FIRST_MS 100
 #define RESTART_MAX_MS 10000
@@ -61,6 +64,7 @@
 
 static void retry_calls(struct consensus *c);
 static void reconcile(struct consensus *c);
+static void adapt_election_timeout(struct consensus *c);
 static enum err predict_write(const struct consensus *c);
 
 /* ---- the Raft directory ---------------------------------------------------
@@ -394,6 +398,7 @@ static void take_state(struct consensus *c, struct slice content)
         (void)!consensus_save_member(c);
     }
     statuses_refresh(c);
+    adapt_election_timeout(c);
     retry_calls(c);
     reconcile(c);
     consensus_wake(c);
@@ -539,7 +544,7 @@ static enum err open_process(struct consensus *c)
     struct process_config open = {.id = c->member.id,
                                   .node = c->cfg.self,
                                   .is_first = c->member.is_first,
-                                  .election_ms = ELECTION_MS,
+                                  .election_ms = c->election_ms,
                                   .heartbeat_ms = HEARTBEAT_MS,
                                   .level = c->level};
     int pair[2];
@@ -872,7 +877,7 @@ static void join_or_begin_log(struct consensus *c)
             continue;
         are_all_recent &= status_has_responded(s);
         /* Prefer a member that was polled, because the message names that member. */
-        if (s->has_failed || s->epoch > 0 ||
+        if (status_is_unresponsive(s) || s->epoch > 0 ||
             (s->responded_ms == 0 && (unknown == NULL || s->request != NULL)))
             unknown = s;
     }
@@ -1239,9 +1244,10 @@ static void try_call(struct local_call *w)
     /* The recipient is no longer the leader, so it may never respond. */
     if (w->request != NULL && c->frames != NULL && c->state.has_leader &&
         !node_id_equal(&w->recipient, &c->state.leader)) {
+        w->was_sent |=
+            w->kind == RAFT_REQUEST_WRITE && links_request_was_sent(w->request);
         links_request_cancel(w->request);
         w->request = NULL;
-        w->was_sent |= w->kind == RAFT_REQUEST_WRITE;
     }
     if (w->call.number != 0 || w->request != NULL)
         return;
@@ -1251,7 +1257,7 @@ static void try_call(struct local_call *w)
         e = call_process(c, &w->call, w->kind, content, !w->is_local);
     else if (leader != NULL && !node_id_equal(leader, &c->cfg.self)) {
         w->recipient = *leader;
-        e = links_request(c, leader, w->kind, content, RAFT_REQUEST_TIMEOUT_MS,
+        e = links_request(c, leader, w->kind, content, REQUEST_TIMEOUT_MS,
                           on_response, w, &w->request);
     }
     if (e != ERR_OK)
@@ -1579,6 +1585,7 @@ static void reconcile(struct consensus *c)
         bring_up_process(c);
     } else if (c->state.has_leader) {
         c->search.began_ms = 0;
+        c->has_hint = false;
         if (c->state.is_leader && c->change.number == 0)
             change_servers(c);
         polls_publish_flags(c);
@@ -1587,6 +1594,24 @@ static void reconcile(struct consensus *c)
         accept_appointment(c);
     }
     c->is_reconciling = false;
+}
+
+/* No leader can stay in office if a round trip takes as long as the election timeout, for example
+ * while many nodes join on a shared host. One slow voter does not lengthen the timeout. */
+static void adapt_election_timeout(struct consensus *c)
+{
+    uint64_t rtt_ms, ms;
+
+    if (c->frames == NULL || !links_voter_rtt_ms(c, &rtt_ms))
+        return;
+    ms = (ELECTION_RTTS * rtt_ms / ELECTION_MS + 1) * ELECTION_MS;
+    if (ms > ELECTION_MAX_MS)
+        ms = ELECTION_MAX_MS;
+    if (ms != c->election_ms &&
+        frames_send(c->frames, FRAME_ELECTION,
+                    (struct slice){(uint8_t *)&ms, sizeof ms},
+                    (struct slice){0}) == ERR_OK)
+        c->election_ms = ms;
 }
 
 /* Can the periodic work wait until something calls consensus_wake()? */
@@ -1610,6 +1635,7 @@ static void on_reconcile_timer(struct timer *t, void *arg)
 
     reap_process(c);
     statuses_refresh(c);
+    adapt_election_timeout(c);
     reconcile(c);
     if (links_tick(c) || !is_settled(c)) {
         consensus_wake(c);
@@ -1839,6 +1865,7 @@ enum err consensus_new(const struct consensus_config *cfg,
     c->cfg = *cfg;
     c->session = (rng_u64() >> 1) + 1;
     c->next_write = 1;
+    c->election_ms = ELECTION_MS;
     c->level = FEATURE_LEVEL_BASE;
     list_init(&c->local_calls);
     list_init(&c->forwarded);

@@ -77,6 +77,8 @@ struct member_status {
 struct leader_search {
     uint64_t began_ms; /* 0: this node has a leader */
     uint64_t sweep_ms; /* when to poll further members */
+    /* The further members that were polled last: an online member, and any member. */
+    struct node_id swept[2];
 };
 
 struct consensus {
@@ -97,6 +99,8 @@ struct consensus {
     bool has_heir; /* `heir` was appointed to create the log */
     struct node_id heir;
     uint32_t level;
+    uint64_t
+        election_ms; /* the election timeout; longer while the voters are slow */
     char why[CONSENSUS_WHY_SIZE]; /* why there is no Raft id yet */
 
     struct frames *frames; /* NULL: the process is not running */
@@ -173,8 +177,6 @@ enum raft_request_kind {
     RAFT_REQUEST_LEAVE = 5   /* the node id of the leaving member */
 };
 
-#define RAFT_REQUEST_TIMEOUT_MS 2000
-
 struct raft_response {
     uint64_t epoch;
     uint64_t id; /* the responder's Raft id */
@@ -204,6 +206,8 @@ void statuses_refresh(struct consensus *c);
 void statuses_clear(struct consensus *c);
 /* Has the member responded to a poll recently? */
 bool status_has_responded(const struct member_status *s);
+/* Has the last poll failed, or is its response overdue? */
+bool status_is_unresponsive(const struct member_status *s);
 /* A flag counts only if it was received recently. Members keep resending the flags that still
  * apply. */
 bool status_has_flag(const struct member_status *s, enum raft_flag flag);
@@ -235,7 +239,8 @@ void polls_announce_leaving(struct consensus *c);
 
 /* ---- connections to other members (raft_links.c) --------------------------*/
 
-/* If `e` is ERR_OK, `a` is the response, borrowed for the call. */
+/* If `e` is ERR_OK, `a` is the response, borrowed for the call. ERR_UNREACHABLE means that the
+ * request was not sent. */
 typedef void raft_response_fn(enum err e, const struct raft_response *a,
                               void *arg);
 
@@ -258,6 +263,8 @@ void links_close(struct consensus *c);
 /* Is there a connection on which a packet has arrived in the last `within_ms`? */
 bool links_has_received(const struct consensus *c, const struct node_id *id,
                         uint64_t within_ms);
+/* The shortest round-trip time to another voter. Returns false if no voter is connected. */
+bool links_voter_rtt_ms(const struct consensus *c, uint64_t *out);
 /* Expire requests, connect the voters to each other, close idle connections and forget removed
  * members. Returns true if a request or a dial is waiting. */
 bool links_tick(struct consensus *c);
