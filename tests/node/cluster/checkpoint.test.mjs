@@ -6,6 +6,7 @@ import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
+import { Firnd } from '../lib/firnd.mjs';
 import { cli, joinCluster, keysOf, startCluster } from '../lib/kv.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -26,10 +27,11 @@ const idOf = (key) => Buffer.from(createPublicKey(key).export({ format: 'jwk' })
 /** The lines of `count` nodes that `member` has admitted and removed; see docs/protocol.md. */
 async function historyOf(member, count) {
   const blake3 = async (bytes) => Buffer.from((await member.addBytes(bytes)).hash, 'hex');
-  const parts = [];
-  for (const text of ['firn cluster key 1', fileOf(member).match(/^secret (.*)/m)[1], 'cluster', ''])
-    parts.push(await blake3(Buffer.from(text)));
-  const domain = Buffer.concat([Buffer.from('firn member 1\0'), await blake3(Buffer.concat(parts))]);
+  const [, secret] = fileOf(member).match(/^secret (.*)/m);
+  const parts = await Promise.all(['firn cluster key 1', secret, 'cluster', '']
+    .map((text) => blake3(Buffer.from(text))));
+  const cluster = await blake3(Buffer.concat(parts));
+  const domain = Buffer.concat([Buffer.from('firn member 1\0'), cluster]);
   const key = keyOf(Buffer.from(readFileSync(join(member.dir, 'key'), 'utf8').trim(), 'hex'));
   const line = (kind, id, fields) => {
     const body = Buffer.from([kind, ...id, ...Buffer.from(member.id, 'hex'), 1, 1, ...fields]);
@@ -39,6 +41,16 @@ async function historyOf(member, count) {
   return Array.from({ length: count }, () => idOf(keyOf(randomBytes(32))))
     .map((id) => line(1, id, [1, 0, 0]) + line(2, id, [1, 0])).join('');
 }
+
+/** No checkpoint replaces the ADD of a single-use invitation while that invitation is valid. */
+async function joinWithReusable(t, member, options) {
+  const node = await Firnd.start(t, { cluster: '', discovery: ['exchange'], ...options });
+  await cli(node, 'cluster', 'join', await cli(member, 'cluster', 'invite', '--reusable'));
+  return node;
+}
+
+const hasRecordAbout = (node, { id }) => [...fileOf(node).matchAll(/^verified \S+ (.*)/gm)]
+  .some(([, text]) => Buffer.from(text, 'base64').toString('hex', 1, 33) === id);
 
 /** Restart `member` with enough former members for a checkpoint. Returns their size in the file. */
 async function addHistory(member) {
@@ -52,13 +64,14 @@ async function addHistory(member) {
 describe('checkpoints of the member list', { concurrency: true }, () => {
   test('a majority compacts the list, and a voter that was offline follows', async (t) => {
     const [a, b, c] = await startCluster(t, 3);
-    const removed = await joinCluster(t, a);
+    const removed = await joinWithReusable(t, a);
     await until('it is known', async () => (await membersOf(c)).includes(removed.id));
     await Promise.all([c.stop(), removed.stop()]);
     await a.api('DELETE', `/cluster/members/${removed.id}`);
     const size = await addHistory(a);
     await until('both voters have compacted their lists', () => [a, b].every(hasCheckpoint));
     for (const node of [a, b]) assert.ok(fileOf(node).length < size / 2);
+    assert.deepEqual([a, b, c].map((node) => hasRecordAbout(node, removed)), [false, false, true]);
 
     await c.restart({ samePort: true });
     await until('the third voter has caught up', () => hasCheckpoint(c));
@@ -76,7 +89,7 @@ describe('checkpoints of the member list', { concurrency: true }, () => {
     const options = { args: ['--cluster.voters=1'] };
     const [founder] = await startCluster(t, 1, { options });
     const offline = await joinCluster(t, founder, options);
-    const removed = await joinCluster(t, founder, options);
+    const removed = await joinWithReusable(t, founder, options);
     await until('they are linked', async () =>
       await removed.isLinkedTo(offline.id) && await offline.isLinkedTo(removed.id));
     await Promise.all([offline.stop(), removed.stop()]);
@@ -85,6 +98,7 @@ describe('checkpoints of the member list', { concurrency: true }, () => {
     await until('the list is compacted', () => hasCheckpoint(founder));
     const successor = await joinCluster(t, founder, options);
     await until('the successor has the checkpoint', () => hasCheckpoint(successor));
+    assert.ok(!hasRecordAbout(successor, removed));
     await cli(founder, 'cluster', 'leave');
     await founder.stop();
     await until('the successor leads', async () =>
