@@ -248,22 +248,8 @@ enum err checkpoint_propose(struct members *m, const struct key *key,
 
 /* ---- endorsing ----------------------------------------------------------*/
 
-/* A removed node must not fill the list with checkpoints, not even with correct ones. */
-static bool has_sponsor(const struct members *m,
-                        const struct member_record *checkpoint)
-{
-    for (size_t i = 0; i < m->len; i++) {
-        const struct member_record *r = &m->at[i];
-
-        if ((r == checkpoint || (r->kind == MEMBER_ENDORSE &&
-                                 member_record_lists(r, checkpoint->hash.b))) &&
-            is_by_current_member(m, r))
-            return true;
-    }
-    return false;
-}
-
-/* The new endorsement repeats the former one, so that it is longer and replaces it everywhere. */
+/* The new endorsement repeats the former one, so that it is longer and replaces it everywhere.
+ * The proposer need not be a member any more: other nodes may have accepted its checkpoint. */
 enum err checkpoint_endorse(struct members *m, const struct key *key,
                             uint64_t now_ms)
 {
@@ -286,8 +272,7 @@ enum err checkpoint_endorse(struct members *m, const struct key *key,
     for (size_t i = 0; i < m->len && e == ERR_OK; i++) {
         const struct member_record *r = &m->at[i];
 
-        if (r->kind != MEMBER_CHECKPOINT ||
-            (!r->is_accepted && !has_sponsor(m, r)) ||
+        if (r->kind != MEMBER_CHECKPOINT || (!r->is_accepted && !r->counts) ||
             (old != NULL && member_record_lists(old, r->hash.b)))
             continue;
         if (!r->is_accepted && !has_marks) {

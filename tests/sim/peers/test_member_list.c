@@ -227,6 +227,10 @@ static void heal(void)
         }
     for (int steps = 0; steps == 0 || !has_converged(); steps++) {
         CHECK(steps < 100);
+        /* The minority may know none of the present nodes of the majority. A
+         * real node keeps dialling the members that it cannot reach. */
+        for (size_t i = 0; i < NODES && steps % 10 == 9; i++)
+            links[i * DIALS].is_up = false;
         step();
     }
     for (size_t i = 0; i < NODES; i++) {

@@ -288,6 +288,19 @@ TEST(checkpoint, concurrent_joins_and_removals_are_not_lost)
     members_free(other);
 }
 
+TEST(checkpoint, a_proposal_outlasts_its_signer)
+{
+    struct members *m = create_cluster(3);
+
+    expel(m, 0, 3);
+    CHECK_OK(checkpoint_propose(m, &key[2], 1, 3000));
+    expel(m, 0, 2);
+    endorse(m, "0");
+    (void)accept_by(m, "0");
+    CHECK_EQ_U64(checkpoint_count_accepted(m), 1);
+    members_free(m);
+}
+
 TEST(checkpoint, competing_checkpoints_both_apply)
 {
     struct members *a = create_cluster(5), *b;
