@@ -169,11 +169,10 @@ static void adapt_timer(struct raft_process *proc)
 /* Forget the servers that are no longer this node's followers. */
 static void prune_pacings(struct raft_process *proc)
 {
-    struct pacing *p;
     const void *key;
     raft_id id;
 
-    for (size_t it = 0; (p = map_next(&proc->pacings, &it, &key)) != NULL;) {
+    for (size_t it = 0; map_next(&proc->pacings, &it, &key) != NULL;) {
         memcpy(&id, key, sizeof id);
         if (raft_state(&proc->raft) != RAFT_LEADER ||
             find_server(&proc->raft, id) == NULL)

@@ -935,7 +935,8 @@ static void connect_voters(struct consensus *c)
                 : NULL;
         struct raft_link *l;
 
-        if (!statuses_are_both_voters(c, s) || s == statuses_self(c))
+        if (s == NULL || s == statuses_self(c) ||
+            !statuses_are_both_voters(c, s))
             continue;
         l = get_link(c, &s->node);
         if (l != NULL && (s->is_online || l->conn != NULL))
