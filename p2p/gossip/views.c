@@ -262,6 +262,7 @@ void views_init(struct views *v, const struct node_id *self,
 {
     *v = (struct views){.self = *self, .own = own, .random = seed | 1};
     v->count[MEMBER_NONE] = VIEWS_MAX;
+    v->shuffle_every_ms = SHUFFLE_FIRST_MS;
     backoff_init(&v->refused, REFUSED_FIRST_MS, REFUSED_MAX_MS);
 }
 
@@ -1002,4 +1003,5 @@ void views_check(const struct views *v)
     assert(count[MEMBER_ASKED] <= VIEWS_ASKED);
     assert(count[MEMBER_PASSIVE] <= VIEWS_PASSIVE);
     assert(count[MEMBER_KNOWN] <= VIEWS_KNOWN);
+    assert(v->shuffle_every_ms > 0); /* or the timer would fire endlessly */
 }
