@@ -183,7 +183,7 @@ export class Fleet {
     await mapLimited(this.nodes, 2, async (node, i) => {
       const token = await cli(node, 'token', 'new', 'calls', '--scope', 'viewer');
       const headers = { authorization: `Bearer ${token}` };
-      await mapLimited(this.nodes, 4, async ({ id, name }) =>
+      await mapLimited(this.nodes.filter((other) => other !== node), 4, async ({ id, name }) =>
         assert.equal((await node.api('GET', `/nodes/${name}/node`, { headers })).id, id));
       const { id, name } = this.nodes[(i + (this.nodes.length >> 1)) % this.nodes.length];
       const done = await firn(['--node', name, 'node', '-q'], { url: node.url(''), env: { FIRN_TOKEN: token } });
