@@ -184,7 +184,7 @@ export class Fleet {
       const token = await cli(node, 'token', 'new', 'calls', '--scope', 'viewer');
       const headers = { authorization: `Bearer ${token}` };
       await mapLimited(this.nodes.filter((other) => other !== node), 4, async ({ id, name }) =>
-        assert.equal((await node.api('GET', `/nodes/${name}/node`, { headers })).id, id));
+        assert.equal((await node.api('GET', `/nodes/${name}/api/v1/node`, { headers })).id, id));
       const { id, name } = this.nodes[(i + (this.nodes.length >> 1)) % this.nodes.length];
       const done = await firn(['--node', name, 'node', '-q'], { url: node.url(''), env: { FIRN_TOKEN: token } });
       assert.equal(done.out.trim(), id, done.err);
