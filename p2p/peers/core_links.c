@@ -576,6 +576,7 @@ void core_on_cluster(struct core *c, const struct core_cluster *to)
         }
     }
     c->is_mesh_stale = true;
+    core_expire_asks(c); /* the records of new members are requested now */
 }
 
 /* ---- HELLO --------------------------------------------------------------*/

@@ -35,6 +35,10 @@
 #define ASK_TRIES 3
 #define MUTE_MS 30000
 
+/* The record of a new member may be offered before its admission arrives. The request
+ * waits this long for the admission. */
+#define ADMISSION_MS 30000
+
 /* A record without news only has to arrive before its predecessor becomes stale. Its
  * offer waits for this part of the predecessor's ttl, to share a frame with others. */
 #define REPEAT_TTL_PART 100
@@ -130,6 +134,7 @@ static void add_ask(struct core *c, const struct core_conn *conn,
     }
     a->key = o->key;
     a->seq = o->seq;
+    a->sent_ms = c->now;
     add_from(a, conn->number);
     list_push_back(&c->to_ask, &a->node);
 }
@@ -149,6 +154,10 @@ static struct core_conn *find_room(struct core *c, struct core_ask *a,
                                    bool *is_any)
 {
     *is_any = false;
+    if (core_is_foreign(c, &a->key.origin)) {
+        *is_any = c->now - a->sent_ms < ADMISSION_MS;
+        return NULL;
+    }
     for (size_t i = 0; i < a->from_len; i++) {
         struct core_conn *conn = core_conn(c, a->from[i]);
 
@@ -243,18 +252,14 @@ static void ask_again(struct core *c, struct core_ask *a)
 
 void core_expire_asks(struct core *c)
 {
-    bool is_any = false;
-
     LIST_FOREACH (it, tmp, &c->asked) {
         struct core_ask *a = LIST_ENTRY(it, struct core_ask, node);
 
         if (c->now - a->sent_ms < ASK_MS)
             break;
         ask_again(c, a);
-        is_any = true;
     }
-    if (is_any)
-        ask_more(c);
+    ask_more(c);
 }
 
 void core_drop_asks(struct core *c)

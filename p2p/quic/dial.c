@@ -43,6 +43,7 @@ struct attempt {
     struct timer *timer;
     /* While a direct address may still respond, no circuit starts before this. */
     uint64_t detour_at_ms;
+    uint64_t detour_wait_ms; /* from the beginning of the silence */
     bool has_late_detours;  /* the circuits were looked up again at that time */
     bool has_pong;          /* a direct address has responded to a ping */
     uint64_t https_at_ms;   /* a relayed circuit has a lead until then */
@@ -426,6 +427,9 @@ void dial_close_all(struct quic *q)
 /* Added after a pong. The peer is then probably busy, but the path may also drop
  * datagrams of the size that a handshake needs. */
 #define DETOUR_PONG_MS 2000
+/* On a slow or overloaded network, the wait grows by this many of the longest round trips. */
+#define DETOUR_RTTS 8
+#define DETOUR_SLOW_MAX_MS 2000
 #define RELAY_LEAD_MS 1000
 
 static void release_candidates(struct attempt *a)
@@ -803,7 +807,7 @@ static void add_detours(struct attempt *a, const struct addr *addrs,
 
     for (size_t k = 0; k < len; k++) {
         /* Dials with a short timeout must reach the circuit eventually. */
-        if (!a->is_blind && ways[k].silent_ms >= DETOUR_WAIT_MS &&
+        if (!a->is_blind && ways[k].silent_ms >= a->detour_wait_ms &&
             a->detour_at_ms > soon_ms)
             a->detour_at_ms = soon_ms;
         add_address(a, &ways[k].addr);
@@ -814,14 +818,34 @@ static void add_detours(struct attempt *a, const struct addr *addrs,
     }
 }
 
+static uint64_t detour_wait_ms(const struct quic *q)
+{
+    uint64_t more_ms = 0;
+
+    LIST_FOREACH (it, tmp, &q->conns) {
+        const struct conn *c = LIST_ENTRY(it, struct conn, node);
+        ngtcp2_conn_info info;
+        uint64_t ms;
+
+        if (!conn_is_open(c))
+            continue;
+        ngtcp2_conn_get_conn_info(c->ng, &info);
+        ms = DETOUR_RTTS * (info.smoothed_rtt + info.rttvar) / CLOCK_NS_PER_MS;
+        more_ms = ms > more_ms ? ms : more_ms;
+    }
+    return DETOUR_WAIT_MS +
+           (more_ms < DETOUR_SLOW_MAX_MS ? more_ms : DETOUR_SLOW_MAX_MS);
+}
+
 static void attempt_add(struct attempt *a, const struct addr *addrs, size_t len)
 {
     uint64_t now_ms = loop_now_ms(a->q->loop);
 
-    if (a->len == 0)
-        a->detour_at_ms = now_ms + DETOUR_WAIT_MS;
-    if (a->len == 0)
+    if (a->len == 0) {
+        a->detour_wait_ms = detour_wait_ms(a->q);
+        a->detour_at_ms = now_ms + a->detour_wait_ms;
         a->start_at_ms = now_ms + (len == 1 ? PONG_WAIT_ONE_MS : PONG_WAIT_MS);
+    }
     if (a->is_blind)
         a->start_at_ms = now_ms; /* no ping, no pong */
     for (size_t i = 0; i < len; i++)

@@ -295,6 +295,7 @@ static void on_work(struct defer *d)
 static void mark_open(struct circuit *ci)
 {
     ci->state = CIRCUIT_OPEN;
+    ci->was_open = true;
     ci->unanswered_ms = 0;
     ci->r->stats.ways_opened++;
     ci->calls = 0;
@@ -827,6 +828,10 @@ static size_t find_circuits(const struct node_id *peer,
     if (!r->is_dialling && peer != NULL && may_reach(r, peer, len > 0))
         found[0] = get_circuit(r, peer->b, QUIC_BY_NODES, peer, !is_direct);
     found[1] = find_tunnel(r, peer, addrs, len, is_direct);
+    /* A direct path works, and no circuit has ever been needed. */
+    for (size_t i = 0; i < QUIC_WAYS_MAX && is_direct && len > 0; i++)
+        if (found[i] != NULL && !found[i]->was_open && found[i]->pong_ms != 0)
+            found[i] = NULL;
     for (size_t i = 0; i < QUIC_WAYS_MAX; i++) {
         struct circuit *ci = found[cfg->is_https_first ? 1 - i : i];
 

@@ -93,6 +93,7 @@ struct circuit {
     bool has_ended;
     bool
         is_forgotten; /* the peer is gone; free the circuit once it is closed */
+    bool was_open;
     bool is_reading, is_freed;
 };
 

@@ -199,8 +199,10 @@ const struct setting config_settings[] = {
              "cluster uses longer intervals"),
     DURATION("peers.dead_after", peers.dead_ms, "12s", 200, HOUR,
              "disconnect a peer that has sent nothing for this long"),
-    DURATION("peers.retry_max", peers.retry_max_ms, "8s", 500, HOUR,
-             "maximum delay between repeated attempts to connect to a peer"),
+    DURATION(
+        "peers.retry_max", peers.retry_max_ms, "8s", 500, HOUR,
+        "maximum delay between repeated attempts to connect to a peer; the "
+        "delay is longer if many peers are offline, or after many attempts"),
     DURATION("peers.connect_timeout", peers.dial_ms, "5s", 100, 10 * MINUTE,
              "abort an attempt to connect to a peer after this time"),
     DURATION("peers.forget_after", peers.forget_ms, "168h", MINUTE, 8760 * HOUR,

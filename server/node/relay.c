@@ -11,6 +11,7 @@
 #include "server/node/node.h"
 
 #define GRAPH_MS 1000 /* lifetime of the cached graph */
+#define ADDRESSES_WAIT_S 10
 #define FORWARDED_MAX 256
 #define FORWARDED_PER_PEER_MAX 64
 
@@ -90,16 +91,31 @@ static bool find_next_hop(const struct node_id *target,
     return is_first && guess_next_hop(n, target, avoid, avoid_len, out);
 }
 
-/* No circuit leads to a node that is offline. A node publishes its addresses before
- * its links, so without its link record the addresses are probably still on their way. */
+/* Are the addresses of the target still on their way to this node? A node with
+ * peer exchange turned off never publishes them, so the wait is limited. */
+static bool awaits_addresses(const struct node *n, const struct node_id *target)
+{
+    struct record_key key = {.origin = *target, .kind = RECORD_LINKS};
+    const struct records_entry *r =
+        records_get(core_records(peers_core(n->peers)), &key);
+    struct record_links body;
+
+    if (r == NULL || record_read_links(&r->record, &body) != ERR_OK)
+        return true;
+    for (size_t i = 0; i < body.len; i++)
+        if (body.links[i].since_s >= ADDRESSES_WAIT_S)
+            return false;
+    return n->config->peers.is_exchange_on &&
+           loop_now_ms(n->loop) <
+               r->made_ms + ADDRESSES_WAIT_S * UINT64_C(1000);
+}
+
 static bool may_reach(const struct node_id *target, bool has_addrs, void *arg)
 {
     struct node *n = arg;
-    struct record_key key = {.origin = *target, .kind = RECORD_LINKS};
 
     return node_is_online(n, target) &&
-           (has_addrs ||
-            records_get(core_records(peers_core(n->peers)), &key) != NULL);
+           (has_addrs || !awaits_addresses(n, target));
 }
 
 static uint64_t rtt_between(const struct topology *t, const struct node_id *a,
