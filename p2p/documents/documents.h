@@ -88,6 +88,8 @@ struct docs_config {
     /* Was this node a member that no longer is one? Called with `access_arg`; must not call
      * back. May be NULL. */
     bool (*is_removed)(const struct node_id *id, void *arg);
+    /* The same for a member that was removed and then admitted again. */
+    bool (*has_rejoined)(const struct node_id *id, void *arg);
     /* doc_find_value() can now give a result that it had to delay. May be NULL. */
     void (*values_indexed)(void *arg);
     void *access_arg;

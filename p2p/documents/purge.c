@@ -52,17 +52,35 @@ static const char *const *find_node_keys(const struct doc *doc)
     return NULL;
 }
 
-static bool is_obsolete(const struct doc *doc, struct slice key)
+/* False: the key describes no node. */
+static bool find_subject(const struct doc *doc, struct slice key,
+                         struct node_id *out)
 {
     const char *const *pattern = find_node_keys(doc);
-    struct node_id id;
 
     if (pattern == NULL || key.len > NODE_KEY_MAX)
         return false;
     for (; *pattern != NULL; pattern++)
-        if (match_node_key(*pattern, key, &id))
-            return purge_is_removed(doc->docs, &id);
+        if (match_node_key(*pattern, key, out))
+            return true;
     return false;
+}
+
+static bool is_obsolete(const struct doc *doc, struct slice key)
+{
+    struct node_id id;
+
+    return find_subject(doc, key, &id) && purge_is_removed(doc->docs, &id);
+}
+
+void purge_restore(struct doc *doc, struct slice key)
+{
+    const struct docs_config *cfg = &doc->docs->cfg;
+    struct node_id id;
+
+    if (cfg->has_rejoined != NULL && find_subject(doc, key, &id) &&
+        cfg->has_rejoined(&id, cfg->access_arg))
+        live_sync(doc);
 }
 
 bool purge_ignores(struct doc *doc, struct slice key)

@@ -30,6 +30,11 @@ bool purge_is_removed(const struct docs *d, const struct node_id *id);
 /* Must an entry with this key, which a peer has sent, be ignored? */
 bool purge_ignores(struct doc *doc, struct slice key);
 
+/* A sync has stored an entry with this key. If the entry describes a node that has rejoined,
+ * the neighbours may have purged it too. They cannot notice that from its date, which is not new
+ * to them, so this node syncs with them. */
+void purge_restore(struct doc *doc, struct slice key);
+
 /* Purge all documents after a delay that combines several changes of the member list. */
 void purge_soon(struct docs *d);
 void purge_start(struct doc *doc);

@@ -155,6 +155,7 @@ static void on_stored(struct session *s, const struct doc_entry *entries,
         docs_notify(run->docs, &e);
         contents_entry(doc, &entries[i], &puts[i], peer, status[i]);
         resync_entry(doc, &entries[i]);
+        purge_restore(doc, entries[i].key);
     }
 }
 

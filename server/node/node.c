@@ -282,6 +282,16 @@ static bool is_removed(const struct node_id *id, void *arg)
            members_was_removed(n->cluster.now->members, id);
 }
 
+static bool has_rejoined(const struct node_id *id, void *arg)
+{
+    const struct node *n = arg;
+    const struct cluster_member *m =
+        n->cluster.now != NULL ? members_get(n->cluster.now->members, id)
+                               : NULL;
+
+    return m != NULL && m->epoch > 1;
+}
+
 static enum err open_gossip(struct node *n)
 {
     struct gossip_config cfg;
@@ -319,6 +329,7 @@ enum err node_docs_open(struct node *n, struct errmsg *em)
     cfg.may_access = node_may_access_doc;
     cfg.values_indexed = node_access_resume;
     cfg.is_removed = is_removed;
+    cfg.has_rejoined = has_rejoined;
     cfg.access_arg = n;
     cfg.trusts_writers = trusts_writers;
     cfg.shared = shared;

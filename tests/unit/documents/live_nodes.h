@@ -28,7 +28,18 @@ struct world {
     struct workers *workers;
     struct node_addr at[WORLD_NODES]; /* where everybody is, as peers know it */
     size_t len;
+    struct node_id removed, rejoined; /* as in the member list; zeros: none */
 };
+
+static UNUSED bool world_is_removed(const struct node_id *id, void *arg)
+{
+    return node_id_equal(id, &((const struct world *)arg)->removed);
+}
+
+static UNUSED bool world_has_rejoined(const struct node_id *id, void *arg)
+{
+    return node_id_equal(id, &((const struct world *)arg)->rejoined);
+}
 
 static UNUSED void world_find(struct node_addr *node, void *arg)
 {
@@ -53,7 +64,7 @@ static UNUSED void world_note(struct world *w, const struct node_addr *at)
 static UNUSED void world_open(struct world *w)
 {
     log_setup(LOG_OFF, LOG_TEXT);
-    w->len = 0;
+    *w = (struct world){0};
     CHECK_OK(loop_new(&w->loop));
     CHECK_OK(workers_new(w->loop, 2, &w->workers));
 }
@@ -131,8 +142,10 @@ static UNUSED void live_node_listen(struct live_node *n)
 
 static UNUSED void live_node_open_docs(struct live_node *n)
 {
+    static const char *const node_keys[] = {"copy/*/@/", NULL};
     static const struct docs_shared shared[] = {
-        {.name = "metadata"}, {.name = "catalogue", .gives_way = true}};
+        {.name = "metadata"},
+        {.name = "catalogue", .gives_way = true, .node_keys = node_keys}};
     struct gossip_config gc;
     struct docs_config dc;
     struct errmsg em = {0};
@@ -152,6 +165,9 @@ static UNUSED void live_node_open_docs(struct live_node *n)
     dc.self = n->key.id;
     dc.find = world_find;
     dc.find_arg = n->world;
+    dc.is_removed = world_is_removed;
+    dc.has_rejoined = world_has_rejoined;
+    dc.access_arg = n->world;
     dc.now_us = live_clock;
     dc.now_arg = n;
     dc.keys_dir = n->keys;
