@@ -7,7 +7,7 @@
 /* Maximum bytes of records per frame. This leaves space for the frame's other fields. */
 #define RECORDS_PER_FRAME_BYTES (NODE_FRAME_MAX - 100)
 #define BUCKET_LEN 8
-#define RECORDS_PER_BUCKET 4
+#define RECORDS_PER_BUCKET 8
 /* After the greeting, fingerprints usually differ only because records are still in transit. */
 #define COMPARE_PAUSE_MS 5000
 
@@ -50,9 +50,13 @@ enum err member_sync_greet(struct member_sync *s, const struct members *m,
 
 /* ---- summaries ----------------------------------------------------------*/
 
+/* Checkpoints are large. They have the odd buckets to themselves, so that they
+ * are not sent again when other records differ. */
 static size_t bucket_of(const struct member_record *r, size_t buckets)
 {
-    return (r->hash.b[0] | (size_t)r->hash.b[1] << 8) % buckets;
+    size_t number = r->hash.b[0] | (size_t)r->hash.b[1] << 8;
+
+    return (2 * number + (r->kind == MEMBER_CHECKPOINT)) % buckets;
 }
 
 /* XOR the checksum of each record into its bucket. */
@@ -74,7 +78,7 @@ static void add_checksums(const struct members *m, uint64_t wall_ms,
 static enum err write_summary(const struct members *m, uint64_t wall_ms,
                               struct buf *out)
 {
-    size_t buckets = m->len / RECORDS_PER_BUCKET + 8 * m->checkpoints + 1;
+    size_t buckets = 2 * (m->len / RECORDS_PER_BUCKET + 2 * m->checkpoints + 1);
     size_t len =
         BUCKET_LEN *
         (buckets < MEMBER_SYNC_BUCKETS ? buckets : MEMBER_SYNC_BUCKETS);
