@@ -53,17 +53,21 @@ async function join(size = 64) {
 
 const rollout = (size = 64, times = 5) => scoped(async (scope) => {
   const fleet = await createFleet(scope);
-  const copies = [];
+  const runs = [];
   await growTo(fleet, size);
   await sleep(30_000);
   for (let i = 0; i < times; i++) {
     const start = performance.now();
-    copies.push(await fleet.rollOut(`image-${i}`, 30 * MiB));
-    note(`${copies[i].toFixed(2)} copies in ${((performance.now() - start) / 1000).toFixed(1)} s`);
+    const copies = await fleet.rollOut(`image-${i}`, 30 * MiB);
+    runs.push({ ...copies, seconds: (performance.now() - start) / 1000 });
+    note(JSON.stringify(runs[i]));
     await sleep(5000);
   }
-  report(`copies that the origin sends to ${size} nodes, median`, median(copies), 3);
-  report('the same, most', Math.max(...copies), 3);
+  const all = (what) => runs.map((run) => run[what]);
+  report(`copies that the origin sends to ${size} nodes, median`, median(all('fromOrigin')), 3);
+  report('the same, most', Math.max(...all('fromOrigin')), 3);
+  report('copies that the busiest other node sends, median', median(all('fromOther')));
+  report('time, s, median', median(all('seconds')));
 });
 
 async function measureIdle(fleet) {

@@ -135,18 +135,21 @@ export class Fleet {
     return { ...image, hash };
   }
 
-  /** Replicates a new image to all nodes. Returns how many copies its origin has sent. */
+  /** Replicates a new image to all nodes. Returns how many copies the origin has sent, and
+   * the most that another node has sent. */
   async rollOut(name, size) {
     const origin = this.nodes[this.nodes.length >> 1];
     const image = await this.addImage(origin, name, size);
-    const before = await sent(origin, 'bytes');
+    const sentBytes = () => mapLimited(this.nodes, 4, (node) => sent(node, 'bytes'));
+    const before = await sentBytes();
     await origin.api('PUT', `${image.path}/placement`, { json: { replicas: 'all' } });
     await untilEach(this.nodes, 'every node has the image', async (node) =>
       (await node.call('GET', `/api/v1/blobs/${image.hash}/status`)).body.state === 'complete',
     this.ms);
-    const copies = (await sent(origin, 'bytes') - before) / size;
+    const copies = (await sentBytes()).map((bytes, i) => (bytes - before[i]) / size);
     for (const node of this.nodes) assert.ok(hasFile(node, image), `the bytes at ${node.name}`);
-    return copies;
+    const [fromOrigin] = copies.splice(this.nodes.indexOf(origin), 1);
+    return { fromOrigin, fromOther: Math.max(...copies) };
   }
 
   /** Every node fetches by name, by hash and as an image. Each of these files exists only on one

@@ -45,11 +45,16 @@ export class Scope {
 /** Run `fn` with a scope that is closed whatever happens. */
 export async function scoped(fn) {
   const scope = new Scope();
+  let result;
   try {
-    return await fn(scope);
-  } finally {
-    await scope.close();
+    result = await fn(scope);
+  } catch (error) {
+    // A failure of the clean-up is often a consequence, and must not hide its cause.
+    await scope.close().catch((later) => console.error(later));
+    throw error;
   }
+  await scope.close();
+  return result;
 }
 
 /** An empty folder, gone with the scope. `under`: somewhere else than /tmp. */

@@ -4,7 +4,7 @@
  * Each site has two views of the cluster. One is refreshed every second and the other every LAG_S
  * seconds, so that half of the members always act on outdated information.
  *
- * FIRN_LONG=1 selects ten times as many images and a longer churn. */
+ * FIRN_SIM_LONG=1 selects ten times as many images and a longer churn. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -54,7 +54,7 @@ static const struct placement_policy all = {PLACEMENT_ALL, "", ""};
 
 static size_t scaled(size_t n)
 {
-    return getenv("FIRN_LONG") != NULL ? 10 * n : n;
+    return getenv("FIRN_SIM_LONG") != NULL ? 10 * n : n;
 }
 
 static uint64_t any(struct world *w, uint64_t bound)

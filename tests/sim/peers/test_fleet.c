@@ -1,5 +1,5 @@
 /* The links of a large cluster with a member list, while members join, die and are cut
- * off. SIM_MEMBERS=300 selects the full size. */
+ * off. FIRN_SIM_LONG=1 selects 300 members. */
 #define MAX_NODES 320
 #include "world.inc.h"
 
@@ -16,9 +16,7 @@ static struct members *list;
 
 static size_t fleet_size(void)
 {
-    const char *text = getenv("SIM_MEMBERS");
-
-    return text != NULL ? strtoul(text, NULL, 10) : MEMBERS;
+    return getenv("FIRN_SIM_LONG") != NULL ? 300 : MEMBERS;
 }
 
 static void publish_list(struct world *w)

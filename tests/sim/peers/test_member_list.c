@@ -2,7 +2,7 @@
  * change and the network splits. The lists, their replication and the checkpoints are the real
  * ones. The test stands in for the links and for Raft.
  *
- * FIRN_LIFETIME_MEMBERS=20000 selects the long form. */
+ * FIRN_SIM_LONG=1 selects 20,000 lifetime members. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -281,13 +281,12 @@ static void run_partition(void)
 
 TEST(member_list, three_hundred_lists_converge_under_churn_and_partitions)
 {
-    const char *env = getenv("FIRN_LIFETIME_MEMBERS");
-    uint32_t lifetime =
-        env != NULL ? (uint32_t)strtoul(env, NULL, 10) : NODES + 40;
+    bool is_long = getenv("FIRN_SIM_LONG") != NULL;
+    uint32_t lifetime = is_long ? 20000 : NODES + 40;
     size_t removed = 0;
 
-    min_ended = env != NULL ? MEMBERS_CHECKPOINT_MIN : 10;
-    churn_per_round = env != NULL ? 1500 : 45;
+    min_ended = is_long ? MEMBERS_CHECKPOINT_MIN : 10;
+    churn_per_round = is_long ? 1500 : 45;
     create_cluster();
     while (keys_made < lifetime) {
         run_partition();

@@ -125,11 +125,10 @@ static void report_load(const char *what, uint32_t count)
     members_free(read.members);
 }
 
-/* FIRN_LIFETIME_MEMBERS=20000 selects the long form. */
+/* FIRN_SIM_LONG=1 selects 20,000 former members. */
 TEST(cluster_file, a_checkpoint_shrinks_the_file_and_stays_in_effect)
 {
-    const char *env = getenv("FIRN_LIFETIME_MEMBERS");
-    uint32_t count = env != NULL ? (uint32_t)strtoul(env, NULL, 10) : 1500;
+    uint32_t count = getenv("FIRN_SIM_LONG") != NULL ? 20000 : 1500;
     struct join_cluster c = create_cluster(FEATURE_LEVEL_FLEET, count);
     struct cluster_file file = {0};
     off_t size;
