@@ -4687,6 +4687,7 @@ components:
             name: {type: [string, "null"]}
             feature_level: {$ref: "#/components/schemas/FeatureLevel"}
             join: {$ref: "#/components/schemas/ClusterJoinState"}
+            split: {type: [string, "null"], description: A warning that names a member which keeps refusing this node as a non-member.}
         http_socket: {type: [string, "null"], description: Path of the Unix socket that serves this interface.}
         http_certificate:
           type: [object, "null"]

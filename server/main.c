@@ -218,6 +218,7 @@ static enum err read_settings(struct config *c, struct options *o, int argc,
         e = read_shared(c, dir, warnings);
     if (e == ERR_OK) {
         config_warn_unexpanded(c, warnings);
+        node_provision_warn(c, warnings);
         c->has_tokens = access_has_tokens(dir) || users_exist(dir);
         e = config_check(c, em);
     }
@@ -357,6 +358,8 @@ int main(int argc, char **argv)
     if (!fill_standard_streams())
         return EXIT_RUNTIME;
     e = read_settings(&config, &o, argc, argv, &warnings, &em);
+    if (e == ERR_OK && o.check_only)
+        e = node_provision_check(&config, &warnings, &em);
     if (e != ERR_OK) {
         fprintf(stderr, "firnd: %s\n",
                 em.text[0] != '\0' ? em.text : err_text(e));

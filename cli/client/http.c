@@ -20,6 +20,7 @@
 #include "cli/client/http.h"
 #include "cli/util/cli.h"
 #include "cli/util/output.h"
+#include "cli/util/table.h"
 
 #define REPLY_MAX (64 * 1024 * 1024)
 #define PIECE_SIZE (512 * 1024L)
@@ -778,6 +779,48 @@ enum err api_parse(const struct http_reply *r, json_t **out, struct errmsg *em)
     return ERR_OK;
 }
 
+const char *api_waiting_reason(const json_t *cluster)
+{
+    const json_t *join = json_object_get(cluster, "join");
+
+    return strcmp(api_str(cluster, "state"), "none") == 0 &&
+                   strcmp(api_str(join, "state"), "joining") == 0
+               ? api_str(join, "reason")
+               : NULL;
+}
+
+static void explain_waiting(struct cli *c, struct errmsg *em)
+{
+    struct http_request rq = {
+        .method = "GET", .path = "/api/v1/node", .stall_s = API_STALL_S};
+    struct http_reply reply = {0};
+    char clean[ERRMSG_MAX];
+    json_t *node = NULL;
+    const char *reason = NULL;
+
+    if (http_send(c->http, &rq, &reply, NULL) == ERR_OK &&
+        api_parse(&reply, &node, NULL) == ERR_OK)
+        reason = api_waiting_reason(json_object_get(node, "cluster"));
+    if (reason != NULL) {
+        term_clean(reason, clean, sizeof clean);
+        err_set(em, "This node has not joined its cluster yet.\n%s", clean);
+    }
+    json_decref(node);
+    http_reply_clear(&reply);
+}
+
+enum err api_check_reply(struct cli *c, const struct http_reply *r,
+                         struct errmsg *em)
+{
+    enum err e = api_problem(r, em);
+
+    problem_read_code(r, c->problem);
+    if (strcmp(c->problem, "no_cluster") == 0 ||
+        strcmp(c->problem, "cluster_not_found") == 0)
+        explain_waiting(c, em);
+    return e;
+}
+
 static enum err call(struct cli *c, struct http_request *rq, const json_t *body,
                      json_t **out, struct errmsg *em)
 {
@@ -793,8 +836,9 @@ static enum err call(struct cli *c, struct http_request *rq, const json_t *body,
     }
     e = http_send(c->http, rq, &reply, em);
     if (e == ERR_OK)
-        e = api_problem(&reply, em);
-    problem_read_code(&reply, c->problem);
+        e = api_check_reply(c, &reply, em);
+    else
+        problem_read_code(&reply, c->problem);
     if (e != ERR_OK || out == NULL)
         goto done;
     *out = NULL;

@@ -41,7 +41,8 @@ static enum err explain_no_cluster(struct cli *c, enum err e, struct errmsg *em)
     if (strcmp(c->problem, "cluster_not_found") != 0)
         return e;
     cluster = get_cluster(c);
-    if (strcmp(api_str(cluster, "state"), "none") == 0)
+    if (strcmp(api_str(cluster, "state"), "none") == 0 &&
+        api_waiting_reason(cluster) == NULL)
         err_set(em, "This node is not in a cluster.\n`firn cluster new` "
                     "creates one, and `firn cluster join` joins one.");
     else if (strcmp(api_str(cluster, "state"), "removed") == 0)
@@ -248,17 +249,19 @@ static enum err print_codes(const json_t *items)
     json_array_foreach(items, i, code)
     {
         const char *used = api_str(code, "used_by");
+        bool is_reusable = json_is_true(json_object_get(code, "reusable"));
 
         table_cell(&t, api_str(code, "id"));
         table_cell(&t, api_str(code, "expires"));
-        table_cellf(&t, "%s%s",
-                    json_is_true(json_object_get(code, "reusable"))
-                        ? "any number"
-                        : "one machine",
+        table_cellf(&t, "%s%s", is_reusable ? "any number" : "one machine",
                     is_tty && json_is_true(json_object_get(code, "ephemeral"))
                         ? ", ephemeral"
                         : "");
-        table_cell(&t, *used != '\0' ? used : "-");
+        /* The member list records only the first node that used an invitation. */
+        if (is_tty && is_reusable && *used != '\0')
+            table_cellf(&t, "%.10s, maybe more", used);
+        else
+            table_cell(&t, *used != '\0' ? used : "-");
     }
     e = table_print(&t);
     table_clear(&t);
@@ -603,7 +606,7 @@ static void report_revoked(const struct cli *c, const char *name,
     const json_t *revoked = json_object_get(response, "revoked_invitations");
     uint64_t reusable = api_u64(response, "withdrawn_codes", 0);
     const json_t *one;
-    size_t i;
+    size_t i, ephemeral = 0;
 
     if (reusable == 0 && json_array_size(revoked) == 0)
         return;
@@ -619,10 +622,19 @@ static void report_revoked(const struct cli *c, const char *name,
                  json_array_size(revoked) == reusable ? "reusable " : "", name);
     json_array_foreach(revoked, i, one)
     {
-        cli_note(c, "  %.10s, created %.10s", api_str(one, "id"),
-                 api_str(one, "created"));
+        bool is_ephemeral = json_is_true(json_object_get(one, "ephemeral"));
+
+        ephemeral += is_ephemeral;
+        cli_note(c, "  %.10s, created %.10s%s", api_str(one, "id"),
+                 api_str(one, "created"), is_ephemeral ? ", ephemeral" : "");
     }
-    cli_note(c, "`firn cluster invite --reusable` creates a new one.");
+    if (ephemeral == 0 || ephemeral < json_array_size(revoked))
+        cli_note(c, "`firn cluster invite --reusable` creates a new one%s.",
+                 ephemeral > 0 ? " for permanent members" : "");
+    if (ephemeral > 0)
+        cli_note(c,
+                 "`firn cluster invite --reusable --ephemeral` creates a new "
+                 "one for ephemeral members.");
     if (reusable > 0)
         cli_note(c, "`firn cluster remove --keep-invitations` removes a node "
                     "without revoking them.");

@@ -22,6 +22,7 @@
 
 #include "base/addr.h"
 #include "base/clock.h"
+#include "cli/cmd/nodes.h"
 #include "cli/cmd/peers.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
@@ -618,12 +619,52 @@ static bool is_open_to_anyone(struct doctor *d)
     return is_open;
 }
 
+static void say_offline(struct doctor *d)
+{
+    json_t *nodes = NULL, *items;
+    char names[NODES_NAMES_SIZE];
+    size_t offline;
+
+    if (api_call(d->c, "GET", "/api/v1/nodes", NULL, &nodes, NULL) != ERR_OK)
+        return;
+    items = json_object_get(nodes, "items");
+    offline = nodes_name_offline(items, names);
+    if (offline > 0)
+        doctor_say(d, DOCTOR_WARN, "cluster",
+                   "`firn nodes` shows when they were last seen. Start them, "
+                   "or remove them with `firn cluster remove`.",
+                   "%zu of %zu members %s offline: %s", offline,
+                   json_array_size(items), offline == 1 ? "is" : "are", names);
+    json_decref(nodes);
+}
+
+static void say_member(struct doctor *d, const json_t *cluster)
+{
+    doctor_say(d, DOCTOR_OK, "cluster", NULL, "member of %s",
+               api_str(cluster, "name"));
+    if (*api_str(cluster, "split") != '\0')
+        doctor_say(d, DOCTOR_WARN, "cluster", NULL, "%s",
+                   api_str(cluster, "split"));
+    if (strcmp(doctor_setting(d, "cluster.bootstrap"), "true") == 0)
+        doctor_say(
+            d, DOCTOR_WARN, "cluster",
+            "Remove the setting and restart the node. With it, a founder "
+            "that loses its data may create a second cluster.",
+            "cluster.bootstrap is still set, although the cluster exists");
+    say_offline(d);
+}
+
 static void doctor_cluster(struct doctor *d)
 {
     const json_t *cluster = json_object_get(d->node, "cluster");
     const char *state = api_str(cluster, "state");
+    const char *reason = api_waiting_reason(cluster);
 
-    if (strcmp(state, "none") == 0)
+    if (reason != NULL)
+        doctor_say(d, DOCTOR_WARN, "cluster",
+                   "The node keeps trying to join the cluster in its settings.",
+                   "not joined: %s", reason);
+    else if (strcmp(state, "none") == 0)
         doctor_say(d, DOCTOR_WARN, "cluster",
                    "`firn cluster new` creates a cluster and prints the "
                    "command that other nodes run to join.",
@@ -646,8 +687,7 @@ static void doctor_cluster(struct doctor *d)
             "cluster.secret does not protect files: a non-member that "
             "knows a hash can download the file");
     else if (strcmp(state, "member") == 0)
-        doctor_say(d, DOCTOR_OK, "cluster", NULL, "member of %s",
-                   api_str(cluster, "name"));
+        say_member(d, cluster);
 }
 
 static bool is_running(const struct doctor *d)

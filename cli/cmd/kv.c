@@ -92,7 +92,7 @@ static enum err kv_change(struct cli *c, const struct kv_call *call,
     rq.path = path_text(&p);
     e = http_send(c->http, &rq, &reply, em);
     if (e == ERR_OK)
-        e = api_problem(&reply, em);
+        e = api_check_reply(c, &reply, em);
     if (e == ERR_OK)
         e = take_revision(&reply, revision, em);
     http_reply_clear(&reply);
@@ -184,7 +184,7 @@ static enum err cmd_kv_get(struct cli *c, const struct opts *o,
     rq.path = path_text(&p);
     e = http_send(c->http, &rq, &reply, em);
     if (e == ERR_OK)
-        e = api_problem(&reply, em);
+        e = api_check_reply(c, &reply, em);
     problem_read_code(&reply, c->problem);
     if (e == ERR_OK && is_screen)
         e = buf_add_u8(&reply.body, '\0');

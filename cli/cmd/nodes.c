@@ -58,35 +58,44 @@ void nodes_format_state(const json_t *member, char out[static NODES_STATE_SIZE])
              term_width() >= WIDE_COLUMNS ? "last seen " : "", age);
 }
 
+size_t nodes_name_offline(const json_t *items,
+                          char out[static NODES_NAMES_SIZE])
+{
+    size_t i, offline = 0, len = 0;
+    const json_t *node;
+
+    out[0] = '\0';
+    json_array_foreach(items, i, node)
+    {
+        const char *name = api_str(node, "name");
+
+        if (nodes_is_offline(node) && offline++ < NAMES_MAX)
+            len += (size_t)snprintf(out + len, NODES_NAMES_SIZE - len,
+                                    "%s%.64s", offline > 1 ? ", " : "",
+                                    *name != '\0' ? name : api_str(node, "id"));
+    }
+    if (offline > NAMES_MAX)
+        snprintf(out + len, NODES_NAMES_SIZE - len, " and %zu more",
+                 offline - NAMES_MAX);
+    return offline;
+}
+
 void nodes_print_summary(const json_t *items)
 {
-    size_t i, offline = 0, draining = 0, named = 0;
+    char names[NODES_NAMES_SIZE];
+    size_t i, offline = nodes_name_offline(items, names), draining = 0;
     const json_t *node;
 
     json_array_foreach(items, i, node)
     {
-        if (nodes_is_offline(node))
-            offline++;
-        else
-            draining += strcmp(api_str(node, "state"), "draining") == 0;
+        draining += strcmp(api_str(node, "state"), "draining") == 0;
     }
     printf("%zu online", json_array_size(items) - offline - draining);
     if (draining > 0)
         printf(", %zu draining", draining);
     if (offline > 0)
-        printf(", %zu offline", offline);
-    json_array_foreach(items, i, node)
-    {
-        const char *name = api_str(node, "name");
-
-        if (!nodes_is_offline(node) || named == NAMES_MAX)
-            continue;
-        fputs(named++ == 0 ? ": " : ", ", stdout);
-        term_put(stdout, *name != '\0' ? name : api_str(node, "id"));
-    }
-    if (offline > named)
-        printf(" and %zu more", offline - named);
-    putchar('\n');
+        printf(", %zu offline: ", offline);
+    term_line(stdout, names);
 }
 
 /* ---- the table ----------------------------------------------------------*/

@@ -16,5 +16,11 @@ bool nodes_is_offline(const json_t *member);
 void nodes_format_state(const json_t *member,
                         char out[static NODES_STATE_SIZE]);
 
+/* Write a list such as "atlas, birch and 3 more" for the items of GET /nodes. Returns the number of
+ * offline members. */
+#define NODES_NAMES_SIZE 320
+size_t nodes_name_offline(const json_t *items,
+                          char out[static NODES_NAMES_SIZE]);
+
 /* Print a line such as "4 online, 2 offline: atlas, birch" for the items of GET /nodes. */
 void nodes_print_summary(const json_t *items);

@@ -269,6 +269,10 @@ static void print_cluster(const json_t *cluster)
     } else if (strcmp(state, "member") == 0) {
         fputs("cluster    ", stdout);
         term_line(stdout, api_str(cluster, "name"));
+        if (*api_str(cluster, "split") != '\0') {
+            fputs("           warning: ", stdout);
+            term_line(stdout, api_str(cluster, "split"));
+        }
         print_feature_level(json_object_get(cluster, "feature_level"));
     }
 }

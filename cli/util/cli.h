@@ -174,6 +174,14 @@ ERR_RESULT enum err thing_call(struct cli *c, const struct thing *t,
  *   ERR_CONFLICT 409, 412    ERR_TIMEOUT 408, 504
  *   ERR_REFUSED  the rest */
 ERR_RESULT enum err api_problem(const struct http_reply *r, struct errmsg *em);
+/* As api_problem(), and sets `c->problem`. If the request needs a cluster that the node is waiting
+ * to join, the message says why the node has not joined. */
+ERR_RESULT enum err api_check_reply(struct cli *c, const struct http_reply *r,
+                                    struct errmsg *em);
+
+/* Returns why a node has not yet joined the cluster in its settings, or NULL if it is not waiting
+ * to join. `cluster` is GET /cluster, or the field `cluster` of GET /node. */
+const char *api_waiting_reason(const json_t *cluster);
 
 /* The body of an answer. ERR_PROTO when it is not a JSON object. */
 ERR_RESULT enum err api_parse(const struct http_reply *r, json_t **out,

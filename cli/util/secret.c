@@ -43,6 +43,9 @@ enum err secret_from_file(const char *path, const char *what,
     if (f == NULL || failure != 0)
         err_set(em, "Cannot read the %s from %s: %s.", what, source,
                 strerror(failure));
+    else if (text_is_utf16(out, len))
+        err_set(em, "The %s in %s is encoded in UTF-16. Save it as UTF-8.",
+                what, source);
     else if (len == SECRET_SIZE - 1 || strlen(out) != len ||
              pasted_clean(out, out, SECRET_SIZE) != ERR_OK || *out == '\0')
         err_set(em, "There is no %s in %s.", what, source);

@@ -149,18 +149,36 @@ static bool read_code(struct cursor *c, struct join_code *out)
 
 /* A pasted string and the bytes that it encodes. */
 struct decoded {
-    char text[FOUNDER_SECRET_SIZE];
+    char text[FOUNDER_SECRET_SIZE + 2]; /* with quotes */
     uint8_t bytes[FOUNDER_SECRET_SIZE];
     struct cursor c;
 };
 
+/* Returns the text after `prefix`, or NULL if the prefix is missing. Some files of environment
+ * variables pass the quotes around a value to the program. */
+static const char *find_body(const char *text, const char *prefix,
+                             struct decoded *d)
+{
+    char *at = d->text;
+    size_t len;
+
+    if (pasted_clean(text, at, sizeof d->text) != ERR_OK)
+        return NULL;
+    len = strlen(at);
+    if (len >= 2 && (*at == '"' || *at == '\'') && at[len - 1] == *at) {
+        at[len - 1] = '\0';
+        at++;
+    }
+    return strncasecmp(at, prefix, strlen(prefix)) == 0 ? at + strlen(prefix)
+                                                        : NULL;
+}
+
 static bool decode(const char *text, const char *prefix, size_t size,
                    struct decoded *d)
 {
-    const char *at = d->text + strlen(prefix);
+    const char *at = find_body(text, prefix, d);
 
-    if (pasted_clean(text, d->text, size) != ERR_OK ||
-        strncasecmp(d->text, prefix, strlen(prefix)) != 0 ||
+    if (at == NULL || strlen(prefix) + strlen(at) >= size ||
         base32_decode(BASE32_RFC4648, at, strlen(at), d->bytes) != ERR_OK)
         return false;
     cursor_init(&d->c, d->bytes, BASE32_BYTES_LEN(strlen(at)));
@@ -191,21 +209,33 @@ bool join_code_format(const struct join_code *c,
     return end_text(&b, ok, code_prefix, out);
 }
 
+static const char *skip_command(const char *text)
+{
+    size_t len = strlen(join_command);
+
+    return strncmp(text, join_command, len) == 0 ? text + len : text;
+}
+
 enum err join_code_parse(const char *text, struct join_code *out,
                          struct errmsg *em)
 {
     struct decoded d;
-    bool ok;
+    bool ok, is_founder;
 
     *out = (struct join_code){0};
-    if (strncmp(text, join_command, strlen(join_command)) == 0)
-        text += strlen(join_command);
+    text = skip_command(text);
+    is_founder = find_body(text, founder_prefix, &d) != NULL;
     ok = decode(text, code_prefix, JOIN_CODE_SIZE, &d) &&
          read_code(&d.c, out) && cursor_left(&d.c) == 0;
     explicit_bzero(&d, sizeof d);
     if (ok)
         return ERR_OK;
-    err_set(em, "This is not a complete invitation. Copy the entire code that "
+    if (is_founder)
+        err_set(em, "This is a founder secret, not an invitation. It belongs "
+                    "in cluster.founder or cluster.founder_file of one node.");
+    else
+        err_set(em,
+                "This is not a complete invitation. Copy the entire code that "
                 "`firn cluster invite` prints.");
     return ERR_PARSE;
 }
@@ -275,7 +305,7 @@ enum err founder_secret_parse(const char *text, struct founder_secret *out,
                               struct errmsg *em)
 {
     struct decoded d;
-    bool ok;
+    bool ok, is_code = find_body(skip_command(text), code_prefix, &d) != NULL;
 
     *out = (struct founder_secret){0};
     ok = decode(text, founder_prefix, FOUNDER_SECRET_SIZE, &d) &&
@@ -283,7 +313,12 @@ enum err founder_secret_parse(const char *text, struct founder_secret *out,
     explicit_bzero(&d, sizeof d);
     if (ok)
         return ERR_OK;
-    err_set(em, "This is not a complete founder secret. Use the file `founder` "
+    if (is_code)
+        err_set(em, "This is an invitation, not a founder secret. It belongs "
+                    "in cluster.join or cluster.join_file.");
+    else
+        err_set(em,
+                "This is not a complete founder secret. Use the file `founder` "
                 "that `firn cluster prepare` writes.");
     return ERR_PARSE;
 }

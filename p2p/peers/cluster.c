@@ -168,6 +168,7 @@ void peers_set_cluster(struct peers *p, const char *secret,
     p->cfg.cluster_secret = secret;
     p->cfg.members = members;
     p->cluster.has_new = false;
+    p->cluster.refusal = (struct cluster_refusal){0};
     cluster_key(secret, "member", "", &to.key);
     notify_core(p, &to);
     LIST_FOREACH (it, tmp, &p->links) {
@@ -378,11 +379,91 @@ static void check_applicants(struct peers *p)
     }
 }
 
+/* ---- a member that refuses this node ------------------------------------*/
+
+/* A member with an outdated list may refuse this node until it has caught up. */
+#define REFUSAL_GRACE_MS 5000
+/* The core dials a peer five minutes after a refusal. */
+#define REFUSAL_VALID_MS 660000
+
+void cluster_note_refusal(struct peers *p, const struct node_id *id)
+{
+    struct cluster_refusal *r = &p->cluster.refusal;
+
+    if (!r->is_set)
+        *r = (struct cluster_refusal){.is_set = true,
+                                      .by = *id,
+                                      .first_ms = peers_now(p),
+                                      .apart_ms = peers_now(p)};
+    if (node_id_equal(&r->by, id))
+        r->last_ms = peers_now(p);
+}
+
+bool cluster_is_refused_by(const struct peers *p, const struct node_id *id)
+{
+    const struct cluster_refusal *r = &p->cluster.refusal;
+    const struct members *m = p->cfg.members;
+    const struct peer *peer;
+
+    if (!r->is_set || !node_id_equal(&r->by, id) || m == NULL ||
+        !members_has(m, id) || !members_has(m, &p->cfg.key->id))
+        return false;
+    peer = core_peer(p->core, id);
+    return peer != NULL && peer->conn == 0 &&
+           peers_now(p) - r->last_ms < REFUSAL_VALID_MS;
+}
+
+bool peers_describe_split(const struct peers *p, struct errmsg *out)
+{
+    const struct cluster_refusal *r = &p->cluster.refusal;
+    char id[NODE_ID_SHORT_SIZE];
+
+    if (!r->is_reported || !cluster_is_refused_by(p, &r->by))
+        return false;
+    node_id_short(&r->by, id);
+    err_set(out,
+            "The member %s (%s) refuses this node as a non-member, so it "
+            "probably belongs to a second cluster. On that member, %srun "
+            "`firn cluster leave`, and let it join this cluster again.",
+            members_get(p->cfg.members, &r->by)->name, id,
+            node_id_equal(&r->by, members_founder(p->cfg.members))
+                ? "turn cluster.bootstrap off, "
+                : "");
+    return true;
+}
+
+/* A member that stays linked to other members is in this cluster, whatever it has said. A refused
+ * connection of another protocol also makes it reachable, but only briefly. */
+static void check_refusal(struct peers *p)
+{
+    struct cluster_refusal *r = &p->cluster.refusal;
+    uint64_t now_ms = peers_now(p);
+    struct errmsg text;
+
+    if (!cluster_is_refused_by(p, &r->by)) {
+        *r = (struct cluster_refusal){0};
+        return;
+    }
+    if (core_is_reachable(p->core, &r->by) &&
+        core_peer(p->core, &r->by)->state != PEER_CONNECTED) {
+        if (now_ms - r->apart_ms >= REFUSAL_GRACE_MS)
+            *r = (struct cluster_refusal){0};
+        return;
+    }
+    r->apart_ms = now_ms;
+    if (!r->is_reported && now_ms - r->first_ms >= REFUSAL_GRACE_MS) {
+        r->is_reported = true;
+        if (peers_describe_split(p, &text))
+            log_warn(LOG_PEERS, "%s", text.text);
+    }
+}
+
 /* A long list takes effect in steps, even if its last frame never arrives. */
 void cluster_tick(struct peers *p)
 {
     apply_new_records(p);
     check_applicants(p);
+    check_refusal(p);
     LIST_FOREACH (it, tmp, &p->links) {
         struct link *l = LIST_ENTRY(it, struct link, node);
 

@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "peers/core_int.h"
 #include "peers/join.h"
 #include "peers/peers_int.h"
 #include "quic/conn.h"
@@ -438,6 +439,7 @@ static void send_down(struct link *l, const struct conn_end *end)
                            .code = end->code,
                            .err = end->err,
                            .text = end->reason};
+    const struct core_conn *conn;
 
     if (l->err != ERR_OK) {
         e.err = l->err;
@@ -452,6 +454,10 @@ static void send_down(struct link *l, const struct conn_end *end)
         return;
     }
     look_for_clone(l, end);
+    conn = core_conn(l->peers->core, l->number);
+    if (l->is_node && e.by_peer && e.code == NODE_CLOSE_REMOVED &&
+        conn != NULL && !conn->has_hello)
+        cluster_note_refusal(l->peers, &l->id);
     peers_step(l->peers, &e);
 }
 

@@ -87,11 +87,14 @@ static void note_news(struct peers *p, const struct core_action *a)
     peers_notify_soon(p);
 }
 
-static void log_state(const struct peer *peer)
+static void log_state(const struct peers *p, const struct peer *peer)
 {
     char id[NODE_ID_SHORT_SIZE];
 
     if (peer->state == PEER_CONNECTING || peer->state == PEER_DISCONNECTING)
+        return;
+    /* Each refused connection of another protocol changes the state twice. */
+    if (cluster_is_refused_by(p, &peer->id))
         return;
     node_id_short(&peer->id, id);
     if (peer->state == PEER_CONNECTED)
@@ -134,7 +137,7 @@ static void notify_listeners(struct peers *p, const struct peers_news *n)
         return; /* this is not for the listener */
     }
     if (n->news == CORE_NEWS_STATE)
-        log_state(peer);
+        log_state(p, peer);
     p->has_newcomer |=
         n->news == CORE_NEWS_STATE && peer->state == PEER_CONNECTED;
     /* Documents would sync with the peer, and keep it as a neighbour. */

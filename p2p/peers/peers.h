@@ -127,6 +127,9 @@ void peers_set_cluster(struct peers *p, const char *secret,
 /* This node has changed the list. The new records are sent to all members, and the nodes that
  * are no longer members are disconnected. */
 void peers_members_changed(struct peers *p);
+/* Returns true if a listed member keeps refusing this node as a non-member. `out` then names that
+ * member and the remedy. */
+bool peers_describe_split(const struct peers *p, struct errmsg *out);
 
 /* Close the connections of other protocols on which `may_stay` is false. */
 typedef bool peers_may_stay_fn(const struct node_id *id, const char *alpn,

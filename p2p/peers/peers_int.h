@@ -132,7 +132,16 @@ struct find {
 
 /* ---- cluster.c: replication of the member list --------------------------*/
 
+/* The first listed member that has refused this node as a non-member. */
+struct cluster_refusal {
+    bool is_set, is_reported;
+    struct node_id by;
+    uint64_t first_ms, last_ms;
+    uint64_t apart_ms; /* when no other member last had a link to it */
+};
+
 struct cluster_state {
+    struct cluster_refusal refusal;
     struct timer *timer; /* sends the next frames */
     uint64_t due_ms;     /* when the timer fires, if it is active */
     uint64_t
@@ -473,6 +482,9 @@ void cluster_hear(struct link *l, const struct node_frame *f);
 void cluster_hear_applicant(struct link *l);
 /* Once a second. */
 void cluster_tick(struct peers *p);
+/* `id` has closed a control connection with NODE_CLOSE_REMOVED before its HELLO. */
+void cluster_note_refusal(struct peers *p, const struct node_id *id);
+bool cluster_is_refused_by(const struct peers *p, const struct node_id *id);
 
 /* ---- saved.c ------------------------------------------------------------*/
 

@@ -31,6 +31,10 @@
 #define TIMEOUT_MS 10000
 #define DIAL_AGAIN_FIRST_MS 50
 #define DIAL_AGAIN_MAX_MS 1000
+/* After a member has refused this node. The first waits are short, because a member refuses a new
+ * node until it has received that node's record. */
+#define REFUSED_FIRST_MS 100
+#define REFUSED_MAX_MS 10000
 #define BEATS_MAX 64
 #define PROBE_MS 1000 /* between voters */
 #define IDLE_MS 15000 /* longer than pacing_lost_ms() */
@@ -64,6 +68,8 @@ struct raft_link {
     struct conn *conn; /* a reference; NULL: none */
     struct dial *dial;
     struct backoff backoff;
+    /* A refusal follows a successful dial, so only received data resets this backoff. */
+    struct backoff refusals;
     uint64_t dial_ms; /* the earliest time of the next dial */
     bool is_dial_due; /* DIALS_PER_TICK has delayed a dial */
     bool is_probed;
@@ -128,6 +134,7 @@ static struct raft_link *get_link(struct consensus *c, const struct node_id *id)
     l->c = c;
     l->node = *id;
     list_init(&l->requests);
+    backoff_init(&l->refusals, REFUSED_FIRST_MS, REFUSED_MAX_MS);
     backoff_init(&l->backoff, DIAL_AGAIN_FIRST_MS, DIAL_AGAIN_MAX_MS);
     return l;
 }
@@ -206,8 +213,10 @@ static void note_received(const struct raft_in *in)
 {
     struct raft_link *l = map_get(&in->c->links, conn_peer(in->conn));
 
-    if (l != NULL)
-        l->used_ms = loop_now_ms(in->c->cfg.loop);
+    if (l == NULL)
+        return;
+    l->used_ms = loop_now_ms(in->c->cfg.loop);
+    backoff_reset(&l->refusals);
 }
 
 /* ---- incoming streams -----------------------------------------------------*/
@@ -484,8 +493,12 @@ static void on_conn_closed(struct conn *conn, const struct conn_end *end,
     struct consensus *c = arg;
     struct raft_link *l = map_get(&c->links, conn_peer(conn));
 
-    if (l != NULL && l->conn == conn)
+    if (l != NULL && l->conn == conn) {
+        if (end->by_peer && end->is_app && end->code == RAFT_CLOSE_FOREIGN)
+            l->dial_ms = loop_now_ms(c->cfg.loop) +
+                         backoff_fail(&l->refusals, rng_u64());
         release_conn(l);
+    }
     /* Ignore a close reason that names an earlier Raft id of this node. This node has already
      * given up that id, for example because another member rejected the id first. */
     if (!end->by_peer || !end->is_app ||

@@ -118,7 +118,12 @@ static void on_members_changed(void *arg)
 
     members_forget_codes(n->cluster.now->members, clock_wall_ms());
     (void)!save_current(n);
-    if (!members_has(n->cluster.now->members, &n->key.id))
+    if (members_was_expired(n->cluster.now->members, &n->key.id))
+        log_warn(LOG_NODE,
+                 "this ephemeral node has expired from the cluster %s, because "
+                 "it was offline for longer than cluster.expire_after",
+                 n->cluster.now->name);
+    else if (!members_has(n->cluster.now->members, &n->key.id))
         log_warn(LOG_NODE, "this node was removed from the cluster %s",
                  n->cluster.now->name);
     node_access_check(n);
@@ -791,6 +796,11 @@ static enum err check_cluster(const struct node *n, struct errmsg *em)
         err_set(em, "This cluster has no member list: every node with the same "
                     "cluster.secret is a member.");
         return ERR_CONFLICT;
+    }
+    if (node_awaits_cluster(n)) {
+        err_set(em, "This node has not joined its cluster yet. `firn status` "
+                    "gives the reason.");
+        return ERR_NOT_FOUND;
     }
     if (n->cluster.now == NULL) {
         err_set(em, "This node is not in a cluster. To create one, run `firn "

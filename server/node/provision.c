@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
+#include "base/text.h"
 #include "server/node/join_targets.h"
 #include "server/node/node.h"
 
@@ -40,13 +41,14 @@ struct provision {
         has_list; /* as of the latest check; `firn cluster leave` drops the list */
     bool had_list;      /* the node has had a member list since it started */
     bool cluster_found; /* a member of the invitation's cluster has responded */
+    bool has_bootstrap_warning; /* it has been logged */
 
     /* The current round. */
     struct join_targets targets;
     size_t tried;
     enum join_refusal refusal; /* the most informative one */
     struct errmsg refusal_text;
-    struct node_id refused_by;
+    struct node_addr refused_by;
 };
 
 const char *provision_state_name(enum provision_state s)
@@ -60,12 +62,21 @@ const char *provision_state_name(enum provision_state s)
     return names[s];
 }
 
+/* A different non-member may respond first in each round. */
+static const char *skip_address(const char *reason)
+{
+    const char *rest = strstr(reason, " belongs to ");
+
+    return rest != NULL ? rest : reason;
+}
+
 /* A reason is logged once, however often it recurs in a row. */
 static void set_status(struct provision *p, enum provision_state state,
                        const char *reason)
 {
     bool is_new =
-        state != p->status.state || strcmp(reason, p->status.reason.text) != 0;
+        state != p->status.state ||
+        strcmp(skip_address(reason), skip_address(p->status.reason.text)) != 0;
 
     p->status.state = state;
     err_set(&p->status.reason, "%s", reason);
@@ -90,8 +101,12 @@ static enum err read_secret_file(const char *path, char out[static FILE_SIZE],
     ssize_t len = fd >= 0 ? read(fd, out, FILE_SIZE - 1) : -1;
     enum err e = len < 0 ? err_from_errno(errno) : ERR_OK;
 
-    if (len < 0)
+    if (len < 0) {
         err_set(em, "%s.", strerror(errno));
+    } else if (text_is_utf16(out, (size_t)len)) {
+        err_set(em, "The file is encoded in UTF-16. Save it as UTF-8.");
+        e = ERR_PARSE;
+    }
     out[len > 0 ? len : 0] = '\0';
     if (fd >= 0)
         close(fd);
@@ -152,6 +167,11 @@ static enum err read_founder(const struct config *c, struct founder_secret *out,
     return e;
 }
 
+static bool has_founder(const struct config *c)
+{
+    return *c->cluster_founder != '\0' || *c->cluster_founder_file != '\0';
+}
+
 static enum err become_founder(struct provision *p, struct errmsg *em)
 {
     struct key key;
@@ -202,6 +222,14 @@ static void note_membership(struct provision *p)
     p->status.has_left = false;
     backoff_reset(&p->backoff);
     p->next_ms = 0;
+    if (p->node->config->cluster_bootstrap && has_founder(p->node->config) &&
+        !p->has_bootstrap_warning) {
+        p->has_bootstrap_warning = true;
+        log_warn(LOG_NODE,
+                 "cluster.bootstrap is still set, although the cluster "
+                 "exists; remove the setting, or this node may create a second "
+                 "cluster if it loses its data");
+    }
     if (p->has_code &&
         !node_id_equal(&p->code.founder, members_founder(c->members)))
         set_status(p, PROVISION_IGNORED,
@@ -254,6 +282,7 @@ static void end_founder_round(struct provision *p)
         log_warn(LOG_NODE, "no member responds, so this node creates the "
                            "cluster; remove cluster.bootstrap from its "
                            "settings now");
+        p->has_bootstrap_warning = true;
         if (p->founder.expires_ms <= clock_wall_ms())
             log_error(LOG_NODE, "the prepared invitations have expired; create "
                                 "new ones with `firn cluster invite`");
@@ -269,11 +298,15 @@ static bool is_expelled(const struct provision *p)
 
     return p->refusal == JOIN_EXPELLED && n->cluster.now != NULL &&
            (members_was_expelled(n->cluster.now->members, &n->key.id) ||
-            members_has(n->cluster.now->members, &p->refused_by));
+            members_has(n->cluster.now->members, &p->refused_by.id));
 }
 
-static const char *explain_round(const struct provision *p)
+/* The result may point into `buffer`. */
+static const char *explain_round(const struct provision *p,
+                                 struct errmsg *buffer)
 {
+    char at[ADDR_TEXT_SIZE];
+
     if (p->refusal == JOIN_EXPELLED)
         return "This node was removed from the cluster. To admit it again, "
                "run `firn cluster invite` on a member and put the new "
@@ -282,6 +315,15 @@ static const char *explain_round(const struct provision *p)
         return "Only ephemeral members respond, and they cannot admit nodes.";
     if (p->refusal >= JOIN_UNEXPLAINED && p->refusal_text.text[0] != '\0')
         return p->refusal_text.text;
+    if ((p->refusal == JOIN_NO_CLUSTER || p->refusal == JOIN_OTHER_CLUSTER) &&
+        p->refused_by.len > 0) {
+        addr_format(&p->refused_by.addrs[0], at);
+        err_set(buffer,
+                "The node at %s belongs to %s cluster, and no member of "
+                "the invitation's cluster responds.",
+                at, p->refusal == JOIN_NO_CLUSTER ? "no" : "another");
+        return buffer->text;
+    }
     if (p->targets.len == 0)
         return "No address of a member is known. Set discovery.static, and "
                "check that its host names resolve.";
@@ -291,14 +333,16 @@ static const char *explain_round(const struct provision *p)
 
 static void end_round(struct provision *p)
 {
+    struct errmsg buffer;
+
     p->cluster_found |= p->refusal >= JOIN_CANNOT_ADMIT;
     if (is_new_founder(p)) {
         end_founder_round(p);
     } else if (is_expelled(p)) {
-        set_status(p, PROVISION_STOPPED, explain_round(p));
+        set_status(p, PROVISION_STOPPED, explain_round(p, &buffer));
         timer_start(p->timer, POLL_MS);
     } else {
-        retry_later(p, explain_round(p));
+        retry_later(p, explain_round(p, &buffer));
     }
 }
 
@@ -315,10 +359,11 @@ static void on_response(const struct join_result *r, void *arg)
         cluster_enter(p->node, r, on_entered, p);
         return;
     }
-    if (r->refusal > p->refusal) {
+    if (r->refusal > p->refusal &&
+        !node_id_equal(&r->from->id, &p->node->key.id)) {
         p->refusal = r->refusal;
         p->refusal_text = r->em;
-        p->refused_by = r->from->id;
+        p->refused_by = *r->from;
     }
     dial_next(p);
 }
@@ -406,14 +451,33 @@ static void on_timer(struct timer *t, void *arg)
 
 /* ---- interface ----------------------------------------------------------*/
 
+/* cluster.bootstrap is not an error here, because all nodes may share their settings. */
+void node_provision_warn(const struct config *c, struct config_warnings *w)
+{
+    if (c->cluster_bootstrap && !has_founder(c) && w->len < CONFIG_MAX_WARNINGS)
+        err_set(&w->at[w->len++], "cluster.bootstrap has no effect without "
+                                  "cluster.founder or cluster.founder_file");
+}
+
+enum err node_provision_check(const struct config *c, struct config_warnings *w,
+                              struct errmsg *em)
+{
+    struct founder_secret f;
+    enum err e = has_founder(c) ? read_founder(c, &f, em) : ERR_OK;
+
+    if (*c->cluster_join_file != '\0' && w->len < CONFIG_MAX_WARNINGS &&
+        read_code(c, &f.code, &w->at[w->len]) != ERR_OK)
+        w->len++;
+    explicit_bzero(&f, sizeof f);
+    return e;
+}
+
 enum err node_provision_open(struct node *n, struct errmsg *em)
 {
     const struct config *c = n->config;
-    bool has_founder =
-        *c->cluster_founder != '\0' || *c->cluster_founder_file != '\0';
     struct provision *p;
 
-    if (!has_founder && *c->cluster_join == '\0' &&
+    if (!has_founder(c) && *c->cluster_join == '\0' &&
         *c->cluster_join_file == '\0')
         return ERR_OK;
     p = calloc(1, sizeof *p);
@@ -423,7 +487,7 @@ enum err node_provision_open(struct node *n, struct errmsg *em)
     p->node = n;
     p->status.state = PROVISION_JOINING;
     backoff_init(&p->backoff, RETRY_FIRST_MS, RETRY_MAX_MS);
-    return has_founder ? become_founder(p, em) : ERR_OK;
+    return has_founder(c) ? become_founder(p, em) : ERR_OK;
 }
 
 enum err node_provision_start(struct node *n)

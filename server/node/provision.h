@@ -19,6 +19,8 @@
 
 #include "base/err.h"
 
+struct config;
+struct config_warnings;
 struct node;
 
 enum provision_state {
@@ -36,6 +38,14 @@ struct provision_status {
     struct errmsg reason; /* why the node has not joined; "" if it has */
     bool has_left;        /* by `firn cluster leave` */
 };
+
+/* Add a warning for a setting that has no effect. Any thread. */
+void node_provision_warn(const struct config *c, struct config_warnings *w);
+/* Read the files that the settings name. Fails if the founder secret would prevent a start. An
+ * unusable cluster.join_file is a warning, because a node waits for that file. Any thread. */
+ERR_RESULT enum err node_provision_check(const struct config *c,
+                                         struct config_warnings *w,
+                                         struct errmsg *em);
 
 /* Call this before the node's key is loaded: a founder takes its key from the founder secret.
  * Fails if that secret is unreadable or malformed, or if the key cannot be saved. */

@@ -38,6 +38,7 @@ struct node_job {
     char cluster_name[CLUSTER_NAME_MAX + 1];
     json_t *feature_level;
     struct provision_status join;
+    struct errmsg split;
     bool has_clone; /* another node uses this node's key */
     struct addr clone;
 };
@@ -66,6 +67,7 @@ static void count_peers(const struct node *n, struct node_job *job)
         job->known += s.core.peers[i];
     job->observed_len = peers_observed(n->peers, job->observed, OBSERVED_MAX);
     job->has_clone = peers_clone(n->peers, &job->clone);
+    (void)peers_describe_split(n->peers, &job->split);
 }
 
 json_t *json_feature_level(const struct node *n)
@@ -304,18 +306,20 @@ static json_t *network_info(const struct call *c, const struct node_job *job)
     size_t http_len = api_bound(c->api, http, CONFIG_MAX_ADDRS);
 
     return json_pack(
-        "{s:{s:s, s:o, s:O, s:o}, s:o, s:o, s:o, s:o, s:s, s:{s:o, s:o}, s:o, "
+        "{s:{s:s, s:o, s:O, s:o, s:o}, s:o, s:o, s:o, s:o, s:s, s:{s:o, s:o}, "
+        "s:o, "
         "s:o, "
         "s:o, "
         "s:o, s:b, s:o, s:o, s:o}",
         "cluster", "state", job->cluster, "name", json_text(job->cluster_name),
         "feature_level", job->feature_level, "join", json_provision(&job->join),
-        "addresses", json_addresses(job->node.addrs, job->node.len),
-        "observed_addresses", json_addresses(job->observed, job->observed_len),
-        "clones", json_addresses(&job->clone, job->has_clone), "p2p",
-        p2p_info(job), "p2p_state", p2p_state_name(job->p2p), "peers",
-        "connected", json_u64(job->connected), "known", json_u64(job->known),
-        "http", http_len > 0 ? json_address(&http[0]) : json_string(""),
+        "split", json_text(job->split.text), "addresses",
+        json_addresses(job->node.addrs, job->node.len), "observed_addresses",
+        json_addresses(job->observed, job->observed_len), "clones",
+        json_addresses(&job->clone, job->has_clone), "p2p", p2p_info(job),
+        "p2p_state", p2p_state_name(job->p2p), "peers", "connected",
+        json_u64(job->connected), "known", json_u64(job->known), "http",
+        http_len > 0 ? json_address(&http[0]) : json_string(""),
         "http_listening", json_addresses(http, http_len), "http_socket",
         json_text(api_socket(c->api)), "http_certificate",
         http_certificate(c->api), "http_protected",

@@ -6,11 +6,12 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from '
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
-import { code, firn } from '../lib/cli.mjs';
+import { code, firn, program } from '../lib/cli.mjs';
 import { cli } from '../lib/kv.mjs';
 import { allHaveKeys, clusterOf, joinState, prepare, startNode } from '../lib/provision.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
 const BOOTSTRAP = '--cluster.bootstrap=true';
@@ -36,6 +37,14 @@ describe('provisioning', { concurrency: 3 }, () => {
     assert.match((await run(node, 'status')).out, /not joined: Cannot read an invitation/);
     assert.match((await run(node, 'cluster', 'ls')).err, /Not joined: Cannot read/);
     assert.equal((await node.call('GET', '/readyz')).status, 503);
+    for (const args of [['doctor'], ['kv', 'set', 'a', 'b'], ['kv', 'rm', 'a'], ['cluster', 'invite']]) {
+      const { out, err } = await run(node, ...args);
+      assert.match(out + err, /not joined[^]*Cannot read an invitation/, `${args}`);
+      assert.doesNotMatch(out + err, /cluster new|may write/, `${args}`);
+    }
+    writeFileSync(file, `\ufeff${printed}`, 'utf16le');
+    await joinState(node, 'joining', /UTF-16/);
+    assert.match((await run(node, 'cluster', 'join', '--code-file', file)).err, /UTF-16/);
     writeFileSync(file, printed.slice(0, 60));
     await joinState(node, 'joining', /not a complete invitation/);
     writeFileSync(file, printed);
@@ -46,6 +55,50 @@ describe('provisioning', { concurrency: 3 }, () => {
     await allHaveKeys([member, node]);
     assert.equal((await node.call('GET', '/readyz')).status, 200);
     assert.ok(!node.log.includes(printed.slice(30, 60)));
+  });
+
+  test('a waiting node names the node that answers instead of a member', async (t) => {
+    const [other, { invitation }] = await Promise.all([startNode(t), prepare(t)]);
+    const node = await startWith(t, `"${invitation}"`, [via(other)]);
+    await joinState(node, 'joining', new RegExp(`node at ${other.p2p[0]} belongs to no cluster`));
+    await cli(other, 'cluster', 'new');
+    await joinState(node, 'joining', /belongs to another cluster/);
+  });
+
+  test('a member reports a founder that has created a second cluster', async (t) => {
+    const prepared = await prepare(t);
+    const [founder, twin] =
+      await Promise.all([1, 2].map(() => startFounder(t, prepared, [BOOTSTRAP])));
+    await joinState(twin, 'joined');
+    await twin.stop();
+    const [member, other] = await Promise.all([1, 2].map(() =>
+      startWith(t, prepared.invitation, [via(founder), '--log.level=debug'])));
+    await allHaveKeys([founder, member, other]);
+    await until('all three vote', async () => (await clusterOf(member)).keys.voters.length === 3);
+    await founder.stop();
+    await until('the doctor names the offline founder', async () =>
+      /1 of 3 members is offline: \S/.test((await run(member, 'doctor')).out));
+    const wiped = await startFounder(t, prepared, [BOOTSTRAP],
+      { dir: twin.dir, listen: founder.p2p[0] });
+    await until('the founder warns', () => /cluster\.bootstrap is still set/.test(wiped.log));
+    assert.match((await run(wiped, 'doctor')).out, /warn.*cluster\.bootstrap is still set/);
+
+    const warning = new RegExp(`${founder.id.slice(0, 10)}.* refuses this node.*cluster leave`, 'g');
+    await until('both members warn', () => [member, other].every((n) => n.log.match(warning)));
+    for (const command of ['status', 'doctor']) {
+      assert.ok((await run(member, command)).out.match(warning), command);
+    }
+    assert.equal(member.log.match(warning).length, 1);
+    assert.doesNotMatch(member.log + other.log, /disconnected: this node is not a member/);
+    assert.ok((member.log + other.log).split('code 1: not a member').length < 45, 'Raft backs off');
+
+    await cli(wiped, 'cluster', 'leave');
+    await wiped.stop();
+    const repaired = await startFounder(t, prepared, [via(member)],
+      { dir: twin.dir, listen: founder.p2p[0] });
+    await allHaveKeys([repaired, member, other]);
+    await until('the warning ends', async () => (await member.node()).cluster.split === null);
+    await repaired.stop();
   });
 
   test('a waiting node refuses its neighbours and reveals no secret', async (t) => {
@@ -102,9 +155,17 @@ describe('provisioning', { concurrency: 3 }, () => {
       }
       await until('the node has rejoined', () => isListed(member, node));
       await allHaveKeys([member, node]);
+      await until('the node logs its expiry', () => /node has expired/.test(node.log));
+      assert.doesNotMatch(node.log, /this node was removed/);
+      const codes = await onTerminal([program, '--url', member.url(''), 'cluster', 'codes'],
+        { columns: 160 });
+      assert.match(codes.screen, new RegExp(`${node.id.slice(0, 10)}, maybe more`));
 
-      await until('the node is removed', async () =>
-        (await member.call('DELETE', `/api/v1/cluster/members/${node.id}`)).status < 300);
+      const { err } = await until('the node is removed', async () => {
+        const done = await run(member, 'cluster', 'remove', node.id);
+        return done.code === code.ok && done;
+      });
+      assert.match(err, /created \S+, ephemeral\n.*invite --reusable --ephemeral`/);
       await joinState(node, 'stopped', /was removed/);
       await until('the node logs an error', () => /error.*cannot join the cluster/i.test(node.log));
       assert.equal(await isListed(member, node), false);
@@ -231,17 +292,24 @@ test('cluster prepare writes private files, and never overwrites them', async (t
 });
 
 test('contradictory or malformed settings are refused without quoting a secret', async (t) => {
-  const { invitation, secret } = await prepare(t);
+  const { invitation, secret, invitation_file: file } = await prepare(t);
+  const check = (env) => spawnSync(process.env.FIRND,
+    ['--check-config', `--data_dir=${tempDir(t)}`], { env, encoding: 'utf8' });
+  const shared = check({ FIRN_CLUSTER_JOIN: `'${invitation}'`, FIRN_CLUSTER_BOOTSTRAP: 'true' });
+  assert.equal(shared.status, 0);
+  assert.match(shared.stderr, /cluster\.bootstrap has no effect/);
   for (const [env, message] of [
     [{ FIRN_CLUSTER_JOIN: invitation.slice(0, -5) }, /not a complete invitation/],
-    [{ FIRN_CLUSTER_JOIN: secret }, /not a complete invitation/],
-    [{ FIRN_CLUSTER_FOUNDER: invitation }, /not a complete founder secret/],
+    [{ FIRN_CLUSTER_JOIN: secret }, /a founder secret, not an invitation/],
+    [{ FIRN_CLUSTER_FOUNDER: invitation }, /an invitation, not a founder secret/],
+    [{ FIRN_CLUSTER_FOUNDER: secret.slice(0, -5) }, /not a complete founder secret/],
+    [{ FIRN_CLUSTER_FOUNDER_FILE: file }, /an invitation, not a founder secret/],
+    [{ FIRN_CLUSTER_FOUNDER_FILE: `${file}.missing` }, /No such file/],
     [{ FIRN_CLUSTER_JOIN_FILE: invitation }, /must name a file/],
     [{ FIRN_CLUSTER_JOIN: invitation, FIRN_CLUSTER_JOIN_FILE: 'file' }, /not both/],
     [{ FIRN_CLUSTER_JOIN: invitation, FIRN_CLUSTER_SECRET: 'sesame' }, /cannot be combined/],
   ]) {
-    const got = spawnSync(process.env.FIRND, ['--check-config', `--data_dir=${tempDir(t)}`],
-      { env, encoding: 'utf8' });
+    const got = check(env);
     assert.equal(got.status, 2);
     assert.match(got.stderr, message);
     assert.doesNotMatch(got.stderr, /[a-z2-7]{40}/i);
