@@ -333,6 +333,10 @@ static void deliver_parts(struct raft_process *proc, struct raft_message *m)
     struct raft_append_entries *a = &m->append_entries;
     unsigned i = 1;
 
+    /* libraft would append an entry again after a snapshot has replaced it. Such entries are
+     * committed, so they match the leader's. */
+    raft_skip_entries(a, proc->raft.trail.snapshot.index,
+                      proc->raft.trail.snapshot.term);
     while (i < a->n_entries) {
         struct raft_message part = *m;
 

@@ -314,6 +314,27 @@ void raft_clear_message(struct raft_message *m)
     *m = (struct raft_message){0};
 }
 
+void raft_skip_entries(struct raft_append_entries *a, raft_index index,
+                       raft_term term)
+{
+    if (a->prev_log_index >= index)
+        return;
+    if (index - a->prev_log_index < a->n_entries) {
+        unsigned len = (unsigned)(index - a->prev_log_index);
+
+        a->n_entries -= len;
+        memmove(a->entries, a->entries + len,
+                a->n_entries * sizeof *a->entries);
+    } else if (a->entries != NULL) {
+        raft_free(a->entries[0].batch);
+        raft_free(a->entries);
+        a->entries = NULL;
+        a->n_entries = 0;
+    }
+    a->prev_log_index = index;
+    a->prev_log_term = term;
+}
+
 enum err raft_split_entries(struct raft_append_entries *a, unsigned len,
                             struct raft_append_entries *first)
 {

@@ -32,6 +32,11 @@ ERR_RESULT enum err raft_read_message(const uint8_t *bytes, size_t len,
                                       struct raft_message *out);
 void raft_clear_message(struct raft_message *m);
 
+/* Make a decoded message begin after the entry with this index and term, by dropping the entries up
+ * to that one. Has no effect on a message that begins later. */
+void raft_skip_entries(struct raft_append_entries *a, raft_index index,
+                       raft_term term);
+
 /* Move the first `len` entries of a decoded message into `first`. Both are then valid messages that
  * own their memory. Asserts that neither becomes empty. ERR_NOMEM */
 ERR_RESULT enum err raft_split_entries(struct raft_append_entries *a,

@@ -323,3 +323,21 @@ TEST(process, long_server_lists_cause_an_early_snapshot)
     close(changes);
     (void)end_process();
 }
+
+/* A new leader can begin with the first entry, if it has retained more of the log. */
+TEST(process, entries_that_a_snapshot_has_replaced_are_not_appended_again)
+{
+    struct process_state state;
+
+    start_process(FEATURE_LEVEL_MAX);
+    send_snapshot(3, SOUND);
+    CHECK_EQ_U64(receive_frame(), FRAME_CHANGE);
+    send_lists(2, 2);
+    send_lists(5, 4);
+    do
+        state = receive_servers();
+    while (state.servers_len == 1 || state.changes >> 32 != 0);
+    CHECK_EQ_U64(state.servers_len, 4);
+    CHECK(state.changes == 4 || state.changes == 5);
+    (void)end_process();
+}
