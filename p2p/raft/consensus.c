@@ -43,7 +43,7 @@
 
 #define REST_MS 1000 /* replaces RAFT_TICK_MS while nothing is pending */
 #define REQUEST_TIMEOUT_MS 2000
-#define LEAVE_MS 5000
+#define LEAVE_MS 5000 /* doubled while a leader can still transfer the vote */
 #define CLOSE_MS 2000
 #define ELECTION_MS 500
 #define ELECTION_MAX_MS 4000
@@ -962,6 +962,17 @@ static bool choose_change(const struct consensus *c, struct voter_view *views,
                        c->state.servers_len, out);
 }
 
+/* libraft promotes a follower without contacting it if its log is complete. A follower that has
+ * just died could then cost the cluster its majority. */
+static bool is_safe_change(struct consensus *c,
+                           const struct server_change *next)
+{
+    return next->what != SERVER_SET_ROLE ||
+           next->server.role != CONSENSUS_VOTER ||
+           status_confirm_presence(c,
+                                   map_get(&c->statuses, &next->server.node));
+}
+
 static void change_servers(struct consensus *c)
 {
     struct voter_view *views = calloc(c->statuses.len + 1, sizeof *views);
@@ -974,7 +985,7 @@ static void change_servers(struct consensus *c)
         return;
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
         views[len++] = view_of(c, s);
-    if (choose_change(c, views, len, &next)) {
+    if (choose_change(c, views, len, &next) && is_safe_change(c, &next)) {
         c->change.done = on_changed;
         (void)!call_with_frame(c, &c->change, FRAME_MEMBER,
                                (struct slice){(uint8_t *)&next, sizeof next});
@@ -1552,7 +1563,8 @@ static void advance_leaving(struct consensus *c)
                   s->has_leader && node_id_equal(&s->leader, &s->node);
     if (is_out)
         finish_leaving(c, ERR_OK);
-    else if (clock_mono_ms() - c->left_since_ms > LEAVE_MS)
+    else if (clock_mono_ms() - c->left_since_ms >
+             (c->state.has_leader ? 2 * LEAVE_MS : LEAVE_MS))
         finish_leaving(c, ERR_TIMEOUT);
     else
         polls_announce_leaving(c);

@@ -71,6 +71,7 @@ struct member_status {
     /* The arrival time of the member's last Raft message. If this node began to expect messages
      * from the member at a later time, that later time is stored. */
     uint64_t message_ms;
+    uint64_t probed_ms; /* by status_confirm_presence(); 0: no probe is open */
 };
 
 /* The state of polls_search(). */
@@ -215,6 +216,9 @@ bool status_has_flag(const struct member_status *s, enum raft_flag flag);
 bool status_is_voter(const struct member_status *s);
 bool statuses_are_both_voters(const struct consensus *c,
                               const struct member_status *s);
+/* Returns true if the follower has responded to a recent probe, and otherwise sends one. A
+ * follower that ignores the probe soon counts as absent. */
+bool status_confirm_presence(struct consensus *c, struct member_status *s);
 /* How long a member has been absent from Raft; 0 if it is taking part. A connected member is
  * absent if its Raft process hangs. A connected member is also absent if its process has failed
  * and its version is too old to send flags. */

@@ -337,6 +337,8 @@ static void deliver_message(struct raft_in *in, struct slice message)
         return;
     if (m != NULL)
         m->message_ms = loop_now_ms(c->cfg.loop);
+    if (m != NULL && m->probed_ms != 0)
+        consensus_wake(c);
     note_acknowledged(l, message);
     note_round_trip(l, message);
     memcpy(head, &in->from, sizeof in->from);

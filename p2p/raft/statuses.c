@@ -12,6 +12,7 @@
 #define RESPONSIVE_MS 2000
 /* A server that sends no Raft message for this long counts as offline. */
 #define SILENT_MS 5000
+#define PROBE_TIMEOUT_MS 1000
 
 static bool get_member(const struct consensus *c, const struct node_id *id,
                        struct consensus_member *out)
@@ -122,6 +123,8 @@ uint64_t status_absent_ms(const struct consensus *c,
 
     if (status_has_flag(s, RAFT_FLAG_FAILED))
         return UINT64_MAX;
+    if (s->probed_ms > s->message_ms && now - s->probed_ms > PROBE_TIMEOUT_MS)
+        return silent_ms > offline_ms ? silent_ms : offline_ms;
     return silent_ms > SILENT_MS && silent_ms > offline_ms ? silent_ms
                                                            : offline_ms;
 }
@@ -133,6 +136,22 @@ void consensus_resume(struct consensus *c, const struct member_status *s)
             c->frames, FRAME_RESUME,
             (struct slice){(const uint8_t *)&s->server_id, sizeof s->server_id},
             (struct slice){0});
+}
+
+bool status_confirm_presence(struct consensus *c, struct member_status *s)
+{
+    uint64_t now = loop_now_ms(c->cfg.loop);
+
+    if (s->probed_ms > s->message_ms)
+        return false;
+    if (s->probed_ms != 0 && now - s->probed_ms < SILENT_MS) {
+        s->probed_ms = 0;
+        return true;
+    }
+    s->probed_ms = now > s->message_ms ? now : 0;
+    consensus_resume(c, s);
+    consensus_wake(c);
+    return false;
 }
 
 static void refresh_presence(struct consensus *c, struct member_status *s)
@@ -187,6 +206,8 @@ void statuses_refresh(struct consensus *c)
             s->disconnected_ms = 0;
         if (c->state.has_leader)
             s->has_failed = false;
+        if (!is_follower(c, s))
+            s->probed_ms = 0;
         if (s->message_ms == 0 || !is_follower(c, s))
             s->message_ms = loop_now_ms(c->cfg.loop);
     }

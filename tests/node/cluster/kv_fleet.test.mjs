@@ -48,6 +48,17 @@ describe('non-voters', { concurrency: true }, () => {
     for (const node of returning) await untilLocal(node, 'after');
   });
 
+  test('do not become voters just after they have died', async (t) => {
+    const options = { args: ['--cluster.voters=1'] };
+    const [founder, dead] = await startCluster(t, 2, { options });
+    const successor = await joinCluster(t, founder, options);
+    await write(founder, 'before');
+    for (const node of [dead, successor]) await untilLocal(node, 'before');
+    await dead.kill9();
+    await cli(founder, 'cluster', 'leave');
+    await write(successor, 'after');
+  });
+
   test('include every ephemeral member', async (t) => {
     const [founder] = await startCluster(t, 1);
     const code = await cli(founder, 'cluster', 'invite', '--ephemeral', '--reusable');
