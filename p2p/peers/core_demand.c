@@ -21,6 +21,14 @@ bool core_is_outsider(const struct core *c, const struct core_peer *cp)
     return is_recent(c, cp->reach.outsider_ms, OUTSIDER_MS);
 }
 
+bool core_has_wrong_proof(const struct core *c, const struct core_peer *cp)
+{
+    const struct core_conn *link = core_conn(c, cp->p.conn);
+
+    return link != NULL && core_is_outsider(c, cp) &&
+           cp->reach.outsider_ms >= link->up_ms;
+}
+
 bool core_is_reaching(const struct core *c, const struct core_peer *cp)
 {
     return is_recent(c, cp->reach.dial_ms, c->cfg.dial_ms);
@@ -29,13 +37,15 @@ bool core_is_reaching(const struct core *c, const struct core_peer *cp)
 bool core_is_mesh_failing(const struct core *c, const struct core_peer *cp)
 {
     return cp->p.conn == 0 && core_wants(c, cp) &&
-           (cp->p.failures > 0 || cp->connected_ms != 0);
+           !core_is_reachable(c, &cp->p.id) &&
+           (cp->p.failures > 0 || cp->p.is_lost || cp->has_left);
 }
 
 bool core_has_failed(const struct core *c, const struct core_peer *cp)
 {
     return core_is_mesh_failing(c, cp) ||
-           is_recent(c, cp->reach.failed_ms, FAILED_MS);
+           (is_recent(c, cp->reach.failed_ms, FAILED_MS) &&
+            !core_is_reachable(c, &cp->p.id));
 }
 
 static bool has_record(const struct core *c, const struct node_id *id,

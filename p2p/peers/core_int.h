@@ -98,8 +98,10 @@ struct core_peer {
     struct hash proof; /* as it sent it last */
     bool is_try_node;  /* kind IROH: try NODE_ALPN first all the same */
     bool is_redial;    /* a new address arrived during the dial */
-    bool is_failed;    /* without a connection: FAILED, not DISCONNECTED */
-    bool is_handover;  /* the greeted connection was replaced by another one,
+    bool
+        has_left; /* it closed the last link, and not because the link was unwanted */
+    bool is_failed;   /* without a connection: FAILED, not DISCONNECTED */
+    bool is_handover; /* the greeted connection was replaced by another one,
                          whose HELLO is on its way */
     uint64_t dial_end_ms;
     struct core_reach reach;
@@ -407,10 +409,12 @@ void core_drop_forwards(struct core *c);
 
 /* Did the peer recently send a wrong proof? */
 bool core_is_outsider(const struct core *c, const struct core_peer *cp);
+/* Did it send that proof on its current link? */
+bool core_has_wrong_proof(const struct core *c, const struct core_peer *cp);
 /* Open a temporary link, or postpone the closing of the existing one. */
 void core_reach(struct core *c, struct core_peer *cp);
 bool core_is_reaching(const struct core *c, const struct core_peer *cp);
-/* Does the mesh want a link that it has lost or cannot open? */
+/* Does the mesh want a link that it has lost or cannot open? False while the peer is online. */
 bool core_is_mesh_failing(const struct core *c, const struct core_peer *cp);
 /* The same, or a temporary link recently failed. */
 bool core_has_failed(const struct core *c, const struct core_peer *cp);

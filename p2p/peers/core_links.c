@@ -89,6 +89,7 @@ static void on_connected(struct core *c, struct core_peer *cp)
     cp->connected_ms = c->now;
     cp->is_failed = false;
     cp->is_asked = false;
+    cp->has_left = false;
     records_set_proven(c->records, &p->id);
     if (is_first || p->conn != 0)
         core_save(c, cp);
@@ -487,6 +488,9 @@ static void check_proof(struct core *c, struct core_peer *cp)
 
     cluster_proof(&c->cfg.cluster, &cp->p.id, &c->self, &want);
     cp->has_proof = hash_equal_secret(&cp->proof, &want);
+    /* The proof of a member looks wrong until this node has joined. */
+    if (cp->has_proof)
+        cp->reach.outsider_ms = 0;
     core_update_member(c, cp);
 }
 
@@ -703,6 +707,7 @@ static void on_peer_left(struct core *c, struct core_peer *cp,
     if (text == NULL || text[0] == '\0')
         text = node_close_text((enum node_close)e->code);
     core_set_error(cp, ERR_CLOSED, text);
+    cp->has_left = e->code != NODE_CLOSE_UNWANTED;
     cp->is_failed = false;
     cp->is_handover &= has_greeting(cp);
     core_back_off(c, cp);

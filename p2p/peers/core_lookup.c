@@ -60,6 +60,7 @@ struct lookup_target {
     uint64_t conn;
     uint64_t root_conn; /* its last report of this round is outstanding */
     unsigned asks;      /* direct queries so far */
+    unsigned waits;     /* times that it entered TARGET_DIALLING */
     unsigned failures;  /* rounds in which its parent did not reach it */
     bool is_likely, is_in_graph, takes_query, was_dialled;
 };
@@ -198,10 +199,16 @@ static void poll_target(struct core *c, const struct core_lookup *l, size_t i)
                                       : TARGET_OPEN;
     } else if (cp->p.conn != 0 && cp->p.is_member) {
         ask_target(c, l, t, core_conn(c, cp->p.conn));
-    } else if (core_is_outsider(c, cp)) {
-        t->state = c->cfg.members == NULL ? TARGET_DONE : TARGET_UNREACHABLE;
-    } else if (cp->p.conn == 0 && !core_is_reaching(c, cp)) {
+    } else if (c->cfg.members == NULL && core_is_outsider(c, cp)) {
+        t->state = TARGET_DONE;
+    } else if (core_has_wrong_proof(c, cp)) {
         t->state = TARGET_UNREACHABLE;
+    } else if (cp->p.conn == 0 && !core_is_reaching(c, cp)) {
+        /* If no dial has failed, the link came up and another lookup has released it. */
+        if (t->waits > 1 || cp->reach.failed_ms >= l->begun_ms)
+            t->state = TARGET_UNREACHABLE;
+        else
+            t->state = t->is_likely ? TARGET_LIKELY : TARGET_DIRECT;
     }
 }
 
@@ -235,6 +242,7 @@ static void reach_target(struct core *c, const struct core_lookup *l, size_t i,
         core_reach(c, cp);
     }
     t->state = TARGET_DIALLING;
+    t->waits++;
     poll_target(c, l, i);
 }
 

@@ -430,3 +430,49 @@ TEST(lookup, a_third_of_the_members_cannot_forward)
     CHECK_EQ_U64(count_missing(look(w, 0, false, LOOKUP_MEMBERS)), 0);
     world_free(w);
 }
+
+/* A node that joins sees the proof of a member before it has the secret. */
+TEST(lookup, a_member_whose_proof_once_looked_wrong_is_dialled)
+{
+    struct world *w = world_new(4);
+    struct lookup_options options = {.reach = LOOKUP_MEMBERS, .hints_len = 1};
+    const struct key *founder = &w->node[0].key;
+    struct core_cluster to = {.key = {{9}}};
+    struct core_event change = {.kind = CORE_CLUSTER, .cluster = &to};
+    struct members *list;
+    size_t holder;
+
+    memset(&sim, 0, sizeof sim);
+    sim.world = w;
+    sim.guard = NOBODY;
+    w->max_links = 4;
+    w->on_action = on_action;
+    w->may = may;
+    for (size_t i = 0; i < 12; i++)
+        (void)world_node(w);
+    CHECK_OK(members_new(&(struct hash){{1}}, &founder->id, &list));
+    to.members = w->members = list;
+    for (size_t i = 0; i < w->len; i++)
+        CHECK_OK(
+            members_add(list, founder, &w->node[i].key.id, NULL, "", WALL));
+    for (size_t i = 0; i < w->len; i++) {
+        world_start(w, i);
+        if (i > 0)
+            world_see(w, i, 0);
+    }
+    world_run(w, 40000);
+
+    holder = place_far(w, 5);
+    options.hints[0] = w->node[holder].key.id;
+    world_step(w, 5, &change);
+    world_step(
+        w, 5, &(struct core_event){.kind = CORE_REACH, .id = options.hints[0]});
+    world_run(w, 1000);
+    to.key = (struct hash){{0}};
+    world_step(w, 5, &change);
+    world_run(w, 40000);
+    CHECK(world_state(w, 5, holder) != PEER_CONNECTED);
+    CHECK_EQ_U64(finish(w, 5, begin(w, 5, false, options))->holders, 1);
+    world_free(w);
+    members_free(list);
+}
