@@ -174,10 +174,21 @@ static void on_tag_found(const struct peers_match *at, size_t len, void *arg)
     copies_end_query(arg, found, len);
 }
 
+static bool is_other(const struct node_id *id, void *arg)
+{
+    return !node_id_equal(id, &((struct daemon *)arg)->node->key.id);
+}
+
 static bool is_source(const struct node_id *id, void *arg)
 {
-    return !node_id_equal(id, &((struct daemon *)arg)->node->key.id) &&
-           is_online(id, arg);
+    return is_other(id, arg) && is_online(id, arg);
+}
+
+static size_t list_holders(const struct hash *h, struct node_id *out,
+                           size_t max, void *arg)
+{
+    return image_holders(((struct daemon *)arg)->images, h, is_other, arg, out,
+                         max);
 }
 
 static void find_holders(const struct hash *h, struct lookup_options *out,
@@ -258,7 +269,8 @@ static enum err open_images(struct daemon *d)
     if (e == ERR_OK)
         e = catalogue_new(&cfg, &d->images);
     if (e == ERR_OK)
-        d->node->catalogue = (struct node_catalogue){find_holders, d};
+        d->node->catalogue =
+            (struct node_catalogue){find_holders, list_holders, d};
     profiles.catalogue = copies.catalogue = d->images;
     copies.labels = d->labels;
     if (e == ERR_OK)

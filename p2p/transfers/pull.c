@@ -252,22 +252,25 @@ void pulls_on_progress(struct transfers *ts, struct blob *blob)
     }
 }
 
-/* Does it wait for a peer to come back? */
-static bool is_patient(const struct pull *p)
+/* Does it wait for a peer to come back, after an attempt has failed with `e`? */
+static bool is_patient(const struct pull *p, enum err e)
 {
     bool is_proven = false;
 
+    if (p->cfg.is_patient && p->cfg.has_holder &&
+        (e == ERR_TIMEOUT || e == ERR_UNREACHABLE || e == ERR_CLOSED))
+        return true;
     if (p->cfg.is_patient && p->blob != NULL)
         (void)blob_size(p->blob, &is_proven);
     return is_proven;
 }
 
-bool pulls_are_patient(const struct transfer *t)
+bool pulls_are_patient(const struct transfer *t, enum err e)
 {
     LIST_FOREACH (it, tmp, &t->transfers->pulls) {
         const struct pull *p = LIST_ENTRY(it, struct pull, node);
 
-        if (is_for_blob(p, &t->hash) && p->ready != NULL && is_patient(p))
+        if (is_for_blob(p, &t->hash) && p->ready != NULL && is_patient(p, e))
             return true;
     }
     return false;
@@ -281,7 +284,7 @@ void pulls_on_failure(struct transfer *t)
         struct pull *p = LIST_ENTRY(it, struct pull, node);
 
         if (is_for_blob(p, &t->hash) &&
-            (is_over || !(p->has_byte || is_patient(p))) &&
+            (is_over || !(p->has_byte || is_patient(p, t->err))) &&
             (!is_over || transfer_of(p) == NULL))
             fail_pull(p, t->err, t->error);
     }

@@ -40,6 +40,9 @@ struct pull_config {
     bool
         is_patient; /* once a peer proved the size, failed attempts end no wait:
                         the peer may be back before the time is over */
+    /* A peer is known to have the blob. A patient pull then waits for an unreachable peer even
+     * before the size is proven. */
+    bool has_holder;
     /* transfers_free() frees the pull. */
     void (*gone)(void *arg);
     void *arg;

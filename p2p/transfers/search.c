@@ -12,6 +12,7 @@
  * A peer with a bad reputation becomes a reserve (scheduler.h). Sources that
  * the request names are used whatever their reputation. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/loop.h"
 #include "blobs/blobs_limits.h"
@@ -52,6 +53,18 @@ struct search {
 
 /* ---- sources that are found ---------------------------------------------*/
 
+/* A name that does not fit is left out, because a cut could split a character. */
+static enum err add_named(struct transfer *t, const struct node_addr *node)
+{
+    const struct transfers_peers *p = &t->transfers->peers;
+    const char *name = p->label != NULL ? p->label(&node->id, p->arg) : "";
+    enum err e = sources_add(&t->sources, node);
+
+    if (e == ERR_OK && strlen(name) < sizeof t->sources.at[0]->name)
+        memcpy(t->sources.at[t->sources.len - 1]->name, name, strlen(name) + 1);
+    return e;
+}
+
 /* Without memory or place it is left out: the next round may add it. */
 static void add_source(struct search *s, const struct node_addr *node,
                        bool is_sure)
@@ -64,7 +77,7 @@ static void add_source(struct search *s, const struct node_addr *node,
     if (!is_new && !is_sure)
         return;
     if (is_new) {
-        if (sources_add(&t->sources, node) != ERR_OK)
+        if (add_named(t, node) != ERR_OK)
             return;
         t->sources.at[i]->is_reserve =
             p->is_trusted != NULL && !p->is_trusted(&node->id, p->arg);
@@ -283,7 +296,7 @@ enum err transfer_explain_failure(struct transfer *t, enum err e,
         bool is_no = a->what == PEER_HAS_NONE;
 
         if (sources_find(all, &a->node.id) < all->len ||
-            sources_add(all, &a->node) != ERR_OK)
+            add_named(t, &a->node) != ERR_OK)
             continue;
         all->at[all->len - 1]->is_asked_only = true;
         source_fail(all->at[all->len - 1], is_no ? ERR_NOT_FOUND : ERR_TIMEOUT,

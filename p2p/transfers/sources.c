@@ -124,6 +124,10 @@ void sources_describe_errors(const struct sources *all, enum err e,
     }
     if (n == 0)
         err_set(em, "%s", err_text(e));
+    /* A text that was cut must not end within a character of a name. */
+    if (n >= sizeof em->text)
+        for (n = sizeof em->text - 1; n > 0 && (em->text[n - 1] & 0x80); n--)
+            em->text[n - 1] = '\0';
 }
 
 void source_sample(struct source *s)
@@ -189,7 +193,10 @@ static void format_name(const struct source *s, char *out, size_t size)
     } else if (s->node.len == 1) {
         addr_format(&s->node.addrs[0], at);
     }
-    snprintf(out, size, "%s%s%s", id, at[0] != '\0' ? " at " : "", at);
+    if (s->name[0] != '\0')
+        snprintf(out, size, "%s (%s)", s->name, id);
+    else
+        snprintf(out, size, "%s%s%s", id, at[0] != '\0' ? " at " : "", at);
 }
 
 void source_fail(struct source *s, enum err e, const char *what)

@@ -23,6 +23,7 @@ struct transfers;
 
 struct source {
     struct node_addr node;
+    char name[64];      /* of a peer that the search found; "": unknown */
     struct conn *conn;  /* own reference; NULL: not connected */
     struct dial *dial;  /* under way */
     uint64_t marked_ms; /* when the last bytes of an answer came */

@@ -690,7 +690,7 @@ static bool may_find_room(const struct transfer *t, enum err e)
 static bool may_retry(const struct transfer *t, enum err e)
 {
     bool has_hope = is_temporary(e) || may_find_room(t, e);
-    bool is_awaited = e != ERR_MISMATCH && pulls_are_patient(t);
+    bool is_awaited = e != ERR_MISMATCH && pulls_are_patient(t, e);
 
     if ((is_local_fault(e) && !has_hope) || t->transfers->quic == NULL ||
         t->transfers->is_closing)
@@ -725,7 +725,7 @@ static void wait_for_retry(struct transfer *t, enum err e,
     struct transfers *ts = t->transfers;
     uint64_t pause = backoff_fail(&t->backoff, rng_u64());
 
-    if (pause > READER_RETRY_MS && pulls_are_patient(t))
+    if (pause > READER_RETRY_MS && pulls_are_patient(t, e))
         pause = READER_RETRY_MS;
     stop_work(t);
     set_error(t, e, em);

@@ -323,8 +323,8 @@ void pulls_on_start(struct transfer *t);
 /* More of the blob is held, or its size is proven. */
 void pulls_on_progress(struct transfers *ts, struct blob *blob);
 
-/* Does one wait for a peer to come back? Then there are further attempts. */
-bool pulls_are_patient(const struct transfer *t);
+/* Does one wait for a peer to come back after the error `e`? Then there are further attempts. */
+bool pulls_are_patient(const struct transfer *t, enum err e);
 
 /* The group of this blob that a pull waits for; UINT64_MAX: none does. */
 uint64_t pulls_waited_for(const struct transfers *ts, const struct hash *h);

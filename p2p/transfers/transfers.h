@@ -119,6 +119,8 @@ struct transfers_peers {
     void (*name)(const struct hash *h, bool is_sequence,
                  void (*found)(const char *name, void *to), void *to,
                  void *arg);
+    /* The name of the peer for error texts, or "". The caller copies it at once. */
+    const char *(*label)(const struct node_id *peer, void *arg);
     /* False: the peer has a bad reputation. It is asked only when no other
      * source has what is missing, or when the request names it. */
     bool (*is_trusted)(const struct node_id *peer, void *arg);

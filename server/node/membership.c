@@ -92,6 +92,18 @@ bool node_is_online(struct node *n, const struct node_id *id)
     return n->peers != NULL && core_is_reachable(peers_core(n->peers), id);
 }
 
+const char *node_name_of(const struct node *n, const struct node_id *id)
+{
+    const struct peer *peer = n->peers != NULL ? peers_get(n->peers, id) : NULL;
+    const struct cluster_member *member =
+        n->cluster.now != NULL ? members_get(n->cluster.now->members, id)
+                               : NULL;
+
+    if (peer != NULL && peer->name[0] != '\0')
+        return peer->name;
+    return member != NULL ? member->name : "";
+}
+
 bool node_is_member(const struct node *n, const struct node_id *id)
 {
     const struct peer *peer;

@@ -64,6 +64,9 @@ bool node_is_member(const struct node *n, const struct node_id *id);
 /* True if `id` is connected to this node, directly or through other nodes. */
 bool node_is_online(struct node *n, const struct node_id *id);
 
+/* The name of a peer or member, or "" if it is unknown. Valid until the next event of the loop. */
+const char *node_name_of(const struct node *n, const struct node_id *id);
+
 /* Create a cluster with this node as its only member. The entries of the shared documents are
  * copied into the new cluster. On failure `em` explains the cause.
  *   ERR_EXISTS     the node already belongs to a cluster

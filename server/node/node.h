@@ -68,13 +68,14 @@ void node_docs_member(const struct peer *peer, bool is_there, void *arg);
  *
  * Thread: the loop. */
 
-/* For transfers_peers.holders, .name, .is_trusted and .holding, and peers_config.holds;
+/* For transfers_peers.holders, .name, .label, .is_trusted and .holding, and peers_config.holds;
  * `arg` is the node. */
 void node_sources_ask(const struct hash *h, uint64_t timeout_ms,
                       const struct holders_inquiry *to, void *arg);
 void node_sources_name(const struct hash *h, bool is_sequence,
                        void (*tell)(const char *name, void *to), void *to,
                        void *arg);
+const char *node_sources_label(const struct node_id *peer, void *arg);
 bool node_sources_is_trusted(const struct node_id *peer, void *arg);
 void node_sources_tell(const struct hash *h, uint64_t size, bool is_whole,
                        void *arg);
@@ -223,6 +224,9 @@ struct node_catalogue {
     /* Set the hints of `out` to online holders of the blob, if the blob is an image. */
     void (*find_holders)(const struct hash *h, struct lookup_options *out,
                          void *arg);
+    /* Write up to `max` other holders of the image, online or not. Returns their number. */
+    size_t (*list_holders)(const struct hash *h, struct node_id *out,
+                           size_t max, void *arg);
     void *arg;
 };
 

@@ -519,6 +519,7 @@ enum err node_peers_open(struct node *n, struct errmsg *em)
                                     .did = did,
                                     .holders = node_sources_ask,
                                     .name = node_sources_name,
+                                    .label = node_sources_label,
                                     .is_trusted = node_sources_is_trusted,
                                     .holding = node_sources_tell,
                                     .may_read = node_may_read_blob,

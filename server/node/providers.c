@@ -5,6 +5,7 @@
 #include "base/map.h"
 #include "peers/peers_limits.h"
 #include "peers/records.h"
+#include "server/node/membership.h"
 #include "server/node/node.h"
 #include "store/store.h"
 #include "transfers/transfers.h"
@@ -15,6 +16,9 @@
  *      it, these include the catalogue's holders and the other members (peers/lookup.h).
  *   2. After all responses, or after GUESS_AFTER_MS: peers that announced the blob
  *      earlier, and stock iroh nodes, which cannot be queried.
+ *   3. At the end, if no peer has the complete blob: the catalogue's holders that have not
+ *      responded. The transfer dials them, so an offline holder causes the same error whether
+ *      or not this node has heard its announcement.
  *
  * A transfer therefore tries no uncertain source while a certain one is about
  * to respond, and a peer that hangs delays it by at most GUESS_AFTER_MS. */
@@ -141,6 +145,25 @@ static void find_newcomers(const struct source_inquiry *q,
             report_source(q, &p->id, PEER_HAS_NOT_BEEN_ASKED);
 }
 
+static void find_silent_holders(const struct source_inquiry *q,
+                                const struct holder *answers, size_t len)
+{
+    const struct node_catalogue *catalogue = &q->node->catalogue;
+    struct node_id ids[HOLDERS_MAX_PEERS];
+    size_t ids_len;
+
+    if (q->to.reach == SEARCH_LINKS || catalogue->list_holders == NULL)
+        return;
+    for (size_t i = 0; i < len; i++)
+        if (answers[i].state == NODE_HAVE_WHOLE)
+            return;
+    ids_len = catalogue->list_holders(&q->hash, ids, HOLDERS_MAX_PEERS,
+                                      catalogue->arg);
+    for (size_t i = 0; i < ids_len; i++)
+        if (map_get(&q->covered, &ids[i]) != NULL)
+            report_source(q, &ids[i], PEER_HAS_MAYBE);
+}
+
 static void on_guess_timer(struct timer *t, void *arg)
 {
     (void)t;
@@ -160,6 +183,7 @@ static void on_done(const struct holder *at, size_t len, void *arg)
     struct source_inquiry *q = arg;
 
     report_uncertain(q);
+    find_silent_holders(q, at, len);
     find_newcomers(q, at, len);
     find_state(q, at, len, NODE_HAVE_NOT, PEER_HAS_NONE);
     q->to.done(q->to.to);
@@ -242,6 +266,11 @@ void node_sources_name(const struct hash *h, bool is_sequence,
         .hash = *h, .is_sequence = is_sequence, .tell = tell, .to = to};
     hash_format(h, text);
     peers_find_name(n->peers, text, NAME_TIMEOUT_MS, on_matches, q);
+}
+
+const char *node_sources_label(const struct node_id *peer, void *arg)
+{
+    return node_name_of(arg, peer);
 }
 
 bool node_sources_is_trusted(const struct node_id *peer, void *arg)

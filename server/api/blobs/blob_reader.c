@@ -212,6 +212,7 @@ static enum err open_reading(struct blob_open_job *get)
         .timeout_ms = get->wait_ms,
         .base = get->has_base ? &get->base : NULL,
         .is_patient = get->is_patient,
+        .has_holder = get->has_holder,
         .gone = on_gone,
         .arg = r,
     };

@@ -4,18 +4,6 @@
 #include "server/http/json.h"
 #include "server/node/membership.h"
 
-static const char *name_of(const struct node *n, const struct node_id *id)
-{
-    const struct peer *peer = peers_get(n->peers, id);
-    const struct cluster_member *member =
-        n->cluster.now != NULL ? members_get(n->cluster.now->members, id)
-                               : NULL;
-
-    if (peer != NULL && peer->name[0] != '\0')
-        return peer->name;
-    return member != NULL ? member->name : "";
-}
-
 json_t *json_missing(const struct node *n, const struct lookup_missing *at,
                      size_t len)
 {
@@ -24,7 +12,7 @@ json_t *json_missing(const struct node *n, const struct lookup_missing *at,
     for (size_t i = 0; i < len; i++)
         list = json_push(list, json_pack("{s:o, s:s, s:s}", "id",
                                          json_node_id(&at[i].id), "name",
-                                         name_of(n, &at[i].id), "reason",
+                                         node_name_of(n, &at[i].id), "reason",
                                          lookup_reason_name(at[i].reason)));
     return list;
 }

@@ -49,6 +49,14 @@ static void note_read(struct disk_job *disk)
         boot_profiles_read(profiles, im, 0, 0, is_local, base);
 }
 
+static bool has_holder(const struct blob_open_job *get)
+{
+    const struct node_catalogue *catalogue = &get->job.node->catalogue;
+    struct node_id id;
+
+    return catalogue->list_holders(&get->hash, &id, 1, catalogue->arg) > 0;
+}
+
 static void on_looked_up(enum err e, void *arg)
 {
     struct disk_job *disk = arg;
@@ -64,6 +72,7 @@ static void on_looked_up(enum err e, void *arg)
     }
     if (disk->is_listed)
         note_read(disk);
+    get->has_holder = disk->presence[0].size == 0 && has_holder(get);
     disk->is_leased = true;
     blob_open_run(get);
 }

@@ -190,6 +190,20 @@ test('an overlay can be made while the source is offline, and counts as a read',
   await until('b is a reader', async () => (await b.api('GET', '/images/base/1')).readers.length > 0);
 });
 
+test('the first read of a disk waits for its offline holder', async (t) => {
+  const [a, b] = await startPair(t);
+  await a.connect(b.peer);
+  await add(a, 'base/1', OLD);
+  await until('b knows the holder', async () =>
+    (await b.api('GET', '/images/base/1/placement').catch(() => ({}))).online === 1);
+  await a.stop();
+  const read = b.call('GET', `${API}/base/1/disk`);
+  await until('an attempt has failed', async () =>
+    (await b.api('GET', '/transfers')).items.some(({ error, attempts }) => error || attempts > 1));
+  await a.restart({ samePort: true });
+  assert.ok(OLD.equals((await read).body));
+});
+
 test('an overlay does not replace a file', async (t) => {
   const node = await Firnd.start(t);
   const file = join(tempDir(t), 'vm.qcow2');
