@@ -88,6 +88,18 @@ static enum err check_args(const struct cmd *cmd, const struct opts *o,
     return ERR_INVALID;
 }
 
+/* A removed node reports no_cluster too, but it should not found a new cluster. */
+static void explain_removal(struct cli *c, struct errmsg *em)
+{
+    json_t *cluster = NULL;
+
+    if (api_call(c, "GET", "/api/v1/cluster", NULL, &cluster, NULL) == ERR_OK &&
+        strcmp(api_str(cluster, "state"), "removed") == 0)
+        problem_reword(em, "This node was removed from its cluster.\nTo "
+                           "rejoin, run `firn cluster invite` on a member.");
+    json_decref(cluster);
+}
+
 static enum err run_command(const struct cmd *cmd, const struct line *l,
                             struct errmsg *em)
 {
@@ -112,6 +124,8 @@ static enum err run_command(const struct cmd *cmd, const struct line *l,
         e = http_choose_node(c.http, last_value(l, "node"));
     if (e == ERR_OK)
         e = cmd->exec(&c, o, em);
+    if (e != ERR_OK && strcmp(c.problem, "no_cluster") == 0)
+        explain_removal(&c, em);
     http_free(c.http);
     return e;
 }

@@ -11,6 +11,7 @@
 
 #include "cli/client/resolve.h"
 #include "cli/cmd/collections.h"
+#include "cli/cmd/get.h"
 #include "cli/cmd/peers.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
@@ -626,13 +627,13 @@ static enum err query_providers(struct cli *c, const struct opts *o,
                                 json_t **out, struct errmsg *em)
 {
     struct path p;
-    struct resolved resolved;
-    enum err e = resolve_hash(c, opts_arg(o, 0), &resolved, em);
+    char hash[HASH_TEXT_SIZE];
+    enum err e = get_resolve(c, opts_arg(o, 0), hash, em);
 
     if (e != ERR_OK)
         return e;
     path_start(&p, "/api/v1/blobs/");
-    path_segment(&p, resolved.hash);
+    path_segment(&p, hash);
     path_fixed(&p, "/providers");
     path_query(&p, "timeout", opts_value(o, "timeout"));
     e = api_call(c, "GET", path_text(&p), NULL, out, em);

@@ -22,8 +22,12 @@ static enum err call_drain(struct cli *c, const char *method, const char *id,
                       .prefix = CLUSTER_PATH "/members/",
                       .name = id,
                       .suffix = "/drain"};
+    enum err e = thing_call(c, &t, NULL, out, em);
 
-    return thing_call(c, &t, NULL, out, em);
+    if (strcmp(c->problem, "route_not_found") == 0)
+        err_set(em, "The node runs an older release, which cannot drain "
+                    "members.\nUpgrade all members first.");
+    return e;
 }
 
 static bool has_state(const json_t *v, const char *state)
@@ -95,6 +99,15 @@ static void print_loss(const json_t *drain, const char *name)
             name, name);
 }
 
+static void warn_unchecked(const struct cli *c)
+{
+    fprintf(stderr,
+            "Warning: could not check whether the cluster loses images%s.\n",
+            strcmp(c->problem, "route_not_found") == 0
+                ? ", because the node runs an older release"
+                : "");
+}
+
 enum err drain_confirm_loss(struct cli *c, const struct opts *o, const char *id,
                             struct errmsg *em)
 {
@@ -107,8 +120,9 @@ enum err drain_confirm_loss(struct cli *c, const struct opts *o, const char *id,
         has_state(cluster, "member"))
         member = find_leaver(cluster, id);
     if (member != NULL &&
-        call_drain(c, "GET", api_str(member, "id"), &drain, NULL) == ERR_OK &&
-        api_u64(drain, "at_risk", 0) > 0) {
+        call_drain(c, "GET", api_str(member, "id"), &drain, NULL) != ERR_OK)
+        warn_unchecked(c);
+    if (api_u64(drain, "at_risk", 0) > 0) {
         term_clean(api_str(member, *api_str(member, "name") ? "name" : "id"),
                    name, sizeof name);
         print_loss(drain, name);

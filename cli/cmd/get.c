@@ -279,6 +279,20 @@ static enum err checked_write(void *arg, const void *bytes, size_t len)
     return e == ERR_OK ? sink_write(s, bytes, len) : e;
 }
 
+/* The node's error does not say in a usable form which members it could not ask. */
+static void note_missing(struct cli *c, const char *hash)
+{
+    struct thing t = {.method = "GET",
+                      .prefix = "/api/v1/blobs/",
+                      .name = hash,
+                      .suffix = "/providers"};
+    json_t *v = NULL;
+
+    if (thing_call(c, &t, NULL, &v, NULL) == ERR_OK)
+        resolve_note_missing(c, v);
+    json_decref(v);
+}
+
 static enum err receive(struct cli *c, struct checked_sink *s, const char *hash,
                         bool is_held, struct errmsg *em)
 {
@@ -298,8 +312,11 @@ static enum err receive(struct cli *c, struct checked_sink *s, const char *hash,
         path_query(&p, "fetch", "peers");
     rq.path = path_text(&p);
     e = http_send(c->http, &rq, &reply, em);
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
         e = api_problem(&reply, em);
+        if (!is_held && (e == ERR_NOT_FOUND || e == ERR_TIMEOUT))
+            note_missing(c, hash);
+    }
     /* A partial response is not the requested blob. */
     if (e == ERR_OK && reply.status != 200) {
         err_set(em, "the node has only part of the file");
@@ -1526,6 +1543,18 @@ static enum err find_named(struct cli *c, const char *word,
     out->peers = resolved.peers;
     resolve_note_senders(c, word, &resolved);
     return ERR_OK;
+}
+
+enum err get_resolve(struct cli *c, const char *word,
+                     char out[static HASH_TEXT_SIZE], struct errmsg *em)
+{
+    struct get_source src = {0};
+    bool is_hash = text_is_hash(word);
+    enum err e = is_hash ? ERR_OK : find_named(c, word, &src, em);
+
+    snprintf(out, HASH_TEXT_SIZE, "%s", is_hash ? word : src.hash);
+    json_decref(src.peers);
+    return e;
 }
 
 /* Users may paste the entire output line of `firn send` as one argument. Its

@@ -27,6 +27,11 @@ struct get_source {
     char base[HASH_TEXT_SIZE]; /* hash of --base, or "" */
 };
 
+/* Resolve a hash, a tag, a file name or an image as `firn get` does, which includes other nodes. */
+ERR_RESULT enum err get_resolve(struct cli *c, const char *word,
+                                char out[static HASH_TEXT_SIZE],
+                                struct errmsg *em);
+
 /* Run `firn get` for a source that is already resolved. */
 ERR_RESULT enum err get_run(struct cli *c, const struct opts *o,
                             struct get_source *src, struct errmsg *em);

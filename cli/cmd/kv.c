@@ -93,6 +93,7 @@ static enum err kv_change(struct cli *c, const struct kv_call *call,
     e = http_send(c->http, &rq, &reply, em);
     if (e == ERR_OK)
         e = api_problem(&reply, em);
+    problem_read_code(&reply, c->problem);
     if (e == ERR_OK)
         e = take_revision(&reply, revision, em);
     http_reply_clear(&reply);

@@ -164,6 +164,16 @@ describe('feature level', { concurrency: true }, () => {
     await until('the level rises', () => storedLevel(atlas) === 3);
   });
 
+  test('the client says that an old node cannot drain or check for lost images', { skip }, async (t) => {
+    const [atlas, birch] = await Promise.all([startOld(t, 'atlas'), startOld(t, 'birch')]);
+    await formCluster([atlas, birch]);
+    const run = (verb) => firn(['cluster', verb, birch.id], { url: atlas.url('') });
+    assert.match((await run('drain')).err, /runs an older release/);
+    const removed = await run('remove');
+    assert.equal(removed.code, 0);
+    assert.match(removed.err, /^Warning: could not check .* older release/);
+  });
+
   test('a new cluster begins at the highest level', async (t) => {
     const node = await start(t, 'atlas');
     assert.equal(await levelOf(node), null);

@@ -72,6 +72,8 @@ test('members without a link', async (t) => {
     const { hash } = await add(holder, 'listed.bin');
     const { items } = await asker.api('GET', `/blobs/${hash}/providers?timeout=30`);
     assert.deepEqual(items.map(({ peer, size }) => [peer, size]), [[holder.id, 30_000]]);
+    await until('providers resolves the name', async () =>
+      (await firn(['providers', '-q', 'listed.bin'], { url: asker.url('') })).out.trim() === holder.id);
   });
 
   await t.test('the access rule applies to the node that asks', async () => {
@@ -99,6 +101,7 @@ test('members without a link', async (t) => {
     await until('the catalogue has the image',
       async () => (await asker.call('GET', '/api/v1/images/debian/1')).status === 200);
     assert.deepEqual((await asker.call('GET', '/api/v1/images/debian/1/disk')).body, bytes);
+    assert.match(await cli(asker, 'providers', '-q', '--timeout', '30', 'debian:1'), new RegExp(holder.id));
   });
 
   await t.test('a replica on an unlinked member permits a deletion', async () => {
@@ -124,13 +127,23 @@ test('members without a link', async (t) => {
 
   await t.test('a search names the member that it could not reach', async () => {
     const [asker, dead] = await farPair();
+    const { hash } = await dead.api('PUT', '/images/solo/1', { body: randomBytes(1000) });
+    await until('the catalogue names the holder', async () =>
+      (await asker.api('GET', '/images/solo/1/placement').catch(() => ({}))).online === 1);
     await dead.kill9();
     await until('only the dead member is missing', async () => {
       const { missing } = await resolve(asker, 'absent.bin');
       return missing?.length === 1 && missing[0].id === dead.id && missing[0].reason === 'unreachable';
     });
-    const done = await firn(['get', 'absent.bin'], { url: asker.url(''), cwd: dir });
-    assert.equal(done.code, code.notFound);
-    assert.match(done.err, new RegExp(`The search is incomplete\\..*\\b${dead.name}\\b`));
+    const { id } = await asker.api('POST', '/transfers', { json: { hash } });
+    await Promise.all(['absent.bin', 'ab'.repeat(32)].map(async (what) => {
+      const done = await firn(['get', what, '-o', 'absent'], { url: asker.url(''), cwd: dir });
+      assert.equal(done.code, code.notFound);
+      assert.match(done.err, new RegExp(`The search is incomplete\\..*\\b${dead.name}\\b`));
+    }));
+    await until('the transfer of the image dials the offline holder', async () => {
+      const { sources } = await asker.api('GET', `/transfers/${id}`);
+      return sources.some(({ peer, state }) => peer === dead.id && state === 'connecting');
+    });
   });
 });

@@ -140,6 +140,8 @@ test('every member refuses a removed node, even under a new key', async (t) => {
       !await a.isConnectedTo(c.id) && !await b.isConnectedTo(c.id));
   });
   await until('it knows', async () => (await c.api('GET', '/cluster')).state === 'removed');
+  for (const args of [['get', 'k'], ['set', 'k', 'v'], ['ls']])
+    assert.match((await firn(['kv', ...args], { url: c.url('') })).err, /was removed from its cluster/);
 
   await put(a, 'x', 'two');
   await untilHas(b, 'x', 'two');
