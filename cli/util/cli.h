@@ -175,7 +175,7 @@ ERR_RESULT enum err thing_call(struct cli *c, const struct thing *t,
  *   ERR_REFUSED  the rest */
 ERR_RESULT enum err api_problem(const struct http_reply *r, struct errmsg *em);
 /* As api_problem(), and sets `c->problem`. If the request needs a cluster that the node is waiting
- * to join, the message says why the node has not joined. */
+ * to join, or was removed from, the message says so. */
 ERR_RESULT enum err api_check_reply(struct cli *c, const struct http_reply *r,
                                     struct errmsg *em);
 
