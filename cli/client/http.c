@@ -789,7 +789,7 @@ const char *api_waiting_reason(const json_t *cluster)
                : NULL;
 }
 
-static void explain_waiting(struct cli *c, struct errmsg *em)
+static void explain_membership(struct cli *c, struct errmsg *em)
 {
     struct http_request rq = {
         .method = "GET", .path = "/api/v1/node", .stall_s = API_STALL_S};
@@ -804,6 +804,10 @@ static void explain_waiting(struct cli *c, struct errmsg *em)
     if (reason != NULL) {
         term_clean(reason, clean, sizeof clean);
         err_set(em, "This node has not joined its cluster yet.\n%s", clean);
+    } else if (strcmp(api_str(json_object_get(node, "cluster"), "state"),
+                      "removed") == 0) {
+        err_set(em, "This node was removed from its cluster.\nTo rejoin, run "
+                    "`firn cluster invite` on a member.");
     }
     json_decref(node);
     http_reply_clear(&reply);
@@ -817,7 +821,7 @@ enum err api_check_reply(struct cli *c, const struct http_reply *r,
     problem_read_code(r, c->problem);
     if (strcmp(c->problem, "no_cluster") == 0 ||
         strcmp(c->problem, "cluster_not_found") == 0)
-        explain_waiting(c, em);
+        explain_membership(c, em);
     return e;
 }
 
