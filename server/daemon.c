@@ -1,10 +1,10 @@
 #include "server/daemon.h"
 
-#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/feature_level.h"
+#include "base/heap.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
@@ -33,16 +33,7 @@
 #define TICK_MS 500
 #define TICKS_PER_SECOND 2
 #define TICKS_PER_SAMPLE 4 /* of the history */
-#define TICKS_PER_TRIM 40
-
-/* The allocator keeps freed pages that lie between used ones. Without this call, a
- * node would stay as large as it was at its busiest moment. */
-static void release_free_memory(void)
-{
-#ifdef __GLIBC__
-    (void)malloc_trim(0);
-#endif
-}
+#define TICKS_PER_TRIM (HEAP_TRIM_MS / TICK_MS)
 
 static void on_tick(struct timer *t, void *arg)
 {
@@ -54,7 +45,7 @@ static void on_tick(struct timer *t, void *arg)
     if (++d->ticks % TICKS_PER_SAMPLE == 0)
         history_sample(d);
     if (d->ticks % TICKS_PER_TRIM == 0)
-        release_free_memory();
+        heap_trim();
     if (d->ticks % TICKS_PER_SECOND != 0)
         return;
     diag_look(d->diag);

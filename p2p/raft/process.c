@@ -16,6 +16,7 @@
 
 #include "base/clock.h"
 #include "base/feature_level.h"
+#include "base/heap.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/workers.h"
@@ -1068,6 +1069,10 @@ static void on_timer(struct timer *t, void *arg)
     tick_raft(proc);
     expire_leases(proc, clock_mono_ms());
     (void)process_check_space(proc);
+    if (now - proc->trimmed_ms >= HEAP_TRIM_MS) {
+        proc->trimmed_ms = now;
+        heap_trim();
+    }
     /* libraft takes a snapshot only after a new entry. */
     if (proc->wants_snapshot && !proc->raft.legacy.snapshot_taking)
         process_barrier(proc);

@@ -100,7 +100,7 @@ struct raft_process {
 
     /* the value of `applied` at the last dump to the file "state" */
     uint64_t dumped;
-    uint64_t dumped_ms;
+    uint64_t dumped_ms, trimmed_ms;
     struct work dump;
     struct buf dump_bytes;
     bool is_dumping;

@@ -109,7 +109,9 @@ const churn = (size = 300) => scoped(async (scope) => {
   }
   await fleet.untilExpired();
   const after = await settled();
+  // Ranks are compared, not nodes, because another node may have become the leader.
   for (const what of ['datagrams', 'memory']) {
+    for (const { [what]: values } of [before, after]) values.sort((a, b) => a - b);
     note(`${what} before: ${before[what].map(Math.round)}; after: ${after[what].map(Math.round)}`);
     report(`${what} after ${size} ephemeral nodes / before, most`,
       Math.max(...after[what].map((value, i) => value / before[what][i])), 1.5);
