@@ -403,7 +403,8 @@ static enum err open_stream(struct fetch *f, struct fetch_request *rq)
         .ops = &getter_callbacks,
         .arg = rq,
     };
-    enum err e = getter_new(&cfg, &rq->getter);
+    /* The scheduler may not know yet that another request has lost the connection. */
+    enum err e = s->conn != NULL ? getter_new(&cfg, &rq->getter) : ERR_CLOSED;
 
     rq->is_refused = e == ERR_AGAIN;
     if (rq->is_refused)
