@@ -285,6 +285,13 @@ static bool is_saved(const struct partner *p, uint64_t now)
     return false;
 }
 
+bool partners_is_origin(const struct doc *doc, const struct node_id *id)
+{
+    const struct partner *p = map_get(&doc->partners.by_id, id);
+
+    return doc->shared == NULL && p != NULL && p->is_origin;
+}
+
 bool partner_row_is_origin(const struct doc_peer *row)
 {
     return strncmp(row->addrs, GUEST_MARK, strlen(GUEST_MARK)) != 0;
@@ -320,10 +327,7 @@ static void save_partner(struct partner *p)
 
 bool partners_is_obsolete(const struct doc *doc, const struct node_id *id)
 {
-    const struct partner *p = map_get(&doc->partners.by_id, id);
-
-    return (doc->shared != NULL || p == NULL || !p->is_origin) &&
-           purge_is_removed(doc->docs, id);
+    return !partners_is_origin(doc, id) && purge_is_removed(doc->docs, id);
 }
 
 static enum err delete_peer_step(struct db *db, void *arg)
@@ -431,11 +435,11 @@ static void notify_finished(const struct partner *p)
     docs_notify(p->doc->docs, &e);
 }
 
-static void plan_retry(struct partner *p)
+static void plan_retry(struct partner *p, bool is_needed)
 {
     uint64_t wait = backoff_fail(&p->backoff, rng_u64());
 
-    if (!p->is_neighbor && list_is_empty(&p->waits))
+    if (!is_needed && !p->is_neighbor && list_is_empty(&p->waits))
         return;
     p->retry_ms = loop_now_ms(p->doc->docs->cfg.loop) + wait;
     docs_wake(p->doc->docs);
@@ -473,8 +477,9 @@ static bool is_crossed(struct partner *p, const struct session_result *r)
 {
     if (!r->was_dialled || r->err != ERR_BUSY || p->doc->is_gone)
         return false;
+    /* The origin may be dialling an address that this node had before a restart. */
     if (p->in == NULL)
-        plan_retry(p);
+        plan_retry(p, p->is_origin);
     return true;
 }
 
@@ -493,7 +498,7 @@ void partner_ended(struct partner *p, const struct session_result *r)
     if (r->err == ERR_OK)
         finish_good_sync(p, r);
     else
-        plan_retry(p);
+        plan_retry(p, false);
     if (r->err != ERR_OK && purge_is_removed(doc->docs, &p->id))
         purge_soon(doc->docs);
     notify_finished(p);
@@ -575,7 +580,7 @@ void partners_retry(struct doc *doc)
     while ((p = map_next(&doc->partners.by_id, &it, NULL)) != NULL) {
         if (!p->is_neighbor)
             continue;
-        plan_retry(p);
+        plan_retry(p, false);
         return;
     }
 }

@@ -62,6 +62,9 @@ void partners_sync_at(struct doc *doc, const struct node_addr *node,
 
 /* Was the node an origin when this row was saved? */
 bool partner_row_is_origin(const struct doc_peer *row);
+/* Has this node joined the document with a ticket that names `id`? The cluster's documents need no
+ * ticket, so they have no origin. */
+bool partners_is_origin(const struct doc *doc, const struct node_id *id);
 
 /* This node may have news, so sync with it. While such syncs bring nothing and
  * nothing changes here, the pauses between them grow. So neither a faulty peer

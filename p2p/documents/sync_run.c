@@ -116,7 +116,8 @@ static enum sync_refusal on_asked(struct session *s,
 
     session_remote(s, &remote);
     if (doc == NULL || doc->live.topic == NULL ||
-        !members_may_read(doc, session_peer(s), &remote, false))
+        !members_may_read(doc, session_peer(s), &remote,
+                          partners_is_origin(doc, session_peer(s))))
         return SYNC_NOT_FOUND;
     p = partner_get(doc, session_peer(s));
     if (p == NULL)
@@ -346,9 +347,7 @@ void partner_dial(struct partner *p)
     }
     run->docs = d;
     run->is_out = true;
-    /* The cluster's documents need no ticket, so they have no origin. */
-    run->is_chosen =
-        p->is_requested || (p->is_origin && p->doc->shared == NULL);
+    run->is_chosen = p->is_requested || partners_is_origin(p->doc, &p->id);
     begin_run(run, p);
     e = dial_peer(run);
     if (e != ERR_OK)
