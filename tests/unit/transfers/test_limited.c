@@ -220,10 +220,22 @@ static void tune_stall(struct transfers_config *bc, struct quic_config *qc)
     bc->stall_timeout_ms = 1000;
 }
 
-/* Each brings a piece now and then, when it is its turn. */
+static bool are_all_sources_asked(uint64_t id)
+{
+    const struct transfer *t = map_get(&b.transfers->by_id, &id);
+
+    for (size_t i = 0; i < t->sources.len; i++)
+        if (t->sources.at[i]->asked == 0 && t->sources.at[i]->info.bytes == 0)
+            return false;
+    return true;
+}
+
+/* Each brings a piece now and then, when it is its turn. The limit begins low, so that the first
+ * source cannot take all the work before the others are connected. */
 TEST(limited, several_sources_are_not_blamed_either)
 {
-    struct limits_config cfg = {.total = {[LIMIT_DOWN] = 2 * MB}};
+    struct limits_config cfg = {.total = {[LIMIT_DOWN] = MB / 20}};
+    uint64_t id;
     struct node from[4], *all[4];
     struct transfer_info *info;
     struct hash h = {0};
@@ -237,7 +249,11 @@ TEST(limited, several_sources_are_not_blamed_either)
         h = node_add_made(&from[i], SIZE, 1);
         all[i] = &from[i];
     }
-    info = node_wait(&b, node_start(&b, &h, false, all, 4));
+    id = node_start(&b, &h, false, all, 4);
+    RUN_UNTIL(world.loop, are_all_sources_asked(id));
+    cfg.total[LIMIT_DOWN] = 2 * MB;
+    set(&b, &cfg);
+    info = node_wait(&b, id);
     CHECK_EQ_U64(info->state, TRANSFER_COMPLETED);
     for (size_t i = 0; i < 4; i++) {
         CHECK_STR(info->sources[i].error, "");
