@@ -544,7 +544,9 @@ static enum err check_version(struct cli *c, const struct add_request *w,
         return e;
     err_set(em, "%s", "");
     image_nearest(c, w->ref.name, nearest);
-    if (strcasecmp(nearest, w->ref.name) != 0)
+    /* The names are equal if another client has added the image in the meantime. */
+    if (strcasecmp(nearest, w->ref.name) != 0 ||
+        strcmp(nearest, w->ref.name) == 0)
         return ERR_OK;
     err_set(em, "the existing image is spelled %s: firn images add %s:%s %s",
             nearest, nearest, w->ref.version, w->file);
