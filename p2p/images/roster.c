@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* What the roster remembers of a node between two views. */
+/* The state of a node that the roster retains between two views. */
 struct roster_sighting {
     struct node_id id;
     bool is_online, was_ever_online;

@@ -170,7 +170,7 @@ ERR_RESULT enum err members_put(struct members *m, struct slice records,
 /* Compute the membership if records were added, and drop the records that others replace. */
 void members_evaluate(struct members *m);
 
-/* What this node knew about a record when it saved the record. */
+/* The verification state that a record had when this node saved it. */
 enum members_trust {
     MEMBERS_UNVERIFIED,
     MEMBERS_VERIFIED, /* the signature is valid */

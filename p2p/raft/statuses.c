@@ -1,4 +1,4 @@
-/* What this node knows of each member: its role, whether it is present, and its last response.
+/* The status of each member: its role, its presence and its last response.
  *
  * Raft connects only the voters to each other, and the leader to every server. For all other
  * members, the graph of links shows whether they are online. */

@@ -20,7 +20,7 @@
 #include "base/err.h"
 #include "peers/join.h"
 
-/* What the file contained after the latest save. All fields are private. If the struct is zeroed,
+/* The state of the file after the latest save. All fields are private. If the struct is zeroed,
  * the next save replaces the file. */
 struct cluster_file {
     size_t size, lines, accepted;

@@ -1,4 +1,4 @@
-/* What this node last knew about each other member: name, version, address, free space, and when
+/* The last known state of each other member: name, version, address, free space, and when
  * the member was last online.
  *
  * The values come from the peer table and the signed link records, so no member is queried. Link
