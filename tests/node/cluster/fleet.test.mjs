@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { Fleet, watchIdle } from '../lib/fleet.mjs';
+import { hasFile } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 test('a fleet with more members than links', async (t) => {
@@ -12,7 +13,7 @@ test('a fleet with more members than links', async (t) => {
   await t.test('11 nodes join at once from settings', () => fleet.grow(11));
   await t.test('every node fetches by name, by hash and as an image', () => fleet.fetchEverywhere());
   await t.test('every node calls every other node', () => fleet.callEverywhere());
-  await t.test('an image reaches all nodes', () => fleet.rollOut('debian', 2 << 20));
+  await t.test('an image reaches all nodes', () => fleet.rollOut('debian', 2 << 20, hasFile));
   await t.test('most nodes become quiet', () => until('most nodes send at most 40 datagrams/s',
     async () => (await watchIdle(fleet.nodes, 4000)).datagrams.filter((n) => n <= 40).length > 6,
     120_000));

@@ -57,6 +57,9 @@ export const memoryOf = (node) => sum(processesOf(node).map(residentBytes));
 
 const sent = (node, unit) => node.metric(`firn_quic_${unit}_total{direction="out"}`);
 
+const reportsComplete = async (node, { hash }) =>
+  (await node.call('GET', `/api/v1/blobs/${hash}/status`)).body.state === 'complete';
+
 /** UDP datagrams that the kernel has sent in this network namespace. */
 function kernelDatagrams() {
   const [names, values] = readFileSync('/proc/net/snmp', 'latin1').split('\n')
@@ -110,8 +113,12 @@ export class Fleet {
   }
 
   #startJoining(count, invitation) {
-    return Promise.all(Array.from({ length: count },
-      () => this.#start({ FIRN_CLUSTER_JOIN: invitation })));
+    return Promise.all(Array.from({ length: count }, async () => {
+      const node = await this.#start({ FIRN_CLUSTER_JOIN: invitation });
+      // The node must join before it receives any request.
+      await until(`${node.name} has joined`, () => /is now a member/.test(node.log), this.ms);
+      return node;
+    }));
   }
 
   /** Starts `count` nodes at once, and waits until every node lists all members and has keys. */
@@ -136,16 +143,16 @@ export class Fleet {
   }
 
   /** Replicates a new image to all nodes. Returns how many copies the origin has sent, and
-   * the most that another node has sent. */
-  async rollOut(name, size) {
+   * the most that another node has sent. `hasImage(node, image)` detects the end; the default
+   * asks the node, because reading a large file repeatedly would distort a measurement. */
+  async rollOut(name, size, hasImage = reportsComplete) {
     const origin = this.nodes[this.nodes.length >> 1];
     const image = await this.addImage(origin, name, size);
     const sentBytes = () => mapLimited(this.nodes, 4, (node) => sent(node, 'bytes'));
     const before = await sentBytes();
     await origin.api('PUT', `${image.path}/placement`, { json: { replicas: 'all' } });
-    await untilEach(this.nodes, 'every node has the image', async (node) =>
-      (await node.call('GET', `/api/v1/blobs/${image.hash}/status`)).body.state === 'complete',
-    this.ms);
+    await untilEach(this.nodes, 'every node has the image', (node) => hasImage(node, image),
+      this.ms);
     const copies = (await sentBytes()).map((bytes, i) => (bytes - before[i]) / size);
     for (const node of this.nodes) assert.ok(hasFile(node, image), `the bytes at ${node.name}`);
     const [fromOrigin] = copies.splice(this.nodes.indexOf(origin), 1);
