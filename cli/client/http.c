@@ -251,8 +251,9 @@ enum err http_choose_node(struct http *h, const char *name)
 
 void http_may_change(struct http *h)
 {
-    h->may_change =
-        h->login.token[0] == '\0' && access(DEFAULT_SOCKET, R_OK | W_OK) == 0;
+    /* The file `owner` may be left from another node that had this address. */
+    h->may_change = (h->login.token[0] == '\0' || h->login.is_owner) &&
+                    access(DEFAULT_SOCKET, R_OK | W_OK) == 0;
 }
 
 void http_free(struct http *h)
@@ -688,6 +689,7 @@ static void try_socket(struct http *h)
     free(h->base);
     h->base = base;
     h->socket = base + strlen(SOCKET_PREFIX);
+    h->login = (struct http_login){0};
 }
 
 /* The key of the node is not the pinned one, as after http.tls_cert was set or

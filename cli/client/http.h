@@ -62,6 +62,7 @@ struct http_login {
     char pin[64];    /* of the node's certificate, as libcurl wants it; one
                         that an authority has signed is accepted as well */
     bool is_stored;  /* by `firn login` */
+    bool is_owner;   /* from the file `owner` of a data directory */
 };
 
 /* In `pin`: any certificate will do. */

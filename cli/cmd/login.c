@@ -164,7 +164,7 @@ enum err login_find(const char *base, const struct addr *here,
     const char *given = getenv("FIRN_TOKEN"), *file = getenv("FIRN_TOKEN_FILE");
     bool is_private = here != NULL || strncmp(base, "https:", 6) == 0;
     bool is_socket = strncmp(base, "unix:", 5) == 0;
-    bool is_stored;
+    bool is_stored, is_owner;
     static char from_file[SECRET_SIZE]; /* a pipe can be read only once */
     char text[LINE_SIZE] = "";
     enum err e = ERR_OK;
@@ -177,10 +177,11 @@ enum err login_find(const char *base, const struct addr *here,
         return e == ERR_OK ? login_read(from_file, is_private, out, em) : e;
     }
     is_stored = find_stored(base, text);
-    if (!is_stored && (here == NULL || is_socket || !find_owner(here, text)))
-        *text = '\0';
+    is_owner =
+        !is_stored && here != NULL && !is_socket && find_owner(here, text);
     e = login_read(text, is_private, out, em);
     out->is_stored = is_stored;
+    out->is_owner = is_owner;
     explicit_bzero(text, sizeof text);
     return e;
 }

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { once } from 'node:events';
 import { userInfo } from 'node:os';
@@ -51,26 +51,41 @@ test('a stale socket is replaced, but a socket in use is not', async (t) => {
   assert.match((await firn(['node'], { url })).out, new RegExp(node.id));
 });
 
-// The script mounts a private /run and starts a node on port 8420 that requires a login.
+// The script mounts a private /run and starts a node there. It hides the data directory of a node
+// that may be installed on this machine.
 const SCRIPT = `
   mount -t tmpfs tmpfs /run && mkdir /run/firn || exit 77
+  [ ! -d /var/lib/firn ] || mount -t tmpfs tmpfs /var/lib/firn || exit 77
   RUNTIME_DIRECTORY=/run/firn "$FIRND" --data_dir="$1" --p2p.enabled=false --print-ready \\
     --http.threads=1 >/run/ready 2>/run/log &
   until [ -s /run/ready ]; do kill -0 $! || { cat /run/log; exit 1; }; sleep 0.05; done
   "$FIRN" node --json; kill $!; wait $!
 `;
 
-test('without a URL, firn uses the socket if the TCP address requires a login', async (t) => {
+/** Runs `firn node` without a URL while the default TCP address refuses every login. */
+async function assertUsesSocket(t, env = {}) {
   const server = createServer((request, answer) => answer.writeHead(401).end());
   server.listen(8420, '127.0.0.1');
-  t.after(() => server.close());
+  t.after(() => new Promise((resolve) => server.close(resolve)));
   await once(server, 'listening');
   const { FIRND, FIRN, PATH } = process.env;
   const how = process.getuid() === 0 ? '-m' : '-rm';
   const child = spawn('unshare', [how, 'sh', '-c', SCRIPT, 'sh', tempDir(t)],
-    { env: { FIRND, FIRN, PATH }, stdio: ['ignore', 'pipe', 'inherit'] });
+    { env: { FIRND, FIRN, PATH, ...env }, stdio: ['ignore', 'pipe', 'inherit'] });
   const out = child.stdout.toArray();
   const [code] = await once(child, 'close');
   if (code === 77) t.skip('no folder /run of its own');
   else assert.equal(JSON.parse(Buffer.concat(await out)).http_socket, '/run/firn/firn.sock');
+}
+
+test('without a URL, firn uses the socket if the TCP address requires a login', async (t) => {
+  await assertUsesSocket(t);
+});
+
+test('the owner token of an earlier node does not keep firn from using the socket', async (t) => {
+  const HOME = tempDir(t);
+  const dir = join(HOME, '.local/share/firn');
+  mkdirSync(dir, { recursive: true });
+  writeFileSync(join(dir, 'owner'), `firn-owner 1\nfirn_${'a'.repeat(43)}\n127.0.0.1:8420\n`);
+  await assertUsesSocket(t, { HOME });
 });
