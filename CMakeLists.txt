@@ -22,7 +22,7 @@ firn_folder(p2p/store firn_crypto PkgConfig::sqlite)
 firn_folder(p2p/quic firn_crypto PkgConfig::uv PkgConfig::ngtcp2 PkgConfig::gnutls
   IpsecMb::ipsec_mb)
 firn_folder(p2p/discovery firn_crypto PkgConfig::uv PkgConfig::avahi PkgConfig::cares)
-firn_folder(p2p/blobs firn_store firn_quic firn_limits)
+firn_folder(p2p/blobs firn_store firn_quic firn_limits PkgConfig::zstd PkgConfig::xxhash)
 firn_folder(p2p/peers firn_store firn_quic firn_discovery)
 firn_folder(p2p/gossip firn_quic)
 firn_folder(p2p/transfers firn_blobs)

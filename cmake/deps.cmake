@@ -8,6 +8,8 @@ pkg_check_modules(sqlite REQUIRED IMPORTED_TARGET sqlite3>=3.40)
 pkg_check_modules(ngtcp2 REQUIRED IMPORTED_TARGET libngtcp2>=1.11 libngtcp2_crypto_gnutls>=1.11)
 pkg_check_modules(avahi REQUIRED IMPORTED_TARGET avahi-client>=0.8)
 pkg_check_modules(cares REQUIRED IMPORTED_TARGET libcares>=1.18)
+pkg_check_modules(zstd REQUIRED IMPORTED_TARGET libzstd>=1.5)
+pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash>=0.8)
 
 # libdecaf has no file for pkg-config. The variables are named as if it had one.
 find_path(decaf_INCLUDE_DIRS decaf/ed255.h PATH_SUFFIXES decaf REQUIRED)

@@ -18,9 +18,9 @@ configure_file(${PROJECT_SOURCE_DIR}/lib/firn.h ${header_dir}/firn.h COPYONLY)
 set(header_dirs $<BUILD_INTERFACE:${header_dir}>
   $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 
-set(modules uv sodium decaf gnutls sqlite ngtcp2 ipsec_mb avahi cares)
+set(modules uv sodium decaf gnutls sqlite ngtcp2 ipsec_mb avahi cares zstd xxhash)
 set(requires libuv libsodium gnutls sqlite3 libngtcp2 libngtcp2_crypto_gnutls avahi-client
-  libcares)
+  libcares libzstd libxxhash)
 set(parts base crypto limits store quic discovery blobs peers gossip transfers documents relay
   server_config server_auth server_node)
 list(TRANSFORM parts REPLACE "(.+)" "$<TARGET_FILE:firn_\\1>")

@@ -60,6 +60,8 @@ FOREIGN = [
     ("ngtcp2/", r"p2p/quic/"),
     ("intel-ipsec-mb.h", r"p2p/quic/gcm"),
     ("sqlite3.h", r"p2p/store/"),
+    ("zstd", r"p2p/blobs/"),
+    ("xxhash.h", r"p2p/blobs/"),
     ("avahi-", r"p2p/discovery/"),
     ("ares", r"p2p/discovery/"),
     ("yaml.h", r"server/config"),
