@@ -37,6 +37,8 @@ export function machine({ build, size, pairs }) {
     `Programs: ${firstLine(join(build, 'firnd'), '--version')}; ` +
       `iroh ${irohVersion()} from npm in Node.js ${process.version}; ` +
       `${firstLine('b3sum', '--version')}; ` +
+      `${firstLine('rsync', '--version').split(/ +/).slice(0, 3).join(' ')}; ` +
+      `${firstLine('aria2c', '--version')}; ` +
       `${firstLine('curl', '--version').split(' ').slice(0, 2).join(' ')}`,
     `Large blob: ${size} random bytes. Each figure is the median of ` +
       `${pairs} runs taken in turn, least and most in brackets.`,

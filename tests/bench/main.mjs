@@ -2,12 +2,15 @@
 
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { writeRandom } from '../node/lib/content.mjs';
+import { compareDisks } from './disks.mjs';
 import { compareDocs } from './docs.mjs';
 import { measureEngine } from './engine.mjs';
+import { compareFiles } from './files.mjs';
 import { compareGets } from './get.mjs';
 import { compareSmallGets } from './gets.mjs';
 import { compareHashes } from './hash.mjs';
@@ -16,15 +19,20 @@ import { checkKeyLimits, compareKeys } from './kv.mjs';
 import { machine } from './machine.mjs';
 import { compareSmall } from './small.mjs';
 import { compareSources } from './sources.mjs';
+import { compareSwarms } from './swarm.mjs';
 import { measureMillion } from './million.mjs';
 import { measurePage } from './page.mjs';
 import { comparePaths } from './paths.mjs';
-import { note } from './runs.mjs';
+import { command, note } from './runs.mjs';
 import { compareTogether } from './together.mjs';
 import { compareTransfers } from './transfer.mjs';
 import { compareUploads } from './upload.mjs';
 
 const PARTS = {
+  files: compareFiles,
+  disks: async (o) => `${await compareDisks(o)}\n\n${await compareSwarms(o)}`,
+  'disks-bytes': compareDisks,
+  'disks-swarm': compareSwarms,
   transfer: compareTransfers,
   together: compareTogether,
   sources: compareSources,
@@ -43,8 +51,8 @@ const PARTS = {
   'kv-limits': checkKeyLimits,
 };
 
-// Network namespaces need root.
-const USUAL = Object.keys(PARTS).filter((name) => !['paths', 'images'].includes(name));
+// Network namespaces and sshd need root.
+const USUAL = Object.keys(PARTS).filter((name) => !/^(paths|images|files|disks)/.test(name));
 
 const NEED_FILE = ['transfer', 'sources', 'hash', 'upload', 'get'];
 
@@ -56,6 +64,7 @@ function options() {
       pairs: { type: 'string', default: '5' },
       only: { type: 'string', default: USUAL.join() },
       path: { type: 'string', default: '' },
+      images: { type: 'string', default: fileURLToPath(new URL('../../build/images', import.meta.url)) },
     },
   });
   const o = {
@@ -64,6 +73,7 @@ function options() {
     pairs: Number(values.pairs),
     only: values.only.split(','),
     path: values.path,
+    images: resolve(values.images),
   };
   const unknown = o.only.find((name) => !PARTS[name]);
   if (unknown) throw new Error(`--only: there is no "${unknown}"`);
@@ -90,6 +100,10 @@ async function run() {
     if (o.only.some((name) => NEED_FILE.includes(name))) {
       note(`${o.size} random bytes`);
       o.file = writeRandom(join(o.dir, 'content'), o.size);
+    }
+    if (o.only.some((name) => name.startsWith('disks')) && !existsSync(join(o.images, 'v3.qcow2'))) {
+      note(`building three Debian images in ${o.images}`);
+      await command(fileURLToPath(new URL('make-images', import.meta.url)), o.images);
     }
     for (const name of o.only) tables.push(await PARTS[name](o));
   });

@@ -1,6 +1,6 @@
 // Running things in turn, and what comes out of several runs.
 
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -77,6 +77,16 @@ export async function command(file, ...args) {
     throw new Error(`${file} ${args.join(' ')}: ${code ?? signal}`);
   }
   return (performance.now() - start) / 1000;
+}
+
+/** The words that run a command in the network namespace `ns`, which may be undefined. */
+export function inside(ns, file, ...args) {
+  return ns ? ns.command(file, args).flat() : [file, ...args];
+}
+
+/** The disk space that a file or folder takes. */
+export function allocatedBytes(path) {
+  return parseInt(execFileSync('du', ['-s', '-B1', path], { encoding: 'utf8' }), 10);
 }
 
 /** Path of one of our programs for measuring. */

@@ -1,0 +1,77 @@
+// From file to file on loopback: `firn send` and `firn get`, and rsync over ssh.
+
+import { randomBytes, randomInt } from 'node:crypto';
+import { closeSync, ftruncateSync, mkdirSync, openSync, rmSync, writeFileSync, writeSync }
+  from 'node:fs';
+import { join } from 'node:path';
+
+import { writeRandom } from '../node/lib/content.mjs';
+import { scoped, tempDir } from '../node/lib/scope.mjs';
+import { startService } from './client.mjs';
+import { startRsync } from './rsync.mjs';
+import { command, inTurn, median, MB, MiB, spread, table } from './runs.mjs';
+
+const FILES = 20_000;
+
+function writeFolder(path) {
+  for (let i = 0; i < FILES; i++) {
+    const folder = join(path, `d${i % 100}`);
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, `f${i}`), randomBytes(randomInt(300, 40_000)));
+  }
+}
+
+/** 400 extents of 1 MiB, aligned to 4 KiB as in a file system. */
+function writeSparse(path) {
+  const fd = openSync(path, 'wx');
+  ftruncateSync(fd, 4096 * MiB);
+  for (let i = 0; i < 400; i++) {
+    writeSync(fd, randomBytes(MiB), 0, MiB, i * 10 * MiB + randomInt(2048) * 4096);
+  }
+  closeSync(fd);
+}
+
+const cases = (size) => [
+  { name: `one file of ${size / MB} MB`, write: (path) => writeRandom(path, size), flags: [] },
+  { name: '20,000 files of 300 B to 40 kB', write: writeFolder, flags: [] },
+  { name: 'a sparse file of 4 GiB with 400 MiB of data', write: writeSparse, flags: ['--sparse'] },
+];
+
+/** Runs `copy(target)` and checks that the target equals the source. */
+function checked(source, copy) {
+  return scoped(async (scope) => {
+    const target = join(tempDir(scope), 'copy');
+    const result = await copy(target, scope);
+    await command('diff', '-rq', source, target);
+    return result;
+  });
+}
+
+async function sendAndGet(scope, source, target) {
+  const [sender, receiver] = [await startService(scope), await startService(scope)];
+  const sent = await sender.firn('send', '--json', source);
+  const got = await receiver.firn('get', JSON.parse(sent.out).ticket, '-o', target);
+  return { seconds: sent.seconds + got.seconds, get: got.seconds };
+}
+
+export function compareFiles(o) {
+  return scoped(async (outer) => {
+    const rsync = await startRsync(outer);
+    const source = join(o.dir, 'source');
+    const rows = [];
+    for (const { name, write, flags } of cases(o.size).filter((c) => c.name.includes(o.path))) {
+      write(source);
+      const from = write === writeFolder ? `${source}/` : source;
+      const results = await inTurn(o.pairs, {
+        rsync: () => checked(source, (target) => rsync(from, target, flags)),
+        Firn: () => checked(source, (target, scope) => sendAndGet(scope, source, target)),
+      });
+      const firn = ['seconds', 'get'].map((key) => results.Firn.map((result) => result[key]));
+      rows.push([name, spread(results.rsync), ...firn.map((times) => spread(times)),
+        ...firn.map((times) => (median(results.rsync) / median(times)).toFixed(2))]);
+      rmSync(source, { recursive: true });
+    }
+    return table('From file to file, seconds',
+      ['', 'rsync', 'send + get', 'get', 'rsync / (send + get)', 'rsync / get'], rows);
+  });
+}

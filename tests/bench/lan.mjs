@@ -1,0 +1,56 @@
+// Machines at one switch, each with a full-duplex link of 200 Mbit/s.
+
+import { Netns, netnsMissing } from '../node/lib/netns.mjs';
+import { until } from '../node/lib/wait.mjs';
+import { startService } from './client.mjs';
+
+const LIMIT = ['root', 'tbf', 'rate', '200mbit', 'burst', '128k', 'latency', '20ms'];
+
+async function tc(ns, ...words) {
+  const { code, stdout, stderr } = await ns.run('tc', words);
+  if (code !== 0) throw new Error(`tc ${words.join(' ')}: ${stderr}`);
+  return stdout;
+}
+
+/** Returns `count` namespaces. The method `carried()` of each returns the bytes that its link has
+ * carried in both directions, including the Ethernet, IP and transport headers of every packet. */
+export async function createLan(scope, count) {
+  const missing = netnsMissing();
+  if (missing) throw new Error(missing);
+  const hosts = await Netns.lan(scope, count);
+  for (const [i, host] of hosts.entries()) {
+    const ends = [[host, host.links[0].name], [hosts.bridge, `port${i + 1}`]];
+    for (const [ns, device] of ends) await tc(ns, 'qdisc', 'add', 'dev', device, ...LIMIT);
+    host.carried = async () => {
+      let bytes = 0;
+      for (const [ns, device] of ends) {
+        bytes += JSON.parse(await tc(ns, '-s', '-j', 'qdisc', 'show', 'dev', device))[0].bytes;
+      }
+      return bytes;
+    };
+  }
+  return hosts;
+}
+
+/** Starts one cluster on the hosts, and waits until all nodes are linked. */
+export async function startCluster(scope, hosts) {
+  const services = [];
+  for (const ns of hosts) {
+    const service = await startService(scope, { ns, cluster: 'bench' });
+    for (const { node } of services) {
+      await service.node.connect(node.peerInNetwork);
+      await until('the nodes are linked', () => service.node.isLinkedTo(node.id));
+    }
+    services.push(service);
+  }
+  return services;
+}
+
+/** Adds an image at the first service, and waits until the others list it. */
+export async function publish([origin, ...others], image, file) {
+  await origin.firn('images', 'add', image, file);
+  for (const { node } of others) {
+    await until(`${image} is listed`, async () =>
+      (await node.call('GET', `/api/v1/images/${image.replace(':', '/')}`)).status === 200);
+  }
+}
