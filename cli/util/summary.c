@@ -1,0 +1,64 @@
+#include "cli/util/summary.h"
+
+#include <pthread.h>
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "cli/util/cli.h"
+#include "cli/util/human.h"
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct summary {
+    uint64_t began_ms;
+    uint64_t size, size_of_parts;
+    uint64_t wire;
+} total;
+
+void summary_start(void)
+{
+    total = (struct summary){.began_ms = clock_mono_ms()};
+}
+
+void summary_add(const json_t *transfer, bool is_part)
+{
+    uint64_t size = api_u64(transfer, "bytes_done", 0);
+    /* An older node receives all content unencoded. */
+    uint64_t plain = api_u64(transfer, "bytes_fetched", 0);
+
+    pthread_mutex_lock(&lock);
+    total.wire += api_u64(transfer, "bytes_wire", plain);
+    if (is_part)
+        total.size_of_parts += size;
+    else if (size > total.size)
+        total.size = size;
+    pthread_mutex_unlock(&lock);
+}
+
+/* "0.4 s", "12 s", "3 min 5 s", "2 h 10 min" */
+static void format_elapsed(uint64_t ms, char out[static HUMAN_SIZE])
+{
+    unsigned s = (unsigned)(ms / 1000);
+
+    if (s < 10)
+        snprintf(out, HUMAN_SIZE, "%u.%u s", s, (unsigned)(ms % 1000 / 100));
+    else if (s < 60)
+        snprintf(out, HUMAN_SIZE, "%u s", s);
+    else if (s < 3600)
+        snprintf(out, HUMAN_SIZE, "%u min %u s", s / 60, s % 60);
+    else
+        snprintf(out, HUMAN_SIZE, "%u h %u min", s / 3600, s / 60 % 60);
+}
+
+void summary_print(const struct cli *c)
+{
+    char size[HUMAN_SIZE], elapsed[HUMAN_SIZE], wire[HUMAN_SIZE];
+
+    if (total.wire == 0 || !cli_shows_progress(c))
+        return;
+    human_size(total.size > total.size_of_parts ? total.size
+                                                : total.size_of_parts,
+               size);
+    format_elapsed(clock_mono_ms() - total.began_ms, elapsed);
+    human_size(total.wire, wire);
+    cli_note(c, "%s in %s: %s transferred", size, elapsed, wire);
+}

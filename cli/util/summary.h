@@ -1,0 +1,25 @@
+/* The last line of a command that waited for transfers:
+ *
+ *   4.00 GiB in 9 s: 21.9 MiB transferred
+ *
+ * A command may run several transfers, so their figures are added up for the
+ * whole process. The line is written to standard error, and only where a
+ * progress bar would be drawn.
+ *
+ * Thread: any for summary_add(), otherwise main. */
+#pragma once
+
+#include <jansson.h>
+#include <stdbool.h>
+
+struct cli;
+
+/* Reset the figures and start the clock. */
+void summary_start(void);
+
+/* Add the final JSON of a transfer, once. The sizes of parts are added up. A
+ * transfer that is not a part covers all the content of the command. */
+void summary_add(const json_t *transfer, bool is_part);
+
+/* Print the line, unless no transfer received anything. */
+void summary_print(const struct cli *c);

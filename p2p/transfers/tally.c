@@ -1,0 +1,41 @@
+#include "transfers/tally.h"
+
+#include <assert.h>
+
+#include "blobs/traffic.h"
+#include "transfers/transfer_int.h"
+
+void tally_wire(struct transfers *ts, struct sources *all, uint64_t bytes)
+{
+    all->tally.wire += bytes;
+    ts->stats.bytes_wire += bytes;
+}
+
+static uint64_t fresh_share(const struct tally_content *c, uint64_t part)
+{
+    if (c->fresh == c->bytes)
+        return part;
+    return (uint64_t)((unsigned __int128)part * c->fresh / c->bytes);
+}
+
+void tally_content(struct transfers *ts, struct sources *all, size_t source,
+                   const struct tally_content *c)
+{
+    struct transfer_source *info = &all->at[source]->info;
+    uint64_t zeros = fresh_share(c, c->zeros);
+    uint64_t supplied = fresh_share(c, c->supplied);
+    uint64_t compression = fresh_share(c, c->compression);
+    uint64_t fetched = c->fresh - supplied;
+
+    assert(c->fresh <= c->bytes);
+    assert(c->zeros + c->supplied + c->compression <= c->bytes);
+    all->tally.zeros += zeros;
+    all->tally.supplied += supplied;
+    all->tally.compression += compression;
+    info->bytes += fetched;
+    ts->stats.bytes_rx += fetched;
+    ts->stats.bytes_copied += supplied;
+    ts->stats.bytes_zeros += zeros;
+    ts->stats.bytes_compression += compression;
+    traffic_add(ts->traffic, &info->peer, fetched, 0);
+}
