@@ -11,6 +11,7 @@
 #include "cli/util/cli.h"
 #include "crypto/hash.h"
 
+struct manifest_entry;
 struct opts;
 
 struct get_source {
@@ -36,6 +37,19 @@ ERR_RESULT enum err get_resolve(struct cli *c, const char *word,
 ERR_RESULT enum err get_run(struct cli *c, const struct opts *o,
                             struct get_source *src, struct errmsg *em);
 
+/* The only file of a source. */
+struct get_file {
+    const char *hash;
+    const struct manifest_entry *entry; /* its size may be TREE_SIZE_UNKNOWN */
+    bool is_held;                       /* the node has the complete blob */
+};
+
+/* Fetch `file`, write it under the name `to`, and print the result. */
+ERR_RESULT enum err get_single(struct cli *c, const struct opts *o,
+                               const struct get_source *src,
+                               const struct get_file *file, const char *to,
+                               struct errmsg *em);
+
 /* ---- transfers to the node ---- */
 
 /* A request for a transfer. The options of `firn get` also apply to it.
@@ -60,6 +74,9 @@ struct fetch_params {
  * error. */
 ERR_RESULT enum err fetch_is_held(struct cli *c, const char *hash, bool *out,
                                   struct errmsg *em);
+
+/* Returns the number of bytes that the node has of a blob, or 0 on error. */
+uint64_t fetch_held_bytes(struct cli *c, const char *hash);
 
 /* Start a transfer and wait for its end. The caller releases *out, its final
  * state. */

@@ -1,0 +1,915 @@
+/* A collection is written in five steps:
+ *
+ *   1. load_list() reads the file names. The node first fetches the two
+ *      small blobs that contain them.
+ *   2. tree_writer_open() finds the local files that are identical.
+ *   3. check_space() checks the known sizes. The check is repeated as more
+ *      sizes become known.
+ *   4. fetch_files() starts one transfer for all files. If some files are
+ *      identical, each of the others gets its own transfer in step 5.
+ *   5. write_file() copies the files from the node, several at a time.
+ *
+ * The node keeps the fetched blobs as cached files. */
+#include "cli/cmd/get_files.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/base64.h"
+#include "base/clock.h"
+#include "base/file_tree.h"
+#include "base/io.h"
+#include "cli/cmd/get.h"
+#include "cli/util/human.h"
+#include "cli/util/opts.h"
+#include "cli/util/pool.h"
+#include "cli/util/space.h"
+#include "cli/util/table.h"
+#include "crypto/tree.h"
+
+#define PIECE_SIZE ((size_t)256 * 1024)
+
+struct file_list {
+    json_t *items; /* from GET /collections/{hash}; owns the strings */
+    struct manifest_entry *entries;
+    const char **hashes; /* per entry; "" if the entry is not a file */
+    bool *is_held;
+    void **bytes; /* decoded non-UTF-8 path and target; two per entry */
+    size_t len;
+    size_t files;
+};
+
+/* The state of one call of get_files(). */
+struct get_job {
+    struct cli *c;
+    const struct opts *o;
+    const struct get_source *src;
+    struct file_list list;
+    struct tree_writer writer;
+    size_t *wanted; /* indexes of the entries to write */
+    size_t wanted_len;
+    struct space space;
+    uint64_t *sizes;      /* per entry, as far as the node knows them */
+    uint64_t same_bytes;  /* total of the identical local files */
+    uint64_t held_bytes;  /* wanted bytes that the node had at the start */
+    bool is_sized;        /* the total size of the wanted files is known */
+    uint64_t relist_ms;   /* when to query `sizes` again, on clock_mono_ms() */
+    json_t *transfer;     /* the transfer of all files, or NULL */
+    pthread_mutex_t lock; /* protects `notes` and `notes_len` */
+    struct buf notes;     /* printed after the progress bar ends */
+    size_t notes_len;
+};
+
+/* ---- the list of files ---- */
+
+static void clear_list(struct file_list *l)
+{
+    for (size_t i = 0; l->bytes != NULL && i < 2 * l->len; i++)
+        free(l->bytes[i]);
+    free(l->bytes);
+    free(l->entries);
+    free(l->hashes);
+    free(l->is_held);
+    json_decref(l->items);
+    *l = (struct file_list){0};
+}
+
+/* Read the field `key` or, failing that, decode `key`_b64 into *bytes, which
+ * the caller frees. Returns false if out of memory. */
+static bool read_bytes(const json_t *v, const char *key, struct slice *out,
+                       void **bytes)
+{
+    const json_t *text = json_object_get(v, key);
+    char name[16];
+    uint8_t *decoded;
+    size_t len;
+
+    *out = (struct slice){(const uint8_t *)"", 0};
+    if (json_is_string(text)) {
+        out->ptr = (const uint8_t *)json_string_value(text);
+        out->len = json_string_length(text);
+        return true;
+    }
+    snprintf(name, sizeof name, "%s_b64", key);
+    text = json_object_get(v, name);
+    len = json_string_length(text);
+    if (len == 0)
+        return true;
+    decoded = malloc(len / 4 * 3 + 3);
+    *bytes = decoded;
+    if (decoded == NULL)
+        return false;
+    if (base64_parse(json_string_value(text), len, decoded, &out->len) !=
+        ERR_OK)
+        out->len = 0;
+    out->ptr = decoded;
+    return true;
+}
+
+static bool read_entry(struct file_list *l, size_t i)
+{
+    const json_t *v = json_array_get(l->items, i);
+    const char *kind = api_str(v, "kind"), *mode = api_str(v, "mode");
+    struct manifest_entry *entry = &l->entries[i];
+    bool is_folder = strcmp(kind, "folder") == 0;
+
+    entry->kind = is_folder                   ? MANIFEST_FOLDER
+                  : strcmp(kind, "link") == 0 ? MANIFEST_LINK
+                                              : MANIFEST_FILE;
+    entry->mode = *mode != '\0' ? (unsigned)strtoul(mode, NULL, 8) & 0777
+                  : is_folder   ? MANIFEST_FOLDER_MODE
+                                : MANIFEST_FILE_MODE;
+    entry->size = entry->kind == MANIFEST_FILE
+                      ? api_u64(v, "size", TREE_SIZE_UNKNOWN)
+                      : 0;
+    entry->mtime = manifest_time_parse(api_str(v, "mtime"));
+    l->hashes[i] = api_str(v, "hash");
+    l->is_held[i] = json_is_true(json_object_get(v, "held"));
+    l->files += entry->kind == MANIFEST_FILE;
+    return read_bytes(v, "path", &entry->path, &l->bytes[2 * i]) &&
+           read_bytes(v, "target", &entry->target, &l->bytes[2 * i + 1]);
+}
+
+static enum err read_list(struct file_list *l)
+{
+    size_t len = json_array_size(l->items);
+
+    l->entries = calloc(len + 1, sizeof *l->entries);
+    l->hashes = calloc(len + 1, sizeof *l->hashes);
+    l->is_held = calloc(len + 1, sizeof *l->is_held);
+    l->bytes = calloc(2 * len + 1, sizeof *l->bytes);
+    if (l->entries == NULL || l->hashes == NULL || l->is_held == NULL ||
+        l->bytes == NULL)
+        return ERR_NOMEM;
+    for (l->len = 0; l->len < len; l->len++)
+        if (!read_entry(l, l->len))
+            return ERR_NOMEM;
+    return ERR_OK;
+}
+
+static enum err keep_item(const json_t *item, void *arg)
+{
+    return json_array_append(arg, (json_t *)(uintptr_t)item) == 0 ? ERR_OK
+                                                                  : ERR_NOMEM;
+}
+
+static enum err query_list(struct get_job *g, struct errmsg *em)
+{
+    struct path p;
+    enum err e;
+
+    clear_list(&g->list);
+    g->list.items = json_array();
+    path_start(&p, "/api/v1/collections/");
+    path_segment(&p, g->src->hash);
+    e = pages_walk(g->c, &p, keep_item, g->list.items, em);
+    path_clear(&p);
+    return e == ERR_OK ? read_list(&g->list) : e;
+}
+
+/* Fetch one blob to the node as a cached file, without a progress bar. */
+static enum err fetch_part(struct get_job *g, struct cli *c, const char *hash,
+                           struct errmsg *em)
+{
+    struct fetch_params f = {
+        .hash = hash, .peers = g->src->peers, .keep = "cache", .is_part = true};
+    json_t *transfer = NULL;
+    enum err e = fetch_run(c, g->o, &f, &transfer, em);
+
+    json_decref(transfer);
+    return e;
+}
+
+static enum err keep_first_hash(void *arg, const void *bytes, size_t len)
+{
+    return buf_add(arg, bytes, len);
+}
+
+/* The first hash in a collection identifies its list of names. */
+static enum err find_names(struct get_job *g, char out[static HASH_TEXT_SIZE],
+                           struct errmsg *em)
+{
+    struct buf bytes;
+    struct http_reply reply;
+    struct http_request rq = {.method = "GET",
+                              .write = keep_first_hash,
+                              .arg = &bytes,
+                              .accept = "*/*",
+                              .stall_s = API_STALL_S};
+    struct path p;
+    enum err e;
+
+    buf_init(&bytes, SIZE_MAX / 2);
+    path_start(&p, "/api/v1/blobs/");
+    path_segment(&p, g->src->hash);
+    rq.path = path_text(&p);
+    e = http_send(g->c->http, &rq, &reply, em);
+    if (e == ERR_OK)
+        e = api_problem(&reply, em);
+    if (e == ERR_OK && bytes.len >= HASH_SIZE) {
+        struct hash h;
+
+        memcpy(h.b, bytes.ptr, HASH_SIZE);
+        hash_format(&h, out);
+    } else if (e == ERR_OK) {
+        err_set(em, "the content is not a folder");
+        e = ERR_INVALID;
+    }
+    http_reply_clear(&reply);
+    path_clear(&p);
+    buf_clear(&bytes);
+    return e;
+}
+
+static enum err load_list(struct get_job *g, struct errmsg *em)
+{
+    char names[HASH_TEXT_SIZE];
+    enum err e = query_list(g, em);
+
+    if (e != ERR_NOT_FOUND && e != ERR_CONFLICT)
+        return e;
+    err_set(em, "%s", "");
+    e = fetch_part(g, g->c, g->src->hash, em);
+    if (e == ERR_OK)
+        e = find_names(g, names, em);
+    if (e == ERR_OK)
+        e = fetch_part(g, g->c, names, em);
+    return e == ERR_OK ? query_list(g, em) : e;
+}
+
+/* ---- a single file without a list ---- */
+
+/* The name that came with the blob is untrusted. If it is not a safe file name,
+ * the start of the hash is used. */
+static void choose_name(const struct get_source *src,
+                        char out[static MANIFEST_PART_MAX + 1])
+{
+    struct slice path = {(const uint8_t *)src->name, strlen(src->name)};
+
+    if (memchr(path.ptr, '/', path.len) != NULL ||
+        manifest_path_fault(&path) != NULL)
+        snprintf(out, MANIFEST_PART_MAX + 1, "%.16s", src->hash);
+    else
+        snprintf(out, MANIFEST_PART_MAX + 1, "%s", src->name);
+}
+
+static enum err make_list(struct get_job *g, struct errmsg *em)
+{
+    struct thing t = {.method = "GET",
+                      .prefix = "/api/v1/blobs/",
+                      .name = g->src->hash,
+                      .suffix = "/status"};
+    json_t *status = NULL, *item = json_object();
+    char name[MANIFEST_PART_MAX + 1];
+    enum err e = thing_call(g->c, &t, NULL, &status, em);
+
+    if (e != ERR_OK && e != ERR_NOT_FOUND) {
+        json_decref(item);
+        return e;
+    }
+    err_set(em, "%s", "");
+    choose_name(g->src, name);
+    /* The name need not be UTF-8, and this item is never printed. */
+    json_object_set_new(item, "path", json_string_nocheck(name));
+    json_object_set_new(item, "hash", json_string(g->src->hash));
+    json_object_set(item, "size", json_object_get(status, "size"));
+    json_object_set_new(
+        item, "held",
+        json_boolean(strcmp(api_str(status, "state"), "complete") == 0));
+    json_decref(status);
+    g->list.items = json_pack("[o]", item);
+    return g->list.items != NULL ? read_list(&g->list) : ERR_NOMEM;
+}
+
+/* ---- callbacks of the tree writer ---- */
+
+/* The note is buffered, because a progress bar may be on the screen. */
+static void note_path(void *arg, const char *path, const char *why)
+{
+    struct get_job *g = arg;
+
+    pthread_mutex_lock(&g->lock);
+    (void)!buf_printf(&g->notes, "%s: %s%c", path, why, '\0');
+    g->notes_len++;
+    pthread_mutex_unlock(&g->lock);
+}
+
+static void print_notes(struct get_job *g)
+{
+    for (size_t at = 0; at < g->notes.len;) {
+        const char *line = (const char *)g->notes.ptr + at;
+
+        fputs("firn: not written: ", stderr);
+        term_line(stderr, line);
+        at += strlen(line) + 1;
+    }
+    buf_clear(&g->notes);
+}
+
+static enum err compare_file(void *arg, size_t i, int fd, bool *is_same_out,
+                             struct errmsg *em)
+{
+    struct get_job *g = arg;
+    uint8_t *piece = malloc(PIECE_SIZE);
+    char text[HASH_TEXT_SIZE];
+    struct hasher h;
+    struct hash root;
+    uint64_t size = 0;
+    ssize_t n = 1;
+    enum err e = piece != NULL ? ERR_OK : ERR_NOMEM;
+
+    hasher_init(&h, NULL, NULL);
+    while (e == ERR_OK && n > 0) {
+        n = read(fd, piece, PIECE_SIZE);
+        if (interrupt_seen())
+            e = ERR_CANCELLED;
+        else if (n > 0)
+            e = hasher_feed(&h, piece, (size_t)n);
+        size += n > 0 ? (uint64_t)n : 0;
+    }
+    if (e == ERR_OK)
+        e = hasher_finish(&h, &root);
+    free(piece);
+    if (e != ERR_OK)
+        return e;
+    /* An unreadable file counts as different. */
+    hash_format(&root, text);
+    *is_same_out = n == 0 && strcmp(text, g->list.hashes[i]) == 0;
+    g->same_bytes += *is_same_out ? size : 0;
+    return ERR_OK;
+}
+
+/* ---- writing ---- */
+
+struct file_job {
+    struct get_job *g;
+    struct pool_worker *worker;
+    int fd;
+    struct errmsg *em;
+};
+
+static enum err write_piece(void *arg, const void *bytes, size_t len)
+{
+    struct file_job *job = arg;
+    enum err e = io_write(job->fd, bytes, len);
+
+    if (e != ERR_OK)
+        err_set(job->em, "%s", strerror(errno));
+    atomic_fetch_add(job->worker->done, len);
+    return e;
+}
+
+static enum err request_file(struct file_job *job, const char *hash,
+                             struct errmsg *em)
+{
+    struct http_reply reply;
+    struct http_request rq = {.method = "GET",
+                              .write = write_piece,
+                              .arg = job,
+                              .accept = "*/*",
+                              .stall_s = API_STALL_S,
+                              .stop = job->worker->stop};
+    struct path p;
+    enum err e;
+
+    path_start(&p, "/api/v1/blobs/");
+    path_segment(&p, hash);
+    rq.path = path_text(&p);
+    e = http_send(job->worker->cli.http, &rq, &reply, em);
+    if (e == ERR_OK)
+        e = api_problem(&reply, em);
+    http_reply_clear(&reply);
+    path_clear(&p);
+    return e;
+}
+
+static enum err receive_file(void *arg, size_t i, int fd, struct errmsg *em)
+{
+    struct file_job *job = arg;
+    struct get_job *g = job->g;
+    const char *hash = g->list.hashes[i];
+    enum err e = ERR_OK;
+
+    job->fd = fd;
+    job->em = em;
+    if (!g->list.is_held[i] && g->transfer == NULL)
+        e = fetch_part(g, &job->worker->cli, hash, em);
+    return e == ERR_OK ? request_file(job, hash, em) : e;
+}
+
+static enum err write_file(struct pool_worker *w, void *arg, size_t i,
+                           struct errmsg *em)
+{
+    struct get_job *g = arg;
+    struct file_job job = {.g = g, .worker = w};
+
+    return tree_writer_fetch(&g->writer, g->wanted[i], &job, em);
+}
+
+/* ---- free space ---- */
+
+/* Querying a long list takes at most one part in RELIST_SHARE of the time. */
+#define RELIST_SHARE 10
+
+/* Add `hash` to `seen` and return whether it was new. The node stores identical
+ * files once. If memory runs out, no hash is new, so the sum remains a lower
+ * bound. */
+static bool is_new_hash(json_t *seen, const char *hash)
+{
+    return json_object_get(seen, hash) == NULL &&
+           json_object_set_new(seen, hash, json_true()) == 0;
+}
+
+static uint64_t sub_or_zero(uint64_t a, uint64_t b)
+{
+    return a > b ? a - b : 0;
+}
+
+/* The field `unstarted` of the result is valid only before the transfer. */
+static struct space_need sum_need(const struct get_job *g)
+{
+    struct space_need need = {0};
+    json_t *seen = json_object();
+    uint64_t largest = 0;
+    bool has_duplicates = false; /* identical files of unknown size */
+
+    for (size_t i = 0; i < g->wanted_len; i++) {
+        uint64_t size = g->sizes[g->wanted[i]];
+        bool is_new = is_new_hash(seen, g->list.hashes[g->wanted[i]]);
+
+        if (size == TREE_SIZE_UNKNOWN) {
+            need.is_partial = true;
+            has_duplicates |= !is_new;
+            continue;
+        }
+        need.files += size;
+        need.copy += is_new ? size : 0;
+        largest = size > largest ? size : largest;
+    }
+    json_decref(seen);
+    /* The ticket's total is usable only if no file is left out. */
+    if (need.is_partial && g->src->bytes > 0 &&
+        g->writer.count[TREE_LEFT_OUT] == 0) {
+        uint64_t rest =
+            sub_or_zero(sub_or_zero(g->src->bytes, g->same_bytes), need.files);
+
+        need.files += rest;
+        need.unstarted = has_duplicates ? 0 : rest;
+        need.copy += need.unstarted;
+        need.is_partial = has_duplicates;
+    }
+    /* A replaced file frees its space, but only after the new file is
+     * complete. */
+    need.files = sub_or_zero(need.files, g->writer.replaced);
+    need.files = need.files > largest ? need.files : largest;
+    need.missing = sub_or_zero(need.copy, g->held_bytes);
+    /* Data copied from an older version may share its disk blocks. */
+    if (g->src->base[0] != '\0')
+        need.missing = need.unstarted = 0;
+    return need;
+}
+
+static enum err check_space(struct get_job *g, struct errmsg *em)
+{
+    json_t *seen = json_object();
+    struct space_need need;
+
+    space_open(&g->space, g->c, g->writer.config.target);
+    for (size_t i = 0; i < g->wanted_len; i++) {
+        size_t entry = g->wanted[i];
+        const char *hash = g->list.hashes[entry];
+
+        g->sizes[entry] = g->list.entries[entry].size;
+        if (g->sizes[entry] != TREE_SIZE_UNKNOWN && is_new_hash(seen, hash))
+            g->held_bytes += g->list.is_held[entry]
+                                 ? g->sizes[entry]
+                                 : fetch_held_bytes(g->c, hash);
+    }
+    json_decref(seen);
+    need = sum_need(g);
+    g->is_sized = !need.is_partial;
+    return space_check(&g->space, &need, em);
+}
+
+struct size_walk {
+    struct get_job *g;
+    size_t next;
+};
+
+static enum err keep_size(const json_t *item, void *arg)
+{
+    struct size_walk *walk = arg;
+
+    if (walk->next < walk->g->list.len)
+        walk->g->sizes[walk->next++] = api_u64(item, "size", TREE_SIZE_UNKNOWN);
+    return ERR_OK;
+}
+
+/* Uses a separate connection, because the main one may be busy. After an error,
+ * the sizes remain unknown. */
+static void query_sizes(struct get_job *g)
+{
+    uint64_t began_ms = clock_mono_ms();
+    struct size_walk walk = {.g = g};
+    struct errmsg ignored = {0};
+    struct cli own = *g->c;
+    struct path p;
+
+    if (http_new_worker(g->c->http, &own.http, &ignored) != ERR_OK)
+        return;
+    path_start(&p, "/api/v1/collections/");
+    path_segment(&p, g->src->hash);
+    (void)!pages_walk(&own, &p, keep_size, &walk, &ignored);
+    path_clear(&p);
+    http_free(own.http);
+    g->relist_ms = began_ms + RELIST_SHARE * (clock_mono_ms() - began_ms);
+}
+
+/* A follow_check_fn. The node learns the size of a file with its first bytes. */
+static enum err recheck_space(void *arg, const json_t *transfer,
+                              struct errmsg *em)
+{
+    struct get_job *g = arg;
+    struct space_need need;
+    struct transfer_view t;
+
+    if (!g->src->is_collection)
+        return space_check_transfer(&g->space, transfer, em);
+    transfer_read(transfer, &t);
+    if (!space_stopped(transfer) &&
+        (g->is_sized ||
+         (!transfer_is_over(&t) && clock_mono_ms() < g->relist_ms)))
+        return ERR_OK;
+    query_sizes(g);
+    need = sum_need(g);
+    g->is_sized = !need.is_partial;
+    need.unstarted =
+        space_stopped(transfer) ? sub_or_zero(need.copy, t.done) : 0;
+    return space_check(&g->space, &need, em);
+}
+
+/* ---- fetching ---- */
+
+/* The node keeps the download only with --tag; otherwise it is cached. */
+static const char *choose_keep(const struct get_job *g)
+{
+    if (!opts_has(g->o, "tag"))
+        return "cache";
+    return g->src->is_collection ? "collection" : NULL;
+}
+
+/* Fetch the only file of a collection, using the older version from --base. */
+static enum err fetch_by_base(struct get_job *g, const char *label,
+                              json_t **transfer, struct errmsg *em)
+{
+    struct fetch_params f = {.peers = g->src->peers,
+                             .keep = "cache",
+                             .label = label,
+                             .base = g->src->base,
+                             .has_no_tag = true};
+
+    if (g->list.files != 1) {
+        err_set(em,
+                "--base works with a single file, but the source has %zu files",
+                g->list.files);
+        return ERR_INVALID;
+    }
+    for (size_t i = 0; i < g->list.len && f.hash == NULL; i++)
+        if (g->list.entries[i].kind == MANIFEST_FILE)
+            f.hash = g->list.hashes[i];
+    return fetch_run(g->c, g->o, &f, transfer, em);
+}
+
+enum err get_only_file(struct cli *c, const struct opts *o,
+                       const struct get_source *src, json_t **transfer,
+                       struct errmsg *em)
+{
+    struct get_job g = {.c = c, .o = o, .src = src};
+    enum err e = load_list(&g, em);
+
+    if (e == ERR_OK)
+        e = fetch_by_base(&g, NULL, transfer, em);
+    clear_list(&g.list);
+    return e;
+}
+
+/* Fetch the complete source to the node if a wanted file is missing there. If
+ * some local files are identical, receive_file() fetches the others one by one
+ * instead. */
+static enum err fetch_files(struct get_job *g, const char *label,
+                            struct errmsg *em)
+{
+    bool has_base = g->src->base[0] != '\0';
+    struct fetch_params f = {.ticket = g->src->ticket,
+                             .hash = g->src->hash,
+                             .is_sequence = g->src->is_collection,
+                             .peers =
+                                 g->src->ticket == NULL ? g->src->peers : NULL,
+                             .keep = choose_keep(g),
+                             .check = recheck_space,
+                             .arg = g,
+                             .label = label};
+    size_t missing = 0;
+    json_t *of_file = NULL;
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; i < g->wanted_len; i++)
+        missing += !g->list.is_held[g->wanted[i]];
+    if (!opts_has(g->o, "tag") &&
+        (missing == 0 || g->writer.count[TREE_SAME] > 0))
+        return ERR_OK;
+    if (has_base && !g->src->is_collection)
+        f.base = g->src->base;
+    else if (has_base)
+        e = fetch_by_base(g, label, &of_file, em);
+    if (e == ERR_OK)
+        e = fetch_run(g->c, g->o, &f, &g->transfer, em);
+    if (e == ERR_OK)
+        e = recheck_space(g, g->transfer, em);
+    if (e == ERR_OK && of_file != NULL) {
+        json_decref(g->transfer);
+        g->transfer = json_incref(of_file);
+    }
+    json_decref(of_file);
+    return e;
+}
+
+static enum err find_wanted(struct get_job *g)
+{
+    g->wanted = calloc(g->list.len + 1, sizeof *g->wanted);
+    g->sizes = calloc(g->list.len + 1, sizeof *g->sizes);
+    if (g->wanted == NULL || g->sizes == NULL)
+        return ERR_NOMEM;
+    for (size_t i = 0; i < g->list.len; i++)
+        if (tree_writer_wants(&g->writer, i))
+            g->wanted[g->wanted_len++] = i;
+    return ERR_OK;
+}
+
+/* A progress bar shows only the part of its label after the last slash. */
+static void drop_slashes(const char *what, char *out)
+{
+    for (; *what != '\0'; what++)
+        if (*what != '/')
+            *out++ = *what;
+    *out = '\0';
+}
+
+static enum err write_files(struct get_job *g, const char *label,
+                            struct errmsg *em)
+{
+    struct pool_config pool = {
+        .fn = write_file, .arg = g, .label = label, .total = g->writer.wanted};
+    struct transfer_view t;
+    enum err e = fetch_files(g, label, em);
+
+    if (e != ERR_OK)
+        return e;
+    transfer_read(g->transfer, &t);
+    if (pool.total == 0)
+        pool.total = t.size;
+    pool.len = g->wanted_len;
+    return pool_run(g->c, &pool, em);
+}
+
+/* ---- the result ---- */
+
+static int first_part(const struct slice *path)
+{
+    const uint8_t *slash = memchr(path->ptr, '/', path->len);
+
+    return (int)(slash != NULL ? (size_t)(slash - path->ptr) : path->len);
+}
+
+#define TOPS 3
+
+/* A top-level file or folder. */
+struct top_entry {
+    struct slice name;
+    bool is_folder;
+    size_t files;
+};
+
+/* Find the first `cap` top-level entries and count the files in each. Returns
+ * the number found. */
+static size_t find_tops(const struct file_list *l, struct top_entry *tops,
+                        size_t cap, bool *has_more)
+{
+    size_t len = 0, at;
+
+    *has_more = false;
+    for (size_t i = 0; i < l->len; i++) {
+        const struct manifest_entry *entry = &l->entries[i];
+        struct slice name = {entry->path.ptr, (size_t)first_part(&entry->path)};
+
+        if (entry->fault != NULL)
+            continue;
+        for (at = 0; at < len; at++)
+            if (tops[at].name.len == name.len &&
+                memcmp(tops[at].name.ptr, name.ptr, name.len) == 0)
+                break;
+        if (at == cap) {
+            *has_more = true;
+            continue;
+        }
+        if (at == len)
+            tops[len++] = (struct top_entry){.name = name};
+        tops[at].is_folder |=
+            entry->kind == MANIFEST_FOLDER || name.len < entry->path.len;
+        tops[at].files += entry->kind == MANIFEST_FILE;
+    }
+    return len;
+}
+
+/* "disk.qcow2, photos/ (500 files)" */
+static void describe(const struct file_list *l, char *out, size_t cap)
+{
+    struct top_entry tops[TOPS];
+    bool has_more;
+    size_t len = 0, n = find_tops(l, tops, TOPS, &has_more);
+
+    out[0] = '\0';
+    for (size_t i = 0; i < n && len < cap; i++) {
+        const struct top_entry *t = &tops[i];
+
+        len +=
+            (size_t)snprintf(out + len, cap - len, "%s%.*s", i > 0 ? ", " : "",
+                             (int)t->name.len, (const char *)t->name.ptr);
+        if (t->is_folder && len < cap)
+            len += (size_t)snprintf(out + len, cap - len, "/ (%zu file%s)",
+                                    t->files, t->files == 1 ? "" : "s");
+    }
+    if (has_more && len < cap)
+        snprintf(out + len, cap - len, " and more");
+}
+
+static enum err print_written(const struct get_job *g, const char *what)
+{
+    const size_t *count = g->writer.count;
+    uint64_t fetched = api_u64(g->transfer, "bytes_fetched", 0);
+    struct transfer_view t;
+    char from[HUMAN_SIZE + 40] = "", size[HUMAN_SIZE];
+
+    transfer_read(g->transfer, &t);
+    if (g->c->json) {
+        json_t *v = json_pack(
+            "{s:s, s:s, s:I, s:I, s:I, s:I, s:I}", "hash", g->src->hash,
+            "state", "completed", "written", (json_int_t)count[TREE_WRITTEN],
+            "same", (json_int_t)count[TREE_SAME], "left_out",
+            (json_int_t)count[TREE_LEFT_OUT], "bytes_fetched",
+            (json_int_t)fetched, "bytes_copied", (json_int_t)t.copied);
+        enum err e = v != NULL ? cli_print_json(v) : ERR_NOMEM;
+
+        json_decref(v);
+        return e;
+    }
+    if (t.sources > 0) {
+        human_size(fetched, size);
+        snprintf(from, sizeof from, ", %s from %zu peer%s", size, t.sources,
+                 t.sources == 1 ? "" : "s");
+    }
+    if (count[TREE_WRITTEN] == 0 && count[TREE_LEFT_OUT] == 0)
+        cli_note(g->c, "%s: already up to date", what);
+    else if (count[TREE_SAME] > 0)
+        cli_note(g->c, "%s: %zu written, %zu already up to date%s", what,
+                 count[TREE_WRITTEN], count[TREE_SAME], from);
+    else if (count[TREE_LEFT_OUT] > 0)
+        cli_note(g->c, "%s: %zu written%s", what, count[TREE_WRITTEN], from);
+    else
+        cli_note(g->c, "%s written%s", what, from);
+    /* Existing scripts read this line. */
+    if (g->c->quiet || !term_is_tty(stdout))
+        term_line(stdout, g->src->hash);
+    return ERR_OK;
+}
+
+static enum err check_left_out(const struct get_job *g, struct errmsg *em)
+{
+    if (g->notes_len == 0)
+        return ERR_OK;
+    err_set(em, "%zu of %zu were not written%s", g->notes_len, g->list.len,
+            g->writer.different > 0 ? "; --force replaces files that differ"
+                                    : "");
+    return ERR_CONFLICT;
+}
+
+/* ---- writing a collection ---- */
+
+/* Returns whether every entry is `name` or lies inside the folder `name`. A
+ * symbolic link with that name does not count, because it could point to any
+ * file beside it. */
+static bool is_only_top(const struct file_list *l, const char *name)
+{
+    size_t len = strlen(name);
+
+    for (size_t i = 0; i < l->len; i++) {
+        const struct manifest_entry *entry = &l->entries[i];
+
+        if ((size_t)first_part(&entry->path) != len ||
+            memcmp(entry->path.ptr, name, len) != 0 ||
+            (entry->kind == MANIFEST_LINK && entry->path.len == len))
+            return false;
+    }
+    return true;
+}
+
+/* A non-member must not choose names in the current directory or make files
+ * writable for others. If the files need a folder of their own, its name is
+ * stored in `name`. */
+static void confine_foreign(const struct get_job *g, const char *to,
+                            char name[static MANIFEST_PART_MAX + 1],
+                            struct tree_config *config)
+{
+    config->mode_mask = umask(0);
+    umask(config->mode_mask);
+    config->keeps_times = true;
+    if (to != NULL)
+        return;
+    choose_name(g->src, name);
+    config->confines_links = is_only_top(&g->list, name);
+    if (config->confines_links)
+        return;
+    config->target = name;
+    cli_note(g->c, "%s is a folder; its files go into ./%s/.", g->src->name,
+             name);
+}
+
+/* If `to` is NULL, the target is the current directory. */
+static enum err write_list(struct get_job *g, const char *to, struct errmsg *em)
+{
+    struct tree_config config = {.target = to != NULL ? to : ".",
+                                 .entries = g->list.entries,
+                                 .len = g->list.len,
+                                 .force = opts_has(g->o, "force"),
+                                 .fetch = receive_file,
+                                 .compare = compare_file,
+                                 .note = note_path,
+                                 .arg = g};
+    char what[TOPS * (MANIFEST_PART_MAX + 40)], label[sizeof what];
+    char name[MANIFEST_PART_MAX + 1];
+    enum err e;
+
+    if (g->src->is_foreign)
+        confine_foreign(g, to, name, &config);
+    e = tree_writer_open(&g->writer, &config, em);
+    if (e != ERR_OK)
+        return e;
+    describe(&g->list, what, sizeof what);
+    drop_slashes(what, label);
+    e = find_wanted(g);
+    if (e == ERR_OK)
+        e = check_space(g, em);
+    if (e == ERR_OK)
+        e = write_files(g, label, em);
+    if (e == ERR_OK)
+        e = tree_writer_finish(&g->writer, em);
+    tree_writer_close(&g->writer);
+    print_notes(g);
+    if (e == ERR_OK)
+        e = print_written(g, what);
+    return e == ERR_OK ? check_left_out(g, em) : e;
+}
+
+bool get_is_folder(const char *path)
+{
+    struct stat st;
+
+    return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+}
+
+enum err get_files(struct cli *c, const struct opts *o,
+                   const struct get_source *src, const char *to,
+                   struct errmsg *em)
+{
+    struct get_job g = {
+        .c = c, .o = o, .src = src, .lock = PTHREAD_MUTEX_INITIALIZER};
+    enum err e;
+
+    buf_init(&g.notes, SIZE_MAX / 2);
+    e = src->is_collection ? load_list(&g, em) : make_list(&g, em);
+    if (e == ERR_OK && to != NULL && g.list.len == 1 && g.list.files == 1 &&
+        !get_is_folder(to)) {
+        struct get_file file = {.hash = g.list.hashes[0],
+                                .entry = &g.list.entries[0],
+                                .is_held = g.list.is_held[0]};
+
+        e = get_single(c, o, src, &file, to, em);
+    } else if (e == ERR_OK && to != NULL && strcmp(to, "-") == 0) {
+        err_set(em, "the source has %zu files; write them with -o FOLDER",
+                g.list.files);
+        e = ERR_INVALID;
+    } else if (e == ERR_OK) {
+        e = write_list(&g, to, em);
+    }
+    json_decref(g.transfer);
+    clear_list(&g.list);
+    buf_clear(&g.notes);
+    free(g.wanted);
+    free(g.sizes);
+    return e;
+}
