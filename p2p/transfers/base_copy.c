@@ -540,6 +540,7 @@ static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
 
     stream_consume(s, len);
     timer_start(bc->timer, module_of(bc)->cfg.stall_timeout_ms);
+    tally_wire(module_of(bc), bc->cfg.sources, len);
     if (len > 0 && buf_add(&bc->answer, bytes, len) != ERR_OK) {
         leave_source(bc, "its response is too long");
         return;

@@ -35,7 +35,6 @@
 #include "base/rng.h"
 #include "blobs/blobs_limits.h"
 #include "blobs/getter.h"
-#include "blobs/traffic.h"
 #include "crypto/tree.h"
 #include "quic/conn.h"
 #include "store/blob.h"
@@ -124,6 +123,7 @@ static uint64_t unit_of(const struct fetch_request *rq, size_t part)
 static void note_activity(struct fetch_request *rq)
 {
     rq->told_ms = loop_now_ms(fetch_loop(rq->fetch));
+    tally_wire(rq->fetch->cfg.transfers, rq->fetch->cfg.sources, len);
     source_mark(rq->fetch->cfg.sources->at[rq->source],
                 loop_now_ms(fetch_loop(rq->fetch)));
     fetch_feed(rq->fetch,
@@ -182,14 +182,11 @@ static void count_wasted(struct fetch *f, size_t source, uint64_t bytes)
 static void take_receipt(struct fetch *f, struct fetch_request *rq,
                          const struct receipt *r)
 {
-    struct transfer_source *info = &f->cfg.sources->at[rq->source]->info;
-    struct blobs_stats *st = &f->cfg.transfers->stats;
     uint64_t fresh = fresh_bytes(f, r);
+    struct tally_content content = {.bytes = r->bytes, .fresh = fresh};
 
     rq->verified += r->bytes;
-    info->bytes += fresh;
-    st->bytes_rx += fresh;
-    traffic_add(f->cfg.transfers->traffic, &info->peer, fresh, 0);
+    tally_content(f->cfg.transfers, f->cfg.sources, rq->source, &content);
     count_wasted(f, rq->source, r->bytes - fresh);
     f->receipt_of = rq->id;
     f->cfg.ops->receipt(f, &rq->order, r, fresh, f->cfg.arg);

@@ -10,6 +10,7 @@
 #include "base/err.h"
 #include "crypto/node_addr.h"
 #include "quic/endpoint.h"
+#include "transfers/tally.h"
 #include "transfers/transfer.h"
 
 #define SOURCE_RATE_SAMPLES 6 /* one second between first and last */
@@ -46,6 +47,7 @@ struct sources {
     struct node_id *spared; /* owned; see struct transfer_request */
     size_t spared_len;
     uint64_t spare_ms;
+    struct tally tally; /* of all sources and attempts */
 };
 
 /* Append one. ERR_LIMIT: the list is full; ERR_NOMEM */

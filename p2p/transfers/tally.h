@@ -12,7 +12,7 @@ struct transfers;
 
 /* The totals of one transfer, in bytes. */
 struct tally {
-    uint64_t wire;        /* see struct transfer_info, as for the next two */
+    uint64_t wire; /* see struct transfer_info, as for the next two */
     uint64_t zeros;
     uint64_t compression;
     uint64_t supplied; /* taken from the base during a request; the fetch counts

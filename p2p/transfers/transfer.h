@@ -154,6 +154,9 @@ struct transfer_info {
     uint64_t bytes_done;    /* held: never falls */
     uint64_t bytes_fetched; /* of these, brought by this transfer */
     uint64_t bytes_copied;  /* of these, copied from the base */
+    uint64_t bytes_wire;    /* of all responses, as they were received */
+    uint64_t saved_zeros;   /* of bytes_fetched, zeros that were not sent */
+    uint64_t saved_compression; /* of bytes_fetched, removed by compression */
     bool has_base;
     struct hash base;
     uint64_t rate_bps; /* bytes per second, mean of the last second */

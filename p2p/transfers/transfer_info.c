@@ -82,6 +82,8 @@ static uint64_t rate(const struct transfer *t)
 
 void transfer_describe(struct transfer *t, struct transfer_info *out)
 {
+    const struct tally *tally = &t->sources.tally;
+
     transfer_refresh(t);
     *out = (struct transfer_info){
         .id = t->id,
@@ -91,8 +93,11 @@ void transfer_describe(struct transfer *t, struct transfer_info *out)
         .size_known = t->size_known,
         .size = t->size,
         .bytes_done = t->shown,
-        .bytes_fetched = transfer_fetched(t),
-        .bytes_copied = transfer_copied(t),
+        .bytes_fetched = transfer_fetched(t) - tally->supplied,
+        .bytes_copied = transfer_copied(t) + tally->supplied,
+        .bytes_wire = tally->wire,
+        .saved_zeros = tally->zeros,
+        .saved_compression = tally->compression,
         .has_base = t->has_base,
         .base = t->base,
         .rate_bps = rate(t),
