@@ -123,7 +123,6 @@ static uint64_t unit_of(const struct fetch_request *rq, size_t part)
 static void note_activity(struct fetch_request *rq)
 {
     rq->told_ms = loop_now_ms(fetch_loop(rq->fetch));
-    tally_wire(rq->fetch->cfg.transfers, rq->fetch->cfg.sources, len);
     source_mark(rq->fetch->cfg.sources->at[rq->source],
                 loop_now_ms(fetch_loop(rq->fetch)));
     fetch_feed(rq->fetch,
@@ -136,6 +135,7 @@ static void on_bytes(struct getter *g, size_t len, void *arg)
     struct fetch_request *rq = arg;
     uint64_t now_ms = loop_now_ms(fetch_loop(rq->fetch));
 
+    tally_wire(rq->fetch->cfg.transfers, rq->fetch->cfg.sources, len);
     source_mark(rq->fetch->cfg.sources->at[rq->source], now_ms);
     if (now_ms - rq->told_ms >= ALIVE_EVERY_MS)
         note_activity(rq);

@@ -47,7 +47,7 @@ struct sources {
     struct node_id *spared; /* owned; see struct transfer_request */
     size_t spared_len;
     uint64_t spare_ms;
-    struct tally tally; /* of all sources and attempts */
+    struct transfer_tally tally; /* of all sources and attempts */
 };
 
 /* Append one. ERR_LIMIT: the list is full; ERR_NOMEM */

@@ -11,7 +11,7 @@ struct sources;
 struct transfers;
 
 /* The totals of one transfer, in bytes. */
-struct tally {
+struct transfer_tally {
     uint64_t wire; /* see struct transfer_info, as for the next two */
     uint64_t zeros;
     uint64_t compression;

@@ -82,7 +82,7 @@ static uint64_t rate(const struct transfer *t)
 
 void transfer_describe(struct transfer *t, struct transfer_info *out)
 {
-    const struct tally *tally = &t->sources.tally;
+    const struct transfer_tally *tally = &t->sources.tally;
 
     transfer_refresh(t);
     *out = (struct transfer_info){
