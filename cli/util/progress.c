@@ -26,22 +26,24 @@ void progress_start(struct progress *p, bool enabled, const char *label,
     p->total = total;
     p->sample_ms = now_ms;
     p->sample_done = done;
+    p->left = PROGRESS_UNKNOWN;
     p->rate = -1;
 }
 
 static void sample(struct progress *p, uint64_t now_ms)
 {
     uint64_t dt = now_ms - p->sample_ms;
-    uint64_t moved = p->done - p->sample_done;
+    uint64_t done = p->done > p->skipped ? p->done - p->skipped : 0;
+    uint64_t moved = done - p->sample_done;
     double now_rate, weight;
 
-    if (dt < SAMPLE_EVERY_MS || p->done < p->sample_done)
+    if (dt < SAMPLE_EVERY_MS || done < p->sample_done)
         return;
     now_rate = (double)moved * 1000 / (double)dt;
     weight = dt >= SMOOTH_MS ? 1 : (double)dt / SMOOTH_MS;
     p->rate = p->rate < 0 ? now_rate : p->rate + (now_rate - p->rate) * weight;
     p->sample_ms = now_ms;
-    p->sample_done = p->done;
+    p->sample_done = done;
 }
 
 /* "1.20 GiB of 2.80 GiB  310 MiB/s  0:05", parts left out while unknown. */
@@ -50,6 +52,7 @@ static void render_numbers(const struct progress *p, char *out, size_t cap)
     char done[HUMAN_SIZE], total[HUMAN_SIZE] = "", rate[HUMAN_SIZE] = "";
     char eta[HUMAN_SIZE] = "";
     bool sized = p->total != PROGRESS_UNKNOWN;
+    uint64_t left = p->left != PROGRESS_UNKNOWN ? p->left : p->total - p->done;
 
     human_size(p->done, done);
     if (sized)
@@ -57,7 +60,7 @@ static void render_numbers(const struct progress *p, char *out, size_t cap)
     if (p->rate >= 0)
         human_rate((uint64_t)p->rate, rate);
     if (sized && p->rate >= 1 && p->done < p->total)
-        human_duration((uint64_t)((double)(p->total - p->done) / p->rate), eta);
+        human_duration((uint64_t)((double)left / p->rate), eta);
     snprintf(out, cap, "%s%s%s%s%s%s%s", done, sized ? " of " : "", total,
              *rate ? "  " : "", rate, *eta ? "  " : "", eta);
 }
@@ -134,6 +137,11 @@ void progress_update(struct progress *p, uint64_t done, uint64_t total,
     sample(p, now_ms);
     if (!p->drawn || now_ms - p->drawn_ms >= DRAW_EVERY_MS)
         draw(p, now_ms);
+}
+
+void progress_skip(struct progress *p, uint64_t bytes)
+{
+    p->skipped += bytes;
 }
 
 void progress_end(struct progress *p)

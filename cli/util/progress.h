@@ -26,6 +26,9 @@ struct progress {
     uint64_t drawn_ms;          /* time of the last drawing */
     uint64_t sample_ms;         /* `rate` is known up to here */
     uint64_t sample_done;
+    uint64_t skipped; /* bytes, see progress_skip() */
+    uint64_t
+        left;    /* bytes that will take time; PROGRESS_UNKNOWN: all the rest */
     double rate; /* bytes a second, smoothed; below 0: not known yet */
 };
 
@@ -35,6 +38,9 @@ void progress_start(struct progress *p, bool enabled, const char *label,
                     uint64_t done, uint64_t total, uint64_t now_ms);
 void progress_update(struct progress *p, uint64_t done, uint64_t total,
                      uint64_t now_ms);
+/* The next update includes `bytes` that took no time, such as a hole. They
+ * advance the bar, but do not count towards the rate. */
+void progress_skip(struct progress *p, uint64_t bytes);
 void progress_end(struct progress *p);
 
 /* The line for a terminal of `width` columns, at most `width` long. */
