@@ -11,6 +11,7 @@
 #include "blobs/receiver.h"
 #include "crypto/tree.h"
 #include "store/blob.h"
+#include "store/store.h"
 
 /* Bytes per feed of the decoder: enough to fill its batches, few enough to be
  * in the cache still when they are written. */
@@ -29,6 +30,7 @@ void receiver_clear(struct receiver *r)
     receiver_forget(r);
     free(r->receipts);
     free(r->small);
+    free(r->medium);
     free(r->decoder);
     free(r->gather);
     *r = (struct receiver){.state = RECEIVER_DONE};
@@ -285,7 +287,7 @@ static enum err sink_parent(void *arg, uint64_t index,
 {
     struct receiver *r = arg;
 
-    return gather_parent(r->gather, index, pair);
+    return r->medium != NULL ? ERR_OK : gather_parent(r->gather, index, pair);
 }
 
 /* All of these chunks lie at or beyond the end of `size` bytes. */
@@ -315,7 +317,10 @@ static enum err sink_data(void *arg, uint64_t offset, const uint8_t *bytes,
     if (offset % TREE_GROUP != 0 ||
         (len != TREE_GROUP && offset + len != r->size))
         return ERR_PROTO;
-    return gather_data(r->gather, offset, bytes, len);
+    if (r->medium == NULL)
+        return gather_data(r->gather, offset, bytes, len);
+    memcpy(r->medium + offset, bytes, len);
+    return ERR_OK;
 }
 
 static enum err sink_wrong(void *arg, const struct bao_item *item)
@@ -350,10 +355,31 @@ static size_t decode_bytes(struct receiver *r, const uint8_t *bytes, size_t len)
     return taken;
 }
 
+/* Hand the bytes of a medium part to a receipt, unless a piece was wrong. */
+static void end_medium(struct receiver *r)
+{
+    struct receipt rc = {.kind = RECEIPT_SMALL,
+                         .part = r->at,
+                         .bytes = r->size,
+                         .data = r->medium,
+                         .owned = r->medium,
+                         .size = r->size};
+
+    r->medium = NULL;
+    if (r->is_spoilt) {
+        free(rc.owned);
+    } else if (add_receipt(r, &rc) != ERR_OK) {
+        free(rc.owned);
+        set_fault(r, ERR_NOMEM, true);
+    }
+}
+
 static size_t feed_large(struct receiver *r, const uint8_t *bytes, size_t len)
 {
     size_t taken = decode_bytes(r, bytes, len < FEED ? len : FEED);
 
+    if (r->state == RECEIVER_LARGE && r->decoder->is_done && r->medium != NULL)
+        end_medium(r);
     if (r->state == RECEIVER_LARGE && r->decoder->is_done)
         end_part(r, r->decoder->size_proven);
     return taken;
@@ -378,7 +404,8 @@ static void begin_large(struct receiver *r)
         set_fault(r, e, true);
         return;
     }
-    e = r->is_beyond ? ERR_OK : blob_set_size(p->blob, r->size);
+    if (!r->is_beyond && r->medium == NULL)
+        e = blob_set_size(p->blob, r->size);
     if (e != ERR_OK) {
         set_fault(r, e, e != ERR_CONFLICT && e != ERR_TOO_LARGE);
         return;
@@ -387,6 +414,15 @@ static void begin_large(struct receiver *r)
     bao_decoder_init(r->decoder, &p->hash, p->chunks, r->max_size);
     r->state = RECEIVER_LARGE;
     (void)feed_large(r, r->head, sizeof r->head);
+}
+
+static void begin_medium(struct receiver *r)
+{
+    r->medium = malloc((size_t)r->size);
+    if (r->medium != NULL)
+        begin_large(r);
+    else
+        set_fault(r, ERR_NOMEM, true);
 }
 
 void receiver_resume(struct receiver *r)
@@ -408,10 +444,12 @@ static void on_size(struct receiver *r)
         set_fault(r, ERR_TOO_LARGE, false);
     else if (r->is_beyond || r->parts[r->at].blob != NULL)
         begin_large(r);
-    else if (r->size > TREE_GROUP)
-        r->state = RECEIVER_NEEDS_BLOB;
-    else
+    else if (r->size <= TREE_GROUP)
         r->state = RECEIVER_SMALL;
+    else if (r->parts[r->at].is_batched && r->size <= STORE_BATCH_BLOB_MAX)
+        begin_medium(r);
+    else
+        r->state = RECEIVER_NEEDS_BLOB;
     /* Nothing of a blob follows: it is checked at once. */
     if (r->state == RECEIVER_SMALL && r->size == 0)
         check_small(r, r->head, NULL);

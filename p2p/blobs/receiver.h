@@ -3,7 +3,8 @@
  *
  * An answer is a series of parts, one per requested blob, each a size of 8
  * bytes and a verified stream. A part of at most one group is hashed as a whole
- * and returned with its receipt; a larger one is written through its blob.
+ * and returned with its receipt; a larger one is written through its blob. A medium
+ * part (see `is_batched`) is decoded like a large one and returned like a small one.
  *
  * Wrong pieces are left out, and right ones after them are kept: a wrong hash
  * hides only what is below it. `lies` counts them, `fault` is the first.
@@ -39,6 +40,9 @@ struct blob_part {
                                     the last is among them, or at least its
                                     last chunk is wanted; borrowed */
     struct blob *blob;           /* NULL: none, or not yet */
+    /* All chunks are requested, and the owner stores the part in a batch if it has no
+     * blob and at most STORE_BATCH_BLOB_MAX bytes. */
+    bool is_batched;
 };
 
 enum receipt_kind {
@@ -89,6 +93,7 @@ struct receiver {
     uint8_t head[8];
     uint8_t *small; /* bytes of a small part in pieces; or NULL */
     size_t small_len;
+    uint8_t *medium;             /* verified bytes of a medium part; or NULL */
     struct bao_decoder *decoder; /* made when first needed */
     struct gather *gather;
     size_t lies;     /* pieces that were wrong */

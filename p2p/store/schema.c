@@ -205,8 +205,27 @@ static const char version_6[] =
     "CREATE INDEX blobs_cached_by_uses ON blobs (uses, used_ms)"
     " WHERE owner = 3;";
 
+/* Pack files (pack/pack.h): a negative blobs.content is a location in a pack. The files of
+ * a complete blob may have holes, which older programs would take for damage. */
+static const char version_7[] =
+    "CREATE TABLE packs ("
+    " id INTEGER PRIMARY KEY,"
+    " bytes INTEGER NOT NULL," /* of all records in the file */
+    " live INTEGER NOT NULL"   /* of the records that rows refer to */
+    ") STRICT;"
+    "CREATE INDEX packs_by_use ON packs (live * 100 / bytes)"
+    " WHERE live < bytes;"
+    "CREATE INDEX blobs_packed ON blobs (content) WHERE content < 0;"
+    /* The backup of 6f22737 ignores the layout and would omit the packs. It is the only
+     * program that changes this row with UPDATE. */
+    "CREATE TRIGGER refuse_old_backup BEFORE UPDATE ON meta"
+    " WHEN new.name = 'clean' AND EXISTS (SELECT 1 FROM packs) BEGIN"
+    " SELECT RAISE(ABORT, 'this version of firn cannot back up pack files;"
+    " use the version of the node'); END;";
+
 static const char *const versions[] = {version_1, version_2, version_3,
-                                       version_4, version_5, version_6};
+                                       version_4, version_5, version_6,
+                                       version_7};
 
 #define VERSION ((int)(sizeof versions / sizeof versions[0]))
 

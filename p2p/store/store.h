@@ -182,6 +182,32 @@ void store_add_finish(struct store_add *a, const struct hash *expected,
 /* [any] Remove the add and its files. May be NULL. */
 void store_add_abort(struct store_add *a);
 
+/* ---- batches ------------------------------------------------------------*/
+
+#define STORE_BATCH_BLOB_MAX ((size_t)256 << 10) /* bytes of one blob */
+/* A batch of about this size makes the cost of its flushes negligible. */
+#define STORE_BATCH_BYTES ((size_t)4 << 20)
+#define STORE_BATCH_BLOBS 1024
+
+struct store_batch_item {
+    struct hash hash; /* of `bytes`; the caller has computed or verified it */
+    const void *bytes;
+    size_t len;   /* at most STORE_BATCH_BLOB_MAX */
+    bool created; /* result; false: the same content was held already */
+};
+
+/* [loop] Add complete blobs from memory. They share one commit, and those above
+ * STORE_INLINE_MAX share one pack file. A hash may occur several times. `items` and their
+ * bytes are borrowed until `done` runs. After an error, some blobs may be stored.
+ *   ERR_NO_SPACE, ERR_TOO_LARGE, ERR_IO, ERR_NOMEM, ERR_CLOSED */
+void store_add_batch(struct store *s, struct store_batch_item *items,
+                     size_t len, enum store_keep keep, store_done_fn *done,
+                     void *arg);
+
+/* [loop] The same for blobs from peers, which are kept like those of store_want(). */
+void store_put_batch(struct store *s, struct store_batch_item *items,
+                     size_t len, store_done_fn *done, void *arg);
+
 /* ---- listing, deleting, verifying ---------------------------------------*/
 
 enum store_state { STORE_ANY, STORE_COMPLETE, STORE_PARTIAL };

@@ -214,11 +214,11 @@ test('the first start converts data of d74d092, which that version then refuses'
     await (await Firnd.start(t, { dir, cluster: '', program: oldest.firnd })).stop();
     assert.equal(layout(), 4);
     await (await Firnd.start(t, { dir, cluster: '' })).stop();
-    assert.equal(layout(), 6);
+    assert.equal(layout(), 7);
 
     const { code, text } = await startInVain(dir, oldest.firnd);
     assert.notEqual(code, 0);
-    assert.match(text, /layout 6/);
+    assert.match(text, /layout 7/);
     const node = await Firnd.start(t, { dir, cluster: '' });
     await blobsAreThere(node, contents('d74d092').blobs);
     await node.stop();

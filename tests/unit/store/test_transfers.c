@@ -281,7 +281,7 @@ TEST(transfers, a_store_of_layout_2_is_brought_up_with_all_that_is_in_it)
     check_same(&l, 0, 1, false);
     fixture_close(&f);
     db = open_sql(dir);
-    CHECK_EQ_U64(count(db, "PRAGMA user_version"), 6);
+    CHECK_EQ_U64(count(db, "PRAGMA user_version"), 7);
     CHECK_EQ_U64(count(db, "SELECT count(*) FROM peers JOIN peer_addrs "
                            "USING (id) WHERE name = 'cellar'"),
                  1);
@@ -305,6 +305,9 @@ TEST(transfers, a_row_from_before_there_were_bases_has_none)
                        "ALTER TABLE transfers DROP COLUMN copied;"
                        "DROP INDEX blobs_cached_by_uses;"
                        "ALTER TABLE blobs DROP COLUMN uses;"
+                       "DROP TRIGGER refuse_old_backup;"
+                       "DROP INDEX blobs_packed;"
+                       "DROP TABLE packs;"
                        "PRAGMA user_version = 5",
                        NULL, NULL, NULL) == SQLITE_OK);
     sqlite3_close(db);
