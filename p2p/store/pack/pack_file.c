@@ -1,0 +1,317 @@
+#include "store/pack/pack_file.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include "base/io.h"
+#include "base/rng.h"
+#include "crypto/tree.h"
+#include "store/pack/record.h"
+#include "store/store_int.h"
+
+/* Ids are random, so that a name is not used again after the database was lost or
+ * restored. With an offset they fill the 63 bits of a location. */
+#define ID_LIMIT (UINT64_C(1) << 39)
+#define SECTOR 4096
+
+/* ---- names and locations --------------------------------------------------*/
+
+static const char *const suffix[] = {
+    [PACK_RECORDS] = ".pack", [PACK_MARKER] = ".new"};
+
+int64_t pack_location(uint64_t id, size_t offset)
+{
+    assert(offset < PACK_MAX_BYTES);
+    return -(int64_t)(id % ID_LIMIT * PACK_MAX_BYTES + offset);
+}
+
+uint64_t pack_id_of(int64_t location)
+{
+    return -(uint64_t)location / PACK_MAX_BYTES;
+}
+
+static size_t offset_of(int64_t location)
+{
+    return -(uint64_t)location % PACK_MAX_BYTES;
+}
+
+void pack_name(uint64_t id, enum pack_file_kind kind,
+               char out[static PACK_NAME_SIZE])
+{
+    snprintf(out, PACK_NAME_SIZE, PACK_DIR "/%010" PRIx64 "%s", id % ID_LIMIT,
+             suffix[kind]);
+}
+
+bool pack_name_parse(const char *base, uint64_t *id, enum pack_file_kind *kind)
+{
+    char name[PACK_NAME_SIZE], *end;
+
+    *id = strtoull(base, &end, 16);
+    *kind = strcmp(end, suffix[PACK_MARKER]) == 0 ? PACK_MARKER : PACK_RECORDS;
+    pack_name(*id, *kind, name);
+    return *id > 0 && strcmp(name + sizeof PACK_DIR, base) == 0;
+}
+
+static enum err open_pack(struct store *s, uint64_t id,
+                          enum pack_file_kind kind, int flags, int *fd)
+{
+    char name[PACK_NAME_SIZE];
+
+    pack_name(id, kind, name);
+    *fd = openat(s->files.blobs, name, flags | O_CLOEXEC | O_NOFOLLOW, 0600);
+    return *fd >= 0 ? ERR_OK : err_from_errno(errno);
+}
+
+enum err pack_unlink(struct store *s, uint64_t id, enum pack_file_kind kind)
+{
+    char name[PACK_NAME_SIZE];
+
+    pack_name(id, kind, name);
+    return unlinkat(s->files.blobs, name, 0) == 0 || errno == ENOENT
+               ? ERR_OK
+               : err_from_errno(errno);
+}
+
+enum err pack_flush_dir(struct store *s)
+{
+    int fd =
+        openat(s->files.blobs, PACK_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    enum err e;
+
+    if (fd < 0)
+        return errno == ENOENT ? ERR_OK : err_from_errno(errno);
+    e = store_flush_dir_fd(s, fd);
+    close(fd);
+    return e;
+}
+
+/* ---- writing --------------------------------------------------------------*/
+
+/* The directory is created on demand, because a start must succeed on a full disk. */
+static enum err make_pack_dir(struct store *s)
+{
+    enum err e = ERR_OK;
+
+    if (mkdirat(s->files.blobs, PACK_DIR, 0700) == 0)
+        atomic_store(&s->is_pack_dir_flushed, false);
+    else if (errno != EEXIST)
+        return err_from_errno(errno);
+    if (!atomic_load(&s->is_pack_dir_flushed))
+        e = store_flush_dir_fd(s, s->files.blobs);
+    if (e == ERR_OK)
+        atomic_store(&s->is_pack_dir_flushed, true);
+    return e;
+}
+
+/* ERR_EXISTS: the id is in use. */
+static enum err create_pack(struct store *s, struct pack_writer *w, uint64_t id)
+{
+    const int flags = O_WRONLY | O_CREAT | O_EXCL;
+    int marker;
+    enum err e = open_pack(s, id, PACK_MARKER, flags, &marker);
+
+    if (e != ERR_OK)
+        return e;
+    close(marker);
+    e = open_pack(s, id, PACK_RECORDS, flags, &w->fd);
+    if (e != ERR_OK) {
+        (void)!pack_unlink(s, id, PACK_MARKER);
+        return e;
+    }
+    w->id = id;
+    w->is_open = true;
+    return ERR_OK;
+}
+
+static enum err begin_pack(struct store *s, struct pack_writer *w)
+{
+    enum err e = store_may_write(s);
+
+    if (e == ERR_OK)
+        e = make_pack_dir(s);
+    if (e != ERR_OK)
+        return e;
+    do
+        e = create_pack(s, w, 1 + rng_below(ID_LIMIT - 1));
+    while (e == ERR_EXISTS);
+    return e;
+}
+
+static enum err write_record(const struct pack_writer *w, const struct hash *h,
+                             const void *bytes, size_t size)
+{
+    uint8_t header[PACK_HEADER];
+    const struct iovec iov[] = {{header, sizeof header},
+                                {(void *)(uintptr_t)bytes, size}};
+    ssize_t n;
+    enum err e;
+
+    pack_header_write(header, h, size);
+    n = pwritev(w->fd, iov, 2, (off_t)w->bytes);
+    if (n == (ssize_t)(sizeof header + size))
+        return ERR_OK;
+    if (n < 0 && errno != EINTR)
+        return err_from_errno(errno);
+    e = io_write_at(w->fd, header, sizeof header, w->bytes);
+    return e == ERR_OK
+               ? io_write_at(w->fd, bytes, size, w->bytes + sizeof header)
+               : e;
+}
+
+enum err pack_append(struct store *s, struct pack_writer *w,
+                     const struct hash *h, const void *bytes, size_t size,
+                     int64_t *location)
+{
+    enum err e = w->id == 0 ? begin_pack(s, w) : ERR_OK;
+
+    assert(w->bytes + PACK_HEADER + size <= PACK_MAX_BYTES);
+    if (e == ERR_OK)
+        e = write_record(w, h, bytes, size);
+    store_note_write(s, e, false);
+    if (e != ERR_OK)
+        return e;
+    *location = pack_location(w->id, w->bytes);
+    w->bytes += PACK_HEADER + size;
+    return ERR_OK;
+}
+
+enum err pack_seal(struct store *s, struct pack_writer *w)
+{
+    enum err e;
+
+    if (w->id == 0)
+        return ERR_OK;
+    e = store_flush(s, w->fd);
+    return e == ERR_OK ? pack_flush_dir(s) : e;
+}
+
+/* After a failed flush the commit may be on the disk nevertheless. Both files then stay,
+ * and the next start decides; so it does if a file cannot be removed. */
+void pack_settle(struct store *s, struct pack_writer *w, bool is_committed)
+{
+    if (w->is_open)
+        close(w->fd);
+    if (w->id != 0 &&
+        (is_committed || (store_may_write(s) == ERR_OK &&
+                          pack_unlink(s, w->id, PACK_RECORDS) == ERR_OK)))
+        (void)!pack_unlink(s, w->id, PACK_MARKER);
+    *w = (struct pack_writer){0};
+}
+
+/* ---- reading --------------------------------------------------------------*/
+
+/* Returns the number of bytes before the end of the file or the first error. */
+static size_t read_bytes(int fd, uint8_t *out, size_t len, size_t offset)
+{
+    size_t done = 0;
+
+    while (done < len) {
+        ssize_t n = pread(fd, out + done, len - done, (off_t)(offset + done));
+
+        if (n > 0)
+            done += (size_t)n;
+        else if (n == 0 || errno != EINTR)
+            break;
+    }
+    return done;
+}
+
+static enum err read_file(int fd, uint8_t **out, size_t *len)
+{
+    struct stat st;
+
+    if (fstat(fd, &st) != 0)
+        return err_from_errno(errno);
+    *len = (uint64_t)st.st_size < PACK_MAX_BYTES ? (size_t)st.st_size
+                                                 : PACK_MAX_BYTES;
+    *out = calloc(1, *len + 1);
+    if (*out == NULL)
+        return ERR_NOMEM;
+    for (size_t at = 0; at < *len; at += SECTOR - at % SECTOR)
+        at += read_bytes(fd, *out + at, *len - at, at);
+    return ERR_OK;
+}
+
+enum err pack_read_all(struct store *s, uint64_t id, uint8_t **out, size_t *len)
+{
+    int fd;
+    enum err e = open_pack(s, id, PACK_RECORDS, O_RDONLY, &fd);
+
+    if (e != ERR_OK)
+        return e;
+    e = store_flush(s, fd);
+    if (e == ERR_OK)
+        e = read_file(fd, out, len);
+    close(fd);
+    return e;
+}
+
+/* Hash the content, and write its tree after it. */
+static bool build_tree(uint8_t *bytes, size_t size, const struct hash *h)
+{
+    struct hash values[STORE_BATCH_BLOB_MAX / TREE_GROUP], root;
+    size_t last = (size_t)tree_groups(size) - 1;
+
+    tree_group_cvs(bytes, last, 0, values);
+    tree_subtree(bytes + last * TREE_GROUP, size - last * TREE_GROUP,
+                 last * TREE_GROUP_CHUNKS, false, &values[last]);
+    return tree_build_outboard(values, last + 1, tree_sink_memory, bytes + size,
+                               &root) == ERR_OK &&
+           hash_equal(&root, h);
+}
+
+enum err pack_load(struct store *s, int64_t location, const struct hash *h,
+                   uint64_t size, uint8_t **out)
+{
+    uint8_t *bytes;
+    enum err e;
+    int fd;
+
+    if (size <= STORE_INLINE_MAX || size > STORE_BATCH_BLOB_MAX)
+        return ERR_CORRUPT;
+    e = open_pack(s, pack_id_of(location), PACK_RECORDS, O_RDONLY, &fd);
+    if (e != ERR_OK)
+        return db_named(e);
+    bytes = malloc(size + tree_outboard_size(size));
+    if (bytes == NULL)
+        e = ERR_NOMEM;
+    else if (read_bytes(fd, bytes, size, offset_of(location) + PACK_HEADER) <
+                 size ||
+             !build_tree(bytes, size, h))
+        e = ERR_CORRUPT;
+    close(fd);
+    if (e == ERR_OK)
+        *out = bytes;
+    else
+        free(bytes);
+    return e;
+}
+
+enum err pack_check(struct store *s, int64_t location, const struct hash *h,
+                    uint64_t size)
+{
+    uint8_t *bytes = NULL;
+    enum err e = pack_load(s, location, h, size, &bytes);
+
+    free(bytes);
+    return e;
+}
+
+void pack_evict(struct store *s, int64_t location)
+{
+    int fd;
+
+    if (open_pack(s, pack_id_of(location), PACK_RECORDS, O_RDONLY, &fd) !=
+        ERR_OK)
+        return;
+    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+    close(fd);
+}

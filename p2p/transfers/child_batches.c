@@ -1,0 +1,151 @@
+#include "transfers/child_batches.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/loop.h"
+#include "store/store.h"
+#include "transfers/blob_fetch.h"
+
+/* On a slow link this decides the size of packs, and what a crash costs. */
+#define BATCH_DELAY_MS 200
+#define BATCHES_MAX 4 /* in the store at once, beyond which no more is read */
+
+struct child_batch {
+    struct child_batches *owner;
+    size_t len, used;
+    struct store_batch_item items[STORE_BATCH_BLOBS];
+    uint8_t bytes[STORE_BATCH_BYTES];
+};
+
+struct child_batches {
+    struct store *store;
+    const struct puts_ops *ops;
+    void *arg;
+    struct timer *timer;
+    struct child_batch *open;  /* being filled; or NULL */
+    struct child_batch *spare; /* kept, since new pages are slow; or NULL */
+    size_t storing;            /* batches in the store */
+    bool has_failed;
+    bool is_dead; /* freed, but batches are still in the store */
+};
+
+static void report_failure(struct child_batches *cb, enum err e)
+{
+    if (cb->has_failed)
+        return;
+    cb->has_failed = true;
+    cb->ops->failed(e, cb->arg);
+}
+
+static void batch_stored(enum err e, void *arg)
+{
+    struct child_batch *batch = arg;
+    struct child_batches *cb = batch->owner;
+
+    cb->storing--;
+    if (cb->is_dead) {
+        free(batch);
+        if (cb->storing == 0)
+            free(cb);
+        return;
+    }
+    free(cb->spare);
+    cb->spare = batch;
+    if (cb->storing == BATCHES_MAX - 1)
+        cb->ops->full(false, cb->arg);
+    if (e != ERR_OK)
+        report_failure(cb, e);
+    else if (cb->storing == 0 && cb->open == NULL)
+        cb->ops->empty(cb->arg);
+}
+
+static void store_open_batch(struct child_batches *cb)
+{
+    struct child_batch *batch = cb->open;
+
+    if (batch == NULL)
+        return;
+    cb->open = NULL;
+    timer_stop(cb->timer);
+    if (++cb->storing == BATCHES_MAX && !cb->is_dead)
+        cb->ops->full(true, cb->arg);
+    store_put_batch(cb->store, batch->items, batch->len, batch_stored, batch);
+}
+
+static void on_timer(struct timer *t, void *arg)
+{
+    store_open_batch(arg);
+}
+
+static enum err open_batch(struct child_batches *cb)
+{
+    cb->open = cb->spare != NULL ? cb->spare : malloc(sizeof *cb->open);
+    cb->spare = NULL;
+    if (cb->open == NULL)
+        return ERR_NOMEM;
+    cb->open->owner = cb;
+    cb->open->len = cb->open->used = 0;
+    timer_start(cb->timer, BATCH_DELAY_MS);
+    return ERR_OK;
+}
+
+void child_batches_add(struct child_batches *cb, const struct hash *h,
+                       const void *bytes, size_t len)
+{
+    struct child_batch *batch = cb->open;
+
+    if (batch != NULL && (batch->len == STORE_BATCH_BLOBS ||
+                          len > sizeof batch->bytes - batch->used))
+        store_open_batch(cb);
+    if (cb->open == NULL && open_batch(cb) != ERR_OK) {
+        report_failure(cb, ERR_NOMEM);
+        return;
+    }
+    batch = cb->open;
+    batch->items[batch->len++] = (struct store_batch_item){
+        .hash = *h, .bytes = batch->bytes + batch->used, .len = len};
+    memcpy(batch->bytes + batch->used, bytes, len);
+    batch->used += len;
+}
+
+bool child_batches_flush(struct child_batches *cb)
+{
+    bool is_empty = cb->open == NULL && cb->storing == 0;
+
+    store_open_batch(cb);
+    return is_empty;
+}
+
+enum err child_batches_new(struct loop *loop, struct store *store,
+                           const struct puts_ops *ops, void *arg,
+                           struct child_batches **out)
+{
+    struct child_batches *cb = calloc(1, sizeof *cb);
+    enum err e;
+
+    if (cb == NULL)
+        return ERR_NOMEM;
+    cb->store = store;
+    cb->ops = ops;
+    cb->arg = arg;
+    e = timer_new(loop, on_timer, cb, &cb->timer);
+    if (e == ERR_OK)
+        *out = cb;
+    else
+        free(cb);
+    return e;
+}
+
+void child_batches_free(struct child_batches *cb)
+{
+    if (cb == NULL)
+        return;
+    cb->is_dead = true;
+    cb->storing++; /* the store may answer from within the call */
+    store_open_batch(cb);
+    timer_free(cb->timer);
+    free(cb->spare);
+    if (--cb->storing == 0)
+        free(cb);
+}
