@@ -1,26 +1,20 @@
 /* One descent from the root serves both questions: every parent is compared
  * with what its parent says before its own children are looked at, and the
  * groups below right parents are hashed in batches. They differ only in what
- * happens at a right group, at a wrong one, and under a wrong parent. */
+ * happens at a right group, at a wrong one, and under a wrong parent.
+ * Groups in a subtree of zeros are compared with zeros instead of being hashed. */
 #include "crypto/bao_check.h"
 
 #include <assert.h>
 #include <stdlib.h>
-#include <string.h>
 
+#include "base/holes.h"
 #include "base/ranges.h"
-#include "crypto/blake3.h"
+#include "crypto/outboard.h"
 #include "crypto/tree.h"
+#include "crypto/zeros.h"
 
 #define RUN 16 /* groups hashed at once */
-
-/* A node still to be checked, and the value it must have. */
-struct parent_value {
-    uint64_t first; /* group */
-    uint64_t groups;
-    uint64_t index; /* in the outboard */
-    struct hash value;
-};
 
 struct group_check {
     uint64_t size;
@@ -41,9 +35,11 @@ struct group_check {
     const struct bao_source *source; /* scan */
     struct ranges *valid;            /* scan */
     uint8_t *buffer;                 /* scan: RUN groups, when reading */
+    const struct ranges *holes;      /* scan; may be NULL */
+    struct ranges *zeros;            /* scan; may be NULL */
 
     size_t stack_len;
-    struct parent_value stack[TREE_MAX_DEPTH];
+    struct outboard_node stack[TREE_MAX_DEPTH];
     size_t len; /* groups waiting to be hashed */
     uint64_t group[RUN];
     const uint8_t *at[RUN];
@@ -73,14 +69,24 @@ static enum err flush(struct group_check *c)
     if (c->len == 0)
         return ERR_OK;
     hash_waiting(c, value);
-    for (size_t i = 0; i < c->len && e == ERR_OK; i++)
-        e = hash_equal(&value[i], &c->expect[i]) ? c->right(c, c->group[i])
-                                                 : c->wrong(c, c->group[i]);
+    for (size_t i = 0; i < c->len && e == ERR_OK; i++) {
+        uint64_t group = c->group[i];
+
+        if (!hash_equal(&value[i], &c->expect[i])) {
+            e = c->wrong(c, group);
+            continue;
+        }
+        if (c->zeros != NULL &&
+            holes_is_zero(c->at[i], tree_group_len(c->size, group)))
+            e = ranges_add(c->zeros, group, group + 1);
+        if (e == ERR_OK)
+            e = c->right(c, group);
+    }
     c->len = 0;
     return e;
 }
 
-static enum err on_group(struct group_check *c, const struct parent_value *n)
+static enum err on_group(struct group_check *c, const struct outboard_node *n)
 {
     enum err e;
 
@@ -94,7 +100,7 @@ static enum err on_group(struct group_check *c, const struct parent_value *n)
     return c->len == RUN ? flush(c) : ERR_OK;
 }
 
-static void push(struct group_check *c, const struct parent_value *n)
+static void push(struct group_check *c, const struct outboard_node *n)
 {
     if (n->first >= c->end || n->first + n->groups <= c->begin)
         return;
@@ -102,33 +108,54 @@ static void push(struct group_check *c, const struct parent_value *n)
     c->stack[c->stack_len++] = *n;
 }
 
-static enum err on_parent(struct group_check *c, const struct parent_value *n)
+/* The tree has proven that `n` is all zeros, but the content may still differ. */
+static enum err on_zeros(struct group_check *c, const struct outboard_node *n)
 {
-    const uint8_t *pair = c->outboard + n->index * TREE_PARENT;
-    uint64_t left = tree_left(n->groups);
-    struct parent_value child = {.first = n->first + left,
-                                 .groups = n->groups - left,
-                                 .index = n->index + left};
-    struct hash value;
+    uint64_t begin = n->first > c->begin ? n->first : c->begin;
+    uint64_t end =
+        n->first + n->groups < c->end ? n->first + n->groups : c->end;
+    enum err e = flush(c);
+
+    if (e == ERR_OK && c->zeros != NULL)
+        e = ranges_add(c->zeros, n->first, n->first + n->groups);
+    if (e != ERR_OK || c->bytes == NULL)
+        return e;
+    if (c->holes != NULL && ranges_has_all(c->holes, begin, end))
+        return ranges_add(c->valid, begin, end);
+    for (uint64_t group = begin; group < end && e == ERR_OK; group++) {
+        const uint8_t *bytes;
+
+        e = c->bytes(c, group, &bytes);
+        if (e != ERR_OK)
+            break;
+        e = bytes == ZEROS_GROUP ||
+                    holes_is_zero(bytes, tree_group_len(c->size, group))
+                ? c->right(c, group)
+                : c->wrong(c, group);
+    }
+    return e;
+}
+
+static enum err on_parent(struct group_check *c, const struct outboard_node *n)
+{
+    struct outboard_node left, right;
+    uint8_t pair[TREE_PARENT];
     enum err e;
 
-    blake3_parent(pair, n->groups == tree_groups(c->size), &value);
-    if (!hash_equal(&value, &n->value)) {
+    if (!outboard_split(c->outboard, c->size, n, pair, &left, &right)) {
         e = flush(c);
         return e != ERR_OK ? e : c->wrong(c, n->first);
     }
-    memcpy(child.value.b, pair + HASH_SIZE, HASH_SIZE);
-    push(c, &child);
-    child = (struct parent_value){
-        .first = n->first, .groups = left, .index = n->index + 1};
-    memcpy(child.value.b, pair, HASH_SIZE);
-    push(c, &child);
+    if (left.is_zero)
+        return on_zeros(c, n);
+    push(c, &right);
+    push(c, &left);
     return ERR_OK;
 }
 
 static enum err descend(struct group_check *c, const struct hash *root)
 {
-    struct parent_value n = {.groups = tree_groups(c->size), .value = *root};
+    struct outboard_node n = outboard_root(root, c->size);
     enum err e = ERR_OK;
 
     if (c->begin < c->end)
@@ -196,18 +223,20 @@ enum err bao_verify_parents(const struct hash *root, uint64_t size,
     return descend(&c, root);
 }
 
-static enum err scan_mapped(struct group_check *c, uint64_t group,
-                            const uint8_t **out)
+static enum err scan_bytes(struct group_check *c, uint64_t group,
+                           const uint8_t **out)
 {
-    *out = c->source->data + group * TREE_GROUP;
-    return ERR_OK;
-}
+    uint8_t *to;
 
-static enum err scan_read(struct group_check *c, uint64_t group,
-                          const uint8_t **out)
-{
-    uint8_t *to = c->buffer + c->len * TREE_GROUP;
-
+    if (c->holes != NULL && ranges_has(c->holes, group)) {
+        *out = ZEROS_GROUP;
+        return ERR_OK;
+    }
+    if (c->source->data != NULL) {
+        *out = c->source->data + group * TREE_GROUP;
+        return ERR_OK;
+    }
+    to = c->buffer + c->len * TREE_GROUP;
     *out = to;
     return c->source->read(c->source->arg, group * TREE_GROUP, to,
                            tree_group_len(c->size, group));
@@ -226,16 +255,26 @@ static enum err scan_wrong(struct group_check *c, uint64_t first)
 enum err bao_scan(const struct hash *root, const struct bao_source *source,
                   uint64_t first, uint64_t n, struct ranges *valid)
 {
+    return bao_scan_sparse(root, source, NULL, first, n, valid, NULL);
+}
+
+enum err bao_scan_sparse(const struct hash *root,
+                         const struct bao_source *source,
+                         const struct ranges *holes, uint64_t first, uint64_t n,
+                         struct ranges *valid, struct ranges *zeros)
+{
     struct group_check c = {.size = source->size,
                             .outboard = source->outboard,
                             .begin = first,
                             .end =
                                 n > UINT64_MAX - first ? UINT64_MAX : first + n,
-                            .bytes = source->data ? scan_mapped : scan_read,
+                            .bytes = scan_bytes,
                             .right = scan_right,
                             .wrong = scan_wrong,
                             .source = source,
-                            .valid = valid};
+                            .valid = valid,
+                            .holes = holes,
+                            .zeros = zeros};
     enum err e;
 
     if (source->data == NULL) {

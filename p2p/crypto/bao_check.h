@@ -3,7 +3,7 @@
  *
  * Always from the top: a parent counts only if its own value is what its
  * parent says, up to the root; a group only if its value is what its parent
- * says.
+ * says. The parents inside a subtree of zeros may be absent (outboard.h).
  *
  * Thread: any. */
 #pragma once
@@ -43,3 +43,13 @@ ERR_RESULT enum err bao_verify_parents(const struct hash *root, uint64_t size,
 ERR_RESULT enum err bao_scan(const struct hash *root,
                              const struct bao_source *source, uint64_t first,
                              uint64_t n, struct ranges *valid);
+
+/* The same for a sparse file. The groups in `holes` count as zeros, and are not
+ * read. Groups that are proven to be zeros in the blob are added to `zeros`;
+ * these may lie outside the range, and need not be valid in the file. Both sets
+ * may be NULL. */
+ERR_RESULT enum err bao_scan_sparse(const struct hash *root,
+                                    const struct bao_source *source,
+                                    const struct ranges *holes, uint64_t first,
+                                    uint64_t n, struct ranges *valid,
+                                    struct ranges *zeros);

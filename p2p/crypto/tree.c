@@ -341,18 +341,25 @@ static enum err build(const struct builder *b, const struct hash *values,
     return b->sink == NULL ? ERR_OK : b->sink(b->arg, index, pair[0].b, 1);
 }
 
-enum err tree_build_outboard(const struct hash *values, uint64_t n,
-                             tree_sink_fn *sink, void *arg, struct hash *root)
+enum err tree_build_subtree(const struct hash *values, uint64_t n,
+                            uint64_t index, tree_sink_fn *sink, void *arg,
+                            struct hash *out)
 {
     struct builder b = {.sink = sink, .arg = arg};
     struct hash top;
     enum err e;
 
     assert(n >= 1);
-    e = build(&b, values, n, 0, true, &top);
+    e = build(&b, values, n, index, index == 0, &top);
     if (e == ERR_OK)
-        *root = top;
+        *out = top;
     return e;
+}
+
+enum err tree_build_outboard(const struct hash *values, uint64_t n,
+                             tree_sink_fn *sink, void *arg, struct hash *root)
+{
+    return tree_build_subtree(values, n, 0, sink, arg, root);
 }
 
 enum err tree_sink_memory(void *arg, uint64_t index, const uint8_t *parents,

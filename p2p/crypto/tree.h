@@ -83,6 +83,11 @@ ERR_RESULT enum err tree_build_outboard(const struct hash *values, uint64_t n,
                                         tree_sink_fn *sink, void *arg,
                                         struct hash *root);
 
+/* The same for the subtree whose top has the number `index`; 0 is the root. */
+ERR_RESULT enum err tree_build_subtree(const struct hash *values, uint64_t n,
+                                       uint64_t index, tree_sink_fn *sink,
+                                       void *arg, struct hash *out);
+
 /* A sink that writes to memory: `arg` is the address of the outboard. */
 tree_sink_fn tree_sink_memory;
 

@@ -5,6 +5,7 @@
 
 #include "base/buf.h"
 #include "crypto/blake3.h"
+#include "crypto/outboard.h"
 
 /* Compute the children of `n` from `pair`. Returns false if `pair` does not
  * hash to the value of `n`. */
@@ -37,16 +38,16 @@ static struct tree_diff_node root_of(const struct hash *root, uint64_t size)
 /* ---- parts of a tree ----------------------------------------------------*/
 
 static enum err read_down(const struct tree_view *t,
-                          const struct tree_diff_node *n, unsigned levels,
+                          const struct outboard_node *n, unsigned levels,
                           struct buf *out)
 {
-    const uint8_t *pair = t->outboard + n->index * TREE_PARENT;
-    struct tree_diff_node left, right;
+    struct outboard_node left, right;
+    uint8_t pair[TREE_PARENT];
     enum err e;
 
     if (levels == 0 || n->groups == 1)
         return ERR_OK;
-    if (!split_node(n, pair, &left, &right))
+    if (!outboard_split(t->outboard, t->size, n, pair, &left, &right))
         return ERR_NOT_FOUND;
     e = buf_add(out, pair, TREE_PARENT);
     if (e == ERR_OK)
@@ -57,7 +58,8 @@ static enum err read_down(const struct tree_view *t,
 enum err tree_part_read(const struct tree_view *t, const struct tree_part *part,
                         struct buf *out)
 {
-    struct tree_diff_node n = root_of(&t->root, t->size), left, right;
+    struct outboard_node n = outboard_root(&t->root, t->size), left, right;
+    uint8_t pair[TREE_PARENT];
     size_t before = out->len;
     enum err e;
 
@@ -65,7 +67,7 @@ enum err tree_part_read(const struct tree_view *t, const struct tree_part *part,
         part->index >= n.groups - 1)
         return ERR_INVALID;
     while (n.index < part->index) {
-        if (!split_node(&n, t->outboard + n.index * TREE_PARENT, &left, &right))
+        if (!outboard_split(t->outboard, t->size, &n, pair, &left, &right))
             return ERR_NOT_FOUND;
         n = part->index < right.index ? left : right;
     }
@@ -77,31 +79,32 @@ enum err tree_part_read(const struct tree_view *t, const struct tree_part *part,
 
 /* ---- the end of a blob --------------------------------------------------*/
 
-static bool is_last_group(const struct tree_diff_node *n, uint64_t size,
+static bool is_last_group(const struct hash *expected, uint64_t size,
                           const uint8_t *bytes)
 {
+    uint64_t last = tree_groups(size) - 1;
     struct hash value;
 
-    tree_subtree(bytes, tree_group_len(size, n->first),
-                 n->first * TREE_GROUP_CHUNKS, tree_groups(size) == 1, &value);
-    return hash_equal(&value, &n->value);
+    tree_subtree(bytes, tree_group_len(size, last), last * TREE_GROUP_CHUNKS,
+                 last == 0, &value);
+    return hash_equal(&value, expected);
 }
 
 enum err tree_end_read(const struct tree_view *t, const uint8_t *last,
                        struct buf *out)
 {
-    struct tree_diff_node n = root_of(&t->root, t->size), left;
+    struct outboard_node n = outboard_root(&t->root, t->size), left;
     size_t before = out->len;
     enum err e = ERR_OK;
 
     while (e == ERR_OK && n.groups > 1) {
-        const uint8_t *pair = t->outboard + n.index * TREE_PARENT;
+        uint8_t pair[TREE_PARENT];
 
-        e = buf_add(out, pair, TREE_PARENT);
-        if (e == ERR_OK && !split_node(&n, pair, &left, &n))
-            e = ERR_NOT_FOUND;
+        e = outboard_split(t->outboard, t->size, &n, pair, &left, &n)
+                ? buf_add(out, pair, TREE_PARENT)
+                : ERR_NOT_FOUND;
     }
-    if (e == ERR_OK && !is_last_group(&n, t->size, last))
+    if (e == ERR_OK && !is_last_group(&n.value, t->size, last))
         e = ERR_NOT_FOUND;
     if (e == ERR_OK)
         e = buf_add(out, last, tree_group_len(t->size, n.first));
@@ -123,7 +126,7 @@ enum err tree_end_check(const struct hash *root, uint64_t size,
         if (end - at < TREE_PARENT || !split_node(&n, at, &left, &n))
             return ERR_MISMATCH;
     if ((size_t)(end - at) != tree_group_len(size, n.first) ||
-        !is_last_group(&n, size, at))
+        !is_last_group(&n.value, size, at))
         return ERR_MISMATCH;
     *last = at;
     /* The size is now proven, and with it the indices of the parents. */

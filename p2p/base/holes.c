@@ -1,0 +1,129 @@
+#include "base/holes.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/io.h"
+
+#define CLEAR_RUN 65536 /* bytes written at a time where holes are impossible */
+
+bool holes_is_zero(const void *bytes, size_t len)
+{
+    const uint8_t *at = bytes;
+
+    return len == 0 || (at[0] == 0 && memcmp(at, at + 1, len - 1) == 0);
+}
+
+/* The number of the `len` bytes at `offset` that lie in the first block. */
+static size_t block_len(size_t len, uint64_t offset)
+{
+    size_t rest = HOLES_BLOCK - (size_t)(offset % HOLES_BLOCK);
+
+    return len < rest ? len : rest;
+}
+
+size_t holes_find_run(const void *bytes, size_t len, uint64_t offset,
+                      bool *is_zero)
+{
+    const uint8_t *at = bytes;
+    size_t run = block_len(len, offset);
+
+    assert(len > 0);
+    *is_zero = holes_is_zero(at, run);
+    while (run < len) {
+        size_t n = block_len(len - run, offset + run);
+
+        if (holes_is_zero(at + run, n) != *is_zero)
+            break;
+        run += n;
+    }
+    return run;
+}
+
+size_t holes_count_data(const void *bytes, size_t len, uint64_t offset)
+{
+    const uint8_t *at = bytes;
+    size_t data = 0;
+
+    for (size_t done = 0, n; done < len; done += n) {
+        bool is_zero;
+
+        n = holes_find_run(at + done, len - done, offset + done, &is_zero);
+        data += is_zero ? 0 : n;
+    }
+    return data;
+}
+
+enum err holes_write_at(int fd, const void *bytes, size_t len, uint64_t offset)
+{
+    const uint8_t *at = bytes;
+    enum err e = ERR_OK;
+
+    for (size_t done = 0, n; done < len && e == ERR_OK; done += n) {
+        bool is_zero;
+
+        n = holes_find_run(at + done, len - done, offset + done, &is_zero);
+        if (!is_zero)
+            e = io_write_at(fd, at + done, n, offset + done);
+    }
+    return e;
+}
+
+/* Returns the first offset at or after `from` that may hold data, or UINT64_MAX. */
+static uint64_t seek_data(int fd, uint64_t from)
+{
+    off_t at = lseek(fd, (off_t)from, SEEK_DATA);
+
+    if (at < 0 && errno == ENXIO)
+        return UINT64_MAX;
+    return at > (off_t)from ? (uint64_t)at : from;
+}
+
+bool holes_next_data(int fd, uint64_t from, uint64_t end, struct range *out)
+{
+    uint64_t begin = from < end ? seek_data(fd, from) : end;
+    off_t hole;
+
+    if (begin >= end)
+        return false;
+    hole = lseek(fd, (off_t)begin, SEEK_HOLE);
+    out->begin = begin;
+    out->end =
+        hole > (off_t)begin && (uint64_t)hole < end ? (uint64_t)hole : end;
+    return true;
+}
+
+bool holes_punch(int fd, uint64_t from, uint64_t end)
+{
+    return fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
+                     (off_t)from, (off_t)(end - from)) == 0;
+}
+
+enum err holes_clear(int fd, uint64_t from, uint64_t end)
+{
+    static uint8_t
+        zeros[CLEAR_RUN]; /* not const: that would enlarge the program */
+    enum err e = ERR_OK;
+
+    if (from >= end || seek_data(fd, from) >= end || holes_punch(fd, from, end))
+        return ERR_OK;
+    for (uint64_t at = from; at < end && e == ERR_OK; at += CLEAR_RUN)
+        e = io_write_at(fd, zeros,
+                        end - at < CLEAR_RUN ? (size_t)(end - at) : CLEAR_RUN,
+                        at);
+    return e;
+}
+
+uint64_t holes_allocated(int fd)
+{
+    struct stat st;
+
+    if (fstat(fd, &st) != 0)
+        return 0;
+    return (uint64_t)(st.st_blocks * 512 < st.st_size ? st.st_blocks * 512
+                                                      : st.st_size);
+}
