@@ -11,9 +11,9 @@ import { allocatedBytes, inside } from './runs.mjs';
 const execute = promisify(execFile);
 
 /** Starts a node with a Unix socket. The options are those of Firnd.start(). `firn(...args)` runs
- * the client beside the node, and returns { seconds, out }. `stored()` returns the bytes by which
- * the data directory has grown. */
-export async function startService(scope, { args = [], ns, ...options } = {}) {
+ * the client beside the node, in the folder `cwd`, and returns { seconds, out }. `stored()` returns
+ * the bytes by which the data directory has grown. */
+export async function startService(scope, { args = [], ns, cwd, ...options } = {}) {
   const socket = join(tempDir(scope, '/tmp'), 'firn.sock');
   const http = ns ? `unix:${socket}` : undefined;
   const listen = ns ? [] : [`--http.listen=127.0.0.1:0,unix:${socket}`];
@@ -25,7 +25,7 @@ export async function startService(scope, { args = [], ns, ...options } = {}) {
     async firn(...words) {
       const [file, ...rest] = inside(ns, process.env.FIRN, `--url=${node.http}`, ...words);
       const start = performance.now();
-      const { stdout } = await execute(file, rest, { maxBuffer: 1 << 26 });
+      const { stdout } = await execute(file, rest, { cwd });
       return { seconds: (performance.now() - start) / 1000, out: stdout.trim() };
     },
   };

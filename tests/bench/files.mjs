@@ -3,7 +3,7 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { closeSync, ftruncateSync, mkdirSync, openSync, rmSync, writeFileSync, writeSync }
   from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 
 import { writeRandom } from '../node/lib/content.mjs';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
@@ -37,20 +37,20 @@ const cases = (size) => [
   { name: 'a sparse file of 4 GiB with 400 MiB of data', write: writeSparse, flags: ['--sparse'] },
 ];
 
-/** Runs `copy(target)` and checks that the target equals the source. */
+/** Runs `copy(dir, scope)`, and checks that it has copied the source into `dir`. */
 function checked(source, copy) {
   return scoped(async (scope) => {
-    const target = join(tempDir(scope), 'copy');
-    const result = await copy(target, scope);
-    await command('diff', '-rq', source, target);
+    const dir = tempDir(scope);
+    const result = await copy(dir, scope);
+    await command('diff', '-rq', source, join(dir, basename(source)));
     return result;
   });
 }
 
-async function sendAndGet(scope, source, target) {
-  const [sender, receiver] = [await startService(scope), await startService(scope)];
+async function sendAndGet(scope, source, cwd) {
+  const [sender, receiver] = [await startService(scope), await startService(scope, { cwd })];
   const sent = await sender.firn('send', '--json', source);
-  const got = await receiver.firn('get', JSON.parse(sent.out).ticket, '-o', target);
+  const got = await receiver.firn('get', JSON.parse(sent.out).ticket);
   return { seconds: sent.seconds + got.seconds, get: got.seconds };
 }
 
@@ -61,10 +61,9 @@ export function compareFiles(o) {
     const rows = [];
     for (const { name, write, flags } of cases(o.size).filter((c) => c.name.includes(o.path))) {
       write(source);
-      const from = write === writeFolder ? `${source}/` : source;
       const results = await inTurn(o.pairs, {
-        rsync: () => checked(source, (target) => rsync(from, target, flags)),
-        Firn: () => checked(source, (target, scope) => sendAndGet(scope, source, target)),
+        rsync: () => checked(source, (dir) => rsync(source, dir, flags)),
+        Firn: () => checked(source, (dir, scope) => sendAndGet(scope, source, dir)),
       });
       const firn = ['seconds', 'get'].map((key) => results.Firn.map((result) => result[key]));
       rows.push([name, spread(results.rsync), ...firn.map((times) => spread(times)),
