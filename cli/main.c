@@ -13,6 +13,7 @@
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
 #include "cli/util/output.h"
+#include "cli/util/summary.h"
 
 #define DEFAULT_URL "http://127.0.0.1:8420"
 
@@ -110,8 +111,11 @@ static enum err run_command(const struct cmd *cmd, const struct line *l,
         http_may_change(c.http);
     if (e == ERR_OK && c.http != NULL && last_value(l, "node") != NULL)
         e = http_choose_node(c.http, last_value(l, "node"));
+    summary_start();
     if (e == ERR_OK)
         e = cmd->exec(&c, o, em);
+    if (e == ERR_OK)
+        summary_print(&c);
     http_free(c.http);
     return e;
 }

@@ -15,6 +15,7 @@
 #include "cli/util/opts.h"
 #include "cli/util/output.h"
 #include "cli/util/progress.h"
+#include "cli/util/summary.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
 
@@ -52,6 +53,10 @@ void transfer_read(const json_t *v, struct transfer_view *out)
         .size = api_u64(v, "size", TRANSFER_SIZE_UNKNOWN),
         .done = api_u64(v, "bytes_done", 0),
         .copied = api_u64(v, "bytes_copied", 0),
+        .wire = api_u64(v, "bytes_wire", 0),
+        .zeros = api_u64(v, "saved_zeros", 0),
+        .compression = api_u64(v, "saved_compression", 0),
+        .left_s = api_u64(v, "remaining_s", UINT64_MAX),
         .rate = api_u64(v, "rate_bps", 0),
         .sources = count_sources(json_object_get(v, "sources")),
         .source_list = json_object_get(v, "sources"),
@@ -70,7 +75,8 @@ bool transfer_left(const struct transfer_view *t, uint64_t *out_s)
     if (strcmp(t->state, "running") != 0 || t->rate == 0 ||
         t->size == TRANSFER_SIZE_UNKNOWN || t->done > t->size)
         return false;
-    *out_s = (t->size - t->done) / t->rate;
+    *out_s =
+        t->left_s != UINT64_MAX ? t->left_s : (t->size - t->done) / t->rate;
     return true;
 }
 
@@ -207,6 +213,7 @@ static enum err on_event(const struct sse_event *ev, void *arg)
     struct transfer_watch *w = arg;
     json_t *v = json_loads(ev->data, 0, NULL);
     struct transfer_view t;
+    uint64_t left_s;
 
     transfer_read(v, &t);
     if (*t.state == '\0') {
@@ -216,6 +223,9 @@ static enum err on_event(const struct sse_event *ev, void *arg)
     json_decref(w->last);
     w->last = v;
     w->is_over = transfer_is_over(&t);
+    /* Only the node knows which bytes were zeros or came from a base. */
+    progress_report(&w->bar, t.rate,
+                    transfer_left(&t, &left_s) ? left_s : PROGRESS_UNKNOWN);
     progress_update(&w->bar, t.done, t.size, clock_mono_ms());
     if (w->what->check != NULL && !w->is_over)
         return w->what->check(w->what->arg, v, w->em);
@@ -354,7 +364,9 @@ enum err follow_transfer(struct cli *c, const struct follow *what,
 static const struct table_column columns[] = {
     {"ID", false, 0},       {"STATE", false, 0},
     {"PRIORITY", false, 5}, {"DONE", true, 0},
-    {"SIZE", true, 6},      {"RATE", true, 4},
+    {"SIZE", true, 6},      {"TRANSFERRED", true, 7},
+    {"ZEROS", true, 8},     {"COMPRESSION", true, 10},
+    {"BASE", true, 9},      {"RATE", true, 4},
     {"LEFT", true, 3},      {"QUEUE", true, 2},
     {"ATTEMPTS", false, 1}, {"HASH OR ERROR", false, 0},
 };
@@ -382,6 +394,19 @@ static void put_size(struct table *t, const struct transfer_view *tr)
     }
     table_cellf(t, "%u%%", percent);
     table_cell(t, size);
+}
+
+/* The bytes on the wire, and what was saved. A column without a value is hidden. */
+static void put_savings(struct table *t, const struct transfer_view *tr)
+{
+    const uint64_t figures[] = {tr->wire, tr->zeros, tr->compression,
+                                tr->copied};
+    char text[HUMAN_SIZE];
+
+    for (size_t i = 0; i < sizeof figures / sizeof *figures; i++) {
+        human_size(figures[i], text);
+        table_cell(t, figures[i] > 0 ? text : "");
+    }
 }
 
 /* Prints "1.20 GiB/s" and "0:05" while data flows, otherwise empty cells. */
@@ -428,6 +453,7 @@ static void put_row(struct table *t, const struct transfer_view *tr)
     table_cell(t, tr->state);
     table_cell(t, is_normal ? "" : tr->priority);
     put_size(t, tr);
+    put_savings(t, tr);
     put_rate(t, tr);
     put_number(t, tr->position);
     put_attempts(t, tr);
@@ -565,6 +591,7 @@ static enum err watch_one(struct cli *c, const char *id, struct errmsg *em)
     if (e != ERR_OK)
         return e;
     transfer_read(last, &t);
+    summary_add(last, false);
     e = transfer_result(c, &t, em);
     if (e == ERR_OK && !c->json) {
         term_line(stdout, t.hash);
@@ -592,6 +619,10 @@ const struct cmd transfers_commands[] = {
      .summary = "list downloads from other nodes",
      .help =
          "List running, waiting and finished transfers.\n"
+         "\n"
+         "TRANSFERRED is the number of bytes that crossed the network. ZEROS,\n"
+         "COMPRESSION and BASE show how much each of them saved. A narrow\n"
+         "terminal omits some columns; --json has all figures.\n"
          "\n"
          "In a pipe, the tab-separated fields are id, state, bytes done, size\n"
          "(empty if unknown), hash, error, priority, bytes per second,\n"

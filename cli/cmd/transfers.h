@@ -17,14 +17,17 @@ struct transfer_view {
     char id[64];
     const char *hash;
     const char *state;
-    const char *error;         /* the message, or "" */
-    const char *error_code;    /* "" when there is none */
-    uint64_t size;             /* bytes, or TRANSFER_SIZE_UNKNOWN */
-    uint64_t done;             /* verified bytes held */
-    uint64_t copied;           /* part of `done` copied from an older version */
-    uint64_t rate;             /* current bytes per second */
-    size_t sources;            /* peers that delivered data */
-    const json_t *source_list; /* every peer that was tried; may be NULL */
+    const char *error;      /* the message, or "" */
+    const char *error_code; /* "" when there is none */
+    uint64_t size;          /* bytes, or TRANSFER_SIZE_UNKNOWN */
+    uint64_t done;          /* verified bytes held */
+    uint64_t copied;        /* part of `done` copied from an older version */
+    uint64_t wire; /* bytes received from peers; 0 from an older node */
+    uint64_t zeros, compression; /* bytes that each of them saved */
+    uint64_t left_s;             /* the node's estimate; UINT64_MAX: none */
+    uint64_t rate;               /* current bytes per second */
+    size_t sources;              /* peers that delivered data */
+    const json_t *source_list;   /* every peer that was tried; may be NULL */
     const char *priority;
     uint64_t position;        /* in the queue, from 1; 0: not queued */
     uint64_t attempts;        /* attempts since the latest progress */
@@ -34,8 +37,8 @@ struct transfer_view {
 /* A field that is absent or has the wrong type is read as empty. */
 void transfer_read(const json_t *v, struct transfer_view *out);
 
-/* Estimate the remaining time at the current rate. Returns false if no estimate
- * is possible. */
+/* Estimate the remaining time. An older node reports none, so the current rate is
+ * used. Returns false if no estimate is possible. */
 bool transfer_left(const struct transfer_view *t, uint64_t *out_s);
 
 /* Returns whether the transfer is completed, failed or cancelled. */

@@ -26,7 +26,6 @@ void progress_start(struct progress *p, bool enabled, const char *label,
     p->total = total;
     p->sample_ms = now_ms;
     p->sample_done = done;
-    p->left = PROGRESS_UNKNOWN;
     p->rate = -1;
 }
 
@@ -46,21 +45,29 @@ static void sample(struct progress *p, uint64_t now_ms)
     p->sample_done = done;
 }
 
+static uint64_t time_left(const struct progress *p)
+{
+    if (p->total == PROGRESS_UNKNOWN || p->rate < 1 || p->done >= p->total)
+        return PROGRESS_UNKNOWN;
+    return p->is_reported ? p->left_s
+                          : (uint64_t)((double)(p->total - p->done) / p->rate);
+}
+
 /* "1.20 GiB of 2.80 GiB  310 MiB/s  0:05", parts left out while unknown. */
 static void render_numbers(const struct progress *p, char *out, size_t cap)
 {
     char done[HUMAN_SIZE], total[HUMAN_SIZE] = "", rate[HUMAN_SIZE] = "";
     char eta[HUMAN_SIZE] = "";
     bool sized = p->total != PROGRESS_UNKNOWN;
-    uint64_t left = p->left != PROGRESS_UNKNOWN ? p->left : p->total - p->done;
+    uint64_t left_s = time_left(p);
 
     human_size(p->done, done);
     if (sized)
         human_size(p->total, total);
     if (p->rate >= 0)
         human_rate((uint64_t)p->rate, rate);
-    if (sized && p->rate >= 1 && p->done < p->total)
-        human_duration((uint64_t)((double)left / p->rate), eta);
+    if (left_s != PROGRESS_UNKNOWN)
+        human_duration(left_s, eta);
     snprintf(out, cap, "%s%s%s%s%s%s%s", done, sized ? " of " : "", total,
              *rate ? "  " : "", rate, *eta ? "  " : "", eta);
 }
@@ -134,7 +141,8 @@ void progress_update(struct progress *p, uint64_t done, uint64_t total,
     p->total = total;
     if (!p->enabled)
         return;
-    sample(p, now_ms);
+    if (!p->is_reported)
+        sample(p, now_ms);
     if (!p->drawn || now_ms - p->drawn_ms >= DRAW_EVERY_MS)
         draw(p, now_ms);
 }
@@ -142,6 +150,13 @@ void progress_update(struct progress *p, uint64_t done, uint64_t total,
 void progress_skip(struct progress *p, uint64_t bytes)
 {
     p->skipped += bytes;
+}
+
+void progress_report(struct progress *p, uint64_t rate, uint64_t left_s)
+{
+    p->is_reported = true;
+    p->rate = rate > 0 ? (double)rate : -1;
+    p->left_s = left_s;
 }
 
 void progress_end(struct progress *p)

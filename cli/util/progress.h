@@ -27,9 +27,9 @@ struct progress {
     uint64_t sample_ms;         /* `rate` is known up to here */
     uint64_t sample_done;
     uint64_t skipped; /* bytes, see progress_skip() */
-    uint64_t
-        left;    /* bytes that will take time; PROGRESS_UNKNOWN: all the rest */
-    double rate; /* bytes a second, smoothed; below 0: not known yet */
+    bool is_reported; /* see progress_report() */
+    uint64_t left_s;  /* if reported; seconds or PROGRESS_UNKNOWN */
+    double rate;      /* bytes a second, smoothed; below 0: not known yet */
 };
 
 /* Of a path `label` shows the last part, cleaned and cut. `done` bytes count
@@ -41,6 +41,9 @@ void progress_update(struct progress *p, uint64_t done, uint64_t total,
 /* The next update includes `bytes` that took no time, such as a hole. They
  * advance the bar, but do not count towards the rate. */
 void progress_skip(struct progress *p, uint64_t bytes);
+/* Show this rate, in bytes per second, and this remaining time, which may be
+ * PROGRESS_UNKNOWN, instead of deriving both from the updates. */
+void progress_report(struct progress *p, uint64_t rate, uint64_t left_s);
 void progress_end(struct progress *p);
 
 /* The line for a terminal of `width` columns, at most `width` long. */

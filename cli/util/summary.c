@@ -2,17 +2,25 @@
 
 #include <pthread.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "cli/util/cli.h"
 #include "cli/util/human.h"
+#include "cli/util/when.h"
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct summary {
     uint64_t began_ms;
+    uint64_t longest_ms; /* a transfer may be older than the command */
     uint64_t size, size_of_parts;
     uint64_t wire;
 } total;
+
+static uint64_t larger(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
 
 void summary_start(void)
 {
@@ -24,14 +32,39 @@ void summary_add(const json_t *transfer, bool is_part)
     uint64_t size = api_u64(transfer, "bytes_done", 0);
     /* An older node receives all content unencoded. */
     uint64_t plain = api_u64(transfer, "bytes_fetched", 0);
+    uint64_t started, ended;
 
     pthread_mutex_lock(&lock);
+    if (when_parse(api_str(transfer, "started"), &started) &&
+        when_parse(api_str(transfer, "ended"), &ended) && ended > started)
+        total.longest_ms = larger(total.longest_ms, ended - started);
     total.wire += api_u64(transfer, "bytes_wire", plain);
     if (is_part)
         total.size_of_parts += size;
-    else if (size > total.size)
-        total.size = size;
+    else
+        total.size = larger(total.size, size);
     pthread_mutex_unlock(&lock);
+}
+
+/* The list starts with the newest transfer. */
+void summary_add_read(struct cli *c, const char *hash)
+{
+    const json_t *transfer;
+    json_t *list = NULL;
+    size_t i;
+
+    if (!cli_shows_progress(c) ||
+        api_call(c, "GET", "/api/v1/transfers?limit=50", NULL, &list, NULL) !=
+            ERR_OK)
+        return;
+    json_array_foreach(json_object_get(list, "items"), i, transfer)
+    {
+        if (strcmp(api_str(transfer, "hash"), hash) == 0) {
+            summary_add(transfer, false);
+            break;
+        }
+    }
+    json_decref(list);
 }
 
 /* "0.4 s", "12 s", "3 min 5 s", "2 h 10 min" */
@@ -55,10 +88,9 @@ void summary_print(const struct cli *c)
 
     if (total.wire == 0 || !cli_shows_progress(c))
         return;
-    human_size(total.size > total.size_of_parts ? total.size
-                                                : total.size_of_parts,
-               size);
-    format_elapsed(clock_mono_ms() - total.began_ms, elapsed);
+    human_size(larger(total.size, total.size_of_parts), size);
+    format_elapsed(larger(clock_mono_ms() - total.began_ms, total.longest_ms),
+                   elapsed);
     human_size(total.wire, wire);
     cli_note(c, "%s in %s: %s transferred", size, elapsed, wire);
 }

@@ -21,5 +21,9 @@ void summary_start(void);
  * transfer that is not a part covers all the content of the command. */
 void summary_add(const json_t *transfer, bool is_part);
 
+/* Add the transfer that the node started by itself when the command read a blob
+ * that was not local. An error is ignored. */
+void summary_add_read(struct cli *c, const char *hash);
+
 /* Print the line, unless no transfer received anything. */
 void summary_print(const struct cli *c);

@@ -35,6 +35,7 @@ struct blobs_stats {
     uint64_t bytes_copied; /* from the bases of blobs: transfers/base_copy.h */
     /* The sums of bytes_wire, saved_zeros and saved_compression of transfers. */
     uint64_t bytes_wire, bytes_zeros, bytes_compression;
+    uint64_t bytes_wire_tx;   /* of responses, as they were sent */
     uint64_t verify_failures; /* wrong bytes from peers */
     uint64_t local_hits;      /* transfers that needed no peer */
     uint64_t pulls;           /* see transfers/pull.h */

@@ -37,5 +37,7 @@ void tally_content(struct transfers *ts, struct sources *all, size_t source,
     ts->stats.bytes_copied += supplied;
     ts->stats.bytes_zeros += zeros;
     ts->stats.bytes_compression += compression;
-    traffic_add(ts->traffic, &info->peer, fetched, 0);
+    /* Gigabytes of zeros complete at once and would dominate every rate. */
+    all->at[source]->data_bytes += fetched - zeros;
+    traffic_add(ts->traffic, &info->peer, fetched - zeros, 0);
 }

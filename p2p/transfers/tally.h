@@ -17,9 +17,6 @@ struct transfer_tally {
     uint64_t compression;
     uint64_t supplied; /* taken from the base during a request; the fetch counts
                           these bytes as fetched, but they are shown as copied */
-    /* The bytes of the blob that are not zeros, as a source claims; 0: unknown.
-     * The claim is not verified, so it serves only for estimates. */
-    uint64_t data_size;
 };
 
 /* Verified content of one response, in bytes. The three savings are disjoint

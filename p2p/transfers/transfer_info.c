@@ -8,6 +8,8 @@
 #include "transfers/transfer.h"
 #include "transfers/transfer_int.h"
 
+#define SMOOTH_MS 3000 /* time constant of the rate for the remaining time */
+
 const char *transfer_state_name(enum transfer_state s)
 {
     static const char *const names[] = {"queued",    "running", "paused",
@@ -80,6 +82,29 @@ static uint64_t rate(const struct transfer *t)
     return (t->samples[t->samples_len - 1] - t->samples[0]) * 1000 / ms;
 }
 
+/* The transfer that does the work of `t`: its owner, if `t` is a follower. */
+static const struct transfer *worker_of(const struct transfer *t)
+{
+    const struct transfer *owner = NULL;
+
+    if (list_is_linked(&t->follow_node))
+        owner = map_get(&t->transfers->owners, &t->hash);
+    return owner != NULL ? owner : t;
+}
+
+/* The missing bytes that will take time. Missing zeros take none. */
+static uint64_t data_left(const struct transfer *t)
+{
+    return t->size - t->shown;
+}
+
+static uint64_t remaining_s(const struct transfer *t)
+{
+    if (!t->size_known || rate(t) == 0 || t->data_rate < 1)
+        return UINT64_MAX;
+    return (uint64_t)((double)data_left(t) / t->data_rate);
+}
+
 void transfer_describe(struct transfer *t, struct transfer_info *out)
 {
     const struct transfer_tally *tally = &t->sources.tally;
@@ -100,7 +125,8 @@ void transfer_describe(struct transfer *t, struct transfer_info *out)
         .saved_compression = tally->compression,
         .has_base = t->has_base,
         .base = t->base,
-        .rate_bps = rate(t),
+        .rate_bps = rate(worker_of(t)),
+        .remaining_s = remaining_s(worker_of(t)),
         .created_ms = t->created_ms,
         .started_ms = t->started_ms,
         .ended_ms = t->ended_ms,
@@ -170,8 +196,25 @@ void transfer_refresh(struct transfer *t)
         t->size = t->shown;
 }
 
+/* The first samples have equal weight; later ones form a moving average. */
+static void sample_data_rate(struct transfer *t, uint64_t data)
+{
+    double weight = t->samples_len < TRANSFER_RATE_SAMPLES && t->samples_len > 0
+                        ? 1.0 / (double)t->samples_len
+                        : (double)PROGRESS_TICK_MS / SMOOTH_MS;
+    double now = (double)(data - t->data_sample) * 1000 / PROGRESS_TICK_MS;
+
+    if (t->samples_len > 0)
+        t->data_rate += (now - t->data_rate) * weight;
+    t->data_sample = data;
+}
+
 void transfer_sample(struct transfer *t)
 {
+    const struct transfer_tally *tally = &t->sources.tally;
+    uint64_t data = transfer_fetched(t) - tally->zeros;
+
+    sample_data_rate(t, data + transfer_copied(t));
     transfer_refresh(t);
     transfer_save_name(t);
     if (t->samples_len == TRANSFER_RATE_SAMPLES) {
@@ -179,7 +222,7 @@ void transfer_sample(struct transfer *t)
                 sizeof t->samples[0] * (TRANSFER_RATE_SAMPLES - 1));
         t->samples_len--;
     }
-    t->samples[t->samples_len++] = t->shown - transfer_copied(t);
+    t->samples[t->samples_len++] = data - tally->supplied;
     for (size_t i = 0; i < t->sources.len; i++)
         source_sample(t->sources.at[i]);
 }

@@ -155,8 +155,12 @@ struct transfer {
     uint64_t shown;         /* largest bytes_done so far */
     uint64_t size;
     bool size_known;
-    uint64_t samples[TRANSFER_RATE_SAMPLES];
+    uint64_t samples[TRANSFER_RATE_SAMPLES]; /* fetched bytes without zeros */
     size_t samples_len;
+    /* For the remaining time: the bytes fetched or copied at the latest sample,
+     * without zeros, and their smoothed rate in bytes per second. */
+    uint64_t data_sample;
+    double data_rate;
 };
 
 /* Ask the store what is held. */

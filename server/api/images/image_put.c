@@ -468,7 +468,8 @@ static void run_channel(struct call *c, const char *version)
     if (put == NULL || !image_check_name(c, "/version", version))
         return;
     put->is_channel = true;
-    snprintf(put->version, sizeof put->version, "%s", version);
+    snprintf(put->version, sizeof put->version, "%.*s", IMAGE_NAME_MAX,
+             version);
     call_run_any(c, image_changed);
 }
 

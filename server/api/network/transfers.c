@@ -332,6 +332,15 @@ static json_t *json_transfer_source(const struct transfer_source *s)
         s->state == SOURCE_FAILED ? failure(s->err, s->error) : json_null());
 }
 
+static json_t *json_savings(const struct transfer_info *t)
+{
+    return json_pack(
+        "{s:o, s:o, s:o, s:o}", "bytes_wire", json_u64(t->bytes_wire),
+        "saved_zeros", json_u64(t->saved_zeros), "saved_compression",
+        json_u64(t->saved_compression), "remaining_s",
+        t->remaining_s <= INT64_MAX ? json_u64(t->remaining_s) : json_null());
+}
+
 json_t *json_transfer(const struct transfer_info *t, const char *tag)
 {
     bool has_failure = t->err != ERR_OK && t->state != TRANSFER_CANCELLED;
@@ -353,6 +362,7 @@ json_t *json_transfer(const struct transfer_info *t, const char *tag)
         json_time(t->created_ms), "started", json_time(t->started_ms), "ended",
         json_time(t->ended_ms));
 
+    out = json_merge(out, json_savings(t));
     return json_merge(
         out, json_pack("{s:s, s:s, s:o, s:o, s:o, s:i, s:o, s:o, s:o, s:o}",
                        "direction", "download", "priority",

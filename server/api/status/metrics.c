@@ -220,7 +220,7 @@ static void add_durations(struct metrics *m, const struct blobs_stats *b)
     metrics_add(m, "_count %" PRIu64, sum);
 }
 
-static void add_blobs(struct metrics *m, const struct blobs_stats *b)
+static void add_transfer_bytes(struct metrics *m, const struct blobs_stats *b)
 {
     metrics_family(m, "firn_transfer_bytes_total", "counter",
                    "Content bytes transferred between nodes.");
@@ -234,6 +234,22 @@ static void add_blobs(struct metrics *m, const struct blobs_stats *b)
                     "Bytes copied from a similar local blob (the base of a "
                     "transfer) instead of being downloaded.",
                     b->bytes_copied);
+    metrics_family(m, "firn_transfer_wire_bytes_total", "counter",
+                   "Bytes of blob responses as they crossed the network, "
+                   "including hashes.");
+    metrics_add(m, "{direction=\"in\"} %" PRIu64, b->bytes_wire);
+    metrics_add(m, "{direction=\"out\"} %" PRIu64, b->bytes_wire_tx);
+    metrics_family(m, "firn_transfer_saved_bytes_total", "counter",
+                   "Content bytes that downloads did not have to receive, by "
+                   "reason: zeros, compression or base.");
+    metrics_add(m, "{reason=\"zeros\"} %" PRIu64, b->bytes_zeros);
+    metrics_add(m, "{reason=\"compression\"} %" PRIu64, b->bytes_compression);
+    metrics_add(m, "{reason=\"base\"} %" PRIu64, b->bytes_copied);
+}
+
+static void add_blobs(struct metrics *m, const struct blobs_stats *b)
+{
+    add_transfer_bytes(m, b);
     metrics_family(m, "firn_transfers", "gauge",
                    "Unfinished transfers, by state.");
     metrics_add(m, "{state=\"queued\"} %" PRIu64, b->transfers_queued);
