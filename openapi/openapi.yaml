@@ -2265,7 +2265,7 @@ paths:
       description: |
         Counts the blob bytes received (and verified) and sent since the daemon started. Lists
         at most 256 peers, those with the most traffic. Rates cover approximately the last
-        second.
+        second. Zeros that were not sent are not counted.
       responses:
         "200":
           description: The statistics, at most a second old.
@@ -2324,6 +2324,10 @@ paths:
                 requests: 2
                 base: null
                 bytes_copied: 0
+                bytes_wire: 90177536
+                saved_zeros: 268435456
+                saved_compression: 179306496
+                remaining_s: 2
         "404": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     patch:
@@ -5752,7 +5756,7 @@ components:
         error: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Failure"}]}
     Transfer:
       type: object
-      required: [id, hash, format, state, size, bytes_done, bytes_fetched, rate_bps, sources, tag, name, keep, error, created, started, ended, direction, priority, position, max_bps, deadline, attempts, next_attempt, requests, base, bytes_copied]
+      required: [id, hash, format, state, size, bytes_done, bytes_fetched, rate_bps, sources, tag, name, keep, error, created, started, ended, direction, priority, position, max_bps, deadline, attempts, next_attempt, requests, base, bytes_copied, bytes_wire, saved_zeros, saved_compression, remaining_s]
       properties:
         id: {$ref: "#/components/schemas/TransferId"}
         hash: {$ref: "#/components/schemas/Hash"}
@@ -5760,8 +5764,8 @@ components:
         state: {$ref: "#/components/schemas/TransferState"}
         size: {type: [integer, "null"], minimum: 0, description: Null while unknown.}
         bytes_done: {$ref: "#/components/schemas/Bytes", description: "Verified bytes on this node, from any source."}
-        bytes_fetched: {$ref: "#/components/schemas/Bytes", description: Bytes fetched by this transfer.}
-        rate_bps: {type: integer, minimum: 0, description: Bytes per second.}
+        bytes_fetched: {$ref: "#/components/schemas/Bytes", description: "Content bytes fetched by this transfer, including zeros and before compression."}
+        rate_bps: {type: integer, minimum: 0, description: "Fetched bytes per second, not counting `saved_zeros`."}
         sources: {type: array, items: {$ref: "#/components/schemas/Source"}}
         tag: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/TagName"}]}
         name: {type: [string, "null"], description: Name of the file on this node or on another member of the cluster.}
@@ -5777,6 +5781,10 @@ components:
         requests: {type: integer, minimum: 0, description: Number of open requests to its sources.}
         base: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Hash"}], description: The value given when the transfer was started.}
         bytes_copied: {$ref: "#/components/schemas/Bytes", description: "Bytes copied from `base`; `bytes_fetched` does not contain them."}
+        bytes_wire: {$ref: "#/components/schemas/Bytes", description: "Bytes received from peers: `bytes_fetched` minus `saved_zeros` and `saved_compression`, plus hashes, block lists and discarded data. Packet headers are not counted."}
+        saved_zeros: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes_fetched` that consists of zeros and was not sent."}
+        saved_compression: {$ref: "#/components/schemas/Bytes", description: "The number of bytes by which compression reduced the rest of `bytes_fetched`."}
+        remaining_s: {type: [integer, "null"], minimum: 0, description: "Estimated seconds until the transfer is complete; null if no estimate is possible."}
         created: {$ref: "#/components/schemas/Time"}
         started: {type: [string, "null"], format: date-time}
         ended: {type: [string, "null"], format: date-time}

@@ -33,6 +33,7 @@
 #include "cli/util/outfile.h"
 #include "cli/util/progress.h"
 #include "cli/util/space.h"
+#include "cli/util/summary.h"
 #include "cli/util/table.h"
 #include "crypto/ticket.h"
 
@@ -227,6 +228,7 @@ static enum err fetch_wait(struct cli *c, const struct opts *o,
         *transfer = last;
         transfer_read(last, &t);
     }
+    summary_add(*transfer, f->is_part);
     /* The check gives a better message than the node, which knows only the size
      * of its own copy. */
     if (f->check != NULL && space_stopped(*transfer) &&
@@ -400,6 +402,9 @@ static void report_fetched(const struct cli *c, const json_t *transfer,
     uint64_t fetched;
 
     transfer_read(transfer, &t);
+    /* On a terminal, the summary of the command replaces this line. */
+    if (t.sources > 0 && cli_shows_progress(c))
+        return;
     fetched = t.done > t.copied ? t.done - t.copied : 0;
     human_size(fetched, size);
     human_size(t.copied, copied);
@@ -525,8 +530,12 @@ static enum err get_blob(struct cli *c, const struct opts *o,
     e = fetch_is_held(c, src->hash, &held, em);
     if (e != ERR_OK)
         return e;
-    if (!held && src->peers == NULL && can_stream(c, o, to))
-        return get_write(c, src->hash, false, to, em);
+    if (!held && src->peers == NULL && can_stream(c, o, to)) {
+        e = get_write(c, src->hash, false, to, em);
+        if (e == ERR_OK)
+            summary_add_read(c, src->hash);
+        return e;
+    }
     /* Setting a tag and fetching the children of a sequence need a transfer,
      * even if the node has the blob. */
     if (held && !opts_has(o, "detach") && !opts_has(o, "tag") &&

@@ -362,18 +362,19 @@ enum err follow_transfer(struct cli *c, const struct follow *what,
 /* ---- firn transfers ---- */
 
 static const struct table_column columns[] = {
-    {"ID", false, 0},       {"STATE", false, 0},
-    {"PRIORITY", false, 5}, {"DONE", true, 0},
-    {"SIZE", true, 6},      {"TRANSFERRED", true, 7},
-    {"ZEROS", true, 8},     {"COMPRESSION", true, 10},
-    {"BASE", true, 9},      {"RATE", true, 4},
-    {"LEFT", true, 3},      {"QUEUE", true, 2},
-    {"ATTEMPTS", false, 1}, {"HASH OR ERROR", false, 0},
+    {"ID", false, 0},         {"STATE", false, 0},
+    {"PRIORITY", false, 5},   {"DONE", true, 0},
+    {"SIZE", true, 6},        {"TRANSFERRED", true, 7, true},
+    {"ZEROS", true, 8, true}, {"COMPRESSION", true, 10, true},
+    {"BASE", true, 9, true},  {"RATE", true, 4},
+    {"LEFT", true, 3},        {"QUEUE", true, 2},
+    {"ATTEMPTS", false, 1},   {"HASH OR ERROR", false, 0},
 };
 
 enum {
     COLUMNS = sizeof columns / sizeof *columns,
-    FIELDS = 11, /* per row in a pipe */
+    ERROR_WIDTH = 50, /* an error matters more than the savings */
+    FIELDS = 11,      /* per row in a pipe */
 };
 
 struct transfer_listing {
@@ -457,6 +458,8 @@ static void put_row(struct table *t, const struct transfer_view *tr)
     put_rate(t, tr);
     put_number(t, tr->position);
     put_attempts(t, tr);
+    if (*tr->error != '\0')
+        t->last_width = ERROR_WIDTH;
     table_cell(t, *tr->error != '\0' ? tr->error : tr->hash);
 }
 

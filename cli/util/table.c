@@ -119,6 +119,12 @@ static void hide_spare(struct table *t)
 
     for (i = 0; i < last; i++)
         t->is_hidden[i] = t->columns[i].spare > 0 && !t->has_text[i];
+    while (left_of(t, last) + t->last_width > t->width) {
+        i = find_spare(t);
+        if (i == t->columns_len || !t->columns[i].is_detail)
+            break;
+        t->is_hidden[i] = true;
+    }
     while (left_of(t, last) + strlen(t->columns[last].title) > t->width) {
         i = find_spare(t);
         if (i == t->columns_len)

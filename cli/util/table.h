@@ -33,13 +33,16 @@ struct table_column {
     bool is_right;  /* numbers */
     unsigned spare; /* on a narrow terminal the highest is left out first; 0:
                        never */
+    bool is_detail; /* left out sooner: see `last_width` */
 };
 
 struct table {
     const struct table_column *columns;
     size_t columns_len;
     bool is_tty;
-    size_t width;                     /* of the terminal; 0: cut nothing */
+    size_t width; /* of the terminal; 0: cut nothing */
+    size_t
+        last_width; /* characters that details leave to the last column; 0: its title's */
     FILE *out;                        /* of rows that go at once */
     struct buf cells;                 /* NUL-terminated, row by row */
     size_t widest[TABLE_MAX_COLUMNS]; /* characters */
