@@ -216,6 +216,12 @@ static const char version_7[] =
     "CREATE INDEX packs_by_use ON packs (live * 100 / bytes)"
     " WHERE live < bytes;"
     "CREATE INDEX blobs_packed ON blobs (content) WHERE content < 0;"
+    "ALTER TABLE transfers ADD COLUMN" /* bytes, as the next two */
+    " wire INTEGER NOT NULL DEFAULT 0;"
+    "ALTER TABLE transfers ADD COLUMN saved_zeros INTEGER NOT NULL DEFAULT 0;"
+    "ALTER TABLE transfers ADD COLUMN"
+    " saved_compression INTEGER NOT NULL DEFAULT 0;"
+    "UPDATE transfers SET wire = fetched;" /* earlier transfers saved nothing */
     /* The backup of 6f22737 ignores the layout and would omit the packs. It is the only
      * program that changes this row with UPDATE. */
     "CREATE TRIGGER refuse_old_backup BEFORE UPDATE ON meta"

@@ -486,6 +486,7 @@ struct store_transfer {
     char first[2816];          /* "0-4096 9000-9999" */
     char base[HASH_TEXT_SIZE]; /* "": none */
     uint64_t attempts, size, done, fetched, copied;
+    uint64_t wire, saved_zeros, saved_compression;
     char err[24], error[512];
     uint64_t created_ms, started_ms, ended_ms; /* wall clock; 0: not yet */
     struct store_transfer_peer *peers;

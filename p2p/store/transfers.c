@@ -39,6 +39,9 @@ static bool read_transfer(sqlite3_stmt *st, struct store_transfer *t)
     t->started_ms = db_column_u64(st, 17);
     t->ended_ms = db_column_u64(st, 18);
     t->copied = db_column_u64(st, 21);
+    t->wire = db_column_u64(st, 22);
+    t->saved_zeros = db_column_u64(st, 23);
+    t->saved_compression = db_column_u64(st, 24);
     return t->id != 0 && db_column_text(st, 1, hash, sizeof hash) &&
            hash_parse(hash, &t->hash) == ERR_OK &&
            db_column_text(st, 3, t->tag, sizeof t->tag) &&
@@ -222,6 +225,9 @@ static enum err set_transfer(struct db *db, const struct store_transfer *t)
     db_bind_text(st, 20, t->keep);
     db_bind_text(st, 21, t->base);
     db_bind_u64(st, 22, t->copied);
+    db_bind_u64(st, 23, t->wire);
+    db_bind_u64(st, 24, t->saved_zeros);
+    db_bind_u64(st, 25, t->saved_compression);
     return db_done(db, st);
 }
 

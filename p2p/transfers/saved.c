@@ -106,6 +106,9 @@ static void write_row(const struct transfer *t, struct store_transfer *row,
         .done = t->shown,
         .fetched = transfer_fetched(t) - t->sources.tally.supplied,
         .copied = transfer_copied(t) + t->sources.tally.supplied,
+        .wire = t->sources.tally.wire,
+        .saved_zeros = t->sources.tally.zeros,
+        .saved_compression = t->sources.tally.compression,
         .created_ms = t->created_ms,
         .started_ms = t->started_ms,
         .ended_ms = t->ended_ms,
@@ -313,6 +316,10 @@ static enum err read_row(const struct store_transfer *row, struct transfer *t)
     t->shown = row->done;
     t->fetched = row->fetched;
     t->copied = row->copied;
+    t->sources.tally =
+        (struct transfer_tally){.wire = row->wire,
+                                .zeros = row->saved_zeros,
+                                .compression = row->saved_compression};
     t->has_base = hash_parse(row->base, &t->base) == ERR_OK;
     t->err = parse_err(row->err);
     memcpy(t->error, row->error, sizeof t->error);

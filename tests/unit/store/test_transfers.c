@@ -78,6 +78,9 @@ static struct store_transfer make(uint64_t id, bool has_ended,
                                .fetched = 3000,
                                .base = "0a",
                                .copied = 900,
+                               .wire = 310,
+                               .saved_zeros = 320,
+                               .saved_compression = 330,
                                .err = "closed",
                                .error = "connection lost",
                                .created_ms = 11,
@@ -126,6 +129,9 @@ static void check_same(const struct loaded *l, size_t i, uint64_t id,
     CHECK_EQ_U64(got->fetched, want.fetched);
     CHECK_STR(got->base, want.base);
     CHECK_EQ_U64(got->copied, want.copied);
+    CHECK_EQ_U64(got->wire, want.wire);
+    CHECK_EQ_U64(got->saved_zeros, want.saved_zeros);
+    CHECK_EQ_U64(got->saved_compression, want.saved_compression);
     CHECK_STR(got->err, want.err);
     CHECK_STR(got->error, want.error);
     CHECK_EQ_U64(got->created_ms, want.created_ms);
@@ -303,6 +309,9 @@ TEST(transfers, a_row_from_before_there_were_bases_has_none)
     CHECK(sqlite3_exec(db,
                        "ALTER TABLE transfers DROP COLUMN base;"
                        "ALTER TABLE transfers DROP COLUMN copied;"
+                       "ALTER TABLE transfers DROP COLUMN wire;"
+                       "ALTER TABLE transfers DROP COLUMN saved_zeros;"
+                       "ALTER TABLE transfers DROP COLUMN saved_compression;"
                        "DROP INDEX blobs_cached_by_uses;"
                        "ALTER TABLE blobs DROP COLUMN uses;"
                        "DROP TRIGGER refuse_old_backup;"
@@ -317,5 +326,6 @@ TEST(transfers, a_row_from_before_there_were_bases_has_none)
     CHECK_STR(l.at[0].tag, "image");
     CHECK_STR(l.at[0].base, "");
     CHECK_EQ_U64(l.at[0].copied, 0);
+    CHECK_EQ_U64(l.at[0].wire, l.at[0].fetched);
     fixture_close(&f);
 }
