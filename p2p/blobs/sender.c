@@ -17,8 +17,10 @@
 #include <sys/mman.h>
 
 #include "base/err.h"
+#include "base/holes.h"
 #include "blobs/blobs_limits.h"
 #include "blobs/sender.h"
+#include "blobs/zero_run.h"
 #include "crypto/tree.h"
 #include "limits/limits.h"
 #include "quic/stream.h"
@@ -189,6 +191,8 @@ struct check_work {
     struct check_ahead *owner; /* NULL: stopped */
     struct blob *blob;
     uint64_t begin, end;
+    bool prepares_zeros;
+    struct zero_run *zero_run;
     enum err err;
     size_t *works;
 };
@@ -210,8 +214,20 @@ void check_ahead_start(struct check_ahead *c, struct blob *b,
     c->failed = ERR_OK;
 }
 
+/* Free the runs that end at or before `group`. */
+static void drop_zero_runs(struct check_ahead *c, uint64_t group)
+{
+    while (c->zero_runs != NULL && c->zero_runs->groups.end <= group) {
+        struct zero_run *r = c->zero_runs;
+
+        c->zero_runs = r->next;
+        zero_run_free(r);
+    }
+}
+
 void check_ahead_stop(struct check_ahead *c)
 {
+    drop_zero_runs(c, UINT64_MAX);
     if (c->work != NULL)
         c->work->owner = NULL;
     c->work = NULL;
@@ -227,6 +243,9 @@ static void run_check(struct work *w)
         blob_load(cw->blob, cw->begin, cw->end);
     else
         cw->err = blob_check(cw->blob, cw->begin, cw->end);
+    if (cw->err == ERR_OK && cw->prepares_zeros &&
+        blob_may_have_zeros(cw->blob, cw->begin, cw->end))
+        cw->err = zero_run_new(cw->blob, cw->begin, cw->end, &cw->zero_run);
 }
 
 static void check_done(struct work *w)
@@ -235,7 +254,14 @@ static void check_done(struct work *w)
     struct check_ahead *c = cw->owner;
 
     --*cw->works;
-    if (c != NULL) {
+    if (c == NULL) {
+        zero_run_free(cw->zero_run);
+    } else {
+        struct zero_run **last = &c->zero_runs;
+
+        while (*last != NULL)
+            last = &(*last)->next;
+        *last = cw->zero_run;
         c->work = NULL;
         if (cw->err == ERR_OK)
             c->checked = cw->end;
@@ -280,6 +306,7 @@ static void submit_check(struct check_ahead *c, const struct range *run)
     cw->blob = blob_ref(c->blob);
     cw->begin = run->begin;
     cw->end = run->end;
+    cw->prepares_zeros = c->prepares_zeros;
     cw->works = c->works;
     c->work = cw;
     ++*c->works;
@@ -312,6 +339,7 @@ static void go_ahead(struct check_ahead *c, uint64_t group)
     while (c->work == NULL && c->failed == ERR_OK &&
            c->checked <= group + CHECK_RUN_GROUPS && next_run(c, &run)) {
         if (blob_is_checked(c->blob, run.begin, run.end) &&
+            !blob_may_have_zeros(c->blob, run.begin, run.end) &&
             blob_is_resident(c->blob, run.begin, run.end))
             c->checked = run.end;
         else if (is_small(c))
@@ -323,6 +351,7 @@ static void go_ahead(struct check_ahead *c, uint64_t group)
 
 enum err check_ahead_ready(struct check_ahead *c, uint64_t group)
 {
+    drop_zero_runs(c, group);
     go_ahead(c, group);
     if (group < c->checked)
         return ERR_OK;
@@ -337,6 +366,7 @@ void sender_init(struct sender *s, struct stream *stream,
 {
     stage_init(&s->stage, stream);
     check_ahead_init(&s->ahead, workers, works, wake, arg);
+    s->ahead.prepares_zeros = true;
     s->loan = NULL;
     s->blob = NULL;
     s->bytes = 0;
@@ -562,6 +592,20 @@ static bool may_go_on(struct sender *s)
     return true;
 }
 
+/* ERR_NOT_FOUND: a parent inside zeros is absent and was not prepared. It leads to a
+ * group that is not held, where the stream would end anyway. */
+static enum err supply_zeros(const struct sender *s, struct bao_piece *p)
+{
+    const struct zero_run *r = s->ahead.zero_runs;
+
+    if (r != NULL)
+        zero_run_apply(r, s->enc.source.outboard, p);
+    return s->is_partial && p->place == BAO_IN_OUTBOARD &&
+                   holes_is_zero(p->ptr, p->len)
+               ? ERR_NOT_FOUND
+               : ERR_OK;
+}
+
 static enum err pump_one(struct sender *s, bool *is_end)
 {
     struct bao_piece p;
@@ -577,6 +621,8 @@ static enum err pump_one(struct sender *s, bool *is_end)
     *is_end = e == ERR_CLOSED;
     if (*is_end)
         return ERR_OK;
+    if (e == ERR_OK)
+        e = supply_zeros(s, &p);
     return e == ERR_OK ? queue_piece(s, &p) : e;
 }
 

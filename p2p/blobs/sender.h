@@ -19,6 +19,7 @@ struct limit_flow;
 struct loan;
 struct stream;
 struct workers;
+struct zero_run;
 
 /* ---- checking ahead -----------------------------------------------------*/
 
@@ -41,6 +42,8 @@ struct check_ahead {
     uint64_t checked;            /* all of them below this are good */
     struct check_work *work;     /* on a worker */
     enum err failed;             /* ERR_CORRUPT, ERR_NOMEM; sticky */
+    bool prepares_zeros;         /* set by the owner: it needs `zero_runs` */
+    struct zero_run *zero_runs;  /* checked runs with zeros, in rising order */
 };
 
 void check_ahead_init(struct check_ahead *c, struct workers *workers,

@@ -2,19 +2,25 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/holes.h"
 #include "base/io.h"
 #include "base/rng.h"
 #include "crypto/tree.h"
+#include "crypto/zeros.h"
 #include "store/blob_int.h"
 #include "store/cache.h"
 #include "store/doc_refs.h"
 #include "store/list.h"
+#include "store/sparse/values.h"
 #include "store/store_int.h"
 #include "store/write_behind.h"
 
@@ -22,7 +28,8 @@
  *
  *     any thread: bytes are gathered to runs worth hashing, hashed while they are
  *                 in the cache, and written to blobs/tmp/. Up to one group stays in
- *                 memory
+ *                 memory. Blocks of zeros are not written
+ *     workers:    at the end, long runs of zeros are hashed
  *     the loop, within the gate of the hash:
  *       small:      row, content and tag in one commit
  *       no row:     build the tree, flush both files, rename them, flush the
@@ -45,6 +52,12 @@
 #define LONG_FROM (UINT64_C(4) << 20) /* bytes written before the first one */
 #define LONG_ADDS 8 /* with more open adds, no further one gets long runs */
 
+#define CLONE_MIN ((uint64_t)1 << 20) /* bytes; fewer are copied */
+
+/* Zeros cost a client nothing, but each GiB of them takes 0.3 s to hash. ext4 has the same
+ * limit for its files. */
+#define SPARSE_SIZE_MAX (UINT64_C(16) << 40)
+
 struct store_add {
     struct job job; /* from store_add_finish() on */
     struct store *store;
@@ -55,10 +68,11 @@ struct store_add {
     uint8_t *spare;              /* of `cap` bytes, for long runs; or NULL */
     struct write_behind *behind; /* of `spare`; or NULL */
     uint64_t size;               /* all taken in */
-    uint64_t written;            /* of them in the file */
+    uint64_t written;            /* of them in the file, without holes */
     uint64_t promised;           /* bytes that room is kept for */
-    struct hasher hasher;
-    struct values values;
+    uint64_t cloned_to; /* the file has the bytes before this offset already */
+    bool cannot_clone;
+    struct values values;          /* its size is the offset of `buf` */
     int data_fd, tree_fd;          /* of the files in blobs/tmp/; -1 */
     char data_name[ADD_NAME_SIZE]; /* "": none there, or no longer */
     char tree_name[ADD_NAME_SIZE];
@@ -102,7 +116,6 @@ enum err store_add_begin(struct store *s, struct store_add **out)
     a->data_fd = -1;
     a->tree_fd = -1;
     values_init(&a->values, s->files.tmp);
-    hasher_init(&a->hasher, values_add, &a->values);
     atomic_fetch_add(&s->adds_open, 1);
     *out = a;
     return ERR_OK;
@@ -201,13 +214,19 @@ static void count_written(struct store_add *a, size_t len)
     atomic_fetch_add(&a->store->adding, (long long)len);
 }
 
-static enum err write_now(struct store_add *a, const struct file_write *w)
+/* A run that was hashed, and is to be written. */
+struct add_run {
+    struct file_write write;
+    size_t data; /* bytes outside blocks of zeros */
+};
+
+static enum err write_now(struct store_add *a, const struct add_run *run)
 {
-    enum err e = file_write_run(w);
+    enum err e = file_write_run(&run->write);
 
     store_note_write(a->store, e, false);
     if (e == ERR_OK)
-        count_written(a, w->len);
+        count_written(a, run->data);
     return e;
 }
 
@@ -223,53 +242,63 @@ static enum err finish_behind(struct store_add *a)
     return e;
 }
 
-/* Hash a run, and prepare its write. */
-static enum err begin_run(struct store_add *a, const void *bytes, size_t len,
-                          struct file_write *out)
+static enum err open_data(struct store_add *a)
 {
-    enum err e = hasher_feed(&a->hasher, bytes, len);
+    enum err e = ERR_OK;
 
-    if (e == ERR_OK)
-        e = finish_behind(a);
-    if (e == ERR_OK)
-        e = check_room(a, len);
-    if (e != ERR_OK)
-        return e;
     if (a->data_fd < 0)
         e = add_open_tmp(a, ".data", a->data_name, &a->data_fd);
     if (e != ERR_OK)
         store_note_write(a->store, e, false);
-    *out = (struct file_write){.fd = a->data_fd,
-                               .bytes = bytes,
-                               .len = len,
-                               .offset = a->written,
-                               .starts_write_back =
-                                   a->written % WRITE_BACK + len >= WRITE_BACK};
+    return e;
+}
+
+/* Hash a run, and prepare its write. */
+static enum err begin_run(struct store_add *a, const void *bytes, size_t len,
+                          struct add_run *out)
+{
+    uint64_t offset = a->values.size;
+    enum err e = values_feed(&a->values, bytes, len);
+
+    out->data = holes_count_data(bytes, len, offset);
+    if (e == ERR_OK)
+        e = finish_behind(a);
+    if (e == ERR_OK)
+        e = check_room(a, out->data);
+    if (e == ERR_OK)
+        e = open_data(a);
+    out->write = (struct file_write){
+        .fd = a->data_fd,
+        .bytes = bytes,
+        .len = out->data > 0 || offset < a->cloned_to ? len : 0,
+        .offset = offset,
+        .starts_write_back = a->written % WRITE_BACK + out->data >= WRITE_BACK,
+        .is_cloned = offset < a->cloned_to};
     return e;
 }
 
 static enum err take_run(struct store_add *a, const void *bytes, size_t len)
 {
-    struct file_write w;
-    enum err e = begin_run(a, bytes, len, &w);
+    struct add_run run;
+    enum err e = begin_run(a, bytes, len, &run);
 
-    return e == ERR_OK ? write_now(a, &w) : e;
+    return e == ERR_OK ? write_now(a, &run) : e;
 }
 
 /* The next run is gathered in the other buffer meanwhile. */
 static enum err take_run_behind(struct store_add *a)
 {
     uint8_t *full = a->buf;
-    struct file_write w;
-    enum err e = begin_run(a, full, a->len, &w);
+    struct add_run run;
+    enum err e = begin_run(a, full, a->len, &run);
 
-    if (e != ERR_OK)
+    if (e != ERR_OK || run.write.len == 0)
         return e;
-    a->behind = write_behind_start(a->store->workers, &w);
+    a->behind = write_behind_start(a->store->workers, &run.write);
     if (a->behind == NULL)
-        return write_now(a, &w);
+        return write_now(a, &run);
     /* Counted at once, or the run would soon be both on the disk and promised. */
-    count_written(a, w.len);
+    count_written(a, run.data);
     a->buf = a->spare;
     a->spare = full;
     return ERR_OK;
@@ -310,6 +339,14 @@ static enum err grow_buffer(struct store_add *a, size_t cap)
     return ERR_OK;
 }
 
+/* The buffer is full: enlarge it or write it. */
+static enum err extend_buffer(struct store_add *a)
+{
+    size_t cap = choose_cap(a);
+
+    return cap > a->cap ? grow_buffer(a, cap) : write_buffer(a);
+}
+
 static enum err gather_bytes(struct store_add *a, const uint8_t *bytes,
                              size_t len)
 {
@@ -325,9 +362,7 @@ static enum err gather_bytes(struct store_add *a, const uint8_t *bytes,
             memcpy(a->buf + a->len, bytes, n);
             a->len += n;
         } else {
-            size_t cap = choose_cap(a);
-
-            e = cap > a->cap ? grow_buffer(a, cap) : write_buffer(a);
+            e = extend_buffer(a);
         }
         bytes += n;
         len -= n;
@@ -335,7 +370,8 @@ static enum err gather_bytes(struct store_add *a, const uint8_t *bytes,
     return e;
 }
 
-enum err store_add_write(struct store_add *a, const void *bytes, size_t len)
+/* Count `len` more bytes, if the blob may grow by them. */
+static enum err grow_size(struct store_add *a, uint64_t len, uint64_t max)
 {
     uint64_t limit = a->store->max_blob_bytes;
 
@@ -343,12 +379,172 @@ enum err store_add_write(struct store_add *a, const void *bytes, size_t len)
         a->failed = store_may_write(a->store);
     if (a->failed != ERR_OK)
         return a->failed;
-    if (len > (uint64_t)INT64_MAX - a->size ||
-        (limit > 0 && len > limit - a->size))
+    if (limit == 0 || limit > max)
+        limit = max;
+    if (a->size > limit || len > limit - a->size)
         return a->failed = ERR_TOO_LARGE;
     a->size += len;
-    a->failed = gather_bytes(a, bytes, len);
+    return ERR_OK;
+}
+
+enum err store_add_write(struct store_add *a, const void *bytes, size_t len)
+{
+    if (grow_size(a, len, INT64_MAX) == ERR_OK)
+        a->failed = gather_bytes(a, bytes, len);
     return a->failed;
+}
+
+/* ---- zeros and files ------------------------------------------------------*/
+
+static enum err gather_zeros(struct store_add *a, uint64_t len)
+{
+    enum err e = ERR_OK;
+
+    while (len > 0 && e == ERR_OK) {
+        size_t n = len < TREE_GROUP ? (size_t)len : TREE_GROUP;
+
+        e = gather_bytes(a, ZEROS_GROUP, n);
+        len -= n;
+    }
+    return e;
+}
+
+/* Whole groups of a long run bypass the buffer. */
+static enum err take_zeros(struct store_add *a, uint64_t len)
+{
+    size_t head = (TREE_GROUP - a->len % TREE_GROUP) % TREE_GROUP;
+    enum err e;
+
+    if (len < RUN)
+        return gather_zeros(a, len);
+    e = gather_zeros(a, head);
+    if (e == ERR_OK && a->len > 0)
+        e = write_buffer(a);
+    if (e != ERR_OK)
+        return e;
+    values_skip(&a->values, (len - head) / TREE_GROUP);
+    return gather_zeros(a, (len - head) % TREE_GROUP);
+}
+
+enum err store_add_zeros(struct store_add *a, uint64_t len)
+{
+    if (grow_size(a, len, SPARSE_SIZE_MAX) == ERR_OK)
+        a->failed = take_zeros(a, len);
+    return a->failed;
+}
+
+/* The bytes are hashed and written from the buffer, so a file that changes meanwhile
+ * cannot make the two differ. */
+static enum err gather_file(struct store_add *a, int fd, uint64_t at,
+                            uint64_t end)
+{
+    enum err e = ERR_OK;
+
+    while (at < end && e == ERR_OK) {
+        size_t room = a->cap - a->len;
+        ssize_t n;
+
+        if (room == 0) {
+            e = extend_buffer(a);
+            continue;
+        }
+        n = pread(fd, a->buf + a->len, end - at < room ? end - at : room,
+                  (off_t)at);
+        if (n < 0 && errno == EINTR)
+            continue;
+        if (n <= 0)
+            return ERR_TRUNCATED;
+        a->len += (size_t)n;
+        at += (uint64_t)n;
+    }
+    return e;
+}
+
+static enum err take_file(struct store_add *a, int fd, uint64_t at,
+                          uint64_t end)
+{
+    struct range data;
+    enum err e = ERR_OK;
+
+    while (e == ERR_OK && holes_next_data(fd, at, end, &data)) {
+        e = take_zeros(a, data.begin - at);
+        if (e == ERR_OK)
+            e = gather_file(a, fd, data.begin, data.end);
+        at = data.end;
+    }
+    return e == ERR_OK ? take_zeros(a, end - at) : e;
+}
+
+/* Share the blocks of the whole groups in a range with `fd`, if the file system can, and
+ * hash the clone, which no other process can change. `*len` is the length of the range,
+ * and then the number of bytes that were taken. */
+static enum err clone_file(struct store_add *a, int fd, uint64_t offset,
+                           uint64_t *len)
+{
+    struct file_clone_range range = {.src_fd = fd,
+                                     .src_offset = offset,
+                                     .src_length = *len - *len % TREE_GROUP,
+                                     .dest_offset = a->values.size + a->len};
+    enum err e;
+
+    *len = 0;
+    if (a->cannot_clone || range.src_length < CLONE_MIN ||
+        offset % HOLES_BLOCK != 0 || a->len % TREE_GROUP != 0)
+        return ERR_OK;
+    e = a->len > 0 ? write_buffer(a) : open_data(a);
+    if (e != ERR_OK)
+        return e;
+    if (ioctl(a->data_fd, FICLONERANGE, &range) != 0) {
+        a->cannot_clone = true;
+        /* A part may have been cloned, which would show through later holes. */
+        return holes_clear(a->data_fd, range.dest_offset,
+                           range.dest_offset + range.src_length);
+    }
+    *len = range.src_length;
+    a->cloned_to = range.dest_offset + range.src_length;
+    e = take_file(a, a->data_fd, range.dest_offset, a->cloned_to);
+    return e == ERR_OK && a->len > 0 ? write_buffer(a) : e;
+}
+
+static enum err read_file(struct store_add *a, int fd, uint64_t offset,
+                          uint64_t len)
+{
+    uint64_t cloned = len;
+    struct stat st;
+    enum err e = clone_file(a, fd, offset, &cloned);
+
+    if (e == ERR_OK)
+        e = take_file(a, fd, offset + cloned, offset + len);
+    /* Missing bytes at the end of the file were taken for a hole. */
+    if (e == ERR_OK &&
+        (fstat(fd, &st) != 0 || (uint64_t)st.st_size < offset + len))
+        return ERR_TRUNCATED;
+    return e;
+}
+
+enum err store_add_read(struct store_add *a, int fd, uint64_t offset,
+                        uint64_t len)
+{
+    if (grow_size(a, len, SPARSE_SIZE_MAX) == ERR_OK)
+        a->failed = offset > INT64_MAX - len ? ERR_TRUNCATED
+                                             : read_file(a, fd, offset, len);
+    return a->failed;
+}
+
+/* ---- the end of the content -------------------------------------------------*/
+
+/* Write what is left of a blob of more than one group. */
+static enum err end_data(struct store_add *a)
+{
+    enum err e = a->len > 0 ? take_run(a, a->buf, a->len) : finish_behind(a);
+
+    free_buffers(a);
+    if (e == ERR_OK)
+        e = open_data(a);
+    /* The blob may end with a hole. */
+    if (e == ERR_OK && a->written < a->size)
+        e = blob_set_file_len(a->data_fd, a->size);
+    return e == ERR_OK ? values_end(&a->values) : e;
 }
 
 static enum err end_hash(struct store_add *a)
@@ -356,14 +552,10 @@ static enum err end_hash(struct store_add *a)
     enum err e = ERR_OK;
 
     a->added.size = a->size;
-    if (a->size <= STORE_INLINE_MAX) {
+    if (a->size <= STORE_INLINE_MAX)
         hash_bytes(a->buf, a->size, &a->added.hash);
-    } else {
-        e = a->len > 0 ? take_run(a, a->buf, a->len) : finish_behind(a);
-        free_buffers(a);
-        if (e == ERR_OK)
-            e = hasher_finish(&a->hasher, &a->added.hash);
-    }
+    else
+        e = values_build(&a->values, NULL, NULL, &a->added.hash);
     a->tag.hash = a->added.hash;
     if (e == ERR_OK && a->has_expected &&
         !hash_equal(&a->expected, &a->added.hash))
@@ -499,18 +691,15 @@ static enum err write_parents(void *arg, uint64_t index, const uint8_t *parents,
 
 static enum err build_tree(struct store_add *a)
 {
-    const struct hash *values;
     struct hash root;
-    uint64_t n;
-    enum err e = values_all(&a->values, &values, &n);
+    enum err e = add_open_tmp(a, ".tree", a->tree_name, &a->tree_fd);
 
     if (e == ERR_OK)
-        e = add_open_tmp(a, ".tree", a->tree_name, &a->tree_fd);
-    if (e == ERR_OK)
-        e = tree_build_outboard(values, n, write_parents, &a->tree_fd, &root);
+        e = values_build(&a->values, write_parents, &a->tree_fd, &root);
     if (e == ERR_OK && !hash_equal(&root, &a->added.hash))
         e = ERR_IO; /* the file of the values has changed */
-    values_clear(&a->values);
+    if (e == ERR_OK && a->values.subtrees_len > 0)
+        e = blob_set_file_len(a->tree_fd, tree_outboard_size(a->size));
     return e;
 }
 
@@ -559,6 +748,8 @@ static enum err publish_files(struct job *j)
     if (e == ERR_OK)
         e = blob_open_added(j->store, &a->added.hash, a->size, a->row.added_ms,
                             &a->blob);
+    if (e == ERR_OK)
+        blob_note_zeros(a->blob, &a->values.zeros);
     /* No row names these files: if this fails the sweep removes them. */
     if (e != ERR_OK)
         (void)!files_unlink(f, &a->added.hash);
@@ -639,6 +830,8 @@ static enum err fill_blob(struct job *j)
         e = build_tree(a);
     if (e == ERR_OK)
         e = fill_files(a->blob, a->size, a->data_fd, a->tree_fd);
+    if (e == ERR_OK)
+        blob_note_zeros(a->blob, &a->values.zeros);
     return e;
 }
 
@@ -811,9 +1004,35 @@ void store_add_keep(struct store_add *a, enum store_keep keep)
     a->owner = keep == STORE_KEEP_CACHE ? ROW_CACHED : ROW_ASKED;
 }
 
-static enum err end_large(struct job *j)
+static enum err find_hash(struct job *j)
 {
     return end_hash(to_add(j));
+}
+
+static void zeros_hashed(struct job *j)
+{
+    if (j->err != ERR_OK)
+        answer_add(j);
+    else
+        job_sync(j, find_hash, add_arrived);
+}
+
+static enum err end_large(struct job *j)
+{
+    struct store_add *a = to_add(j);
+    enum err e = end_data(a);
+
+    return e == ERR_OK && a->values.subtrees_len == 0 ? end_hash(a) : e;
+}
+
+static void large_ended(struct job *j)
+{
+    struct store_add *a = to_add(j);
+
+    if (j->err == ERR_OK && a->values.subtrees_len > 0)
+        values_hash_zeros(&a->values, j, zeros_hashed);
+    else
+        add_arrived(j);
 }
 
 void store_add_finish(struct store_add *a, const struct hash *expected,
@@ -835,7 +1054,7 @@ void store_add_finish(struct store_add *a, const struct hash *expected,
     job_init(&a->job, s);
     /* The caller may be the loop, which must not wait for the last writes. */
     if (e == ERR_OK && a->size > STORE_INLINE_MAX) {
-        job_sync(&a->job, end_large, add_arrived);
+        job_sync(&a->job, end_large, large_ended);
     } else {
         a->job.err = e == ERR_OK ? end_hash(a) : e;
         job_later(&a->job, add_arrived);

@@ -80,6 +80,7 @@ void blob_free(struct blob *b)
     ranges_clear(&b->held);
     ranges_clear(&b->checked);
     ranges_clear(&b->keep_held);
+    ranges_clear(&b->zeros.groups);
     pthread_mutex_destroy(&b->lock);
     free(b);
 }
@@ -266,6 +267,7 @@ static void update_held_bytes(struct blob *b)
         pthread_mutex_unlock(&s->stats_lock);
     }
     b->held_bytes = now;
+    b->hole_bytes = blob_measure_holes(b);
     b->held_version++;
 }
 
@@ -325,7 +327,7 @@ void blob_lose(struct blob *b, const struct ranges *bad)
  * A file is never shorter than its map: it is extended first, by a hole, which
  * takes no room on the disk however large the claimed size is. */
 
-static enum err set_len(int fd, uint64_t len)
+enum err blob_set_file_len(int fd, uint64_t len)
 {
     struct stat st;
 
@@ -367,9 +369,9 @@ static enum err shape_files(struct blob *b, uint64_t size)
     enum err e = blob_writable(b);
 
     if (e == ERR_OK)
-        e = set_len(b->data_fd, size);
+        e = blob_set_file_len(b->data_fd, size);
     if (e == ERR_OK)
-        e = set_len(b->tree_fd, tree_outboard_size(size));
+        e = blob_set_file_len(b->tree_fd, tree_outboard_size(size));
     if (e == ERR_OK && b->read_fd < 0)
         e = files_open_blob(&b->store->files, &b->hash, FILE_DATA, O_RDONLY,
                             &b->read_fd);
@@ -406,6 +408,7 @@ enum err blob_shape(struct blob *b, uint64_t size)
 static enum err hold_all(struct blob *b)
 {
     b->held_bytes = b->size;
+    b->hole_bytes = blob_measure_holes(b);
     b->is_proven = true;
     atomic_store(&b->is_complete, true);
     return ranges_add(&b->held, 0, tree_groups(b->size));
@@ -503,6 +506,7 @@ static enum err open_partial(struct blob *b, struct db *db,
         e = ERR_OK;
     }
     b->held_bytes = blob_bytes_in(b, &b->held);
+    b->hole_bytes = blob_measure_holes(b);
     if (e == ERR_OK && b->held_bytes == b->size)
         b->is_unsure = true;
     return e;

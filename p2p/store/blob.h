@@ -18,6 +18,7 @@
 #include "base/err.h"
 #include "base/ranges.h"
 #include "crypto/hash.h"
+#include "crypto/tree.h"
 
 struct blob;
 
@@ -34,11 +35,13 @@ uint64_t blob_size(const struct blob *b, bool *is_proven);
 
 /* All bytes, mapped; NULL while the size is unknown or the blob is empty. Valid while the
  * caller has a reference and the size does not change. Only held groups may be read.
- * After an error of the disk the map has zeros there. */
+ * After an error of the disk the map has zeros there. Avoid reading zero groups here:
+ * each page of a hole takes memory. */
 const uint8_t *blob_data(const struct blob *b);
 
 /* The hash tree in pre-order, 64 bytes a parent; NULL for one group. Parents
- * on the path to held groups are valid. */
+ * on the path to held groups are valid, except those inside a subtree of zeros,
+ * which may be absent: read the tree through crypto/outboard.h. */
 const uint8_t *blob_outboard(const struct blob *b);
 
 /* Read-only descriptor of the data file, owned by the handle; -1 when the
@@ -83,6 +86,44 @@ ERR_RESULT enum err blob_check_ahead(struct blob *b, uint64_t begin,
 /* Copy checked bytes, at least one; -1: the disk fails. */
 ssize_t blob_copy_out(const struct blob *b, uint64_t at, void *out, size_t max);
 
+/* ---- zeros and disk space -----------------------------------------------*/
+
+/* Replace `out` with the held groups of [begin, end) that are verified to be zeros.
+ * They are known for all checked groups, unless the blob has more than 65,536 runs of
+ * zeros. Cheap. ERR_NOMEM */
+ERR_RESULT enum err blob_zero_groups(const struct blob *b, uint64_t begin,
+                                     uint64_t end, struct ranges *out);
+
+/* Returns the end of the run of groups from `group` on that are all verified zeros, or
+ * all not known to be; the last run ends at UINT64_MAX. Cheap. */
+uint64_t blob_find_run(const struct blob *b, uint64_t group, bool *is_zero);
+
+/* If this is false for checked groups, none of them is zeros, and all their parents
+ * are in blob_outboard() and stay there. Cheap. */
+bool blob_may_have_zeros(const struct blob *b, uint64_t begin, uint64_t end);
+
+/* Replace `out` with the groups of [begin, end) that are holes in the data file. This is
+ * only a hint, since missing and lost groups are holes too. ERR_NOMEM */
+ERR_RESULT enum err blob_hole_groups(const struct blob *b, uint64_t begin,
+                                     uint64_t end, struct ranges *out);
+
+/* outboard_read() for the whole tree of the blob. Call it on a worker. */
+ERR_RESULT enum err blob_read_parents(const struct blob *b, uint64_t begin,
+                                      uint64_t end, tree_sink_fn *sink,
+                                      void *arg);
+
+/* The held bytes without holes, which is what the quota counts. */
+uint64_t blob_allocated_bytes(const struct blob *b);
+
+/* The allocated bytes of the blob once it is complete. For a partial blob this is an
+ * estimate: what blob_expect_space() was given, or else as if all missing groups were
+ * data. */
+uint64_t blob_space_needed(const struct blob *b);
+
+/* Note what a source reports as blob_space_needed(). It is not trusted: each write still
+ * checks the free space. */
+void blob_expect_space(struct blob *b, uint64_t bytes);
+
 /* ---- writing a partial blob ---------------------------------------------*/
 
 /* Set the size that a peer claims, before the first write. Until a size is proven it can
@@ -94,7 +135,7 @@ ssize_t blob_copy_out(const struct blob *b, uint64_t at, void *out, size_t max);
 ERR_RESULT enum err blob_set_size(struct blob *b, uint64_t size);
 
 /* Write verified data at a byte offset, and verified parents from a pre-order index on.
- * Readers see them after blob_mark_held().
+ * Readers see them after blob_mark_held(). Blocks of zeros become holes.
  *   ERR_RANGE  beyond the end by the present size
  *   ERR_NO_SPACE, ERR_IO */
 ERR_RESULT enum err blob_write_data(struct blob *b, uint64_t offset,
@@ -110,6 +151,12 @@ ERR_RESULT enum err blob_write_parents(struct blob *b, uint64_t first_index,
  *   ERR_NOMEM     can be retried */
 ERR_RESULT enum err blob_mark_held(struct blob *b, uint64_t begin,
                                    uint64_t end);
+
+/* Hold `groups` groups from `first` on, which the caller has verified to be zeros. Their
+ * parents must have been written, except those inside a subtree of zeros of at most
+ * ZEROS_MAX_GROUPS groups. Errors as of blob_write_data() and blob_mark_held(). */
+ERR_RESULT enum err blob_hold_zeros(struct blob *b, uint64_t first,
+                                    uint64_t groups);
 
 /* Copy groups that are missing from another blob that holds them, where the same bytes
  * are expected at the same place; where the file system can, both share them. Their

@@ -6,10 +6,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/holes.h"
 #include "base/log.h"
 #include "crypto/bao_check.h"
 #include "crypto/tree.h"
 #include "store/blob_int.h"
+#include "store/sparse/values.h"
 #include "store/store_int.h"
 
 /* Hashing what is on disk, and mending what is damaged.
@@ -122,6 +124,26 @@ static enum err scan_small(struct blob *b, struct ranges *valid)
     return e;
 }
 
+/* `bytes` is the blob whose file `source` reads. */
+static enum err scan_files(struct blob *b, const struct blob *bytes,
+                           const struct bao_source *source, uint64_t first,
+                           uint64_t n, struct ranges *valid)
+{
+    struct zero_list zeros = {0};
+    struct ranges holes;
+    enum err e;
+
+    ranges_init(&holes);
+    e = blob_hole_groups(bytes, first, first + n, &holes);
+    if (e == ERR_OK)
+        e = bao_scan_sparse(&b->hash, source, &holes, first, n, valid,
+                            &zeros.groups);
+    blob_note_zeros(b, &zeros);
+    ranges_clear(&zeros.groups);
+    ranges_clear(&holes);
+    return e;
+}
+
 static enum err scan_by(struct blob *b, struct blob *bytes, bool by_map,
                         uint64_t first, uint64_t n, struct ranges *valid)
 {
@@ -136,7 +158,7 @@ static enum err scan_by(struct blob *b, struct blob *bytes, bool by_map,
     pthread_mutex_unlock(&b->lock);
     if (source.outboard == NULL)
         return scan_small(b, valid);
-    return bao_scan(&b->hash, &source, first, n, valid);
+    return scan_files(b, bytes, &source, first, n, valid);
 }
 
 enum err blob_scan(struct blob *b, uint64_t first, uint64_t n,
@@ -162,7 +184,7 @@ void blob_settle(struct blob *b, struct ranges *valid)
             break;
     }
     if (valid->len == 0)
-        b->held_bytes = 0;
+        b->held_bytes = b->hole_bytes = 0;
     b->row_version++;
     blob_tell(b, NEWS_ROW);
     pthread_mutex_unlock(&b->lock);
@@ -656,8 +678,7 @@ struct heal {
     struct blob *blob;
     heal_fn *done;
     void *arg;
-    uint64_t at, size;
-    struct hasher hasher;
+    uint64_t size;
     struct values values;
     uint8_t run[RUN];
 };
@@ -696,42 +717,48 @@ static enum err write_parents(void *arg, uint64_t index, const uint8_t *parents,
 static enum err make_tree(struct job *j)
 {
     struct heal *h = to_heal(j);
-    const struct hash *values;
     struct hash root;
-    uint64_t n;
-    enum err e = hasher_finish(&h->hasher, &root);
+    enum err e = values_build(&h->values, NULL, NULL, &root);
 
-    if (e == ERR_OK && !hash_equal(&root, &h->blob->hash))
-        e = ERR_MISMATCH;
-    if (e == ERR_OK)
-        e = values_all(&h->values, &values, &n);
-    if (e == ERR_OK)
-        e = tree_build_outboard(values, n, write_parents, h->blob, &root);
-    return e;
+    if (e != ERR_OK)
+        return e;
+    if (!hash_equal(&root, &h->blob->hash))
+        return ERR_MISMATCH;
+    blob_note_zeros(h->blob, &h->values.zeros);
+    return values_build(&h->values, write_parents, h->blob, &root);
 }
 
-static enum err hash_run(struct heal *h)
+static void zeros_hashed(struct job *j)
 {
-    size_t want = h->size - h->at < RUN ? (size_t)(h->size - h->at) : RUN;
-    ssize_t n = pread(blob_fd(h->blob), h->run, want, (off_t)h->at);
-
-    if (n < 0 && errno == EINTR)
-        return ERR_OK;
-    if (n <= 0)
-        return ERR_TRUNCATED;
-    h->at += (uint64_t)n;
-    return hasher_feed(&h->hasher, h->run, (size_t)n);
+    if (j->err != ERR_OK)
+        end_heal(j);
+    else
+        job_work(j, make_tree, end_heal);
 }
 
 static enum err hash_piece(struct job *j)
 {
     struct heal *h = to_heal(j);
-    uint64_t end = h->at + HEAL_PIECE;
+    struct values *v = &h->values;
+    int fd = blob_fd(h->blob);
+    struct range data = {0};
     enum err e = ERR_OK;
 
-    while (h->at < end && h->at < h->size && e == ERR_OK)
-        e = hash_run(h);
-    return e;
+    for (uint64_t n = 0; n < HEAL_PIECE && v->size < h->size && e == ERR_OK;
+         n += RUN) {
+        size_t len;
+
+        if (v->size >= data.end &&
+            !holes_next_data(fd, v->size, h->size, &data))
+            data = (struct range){h->size, h->size};
+        if (data.begin > v->size)
+            values_skip(v, (data.begin - v->size) / TREE_GROUP);
+        len = h->size - v->size < RUN ? (size_t)(h->size - v->size) : RUN;
+        e = read_file(h->blob, v->size, h->run, len);
+        if (e == ERR_OK)
+            e = values_feed(v, h->run, len);
+    }
+    return e == ERR_OK && v->size == h->size ? values_end(v) : e;
 }
 
 static void hash_next_piece(struct job *j)
@@ -742,27 +769,16 @@ static void hash_next_piece(struct job *j)
         j->err = ERR_CLOSED;
     if (j->err != ERR_OK)
         job_later(j, end_heal);
-    else if (h->at < h->size)
+    else if (h->values.size < h->size)
         job_work(j, hash_piece, hash_next_piece);
     else
-        job_work(j, make_tree, end_heal);
-}
-
-/* Files that were lost were replaced by one hole. */
-static bool has_holes(const struct blob *b)
-{
-    off_t hole = lseek(blob_fd(b), 0, SEEK_HOLE);
-
-    return hole >= 0 && (uint64_t)hole < blob_size(b, NULL);
+        values_hash_zeros(&h->values, j, zeros_hashed);
 }
 
 enum err heal_start(struct store *s, struct blob *b, heal_fn *done, void *arg)
 {
-    struct heal *h;
+    struct heal *h = calloc(1, sizeof *h);
 
-    if (has_holes(b))
-        return ERR_TRUNCATED;
-    h = calloc(1, sizeof *h);
     if (h == NULL)
         return ERR_NOMEM;
     job_init(&h->job, s);
@@ -771,7 +787,6 @@ enum err heal_start(struct store *s, struct blob *b, heal_fn *done, void *arg)
     h->arg = arg;
     h->size = blob_size(b, NULL);
     values_init(&h->values, s->files.tmp);
-    hasher_init(&h->hasher, values_add, &h->values);
     hash_next_piece(&h->job);
     return ERR_OK;
 }
@@ -942,8 +957,16 @@ enum err blob_check_ahead(struct blob *b, uint64_t begin, uint64_t end,
 ssize_t blob_copy_out(const struct blob *b, uint64_t at, void *out, size_t max)
 {
     int fd = blob_fd(b);
+    bool is_zero;
+    uint64_t end = blob_find_run(b, at / TREE_GROUP, &is_zero);
     ssize_t got;
 
+    if (end < groups_end(at + max))
+        max = (size_t)(end * TREE_GROUP - at);
+    if (is_zero) {
+        memset(out, 0, max);
+        return (ssize_t)max;
+    }
     if (fd < 0) {
         memcpy(out, blob_data(b) + at, max);
         return (ssize_t)max;

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/holes.h"
 #include "base/io.h"
 #include "crypto/bao_check.h"
 #include "crypto/tree.h"
@@ -142,22 +143,6 @@ static enum err write_part(int fd, uint64_t offset, const struct iovec *from,
     return ERR_OK;
 }
 
-static enum err write_vectors(int fd, uint64_t offset, const struct iovec *iov,
-                              size_t len)
-{
-    enum err e = ERR_OK;
-
-    while (len > 0 && e == ERR_OK) {
-        size_t n = len < IOV_PART ? len : IOV_PART;
-
-        e = write_part(fd, offset, iov, n);
-        offset += iov_bytes(iov, n);
-        iov += n;
-        len -= n;
-    }
-    return e;
-}
-
 /* A whole small blob is not changed: readers use it without the lock. */
 static void write_small(struct blob *b, uint64_t offset,
                         const struct iovec *iov, size_t len)
@@ -208,9 +193,73 @@ static void ask_write_back(struct blob *b, int fd, size_t bytes)
         (void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
 }
 
+/* The bytes [begin, end) are zeros. The file is cleared, because it may hold damage. */
+static enum err write_zeros(struct blob *b, int fd, uint64_t begin,
+                            uint64_t end)
+{
+    pthread_mutex_lock(&b->lock);
+    zero_list_add(&b->zeros, (begin + TREE_GROUP - 1) / TREE_GROUP,
+                  end == b->size ? blob_groups(b) : end / TREE_GROUP);
+    pthread_mutex_unlock(&b->lock);
+    return holes_clear(fd, begin, end);
+}
+
+/* A run of zeros or of data, which may span several vectors. */
+struct write_run {
+    uint64_t begin, end;
+    bool is_zero;
+    size_t len;
+    struct iovec iov[IOV_PART];
+};
+
+static enum err finish_run(struct blob *b, int fd, struct write_run *r)
+{
+    enum err e = r->is_zero ? write_zeros(b, fd, r->begin, r->end)
+                            : write_part(fd, r->begin, r->iov, r->len);
+
+    r->begin = r->end;
+    r->len = 0;
+    return e;
+}
+
+static enum err write_sparse(struct blob *b, int fd, uint64_t offset,
+                             const struct iovec *iov, size_t len)
+{
+    struct write_run run = {.begin = offset, .end = offset};
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; i < len; i++) {
+        uint8_t *bytes = iov[i].iov_base;
+
+        for (size_t at = 0, n; at < iov[i].iov_len && e == ERR_OK; at += n) {
+            bool is_zero;
+
+            n = holes_find_run(bytes + at, iov[i].iov_len - at, run.end,
+                               &is_zero);
+            if (is_zero != run.is_zero || run.len == IOV_PART)
+                e = finish_run(b, fd, &run);
+            run.is_zero = is_zero;
+            run.end += n;
+            if (!is_zero)
+                run.iov[run.len++] = (struct iovec){bytes + at, n};
+        }
+    }
+    return e == ERR_OK ? finish_run(b, fd, &run) : e;
+}
+
+static size_t count_data(uint64_t offset, const struct iovec *iov, size_t len)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < len; offset += iov[i++].iov_len)
+        n += holes_count_data(iov[i].iov_base, iov[i].iov_len, offset);
+    return n;
+}
+
 enum err blob_write_data(struct blob *b, uint64_t offset,
                          const struct iovec *iov, size_t len)
 {
+    size_t data = count_data(offset, iov, len);
     enum err e;
     int fd;
 
@@ -218,13 +267,13 @@ enum err blob_write_data(struct blob *b, uint64_t offset,
     e = begin_write(b, offset, iov, len, &fd);
     pthread_mutex_unlock(&b->lock);
     if (e == ERR_OK && fd >= 0)
-        e = cache_check_room(b->store, iov_bytes(iov, len));
+        e = cache_check_room(b->store, data);
     if (e != ERR_OK || fd < 0)
         return e;
-    e = write_vectors(fd, offset, iov, len);
+    e = write_sparse(b, fd, offset, iov, len);
     store_note_write(b->store, e, false);
     if (e == ERR_OK)
-        ask_write_back(b, fd, iov_bytes(iov, len));
+        ask_write_back(b, fd, data);
     return e;
 }
 
@@ -300,7 +349,11 @@ static enum err mark_held(struct blob *b, uint64_t begin, uint64_t end)
     }
     if (e == ERR_OK && end == groups)
         e = prove_size(b);
-    return e == ERR_OK ? blob_gain(b, begin, end) : e;
+    if (e == ERR_OK)
+        e = blob_gain(b, begin, end);
+    if (e == ERR_OK)
+        blob_trim_tree(b, begin, end);
+    return e;
 }
 
 enum err blob_mark_held(struct blob *b, uint64_t begin, uint64_t end)
@@ -311,6 +364,28 @@ enum err blob_mark_held(struct blob *b, uint64_t begin, uint64_t end)
     e = mark_held(b, begin, end);
     pthread_mutex_unlock(&b->lock);
     return e;
+}
+
+enum err blob_hold_zeros(struct blob *b, uint64_t first, uint64_t groups)
+{
+    uint64_t size = blob_size(b, NULL), all = tree_groups(size);
+    uint64_t begin = first * TREE_GROUP, end;
+    enum err e;
+    int fd;
+
+    if (first >= all || groups > all - first)
+        return ERR_RANGE;
+    end = first + groups == all ? size : begin + groups * TREE_GROUP;
+    pthread_mutex_lock(&b->lock);
+    e = begin_write(b, begin, NULL, 0, &fd);
+    if (e == ERR_OK && fd < 0 && !b->is_complete && end > begin)
+        memset(b->small + begin, 0, end - begin);
+    pthread_mutex_unlock(&b->lock);
+    if (e == ERR_OK && fd >= 0) {
+        e = write_zeros(b, fd, begin, end);
+        store_note_write(b->store, e, false);
+    }
+    return e == ERR_OK ? blob_mark_held(b, first, first + groups) : e;
 }
 
 /* ---- from other files ----------------------------------------------------------*/
@@ -331,7 +406,7 @@ static ssize_t copy_by_hand(int from, int to, off_t *at, size_t len)
     return n;
 }
 
-static enum err copy_range(int from, int to, uint64_t begin, uint64_t end)
+static enum err copy_data(int from, int to, uint64_t begin, uint64_t end)
 {
     off_t in = (off_t)begin, out = (off_t)begin;
     bool by_hand = false;
@@ -357,8 +432,22 @@ static enum err copy_range(int from, int to, uint64_t begin, uint64_t end)
     return ERR_OK;
 }
 
-static enum err begin_copy(struct blob *b, const struct blob *from,
-                           uint64_t bytes)
+/* Holes stay holes. */
+static enum err copy_range(int from, int to, uint64_t begin, uint64_t end)
+{
+    struct range data;
+    enum err e = ERR_OK;
+
+    while (e == ERR_OK && holes_next_data(from, begin, end, &data)) {
+        e = holes_clear(to, begin, data.begin);
+        if (e == ERR_OK)
+            e = copy_data(from, to, data.begin, data.end);
+        begin = data.end;
+    }
+    return e == ERR_OK ? holes_clear(to, begin, end) : e;
+}
+
+static enum err begin_copy(struct blob *b, const struct blob *from)
 {
     enum err e = store_may_write(b->store);
 
@@ -367,7 +456,30 @@ static enum err begin_copy(struct blob *b, const struct blob *from,
     pthread_mutex_lock(&b->lock);
     e = blob_is_small(b) || from->read_fd < 0 ? ERR_RANGE : blob_writable(b);
     pthread_mutex_unlock(&b->lock);
-    return e == ERR_OK ? cache_check_room(b->store, bytes) : e;
+    return e;
+}
+
+/* Copy the groups from `*at` on, up to `end`, that are all zeros or all data. The other
+ * file may have its zeros written out, as released versions did. */
+static enum err copy_run(struct blob *b, const struct blob *from, uint64_t *at,
+                         uint64_t end)
+{
+    bool is_zero;
+    uint64_t run_end = blob_find_run(b, *at, &is_zero);
+    uint64_t begin = *at * TREE_GROUP, to;
+    enum err e;
+
+    *at = run_end < end ? run_end : end;
+    to = *at * TREE_GROUP < b->size ? *at * TREE_GROUP : b->size;
+    e = cache_check_room(b->store, is_zero ? 0 : to - begin);
+    if (e != ERR_OK)
+        return e;
+    e = is_zero ? holes_clear(b->data_fd, begin, to)
+                : copy_range(from->read_fd, b->data_fd, begin, to);
+    store_note_write(b->store, e, false);
+    if (e == ERR_OK && !is_zero)
+        ask_write_back(b, b->data_fd, to - begin);
+    return e;
 }
 
 static enum err copy_groups(struct blob *b, const struct blob *from,
@@ -375,16 +487,14 @@ static enum err copy_groups(struct blob *b, const struct blob *from,
 {
     uint64_t begin = groups->begin * TREE_GROUP;
     uint64_t end = groups->end * TREE_GROUP;
-    enum err e;
+    enum err e = ERR_OK;
 
     if (end > b->size)
         end = b->size;
-    e = copy_range(from->read_fd, b->data_fd, begin, end);
-    store_note_write(b->store, e, false);
-    if (e != ERR_OK)
-        return e;
-    ask_write_back(b, b->data_fd, end - begin);
-    e = blob_mark_held(b, groups->begin, groups->end);
+    for (uint64_t at = groups->begin; at < groups->end && e == ERR_OK;)
+        e = copy_run(b, from, &at, groups->end);
+    if (e == ERR_OK)
+        e = blob_mark_held(b, groups->begin, groups->end);
     if (e == ERR_OK)
         *copied += end - begin;
     return e;
@@ -394,7 +504,7 @@ enum err blob_copy_groups(struct blob *b, struct blob *from, uint64_t begin,
                           uint64_t end, uint64_t *copied)
 {
     struct ranges valid;
-    enum err e = begin_copy(b, from, (end - begin) * TREE_GROUP);
+    enum err e = begin_copy(b, from);
 
     *copied = 0;
     ranges_init(&valid);

@@ -13,6 +13,7 @@
 #include "store/blob.h"
 #include "store/db.h"
 #include "store/list.h"
+#include "store/sparse/zero_list.h"
 
 struct mapping;
 struct store;
@@ -81,6 +82,9 @@ struct blob {
     unsigned held_version; /* counts changes of held */
     struct ranges held;    /* groups; all, while complete */
     uint64_t held_bytes;
+    uint64_t hole_bytes;      /* of held_bytes, those that take no disk space */
+    uint64_t expected_space;  /* of blob_expect_space(); 0: unknown */
+    struct zero_list zeros;   /* verified since opened; not all need be held */
     bool is_counted;          /* held_bytes - row_held is in held_ahead */
     struct ranges checked;    /* groups hashed since opened */
     struct snapshot snapshot; /* of the file that was checked, when complete */
@@ -141,6 +145,9 @@ ERR_RESULT enum err blob_open_added(struct store *s, const struct hash *h,
 /* Files, or memory, for this size; the maps with them. Locked. */
 ERR_RESULT enum err blob_shape(struct blob *b, uint64_t size);
 
+/* Extend a file by a hole, or cut it. ERR_TOO_LARGE, ERR_NO_SPACE, ERR_IO */
+ERR_RESULT enum err blob_set_file_len(int fd, uint64_t len);
+
 /* Open the descriptors for writing. Locked. */
 ERR_RESULT enum err blob_writable(struct blob *b);
 
@@ -191,8 +198,8 @@ ERR_RESULT enum err small_put_row(struct db *db, struct small *sm);
 /* All zeros when there is no such file. */
 void snapshot_take(int fd, struct snapshot *out);
 
-/* Read the groups first .. first + n and find the valid ones; holes and short
- * files are invalid. Any thread. */
+/* Read the groups first .. first + n and find the valid ones; holes, and the rest of a
+ * short file, count as zeros. Any thread. */
 ERR_RESULT enum err blob_scan(struct blob *b, uint64_t first, uint64_t n,
                               struct ranges *valid);
 
@@ -233,9 +240,7 @@ void scan_find(struct scan *sc, struct store *s, struct blob *b, scan_fn *done);
 /* The content of a blob may be right and its tree wrong: then the content still
  * hashes to the name of the blob, and a new tree is made from it. Reads all of it
  * once. `b` is borrowed until `done`, which runs on the loop, later. Afterwards all
- * groups are valid, or nothing is changed. On an error `done` will not run:
- *   ERR_TRUNCATED  the content has holes
- *   ERR_NOMEM */
+ * groups are valid, or nothing is changed. After ERR_NOMEM `done` will not run. */
 typedef void heal_fn(bool is_healed, void *arg);
 ERR_RESULT enum err heal_start(struct store *s, struct blob *b, heal_fn *done,
                                void *arg);
@@ -251,29 +256,21 @@ ERR_RESULT enum err heal_start(struct store *s, struct blob *b, heal_fn *done,
 typedef void mend_fn(void *arg);
 bool mend_start(struct blob *b, mend_fn *done, void *arg);
 
-/* ---- values: values.c -----------------------------------------------------------
- *
- * The values of a blob's groups while it is being hashed: in memory at first,
- * then in a nameless temporary file, so that memory stays bounded. Any thread. */
-struct values {
-    int dir_fd;      /* where a file is made; borrowed */
-    struct hash *at; /* those not in the file */
-    size_t len, cap;
-    int fd;           /* -1 while all are in memory */
-    uint64_t in_file; /* values */
-    struct mapping *map;
-};
+/* ---- zeros: sparse/blob_zeros.c. Any thread. ------------------------------------*/
 
-void values_init(struct values *v, int dir_fd);
-void values_clear(struct values *v);
+/* These groups are verified to be zeros. */
+void blob_note_zeros(struct blob *b, const struct zero_list *zeros);
 
-/* A hasher_values_fn; `arg` is the struct values. ERR_NOMEM, ERR_NO_SPACE,
- * ERR_IO. */
-enum err values_add(void *arg, const struct hash *values, size_t n);
+/* blob_hole_groups() for the data file of a blob that is not open. */
+ERR_RESULT enum err find_hole_groups(int fd, uint64_t size, uint64_t begin,
+                                     uint64_t end, struct ranges *out);
 
-/* All that were added, in order; borrowed until cleared. */
-ERR_RESULT enum err values_all(struct values *v, const struct hash **out,
-                               uint64_t *n);
+/* The groups [begin, end) are held now: free the stored parents of the subtrees of
+ * zeros that they complete. Locked. */
+void blob_trim_tree(struct blob *b, uint64_t begin, uint64_t end);
+
+/* Returns the held bytes that take no disk space. Locked. */
+uint64_t blob_measure_holes(const struct blob *b);
 
 /* ---- the table of open handles: store.c. Loop. ------------------------------------*/
 

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/holes.h"
 #include "base/io.h"
 #include "base/log.h"
 #include "base/loop.h"
@@ -52,12 +53,16 @@ static enum err rewrite_file(struct blob *b, enum file_kind kind, uint64_t len)
 {
     uint8_t *run = malloc(RUN);
     enum err e = run != NULL ? ERR_OK : ERR_NOMEM;
+    struct range data = {0};
     int fd = -1;
 
     if (e == ERR_OK)
         e = files_open_blob(&b->store->files, &b->hash, kind, O_RDWR, &fd);
-    for (uint64_t at = 0; e == ERR_OK && at < len; at += RUN)
-        e = rewrite_run(fd, run, len - at < RUN ? (size_t)(len - at) : RUN, at);
+    while (e == ERR_OK && holes_next_data(fd, data.end, len, &data))
+        for (uint64_t at = data.begin; e == ERR_OK && at < data.end; at += RUN)
+            e = rewrite_run(fd, run,
+                            data.end - at < RUN ? (size_t)(data.end - at) : RUN,
+                            at);
     if (fd >= 0)
         close(fd);
     free(run);

@@ -46,8 +46,13 @@ bool blob_is_resident(const struct blob *b, uint64_t begin, uint64_t end)
 
 void blob_load(const struct blob *b, uint64_t begin, uint64_t end)
 {
-    struct page_span s = find_pages(b, begin, end);
+    while (begin < end) {
+        bool is_zero;
+        uint64_t to = blob_find_run(b, begin, &is_zero);
+        struct page_span s = find_pages(b, begin, to < end ? to : end);
 
-    if (s.len > 0)
-        (void)madvise(s.at, s.len, MADV_POPULATE_READ);
+        if (s.len > 0 && !is_zero)
+            (void)madvise(s.at, s.len, MADV_POPULATE_READ);
+        begin = to;
+    }
 }

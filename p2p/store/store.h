@@ -138,7 +138,8 @@ struct store_added {
 /* [any] ERR_NO_SPACE, ERR_IO, ERR_NOMEM, ERR_LIMIT, ERR_CLOSED */
 ERR_RESULT enum err store_add_begin(struct store *s, struct store_add **out);
 
-/* [any] Reserve room for `bytes` bytes; optional. ERR_NO_SPACE: the add must be
+/* [any] Reserve room for `bytes` bytes, not counting holes; optional.
+ * ERR_NO_SPACE: the add must be
  * aborted. */
 ERR_RESULT enum err store_add_expect(struct store_add *a, uint64_t bytes);
 
@@ -146,6 +147,18 @@ ERR_RESULT enum err store_add_expect(struct store_add *a, uint64_t bytes);
  * ERR_NOMEM. A later call, or store_add_finish(), may report that these bytes failed. */
 ERR_RESULT enum err store_add_write(struct store_add *a, const void *bytes,
                                     size_t len);
+
+/* [any] Append `len` zeros, which take no space. The call is short for any length, because
+ * store_add_finish() hashes them. Errors as of store_add_write(); ERR_TOO_LARGE also if
+ * the blob would exceed 16 TiB. */
+ERR_RESULT enum err store_add_zeros(struct store_add *a, uint64_t len);
+
+/* [any but the loop] Append `len` bytes from `offset` of a regular file, without reading
+ * its holes. The blocks are shared with the file if the file system can clone them. The
+ * position of `fd` changes. Errors as of store_add_zeros(), and
+ *   ERR_TRUNCATED  the file is shorter, or cannot be read */
+ERR_RESULT enum err store_add_read(struct store_add *a, int fd, uint64_t offset,
+                                   uint64_t len);
 
 /* [any] Before store_add_finish(): keep this file name with the blob, in the same
  * commit. ERR_INVALID: no file can have it. */

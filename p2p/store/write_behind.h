@@ -22,11 +22,11 @@ struct file_write {
     const void *bytes;
     size_t len;
     uint64_t offset;
-    bool
-        starts_write_back; /* of the whole file, which shortens a later flush */
+    bool starts_write_back; /* of the whole file; shortens a later flush */
+    bool is_cloned;         /* the file has the bytes: only free zero blocks */
 };
 
-/* Write at once. Errors as of io_write_at(). */
+/* Write at once, as holes_write_at() does. */
 ERR_RESULT enum err file_write_run(const struct file_write *w);
 
 /* The file and the bytes are borrowed until write_behind_finish().
