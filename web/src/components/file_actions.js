@@ -15,7 +15,7 @@ import { ask, copy } from './controls.js';
 /**
  * A file as shown in a list, an image or the drawer.
  * @typedef {{ hash: string, format: Rest.Format, held_bytes: number, names: string[],
- *   tags: string[], size: number | null, state: Rest.BlobState }} File
+ *   tags: string[], size: number | null, state: Rest.BlobState, allocated_bytes?: number }} File
  */
 
 /** @type {(doing: string, work: () => Promise<void>) => Promise<void>} */

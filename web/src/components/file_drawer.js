@@ -2,7 +2,7 @@
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { generate } from 'lean-qr/nano';
-import { ago, exact, shortHash, size, visible } from '../lib/format.js';
+import { ago, exact, onDisk, shortHash, size, visible } from '../lib/format.js';
 import { machine } from '../lib/machine.js';
 import { readersText, shareText } from '../lib/share.js';
 import { curl } from '../api/routes.js';
@@ -100,7 +100,7 @@ function FileDetails({ file }) {
     <dl class="facts tight">
       <${Fact} name="Hash"><${Copied} text=${file.hash} what="Hash" /></${Fact}>
       <${Fact} name="Size">${contents?.bytes === null ? 'Some files are missing.'
-        : html`<span title=${exact(bytes)}>${size(bytes)}</span>`}
+        : html`<span title=${exact(bytes)}>${size(bytes)}${onDisk(file.held_bytes, file.allocated_bytes)}</span>`}
         ${!isStored && html` <span class="muted">${size(file.held_bytes)} on this node</span>`}</${Fact}>
       <${Fact} name="Added">${ago(file.added, now.value)}</${Fact}>
       ${file.names.length > 1 && html`

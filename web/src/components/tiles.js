@@ -7,7 +7,7 @@ import { lostAt } from '../state/events.js';
 import { expected } from '../state/machines.js';
 import { hrefOf, units } from '../state/page.js';
 import { storage } from '../state/storage.js';
-import { inState, stats, transfers, watchStats } from '../state/transfers.js';
+import { inState, secondsLeft, stats, transfers, watchStats } from '../state/transfers.js';
 import { ratesOf, TrafficChart } from './chart.js';
 /** @import { ComponentChildren } from 'preact' */
 
@@ -67,10 +67,8 @@ function MachinesTile() {
 
 /** Seconds until all running transfers finish at the current speed; null if unknown. */
 function timeLeft() {
-  const running = inState(['running']);
-  const speed = running.reduce((sum, t) => sum + t.rate_bps, 0);
-  const left = running.reduce((sum, t) => sum + (t.size ?? 0) - t.bytes_done, 0);
-  return speed > 0 && left > 0 ? left / speed : null;
+  const known = inState(['running']).flatMap((t) => secondsLeft(t) ?? []);
+  return known.length ? Math.max(...known) : null;
 }
 
 function TransfersTile() {

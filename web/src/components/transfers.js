@@ -13,7 +13,7 @@ import { now } from '../state/node.js';
 import { complain, curlButtons, go, hrefOf, say, units } from '../state/page.js';
 import { nameOf, withNames } from '../state/peers.js';
 import {
-  inState, isOver, loadTransfers, patchTransfer, transferChanged, transfers,
+  inState, isOver, loadTransfers, patchTransfer, secondsLeft, transferChanged, transfers,
   transfersProblem,
 } from '../state/transfers.js';
 import {
@@ -228,7 +228,7 @@ const secondsTaken = (t) => (t.started && t.ended
 /** Of one that has come: the mean. @type {(t: Rest.Transfer) => string} */
 function speedOf(t) {
   const mean = t.state === 'completed' && secondsTaken(t) > 0
-    ? t.bytes_fetched / secondsTaken(t) : 0;
+    ? (t.bytes_fetched - (t.saved_zeros ?? 0)) / secondsTaken(t) : 0;
   const bps = t.state === 'running' ? t.rate_bps : mean;
   return bps > 0 ? rate(bps, units.value === 'bits') : '';
 }
@@ -236,9 +236,20 @@ function speedOf(t) {
 /** @type {(t: Rest.Transfer) => string} */
 function whenOf(t) {
   if (isOver(t)) return ago(t.ended, now.value);
-  return t.state === 'running' && t.rate_bps > 0 && t.size != null
-    ? `${duration((t.size - t.bytes_done) / t.rate_bps)} left` : '';
+  const left = secondsLeft(t);
+  return left == null ? '' : `${duration(left)} left`;
 }
+
+/**
+ * "21.9 MiB transferred", "3.60 GiB saved by zeros", and so on.
+ * @type {(t: Rest.Transfer) => string[]}
+ */
+const savingsOf = (t) => Object.entries({
+  transferred: t.bytes_wire,
+  'saved by zeros': t.saved_zeros,
+  'saved by compression': t.saved_compression,
+  'from the older version': t.bytes_copied,
+}).filter(([, bytes]) => bytes > 0).map(([words, bytes]) => `${size(bytes)} ${words}`);
 
 /**
  * "1.2 GiB of 2.8 GiB · 310 MiB/s · 5 s left"
@@ -254,9 +265,8 @@ const factsOf = (t) => [
  * @type {(t: Rest.Transfer) => string}
  */
 function terms(t) {
-  const parts = [];
-  if (t.bytes_copied > 0) parts.push(`${size(t.bytes_copied)} from the older version`);
-  else if (t.state === 'completed' && t.bytes_fetched === 0) parts.push('already on this node');
+  const parts = savingsOf(t);
+  if (t.state === 'completed' && !t.bytes_fetched && !t.bytes_copied) parts.push('already on this node');
   if (isOver(t)) return parts.join(' · ');
   if (t.requests > 0) parts.push(`${count(t.requests, 'request')} in flight`);
   if (t.max_bps) parts.push(`at most ${speedText(t.max_bps, units.value === 'bits')}`);
@@ -313,7 +323,7 @@ const dragOf = (t) => (t.state !== 'queued' || !t.position ? {} : {
 
 /** @param {TransferProps} props */
 const TransferMore = ({ t }) => html`
-  <tr class="transfer-more"><td colspan="6">
+  <tr class="transfer-more"><td colspan="7">
     ${!isOver(t) && html`<label class="priority-line">Priority <${Priority} t=${t} /></label>`}
     <p class="facts-line">${factsOf(t)}${terms(t) && ` · ${terms(t)}`}</p>
     <p class="facts-line"><code class="wrap">${t.hash}</code></p>
@@ -332,6 +342,7 @@ function TransferRows({ transfer: t }) {
           <${Icon} name=${isOpen ? 'down' : 'right'} /><span class="cut">${name}</span></button></th>
         <td><${Progress} t=${t} /></td>
         <td class="num second" title=${exact(t.size)}>${t.size == null ? '' : size(t.size)}</td>
+        <td class="num extra" title=${savingsOf(t).join('\n')}>${t.bytes_wire > 0 && size(t.bytes_wire)}</td>
         <td class="num extra">${speedOf(t)}</td>
         <td class="num second">${whenOf(t)}</td>
         <td class="cell-actions">${isLost(t) ? html`
@@ -339,7 +350,7 @@ function TransferRows({ transfer: t }) {
           : !isOver(t) && html`<${PauseButton} t=${t} />`}
           <${Menu} label=${`More for the transfer of ${name}`} items=${transferActions(t)} /></td>
       </tr>
-      ${t.error && html`<tr class="trouble"><td colspan="6">
+      ${t.error && html`<tr class="trouble"><td colspan="7">
         <span class="transfer-error">${isOpen ? withNames(t.error.detail) : reasonOf(t.error)}</span></td></tr>`}
       ${isOpen && html`<${TransferMore} t=${t} />`}
     </tbody>`;
@@ -355,6 +366,7 @@ export function TransferTable({ list }) {
       <caption class="offscreen">Transfers</caption>
       <thead><tr><th scope="col">Name</th><th scope="col" class="cell-progress">Progress</th>
         <th scope="col" class="num second cell-size">Size</th>
+        <th scope="col" class="num extra cell-speed">Transferred</th>
         <th scope="col" class="num extra cell-speed">Speed</th>
         <th scope="col" class="num second cell-when">Time</th>
         <th scope="col" class="cell-actions"><span class="offscreen">Actions</span></th></tr></thead>

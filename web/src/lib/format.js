@@ -25,6 +25,13 @@ function scaled(value, step, units) {
 export const size = (bytes) =>
   bytes == null ? 'unknown size' : scaled(bytes, 1024, binary);
 
+/**
+ * " (407 MiB on disk)" if holes save at least a tenth of `bytes`, otherwise "".
+ * @type {(bytes: number, allocated?: number) => string}
+ */
+export const onDisk = (bytes, allocated = bytes) =>
+  (allocated < 0.9 * bytes ? ` (${size(allocated)} on disk)` : '');
+
 /** @type {(bytes: Maybe) => string} */
 export const exact = (bytes) =>
   bytes == null ? '' : `${numberText(bytes)} bytes`;

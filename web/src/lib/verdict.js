@@ -26,14 +26,18 @@ const recentMs = 3600_000;
 const mostNames = 3;
 
 /**
+ * Counts the bytes on disk, which exclude zeros; an older node reports only content bytes.
  * `kept`: the bytes that cannot be evicted. `capacity`: those bytes plus the free space.
  * Cached files count as free space, because the node evicts them on demand.
- * @type {(s: Rest.Storage) => { kept: number, capacity: number, isFull: boolean }}
+ * @type {(s: Rest.Storage) => { used: number, cache: number,
+ *   kept: number, capacity: number, isFull: boolean }}
  */
 export function storageUsage(s) {
-  const kept = s.used - s.by.cache.bytes;
+  const used = s.allocated ?? s.used;
+  const cache = s.by.cache.allocated ?? s.by.cache.bytes;
+  const kept = used - cache;
   const capacity = kept + s.free;
-  return { kept, capacity, isFull: kept > fullShare * capacity };
+  return { used, cache, kept, capacity, isFull: kept > fullShare * capacity };
 }
 
 /** @type {Record<string, string>} by the code of a failure */

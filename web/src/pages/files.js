@@ -1,8 +1,9 @@
 // The files of this node: the list, bulk actions and totals.
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { ago, count, exact, percent, shortHash, size, visible } from '../lib/format.js';
+import { ago, count, exact, onDisk, percent, shortHash, size, visible } from '../lib/format.js';
 import { titleOf } from '../lib/names.js';
+import { storageUsage } from '../lib/verdict.js';
 import { curl, routes } from '../api/routes.js';
 import {
   blobFilter, blobs, blobSorting, chooseBlobs, chosenBlobs, holders, isFiltered, setFilter,
@@ -185,11 +186,13 @@ function FileTable() {
 /** Document values are stored as blobs, but are not counted as files. */
 const Totals = () => {
   const s = storage.value;
-  const files = s ? s.by.kept.blobs + s.by.cache.blobs + s.by.partial.blobs : 0;
-  return s && html`
-    <p class="muted totals-line">${count(files, 'file')}, ${size(s.used)}${' · '}
-      ${size(s.free)} free${s.by.cache.bytes > 0 &&
-        ` · ${size(s.by.cache.bytes)} of cached files, evicted when space is needed`}</p>`;
+  if (!s) return null;
+  const files = s.by.kept.blobs + s.by.cache.blobs + s.by.partial.blobs;
+  const { used, cache } = storageUsage(s);
+  return html`
+    <p class="muted totals-line">${count(files, 'file')}, ${size(s.used)}${onDisk(s.used, used)}${' · '}
+      ${size(s.free)} free${cache > 0 &&
+        ` · ${size(cache)} of cached files, evicted when space is needed`}</p>`;
 };
 
 // ---- the page ---------------------------------------------------------------

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { ago, count, exact, shortHash, size, visible } from '../lib/format.js';
+import { ago, count, exact, onDisk, shortHash, size, visible } from '../lib/format.js';
 import { asProblem, call } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
 import { now } from '../state/node.js';
@@ -181,7 +181,8 @@ function Matrix({ versions }) {
                 ${im.channels.map((name) => html` <span class="state busy">${name}</span>`)}
                 ${im.conflict && html` <span class="state bad" title="Two nodes added this version with different content">conflict</span>`}
                 <span class="sub muted">${ago(im.added, now.value)}</span></th>
-              <td class="num" title=${exact(im.size)}>${size(im.size)}</td>
+              <td class="num" title=${exact(im.size)}>${size(im.size)}
+                <span class="sub muted">${onDisk(im.size, im.allocated_size)}</span></td>
               <td class="num">${kept}${of?.replicas != null && ` of ${of.wanted}`}</td>
               ${columns.map(([id, name]) => {
                 const it = of?.items.find((one) => one.node === id);

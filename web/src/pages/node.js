@@ -174,8 +174,7 @@ function StorageCard() {
   useEffect(watchStorage, []);
   const s = storage.value;
   if (!s) return null;
-  const cache = s.by.cache.bytes;
-  const { kept, capacity, isFull } = storageUsage(s);
+  const { used, cache, kept, capacity, isFull } = storageUsage(s);
   return html`
     <section class="card storage-card" aria-labelledby="storage-title">
       <div class="card-head">
@@ -189,7 +188,7 @@ function StorageCard() {
       <progress class="bar" max="100" value=${(100 * kept) / (capacity || 1)}
         aria-label="Storage in use" />
       <dl class="facts">
-        <${Fact} name="Used"><span title=${exact(s.used)}>${size(s.used)}</span>${' '}
+        <${Fact} name="Used"><span title=${exact(used)}>${size(used)}</span>${' '}
           <span class="muted">in ${count(s.blobs.blobs, 'file or value', 'files and values')}</span></${Fact}>
         ${cache > 0 && html`
           <${Fact} name="Cached files"><span title=${exact(cache)}>${size(cache)}</span>${' '}
