@@ -3,193 +3,24 @@
  *   1. tree_read() lists the files, folders and links.
  *   2. send_files() uploads the files concurrently as cached files, so an
  *      interrupted command leaves nothing permanent behind.
- *   3. make_collection() creates the collection, which keeps its files.
- *
- * A file that the node has can be skipped, but hashing it first costs an extra
- * read. Files are therefore hashed first only while enough of them are found on
- * the node, as is typical after an interruption. */
+ *   3. make_collection() creates the collection, which keeps its files. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/base64.h"
 #include "base/text.h"
 #include "cli/cmd/collections.h"
-#include "cli/cmd/get.h"
+#include "cli/cmd/send_files.h"
 #include "cli/commands.h"
 #include "cli/util/human.h"
-#include "cli/util/infile.h"
 #include "cli/util/opts.h"
-#include "cli/util/pool.h"
 #include "cli/util/table.h"
 #include "cli/util/tree_read.h"
 #include "crypto/ticket.h"
-#include "crypto/tree.h"
 
-enum {
-    STALL_S = 300,   /* a node may be slow to flush gigabytes */
-    MISSES_MAX = 32, /* tolerated excess of misses over hits */
-    PIECE_SIZE = 256 * 1024,
-    TRIES = 3, /* files may be evicted before the collection exists */
-};
-
-#define LARGE_FILE (UINT64_C(64) << 20) /* always hashed first */
-
-struct file_sender {
-    const struct tree_list *list;
-    size_t *files;                  /* indexes of the entries that are files */
-    char (*hashes)[HASH_TEXT_SIZE]; /* per entry */
-    enum err *failures;             /* per entry: the read error, or ERR_OK */
-    bool skips_unreadable;
-    atomic_size_t found;  /* hashed files that the node had */
-    atomic_size_t missed; /* hashed files that the node lacked */
-};
-
-/* ---- one file ---- */
-
-struct file_reader {
-    struct infile file;
-    struct pool_worker *worker;
-    bool is_unreadable; /* the error came from the file, not the node */
-};
-
-static enum err read_file(struct file_reader *r, void *out, size_t cap,
-                          size_t *len_out)
-{
-    enum err e = infile_read(&r->file, out, cap, len_out);
-
-    r->is_unreadable |= e != ERR_OK && e != ERR_CANCELLED;
-    return e;
-}
-
-static enum err read_piece(void *arg, void *out, size_t cap, size_t *len_out)
-{
-    struct file_reader *r = arg;
-    enum err e = read_file(r, out, cap, len_out);
-
-    if (e == ERR_OK)
-        atomic_fetch_add(r->worker->done, *len_out);
-    return e;
-}
-
-/* Hash the file, then rewind it for the upload. */
-static enum err hash_file(struct file_reader *r,
-                          char out[static HASH_TEXT_SIZE])
-{
-    uint8_t *piece = malloc(PIECE_SIZE);
-    struct hasher h;
-    struct hash root;
-    size_t len = 1;
-    enum err e = piece != NULL ? ERR_OK : ERR_NOMEM;
-
-    hasher_init(&h, NULL, NULL);
-    while (e == ERR_OK && len > 0) {
-        e = atomic_load(r->worker->stop) || interrupt_seen()
-                ? ERR_CANCELLED
-                : read_file(r, piece, PIECE_SIZE, &len);
-        if (e == ERR_OK && len > 0)
-            e = hasher_feed(&h, piece, len);
-    }
-    if (e == ERR_OK)
-        e = hasher_finish(&h, &root);
-    if (e == ERR_OK)
-        hash_format(&root, out);
-    free(piece);
-    r->file.done = 0;
-    if (e == ERR_OK && lseek(r->file.fd, 0, SEEK_SET) != 0)
-        e = ERR_IO;
-    return e;
-}
-
-static enum err find_file(struct file_sender *s, struct file_reader *r,
-                          size_t entry, bool *found, struct errmsg *em)
-{
-    enum err e;
-
-    *found = false;
-    if (r->file.size == HTTP_SIZE_UNKNOWN ||
-        (r->file.size < LARGE_FILE &&
-         atomic_load(&s->missed) > atomic_load(&s->found) + MISSES_MAX))
-        return ERR_OK;
-    e = hash_file(r, s->hashes[entry]);
-    if (e == ERR_OK)
-        e = fetch_is_held(&r->worker->cli, s->hashes[entry], found, em);
-    if (e == ERR_OK)
-        atomic_fetch_add(*found ? &s->found : &s->missed, 1);
-    return e;
-}
-
-static enum err put_file(struct file_sender *s, struct file_reader *r,
-                         size_t entry, struct errmsg *em)
-{
-    struct http_request rq = {.method = "PUT",
-                              .path = "/api/v1/blobs?keep=cache",
-                              .read = read_piece,
-                              .size = r->file.size,
-                              .arg = r,
-                              .stall_s = STALL_S,
-                              .stop = r->worker->stop};
-    struct http_reply reply;
-    json_t *v = NULL;
-    enum err e = http_send(r->worker->cli.http, &rq, &reply, em);
-
-    if (e == ERR_OK)
-        e = api_problem(&reply, em);
-    if (e == ERR_OK)
-        e = api_parse(&reply, &v, em);
-    if (e == ERR_OK)
-        snprintf(s->hashes[entry], HASH_TEXT_SIZE, "%s", api_str(v, "hash"));
-    json_decref(v);
-    http_reply_clear(&reply);
-    return e;
-}
-
-static enum err send_file(struct pool_worker *w, void *arg, size_t i,
-                          struct errmsg *em)
-{
-    struct file_sender *s = arg;
-    size_t entry = s->files[i];
-    const char *source = s->list->sources[entry];
-    struct file_reader r = {.worker = w};
-    bool found = false;
-    enum err e = infile_open(&r.file, source, em);
-
-    r.is_unreadable = e != ERR_OK;
-    if (e == ERR_OK)
-        e = find_file(s, &r, entry, &found, em);
-    if (e == ERR_OK && found)
-        atomic_fetch_add(w->done, r.file.size);
-    else if (e == ERR_OK)
-        e = put_file(s, &r, entry, em);
-    infile_close(&r.file);
-    s->failures[entry] = r.is_unreadable ? e : ERR_OK;
-    if (r.is_unreadable && s->skips_unreadable) {
-        err_set(em, "%s", "");
-        return ERR_OK;
-    }
-    if (r.is_unreadable)
-        err_set(em,
-                "%s\nTo continue without it, add --skip-unreadable or "
-                "--exclude PATTERN.",
-                em->text);
-    return cli_result(e, em, "%s", source);
-}
-
-static enum err send_files(struct cli *c, struct file_sender *s,
-                           const char *label, struct errmsg *em)
-{
-    struct pool_config config = {.len = s->list->files,
-                                 .fn = send_file,
-                                 .arg = s,
-                                 .label = label,
-                                 .total = s->list->bytes};
-
-    atomic_store(&s->found, 0);
-    atomic_store(&s->missed, 0);
-    return pool_run(c, &config, em);
-}
+enum { TRIES = 3 }; /* files may be evicted before the collection exists */
 
 /* ---- the collection ---- */
 
@@ -238,34 +69,58 @@ static json_t *entry_json(const struct manifest_entry *entry, const char *hash)
     return NULL;
 }
 
-static json_t *collection_json(const struct file_sender *s)
+static int append_text(const char *text, size_t len, void *arg)
 {
-    json_t *list = json_array();
-
-    for (size_t i = 0; i < s->list->len; i++)
-        if (s->failures[i] == ERR_OK &&
-            json_array_append_new(
-                list, entry_json(&s->list->entries[i], s->hashes[i])) != 0) {
-            json_decref(list);
-            return NULL;
-        }
-    return json_pack("{s:o}", "entries", list);
+    return buf_add(arg, text, len) == ERR_OK ? 0 : -1;
 }
 
-static enum err make_collection(struct cli *c, const struct file_sender *s,
+/* The entries are converted one at a time, because a JSON document takes ten times
+ * the memory of its text. The result ends with a NUL. */
+static enum err write_entries(const struct sent_files *s, struct buf *out)
+{
+    const char *separator = "";
+    enum err e = buf_printf(out, "{\"entries\":[");
+
+    for (size_t i = 0; e == ERR_OK && i < s->list->len; i++) {
+        json_t *v;
+
+        if (s->failures[i] != ERR_OK)
+            continue;
+        v = entry_json(&s->list->entries[i], s->hashes[i]);
+        e = buf_printf(out, "%s", separator);
+        if (v == NULL || json_dump_callback(v, append_text, out, JSON_COMPACT) != 0)
+            e = ERR_NOMEM;
+        json_decref(v);
+        separator = ",";
+    }
+    return e == ERR_OK ? buf_add(out, "]}", sizeof "]}") : e;
+}
+
+static enum err make_collection(struct cli *c, const struct sent_files *s,
                                 const char *name, const char *tag, json_t **out,
                                 struct errmsg *em)
 {
-    json_t *body = collection_json(s);
+    struct http_request rq = {.method = "POST"};
+    struct http_reply reply = {0};
+    struct buf body;
     struct path p;
-    enum err e = ERR_NOMEM;
+    enum err e;
 
+    buf_init(&body, SIZE_MAX / 2);
+    e = write_entries(s, &body);
     path_start(&p, "/api/v1/collections");
     path_file_name(&p, name);
     path_query(&p, "tag", tag);
-    if (body != NULL)
-        e = api_call_slow(c, "POST", path_text(&p), body, out, em);
-    json_decref(body);
+    rq.path = path_text(&p);
+    rq.json = (const char *)body.ptr;
+    if (e == ERR_OK)
+        e = http_send(c->http, &rq, &reply, em);
+    if (e == ERR_OK)
+        e = api_check_reply(c, &reply, em);
+    if (e == ERR_OK)
+        e = api_parse(&reply, out, em);
+    http_reply_clear(&reply);
+    buf_clear(&body);
     path_clear(&p);
     return e;
 }
@@ -322,7 +177,7 @@ static void note_unsafe_links(const struct cli *c, const struct tree_list *l)
 }
 
 /* Report the files whose reading failed, for example on a damaged disk. */
-static enum err note_failures(struct cli *c, const struct file_sender *s,
+static enum err note_failures(struct cli *c, const struct sent_files *s,
                               struct errmsg *em)
 {
     size_t left = 0;
@@ -343,20 +198,15 @@ static enum err add_list(struct cli *c, const struct opts *o,
                          const struct tree_list *l, json_t **out,
                          struct errmsg *em)
 {
-    struct file_sender s = {.list = l,
+    struct sent_files s = {.list = l,
                             .skips_unreadable = opts_has(o, "skip-unreadable")};
     char name[256];
-    size_t len = 0;
     enum err e = ERR_NOMEM;
 
-    s.files = calloc(l->len, sizeof *s.files);
     s.hashes = calloc(l->len, sizeof *s.hashes);
     s.failures = calloc(l->len, sizeof *s.failures);
-    if (s.files == NULL || s.hashes == NULL || s.failures == NULL)
+    if (s.hashes == NULL || s.failures == NULL)
         goto done;
-    for (size_t i = 0; i < l->len; i++)
-        if (l->entries[i].kind == MANIFEST_FILE)
-            s.files[len++] = i;
     choose_name(l, name, sizeof name);
     for (int i = 0; i < TRIES; i++) {
         err_set(em, "%s", "");
@@ -372,7 +222,6 @@ static enum err add_list(struct cli *c, const struct opts *o,
             break;
     }
 done:
-    free(s.files);
     free(s.hashes);
     free(s.failures);
     return e;

@@ -118,6 +118,17 @@ static void wait_for_all(struct pool *p, struct progress *bar)
     pthread_mutex_unlock(&p->lock);
 }
 
+/* A failure of `main` replaces that of a job, because it is usually the cause. */
+static enum err run_main(struct pool *p, struct errmsg *em)
+{
+    enum err e = p->config->main(p->config->arg, &p->stop, em);
+
+    if (e == ERR_OK || (e == ERR_CLOSED && atomic_load(&p->stop)))
+        return ERR_OK;
+    atomic_store(&p->stop, true);
+    return e;
+}
+
 enum err pool_run(struct cli *c, const struct pool_config *config,
                   struct errmsg *em)
 {
@@ -134,8 +145,6 @@ enum err pool_run(struct cli *c, const struct pool_config *config,
     if (max > config->len)
         max = config->len;
     assert(max <= POOL_CONNECTIONS_MAX);
-    progress_start(&bar, cli_shows_progress(c), config->label, 0, config->total,
-                   clock_mono_ms());
     while (len < max && e == ERR_OK) {
         e = start_thread(&p, &threads[len], c, em);
         len += e == ERR_OK;
@@ -143,6 +152,10 @@ enum err pool_run(struct cli *c, const struct pool_config *config,
     /* If some threads could not start, the others do their work. */
     if (e != ERR_OK && len > 0)
         e = ERR_OK;
+    if (e == ERR_OK && config->main != NULL)
+        e = run_main(&p, em);
+    progress_start(&bar, e == ERR_OK && cli_shows_progress(c), config->label, 0, config->total,
+                   clock_mono_ms());
     wait_for_all(&p, &bar);
     for (size_t i = 0; i < len; i++) {
         pthread_join(threads[i].id, NULL);

@@ -30,11 +30,17 @@ typedef enum err pool_fn(struct pool_worker *w, void *arg, size_t i,
  * must call progress_end() before it prints. */
 typedef void pool_poll_fn(void *arg, struct progress *bar);
 
+/* Called once on the main thread while the jobs run, before the progress bar
+ * appears. `stop` is set when a job has failed; the function may then return
+ * ERR_CLOSED. Any other error stops the jobs and becomes the pool's result. */
+typedef enum err pool_main_fn(void *arg, const atomic_bool *stop, struct errmsg *em);
+
 struct pool_config {
     size_t len; /* number of jobs; they start in order */
     pool_fn *fn;
     pool_poll_fn *poll; /* may be NULL */
-    void *arg;          /* passed to `fn` and `poll` */
+    pool_main_fn *main; /* may be NULL; may change `total` */
+    void *arg;          /* passed to the three functions */
     size_t connections; /* upper limit; 0: the default */
     const char *label;  /* of the progress bar */
     uint64_t total;     /* bytes of all jobs, for the progress bar */

@@ -29,6 +29,7 @@ struct tree_scan {
     struct tree_item *items;
     size_t len;
     size_t cap;
+    uid_t user; /* the effective user */
     size_t unreadable;
     struct errmsg first; /* the first unreadable path and its error */
     const struct tree_read_config *config;
@@ -158,6 +159,14 @@ static const char *find_reason(const char *path, const struct stat *st)
     return manifest_path_fault(&s);
 }
 
+/* The mode decides for the user's own files, which saves a system call for each.
+ * If a security module then denies access, the upload reports the file. */
+static bool is_readable(const struct tree_scan *w, const char *source, const struct stat *st)
+{
+    return (st->st_uid == w->user && (st->st_mode & S_IRUSR) != 0) ||
+           faccessat(AT_FDCWD, source, R_OK, AT_EACCESS) == 0;
+}
+
 /* Takes ownership of `source`. The path in the list begins at `name_at`. */
 static enum err read_item(struct tree_scan *w, char *source, size_t name_at,
                           const struct stat *st)
@@ -187,8 +196,7 @@ static enum err read_item(struct tree_scan *w, char *source, size_t name_at,
             free(source);
             return len >= 0 ? ERR_NOMEM : ERR_OK;
         }
-    } else if (S_ISREG(st->st_mode) &&
-               faccessat(AT_FDCWD, source, R_OK, AT_EACCESS) != 0) {
+    } else if (S_ISREG(st->st_mode) && !is_readable(w, source, st)) {
         note_unreadable(w, source);
         free(source);
         return ERR_OK;
@@ -409,7 +417,7 @@ enum err tree_read(const char *const *paths, size_t len,
                    const struct tree_read_config *config, struct tree_list *out,
                    struct errmsg *em)
 {
-    struct tree_scan w = {.config = config};
+    struct tree_scan w = {.user = geteuid(), .config = config};
     enum err e = read_roots(&w, paths, len, em);
 
     for (size_t i = 0; e == ERR_OK && i < w.len; i++) {

@@ -55,15 +55,19 @@ static enum err fail_target(const struct tree_writer *w, struct errmsg *em)
 
 /* Set only the read, write and execute bits; a folder keeps its other bits. A
  * failure is ignored, because some file systems do not support modes. */
+static void change_mode(int fd, const struct stat *st, unsigned mode)
+{
+    mode = (mode & 0777) | (S_ISDIR(st->st_mode) ? st->st_mode & 07000 : 0);
+    if ((st->st_mode & 07777) != mode)
+        (void)!fchmod(fd, mode);
+}
+
 static void set_mode(int fd, unsigned mode)
 {
     struct stat st;
 
-    if (fstat(fd, &st) != 0)
-        return;
-    mode = (mode & 0777) | (S_ISDIR(st.st_mode) ? st.st_mode & 07000 : 0);
-    if ((st.st_mode & 07777) != mode)
-        (void)!fchmod(fd, mode);
+    if (fstat(fd, &st) == 0)
+        change_mode(fd, &st, mode);
 }
 
 /* Set the time of `name` in the folder `fd`, or of `fd` itself if `name` is NULL. A
@@ -270,8 +274,16 @@ static int open_folder(const struct tree_writer *w, const struct slice *path,
     return fd;
 }
 
-/* Open the folder that holds the entry; `name` becomes the entry's last part. */
-static int open_parent(const struct tree_writer *w, const struct slice *path,
+void tree_cursor_clear(struct tree_cursor *cursor)
+{
+    if (cursor->is_set && cursor->fd >= 0)
+        close(cursor->fd);
+    cursor->is_set = false;
+}
+
+/* Open the folder that holds the entry; `name` becomes the entry's last part. The
+ * cursor owns the descriptor. -1 and errno on failure. */
+static int open_parent(const struct tree_writer *w, struct tree_cursor *cursor, const struct slice *path,
                        bool make, char name[static MANIFEST_PART_MAX + 1])
 {
     const uint8_t *slash = memrchr(path->ptr, '/', path->len);
@@ -279,7 +291,16 @@ static int open_parent(const struct tree_writer *w, const struct slice *path,
     struct slice parent = {path->ptr, at > 0 ? at - 1 : 0};
 
     next_part(path, &at, name);
-    return open_folder(w, &parent, make);
+    if (!cursor->is_set || cursor->path.len != parent.len ||
+        memcmp(cursor->path.ptr, parent.ptr, parent.len) != 0) {
+        tree_cursor_clear(cursor);
+        cursor->fd = open_folder(w, &parent, make);
+        cursor->errnum = errno;
+        cursor->path = parent;
+        cursor->is_set = true;
+    }
+    errno = cursor->errnum;
+    return cursor->fd;
 }
 
 /* Must run before any folder is created, because creating an entry also creates
@@ -356,11 +377,11 @@ static enum err compare_file(struct tree_writer *w, size_t i, int fd,
     return ERR_OK;
 }
 
-static enum err find_file(struct tree_writer *w, size_t i, struct errmsg *em)
+static enum err find_file(struct tree_writer *w, struct tree_cursor *cursor, size_t i, struct errmsg *em)
 {
     const struct manifest_entry *entry = &w->config.entries[i];
     char name[MANIFEST_PART_MAX + 1];
-    int parent = open_parent(w, &entry->path, false, name), fd;
+    int parent = open_parent(w, cursor, &entry->path, false, name), fd;
     enum err e = ERR_OK;
 
     if (parent < 0)
@@ -378,7 +399,18 @@ static enum err find_file(struct tree_writer *w, size_t i, struct errmsg *em)
     } else if (errno != ENOENT) {
         e = judge_errno(w, i, em);
     }
-    close(parent);
+    return e;
+}
+
+static enum err find_files(struct tree_writer *w, struct errmsg *em)
+{
+    struct tree_cursor cursor = {0};
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; e == ERR_OK && i < w->config.len; i++)
+        if (tree_writer_wants(w, i))
+            e = find_file(w, &cursor, i, em);
+    tree_cursor_clear(&cursor);
     return e;
 }
 
@@ -403,14 +435,13 @@ static bool has_part_name(const struct slice *path)
     return false;
 }
 
-/* Does `part` still name the file `fd`? */
-static bool is_named(int folder, const char *part, int fd)
+/* Does `part` still name the file with the status `st`? */
+static bool is_named(int folder, const char *part, const struct stat *st)
 {
-    struct stat st, named;
+    struct stat named;
 
-    return fstat(fd, &st) == 0 &&
-           fstatat(folder, part, &named, AT_SYMLINK_NOFOLLOW) == 0 &&
-           named.st_dev == st.st_dev && named.st_ino == st.st_ino;
+    return fstatat(folder, part, &named, AT_SYMLINK_NOFOLLOW) == 0 &&
+           named.st_dev == st->st_dev && named.st_ino == st->st_ino;
 }
 
 /* False only when another process has the lock: some file systems have none. */
@@ -425,9 +456,10 @@ static bool remove_part(int folder, const char *part)
     int fd =
         openat(folder, part, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     bool ok = fd < 0 || lock_file(fd);
+    struct stat st;
 
     /* A part that was locked until now may have been renamed in the meantime. */
-    if (ok && (fd < 0 || is_named(folder, part, fd)))
+    if (ok && (fd < 0 || (fstat(fd, &st) == 0 && is_named(folder, part, &st))))
         ok = unlinkat(folder, part, 0) == 0 || errno == ENOENT;
     if (fd >= 0) {
         int errnum = errno;
@@ -438,10 +470,10 @@ static bool remove_part(int folder, const char *part)
     return ok;
 }
 
-/* Create and lock a part. Returns -1 and sets errno on failure. EWOULDBLOCK
+/* Create and lock a part, and store its status in `st`. Returns -1 and sets errno on failure. EWOULDBLOCK
  * means that another process has the part, or that it exists while other
  * threads are writing (`is_alone` is false). */
-static int open_part(int folder, const char *part, bool is_alone)
+static int open_part(int folder, const char *part, bool is_alone, struct stat *st)
 {
     for (int i = 0; i < TRIES; i++) {
         int fd =
@@ -452,7 +484,7 @@ static int open_part(int folder, const char *part, bool is_alone)
         if (fd < 0 && (errno != EEXIST || !remove_part(folder, part)))
             return -1;
         /* Between the two calls another process may have removed it. */
-        if (fd >= 0 && lock_file(fd) && is_named(folder, part, fd))
+        if (fd >= 0 && lock_file(fd) && fstat(fd, st) == 0 && is_named(folder, part, st))
             return fd;
         if (fd >= 0)
             close(fd);
@@ -493,7 +525,7 @@ static enum err fill_part(struct tree_writer *w, size_t i, int fd, void *arg,
         return e;
     if (fstat(fd, &st) != 0)
         return fail_errno(em, &entry->path);
-    set_mode(fd, entry->mode & ~w->config.mode_mask);
+    change_mode(fd, &st, entry->mode & ~w->config.mode_mask);
     set_time(fd, NULL, 0, &entry->mtime);
     if (!has_size(entry) || (uint64_t)st.st_size == entry->size)
         return ERR_OK;
@@ -514,16 +546,17 @@ static enum err write_file(struct tree_writer *w, size_t i, int folder,
                            struct errmsg *em)
 {
     char part[MANIFEST_PART_MAX + 1];
+    struct stat st;
     int fd;
     enum err e;
 
     name_part(name, part);
-    fd = open_part(folder, part, is_alone);
+    fd = open_part(folder, part, is_alone, &st);
     if (fd < 0)
         return errno == EWOULDBLOCK ? fail_busy(name, em)
                                     : judge_errno(w, i, em);
     e = fill_part(w, i, fd, arg, em);
-    if (!is_named(folder, part, fd)) {
+    if (!is_named(folder, part, &st)) {
         /* On a file system without locks, only this check detects a second
          * writer. */
         e = e == ERR_OK ? fail_busy(name, em) : e;
@@ -550,11 +583,11 @@ bool tree_writer_wants(const struct tree_writer *w, size_t i)
            w->states[i] == TREE_WANTED;
 }
 
-enum err tree_writer_fetch(struct tree_writer *w, size_t i, void *arg,
+enum err tree_writer_fetch_at(struct tree_writer *w, struct tree_cursor *cursor, size_t i, void *arg,
                            struct errmsg *em)
 {
     char name[MANIFEST_PART_MAX + 1] = "";
-    int folder = open_parent(w, &w->config.entries[i].path, true, name);
+    int folder = open_parent(w, cursor, &w->config.entries[i].path, true, name);
     enum err e;
 
     if (folder < 0)
@@ -571,7 +604,15 @@ enum err tree_writer_fetch(struct tree_writer *w, size_t i, void *arg,
         e = write_file(w, i, folder, name, true, arg, em);
         pthread_rwlock_unlock(&w->turn);
     }
-    close(folder);
+    return e;
+}
+
+enum err tree_writer_fetch(struct tree_writer *w, size_t i, void *arg, struct errmsg *em)
+{
+    struct tree_cursor cursor = {0};
+    enum err e = tree_writer_fetch_at(w, &cursor, i, arg, em);
+
+    tree_cursor_clear(&cursor);
     return e;
 }
 
@@ -679,6 +720,7 @@ static enum err make_link(struct tree_writer *w, size_t i, struct errmsg *em)
     const struct manifest_entry *entry = &w->config.entries[i];
     const char *fault = find_link_fault(w, entry);
     char name[MANIFEST_PART_MAX + 1] = "";
+    struct tree_cursor cursor = {0};
     int folder;
     enum err e;
 
@@ -686,11 +728,11 @@ static enum err make_link(struct tree_writer *w, size_t i, struct errmsg *em)
         leave_out(w, i, fault);
         return ERR_OK;
     }
-    folder = open_parent(w, &entry->path, true, name);
+    folder = open_parent(w, &cursor, &entry->path, true, name);
     if (folder < 0)
         return judge_errno(w, i, em);
     e = write_link(w, i, folder, name, em);
-    close(folder);
+    tree_cursor_clear(&cursor);
     return e;
 }
 
@@ -757,7 +799,7 @@ enum err tree_writer_open(struct tree_writer *w,
     if (e == ERR_OK)
         e = for_each(w, MANIFEST_FOLDER, make_folder, em);
     if (e == ERR_OK)
-        e = for_each(w, MANIFEST_FILE, find_file, em);
+        e = find_files(w, em);
     if (e != ERR_OK)
         tree_writer_close(w);
     return e;
@@ -786,16 +828,29 @@ static enum err show_top(const struct tree_writer *w, const struct slice *path,
     return err_from_errno(errno);
 }
 
+/* Are both paths below the same top-level folder? */
+static bool has_same_top(const struct slice *a, const struct slice *b)
+{
+    const uint8_t *slash = memchr(a->ptr, '/', a->len);
+    size_t len = slash != NULL ? (size_t)(slash - a->ptr) + 1 : 0;
+
+    return len > 0 && b->len >= len && memcmp(a->ptr, b->ptr, len) == 0;
+}
+
 static enum err show_tops(struct tree_writer *w, struct errmsg *em)
 {
+    const struct slice *last = NULL;
     enum err e = ERR_OK;
 
     /* A folder that cannot be renamed must not keep the others hidden. */
     for (size_t i = 0; i < w->config.len; i++) {
         const struct manifest_entry *entry = &w->config.entries[i];
-        enum err shown =
-            entry->fault == NULL ? show_top(w, &entry->path, em) : ERR_OK;
+        enum err shown;
 
+        if (entry->fault != NULL || (last != NULL && has_same_top(last, &entry->path)))
+            continue;
+        last = &entry->path;
+        shown = show_top(w, last, em);
         e = shown != ERR_OK ? shown : e;
     }
     /* EINVAL: the file system cannot flush a folder. */

@@ -97,6 +97,19 @@ bool tree_writer_wants(const struct tree_writer *w, size_t i);
 ERR_RESULT enum err tree_writer_fetch(struct tree_writer *w, size_t i,
                                       void *arg, struct errmsg *em);
 
+/* The open folder of the latest file, which saves resolving the path again for
+ * the next file in that folder. It starts zeroed and belongs to one thread. */
+struct tree_cursor {
+    bool is_set;
+    struct slice path; /* borrowed from an entry */
+    int fd;            /* or -1 */
+    int errnum;        /* why `fd` is -1 */
+};
+
+/* tree_writer_fetch() for a thread that writes many files in a row. */
+ERR_RESULT enum err tree_writer_fetch_at(struct tree_writer *w, struct tree_cursor *cursor, size_t i, void *arg, struct errmsg *em);
+void tree_cursor_clear(struct tree_cursor *cursor);
+
 /* Create the links, set the modes and times of the folders, flush everything to
  * disk, and give new folders their final names. */
 ERR_RESULT enum err tree_writer_finish(struct tree_writer *w,

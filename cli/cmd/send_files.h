@@ -1,0 +1,24 @@
+/* The upload of the files of a folder, for `firn send` and `firn add`.
+ *
+ * Thread: main. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/err.h"
+#include "crypto/hash.h"
+
+struct cli;
+struct tree_list;
+
+/* The caller allocates the arrays, with one element for each entry of `list`. */
+struct sent_files {
+    const struct tree_list *list;
+    bool skips_unreadable;
+    char (*hashes)[HASH_TEXT_SIZE];
+    enum err *failures; /* the read error of a skipped file, or ERR_OK */
+};
+
+/* Store the files on the node as cached files, and fill the arrays. `label` is
+ * that of the progress bar. The message of an error names the file. */
+ERR_RESULT enum err send_files(struct cli *c, const struct sent_files *sent, const char *label, struct errmsg *em);
