@@ -766,6 +766,78 @@ paths:
         "400": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/blob-batch:
+    get:
+      operationId: getBlobBatch
+      security: [{token: ["blobs:read"]}]
+      tags: [blobs]
+      summary: Download many small blobs
+      description: |
+        The response has one item for each hash, in request order. It ends before the first item
+        that would take it beyond 4 MiB; request the remaining hashes again. The node does not
+        fetch blobs from peers for this operation.
+
+        An item is a kind (1 byte) and a size in bytes (8 bytes, little-endian):
+
+        | Kind | Meaning |
+        |---|---|
+        | 0 | The blob is absent or damaged. The size is 0. |
+        | 1 | The verified content follows. |
+        | 2 | The blob is complete, but larger than 256 KiB, or `sizes` is set. No content follows. |
+        | 3 | The blob is partial. No content follows. |
+      parameters:
+        - name: hashes
+          in: query
+          required: true
+          description: "1 to 100 hashes, separated by commas."
+          schema: {type: string, pattern: "^[0-9a-f]{64}(,[0-9a-f]{64}){0,99}$"}
+          example: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262
+        - name: sizes
+          in: query
+          description: Omit all content, to find out which blobs the node has.
+          schema: {type: boolean, default: false}
+          example: true
+      responses:
+        "200":
+          description: The items.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/octet-stream:
+              schema: {type: string, format: binary}
+        "400": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    post:
+      operationId: addBlobBatch
+      security: [{token: ["blobs:write"]}]
+      tags: [blobs]
+      summary: Add many small blobs
+      description: |
+        The body has 1 to 1,000 items and at most 4 MiB. An item is the byte 1, the size of the
+        blob (8 bytes, little-endian), and its content of at most 256 KiB. The limits
+        `http.max_upload_bytes` and `blobs.max_size` apply to each blob.
+
+        The blobs share one flush, and the node responds once all are on disk. An invalid body
+        stores nothing. After any other error, some of the blobs may be stored.
+      parameters:
+        - {$ref: "#/components/parameters/KeepQuery"}
+      requestBody: {$ref: "#/components/requestBodies/Content"}
+      responses:
+        "200":
+          description: The hash of each item, in request order.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [hashes]
+                properties:
+                  hashes: {type: array, items: {$ref: "#/components/schemas/Hash"}}
+              example:
+                hashes: [af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262]
+        "400": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "507": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/providers:
     get:
       operationId: getProviders

@@ -22,7 +22,7 @@ enum err blob_batch_get(struct cli *c, struct blob_batch *b,
     enum err e;
 
     assert(b->len > 0 && b->len <= BATCH_GET_MAX);
-    path_start(&p, b->omits_content ? BATCH_PATH "?content=false&hashes="
+    path_start(&p, b->omits_content ? BATCH_PATH "?sizes=true&hashes="
                                     : BATCH_PATH "?hashes=");
     for (size_t i = 0; i < b->len; i++) {
         path_fixed(&p, i > 0 ? "," : "");
@@ -34,9 +34,10 @@ enum err blob_batch_get(struct cli *c, struct blob_batch *b,
     path_clear(&p);
     if (e == ERR_OK)
         e = api_problem(&b->reply, em);
-    if (e == ERR_OK && (batch_parse(b->reply.body.ptr, b->reply.body.len,
-                                    b->items, b->len, &b->items_len) != ERR_OK ||
-                        b->items_len == 0))
+    if (e == ERR_OK &&
+        (batch_parse(b->reply.body.ptr, b->reply.body.len, b->items, b->len,
+                     &b->items_len) != ERR_OK ||
+         b->items_len == 0))
         e = fail_batch(em);
     return e;
 }

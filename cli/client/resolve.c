@@ -254,18 +254,47 @@ enum err resolve_hash(struct cli *c, const char *word, struct resolved *out,
     return ERR_OK;
 }
 
-enum err resolve_source(struct cli *c, const char *word, bool ask_peers,
-                        struct resolved *out, struct errmsg *em)
+static enum err query_matches(struct cli *c, const char *word, bool ask_peers,
+                              json_t **out, struct errmsg *em)
 {
-    json_t *response = NULL;
     struct path p;
     enum err e;
 
     path_start(&p, "/api/v1/resolve");
     path_query(&p, "what", word);
     path_query(&p, "peers", ask_peers ? "true" : NULL);
-    e = api_call(c, "GET", path_text(&p), NULL, &response, em);
+    e = api_call(c, "GET", path_text(&p), NULL, out, em);
     path_clear(&p);
+    return e;
+}
+
+size_t resolve_name_len(const char *word)
+{
+    size_t len = strlen(word);
+
+    while (len > 1 && word[len - 1] == '/')
+        len--;
+    return len;
+}
+
+enum err resolve_source(struct cli *c, const char *word, bool ask_peers,
+                        struct resolved *out, struct errmsg *em)
+{
+    size_t len = resolve_name_len(word);
+    json_t *response = NULL;
+    enum err e = query_matches(c, word, ask_peers, &response, em);
+
+    /* The word is tried unchanged first, because a tag may end with a slash. */
+    if (e == ERR_OK && word[len] != '\0' &&
+        json_array_size(json_object_get(response, "matches")) == 0) {
+        char *name = strndup(word, len);
+
+        json_decref(response);
+        response = NULL;
+        e = name != NULL ? query_matches(c, name, ask_peers, &response, em)
+                         : ERR_NOMEM;
+        free(name);
+    }
     if (e == ERR_OK && ask_peers)
         merge_sent(c, json_object_get(response, "matches"));
     if (e == ERR_OK)

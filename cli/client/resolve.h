@@ -50,3 +50,7 @@ ERR_RESULT enum err resolve_each(struct cli *c, const struct opts *o,
 
 /* Name the members in the field `missing` of a response, if there are any. */
 void resolve_note_missing(struct cli *c, const json_t *response);
+
+/* The length of `word` without the slashes that a shell appends to the name of a
+ * folder. The functions above accept "photos/" for "photos". */
+size_t resolve_name_len(const char *word);

@@ -88,7 +88,8 @@ static enum err write_entries(const struct sent_files *s, struct buf *out)
             continue;
         v = entry_json(&s->list->entries[i], s->hashes[i]);
         e = buf_printf(out, "%s", separator);
-        if (v == NULL || json_dump_callback(v, append_text, out, JSON_COMPACT) != 0)
+        if (v == NULL ||
+            json_dump_callback(v, append_text, out, JSON_COMPACT) != 0)
             e = ERR_NOMEM;
         json_decref(v);
         separator = ",";
@@ -199,7 +200,7 @@ static enum err add_list(struct cli *c, const struct opts *o,
                          struct errmsg *em)
 {
     struct sent_files s = {.list = l,
-                            .skips_unreadable = opts_has(o, "skip-unreadable")};
+                           .skips_unreadable = opts_has(o, "skip-unreadable")};
     char name[256];
     enum err e = ERR_NOMEM;
 

@@ -5,14 +5,13 @@
  *   2. tree_writer_open() finds the local files that are identical.
  *   3. check_space() checks the known sizes. The check is repeated as more
  *      sizes become known.
- *   4. fetch_files() starts one transfer for all files. If some files are
- *      identical, each of the others gets its own transfer in step 5.
- *   5. write_file() copies the files from the node, several at a time.
+ *   4. fetch_files() runs one transfer for all files. If the node lacks a file
+ *      that is identical here, each wanted file gets its own transfer instead.
+ *   5. Meanwhile, copy_files() writes the files as they arrive on the node.
  *
  * The node keeps the fetched blobs as cached files. */
 #include "cli/cmd/get_files.h"
 
-#include <errno.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,29 +19,19 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/base64.h"
 #include "base/clock.h"
 #include "base/file_tree.h"
-#include "base/io.h"
+#include "cli/client/resolve.h"
 #include "cli/cmd/get.h"
+#include "cli/cmd/get_copy.h"
+#include "cli/cmd/get_list.h"
 #include "cli/util/human.h"
 #include "cli/util/opts.h"
-#include "cli/util/pool.h"
 #include "cli/util/space.h"
 #include "cli/util/table.h"
 #include "crypto/tree.h"
 
 #define PIECE_SIZE ((size_t)256 * 1024)
-
-struct file_list {
-    json_t *items; /* from GET /collections/{hash}; owns the strings */
-    struct manifest_entry *entries;
-    const char **hashes; /* per entry; "" if the entry is not a file */
-    bool *is_held;
-    void **bytes; /* decoded non-UTF-8 path and target; two per entry */
-    size_t len;
-    size_t files;
-};
 
 /* The state of one call of get_files(). */
 struct get_job {
@@ -53,129 +42,42 @@ struct get_job {
     struct tree_writer writer;
     size_t *wanted; /* indexes of the entries to write */
     size_t wanted_len;
+    size_t left_out; /* entries that were left out before writing began */
     struct space space;
-    uint64_t *sizes;      /* per entry, as far as the node knows them */
-    uint64_t same_bytes;  /* total of the identical local files */
-    uint64_t held_bytes;  /* wanted bytes that the node had at the start */
-    bool is_sized;        /* the total size of the wanted files is known */
-    uint64_t relist_ms;   /* when to query `sizes` again, on clock_mono_ms() */
-    json_t *transfer;     /* the transfer of all files, or NULL */
-    pthread_mutex_t lock; /* protects `notes` and `notes_len` */
-    struct buf notes;     /* printed after the progress bar ends */
+    uint64_t *sizes;     /* per entry, as far as the node knows them */
+    uint64_t same_bytes; /* total of the identical local files */
+    uint64_t held_bytes; /* wanted bytes that the node had at the start */
+    bool is_sized;       /* the total size of the wanted files is known */
+    uint64_t relist_ms;  /* when to query `sizes` again, on clock_mono_ms() */
+    json_t *transfer;    /* the transfer of all files, or NULL */
+    const char *label;   /* of the progress bars */
+    uint64_t total;      /* bytes to write, for the progress bar */
+    const atomic_bool *stop; /* during the transfer: writing has failed */
+    pthread_mutex_t lock;    /* protects `notes` and `notes_len` */
+    struct buf notes;        /* printed after the progress bar ends */
     size_t notes_len;
 };
 
 /* ---- the list of files ---- */
-
-static void clear_list(struct file_list *l)
-{
-    for (size_t i = 0; l->bytes != NULL && i < 2 * l->len; i++)
-        free(l->bytes[i]);
-    free(l->bytes);
-    free(l->entries);
-    free(l->hashes);
-    free(l->is_held);
-    json_decref(l->items);
-    *l = (struct file_list){0};
-}
-
-/* Read the field `key` or, failing that, decode `key`_b64 into *bytes, which
- * the caller frees. Returns false if out of memory. */
-static bool read_bytes(const json_t *v, const char *key, struct slice *out,
-                       void **bytes)
-{
-    const json_t *text = json_object_get(v, key);
-    char name[16];
-    uint8_t *decoded;
-    size_t len;
-
-    *out = (struct slice){(const uint8_t *)"", 0};
-    if (json_is_string(text)) {
-        out->ptr = (const uint8_t *)json_string_value(text);
-        out->len = json_string_length(text);
-        return true;
-    }
-    snprintf(name, sizeof name, "%s_b64", key);
-    text = json_object_get(v, name);
-    len = json_string_length(text);
-    if (len == 0)
-        return true;
-    decoded = malloc(len / 4 * 3 + 3);
-    *bytes = decoded;
-    if (decoded == NULL)
-        return false;
-    if (base64_parse(json_string_value(text), len, decoded, &out->len) !=
-        ERR_OK)
-        out->len = 0;
-    out->ptr = decoded;
-    return true;
-}
-
-static bool read_entry(struct file_list *l, size_t i)
-{
-    const json_t *v = json_array_get(l->items, i);
-    const char *kind = api_str(v, "kind"), *mode = api_str(v, "mode");
-    struct manifest_entry *entry = &l->entries[i];
-    bool is_folder = strcmp(kind, "folder") == 0;
-
-    entry->kind = is_folder                   ? MANIFEST_FOLDER
-                  : strcmp(kind, "link") == 0 ? MANIFEST_LINK
-                                              : MANIFEST_FILE;
-    entry->mode = *mode != '\0' ? (unsigned)strtoul(mode, NULL, 8) & 0777
-                  : is_folder   ? MANIFEST_FOLDER_MODE
-                                : MANIFEST_FILE_MODE;
-    entry->size = entry->kind == MANIFEST_FILE
-                      ? api_u64(v, "size", TREE_SIZE_UNKNOWN)
-                      : 0;
-    entry->mtime = manifest_time_parse(api_str(v, "mtime"));
-    l->hashes[i] = api_str(v, "hash");
-    l->is_held[i] = json_is_true(json_object_get(v, "held"));
-    l->files += entry->kind == MANIFEST_FILE;
-    return read_bytes(v, "path", &entry->path, &l->bytes[2 * i]) &&
-           read_bytes(v, "target", &entry->target, &l->bytes[2 * i + 1]);
-}
-
-static enum err read_list(struct file_list *l)
-{
-    size_t len = json_array_size(l->items);
-
-    l->entries = calloc(len + 1, sizeof *l->entries);
-    l->hashes = calloc(len + 1, sizeof *l->hashes);
-    l->is_held = calloc(len + 1, sizeof *l->is_held);
-    l->bytes = calloc(2 * len + 1, sizeof *l->bytes);
-    if (l->entries == NULL || l->hashes == NULL || l->is_held == NULL ||
-        l->bytes == NULL)
-        return ERR_NOMEM;
-    for (l->len = 0; l->len < len; l->len++)
-        if (!read_entry(l, l->len))
-            return ERR_NOMEM;
-    return ERR_OK;
-}
-
-static enum err keep_item(const json_t *item, void *arg)
-{
-    return json_array_append(arg, (json_t *)(uintptr_t)item) == 0 ? ERR_OK
-                                                                  : ERR_NOMEM;
-}
 
 static enum err query_list(struct get_job *g, struct errmsg *em)
 {
     struct path p;
     enum err e;
 
-    clear_list(&g->list);
-    g->list.items = json_array();
+    file_list_clear(&g->list);
     path_start(&p, "/api/v1/collections/");
     path_segment(&p, g->src->hash);
-    e = pages_walk(g->c, &p, keep_item, g->list.items, em);
+    e = pages_walk(g->c, &p, file_list_add, &g->list, em);
     path_clear(&p);
-    return e == ERR_OK ? read_list(&g->list) : e;
+    return e;
 }
 
 /* Fetch one blob to the node as a cached file, without a progress bar. */
-static enum err fetch_part(struct get_job *g, struct cli *c, const char *hash,
+static enum err fetch_part(void *arg, struct cli *c, const char *hash,
                            struct errmsg *em)
 {
+    const struct get_job *g = arg;
     struct fetch_params f = {
         .hash = hash, .peers = g->src->peers, .keep = "cache", .is_part = true};
     json_t *transfer = NULL;
@@ -249,13 +151,14 @@ static enum err load_list(struct get_job *g, struct errmsg *em)
 static void choose_name(const struct get_source *src,
                         char out[static MANIFEST_PART_MAX + 1])
 {
-    struct slice path = {(const uint8_t *)src->name, strlen(src->name)};
+    struct slice path = {(const uint8_t *)src->name,
+                         resolve_name_len(src->name)};
 
     if (memchr(path.ptr, '/', path.len) != NULL ||
         manifest_path_fault(&path) != NULL)
         snprintf(out, MANIFEST_PART_MAX + 1, "%.16s", src->hash);
     else
-        snprintf(out, MANIFEST_PART_MAX + 1, "%s", src->name);
+        snprintf(out, MANIFEST_PART_MAX + 1, "%.*s", (int)path.len, src->name);
 }
 
 static enum err make_list(struct get_job *g, struct errmsg *em)
@@ -282,8 +185,10 @@ static enum err make_list(struct get_job *g, struct errmsg *em)
         item, "held",
         json_boolean(strcmp(api_str(status, "state"), "complete") == 0));
     json_decref(status);
-    g->list.items = json_pack("[o]", item);
-    return g->list.items != NULL ? read_list(&g->list) : ERR_NOMEM;
+    e = json_object_get(item, "held") != NULL ? file_list_add(item, &g->list)
+                                              : ERR_NOMEM;
+    json_decref(item);
+    return e;
 }
 
 /* ---- callbacks of the tree writer ---- */
@@ -339,76 +244,9 @@ static enum err compare_file(void *arg, size_t i, int fd, bool *is_same_out,
         return e;
     /* An unreadable file counts as different. */
     hash_format(&root, text);
-    *is_same_out = n == 0 && strcmp(text, g->list.hashes[i]) == 0;
+    *is_same_out = n == 0 && strcmp(text, g->list.blobs[i].hash) == 0;
     g->same_bytes += *is_same_out ? size : 0;
     return ERR_OK;
-}
-
-/* ---- writing ---- */
-
-struct file_job {
-    struct get_job *g;
-    struct pool_worker *worker;
-    int fd;
-    struct errmsg *em;
-};
-
-static enum err write_piece(void *arg, const void *bytes, size_t len)
-{
-    struct file_job *job = arg;
-    enum err e = io_write(job->fd, bytes, len);
-
-    if (e != ERR_OK)
-        err_set(job->em, "%s", strerror(errno));
-    atomic_fetch_add(job->worker->done, len);
-    return e;
-}
-
-static enum err request_file(struct file_job *job, const char *hash,
-                             struct errmsg *em)
-{
-    struct http_reply reply;
-    struct http_request rq = {.method = "GET",
-                              .write = write_piece,
-                              .arg = job,
-                              .accept = "*/*",
-                              .stall_s = API_STALL_S,
-                              .stop = job->worker->stop};
-    struct path p;
-    enum err e;
-
-    path_start(&p, "/api/v1/blobs/");
-    path_segment(&p, hash);
-    rq.path = path_text(&p);
-    e = http_send(job->worker->cli.http, &rq, &reply, em);
-    if (e == ERR_OK)
-        e = api_problem(&reply, em);
-    http_reply_clear(&reply);
-    path_clear(&p);
-    return e;
-}
-
-static enum err receive_file(void *arg, size_t i, int fd, struct errmsg *em)
-{
-    struct file_job *job = arg;
-    struct get_job *g = job->g;
-    const char *hash = g->list.hashes[i];
-    enum err e = ERR_OK;
-
-    job->fd = fd;
-    job->em = em;
-    if (!g->list.is_held[i] && g->transfer == NULL)
-        e = fetch_part(g, &job->worker->cli, hash, em);
-    return e == ERR_OK ? request_file(job, hash, em) : e;
-}
-
-static enum err write_file(struct pool_worker *w, void *arg, size_t i,
-                           struct errmsg *em)
-{
-    struct get_job *g = arg;
-    struct file_job job = {.g = g, .worker = w};
-
-    return tree_writer_fetch(&g->writer, g->wanted[i], &job, em);
 }
 
 /* ---- free space ---- */
@@ -440,7 +278,7 @@ static struct space_need sum_need(const struct get_job *g)
 
     for (size_t i = 0; i < g->wanted_len; i++) {
         uint64_t size = g->sizes[g->wanted[i]];
-        bool is_new = is_new_hash(seen, g->list.hashes[g->wanted[i]]);
+        bool is_new = is_new_hash(seen, g->list.blobs[g->wanted[i]].hash);
 
         if (size == TREE_SIZE_UNKNOWN) {
             need.is_partial = true;
@@ -453,8 +291,7 @@ static struct space_need sum_need(const struct get_job *g)
     }
     json_decref(seen);
     /* The ticket's total is usable only if no file is left out. */
-    if (need.is_partial && g->src->bytes > 0 &&
-        g->writer.count[TREE_LEFT_OUT] == 0) {
+    if (need.is_partial && g->src->bytes > 0 && g->left_out == 0) {
         uint64_t rest =
             sub_or_zero(sub_or_zero(g->src->bytes, g->same_bytes), need.files);
 
@@ -482,11 +319,11 @@ static enum err check_space(struct get_job *g, struct errmsg *em)
     space_open(&g->space, g->c, g->writer.config.target);
     for (size_t i = 0; i < g->wanted_len; i++) {
         size_t entry = g->wanted[i];
-        const char *hash = g->list.hashes[entry];
+        const char *hash = g->list.blobs[entry].hash;
 
         g->sizes[entry] = g->list.entries[entry].size;
         if (g->sizes[entry] != TREE_SIZE_UNKNOWN && is_new_hash(seen, hash))
-            g->held_bytes += g->list.is_held[entry]
+            g->held_bytes += g->list.blobs[entry].is_held
                                  ? g->sizes[entry]
                                  : fetch_held_bytes(g->c, hash);
     }
@@ -581,7 +418,7 @@ static enum err fetch_by_base(struct get_job *g, const char *label,
     }
     for (size_t i = 0; i < g->list.len && f.hash == NULL; i++)
         if (g->list.entries[i].kind == MANIFEST_FILE)
-            f.hash = g->list.hashes[i];
+            f.hash = g->list.blobs[i].hash;
     return fetch_run(g->c, g->o, &f, transfer, em);
 }
 
@@ -594,16 +431,46 @@ enum err get_only_file(struct cli *c, const struct opts *o,
 
     if (e == ERR_OK)
         e = fetch_by_base(&g, NULL, transfer, em);
-    clear_list(&g.list);
+    file_list_clear(&g.list);
     return e;
 }
 
-/* Fetch the complete source to the node if a wanted file is missing there. If
- * some local files are identical, receive_file() fetches the others one by one
- * instead. */
-static enum err fetch_files(struct get_job *g, const char *label,
+/* Returns whether one transfer should fetch the complete source. It would also
+ * fetch the identical local files that the node lacks, so in that case the wanted
+ * files are fetched one by one. */
+static bool needs_transfer(const struct get_job *g)
+{
+    bool is_missing = false;
+
+    if (opts_has(g->o, "tag"))
+        return true;
+    for (size_t i = 0; i < g->list.len; i++) {
+        if (g->list.entries[i].kind != MANIFEST_FILE ||
+            g->list.blobs[i].is_held)
+            continue;
+        if (g->writer.states[i] == TREE_SAME)
+            return false;
+        is_missing |= g->writer.states[i] == TREE_WANTED;
+    }
+    return is_missing;
+}
+
+/* A follow_check_fn. ERR_CLOSED cancels the transfer. */
+static enum err check_transfer(void *arg, const json_t *transfer,
+                               struct errmsg *em)
+{
+    struct get_job *g = arg;
+    enum err e = recheck_space(g, transfer, em);
+
+    return e == ERR_OK && atomic_load(g->stop) && !interrupt_seen() ? ERR_CLOSED
+                                                                    : e;
+}
+
+/* A pool_main_fn that fetches the complete source to the node. */
+static enum err fetch_files(void *arg, const atomic_bool *stop,
                             struct errmsg *em)
 {
+    struct get_job *g = arg;
     bool has_base = g->src->base[0] != '\0';
     struct fetch_params f = {.ticket = g->src->ticket,
                              .hash = g->src->hash,
@@ -611,22 +478,17 @@ static enum err fetch_files(struct get_job *g, const char *label,
                              .peers =
                                  g->src->ticket == NULL ? g->src->peers : NULL,
                              .keep = choose_keep(g),
-                             .check = recheck_space,
+                             .check = check_transfer,
                              .arg = g,
-                             .label = label};
-    size_t missing = 0;
+                             .label = g->label};
     json_t *of_file = NULL;
     enum err e = ERR_OK;
 
-    for (size_t i = 0; i < g->wanted_len; i++)
-        missing += !g->list.is_held[g->wanted[i]];
-    if (!opts_has(g->o, "tag") &&
-        (missing == 0 || g->writer.count[TREE_SAME] > 0))
-        return ERR_OK;
+    g->stop = stop;
     if (has_base && !g->src->is_collection)
         f.base = g->src->base;
     else if (has_base)
-        e = fetch_by_base(g, label, &of_file, em);
+        e = fetch_by_base(g, g->label, &of_file, em);
     if (e == ERR_OK)
         e = fetch_run(g->c, g->o, &f, &g->transfer, em);
     if (e == ERR_OK)
@@ -636,6 +498,8 @@ static enum err fetch_files(struct get_job *g, const char *label,
         g->transfer = json_incref(of_file);
     }
     json_decref(of_file);
+    if (g->total == 0)
+        g->total = api_u64(g->transfer, "size", TRANSFER_SIZE_UNKNOWN);
     return e;
 }
 
@@ -648,6 +512,7 @@ static enum err find_wanted(struct get_job *g)
     for (size_t i = 0; i < g->list.len; i++)
         if (tree_writer_wants(&g->writer, i))
             g->wanted[g->wanted_len++] = i;
+    g->left_out = g->writer.count[TREE_LEFT_OUT];
     return ERR_OK;
 }
 
@@ -663,18 +528,20 @@ static void drop_slashes(const char *what, char *out)
 static enum err write_files(struct get_job *g, const char *label,
                             struct errmsg *em)
 {
-    struct pool_config pool = {
-        .fn = write_file, .arg = g, .label = label, .total = g->writer.wanted};
-    struct transfer_view t;
-    enum err e = fetch_files(g, label, em);
+    struct copy_config config = {.list = &g->list,
+                                 .writer = &g->writer,
+                                 .wanted = g->wanted,
+                                 .len = g->wanted_len,
+                                 .label = label,
+                                 .total = &g->total,
+                                 .transfer =
+                                     needs_transfer(g) ? fetch_files : NULL,
+                                 .fetch = fetch_part,
+                                 .arg = g};
 
-    if (e != ERR_OK)
-        return e;
-    transfer_read(g->transfer, &t);
-    if (pool.total == 0)
-        pool.total = t.size;
-    pool.len = g->wanted_len;
-    return pool_run(g->c, &pool, em);
+    g->label = label;
+    g->total = g->writer.wanted;
+    return copy_files(g->c, &config, em);
 }
 
 /* ---- the result ---- */
@@ -846,7 +713,7 @@ static enum err write_list(struct get_job *g, const char *to, struct errmsg *em)
                                  .entries = g->list.entries,
                                  .len = g->list.len,
                                  .force = opts_has(g->o, "force"),
-                                 .fetch = receive_file,
+                                 .fetch = copy_fill,
                                  .compare = compare_file,
                                  .note = note_path,
                                  .arg = g};
@@ -894,9 +761,9 @@ enum err get_files(struct cli *c, const struct opts *o,
     e = src->is_collection ? load_list(&g, em) : make_list(&g, em);
     if (e == ERR_OK && to != NULL && g.list.len == 1 && g.list.files == 1 &&
         !get_is_folder(to)) {
-        struct get_file file = {.hash = g.list.hashes[0],
+        struct get_file file = {.hash = g.list.blobs[0].hash,
                                 .entry = &g.list.entries[0],
-                                .is_held = g.list.is_held[0]};
+                                .is_held = g.list.blobs[0].is_held};
 
         e = get_single(c, o, src, &file, to, em);
     } else if (e == ERR_OK && to != NULL && strcmp(to, "-") == 0) {
@@ -907,7 +774,7 @@ enum err get_files(struct cli *c, const struct opts *o,
         e = write_list(&g, to, em);
     }
     json_decref(g.transfer);
-    clear_list(&g.list);
+    file_list_clear(&g.list);
     buf_clear(&g.notes);
     free(g.wanted);
     free(g.sizes);

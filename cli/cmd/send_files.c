@@ -36,7 +36,8 @@ struct file_sender {
     size_t *large; /* indexes of entries, like `small` */
     size_t large_len;
     size_t *small;
-    size_t *batches; /* batch i is small[batches[i]] up to small[batches[i + 1]] */
+    size_t
+        *batches; /* batch i is small[batches[i]] up to small[batches[i + 1]] */
     size_t batches_len;
     atomic_size_t found;  /* hashed files that the node had */
     atomic_size_t missed; /* hashed files that the node lacked */
@@ -139,14 +140,15 @@ static enum err put_file(struct file_sender *s, struct file_reader *r,
     if (e == ERR_OK)
         e = api_parse(&reply, &v, em);
     if (e == ERR_OK)
-        snprintf(s->sent->hashes[entry], HASH_TEXT_SIZE, "%s", api_str(v, "hash"));
+        snprintf(s->sent->hashes[entry], HASH_TEXT_SIZE, "%s",
+                 api_str(v, "hash"));
     json_decref(v);
     http_reply_clear(&reply);
     return e;
 }
 
-static enum err send_file(struct pool_worker *w, struct file_sender *s, size_t entry,
-                          struct errmsg *em)
+static enum err send_file(struct pool_worker *w, struct file_sender *s,
+                          size_t entry, struct errmsg *em)
 {
     const char *source = s->sent->list->sources[entry];
     struct file_reader r = {.worker = w};
@@ -195,7 +197,8 @@ static bool append_file(struct send_batch *b, size_t entry)
 {
     size_t size = size_of(b->sender, entry), before = b->body.len;
     int fd = open(b->sender->sent->list->sources[entry], O_RDONLY | O_CLOEXEC);
-    bool ok = fd >= 0 && batch_add_head(&b->body, BATCH_CONTENT, size) == ERR_OK &&
+    bool ok = fd >= 0 &&
+              batch_add_head(&b->body, BATCH_CONTENT, size) == ERR_OK &&
               buf_reserve(&b->body, size + 1) == ERR_OK &&
               read(fd, b->body.ptr + b->body.len, size + 1) == (ssize_t)size;
 
@@ -221,7 +224,8 @@ static void find_batch(struct send_batch *b, bool *is_held)
         struct errmsg ignored = {0};
         enum err e;
 
-        for (; query.len < BATCH_GET_MAX && i + query.len < b->len; query.len++) {
+        for (; query.len < BATCH_GET_MAX && i + query.len < b->len;
+             query.len++) {
             size_t entry = b->entries[i + query.len];
             struct hash h;
 
@@ -256,7 +260,8 @@ static void drop_held(struct send_batch *b)
             atomic_fetch_add(b->worker->done, size);
         } else {
             if (to != from)
-                memmove(b->body.ptr + to, b->body.ptr + from, BATCH_HEAD_SIZE + size);
+                memmove(b->body.ptr + to, b->body.ptr + from,
+                        BATCH_HEAD_SIZE + size);
             to += BATCH_HEAD_SIZE + size;
             b->entries[len++] = b->entries[i];
         }
@@ -286,7 +291,8 @@ static enum err put_batch(struct send_batch *b, struct errmsg *em)
     return e;
 }
 
-static enum err send_batch(struct pool_worker *w, struct file_sender *s, size_t i, struct errmsg *em)
+static enum err send_batch(struct pool_worker *w, struct file_sender *s,
+                           size_t i, struct errmsg *em)
 {
     struct send_batch b = {.sender = s, .worker = w};
     enum err e;
@@ -329,7 +335,8 @@ static void plan_jobs(struct file_sender *s, bool has_batches)
     s->batches[s->batches_len] = len;
 }
 
-static enum err run_send_job(struct pool_worker *w, void *arg, size_t i, struct errmsg *em)
+static enum err run_send_job(struct pool_worker *w, void *arg, size_t i,
+                             struct errmsg *em)
 {
     struct file_sender *s = arg;
 
@@ -337,14 +344,18 @@ static enum err run_send_job(struct pool_worker *w, void *arg, size_t i, struct 
                             : send_batch(w, s, i - s->large_len, em);
 }
 
-enum err send_files(struct cli *c, const struct sent_files *sent, const char *label, struct errmsg *em)
+enum err send_files(struct cli *c, const struct sent_files *sent,
+                    const char *label, struct errmsg *em)
 {
     size_t files = sent->list->files;
     struct file_sender s = {.sent = sent,
                             .large = calloc(files + 1, sizeof *s.large),
                             .small = calloc(files + 1, sizeof *s.small),
                             .batches = calloc(files + 1, sizeof *s.batches)};
-    struct pool_config config = {.fn = run_send_job, .arg = &s, .label = label, .total = sent->list->bytes};
+    struct pool_config config = {.fn = run_send_job,
+                                 .arg = &s,
+                                 .label = label,
+                                 .total = sent->list->bytes};
     enum err e = ERR_NOMEM;
 
     if (s.large != NULL && s.small != NULL && s.batches != NULL) {

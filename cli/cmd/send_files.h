@@ -21,4 +21,5 @@ struct sent_files {
 
 /* Store the files on the node as cached files, and fill the arrays. `label` is
  * that of the progress bar. The message of an error names the file. */
-ERR_RESULT enum err send_files(struct cli *c, const struct sent_files *sent, const char *label, struct errmsg *em);
+ERR_RESULT enum err send_files(struct cli *c, const struct sent_files *sent,
+                               const char *label, struct errmsg *em);

@@ -51,15 +51,19 @@ static void *run_jobs(void *arg)
     struct pool *p = t->pool;
 
     while (!atomic_load(&p->stop)) {
-        size_t i = atomic_fetch_add(&p->next, 1);
         struct errmsg em = {0};
+        size_t i;
         enum err e;
 
+        /* A job that is taken always runs, because a later job may wait for it. */
+        if (interrupt_seen() && atomic_load(&p->next) < p->config->len) {
+            keep_failure(p, ERR_CANCELLED, &em);
+            break;
+        }
+        i = atomic_fetch_add(&p->next, 1);
         if (i >= p->config->len)
             break;
-        e = interrupt_seen()
-                ? ERR_CANCELLED
-                : p->config->fn(&t->worker, p->config->arg, i, &em);
+        e = p->config->fn(&t->worker, p->config->arg, i, &em);
         if (e != ERR_OK)
             keep_failure(p, e, &em);
     }
@@ -154,8 +158,8 @@ enum err pool_run(struct cli *c, const struct pool_config *config,
         e = ERR_OK;
     if (e == ERR_OK && config->main != NULL)
         e = run_main(&p, em);
-    progress_start(&bar, e == ERR_OK && cli_shows_progress(c), config->label, 0, config->total,
-                   clock_mono_ms());
+    progress_start(&bar, e == ERR_OK && cli_shows_progress(c), config->label, 0,
+                   config->total, clock_mono_ms());
     wait_for_all(&p, &bar);
     for (size_t i = 0; i < len; i++) {
         pthread_join(threads[i].id, NULL);

@@ -33,7 +33,8 @@ typedef void pool_poll_fn(void *arg, struct progress *bar);
 /* Called once on the main thread while the jobs run, before the progress bar
  * appears. `stop` is set when a job has failed; the function may then return
  * ERR_CLOSED. Any other error stops the jobs and becomes the pool's result. */
-typedef enum err pool_main_fn(void *arg, const atomic_bool *stop, struct errmsg *em);
+typedef enum err pool_main_fn(void *arg, const atomic_bool *stop,
+                              struct errmsg *em);
 
 struct pool_config {
     size_t len; /* number of jobs; they start in order */

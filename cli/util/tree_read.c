@@ -161,7 +161,8 @@ static const char *find_reason(const char *path, const struct stat *st)
 
 /* The mode decides for the user's own files, which saves a system call for each.
  * If a security module then denies access, the upload reports the file. */
-static bool is_readable(const struct tree_scan *w, const char *source, const struct stat *st)
+static bool is_readable(const struct tree_scan *w, const char *source,
+                        const struct stat *st)
 {
     return (st->st_uid == w->user && (st->st_mode & S_IRUSR) != 0) ||
            faccessat(AT_FDCWD, source, R_OK, AT_EACCESS) == 0;

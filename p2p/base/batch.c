@@ -21,7 +21,8 @@ static enum err read_batch_item(struct cursor *c, struct batch_item *out)
         return ERR_TOO_LARGE;
     if (kind == BATCH_CONTENT && !cursor_slice(c, (size_t)size, &content))
         return ERR_PARSE;
-    *out = (struct batch_item){.kind = kind, .size = size, .bytes = content.ptr};
+    *out =
+        (struct batch_item){.kind = kind, .size = size, .bytes = content.ptr};
     return ERR_OK;
 }
 

@@ -16,7 +16,7 @@
 #define BATCH_BLOB_MAX (256u << 10) /* bytes of content in one item */
 #define BATCH_BODY_MAX (4u << 20)   /* bytes of a request or a response */
 #define BATCH_PUT_MAX 1000          /* items of an upload */
-#define BATCH_GET_MAX 100           /* hashes of a download; they are in the URL */
+#define BATCH_GET_MAX 100 /* hashes of a download; they are in the URL */
 
 enum batch_kind {
     BATCH_ABSENT,  /* the size is 0 */

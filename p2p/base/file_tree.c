@@ -283,8 +283,9 @@ void tree_cursor_clear(struct tree_cursor *cursor)
 
 /* Open the folder that holds the entry; `name` becomes the entry's last part. The
  * cursor owns the descriptor. -1 and errno on failure. */
-static int open_parent(const struct tree_writer *w, struct tree_cursor *cursor, const struct slice *path,
-                       bool make, char name[static MANIFEST_PART_MAX + 1])
+static int open_parent(const struct tree_writer *w, struct tree_cursor *cursor,
+                       const struct slice *path, bool make,
+                       char name[static MANIFEST_PART_MAX + 1])
 {
     const uint8_t *slash = memrchr(path->ptr, '/', path->len);
     size_t at = slash != NULL ? (size_t)(slash - path->ptr) + 1 : 0;
@@ -377,7 +378,8 @@ static enum err compare_file(struct tree_writer *w, size_t i, int fd,
     return ERR_OK;
 }
 
-static enum err find_file(struct tree_writer *w, struct tree_cursor *cursor, size_t i, struct errmsg *em)
+static enum err find_file(struct tree_writer *w, struct tree_cursor *cursor,
+                          size_t i, struct errmsg *em)
 {
     const struct manifest_entry *entry = &w->config.entries[i];
     char name[MANIFEST_PART_MAX + 1];
@@ -473,7 +475,8 @@ static bool remove_part(int folder, const char *part)
 /* Create and lock a part, and store its status in `st`. Returns -1 and sets errno on failure. EWOULDBLOCK
  * means that another process has the part, or that it exists while other
  * threads are writing (`is_alone` is false). */
-static int open_part(int folder, const char *part, bool is_alone, struct stat *st)
+static int open_part(int folder, const char *part, bool is_alone,
+                     struct stat *st)
 {
     for (int i = 0; i < TRIES; i++) {
         int fd =
@@ -484,7 +487,8 @@ static int open_part(int folder, const char *part, bool is_alone, struct stat *s
         if (fd < 0 && (errno != EEXIST || !remove_part(folder, part)))
             return -1;
         /* Between the two calls another process may have removed it. */
-        if (fd >= 0 && lock_file(fd) && fstat(fd, st) == 0 && is_named(folder, part, st))
+        if (fd >= 0 && lock_file(fd) && fstat(fd, st) == 0 &&
+            is_named(folder, part, st))
             return fd;
         if (fd >= 0)
             close(fd);
@@ -583,8 +587,8 @@ bool tree_writer_wants(const struct tree_writer *w, size_t i)
            w->states[i] == TREE_WANTED;
 }
 
-enum err tree_writer_fetch_at(struct tree_writer *w, struct tree_cursor *cursor, size_t i, void *arg,
-                           struct errmsg *em)
+enum err tree_writer_fetch_at(struct tree_writer *w, struct tree_cursor *cursor,
+                              size_t i, void *arg, struct errmsg *em)
 {
     char name[MANIFEST_PART_MAX + 1] = "";
     int folder = open_parent(w, cursor, &w->config.entries[i].path, true, name);
@@ -607,7 +611,8 @@ enum err tree_writer_fetch_at(struct tree_writer *w, struct tree_cursor *cursor,
     return e;
 }
 
-enum err tree_writer_fetch(struct tree_writer *w, size_t i, void *arg, struct errmsg *em)
+enum err tree_writer_fetch(struct tree_writer *w, size_t i, void *arg,
+                           struct errmsg *em)
 {
     struct tree_cursor cursor = {0};
     enum err e = tree_writer_fetch_at(w, &cursor, i, arg, em);
@@ -847,7 +852,8 @@ static enum err show_tops(struct tree_writer *w, struct errmsg *em)
         const struct manifest_entry *entry = &w->config.entries[i];
         enum err shown;
 
-        if (entry->fault != NULL || (last != NULL && has_same_top(last, &entry->path)))
+        if (entry->fault != NULL ||
+            (last != NULL && has_same_top(last, &entry->path)))
             continue;
         last = &entry->path;
         shown = show_top(w, last, em);

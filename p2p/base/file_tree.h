@@ -107,7 +107,9 @@ struct tree_cursor {
 };
 
 /* tree_writer_fetch() for a thread that writes many files in a row. */
-ERR_RESULT enum err tree_writer_fetch_at(struct tree_writer *w, struct tree_cursor *cursor, size_t i, void *arg, struct errmsg *em);
+ERR_RESULT enum err tree_writer_fetch_at(struct tree_writer *w,
+                                         struct tree_cursor *cursor, size_t i,
+                                         void *arg, struct errmsg *em);
 void tree_cursor_clear(struct tree_cursor *cursor);
 
 /* Create the links, set the modes and times of the folders, flush everything to

@@ -54,6 +54,11 @@ ROUTE("GET", V1 "/blobs/{hash}/ticket", "getBlobTicket",
       "format sequence expires named open", BODY_NONE, SCOPE_BLOBS_READ,
       handle_blob_ticket)
 
+ROUTE("GET", V1 "/blob-batch", "getBlobBatch", "hashes sizes", BODY_NONE,
+      SCOPE_BLOBS_READ, handle_batch_get)
+ROUTE("POST", V1 "/blob-batch", "addBlobBatch", "keep", BODY_STREAM,
+      SCOPE_BLOBS_WRITE, handle_batch_put)
+
 ROUTE("GET", V1 "/blobs/{hash}/providers", "getBlobProviders", "timeout",
       BODY_NONE, SCOPE_BLOBS_READ, handle_blob_providers)
 ROUTE("GET", V1 "/providers", "getProviders", "hashes timeout", BODY_NONE,

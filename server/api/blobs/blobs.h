@@ -114,6 +114,11 @@ void upload_reply_failed(struct call *c, enum err e);
  * error. */
 void upload_finish_job(struct http_job *job, enum err e);
 
+/* Read 1 to `cap` hashes from the query parameter `hashes`. False: replied. In
+ * providers.c. */
+bool read_hashes_param(struct call *c, struct hash *out, size_t cap,
+                       size_t *len_out);
+
 /* [any] Is this the tag of a replica or of a lease? In tags.c. */
 bool is_image_tag(const char *tag);
 

@@ -363,27 +363,57 @@ bool collection_held_bytes(const struct collection_held_job *held,
 
 static void add_sizes(struct call *c)
 {
+    const struct collection_held_job *held = c->job;
     struct open_collection *open = c->state;
+    size_t end = held->len;
 
-    open->is_sized = collection_held_bytes(c->job, &open->bytes);
+    while (end > 0 && held->at[end - 1].is_complete)
+        end--;
+    atomic_store(&open->view->missing_hint, end);
+    open->is_sized = collection_held_bytes(held, &open->bytes);
     if (open->is_sized)
         collection_cache_set_bytes(c->daemon->collections, &open->view->hash,
                                    open->bytes);
     open->opened(c);
 }
 
-/* Only the store knows the sizes of the files. */
+static void look_up_all(struct call *c)
+{
+    const struct collection_view *v =
+        ((struct open_collection *)c->state)->view;
+
+    if (collection_held_job(c, v->children, v->list.files) != NULL)
+        call_run(c, SUBJECT_NODE, add_sizes);
+}
+
+static void hint_looked_up(struct call *c)
+{
+    const struct collection_held_job *held = c->job;
+    struct open_collection *open = c->state;
+
+    if (held->at[0].is_complete)
+        look_up_all(c);
+    else
+        open->opened(c);
+}
+
+/* Only the store knows the sizes of the files. One missing file proves that the total is
+ * unknown; without the hint, each page of an incomplete collection would look up all
+ * files. */
 static void find_sizes(struct call *c)
 {
     struct open_collection *open = c->state;
-    const struct collection_view *v = open->view;
+    struct collection_view *v = open->view;
+    size_t hint = atomic_load(&v->missing_hint);
 
     open->is_sized =
         collection_cache_bytes(c->daemon->collections, &v->hash, &open->bytes);
     if (open->is_sized)
         open->opened(c);
-    else if (collection_held_job(c, v->children, v->list.files) != NULL)
-        call_run(c, SUBJECT_NODE, add_sizes);
+    else if (hint == 0)
+        look_up_all(c);
+    else if (collection_held_job(c, &v->children[hint - 1], 1) != NULL)
+        call_run(c, SUBJECT_NODE, hint_looked_up);
 }
 
 static void reply_none(struct call *c, const char *why)

@@ -33,6 +33,9 @@ struct collection_view {
     struct collection list;
     uint8_t *metadata; /* contains the names */
     size_t size;       /* bytes of memory */
+    /* The only field that changes: 1 + the index of the last file that was incomplete
+     * at the latest look-up of all files, or 0. */
+    atomic_size_t missing_hint;
 };
 
 /* Both blobs must be complete and verified. `sequence` must consist of one or more

@@ -6,6 +6,7 @@
 #include "base/loop.h"
 #include "peers/core.h"
 #include "peers/peers.h"
+#include "server/api/blobs/blobs.h"
 #include "server/api/blobs/missing.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
@@ -271,11 +272,13 @@ static void holders_answered(struct call *c)
 }
 
 /* "HASH,HASH,..." */
-static bool read_hashes(struct call *c, struct holders_job *h)
+bool read_hashes_param(struct call *c, struct hash *out, size_t cap,
+                       size_t *len_out)
 {
     const char *at = uri_param(&c->uri, "hashes");
 
-    while (at != NULL && h->hashes_len < HASHES_MAX) {
+    *len_out = 0;
+    while (at != NULL && *len_out < cap) {
         char text[HASH_TEXT_SIZE];
         size_t len = strcspn(at, ",");
 
@@ -283,17 +286,17 @@ static bool read_hashes(struct call *c, struct holders_job *h)
             break;
         memcpy(text, at, len);
         text[len] = '\0';
-        if (hash_parse(text, &h->hashes[h->hashes_len]) != ERR_OK)
+        if (hash_parse(text, &out[*len_out]) != ERR_OK)
             break;
-        h->hashes_len++;
+        ++*len_out;
         at += len;
         if (*at == '\0')
             return true;
         at++;
     }
     reply_invalid(c, "?hashes",
-                  "the value must be 1 to %d hashes, separated by commas",
-                  HASHES_MAX);
+                  "the value must be 1 to %zu hashes, separated by commas",
+                  cap);
     return false;
 }
 
@@ -307,7 +310,7 @@ void handle_providers(struct call *c)
     if (h == NULL)
         return;
     h->timeout_ms = PROVIDERS_TIMEOUT_MS;
-    if (!read_hashes(c, h) ||
+    if (!read_hashes_param(c, h->hashes, HASHES_MAX, &h->hashes_len) ||
         !read_seconds(c, "timeout", PROVIDERS_TIMEOUT_MIN_S,
                       PROVIDERS_TIMEOUT_MAX_S, &h->timeout_ms))
         return;

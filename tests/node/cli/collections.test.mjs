@@ -243,6 +243,16 @@ test('get finds a file by name on a connected node', async (t) => {
   assert.equal((await get('photos')).code, code.ok);
   assertSame(join(from, 'photos'), join(to, 'photos'));
   assert.equal((await get('none')).code, code.notFound);
+
+  // A shell completes the name of a folder with a slash.
+  for (const node of [a, b]) {
+    const cwd = tempDir(t);
+    const got = await firn(['get', 'photos/'], { url: node.url(''), cwd });
+    assert.equal(got.code, code.ok, got.err);
+    assertSame(join(from, 'photos'), join(cwd, 'photos'));
+  }
+  assert.equal((await firn(['ticket', 'photos/'], { url: a.url('') })).code, code.ok);
+  assert.equal((await get('none/')).code, code.notFound);
 });
 
 test('an interrupted get resumes', async (t) => {
@@ -281,8 +291,9 @@ test('an interrupted send resumes', async (t) => {
   const node = await Firnd.start(t);
   const from = tempDir(t);
   mkdirSync(join(from, 'many'));
-  for (let i = 0; i < 300; i++)
-    writeFileSync(join(from, 'many', `${i}`), Buffer.alloc(50_000, `${i} `));
+  // Each file is too large for a batch, so that the requests count the uploaded files.
+  for (let i = 0; i < 100; i++)
+    writeFileSync(join(from, 'many', `${i}`), Buffer.alloc(270_000, `${i} `));
   const uploads = async () => [...String((await node.call('GET', '/metrics')).body)
     .matchAll(/^firn_http_requests_total\{method="PUT",.*code="20[01]"\} (\d+)$/gm)]
     .reduce((sum, [, n]) => sum + Number(n), 0);
@@ -294,7 +305,7 @@ test('an interrupted send resumes', async (t) => {
   const got = await firn(['send', 'many'], options);
   assert.equal(got.code, code.ok, got.err);
   const sent = await uploads();
-  assert.ok(sent <= 300 + 16, `${sent} uploads of 300 files`);
+  assert.ok(sent <= 100 + 16, `${sent} uploads of 100 files`);
 });
 
 test('untrusted names cannot escape the target folder', async (t) => {

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 
 import { Contract } from '../lib/contract.mjs';
-import { pattern } from '../lib/content.mjs';
+import { batchItem, batchOf, pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { keysOf, startCluster } from '../lib/kv.mjs';
 import { Scope } from '../lib/scope.mjs';
@@ -521,6 +521,34 @@ test('what lies around: discovery, topology, providers', async () => {
     `hashes=${Array(101).fill(hash)}`, `hashes=${hash}&timeout=x`]) {
     await refused(400, 'invalid_request', 'getProviders', `${API}/providers?${bad}`);
   }
+});
+
+test('batches of small blobs', async () => {
+  const path = `${API}/blob-batch`;
+  const MAX = 256 << 10;
+  const contents = [0, 1, 16_384, 16_385, MAX, 1].map((size) => pattern(size));
+  const { body: { hashes } } = await expect(200, 'addBlobBatch', `${path}?keep=cache`,
+    { body: batchOf(contents) });
+  for (const [i, hash] of hashes.entries())
+    assert.equal(hash, (await node.addBytes(contents[i])).hash);
+  const get = async (list, more = '') =>
+    (await expect(200, 'getBlobBatch', `${path}?hashes=${list}${more}`)).body;
+  assert.deepEqual(await get(hashes), batchOf(contents));
+  const large = await node.addBytes(pattern(MAX + 1));
+  assert.deepEqual(await get([NOWHERE, large.hash, hashes[1]]),
+    Buffer.concat([batchItem(0, 0), batchItem(2, MAX + 1), batchOf([contents[1]])]));
+  assert.deepEqual(await get([hashes[3]], '&sizes=true'), batchItem(2, 16_385));
+  assert.equal((await get(Array(100).fill(hashes[4]))).length, 15 * (MAX + 9), 'at most 4 MiB');
+
+  for (const bad of ['', 'hashes=zz', `hashes=${Array(101).fill(NOWHERE)}`, `hashes=${NOWHERE}&sizes=1`])
+    await refused(400, 'invalid_request', 'getBlobBatch', `${path}?${bad}`);
+  const one = batchOf([Buffer.from('valid')]);
+  await refused(400, 'invalid_request', 'addBlobBatch', `${path}?keep=x`, { body: one });
+  for (const body of [Buffer.alloc(0), one.subarray(0, 5), one.subarray(0, -1), batchItem(2, 1), batchItem(9, 0)])
+    await refused(400, 'invalid_request', 'addBlobBatch', path, { body });
+  for (const body of [batchItem(1, 2n ** 64n - 1n), batchOf([pattern(MAX + 1)]),
+    batchOf(Array(1001).fill(contents[1])), batchOf(Array(16).fill(contents[4]))])
+    await refused(413, 'too_large', 'addBlobBatch', path, { body });
 });
 
 test('work in the background', async () => {

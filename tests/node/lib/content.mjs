@@ -66,3 +66,14 @@ export function collectionNames(names) {
 export function hashSequence(hexHashes) {
   return Buffer.concat(hexHashes.map((h) => Buffer.from(h, 'hex')));
 }
+
+/** An item of a batch (/blob-batch). Only kind 1 has content. */
+export function batchItem(kind, size, content = Buffer.alloc(0)) {
+  const head = Buffer.alloc(9, kind);
+  head.writeBigUInt64LE(BigInt(size), 1);
+  return Buffer.concat([head, content]);
+}
+
+/** The batch with these contents. */
+export const batchOf = (contents) =>
+  Buffer.concat(contents.map((content) => batchItem(1, content.length, content)));

@@ -1,0 +1,30 @@
+/* The entries of a collection, as `firn get` reads them from the node.
+ *
+ * Thread: main; any thread may read a finished list. */
+#pragma once
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/err.h"
+#include "base/manifest.h"
+#include "crypto/hash.h"
+
+struct listed_blob {
+    char hash[HASH_TEXT_SIZE]; /* "" if the entry is not a file */
+    bool is_held;              /* the node had the complete blob */
+};
+
+/* A list starts zeroed. */
+struct file_list {
+    struct manifest_entry *entries; /* the list owns their paths and targets */
+    struct listed_blob *blobs;      /* per entry */
+    size_t len, cap;
+    size_t files;
+};
+
+/* Append an item of GET /collections/{hash} to the struct file_list `arg`. This is
+ * a pages_fn. ERR_NOMEM */
+ERR_RESULT enum err file_list_add(const json_t *item, void *arg);
+void file_list_clear(struct file_list *l);
