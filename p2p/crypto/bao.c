@@ -105,6 +105,27 @@ bool bao_walk_next(struct bao_walk *w, struct bao_item *out)
     return true;
 }
 
+static bool is_inner_subtree(const struct bao_walk *w,
+                             const struct bao_walk_node *n,
+                             struct bao_subtree *out)
+{
+    *out = (struct bao_subtree){.first = n->chunk / TREE_GROUP_CHUNKS,
+                                .groups = n->chunks / TREE_GROUP_CHUNKS,
+                                .index = n->index};
+    return n->is_all && out->groups > 0 && n->chunk + n->chunks <= w->last;
+}
+
+bool bao_walk_peek(const struct bao_walk *w, struct bao_subtree *out)
+{
+    return w->len > 0 && is_inner_subtree(w, &w->stack[w->len - 1], out);
+}
+
+void bao_walk_skip(struct bao_walk *w)
+{
+    assert(w->len > 0);
+    w->len--;
+}
+
 uint64_t bao_walk_stream_len(uint64_t size, const struct ranges *set)
 {
     struct bao_walk w;
@@ -510,6 +531,39 @@ enum err bao_decoder_feed(struct bao_decoder *dec, const uint8_t *bytes,
     dec->failed = feed(dec, sink, &in);
     *consumed = len - in.left;
     dec->stream_bytes += *consumed;
+    return dec->failed;
+}
+
+bool bao_decoder_peek(const struct bao_decoder *dec, struct bao_subtree *out)
+{
+    struct bao_walk_node n = {.chunk = dec->next.chunk,
+                              .chunks = dec->next.chunks,
+                              .index = dec->next.index};
+
+    if (dec->failed != ERR_OK || !dec->has_next || dec->carry_len > 0)
+        return false;
+    n.is_all = has_all(&dec->walk, &n);
+    return is_inner_subtree(&dec->walk, &n, out);
+}
+
+enum err bao_decoder_skip(struct bao_decoder *dec, const struct hash *value,
+                          const struct bao_sink *sink)
+{
+    struct bao_batch *b = &dec->batch;
+    uint64_t chunk = dec->next.chunk;
+
+    assert(b->len == 0 && b->expect_len > 0);
+    /* The walk is one item ahead, so it has pushed the children already. */
+    if (dec->next.kind == BAO_PARENT)
+        dec->walk.len -= 2;
+    dec->has_next = bao_walk_next(&dec->walk, &dec->next);
+    dec->is_done = !dec->has_next;
+    b->expect_len--;
+    if (!b->is_known[b->expect_len] ||
+        !hash_equal(value, &b->expect[b->expect_len]))
+        return ERR_MISMATCH;
+    drop_parents_before(dec, chunk);
+    dec->failed = deliver_parents(dec, sink);
     return dec->failed;
 }
 

@@ -67,6 +67,21 @@ void bao_walk_init(struct bao_walk *w, uint64_t size, const struct ranges *set);
  * empty blob gives one data item of no bytes. */
 bool bao_walk_next(struct bao_walk *w, struct bao_item *out);
 
+/* An inner subtree is a node of one or more groups that are all selected, and that
+ * do not include the last group of the blob. Its number of groups is therefore a
+ * power of two, and it is never the root. */
+struct bao_subtree {
+    uint64_t first;  /* group */
+    uint64_t groups; /* at least 1 */
+    uint64_t index;  /* of its top parent in the outboard, if it has one */
+};
+
+/* Returns true if the next item is the top of an inner subtree. */
+bool bao_walk_peek(const struct bao_walk *w, struct bao_subtree *out);
+
+/* Pass over the subtree that bao_walk_peek() has just reported. */
+void bao_walk_skip(struct bao_walk *w);
+
 /* The length of the complete stream, including its 8-byte size, or 0 for an
  * empty set. This performs the walk. */
 uint64_t bao_walk_stream_len(uint64_t size, const struct ranges *set);
@@ -270,6 +285,18 @@ ERR_RESULT enum err bao_decoder_feed(struct bao_decoder *dec,
                                      const uint8_t *bytes, size_t len,
                                      const struct bao_sink *sink,
                                      size_t *consumed);
+
+/* Returns true if the last feed ended exactly before the top of an inner subtree. */
+bool bao_decoder_peek(const struct bao_decoder *dec, struct bao_subtree *out);
+
+/* Accept that subtree without its items; the caller has computed its `value` from
+ * content that it obtained in another way. The sink receives the parents above the
+ * subtree. After ERR_MISMATCH the subtree is skipped and decoding can continue.
+ *   ERR_MISMATCH  the value, or a parent above the subtree, is wrong
+ *   others        what the sink returned */
+ERR_RESULT enum err bao_decoder_skip(struct bao_decoder *dec,
+                                     const struct hash *value,
+                                     const struct bao_sink *sink);
 
 /* For a reader that wants to stop after `least` more bytes without wasting a
  * partial item: returns the byte count that ends with complete content or with

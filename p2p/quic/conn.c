@@ -51,6 +51,11 @@ const char *conn_alpn(const struct conn *c)
     return c->alpn;
 }
 
+bool conn_is_extended(const struct conn *c)
+{
+    return c->is_extended;
+}
+
 bool conn_is_open(const struct conn *c)
 {
     return c->state == CONN_OPEN && !c->want_close;
@@ -191,6 +196,7 @@ void conn_get_stats(const struct conn *c, struct conn_stats *out)
                                .bytes_tx = c->bytes_tx,
                                .packets_rx = c->packets_rx,
                                .packets_tx = c->packets_tx,
+                               .window_stalls = c->window_stalls,
                                .packets_lost = conn_count_lost(c)};
     if (c->ng == NULL)
         return;

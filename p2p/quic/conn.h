@@ -66,6 +66,8 @@ void conn_unref(struct conn *c); /* may be NULL */
 const struct node_id *conn_peer(const struct conn *c);
 void conn_remote(const struct conn *c, struct addr *out);
 const char *conn_alpn(const struct conn *c);
+/* Did both sides agree on the superset of the protocol (quic_protocol.extended_alpn)? */
+bool conn_is_extended(const struct conn *c);
 bool conn_is_open(const struct conn *c);
 bool conn_was_dialled(const struct conn *c); /* by us */
 /* Dialled without an id, so the peer need not be one that we want. */
@@ -125,6 +127,9 @@ struct conn_stats {
     uint64_t bytes_in_flight;
     uint64_t bytes_rx, bytes_tx;
     uint64_t packets_rx, packets_tx, packets_lost;
+    /* How often a stream had data to send and the path was idle, because the peer's
+     * window was closed. The count rises while the peer reads slowly. */
+    uint64_t window_stalls;
     size_t udp_payload; /* present path MTU, as UDP payload */
 };
 void conn_get_stats(const struct conn *c, struct conn_stats *out);

@@ -72,6 +72,8 @@ struct conn {
     bool has_peer;
     struct node_id peer;
     char alpn[QUIC_ALPN_SIZE]; /* "" until agreed on */
+    bool is_extended;
+    uint64_t window_stalls; /* see struct conn_stats */
     const struct conn_ops *ops;
     void *arg;
 

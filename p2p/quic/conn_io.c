@@ -307,6 +307,16 @@ static void try_blocked(struct conn *c)
         list_splice_back(&c->sending, &c->blocked);
 }
 
+static void count_window_stall(struct conn *c)
+{
+    ngtcp2_conn_info info;
+
+    if (list_is_empty(&c->blocked))
+        return;
+    ngtcp2_conn_get_conn_info(c->ng, &info);
+    c->window_stalls += info.bytes_in_flight < NGTCP2_MAX_UDP_PAYLOAD_SIZE;
+}
+
 void conn_flush(struct conn *c)
 {
     int rc;
@@ -323,6 +333,7 @@ void conn_flush(struct conn *c)
         conn_fail(c, rc);
         return;
     }
+    count_window_stall(c);
     run_actions(c);
     expiry_set(&c->q->expiries, &c->expiry,
                is_blocked(c) ? EXPIRY_NEVER : ngtcp2_conn_get_expiry(c->ng));
@@ -411,7 +422,9 @@ static int refuse_protocol(struct conn *c)
 
 static int dialled_is_open(struct conn *c)
 {
-    if (!c->has_peer || !tls_session_has_alpn(c->tls, c->alpn))
+    c->is_extended = tls_session_is_extended(c->q->tls, c->tls, c->alpn);
+    if (!c->has_peer ||
+        (!c->is_extended && !tls_session_has_alpn(c->tls, c->alpn)))
         return refuse_protocol(c);
     conn_established(c);
     if (conn_watch_opened(c))
@@ -431,6 +444,7 @@ static int accepted_is_open(struct conn *c)
         return refuse_protocol(c);
     p = &c->q->protocols[i];
     snprintf(c->alpn, sizeof(c->alpn), "%s", p->alpn);
+    c->is_extended = tls_session_is_extended(c->q->tls, c->tls, c->alpn);
     conn_established(c);
     if (!conn_watch_opened(c))
         return 0;

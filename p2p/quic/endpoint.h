@@ -39,6 +39,10 @@ struct quic_protocol {
      * a reference to keep the pointer. */
     void (*accept)(struct conn *c, void *arg);
     void *arg;
+    /* The name of a superset of `alpn`, or NULL; borrowed for ever. The endpoint accepts
+     * this name too, and every dial for `alpn` offers it first. The connection counts as
+     * one of `alpn` in either case; see conn_is_extended(). */
+    const char *extended_alpn;
 };
 
 struct quic_way {

@@ -117,19 +117,33 @@ static gnutls_datum_t alpn_datum(const char *alpn)
                             (unsigned int)strlen(alpn)};
 }
 
-static int set_client(gnutls_session_t s, const struct node_id *peer,
-                      const char *alpn)
+/* Returns NULL if the protocol has no superset. */
+static const char *find_superset(const struct tls *t, const char *alpn)
 {
-    gnutls_datum_t offer = alpn_datum(alpn);
+    for (size_t i = 0; i < t->protocols_len; i++)
+        if (strcmp(t->protocols[i].alpn, alpn) == 0)
+            return t->protocols[i].extended_alpn;
+    return NULL;
+}
+
+static int set_client(const struct tls *t, gnutls_session_t s,
+                      const struct node_id *peer, const char *alpn)
+{
+    const char *superset = find_superset(t, alpn);
+    gnutls_datum_t offer[2];
+    unsigned int len = 0;
     char sni[NODE_ID_SNI_SIZE];
     int rc = 0;
 
+    if (superset != NULL)
+        offer[len++] = alpn_datum(superset);
+    offer[len++] = alpn_datum(alpn);
     if (peer != NULL) {
         node_id_sni(peer, sni);
         rc = gnutls_server_name_set(s, GNUTLS_NAME_DNS, sni, strlen(sni));
     }
     if (rc == 0)
-        rc = gnutls_alpn_set_protocols(s, &offer, 1, GNUTLS_ALPN_MANDATORY);
+        rc = gnutls_alpn_set_protocols(s, offer, len, GNUTLS_ALPN_MANDATORY);
     return rc == 0 ? ngtcp2_crypto_gnutls_configure_client_session(s) : rc;
 }
 
@@ -140,6 +154,15 @@ struct alpn_match {
     unsigned int len;
 };
 
+/* `offer` is a length byte and a name, within `left` bytes. `alpn` may be NULL. */
+static void match_offer(struct alpn_match *m, const char *alpn,
+                        const unsigned char *offer, unsigned int left)
+{
+    if (alpn != NULL && m->len < ALPN_MAX && strlen(alpn) == offer[0] &&
+        offer[0] < left && memcmp(alpn, offer + 1, offer[0]) == 0)
+        m->at[m->len++] = alpn_datum(alpn);
+}
+
 /* The extension has the length of the list, and each name with its length before it. */
 static int on_extension(void *ctx, unsigned int id, const unsigned char *data,
                         unsigned int size)
@@ -148,13 +171,11 @@ static int on_extension(void *ctx, unsigned int id, const unsigned char *data,
 
     for (unsigned int at = 2; id == ALPN_EXTENSION && at < size;
          at += 1u + data[at])
-        for (size_t i = 0; i < m->tls->protocols_len && m->len < ALPN_MAX;
-             i++) {
-            gnutls_datum_t ours = alpn_datum(m->tls->protocols[i].alpn);
+        for (size_t i = 0; i < m->tls->protocols_len; i++) {
+            const struct quic_protocol *p = &m->tls->protocols[i];
 
-            if (ours.size == data[at] && ours.size <= size - at - 1 &&
-                memcmp(ours.data, data + at + 1, ours.size) == 0)
-                m->at[m->len++] = ours;
+            match_offer(m, p->alpn, data + at, size - at);
+            match_offer(m, p->extended_alpn, data + at, size - at);
         }
     return 0;
 }
@@ -203,7 +224,7 @@ enum err tls_session_new(const struct tls *t, struct tls_link *link,
     if (rc == 0)
         rc = gnutls_credentials_set(s, GNUTLS_CRD_CERTIFICATE, t->cred);
     if (rc == 0)
-        rc = alpn != NULL ? set_client(s, peer, alpn) : set_server(s);
+        rc = alpn != NULL ? set_client(t, s, peer, alpn) : set_server(s);
     if (rc != 0) {
         gnutls_deinit(s);
         return err_from_gnutls(rc < 0 ? rc : GNUTLS_E_INTERNAL_ERROR, "", NULL);
@@ -220,10 +241,19 @@ bool tls_session_has_alpn(gnutls_session_t s, const char *alpn)
            got.size == strlen(alpn) && memcmp(got.data, alpn, got.size) == 0;
 }
 
+bool tls_session_is_extended(const struct tls *t, gnutls_session_t s,
+                             const char *alpn)
+{
+    const char *superset = find_superset(t, alpn);
+
+    return superset != NULL && tls_session_has_alpn(s, superset);
+}
+
 size_t tls_session_protocol(const struct tls *t, gnutls_session_t s)
 {
     for (size_t i = 0; i < t->protocols_len; i++)
-        if (tls_session_has_alpn(s, t->protocols[i].alpn))
+        if (tls_session_has_alpn(s, t->protocols[i].alpn) ||
+            tls_session_is_extended(t, s, t->protocols[i].alpn))
             return i;
     return SIZE_MAX;
 }

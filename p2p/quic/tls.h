@@ -33,9 +33,9 @@ struct tls_link {
     bool (*check_peer)(void *user, const struct node_id *peer);
 };
 
-/* A session. Client: `alpn` is the one protocol offered, and `peer` names the
- * server in SNI; NULL: no name is sent. Server: both are NULL. ERR_NOMEM,
- * ERR_INTERNAL. */
+/* A session. Client: `alpn` is the one protocol offered, after its superset if
+ * it has one, and `peer` names the server in SNI; NULL: no name is sent. Server:
+ * both are NULL. ERR_NOMEM, ERR_INTERNAL. */
 ERR_RESULT enum err tls_session_new(const struct tls *t, struct tls_link *link,
                                     const struct node_id *peer,
                                     const char *alpn, gnutls_session_t *out);
@@ -46,6 +46,10 @@ size_t tls_session_protocol(const struct tls *t, gnutls_session_t s);
 
 /* Did the server agree to exactly this one? */
 bool tls_session_has_alpn(gnutls_session_t s, const char *alpn);
+
+/* Did the server agree to the superset of this one? */
+bool tls_session_is_extended(const struct tls *t, gnutls_session_t s,
+                             const char *alpn);
 
 /* 32 bytes that follow from the node's key and the label, the same after a
  * restart. */
