@@ -51,15 +51,19 @@ static void *run_jobs(void *arg)
     struct pool *p = t->pool;
 
     while (!atomic_load(&p->stop)) {
-        size_t i = atomic_fetch_add(&p->next, 1);
         struct errmsg em = {0};
+        size_t i;
         enum err e;
 
+        /* A job that is taken always runs, because a later job may wait for it. */
+        if (interrupt_seen() && atomic_load(&p->next) < p->config->len) {
+            keep_failure(p, ERR_CANCELLED, &em);
+            break;
+        }
+        i = atomic_fetch_add(&p->next, 1);
         if (i >= p->config->len)
             break;
-        e = interrupt_seen()
-                ? ERR_CANCELLED
-                : p->config->fn(&t->worker, p->config->arg, i, &em);
+        e = p->config->fn(&t->worker, p->config->arg, i, &em);
         if (e != ERR_OK)
             keep_failure(p, e, &em);
     }
@@ -118,6 +122,17 @@ static void wait_for_all(struct pool *p, struct progress *bar)
     pthread_mutex_unlock(&p->lock);
 }
 
+/* A failure of `main` replaces that of a job, because it is usually the cause. */
+static enum err run_main(struct pool *p, struct errmsg *em)
+{
+    enum err e = p->config->main(p->config->arg, &p->stop, em);
+
+    if (e == ERR_OK || (e == ERR_CLOSED && atomic_load(&p->stop)))
+        return ERR_OK;
+    atomic_store(&p->stop, true);
+    return e;
+}
+
 enum err pool_run(struct cli *c, const struct pool_config *config,
                   struct errmsg *em)
 {
@@ -134,8 +149,6 @@ enum err pool_run(struct cli *c, const struct pool_config *config,
     if (max > config->len)
         max = config->len;
     assert(max <= POOL_CONNECTIONS_MAX);
-    progress_start(&bar, cli_shows_progress(c), config->label, 0, config->total,
-                   clock_mono_ms());
     while (len < max && e == ERR_OK) {
         e = start_thread(&p, &threads[len], c, em);
         len += e == ERR_OK;
@@ -143,6 +156,10 @@ enum err pool_run(struct cli *c, const struct pool_config *config,
     /* If some threads could not start, the others do their work. */
     if (e != ERR_OK && len > 0)
         e = ERR_OK;
+    if (e == ERR_OK && config->main != NULL)
+        e = run_main(&p, em);
+    progress_start(&bar, e == ERR_OK && cli_shows_progress(c), config->label, 0,
+                   config->total, clock_mono_ms());
     wait_for_all(&p, &bar);
     for (size_t i = 0; i < len; i++) {
         pthread_join(threads[i].id, NULL);
