@@ -766,6 +766,78 @@ paths:
         "400": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/blob-batch:
+    get:
+      operationId: getBlobBatch
+      security: [{token: ["blobs:read"]}]
+      tags: [blobs]
+      summary: Download many small blobs
+      description: |
+        The response has one item for each hash, in request order. It ends before the first item
+        that would take it beyond 4 MiB; request the remaining hashes again. The node does not
+        fetch blobs from peers for this operation.
+
+        An item is a kind (1 byte) and a size in bytes (8 bytes, little-endian):
+
+        | Kind | Meaning |
+        |---|---|
+        | 0 | The blob is absent or damaged. The size is 0. |
+        | 1 | The verified content follows. |
+        | 2 | The blob is complete, but larger than 256 KiB, or `sizes` is set. No content follows. |
+        | 3 | The blob is partial. No content follows. |
+      parameters:
+        - name: hashes
+          in: query
+          required: true
+          description: "1 to 100 hashes, separated by commas."
+          schema: {type: string, pattern: "^[0-9a-f]{64}(,[0-9a-f]{64}){0,99}$"}
+          example: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262
+        - name: sizes
+          in: query
+          description: Omit all content, to find out which blobs the node has.
+          schema: {type: boolean, default: false}
+          example: true
+      responses:
+        "200":
+          description: The items.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/octet-stream:
+              schema: {type: string, format: binary}
+        "400": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    post:
+      operationId: addBlobBatch
+      security: [{token: ["blobs:write"]}]
+      tags: [blobs]
+      summary: Add many small blobs
+      description: |
+        The body has 1 to 1,000 items and at most 4 MiB. An item is the byte 1, the size of the
+        blob (8 bytes, little-endian), and its content of at most 256 KiB. The limits
+        `http.max_upload_bytes` and `blobs.max_size` apply to each blob.
+
+        The blobs share one flush, and the node responds once all are on disk. An invalid body
+        stores nothing. After any other error, some of the blobs may be stored.
+      parameters:
+        - {$ref: "#/components/parameters/KeepQuery"}
+      requestBody: {$ref: "#/components/requestBodies/Content"}
+      responses:
+        "200":
+          description: The hash of each item, in request order.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [hashes]
+                properties:
+                  hashes: {type: array, items: {$ref: "#/components/schemas/Hash"}}
+              example:
+                hashes: [af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262]
+        "400": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "507": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/providers:
     get:
       operationId: getProviders
@@ -2265,7 +2337,7 @@ paths:
       description: |
         Counts the blob bytes received (and verified) and sent since the daemon started. Lists
         at most 256 peers, those with the most traffic. Rates cover approximately the last
-        second.
+        second. Zeros that were not sent are not counted.
       responses:
         "200":
           description: The statistics, at most a second old.
@@ -2324,6 +2396,10 @@ paths:
                 requests: 2
                 base: null
                 bytes_copied: 0
+                bytes_wire: 90177536
+                saved_zeros: 268435456
+                saved_compression: 179306496
+                remaining_s: 2
         "404": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     patch:
@@ -5752,7 +5828,7 @@ components:
         error: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Failure"}]}
     Transfer:
       type: object
-      required: [id, hash, format, state, size, bytes_done, bytes_fetched, rate_bps, sources, tag, name, keep, error, created, started, ended, direction, priority, position, max_bps, deadline, attempts, next_attempt, requests, base, bytes_copied]
+      required: [id, hash, format, state, size, bytes_done, bytes_fetched, rate_bps, sources, tag, name, keep, error, created, started, ended, direction, priority, position, max_bps, deadline, attempts, next_attempt, requests, base, bytes_copied, bytes_wire, saved_zeros, saved_compression, remaining_s]
       properties:
         id: {$ref: "#/components/schemas/TransferId"}
         hash: {$ref: "#/components/schemas/Hash"}
@@ -5760,8 +5836,8 @@ components:
         state: {$ref: "#/components/schemas/TransferState"}
         size: {type: [integer, "null"], minimum: 0, description: Null while unknown.}
         bytes_done: {$ref: "#/components/schemas/Bytes", description: "Verified bytes on this node, from any source."}
-        bytes_fetched: {$ref: "#/components/schemas/Bytes", description: Bytes fetched by this transfer.}
-        rate_bps: {type: integer, minimum: 0, description: Bytes per second.}
+        bytes_fetched: {$ref: "#/components/schemas/Bytes", description: "Content bytes fetched by this transfer, including zeros and before compression."}
+        rate_bps: {type: integer, minimum: 0, description: "Fetched bytes per second, not counting `saved_zeros`."}
         sources: {type: array, items: {$ref: "#/components/schemas/Source"}}
         tag: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/TagName"}]}
         name: {type: [string, "null"], description: Name of the file on this node or on another member of the cluster.}
@@ -5777,6 +5853,10 @@ components:
         requests: {type: integer, minimum: 0, description: Number of open requests to its sources.}
         base: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Hash"}], description: The value given when the transfer was started.}
         bytes_copied: {$ref: "#/components/schemas/Bytes", description: "Bytes copied from `base`; `bytes_fetched` does not contain them."}
+        bytes_wire: {$ref: "#/components/schemas/Bytes", description: "Bytes received from peers: `bytes_fetched` minus `saved_zeros` and `saved_compression`, plus hashes, block lists and discarded data. Packet headers are not counted."}
+        saved_zeros: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes_fetched` that consists of zeros and was not sent."}
+        saved_compression: {$ref: "#/components/schemas/Bytes", description: "The number of bytes by which compression reduced the rest of `bytes_fetched`."}
+        remaining_s: {type: [integer, "null"], minimum: 0, description: "Estimated seconds until the transfer is complete; null if no estimate is possible."}
         created: {$ref: "#/components/schemas/Time"}
         started: {type: [string, "null"], format: date-time}
         ended: {type: [string, "null"], format: date-time}
