@@ -873,8 +873,15 @@ static void blob_filled(struct job *j)
     }
 }
 
+static void keep_complete(struct store_add *a);
+
 static void begin_fill(struct store_add *a)
 {
+    if (a->blob->packed != NULL) {
+        release_blob(a);
+        keep_complete(a);
+        return;
+    }
     a->change = blob_is_complete(a->blob) ? ROW_SAME : ROW_FILLED;
     job_sync(&a->job, fill_blob, blob_filled);
 }
@@ -913,7 +920,8 @@ static bool is_whole(struct store_add *a)
 {
     const struct blob *b = table_peek(a->store, &a->added.hash);
 
-    return a->row.state == ROW_COMPLETE && (b == NULL || blob_is_complete(b)) &&
+    return a->row.state == ROW_COMPLETE && a->row.content == 0 &&
+           (b == NULL || blob_is_complete(b)) &&
            files_fit(&a->store->files, &a->added.hash, a->size);
 }
 
@@ -938,6 +946,17 @@ static void row_kept(struct job *j)
         finish_add(to_add(j));
 }
 
+static void keep_complete(struct store_add *a)
+{
+    a->change = ROW_SAME;
+    if (a->has_tag || a->file_name_len > 0 ||
+        (a->owner == ROW_ASKED && a->row.owner != ROW_ASKED) ||
+        (a->owner == ROW_CACHED && a->row.owner != ROW_ASKED))
+        job_db_write(&a->job, keep_row, row_kept);
+    else
+        finish_add(a);
+}
+
 static void complete_partial(struct store_add *a)
 {
     a->blob = table_take(a->store, &a->added.hash);
@@ -958,13 +977,7 @@ static void row_found(struct job *j)
         a->change = ROW_MADE;
         job_sync(j, publish_files, files_published);
     } else if (is_whole(a)) {
-        a->change = ROW_SAME;
-        if (a->has_tag || a->file_name_len > 0 ||
-            (a->owner == ROW_ASKED && a->row.owner != ROW_ASKED) ||
-            (a->owner == ROW_CACHED && a->row.owner != ROW_ASKED))
-            job_db_write(j, keep_row, row_kept);
-        else
-            finish_add(a);
+        keep_complete(a);
     } else {
         complete_partial(a);
     }

@@ -1,10 +1,10 @@
 /* A backup of a data directory:
  *
  *     keys and settings -> the database as of now -> the files that its rows name
- *       -> was a blob deleted meanwhile? then repeat, which copies only new files
+ *       -> was a file deleted meanwhile? then repeat, which copies only new files
  *     -> all of it is flushed -> firn.db is replaced -> unused files are removed
  *
- * Files of whole blobs never change, so each can be copied at any time. Rows are read
+ * Packs and files of whole blobs never change, so each can be copied at any time. Rows are read
  * from the copy of the database, so that the node's log can be restarted.
  *
  * Files are copied as a reflink, as a hard link, or byte by byte. A reflink shares the
@@ -27,7 +27,9 @@
 
 #include "base/err.h"
 #include "store/backup.h"
+#include "store/db.h"
 #include "store/files.h"
+#include "store/pack/pack_file.h"
 
 #define DB_NEW "firn.db.new"
 #define STEP_PAGES 1024
@@ -461,10 +463,30 @@ static enum err finish_db(struct backup_work *w)
 {
     if (sqlite3_exec(w->db,
                      "PRAGMA journal_mode = DELETE;"
-                     "UPDATE meta SET value = 0 WHERE name = 'clean'",
+                     "REPLACE INTO meta VALUES ('clean', 0)",
                      NULL, NULL, NULL) != SQLITE_OK)
         return db_failed(w, w->db, "copy firn.db");
     return ERR_OK;
+}
+
+/* A later layout may have files that this program would omit. */
+static enum err check_layout(struct backup_work *w)
+{
+    sqlite3_stmt *st = NULL;
+    bool is_read = sqlite3_prepare_v2(w->db, "PRAGMA user_version", -1, &st,
+                                      NULL) == SQLITE_OK &&
+                   sqlite3_step(st) == SQLITE_ROW;
+    enum err e = is_read ? ERR_OK : db_failed(w, w->db, "read firn.db");
+    int layout = is_read ? sqlite3_column_int(st, 0) : 0;
+
+    sqlite3_finalize(st);
+    if (layout <= DB_LAYOUT)
+        return e;
+    err_set(w->em,
+            "%s was written by a newer version (database layout %d); make the "
+            "backup with that version",
+            w->b->from, layout);
+    return ERR_NEWER;
 }
 
 static enum err copy_db(struct backup_work *w)
@@ -486,6 +508,8 @@ static enum err copy_db(struct backup_work *w)
         e = failed(w, "create", DB_NEW);
     if (e == ERR_OK)
         e = copy_pages(w, from);
+    if (e == ERR_OK)
+        e = check_layout(w);
     if (e == ERR_OK)
         e = finish_db(w);
     sqlite3_close(from);
@@ -606,7 +630,6 @@ static enum err copy_blobs(struct backup_work *w)
     enum err e = ERR_OK;
     int rc;
 
-    w->missing = w->missing_mark = 0;
     if (sqlite3_prepare_v2(w->db,
                            "SELECT hash, state > 0 FROM blobs "
                            "WHERE content IS NULL AND size > 0 ORDER BY hash",
@@ -619,6 +642,51 @@ static enum err copy_blobs(struct backup_work *w)
         e = is_stopped(w) ? ERR_CANCELLED
                           : copy_blob(w, &h, sqlite3_column_int(st, 1) != 0);
     }
+    if (e == ERR_OK && rc != SQLITE_DONE)
+        e = db_failed(w, w->db, "read firn.db");
+    sqlite3_finalize(st);
+    return e;
+}
+
+/* ---- packs --------------------------------------------------------------*/
+
+/* The id of each pack that has blobs, and their number. */
+#define USED_PACKS                                                             \
+    "SELECT -content / ?1, count(*) FROM blobs WHERE content < 0 GROUP BY 1"
+
+static enum err copy_pack(struct backup_work *w, uint64_t id, uint64_t blobs)
+{
+    char name[PACK_NAME_SIZE];
+    enum err e = make_dir(w, w->to_blobs, PACK_DIR);
+
+    if (e != ERR_OK)
+        return e;
+    pack_name(id, PACK_RECORDS, name);
+    e = clone_file(&w->cloner, w->from_blobs, w->to_blobs, name,
+                   CLONE_IMMUTABLE);
+    if (e == ERR_NOT_FOUND) {
+        w->missing += blobs;
+        w->missing_mark ^= id;
+        return ERR_OK;
+    }
+    if (e != ERR_OK && e != ERR_CANCELLED)
+        err_set(w->em, "copy blobs/%s: %s", name, err_text(e));
+    return e;
+}
+
+static enum err copy_packs(struct backup_work *w)
+{
+    sqlite3_stmt *st;
+    enum err e = ERR_OK;
+    int rc;
+
+    if (sqlite3_prepare_v2(w->db, USED_PACKS, -1, &st, NULL) != SQLITE_OK)
+        return db_failed(w, w->db, "read firn.db");
+    db_bind_u64(st, 1, PACK_MAX_BYTES);
+    while ((rc = sqlite3_step(st)) == SQLITE_ROW && e == ERR_OK)
+        e = is_stopped(w)
+                ? ERR_CANCELLED
+                : copy_pack(w, db_column_u64(st, 0), db_column_u64(st, 1));
     if (e == ERR_OK && rc != SQLITE_DONE)
         e = db_failed(w, w->db, "read firn.db");
     sqlite3_finalize(st);
@@ -638,6 +706,10 @@ static enum err copy_until_whole(struct backup_work *w)
             e = copy_db(w);
         if (e == ERR_OK)
             e = copy_keys(w);
+        w->missing = w->missing_mark = 0;
+        /* Packs come first, because the node rewrites them after deletions. */
+        if (e == ERR_OK)
+            e = copy_packs(w);
         if (e == ERR_OK)
             e = copy_blobs(w);
         if (e == ERR_OK && (w->missing == 0 || w->missing_mark == before)) {
@@ -703,7 +775,23 @@ static bool is_named(sqlite3_stmt *st, const char *name)
     return found;
 }
 
-static void clean_dir(int at, const char *name, sqlite3_stmt *st)
+static bool is_used_pack(sqlite3_stmt *st, const char *name)
+{
+    enum pack_file_kind kind;
+    uint64_t id;
+    bool found;
+
+    if (!pack_name_parse(name, &id, &kind) || kind != PACK_RECORDS)
+        return false;
+    sqlite3_bind_int64(st, 1, pack_location(id, PACK_MAX_BYTES - 1));
+    sqlite3_bind_int64(st, 2, pack_location(id, 0));
+    found = sqlite3_step(st) != SQLITE_DONE;
+    sqlite3_reset(st);
+    return found;
+}
+
+static void clean_dir(int at, const char *name, sqlite3_stmt *st,
+                      bool (*is_used)(sqlite3_stmt *st, const char *name))
 {
     DIR *d = files_list(at, name);
     struct dirent *ent;
@@ -711,7 +799,7 @@ static void clean_dir(int at, const char *name, sqlite3_stmt *st)
     if (d == NULL)
         return;
     while ((ent = readdir(d)) != NULL) {
-        if (ent->d_name[0] != '.' && !is_named(st, ent->d_name))
+        if (ent->d_name[0] != '.' && !is_used(st, ent->d_name))
             (void)unlinkat(dirfd(d), ent->d_name, 0);
     }
     closedir(d);
@@ -730,8 +818,21 @@ static void clean_blobs(struct backup_work *w)
         return;
     for (unsigned i = 0; i < 256 && !is_stopped(w); i++) {
         snprintf(name, sizeof name, "%02x", i);
-        clean_dir(w->to_blobs, name, st);
+        clean_dir(w->to_blobs, name, st, is_named);
     }
+    sqlite3_finalize(st);
+}
+
+static void clean_packs(struct backup_work *w)
+{
+    sqlite3_stmt *st;
+
+    if (sqlite3_prepare_v2(w->db,
+                           "SELECT 1 FROM blobs WHERE content < 0 "
+                           "AND content BETWEEN ?1 AND ?2",
+                           -1, &st, NULL) != SQLITE_OK)
+        return;
+    clean_dir(w->to_blobs, PACK_DIR, st, is_used_pack);
     sqlite3_finalize(st);
 }
 
@@ -755,8 +856,10 @@ enum err backup_make(struct backup *b, struct errmsg *em)
         e = count_blobs(&w);
     if (e == ERR_OK)
         e = replace_db(&w);
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
+        clean_packs(&w);
         clean_blobs(&w);
+    }
     sqlite3_close(w.db);
     if (e != ERR_OK && w.to >= 0)
         (void)unlinkat(w.to, DB_NEW, 0);

@@ -30,6 +30,7 @@ struct backup {
 /* ERR_INVALID    `from` is no data directory, or `to` may not be written to
  *                because of what is in it
  * ERR_BUSY       another backup is being written there
+ * ERR_NEWER      a later version wrote `from`
  * ERR_CANCELLED  is_stopped()
  * ERR_ACCESS, ERR_NO_SPACE, ERR_IO, ERR_CORRUPT, ERR_NOMEM
  * `em` says what to do. */

@@ -13,6 +13,7 @@
 #include "store/db.h"
 #include "store/doc_refs.h"
 #include "store/files.h"
+#include "store/pack/pack_file.h"
 #include "store/store_int.h"
 #include "store/sweep.h"
 
@@ -77,6 +78,7 @@ void blob_free(struct blob *b)
     if (b == NULL)
         return;
     unshape_blob(b);
+    free(b->packed);
     ranges_clear(&b->held);
     ranges_clear(&b->checked);
     ranges_clear(&b->keep_held);
@@ -146,7 +148,7 @@ uint64_t blob_size(const struct blob *b, bool *is_proven)
 
 const uint8_t *blob_data(const struct blob *b)
 {
-    const uint8_t *at = NULL;
+    const uint8_t *at = b->packed;
 
     lock_blob(b);
     if (b->size > 0 && blob_is_small(b))
@@ -161,6 +163,8 @@ const uint8_t *blob_outboard(const struct blob *b)
 {
     const uint8_t *at;
 
+    if (b->packed != NULL)
+        return b->packed + b->size;
     lock_blob(b);
     at = b->tree != NULL ? mapping_at(b->tree) : NULL;
     unlock_blob(b);
@@ -485,6 +489,33 @@ static enum err open_inline(struct blob *b, struct db *db,
     return shape_memory(b);
 }
 
+/* A damaged blob gets empty files, into which it is fetched again. Only the store thread
+ * can declare damage: the reader thread may have read the row before the pack was
+ * rewritten. */
+static enum err open_packed(struct blob *b, const struct db *db,
+                            const struct row *row)
+{
+    char name[HASH_TEXT_SIZE];
+    enum err e =
+        pack_load(b->store, row->content, &b->hash, row->size, &b->packed);
+
+    if (e == ERR_OK) {
+        b->size = row->size;
+        b->is_flushed = true;
+        e = hold_all(b);
+        return e == ERR_OK ? ranges_copy(&b->checked, &b->held) : e;
+    }
+    if (e != ERR_CORRUPT || db != &b->store->db)
+        return e;
+    hash_format(&b->hash, name);
+    log_error(LOG_STORE, "blob %s: its record in a pack is damaged or missing",
+              name);
+    b->is_proven = true;
+    b->is_unsure = true;
+    b->was_whole = true;
+    return blob_shape(b, row->size);
+}
+
 static enum err open_partial(struct blob *b, struct db *db,
                              const struct row *row)
 {
@@ -522,7 +553,7 @@ static enum err open_row(struct blob *b, struct db *db, const struct row *row)
         return open_partial(b, db, row);
     if (row->size <= STORE_INLINE_MAX)
         return open_inline(b, db, row);
-    return open_complete(b, row);
+    return row->content < 0 ? open_packed(b, db, row) : open_complete(b, row);
 }
 
 static enum err find_row(struct db *db, const struct hash *h,

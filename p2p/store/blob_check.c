@@ -11,6 +11,7 @@
 #include "crypto/bao_check.h"
 #include "crypto/tree.h"
 #include "store/blob_int.h"
+#include "store/pack/pack_file.h"
 #include "store/sparse/values.h"
 #include "store/store_int.h"
 
@@ -114,6 +115,8 @@ static enum err scan_small(struct blob *b, struct ranges *valid)
     struct hash h;
     enum err e = ERR_OK;
 
+    if (b->packed != NULL) /* it was verified when it was read into memory */
+        return ranges_add(valid, 0, tree_groups(b->size));
     pthread_mutex_lock(&b->lock);
     if (b->small != NULL && b->size > 0) {
         hash_bytes(b->small, b->size, &h);
@@ -522,6 +525,9 @@ static void verify_files(struct job *j)
 {
     struct verify_op *op = to_verify(j);
 
+    /* A packed blob is read from the disk only when it is opened. */
+    if (op->blob->packed != NULL)
+        op->is_lost = true;
     if (op->is_lost)
         job_enter(j, &op->hash, verify_entered);
     else
@@ -552,6 +558,8 @@ static void verify_found(enum err e, struct blob *b, void *arg)
     op->job.err = e;
     if (e != ERR_OK)
         answer_verify(&op->job);
+    else if (b->packed != NULL && !is_second)
+        verify_files(&op->job);
     else if (blob_is_complete(b) && blob_fd(b) >= 0 && !is_second)
         job_background(&op->job, find_moved_files, verify_files);
     else
@@ -625,6 +633,8 @@ static enum err probe_files(struct job *j)
 {
     struct probe_op *op = to_probe(j);
 
+    if (op->row.content < 0)
+        return pack_check(j->store, op->row.content, &op->hash, op->row.size);
     return files_fit(&j->store->files, &op->hash, op->row.size) ? ERR_OK
                                                                 : ERR_CORRUPT;
 }

@@ -168,6 +168,8 @@ static enum err begin_write(struct blob *b, uint64_t offset,
     if (offset > b->size || bytes > b->size - offset)
         return ERR_RANGE;
     *fd = -1;
+    if (b->packed != NULL)
+        return ERR_OK;
     if (blob_is_small(b)) {
         if (bytes > 0)
             write_small(b, offset, iov, len);
@@ -284,7 +286,7 @@ enum err blob_write_parents(struct blob *b, uint64_t first_index,
     enum err e = store_may_write(b->store);
     int fd = -1;
 
-    if (e != ERR_OK)
+    if (e != ERR_OK || b->packed != NULL)
         return e;
     pthread_mutex_lock(&b->lock);
     room = tree_outboard_size(b->size) / TREE_PARENT;
@@ -454,7 +456,9 @@ static enum err begin_copy(struct blob *b, const struct blob *from)
     if (e != ERR_OK)
         return e;
     pthread_mutex_lock(&b->lock);
-    e = blob_is_small(b) || from->read_fd < 0 ? ERR_RANGE : blob_writable(b);
+    e = blob_is_small(b) || b->packed != NULL || from->read_fd < 0
+            ? ERR_RANGE
+            : blob_writable(b);
     pthread_mutex_unlock(&b->lock);
     return e;
 }

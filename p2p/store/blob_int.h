@@ -89,8 +89,9 @@ struct blob {
     struct ranges checked;    /* groups hashed since opened */
     struct snapshot snapshot; /* of the file that was checked, when complete */
     uint8_t *small;           /* content of at most one group; else files */
-    int read_fd;              /* content, read-only; -1 */
-    int data_fd, tree_fd;     /* for writing; opened when first needed */
+    uint8_t *packed; /* constant: verified content and tree of a packed blob */
+    int read_fd;     /* content, read-only; -1 */
+    int data_fd, tree_fd; /* for writing; opened when first needed */
     struct mapping *data;
     struct mapping *tree;
     struct mapping *old[8]; /* maps of an earlier claim, still readable */
@@ -184,6 +185,7 @@ struct small {
     struct hash hash;
     const void *bytes;
     size_t len;
+    int64_t location; /* not 0: the bytes are in a pack, and replace others */
     enum row_owner owner;   /* of a new row; then, that of the row */
     uint64_t used_ms;       /* of a new row */
     bool is_value;          /* of a document */
@@ -192,6 +194,9 @@ struct small {
 
 /* Store content, unless the row has it. On the store thread, in a transaction. */
 ERR_RESULT enum err small_put_row(struct db *db, struct small *sm);
+
+/* After the commit: update an open handle, and notify the listener. Loop. */
+void small_announce(struct store *s, const struct small *sm);
 
 /* ---- checking: blob_check.c -------------------------------------------------*/
 

@@ -223,7 +223,10 @@ static enum err put_row(struct job *j, struct db *db)
     new->added_ms = old.added_ms;
     new->owner = old.owner;
     new->used_ms = old.used_ms;
-    new->content = new->state != ROW_PARTIAL ? old.content : 0;
+    /* The handle of a larger blob writes a row only if it has files. */
+    new->content = new->state != ROW_PARTIAL &&new->size <= STORE_INLINE_MAX
+                       ? old.content
+                       : 0;
     if (new->state == ROW_COMPLETE && b->small != NULL &&old.content == 0)
         e = row_add_content(db, b->small, new->size, &new->content);
     if (e == ERR_OK)

@@ -21,7 +21,7 @@ static struct page_span find_pages(const struct blob *b, uint64_t begin,
     uint64_t from = begin * TREE_GROUP / page * page;
     uint64_t to = end * TREE_GROUP < size ? end * TREE_GROUP : size;
 
-    if (data == NULL || size <= TREE_GROUP || from >= to)
+    if (data == NULL || blob_fd(b) < 0 || from >= to)
         return (struct page_span){0};
     return (struct page_span){data + from, to - from};
 }

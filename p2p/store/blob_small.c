@@ -54,7 +54,8 @@ enum err small_put_row(struct db *db, struct small *sm)
         new.used_ms = old.used_ms;
         sm->owner = old.owner;
     }
-    if (is_there && old.state == ROW_COMPLETE && old.content != 0)
+    if (is_there && old.state == ROW_COMPLETE && old.content != 0 &&
+        sm->location == 0)
         return ERR_OK;
     db->is_refused = db->has_room && (sm->len > db->quota_left ||
                                       (!db->has_min_free && !sm->is_value));
@@ -62,7 +63,9 @@ enum err small_put_row(struct db *db, struct small *sm)
         return ERR_NO_SPACE;
     db->quota_left -= sm->len;
     sm->change = is_there ? ROW_FILLED : ROW_MADE;
-    e = row_add_content(db, sm->bytes, sm->len, &new.content);
+    new.content = sm->location;
+    e = new.content == 0 ? row_add_content(db, sm->bytes, sm->len, &new.content)
+                         : ERR_OK;
     if (e == ERR_OK)
         e = row_put(db, &sm->hash, is_there ? &old : NULL, &new);
     if (e == ERR_OK && is_there)
@@ -70,12 +73,11 @@ enum err small_put_row(struct db *db, struct small *sm)
     return e;
 }
 
-/* After the commit: update an open handle, and tell the listener. */
-static void announce_small(struct store *s, const struct small *sm)
+void small_announce(struct store *s, const struct small *sm)
 {
     struct blob *b = table_peek(s, &sm->hash);
 
-    if (b != NULL && !blob_is_complete(b))
+    if (b != NULL && !blob_is_complete(b) && sm->len <= STORE_INLINE_MAX)
         blob_fill_small(b, sm->bytes, sm->len);
     if (sm->owner == ROW_DOCS)
         return;
@@ -125,7 +127,7 @@ static void group_written(struct job *j)
         next = op->next;
         op->next = NULL;
         if (e == ERR_OK) {
-            announce_small(op->job.store, &op->small);
+            small_announce(op->job.store, &op->small);
             answer_put(&op->job);
         } else {
             job_db_write(&op->job, put_group, group_written);

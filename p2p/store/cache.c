@@ -18,6 +18,7 @@
 #include "store/blob_int.h"
 #include "store/doc_refs.h"
 #include "store/list.h"
+#include "store/pack/reclaim.h"
 #include "store/store_int.h"
 
 #define LOT 32           /* blobs deleted at once */
@@ -54,8 +55,8 @@ struct cache {
     atomic_ullong empty_until_ms; /* on the monotonic clock */
     struct list waiters;          /* struct room_waiter */
     bool is_running, is_stopped;
-    bool is_save_due; /* of `used` */
-    bool waits_for_fade;
+    bool is_save_due;    /* of `used` */
+    bool waits_for_fade; /* or for the rewriting of packs */
     struct job job;
     struct cache_use uses[USES]; /* being written */
     size_t uses_len;
@@ -72,15 +73,19 @@ static uint64_t used_bytes(struct store *s, uint64_t *cached)
     int64_t adding = atomic_load(&s->adding);
     const struct tally *t = &s->tally;
     int64_t used;
+    uint64_t dead;
 
     pthread_mutex_lock(&s->stats_lock);
+    dead = t->pack_dead;
     used = (int64_t)(t->bytes_complete + t->bytes_partial + t->bytes_contents) +
            s->held_ahead + adding - (int64_t)t->landed;
     *cached = t->bytes_cached + (t->cached > 0 ? t->bytes_contents : 0);
     pthread_mutex_unlock(&s->stats_lock);
     if (clock_mono_ms() < atomic_load(&s->cache->empty_until_ms))
         *cached = 0;
-    return used > 0 ? (uint64_t)used : 0;
+    /* Dead bytes in packs take space, and can be freed like cached files. */
+    *cached += dead;
+    return (used > 0 ? (uint64_t)used : 0) + dead;
 }
 
 /* Bytes that content may still take, what is promised aside; negative: too many are
@@ -414,6 +419,9 @@ static void next_step(struct cache *c)
         return;
     }
     answer_waiters(c, false);
+    c->waits_for_fade = reclaim_make_room(c->store);
+    if (c->waits_for_fade)
+        return;
     job_init(&c->job, c->store);
     job_db_read(&c->job, find_lot, lot_found);
 }

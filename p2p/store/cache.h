@@ -28,7 +28,7 @@ void cache_free(struct store *s); /* [loop] after its last job has ended */
 /* [loop] A by-product was read or sent. */
 void cache_note_use(struct store *s, const struct hash *h);
 
-/* [loop] Files of deleted collections have gone: look again. */
+/* [loop] Files of deleted collections, or packs, have gone: look again. */
 void cache_go_on(struct store *s);
 
 /* [any] Something was written or promised: make room if little is left. */

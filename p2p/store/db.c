@@ -10,6 +10,7 @@
 #include "store/cache.h"
 #include "store/db.h"
 #include "store/doc_int.h"
+#include "store/pack/reclaim.h"
 #include "store/room.h"
 #include "store/store_int.h"
 
@@ -493,6 +494,7 @@ static void batch_init(struct job_batch *b, struct store *s)
 static void publish_tally(struct store *s)
 {
     bool has_more = s->db.sure.cached > s->tally.cached;
+    bool has_more_dead = s->db.sure.pack_dead > s->tally.pack_dead;
 
     pthread_mutex_lock(&s->stats_lock);
     s->tally = s->db.sure;
@@ -500,6 +502,8 @@ static void publish_tally(struct store *s)
     pthread_mutex_unlock(&s->stats_lock);
     if (has_more)
         cache_found_more(s);
+    if (has_more_dead)
+        reclaim_wake(s);
     cache_check(s);
 }
 

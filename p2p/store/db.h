@@ -64,12 +64,12 @@ struct store;
                "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)")                  \
     X(ROW_USE, "UPDATE blobs SET used_ms = max(used_ms, ?2), "                 \
                "uses = uses + ?3 WHERE hash = ?1 AND owner IN (1, 3)")         \
-    X(ROW_CACHED, "SELECT hash, used_ms, held, content IS NULL, "              \
+    X(ROW_CACHED, "SELECT hash, used_ms, held, ifnull(content, -1) < 0, "      \
                   "EXISTS (SELECT 1 FROM children WHERE parent = hash) "       \
                   "FROM blobs INDEXED BY blobs_cached WHERE owner = 3 "        \
                   "AND (used_ms, hash) > (?1, ?2) AND used_ms <= ?3 "          \
                   "ORDER BY used_ms, hash LIMIT ?4")                           \
-    X(ROW_CACHED_LFU, "SELECT hash, used_ms, held, content IS NULL, "          \
+    X(ROW_CACHED_LFU, "SELECT hash, used_ms, held, ifnull(content, -1) < 0, "  \
                       "EXISTS (SELECT 1 FROM children WHERE parent = hash), "  \
                       "uses FROM blobs INDEXED BY blobs_cached_by_uses "       \
                       "WHERE owner = 3 AND (uses, used_ms, hash) > "           \
@@ -112,6 +112,19 @@ struct store;
     X(CONTENT_GET, "SELECT bytes FROM content WHERE id = ?1")                  \
     X(CONTENT_ADD, "INSERT INTO content (bytes) VALUES (?1)")                  \
     X(CONTENT_DELETE, "DELETE FROM content WHERE id = ?1")                     \
+    X(PACK_NEXT, "SELECT id, bytes, live FROM packs WHERE id > ?1 "            \
+                 "ORDER BY id LIMIT 1")                                        \
+    X(PACK_EMPTIEST, "SELECT id, bytes, live FROM packs WHERE live < bytes "   \
+                     "ORDER BY live * 100 / bytes LIMIT 1")                    \
+    X(PACK_ADD, "INSERT INTO packs (id, bytes, live) VALUES (?1, ?2, ?3)")     \
+    X(PACK_DELETE, "DELETE FROM packs WHERE id = ?1")                          \
+    X(PACK_RELEASE, "UPDATE packs SET live = live - ?2 "                       \
+                    "WHERE id = ?1 AND live >= ?2")                            \
+    X(PACK_DEAD, "SELECT sum(bytes - live) FROM packs WHERE live < bytes")     \
+    X(PACK_BLOBS, "SELECT hash, size, content FROM blobs WHERE content < 0 "   \
+                  "AND content BETWEEN ?1 AND ?2 ORDER BY content DESC")       \
+    X(PACK_MOVE, "UPDATE blobs SET content = ?3 "                              \
+                 "WHERE hash = ?1 AND content = ?2")                           \
     X(HELD_GET, "SELECT groups FROM held WHERE hash = ?1")                     \
     X(HELD_SET, "REPLACE INTO held (hash, groups) VALUES (?1, ?2)")            \
     X(HELD_DELETE, "DELETE FROM held WHERE hash = ?1")                         \
@@ -300,6 +313,7 @@ struct tally {
     uint64_t cached, bytes_cached; /* ROW_CACHED; also among the first four */
     uint64_t landed; /* bytes written by adds that have a row now */
     uint64_t tags;
+    uint64_t pack_dead; /* bytes in packs that no row refers to */
 };
 
 struct db {
@@ -338,6 +352,8 @@ ERR_RESULT enum err db_open_reader(const char *file, sqlite3 **out);
 /* "<dir>/firn.db" with all links resolved. ERR_NOT_FOUND, ERR_INVALID, ... */
 ERR_RESULT enum err db_path(const char *dir, char *out, size_t len,
                             struct errmsg *em);
+
+#define DB_LAYOUT 7 /* the user_version that this program writes */
 
 /* Create the tables, or update those of an older version (schema.c).
  *   ERR_NEWER    a later version wrote the database; `em` says which one

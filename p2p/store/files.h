@@ -4,6 +4,7 @@
  *     firn.db                SQLite, with -wal and -shm while open
  *     blobs/ab/<hash>.data   content, exactly as long as the blob
  *     blobs/ab/<hash>.tree   hash tree in pre-order (crypto/tree.h)
+ *     blobs/packs/           many medium blobs in each file (pack/pack_file.h)
  *     blobs/tmp/             unfinished adds; emptied when the store opens
  *
  * Files are 0600, directories 0700. The directory, and blobs/ in it, may be

@@ -16,6 +16,7 @@
 #include "store/blob_int.h"
 #include "store/doc_refs.h"
 #include "store/list.h"
+#include "store/pack/pack_rows.h"
 #include "store/store_int.h"
 #include "store/sweep.h"
 
@@ -81,11 +82,14 @@ enum err row_get(struct db *db, const struct hash *h, struct row *out)
     return e;
 }
 
-static enum err delete_content(struct db *db, int64_t id)
+static enum err delete_content(struct db *db, const struct row *row)
 {
-    sqlite3_stmt *st = db_stmt(db, DB_CONTENT_DELETE);
+    sqlite3_stmt *st;
 
-    sqlite3_bind_int64(st, 1, id);
+    if (row->content < 0)
+        return pack_row_release(db, row->content, row->size);
+    st = db_stmt(db, DB_CONTENT_DELETE);
+    sqlite3_bind_int64(st, 1, row->content);
     return db_done(db, st);
 }
 
@@ -140,7 +144,7 @@ enum err row_put(struct db *db, const struct hash *h, const struct row *old,
     e = db_done(db, st);
     if (e == ERR_OK && old != NULL && old->content != 0 &&
         old->content != new->content)
-        e = delete_content(db, old->content);
+        e = delete_content(db, old);
     if (e == ERR_OK && old != NULL &&
         (old->state == ROW_PARTIAL) != (new->state == ROW_PARTIAL))
         e = note_damage(db, h, new->state == ROW_PARTIAL);
@@ -172,7 +176,7 @@ static enum err row_delete(struct db *db, const struct hash *h,
     db_bind_hash(st, 1, h);
     e = db_done(db, st);
     if (e == ERR_OK && old->content != 0)
-        e = delete_content(db, old->content);
+        e = delete_content(db, old);
     if (e == ERR_OK && old->state == ROW_PARTIAL)
         e = note_damage(db, h, false);
     if (e == ERR_OK)
@@ -337,6 +341,8 @@ enum err rows_count(struct db *db)
                    db_column_u64(st, 3));
     if (e == ERR_OK)
         e = count_tags(db);
+    if (e == ERR_OK)
+        e = pack_rows_count(db);
     db->sure = db->tally;
     return e;
 }

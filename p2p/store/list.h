@@ -41,7 +41,9 @@ struct row {
     bool is_proven;
     enum row_state state;
     uint64_t held_bytes;
-    int64_t content; /* id of inline content; 0: in files, or nowhere */
+    /* Positive: id of inline content; negative: location in a pack (pack/pack_file.h);
+     * 0: in files, or nowhere. */
+    int64_t content;
     uint64_t added_ms;
     enum row_owner owner;
     /* When a by-product was last used. In the future: it is safe until then. Of
@@ -54,7 +56,7 @@ ERR_RESULT enum err row_get(struct db *db, const struct hash *h,
                             struct row *out);
 
 /* Insert or replace. `old` is what row_get() gave, NULL when there was
- * nothing. Inline content that `new` no longer names is removed. */
+ * nothing. Content that `new` no longer refers to is released. */
 ERR_RESULT enum err row_put(struct db *db, const struct hash *h,
                             const struct row *old, const struct row *new);
 

@@ -205,7 +205,7 @@ static const char version_6[] =
     "CREATE INDEX blobs_cached_by_uses ON blobs (uses, used_ms)"
     " WHERE owner = 3;";
 
-/* Pack files (pack/pack.h): a negative blobs.content is a location in a pack. The files of
+/* Pack files (pack/pack_file.h): a negative blobs.content is a location in a pack. The files of
  * a complete blob may have holes, which older programs would take for damage. */
 static const char version_7[] =
     "CREATE TABLE packs ("
@@ -233,7 +233,8 @@ static const char *const versions[] = {version_1, version_2, version_3,
                                        version_4, version_5, version_6,
                                        version_7};
 
-#define VERSION ((int)(sizeof versions / sizeof versions[0]))
+_Static_assert(sizeof versions / sizeof versions[0] == DB_LAYOUT,
+               "each layout has one migration");
 
 static enum err ask_int(struct db *db, const char *sql, int *out,
                         struct errmsg *em)
@@ -289,13 +290,13 @@ static enum err check_version(struct db *db, int *version, struct errmsg *em)
                     "from a backup or use another directory");
         return ERR_CORRUPT;
     }
-    if (*version > VERSION) {
+    if (*version > DB_LAYOUT) {
         ask_program(db, program, sizeof program);
         err_set(
             em,
             "written by %s (database layout %d; this program supports layouts "
             "up to %d); install that version or use another directory",
-            program, *version, VERSION);
+            program, *version, DB_LAYOUT);
         return ERR_NEWER;
     }
     return ERR_OK;
@@ -306,11 +307,11 @@ static enum err update_tables(struct db *db, int from, struct errmsg *em)
     char pragma[128];
     enum err e = db_exec(db, "BEGIN IMMEDIATE", em);
 
-    for (int v = from; v < VERSION && e == ERR_OK; v++)
+    for (int v = from; v < DB_LAYOUT && e == ERR_OK; v++)
         e = db_exec(db, versions[v], em);
     snprintf(pragma, sizeof pragma,
              "PRAGMA application_id = %d; PRAGMA user_version = %d;",
-             APPLICATION_ID, VERSION);
+             APPLICATION_ID, DB_LAYOUT);
     if (e == ERR_OK)
         e = db_exec(db, pragma, em);
     if (e == ERR_OK)
@@ -342,7 +343,7 @@ enum err schema_prepare(struct db *db, struct errmsg *em)
                     "PRAGMA cache_size = -16384;"
                     "PRAGMA cache_spill = 16384;",
                     em);
-    if (e == ERR_OK && version < VERSION)
+    if (e == ERR_OK && version < DB_LAYOUT)
         e = update_tables(db, version, em);
     if (e == ERR_OK)
         e = db_exec(

@@ -27,6 +27,7 @@
 #include "crypto/bao_check.h"
 #include "crypto/tree.h"
 #include "store/blob_int.h"
+#include "store/pack/pack_file.h"
 #include "store/store_int.h"
 
 #define PIECE_GROUPS 256 /* read at a time: 4 MiB */
@@ -248,6 +249,18 @@ static enum err check_files(struct job *j)
     return e;
 }
 
+/* The same for a blob in a pack. */
+static enum err check_packed(struct job *j)
+{
+    const struct scrub *sc = to_scrub(j);
+    enum err e;
+
+    (void)syscall(SYS_ioprio_set, IOPRIO_WHO_THREAD, 0, IOPRIO_IDLE);
+    pack_evict(j->store, sc->row.content);
+    e = pack_check(j->store, sc->row.content, &sc->hash, sc->row.size);
+    return e == ERR_CORRUPT ? ERR_MISMATCH : e;
+}
+
 /* The same for content that is in the database; on the store thread. */
 static enum err check_inline(struct job *j, struct db *db)
 {
@@ -421,7 +434,9 @@ static void check_piece(struct scrub *sc)
     if (sc->thread == NULL)
         j->err = workers_new(j->store->loop, 1, &sc->thread);
     if (j->err == ERR_OK)
-        job_in_pool(j, sc->thread, check_files, piece_checked);
+        job_in_pool(j, sc->thread,
+                    sc->row.content < 0 ? check_packed : check_files,
+                    piece_checked);
     else
         end_step(sc, wait_ms(sc));
 }

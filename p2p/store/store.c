@@ -10,9 +10,12 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/workers.h"
+#include "crypto/tree.h"
 #include "store/blob_int.h"
 #include "store/cache.h"
 #include "store/doc_refs.h"
+#include "store/pack/reclaim.h"
+#include "store/pack/recover.h"
 #include "store/scrub.h"
 #include "store/store_int.h"
 #include "store/sweep.h"
@@ -31,6 +34,7 @@
  *     interrupted                      found                     then
  *     taking bytes in                  file in blobs/tmp/        removed
  *     add, renamed and not committed   files without a row       adopted (sweep.h)
+ *     batch, not committed             pack with its marker      removed (pack/recover.h)
  *     filling a partial blob           partial, old set          scanned
  *     flush of a complete blob         row "not flushed"         partial, scanned
  *     deletion                         note, perhaps files       removed (sweep.h)
@@ -160,6 +164,13 @@ enum err store_flush(struct store *s, int fd)
     return e == ERR_OK ? note_flush(s, fdatasync(fd)) : e;
 }
 
+enum err store_flush_dir_fd(struct store *s, int fd)
+{
+    enum err e = store_may_write(s);
+
+    return e == ERR_OK ? note_flush(s, fsync(fd)) : e;
+}
+
 enum err store_flush_dir(struct store *s, const struct hash *h)
 {
     enum err e = store_may_write(s);
@@ -259,12 +270,18 @@ struct blob *table_peek(struct store *s, const struct hash *h)
     return map_get(&s->blobs, h);
 }
 
+/* Idle handles of packed blobs may take as much memory as those of small blobs. */
+static size_t idle_weight(const struct blob *b)
+{
+    return b->packed != NULL ? (size_t)tree_groups(b->size) : 1;
+}
+
 static void leave_idle(struct blob *b)
 {
     if (!list_is_linked(&b->idle))
         return;
     list_remove(&b->idle);
-    b->store->idle_len--;
+    b->store->idle_len -= idle_weight(b);
     atomic_fetch_and(&b->refs, ~BLOB_IDLE);
 }
 
@@ -433,7 +450,7 @@ void blob_on_returned(struct letter *l)
         return;
     }
     list_push_back(&s->idle, &b->idle);
-    s->idle_len++;
+    s->idle_len += idle_weight(b);
     atomic_fetch_or(&b->refs, BLOB_IDLE);
     if (!atomic_load(&s->is_closing))
         table_trim(s, s->max_idle);
@@ -544,6 +561,7 @@ static enum err recover(struct store *s, struct errmsg *em)
         return e == ERR_NOT_FOUND ? ERR_CORRUPT : e;
     }
     s->tally = db->sure;
+    s->was_killed = clean == 0;
     if (clean == 0)
         log_info(LOG_STORE,
                  "store: the last shutdown was not clean; blobs to scan: %llu",
@@ -620,6 +638,8 @@ static enum err start_all(struct store *s, const struct store_config *cfg)
     if (e == ERR_OK)
         e = deleted_new(s);
     if (e == ERR_OK)
+        e = reclaim_new(s);
+    if (e == ERR_OK)
         e = scrub_new(s, cfg->scrub_interval_ms);
     if (e == ERR_OK)
         e = start_thread(s);
@@ -635,6 +655,7 @@ static void free_store(struct store *s)
     fade_free(s);
     cache_free(s);
     deleted_free(s);
+    reclaim_free(s);
     scrub_free(s);
     blob_free(s->empty);
     mailbox_free(s->db_box);
@@ -692,6 +713,8 @@ enum err store_open(const struct store_config *cfg, struct store **out,
         s->db_file = sqlite3_db_filename(s->db.sql, "main");
         e = start_all(s, cfg);
     }
+    if (e == ERR_OK)
+        e = recovery_start(s);
     if (e == ERR_OK)
         e = sweep_start(s);
     if (e == ERR_OK) {
@@ -802,6 +825,7 @@ void store_close(struct store *s)
     fade_stop(s);
     cache_stop(s);
     scrub_stop(s);
+    reclaim_stop(s);
     wait_for_jobs(s);
     deleted_finish(s);
     save_all(s);

@@ -1,7 +1,8 @@
 /* The store: blobs by hash, tags by name and documents, on disk.
  *
  * Rows, tags and blobs of at most one chunk group are in SQLite. Larger content is a
- * plain data file beside a file with its hash tree (files.h). Only the store thread
+ * plain data file beside a file with its hash tree (files.h), or a record in a pack
+ * if it came in a batch (pack/). Only the store thread
  * uses SQLite. Data files are written by adds and by transfers, and read by any thread.
  *
  *     absent --add--> complete
@@ -401,8 +402,9 @@ typedef void store_verified_fn(enum err e, const struct store_verified *v,
 void store_verify(struct store *s, const struct hash *h,
                   store_verified_fn *done, void *arg);
 
-/* [loop] Is the blob complete, and are its files in place? Reads no content and counts as no
- * use. Files that are missing or cut short are damage, as if store_verify() had found it.
+/* [loop] Is the blob complete, and are its files in place? Reads only the content of a packed
+ * blob, and counts as no use.
+ * Files that are missing or cut short are damage, as if store_verify() had found it.
  *   ERR_NOT_FOUND  it is absent or partial */
 void store_probe(struct store *s, const struct hash *h, store_done_fn *done,
                  void *arg);

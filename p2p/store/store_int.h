@@ -26,6 +26,8 @@
 struct cache;
 struct deleted;
 struct fade;
+struct reclaim;
+struct recovery;
 struct scrub;
 struct sweep;
 struct timer;
@@ -62,6 +64,8 @@ struct store {
     atomic_bool is_closing;
     atomic_bool is_db_damaged; /* found by db_check.c */
     atomic_uint_least64_t damaged_groups;
+    atomic_bool is_pack_dir_flushed; /* the name of blobs/packs/ is on disk */
+    bool was_killed;                 /* the last shutdown was not clean */
 
     /* the loop's */
     struct map blobs; /* hash to struct blob: handles that can be found; other
@@ -71,18 +75,20 @@ struct store {
     struct list
         idle; /* struct blob in the table without references, longest idle
                          first */
-    size_t idle_len;
+    size_t idle_len; /* a packed blob counts once for each group */
     size_t max_idle;
     struct list stale;   /* struct blob whose row could not be written */
     struct timer *retry; /* of the stale ones */
     struct op_spares spares;
-    struct blob *empty;      /* the blob without bytes */
-    struct sweep *sweep;     /* checks files and rows after the start */
-    struct fade *fade;       /* removes what documents no longer need */
-    struct cache *cache;     /* deletes by-products when room is needed */
-    struct deleted *deleted; /* notes of deletions, until they are on disk */
-    struct scrub *scrub;     /* hashes all complete blobs, slowly */
-    struct list watchers;    /* struct store_watcher */
+    struct blob *empty;        /* the blob without bytes */
+    struct sweep *sweep;       /* checks files and rows after the start */
+    struct fade *fade;         /* removes what documents no longer need */
+    struct cache *cache;       /* deletes by-products when room is needed */
+    struct deleted *deleted;   /* notes of deletions, until they are on disk */
+    struct scrub *scrub;       /* hashes all complete blobs, slowly */
+    struct reclaim *reclaim;   /* rewrites packs after deletions */
+    struct recovery *recovery; /* of packs; NULL once it has ended */
+    struct list watchers;      /* struct store_watcher */
     store_listener_fn *listener;
     void *listener_arg;
     store_lost_fn *lost;
@@ -128,6 +134,7 @@ void store_note_write(struct store *s, enum err e, bool is_flush);
  * store_may_write(). Any thread but the loop's. */
 ERR_RESULT enum err store_flush(struct store *s, int fd);
 ERR_RESULT enum err store_flush_dir(struct store *s, const struct hash *h);
+ERR_RESULT enum err store_flush_dir_fd(struct store *s, int fd);
 
 /* What the rows say of a blob. ERR_NOT_FOUND; then `item` holds nothing. On the
  * store thread. */

@@ -12,6 +12,8 @@
 #include "crypto/tree.h"
 #include "store/blob_int.h"
 #include "store/db_check.h"
+#include "store/pack/pack_file.h"
+#include "store/pack/recover.h"
 #include "store/store_int.h"
 #include "store/sweep.h"
 
@@ -168,7 +170,9 @@ static enum err find_orphans(struct sweep *sw, struct db *db,
     struct row row;
 
     for (size_t i = 0; i < files->len && e == ERR_OK; i++) {
-        if (row_get(db, &files->at[i], &row) == ERR_NOT_FOUND)
+        enum err found = row_get(db, &files->at[i], &row);
+
+        if (found == ERR_NOT_FOUND || (found == ERR_OK && row.content < 0))
             e = hashes_add(&sw->orphans, &files->at[i]);
     }
     return e;
@@ -227,6 +231,12 @@ static void note_adoption(struct store *s, enum adoption what, uint64_t size)
     s->sweep->found[what]++;
     if (what == ADOPT_WHOLE)
         s->sweep->found_bytes += size;
+}
+
+void sweep_note_adopted(struct store *s, uint64_t size)
+{
+    if (s->sweep != NULL)
+        note_adoption(s, ADOPT_WHOLE, size);
 }
 
 static void orphan_done(void *arg)
@@ -333,6 +343,12 @@ static void continue_sweep(struct sweep *sw)
     next_lot(sw, s);
 }
 
+static void packs_recovered(struct job *j)
+{
+    job_end(j);
+    continue_sweep(to_sweep(j));
+}
+
 enum err sweep_start(struct store *s)
 {
     struct sweep *sw = calloc(1, sizeof *sw);
@@ -341,7 +357,8 @@ enum err sweep_start(struct store *s)
         return ERR_NOMEM;
     s->sweep = sw;
     sw->fan = -1;
-    next_lot(sw, s);
+    job_init(&sw->job, s);
+    recovery_await(&sw->job, packs_recovered);
     return ERR_OK;
 }
 
@@ -371,7 +388,7 @@ struct adopt_op {
     struct hash hash;
     enum adoption what;
     bool has_row;
-    bool is_deleted;
+    bool is_deleted;   /* or packed: the files are not needed */
     struct blob *blob; /* nobody else's */
     struct scan scan;
     struct row row;
@@ -528,12 +545,23 @@ static enum err remove_files(struct job *j)
 
 static void row_looked_up(struct job *j)
 {
-    if (j->err != ERR_OK || to_adopt(j)->has_row)
-        answer_adopt(j);
-    else if (to_adopt(j)->is_deleted)
+    if (j->err == ERR_OK && to_adopt(j)->is_deleted)
         job_background(j, remove_files, answer_adopt);
+    else if (j->err != ERR_OK || to_adopt(j)->has_row)
+        answer_adopt(j);
     else
         job_background(j, open_files, files_opened);
+}
+
+static bool has_surplus_files(struct store *s, const struct hash *h,
+                              const struct row *row)
+{
+    uint64_t len;
+
+    return row->content < 0 &&
+           (files_len(&s->files, h, FILE_DATA, &len) == ERR_OK ||
+            files_len(&s->files, h, FILE_TREE, &len) == ERR_OK) &&
+           pack_check(s, row->content, h, row->size) == ERR_OK;
 }
 
 static enum err find_row(struct job *j, struct db *db)
@@ -543,6 +571,8 @@ static enum err find_row(struct job *j, struct db *db)
     enum err e = row_get(db, &op->hash, &row);
 
     op->has_row = e == ERR_OK;
+    op->is_deleted =
+        op->has_row && has_surplus_files(j->store, &op->hash, &row);
     return e == ERR_NOT_FOUND ? deleted_find(db, &op->hash, &op->is_deleted)
                               : e;
 }
@@ -553,6 +583,11 @@ static void adopt_entered(struct job *j)
         job_later(j, answer_adopt);
     else
         job_db_read(j, find_row, row_looked_up);
+}
+
+static void enter_adoption(struct job *j)
+{
+    job_enter(j, &to_adopt(j)->hash, adopt_entered);
 }
 
 void adopt_files(struct store *s, const struct hash *h, adopt_fn *done,
@@ -570,5 +605,5 @@ void adopt_files(struct store *s, const struct hash *h, adopt_fn *done,
     if (op->job.err != ERR_OK)
         job_later(&op->job, answer_adopt);
     else
-        job_enter(&op->job, h, adopt_entered);
+        recovery_await(&op->job, enter_adoption);
 }

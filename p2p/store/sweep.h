@@ -12,6 +12,9 @@
  *     none                                              left alone, counted in the log
  *     no byte of content, or deleted (see below)        removed
  *
+ * The sweep begins after the recovery of packs (pack/recover.h), and removes the files of a
+ * blob that is intact in a pack.
+ *
  * Size and date are those of the file. Tags, documents and blobs of at most 16 KiB are
  * only in firn.db, and do not come back.
  *
@@ -30,6 +33,9 @@ void sweep_free(struct store *s); /* after its last job has ended */
 /* Has the sweep compared the files of this hash with the rows? Before that a blob
  * without a row may still have files. */
 bool sweep_has_passed(const struct store *s, const struct hash *h);
+
+/* Count a blob that was adopted from a pack, for the log. */
+void sweep_note_adopted(struct store *s, uint64_t size);
 
 /* Take in the files of a hash that has no row. `done` runs once, later. */
 typedef void adopt_fn(void *arg);

@@ -19,6 +19,7 @@ struct child_batch {
 };
 
 struct child_batches {
+    struct loop *loop;
     struct store *store;
     const struct puts_ops *ops;
     void *arg;
@@ -26,16 +27,26 @@ struct child_batches {
     struct child_batch *open;  /* being filled; or NULL */
     struct child_batch *spare; /* kept, since new pages are slow; or NULL */
     size_t storing;            /* batches in the store */
-    bool has_failed;
+    enum err failure;          /* the first one */
+    struct defer
+        report;   /* of the failure, since the owner may then free this */
     bool is_dead; /* freed, but batches are still in the store */
 };
 
-static void report_failure(struct child_batches *cb, enum err e)
+static void report_failure(struct defer *d)
 {
-    if (cb->has_failed)
+    const struct child_batches *cb =
+        LIST_ENTRY(d, struct child_batches, report);
+
+    cb->ops->failed(cb->failure, cb->arg);
+}
+
+static void note_failure(struct child_batches *cb, enum err e)
+{
+    if (cb->failure != ERR_OK)
         return;
-    cb->has_failed = true;
-    cb->ops->failed(e, cb->arg);
+    cb->failure = e;
+    loop_defer(cb->loop, &cb->report);
 }
 
 static void batch_stored(enum err e, void *arg)
@@ -55,7 +66,7 @@ static void batch_stored(enum err e, void *arg)
     if (cb->storing == BATCHES_MAX - 1)
         cb->ops->full(false, cb->arg);
     if (e != ERR_OK)
-        report_failure(cb, e);
+        note_failure(cb, e);
     else if (cb->storing == 0 && cb->open == NULL)
         cb->ops->empty(cb->arg);
 }
@@ -99,7 +110,7 @@ void child_batches_add(struct child_batches *cb, const struct hash *h,
                           len > sizeof batch->bytes - batch->used))
         store_open_batch(cb);
     if (cb->open == NULL && open_batch(cb) != ERR_OK) {
-        report_failure(cb, ERR_NOMEM);
+        note_failure(cb, ERR_NOMEM);
         return;
     }
     batch = cb->open;
@@ -114,7 +125,7 @@ bool child_batches_flush(struct child_batches *cb)
     bool is_empty = cb->open == NULL && cb->storing == 0;
 
     store_open_batch(cb);
-    return is_empty;
+    return is_empty && cb->failure == ERR_OK;
 }
 
 enum err child_batches_new(struct loop *loop, struct store *store,
@@ -126,6 +137,8 @@ enum err child_batches_new(struct loop *loop, struct store *store,
 
     if (cb == NULL)
         return ERR_NOMEM;
+    cb->loop = loop;
+    cb->report.fn = report_failure;
     cb->store = store;
     cb->ops = ops;
     cb->arg = arg;
@@ -145,6 +158,7 @@ void child_batches_free(struct child_batches *cb)
     cb->storing++; /* the store may answer from within the call */
     store_open_batch(cb);
     timer_free(cb->timer);
+    loop_defer_cancel(&cb->report);
     free(cb->spare);
     if (--cb->storing == 0)
         free(cb);

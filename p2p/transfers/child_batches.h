@@ -24,7 +24,7 @@ ERR_RESULT enum err child_batches_new(struct loop *loop, struct store *store,
 /* The collected children are still stored, but no callback runs. May be NULL. */
 void child_batches_free(struct child_batches *cb);
 
-/* Copy a verified child of at most STORE_BATCH_BLOB_MAX bytes. `full` or `failed` may run
+/* Copy a verified child of at most STORE_BATCH_BLOB_MAX bytes. `full` may run
  * within this call. */
 void child_batches_add(struct child_batches *cb, const struct hash *h,
                        const void *bytes, size_t len);

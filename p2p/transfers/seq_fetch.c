@@ -3,6 +3,7 @@
  *   1. requests for many children at once (struct fetch). The size of a request
  *      follows from the mean size of a child so far. A child that a source
  *      lacks is asked of another; the source is still used for the others.
+ *      Small and medium children are verified in memory and stored in batches.
  *   2. children above LARGE_CHILD, which step 1 leaves out where it meets them,
  *      one after the other like blobs of their own (struct blob_fetch), in
  *      pieces from all sources. */
@@ -18,6 +19,7 @@
 #include "store/blob.h"
 #include "store/store.h"
 #include "transfers/blob_fetch.h"
+#include "transfers/child_batches.h"
 #include "transfers/fetch.h"
 #include "transfers/transfer_int.h"
 
@@ -281,7 +283,7 @@ struct need {
 struct seq_fetch {
     struct seq_fetch_config cfg;
     struct fetch *fetch; /* NULL: nothing is left for it */
-    struct puts *puts;
+    struct child_batches *batches;
     struct list needs;
     struct ranges large;      /* children that are left for step 2 */
     struct blob_fetch *child; /* the first of them, being fetched */
@@ -338,7 +340,7 @@ static void fetch_large(struct seq_fetch *sf)
 
 static void fetch_next(struct seq_fetch *sf)
 {
-    if (sf->fetch != NULL || !puts_is_empty(sf->puts) || sf->is_over)
+    if (sf->fetch != NULL || sf->is_over || !child_batches_flush(sf->batches))
         return;
     if (ranges_is_empty(&sf->large))
         finish_fetch(sf, ERR_OK, NULL);
@@ -422,6 +424,7 @@ static enum err order_child(const struct seq_fetch *sf, struct order *o,
 
     children_hash(sf->cfg.children, k, &p->hash);
     p->chunks = &o->sets[0];
+    p->is_batched = b == NULL;
     o->units[o->parts_len++] = k;
     if (b != NULL) {
         p->blob = blob_ref(b);
@@ -472,7 +475,8 @@ static void on_receipt(struct fetch *f, const struct order *o,
 
     sf->fetched += fresh;
     if (r->kind == RECEIPT_SMALL)
-        puts_add(sf->puts, &o->parts[r->part].hash, r->data, (size_t)r->bytes);
+        child_batches_add(sf->batches, &o->parts[r->part].hash, r->data,
+                          (size_t)r->bytes);
     else if (r->kind == RECEIPT_PART)
         fetch_got_child(f, o->units[r->part], r->size);
 }
@@ -550,7 +554,7 @@ static const struct fetch_ops seq_fetch_ops = {
     .done = on_done,
 };
 
-/* ---- children of one group ----------------------------------------------*/
+/* ---- children in batches ------------------------------------------------*/
 
 static void on_full(bool is_full, void *arg)
 {
@@ -614,8 +618,9 @@ static enum err prepare_fetch(struct seq_fetch *sf)
     enum err e;
 
     ranges_init(&others);
-    e = puts_new(sf->cfg.transfers->cfg.store, false, &seq_puts_ops, sf,
-                 &sf->puts);
+    e = child_batches_new(sf->cfg.transfers->cfg.loop,
+                          sf->cfg.transfers->cfg.store, &seq_puts_ops, sf,
+                          &sf->batches);
     if (e == ERR_OK)
         e = find_large(sf, &others);
     if (e == ERR_OK && !ranges_is_empty(&others))
@@ -662,7 +667,7 @@ void seq_fetch_free(struct seq_fetch *sf)
         want_cancel(n->want);
         drop_need(n);
     }
-    puts_free(sf->puts);
+    child_batches_free(sf->batches);
     loop_defer_cancel(&sf->wake);
     ranges_clear(&sf->large);
     free(sf);

@@ -28,7 +28,7 @@ enum slot_state {
     SLOT_DONE
 };
 
-struct batch_slot {
+struct item_slot {
     struct job gate;
     struct batch_op *op;
     enum slot_state state;
@@ -40,7 +40,7 @@ struct batch_slot {
 struct batch_op {
     struct job job;
     struct store_batch_item *items;
-    struct batch_slot *slots;
+    struct item_slot *slots;
     size_t len;
     size_t begin, end; /* the slots of this round lie between them */
     size_t next_add;
@@ -55,7 +55,7 @@ static struct batch_op *to_batch(struct job *j)
     return LIST_ENTRY(j, struct batch_op, job);
 }
 
-static bool is_medium_in_round(const struct batch_slot *slot)
+static bool is_medium_in_round(const struct item_slot *slot)
 {
     return slot->state == SLOT_IN_ROUND && slot->small.len > STORE_INLINE_MAX;
 }
@@ -123,7 +123,7 @@ static enum err settle_pack(struct job *j)
 static void end_slot(struct batch_op *op, size_t i)
 {
     struct store *s = op->job.store;
-    struct batch_slot *slot = &op->slots[i];
+    struct item_slot *slot = &op->slots[i];
 
     if (slot->state == SLOT_IN_ROUND && op->job.err == ERR_OK) {
         op->items[i].created = slot->small.change != ROW_SAME;
@@ -151,7 +151,7 @@ static void end_round(struct job *j)
 }
 
 static enum err put_slot(const struct batch_op *op, struct db *db,
-                         struct batch_slot *slot)
+                         struct item_slot *slot)
 {
     struct small *sm = &slot->small;
     enum err e = ERR_OK;
@@ -174,8 +174,9 @@ static enum err put_slot(const struct batch_op *op, struct db *db,
 static enum err put_rows(struct job *j, struct db *db)
 {
     struct batch_op *op = to_batch(j);
-    const struct pack_row pack = {
-        .id = op->writer.id, .bytes = op->writer.bytes, .live = op->writer.bytes};
+    const struct pack_row pack = {.id = op->writer.id,
+                                  .bytes = op->writer.bytes,
+                                  .live = op->writer.bytes};
     enum err e = pack.id != 0 ? pack_row_add(db, &pack) : ERR_OK;
 
     for (size_t i = op->begin; i < op->end && e == ERR_OK; i++) {
@@ -196,7 +197,7 @@ static void pack_written(struct job *j)
 }
 
 /* Storing a blob again repairs it. */
-static void check_held(struct store *s, struct batch_slot *slot)
+static void check_held(struct store *s, struct item_slot *slot)
 {
     const struct small *sm = &slot->small;
 
@@ -215,7 +216,7 @@ static enum err write_pack(struct job *j)
     enum err e = ERR_OK;
 
     for (size_t i = op->begin; i < op->end; i++) {
-        struct batch_slot *slot = &op->slots[i];
+        struct item_slot *slot = &op->slots[i];
 
         if (is_medium_in_round(slot) && slot->is_held)
             check_held(s, slot);
@@ -247,7 +248,7 @@ static enum err find_rows(struct job *j, struct db *db)
     struct batch_op *op = to_batch(j);
 
     for (size_t i = op->begin; i < op->end; i++) {
-        struct batch_slot *slot = &op->slots[i];
+        struct item_slot *slot = &op->slots[i];
         struct row row;
         enum err e = is_medium_in_round(slot)
                          ? row_get(db, &slot->small.hash, &row)
@@ -267,7 +268,7 @@ static enum err find_rows(struct job *j, struct db *db)
 
 /* ---- the gates --------------------------------------------------------------*/
 
-static void enter_gate(struct batch_op *op, struct batch_slot *slot,
+static void enter_gate(struct batch_op *op, struct item_slot *slot,
                        job_fn *next)
 {
     slot->op = op;
@@ -279,7 +280,7 @@ static void enter_gate(struct batch_op *op, struct batch_slot *slot,
 /* An open handle is newer than its row. */
 static void gate_entered(struct job *gate)
 {
-    struct batch_slot *slot = LIST_ENTRY(gate, struct batch_slot, gate);
+    struct item_slot *slot = LIST_ENTRY(gate, struct item_slot, gate);
     const struct blob *b = table_peek(gate->store, &slot->small.hash);
 
     if (gate->err != ERR_OK)
@@ -288,7 +289,7 @@ static void gate_entered(struct job *gate)
         slot->state = SLOT_NEEDS_ADD;
 }
 
-static void try_gate(struct batch_op *op, struct batch_slot *slot)
+static void try_gate(struct batch_op *op, struct item_slot *slot)
 {
     uintptr_t holder =
         (uintptr_t)map_get(&op->job.store->gates, &slot->small.hash);
@@ -301,14 +302,15 @@ static void try_gate(struct batch_op *op, struct batch_slot *slot)
 
 static void first_gate_entered(struct job *gate)
 {
-    struct batch_op *op = LIST_ENTRY(gate, struct batch_slot, gate)->op;
+    struct batch_op *op = LIST_ENTRY(gate, struct item_slot, gate)->op;
     struct job *j = &op->job;
     size_t bytes = 0;
     bool has_medium = false;
 
     gate_entered(gate);
-    for (size_t i = op->begin; i < op->len && i < op->begin + ROUND_BLOBS; i++) {
-        struct batch_slot *slot = &op->slots[i];
+    for (size_t i = op->begin; i < op->len && i < op->begin + ROUND_BLOBS;
+         i++) {
+        struct item_slot *slot = &op->slots[i];
 
         bytes += PACK_HEADER + slot->small.len;
         if (bytes > PACK_MAX_BYTES)

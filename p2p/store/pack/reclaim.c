@@ -147,7 +147,8 @@ static void blobs_moved(struct job *j)
 static enum err move_blobs(struct job *j, struct db *db)
 {
     const struct reclaim_round *round = to_reclaim(j)->round;
-    struct pack_row new = {.id = round->writer.id, .bytes = round->writer.bytes};
+    struct pack_row new = {.id = round->writer.id,
+                           .bytes = round->writer.bytes};
     enum err e = ERR_OK;
 
     for (size_t i = 0; i < round->len && e == ERR_OK; i++) {
@@ -170,7 +171,8 @@ static void blobs_copied(struct job *j)
         blobs_moved(j);
 }
 
-static enum err copy_blob(struct store *s, struct reclaim_round *round, size_t i)
+static enum err copy_blob(struct store *s, struct reclaim_round *round,
+                          size_t i)
 {
     const struct packed_blob *b = &round->blobs[i];
     uint8_t *bytes = NULL;
