@@ -197,7 +197,7 @@ static void note_start(struct boot_profiles *b, const struct hash *hash)
     prediction_record(&b->prediction, loop_now_ms(b->cfg.loop), hash);
     /* The predicted image may have been deleted, or belong to a former cluster. */
     if (!b->cfg.prefetches || !prediction_next(&b->prediction, &next) ||
-        !catalogue_has_hash(b->cfg.catalogue, &next))
+        catalogue_find_hash(b->cfg.catalogue, &next) == NULL)
         return;
     b->stats.prefetched++;
     start_transfer(b, &next, NULL, PRIORITY_LOW);

@@ -830,15 +830,16 @@ bool catalogue_guards(const struct catalogue *c, const struct image *im)
     return r != NULL && r->is_guarded;
 }
 
-bool catalogue_has_hash(struct catalogue *c, const struct hash *hash)
+const struct image *catalogue_find_hash(struct catalogue *c,
+                                        const struct hash *hash)
 {
     const struct image *im;
     size_t it = 0;
 
     while ((im = catalogue_next(c, &it)) != NULL)
         if (hash_equal(&im->hash, hash))
-            return true;
-    return false;
+            return im;
+    return NULL;
 }
 
 const char *catalogue_node_labels(const struct catalogue *c,

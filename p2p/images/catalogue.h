@@ -108,8 +108,9 @@ const struct image *catalogue_content(struct catalogue *c, const char *name,
                                       const char *version,
                                       const struct hash *hash);
 
-/* Is this blob the content of any version? Takes time linear in the number of versions. */
-bool catalogue_has_hash(struct catalogue *c, const struct hash *hash);
+/* A version whose content is this blob, or NULL. Takes time linear in the number of versions. */
+const struct image *catalogue_find_hash(struct catalogue *c,
+                                        const struct hash *hash);
 
 /* The labels that a node has published (labels.h), or "" if there are none. */
 const char *catalogue_node_labels(const struct catalogue *c,

@@ -340,7 +340,7 @@ static void open_if_allowed(enum err e, void *arg)
 
     if (e == ERR_OK &&
         !(caller_may_read(&job->caller, ACL_IMAGE) &&
-          catalogue_has_hash(job->daemon->images, &file->hash)) &&
+          catalogue_find_hash(job->daemon->images, &file->hash) != NULL) &&
         !job_may(job, ACL_READ, ACL_BLOB))
         e = ERR_ACCESS;
     if (e == ERR_OK)

@@ -13,6 +13,7 @@
 #include "base/loop.h"
 #include "blobs/traffic.h"
 #include "crypto/ticket.h"
+#include "images/catalogue.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/routes.h"
 #include "server/api/status/events.h"
@@ -42,7 +43,9 @@ struct transfer_start_job {
     struct hash base;
     char tag[STORE_TAG_MAX + 1];
     char name[TICKET_NAME_MAX + 1];
-    uint64_t deadline_ms; /* from now; 0: none */
+    uint64_t deadline_ms;               /* from now; 0: none */
+    struct hash versions[IMAGE_OTHERS]; /* candidates for the base */
+    struct store_presence presence[IMAGE_OTHERS];
     /* ---- */
     struct transfer_copy *transfer;
 };
@@ -173,6 +176,40 @@ static void start_local(enum err e, const struct store_item *items, size_t len,
     job_finish(&start->job, e);
 }
 
+static void on_versions(enum err e, void *arg)
+{
+    struct transfer_start_job *start = arg;
+
+    if (!job_is_open(&start->job)) {
+        job_finish(&start->job, ERR_CLOSED);
+        return;
+    }
+    for (size_t i = 0;
+         e == ERR_OK && start->request.base == NULL && i < IMAGE_OTHERS; i++)
+        if (start->presence[i].is_complete)
+            start->request.base = &start->versions[i];
+    start_now(start);
+}
+
+/* An image is fetched against its nearest local version, unless the request names
+ * a base. Only this node knows which versions it has. */
+static void choose_base(struct transfer_start_job *start)
+{
+    struct catalogue *images = start->job.daemon->images;
+    const struct image *im = NULL;
+    size_t len = 0;
+
+    if (start->request.base == NULL && !start->request.is_sequence)
+        im = catalogue_find_hash(images, &start->request.hash);
+    if (im != NULL)
+        len = catalogue_others(images, im, start->versions, IMAGE_OTHERS);
+    if (len == 0)
+        start_now(start);
+    else
+        store_look_up(start->job.node->store, start->versions, len,
+                      start->presence, on_versions, start);
+}
+
 /* Without p2p only blobs that are here can be had: a refusal is better than a
  * transfer that must fail. */
 static void start_run(void *arg)
@@ -183,7 +220,7 @@ static void start_run(void *arg)
     if (n->quic == NULL)
         store_stat(n->store, &start->request.hash, start_local, start);
     else
-        start_now(start);
+        choose_base(start);
 }
 
 static void start_release(void *arg)
