@@ -551,7 +551,7 @@ static enum err end_hash(struct store_add *a)
 {
     enum err e = ERR_OK;
 
-    a->added.size = a->size;
+    a->added.size = a->added.allocated = a->size;
     if (a->size <= STORE_INLINE_MAX)
         hash_bytes(a->buf, a->size, &a->added.hash);
     else
@@ -748,8 +748,10 @@ static enum err publish_files(struct job *j)
     if (e == ERR_OK)
         e = blob_open_added(j->store, &a->added.hash, a->size, a->row.added_ms,
                             &a->blob);
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
         blob_note_zeros(a->blob, &a->values.zeros);
+        a->added.allocated = blob_allocated_bytes(a->blob);
+    }
     /* No row names these files: if this fails the sweep removes them. */
     if (e != ERR_OK)
         (void)!files_unlink(f, &a->added.hash);
@@ -763,6 +765,7 @@ static enum err put_row(struct job *j, struct db *db)
                       .is_proven = true,
                       .state = ROW_COMPLETE,
                       .held_bytes = a->size,
+                      .hole_bytes = a->size - a->added.allocated,
                       .added_ms = a->row.added_ms,
                       .used_ms = safe_until(a)};
     struct row old;
@@ -830,8 +833,10 @@ static enum err fill_blob(struct job *j)
         e = build_tree(a);
     if (e == ERR_OK)
         e = fill_files(a->blob, a->size, a->data_fd, a->tree_fd);
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
         blob_note_zeros(a->blob, &a->values.zeros);
+        a->added.allocated -= measure_holes(blob_fd(a->blob), a->size, a->size);
+    }
     return e;
 }
 
@@ -977,6 +982,7 @@ static void row_found(struct job *j)
         a->change = ROW_MADE;
         job_sync(j, publish_files, files_published);
     } else if (is_whole(a)) {
+        a->added.allocated -= a->row.hole_bytes;
         keep_complete(a);
     } else {
         complete_partial(a);

@@ -262,17 +262,18 @@ void blob_tell(struct blob *b, enum blob_news news)
 
 static void update_held_bytes(struct blob *b)
 {
-    uint64_t now = blob_bytes_in(b, &b->held);
+    uint64_t held = b->held_bytes, holes = b->hole_bytes;
     struct store *s = b->store;
 
-    if (b->is_counted) {
-        pthread_mutex_lock(&s->stats_lock);
-        s->held_ahead += (int64_t)(now - b->held_bytes);
-        pthread_mutex_unlock(&s->stats_lock);
-    }
-    b->held_bytes = now;
+    b->held_bytes = blob_bytes_in(b, &b->held);
     b->hole_bytes = blob_measure_holes(b);
     b->held_version++;
+    if (b->is_counted) {
+        pthread_mutex_lock(&s->stats_lock);
+        s->held_ahead += (int64_t)(b->held_bytes - held);
+        s->holes_ahead += (int64_t)(b->hole_bytes - holes);
+        pthread_mutex_unlock(&s->stats_lock);
+    }
 }
 
 enum err blob_gain(struct blob *b, uint64_t begin, uint64_t end)
@@ -547,6 +548,7 @@ static enum err open_row(struct blob *b, struct db *db, const struct row *row)
 {
     b->added_ms = row->added_ms;
     b->row_held = row->held_bytes;
+    b->row_holes = row->hole_bytes;
     b->is_owned = row->owner == ROW_DOCS;
     b->is_cached = row->owner == ROW_CACHED;
     if (row->state == ROW_PARTIAL)
@@ -612,6 +614,7 @@ enum err blob_open_added(struct store *s, const struct hash *h, uint64_t size,
         blob_free(b);
         return e;
     }
+    b->row_holes = b->hole_bytes;
     snapshot_take(b->read_fd, &b->snapshot);
     *out = b;
     return ERR_OK;

@@ -353,7 +353,10 @@ static enum err mark_held(struct blob *b, uint64_t begin, uint64_t end)
         e = prove_size(b);
     if (e == ERR_OK)
         e = blob_gain(b, begin, end);
-    if (e == ERR_OK)
+    /* Parents may also have been written after their groups were held. */
+    if (e == ERR_OK && b->is_complete)
+        blob_trim_tree(b, 0, groups);
+    else if (e == ERR_OK)
         blob_trim_tree(b, begin, end);
     return e;
 }

@@ -64,6 +64,7 @@ struct blob {
     unsigned row_saved;  /* row_version that the database has */
     unsigned held_saved; /* held_version that it has */
     uint64_t row_held;   /* held bytes by the row */
+    uint64_t row_holes;  /* hole_bytes by the row */
     struct row keep_row; /* being written */
     struct ranges keep_held; /* being written, if keep_with_held */
     bool keep_with_held;
@@ -274,7 +275,11 @@ ERR_RESULT enum err find_hole_groups(int fd, uint64_t size, uint64_t begin,
  * zeros that they complete. Locked. */
 void blob_trim_tree(struct blob *b, uint64_t begin, uint64_t end);
 
-/* Returns the held bytes that take no disk space. Locked. */
+/* Returns how many of the `held` bytes in a data file of `size` bytes take no disk
+ * space. */
+uint64_t measure_holes(int fd, uint64_t held, uint64_t size);
+
+/* The same for a handle. Locked. */
 uint64_t blob_measure_holes(const struct blob *b);
 
 /* ---- the table of open handles: store.c. Loop. ------------------------------------*/

@@ -189,6 +189,7 @@ static void describe_row(struct blob *b)
         .size = b->size,
         .is_proven = b->is_proven,
         .held_bytes = b->held_bytes,
+        .hole_bytes = b->hole_bytes,
         .state = !is_whole                           ? ROW_PARTIAL
                  : b->is_flushed || blob_is_small(b) ? ROW_COMPLETE
                                                      : ROW_UNFLUSHED,
@@ -245,9 +246,11 @@ static void note_row(struct blob *b, const struct row *row)
     if (b->is_counted) {
         pthread_mutex_lock(&s->stats_lock);
         s->held_ahead -= (int64_t)(row->held_bytes - b->row_held);
+        s->holes_ahead -= (int64_t)(row->hole_bytes - b->row_holes);
         pthread_mutex_unlock(&s->stats_lock);
     }
     b->row_held = row->held_bytes;
+    b->row_holes = row->hole_bytes;
     pthread_mutex_unlock(&b->lock);
 }
 

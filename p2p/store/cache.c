@@ -68,6 +68,16 @@ struct cache {
 
 /* ---- how much is left -------------------------------------------------------*/
 
+uint64_t cache_allocated(const struct store *s)
+{
+    const struct tally *t = &s->tally;
+    int64_t n = (int64_t)(t->bytes_complete + t->bytes_partial +
+                          t->bytes_contents - t->holes) +
+                s->held_ahead - s->holes_ahead;
+
+    return n > 0 ? (uint64_t)n : 0;
+}
+
 static uint64_t used_bytes(struct store *s, uint64_t *cached)
 {
     int64_t adding = atomic_load(&s->adding);
@@ -77,9 +87,9 @@ static uint64_t used_bytes(struct store *s, uint64_t *cached)
 
     pthread_mutex_lock(&s->stats_lock);
     dead = t->pack_dead;
-    used = (int64_t)(t->bytes_complete + t->bytes_partial + t->bytes_contents) +
-           s->held_ahead + adding - (int64_t)t->landed;
-    *cached = t->bytes_cached + (t->cached > 0 ? t->bytes_contents : 0);
+    used = (int64_t)cache_allocated(s) + adding - (int64_t)t->landed;
+    *cached = t->bytes_cached - t->holes_cached +
+              (t->cached > 0 ? t->bytes_contents - t->holes_contents : 0);
     pthread_mutex_unlock(&s->stats_lock);
     if (clock_mono_ms() < atomic_load(&s->cache->empty_until_ms))
         *cached = 0;
@@ -558,7 +568,7 @@ static enum err query_rows(struct store *s, const char *query, bool flag,
     "WHEN hash IN (SELECT child FROM children JOIN blobs p "                   \
     "ON p.hash = parent WHERE p.owner <> 3) THEN 3 "                           \
     "WHEN hash IN (SELECT child FROM children) THEN 1 ELSE 2 END, "            \
-    "count(*), sum(held) FROM blobs WHERE ?1 GROUP BY 1"
+    "count(*), sum(held), sum(held - holes) FROM blobs WHERE ?1 GROUP BY 1"
 
 struct usage_op {
     struct job job;
@@ -576,6 +586,7 @@ static enum err add_usage(sqlite3_stmt *st, void *arg)
 
     p->blobs = db_column_u64(st, 1);
     p->bytes = db_column_u64(st, 2);
+    p->allocated = db_column_u64(st, 3);
     return ERR_OK;
 }
 
@@ -625,14 +636,14 @@ void store_get_usage(struct store *s, store_usage_fn *done, void *arg)
     "UNION SELECT hash FROM doc_entries WHERE size <> 0 "                      \
     "UNION SELECT hash FROM blobs WHERE ?1 AND owner IN (0, 2) "               \
     "UNION SELECT child FROM children JOIN needed ON parent = needed.hash) "   \
-    "SELECT hash, held, owner FROM blobs "                                     \
+    "SELECT hash, held, owner, holes FROM blobs "                              \
     "WHERE hash NOT IN (SELECT hash FROM needed) "                             \
-    "ORDER BY owner = 1, held DESC, hash"
+    "ORDER BY owner = 1, held - holes DESC, hash"
 
 struct pruned_row {
     struct prune_op *op;
     struct hash hash;
-    uint64_t bytes;
+    uint64_t bytes, holes;
     bool is_file; /* of a collection */
     bool stays;   /* it is in use, or needed meanwhile */
 };
@@ -666,7 +677,9 @@ static enum err add_pruned(sqlite3_stmt *st, void *arg)
     e = db_column_hash(st, 0, &row->hash);
     row->bytes = db_column_u64(st, 1);
     row->is_file = sqlite3_column_int(st, 2) == ROW_DOCS;
+    row->holes = db_column_u64(st, 3);
     op->result.bytes += row->bytes;
+    op->result.allocated += row->bytes - row->holes;
     op->len++;
     return e;
 }
@@ -689,8 +702,12 @@ static void answer_prune(struct job *j)
     op_free(op);
 }
 
-static void count_out(struct prune_op *op, uint64_t blobs, uint64_t bytes)
+static void count_out(struct prune_op *op, uint64_t blobs, uint64_t bytes,
+                      uint64_t holes)
 {
+    uint64_t *allocated = &op->result.allocated;
+
+    *allocated -= bytes - holes < *allocated ? bytes - holes : *allocated;
     op->result.blobs -= blobs < op->result.blobs ? blobs : op->result.blobs;
     op->result.bytes -= bytes < op->result.bytes ? bytes : op->result.bytes;
 }
@@ -708,7 +725,8 @@ static enum err count_stayed(struct job *j, struct db *db)
         st = db_stmt(db, DB_CHILD_HELD);
         db_bind_hash(st, 1, &op->rows[i].hash);
         if (db_next(db, st, &e))
-            count_out(op, db_column_u64(st, 0), db_column_u64(st, 1));
+            count_out(op, db_column_u64(st, 0), db_column_u64(st, 1),
+                      db_column_u64(st, 2));
         sqlite3_reset(st);
     }
     return e;
@@ -723,7 +741,7 @@ static void one_pruned(enum err e, void *arg)
 
     if (e != ERR_OK) {
         row->stays = op->has_stayed = true;
-        count_out(op, 1, row->bytes);
+        count_out(op, 1, row->bytes, row->holes);
     }
     if (--op->waiting == 0)
         prune_lot(op);

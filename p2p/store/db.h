@@ -30,7 +30,7 @@ struct store;
 /* Contents of documents and files of collections are left out: there may be a million
  * of them. */
 #define DB_LISTED                                                              \
-    "SELECT hash, size, state, held, added_ms FROM blobs "                     \
+    "SELECT hash, size, state, held, added_ms, holes FROM blobs "              \
     "INDEXED BY blobs_listed WHERE hash > ?1 AND owner <> 1 "
 
 /* X(NAME, text): the statement DB_NAME. All are prepared when the database is
@@ -55,21 +55,23 @@ struct store;
     X(DAMAGE_LIST, "SELECT substr(name, 9) FROM meta WHERE name > 'damaged:' " \
                    "AND name < 'damaged;' LIMIT ?1")                           \
     X(ROW_GET, "SELECT size, proven, state, held, content, added_ms, owner, "  \
-               "used_ms FROM blobs WHERE hash = ?1")                           \
+               "used_ms, holes FROM blobs WHERE hash = ?1")                    \
     X(ROW_PUT, "REPLACE INTO blobs (hash, size, proven, state, held, "         \
-               "content, added_ms, owner, used_ms) "                           \
-               "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)")                  \
+               "content, added_ms, owner, used_ms, holes) "                    \
+               "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)")             \
     X(ROW_ADD, "INSERT INTO blobs (hash, size, proven, state, held, "          \
-               "content, added_ms, owner, used_ms) "                           \
-               "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)")                  \
+               "content, added_ms, owner, used_ms, holes) "                    \
+               "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)")             \
     X(ROW_USE, "UPDATE blobs SET used_ms = max(used_ms, ?2), "                 \
                "uses = uses + ?3 WHERE hash = ?1 AND owner IN (1, 3)")         \
-    X(ROW_CACHED, "SELECT hash, used_ms, held, ifnull(content, -1) < 0, "      \
+    X(ROW_CACHED, "SELECT hash, used_ms, held - holes, "                       \
+                  "ifnull(content, -1) < 0, "                                  \
                   "EXISTS (SELECT 1 FROM children WHERE parent = hash) "       \
                   "FROM blobs INDEXED BY blobs_cached WHERE owner = 3 "        \
                   "AND (used_ms, hash) > (?1, ?2) AND used_ms <= ?3 "          \
                   "ORDER BY used_ms, hash LIMIT ?4")                           \
-    X(ROW_CACHED_LFU, "SELECT hash, used_ms, held, ifnull(content, -1) < 0, "  \
+    X(ROW_CACHED_LFU, "SELECT hash, used_ms, held - holes, "                   \
+                      "ifnull(content, -1) < 0, "                              \
                       "EXISTS (SELECT 1 FROM children WHERE parent = hash), "  \
                       "uses FROM blobs INDEXED BY blobs_cached_by_uses "       \
                       "WHERE owner = 3 AND (uses, used_ms, hash) > "           \
@@ -79,7 +81,8 @@ struct store;
                  "VALUES (?1, ?2)")                                            \
     X(CHILD_LIST, "SELECT child FROM children WHERE parent = ?1 "              \
                   "ORDER BY child LIMIT ?2")                                   \
-    X(CHILD_HELD, "SELECT count(*), ifnull(sum(held), 0) FROM blobs "          \
+    X(CHILD_HELD, "SELECT count(*), ifnull(sum(held), 0), "                    \
+                  "ifnull(sum(holes), 0) FROM blobs "                          \
                   "WHERE owner = 1 AND hash IN "                               \
                   "(SELECT child FROM children WHERE parent = ?1)")            \
     X(CHILD_DELETE, "DELETE FROM children WHERE parent = ?1 AND child <= ?2")  \
@@ -96,8 +99,8 @@ struct store;
     X(ROW_LIST, DB_LISTED "ORDER BY hash LIMIT ?2")                            \
     X(ROW_LIST_WHOLE, DB_LISTED "AND state > 0 ORDER BY hash LIMIT ?2")        \
     X(ROW_LIST_PART, DB_LISTED "AND state = 0 ORDER BY hash LIMIT ?2")         \
-    X(ROW_TALLY, "SELECT owner, state > 0, count(*), sum(held) FROM blobs "    \
-                 "GROUP BY 1, 2")                                              \
+    X(ROW_TALLY, "SELECT owner, state > 0, count(*), sum(held), sum(holes) "   \
+                 "FROM blobs GROUP BY 1, 2")                                   \
     X(ROW_UNSURE, "SELECT hash FROM blobs WHERE state = 0 AND size > 0 "       \
                   "AND hash > ?1 AND hash NOT IN (SELECT hash FROM held) "     \
                   "ORDER BY hash LIMIT ?2")                                    \
@@ -108,7 +111,8 @@ struct store;
                  "AND content IS NULL AND size > 0 ORDER BY hash")             \
     X(ROW_NEXT_WHOLE, "SELECT hash FROM blobs WHERE hash > ?1 AND state > 0 "  \
                       "ORDER BY hash LIMIT 1")                                 \
-    X(ROW_DOUBT, "UPDATE blobs SET state = 0, held = 0 WHERE state = 1")       \
+    X(ROW_DOUBT, "UPDATE blobs SET state = 0, held = 0, holes = 0 "            \
+                 "WHERE state = 1")                                            \
     X(CONTENT_GET, "SELECT bytes FROM content WHERE id = ?1")                  \
     X(CONTENT_ADD, "INSERT INTO content (bytes) VALUES (?1)")                  \
     X(CONTENT_DELETE, "DELETE FROM content WHERE id = ?1")                     \
@@ -311,6 +315,8 @@ struct tally {
     uint64_t bytes_complete, bytes_partial; /* held */
     uint64_t contents, bytes_contents;      /* ROW_DOCS; not among the above */
     uint64_t cached, bytes_cached; /* ROW_CACHED; also among the first four */
+    /* Held bytes that take no disk space: of all rows, ROW_DOCS, ROW_CACHED. */
+    uint64_t holes, holes_contents, holes_cached;
     uint64_t landed; /* bytes written by adds that have a row now */
     uint64_t tags;
     uint64_t pack_dead; /* bytes in packs that no row refers to */

@@ -25,6 +25,13 @@
 
 /* ---- rows -----------------------------------------------------------------*/
 
+static void count_holes(struct tally *t, enum row_owner owner, uint64_t bytes)
+{
+    t->holes += bytes;
+    t->holes_contents += owner == ROW_DOCS ? bytes : 0;
+    t->holes_cached += owner == ROW_CACHED ? bytes : 0;
+}
+
 /* row_put() and row_delete() call this for every change of a row. */
 static void count_row(struct tally *t, const struct row *row, bool add)
 {
@@ -32,6 +39,7 @@ static void count_row(struct tally *t, const struct row *row, bool add)
     uint64_t *blobs = whole ? &t->complete : &t->partial;
     uint64_t *bytes = whole ? &t->bytes_complete : &t->bytes_partial;
 
+    count_holes(t, row->owner, add ? row->hole_bytes : -row->hole_bytes);
     if (row->owner == ROW_DOCS) {
         t->contents += add ? 1 : UINT64_MAX;
         t->bytes_contents += add ? row->held_bytes : -row->held_bytes;
@@ -51,15 +59,18 @@ static enum err read_row(sqlite3_stmt *st, struct row *out)
     int64_t state = sqlite3_column_int64(st, 2);
     int64_t held = sqlite3_column_int64(st, 3);
     int64_t owner = sqlite3_column_int64(st, 6);
+    int64_t holes = sqlite3_column_int64(st, 8);
 
-    if (size < 0 || held < 0 || held > size || state < ROW_PARTIAL ||
-        state > ROW_COMPLETE || owner < ROW_ASKED || owner > ROW_HELD)
+    if (size < 0 || held < 0 || held > size || holes < 0 || holes > held ||
+        state < ROW_PARTIAL || state > ROW_COMPLETE || owner < ROW_ASKED ||
+        owner > ROW_HELD)
         return ERR_CORRUPT;
     *out = (struct row){
         .size = (uint64_t)size,
         .is_proven = sqlite3_column_int(st, 1) != 0,
         .state = (enum row_state)state,
         .held_bytes = (uint64_t)held,
+        .hole_bytes = (uint64_t)holes,
         .content = sqlite3_column_int64(st, 4),
         .added_ms = (uint64_t)sqlite3_column_int64(st, 5),
         .owner = (enum row_owner)owner,
@@ -141,6 +152,7 @@ enum err row_put(struct db *db, const struct hash *h, const struct row *old,
     db_bind_u64(st, 7, new->added_ms);
     sqlite3_bind_int(st, 8, new->owner);
     db_bind_u64(st, 9, new->owner != ROW_ASKED ? new->used_ms : 0);
+    db_bind_u64(st, 10, new->hole_bytes);
     e = db_done(db, st);
     if (e == ERR_OK && old != NULL && old->content != 0 &&
         old->content != new->content)
@@ -314,8 +326,9 @@ static enum err count_tags(struct db *db)
 }
 
 static void count_rows(struct tally *t, enum row_owner owner, bool is_whole,
-                       uint64_t n, uint64_t bytes)
+                       uint64_t n, uint64_t bytes, uint64_t holes)
 {
+    count_holes(t, owner, holes);
     if (owner == ROW_DOCS) {
         t->contents += n;
         t->bytes_contents += bytes;
@@ -338,7 +351,7 @@ enum err rows_count(struct db *db)
     while (db_next(db, st, &e))
         count_rows(&db->tally, (enum row_owner)sqlite3_column_int(st, 0),
                    sqlite3_column_int(st, 1) != 0, db_column_u64(st, 2),
-                   db_column_u64(st, 3));
+                   db_column_u64(st, 3), db_column_u64(st, 4));
     if (e == ERR_OK)
         e = count_tags(db);
     if (e == ERR_OK)
@@ -415,6 +428,7 @@ void item_refresh(struct store *s, struct store_item *item)
     pthread_mutex_lock(&b->lock);
     item->size = b->size;
     item->held_bytes = b->held_bytes;
+    item->allocated_bytes = b->held_bytes - b->hole_bytes;
     item->complete = b->is_complete;
     pthread_mutex_unlock(&b->lock);
 }
@@ -466,6 +480,7 @@ static enum err read_item(struct db *db, sqlite3_stmt *st,
     item->size = (uint64_t)sqlite3_column_int64(st, 1);
     item->complete = sqlite3_column_int(st, 2) != ROW_PARTIAL;
     item->held_bytes = (uint64_t)sqlite3_column_int64(st, 3);
+    item->allocated_bytes = item->held_bytes - db_column_u64(st, 5);
     item->added_ms = (uint64_t)sqlite3_column_int64(st, 4);
     return e == ERR_OK ? read_names(db, item) : e;
 }
@@ -513,6 +528,7 @@ enum err item_read(struct db *db, const struct hash *h, struct store_item *item)
     item->hash = *h;
     item->size = row.size;
     item->held_bytes = row.held_bytes;
+    item->allocated_bytes = row.held_bytes - row.hole_bytes;
     item->complete = row.state != ROW_PARTIAL;
     item->added_ms = row.added_ms;
     return read_names(db, item);

@@ -41,6 +41,7 @@ struct row {
     bool is_proven;
     enum row_state state;
     uint64_t held_bytes;
+    uint64_t hole_bytes; /* of held_bytes, those that take no disk space */
     /* Positive: id of inline content; negative: location in a pack (pack/pack_file.h);
      * 0: in files, or nowhere. */
     int64_t content;
@@ -88,7 +89,7 @@ ERR_RESULT enum err row_forget_held(struct db *db, const struct hash *h);
 struct cached_row {
     struct hash hash;
     uint64_t used_ms, uses;
-    uint64_t bytes; /* of a collection without its files */
+    uint64_t bytes; /* allocated; of a collection without its files */
     bool has_files; /* on the disk */
     bool has_children;
     struct cache *owner; /* for cache.c */

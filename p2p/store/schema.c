@@ -216,6 +216,8 @@ static const char version_7[] =
     "CREATE INDEX packs_by_use ON packs (live * 100 / bytes)"
     " WHERE live < bytes;"
     "CREATE INDEX blobs_packed ON blobs (content) WHERE content < 0;"
+    "ALTER TABLE blobs ADD COLUMN" /* held bytes that take no disk space */
+    " holes INTEGER NOT NULL DEFAULT 0;"
     "ALTER TABLE transfers ADD COLUMN" /* bytes, as the next two */
     " wire INTEGER NOT NULL DEFAULT 0;"
     "ALTER TABLE transfers ADD COLUMN saved_zeros INTEGER NOT NULL DEFAULT 0;"

@@ -22,15 +22,18 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/holes.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "crypto/bao_check.h"
 #include "crypto/tree.h"
+#include "crypto/zeros.h"
 #include "store/blob_int.h"
 #include "store/pack/pack_file.h"
 #include "store/store_int.h"
 
 #define PIECE_GROUPS 256 /* read at a time: 4 MiB */
+#define HOLE_SPEEDUP 16  /* zeros are only hashed, and often cached */
 #define DIRECT_ALIGN 4096
 /* The speed, unless the interval needs more. Not every I/O scheduler honours priorities. */
 #define BYTES_PER_MS (UINT64_C(32) << 10)
@@ -69,6 +72,7 @@ struct scrub {
     struct row row;
     uint64_t first, groups; /* of the piece */
     size_t bytes;           /* of the piece */
+    bool is_hole;           /* the piece is not read */
 };
 
 static struct scrub *to_scrub(struct job *j)
@@ -226,10 +230,55 @@ static enum err hash_piece(const struct scrub *sc, int data_fd, int tree_fd)
     return e;
 }
 
+/* The piece is `groups` groups from sc->first on, or the rest of the blob. */
+static void size_piece(struct scrub *sc, uint64_t groups)
+{
+    uint64_t left = sc->row.size - sc->first * TREE_GROUP;
+
+    sc->bytes = left < groups * TREE_GROUP ? left : groups * TREE_GROUP;
+    sc->groups = tree_groups(sc->bytes);
+}
+
+/* If the piece is a hole, extend it to the end of the hole or of a subtree of zeros. */
+static void find_hole(struct scrub *sc, int data_fd)
+{
+    uint64_t from = sc->first * TREE_GROUP;
+    uint64_t groups = ZEROS_MAX_GROUPS - sc->first % ZEROS_MAX_GROUPS;
+    struct range data;
+
+    if (holes_next_data(data_fd, from, from + groups * TREE_GROUP, &data))
+        groups = (data.begin - from) / TREE_GROUP;
+    sc->is_hole = groups >= sc->groups;
+    if (sc->is_hole)
+        size_piece(sc, groups);
+}
+
+static enum err check_hole(const struct scrub *sc, int tree_fd)
+{
+    struct range piece = {sc->first, sc->first + sc->groups};
+    const struct ranges holes = {.at = &piece, .len = 1};
+    struct bao_source source = {.size = sc->row.size, .data = ZEROS_GROUP};
+    struct ranges valid;
+    struct mapping *tree;
+    enum err e = mapping_new(tree_fd, tree_outboard_size(sc->row.size), &tree);
+
+    if (e != ERR_OK)
+        return e;
+    ranges_init(&valid);
+    source.outboard = mapping_at(tree);
+    e = bao_scan_sparse(&sc->hash, &source, &holes, sc->first, sc->groups,
+                        &valid, NULL);
+    if (e == ERR_OK && !ranges_equal(&valid, &holes))
+        e = ERR_MISMATCH;
+    ranges_clear(&valid);
+    mapping_free(tree);
+    return e;
+}
+
 /* ERR_MISMATCH: the files are wrong, unreadable or missing. */
 static enum err check_files(struct job *j)
 {
-    const struct scrub *sc = to_scrub(j);
+    struct scrub *sc = to_scrub(j);
     const struct files *f = &j->store->files;
     int data_fd = -1, tree_fd = -1;
     enum err e = files_fit(f, &sc->hash, sc->row.size) ? ERR_OK : ERR_MISMATCH;
@@ -240,8 +289,11 @@ static enum err check_files(struct job *j)
         e = files_open_blob(f, &sc->hash, FILE_DATA, O_RDONLY, &data_fd);
     if (e == ERR_OK)
         e = files_open_blob(f, &sc->hash, FILE_TREE, O_RDONLY, &tree_fd);
-    if (e == ERR_OK)
-        e = hash_piece(sc, data_fd, tree_fd);
+    if (e == ERR_OK) {
+        find_hole(sc, data_fd);
+        e = sc->is_hole ? check_hole(sc, tree_fd)
+                        : hash_piece(sc, data_fd, tree_fd);
+    }
     if (data_fd >= 0)
         close(data_fd);
     if (tree_fd >= 0)
@@ -300,7 +352,7 @@ static uint64_t pause_ms(const struct scrub *sc)
             (t->complete + t->contents) * BLOB_COST_BYTES;
     pthread_mutex_unlock(&s->stats_lock);
     speed = sc->interval_ms > 0 ? 2 * total / sc->interval_ms : 0;
-    return (sc->bytes + BLOB_COST_BYTES) /
+    return (sc->bytes / (sc->is_hole ? HOLE_SPEEDUP : 1) + BLOB_COST_BYTES) /
            (speed > BYTES_PER_MS ? speed : BYTES_PER_MS);
 }
 
@@ -418,15 +470,13 @@ static void piece_checked(struct job *j)
 static void check_piece(struct scrub *sc)
 {
     struct job *j = &sc->job;
-    uint64_t size = sc->row.size, groups = tree_groups(size), left;
+    uint64_t size = sc->row.size, groups = tree_groups(size);
     bool is_begun = (uint64_t)sc->at.prefix == hash_prefix(&sc->hash) &&
                     (uint64_t)sc->at.group < groups;
 
     sc->first = is_begun ? (uint64_t)sc->at.group : 0;
-    sc->groups =
-        groups - sc->first < PIECE_GROUPS ? groups - sc->first : PIECE_GROUPS;
-    left = size - sc->first * TREE_GROUP;
-    sc->bytes = left < sc->groups * TREE_GROUP ? left : sc->groups * TREE_GROUP;
+    sc->is_hole = false;
+    size_piece(sc, PIECE_GROUPS);
     if (size <= STORE_INLINE_MAX) {
         job_db_read(j, check_inline, piece_checked);
         return;

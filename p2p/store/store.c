@@ -199,6 +199,7 @@ void store_get_stats(struct store *s, struct store_stats *out)
     out->bytes_partial = s->tally.bytes_partial + (uint64_t)s->held_ahead;
     if ((int64_t)out->bytes_partial < 0)
         out->bytes_partial = 0;
+    out->bytes_allocated = cache_allocated(s);
     out->contents = s->tally.contents;
     out->cached = s->tally.cached;
     out->bytes_contents = s->tally.bytes_contents;
@@ -327,6 +328,8 @@ static void count_held(struct blob *b, bool is_counted)
     b->is_counted = is_counted;
     pthread_mutex_lock(&s->stats_lock);
     s->held_ahead += is_counted ? ahead : -ahead;
+    ahead = (int64_t)(b->hole_bytes - b->row_holes);
+    s->holes_ahead += is_counted ? ahead : -ahead;
     pthread_mutex_unlock(&s->stats_lock);
     pthread_mutex_unlock(&b->lock);
 }

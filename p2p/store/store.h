@@ -48,7 +48,7 @@ struct store_config {
     uint64_t max_blob_bytes; /* refuse larger blobs; 0: no limit */
     enum store_policy policy;
     size_t max_open;   /* idle handles that stay open, e.g. 1024 */
-    uint64_t quota;    /* bytes that all blobs may take; 0: no limit */
+    uint64_t quota;    /* allocated bytes of all blobs; 0: no limit */
     uint64_t min_free; /* bytes of the disk that blobs leave free; 0: 5 %,
                                 but at most 1 GiB */
     uint64_t
@@ -133,7 +133,8 @@ struct store_add;
 struct store_added {
     struct hash hash;
     uint64_t size;
-    bool created; /* false: the same content was held already */
+    uint64_t allocated; /* bytes, without holes */
+    bool created;       /* false: the same content was held already */
 };
 
 /* [any] ERR_NO_SPACE, ERR_IO, ERR_NOMEM, ERR_LIMIT, ERR_CLOSED */
@@ -241,6 +242,7 @@ struct store_item {
     struct hash hash;
     uint64_t size; /* 0 when unknown yet */
     uint64_t held_bytes;
+    uint64_t allocated_bytes; /* held, without holes */
     bool complete;
     uint64_t added_ms; /* wall clock */
     size_t tags_len;
@@ -360,6 +362,7 @@ void store_set_children(struct store *s, const struct hash *parent,
 /* [loop] What the blobs are here for: reads all rows beside the store thread. */
 struct store_usage_part {
     uint64_t blobs, bytes; /* held */
+    uint64_t allocated;    /* bytes, without holes */
 };
 struct store_usage {
     struct store_usage_part kept; /* until they are deleted */
@@ -381,6 +384,7 @@ struct store_prune {
 };
 struct store_pruned {
     uint64_t blobs, bytes;
+    uint64_t allocated;             /* bytes, without holes */
     const struct store_item *items; /* the first ones, as they were */
     size_t len;
 };
@@ -577,6 +581,7 @@ struct store_stats {
     uint64_t bytes_complete, bytes_partial; /* held */
     /* Blobs that only documents and collections need; not among the above. */
     uint64_t contents, bytes_contents;
+    uint64_t bytes_allocated;      /* of all the above, without holes */
     uint64_t cached, bytes_cached; /* by-products; also among the blobs above */
     uint64_t freed_blobs, freed_bytes; /* deleted for room since the start */
     uint64_t tags;

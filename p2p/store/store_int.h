@@ -102,8 +102,9 @@ struct store {
     struct store_scrub_stats scrubbed;
     uint64_t scans_waiting;
     uint64_t flushes_waiting;
-    int64_t held_ahead; /* bytes held by open partial blobs beyond
+    int64_t held_ahead;  /* bytes held by open partial blobs beyond
                            what their rows say */
+    int64_t holes_ahead; /* the same for their holes */
 };
 
 /* As store_step(), with a request of this folder: both functions get a copy of

@@ -10,6 +10,7 @@
 
 #include "base/log.h"
 #include "crypto/tree.h"
+#include "crypto/zeros.h"
 #include "store/blob_int.h"
 #include "store/db_check.h"
 #include "store/pack/pack_file.h"
@@ -388,6 +389,7 @@ struct adopt_op {
     struct hash hash;
     enum adoption what;
     bool has_row;
+    bool is_blank;     /* the data file is one hole */
     bool is_deleted;   /* or packed: the files are not needed */
     struct blob *blob; /* nobody else's */
     struct scan scan;
@@ -455,10 +457,17 @@ static enum err flush_files(struct job *j)
 
     if (e == ERR_OK)
         e = store_flush(j->store, op->blob->tree_fd);
+    op->row.hole_bytes =
+        measure_holes(op->blob->data_fd, op->row.held_bytes, op->row.size);
     /* Unmapping is too slow for the loop. */
     blob_free(op->blob);
     op->blob = NULL;
     return e == ERR_OK ? store_flush_dir(j->store, &op->hash) : e;
+}
+
+static enum err remove_files(struct job *j)
+{
+    return files_unlink(&j->store->files, &to_adopt(j)->hash);
 }
 
 static void decide_adoption(struct adopt_op *op)
@@ -466,6 +475,10 @@ static void decide_adoption(struct adopt_op *op)
     struct job *j = &op->job;
     const struct ranges *valid = &op->scan.valid;
 
+    if (ranges_is_empty(valid) && op->is_blank) {
+        job_background(j, remove_files, answer_adopt);
+        return;
+    }
     if (ranges_is_empty(valid)) {
         op->what = ADOPT_DAMAGED;
         answer_adopt(j);
@@ -512,6 +525,21 @@ static void files_opened(struct job *j)
         scan_find(&op->scan, j->store, op->blob, adopt_scanned);
 }
 
+/* A data file without blocks is either a blob of zeros, or a download that had not begun.
+ * A large blob of zeros has parents in its tree file. */
+static bool may_be_zeros(const struct files *f, const struct hash *h,
+                         uint64_t size)
+{
+    char name[FILES_NAME_SIZE];
+    struct stat st;
+
+    if (tree_groups(size) <= ZEROS_MAX_GROUPS)
+        return size > STORE_INLINE_MAX;
+    files_name(h, FILE_TREE, name);
+    return fstatat(f->blobs, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+           st.st_blocks > 0;
+}
+
 /* The store writes no file of at most one group: such content is in the database. */
 static enum err open_files(struct job *j)
 {
@@ -525,7 +553,8 @@ static enum err open_files(struct job *j)
     if (fstatat(f->blobs, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
         return errno == ENOENT ? files_unlink(f, &op->hash)
                                : err_from_errno(errno);
-    if (st.st_blocks == 0)
+    op->is_blank = st.st_blocks == 0;
+    if (op->is_blank && !may_be_zeros(f, &op->hash, (uint64_t)st.st_size))
         return files_unlink(f, &op->hash);
     if (!S_ISREG(st.st_mode) || st.st_size <= STORE_INLINE_MAX) {
         op->what = ADOPT_DAMAGED;
@@ -536,11 +565,6 @@ static enum err open_files(struct job *j)
                            .owner = ROW_ASKED};
     e = blob_new(j->store, &op->hash, &op->blob);
     return e == ERR_OK ? blob_shape(op->blob, op->row.size) : e;
-}
-
-static enum err remove_files(struct job *j)
-{
-    return files_unlink(&j->store->files, &to_adopt(j)->hash);
 }
 
 static void row_looked_up(struct job *j)

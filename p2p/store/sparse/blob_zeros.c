@@ -166,21 +166,24 @@ void blob_trim_tree(struct blob *b, uint64_t begin, uint64_t end)
 
 /* ---- disk space ---------------------------------------------------------*/
 
-uint64_t blob_measure_holes(const struct blob *b)
+uint64_t measure_holes(int fd, uint64_t held, uint64_t size)
 {
-    uint64_t allocated;
+    uint64_t allocated = holes_allocated(fd);
 
-    if (b->read_fd < 0 || blob_is_small(b))
-        return 0;
-    allocated = holes_allocated(b->read_fd);
-    if (allocated >= b->held_bytes)
+    if (allocated >= held)
         return 0;
     /* A file system that compresses, or that allocates late, has too few blocks
      * even for a file without holes. */
-    if (b->held_bytes == b->size &&
-        lseek(b->read_fd, 0, SEEK_HOLE) == (off_t)b->size)
+    if (held == size && lseek(fd, 0, SEEK_HOLE) == (off_t)size)
         return 0;
-    return b->held_bytes - allocated;
+    return held - allocated;
+}
+
+uint64_t blob_measure_holes(const struct blob *b)
+{
+    if (b->read_fd < 0 || blob_is_small(b))
+        return 0;
+    return measure_holes(b->read_fd, b->held_bytes, b->size);
 }
 
 uint64_t blob_allocated_bytes(const struct blob *b)

@@ -314,6 +314,7 @@ TEST(transfers, a_row_from_before_there_were_bases_has_none)
                        "ALTER TABLE transfers DROP COLUMN saved_compression;"
                        "DROP INDEX blobs_cached_by_uses;"
                        "ALTER TABLE blobs DROP COLUMN uses;"
+                       "ALTER TABLE blobs DROP COLUMN holes;"
                        "DROP TRIGGER refuse_old_backup;"
                        "DROP INDEX blobs_packed;"
                        "DROP TABLE packs;"
