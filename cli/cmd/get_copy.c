@@ -12,7 +12,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
+#include "base/holes.h"
 #include "base/io.h"
 #include "cli/client/blob_batch.h"
 #include "cli/cmd/get_list.h"
@@ -97,6 +99,21 @@ static enum err write_piece(void *arg, const void *bytes, size_t len)
     return e;
 }
 
+/* Zero blocks become holes. A file that ends in one needs its length set. */
+static enum err write_item(struct file_job *job, struct errmsg *em)
+{
+    size_t size = (size_t)job->item->size;
+    enum err e = holes_write_at(job->fd, job->item->bytes, size, 0);
+
+    if (e == ERR_OK && size > 0 && job->item->bytes[size - 1] == 0 &&
+        ftruncate(job->fd, (off_t)size) != 0)
+        e = err_from_errno(errno);
+    if (e != ERR_OK)
+        err_set(em, "%s", strerror(errno));
+    atomic_fetch_add(job->worker->done, size);
+    return e;
+}
+
 static enum err request_file(struct file_job *job, const char *hash,
                              struct errmsg *em)
 {
@@ -135,9 +152,8 @@ enum err copy_fill(void *arg, size_t i, int fd, struct errmsg *em)
         e = config->fetch(config->arg, &job->worker->cli, blob->hash, em);
     if (e != ERR_OK)
         return e;
-    e = job->item != NULL
-            ? write_piece(job, job->item->bytes, (size_t)job->item->size)
-            : request_file(job, blob->hash, em);
+    e = job->item != NULL ? write_item(job, em)
+                          : request_file(job, blob->hash, em);
     if (e != ERR_OK && e != ERR_CANCELLED)
         err_wrap(em, "%.*s", (int)path->len, (const char *)path->ptr);
     return e;
@@ -280,6 +296,9 @@ static enum err run_copy_job(struct pool_worker *w, void *arg, size_t i,
     struct copier *k = arg;
     enum err e;
 
+    while (!atomic_load(k->config->may_write) &&
+           await_arrival(k, POLL_MIN_MS) == ARRIVAL_RUNNING)
+        continue;
     if (i >= k->batches)
         return copy_file(k, w, i - k->batches, em);
     e = copy_batch(k, w, i, em);

@@ -30,6 +30,8 @@ struct copy_config {
      * `fetch` is called for each file that the node lacks. */
     pool_main_fn *transfer;
     copy_fetch_fn *fetch;
+    /* Nothing is written until this flag is set or `transfer` has succeeded. */
+    const atomic_bool *may_write;
     void *arg; /* passed to both functions */
 };
 

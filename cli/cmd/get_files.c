@@ -8,6 +8,7 @@
  *   4. fetch_files() runs one transfer for all files. If the node lacks a file
  *      that is identical here, each wanted file gets its own transfer instead.
  *   5. Meanwhile, copy_files() writes the files as they arrive on the node.
+ *      It starts once the total size is known to fit.
  *
  * The node keeps the fetched blobs as cached files. */
 #include "cli/cmd/get_files.h"
@@ -44,14 +45,15 @@ struct get_job {
     size_t wanted_len;
     size_t left_out; /* entries that were left out before writing began */
     struct space space;
-    uint64_t *sizes;     /* per entry, as far as the node knows them */
-    uint64_t same_bytes; /* total of the identical local files */
-    uint64_t held_bytes; /* wanted bytes that the node had at the start */
-    bool is_sized;       /* the total size of the wanted files is known */
-    uint64_t relist_ms;  /* when to query `sizes` again, on clock_mono_ms() */
-    json_t *transfer;    /* the transfer of all files, or NULL */
-    const char *label;   /* of the progress bars */
-    uint64_t total;      /* bytes to write, for the progress bar */
+    uint64_t *sizes;       /* per entry, as far as the node knows them */
+    uint64_t same_bytes;   /* total of the identical local files */
+    uint64_t held_bytes;   /* wanted bytes that the node had at the start */
+    bool is_sized;         /* the total size of the wanted files is known */
+    uint64_t relist_ms;    /* when to query `sizes` again, on clock_mono_ms() */
+    json_t *transfer;      /* the transfer of all files, or NULL */
+    atomic_bool may_write; /* the space check has seen the total size */
+    const char *label;     /* of the progress bars */
+    uint64_t total;        /* bytes to write, for the progress bar */
     const atomic_bool *stop; /* during the transfer: writing has failed */
     pthread_mutex_t lock;    /* protects `notes` and `notes_len` */
     struct buf notes;        /* printed after the progress bar ends */
@@ -330,6 +332,8 @@ static enum err check_space(struct get_job *g, struct errmsg *em)
     json_decref(seen);
     need = sum_need(g);
     g->is_sized = !need.is_partial;
+    atomic_store(&g->may_write,
+                 g->is_sized || (g->src->bytes > 0 && g->left_out == 0));
     return space_check(&g->space, &need, em);
 }
 
@@ -461,7 +465,12 @@ static enum err check_transfer(void *arg, const json_t *transfer,
 {
     struct get_job *g = arg;
     enum err e = recheck_space(g, transfer, em);
+    bool is_sized = g->src->is_collection
+                        ? g->is_sized
+                        : json_is_integer(json_object_get(transfer, "size"));
 
+    if (e == ERR_OK && is_sized)
+        atomic_store(&g->may_write, true);
     return e == ERR_OK && atomic_load(g->stop) && !interrupt_seen() ? ERR_CLOSED
                                                                     : e;
 }
@@ -537,6 +546,7 @@ static enum err write_files(struct get_job *g, const char *label,
                                  .transfer =
                                      needs_transfer(g) ? fetch_files : NULL,
                                  .fetch = fetch_part,
+                                 .may_write = &g->may_write,
                                  .arg = g};
 
     g->label = label;

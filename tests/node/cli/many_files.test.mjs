@@ -1,0 +1,146 @@
+// Folders of many small files, which the client uploads and downloads in batches.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { randomBytes, randomUUID } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { code, firn, start } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { sql } from '../lib/stored.mjs';
+import { until } from '../lib/wait.mjs';
+
+const BATCH_BLOB_MAX = 256 << 10;
+const released = releasedPrograms('6f22737');
+
+/** Returns a directory with the folder "many", which has a file for each content. */
+function makeFolder(t, contents) {
+  const dir = tempDir(t);
+  mkdirSync(join(dir, 'many'));
+  contents.forEach((content, i) => writeFileSync(join(dir, 'many', `${i}`), content));
+  return dir;
+}
+
+const randomFiles = (count, size) => Array.from({ length: count }, () => randomBytes(size));
+const assertSame = (a, b) => execFileSync('diff', ['-r', a, b]);
+
+async function ok(node, cwd, ...args) {
+  const got = await firn(args, { url: node.url(''), cwd });
+  assert.equal(got.code, code.ok, got.err);
+  return got.out.trim();
+}
+
+/** The number of requests so far whose labels match the pattern. */
+async function requests(node, labels = '') {
+  const text = String((await node.call('GET', '/metrics')).body);
+  return [...text.matchAll(new RegExp(`^firn_http_requests_total\\{${labels}.* (\\d+)$`, 'gm'))]
+    .reduce((sum, [, n]) => sum + Number(n), 0);
+}
+
+test('small files share requests', async (t) => {
+  const [a, b] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
+  const sparse = Buffer.concat([randomBytes(100), Buffer.alloc(200_000)]);
+  const from = makeFolder(t, [sparse, '', '', 'twin', 'twin',
+    ...[16_384, 16_385, BATCH_BLOB_MAX, BATCH_BLOB_MAX + 1].map((size) => randomBytes(size)),
+    ...randomFiles(1100, 50)]);
+  const to = tempDir(t);
+
+  const ticket = await ok(a, from, 'send', '-q', 'many');
+  assert.ok(await requests(a) < 30);
+  await ok(b, to, 'get', ticket);
+  assertSame(from, to);
+  assert.ok(statSync(join(to, 'many/0')).blocks * 512 < 100_000, 'zeros are holes');
+  assert.ok(await requests(b, 'method="GET",route="/api/v1/blobs/') < 10);
+
+  await t.test('files that the node has are not uploaded again', async () => {
+    const uploads = () => requests(a, 'method="(?:PUT|POST)",route="/api/v1/blob');
+    const before = await uploads();
+    assert.equal(await ok(a, from, 'add', '-q', 'many'), await ok(b, to, 'get', ticket));
+    assert.equal(await uploads(), before);
+  });
+
+  await t.test('changed files among them are uploaded', async (tt) => {
+    for (const name of ['10', '500', '999']) writeFileSync(join(from, 'many', name), randomBytes(70));
+    const copy = tempDir(tt);
+    await ok(a, copy, 'get', await ok(a, from, 'send', '-q', 'many'));
+    assertSame(from, copy);
+  });
+});
+
+test('get writes files during the transfer, and resumes with one transfer', async (t) => {
+  const [a, b] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
+  const from = makeFolder(t, randomFiles(300, 30_000));
+  const to = tempDir(t);
+  const ticket = await ok(a, from, 'send', '-q', 'many');
+  const hidden = join(to, '.many.firn-part');
+
+  // At this rate the transfer cannot end before the deadline of the wait.
+  const slow = start(['get', ticket, '--max-rate', '100kB/s'], { url: b.url(''), cwd: to });
+  await until('a file is written', () =>
+    existsSync(hidden) && readdirSync(hidden).some((name) => !name.startsWith('.')));
+  slow.kill('SIGINT');
+  const stopped = await slow.done;
+  assert.equal(stopped.code, code.cancelled);
+  assert.match(stopped.err, /Run the command again to resume/);
+  assert.deepEqual(readdirSync(to), ['.many.firn-part']);
+
+  const transfers = async () => (await b.api('GET', '/transfers')).items.length;
+  const before = await transfers();
+  const { same } = JSON.parse(await ok(b, to, 'get', '--json', ticket));
+  assert.ok(same > 0);
+  assert.equal(await transfers(), before + 1);
+  assertSame(from, to);
+});
+
+test('an error in a batch names the file', async (t) => {
+  const node = await Firnd.start(t, { args: ['--blobs.max_size=20000'] });
+  const url = node.url('');
+  const cwd = makeFolder(t, [...randomFiles(5, 9000), randomBytes(20_001)]);
+
+  const refused = await firn(['send', 'many'], { url, cwd });
+  assert.equal(refused.code, code.failed);
+  assert.match(refused.err, /many\/5: /);
+
+  const { hash, ticket } = JSON.parse(await ok(node, cwd, 'send', '--json', '--exclude=5', 'many'));
+  const { items } = await node.api('GET', `/collections/${hash}`);
+  await node.stop();
+  await sql(node, `UPDATE content SET bytes = zeroblob(9000)
+    WHERE id = (SELECT content FROM blobs WHERE lower(hex(hash)) = ?)`, items[3].hash);
+  await node.restart();
+  const to = tempDir(t);
+  const damaged = await firn(['get', ticket], { url: node.url(''), cwd: to });
+  assert.notEqual(damaged.code, code.ok);
+  assert.ok(!existsSync(join(to, 'many')) && !existsSync(join(to, '.many.firn-part/3')));
+
+  // Sending the folder again repairs the file.
+  await ok(node, to, 'get', await ok(node, cwd, 'send', '-q', '--exclude=5', 'many'));
+  execFileSync('diff', ['-r', '--exclude=5', cwd, to]);
+});
+
+test('batches work through --node', async (t) => {
+  const cluster = randomUUID();
+  const [entry, birch] = await Promise.all([Firnd.start(t, { cluster }),
+    Firnd.start(t, { cluster, args: ['--node.name=birch'] })]);
+  await entry.connect(birch.peer);
+  await until('birch is a member', async () =>
+    (await entry.api('GET', '/nodes')).items.some(({ name }) => name === 'birch'));
+  const { token } = await entry.api('POST', '/tokens', { json: { name: 't', scopes: ['operator'] } });
+  const [from, to] = [makeFolder(t, randomFiles(100, 30_000)), tempDir(t)];
+  for (const [cwd, command] of [[from, 'add'], [to, 'get']]) {
+    const got = await firn(['--node', 'birch', command, 'many'],
+      { url: entry.url(''), cwd, env: { FIRN_TOKEN: token } });
+    assert.equal(got.code, code.ok, got.err);
+  }
+  assertSame(from, to);
+  assert.ok(await requests(birch) < 100);
+});
+
+test('a released node gets a request for each file', { skip: released.skip }, async (t) => {
+  const [a, b] = await Promise.all([1, 2].map(() => Firnd.start(t, { program: released.firnd })));
+  const [from, to] = [makeFolder(t, randomFiles(20, 20_000)), tempDir(t)];
+  await ok(b, to, 'get', await ok(a, from, 'send', '-q', 'many'));
+  assertSame(from, to);
+});
