@@ -213,6 +213,7 @@ static enum err read_presence(struct db *db, void *arg)
         *p = (struct store_presence){0};
         if (e == ERR_OK) {
             p->size = row.size;
+            p->allocated = row.held_bytes - row.hole_bytes;
             p->is_complete = row.state != ROW_PARTIAL;
         } else if (e == ERR_NOT_FOUND) {
             p->is_complete = hash_equal(&r->hashes[i], &HASH_EMPTY);
@@ -231,6 +232,7 @@ static void refresh_presence(const struct presence_request *r, size_t i)
         return;
     pthread_mutex_lock(&b->lock);
     r->out[i].size = b->size;
+    r->out[i].allocated = b->held_bytes - b->hole_bytes;
     r->out[i].is_complete = b->is_complete;
     pthread_mutex_unlock(&b->lock);
 }

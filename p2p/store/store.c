@@ -204,6 +204,7 @@ void store_get_stats(struct store *s, struct store_stats *out)
     out->cached = s->tally.cached;
     out->bytes_contents = s->tally.bytes_contents;
     out->bytes_cached = s->tally.bytes_cached;
+    out->bytes_cached_allocated = s->tally.bytes_cached - s->tally.holes_cached;
     out->tags = s->tally.tags;
     out->commits = s->commits;
     out->freed_blobs = s->freed_blobs;

@@ -323,7 +323,8 @@ void store_stat(struct store *s, const struct hash *h, store_list_fn *done,
  * in steps between which other requests run. `hashes` and `out` have `len` elements
  * and are borrowed until `done` has run. */
 struct store_presence {
-    uint64_t size; /* 0 when unknown */
+    uint64_t size;      /* 0 when unknown */
+    uint64_t allocated; /* held bytes, without holes */
     bool is_complete;
 };
 void store_look_up(struct store *s, const struct hash *hashes, size_t len,
@@ -583,6 +584,7 @@ struct store_stats {
     uint64_t contents, bytes_contents;
     uint64_t bytes_allocated;      /* of all the above, without holes */
     uint64_t cached, bytes_cached; /* by-products; also among the blobs above */
+    uint64_t bytes_cached_allocated;   /* without holes */
     uint64_t freed_blobs, freed_bytes; /* deleted for room since the start */
     uint64_t tags;
     uint64_t adds_open;

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/holes.h"
+#include "crypto/outboard.h"
 #include "crypto/zeros.h"
 
 #define KIB ((size_t)1024)
@@ -137,18 +138,30 @@ static void check_disk(struct fixture *f, const struct disk *d)
     free(tree);
 }
 
-/* As the plain stream does: all parents, and all zeros. */
+static enum err write_parents(void *arg, uint64_t index, const uint8_t *parents,
+                              size_t n)
+{
+    return blob_write_parents(arg, index, parents, n);
+}
+
+/* Fill the gaps as the plain stream does: with all parents, and all zeros. */
 static void fill_plainly(struct blob *b, const struct disk *d)
 {
+    struct outboard_node root = outboard_root(&d->hash, d->size);
+
     CHECK_OK(blob_set_size(b, d->size));
-    CHECK_OK(blob_write_parents(b, 0, d->outboard, tree_groups(d->size) - 1));
     for (size_t at = 0; at < d->size; at += MIB) {
         size_t len = d->size - at < MIB ? d->size - at : MIB;
+        uint64_t begin = at / TREE_GROUP, end = tree_groups(at + len);
         struct iovec iov[2] = {{d->bytes + at, 700},
                                {d->bytes + at + 700, len - 700}};
 
+        if (blob_has_groups(b, begin, end))
+            continue;
+        CHECK_OK(outboard_read(d->outboard, d->size, &root, begin, end,
+                               write_parents, b));
         CHECK_OK(blob_write_data(b, at, iov, 2));
-        CHECK_OK(blob_mark_held(b, at / TREE_GROUP, tree_groups(at + len)));
+        CHECK_OK(blob_mark_held(b, begin, end));
     }
 }
 

@@ -1,6 +1,8 @@
 /* The plain stream of a sparse blob is the same as if the store had its zeros. */
 #include "raw.h"
 
+#include <sys/stat.h>
+
 #include "blobs/blob_wire.h"
 #include "blobs/blobs_limits.h"
 #include "crypto/bao.h"
@@ -59,6 +61,16 @@ static void check_stream(struct raw *raw, const struct hash *h,
     range_seq_clear(&seq);
 }
 
+/* A changed file is checked again before it is sent. */
+static void touch_data(struct node *n, const struct hash *h)
+{
+    const struct timespec long_ago[2] = {{1, 0}, {1, 0}};
+    struct blob *b = node_get(n, h);
+
+    CHECK(futimens(blob_fd(b), long_ago) == 0);
+    blob_unref(b);
+}
+
 TEST(zero_run, ranges_within_and_across_zeros_are_sent_byte_for_byte)
 {
     static struct range sets[][3] = {{{5000, 5003}},
@@ -76,14 +88,12 @@ TEST(zero_run, ranges_within_and_across_zeros_are_sent_byte_for_byte)
     world_open(&world);
     node_open(&node, &world, 1);
     h = node_add(&node, bytes, SIZE);
-    for (int is_restarted = 0; is_restarted < 2; is_restarted++) {
+    for (int is_unchecked = 0; is_unchecked < 2; is_unchecked++) {
         struct bao_source dense = {
             .size = SIZE, .data = bytes, .outboard = outboard};
 
-        if (is_restarted) {
-            node_close(&node);
-            node_open(&node, &world, 1);
-        }
+        if (is_unchecked)
+            touch_data(&node, &h);
         raw_open(&raw, &world, 9, &node.at);
         for (size_t i = 0; i < sizeof sets / sizeof *sets; i++)
             check_stream(
