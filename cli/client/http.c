@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "base/proxy_env.h"
 #include "base/redact.h"
+#include "base/sparse_stream.h"
 #include "cli/client/http.h"
 #include "cli/util/cli.h"
 #include "cli/util/output.h"
@@ -313,10 +314,17 @@ static bool status_is_ok(CURL *curl)
 static void tell_size(struct http *h)
 {
     curl_off_t size = -1;
+    const char *type = NULL;
+    struct curl_header *etag;
 
     if (h->has_size || h->rq->on_size == NULL)
         return;
     h->has_size = true;
+    h->reply->is_sparse = curl_easy_header(h->curl, "ETag", 0, CURLH_HEADER, -1,
+                                           &etag) == CURLHE_OK &&
+                          strstr(etag->value, SPARSE_ETAG_END) != NULL;
+    curl_easy_getinfo(h->curl, CURLINFO_CONTENT_TYPE, &type);
+    h->reply->is_sparse |= sparse_is_type(type);
     curl_easy_getinfo(h->curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &size);
     h->rq->on_size(h->rq->arg, size < 0 ? HTTP_SIZE_UNKNOWN : (uint64_t)size);
 }
@@ -340,6 +348,8 @@ static int on_tick(void *arg, curl_off_t dl_total, curl_off_t dl_now,
 {
     struct http *h = arg;
 
+    if (h->rq->on_tick != NULL)
+        h->rq->on_tick(h->rq->arg);
     if (interrupt_seen() || (h->rq->stop != NULL && atomic_load(h->rq->stop)))
         h->cb_err = ERR_CANCELLED;
     else if (h->is_for_output && output_is_closed())
@@ -393,6 +403,9 @@ static void set_body(struct http *h)
         curl_easy_setopt(h->curl, CURLOPT_READFUNCTION, on_read);
         curl_easy_setopt(h->curl, CURLOPT_READDATA, h);
         curl_easy_setopt(h->curl, CURLOPT_UPLOAD_BUFFERSIZE, PIECE_SIZE);
+        if (rq->awaits_consent)
+            curl_easy_setopt(h->curl, CURLOPT_EXPECT_100_TIMEOUT_MS,
+                             (long)INT32_MAX);
     } else if (strcmp(rq->method, "POST") == 0) {
         curl_easy_setopt(h->curl, CURLOPT_POSTFIELDS, "");
     }
@@ -435,7 +448,10 @@ static enum err set_headers(struct http *h, struct curl_slist **list)
         !add_header(list, "Content-Type", "application/json"))
         return ERR_NOMEM;
     if (rq->read != NULL &&
-        !add_header(list, "Content-Type", "application/octet-stream"))
+        !add_header(list, "Content-Type",
+                    rq->type != NULL ? rq->type : "application/octet-stream"))
+        return ERR_NOMEM;
+    if (rq->coding != NULL && !add_header(list, "Content-Encoding", rq->coding))
         return ERR_NOMEM;
     if (id != NULL && *id != '\0' && !add_header(list, "Last-Event-ID", id))
         return ERR_NOMEM;

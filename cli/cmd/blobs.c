@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "cli/client/resolve.h"
+#include "cli/client/upload.h"
 #include "cli/cmd/collections.h"
 #include "cli/cmd/get.h"
 #include "cli/cmd/peers.h"
@@ -37,7 +38,7 @@ static enum err send_file(struct cli *c, struct infile *f, const char *tag,
     path_query(&p, "tag", tag);
     if (strcmp(f->name, "-") != 0)
         path_file_name(&p, slash != NULL ? slash + 1 : f->name);
-    e = infile_put(c, f, path_text(&p), &reply, em);
+    e = upload_blob(c, f, path_text(&p), &reply, em);
     if (e == ERR_OK)
         e = api_problem(&reply, em);
     if (e == ERR_OK)

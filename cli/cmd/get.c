@@ -22,6 +22,7 @@
 #include "base/clock.h"
 #include "base/file_tree.h"
 #include "base/text.h"
+#include "cli/client/download.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/get_files.h"
 #include "cli/cmd/images.h"
@@ -31,6 +32,7 @@
 #include "cli/util/human.h"
 #include "cli/util/opts.h"
 #include "cli/util/outfile.h"
+#include "cli/util/pool.h"
 #include "cli/util/progress.h"
 #include "cli/util/space.h"
 #include "cli/util/summary.h"
@@ -248,30 +250,85 @@ enum err fetch_run(struct cli *c, const struct opts *o,
 
 /* ---- writing one blob ---- */
 
-/* A sink that checks the free space before it writes the first byte. */
-struct checked_sink {
-    struct sink *sink;
+/* The output of one blob. The free space is checked before the first byte is written. */
+struct blob_output {
+    char hash[HASH_TEXT_SIZE];
+    struct outfile file;
+    struct download download;
     struct space space;
     uint64_t held; /* bytes that the node has; UINT64_MAX: all */
+    struct progress bar;
+    uint64_t size;
+    atomic_uint_fast64_t done;
 };
 
-static void checked_size(void *arg, uint64_t size)
+static enum err on_output_begin(void *arg, uint64_t size, uint64_t allocated,
+                                struct errmsg *em)
 {
-    sink_size(((struct checked_sink *)arg)->sink, size);
+    struct blob_output *out = arg;
+    struct space_need need = space_of_blob(allocated, out->held);
+
+    out->size = size;
+    return space_check(&out->space, &need, em);
 }
 
-static enum err checked_write(void *arg, const void *bytes, size_t len)
+static void on_output_progress(void *arg, uint64_t zeros)
 {
-    struct checked_sink *cs = arg;
-    struct sink *s = cs->sink;
-    enum err e = ERR_OK;
+    struct blob_output *out = arg;
 
-    if (s->done == 0 && s->size != HTTP_SIZE_UNKNOWN) {
-        struct space_need need = space_of_blob(s->size, cs->held);
+    progress_skip(&out->bar, zeros);
+    progress_update(&out->bar, atomic_load(&out->done), out->size,
+                    clock_mono_ms());
+}
 
-        e = space_check(&cs->space, &need, s->em);
-    }
-    return e == ERR_OK ? sink_write(s, bytes, len) : e;
+/* `to` is a file, or "-" for standard output. After a success, the caller must call
+ * output_close(). */
+static enum err output_open(struct blob_output *out, struct cli *c,
+                            const char *hash, const char *to, struct errmsg *em)
+{
+    enum err e;
+
+    *out = (struct blob_output){.held = UINT64_MAX, .size = PROGRESS_UNKNOWN};
+    e = outfile_open(&out->file, to, em);
+    if (e != ERR_OK)
+        return e;
+    snprintf(out->hash, sizeof out->hash, "%s", hash);
+    http_serve_output(c->http, outfile_is_stdout(&out->file));
+    space_open(&out->space, c, to);
+    out->download = (struct download){
+        .hash = out->hash,
+        .fd = out->file.fd,
+        .name = out->file.name != NULL ? out->file.name : "the output",
+        .is_new_file = out->file.name != NULL,
+        .done = &out->done,
+        .on_begin = on_output_begin,
+        .arg = out};
+    return ERR_OK;
+}
+
+static enum err output_fill(struct blob_output *out, struct cli *c,
+                            struct errmsg *em)
+{
+    bool has_bar = cli_shows_progress(c) &&
+                   !(outfile_is_stdout(&out->file) && term_is_tty(stdout));
+    enum err e;
+
+    out->download.on_progress = on_output_progress;
+    progress_start(&out->bar, has_bar, out->space.target, 0, PROGRESS_UNKNOWN,
+                   clock_mono_ms());
+    e = download_blob(c, &out->download, em);
+    progress_end(&out->bar);
+    return e;
+}
+
+/* Commit the file if `e` is ERR_OK; otherwise discard it and return `e`. */
+static enum err output_close(struct blob_output *out, enum err e,
+                             struct errmsg *em)
+{
+    if (e == ERR_OK)
+        return outfile_commit(&out->file, em);
+    outfile_abort(&out->file);
+    return e;
 }
 
 /* The node's error does not say in a usable form which members it could not ask. */
@@ -288,64 +345,106 @@ static void note_missing(struct cli *c, const char *hash)
     json_decref(v);
 }
 
-static enum err receive(struct cli *c, struct checked_sink *s, const char *hash,
-                        bool is_held, struct errmsg *em)
-{
-    struct path p;
-    struct http_reply reply;
-    struct http_request rq = {.method = "GET",
-                              .write = checked_write,
-                              .on_size = checked_size,
-                              .arg = s,
-                              .accept = "*/*",
-                              .stall_s = API_STALL_S};
-    enum err e;
-
-    path_start(&p, "/api/v1/blobs/");
-    path_segment(&p, hash);
-    if (!is_held)
-        path_query(&p, "fetch", "peers");
-    rq.path = path_text(&p);
-    e = http_send(c->http, &rq, &reply, em);
-    if (e == ERR_OK) {
-        e = api_problem(&reply, em);
-        if (!is_held && (e == ERR_NOT_FOUND || e == ERR_TIMEOUT))
-            note_missing(c, hash);
-    }
-    /* A partial response is not the requested blob. */
-    if (e == ERR_OK && reply.status != 200) {
-        err_set(em, "the node has only part of the file");
-        e = ERR_NOT_FOUND;
-    }
-    http_reply_clear(&reply);
-    path_clear(&p);
-    return e;
-}
-
-/* Write the blob into an open sink, which is closed even on failure. */
-static enum err write_into(struct cli *c, const char *hash, bool is_held,
-                           const char *to, struct sink *s, struct errmsg *em)
-{
-    bool has_bar = cli_shows_progress(c) &&
-                   !(outfile_is_stdout(&s->out) && term_is_tty(stdout));
-    struct checked_sink cs = {.sink = s, .held = UINT64_MAX};
-
-    space_open(&cs.space, c, to);
-    if (!is_held && cs.space.free != UINT64_MAX)
-        cs.held = fetch_held_bytes(c, hash);
-    sink_start(s, has_bar, to, em);
-    return sink_end(s, receive(c, &cs, hash, is_held, em), em);
-}
-
 /* Write a blob to a file or, for "-", to standard output. If `is_held` is
  * false, the node fetches the missing parts from connected peers. */
 static enum err get_write(struct cli *c, const char *hash, bool is_held,
                           const char *to, struct errmsg *em)
 {
-    struct sink s;
-    enum err e = sink_open(&s, c, to, em);
+    struct blob_output out;
+    enum err e = output_open(&out, c, hash, to, em);
 
-    return e == ERR_OK ? write_into(c, hash, is_held, to, &s, em) : e;
+    if (e != ERR_OK)
+        return e;
+    out.download.fetches = !is_held;
+    if (!is_held && out.space.free != UINT64_MAX)
+        out.held = fetch_held_bytes(c, hash);
+    e = output_fill(&out, c, em);
+    if (!is_held && atomic_load(&out.done) == 0 &&
+        (e == ERR_NOT_FOUND || e == ERR_TIMEOUT))
+        note_missing(c, hash);
+    return output_close(&out, e, em);
+}
+
+/* ---- writing a blob during its transfer ---- */
+
+/* The main thread follows the transfer, while a thread of a pool writes the output. */
+struct overlap {
+    struct cli *c;
+    const struct opts *o;
+    const struct fetch_params *f;
+    json_t **transfer;
+    struct blob_output *out;
+    struct pool_config pool;
+    const atomic_bool *stop; /* the writer has failed */
+    atomic_bool is_arriving;
+};
+
+static enum err write_arriving(struct pool_worker *w, void *arg, size_t i,
+                               struct errmsg *em)
+{
+    struct overlap *v = arg;
+    struct download d = v->out->download;
+
+    d.is_arriving = &v->is_arriving;
+    d.stop = w->stop;
+    d.done = w->done;
+    return download_blob(&w->cli, &d, em);
+}
+
+static enum err check_overlap(void *arg, const json_t *transfer,
+                              struct errmsg *em)
+{
+    const struct overlap *v = arg;
+    enum err e =
+        v->f->check != NULL ? v->f->check(v->f->arg, transfer, em) : ERR_OK;
+
+    return e == ERR_OK && atomic_load(v->stop) && !interrupt_seen() ? ERR_CLOSED
+                                                                    : e;
+}
+
+static enum err await_transfer(void *arg, const atomic_bool *stop,
+                               struct errmsg *em)
+{
+    struct overlap *v = arg;
+    struct fetch_params f = *v->f;
+    enum err e;
+
+    v->stop = stop;
+    f.check = check_overlap;
+    f.arg = v;
+    e = fetch_wait(v->c, v->o, &f, v->transfer, em);
+    v->pool.total = api_u64(*v->transfer, "size", PROGRESS_UNKNOWN);
+    if (e == ERR_OK)
+        atomic_store(&v->is_arriving, false);
+    return e;
+}
+
+/* Like fetch_wait(), and write the blob into `out`. A pipe or a device receives nothing
+ * until the transfer has succeeded. */
+static enum err fetch_into(struct cli *c, const struct opts *o,
+                           const struct fetch_params *f, json_t **transfer,
+                           struct blob_output *out, struct errmsg *em)
+{
+    struct overlap v = {.c = c,
+                        .o = o,
+                        .f = f,
+                        .transfer = transfer,
+                        .out = out,
+                        .pool = {.len = 1,
+                                 .fn = write_arriving,
+                                 .main = await_transfer,
+                                 .arg = &v,
+                                 .label = out->space.target},
+                        .is_arriving = true};
+    struct transfer_view t;
+    enum err e;
+
+    transfer_read(*transfer, &t);
+    snprintf(out->hash, sizeof out->hash, "%s", t.hash);
+    if (out->download.is_new_file && !transfer_is_over(&t))
+        return pool_run(c, &v.pool, em);
+    e = fetch_wait(c, o, f, transfer, em);
+    return e == ERR_OK ? output_fill(out, c, em) : e;
 }
 
 /* Print the --json result for a blob that is complete on the node. */
@@ -371,6 +470,7 @@ enum err get_single(struct cli *c, const struct opts *o,
                              .base = src->base[0] != '\0' ? src->base : NULL,
                              .label = strcmp(to, "-") != 0 ? to : NULL};
     struct space_need need = space_of_blob(src->bytes, 0);
+    struct blob_output out;
     json_t *transfer = NULL;
     enum err e = ERR_OK;
 
@@ -378,11 +478,16 @@ enum err get_single(struct cli *c, const struct opts *o,
     need.unstarted = need.missing;
     if (file->entry->size == TREE_SIZE_UNKNOWN && f.base == NULL)
         e = space_check(&space, &need, em);
-    if (e == ERR_OK && !file->is_held)
-        e = fetch_run(c, o, &f, &transfer, em);
-    json_decref(transfer);
     if (e == ERR_OK)
-        e = get_write(c, file->hash, true, to, em);
+        e = output_open(&out, c, file->hash, to, em);
+    if (e != ERR_OK)
+        return e;
+    e = file->is_held ? output_fill(&out, c, em)
+                      : fetch_start(c, o, &f, &transfer, em);
+    if (e == ERR_OK && !file->is_held)
+        e = fetch_into(c, o, &f, &transfer, &out, em);
+    json_decref(transfer);
+    e = output_close(&out, e, em);
     if (e != ERR_OK || strcmp(to, "-") == 0)
         return e;
     tree_set_time(to, &file->entry->mtime);
@@ -422,9 +527,10 @@ static void report_fetched(const struct cli *c, const json_t *transfer,
                  t.sources == 1 ? "" : "s", (double)ms / 1000, rate);
 }
 
+/* `out` is the open output for `to`, or NULL. */
 static enum err fetch(struct cli *c, const struct opts *o,
                       const struct get_source *src, const char *to,
-                      json_t **transfer, struct errmsg *em)
+                      struct blob_output *out, json_t **transfer, struct errmsg *em)
 {
     uint64_t began_ms = clock_mono_ms();
     bool is_folder = src->is_collection && !opts_has(o, "sequence");
@@ -447,7 +553,8 @@ static enum err fetch(struct cli *c, const struct opts *o,
     e = fetch_start(c, o, &f, transfer, em);
     if (e != ERR_OK || opts_has(o, "detach"))
         return e;
-    e = fetch_wait(c, o, &f, transfer, em);
+    e = out != NULL ? fetch_into(c, o, &f, transfer, out, em)
+                    : fetch_wait(c, o, &f, transfer, em);
     if (e == ERR_OK)
         report_fetched(c, *transfer, clock_mono_ms() - began_ms);
     return e;
@@ -473,17 +580,15 @@ static enum err get_by_transfer(struct cli *c, const struct opts *o,
                                 struct errmsg *em)
 {
     json_t *transfer = NULL;
-    struct sink s;
+    struct blob_output out;
     bool is_written = to != NULL && !opts_has(o, "detach");
-    enum err e = is_written ? sink_open(&s, c, to, em) : ERR_OK;
+    enum err e = is_written ? output_open(&out, c, src->hash, to, em) : ERR_OK;
 
     if (e != ERR_OK)
         return e;
-    e = fetch(c, o, src, to, &transfer, em);
-    if (e == ERR_OK && is_written)
-        e = write_into(c, api_str(transfer, "hash"), true, to, &s, em);
-    else if (is_written)
-        outfile_abort(&s.out);
+    e = fetch(c, o, src, to, is_written ? &out : NULL, &transfer, em);
+    if (is_written)
+        e = output_close(&out, e, em);
     /* If the blob goes to standard output, nothing else may be printed
      * there. */
     if (e == ERR_OK && (to == NULL || strcmp(to, "-") != 0))

@@ -9,8 +9,6 @@
 
 #include "base/clock.h"
 
-enum { STALL_S = 300 }; /* a node may be slow to flush gigabytes */
-
 static enum err fail_input(struct errmsg *em)
 {
     int errnum = errno;
@@ -55,6 +53,21 @@ void infile_close(struct infile *f)
         close(f->fd);
 }
 
+static void count_bytes(struct infile *f, uint64_t len)
+{
+    f->done += len;
+    if (f->count != NULL)
+        atomic_fetch_add(f->count, len);
+    progress_update(&f->bar, f->done, f->size, clock_mono_ms());
+}
+
+void infile_skip(struct infile *f, uint64_t len, bool is_hole)
+{
+    if (is_hole)
+        progress_skip(&f->bar, len);
+    count_bytes(f, len);
+}
+
 enum err infile_read(void *arg, void *out, size_t cap, size_t *len_out)
 {
     struct infile *f = arg;
@@ -67,35 +80,42 @@ enum err infile_read(void *arg, void *out, size_t cap, size_t *len_out)
     } while (n < 0 && errno == EINTR && !interrupt_seen());
     if (n < 0 && errno == EINTR)
         return ERR_CANCELLED;
+    f->is_unreadable =
+        n < 0 || (n == 0 && f->size != HTTP_SIZE_UNKNOWN && f->done < f->size);
     if (n < 0)
         return fail_input(f->em);
-    if (n == 0 && f->size != HTTP_SIZE_UNKNOWN && f->done < f->size) {
+    if (f->is_unreadable) {
         err_set(f->em, "the file became shorter while it was read");
         return ERR_TRUNCATED;
     }
-    f->done += (uint64_t)n;
     *len_out = (size_t)n;
-    if (f->count != NULL)
-        atomic_fetch_add(f->count, (uint64_t)n);
-    progress_update(&f->bar, f->done, f->size, clock_mono_ms());
+    count_bytes(f, (uint64_t)n);
     return ERR_OK;
+}
+
+enum err infile_send(struct cli *c, struct infile *f, struct http_request *rq,
+                     struct http_reply *out, struct errmsg *em)
+{
+    enum err e;
+
+    rq->method = "PUT";
+    rq->stop = f->stop;
+    f->em = em;
+    progress_start(&f->bar, f->count == NULL && cli_shows_progress(c), f->name,
+                   0, f->size, clock_mono_ms());
+    e = http_send(c->http, rq, out, em);
+    progress_end(&f->bar);
+    return e;
 }
 
 enum err infile_put(struct cli *c, struct infile *f, const char *path,
                     struct http_reply *out, struct errmsg *em)
 {
-    struct http_request rq = {.method = "PUT",
-                              .path = path,
+    struct http_request rq = {.path = path,
                               .read = infile_read,
                               .size = f->size,
                               .arg = f,
-                              .stall_s = STALL_S};
-    enum err e;
+                              .stall_s = INFILE_STALL_S};
 
-    f->em = em;
-    progress_start(&f->bar, f->count == NULL && cli_shows_progress(c), f->name,
-                   0, f->size, clock_mono_ms());
-    e = http_send(c->http, &rq, out, em);
-    progress_end(&f->bar);
-    return e;
+    return infile_send(c, f, &rq, out, em);
 }

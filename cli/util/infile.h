@@ -26,6 +26,8 @@ struct infile {
     /* If not NULL, the bytes read are added here instead of to a progress bar,
      * and any thread may send the file. */
     atomic_uint_fast64_t *count;
+    const atomic_bool *stop; /* NULL, or ends the upload when it is true */
+    bool is_unreadable;      /* an error came from the file, not from the node */
     struct errmsg *em; /* of the current operation */
 };
 
@@ -40,7 +42,19 @@ void infile_close(struct infile *f);
 ERR_RESULT enum err infile_read(void *arg, void *out, size_t cap,
                                 size_t *len_out);
 
-/* PUT the file. Errors are those of http_send(). The caller checks the response
+/* Count `len` bytes that this process need not read. The file position does not
+ * change. */
+void infile_skip(struct infile *f, uint64_t len, bool is_hole);
+
+/* Send `rq` as a PUT of the file, with a progress bar. Results are those of
+ * infile_put(). */
+ERR_RESULT enum err infile_send(struct cli *c, struct infile *f,
+                                struct http_request *rq, struct http_reply *out,
+                                struct errmsg *em);
+
+#define INFILE_STALL_S 300 /* a node may be slow to flush gigabytes */
+
+/* PUT the file unencoded; upload_blob() is better for a blob. Errors are those of http_send(). The caller checks the response
  * with api_problem() and always clears it. */
 ERR_RESULT enum err infile_put(struct cli *c, struct infile *f,
                                const char *path, struct http_reply *out,

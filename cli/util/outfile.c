@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/holes.h"
 #include "base/io.h"
 #include "cli/util/output.h"
 
@@ -259,16 +260,20 @@ enum err outfile_write(struct outfile *f, const void *bytes, size_t len,
 
 /* ---- committing ---- */
 
-/* Reserve `size` bytes in the old file, which remains unchanged on failure. */
-static enum err reserve_space(const struct outfile *f, off_t size,
+/* Reserve space in the old file for the data of the new one. The old content remains
+ * unchanged on failure. */
+static enum err reserve_space(const struct outfile *f, uint64_t size,
                               struct errmsg *em)
 {
+    struct range data = {0};
     struct stat old;
-    int errnum;
+    int errnum = 0;
 
     if (fstat(f->old_fd, &old) != 0)
         return fail_output(em, "write", f->name);
-    errnum = size > 0 ? posix_fallocate(f->old_fd, 0, size) : 0;
+    while (errnum == 0 && holes_next_data(f->fd, data.end, size, &data))
+        errnum = posix_fallocate(f->old_fd, (off_t)data.begin,
+                                 (off_t)(data.end - data.begin));
     /* Not every file system supports preallocation. */
     if (errnum == 0 || errnum == EINVAL || errnum == EOPNOTSUPP)
         return ERR_OK;
@@ -277,20 +282,40 @@ static enum err reserve_space(const struct outfile *f, off_t size,
     return fail_output(em, "write", f->name);
 }
 
-static enum err copy_bytes(const struct outfile *f, off_t size,
-                           struct errmsg *em)
+static enum err copy_bytes(const struct outfile *f, struct range data,
+                           char *piece, struct errmsg *em)
+{
+    for (uint64_t at = data.begin; at < data.end;) {
+        size_t len = data.end - at < PIECE_SIZE ? data.end - at : PIECE_SIZE;
+        ssize_t n = pread(f->fd, piece, len, (off_t)at);
+
+        if (n <= 0)
+            return fail_output(em, "read the temporary file for", f->name);
+        if (io_write_at(f->old_fd, piece, (size_t)n, at) != ERR_OK)
+            return fail_output(em, "write", f->name);
+        at += (uint64_t)n;
+    }
+    return ERR_OK;
+}
+
+/* Where the new file has a hole, the old content must become zeros. */
+static enum err copy_extents(const struct outfile *f, uint64_t size,
+                             struct errmsg *em)
 {
     char *piece = malloc(PIECE_SIZE);
     enum err e = piece == NULL ? ERR_NOMEM : ERR_OK;
 
-    for (off_t at = 0; at < size && e == ERR_OK;) {
-        ssize_t n = pread(f->fd, piece, PIECE_SIZE, at);
+    if (e == ERR_OK && ftruncate(f->old_fd, (off_t)size) != 0)
+        e = fail_output(em, "write", f->name);
+    for (uint64_t at = 0; at < size && e == ERR_OK;) {
+        struct range data = {size, size};
 
-        if (n <= 0)
-            e = fail_output(em, "read the temporary file for", f->name);
+        (void)holes_next_data(f->fd, at, size, &data);
+        if (at < data.begin && holes_clear(f->old_fd, at, data.begin) != ERR_OK)
+            e = fail_output(em, "write", f->name);
         else
-            e = write_output(f->old_fd, piece, (size_t)n, f->name, em);
-        at += n;
+            e = copy_bytes(f, data, piece, em);
+        at = data.end;
     }
     free(piece);
     return e;
@@ -298,13 +323,12 @@ static enum err copy_bytes(const struct outfile *f, off_t size,
 
 static enum err copy_into_old(const struct outfile *f, struct errmsg *em)
 {
-    off_t size = lseek(f->fd, 0, SEEK_END);
+    uint64_t size = (uint64_t)lseek(f->fd, 0, SEEK_END);
     enum err e = reserve_space(f, size, em);
 
     if (e == ERR_OK)
-        e = copy_bytes(f, size, em);
-    if (e == ERR_OK &&
-        (ftruncate(f->old_fd, size) != 0 || fsync(f->old_fd) != 0))
+        e = copy_extents(f, size, em);
+    if (e == ERR_OK && fsync(f->old_fd) != 0)
         e = fail_output(em, "write", f->name);
     return e;
 }

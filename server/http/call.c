@@ -1,5 +1,6 @@
 #include "server/http/call.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,9 +8,11 @@
 #include <strings.h>
 #include <sys/socket.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/buf.h"
 #include "base/clock.h"
+#include "base/fd_pass.h"
 #include "base/log.h"
 #include "server/http/reply.h"
 #include "server/http/routes.h"
@@ -724,6 +727,26 @@ static bool may_have_ended_logins(const struct call *c)
            (c->route->scope == SCOPE_ADMIN || c->route->scope == SCOPE_NONE);
 }
 
+void call_attach(struct call *c, int fd)
+{
+    assert(c->is_by_socket && c->descriptor < 0);
+    c->descriptor = fd;
+}
+
+/* libmicrohttpd cannot send a descriptor, so the response bypasses it. */
+static enum MHD_Result send_with_descriptor(struct call *c)
+{
+    struct buf out;
+
+    buf_init(&out, HEAD_MAX);
+    if (make_head(c, &out) == ERR_OK &&
+        buf_add(&out, c->text, c->is_head ? 0 : c->text_len) == ERR_OK)
+        (void)fd_pass_send(socket_of(c), out.ptr, out.len, c->descriptor);
+    buf_clear(&out);
+    shutdown(socket_of(c), SHUT_WR);
+    return MHD_NO;
+}
+
 static enum MHD_Result send_reply(struct call *c)
 {
     if (may_have_ended_logins(c))
@@ -733,6 +756,8 @@ static enum MHD_Result send_reply(struct call *c)
         reply_header(c, "Cache-Control", "private");
     hooks_of(c)->audit(c);
     add_cors(c);
+    if (c->descriptor >= 0 && c->response != NULL)
+        return send_with_descriptor(c);
     if (!may_keep_alive(c) || is_qemu(c))
         reply_header(c, "Connection", "close");
     return queue_response(c);
@@ -874,6 +899,7 @@ void *call_on_target(struct api *api, const struct addr *listen,
     c->daemon = api_daemon(api);
     c->config = api_config(api);
     c->conn = conn;
+    c->descriptor = -1;
     c->listen = listen;
     c->is_by_socket = is_by_socket(conn);
     c->started_ns = clock_mono_ns();
@@ -933,6 +959,8 @@ void call_on_completed(void *cls, struct MHD_Connection *conn, void **context,
     job_unref(c->job);
     if (c->response != NULL)
         MHD_destroy_response(c->response);
+    if (c->descriptor >= 0)
+        close(c->descriptor);
     buf_clear(&c->body);
     uri_clear(&c->uri);
     free(c->target);

@@ -98,6 +98,7 @@ struct call {
     struct MHD_Response *response;
     const char *text; /* the response body, if it is a string in memory */
     size_t text_len;
+    int descriptor; /* see call_attach(); -1: none */
     unsigned status;
     bool is_change; /* set by the handler of a GET that must be audited */
     bool is_audited;
@@ -124,6 +125,10 @@ void call_run_any(struct call *c, call_fn *finish);
 /* Suspend the connection until api_resume(). Afterwards, `take` receives the rest of its
  * piece, or `end` runs again. Returns false after replying that the node is stopping. */
 bool call_wait(struct call *c);
+
+/* Send `fd` with the JSON reply, and then close the connection. The call must have arrived
+ * on the Unix socket, and takes over `fd`. */
+void call_attach(struct call *c, int fd);
 
 /* Called by libmicrohttpd; see serve() in server.c. */
 void *call_on_target(struct api *api, const struct addr *listen,

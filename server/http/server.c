@@ -31,6 +31,7 @@
 #include "server/auth/tokens.h"
 #include "server/http/call.h"
 #include "server/http/clients.h"
+#include "server/http/descriptors.h"
 
 #define BACKLOG 1024
 
@@ -54,6 +55,7 @@ struct api {
     struct errmsg not_bound[CONFIG_MAX_ADDRS + 1];
     size_t not_bound_len;
     struct access *access;
+    struct descriptors *descriptors;
     struct http_tls *tls; /* NULL until the certificate is needed */
     struct http_stats stats;
     atomic_ullong number; /* number of the latest call */
@@ -127,6 +129,11 @@ struct daemon *api_daemon(const struct api *api)
 struct access *api_access(const struct api *api)
 {
     return api->access;
+}
+
+struct descriptors *api_descriptors(const struct api *api)
+{
+    return api->descriptors;
 }
 
 bool api_is_guarded(const struct api *api, const struct addr *listen)
@@ -285,6 +292,7 @@ void api_sweep(struct api *api)
     for (size_t i = 0; i < api->listeners_len; i++)
         clients_sweep(api->listeners[i].clients);
     api_check_logins(api);
+    descriptors_sweep(api->descriptors);
 }
 
 /* ---- a listening socket -------------------------------------------------*/
@@ -697,6 +705,8 @@ static enum err set_up(struct api *api, struct errmsg *em)
     const char *pin;
 
     if (e == ERR_OK)
+        e = descriptors_new(&api->descriptors);
+    if (e == ERR_OK)
         e = listen_on_all(api, em);
     if (e == ERR_OK)
         e = access_open(api->context.node->data_dir, &api->access, em);
@@ -746,6 +756,7 @@ void api_free(struct api *api)
     for (size_t i = 0; i < api->listeners_len; i++)
         clients_free(api->listeners[i].clients);
     access_free(api->access);
+    descriptors_free(api->descriptors);
     http_tls_free(api->tls);
     mailbox_free(api->mailbox);
     pthread_cond_destroy(&api->changed);

@@ -126,6 +126,8 @@ const struct config *api_config(const struct api *api);
 struct daemon *api_daemon(const struct api *api);
 /* [any] The tokens of the node. */
 struct access *api_access(const struct api *api);
+/* [any] The channels for descriptors of clients; see descriptors.h. */
+struct descriptors *api_descriptors(const struct api *api);
 /* [any] An address is guarded if it is not a loopback address and http.insecure is off.
  * A guarded address uses TLS and requires a login. */
 bool api_is_guarded(const struct api *api, const struct addr *listen);

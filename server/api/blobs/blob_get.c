@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "server/api/blobs/blob_reader.h"
+#include "server/api/blobs/blob_sparse.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -228,6 +229,13 @@ static void reply_blob(struct call *c, struct blob *b, struct reading **reading,
     char etag[ETAG_SIZE];
     bool is_complete;
 
+    if (sparse_is_chosen(c, b, reading != NULL ? *reading : NULL)) {
+        const struct blob_open_job *get = c->job;
+
+        reply_sparse(c, blob_hash(b), b, take_feed(c, reading).reading,
+                     get != NULL ? get->wait_ms : 0);
+        return;
+    }
     etag_format(blob_hash(b), etag);
     if (!(blob_is_complete(b) &&
           reply_not_modified(c, etag, blob_size(b, NULL))) &&
@@ -338,6 +346,7 @@ static bool copy_header(struct call *c, const char *name, char **out)
 bool blob_get_prepare(struct call *c, struct blob_open_job *get, bool is_disk)
 {
     get->is_head = c->is_head;
+    get->is_unordered = sparse_accepts_any_order(c);
     get->wants_name = wants_name(c);
     get->wants_peers = is_disk || uri_param(&c->uri, "fetch") != NULL;
     get->has_p2p = c->config->p2p_enabled;
@@ -386,10 +395,30 @@ void blob_get(struct call *c, const struct hash *h, const char *name)
     call_run_any(c, on_opened);
 }
 
+/* Send a blob that the transfer of another request is fetching, or is about to fetch. */
+static void follow_blob(struct call *c, const struct hash *h)
+{
+    uint64_t wait_ms = PULL_WAIT_MS;
+
+    if (!check_query(c, &wait_ms))
+        return;
+    if (sparse_accepts_any_order(c) && uri_param(&c->uri, "fetch") == NULL)
+        reply_sparse(c, h, NULL, NULL, wait_ms);
+    else
+        reply_invalid(c, "?follow",
+                      "follow requires the unordered sparse encoding, and "
+                      "cannot be combined with fetch or a range");
+}
+
 void handle_blob_get(struct call *c)
 {
     struct hash hash;
+    bool follows = false;
 
-    if (read_hash(c, c->args[0], &hash))
+    if (!read_hash(c, c->args[0], &hash) || !read_flag(c, "follow", &follows))
+        return;
+    if (follows)
+        follow_blob(c, &hash);
+    else
         blob_get(c, &hash, NULL);
 }

@@ -88,6 +88,11 @@ static void ignore_answer(void *job)
 {
 }
 
+enum err reading_error(const struct reading *r)
+{
+    return r->pull != NULL ? pull_error(r->pull) : ERR_CLOSED;
+}
+
 void reading_close(struct reading *r)
 {
     struct close_job *close;
@@ -193,6 +198,7 @@ static void on_size(enum err e, const struct errmsg *em, void *arg)
     get->blob = blob_ref(pull_blob(get->reading->pull));
     kind = parse_ranges(get, blob_size(get->blob, NULL), &r);
     if (blob_is_complete(get->blob) || get->is_head ||
+        (get->is_unordered && get->wants_peers) ||
         kind == BYTE_RANGES_BEYOND) {
         finish_pull(ERR_OK, em, get);
         return;
@@ -213,6 +219,7 @@ static enum err open_reading(struct blob_open_job *get)
         .base = get->has_base ? &get->base : NULL,
         .is_patient = get->is_patient,
         .has_holder = get->has_holder,
+        .is_unordered = get->is_unordered,
         .gone = on_gone,
         .arg = r,
     };

@@ -62,6 +62,7 @@ struct blob_open_job {
     bool has_p2p;     /* p2p.enabled */
     bool is_patient;  /* see pull.h */
     bool has_holder;  /* see pull.h */
+    bool is_unordered; /* see pull.h */
     uint64_t wait_ms; /* for each wait of the pull */
     bool has_base;
     struct hash base; /* as transfer_request.base */
@@ -76,6 +77,9 @@ job_fn blob_open_run, blob_open_release;
 
 /* [any] Does the store have all bytes of these ranges? */
 bool blob_holds_ranges(const struct blob *b, const struct byte_ranges *r);
+
+/* [loop] Returns the error with which the transfer has failed, or ERR_OK. */
+ERR_RESULT enum err reading_error(const struct reading *r);
 
 /* [any] End the reading; the transfer goes on. No wait may be under way. May be
  * NULL. */

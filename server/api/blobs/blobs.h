@@ -5,9 +5,11 @@
 
 #include <jansson.h>
 #include <stdbool.h>
+#include <sys/types.h>
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "base/sparse_stream.h"
 #include "server/http/call.h"
 #include "store/blob.h"
 #include "store/store.h"
@@ -78,6 +80,13 @@ struct upload_job {
     struct http_job job;
     struct store_add *add;
     uint64_t size; /* so far */
+    struct upload_sparse {
+        struct sparse_parser parser;
+        bool has_size;
+        uint64_t size;     /* as announced */
+        uint64_t reserved; /* the part of the reserved space that is still unused */
+        int channel, fd;   /* for the client's descriptor; -1: none */
+    } sparse;
     bool has_expected;
     struct hash expected;
     char tag[STORE_TAG_MAX + 1]; /* "": none */
@@ -91,7 +100,14 @@ struct upload_job {
     struct store_added added;
 };
 
-/* Store the body as a blob, then run `answered`. Call it from the handler of a
+/* Free what the upload holds. A job that replaces `job.release` must call this. */
+job_fn upload_release;
+
+/* The device of the file system from which the node accepts descriptors. Defined in
+ * local_files.c. */
+dev_t upload_device(const struct call *c);
+
+/* Store the body, plain or sparse, as a blob, then run `answered`. Call it from the handler of a
  * BODY_STREAM route. `size` is the size of a struct that begins with a struct
  * upload_job. NULL: replied. */
 void *upload_begin(struct call *c, size_t size, call_fn *answered);

@@ -3,25 +3,40 @@
  *
  *     handle_upload (headers) -> take ... -> end
  *
+ * The body is the content itself, or its sparse encoding (base/sparse_stream.h). A client
+ * on the same file system may send an empty body, and pass the descriptor of its file
+ * (server/http/descriptors.h). The HTTP thread then reads that file in steps, and serves
+ * its other connections in between.
+ *
  * After any failure, also when the client goes away, the add is aborted and leaves
  * nothing on disk. */
 #include "server/api/blobs/blobs.h"
 
+#include <endian.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include "base/base64.h"
 #include "server/api/routes.h"
+#include "base/holes.h"
+#include "server/http/descriptors.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/http/server.h"
 #include "store/store.h"
 
 #define FILE_NAME "1 to 255 bytes without a slash"
 
 /* The store writes this many bytes at once. */
 #define ROOM_AHEAD ((size_t)256 << 10)
+
+#define READ_STEP (UINT64_C(16) << 20) /* bytes read from a descriptor at once */
+#define FIRST_BYTES (64u << 10)        /* of such a file, for `begun` */
 
 /* Waits until cached files have been evicted. Meanwhile the other job is in c->state. */
 struct upload_room_job {
@@ -84,9 +99,15 @@ static void room_run(void *arg)
     store_make_room(r->job.node->store, r->bytes, job_done, r);
 }
 
-static void add_release(void *arg)
+void upload_release(void *arg)
 {
-    store_add_abort(((struct upload_job *)arg)->add);
+    struct upload_job *u = arg;
+
+    store_add_abort(u->add);
+    if (u->sparse.channel >= 0)
+        close(u->sparse.channel);
+    if (u->sparse.fd >= 0)
+        close(u->sparse.fd);
 }
 
 /* ---- http: checks -------------------------------------------------------*/
@@ -134,16 +155,16 @@ bool upload_fits(struct call *c, uint64_t size)
 }
 
 /* Better told before gigabytes are sent than after. */
-static bool has_space(struct call *c)
+static bool has_space(struct call *c, uint64_t bytes)
 {
     uint64_t left = store_room(c->daemon->node->store);
 
-    if (c->body_len <= left)
+    if (bytes <= left)
         return true;
     reply_problem(c, PROBLEM_NO_SPACE,
                   "the upload needs %" PRIu64
                   " bytes, but the free space is only %" PRIu64,
-                  c->body_len, left);
+                  bytes, left);
     return false;
 }
 
@@ -164,50 +185,89 @@ static void room_made(struct call *c)
         reply_err(c, e, SUBJECT_NODE, NULL);
 }
 
-/* True: the connection waits until cached files have been evicted, or was answered. */
-static bool waits_for_room(struct call *c, size_t len)
+/* Suspend the connection until `bytes` more bytes fit, or reply with an error. */
+static void wait_for_room(struct call *c, uint64_t bytes)
 {
-    uint64_t bytes = c->is_chunked ? len + ROOM_AHEAD : 0;
     struct upload_room_job *r;
 
-    if (store_has_room(c->daemon->node->store, bytes))
-        return false;
     c->state = c->job;
     c->state_free = state_release;
     c->job = NULL;
     r = call_job(c, sizeof *r, room_run, NULL);
     if (r == NULL)
-        return true;
+        return;
     r->job.timeout_ms = 0;
     r->bytes = bytes;
     call_run_any(c, room_made);
+}
+
+/* The space that must be free, beyond the reserved space, before `len` bytes are added. */
+static uint64_t unreserved_bytes(const struct call *c, uint64_t len)
+{
+    const struct upload_job *u = c->job;
+
+    return len > u->sparse.reserved ? len + ROOM_AHEAD : 0;
+}
+
+/* True: the connection waits until cached files have been evicted, or was answered. */
+static bool waits_for_room(struct call *c, size_t len)
+{
+    uint64_t bytes = unreserved_bytes(c, len);
+
+    if (store_has_room(c->daemon->node->store, bytes))
+        return false;
+    wait_for_room(c, bytes);
     return true;
 }
 
 bool upload_is_welcome(struct call *c)
 {
-    return check_type(c) && upload_fits(c, c->body_len) && has_space(c);
+    return check_type(c) && upload_fits(c, c->body_len) && has_space(c, c->body_len);
 }
 
 /* ---- http: the body -----------------------------------------------------*/
 
-static size_t take(struct call *c, const char *bytes, size_t len)
+/* Count `len` more bytes of content. False: replied. */
+static bool count_bytes(struct call *c, uint64_t len, bool is_stored)
+{
+    struct upload_job *u = c->job;
+    uint64_t *reserved = &u->sparse.reserved;
+
+    u->size += len;
+    if (is_stored)
+        *reserved -= len < *reserved ? len : *reserved;
+    return c->response == NULL && upload_fits(c, u->size);
+}
+
+static void add_bytes(struct call *c, const void *bytes, size_t len)
 {
     struct upload_job *u = c->job;
     enum err e;
 
-    if (waits_for_room(c, len))
-        return 0;
     if (u->size == 0 && u->begun != NULL)
         u->begun(c, bytes, len);
-    if (c->response != NULL)
-        return len;
-    u->size += len;
-    if (!upload_fits(c, u->size))
-        return len;
+    if (!count_bytes(c, len, true))
+        return;
     e = store_add_write(u->add, bytes, len);
     if (e != ERR_OK)
         upload_reply_failed(c, e);
+}
+
+static void add_zeros(struct call *c, uint64_t len)
+{
+    struct upload_job *u = c->job;
+    enum err e =
+        count_bytes(c, len, false) ? store_add_zeros(u->add, len) : ERR_OK;
+
+    if (e != ERR_OK)
+        upload_reply_failed(c, e);
+}
+
+static size_t take(struct call *c, const char *bytes, size_t len)
+{
+    if (waits_for_room(c, len))
+        return 0;
+    add_bytes(c, bytes, len);
     return len;
 }
 
@@ -237,6 +297,170 @@ static void add_answered(struct call *c)
 static void end(struct call *c)
 {
     call_run_any(c, ((struct upload_job *)c->job)->answered);
+}
+
+/* ---- http: the sparse encoding --------------------------------------------*/
+
+static enum err on_record(const struct sparse_record *r, void *arg)
+{
+    struct call *c = arg;
+    const struct upload_job *u = c->job;
+
+    if (r->offset != u->size || u->sparse.channel >= 0 ||
+        (u->sparse.has_size && r->len > u->sparse.size - u->size))
+        return ERR_PROTO;
+    if (r->kind == SPARSE_DATA)
+        add_bytes(c, r->bytes, (size_t)r->len);
+    else if (r->kind == SPARSE_ZERO)
+        add_zeros(c, r->len);
+    else
+        return ERR_PROTO;
+    return c->response == NULL ? ERR_OK : ERR_REFUSED;
+}
+
+static void reply_malformed(struct call *c)
+{
+    reply_problem(c, PROBLEM_BAD_REQUEST,
+                  "the sparse encoding is malformed or incomplete after %" PRIu64
+                  " bytes of content",
+                  ((const struct upload_job *)c->job)->size);
+}
+
+static size_t take_sparse(struct call *c, const char *bytes, size_t len)
+{
+    struct upload_job *u = c->job;
+
+    if (waits_for_room(c, len))
+        return 0;
+    if (sparse_parse(&u->sparse.parser, bytes, len, on_record, c) == ERR_PROTO)
+        reply_malformed(c);
+    return len;
+}
+
+static void end_sparse(struct call *c)
+{
+    const struct upload_job *u = c->job;
+
+    if (!sparse_is_between_records(&u->sparse.parser) ||
+        (u->sparse.has_size && u->size != u->sparse.size))
+        reply_malformed(c);
+    else
+        end(c);
+}
+
+/* ---- http: the client's descriptor ------------------------------------------*/
+
+/* The client reacts by sending the content itself, and then finds any fault of its file. */
+static void refuse_descriptor(struct call *c)
+{
+    reply_problem(c, PROBLEM_UNSUPPORTED_MEDIA_TYPE,
+                  "the node cannot read the file by its descriptor; send the "
+                  "content in the body");
+}
+
+static void inspect_first_bytes(struct call *c)
+{
+    const struct upload_job *u = c->job;
+    char bytes[FIRST_BYTES];
+    ssize_t len = pread(u->sparse.fd, bytes, sizeof bytes, 0);
+
+    if (len > 0)
+        u->begun(c, bytes, (size_t)len);
+}
+
+/* Returns false if the client has closed the channel. A full channel drops the report. */
+static bool report_progress(const struct upload_job *u)
+{
+    uint64_t done = htole64(u->size);
+
+    return send(u->sparse.channel, &done, sizeof done,
+                MSG_DONTWAIT | MSG_NOSIGNAL) >= 0 ||
+           errno == EAGAIN;
+}
+
+/* Add the next hole, or the next bytes, of the client's file. The last byte is always read,
+ * because a file that has become shorter also appears to end in a hole. */
+static void read_step(struct call *c)
+{
+    struct upload_job *u = c->job;
+    uint64_t at = u->size, last = u->sparse.size - 1, len = last + 1 - at;
+    struct range data = {last, last};
+    enum err e;
+
+    if (len > READ_STEP)
+        (void)holes_next_data(u->sparse.fd, at, last, &data);
+    if (len > READ_STEP && data.begin - at >= READ_STEP) {
+        add_zeros(c, data.begin - at);
+        return;
+    }
+    len = len < READ_STEP ? len : READ_STEP;
+    if (!count_bytes(c, len, false))
+        return;
+    e = store_add_read(u->add, u->sparse.fd, at, len);
+    if (e == ERR_NO_SPACE || e == ERR_TOO_LARGE)
+        upload_reply_failed(c, e);
+    else if (e != ERR_OK || !report_progress(u))
+        refuse_descriptor(c);
+}
+
+/* Runs again after each wait, until the file is read. */
+static void end_descriptor(struct call *c)
+{
+    struct upload_job *u = c->job;
+
+    if (u->sparse.fd < 0) {
+        u->sparse.fd = descriptors_receive(u->sparse.channel, upload_device(c));
+        if (u->sparse.fd < 0)
+            refuse_descriptor(c);
+        else if (u->begun != NULL)
+            inspect_first_bytes(c);
+    } else if (u->size < u->sparse.size) {
+        read_step(c);
+    } else {
+        end(c);
+        return;
+    }
+    /* The wait also lets this thread serve its other connections. */
+    if (c->response == NULL)
+        wait_for_room(c, 0);
+}
+
+/* ---- http: the start of an upload -------------------------------------------*/
+
+static bool is_sparse(const struct call *c)
+{
+    const char *coding = call_header(c, "Content-Encoding");
+
+    return coding != NULL && strcasecmp(coding, SPARSE_CODING) == 0;
+}
+
+/* Read the parameters of the media type. False: replied. */
+static bool prepare_sparse(struct call *c, struct upload_sparse *s)
+{
+    const char *type = call_header(c, "Content-Type");
+    uint64_t id;
+
+    if (!sparse_is_type(type)) {
+        reply_problem(c, PROBLEM_UNSUPPORTED_MEDIA_TYPE,
+                      "Content-Encoding " SPARSE_CODING
+                      " requires Content-Type " SPARSE_TYPE);
+        return false;
+    }
+    c->take = take_sparse;
+    c->end = end_sparse;
+    s->has_size = sparse_type_number(type, "size", &s->size);
+    if (!sparse_type_number(type, "allocated", &s->reserved))
+        s->reserved = c->body_len;
+    if (sparse_type_number(type, "channel", &id)) {
+        c->end = end_descriptor;
+        if (s->has_size && !c->is_forwarded)
+            s->channel = descriptors_take(api_descriptors(c->api), id);
+        if (s->channel < 0) {
+            refuse_descriptor(c);
+            return false;
+        }
+    }
+    return upload_fits(c, s->size) && has_space(c, s->reserved);
 }
 
 void upload_take_name(struct call *c, struct store_add *add)
@@ -276,18 +500,22 @@ void *upload_begin(struct call *c, size_t size, call_fn *answered)
     struct upload_job *u;
     enum err e;
 
-    if (!upload_is_welcome(c))
+    if (!is_sparse(c) && !upload_is_welcome(c))
         return NULL;
-    u = call_job(c, size, add_run, add_release);
+    u = call_job(c, size, add_run, upload_release);
     if (u == NULL)
         return NULL;
     u->job.timeout_ms = 0;
     u->answered = answered;
+    u->sparse = (struct upload_sparse){
+        .reserved = c->body_len, .channel = -1, .fd = -1};
     c->take = take;
     c->end = end;
+    if (is_sparse(c) && !prepare_sparse(c, &u->sparse))
+        return NULL;
     e = store_add_begin(c->daemon->node->store, &u->add);
-    if (e == ERR_OK && c->body_len > 0)
-        e = store_add_expect(u->add, c->body_len);
+    if (e == ERR_OK && u->sparse.reserved > 0)
+        e = store_add_expect(u->add, u->sparse.reserved);
     if (e == ERR_OK)
         return u;
     reply_err(c, e, SUBJECT_NODE, NULL);

@@ -1,0 +1,414 @@
+#include "cli/client/download.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/holes.h"
+#include "base/io.h"
+#include "base/ranges.h"
+#include "base/sparse_stream.h"
+#include "cli/client/local.h"
+
+/* Write-back starts after this many bytes, so that the final flush has little to do. */
+#define WRITE_BACK (UINT64_C(16) << 20)
+#define RANGES_MAX (1u << 20) /* bounds the memory for a malformed response */
+#define ARRIVAL_POLL_MS 10
+#define ZEROS_SIZE (64u << 10)
+
+/* The node's file was not accessible, so later requests of this process do not ask for it. */
+static atomic_bool avoids_source;
+
+/* The state of one request. */
+struct receiver {
+    const struct download *d;
+    struct errmsg *em;
+    struct http_reply reply;
+    bool follows;
+    bool asks_for_source;
+    bool has_output_failed; /* another request would fail too */
+    bool has_source_failed;
+    unsigned late_heartbeats; /* since the transfer ended */
+
+    struct sparse_parser parser;
+    bool has_begun;
+    uint64_t size;         /* or HTTP_SIZE_UNKNOWN */
+    uint64_t done;         /* bytes in `written` */
+    struct ranges written; /* of a new file */
+    uint64_t unflushed;
+
+    /* Where the blob begins in a regular file, if holes can be left there; otherwise -1. */
+    off_t origin;
+    int source; /* the node's file, or -1 */
+};
+
+/* ---- writing ---- */
+
+static enum err fail_output(struct receiver *r)
+{
+    int errnum = errno;
+
+    r->has_output_failed = true;
+    if (errnum == EINTR) {
+        err_set(r->em, "interrupted");
+        return ERR_CANCELLED;
+    }
+    if (r->d->name != NULL)
+        err_set(r->em, "write %s: %s", r->d->name, strerror(errnum));
+    else
+        err_set(r->em, "%s", strerror(errnum));
+    return errnum == EPIPE ? ERR_CLOSED : err_from_errno(errnum);
+}
+
+static bool is_stopped(const struct download *d)
+{
+    return interrupt_seen() || (d->stop != NULL && atomic_load(d->stop));
+}
+
+/* Standard output can have holes only if it is positioned at the end of a regular file. */
+static off_t find_origin(const struct download *d)
+{
+    struct stat st;
+
+    if (d->is_new_file)
+        return 0;
+    return fstat(d->fd, &st) == 0 && S_ISREG(st.st_mode) &&
+                   (fcntl(d->fd, F_GETFL) & O_APPEND) == 0 &&
+                   lseek(d->fd, 0, SEEK_CUR) == st.st_size
+               ? st.st_size
+               : -1;
+}
+
+static void start_write_back(struct receiver *r, uint64_t len)
+{
+    r->unflushed += len;
+    if (r->unflushed < WRITE_BACK || !r->d->is_new_file)
+        return;
+    r->unflushed = 0;
+    /* This is only a hint; the flush reports any error. */
+    (void)sync_file_range(r->d->fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+}
+
+static enum err write_data(struct receiver *r, const struct sparse_record *rec)
+{
+    size_t len = (size_t)rec->len;
+    enum err e =
+        r->origin >= 0
+            ? holes_write_at(r->d->fd, rec->bytes, len,
+                             (uint64_t)r->origin + rec->offset)
+            : io_write_until(r->d->fd, rec->bytes, len, interrupt_seen);
+
+    if (e != ERR_OK)
+        return fail_output(r);
+    start_write_back(r, len);
+    return ERR_OK;
+}
+
+static enum err write_zeros(struct receiver *r, uint64_t len)
+{
+    static uint8_t zeros[ZEROS_SIZE]; /* not const, which would enlarge the program */
+
+    while (len > 0 && r->origin < 0) {
+        size_t n = len < sizeof zeros ? (size_t)len : sizeof zeros;
+
+        if (is_stopped(r->d))
+            return ERR_CANCELLED;
+        if (io_write_until(r->d->fd, zeros, n, interrupt_seen) != ERR_OK)
+            return fail_output(r);
+        len -= n;
+    }
+    return ERR_OK;
+}
+
+/* Give a regular file its length, which includes a final hole. */
+static enum err set_length(struct receiver *r, uint64_t len)
+{
+    if (r->origin >= 0 && (ftruncate(r->d->fd, r->origin + (off_t)len) != 0 ||
+                           lseek(r->d->fd, 0, SEEK_END) < 0))
+        return fail_output(r);
+    return ERR_OK;
+}
+
+/* ---- copying from the node's file ---- */
+
+static enum err fail_source(struct receiver *r)
+{
+    r->has_source_failed = true;
+    return ERR_IO;
+}
+
+static enum err open_source(struct receiver *r, const struct sparse_record *rec)
+{
+    char socket_path[SPARSE_SOURCE_MAX], path[128];
+    uint64_t device;
+    struct stat st;
+
+    if (!r->asks_for_source || r->source >= 0 || rec->len <= sizeof device)
+        return ERR_PROTO;
+    memcpy(&device, rec->bytes, sizeof device);
+    snprintf(socket_path, sizeof socket_path, "%.*s",
+             (int)(rec->len - sizeof device),
+             (const char *)rec->bytes + sizeof device);
+    snprintf(path, sizeof path, "/api/v1/blobs/%.64s/descriptor", r->d->hash);
+    r->source = local_get_descriptor(socket_path, path, NULL);
+    /* The socket may belong to another node, as when the URL leads into a container. */
+    if (r->source < 0 || fstat(r->source, &st) != 0 ||
+        st.st_dev != le64toh(device) || st.st_ino != rec->offset)
+        return fail_source(r);
+    return ERR_OK;
+}
+
+/* copy_file_range() clones where the file system can. It refuses most pairs of different file
+ * systems, which sendfile() accepts. */
+static bool copy_extent(int from, int to, struct range extent)
+{
+    off_t in = (off_t)extent.begin;
+
+    while ((uint64_t)in < extent.end) {
+        size_t len = (size_t)(extent.end - (uint64_t)in);
+        ssize_t n = copy_file_range(from, &in, to, &(off_t){in}, len, 0);
+
+        if (n < 0 && lseek(to, in, SEEK_SET) >= 0)
+            n = sendfile(to, from, &in, len);
+        if (n <= 0)
+            return false;
+    }
+    return true;
+}
+
+/* A failure of either file leads to a download without the node's file, which then reports
+ * the cause. */
+static enum err copy_range(struct receiver *r, const struct sparse_record *rec)
+{
+    uint64_t end = rec->offset + rec->len;
+    struct range data = {.end = rec->offset};
+    struct stat st;
+
+    if (r->source < 0)
+        return ERR_PROTO;
+    /* One piece of the response can describe gigabytes. */
+    if (is_stopped(r->d))
+        return ERR_CANCELLED;
+    while (holes_next_data(r->source, data.end, end, &data)) {
+        if (!copy_extent(r->source, r->d->fd, data))
+            return fail_source(r);
+        start_write_back(r, data.end - data.begin);
+    }
+    /* The lost end of a truncated file looks like a hole. */
+    if (fstat(r->source, &st) != 0 || (uint64_t)st.st_size < end)
+        return fail_source(r);
+    return ERR_OK;
+}
+
+/* ---- the response ---- */
+
+static enum err begin(struct receiver *r, uint64_t size, uint64_t allocated)
+{
+    const struct download *d = r->d;
+    enum err e = ERR_OK;
+
+    r->has_begun = true;
+    if (size == HTTP_SIZE_UNKNOWN)
+        return ERR_OK;
+    r->size = size;
+    if (d->on_begin != NULL)
+        e = d->on_begin(d->arg, size, allocated < size ? allocated : size, r->em);
+    r->has_output_failed = e != ERR_OK;
+    return e == ERR_OK && d->is_new_file ? set_length(r, size) : e;
+}
+
+/* Each byte arrives exactly once, so `done` shows when the file is complete. */
+static enum err claim_range(struct receiver *r, const struct sparse_record *rec)
+{
+    uint64_t end = rec->offset + rec->len;
+
+    if (!r->has_begun || end > r->size)
+        return ERR_PROTO;
+    if (!r->d->is_new_file)
+        return rec->offset == r->done ? ERR_OK : ERR_PROTO;
+    if (ranges_has_any(&r->written, rec->offset, end) ||
+        r->written.len == RANGES_MAX)
+        return ERR_PROTO;
+    return ranges_add(&r->written, rec->offset, end);
+}
+
+static enum err write_range(struct receiver *r, const struct sparse_record *rec)
+{
+    const struct download *d = r->d;
+    enum err e = claim_range(r, rec);
+
+    if (e == ERR_OK)
+        e = rec->kind == SPARSE_DATA   ? write_data(r, rec)
+            : rec->kind == SPARSE_ZERO ? write_zeros(r, rec->len)
+                                       : copy_range(r, rec);
+    if (e != ERR_OK)
+        return e;
+    r->done += rec->len;
+    r->late_heartbeats = 0;
+    if (d->done != NULL)
+        atomic_fetch_add(d->done, rec->len);
+    if (d->on_progress != NULL)
+        d->on_progress(d->arg, rec->kind == SPARSE_ZERO ? rec->len : 0);
+    return ERR_OK;
+}
+
+/* If the node still waits after the end of the transfer, the blob was removed or damaged. */
+static enum err on_heartbeat(struct receiver *r)
+{
+    if (r->follows && !atomic_load(r->d->is_arriving))
+        r->late_heartbeats++;
+    return r->late_heartbeats > 2 ? ERR_TIMEOUT : ERR_OK;
+}
+
+static enum err on_record(const struct sparse_record *rec, void *arg)
+{
+    struct receiver *r = arg;
+
+    if (rec->kind == SPARSE_BEGIN)
+        return r->has_begun ? ERR_PROTO : begin(r, rec->offset, rec->len);
+    if (rec->kind == SPARSE_SOURCE)
+        return open_source(r, rec);
+    return rec->len == 0 ? on_heartbeat(r) : write_range(r, rec);
+}
+
+static void on_size(void *arg, uint64_t size)
+{
+    struct receiver *r = arg;
+
+    if (!r->reply.is_sparse)
+        r->size = size;
+}
+
+static enum err on_bytes(void *arg, const void *bytes, size_t len)
+{
+    struct receiver *r = arg;
+    const struct sparse_record plain = {SPARSE_DATA, r->done, len, bytes};
+    enum err e = ERR_OK;
+
+    if (r->reply.is_sparse)
+        return sparse_parse(&r->parser, bytes, len, on_record, r);
+    if (!r->has_begun)
+        e = begin(r, r->size, r->size);
+    return e == ERR_OK ? write_range(r, &plain) : e;
+}
+
+static enum err check_complete(struct receiver *r)
+{
+    enum err e = api_problem(&r->reply, r->em);
+
+    if (e != ERR_OK)
+        return e;
+    /* A partial response is not the requested blob. */
+    if (r->reply.status != 200) {
+        err_set(r->em, "the node has only part of the file");
+        return ERR_NOT_FOUND;
+    }
+    if (r->reply.is_sparse &&
+        (r->done != r->size || !sparse_is_between_records(&r->parser)))
+        return ERR_PROTO;
+    return set_length(r, r->done);
+}
+
+/* ---- the request ---- */
+
+static enum err request(struct cli *c, struct receiver *r)
+{
+    const struct download *d = r->d;
+    struct http_request rq = {
+        .method = "GET",
+        .write = on_bytes,
+        .on_size = on_size,
+        .arg = r,
+        .accept = r->asks_for_source ? SPARSE_TYPE "; unordered=1; local=1, */*"
+                  : d->is_new_file   ? SPARSE_TYPE "; unordered=1, */*"
+                                     : SPARSE_TYPE ", */*",
+        .stall_s = API_STALL_S,
+        .stop = d->stop};
+    struct path p;
+    enum err e;
+
+    path_start(&p, "/api/v1/blobs/");
+    path_segment(&p, d->hash);
+    path_query(&p, "fetch", d->fetches ? "peers" : NULL);
+    if (r->follows) {
+        path_query(&p, "follow", "true");
+        path_query(&p, "timeout", "3600");
+    }
+    rq.path = path_text(&p);
+    e = http_send(c->http, &rq, &r->reply, r->em);
+    if (e == ERR_OK)
+        e = check_complete(r);
+    if (e == ERR_PROTO && r->reply.is_sparse)
+        err_set(r->em, "the node sent a malformed or incomplete response");
+    path_clear(&p);
+    return e;
+}
+
+/* Empty the file for another request. */
+static enum err start_over(struct receiver *r)
+{
+    if (r->d->done != NULL)
+        atomic_fetch_sub(r->d->done, r->done);
+    err_set(r->em, "%s", "");
+    return set_length(r, 0);
+}
+
+/* Returns ERR_AGAIN if a simpler request may succeed. *follows and `avoids_source` then
+ * describe that request. */
+static enum err attempt(struct cli *c, const struct download *d, bool *follows,
+                        struct errmsg *em)
+{
+    struct addr here;
+    struct receiver r = {.d = d,
+                         .em = em,
+                         .follows = *follows,
+                         .asks_for_source = d->is_new_file &&
+                                            !atomic_load(&avoids_source) &&
+                                            http_is_here(c->http, &here),
+                         .size = HTTP_SIZE_UNKNOWN,
+                         .origin = find_origin(d),
+                         .source = -1};
+    enum err e = request(c, &r);
+
+    http_reply_clear(&r.reply);
+    ranges_clear(&r.written);
+    if (r.source >= 0)
+        close(r.source);
+    if (e == ERR_OK || r.has_output_failed || is_stopped(d))
+        return e;
+    if (r.has_source_failed)
+        atomic_store(&avoids_source, true);
+    else if (r.follows)
+        *follows = false; /* the node is older, or was restarted */
+    else
+        return e;
+    e = start_over(&r);
+    return e == ERR_OK ? ERR_AGAIN : e;
+}
+
+static bool is_arriving(const struct download *d)
+{
+    return d->is_arriving != NULL && atomic_load(d->is_arriving);
+}
+
+enum err download_blob(struct cli *c, const struct download *d,
+                       struct errmsg *em)
+{
+    bool follows = d->is_new_file && is_arriving(d);
+    enum err e;
+
+    do {
+        while (!follows && is_arriving(d) && !is_stopped(d))
+            (void)poll(NULL, 0, ARRIVAL_POLL_MS);
+        e = is_stopped(d) ? ERR_CANCELLED : attempt(c, d, &follows, em);
+    } while (e == ERR_AGAIN);
+    if (e == ERR_CANCELLED)
+        err_set(em, "interrupted");
+    return e;
+}

@@ -1,0 +1,46 @@
+/* Downloads one blob from the node into a file descriptor.
+ *
+ * The request accepts the sparse encoding (base/sparse_stream.h), so zeros are neither sent
+ * nor written. A new file is written in the order in which the node fetches its parts. If
+ * the user may open the node's Unix socket, the kernel clones or copies the ranges that the
+ * node has verified. An older node sends the plain bytes.
+ *
+ * Thread: main, or a thread with a connection of its own. */
+#pragma once
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/err.h"
+#include "cli/util/cli.h"
+
+struct download {
+    const char *hash;
+    int fd;
+    const char *name; /* of the output, for messages; NULL: none */
+    /* `fd` is an empty regular file that gets its name only after a success. Any other
+     * output is written in order, from its current position. */
+    bool is_new_file;
+
+    bool fetches; /* the node is to fetch missing parts from its peers */
+    /* If not NULL, another request has started a transfer of the blob, and this flag is true
+     * until that transfer has succeeded. If the transfer fails, its owner sets `stop`. */
+    const atomic_bool *is_arriving;
+    const atomic_bool *stop;    /* NULL, or ends the download when it is true */
+    atomic_uint_fast64_t *done; /* NULL, or the written bytes are added here */
+
+    /* Runs before the first byte is written, if the size is known. `allocated` estimates
+     * the disk space that the file needs. An error ends the download. May be NULL. */
+    enum err (*on_begin)(void *arg, uint64_t size, uint64_t allocated,
+                         struct errmsg *em);
+    /* Runs after each write. `zeros` is the number of its bytes that were not sent. May be NULL. */
+    void (*on_progress)(void *arg, uint64_t zeros);
+    void *arg;
+};
+
+/* The caller flushes and closes the file. Errors are those of http_send() and
+ * api_problem(), those of writing, and:
+ *   ERR_PROTO  the response is malformed */
+ERR_RESULT enum err download_blob(struct cli *c, const struct download *d,
+                                  struct errmsg *em);

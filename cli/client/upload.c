@@ -1,0 +1,237 @@
+#include "cli/client/upload.h"
+
+#include <endian.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/fd_pass.h"
+#include "base/holes.h"
+#include "base/sparse_stream.h"
+#include "cli/client/local.h"
+
+/* Below this size, the query for the node's methods costs more than it can save. */
+#define ENCODE_MIN (UINT64_C(1) << 20)
+#define OPTIONS_PATH "/api/v1/upload-options"
+
+struct blob_upload {
+    struct infile *f;
+    bool is_regular;    /* a regular file that is sent from its first byte */
+    uint64_t data_end;  /* no hole begins before this offset */
+    int channel;        /* see server/http/descriptors.h */
+    char type[160];     /* Content-Type */
+};
+
+/* ---- the sparse encoding ---- */
+
+/* Returns the length of the hole at the current position, and moves behind it. The last byte
+ * is always read, so that infile_read() notices a file that has become shorter. */
+static uint64_t skip_hole(struct blob_upload *u)
+{
+    struct infile *f = u->f;
+    struct range data = {f->size - 1, f->size};
+    uint64_t len;
+
+    if (!u->is_regular || f->done < u->data_end || f->done == f->size)
+        return 0;
+    (void)holes_next_data(f->fd, f->done, f->size, &data);
+    (void)lseek(f->fd, (off_t)data.begin, SEEK_SET);
+    u->data_end = data.end;
+    len = data.begin - f->done;
+    infile_skip(f, len, true);
+    return len;
+}
+
+static enum err read_sparse(void *arg, void *out, size_t cap, size_t *len_out)
+{
+    struct blob_upload *u = arg;
+    uint64_t at = u->f->done, hole = skip_hole(u);
+    size_t len = cap - SPARSE_HEADER;
+    enum err e;
+
+    if (hole > 0) {
+        *len_out = sparse_put_header(out, SPARSE_ZERO, at, hole);
+        return ERR_OK;
+    }
+    if (len >= HOLES_BLOCK)
+        len -= (size_t)((at + len) % HOLES_BLOCK);
+    if (u->is_regular && at < u->data_end && len > u->data_end - at)
+        len = (size_t)(u->data_end - at);
+    e = infile_read(u->f, (uint8_t *)out + SPARSE_HEADER, len, &len);
+    if (e == ERR_OK)
+        *len_out = sparse_encode(out, at, len);
+    return e;
+}
+
+/* `channel` is the id of a channel, or NULL. */
+static struct http_request sparse_request(struct blob_upload *u,
+                                          const char *path, const char *channel)
+{
+    uint64_t size = u->f->size, allocated = holes_allocated(u->f->fd);
+
+    if (size == HTTP_SIZE_UNKNOWN)
+        snprintf(u->type, sizeof u->type, SPARSE_TYPE);
+    else
+        snprintf(u->type, sizeof u->type,
+                 SPARSE_TYPE "; size=%" PRIu64 "; allocated=%" PRIu64 "%s%.20s",
+                 size, allocated < size ? allocated : size,
+                 channel != NULL ? "; channel=" : "",
+                 channel != NULL ? channel : "");
+    return (struct http_request){.path = path,
+                                 .read = read_sparse,
+                                 .size = HTTP_SIZE_UNKNOWN,
+                                 .type = u->type,
+                                 .coding = SPARSE_CODING,
+                                 .arg = u,
+                                 .stall_s = INFILE_STALL_S};
+}
+
+/* ---- the descriptor ---- */
+
+/* Runs once the node has accepted the id of the channel. That proves that the socket belongs
+ * to the node of the URL, so no other program receives the file. */
+static enum err pass_descriptor(void *arg, void *out, size_t cap,
+                                size_t *len_out)
+{
+    const struct blob_upload *u = arg;
+
+    /* If this fails, the node refuses the upload. */
+    (void)fd_pass_send(u->channel, "", 1, u->f->fd);
+    *len_out = 0;
+    return ERR_OK;
+}
+
+static void read_progress(void *arg)
+{
+    struct blob_upload *u = arg;
+    uint64_t done;
+
+    while (recv(u->channel, &done, sizeof done, MSG_DONTWAIT) == sizeof done) {
+        done = le64toh(done);
+        if (done > u->f->done && done <= u->f->size)
+            infile_skip(u->f, done - u->f->done, false);
+    }
+}
+
+/* Returns the id of a new channel in `u->channel`, which is borrowed from *grant; NULL if the
+ * node cannot read the file itself. */
+static const char *open_channel(struct blob_upload *u, const json_t *options,
+                                json_t **grant)
+{
+    const char *id;
+    struct stat st;
+
+    if (!u->is_regular || fstat(u->f->fd, &st) != 0 ||
+        st.st_dev != api_u64(options, "device", 0))
+        return NULL;
+    u->channel = local_get_descriptor(api_str(options, "socket"),
+                                      OPTIONS_PATH "?channel=true", grant);
+    id = api_str(*grant, "channel");
+    return *id != '\0' && id[strspn(id, "0123456789")] == '\0' ? id : NULL;
+}
+
+/* Returns ERR_AGAIN, and leaves nothing in `out`, if the content must be sent instead. */
+static enum err put_descriptor(struct cli *c, struct blob_upload *u,
+                               const json_t *options, const char *path,
+                               struct http_reply *out, struct errmsg *em)
+{
+    struct infile *f = u->f;
+    json_t *grant = NULL;
+    const char *id = open_channel(u, options, &grant);
+    enum err e = ERR_AGAIN;
+
+    if (id != NULL) {
+        struct http_request rq = sparse_request(u, path, id);
+
+        rq.read = pass_descriptor;
+        rq.awaits_consent = true;
+        rq.on_tick = read_progress;
+        rq.stall_s = 0; /* no bytes move while the node reads */
+        e = infile_send(c, f, &rq, out, em);
+    }
+    if (u->channel >= 0)
+        close(u->channel);
+    json_decref(grant);
+    if (e == ERR_OK && out->status < 300)
+        infile_skip(f, f->size - f->done, false);
+    if (e != ERR_OK || out->status != 415)
+        return e;
+    http_reply_clear(out);
+    if (f->count != NULL)
+        atomic_fetch_sub(f->count, f->done);
+    f->done = 0;
+    return ERR_AGAIN;
+}
+
+/* ---- choosing the method ---- */
+
+static bool offers_sparse(const json_t *options)
+{
+    const json_t *encoding;
+    size_t i;
+
+    json_array_foreach(json_object_get(options, "encodings"), i, encoding)
+    {
+        if (json_is_string(encoding) &&
+            strcmp(json_string_value(encoding), SPARSE_CODING) == 0)
+            return true;
+    }
+    return false;
+}
+
+enum err upload_blob(struct cli *c, struct infile *f, const char *path,
+                     struct http_reply *out, struct errmsg *em)
+{
+    struct blob_upload u = {.f = f,
+                            .is_regular = f->size != HTTP_SIZE_UNKNOWN &&
+                                          lseek(f->fd, 0, SEEK_CUR) == 0,
+                            .channel = -1};
+    struct errmsg ignored = {0};
+    json_t *options = NULL;
+    struct addr here;
+    enum err e = ERR_AGAIN;
+
+    /* After an error, the plain upload meets the same error and reports it. */
+    if (f->size >= ENCODE_MIN)
+        (void)!api_call(c, "GET", OPTIONS_PATH, NULL, &options, &ignored);
+    if (!offers_sparse(options))
+        e = infile_put(c, f, path, out, em);
+    else if (http_is_here(c->http, &here))
+        e = put_descriptor(c, &u, options, path, out, em);
+    if (e == ERR_AGAIN && offers_sparse(options)) {
+        struct http_request rq = sparse_request(&u, path, NULL);
+
+        e = infile_send(c, f, &rq, out, em);
+    }
+    json_decref(options);
+    return e;
+}
+
+bool upload_may_be_needless(struct cli *c, const struct infile *f)
+{
+    struct errmsg ignored = {0};
+    const json_t *item;
+    json_t *page = NULL;
+    uint64_t size = UINT64_MAX;
+    bool may_exist;
+    size_t i;
+
+    if (holes_allocated(f->fd) < f->size / 2)
+        return false;
+    if (api_call(c, "GET", "/api/v1/blobs?sort=size&order=desc&limit=1000", NULL,
+                 &page, &ignored) != ERR_OK)
+        return true;
+    json_array_foreach(json_object_get(page, "items"), i, item)
+    {
+        size = api_u64(item, "size", 0);
+        if (size <= f->size)
+            break;
+    }
+    may_exist = size == f->size ||
+                (size > f->size && *api_str(page, "next") != '\0');
+    json_decref(page);
+    return may_exist;
+}

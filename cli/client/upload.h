@@ -1,0 +1,26 @@
+/* Uploads one file as a blob, by the cheapest method that the node supports:
+ *
+ *   descriptor  the node reads or clones the file itself. The file must be on the file
+ *               system of the store, and the user must be allowed to open the Unix socket.
+ *   sparse      holes and blocks of zeros are not sent (base/sparse_stream.h).
+ *   plain       for small files, and for older nodes.
+ *
+ * The upload is always a request on the client's ordinary connection, so its rights and its
+ * entry in the audit log do not depend on the method.
+ *
+ * Thread: as for struct infile. */
+#pragma once
+
+#include "base/err.h"
+#include "cli/util/infile.h"
+
+/* PUT the file to `path`, which is a route that stores a blob. Results are those of
+ * infile_put(). */
+ERR_RESULT enum err upload_blob(struct cli *c, struct infile *f,
+                                const char *path, struct http_reply *out,
+                                struct errmsg *em);
+
+/* Returns whether hashing the file may save its upload. That is not so if the node has no
+ * blob of this size, or if the file consists mostly of holes, which cost more to hash than
+ * to send. */
+bool upload_may_be_needless(struct cli *c, const struct infile *f);
