@@ -532,6 +532,23 @@ paths:
         keep reading its disk while the source peer restarts. A blob that was not previously on
         this node is stored as a cached file, which the node evicts when it needs space.
 
+        A request without `Range` whose `Accept` begins with `application/vnd.firn.sparse` may
+        receive the sparse encoding, which omits zeros. Its `ETag` ends in `.sparse"`. The body is
+        a sequence of records: a kind (1 byte), an offset and a length (8 bytes each,
+        little-endian). Each byte of the blob belongs to exactly one `D`, `Z` or `C` record.
+
+        | Kind | Meaning |
+        |---|---|
+        | `B` | Precedes all content. The offset is the size of the blob, and the length estimates its allocated bytes. |
+        | `D` | The bytes of the range follow. |
+        | `Z` | The range is zeros. With length 0, the record only keeps the connection alive. |
+        | `S` | Identifies the node's file. The offset is its inode. The payload is its device (8 bytes) and the path of the node's Unix socket. |
+        | `C` | The range is verified; copy it from that file. |
+
+        The records ascend, unless the media type has the parameter `unordered=1`. With that
+        parameter, a blob is sent in the order in which the node fetches it. `S` and `C` appear
+        only with `local=1`, which is for clients that can call `getBlobDescriptor`.
+
         | Failure | Response |
         |---|---|
         | no peer has the blob | `404` |
@@ -544,6 +561,13 @@ paths:
           description: Fetch missing bytes from peers.
           schema: {type: string, enum: [peers]}
           example: peers
+        - name: follow
+          in: query
+          description: |
+            Send the blob while another request's transfer fetches it. The node starts no
+            transfer, responds at once, and closes the connection after `timeout` without new
+            bytes. Requires the sparse encoding with `unordered=1`.
+          schema: {type: boolean, default: false}
         - name: timeout
           in: query
           description: Seconds to wait for the first byte, and for each later part.
@@ -576,6 +600,7 @@ paths:
             X-Firn-State: {$ref: "#/components/headers/State"}
           content:
             application/octet-stream: {schema: {type: string, format: binary}}
+            application/vnd.firn.sparse: {schema: {type: string, format: binary}}
         "206":
           description: The requested ranges.
           headers:
@@ -651,6 +676,74 @@ paths:
               schema: {$ref: "#/components/schemas/BlobStatus"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/blobs/{hash}/descriptor:
+    parameters:
+      - {$ref: "#/components/parameters/Hash"}
+    get:
+      operationId: getBlobDescriptor
+      security: [{token: ["blobs:read"]}]
+      tags: [blobs]
+      summary: Get a read-only descriptor of a blob's file
+      description: |
+        On the Unix socket, the response carries the descriptor (`SCM_RIGHTS`), unless the blob
+        has no file of its own. The file may be incomplete or damaged. Copy only the ranges that
+        `C` records of `getBlob` name, and only if device and inode match the `S` record.
+      responses:
+        "200":
+          description: Whether the response carries a descriptor.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [attached]
+                properties:
+                  attached: {type: boolean}
+              example: {attached: false}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/upload-options:
+    get:
+      operationId: getUploadOptions
+      security: [{token: ["blobs:write"]}]
+      tags: [blobs]
+      summary: Methods of uploading a large file
+      parameters:
+        - name: channel
+          in: query
+          description: |
+            On the Unix socket, open a channel: a `SOCK_SEQPACKET` socket that arrives with the
+            response (`SCM_RIGHTS`). One upload may name it within ten seconds. The client sends
+            one byte with the descriptor of its file through the channel, and receives the number
+            of bytes read so far (8 bytes, little-endian). Closing the channel ends the upload.
+          schema: {type: boolean, default: false}
+      responses:
+        "200":
+          description: The methods.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [encodings, socket, device]
+                properties:
+                  encodings:
+                    description: The accepted values of `Content-Encoding`.
+                    type: array
+                    items: {type: string}
+                  socket:
+                    description: The path of the Unix socket. Only local clients receive it.
+                    type: [string, "null"]
+                  device:
+                    description: The node accepts descriptors of regular files on this device.
+                    type: [integer, "null"]
+                  channel:
+                    description: The id of the channel, if one was opened.
+                    type: string
+              example: {encodings: [firn-sparse], socket: /run/firn/firn.sock, device: 65024}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/blobs/{hash}/verify:
     parameters:
@@ -4126,8 +4219,20 @@ components:
       description: |
         The bytes of the blob. Any media type except that of a form (`multipart/form-data`),
         whose framing would become part of the blob.
+
+        With `Content-Encoding: firn-sparse` and the media type `application/vnd.firn.sparse`, the
+        body consists of the `D` and `Z` records that `getBlob` describes, ascending from offset 0
+        without gaps. Image uploads accept this encoding too. The media type has these optional
+        parameters:
+
+        | Parameter | Meaning |
+        |---|---|
+        | `size` | The size of the content. Content of another size is refused with `400`. |
+        | `allocated` | The bytes that are not holes. The node reserves this space. |
+        | `channel` | A channel from `getUploadOptions`; requires `size`. The body is empty, and the client sends the descriptor of its file through the channel before the body ends. If the node cannot read that file, the response is `415`. |
       content:
         application/octet-stream: {schema: {type: string, format: binary}}
+        application/vnd.firn.sparse: {schema: {type: string, format: binary}}
   responses:
     Limits:
       description: The current limits.

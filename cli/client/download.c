@@ -112,7 +112,8 @@ static enum err write_data(struct receiver *r, const struct sparse_record *rec)
 
 static enum err write_zeros(struct receiver *r, uint64_t len)
 {
-    static uint8_t zeros[ZEROS_SIZE]; /* not const, which would enlarge the program */
+    static uint8_t
+        zeros[ZEROS_SIZE]; /* not const, which would enlarge the program */
 
     while (len > 0 && r->origin < 0) {
         size_t n = len < sizeof zeros ? (size_t)len : sizeof zeros;
@@ -218,7 +219,8 @@ static enum err begin(struct receiver *r, uint64_t size, uint64_t allocated)
         return ERR_OK;
     r->size = size;
     if (d->on_begin != NULL)
-        e = d->on_begin(d->arg, size, allocated < size ? allocated : size, r->em);
+        e = d->on_begin(d->arg, size, allocated < size ? allocated : size,
+                        r->em);
     r->has_output_failed = e != ERR_OK;
     return e == ERR_OK && d->is_new_file ? set_length(r, size) : e;
 }

@@ -32,16 +32,16 @@ struct http_request {
 
     const char *json; /* body, or NULL */
 
-    http_read_fn *read; /* body as a stream, or NULL */
-    uint64_t size;      /* of that stream, or HTTP_SIZE_UNKNOWN */
-    const char *type;   /* of that stream; NULL: application/octet-stream */
-    const char *coding; /* its Content-Encoding, or NULL */
+    http_read_fn *read;  /* body as a stream, or NULL */
+    uint64_t size;       /* of that stream, or HTTP_SIZE_UNKNOWN */
+    const char *type;    /* of that stream; NULL: application/octet-stream */
+    const char *coding;  /* its Content-Encoding, or NULL */
     bool awaits_consent; /* `read` runs only after "100 Continue" */
 
-    http_write_fn *write;  /* takes the body of a 2xx answer, or NULL */
-    http_size_fn *on_size; /* before the first `write`; may be NULL */
+    http_write_fn *write;       /* takes the body of a 2xx answer, or NULL */
+    http_size_fn *on_size;      /* before the first `write`; may be NULL */
     void (*on_tick)(void *arg); /* at least once a second; may be NULL */
-    void *arg;             /* for the four */
+    void *arg;                  /* for the four */
 
     const char *accept;        /* NULL: application/json */
     const char *last_event_id; /* NULL or "": not sent, as the next two */
@@ -53,8 +53,8 @@ struct http_request {
 
 struct http_reply {
     long status;
-    char type[64]; /* media type without parameters, "" when not given */
-    char date[40]; /* the server's clock as it was sent, "" when it was not */
+    char type[64];  /* media type without parameters, "" when not given */
+    char date[40];  /* the server's clock as it was sent, "" when it was not */
     bool is_sparse; /* see base/sparse_stream.h; set before `on_size` runs */
     unsigned retry_after_s; /* 0: not given */
     bool used_stored_login; /* see `is_stored` below */

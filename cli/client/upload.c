@@ -19,10 +19,10 @@
 
 struct blob_upload {
     struct infile *f;
-    bool is_regular;    /* a regular file that is sent from its first byte */
-    uint64_t data_end;  /* no hole begins before this offset */
-    int channel;        /* see server/http/descriptors.h */
-    char type[160];     /* Content-Type */
+    bool is_regular;   /* a regular file that is sent from its first byte */
+    uint64_t data_end; /* no hole begins before this offset */
+    int channel;       /* see server/http/descriptors.h */
+    char type[160];    /* Content-Type */
 };
 
 /* ---- the sparse encoding ---- */
@@ -221,8 +221,8 @@ bool upload_may_be_needless(struct cli *c, const struct infile *f)
 
     if (holes_allocated(f->fd) < f->size / 2)
         return false;
-    if (api_call(c, "GET", "/api/v1/blobs?sort=size&order=desc&limit=1000", NULL,
-                 &page, &ignored) != ERR_OK)
+    if (api_call(c, "GET", "/api/v1/blobs?sort=size&order=desc&limit=1000",
+                 NULL, &page, &ignored) != ERR_OK)
         return true;
     json_array_foreach(json_object_get(page, "items"), i, item)
     {
@@ -230,8 +230,8 @@ bool upload_may_be_needless(struct cli *c, const struct infile *f)
         if (size <= f->size)
             break;
     }
-    may_exist = size == f->size ||
-                (size > f->size && *api_str(page, "next") != '\0');
+    may_exist =
+        size == f->size || (size > f->size && *api_str(page, "next") != '\0');
     json_decref(page);
     return may_exist;
 }

@@ -530,7 +530,8 @@ static void report_fetched(const struct cli *c, const json_t *transfer,
 /* `out` is the open output for `to`, or NULL. */
 static enum err fetch(struct cli *c, const struct opts *o,
                       const struct get_source *src, const char *to,
-                      struct blob_output *out, json_t **transfer, struct errmsg *em)
+                      struct blob_output *out, json_t **transfer,
+                      struct errmsg *em)
 {
     uint64_t began_ms = clock_mono_ms();
     bool is_folder = src->is_collection && !opts_has(o, "sequence");

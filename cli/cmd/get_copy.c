@@ -15,8 +15,8 @@
 #include <unistd.h>
 
 #include "base/holes.h"
-#include "base/io.h"
 #include "cli/client/blob_batch.h"
+#include "cli/client/download.h"
 #include "cli/cmd/get_list.h"
 
 enum {
@@ -34,8 +34,9 @@ enum arrival { ARRIVAL_RUNNING, ARRIVAL_COMPLETE, ARRIVAL_FAILED };
 struct copier {
     const struct copy_config *config;
     struct pool_config pool;
-    size_t batch_len; /* wanted files per batch */
-    size_t batches;   /* 0 if batches are not used */
+    size_t batch_len;        /* wanted files per batch */
+    size_t batches;          /* 0 if batches are not used */
+    atomic_bool is_arriving; /* see struct download */
 
     pthread_mutex_t lock; /* protects the fields below */
     pthread_cond_t arrived, batch_ended;
@@ -52,6 +53,7 @@ static enum err run_transfer(void *arg, const atomic_bool *stop,
     enum err e = k->config->transfer(k->config->arg, stop, em);
 
     k->pool.total = *k->config->total;
+    atomic_store(&k->is_arriving, e != ERR_OK);
     pthread_mutex_lock(&k->lock);
     k->arrival = e == ERR_OK ? ARRIVAL_COMPLETE : ARRIVAL_FAILED;
     pthread_cond_broadcast(&k->arrived);
@@ -85,19 +87,7 @@ struct file_job {
     struct pool_worker *worker;
     const struct batch_item *item; /* the content, or NULL to request it */
     int fd;
-    struct errmsg *em;
 };
-
-static enum err write_piece(void *arg, const void *bytes, size_t len)
-{
-    struct file_job *job = arg;
-    enum err e = io_write(job->fd, bytes, len);
-
-    if (e != ERR_OK)
-        err_set(job->em, "%s", strerror(errno));
-    atomic_fetch_add(job->worker->done, len);
-    return e;
-}
 
 /* Zero blocks become holes. A file that ends in one needs its length set. */
 static enum err write_item(struct file_job *job, struct errmsg *em)
@@ -114,28 +104,18 @@ static enum err write_item(struct file_job *job, struct errmsg *em)
     return e;
 }
 
-static enum err request_file(struct file_job *job, const char *hash,
-                             struct errmsg *em)
+static enum err request_file(struct file_job *job,
+                             const struct listed_blob *blob, struct errmsg *em)
 {
-    struct http_reply reply;
-    struct http_request rq = {.method = "GET",
-                              .write = write_piece,
-                              .arg = job,
-                              .accept = "*/*",
-                              .stall_s = API_STALL_S,
-                              .stop = job->worker->stop};
-    struct path p;
-    enum err e;
+    const struct download d = {.hash = blob->hash,
+                               .fd = job->fd,
+                               .is_new_file = true,
+                               .is_arriving =
+                                   blob->is_held ? NULL : &job->k->is_arriving,
+                               .stop = job->worker->stop,
+                               .done = job->worker->done};
 
-    path_start(&p, "/api/v1/blobs/");
-    path_segment(&p, hash);
-    rq.path = path_text(&p);
-    e = http_send(job->worker->cli.http, &rq, &reply, em);
-    if (e == ERR_OK)
-        e = api_problem(&reply, em);
-    http_reply_clear(&reply);
-    path_clear(&p);
-    return e;
+    return download_blob(&job->worker->cli, &d, em);
 }
 
 enum err copy_fill(void *arg, size_t i, int fd, struct errmsg *em)
@@ -147,13 +127,11 @@ enum err copy_fill(void *arg, size_t i, int fd, struct errmsg *em)
     enum err e = ERR_OK;
 
     job->fd = fd;
-    job->em = em;
     if (!blob->is_held && config->transfer == NULL)
         e = config->fetch(config->arg, &job->worker->cli, blob->hash, em);
     if (e != ERR_OK)
         return e;
-    e = job->item != NULL ? write_item(job, em)
-                          : request_file(job, blob->hash, em);
+    e = job->item != NULL ? write_item(job, em) : request_file(job, blob, em);
     if (e != ERR_OK && e != ERR_CANCELLED)
         err_wrap(em, "%.*s", (int)path->len, (const char *)path->ptr);
     return e;
@@ -165,7 +143,6 @@ static enum err copy_file(struct copier *k, struct pool_worker *w, size_t i,
 {
     struct file_job job = {.k = k, .worker = w};
     size_t entry = k->config->wanted[i];
-    enum arrival arrival;
 
     pthread_mutex_lock(&k->lock);
     while (k->batches > 0 && !k->is_ended[i / k->batch_len])
@@ -173,13 +150,7 @@ static enum err copy_file(struct copier *k, struct pool_worker *w, size_t i,
     pthread_mutex_unlock(&k->lock);
     if (!tree_writer_wants(k->config->writer, entry))
         return ERR_OK;
-    pthread_mutex_lock(&k->lock);
-    while (k->arrival == ARRIVAL_RUNNING &&
-           !k->config->list->blobs[entry].is_held)
-        pthread_cond_wait(&k->arrived, &k->lock);
-    arrival = k->arrival;
-    pthread_mutex_unlock(&k->lock);
-    if (arrival == ARRIVAL_FAILED || atomic_load(w->stop))
+    if (await_arrival(k, 0) == ARRIVAL_FAILED || atomic_load(w->stop))
         return ERR_CANCELLED;
     return tree_writer_fetch(k->config->writer, entry, &job, em);
 }
@@ -336,6 +307,7 @@ enum err copy_files(struct cli *c, const struct copy_config *config,
                  .arg = &k,
                  .label = config->label,
                  .total = *config->total},
+        .is_arriving = config->transfer != NULL,
         .lock = PTHREAD_MUTEX_INITIALIZER,
         .arrived = PTHREAD_COND_INITIALIZER,
         .batch_ended = PTHREAD_COND_INITIALIZER,

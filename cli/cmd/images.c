@@ -15,6 +15,7 @@
 #include "base/addr.h"
 #include "base/text.h"
 #include "cli/client/resolve.h"
+#include "cli/client/upload.h"
 #include "cli/cmd/get.h"
 #include "cli/commands.h"
 #include "cli/util/human.h"
@@ -590,7 +591,7 @@ static enum err send_file(struct cli *c, const struct opts *o,
     for (size_t i = 0; i < sizeof metadata / sizeof *metadata; i++)
         path_query(&p, metadata[i], opts_value(o, metadata[i]));
     path_query(&p, "labels", w->labels[0] != '\0' ? w->labels : NULL);
-    e = infile_put(c, &f, path_text(&p), &reply, em);
+    e = upload_blob(c, &f, path_text(&p), &reply, em);
     if (e == ERR_OK)
         e = api_problem(&reply, em);
     if (e == ERR_OK)

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "cli/client/blob_batch.h"
+#include "cli/client/upload.h"
 #include "cli/cmd/get.h"
 #include "cli/util/infile.h"
 #include "cli/util/pool.h"
@@ -21,14 +22,14 @@
 #include "crypto/tree.h"
 
 enum {
-    STALL_S = 300,   /* a node may be slow to flush gigabytes */
     MISSES_MAX = 32, /* tolerated excess of misses over hits */
     PIECE_SIZE = 256 * 1024,
     BATCH_BYTES = 2 << 20,
     BATCH_CONNECTIONS = 4, /* enough to read, hash and flush at the same time */
 };
 
-#define LARGE_FILE (UINT64_C(64) << 20) /* always hashed first */
+#define LARGE_FILE                                                             \
+    (UINT64_C(64) << 20) /* hashed first if the node may have it */
 
 /* The first jobs upload the large files, and the remaining jobs the batches. */
 struct file_sender {
@@ -53,27 +54,7 @@ static bool expects_hits(struct file_sender *s)
 struct file_reader {
     struct infile file;
     struct pool_worker *worker;
-    bool is_unreadable; /* the error came from the file, not the node */
 };
-
-static enum err read_file(struct file_reader *r, void *out, size_t cap,
-                          size_t *len_out)
-{
-    enum err e = infile_read(&r->file, out, cap, len_out);
-
-    r->is_unreadable |= e != ERR_OK && e != ERR_CANCELLED;
-    return e;
-}
-
-static enum err read_piece(void *arg, void *out, size_t cap, size_t *len_out)
-{
-    struct file_reader *r = arg;
-    enum err e = read_file(r, out, cap, len_out);
-
-    if (e == ERR_OK)
-        atomic_fetch_add(r->worker->done, *len_out);
-    return e;
-}
 
 /* Hash the file, then rewind it for the upload. */
 static enum err hash_file(struct file_reader *r,
@@ -89,7 +70,7 @@ static enum err hash_file(struct file_reader *r,
     while (e == ERR_OK && len > 0) {
         e = atomic_load(r->worker->stop) || interrupt_seen()
                 ? ERR_CANCELLED
-                : read_file(r, piece, PIECE_SIZE, &len);
+                : infile_read(&r->file, piece, PIECE_SIZE, &len);
         if (e == ERR_OK && len > 0)
             e = hasher_feed(&h, piece, len);
     }
@@ -111,7 +92,9 @@ static enum err find_file(struct file_sender *s, struct file_reader *r,
 
     *found = false;
     if (r->file.size == HTTP_SIZE_UNKNOWN ||
-        (r->file.size < LARGE_FILE && !expects_hits(s)))
+        (r->file.size < LARGE_FILE
+             ? !expects_hits(s)
+             : !upload_may_be_needless(&r->worker->cli, &r->file)))
         return ERR_OK;
     e = hash_file(r, s->sent->hashes[entry]);
     if (e == ERR_OK)
@@ -124,17 +107,14 @@ static enum err find_file(struct file_sender *s, struct file_reader *r,
 static enum err put_file(struct file_sender *s, struct file_reader *r,
                          size_t entry, struct errmsg *em)
 {
-    struct http_request rq = {.method = "PUT",
-                              .path = "/api/v1/blobs?keep=cache",
-                              .read = read_piece,
-                              .size = r->file.size,
-                              .arg = r,
-                              .stall_s = STALL_S,
-                              .stop = r->worker->stop};
     struct http_reply reply;
     json_t *v = NULL;
-    enum err e = http_send(r->worker->cli.http, &rq, &reply, em);
+    enum err e;
 
+    r->file.count = r->worker->done;
+    r->file.stop = r->worker->stop;
+    e = upload_blob(&r->worker->cli, &r->file, "/api/v1/blobs?keep=cache",
+                    &reply, em);
     if (e == ERR_OK)
         e = api_problem(&reply, em);
     if (e == ERR_OK)
@@ -155,7 +135,7 @@ static enum err send_file(struct pool_worker *w, struct file_sender *s,
     bool found = false;
     enum err e = infile_open(&r.file, source, em);
 
-    r.is_unreadable = e != ERR_OK;
+    r.file.is_unreadable = e != ERR_OK;
     if (e == ERR_OK)
         e = find_file(s, &r, entry, &found, em);
     if (e == ERR_OK && found)
@@ -163,12 +143,12 @@ static enum err send_file(struct pool_worker *w, struct file_sender *s,
     else if (e == ERR_OK)
         e = put_file(s, &r, entry, em);
     infile_close(&r.file);
-    s->sent->failures[entry] = r.is_unreadable ? e : ERR_OK;
-    if (r.is_unreadable && s->sent->skips_unreadable) {
+    s->sent->failures[entry] = r.file.is_unreadable ? e : ERR_OK;
+    if (r.file.is_unreadable && s->sent->skips_unreadable) {
         err_set(em, "%s", "");
         return ERR_OK;
     }
-    if (r.is_unreadable)
+    if (r.file.is_unreadable)
         err_set(em,
                 "%s\nTo continue without it, add --skip-unreadable or "
                 "--exclude PATTERN.",

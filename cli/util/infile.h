@@ -27,8 +27,8 @@ struct infile {
      * and any thread may send the file. */
     atomic_uint_fast64_t *count;
     const atomic_bool *stop; /* NULL, or ends the upload when it is true */
-    bool is_unreadable;      /* an error came from the file, not from the node */
-    struct errmsg *em; /* of the current operation */
+    bool is_unreadable; /* an error came from the file, not from the node */
+    struct errmsg *em;  /* of the current operation */
 };
 
 /* The name "-" means standard input. Errors are those of open() and fstat(). */

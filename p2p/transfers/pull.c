@@ -132,7 +132,7 @@ static const struct pull *find_reader(const struct transfers *ts,
     LIST_FOREACH (it, tmp, &ts->pulls) {
         const struct pull *p = LIST_ENTRY(it, struct pull, node);
 
-        if (!is_for_blob(p, h) || is_short(p))
+        if (!is_for_blob(p, h) || is_short(p) || p->cfg.is_unordered)
             continue;
         if (p->ready != NULL && !is_available(p))
             return p;
@@ -197,7 +197,8 @@ static void on_tell(struct defer *d)
         return;
     p->ready = NULL;
     timer_stop(p->timer);
-    p->has_byte = p->has_byte || (e == ERR_OK && p->at != PULL_SIZE);
+    p->has_byte = p->has_byte ||
+                  (e == ERR_OK && (p->at != PULL_SIZE || p->cfg.is_unordered));
     set_reader_of(p->cfg.transfers, &p->cfg.hash);
     ready(e, &p->em, p->arg);
 }
@@ -365,6 +366,11 @@ void pull_wait(struct pull *p, uint64_t at, pull_ready_fn *ready, void *arg)
     list_push_back(&p->cfg.transfers->pulls, &p->node);
     timer_start(p->timer, p->cfg.timeout_ms);
     set_reader_of(p->cfg.transfers, &p->cfg.hash);
+}
+
+enum err pull_error(const struct pull *p)
+{
+    return p->err;
 }
 
 struct blob *pull_blob(const struct pull *p)

@@ -43,6 +43,8 @@ struct pull_config {
     /* A peer is known to have the blob. A patient pull then waits for an unreachable peer even
      * before the size is proven. */
     bool has_holder;
+    /* The reader accepts groups in any order, so the pull does not steer the transfer. */
+    bool is_unordered;
     /* transfers_free() frees the pull. */
     void (*gone)(void *arg);
     void *arg;
@@ -61,6 +63,9 @@ typedef void pull_ready_fn(enum err e, const struct errmsg *em, void *arg);
 
 /* Wait for the byte `at`, or PULL_SIZE. One wait at a time. */
 void pull_wait(struct pull *p, uint64_t at, pull_ready_fn *ready, void *arg);
+
+/* Returns the error with which the next wait would fail, or ERR_OK. */
+ERR_RESULT enum err pull_error(const struct pull *p);
 
 /* Borrowed; NULL before the first wait has succeeded. */
 struct blob *pull_blob(const struct pull *p);

@@ -40,7 +40,7 @@ ROUTE("POST", V1 "/blobs", "addBlob", "tag name name_b64 keep", BODY_STREAM,
       SCOPE_BLOBS_WRITE, handle_upload)
 ROUTE("PUT", V1 "/blobs", "putBlob", "tag name name_b64 keep", BODY_STREAM,
       SCOPE_BLOBS_WRITE, handle_upload)
-ROUTE("GET", V1 "/blobs/{hash}", "getBlob", "download fetch timeout", BODY_NONE,
+ROUTE("GET", V1 "/blobs/{hash}", "getBlob", "download fetch follow timeout", BODY_NONE,
       SCOPE_BLOBS_READ, handle_blob_get)
 ROUTE("PUT", V1 "/blobs/{hash}", "putBlobVerified", "tag name name_b64 keep",
       BODY_STREAM, SCOPE_BLOBS_WRITE, handle_upload)
@@ -48,6 +48,10 @@ ROUTE("DELETE", V1 "/blobs/{hash}", "deleteBlob", "force", BODY_NONE,
       SCOPE_BLOBS_WRITE, handle_blob_delete)
 ROUTE("GET", V1 "/blobs/{hash}/status", "getBlobStatus", "", BODY_NONE,
       SCOPE_BLOBS_READ, handle_blob_status)
+ROUTE("GET", V1 "/blobs/{hash}/descriptor", "getBlobDescriptor", "", BODY_NONE,
+      SCOPE_BLOBS_READ, handle_blob_descriptor)
+ROUTE("GET", V1 "/upload-options", "getUploadOptions", "channel", BODY_NONE,
+      SCOPE_BLOBS_WRITE, handle_upload_options)
 ROUTE("POST", V1 "/blobs/{hash}/verify", "verifyBlob", "", BODY_NONE,
       SCOPE_BLOBS_WRITE, handle_blob_verify)
 ROUTE("GET", V1 "/blobs/{hash}/ticket", "getBlobTicket",

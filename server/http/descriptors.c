@@ -83,10 +83,10 @@ enum err descriptors_open(struct descriptors *d, uint64_t *id, int *client_end)
     if (slot != NULL &&
         socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0,
                    ends) == 0) {
-        *slot = (struct descriptor_channel){
-            .id = 1 + rng_below(INT64_MAX),
-            .expires_ms = clock_mono_ms() + CHANNEL_LIFE_MS,
-            .fd = ends[0]};
+        *slot = (struct descriptor_channel){.id = 1 + rng_below(INT64_MAX),
+                                            .expires_ms = clock_mono_ms() +
+                                                          CHANNEL_LIFE_MS,
+                                            .fd = ends[0]};
         *id = slot->id;
         *client_end = ends[1];
         e = ERR_OK;

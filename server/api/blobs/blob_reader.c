@@ -198,8 +198,7 @@ static void on_size(enum err e, const struct errmsg *em, void *arg)
     get->blob = blob_ref(pull_blob(get->reading->pull));
     kind = parse_ranges(get, blob_size(get->blob, NULL), &r);
     if (blob_is_complete(get->blob) || get->is_head ||
-        (get->is_unordered && get->wants_peers) ||
-        kind == BYTE_RANGES_BEYOND) {
+        (get->is_unordered && get->wants_peers) || kind == BYTE_RANGES_BEYOND) {
         finish_pull(ERR_OK, em, get);
         return;
     }

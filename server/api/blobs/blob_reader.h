@@ -58,12 +58,12 @@ struct blob_open_job {
     char *range, *if_range; /* copies of the headers; NULL: none */
     bool is_head;
     bool wants_name;
-    bool wants_peers; /* false: only a damaged blob is fetched */
-    bool has_p2p;     /* p2p.enabled */
-    bool is_patient;  /* see pull.h */
-    bool has_holder;  /* see pull.h */
+    bool wants_peers;  /* false: only a damaged blob is fetched */
+    bool has_p2p;      /* p2p.enabled */
+    bool is_patient;   /* see pull.h */
+    bool has_holder;   /* see pull.h */
     bool is_unordered; /* see pull.h */
-    uint64_t wait_ms; /* for each wait of the pull */
+    uint64_t wait_ms;  /* for each wait of the pull */
     bool has_base;
     struct hash base; /* as transfer_request.base */
     /* ---- */

@@ -29,7 +29,7 @@
 #define PAUSE_MIN_MS 10
 #define PAUSE_MAX_MS 160
 #define BLOCK_BYTES (256u << 10)
-#define STEP_BYTES (UINT64_C(4) << 20)  /* verified at once */
+#define STEP_BYTES (UINT64_C(4) << 20) /* verified at once */
 #define SOURCE_MIN (UINT64_C(1) << 20) /* a smaller blob is faster to send */
 
 /* ---- on the loop: a pause -------------------------------------------------*/
@@ -37,7 +37,7 @@
 struct sparse_pause_job {
     struct http_job job;
     struct hash hash;
-    struct blob *blob;       /* own reference; if NULL, the job tries to open it */
+    struct blob *blob; /* own reference; if NULL, the job tries to open it */
     struct reading *reading; /* borrowed; may be NULL */
     uint64_t pause_ms;
     struct timer *timer; /* not NULL while the job waits */
@@ -120,9 +120,9 @@ struct sparse_reader {
 
     struct ranges seen; /* groups that were sent, or are in `todo` */
     struct ranges todo;
-    size_t next;         /* index of the next range in `todo` */
-    uint64_t at, end;    /* the rest of the current range, in bytes */
-    uint64_t data_end;   /* [at, data_end) is verified and has no zero group */
+    size_t next;       /* index of the next range in `todo` */
+    uint64_t at, end;  /* the rest of the current range, in bytes */
+    uint64_t data_end; /* [at, data_end) is verified and has no zero group */
 
     struct sparse_pause_job *pause;
     uint64_t pause_ms;
@@ -208,7 +208,8 @@ static enum err find_range(struct sparse_reader *r)
         return e;
     groups = r->todo.at[r->next++];
     r->at = r->data_end = groups.begin * TREE_GROUP;
-    r->end = groups.end * TREE_GROUP < r->size ? groups.end * TREE_GROUP : r->size;
+    r->end =
+        groups.end * TREE_GROUP < r->size ? groups.end * TREE_GROUP : r->size;
     r->pause_ms = PAUSE_MIN_MS;
     r->deadline_ms = clock_mono_ms() + r->wait_ms;
     return ranges_add(&r->seen, groups.begin, groups.end);
@@ -405,17 +406,17 @@ void reply_sparse(struct call *c, const struct hash *h, struct blob *b,
         reply_err(c, ERR_NOMEM, SUBJECT_BLOB, NULL);
         return;
     }
-    *r = (struct sparse_reader){
-        .api = c->api,
-        .conn = c->conn,
-        .hash = *h,
-        .blob = b != NULL ? blob_ref(b) : NULL,
-        .reading = reading,
-        .may_wait = b == NULL || reading != NULL,
-        .uses_source = has_option(c, "local") && !c->is_forwarded &&
-                       addr_is_loopback(c->listen),
-        .wait_ms = wait_ms,
-        .deadline_ms = clock_mono_ms() + wait_ms};
+    *r = (struct sparse_reader){.api = c->api,
+                                .conn = c->conn,
+                                .hash = *h,
+                                .blob = b != NULL ? blob_ref(b) : NULL,
+                                .reading = reading,
+                                .may_wait = b == NULL || reading != NULL,
+                                .uses_source = has_option(c, "local") &&
+                                               !c->is_forwarded &&
+                                               addr_is_loopback(c->listen),
+                                .wait_ms = wait_ms,
+                                .deadline_ms = clock_mono_ms() + wait_ms};
     response = MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, BLOCK_BYTES,
                                                  on_read, r, reader_free);
     if (response == NULL) {

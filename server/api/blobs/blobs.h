@@ -83,9 +83,10 @@ struct upload_job {
     struct upload_sparse {
         struct sparse_parser parser;
         bool has_size;
-        uint64_t size;     /* as announced */
-        uint64_t reserved; /* the part of the reserved space that is still unused */
-        int channel, fd;   /* for the client's descriptor; -1: none */
+        uint64_t size; /* as announced */
+        uint64_t
+            reserved; /* the part of the reserved space that is still unused */
+        int channel, fd; /* for the client's descriptor; -1: none */
     } sparse;
     bool has_expected;
     struct hash expected;

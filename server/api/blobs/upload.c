@@ -22,8 +22,8 @@
 #include <unistd.h>
 
 #include "base/base64.h"
-#include "server/api/routes.h"
 #include "base/holes.h"
+#include "server/api/routes.h"
 #include "server/http/descriptors.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -35,8 +35,9 @@
 /* The store writes this many bytes at once. */
 #define ROOM_AHEAD ((size_t)256 << 10)
 
-#define READ_STEP (UINT64_C(16) << 20) /* bytes read from a descriptor at once */
-#define FIRST_BYTES (64u << 10)        /* of such a file, for `begun` */
+#define READ_STEP                                                              \
+    (UINT64_C(16) << 20)        /* bytes read from a descriptor at once */
+#define FIRST_BYTES (64u << 10) /* of such a file, for `begun` */
 
 /* Waits until cached files have been evicted. Meanwhile the other job is in c->state. */
 struct upload_room_job {
@@ -222,7 +223,8 @@ static bool waits_for_room(struct call *c, size_t len)
 
 bool upload_is_welcome(struct call *c)
 {
-    return check_type(c) && upload_fits(c, c->body_len) && has_space(c, c->body_len);
+    return check_type(c) && upload_fits(c, c->body_len) &&
+           has_space(c, c->body_len);
 }
 
 /* ---- http: the body -----------------------------------------------------*/
@@ -320,10 +322,11 @@ static enum err on_record(const struct sparse_record *r, void *arg)
 
 static void reply_malformed(struct call *c)
 {
-    reply_problem(c, PROBLEM_BAD_REQUEST,
-                  "the sparse encoding is malformed or incomplete after %" PRIu64
-                  " bytes of content",
-                  ((const struct upload_job *)c->job)->size);
+    reply_problem(
+        c, PROBLEM_BAD_REQUEST,
+        "the sparse encoding is malformed or incomplete after %" PRIu64
+        " bytes of content",
+        ((const struct upload_job *)c->job)->size);
 }
 
 static size_t take_sparse(struct call *c, const char *bytes, size_t len)

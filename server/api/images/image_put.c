@@ -375,7 +375,8 @@ static void file_release(void *arg)
 {
     struct image_file_job *file = arg;
 
-    store_add_abort(file->up.add);
+    if (file->up.answered != NULL)
+        upload_release(&file->up);
     blob_unref(file->blob);
 }
 

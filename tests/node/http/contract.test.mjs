@@ -551,6 +551,19 @@ test('batches of small blobs', async () => {
     await refused(413, 'too_large', 'addBlobBatch', path, { body });
 });
 
+test('methods for large files', async () => {
+  const { hash } = await node.addBytes(pattern(100_000));
+  const options = await expect(200, 'getUploadOptions', `${API}/upload-options?channel=true`);
+  assert.deepEqual(options.body.encodings, ['firn-sparse']);
+  assert.equal(options.body.channel, undefined, 'only the Unix socket has channels');
+  await refused(400, 'invalid_request', 'getUploadOptions', `${API}/upload-options?channel=1`);
+  const descriptor = await expect(200, 'getBlobDescriptor', `${API}/blobs/${hash}/descriptor`);
+  assert.equal(descriptor.body.attached, false);
+  await refused(404, 'blob_not_found', 'getBlobDescriptor', `${API}/blobs/${NOWHERE}/descriptor`);
+  await refused(400, 'invalid_hash', 'getBlobDescriptor', `${API}/blobs/zz/descriptor`);
+  await refused(400, 'invalid_request', 'getBlob', `${API}/blobs/${hash}?follow=true`);
+});
+
 test('work in the background', async () => {
   const tasks = await expect(200, 'getDiagTasks', `${API}/diag/tasks`);
   const names = tasks.body.items.map((t) => t.name);
