@@ -26,7 +26,7 @@
 static atomic_bool avoids_source;
 
 /* The state of one request. */
-struct receiver {
+struct download_attempt {
     const struct download *d;
     struct errmsg *em;
     struct http_reply reply;
@@ -50,7 +50,7 @@ struct receiver {
 
 /* ---- writing ---- */
 
-static enum err fail_output(struct receiver *r)
+static enum err fail_output(struct download_attempt *r)
 {
     int errnum = errno;
 
@@ -85,7 +85,7 @@ static off_t find_origin(const struct download *d)
                : -1;
 }
 
-static void start_write_back(struct receiver *r, uint64_t len)
+static void start_write_back(struct download_attempt *r, uint64_t len)
 {
     r->unflushed += len;
     if (r->unflushed < WRITE_BACK || !r->d->is_new_file)
@@ -95,7 +95,8 @@ static void start_write_back(struct receiver *r, uint64_t len)
     (void)sync_file_range(r->d->fd, 0, 0, SYNC_FILE_RANGE_WRITE);
 }
 
-static enum err write_data(struct receiver *r, const struct sparse_record *rec)
+static enum err write_data(struct download_attempt *r,
+                           const struct sparse_record *rec)
 {
     size_t len = (size_t)rec->len;
     enum err e =
@@ -110,7 +111,7 @@ static enum err write_data(struct receiver *r, const struct sparse_record *rec)
     return ERR_OK;
 }
 
-static enum err write_zeros(struct receiver *r, uint64_t len)
+static enum err write_zeros(struct download_attempt *r, uint64_t len)
 {
     static uint8_t
         zeros[ZEROS_SIZE]; /* not const, which would enlarge the program */
@@ -128,7 +129,7 @@ static enum err write_zeros(struct receiver *r, uint64_t len)
 }
 
 /* Give a regular file its length, which includes a final hole. */
-static enum err set_length(struct receiver *r, uint64_t len)
+static enum err set_length(struct download_attempt *r, uint64_t len)
 {
     if (r->origin >= 0 && (ftruncate(r->d->fd, r->origin + (off_t)len) != 0 ||
                            lseek(r->d->fd, 0, SEEK_END) < 0))
@@ -138,13 +139,14 @@ static enum err set_length(struct receiver *r, uint64_t len)
 
 /* ---- copying from the node's file ---- */
 
-static enum err fail_source(struct receiver *r)
+static enum err fail_source(struct download_attempt *r)
 {
     r->has_source_failed = true;
     return ERR_IO;
 }
 
-static enum err open_source(struct receiver *r, const struct sparse_record *rec)
+static enum err open_source(struct download_attempt *r,
+                            const struct sparse_record *rec)
 {
     char socket_path[SPARSE_SOURCE_MAX], path[128];
     uint64_t device;
@@ -185,7 +187,8 @@ static bool copy_extent(int from, int to, struct range extent)
 
 /* A failure of either file leads to a download without the node's file, which then reports
  * the cause. */
-static enum err copy_range(struct receiver *r, const struct sparse_record *rec)
+static enum err copy_range(struct download_attempt *r,
+                           const struct sparse_record *rec)
 {
     uint64_t end = rec->offset + rec->len;
     struct range data = {.end = rec->offset};
@@ -209,7 +212,8 @@ static enum err copy_range(struct receiver *r, const struct sparse_record *rec)
 
 /* ---- the response ---- */
 
-static enum err begin(struct receiver *r, uint64_t size, uint64_t allocated)
+static enum err begin(struct download_attempt *r, uint64_t size,
+                      uint64_t allocated)
 {
     const struct download *d = r->d;
     enum err e = ERR_OK;
@@ -226,7 +230,8 @@ static enum err begin(struct receiver *r, uint64_t size, uint64_t allocated)
 }
 
 /* Each byte arrives exactly once, so `done` shows when the file is complete. */
-static enum err claim_range(struct receiver *r, const struct sparse_record *rec)
+static enum err claim_range(struct download_attempt *r,
+                            const struct sparse_record *rec)
 {
     uint64_t end = rec->offset + rec->len;
 
@@ -240,7 +245,8 @@ static enum err claim_range(struct receiver *r, const struct sparse_record *rec)
     return ranges_add(&r->written, rec->offset, end);
 }
 
-static enum err write_range(struct receiver *r, const struct sparse_record *rec)
+static enum err write_range(struct download_attempt *r,
+                            const struct sparse_record *rec)
 {
     const struct download *d = r->d;
     enum err e = claim_range(r, rec);
@@ -261,7 +267,7 @@ static enum err write_range(struct receiver *r, const struct sparse_record *rec)
 }
 
 /* If the node still waits after the end of the transfer, the blob was removed or damaged. */
-static enum err on_heartbeat(struct receiver *r)
+static enum err on_heartbeat(struct download_attempt *r)
 {
     if (r->follows && !atomic_load(r->d->is_arriving))
         r->late_heartbeats++;
@@ -270,7 +276,7 @@ static enum err on_heartbeat(struct receiver *r)
 
 static enum err on_record(const struct sparse_record *rec, void *arg)
 {
-    struct receiver *r = arg;
+    struct download_attempt *r = arg;
 
     if (rec->kind == SPARSE_BEGIN)
         return r->has_begun ? ERR_PROTO : begin(r, rec->offset, rec->len);
@@ -281,7 +287,7 @@ static enum err on_record(const struct sparse_record *rec, void *arg)
 
 static void on_size(void *arg, uint64_t size)
 {
-    struct receiver *r = arg;
+    struct download_attempt *r = arg;
 
     if (!r->reply.is_sparse)
         r->size = size;
@@ -289,7 +295,7 @@ static void on_size(void *arg, uint64_t size)
 
 static enum err on_bytes(void *arg, const void *bytes, size_t len)
 {
-    struct receiver *r = arg;
+    struct download_attempt *r = arg;
     const struct sparse_record plain = {SPARSE_DATA, r->done, len, bytes};
     enum err e = ERR_OK;
 
@@ -300,7 +306,7 @@ static enum err on_bytes(void *arg, const void *bytes, size_t len)
     return e == ERR_OK ? write_range(r, &plain) : e;
 }
 
-static enum err check_complete(struct receiver *r)
+static enum err check_complete(struct download_attempt *r)
 {
     enum err e = api_problem(&r->reply, r->em);
 
@@ -319,7 +325,7 @@ static enum err check_complete(struct receiver *r)
 
 /* ---- the request ---- */
 
-static enum err request(struct cli *c, struct receiver *r)
+static enum err request(struct cli *c, struct download_attempt *r)
 {
     const struct download *d = r->d;
     struct http_request rq = {
@@ -353,7 +359,7 @@ static enum err request(struct cli *c, struct receiver *r)
 }
 
 /* Empty the file for another request. */
-static enum err start_over(struct receiver *r)
+static enum err start_over(struct download_attempt *r)
 {
     if (r->d->done != NULL)
         atomic_fetch_sub(r->d->done, r->done);
@@ -367,15 +373,15 @@ static enum err attempt(struct cli *c, const struct download *d, bool *follows,
                         struct errmsg *em)
 {
     struct addr here;
-    struct receiver r = {.d = d,
-                         .em = em,
-                         .follows = *follows,
-                         .asks_for_source = d->is_new_file &&
-                                            !atomic_load(&avoids_source) &&
-                                            http_is_here(c->http, &here),
-                         .size = HTTP_SIZE_UNKNOWN,
-                         .origin = find_origin(d),
-                         .source = -1};
+    struct download_attempt r = {
+        .d = d,
+        .em = em,
+        .follows = *follows,
+        .asks_for_source = d->is_new_file && !atomic_load(&avoids_source) &&
+                           http_is_here(c->http, &here),
+        .size = HTTP_SIZE_UNKNOWN,
+        .origin = find_origin(d),
+        .source = -1};
     enum err e = request(c, &r);
 
     http_reply_clear(&r.reply);
