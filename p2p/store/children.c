@@ -11,19 +11,25 @@
 
 /* Rows of one step: some milliseconds. */
 #define CHANGE_ROWS 500
+#define SORTED_ROWS                                                            \
+    2000 /* in the order of the tables they change fewer pages */
 #define READ_ROWS 2000
 
 /* ---- adding ---------------------------------------------------------------*/
 
+struct child_ref {
+    struct hash hash;
+    uint32_t index;  /* in the caller's order */
+    bool is_partial; /* by its row */
+};
+
 struct children_op {
-    struct store *store;
+    struct job job;
     struct hash parent;
-    struct hash *hashes;
-    size_t len, at;
-    struct hash partial[CHANGE_ROWS]; /* by their rows, of this step */
-    size_t partial_len;
-    bool is_missing;
-    struct hash missing;
+    struct child_ref *refs; /* by hash, once they are sorted */
+    size_t len;
+    size_t begin, end;               /* of this step */
+    const struct child_ref *missing; /* the first one by index; or NULL */
     store_children_fn *done;
     void *arg;
 };
@@ -41,48 +47,48 @@ static enum err add_row(struct db *db, const struct hash *parent,
                                                        : e;
 }
 
-static void note_missing(struct children_op *op, const struct hash *h)
+static struct children_op *to_children(struct job *j)
 {
-    if (op->is_missing)
-        return;
-    op->is_missing = true;
-    op->missing = *h;
+    return LIST_ENTRY(j, struct children_op, job);
+}
+
+static void note_missing(struct children_op *op, const struct child_ref *child)
+{
+    if (op->missing == NULL || child->index < op->missing->index)
+        op->missing = child;
 }
 
 /* A by-product belongs to the collection from now on. */
 static enum err take_blob(struct children_op *op, struct db *db,
-                          const struct hash *child)
+                          struct child_ref *child)
 {
     struct row old, new;
-    enum err e = row_get(db, child, &old);
+    enum err e = row_get(db, &child->hash, &old);
 
     if (e == ERR_NOT_FOUND) {
-        if (!hash_equal(child, &HASH_EMPTY))
+        if (!hash_equal(&child->hash, &HASH_EMPTY))
             note_missing(op, child);
         return ERR_OK;
     }
-    if (e == ERR_OK && old.state == ROW_PARTIAL)
-        op->partial[op->partial_len++] = *child;
+    child->is_partial = e == ERR_OK && old.state == ROW_PARTIAL;
     if (e != ERR_OK || old.used_ms == 0)
         return e;
     new = old;
     new.owner = ROW_DOCS;
     new.used_ms = 0;
-    return row_put(db, child, &old, &new);
+    return row_put(db, &child->hash, &old, &new);
 }
 
 static enum err add_children(struct db *db, void *arg)
 {
     struct children_op *op = arg;
-    size_t end =
-        op->len - op->at < CHANGE_ROWS ? op->len : op->at + CHANGE_ROWS;
     struct row row;
     enum err e = row_get(db, &op->parent, &row);
 
-    for (; op->at < end && e == ERR_OK; op->at++) {
-        e = add_row(db, &op->parent, &op->hashes[op->at]);
+    for (size_t i = op->begin; i < op->end && e == ERR_OK; i++) {
+        e = add_row(db, &op->parent, &op->refs[i].hash);
         if (e == ERR_OK)
-            e = take_blob(op, db, &op->hashes[op->at]);
+            e = take_blob(op, db, &op->refs[i]);
     }
     return e;
 }
@@ -90,29 +96,59 @@ static enum err add_children(struct db *db, void *arg)
 /* A handle that is being filled is newer than its row. */
 static void check_partial(struct children_op *op)
 {
-    for (size_t i = 0; i < op->partial_len; i++) {
-        const struct blob *b = table_peek(op->store, &op->partial[i]);
+    for (size_t i = op->begin; i < op->end; i++) {
+        const struct child_ref *child = &op->refs[i];
+        const struct blob *b;
 
+        if (!child->is_partial)
+            continue;
+        b = table_peek(op->job.store, &child->hash);
         if (b == NULL || !blob_is_complete(b))
-            note_missing(op, &op->partial[i]);
+            note_missing(op, child);
     }
-    op->partial_len = 0;
 }
+
+static void add_next_children(struct job *j);
 
 static void children_added(enum err e, void *arg)
 {
     struct children_op *op = arg;
+    bool is_missing;
 
     check_partial(op);
-    if (e == ERR_OK && op->at < op->len) {
-        store_step(op->store, STORE_WRITE, add_children, children_added, op);
+    if (e == ERR_OK && op->end < op->len) {
+        add_next_children(&op->job);
         return;
     }
+    is_missing = e == ERR_OK && op->missing != NULL;
     if (op->done != NULL)
-        op->done(e, e == ERR_OK && op->is_missing ? &op->missing : NULL,
-                 op->arg);
-    free(op->hashes);
+        op->done(e, is_missing ? &op->missing->hash : NULL, op->arg);
+    job_end(&op->job);
+    free(op->refs);
     free(op);
+}
+
+static void add_next_children(struct job *j)
+{
+    struct children_op *op = to_children(j);
+
+    op->begin = op->end;
+    op->end =
+        op->len - op->begin < SORTED_ROWS ? op->len : op->begin + SORTED_ROWS;
+    store_step(j->store, STORE_WRITE, add_children, children_added, op);
+}
+
+static int compare_refs(const void *a, const void *b)
+{
+    return hash_compare(a, b);
+}
+
+static enum err sort_children(struct job *j)
+{
+    struct children_op *op = to_children(j);
+
+    qsort(op->refs, op->len, sizeof *op->refs, compare_refs);
+    return ERR_OK;
 }
 
 void store_set_children(struct store *s, const struct hash *parent,
@@ -120,24 +156,24 @@ void store_set_children(struct store *s, const struct hash *parent,
                         store_children_fn *done, void *arg)
 {
     struct children_op *op = calloc(1, sizeof *op);
-    struct hash *copy = malloc((len > 0 ? len : 1) * sizeof *copy);
+    struct child_ref *refs = malloc((len > 0 ? len : 1) * sizeof *refs);
 
-    if (op == NULL || copy == NULL) {
+    if (op == NULL || refs == NULL) {
         free(op);
-        free(copy);
+        free(refs);
         if (done != NULL)
             done(ERR_NOMEM, NULL, arg);
         return;
     }
-    if (len > 0)
-        memcpy(copy, hashes, len * sizeof *copy);
-    *op = (struct children_op){.store = s,
-                               .parent = *parent,
-                               .hashes = copy,
-                               .len = len,
-                               .done = done,
-                               .arg = arg};
-    store_step(s, STORE_WRITE, add_children, children_added, op);
+    for (size_t i = 0; i < len; i++)
+        refs[i] = (struct child_ref){.hash = hashes[i], .index = (uint32_t)i};
+    *op = (struct children_op){
+        .parent = *parent, .refs = refs, .len = len, .done = done, .arg = arg};
+    job_init(&op->job, s);
+    if (len > SORTED_ROWS)
+        job_work(&op->job, sort_children, add_next_children);
+    else
+        add_next_children(&op->job);
 }
 
 /* ---- removing -------------------------------------------------------------*/
