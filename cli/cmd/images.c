@@ -724,12 +724,12 @@ static enum err print_added(const struct cli *c, const struct add_request *w,
 {
     uint64_t size = api_u64(image, "size", 0);
     uint64_t disk = api_u64(image, "virtual_size", size);
-    char text[HUMAN_SIZE], disk_text[HUMAN_SIZE], readers[200];
+    char text[HUMAN_SIZE_ON_DISK], disk_text[HUMAN_SIZE], readers[200];
 
     if (c->json)
         return cli_print_json(image);
     printf("%s:%s\n", api_str(image, "name"), api_str(image, "version"));
-    human_size(size, text);
+    human_size_on_disk(size, api_u64(image, "allocated_size", size), text);
     human_size(disk, disk_text);
     cli_note(c, "%s, %s%s%s", api_str(image, "format"), text,
              disk != size ? ", virtual size " : "",
@@ -1198,6 +1198,7 @@ static const struct table_column columns[] = {
     {"CONFLICT", false, 1},
     {"FORMAT", false, 5},
     {"SIZE", true},
+    {"ALLOCATED", true, 6},
     {"DISK", true, 3},
     {"OS/ARCH", false, 4},
     {"CHANNELS", false, 2},
@@ -1267,6 +1268,7 @@ static void put_row(struct image_listing *l, const json_t *image,
     const char *os = api_str(image, "os"), *arch = api_str(image, "arch");
     uint64_t size = api_u64(image, "size", 0);
     uint64_t disk = api_u64(image, "virtual_size", size);
+    uint64_t allocated = api_u64(image, "allocated_size", size);
     char text[HUMAN_SIZE], channels[300];
     struct table *t = &l->table;
 
@@ -1275,6 +1277,8 @@ static void put_row(struct image_listing *l, const json_t *image,
     table_cell(t, api_str(image, "format"));
     human_size(size, text);
     table_cell(t, text);
+    human_size(allocated, text);
+    table_cell(t, human_is_sparse(size, allocated) ? text : "");
     human_size(disk, text);
     table_cell(t, disk != size ? text : "");
     table_cellf(t, "%s%s%s", os, *os != '\0' && *arch != '\0' ? "/" : "", arch);

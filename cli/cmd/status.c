@@ -183,10 +183,12 @@ static void clear_status(struct status *s)
 static void print_storage(const json_t *storage)
 {
     const json_t *by = json_object_get(storage, "by");
-    uint64_t cache = api_u64(json_object_get(by, "cache"), "bytes", 0);
+    const json_t *cached = json_object_get(by, "cache");
+    /* An older node stores no holes, and reports only the content bytes. */
+    uint64_t cache = api_u64(cached, "allocated", api_u64(cached, "bytes", 0));
     char used[HUMAN_SIZE], free_bytes[HUMAN_SIZE], text[HUMAN_SIZE];
 
-    human_size(api_u64(storage, "used", 0), used);
+    human_size(api_u64(storage, "allocated", api_u64(storage, "used", 0)), used);
     human_size(api_u64(storage, "free", 0), free_bytes);
     printf("storage    %s used, %s free\n", used, free_bytes);
     if (cache == 0)

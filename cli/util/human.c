@@ -2,7 +2,6 @@
 
 #include <ctype.h>
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -58,6 +57,24 @@ void human_size(uint64_t bytes, char out[static HUMAN_SIZE])
     rest = (bytes >> (shift - 10)) & 1023;
     print_three(bytes >> shift, (unsigned)(rest * 1000 / 1024),
                 units[shift / 10], out);
+}
+
+bool human_is_sparse(uint64_t bytes, uint64_t allocated)
+{
+    return allocated < bytes - bytes / 10;
+}
+
+void human_size_on_disk(uint64_t bytes, uint64_t allocated,
+                        char out[static HUMAN_SIZE_ON_DISK])
+{
+    char size[HUMAN_SIZE], on_disk[HUMAN_SIZE];
+
+    human_size(bytes, size);
+    human_size(allocated, on_disk);
+    if (human_is_sparse(bytes, allocated))
+        snprintf(out, HUMAN_SIZE_ON_DISK, "%s (%s on disk)", size, on_disk);
+    else
+        snprintf(out, HUMAN_SIZE_ON_DISK, "%s", size);
 }
 
 void human_rate(uint64_t bytes_per_s, char out[static HUMAN_SIZE])

@@ -3,6 +3,7 @@
  * Thread: any. */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/err.h"
@@ -23,7 +24,15 @@ ERR_RESULT enum err rate_parse(const char *text, uint64_t *bytes_per_s,
  * part is never shown as the whole. */
 void human_size(uint64_t bytes, char out[static HUMAN_SIZE]);
 
-/* The same per second: "310 MiB/s". */
+/* Do holes save at least a tenth of `bytes`? */
+bool human_is_sparse(uint64_t bytes, uint64_t allocated);
+
+/* "4.00 GiB (407 MiB on disk)" if human_is_sparse(), otherwise "4.00 GiB". */
+#define HUMAN_SIZE_ON_DISK 64
+void human_size_on_disk(uint64_t bytes, uint64_t allocated,
+                        char out[static HUMAN_SIZE_ON_DISK]);
+
+/* A size per second: "310 MiB/s". */
 void human_rate(uint64_t bytes_per_s, char out[static HUMAN_SIZE]);
 
 /* "0:07", "12:05", "3:02:01", from a day on "2 d 3 h". */

@@ -48,7 +48,7 @@ struct copies_count {
 
 struct assignment_image {
     const struct hash *hash;
-    uint64_t size;                         /* bytes */
+    uint64_t size;                         /* allocated bytes */
     const struct placement_policy *policy; /* NULL if there is none */
     /* The nodes that report a replica, as distinct indexes into the roster. */
     const size_t *holders;

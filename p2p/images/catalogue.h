@@ -46,6 +46,9 @@ struct image {
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
     struct hash hash;
     uint64_t size;
+    /* The bytes that a copy occupies, which excludes holes; at most `size`. The entry of an older
+     * node has no such figure, so it equals `size`. */
+    uint64_t allocated;
     enum image_format format;
     /* When the version was added, by the clock of the node that added it; "" if unknown. */
     char added[CLOCK_RFC3339_SIZE];

@@ -159,6 +159,7 @@ static bool parse_image(struct catalogue_record *r, json_t *metadata)
 {
     struct image *im = &r->image;
     const json_t *size = json_object_get(metadata, "size");
+    const json_t *allocated = json_object_get(metadata, "allocated_size");
     const char *format = json_string_value(json_object_get(metadata, "format"));
     const char *added = json_string_value(json_object_get(metadata, "added"));
     const char *node = json_string_value(json_object_get(metadata, "node"));
@@ -167,6 +168,11 @@ static bool parse_image(struct catalogue_record *r, json_t *metadata)
         format == NULL || image_format_parse(format) == IMAGE_FORMAT_COUNT)
         return false;
     im->size = (uint64_t)json_integer_value(size);
+    im->allocated = im->size;
+    if (json_is_integer(allocated) && (uint64_t)json_integer_value(allocated) <= im->size)
+        im->allocated = (uint64_t)json_integer_value(allocated);
+    else
+        json_object_del(metadata, "allocated_size");
     im->format = image_format_parse(format);
     snprintf(im->added, sizeof im->added, "%s", added != NULL ? added : "");
     if (node == NULL || node_id_parse(node, &r->node, NULL) != ERR_OK)

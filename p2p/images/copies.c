@@ -61,7 +61,7 @@ struct own_copy {
     /* There was no space for this guest replica (see copies.h). */
     bool is_refused;
     bool is_measured; /* `size` comes from the store, not the catalogue */
-    uint64_t size;    /* bytes */
+    uint64_t size;    /* allocated bytes of the complete replica */
     struct store_presence presence; /* result of a running look-up */
     uint64_t transfer;              /* FETCHING: the transfer's id */
     struct transfer_watcher watch;
@@ -107,7 +107,7 @@ struct copies {
     struct copies_shortage shortage; /* result of the last complete pass */
     struct copies_shortage counted;  /* accumulated by the running pass */
     bool is_full, is_publishing;
-    uint64_t full_from; /* the smallest image that did not fit; bytes */
+    uint64_t full_from; /* the smallest image that did not fit; allocated bytes */
     bool is_closing;
     size_t fetching;
     size_t alive; /* running calls to the store and catalogue */
@@ -508,18 +508,30 @@ static bool admit_replica(struct own_copy *o)
     return o->is_admitted;
 }
 
-/* The writer of an entry may state any size, so use the store's size as soon as the store knows
- * it. */
-static void note_size(struct own_copy *o)
+/* The space that a replica needs, if its blob has `size` bytes and has `allocated` bytes so far.
+ * The holes of an entry are believed only while the blob does not contradict the entry. */
+static uint64_t estimate_space(const struct own_copy *o, uint64_t size, uint64_t allocated)
 {
     const struct image *im = catalogue_content(o->copies->cfg.catalogue,
                                                o->name, o->version, &o->hash);
 
-    o->is_measured = o->presence.is_complete || o->has_tag;
-    if (o->presence.is_complete || o->presence.size > o->size)
-        o->size = o->presence.size;
-    if (!o->is_measured && im != NULL && im->size > o->size)
-        o->size = im->size;
+    if (im == NULL || size > im->size)
+        return size;
+    return allocated > im->allocated ? allocated : im->allocated;
+}
+
+/* The writer of an entry may state any size, so use the store's size as soon as the store knows
+ * it. */
+static void note_size(struct own_copy *o)
+{
+    const struct store_presence *p = &o->presence;
+    uint64_t space = p->allocated;
+
+    o->is_measured = p->is_complete || o->has_tag;
+    if (!o->is_measured)
+        space = estimate_space(o, p->size, p->allocated);
+    if (p->is_complete || space > o->size)
+        o->size = space;
 }
 
 static void start_fetch(struct own_copy *o);
@@ -616,10 +628,11 @@ static void hold_replica(struct own_copy *o)
 static void on_fetch_sized(struct transfer_watcher *w)
 {
     struct own_copy *o = LIST_ENTRY(w, struct own_copy, watch);
+    uint64_t space = estimate_space(o, w->size, w->allocated);
 
-    if (w->size <= o->size)
+    if (space <= o->size)
         return;
-    o->size = w->size;
+    o->size = space;
     if (!admit_replica(o))
         (void)!transfer_cancel(o->copies->cfg.transfers, o->transfer);
 }
@@ -630,7 +643,7 @@ static uint64_t size_of(const struct own_copy *o)
     const struct image *im = catalogue_content(o->copies->cfg.catalogue,
                                                o->name, o->version, &o->hash);
 
-    return im != NULL ? im->size : o->size;
+    return im != NULL ? im->allocated : o->size;
 }
 
 static void on_fetch_done(struct transfer_watcher *w, enum err e)
@@ -1547,7 +1560,7 @@ static struct copies_place make_place(const struct copies *k,
                                  .state = is_damaged ? COPY_WANTED : state,
                                  .is_online = status->is_online,
                                  .is_full = status->is_full &&
-                                            im->size >= status->full_from,
+                                            im->allocated >= status->full_from,
                                  .is_origin = survey_is_origin(im, &n->id),
                                  .is_ephemeral = n->is_ephemeral,
                                  .is_draining = n->is_draining,
@@ -1608,7 +1621,7 @@ static void on_size(enum err e, void *arg)
         copies_parse_tag(q->tag.name, name, version))
         o = find_own(q->copies, name, version);
     if (o != NULL && hash_equal(&o->hash, &q->tag.hash)) {
-        o->size = q->presence.size;
+        o->size = q->presence.allocated;
         o->is_measured = true;
     }
     free(q);

@@ -26,7 +26,7 @@
 
 struct roster_status {
     bool is_online;
-    /* The node has no space for an image of `full_from` bytes or more. */
+    /* The node has no space for an image of `full_from` allocated bytes or more. */
     bool is_full;
     uint64_t full_from;
     bool is_past_grace; /* set by roster_end() */

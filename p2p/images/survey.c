@@ -155,7 +155,7 @@ struct assignment survey_image(struct survey *s, const struct image *im)
         &s->roster,
         &(struct assignment_image){
             .hash = &im->hash,
-            .size = im->size,
+            .size = im->allocated,
             .policy = survey_policy(s, im, &policy) ? &policy : NULL,
             .holders = s->holders,
             .holders_len = s->holders_len},

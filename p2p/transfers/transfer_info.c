@@ -92,10 +92,28 @@ static const struct transfer *worker_of(const struct transfer *t)
     return owner != NULL ? owner : t;
 }
 
-/* The missing bytes that will take time. Missing zeros take none. */
+uint64_t transfer_allocated(const struct transfer *t)
+{
+    struct blob *b = store_peek(t->transfers->cfg.store, &t->hash);
+    uint64_t allocated = b != NULL ? blob_allocated_bytes(b) : 0;
+
+    blob_unref(b);
+    return allocated;
+}
+
+/* The missing bytes that will take time. Missing zeros take none, but only a
+ * source of the encoded stream reports how many there are. */
 static uint64_t data_left(const struct transfer *t)
 {
-    return t->size - t->shown;
+    struct blob *b = store_peek(t->transfers->cfg.store, &t->hash);
+    uint64_t missing = t->size - t->shown;
+    uint64_t needed = b != NULL ? blob_space_needed(b) : UINT64_MAX;
+    uint64_t allocated = b != NULL ? blob_allocated_bytes(b) : 0;
+
+    blob_unref(b);
+    if (needed < allocated) /* the source's report was wrong */
+        return missing;
+    return needed - allocated < missing ? needed - allocated : missing;
 }
 
 static uint64_t remaining_s(const struct transfer *t)

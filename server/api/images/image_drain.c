@@ -77,7 +77,7 @@ static void add_item(const struct drain_item *item, void *arg)
     d->remaining++;
     d->copying += item->state == DRAIN_COPYING;
     d->at_risk += item->online_elsewhere == 0;
-    if (__builtin_add_overflow(d->bytes_remaining, item->image->size,
+    if (__builtin_add_overflow(d->bytes_remaining, item->image->allocated,
                                &d->bytes_remaining))
         d->bytes_remaining = UINT64_MAX;
     if (json_array_size(*list) < ITEMS_MAX)

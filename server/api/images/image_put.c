@@ -277,6 +277,7 @@ static bool read_file(struct call *c, struct blob *b,
     }
     clock_rfc3339(clock_wall_ms(), now);
     json_put(metadata, "size", json_u64(size));
+    json_put(metadata, "allocated_size", json_u64(blob_allocated_bytes(b)));
     json_put(metadata, "format", json_string(image_format_text(f.format)));
     json_put(metadata, "virtual_size", json_u64(f.virtual_size));
     if (f.archive != NULL)
