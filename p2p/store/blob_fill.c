@@ -168,6 +168,8 @@ static enum err begin_write(struct blob *b, uint64_t offset,
     if (offset > b->size || bytes > b->size - offset)
         return ERR_RANGE;
     *fd = -1;
+    if (b->packed != NULL)
+        return ERR_OK;
     if (blob_is_small(b)) {
         if (bytes > 0)
             write_small(b, offset, iov, len);
@@ -284,7 +286,7 @@ enum err blob_write_parents(struct blob *b, uint64_t first_index,
     enum err e = store_may_write(b->store);
     int fd = -1;
 
-    if (e != ERR_OK)
+    if (e != ERR_OK || b->packed != NULL)
         return e;
     pthread_mutex_lock(&b->lock);
     room = tree_outboard_size(b->size) / TREE_PARENT;
@@ -351,7 +353,10 @@ static enum err mark_held(struct blob *b, uint64_t begin, uint64_t end)
         e = prove_size(b);
     if (e == ERR_OK)
         e = blob_gain(b, begin, end);
-    if (e == ERR_OK)
+    /* Parents may also have been written after their groups were held. */
+    if (e == ERR_OK && b->is_complete)
+        blob_trim_tree(b, 0, groups);
+    else if (e == ERR_OK)
         blob_trim_tree(b, begin, end);
     return e;
 }
@@ -454,7 +459,9 @@ static enum err begin_copy(struct blob *b, const struct blob *from)
     if (e != ERR_OK)
         return e;
     pthread_mutex_lock(&b->lock);
-    e = blob_is_small(b) || from->read_fd < 0 ? ERR_RANGE : blob_writable(b);
+    e = blob_is_small(b) || b->packed != NULL || from->read_fd < 0
+            ? ERR_RANGE
+            : blob_writable(b);
     pthread_mutex_unlock(&b->lock);
     return e;
 }

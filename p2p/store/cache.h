@@ -28,7 +28,7 @@ void cache_free(struct store *s); /* [loop] after its last job has ended */
 /* [loop] A by-product was read or sent. */
 void cache_note_use(struct store *s, const struct hash *h);
 
-/* [loop] Files of deleted collections have gone: look again. */
+/* [loop] Files of deleted collections, or packs, have gone: look again. */
 void cache_go_on(struct store *s);
 
 /* [any] Something was written or promised: make room if little is left. */
@@ -43,3 +43,6 @@ ERR_RESULT enum err cache_check_room(struct store *s, uint64_t bytes);
 
 /* [any] Bytes that the quota leaves for content, with those of by-products. */
 uint64_t cache_quota_left(struct store *s);
+
+/* [any, with stats_lock] The bytes that all blobs take, without holes. */
+uint64_t cache_allocated(const struct store *s);

@@ -41,7 +41,10 @@ struct row {
     bool is_proven;
     enum row_state state;
     uint64_t held_bytes;
-    int64_t content; /* id of inline content; 0: in files, or nowhere */
+    uint64_t hole_bytes; /* of held_bytes, those that take no disk space */
+    /* Positive: id of inline content; negative: location in a pack (pack/pack_file.h);
+     * 0: in files, or nowhere. */
+    int64_t content;
     uint64_t added_ms;
     enum row_owner owner;
     /* When a by-product was last used. In the future: it is safe until then. Of
@@ -54,7 +57,7 @@ ERR_RESULT enum err row_get(struct db *db, const struct hash *h,
                             struct row *out);
 
 /* Insert or replace. `old` is what row_get() gave, NULL when there was
- * nothing. Inline content that `new` no longer names is removed. */
+ * nothing. Content that `new` no longer refers to is released. */
 ERR_RESULT enum err row_put(struct db *db, const struct hash *h,
                             const struct row *old, const struct row *new);
 
@@ -86,7 +89,7 @@ ERR_RESULT enum err row_forget_held(struct db *db, const struct hash *h);
 struct cached_row {
     struct hash hash;
     uint64_t used_ms, uses;
-    uint64_t bytes; /* of a collection without its files */
+    uint64_t bytes; /* allocated; of a collection without its files */
     bool has_files; /* on the disk */
     bool has_children;
     struct cache *owner; /* for cache.c */
