@@ -5355,6 +5355,7 @@ components:
           description: Null until the size is verified.
         state: {$ref: "#/components/schemas/BlobState"}
         held_bytes: {$ref: "#/components/schemas/Bytes"}
+        allocated_bytes: {$ref: "#/components/schemas/Bytes", description: "The part of `held_bytes` that takes disk space. Zeros are stored as holes."}
         tags: {type: array, items: {$ref: "#/components/schemas/TagName"}}
         names: {$ref: "#/components/schemas/FileNames"}
         added: {$ref: "#/components/schemas/Time"}
@@ -5364,6 +5365,7 @@ components:
       properties:
         blobs: {type: integer, minimum: 0}
         bytes: {$ref: "#/components/schemas/Bytes", description: Verified bytes stored on this node.}
+        allocated: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes` that takes disk space."}
     History:
       type: object
       required: [span, from, step_s, in, out, stored, peers]
@@ -5381,6 +5383,7 @@ components:
       required: [used, free, quota, min_free, disk, blobs, by]
       properties:
         used: {$ref: "#/components/schemas/Bytes", description: All blobs together.}
+        allocated: {$ref: "#/components/schemas/Bytes", description: "The part of `used` that takes disk space. `quota` limits this value."}
         free: {$ref: "#/components/schemas/Bytes", description: "Bytes available for new blobs, including the space of cached files."}
         quota: {$ref: "#/components/schemas/Bytes", description: "`store.quota`; 0: no limit."}
         min_free: {$ref: "#/components/schemas/Bytes", description: Bytes of the disk that blobs leave free.}
@@ -5410,6 +5413,7 @@ components:
       properties:
         blobs: {type: integer, minimum: 0}
         bytes: {$ref: "#/components/schemas/Bytes"}
+        allocated: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes` that took disk space."}
         items: {type: array, maxItems: 100, description: "The first deleted blobs, in their state before deletion.", items: {$ref: "#/components/schemas/Blob"}}
     Match:
       type: object
@@ -5420,6 +5424,7 @@ components:
         size: {type: [integer, "null"], minimum: 0, description: Null while it is not known.}
         state: {type: string, enum: [complete, partial, absent], description: "`absent`: this node knows only the hash or the tag."}
         held_bytes: {$ref: "#/components/schemas/Bytes"}
+        allocated_bytes: {$ref: "#/components/schemas/Bytes", description: "The part of `held_bytes` that takes disk space. Zeros are stored as holes."}
         tags: {type: array, items: {$ref: "#/components/schemas/TagName"}}
         names: {$ref: "#/components/schemas/FileNames"}
         added: {oneOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
@@ -5489,6 +5494,7 @@ components:
         size: {type: [integer, "null"], minimum: 0}
         state: {$ref: "#/components/schemas/BlobState"}
         held_bytes: {$ref: "#/components/schemas/Bytes"}
+        allocated_bytes: {$ref: "#/components/schemas/Bytes", description: "The part of `held_bytes` that takes disk space. Zeros are stored as holes."}
         tags: {type: array, items: {$ref: "#/components/schemas/TagName"}}
         names: {$ref: "#/components/schemas/FileNames"}
         added: {$ref: "#/components/schemas/Time"}
@@ -5599,7 +5605,7 @@ components:
           description: "`none`: the member is not draining. `blocked`: none of the remaining images can be copied at present."
         images: {type: integer, description: Versions of which the member has a replica.}
         remaining: {type: integer, description: Versions that have too few replicas without the member.}
-        remaining_bytes: {type: integer, description: Total size of the remaining versions.}
+        remaining_bytes: {type: integer, description: "Total size of the remaining versions, without holes."}
         at_risk: {type: integer, description: Versions of which no other online member has a replica.}
         items:
           type: array
@@ -5663,6 +5669,7 @@ components:
         size: {type: integer, description: Bytes of the file.}
         format: {$ref: "#/components/schemas/ImageFormat"}
         virtual_size: {type: integer, description: Bytes of the disk that a guest sees.}
+        allocated_size: {type: integer, description: "Bytes that a copy occupies, without holes. Absent if an older node added the version."}
         os: {type: string}
         arch: {type: string}
         description: {type: string}
@@ -5956,7 +5963,7 @@ components:
         attempts: {type: integer, minimum: 0, description: Number of attempts since the last one that received data.}
         next_attempt: {type: [string, "null"], format: date-time}
         requests: {type: integer, minimum: 0, description: Number of open requests to its sources.}
-        base: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Hash"}], description: The value given when the transfer was started.}
+        base: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Hash"}], description: "The value given when the transfer was started. For an image, the default is the nearest version that this node has."}
         bytes_copied: {$ref: "#/components/schemas/Bytes", description: "Bytes copied from `base`; `bytes_fetched` does not contain them."}
         bytes_wire: {$ref: "#/components/schemas/Bytes", description: "Bytes received from peers: `bytes_fetched` minus `saved_zeros` and `saved_compression`, plus hashes, block lists and discarded data. Packet headers are not counted."}
         saved_zeros: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes_fetched` that consists of zeros and was not sent."}

@@ -307,7 +307,8 @@ struct blob_listing {
     bool is_tty;
     json_t *collections; /* by hash; loaded only for a terminal */
     uint64_t count;
-    uint64_t bytes; /* total stored */
+    uint64_t bytes;     /* total stored */
+    uint64_t allocated; /* the part of `bytes` that is not holes */
 };
 
 /* Print a tag with commas and backslashes escaped. */
@@ -361,6 +362,7 @@ static void print_row(const struct blob_listing *l, const json_t *blob)
     const json_t *collection = json_object_get(l->collections, hash);
     uint64_t size = api_u64(blob, "size", SIZE_UNKNOWN);
     uint64_t held = api_u64(blob, "held_bytes", 0);
+    uint64_t allocated = api_u64(blob, "allocated_bytes", held);
     bool is_complete = strcmp(api_str(blob, "state"), "complete") == 0;
     unsigned percent = 0;
     char text[HUMAN_SIZE] = "?";
@@ -376,6 +378,9 @@ static void print_row(const struct blob_listing *l, const json_t *blob)
     printf("%8s  %3u%%  %.*s  ", text, percent, DIGITS, hash);
     print_name(blob, collection);
     print_tags(json_object_get(blob, "tags"), "  tagged ");
+    human_size(allocated, text);
+    if (human_is_sparse(held, allocated))
+        printf("  (%s on disk)", text);
     putchar('\n');
 }
 
@@ -397,10 +402,12 @@ static void print_fields(const json_t *blob)
 static enum err on_blob(const json_t *blob, void *arg)
 {
     struct blob_listing *l = arg;
+    uint64_t held = api_u64(blob, "held_bytes", 0);
 
     if (l->count++ == 0 && l->is_tty && !l->c->json && !l->c->quiet)
         puts("    SIZE  HELD  HASH          NAME");
-    l->bytes += api_u64(blob, "held_bytes", 0);
+    l->bytes += held;
+    l->allocated += api_u64(blob, "allocated_bytes", held);
     if (l->c->json)
         return cli_print_json(blob);
     if (l->c->quiet)
@@ -414,11 +421,11 @@ static enum err on_blob(const json_t *blob, void *arg)
 
 static void print_sum(const struct blob_listing *l)
 {
-    char bytes[HUMAN_SIZE];
+    char bytes[HUMAN_SIZE_ON_DISK];
 
     if (!l->is_tty)
         return;
-    human_size(l->bytes, bytes);
+    human_size_on_disk(l->bytes, l->allocated, bytes);
     if (l->count == 0)
         cli_note(l->c, "the node has no files; `firn add FILE` stores one");
     else
@@ -810,8 +817,8 @@ static enum err cmd_tags(struct cli *c, const struct opts *o, struct errmsg *em)
 static void print_pruned(const struct cli *c, const json_t *v, bool is_dry)
 {
     const json_t *items = json_object_get(v, "items"), *item;
-    uint64_t blobs = api_u64(v, "blobs", 0);
-    char size[HUMAN_SIZE];
+    uint64_t blobs = api_u64(v, "blobs", 0), bytes = api_u64(v, "bytes", 0);
+    char size[HUMAN_SIZE_ON_DISK];
     size_t i;
 
     json_array_foreach(items, i, item)
@@ -826,7 +833,9 @@ static void print_pruned(const struct cli *c, const json_t *v, bool is_dry)
         }
         putchar('\n');
     }
-    human_size(api_u64(v, "bytes", 0), size);
+    human_size_on_disk(
+        bytes, term_is_tty(stderr) ? api_u64(v, "allocated", bytes) : bytes,
+        size);
     if (blobs > json_array_size(items))
         cli_note(c, "and %" PRIu64 " more", blobs - json_array_size(items));
     cli_note(c, "%" PRIu64 " file%s, %s %s", blobs, blobs == 1 ? "" : "s", size,

@@ -730,7 +730,10 @@ static enum err print_added(const struct cli *c, const struct add_request *w,
     if (c->json)
         return cli_print_json(image);
     printf("%s:%s\n", api_str(image, "name"), api_str(image, "version"));
-    human_size_on_disk(size, api_u64(image, "allocated_size", size), text);
+    human_size_on_disk(
+        size,
+        term_is_tty(stderr) ? api_u64(image, "allocated_size", size) : size,
+        text);
     human_size(disk, disk_text);
     cli_note(c, "%s, %s%s%s", api_str(image, "format"), text,
              disk != size ? ", virtual size " : "",
@@ -1878,7 +1881,7 @@ static const struct cmd images_subcommands[] = {
          "List the images. The latest version of each image is listed last. A\n"
          "terminal shows the file size, the virtual disk size if it differs\n"
          "from the file size, the channels, and whether this node has the\n"
-         "file.\n"
+         "file. For a sparse file, ALLOCATED is the space that a copy takes.\n"
          "\n"
          "In a pipe, the tab-separated fields are NAME:VERSION, format, file\n"
          "size and disk size in bytes, os, arch, channels (joined by commas),\n"

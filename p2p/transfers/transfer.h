@@ -79,9 +79,10 @@ struct transfer_watcher {
     /* The transfer has ended with ERR_OK, ERR_CANCELLED or the cause of its failure. The
      * callback may free the watch or use it for another transfer. */
     void (*done)(struct transfer_watcher *w, enum err e);
-    /* `size` has grown while the transfer runs. May be NULL. */
+    /* `size` or `allocated` has grown while the transfer runs. May be NULL. */
     void (*sized)(struct transfer_watcher *w);
-    uint64_t size; /* as transfer_info.size; 0: unknown */
+    uint64_t size;      /* as transfer_info.size; 0: unknown */
+    uint64_t allocated; /* bytes that the blob occupies so far, without holes */
 
     struct transfer
         *transfer; /* private, as the next two; NULL: it has ended */

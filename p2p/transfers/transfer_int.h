@@ -206,6 +206,9 @@ void transfer_describe(struct transfer *t, struct transfer_info *out);
 uint64_t transfer_copied(const struct transfer *t);
 uint64_t transfer_fetched(const struct transfer *t);
 
+/* The bytes that its root blob occupies so far; 0 if the blob is not open. */
+uint64_t transfer_allocated(const struct transfer *t);
+
 /* ---- the children of a sequence (seq_fetch.c) ---------------------------*/
 
 /* Fetches the missing children of a hash sequence from all sources at once,

@@ -176,7 +176,7 @@ static void run_watch(struct defer *d)
 static void attach_watch(struct transfer *t, struct transfer_watcher *w)
 {
     assert(w->transfer == NULL && !list_is_linked(&w->defer.node));
-    w->size = 0;
+    w->size = w->allocated = 0;
     w->transfer = t;
     w->defer.fn = run_watch;
     t->watch = w;
@@ -193,9 +193,11 @@ void transfer_unwatch(struct transfer_watcher *w)
 static void notify_watch(struct transfer *t)
 {
     struct transfer_watcher *w = t->watch;
+    uint64_t allocated = transfer_allocated(t);
 
-    if (t->size_known && t->size > w->size) {
+    if (t->size_known && (t->size > w->size || allocated > w->allocated)) {
         w->size = t->size;
+        w->allocated = allocated;
         loop_defer(t->transfers->cfg.loop, &w->defer);
     }
     if (t->state >= TRANSFER_COMPLETED) {

@@ -45,8 +45,10 @@ groups:
           summary: "The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} free"
           description: "Run `firn prune` to delete cached files."
       - alert: FirnQuotaAlmostReached
+        # An older node stores no holes, and does not report allocated bytes.
         expr: >
-          (sum by (instance) (firn_blob_store_bytes) - on (instance) firn_blob_store_cache_bytes)
+          ((firn_blob_store_allocated_bytes - firn_blob_store_cache_allocated_bytes) or on (instance)
+          (sum by (instance) (firn_blob_store_bytes) - on (instance) firn_blob_store_cache_bytes))
           / on (instance) (firn_blob_store_quota_bytes > 0) > 0.95
         for: 10m
         labels: {severity: warning}

@@ -46,6 +46,15 @@ tests:
       - {series: 'firn_blob_store_cache_bytes{instance="b"}', values: 50x20}
       - {series: 'firn_blob_store_quota_bytes{instance="a"}', values: 100x20}
       - {series: 'firn_blob_store_quota_bytes{instance="b"}', values: 100x20}
+      # Sparse files: the content exceeds the quota, but the allocated bytes do not.
+      - {series: 'firn_blob_store_bytes{instance="sparse", state="complete"}', values: 900x20}
+      - {series: 'firn_blob_store_cache_bytes{instance="sparse"}', values: 0x20}
+      - {series: 'firn_blob_store_allocated_bytes{instance="sparse"}', values: 50x20}
+      - {series: 'firn_blob_store_cache_allocated_bytes{instance="sparse"}', values: 0x20}
+      - {series: 'firn_blob_store_quota_bytes{instance="sparse"}', values: 100x20}
+      - {series: 'firn_blob_store_allocated_bytes{instance="dense"}', values: 99x20}
+      - {series: 'firn_blob_store_cache_allocated_bytes{instance="dense"}', values: 1x20}
+      - {series: 'firn_blob_store_quota_bytes{instance="dense"}', values: 100x20}
       - {series: 'firn_peers{instance="a", state="connected"}', values: 0x20}
       - {series: 'firn_peers{instance="b", state="connected"}', values: 1x20}
       - {series: 'firn_p2p_running{instance="a"}', values: 0x20}
@@ -61,6 +70,7 @@ tests:
           - {labels: '{alertname="FirnStoreRefusesWrites", instance="a"}', value: 1}
           - {labels: '{alertname="FirnDiskAlmostFull", instance="a"}', value: 1}
           - {labels: '{alertname="FirnQuotaAlmostReached", instance="a"}', value: 1}
+          - {labels: '{alertname="FirnQuotaAlmostReached", instance="dense"}', value: 1}
           - {labels: '{alertname="FirnNodeAlone", instance="a"}', value: 1}
           - {labels: '{alertname="FirnP2pStopped", instance="a"}', value: 1}
           - {labels: '{alertname="FirnKeysReadOnly", instance="a"}', value: 1}

@@ -120,12 +120,13 @@ json_t *json_blob(const struct store_item *item)
 {
     bool is_known = item->complete || item->size > 0;
 
-    return json_pack("{s:o, s:s, s:o, s:s, s:o, s:o, s:o, s:o}", "hash",
+    return json_pack("{s:o, s:s, s:o, s:s, s:o, s:o, s:o, s:o, s:o}", "hash",
                      json_hash(&item->hash), "format",
                      item->is_sequence ? "hash_seq" : "raw", "size",
                      is_known ? json_u64(item->size) : json_null(), "state",
                      item->complete ? "complete" : "partial", "held_bytes",
-                     json_u64(item->held_bytes), "tags",
+                     json_u64(item->held_bytes), "allocated_bytes",
+                     json_u64(item->allocated_bytes), "tags",
                      json_list(item->tags, item->tags_len, json_tag_name),
                      "names",
                      json_list(item->names, item->names_len, json_file_name),

@@ -20,7 +20,7 @@ struct prune_job {
     struct http_job job;
     struct store_prune how;
     /* ---- */
-    uint64_t blobs, bytes;
+    uint64_t blobs, bytes, allocated;
     struct store_item items[STORE_PRUNED_ITEMS];
     size_t len;
 };
@@ -53,6 +53,7 @@ static void pruned(enum err e, const struct store_pruned *p, void *arg)
     if (e == ERR_OK && job_is_open(&prune->job)) {
         prune->blobs = p->blobs;
         prune->bytes = p->bytes;
+        prune->allocated = p->allocated;
         for (size_t i = 0; i < p->len && e == ERR_OK; i++) {
             e = blob_item_copy(&prune->items[i], &p->items[i]);
             prune->len++;
@@ -80,8 +81,8 @@ static void prune_release(void *arg)
 
 static json_t *json_part(const struct store_usage_part *p)
 {
-    return json_pack("{s:o, s:o}", "blobs", json_u64(p->blobs), "bytes",
-                     json_u64(p->bytes));
+    return json_pack("{s:o, s:o, s:o}", "blobs", json_u64(p->blobs), "bytes",
+                     json_u64(p->bytes), "allocated", json_u64(p->allocated));
 }
 
 static struct store_usage_part add_parts(const struct store_usage *u)
@@ -91,6 +92,8 @@ static struct store_usage_part add_parts(const struct store_usage *u)
             u->collections.blobs + u->partial.blobs,
         u->kept.bytes + u->cache.bytes + u->documents.bytes +
             u->collections.bytes + u->partial.bytes,
+        u->kept.allocated + u->cache.allocated + u->documents.allocated +
+            u->collections.allocated + u->partial.allocated,
     };
 }
 
@@ -106,8 +109,9 @@ static void storage_answered(struct call *c)
                            json_part(&u->partial));
 
     reply_json(c, 200,
-               json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "used",
-                         json_u64(all.bytes), "free", json_u64(s->free),
+               json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "used",
+                         json_u64(all.bytes), "allocated",
+                         json_u64(all.allocated), "free", json_u64(s->free),
                          "quota", json_u64(s->stats.quota), "min_free",
                          json_u64(s->stats.min_free), "disk",
                          json_u64(s->stats.disk_total), "blobs",
@@ -125,8 +129,9 @@ static void prune_answered(struct call *c)
     const struct prune_job *p = c->job;
 
     reply_json(c, 200,
-               json_pack("{s:o, s:o, s:o}", "blobs", json_u64(p->blobs),
-                         "bytes", json_u64(p->bytes), "items",
+               json_pack("{s:o, s:o, s:o, s:o}", "blobs", json_u64(p->blobs),
+                         "bytes", json_u64(p->bytes), "allocated",
+                         json_u64(p->allocated), "items",
                          json_list(p->items, p->len, json_blob)));
 }
 

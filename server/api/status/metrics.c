@@ -107,10 +107,16 @@ static void add_store(struct metrics *m, const struct store_stats *s)
                    "Bytes of verified blob data in the store.");
     metrics_add(m, "{state=\"complete\"} %" PRIu64, s->bytes_complete);
     metrics_add(m, "{state=\"partial\"} %" PRIu64, s->bytes_partial);
-    metrics_gauge(
-        m, "firn_blob_store_quota_bytes",
-        "Maximum total size of all blobs, in bytes; 0 means no quota.",
-        s->quota);
+    metrics_gauge(m, "firn_blob_store_allocated_bytes",
+                  "Bytes that all blobs occupy, without holes. The quota "
+                  "limits this value.",
+                  s->bytes_allocated);
+    metrics_gauge(m, "firn_blob_store_cache_allocated_bytes",
+                  "Bytes that cached blobs occupy, without holes.",
+                  s->bytes_cached_allocated);
+    metrics_gauge(m, "firn_blob_store_quota_bytes",
+                  "Maximum allocated bytes of all blobs; 0 means no quota.",
+                  s->quota);
     metrics_gauge(
         m, "firn_blob_store_cache_bytes",
         "Bytes of cached blobs, which are evicted when space is needed.",
