@@ -53,6 +53,7 @@ struct lookahead_slot {
     bool is_waiting;
     enum err err;
     struct blob *blob;
+    size_t bytes; /* that the handle has in memory */
 };
 
 struct lookahead {
@@ -64,6 +65,7 @@ struct lookahead {
     bool is_dead;             /* freed, but answers are still due */
     enum err failed;          /* met when `next` was to be looked up */
     size_t waiting;
+    size_t bytes;      /* of the slots */
     size_t begin, len; /* of the ring */
     struct lookahead_slot slot[LOOK_AHEAD];
 };
@@ -141,6 +143,14 @@ static enum err hash_at(struct lookahead *l, uint64_t i, struct hash *out)
     return e;
 }
 
+static void fill_slot(struct lookahead_slot *slot, struct blob *b)
+{
+    slot->blob = b;
+    if (b != NULL && blob_fd(b) < 0)
+        slot->bytes = (size_t)blob_size(b, NULL);
+    slot->owner->bytes += slot->bytes;
+}
+
 static void on_blob(enum err e, struct blob *b, void *arg)
 {
     struct lookahead_slot *slot = arg;
@@ -154,7 +164,7 @@ static void on_blob(enum err e, struct blob *b, void *arg)
     }
     slot->is_waiting = false;
     slot->err = e;
-    slot->blob = b;
+    fill_slot(slot, b);
     if (slot == &l->slot[l->begin])
         wake_owner(l);
 }
@@ -165,7 +175,7 @@ static void look_up(struct lookahead *l, uint64_t position,
     struct lookahead_slot *slot = &l->slot[(l->begin + l->len++) % LOOK_AHEAD];
 
     *slot = (struct lookahead_slot){.owner = l, .position = position};
-    slot->blob = store_peek(l->cfg.store, h);
+    fill_slot(slot, store_peek(l->cfg.store, h));
     if (slot->blob != NULL)
         return;
     slot->is_waiting = true;
@@ -173,10 +183,17 @@ static void look_up(struct lookahead *l, uint64_t position,
     store_get(l->cfg.store, h, on_blob, slot);
 }
 
+/* A packed blob is in memory while it is open, so their number is limited as well. */
+static bool may_look_ahead(const struct lookahead *l)
+{
+    return l->len < LOOK_AHEAD && l->waiting < LOOK_AHEAD_WAITING &&
+           l->bytes < LOOK_AHEAD_BYTES;
+}
+
 /* Look up as far ahead as there is room. */
 static void look_up_ahead(struct lookahead *l)
 {
-    while (!l->is_over && l->failed == ERR_OK && l->len < LOOK_AHEAD) {
+    while (!l->is_over && l->failed == ERR_OK && may_look_ahead(l)) {
         uint64_t position = l->next;
         const struct ranges *set;
         struct hash h;
@@ -219,6 +236,7 @@ static enum err lookahead_next(struct lookahead *l, uint64_t *position,
         return ERR_AGAIN;
     l->begin = (l->begin + 1) % LOOK_AHEAD;
     l->len--;
+    l->bytes -= slot->bytes;
     *position = slot->position;
     if (slot->err != ERR_OK)
         return slot->err;

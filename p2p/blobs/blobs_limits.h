@@ -17,9 +17,11 @@
 /* Bytes queued on a stream, beyond which an answer waits; and the run that
  * is checked against the tree before it is sent. */
 #define SEND_AHEAD (4u << 20)
-#define CHECK_RUN_GROUPS 128   /* 2 MiB */
-#define STAGE_SIZE (32u << 10) /* small pieces sent as one */
-#define LOOK_AHEAD 64          /* children looked up before their turn */
+#define CHECK_RUN_GROUPS 128        /* 2 MiB */
+#define STAGE_SIZE (32u << 10)      /* small pieces sent as one */
+#define LOOK_AHEAD 64               /* children looked up before their turn */
+#define LOOK_AHEAD_WAITING 16       /* of them, look-ups under way */
+#define LOOK_AHEAD_BYTES (1u << 20) /* of them, content in memory */
 
 /* Pages of a mapped blob are given back to the system when they were sent, in
  * steps of so many bytes. Else the process would seem to grow. */

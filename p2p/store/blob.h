@@ -163,7 +163,7 @@ ERR_RESULT enum err blob_hold_zeros(struct blob *b, uint64_t first,
  * parents must have been written. The bytes are verified like those of a peer, since the
  * other file may be damaged, and then marked as held. Call it on a worker. `*copied`:
  * bytes that were right; set also after an error.
- *   ERR_RANGE  one of the blobs is in the database or in a pack
+ *   ERR_RANGE  one of the blobs is in the database, or `b` is in a pack
  *   ERR_NO_SPACE, ERR_IO, ERR_NOMEM, ... */
 ERR_RESULT enum err blob_copy_groups(struct blob *b, struct blob *from,
                                      uint64_t begin, uint64_t end,

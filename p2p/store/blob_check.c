@@ -93,6 +93,10 @@ static enum err read_file(void *arg, uint64_t offset, uint8_t *out, size_t len)
 {
     struct blob *b = arg;
 
+    if (b->packed != NULL && offset + len <= b->size) {
+        memcpy(out, b->packed + offset, len);
+        return ERR_OK;
+    }
     while (len > 0) {
         ssize_t n = pread(b->read_fd, out, len, (off_t)offset);
 

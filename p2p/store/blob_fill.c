@@ -459,7 +459,8 @@ static enum err begin_copy(struct blob *b, const struct blob *from)
     if (e != ERR_OK)
         return e;
     pthread_mutex_lock(&b->lock);
-    e = blob_is_small(b) || b->packed != NULL || from->read_fd < 0
+    e = blob_is_small(b) || b->packed != NULL ||
+                (from->read_fd < 0 && from->packed == NULL)
             ? ERR_RANGE
             : blob_writable(b);
     pthread_mutex_unlock(&b->lock);
@@ -481,8 +482,14 @@ static enum err copy_run(struct blob *b, const struct blob *from, uint64_t *at,
     e = cache_check_room(b->store, is_zero ? 0 : to - begin);
     if (e != ERR_OK)
         return e;
-    e = is_zero ? holes_clear(b->data_fd, begin, to)
-                : copy_range(from->read_fd, b->data_fd, begin, to);
+    if (is_zero)
+        e = holes_clear(b->data_fd, begin, to);
+    else if (from->packed == NULL)
+        e = copy_range(from->read_fd, b->data_fd, begin, to);
+    else if (to <= from->size)
+        e = io_write_at(b->data_fd, from->packed + begin, to - begin, begin);
+    else
+        e = ERR_TRUNCATED;
     store_note_write(b->store, e, false);
     if (e == ERR_OK && !is_zero)
         ask_write_back(b, b->data_fd, to - begin);

@@ -32,7 +32,7 @@ async function sendFolder(t, node, sizes = SIZES) {
   const dir = tempDir(t);
   const contents = sizes.map((size) => randomBytes(size));
   contents.forEach((bytes, i) => writeFileSync(join(dir, String(i).padStart(4, '0')), bytes));
-  const [ticket] = (await cli(node, 'send', dir)).match(/^blob\w+/m);
+  const [ticket] = (await cli(node, 'send', dir)).match(/\bblob\w{50,}/);
   const [[root]] = await sql(node, `SELECT lower(hex(parent)) FROM children
     JOIN blobs ON hash = parent ORDER BY added_ms DESC LIMIT 1`);
   // The first child has the names.
@@ -128,13 +128,13 @@ test('after pruning, a backup links the rewritten pack, which survives the datab
   async (t) => {
     const node = await Firnd.start(t, { cluster: '' });
     const { files } = await sendFolder(t, node, Array(8).fill(30_000));
-    const kept = files.slice(0, 2);
+    const kept = files.slice(0, 1);
     for (const { hash } of kept) await node.api('PUT', `/tags/${hash}`, { json: { hash } });
     for (const { name } of (await node.api('GET', '/tags')).items)
       if (!kept.some(({ hash }) => hash === name)) await node.api('DELETE', `/tags/${name}`);
-    await cli(node, 'prune', '--untagged', '--yes');
+    await cli(node, 'prune', '--untagged');
     await until('the space is reclaimed', async () =>
-      (await sql(node, 'SELECT sum(bytes) FROM packs'))[0][0] < 3 * 30_000);
+      (await sql(node, 'SELECT sum(bytes) FROM packs'))[0][0] < 2 * 30_000);
 
     const backup = join(tempDir(t), 'backup');
     assert.equal(JSON.parse(await cli(node, 'backup', backup, '--json')).lost, 0);
@@ -168,17 +168,17 @@ test('a copied backup keeps holes, and sparse blobs survive the database', async
 
 test('kill -9 during the fetch of a folder keeps the stored batches, and the fetch resumes',
   async (t) => {
-    const [sender, first] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
+    const [sender, node] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
     const { ticket, files } = await sendFolder(t, sender, Array(100).fill(30_000));
     await sender.api('PATCH', '/limits', { json: { upload_bytes_per_s: 200_000 } });
-    const { id } = await first.startTransfer({ ticket });
-    const packed = () => sql(first, 'SELECT hex(hash), content FROM blobs WHERE content < 0');
+    const { id } = await node.startTransfer({ ticket });
+    const packed = () => sql(node, 'SELECT hex(hash), content FROM blobs WHERE content < 0');
     await until('a batch is stored', async () => (await packed()).length > 0);
     const before = await packed();
-    await first.kill();
+    await node.kill9();
 
     await sender.api('PATCH', '/limits', { json: { upload_bytes_per_s: 0 } });
-    const node = await Firnd.start(t, { dir: first.dir });
+    await node.restart();
     assert.equal((await node.ended(id)).state, 'completed');
     await assertPacked(node, files);
     const after = new Map(await packed());
