@@ -105,6 +105,9 @@ static enum err copy_bytes(struct cloner *c, int in, int out, off_t size)
     enum err e = ERR_OK;
     off_t at = 0;
 
+    /* XFS preallocates blocks for a file that grows, which would fill its holes. */
+    if (ftruncate(out, size) != 0)
+        return err_from_errno(errno);
     while (e == ERR_OK && at < size) {
         off_t begin = lseek(in, at, SEEK_DATA), end;
 
@@ -118,8 +121,6 @@ static enum err copy_bytes(struct cloner *c, int in, int out, off_t size)
         e = copy_range(c, in, out, begin, end);
         at = end;
     }
-    if (e == ERR_OK && ftruncate(out, size) != 0)
-        e = err_from_errno(errno);
     return e;
 }
 

@@ -201,7 +201,7 @@ void store_add_abort(struct store_add *a);
 
 #define STORE_BATCH_BLOB_MAX ((size_t)256 << 10) /* bytes of one blob */
 /* A batch of about this size makes the cost of its flushes negligible. */
-#define STORE_BATCH_BYTES ((size_t)4 << 20)
+#define STORE_BATCH_BYTES ((size_t)8 << 20)
 #define STORE_BATCH_BLOBS 1024
 
 struct store_batch_item {

@@ -9,10 +9,11 @@
 
 /* On a slow link this decides the size of packs, and what a crash costs. */
 #define BATCH_DELAY_MS 200
-#define BATCHES_MAX 4 /* in the store at once, beyond which no more is read */
+#define BATCHES_MAX 3 /* in the store at once, beyond which no more is read */
 
 struct child_batch {
     struct child_batches *owner;
+    struct child_batch *next; /* among the spare ones */
     size_t len, used;
     struct store_batch_item items[STORE_BATCH_BLOBS];
     uint8_t bytes[STORE_BATCH_BYTES];
@@ -25,7 +26,7 @@ struct child_batches {
     void *arg;
     struct timer *timer;
     struct child_batch *open;  /* being filled; or NULL */
-    struct child_batch *spare; /* kept, since new pages are slow; or NULL */
+    struct child_batch *spare; /* a list; kept, since new pages are slow */
     size_t storing;            /* batches in the store */
     enum err failure;          /* the first one */
     struct defer
@@ -61,7 +62,7 @@ static void batch_stored(enum err e, void *arg)
             free(cb);
         return;
     }
-    free(cb->spare);
+    batch->next = cb->spare;
     cb->spare = batch;
     if (cb->storing == BATCHES_MAX - 1)
         cb->ops->full(false, cb->arg);
@@ -91,8 +92,11 @@ static void on_timer(struct timer *t, void *arg)
 
 static enum err open_batch(struct child_batches *cb)
 {
-    cb->open = cb->spare != NULL ? cb->spare : malloc(sizeof *cb->open);
-    cb->spare = NULL;
+    cb->open = cb->spare;
+    if (cb->open != NULL)
+        cb->spare = cb->open->next;
+    else
+        cb->open = malloc(sizeof *cb->open);
     if (cb->open == NULL)
         return ERR_NOMEM;
     cb->open->owner = cb;
@@ -159,7 +163,12 @@ void child_batches_free(struct child_batches *cb)
     store_open_batch(cb);
     timer_free(cb->timer);
     loop_defer_cancel(&cb->report);
-    free(cb->spare);
+    while (cb->spare != NULL) {
+        struct child_batch *batch = cb->spare;
+
+        cb->spare = batch->next;
+        free(batch);
+    }
     if (--cb->storing == 0)
         free(cb);
 }

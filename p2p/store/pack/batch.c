@@ -11,7 +11,6 @@
 
 #include "base/clock.h"
 #include "store/blob_int.h"
-#include "store/cache.h"
 #include "store/doc_refs.h"
 #include "store/pack/pack_file.h"
 #include "store/pack/pack_rows.h"
@@ -45,6 +44,8 @@ struct batch_op {
     size_t begin, end; /* the slots of this round lie between them */
     size_t next_add;
     enum row_owner owner; /* of new rows */
+    uint64_t space;       /* bytes of content for the pack of this round */
+    bool must_evict;      /* they do not fit yet, and nothing was written */
     struct pack_writer writer;
     store_done_fn *done;
     void *arg;
@@ -188,10 +189,34 @@ static enum err put_rows(struct job *j, struct db *db)
 
 /* ---- the pack ---------------------------------------------------------------*/
 
+static void evicted(enum err e, void *arg)
+{
+    struct job *j = arg;
+
+    j->err = e;
+    job_later(j, start_round);
+}
+
+/* The gates are left first, because the eviction may need one of them. */
+static void evict_and_repeat(struct batch_op *op)
+{
+    for (size_t i = op->begin; i < op->end; i++) {
+        struct item_slot *slot = &op->slots[i];
+
+        if (slot->state == SLOT_IN_ROUND)
+            slot->state = SLOT_WAITING;
+        slot->is_held = false;
+        end_slot(op, i);
+    }
+    store_make_room(op->job.store, op->space, evicted, &op->job);
+}
+
 static void pack_written(struct job *j)
 {
     if (j->err != ERR_OK)
         end_round(j);
+    else if (to_batch(j)->must_evict)
+        evict_and_repeat(to_batch(j));
     else
         job_db_write(j, put_rows, end_round);
 }
@@ -208,31 +233,52 @@ static void check_held(struct store *s, struct item_slot *slot)
         slot->state = SLOT_NEEDS_ADD;
 }
 
+static bool needs_record(const struct item_slot *slot)
+{
+    return is_medium_in_round(slot) && !slot->is_held;
+}
+
+/* Releases the promise of op->space as it writes. */
+static enum err write_records(struct batch_op *op)
+{
+    struct store *s = op->job.store;
+    enum err e = ERR_OK;
+
+    for (size_t i = op->begin; i < op->end; i++) {
+        struct small *sm = &op->slots[i].small;
+
+        if (!needs_record(&op->slots[i]))
+            continue;
+        if (e == ERR_OK)
+            e = pack_append(s, &op->writer, &sm->hash, sm->bytes, sm->len,
+                            &sm->location);
+        room_promise(&s->room, -(int64_t)sm->len);
+    }
+    return e == ERR_OK ? pack_seal(s, &op->writer) : e;
+}
+
+/* The space is promised before it is checked, so that concurrent batches do not count on
+ * the same bytes. */
 static enum err write_pack(struct job *j)
 {
     struct batch_op *op = to_batch(j);
     struct store *s = j->store;
-    uint64_t bytes = 0;
-    enum err e = ERR_OK;
 
+    op->space = 0;
     for (size_t i = op->begin; i < op->end; i++) {
         struct item_slot *slot = &op->slots[i];
 
         if (is_medium_in_round(slot) && slot->is_held)
             check_held(s, slot);
-        if (is_medium_in_round(slot) && !slot->is_held)
-            bytes += slot->small.len;
+        if (needs_record(slot))
+            op->space += slot->small.len;
     }
-    if (bytes > 0)
-        e = store_room(s) < bytes ? ERR_NO_SPACE : cache_check_room(s, bytes);
-    for (size_t i = op->begin; i < op->end && e == ERR_OK; i++) {
-        struct small *sm = &op->slots[i].small;
-
-        if (is_medium_in_round(&op->slots[i]) && !op->slots[i].is_held)
-            e = pack_append(s, &op->writer, &sm->hash, sm->bytes, sm->len,
-                            &sm->location);
-    }
-    return e == ERR_OK ? pack_seal(s, &op->writer) : e;
+    room_promise(&s->room, (int64_t)op->space);
+    op->must_evict = op->space > 0 && !store_has_room(s, 0);
+    if (!op->must_evict)
+        return write_records(op);
+    room_promise(&s->room, -(int64_t)op->space);
+    return store_room(s) < op->space ? ERR_NO_SPACE : ERR_OK;
 }
 
 static void rows_found(struct job *j)

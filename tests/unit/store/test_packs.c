@@ -1,6 +1,8 @@
 /* Batches and their pack files: storing, damage, reclaiming, recovery and backups. */
 #include "batch.h"
 
+#include <sqlite3.h>
+
 #include "crypto/bao_check.h"
 #include "crypto/tree.h"
 #include "store/backup.h"
@@ -302,6 +304,44 @@ TEST(packs, dead_bytes_count_against_the_quota_and_go_before_cached_files)
     CHECK_EQ_U64(count_files(&f, "blobs"), 2);
     batch_clear(&b);
     batch_clear(&more);
+    fixture_close(&f);
+}
+
+/* As cached files are an hour after their upload. */
+static void make_all_cached(const char *dir)
+{
+    char path[600];
+    sqlite3 *db;
+
+    snprintf(path, sizeof path, "%s/firn.db", dir);
+    CHECK(sqlite3_open(path, &db) == SQLITE_OK);
+    CHECK(sqlite3_exec(db, "UPDATE blobs SET owner = 3, used_ms = 1", NULL,
+                       NULL, NULL) == SQLITE_OK);
+    sqlite3_close(db);
+}
+
+TEST(packs, a_batch_evicts_packed_cached_files_to_fit)
+{
+    struct fixture f;
+    struct batch cached, b;
+    struct answer a = {0};
+
+    fixture_open(&f);
+    batch_make(&cached, 20, SIZE, 1);
+    batch_make(&b, 8, SIZE, 2);
+    store_put_batch(f.store, cached.items, cached.len, got_done, &a);
+    wait_for(&f, &a);
+    CHECK_OK(a.e);
+    fixture_close(&f);
+    make_all_cached(f.dir);
+    open_again(&f);
+    store_set_room(f.store, 24 * SIZE, 0, STORE_LRU);
+    CHECK_OK(batch_store(&f, &b));
+    batch_check(&f, &b, 0, b.len);
+    CHECK(stats_of(&f).cached >= 12);
+    WAIT_UNTIL(&f, find_packs(f.dir).bytes <= 24 * SIZE);
+    batch_clear(&cached);
+    batch_clear(&b);
     fixture_close(&f);
 }
 
