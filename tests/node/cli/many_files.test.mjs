@@ -113,6 +113,7 @@ test('an error in a batch names the file', async (t) => {
   const to = tempDir(t);
   const damaged = await firn(['get', ticket], { url: node.url(''), cwd: to });
   assert.notEqual(damaged.code, code.ok);
+  assert.match(damaged.err, /many\/3: /);
   assert.ok(!existsSync(join(to, 'many')) && !existsSync(join(to, '.many.firn-part/3')));
 
   // Sending the folder again repairs the file.
