@@ -1,10 +1,18 @@
-/* The pool runs two kinds of jobs, in this order:
+/* The wanted files are divided into batches of consecutive entries. The pool runs two
+ * kinds of jobs, in this order:
  *
- *   1. A batch job requests up to BATCH_GET_MAX files at once. While the transfer
- *      runs, it repeats the request for the files that have not arrived.
+ *   1. The batch jobs share all batches, and request the files of one at a time.
  *   2. A file job writes one file that its batch has left, with a request of its
  *      own. Such a file is large or damaged, needs its own transfer, or comes from
- *      a node that does not accept batches. */
+ *      a node that does not accept batches.
+ *
+ * A transfer delivers the files in no fixed order. While it runs, one batch job at a
+ * time therefore looks up one file of each waiting batch:
+ *
+ *   WAITING --that file has arrived--> READY --a job takes it--> BUSY --> ENDED
+ *   BUSY --some of its files have not arrived--> WAITING
+ *
+ * After the transfer, a waiting batch counts as ready. */
 #include "cli/cmd/get_copy.h"
 
 #include <errno.h>
@@ -20,8 +28,7 @@
 #include "cli/cmd/get_list.h"
 
 enum {
-    BATCH_CONNECTIONS =
-        4,            /* enough to overlap the node's reads and our writes */
+    BATCH_JOBS = 4,   /* enough to overlap the node's reads and our writes */
     BATCHES_MIN = 16, /* so that a short list also keeps all threads busy */
     /* The interval between requests for files that have not arrived. The end of
      * the transfer interrupts the wait. */
@@ -31,17 +38,33 @@ enum {
 
 enum arrival { ARRIVAL_RUNNING, ARRIVAL_COMPLETE, ARRIVAL_FAILED };
 
+enum batch_state { STATE_ENDED, STATE_WAITING, STATE_READY, STATE_BUSY };
+
+/* `entries` and `len` belong to the job that has made the batch busy, and are constant
+ * in the other states. */
+struct file_batch {
+    enum batch_state state;
+    size_t *entries; /* those that the batch still has to write */
+    size_t len;
+};
+
 struct copier {
     const struct copy_config *config;
     struct pool_config pool;
-    size_t batch_len;        /* wanted files per batch */
-    size_t batches;          /* 0 if batches are not used */
+    size_t batch_len;   /* wanted files per batch */
+    size_t batches_len; /* 0 if batches are not used */
+    size_t batch_jobs;
+    size_t *entries;         /* the memory of file_batch.entries */
     atomic_bool is_arriving; /* see struct download */
 
     pthread_mutex_t lock; /* protects the fields below */
-    pthread_cond_t arrived, batch_ended;
+    pthread_cond_t arrived, changed;
     enum arrival arrival;
-    bool *is_ended; /* per batch */
+    struct file_batch *batches;
+    size_t batch_jobs_ended;
+    bool is_polling; /* the polling job owns the next two fields */
+    size_t polled;   /* counts the batches that polls have visited */
+    long poll_ms;
 };
 
 /* ---- the transfer ---- */
@@ -137,6 +160,15 @@ enum err copy_fill(void *arg, size_t i, int fd, struct errmsg *em)
     return e;
 }
 
+/* Returns whether a batch can deliver the entry, as far as the list shows. */
+static bool fits_batch(const struct copy_config *config, size_t entry)
+{
+    uint64_t size = config->list->entries[entry].size;
+
+    return (config->transfer != NULL || config->list->blobs[entry].is_held) &&
+           (size <= BATCH_BLOB_MAX || size == TREE_SIZE_UNKNOWN);
+}
+
 /* `i` is an index of `wanted`. */
 static enum err copy_file(struct copier *k, struct pool_worker *w, size_t i,
                           struct errmsg *em)
@@ -145,8 +177,10 @@ static enum err copy_file(struct copier *k, struct pool_worker *w, size_t i,
     size_t entry = k->config->wanted[i];
 
     pthread_mutex_lock(&k->lock);
-    while (k->batches > 0 && !k->is_ended[i / k->batch_len])
-        pthread_cond_wait(&k->batch_ended, &k->lock);
+    while (k->batch_jobs_ended < k->batch_jobs &&
+           fits_batch(k->config, entry) &&
+           k->batches[i / k->batch_len].state != STATE_ENDED)
+        pthread_cond_wait(&k->changed, &k->lock);
     pthread_mutex_unlock(&k->lock);
     if (!tree_writer_wants(k->config->writer, entry))
         return ERR_OK;
@@ -157,105 +191,149 @@ static enum err copy_file(struct copier *k, struct pool_worker *w, size_t i,
 
 /* ---- a batch ---- */
 
-struct batch_job {
-    struct file_job file;
-    struct tree_cursor cursor;
-    size_t entries[BATCH_GET_MAX]; /* those that the batch still has to write */
-    size_t len;
-    bool is_waiting; /* one of them had not arrived at the latest request */
-};
-
-/* Returns whether a batch can deliver the entry, as far as the list shows. */
-static bool fits_batch(const struct copy_config *config, size_t entry)
-{
-    uint64_t size = config->list->entries[entry].size;
-
-    return (config->transfer != NULL || config->list->blobs[entry].is_held) &&
-           (size <= BATCH_BLOB_MAX || size == TREE_SIZE_UNKNOWN);
-}
-
 /* Write the files of a response, and keep the entries to request again. While the
  * transfer runs, a large file that is complete is written at once, because its file
  * job may start only much later. */
-static enum err take_batch(struct batch_job *job, const struct blob_batch *b,
-                           bool is_running, struct errmsg *em)
+static enum err write_items(struct file_job *job, struct file_batch *batch,
+                            const struct blob_batch *b, bool is_running,
+                            struct errmsg *em)
 {
+    struct tree_cursor cursor = {0};
     size_t len = 0;
     enum err e = ERR_OK;
 
-    job->is_waiting = false;
-    for (size_t i = 0; e == ERR_OK && i < job->len; i++) {
+    for (size_t i = 0; e == ERR_OK && i < batch->len; i++) {
         const struct batch_item *item = &b->items[i];
+        bool is_answered = i < b->items_len;
 
-        if (i >= b->items_len) {
-            job->entries[len++] = job->entries[i];
-        } else if (item->kind == BATCH_CONTENT ||
-                   (item->kind == BATCH_OMITTED && is_running)) {
-            job->file.item = item->kind == BATCH_CONTENT ? item : NULL;
-            e = tree_writer_fetch_at(job->file.k->config->writer, &job->cursor,
-                                     job->entries[i], &job->file, em);
-            /* The file job repeats the request once the node is back. */
-            if (e == ERR_RESET || e == ERR_UNREACHABLE) {
-                err_set(em, "%s", "");
-                e = ERR_OK;
-            }
-        } else if (is_running && item->size <= BATCH_BLOB_MAX) {
-            job->entries[len++] = job->entries[i];
-            job->is_waiting = true;
+        if (is_answered && (item->kind == BATCH_CONTENT ||
+                            (item->kind == BATCH_OMITTED && is_running))) {
+            job->item = item->kind == BATCH_CONTENT ? item : NULL;
+            e = tree_writer_fetch_at(job->k->config->writer, &cursor,
+                                     batch->entries[i], job, em);
+        } else if (!is_answered ||
+                   (is_running && item->size <= BATCH_BLOB_MAX)) {
+            batch->entries[len++] = batch->entries[i];
         }
     }
-    job->len = len;
+    batch->len = len;
+    tree_cursor_clear(&cursor);
     return e;
 }
 
-/* The file jobs take over if the request fails. They wait for the transfer, which
- * survives a restart of the node, and their errors name a file. */
-static enum err request_batch(struct batch_job *job, bool is_running,
-                              struct errmsg *em)
+/* A failed request is repeated while the transfer runs, because the transfer survives
+ * a restart of the node. Afterwards the file jobs take over; their errors name a file. */
+static enum err copy_batch(struct copier *k, struct pool_worker *w,
+                           struct file_batch *batch, struct errmsg *em)
 {
-    struct pool_worker *w = job->file.worker;
-    struct blob_batch b = {.len = job->len};
+    bool is_running = await_arrival(k, 0) == ARRIVAL_RUNNING;
+    struct file_job job = {.k = k, .worker = w};
+    struct blob_batch b = {.len = batch->len};
     enum err e;
 
-    for (size_t i = 0; i < job->len; i++)
-        b.hashes[i] = job->file.k->config->list->blobs[job->entries[i]].hash;
+    for (size_t i = 0; i < batch->len; i++)
+        b.hashes[i] = k->config->list->blobs[batch->entries[i]].hash;
     e = blob_batch_get(&w->cli, &b, w->stop, em);
     if (e == ERR_OK) {
-        e = take_batch(job, &b, is_running, em);
+        e = write_items(&job, batch, &b, is_running, em);
     } else if (e != ERR_CANCELLED) {
         err_set(em, "%s", "");
         e = ERR_OK;
-        job->is_waiting = is_running;
-        job->len = is_running ? job->len : 0;
+        batch->len = is_running ? batch->len : 0;
     }
     http_reply_clear(&b.reply);
     return e;
 }
 
-static enum err copy_batch(struct copier *k, struct pool_worker *w,
-                           size_t batch, struct errmsg *em)
+/* ---- the batch jobs: these functions hold the lock, except while they wait ---- */
+
+/* Each pass over the batches samples another of their files, so that a late file does
+ * not delay the others. */
+static void choose_samples(struct copier *k, struct blob_batch *b,
+                           struct file_batch **sampled)
 {
-    struct batch_job job = {.file = {.k = k, .worker = w}};
-    size_t begin = batch * k->batch_len;
-    long wait_ms = POLL_MIN_MS;
+    for (size_t n = 0; n < k->batches_len && b->len < BATCH_GET_MAX; n++) {
+        size_t pass = k->polled / k->batches_len;
+        struct file_batch *batch = &k->batches[k->polled++ % k->batches_len];
+
+        if (batch->state != STATE_WAITING)
+            continue;
+        sampled[b->len] = batch;
+        b->hashes[b->len++] =
+            k->config->list
+                ->blobs[batch->entries[batch->len - 1 - pass % batch->len]]
+                .hash;
+    }
+}
+
+static void poll_batches(struct copier *k, struct pool_worker *w)
+{
+    struct blob_batch b = {.omits_content = true};
+    struct file_batch *sampled[BATCH_GET_MAX];
+    struct errmsg ignored = {0};
+
+    k->is_polling = true;
+    choose_samples(k, &b, sampled);
+    pthread_mutex_unlock(&k->lock);
+    if (await_arrival(k, k->poll_ms) != ARRIVAL_RUNNING ||
+        blob_batch_get(&w->cli, &b, w->stop, &ignored) != ERR_OK)
+        b.items_len = 0;
+    http_reply_clear(&b.reply);
+    pthread_mutex_lock(&k->lock);
+    if (k->poll_ms < POLL_MAX_MS)
+        k->poll_ms *= 2;
+    for (size_t i = 0; i < b.items_len; i++) {
+        if (sampled[i]->state == STATE_WAITING &&
+            (b.items[i].kind == BATCH_OMITTED ||
+             b.items[i].size > BATCH_BLOB_MAX)) {
+            sampled[i]->state = STATE_READY;
+            k->poll_ms = POLL_MIN_MS;
+        }
+    }
+    k->is_polling = false;
+    pthread_cond_broadcast(&k->changed);
+}
+
+/* Returns a batch that is ready, or NULL if none is left for this job. */
+static struct file_batch *await_batch(struct copier *k, struct pool_worker *w)
+{
+    while (k->arrival != ARRIVAL_FAILED && !atomic_load(w->stop)) {
+        bool is_waiting = false;
+
+        for (size_t i = 0; i < k->batches_len; i++) {
+            enum batch_state state = k->batches[i].state;
+
+            if (state == STATE_READY ||
+                (state == STATE_WAITING && k->arrival == ARRIVAL_COMPLETE))
+                return &k->batches[i];
+            is_waiting |= state == STATE_WAITING;
+        }
+        if (!is_waiting)
+            break;
+        if (k->is_polling)
+            pthread_cond_wait(&k->changed, &k->lock);
+        else
+            poll_batches(k, w);
+    }
+    return NULL;
+}
+
+static enum err copy_batches(struct copier *k, struct pool_worker *w,
+                             struct errmsg *em)
+{
+    struct file_batch *batch;
     enum err e = ERR_OK;
 
-    for (size_t i = begin; i < begin + k->batch_len && i < k->config->len; i++)
-        if (fits_batch(k->config, k->config->wanted[i]))
-            job.entries[job.len++] = k->config->wanted[i];
-    while (e == ERR_OK && job.len > 0) {
-        enum arrival arrival = await_arrival(k, job.is_waiting ? wait_ms : 0);
-        size_t before = job.len;
-
-        e = arrival == ARRIVAL_FAILED || atomic_load(w->stop)
-                ? ERR_CANCELLED
-                : request_batch(&job, arrival == ARRIVAL_RUNNING, em);
-        if (job.len < before)
-            wait_ms = POLL_MIN_MS;
-        else if (wait_ms < POLL_MAX_MS)
-            wait_ms *= 2;
+    while (e == ERR_OK && (batch = await_batch(k, w)) != NULL) {
+        batch->state = STATE_BUSY;
+        pthread_mutex_unlock(&k->lock);
+        e = copy_batch(k, w, batch, em);
+        pthread_mutex_lock(&k->lock);
+        batch->state = batch->len > 0 ? STATE_WAITING : STATE_ENDED;
+        pthread_cond_broadcast(&k->changed);
     }
-    tree_cursor_clear(&job.cursor);
+    k->batch_jobs_ended++;
+    pthread_cond_broadcast(&k->changed);
     return e;
 }
 
@@ -270,17 +348,15 @@ static enum err run_copy_job(struct pool_worker *w, void *arg, size_t i,
     while (!atomic_load(k->config->may_write) &&
            await_arrival(k, POLL_MIN_MS) == ARRIVAL_RUNNING)
         continue;
-    if (i >= k->batches)
-        return copy_file(k, w, i - k->batches, em);
-    e = copy_batch(k, w, i, em);
+    if (i >= k->batch_jobs)
+        return copy_file(k, w, i - k->batch_jobs, em);
     pthread_mutex_lock(&k->lock);
-    k->is_ended[i] = true;
-    pthread_cond_broadcast(&k->batch_ended);
+    e = copy_batches(k, w, em);
     pthread_mutex_unlock(&k->lock);
     return e;
 }
 
-static void plan_batches(struct copier *k, struct cli *c)
+static enum err plan_batches(struct copier *k, struct cli *c)
 {
     const struct copy_config *config = k->config;
     size_t fitting = 0;
@@ -288,13 +364,28 @@ static void plan_batches(struct copier *k, struct cli *c)
     for (size_t i = 0; i < config->len; i++)
         fitting += fits_batch(config, config->wanted[i]);
     if (fitting < 2 || !blob_batch_is_supported(c))
-        return;
+        return ERR_OK;
     k->batch_len = config->len / BATCHES_MIN + 1;
     if (k->batch_len > BATCH_GET_MAX)
         k->batch_len = BATCH_GET_MAX;
-    k->batches = (config->len + k->batch_len - 1) / k->batch_len;
-    if (config->len - fitting < BATCH_CONNECTIONS)
-        k->pool.connections = BATCH_CONNECTIONS;
+    k->batches_len = (config->len + k->batch_len - 1) / k->batch_len;
+    k->batches = calloc(k->batches_len, sizeof *k->batches);
+    k->entries = calloc(config->len, sizeof *k->entries);
+    if (k->batches == NULL || k->entries == NULL)
+        return ERR_NOMEM;
+    for (size_t i = 0; i < config->len; i++) {
+        struct file_batch *batch = &k->batches[i / k->batch_len];
+
+        if (!fits_batch(config, config->wanted[i]))
+            continue;
+        batch->state = STATE_WAITING;
+        batch->entries = k->entries + (i - i % k->batch_len);
+        batch->entries[batch->len++] = config->wanted[i];
+    }
+    k->batch_jobs = BATCH_JOBS;
+    if (config->len - fitting < BATCH_JOBS)
+        k->pool.connections = BATCH_JOBS;
+    return ERR_OK;
 }
 
 enum err copy_files(struct cli *c, const struct copy_config *config,
@@ -310,15 +401,17 @@ enum err copy_files(struct cli *c, const struct copy_config *config,
         .is_arriving = config->transfer != NULL,
         .lock = PTHREAD_MUTEX_INITIALIZER,
         .arrived = PTHREAD_COND_INITIALIZER,
-        .batch_ended = PTHREAD_COND_INITIALIZER,
+        .changed = PTHREAD_COND_INITIALIZER,
+        .poll_ms = POLL_MIN_MS,
         .arrival =
             config->transfer != NULL ? ARRIVAL_RUNNING : ARRIVAL_COMPLETE};
     enum err e;
 
-    plan_batches(&k, c);
-    k.pool.len = k.batches + config->len;
-    k.is_ended = calloc(k.batches + 1, sizeof *k.is_ended);
-    e = k.is_ended != NULL ? pool_run(c, &k.pool, em) : ERR_NOMEM;
-    free(k.is_ended);
+    e = plan_batches(&k, c);
+    k.pool.len = k.batch_jobs + config->len;
+    if (e == ERR_OK)
+        e = pool_run(c, &k.pool, em);
+    free(k.batches);
+    free(k.entries);
     return e;
 }
