@@ -6,7 +6,6 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -15,9 +14,8 @@
 #include "base/ranges.h"
 #include "base/sparse_stream.h"
 #include "cli/client/local.h"
+#include "cli/util/bulk_write.h"
 
-/* Write-back starts after this many bytes, so that the final flush has little to do. */
-#define WRITE_BACK (UINT64_C(16) << 20)
 #define RANGES_MAX (1u << 20) /* bounds the memory for a malformed response */
 #define ARRIVAL_POLL_MS 10
 #define ZEROS_SIZE (64u << 10)
@@ -38,14 +36,15 @@ struct download_attempt {
 
     struct sparse_parser parser;
     bool has_begun;
-    uint64_t size;         /* or HTTP_SIZE_UNKNOWN */
-    uint64_t done;         /* bytes in `written` */
-    struct ranges written; /* of a new file */
-    uint64_t unflushed;
+    uint64_t size;           /* or HTTP_SIZE_UNKNOWN */
+    uint64_t done;           /* bytes in `written` */
+    struct ranges written;   /* of a new file */
+    struct bulk_writer bulk; /* of a new file */
 
     /* Where the blob begins in a regular file, if holes can be left there; otherwise -1. */
     off_t origin;
-    int source; /* the node's file, or -1 */
+    int source;                  /* the node's file, or -1 */
+    struct timespec source_time; /* of its latest change, when it was opened */
 };
 
 /* ---- writing ---- */
@@ -85,30 +84,20 @@ static off_t find_origin(const struct download *d)
                : -1;
 }
 
-static void start_write_back(struct download_attempt *r, uint64_t len)
-{
-    r->unflushed += len;
-    if (r->unflushed < WRITE_BACK || !r->d->is_new_file)
-        return;
-    r->unflushed = 0;
-    /* This is only a hint; the flush reports any error. */
-    (void)sync_file_range(r->d->fd, 0, 0, SYNC_FILE_RANGE_WRITE);
-}
-
 static enum err write_data(struct download_attempt *r,
                            const struct sparse_record *rec)
 {
     size_t len = (size_t)rec->len;
-    enum err e =
-        r->origin >= 0
-            ? holes_write_at(r->d->fd, rec->bytes, len,
-                             (uint64_t)r->origin + rec->offset)
-            : io_write_until(r->d->fd, rec->bytes, len, interrupt_seen);
+    enum err e;
 
-    if (e != ERR_OK)
-        return fail_output(r);
-    start_write_back(r, len);
-    return ERR_OK;
+    if (r->d->is_new_file)
+        e = bulk_write(&r->bulk, rec->bytes, len, rec->offset);
+    else if (r->origin >= 0)
+        e = holes_write_at(r->d->fd, rec->bytes, len,
+                           (uint64_t)r->origin + rec->offset);
+    else
+        e = io_write_until(r->d->fd, rec->bytes, len, interrupt_seen);
+    return e == ERR_OK ? ERR_OK : fail_output(r);
 }
 
 static enum err write_zeros(struct download_attempt *r, uint64_t len)
@@ -164,25 +153,8 @@ static enum err open_source(struct download_attempt *r,
     if (r->source < 0 || fstat(r->source, &st) != 0 ||
         st.st_dev != le64toh(device) || st.st_ino != rec->offset)
         return fail_source(r);
+    r->source_time = st.st_mtim;
     return ERR_OK;
-}
-
-/* copy_file_range() clones where the file system can. It refuses most pairs of different file
- * systems, which sendfile() accepts. */
-static bool copy_extent(int from, int to, struct range extent)
-{
-    off_t in = (off_t)extent.begin;
-
-    while ((uint64_t)in < extent.end) {
-        size_t len = (size_t)(extent.end - (uint64_t)in);
-        ssize_t n = copy_file_range(from, &in, to, &(off_t){in}, len, 0);
-
-        if (n < 0 && lseek(to, in, SEEK_SET) >= 0)
-            n = sendfile(to, from, &in, len);
-        if (n <= 0)
-            return false;
-    }
-    return true;
 }
 
 /* A failure of either file leads to a download without the node's file, which then reports
@@ -190,24 +162,27 @@ static bool copy_extent(int from, int to, struct range extent)
 static enum err copy_range(struct download_attempt *r,
                            const struct sparse_record *rec)
 {
-    uint64_t end = rec->offset + rec->len;
-    struct range data = {.end = rec->offset};
-    struct stat st;
-
     if (r->source < 0)
         return ERR_PROTO;
     /* One piece of the response can describe gigabytes. */
     if (is_stopped(r->d))
         return ERR_CANCELLED;
-    while (holes_next_data(r->source, data.end, end, &data)) {
-        if (!copy_extent(r->source, r->d->fd, data))
-            return fail_source(r);
-        start_write_back(r, data.end - data.begin);
-    }
-    /* The lost end of a truncated file looks like a hole. */
-    if (fstat(r->source, &st) != 0 || (uint64_t)st.st_size < end)
+    if (bulk_copy(&r->bulk, r->source, rec->offset, rec->offset + rec->len) !=
+        ERR_OK)
         return fail_source(r);
     return ERR_OK;
+}
+
+/* The node verifies a range when it names it, which may be long before the range is copied.
+ * The file of a complete blob must not change in between. */
+static bool has_source_changed(const struct download_attempt *r)
+{
+    struct stat st;
+
+    return r->source >= 0 && !r->follows && !r->d->fetches &&
+           (fstat(r->source, &st) != 0 ||
+            st.st_mtim.tv_sec != r->source_time.tv_sec ||
+            st.st_mtim.tv_nsec != r->source_time.tv_nsec);
 }
 
 /* ---- the response ---- */
@@ -221,7 +196,7 @@ static enum err begin(struct download_attempt *r, uint64_t size,
     r->has_begun = true;
     if (size == HTTP_SIZE_UNKNOWN)
         return ERR_OK;
-    r->size = size;
+    r->size = r->bulk.size = size;
     if (d->on_begin != NULL)
         e = d->on_begin(d->arg, size, allocated < size ? allocated : size,
                         r->em);
@@ -320,6 +295,10 @@ static enum err check_complete(struct download_attempt *r)
     if (r->reply.is_sparse &&
         (r->done != r->size || !sparse_is_between_records(&r->parser)))
         return ERR_PROTO;
+    if (has_source_changed(r))
+        return fail_source(r);
+    if (bulk_finish(&r->bulk) != ERR_OK)
+        return fail_output(r);
     return set_length(r, r->done);
 }
 
@@ -380,12 +359,14 @@ static enum err attempt(struct cli *c, const struct download *d, bool *follows,
         .asks_for_source = d->is_new_file && !atomic_load(&avoids_source) &&
                            http_is_here(c->http, &here),
         .size = HTTP_SIZE_UNKNOWN,
+        .bulk = {.fd = d->fd},
         .origin = find_origin(d),
         .source = -1};
     enum err e = request(c, &r);
 
     http_reply_clear(&r.reply);
     ranges_clear(&r.written);
+    bulk_clear(&r.bulk);
     if (r.source >= 0)
         close(r.source);
     if (e == ERR_OK || r.has_output_failed || is_stopped(d))
