@@ -29,7 +29,8 @@ size_t holes_find_run(const void *bytes, size_t len, uint64_t offset,
 size_t holes_count_data(const void *bytes, size_t len, uint64_t offset);
 
 /* Like io_write_at(), but zero blocks are skipped. The range must therefore read
- * as zeros already, and the caller sets the length of the file. */
+ * as zeros already, and the caller sets the length of the file: beforehand if
+ * possible, because XFS allocates blocks ahead of a growing file. */
 ERR_RESULT enum err holes_write_at(int fd, const void *bytes, size_t len,
                                    uint64_t offset);
 

@@ -71,6 +71,7 @@ struct store_add {
     uint64_t written;            /* of them in the file, without holes */
     uint64_t promised;           /* bytes that room is kept for */
     uint64_t cloned_to; /* the file has the bytes before this offset already */
+    uint64_t data_end;  /* of the last run that was not all zeros */
     bool cannot_clone;
     struct values values;          /* its size is the offset of `buf` */
     int data_fd, tree_fd;          /* of the files in blobs/tmp/; -1 */
@@ -207,7 +208,7 @@ static enum err check_room(struct store_add *a, size_t len)
     return cache_check_room(a->store, len);
 }
 
-static void count_written(struct store_add *a, size_t len)
+static void count_written(struct store_add *a, uint64_t len)
 {
     reduce_promise(a, len);
     a->written += len;
@@ -267,13 +268,18 @@ static enum err begin_run(struct store_add *a, const void *bytes, size_t len,
         e = check_room(a, out->data);
     if (e == ERR_OK)
         e = open_data(a);
+    out->write = (struct file_write){0};
+    if (out->data == 0)
+        return e;
     out->write = (struct file_write){
         .fd = a->data_fd,
         .bytes = bytes,
-        .len = out->data > 0 || offset < a->cloned_to ? len : 0,
+        .len = len,
         .offset = offset,
+        .gap = offset - a->data_end,
         .starts_write_back = a->written % WRITE_BACK + out->data >= WRITE_BACK,
         .is_cloned = offset < a->cloned_to};
+    a->data_end = offset + len;
     return e;
 }
 
@@ -292,7 +298,7 @@ static enum err take_run_behind(struct store_add *a)
     struct add_run run;
     enum err e = begin_run(a, full, a->len, &run);
 
-    if (e != ERR_OK || run.write.len == 0)
+    if (e != ERR_OK || run.data == 0)
         return e;
     a->behind = write_behind_start(a->store->workers, &run.write);
     if (a->behind == NULL)
@@ -533,6 +539,25 @@ enum err store_add_read(struct store_add *a, int fd, uint64_t offset,
 
 /* ---- the end of the content -------------------------------------------------*/
 
+/* The blob may end with a hole. A file system without holes has allocated the zeros,
+ * which then count like data. */
+static enum err end_holes(struct store_add *a)
+{
+    uint64_t zeros = a->size - a->written;
+    enum err e = blob_set_file_len(a->data_fd, a->size);
+
+    if (e != ERR_OK)
+        return e;
+    if (a->data_end < a->size)
+        (void)holes_punch(a->data_fd, a->data_end, a->size);
+    if (holes_allocated(a->data_fd) < a->size)
+        return ERR_OK;
+    if (zeros > cache_quota_left(a->store))
+        return ERR_NO_SPACE;
+    count_written(a, zeros);
+    return cache_check_room(a->store, 0);
+}
+
 /* Write what is left of a blob of more than one group. */
 static enum err end_data(struct store_add *a)
 {
@@ -541,9 +566,8 @@ static enum err end_data(struct store_add *a)
     free_buffers(a);
     if (e == ERR_OK)
         e = open_data(a);
-    /* The blob may end with a hole. */
     if (e == ERR_OK && a->written < a->size)
-        e = blob_set_file_len(a->data_fd, a->size);
+        e = end_holes(a);
     return e == ERR_OK ? values_end(&a->values) : e;
 }
 
@@ -694,12 +718,12 @@ static enum err build_tree(struct store_add *a)
     struct hash root;
     enum err e = add_open_tmp(a, ".tree", a->tree_name, &a->tree_fd);
 
+    if (e == ERR_OK && a->values.subtrees_len > 0)
+        e = blob_set_file_len(a->tree_fd, tree_outboard_size(a->size));
     if (e == ERR_OK)
         e = values_build(&a->values, write_parents, &a->tree_fd, &root);
     if (e == ERR_OK && !hash_equal(&root, &a->added.hash))
         e = ERR_IO; /* the file of the values has changed */
-    if (e == ERR_OK && a->values.subtrees_len > 0)
-        e = blob_set_file_len(a->tree_fd, tree_outboard_size(a->size));
     return e;
 }
 

@@ -8,6 +8,7 @@
 #include "base/io.h"
 #include "crypto/bao_check.h"
 #include "crypto/tree.h"
+#include "crypto/zeros.h"
 #include "store/blob_int.h"
 #include "store/cache.h"
 #include "store/db.h"
@@ -319,7 +320,10 @@ static enum err prove_size(struct blob *b)
         return hash_equal(&h, &b->hash) ? ERR_OK : ERR_MISMATCH;
     }
     e = bao_verify_groups(&b->hash, b->size, mapping_at(b->tree), last, 1,
-                          mapping_at(b->data) + last * TREE_GROUP, &bad);
+                          ranges_has(&b->zeros.groups, last)
+                              ? ZEROS_GROUP
+                              : mapping_at(b->data) + last * TREE_GROUP,
+                          &bad);
     return e == ERR_OK ? ERR_OK : ERR_MISMATCH;
 }
 

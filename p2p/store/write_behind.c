@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/holes.h"
+#include "base/io.h"
 #include "base/list.h"
 #include "base/workers.h"
 #include "store/files.h"
@@ -21,26 +22,25 @@ struct write_behind {
     enum err err;
 };
 
-static void punch_zeros(const struct file_write *w)
-{
-    for (size_t at = 0, n; at < w->len; at += n) {
-        bool is_zero;
-
-        n = holes_find_run((const uint8_t *)w->bytes + at, w->len - at,
-                           w->offset + at, &is_zero);
-        if (is_zero)
-            (void)holes_punch(w->fd, w->offset + at, w->offset + at + n);
-    }
-}
-
+/* Skipping zeros is not enough: a clone may contain them, and XFS allocates blocks ahead
+ * of a growing file. */
 enum err file_write_run(const struct file_write *w)
 {
+    const uint8_t *bytes = w->bytes;
     enum err e = ERR_OK;
 
-    if (w->is_cloned)
-        punch_zeros(w);
-    else
-        e = holes_write_at(w->fd, w->bytes, w->len, w->offset);
+    if (w->gap > 0)
+        (void)holes_punch(w->fd, w->offset - w->gap, w->offset);
+    for (size_t at = 0, n; at < w->len && e == ERR_OK; at += n) {
+        uint64_t offset = w->offset + at;
+        bool is_zero;
+
+        n = holes_find_run(bytes + at, w->len - at, offset, &is_zero);
+        if (is_zero)
+            (void)holes_punch(w->fd, offset, offset + n);
+        else if (!w->is_cloned)
+            e = io_write_at(w->fd, bytes + at, n, offset);
+    }
     /* Only a hint: errors are found by the flush. */
     if (e == ERR_OK && w->starts_write_back)
         (void)sync_file_range(w->fd, 0, 0, SYNC_FILE_RANGE_WRITE);

@@ -22,11 +22,12 @@ struct file_write {
     const void *bytes;
     size_t len;
     uint64_t offset;
+    uint64_t gap; /* bytes of zeros before `offset` that were skipped */
     bool starts_write_back; /* of the whole file; shortens a later flush */
     bool is_cloned;         /* the file has the bytes: only free zero blocks */
 };
 
-/* Write at once, as holes_write_at() does. */
+/* Write at once; blocks of zeros become holes. Errors as of io_write_at(). */
 ERR_RESULT enum err file_write_run(const struct file_write *w);
 
 /* The file and the bytes are borrowed until write_behind_finish().

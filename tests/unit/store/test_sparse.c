@@ -13,7 +13,7 @@
 #define MIB (KIB * KIB)
 
 /* Data at the start, a single block, and data that ends within a group. */
-#define DISK_SIZE (20 * MIB + 1000)
+#define DISK_SIZE (28 * MIB + 1000)
 #define DISK_DATA (64 * KIB + 4 * KIB + 24 * KIB)
 #define DATA_AT (9 * MIB)
 #define SLACK (32 * KIB) /* for a file system's own blocks */
@@ -384,7 +384,7 @@ TEST(sparse, holes_in_both_files_are_not_taken_for_zeros)
     disk_free(&d);
 }
 
-TEST(sparse, held_zeros_are_found_again_by_a_scan)
+TEST(sparse, zeros_are_held_without_their_data_and_inner_parents)
 {
     struct disk d = disk_make();
     struct fixture f;
@@ -395,8 +395,8 @@ TEST(sparse, held_zeros_are_found_again_by_a_scan)
     CHECK_OK(blob_set_size(b, d.size));
     /* The root's right child is all zeros, and ends with a short group. */
     CHECK_OK(blob_write_parents(b, 0, d.outboard, 1));
-    CHECK_ERR(blob_hold_zeros(b, 1024, 258), ERR_RANGE);
-    CHECK_OK(blob_hold_zeros(b, 1024, 257));
+    CHECK_ERR(blob_hold_zeros(b, 1024, 770), ERR_RANGE);
+    CHECK_OK(blob_hold_zeros(b, 1024, 769));
     CHECK_EQ_U64(blob_allocated_bytes(b), 0);
     CHECK_EQ_U64(blob_space_needed(b), 16 * MIB);
     blob_expect_space(b, DISK_DATA);
