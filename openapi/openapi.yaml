@@ -1058,6 +1058,7 @@ paths:
                   name: {type: [string, "null"]}
                   files: {type: integer, minimum: 0}
                   bytes: {$ref: "#/components/schemas/Bytes"}
+                  allocated_bytes: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes` that is not holes."}
               example: {hash: 5b6f1a5e0ab5fbbb3cbd9f6c2bb9c1a1f9a8f6d3c6f1e2d1c0b9a8f7e6d5c4b3, name: photos, files: 1, bytes: 0}
         "400": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
@@ -5475,6 +5476,7 @@ components:
         mtime: {type: string, format: date-time, description: "Modification time, if the collection has one."}
         hash: {$ref: "#/components/schemas/Hash", description: "Hash of a file. Only files have `hash`, `size` and `held`."}
         size: {type: [integer, "null"], minimum: 0, description: Null while it is unknown.}
+        space_needed: {type: [integer, "null"], minimum: 0, description: "Bytes that the complete file takes on disk, without holes; a low estimate while the file is partial."}
         held: {type: boolean, description: The complete file is on this node.}
         target: {type: string, description: Target of a link.}
         target_b64: {type: string, description: Alternative to `target`.}
@@ -5968,6 +5970,7 @@ components:
         bytes_wire: {$ref: "#/components/schemas/Bytes", description: "Bytes received from peers: `bytes_fetched` minus `saved_zeros` and `saved_compression`, plus hashes, block lists and discarded data. Packet headers are not counted."}
         saved_zeros: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes_fetched` that consists of zeros and was not sent."}
         saved_compression: {$ref: "#/components/schemas/Bytes", description: "The number of bytes by which compression reduced the rest of `bytes_fetched`."}
+        space_needed: {type: [integer, "null"], minimum: 0, description: "Estimated bytes that the complete blob takes on disk, without holes. Null for a hash sequence, and while the node has no estimate."}
         remaining_s: {type: [integer, "null"], minimum: 0, description: "Estimated seconds until the transfer is complete; null if no estimate is possible."}
         created: {$ref: "#/components/schemas/Time"}
         started: {type: [string, "null"], format: date-time}

@@ -308,7 +308,8 @@ static enum err cmd_send(struct cli *c, const struct opts *o, struct errmsg *em)
         e = query_ticket(c, api_str(collection, "hash"), &ticket, em);
     if (e == ERR_OK) {
         label_ticket(ticket, api_str(collection, "name"),
-                     api_u64(collection, "bytes", 0));
+                     api_u64(collection, "allocated_bytes",
+                             api_u64(collection, "bytes", 0)));
         e = print_sent(c, collection, ticket);
     }
     json_decref(collection);

@@ -72,9 +72,10 @@ uint64_t fetch_held_bytes(struct cli *c, const char *hash)
 {
     struct errmsg ignored = {0};
     json_t *v = NULL;
-    uint64_t held = query_status(c, hash, &v, &ignored) == ERR_OK
-                        ? api_u64(v, "held_bytes", 0)
-                        : 0;
+    uint64_t held =
+        query_status(c, hash, &v, &ignored) == ERR_OK
+            ? api_u64(v, "allocated_bytes", api_u64(v, "held_bytes", 0))
+            : 0;
 
     json_decref(v);
     return held;

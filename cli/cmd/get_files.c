@@ -183,6 +183,9 @@ static enum err make_list(struct get_job *g, struct errmsg *em)
     json_object_set_new(item, "path", json_string_nocheck(name));
     json_object_set_new(item, "hash", json_string(g->src->hash));
     json_object_set(item, "size", json_object_get(status, "size"));
+    if (json_is_integer(json_object_get(status, "size")))
+        json_object_set(item, "space_needed",
+                        json_object_get(status, "allocated_bytes"));
     json_object_set_new(
         item, "held",
         json_boolean(strcmp(api_str(status, "state"), "complete") == 0));
@@ -323,7 +326,7 @@ static enum err check_space(struct get_job *g, struct errmsg *em)
         size_t entry = g->wanted[i];
         const char *hash = g->list.blobs[entry].hash;
 
-        g->sizes[entry] = g->list.entries[entry].size;
+        g->sizes[entry] = g->list.blobs[entry].space;
         if (g->sizes[entry] != TREE_SIZE_UNKNOWN && is_new_hash(seen, hash))
             g->held_bytes += g->list.blobs[entry].is_held
                                  ? g->sizes[entry]
@@ -347,7 +350,8 @@ static enum err keep_size(const json_t *item, void *arg)
     struct size_walk *walk = arg;
 
     if (walk->next < walk->g->list.len)
-        walk->g->sizes[walk->next++] = api_u64(item, "size", TREE_SIZE_UNKNOWN);
+        walk->g->sizes[walk->next++] = api_u64(
+            item, "space_needed", api_u64(item, "size", TREE_SIZE_UNKNOWN));
     return ERR_OK;
 }
 

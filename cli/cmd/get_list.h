@@ -13,7 +13,8 @@
 
 struct listed_blob {
     char hash[HASH_TEXT_SIZE]; /* "" if the entry is not a file */
-    bool is_held;              /* the node had the complete blob */
+    uint64_t space; /* bytes on disk, as a lower bound; or TREE_SIZE_UNKNOWN */
+    bool is_held;   /* the node had the complete blob */
 };
 
 /* A list starts zeroed. */

@@ -173,15 +173,20 @@ enum err space_check_transfer(void *arg, const json_t *transfer,
     uint64_t fetched = api_u64(transfer, "bytes_fetched", 0);
     struct space_need need;
     struct transfer_view t;
+    uint64_t bytes;
 
     transfer_read(transfer, &t);
-    if (t.size == TRANSFER_SIZE_UNKNOWN)
+    /* An older node reports only the size, and stores all of it. */
+    bytes = json_object_get(transfer, "space_needed") != NULL
+                ? api_u64(transfer, "space_needed", TRANSFER_SIZE_UNKNOWN)
+                : t.size;
+    if (bytes == TRANSFER_SIZE_UNKNOWN)
         return ERR_OK;
-    need = space_of_blob(t.size, t.done > fetched ? t.done - fetched : 0);
+    need = space_of_blob(bytes, t.done > fetched ? t.done - fetched : 0);
     /* Data copied from an older version may share its disk blocks. */
     if (*api_str(transfer, "base") != '\0')
         need.missing = 0;
-    if (space_stopped(transfer) && t.size > t.done)
-        need.unstarted = t.size - t.done;
+    if (space_stopped(transfer) && bytes > t.done)
+        need.unstarted = bytes - t.done;
     return space_check(arg, &need, em);
 }

@@ -2,7 +2,7 @@
  *
  * Content is stored twice: by the node, and as files in the target. The check
  * runs as soon as a size is known; for a ticket with a label, that is before
- * the transfer starts. The check fails only if the content certainly does not
+ * the transfer starts. Holes do not count. The check fails only if the content certainly does not
  * fit, so unknown amounts pass.
  *
  * Thread: main, also within the callback of a request. */
@@ -48,7 +48,7 @@ void space_open(struct space *s, struct cli *c, const char *target);
 ERR_RESULT enum err space_check(struct space *s, const struct space_need *need,
                                 struct errmsg *em);
 
-/* The space needed for one blob, of which the node has `held` bytes. */
+/* The space needed for one blob of `size` allocated bytes, of which the node has `held`. */
 struct space_need space_of_blob(uint64_t size, uint64_t held);
 
 /* Returns whether the transfer failed because the node is out of space. */

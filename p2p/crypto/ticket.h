@@ -36,7 +36,7 @@ struct ticket {
 
     /* The label, TICKET_BLOB only. */
     char name[TICKET_NAME_MAX + 1]; /* any bytes but "/"; "": no label */
-    uint64_t bytes;                 /* of all files together; 0: unknown */
+    uint64_t bytes; /* of all files, without holes; 0: unknown */
 };
 
 #define TICKET_TEXT_SIZE 3072 /* longest text written, with the NUL */

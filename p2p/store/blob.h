@@ -120,6 +120,10 @@ uint64_t blob_allocated_bytes(const struct blob *b);
  * data. */
 uint64_t blob_space_needed(const struct blob *b);
 
+/* Like blob_space_needed(), for checks that must not refuse a blob that fits. If a partial
+ * blob has holes and no source has reported its space, only its allocated bytes count. */
+uint64_t blob_space_minimum(const struct blob *b);
+
 /* Note what a source reports as blob_space_needed(). It is not trusted: each write still
  * checks the free space. */
 void blob_expect_space(struct blob *b, uint64_t bytes);

@@ -162,7 +162,8 @@ struct transfer_info {
     struct hash base;
     /* Fetched bytes per second without zeros, mean of the last second. */
     uint64_t rate_bps;
-    uint64_t remaining_s; /* an estimate; UINT64_MAX: unknown */
+    uint64_t space_needed; /* see blob_space_minimum(); UINT64_MAX: unknown */
+    uint64_t remaining_s;  /* an estimate; UINT64_MAX: unknown */
     uint64_t created_ms, started_ms, ended_ms; /* wall clock; 0: not yet */
     const char *tag;               /* NULL: none; borrowed for the call */
     char name[STORE_NAME_MAX + 1]; /* of the file; "": not known */

@@ -116,6 +116,17 @@ static uint64_t data_left(const struct transfer *t)
     return needed - allocated < missing ? needed - allocated : missing;
 }
 
+static uint64_t space_needed(const struct transfer *t)
+{
+    struct blob *b = t->size_known && !t->is_sequence
+                         ? store_peek(t->transfers->cfg.store, &t->hash)
+                         : NULL;
+    uint64_t bytes = b != NULL ? blob_space_minimum(b) : UINT64_MAX;
+
+    blob_unref(b);
+    return bytes;
+}
+
 static uint64_t remaining_s(const struct transfer *t)
 {
     if (!t->size_known || rate(t) == 0 || t->data_rate < 1)
@@ -144,6 +155,7 @@ void transfer_describe(struct transfer *t, struct transfer_info *out)
         .has_base = t->has_base,
         .base = t->base,
         .rate_bps = rate(worker_of(t)),
+        .space_needed = space_needed(t),
         .remaining_s = remaining_s(worker_of(t)),
         .created_ms = t->created_ms,
         .started_ms = t->started_ms,

@@ -208,6 +208,16 @@ uint64_t blob_space_needed(const struct blob *b)
     return n;
 }
 
+uint64_t blob_space_minimum(const struct blob *b)
+{
+    bool is_unknown;
+
+    pthread_mutex_lock(lock_of(b));
+    is_unknown = b->expected_space == 0 && b->hole_bytes > 0;
+    pthread_mutex_unlock(lock_of(b));
+    return is_unknown ? blob_allocated_bytes(b) : blob_space_needed(b);
+}
+
 void blob_expect_space(struct blob *b, uint64_t bytes)
 {
     bytes += bytes == 0;

@@ -230,7 +230,7 @@ static size_t put_begin(struct sparse_reader *r)
     if (!r->has_begun)
         return 0;
     len = sparse_put_header(r->held, SPARSE_BEGIN, r->size,
-                            blob_space_needed(r->blob));
+                            blob_space_minimum(r->blob));
     r->uses_source = r->uses_source && r->size >= SOURCE_MIN &&
                      socket_len > 0 && fstat(blob_fd(r->blob), &st) == 0;
     if (!r->uses_source)

@@ -393,7 +393,7 @@ static void label_ticket(struct ticket *t, const struct store_item *item)
         return;
     snprintf(t->name, sizeof t->name, "%.*s", (int)item->names[0].len,
              (const char *)item->names[0].ptr);
-    t->bytes = t->is_hashseq ? 0 : item->size;
+    t->bytes = t->is_hashseq ? 0 : item->allocated_bytes;
 }
 
 static void ticket_row(enum err e, const struct store_item *items, size_t len,
@@ -712,8 +712,8 @@ static void ticket_answered(struct call *c)
 
     /* The size is optional, and not worth reading a million rows for. */
     if (t->is_named && ticket.is_hashseq)
-        (void)collection_cache_bytes(c->daemon->collections, &ticket.hash,
-                                     &ticket.bytes);
+        (void)collection_cache_allocated(c->daemon->collections, &ticket.hash,
+                                         &ticket.bytes);
     ticket_format(&ticket, text);
     reply_json(c, 200,
                json_with_share(json_pack("{s:s}", "ticket", text), &t->share));

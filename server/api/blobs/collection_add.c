@@ -582,7 +582,7 @@ static void add_answered(struct call *c)
 {
     const struct collection_add_job *add = c->job;
     char hash[HASH_TEXT_SIZE], location[128];
-    uint64_t bytes = 0;
+    uint64_t bytes = 0, allocated = 0;
 
     if (add->job.err != ERR_OK && add->is_missing) {
         reply_missing(c);
@@ -592,14 +592,17 @@ static void add_answered(struct call *c)
         reply_err(c, add->job.err, SUBJECT_NODE, &add->job.em);
         return;
     }
-    for (size_t i = 1; i < add->len; i++)
+    for (size_t i = 1; i < add->len; i++) {
         bytes += add->held[i].size;
+        allocated += add->held[i].allocated;
+    }
     hash_format(&add->tag.hash, hash);
     snprintf(location, sizeof location, "/api/v1/collections/%s", hash);
     reply_json(c, 201,
-               json_pack("{s:s, s:o, s:o, s:o}", "hash", hash, "name",
+               json_pack("{s:s, s:o, s:o, s:o, s:o}", "hash", hash, "name",
                          json_own_name(c), "files", json_u64(add->len - 1),
-                         "bytes", json_u64(bytes)));
+                         "bytes", json_u64(bytes), "allocated_bytes",
+                         json_u64(allocated)));
     reply_header(c, "Location", location);
 }
 

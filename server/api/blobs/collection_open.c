@@ -82,7 +82,8 @@ struct collection_cache {
     pthread_mutex_t lock;
     size_t len;
     struct cached_view at[CACHE_VIEWS];
-    struct map bytes; /* hash -> total size of the files, plus 1 */
+    struct map bytes;     /* hash -> total size of the files, plus 1 */
+    struct map allocated; /* the same without holes */
 };
 
 enum err collection_cache_new(struct collection_cache **out)
@@ -93,6 +94,7 @@ enum err collection_cache_new(struct collection_cache **out)
         return ERR_NOMEM;
     pthread_mutex_init(&cache->lock, NULL);
     map_init(&cache->bytes, HASH_SIZE, CACHE_SIZES);
+    map_init(&cache->allocated, HASH_SIZE, CACHE_SIZES);
     *out = cache;
     return ERR_OK;
 }
@@ -109,6 +111,7 @@ void collection_cache_free(struct collection_cache *cache)
     while (cache->len > 0)
         drop_last(cache);
     map_clear(&cache->bytes);
+    map_clear(&cache->allocated);
     pthread_mutex_destroy(&cache->lock);
     free(cache);
 }
@@ -172,29 +175,55 @@ void collection_cache_put(struct collection_cache *cache,
     pthread_mutex_unlock(&cache->lock);
 }
 
-bool collection_cache_bytes(struct collection_cache *cache,
-                            const struct hash *hash, uint64_t *out)
+static bool get_total(struct collection_cache *cache, const struct map *totals,
+                      const struct hash *hash, uint64_t *out)
 {
     uintptr_t value;
 
     pthread_mutex_lock(&cache->lock);
-    value = (uintptr_t)map_get(&cache->bytes, hash);
+    value = (uintptr_t)map_get(totals, hash);
     pthread_mutex_unlock(&cache->lock);
     if (value != 0)
         *out = value - 1;
     return value != 0;
 }
 
-void collection_cache_set_bytes(struct collection_cache *cache,
-                                const struct hash *hash, uint64_t bytes)
+bool collection_cache_bytes(struct collection_cache *cache,
+                            const struct hash *hash, uint64_t *out)
 {
-    pthread_mutex_lock(&cache->lock);
-    if (cache->bytes.len == CACHE_SIZES) {
-        map_clear(&cache->bytes);
-        map_init(&cache->bytes, HASH_SIZE, CACHE_SIZES);
+    return get_total(cache, &cache->bytes, hash, out);
+}
+
+bool collection_cache_allocated(struct collection_cache *cache,
+                                const struct hash *hash, uint64_t *out)
+{
+    return get_total(cache, &cache->allocated, hash, out);
+}
+
+static void set_total(struct map *totals, const struct hash *hash,
+                      uint64_t bytes)
+{
+    if (totals->len == CACHE_SIZES) {
+        map_clear(totals);
+        map_init(totals, HASH_SIZE, CACHE_SIZES);
     }
     /* If memory runs out, the size is computed again later. */
-    (void)!map_set(&cache->bytes, hash, (void *)(uintptr_t)(bytes + 1));
+    (void)!map_set(totals, hash, (void *)(uintptr_t)(bytes + 1));
+}
+
+void collection_cache_set_bytes(struct collection_cache *cache,
+                                const struct hash *hash,
+                                const struct collection_held_job *files)
+{
+    uint64_t bytes = 0, allocated = 0;
+
+    for (size_t i = 0; i < files->len; i++) {
+        bytes += files->at[i].size;
+        allocated += files->at[i].allocated;
+    }
+    pthread_mutex_lock(&cache->lock);
+    set_total(&cache->bytes, hash, bytes);
+    set_total(&cache->allocated, hash, allocated);
     pthread_mutex_unlock(&cache->lock);
 }
 
@@ -293,12 +322,30 @@ static void find_metadata_release(void *arg)
     blob_unref(find->blob);
 }
 
+static void on_looked_up(enum err e, void *arg)
+{
+    struct collection_held_job *held = arg;
+
+    for (size_t i = 0; e == ERR_OK && job_is_open(&held->job) && i < held->len;
+         i++) {
+        struct blob *b =
+            held->at[i].is_complete || held->at[i].size == 0
+                ? NULL
+                : store_peek(held->job.node->store, &held->hashes[i]);
+
+        if (b != NULL)
+            held->at[i].allocated = blob_space_minimum(b);
+        blob_unref(b);
+    }
+    job_finish(&held->job, e);
+}
+
 static void held_run(void *arg)
 {
     struct collection_held_job *held = arg;
 
     store_look_up(held->job.node->store, held->hashes, held->len, held->at,
-                  job_done, held);
+                  on_looked_up, held);
 }
 
 static void held_release(void *arg)
@@ -373,7 +420,7 @@ static void add_sizes(struct call *c)
     open->is_sized = collection_held_bytes(held, &open->bytes);
     if (open->is_sized)
         collection_cache_set_bytes(c->daemon->collections, &open->view->hash,
-                                   open->bytes);
+                                   held);
     open->opened(c);
 }
 

@@ -66,8 +66,14 @@ void collection_cache_put(struct collection_cache *cache,
  * and computing it reads every file's row. Returns false if it is not cached. */
 bool collection_cache_bytes(struct collection_cache *cache,
                             const struct hash *hash, uint64_t *out);
+/* The same without holes. */
+bool collection_cache_allocated(struct collection_cache *cache,
+                                const struct hash *hash, uint64_t *out);
+/* Cache both totals. `files` has all files of the collection, and they are complete. */
+struct collection_held_job;
 void collection_cache_set_bytes(struct collection_cache *cache,
-                                const struct hash *hash, uint64_t bytes);
+                                const struct hash *hash,
+                                const struct collection_held_job *files);
 /* Drop the collections that have not been read recently. */
 void collection_cache_sweep(struct collection_cache *cache);
 
@@ -93,7 +99,8 @@ struct collection_held_job {
     struct hash *hashes;
     size_t len;
     /* ---- */
-    struct store_presence *at; /* of `len` files */
+    /* Of `len` files. For an open partial file, `allocated` is blob_space_minimum(). */
+    struct store_presence *at;
 };
 
 /* `hashes` are copied. NULL: out of memory, which is replied. Run it with

@@ -175,7 +175,7 @@ static void files_counted(struct call *c)
     row->is_sized = collection_held_bytes(c->job, &row->bytes);
     if (row->is_sized)
         collection_cache_set_bytes(c->daemon->collections, &row->item.hash,
-                                   row->bytes);
+                                   c->job);
     next_size(c);
 }
 
@@ -276,6 +276,8 @@ static json_t *put_file(json_t *object, const struct hash *hash,
     object = json_put(object, "hash", json_hash(hash));
     object =
         json_put(object, "size", is_known ? json_u64(held->size) : json_null());
+    object = json_put(object, "space_needed",
+                      is_known ? json_u64(held->allocated) : json_null());
     return json_put(object, "held", json_boolean(held->is_complete));
 }
 

@@ -372,10 +372,12 @@ static json_t *json_transfer_source(const struct transfer_source *s)
 static json_t *json_savings(const struct transfer_info *t)
 {
     return json_pack(
-        "{s:o, s:o, s:o, s:o}", "bytes_wire", json_u64(t->bytes_wire),
+        "{s:o, s:o, s:o, s:o, s:o}", "bytes_wire", json_u64(t->bytes_wire),
         "saved_zeros", json_u64(t->saved_zeros), "saved_compression",
         json_u64(t->saved_compression), "remaining_s",
-        t->remaining_s <= INT64_MAX ? json_u64(t->remaining_s) : json_null());
+        t->remaining_s <= INT64_MAX ? json_u64(t->remaining_s) : json_null(),
+        "space_needed",
+        t->space_needed <= INT64_MAX ? json_u64(t->space_needed) : json_null());
 }
 
 json_t *json_transfer(const struct transfer_info *t, const char *tag)
