@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/holes.h"
 #include "crypto/ticket.h"
 #include "lib/firn_int.h"
 #include "store/store.h"
@@ -202,13 +203,35 @@ enum firn_status firn_add(struct firn_node *node, const void *bytes, size_t len,
     return status;
 }
 
-static enum err copy_file(struct firn_add *add, int fd, struct errmsg *em)
+/* If the position of `fd` is in a hole that ends by `size`, add the hole and move on. */
+static enum err skip_hole(struct firn_add *add, int fd, uint64_t size)
+{
+    off_t at = lseek(fd, 0, SEEK_CUR);
+    struct range data;
+
+    if (at < 0 || (uint64_t)at >= size)
+        return ERR_OK;
+    if (!holes_next_data(fd, (uint64_t)at, size, &data))
+        data.begin = size;
+    if (lseek(fd, (off_t)data.begin, SEEK_SET) < 0)
+        return err_from_errno(errno);
+    return add->add != NULL
+               ? store_add_zeros(add->add, data.begin - (uint64_t)at)
+               : ERR_CLOSED;
+}
+
+/* `sparse_size` is the size of a file with holes, or else 0. */
+static enum err copy_file(struct firn_add *add, int fd, uint64_t sparse_size,
+                          struct errmsg *em)
 {
     char *bytes = malloc(READ_BYTES);
     enum err e = bytes != NULL ? ERR_OK : ERR_NOMEM;
     ssize_t n = 1;
 
     while (e == ERR_OK && n > 0) {
+        e = sparse_size > 0 ? skip_hole(add, fd, sparse_size) : ERR_OK;
+        if (e != ERR_OK)
+            break;
         n = read(fd, bytes, READ_BYTES);
         if (n < 0 && errno == EINTR)
             n = 1;
@@ -225,17 +248,22 @@ static enum err add_open_file(struct firn_node *node, int fd, const char *name,
                               struct hash *hash, struct errmsg *em)
 {
     struct firn_add *add;
+    uint64_t sparse_size = 0;
     struct stat st;
     enum err e = begin(node, &add, em);
 
     if (e != ERR_OK)
         return e;
-    if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_size > 0)
-        e = store_add_expect(add->add, (uint64_t)st.st_size);
+    if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_size > 0) {
+        uint64_t size = (uint64_t)st.st_size, data = holes_allocated(fd);
+
+        sparse_size = data < size ? size : 0;
+        e = store_add_expect(add->add, data);
+    }
     if (e == ERR_OK && store_name_is_valid(name, strlen(name)))
         e = store_add_name(add->add, name, strlen(name));
     if (e == ERR_OK)
-        e = copy_file(add, fd, em);
+        e = copy_file(add, fd, sparse_size, em);
     if (e == ERR_OK)
         return finish(add, hash, em);
     firn_add_abort(add);

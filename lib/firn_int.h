@@ -138,7 +138,7 @@ ERR_RESULT enum err open_blob(struct firn_node *node, const struct hash *h,
 ERR_RESULT enum err read_blob(struct blob *b, uint64_t at, void *out,
                               size_t len, uint64_t *checked_to);
 
-/* All of it, in order. */
+/* All of it, in order. In an empty regular file, zeros become holes. */
 ERR_RESULT enum err copy_blob(struct blob *b, int fd);
 
 /* Do `bytes` fit on the file system of `fd`, which is `path`? ERR_NO_SPACE: `em` names

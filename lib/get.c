@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/file_tree.h"
+#include "base/holes.h"
 #include "base/io.h"
 #include "crypto/ticket.h"
 #include "lib/firn_int.h"
@@ -156,9 +157,19 @@ enum err read_blob(struct blob *b, uint64_t at, void *out, size_t len,
 
 /* ---- to a file -------------------------------------------------------------*/
 
+/* Give an empty regular file its length, so that zeros need not be written. */
+static bool prepare_holes(int fd, uint64_t size)
+{
+    struct stat st;
+
+    return fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_size == 0 &&
+           ftruncate(fd, (off_t)size) == 0;
+}
+
 enum err copy_blob(struct blob *b, int fd)
 {
     uint64_t size = blob_size(b, NULL), checked_to = 0;
+    bool is_sparse = prepare_holes(fd, size);
     char *bytes = malloc(COPY_BYTES);
     enum err e = bytes != NULL ? ERR_OK : ERR_NOMEM;
 
@@ -167,7 +178,8 @@ enum err copy_blob(struct blob *b, int fd)
 
         e = read_blob(b, at, bytes, len, &checked_to);
         if (e == ERR_OK)
-            e = io_write(fd, bytes, len);
+            e = is_sparse ? holes_write_at(fd, bytes, len, at)
+                          : io_write(fd, bytes, len);
         at += len;
     }
     free(bytes);
@@ -205,7 +217,7 @@ struct blob_export {
 static enum err fill_export(int fd, void *arg)
 {
     const struct blob_export *x = arg;
-    enum err e = check_space(fd, blob_size(x->blob, NULL), x->path, x->em);
+    enum err e = check_space(fd, blob_allocated_bytes(x->blob), x->path, x->em);
 
     return e == ERR_OK ? copy_blob(x->blob, fd) : e;
 }

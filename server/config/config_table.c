@@ -340,9 +340,9 @@ const struct setting config_settings[] = {
         "other nodes. Surplus replicas are also kept for this long"),
 
     SIZE("store.quota", store.quota, "0", 0, INT64_MAX,
-         "maximum total size of all blobs; 0: no limit. When the quota is "
-         "reached, the node evicts cached files. If that does not free enough "
-         "space, the node rejects new blobs"),
+         "maximum disk space of all blobs, not counting holes; 0: no limit. "
+         "When the quota is reached, the node evicts cached files. If that "
+         "does not free enough space, the node rejects new blobs"),
     SIZE("store.min_free", store.min_free, "0", 0, INT64_MAX,
          "disk space to leave free. If less space is free, the node evicts "
          "cached files and then rejects new blobs, as for store.quota. 0 means "

@@ -1,5 +1,6 @@
 /* Blobs through firn.h: what comes in is what goes out, here and on another node. */
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "two_nodes.h"
@@ -42,6 +43,26 @@ TEST(lib_blobs, each_way_to_add_gives_the_same_hash)
 
     CHECK_FIRN(firn_delete(node, memory, &error));
     CHECK_REFUSED(firn_size(node, memory, &size, &error), FIRN_NOT_FOUND);
+    firn_close(node);
+    free(bytes);
+}
+
+TEST(lib_blobs, a_sparse_file_stays_sparse)
+{
+    enum { SIZE = 6000000, DATA_AT = 3000000 };
+    struct firn_node *node = open_test_node("a");
+    char *bytes = calloc(1, SIZE);
+    char hash[FIRN_HASH_SIZE], path[512], copy[512];
+    int fd = open(path_in_test("disk", path), O_WRONLY | O_CREAT, 0600);
+    struct stat st;
+
+    bytes[DATA_AT] = 'x';
+    CHECK(ftruncate(fd, SIZE) == 0 && pwrite(fd, "x", 1, DATA_AT) == 1);
+    close(fd);
+    CHECK_FIRN(firn_add_file(node, path, hash, &error));
+    CHECK_FIRN(firn_export(node, hash, path_in_test("copy", copy), &error));
+    check_file(copy, bytes, SIZE);
+    CHECK(stat(copy, &st) == 0 && st.st_blocks * 512 <= 65536);
     firn_close(node);
     free(bytes);
 }
