@@ -1,0 +1,60 @@
+// Sparse blobs in the store, beside implementations that send and store all zeros.
+
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { statSync } from 'node:fs';
+import { test } from 'node:test';
+
+import { Firnd } from '../lib/firnd.mjs';
+import { BULK_MS, Iroh035 } from '../lib/iroh.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { fileOf } from '../lib/stored.mjs';
+
+const old = releasedPrograms('6f22737');
+const MIB = 2 ** 20;
+const DATA = 2 * MIB;
+
+const disk = Buffer.alloc(24 * MIB + 512);
+randomBytes(DATA / 2).copy(disk, 4096);
+randomBytes(DATA / 2).copy(disk, 9 * MIB + 8192);
+
+const statFile = (node, hash, suffix) => statSync(fileOf(node, hash, suffix));
+const onDisk = (node, hash) =>
+  512 * (statFile(node, hash, '.data').blocks + statFile(node, hash, '.tree').blocks);
+
+test('a disk is sparse before and after it passes through iroh 0.35', async (t) => {
+  const [first, iroh, second] = await Promise.all([
+    Firnd.start(t), Iroh035.start(t), Firnd.start(t),
+  ]);
+  const { hash } = await first.addBytes(disk);
+  assert.ok(onDisk(first, hash) <= 1.05 * DATA);
+
+  // After a restart the node knows its zeros only from the files.
+  await first.stop();
+  const restarted = await Firnd.start(t, { dir: first.dir });
+  await iroh.download(await restarted.ticket(hash));
+  await second.fetch({ ticket: await iroh.ticket(hash) }, BULK_MS);
+  assert.ok(onDisk(second, hash) <= 1.05 * DATA);
+  assert.ok((await second.getBytes(hash)).equals(disk));
+});
+
+test('6f22737 fetches a sparse disk onto a base, and its written zeros survive an upgrade',
+  { skip: old.skip }, async (t) => {
+    const dir = tempDir(t);
+    const [node, released] = await Promise.all([
+      Firnd.start(t), Firnd.start(t, { program: old.firnd, dir }),
+    ]);
+    const base = (await released.addBytes(Buffer.from(disk).fill(1, 20 * MIB, 21 * MIB))).hash;
+    const { hash } = await node.addBytes(disk);
+    const done = await released.fetch({ ticket: await node.ticket(hash), base }, BULK_MS);
+    assert.ok(done.bytes_copied >= 22 * MIB);
+    await released.stop();
+
+    const before = statFile(released, hash, '.data');
+    const upgraded = await Firnd.start(t, { dir });
+    assert.ok((await upgraded.getBytes(hash)).equals(disk));
+    const after = statFile(upgraded, hash, '.data');
+    assert.deepEqual([after.ino, after.mtimeMs], [before.ino, before.mtimeMs]);
+    assert.ok(onDisk(upgraded, hash) >= disk.length);
+  });
