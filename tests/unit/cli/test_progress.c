@@ -33,6 +33,28 @@ TEST(progress, line_has_name_percent_bar_sizes_rate_and_rest)
           "50.0 MiB of 100 MiB  10.0 MiB/s  0:05");
 }
 
+TEST(progress, skipped_bytes_advance_the_bar_but_not_the_rate)
+{
+    struct progress p;
+
+    progress_start(&p, true, "disk.img", 0, 1000 * MIB, 1000);
+    p.drawn = true; /* and recently, so that the update draws nothing */
+    p.drawn_ms = 2000;
+    progress_skip(&p, 900 * MIB);
+    progress_update(&p, 910 * MIB, 1000 * MIB, 2000);
+    check(&p, 55, "disk.img   91%  910 MiB of 1000 MiB  10.0 MiB/s  0:09");
+}
+
+TEST(progress, a_reported_rate_and_time_replace_the_derived_ones)
+{
+    struct progress p = half_way("disk.img");
+
+    progress_report(&p, MIB, 2);
+    check(&p, 55, "disk.img   50%  50.0 MiB of 100 MiB  1.00 MiB/s  0:02");
+    progress_report(&p, 0, PROGRESS_UNKNOWN);
+    check(&p, 40, "disk.img   50%  50.0 MiB of 100 MiB");
+}
+
 TEST(progress, bar_gives_way_first_then_the_name)
 {
     struct progress p = half_way("a-long-name-of-a-file.img");
