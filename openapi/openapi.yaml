@@ -532,6 +532,23 @@ paths:
         keep reading its disk while the source peer restarts. A blob that was not previously on
         this node is stored as a cached file, which the node evicts when it needs space.
 
+        A request without `Range` whose `Accept` begins with `application/vnd.firn.sparse` may
+        receive the sparse encoding, which omits zeros. Its `ETag` ends in `.sparse"`. The body is
+        a sequence of records: a kind (1 byte), an offset and a length (8 bytes each,
+        little-endian). Each byte of the blob belongs to exactly one `D`, `Z` or `C` record.
+
+        | Kind | Meaning |
+        |---|---|
+        | `B` | Precedes all content. The offset is the size of the blob, and the length estimates its allocated bytes. |
+        | `D` | The bytes of the range follow. |
+        | `Z` | The range is zeros. With length 0, the record only keeps the connection alive. |
+        | `S` | Identifies the node's file. The offset is its inode. The payload is its device (8 bytes) and the path of the node's Unix socket. |
+        | `C` | The range is verified; copy it from that file. |
+
+        The records ascend, unless the media type has the parameter `unordered=1`. With that
+        parameter, a blob is sent in the order in which the node fetches it. `S` and `C` appear
+        only with `local=1`, which is for clients that can call `getBlobDescriptor`.
+
         | Failure | Response |
         |---|---|
         | no peer has the blob | `404` |
@@ -544,6 +561,13 @@ paths:
           description: Fetch missing bytes from peers.
           schema: {type: string, enum: [peers]}
           example: peers
+        - name: follow
+          in: query
+          description: |
+            Send the blob while another request's transfer fetches it. The node starts no
+            transfer, responds at once, and closes the connection after `timeout` without new
+            bytes. Requires the sparse encoding with `unordered=1`.
+          schema: {type: boolean, default: false}
         - name: timeout
           in: query
           description: Seconds to wait for the first byte, and for each later part.
@@ -576,6 +600,7 @@ paths:
             X-Firn-State: {$ref: "#/components/headers/State"}
           content:
             application/octet-stream: {schema: {type: string, format: binary}}
+            application/vnd.firn.sparse: {schema: {type: string, format: binary}}
         "206":
           description: The requested ranges.
           headers:
@@ -651,6 +676,74 @@ paths:
               schema: {$ref: "#/components/schemas/BlobStatus"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/blobs/{hash}/descriptor:
+    parameters:
+      - {$ref: "#/components/parameters/Hash"}
+    get:
+      operationId: getBlobDescriptor
+      security: [{token: ["blobs:read"]}]
+      tags: [blobs]
+      summary: Get a read-only descriptor of a blob's file
+      description: |
+        On the Unix socket, the response carries the descriptor (`SCM_RIGHTS`), unless the blob
+        has no file of its own. The file may be incomplete or damaged. Copy only the ranges that
+        `C` records of `getBlob` name, and only if device and inode match the `S` record.
+      responses:
+        "200":
+          description: Whether the response carries a descriptor.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [attached]
+                properties:
+                  attached: {type: boolean}
+              example: {attached: false}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/upload-options:
+    get:
+      operationId: getUploadOptions
+      security: [{token: ["blobs:write"]}]
+      tags: [blobs]
+      summary: Methods of uploading a large file
+      parameters:
+        - name: channel
+          in: query
+          description: |
+            On the Unix socket, open a channel: a `SOCK_SEQPACKET` socket that arrives with the
+            response (`SCM_RIGHTS`). One upload may name it within ten seconds. The client sends
+            one byte with the descriptor of its file through the channel, and receives the number
+            of bytes read so far (8 bytes, little-endian). Closing the channel ends the upload.
+          schema: {type: boolean, default: false}
+      responses:
+        "200":
+          description: The methods.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [encodings, socket, device]
+                properties:
+                  encodings:
+                    description: The accepted values of `Content-Encoding`.
+                    type: array
+                    items: {type: string}
+                  socket:
+                    description: The path of the Unix socket. Only local clients receive it.
+                    type: [string, "null"]
+                  device:
+                    description: The node accepts descriptors of regular files on this device.
+                    type: [integer, "null"]
+                  channel:
+                    description: The id of the channel, if one was opened.
+                    type: string
+              example: {encodings: [firn-sparse], socket: /run/firn/firn.sock, device: 65024}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/blobs/{hash}/verify:
     parameters:
@@ -4126,8 +4219,20 @@ components:
       description: |
         The bytes of the blob. Any media type except that of a form (`multipart/form-data`),
         whose framing would become part of the blob.
+
+        With `Content-Encoding: firn-sparse` and the media type `application/vnd.firn.sparse`, the
+        body consists of the `D` and `Z` records that `getBlob` describes, ascending from offset 0
+        without gaps. Image uploads accept this encoding too. The media type has these optional
+        parameters:
+
+        | Parameter | Meaning |
+        |---|---|
+        | `size` | The size of the content. Content of another size is refused with `400`. |
+        | `allocated` | The bytes that are not holes. The node reserves this space. |
+        | `channel` | A channel from `getUploadOptions`; requires `size`. The body is empty, and the client sends the descriptor of its file through the channel before the body ends. If the node cannot read that file, the response is `415`. |
       content:
         application/octet-stream: {schema: {type: string, format: binary}}
+        application/vnd.firn.sparse: {schema: {type: string, format: binary}}
   responses:
     Limits:
       description: The current limits.
@@ -5250,6 +5355,7 @@ components:
           description: Null until the size is verified.
         state: {$ref: "#/components/schemas/BlobState"}
         held_bytes: {$ref: "#/components/schemas/Bytes"}
+        allocated_bytes: {$ref: "#/components/schemas/Bytes", description: "The part of `held_bytes` that takes disk space. Zeros are stored as holes."}
         tags: {type: array, items: {$ref: "#/components/schemas/TagName"}}
         names: {$ref: "#/components/schemas/FileNames"}
         added: {$ref: "#/components/schemas/Time"}
@@ -5259,6 +5365,7 @@ components:
       properties:
         blobs: {type: integer, minimum: 0}
         bytes: {$ref: "#/components/schemas/Bytes", description: Verified bytes stored on this node.}
+        allocated: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes` that takes disk space."}
     History:
       type: object
       required: [span, from, step_s, in, out, stored, peers]
@@ -5276,6 +5383,7 @@ components:
       required: [used, free, quota, min_free, disk, blobs, by]
       properties:
         used: {$ref: "#/components/schemas/Bytes", description: All blobs together.}
+        allocated: {$ref: "#/components/schemas/Bytes", description: "The part of `used` that takes disk space. `quota` limits this value."}
         free: {$ref: "#/components/schemas/Bytes", description: "Bytes available for new blobs, including the space of cached files."}
         quota: {$ref: "#/components/schemas/Bytes", description: "`store.quota`; 0: no limit."}
         min_free: {$ref: "#/components/schemas/Bytes", description: Bytes of the disk that blobs leave free.}
@@ -5305,6 +5413,7 @@ components:
       properties:
         blobs: {type: integer, minimum: 0}
         bytes: {$ref: "#/components/schemas/Bytes"}
+        allocated: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes` that took disk space."}
         items: {type: array, maxItems: 100, description: "The first deleted blobs, in their state before deletion.", items: {$ref: "#/components/schemas/Blob"}}
     Match:
       type: object
@@ -5315,6 +5424,7 @@ components:
         size: {type: [integer, "null"], minimum: 0, description: Null while it is not known.}
         state: {type: string, enum: [complete, partial, absent], description: "`absent`: this node knows only the hash or the tag."}
         held_bytes: {$ref: "#/components/schemas/Bytes"}
+        allocated_bytes: {$ref: "#/components/schemas/Bytes", description: "The part of `held_bytes` that takes disk space. Zeros are stored as holes."}
         tags: {type: array, items: {$ref: "#/components/schemas/TagName"}}
         names: {$ref: "#/components/schemas/FileNames"}
         added: {oneOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
@@ -5384,6 +5494,7 @@ components:
         size: {type: [integer, "null"], minimum: 0}
         state: {$ref: "#/components/schemas/BlobState"}
         held_bytes: {$ref: "#/components/schemas/Bytes"}
+        allocated_bytes: {$ref: "#/components/schemas/Bytes", description: "The part of `held_bytes` that takes disk space. Zeros are stored as holes."}
         tags: {type: array, items: {$ref: "#/components/schemas/TagName"}}
         names: {$ref: "#/components/schemas/FileNames"}
         added: {$ref: "#/components/schemas/Time"}
@@ -5494,7 +5605,7 @@ components:
           description: "`none`: the member is not draining. `blocked`: none of the remaining images can be copied at present."
         images: {type: integer, description: Versions of which the member has a replica.}
         remaining: {type: integer, description: Versions that have too few replicas without the member.}
-        remaining_bytes: {type: integer, description: Total size of the remaining versions.}
+        remaining_bytes: {type: integer, description: "Total size of the remaining versions, without holes."}
         at_risk: {type: integer, description: Versions of which no other online member has a replica.}
         items:
           type: array
@@ -5558,6 +5669,7 @@ components:
         size: {type: integer, description: Bytes of the file.}
         format: {$ref: "#/components/schemas/ImageFormat"}
         virtual_size: {type: integer, description: Bytes of the disk that a guest sees.}
+        allocated_size: {type: integer, description: "Bytes that a copy occupies, without holes. Absent if an older node added the version."}
         os: {type: string}
         arch: {type: string}
         description: {type: string}
@@ -5851,7 +5963,7 @@ components:
         attempts: {type: integer, minimum: 0, description: Number of attempts since the last one that received data.}
         next_attempt: {type: [string, "null"], format: date-time}
         requests: {type: integer, minimum: 0, description: Number of open requests to its sources.}
-        base: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Hash"}], description: The value given when the transfer was started.}
+        base: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Hash"}], description: "The value given when the transfer was started. For an image, the default is the nearest version that this node has."}
         bytes_copied: {$ref: "#/components/schemas/Bytes", description: "Bytes copied from `base`; `bytes_fetched` does not contain them."}
         bytes_wire: {$ref: "#/components/schemas/Bytes", description: "Bytes received from peers: `bytes_fetched` minus `saved_zeros` and `saved_compression`, plus hashes, block lists and discarded data. Packet headers are not counted."}
         saved_zeros: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes_fetched` that consists of zeros and was not sent."}

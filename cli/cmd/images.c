@@ -15,6 +15,7 @@
 #include "base/addr.h"
 #include "base/text.h"
 #include "cli/client/resolve.h"
+#include "cli/client/upload.h"
 #include "cli/cmd/get.h"
 #include "cli/commands.h"
 #include "cli/util/human.h"
@@ -590,7 +591,7 @@ static enum err send_file(struct cli *c, const struct opts *o,
     for (size_t i = 0; i < sizeof metadata / sizeof *metadata; i++)
         path_query(&p, metadata[i], opts_value(o, metadata[i]));
     path_query(&p, "labels", w->labels[0] != '\0' ? w->labels : NULL);
-    e = infile_put(c, &f, path_text(&p), &reply, em);
+    e = upload_blob(c, &f, path_text(&p), &reply, em);
     if (e == ERR_OK)
         e = api_problem(&reply, em);
     if (e == ERR_OK)
@@ -724,12 +725,15 @@ static enum err print_added(const struct cli *c, const struct add_request *w,
 {
     uint64_t size = api_u64(image, "size", 0);
     uint64_t disk = api_u64(image, "virtual_size", size);
-    char text[HUMAN_SIZE], disk_text[HUMAN_SIZE], readers[200];
+    char text[HUMAN_SIZE_ON_DISK], disk_text[HUMAN_SIZE], readers[200];
 
     if (c->json)
         return cli_print_json(image);
     printf("%s:%s\n", api_str(image, "name"), api_str(image, "version"));
-    human_size(size, text);
+    human_size_on_disk(
+        size,
+        term_is_tty(stderr) ? api_u64(image, "allocated_size", size) : size,
+        text);
     human_size(disk, disk_text);
     cli_note(c, "%s, %s%s%s", api_str(image, "format"), text,
              disk != size ? ", virtual size " : "",
@@ -1198,6 +1202,7 @@ static const struct table_column columns[] = {
     {"CONFLICT", false, 1},
     {"FORMAT", false, 5},
     {"SIZE", true},
+    {"ALLOCATED", true, 6},
     {"DISK", true, 3},
     {"OS/ARCH", false, 4},
     {"CHANNELS", false, 2},
@@ -1267,6 +1272,7 @@ static void put_row(struct image_listing *l, const json_t *image,
     const char *os = api_str(image, "os"), *arch = api_str(image, "arch");
     uint64_t size = api_u64(image, "size", 0);
     uint64_t disk = api_u64(image, "virtual_size", size);
+    uint64_t allocated = api_u64(image, "allocated_size", size);
     char text[HUMAN_SIZE], channels[300];
     struct table *t = &l->table;
 
@@ -1275,6 +1281,8 @@ static void put_row(struct image_listing *l, const json_t *image,
     table_cell(t, api_str(image, "format"));
     human_size(size, text);
     table_cell(t, text);
+    human_size(allocated, text);
+    table_cell(t, human_is_sparse(size, allocated) ? text : "");
     human_size(disk, text);
     table_cell(t, disk != size ? text : "");
     table_cellf(t, "%s%s%s", os, *os != '\0' && *arch != '\0' ? "/" : "", arch);
@@ -1873,7 +1881,7 @@ static const struct cmd images_subcommands[] = {
          "List the images. The latest version of each image is listed last. A\n"
          "terminal shows the file size, the virtual disk size if it differs\n"
          "from the file size, the channels, and whether this node has the\n"
-         "file.\n"
+         "file. For a sparse file, ALLOCATED is the space that a copy takes.\n"
          "\n"
          "In a pipe, the tab-separated fields are NAME:VERSION, format, file\n"
          "size and disk size in bytes, os, arch, channels (joined by commas),\n"
