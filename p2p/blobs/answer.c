@@ -20,6 +20,7 @@
 #include "blobs/provider.h"
 #include "blobs/sender.h"
 #include "blobs/traffic.h"
+#include "blobs/zero_map.h"
 #include "limits/limits.h"
 #include "quic/conn.h"
 #include "quic/stream.h"
@@ -233,11 +234,14 @@ static enum err lookahead_next(struct lookahead *l, uint64_t *position,
  * that it waited for has come: the root, a child's look-up, a check, room in
  * the stream, its turn under a speed limit. */
 struct get_answer {
-    struct answer *answer;      /* not while `is_dead` */
-    struct lookahead *children; /* NULL: only the root is wanted */
-    struct blob *root;          /* until it is begun */
-    bool is_waiting;            /* for the root's look-up */
-    bool is_dead;               /* freed while it is */
+    struct answer *answer;       /* not while `is_dead` */
+    struct lookahead *children;  /* NULL: only the root is wanted */
+    struct blob *root;           /* until it is begun */
+    bool is_waiting;             /* for the root's look-up */
+    bool is_dead;                /* freed while it is */
+    struct zero_map_search *map; /* the response waits for it; or NULL */
+    bool is_finishing;           /* only the last frame is left to be queued */
+    enum err result;             /* then */
     bool is_over;
     struct limit_flow flow;
     struct sender sender;
@@ -247,6 +251,7 @@ static void get_answer_free(struct get_answer *g)
 {
     if (g == NULL)
         return;
+    zero_map_cancel(g->map);
     sender_clear(&g->sender);
     limit_flow_close(&g->flow);
     lookahead_free(g->children);
@@ -266,18 +271,24 @@ static struct blobs_stats *stats(struct answer *a)
 static void count_bytes(struct answer *a)
 {
     const struct node_id *peer = conn_peer(a->conn->conn);
-    uint64_t bytes;
+    const struct sent_bytes *sent;
+    uint64_t content, zeros;
 
     if (a->get == NULL)
         return;
-    bytes = a->get->sender.bytes;
-    if (a->upload == NULL && bytes > 0)
+    sent = &a->get->sender.sent;
+    content = sent->content - a->in_stats.content;
+    zeros = sent->zeros - a->in_stats.zeros;
+    if (a->upload == NULL && sent->content > 0)
         a->upload =
             uploads_open(a->provider->cfg.uploads, peer, &a->request.hash);
-    uploads_add(a->upload, bytes - a->bytes_counted);
-    stats(a)->bytes_tx += bytes - a->bytes_counted;
-    traffic_add(a->provider->cfg.traffic, peer, 0, bytes - a->bytes_counted);
-    a->bytes_counted = bytes;
+    /* Gigabytes of zeros are sent at once and would dominate every rate. */
+    uploads_add(a->upload, content - zeros);
+    uploads_skip(a->upload, zeros);
+    traffic_add(a->provider->cfg.traffic, peer, 0, content - zeros);
+    stats(a)->bytes_tx += content;
+    stats(a)->bytes_wire_tx += sent->wire - a->in_stats.wire;
+    a->in_stats = *sent;
 }
 
 /* Nothing more is queued on the stream. */
@@ -341,8 +352,12 @@ static void finish_answer(struct answer *a, enum err e)
 static void finish_get(struct get_answer *g, enum err e)
 {
     if (e == ERR_OK || e == ERR_NOT_FOUND) {
-        enum err flushed = sender_flush(&g->sender);
+        enum err flushed = sender_finish(&g->sender);
 
+        g->is_finishing = true;
+        g->result = e;
+        if (flushed == ERR_AGAIN)
+            return;
         e = flushed != ERR_OK ? flushed : e;
     }
     g->is_over = true;
@@ -365,6 +380,7 @@ static const struct ranges *wanted(const struct get_answer *g,
 static enum err begin_next_blob(struct get_answer *g)
 {
     struct blob *b = g->root;
+    bool is_root = b != NULL;
     uint64_t position = 0;
     enum err e;
 
@@ -376,7 +392,7 @@ static enum err begin_next_blob(struct get_answer *g)
         if (e != ERR_OK)
             return e;
     }
-    return sender_begin(&g->sender, b, wanted(g, position));
+    return sender_begin(&g->sender, b, wanted(g, position), is_root);
 }
 
 static void send_blobs(void *arg)
@@ -384,8 +400,12 @@ static void send_blobs(void *arg)
     struct get_answer *g = arg;
     enum err e = ERR_OK;
 
-    if (g->is_over || g->is_waiting)
+    if (g->is_over || g->is_waiting || g->map != NULL)
         return;
+    if (g->is_finishing) {
+        finish_get(g, g->result);
+        return;
+    }
     while (e == ERR_OK)
         e = sender_is_busy(&g->sender) ? sender_pump(&g->sender)
                                        : begin_next_blob(g);
@@ -416,6 +436,32 @@ static enum err start_lookahead(struct get_answer *g, struct blob *sequence)
     return lookahead_new(&cfg, &g->children);
 }
 
+static void on_zero_map(const struct buf *spec, void *arg)
+{
+    struct get_answer *g = arg;
+
+    g->map = NULL;
+    if (spec->len > 0 && sender_add_zero_map(&g->sender, spec) != ERR_OK)
+        finish_get(g, ERR_NOMEM);
+    else
+        send_blobs(g);
+}
+
+/* A blob without long runs of zeros gets no map, so its response is not delayed. */
+static enum err find_zero_map(struct get_answer *g)
+{
+    const struct provider_config *p = &g->answer->provider->cfg;
+    uint64_t least = (uint64_t)SUBTREE_MAX_GROUPS * TREE_GROUP;
+    bool is_proven = false;
+
+    (void)blob_size(g->root, &is_proven);
+    if (!g->answer->request.encoding.wants_zeros || !is_proven ||
+        blob_allocated_bytes(g->root) + least > blob_held_bytes(g->root))
+        return ERR_OK;
+    return zero_map_start(p->workers, p->works, g->root, on_zero_map, g,
+                          &g->map);
+}
+
 /* Children need the whole root. A root that is no hash sequence is not answered
  * at all when children are asked for, as with iroh 0.35. */
 static enum err take_root(struct get_answer *g, struct blob *b)
@@ -428,9 +474,10 @@ static enum err take_root(struct get_answer *g, struct blob *b)
         return ERR_NOT_FOUND;
     if (!is_plain && blob_is_complete(b))
         e = start_lookahead(g, b);
-    if (e == ERR_OK && wanted(g, 0) != NULL)
-        g->root = blob_ref(b);
-    return e;
+    if (e != ERR_OK || wanted(g, 0) == NULL)
+        return e;
+    g->root = blob_ref(b);
+    return find_zero_map(g);
 }
 
 static void on_root(enum err e, struct blob *b, void *arg)
@@ -479,6 +526,20 @@ static void start_get(struct get_answer *g)
     }
 }
 
+static enum err encode_response(struct answer *a)
+{
+    struct provider *p = a->provider;
+
+    return sender_encode(&a->get->sender,
+                         (struct item_writer_config){
+                             .compressors = &p->compressors,
+                             .cache = p->cfg.frames,
+                             .compression = &a->conn->compression,
+                             .encoding = &a->request.encoding,
+                             .mode = p->cfg.compression,
+                         });
+}
+
 static void run_get(struct answer *a)
 {
     const struct provider_config *p = &a->provider->cfg;
@@ -498,7 +559,10 @@ static void run_get(struct answer *a)
     sender_init(&g->sender, a->stream, &g->flow, p->workers, p->works,
                 send_blobs, g);
     a->get = g;
-    start_get(g);
+    if (a->request.is_encoded && encode_response(a) != ERR_OK)
+        finish_answer(a, ERR_NOMEM);
+    else
+        start_get(g);
 }
 
 /* ---- running ------------------------------------------------------------*/

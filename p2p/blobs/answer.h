@@ -20,6 +20,9 @@
 #include "base/loop.h"
 #include "base/map.h"
 #include "blobs/blob_wire.h"
+#include "blobs/compression.h"
+#include "blobs/compressor.h"
+#include "blobs/item_writer.h"
 #include "blobs/provider.h"
 #include "crypto/id.h"
 
@@ -58,10 +61,10 @@ struct answer {
     struct request request;
     struct get_answer *get;
     struct observer *observer;
-    struct upload *upload;  /* from the first content byte on; or NULL */
-    uint64_t bytes_counted; /* content bytes already in the statistics */
-    uint64_t moved_ms;      /* when something last moved */
-    size_t unsent;          /* then */
+    struct upload *upload;      /* from the first content byte on; or NULL */
+    struct sent_bytes in_stats; /* already counted there */
+    uint64_t moved_ms;          /* when something last moved */
+    size_t unsent;              /* then */
 };
 
 /* A stream was opened by the peer. ERR_NOMEM: reset it. */
@@ -94,6 +97,7 @@ struct provider_conn {
     struct provider *provider;
     struct conn *conn;
     struct provider_peer *peer;
+    struct compression compression;
     char name[128]; /* short id and address, for the log */
 };
 
@@ -105,6 +109,8 @@ struct provider {
     struct list answers; /* all that do not wait */
     struct list waiting; /* in order of arrival */
     size_t waiting_len;
+    struct compressors compressors;
+    uint64_t trim_ms;  /* when the next trimming of `compressors` is due */
     struct defer next; /* gives a free place to the next */
     size_t serving;
     size_t observing;

@@ -66,6 +66,20 @@ static enum err read_body(struct cursor *c, uint8_t kind, struct request *r)
     }
 }
 
+static enum err read_encoded(struct cursor *c, struct request *r)
+{
+    enum err e = encoding_read(c, &r->encoding);
+    uint8_t kind;
+
+    r->is_encoded = true;
+    if (e != ERR_OK)
+        return e;
+    if (!cursor_u8(c, &kind) ||
+        (kind != REQUEST_GET && kind != REQUEST_GET_MANY))
+        return ERR_PARSE;
+    return read_body(c, kind, r);
+}
+
 enum err request_read(const uint8_t *bytes, size_t len, struct request *out)
 {
     struct request r = {0};
@@ -77,7 +91,8 @@ enum err request_read(const uint8_t *bytes, size_t len, struct request *out)
     if (!cursor_u8(&c, &kind))
         return ERR_PARSE;
     range_seq_init(&r.seq);
-    e = read_body(&c, kind, &r);
+    e = kind == REQUEST_ENCODED ? read_encoded(&c, &r)
+                                : read_body(&c, kind, &r);
     if (e == ERR_OK)
         *out = r;
     else
@@ -88,6 +103,7 @@ enum err request_read(const uint8_t *bytes, size_t len, struct request *out)
 void request_clear(struct request *r)
 {
     range_seq_clear(&r->seq);
+    ranges_clear(&r->encoding.omitted);
     free(r->hashes);
     r->hashes = NULL;
     r->hashes_len = 0;

@@ -10,6 +10,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/ranges.h"
+#include "blobs/item_wire.h"
 #include "crypto/hash.h"
 
 /* ---- RangeSpecSeq -------------------------------------------------------*/
@@ -66,6 +67,7 @@ bool range_seq_is_root_only(const struct range_seq *s);
  *     1  Observe   hash, RangeSpec
  *     8  Push      varint length, (hash, RangeSpecSeq), data: refused here
  *     9  GetMany   varint count, count hashes, RangeSpecSeq
+ *    16  Encoded   options (item_wire.h), then a Get or a GetMany; not in iroh
  *
  * Bytes after a request are ignored, as in iroh. Own requests are Gets of
  * whole groups, open-ended where the end is wanted. */
@@ -73,7 +75,8 @@ enum request_kind {
     REQUEST_GET = 0,
     REQUEST_OBSERVE = 1,
     REQUEST_PUSH = 8,
-    REQUEST_GET_MANY = 9
+    REQUEST_GET_MANY = 9,
+    REQUEST_ENCODED = 16 /* never the `kind` of a struct request */
 };
 
 struct request {
@@ -83,6 +86,8 @@ struct request {
                               GET_MANY: position k is hash k */
     struct hash *hashes;  /* GET_MANY; owned */
     size_t hashes_len;
+    bool is_encoded;
+    struct encoding encoding; /* if `is_encoded` */
 };
 
 /* Read a request. On ERR_OK clear it with request_clear().

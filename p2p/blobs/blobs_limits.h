@@ -28,6 +28,14 @@
 /* An answer ends when its peer takes nothing for so long. */
 #define ANSWER_STALL_MS 60000
 
+/* Compressed frames that are kept for other peers: frame_cache.h. */
+#define FRAME_CACHE_BYTES (64u << 20)
+#define FRAME_CACHE_MS 8000
+
+#define COMPRESSORS_TRIM_MS 2000 /* unused compressors are freed this often */
+
+#define ZERO_MAP_MAX_RANGES 8192 /* runs of zeros that a source reports */
+
 /* Answers with parts of hash trees at once; each needs up to 1 MiB. */
 #define TREE_ANSWERS_MAX 32
 #define TREE_ANSWERS_MAX_PER_PEER 4

@@ -57,6 +57,7 @@ static void decide(struct compression *c, uint64_t now_ns)
     uint64_t output = per_second(s->out, s->link.ns);
     uint64_t link = per_second(s->link.delivered, s->link.ns);
     bool is_measured = c->saturated == c->frames;
+    bool is_starved = 2 * c->saturated < c->frames && s->limit == 0;
     bool is_contended = s->link.ns > 2 * s->cpu_ns;
 
     if (c->step <= 1)
@@ -71,9 +72,8 @@ static void decide(struct compression *c, uint64_t now_ns)
     }
     if (is_measured && !is_contended && output > link * 5 / 2)
         c->step += c->step + 1 < STEPS;
-    else if (2 * c->saturated < c->frames && !is_measured)
-        step_down(c, now_ns);
-    else if (output < link || (is_contended && c->step > FIRST_STEP))
+    else if (is_starved || output < link ||
+             (is_contended && c->step > FIRST_STEP))
         step_down(c, now_ns);
 }
 

@@ -28,19 +28,22 @@ struct link_sample {
 struct frame_sample {
     uint64_t in, out; /* bytes */
     uint64_t cpu_ns;
-    uint64_t limit;          /* bytes per second; 0: none */
-    bool was_idle;           /* the link had nothing to send at the start */
-    struct link_sample link; /* from the submission to a worker until the result */
+    uint64_t limit; /* bytes per second; 0: none */
+    bool was_idle;  /* the link had nothing to send at the start */
+    struct link_sample
+        link; /* from the submission to a worker until the result */
 };
 
 struct compression {
     unsigned step;           /* index of the level; 0: off */
     struct frame_sample sum; /* of the frames since the last decision */
     unsigned frames, saturated;
-    struct link_sample plain; /* sum of the saturated periods without compression */
-    uint64_t speed;           /* bytes per second at the lowest level; 0: unknown */
-    uint64_t link, link_ns;   /* bytes per second, and when that was measured */
-    uint64_t random_left; /* bytes of apparently random data until the next attempt */
+    struct link_sample
+        plain;      /* sum of the saturated periods without compression */
+    uint64_t speed; /* bytes per second at the lowest level; 0: unknown */
+    uint64_t link, link_ns; /* bytes per second, and when that was measured */
+    uint64_t
+        random_left; /* bytes of apparently random data until the next attempt */
 };
 
 void compression_init(struct compression *c);

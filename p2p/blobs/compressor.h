@@ -14,6 +14,7 @@ struct compressor;
 struct compressors {
     pthread_mutex_t lock;
     struct compressor *idle;
+    size_t jobs; /* submitted and not done; only the loop uses this count */
 };
 
 void compressors_init(struct compressors *p);

@@ -9,8 +9,9 @@
 #include "blobs/loan.h"
 #include "crypto/id.h"
 
-#define DEMANDS 16       /* the latest pairs of a blob and a peer */
-#define ENTRY_BYTES 1024 /* are charged for each frame, which bounds their number */
+#define DEMANDS 16 /* the latest pairs of a blob and a peer */
+#define ENTRY_BYTES                                                            \
+    1024 /* are charged for each frame, which bounds their number */
 
 struct entry {
     struct list node;

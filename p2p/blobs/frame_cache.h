@@ -32,7 +32,8 @@ struct cached_frame {
 };
 
 /* ERR_NOMEM */
-ERR_RESULT enum err frame_cache_new(struct loop *loop, struct frame_cache **out);
+ERR_RESULT enum err frame_cache_new(struct loop *loop,
+                                    struct frame_cache **out);
 void frame_cache_free(struct frame_cache *c); /* may be NULL */
 
 /* Look up a frame that `peer` is fetching. The result is NULL, or borrowed until the

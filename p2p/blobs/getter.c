@@ -4,7 +4,8 @@
  *   queue_filling() the run is full, or RUN_DELAY_MS old, or the last
  *   submit_runs()   up to RUNS_PER_WORK runs go to a worker, when none has the
  *                   receiver; under a speed limit as much as was paid for
- *   on_work()       the worker feeds the receiver, which verifies and writes
+ *   on_work()       the worker feeds the receiver, which verifies and writes; an
+ *                   encoded response passes through an item reader first
  *   on_work_done()  receipts go to the owner, runs back to the pool
  *
  * The end of the stream is reported when all runs before it were verified, so
@@ -24,7 +25,11 @@
 #include "base/loop.h"
 #include "base/workers.h"
 #include "blobs/blobs_limits.h"
+#include "blobs/frame_cache.h"
 #include "blobs/getter.h"
+#include "blobs/item_reader.h"
+#include "blobs/loan.h"
+#include "blobs/omission.h"
 #include "blobs/receiver.h"
 #include "crypto/bao.h"
 #include "limits/limits.h"
@@ -96,7 +101,7 @@ static void run_put(struct run_pool *p, struct run *r)
 
 /* The path from the root to the first group is checked on the loop as it comes.
  * So a sender that invents data is stopped after 16 KiB, not after a run of
- * 1 MiB. Only for answers of one part. A blob of one group is not checked here,
+ * 1 MiB. Only for plain answers of one part. A blob of one group is not checked here,
  * since the worker checks it as a whole.
  *
  * The alternative, small first requests until a source has proven itself, would
@@ -196,6 +201,9 @@ struct getter {
     uint64_t rest;   /* bytes that are still listened to */
     bool is_stopped;
     struct receiver receiver;
+    struct node_id peer;
+    bool is_encoded, wants_zeros;
+    struct item_reader items; /* if `is_encoded` */
 };
 
 static const struct stream_ops getter_stream_ops;
@@ -239,6 +247,7 @@ static void free_getter(struct getter *g)
 
     put_runs(g);
     receiver_clear(&g->receiver);
+    item_reader_clear(&g->items);
     opening_clear(&g->opening);
     timer_free(g->timer);
     free(g);
@@ -270,6 +279,7 @@ static void report_end(struct getter *g, enum err e)
 {
     g->has_ended = true;
     g->end.err = e;
+    g->end.unmatched = &g->receiver.unmatched;
     timer_stop(g->timer);
     let_stream_go(g);
     limit_flow_close(&g->flow);
@@ -298,6 +308,12 @@ static enum err reason_of_end(const struct getter *g)
 
 /* ---- the worker ---------------------------------------------------------*/
 
+static size_t feed(struct getter *g, const uint8_t *bytes, size_t len)
+{
+    return g->is_encoded ? item_reader_feed(&g->items, bytes, len)
+                         : receiver_feed(&g->receiver, bytes, len);
+}
+
 static void on_work(struct work *w)
 {
     struct getter *g = (struct getter *)w;
@@ -306,12 +322,14 @@ static void on_work(struct work *w)
     if (r->state == RECEIVER_NEEDS_BLOB)
         receiver_resume(r);
     g->fed = 0;
+    item_reader_begin_turn(&g->items);
+    (void)feed(g, NULL, 0);
     for (size_t i = 0; i < g->busy_len; i++) {
         struct run *run = g->busy[i];
         size_t most = g->paid - g->fed;
         size_t len = run->len - run->at;
 
-        len = receiver_feed(r, run->bytes + run->at, len < most ? len : most);
+        len = feed(g, run->bytes + run->at, len < most ? len : most);
         run->at += len;
         g->fed += len;
     }
@@ -393,6 +411,40 @@ static void check_lies(struct getter *g)
         g->cfg.ops->lied(g, &r->fault, g->cfg.arg);
 }
 
+/* Keep the frame that was just verified, if another peer may request it soon. */
+static void keep_frame(struct getter *g)
+{
+    const struct receiver *r = &g->receiver;
+    const struct receipt *rc = &r->receipts[r->receipts_len - 1];
+    const struct frame_key key = {r->parts[rc->part].hash, rc->begin};
+    const struct buf *body = &g->items.body;
+    struct cached_frame frame = {.zeros = rc->zeros};
+    uint8_t *item;
+
+    if (!frame_cache_wants(g->cfg.frames, &key.hash, &g->peer))
+        return;
+    item = malloc(ITEM_HEAD + body->len);
+    if (item == NULL)
+        return;
+    item_head_write(item, ITEM_ZSTD, body->len);
+    memcpy(item + ITEM_HEAD, body->ptr, body->len);
+    frame.item = loan_bytes(item, ITEM_HEAD + body->len);
+    if (frame.item != NULL)
+        frame_cache_put(g->cfg.frames, &key, &frame);
+    loan_unref(frame.item);
+}
+
+static void take_item_results(struct getter *g)
+{
+    bool has_map = g->items.has_map && g->wants_zeros;
+
+    g->items.has_map = false;
+    if (g->items.has_frame)
+        keep_frame(g);
+    if (has_map)
+        g->cfg.ops->zero_map(g, &g->items.map, g->cfg.arg);
+}
+
 static void on_work_done(struct work *w)
 {
     struct getter *g = (struct getter *)w;
@@ -401,6 +453,8 @@ static void on_work_done(struct work *w)
     /* Before the receipts, or the sender would get another request. */
     if (!g->is_dead)
         check_lies(g);
+    if (!g->is_dead)
+        take_item_results(g);
     if (!g->is_dead && g->receiver.receipts_len > 0)
         g->cfg.ops->receipts(g, g->receiver.receipts, g->receiver.receipts_len,
                              g->cfg.arg);
@@ -427,7 +481,8 @@ static bool may_submit(struct getter *g)
     }
     if (g->paid == SIZE_MAX)
         g->paid = 0;
-    if (g->paid > 0 || list_is_empty(&g->queue))
+    if (g->paid > 0 || list_is_empty(&g->queue) ||
+        item_reader_is_pending(&g->items))
         return true;
     piece = piece < run->len - run->at ? piece : run->len - run->at;
     if (!limit_take(&g->flow, piece))
@@ -457,6 +512,16 @@ static void queue_filling(struct getter *g)
     timer_stop(g->timer);
 }
 
+/* A stopped request abandons zeros: the few bytes that it has received could keep it
+ * hashing for a long time. */
+static bool has_work(const struct getter *g)
+{
+    if (g->is_stopped && g->items.is_hashing)
+        return false;
+    return g->receiver.state == RECEIVER_NEEDS_BLOB ||
+           !list_is_empty(&g->queue) || item_reader_is_pending(&g->items);
+}
+
 /* The next thing to do, unless a worker has the receiver. */
 static void continue_getter(struct getter *g)
 {
@@ -475,7 +540,7 @@ static void continue_getter(struct getter *g)
                r->parts[r->at].blob == NULL) {
         g->needs_blob = true;
         g->cfg.ops->need_blob(g, r->at, r->size, g->cfg.arg);
-    } else if (r->state == RECEIVER_NEEDS_BLOB || !list_is_empty(&g->queue)) {
+    } else if (has_work(g)) {
         if (may_submit(g))
             submit_runs(g);
     } else if (g->is_over) {
@@ -658,10 +723,9 @@ static void on_turn(void *arg)
 
 /* ---- life ---------------------------------------------------------------*/
 
-static enum err send_request(struct getter *g, const struct buf *request)
+static enum err send_bytes(struct getter *g, const struct buf *request)
 {
-    enum err e =
-        conn_open_stream(g->cfg.conn, &getter_stream_ops, g, &g->stream);
+    enum err e = ERR_OK;
 
     for (size_t at = 0; e == ERR_OK && at < request->len;
          at += STREAM_COPY_MAX) {
@@ -670,6 +734,33 @@ static enum err send_request(struct getter *g, const struct buf *request)
         e = stream_send_copy(g->stream, request->ptr + at,
                              left < STREAM_COPY_MAX ? left : STREAM_COPY_MAX);
     }
+    return e;
+}
+
+static enum err send_encoding(struct getter *g, struct encoding encoding)
+{
+    struct buf options;
+    enum err e;
+
+    encoding.limit = limit_rate(&g->flow);
+    encoding.omitted = g->cfg.omission->blocks;
+    buf_init(&options, REQUEST_MAX);
+    e = encoding_write(&options, &encoding);
+    if (e == ERR_OK)
+        e = send_bytes(g, &options);
+    buf_clear(&options);
+    return e;
+}
+
+static enum err send_request(struct getter *g, const struct getter_config *cfg)
+{
+    enum err e =
+        conn_open_stream(g->cfg.conn, &getter_stream_ops, g, &g->stream);
+
+    if (e == ERR_OK && g->is_encoded)
+        e = send_encoding(g, *cfg->encoding);
+    if (e == ERR_OK)
+        e = send_bytes(g, cfg->request);
     if (e == ERR_OK)
         stream_finish(g->stream);
     return e;
@@ -694,6 +785,11 @@ enum err getter_new(const struct getter_config *cfg, struct getter **out)
         return ERR_NOMEM;
     g->cfg = *cfg;
     g->cfg.request = NULL;
+    g->cfg.encoding = NULL;
+    g->peer = *conn_peer(cfg->conn);
+    g->is_encoded = cfg->encoding != NULL;
+    g->wants_zeros = g->is_encoded && cfg->encoding->wants_zeros;
+    item_reader_init(&g->items, &g->receiver, cfg->omission);
     g->work.run = on_work;
     g->work.done = on_work_done;
     g->wake.fn = on_wake;
@@ -701,12 +797,12 @@ enum err getter_new(const struct getter_config *cfg, struct getter **out)
     receiver_init(&g->receiver, cfg->parts, cfg->parts_len, cfg->max_size);
     g->rest = g->opening.expected = UINT64_MAX;
     e = timer_new(cfg->loop, on_timer, g, &g->timer);
-    if (e == ERR_OK && cfg->parts_len == 1)
+    if (e == ERR_OK && cfg->parts_len == 1 && !g->is_encoded)
         e = opening_init(&g->opening, cfg->parts, cfg->max_size);
     if (e == ERR_OK)
         e = open_flow(g);
     if (e == ERR_OK)
-        e = send_request(g, cfg->request);
+        e = send_request(g, cfg);
     if (e != ERR_OK) {
         getter_free(g, NULL, NULL);
         return e;

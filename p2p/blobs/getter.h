@@ -24,10 +24,13 @@
 
 struct blob;
 struct conn;
+struct encoding;
+struct frame_cache;
 struct getter;
 struct limit_own;
 struct limits;
 struct loop;
+struct omission;
 struct run_pool;
 struct workers;
 
@@ -45,6 +48,9 @@ struct getter_end {
     enum err conn_err; /* CLOSED: why the connection ended */
     size_t lies;       /* wrong pieces */
     struct receiver_fault fault;
+    /* Groups that failed verification with supplied blocks, and did not count as lies;
+     * borrowed for the call. */
+    const struct ranges *unmatched;
 };
 
 struct getter_ops {
@@ -53,6 +59,9 @@ struct getter_ops {
     /* Verified; borrowed for the call. */
     void (*receipts)(struct getter *g, const struct receipt *r, size_t len,
                      void *arg);
+    /* The source claims that these groups are zeros; borrowed for the call. Runs only
+     * for an encoded request with `wants_zeros`, at most once. */
+    void (*zero_map)(struct getter *g, const struct ranges *groups, void *arg);
     /* Part `part` is larger than a group, `size` bytes as the sender claims:
      * getter_give() its blob. */
     void (*need_blob)(struct getter *g, size_t part, uint64_t size, void *arg);
@@ -71,7 +80,12 @@ struct getter_config {
     size_t *works;         /* counts work items that workers have */
     struct conn *conn;
     const struct buf *request; /* for the call only */
-    struct blob_part *parts;   /* until `ended`, or until freed */
+    /* NULL: the response is plain. Otherwise the request is sent with these options, in
+     * which the getter sets `limit` and `omitted`; for the call only. */
+    const struct encoding *encoding;
+    const struct omission *omission; /* with `encoding`; until freed */
+    struct frame_cache *frames;      /* with `encoding` */
+    struct blob_part *parts;         /* until `ended`, or until freed */
     size_t parts_len;
     uint64_t max_size;
     const struct getter_ops *ops;

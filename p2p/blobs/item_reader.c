@@ -37,6 +37,7 @@ void item_reader_clear(struct item_reader *d)
 void item_reader_begin_turn(struct item_reader *d)
 {
     d->work = 0;
+    d->has_frame = false;
 }
 
 bool item_reader_is_pending(const struct item_reader *d)
@@ -221,6 +222,17 @@ static enum err take_item(struct item_reader *d, enum item_kind kind,
 
 /* ---- the content of a frame ---------------------------------------------*/
 
+/* Called after an ITEM_SUBTREE that was the only item of its frame. */
+static bool is_reusable(const struct receiver *r, size_t receipts_before)
+{
+    const struct receipt *rc;
+
+    if (r->receipts_len != receipts_before + 1)
+        return false;
+    rc = &r->receipts[receipts_before];
+    return rc->end - rc->begin == SUBTREE_MAX_GROUPS && rc->supplied == 0;
+}
+
 static enum err read_content(struct item_reader *d)
 {
     const uint8_t *at = d->content.ptr + d->content_at;
@@ -240,8 +252,13 @@ static enum err read_content(struct item_reader *d)
         d->content_at += ITEM_HEAD;
         d->content_left = len;
     } else {
+        size_t receipts = d->receiver->receipts_len;
+
         d->content_at += ITEM_HEAD + len;
         e = take_item(d, kind, at + ITEM_HEAD, len);
+        d->has_frame = kind == ITEM_SUBTREE &&
+                       ITEM_HEAD + len == d->content.len &&
+                       is_reusable(d->receiver, receipts);
     }
     /* Receipts may point into the content, which the next frame overwrites. */
     if (d->content_at == d->content.len)

@@ -46,6 +46,9 @@ struct item_reader {
     /* Results for the owner, which may reset them between two turns. */
     bool has_map;
     struct ranges map; /* the groups of ITEM_ZERO_MAP */
+    /* The turn has ended with a verified frame that suits frame_cache.h. The frame is
+     * in `body`, and the last receipt describes its subtree. */
+    bool has_frame;
 };
 
 void item_reader_init(struct item_reader *d, struct receiver *r,
@@ -57,7 +60,8 @@ void item_reader_begin_turn(struct item_reader *d);
 
 /* Continue pending work, then consume bytes until the turn is over or the receiver
  * accepts no more. Returns the number of bytes consumed. `len` may be 0. */
-size_t item_reader_feed(struct item_reader *d, const uint8_t *bytes, size_t len);
+size_t item_reader_feed(struct item_reader *d, const uint8_t *bytes,
+                        size_t len);
 
 /* Returns true if a further turn has work to do without further input. */
 bool item_reader_is_pending(const struct item_reader *d);

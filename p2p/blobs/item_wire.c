@@ -7,6 +7,7 @@
 enum err encoding_read(struct cursor *c, struct encoding *out)
 {
     uint8_t compression, wants_zeros, frame_groups;
+    enum err e;
 
     if (!cursor_u8(c, &compression) || !cursor_u8(c, &wants_zeros) ||
         !cursor_u8(c, &frame_groups) || !cursor_varint(c, &out->limit) ||
@@ -16,7 +17,10 @@ enum err encoding_read(struct cursor *c, struct encoding *out)
     out->compression = (enum compression_mode)compression;
     out->wants_zeros = wants_zeros != 0;
     out->frame_groups = frame_groups;
-    return range_spec_read(c, &out->omitted);
+    e = range_spec_read(c, &out->omitted);
+    if (e == ERR_OK && ranges_count(&out->omitted) > OMITTED_MAX_BLOCKS)
+        e = ERR_TOO_LARGE;
+    return e;
 }
 
 enum err encoding_write(struct buf *b, const struct encoding *enc)

@@ -16,13 +16,13 @@
 
 /* ---- the request --------------------------------------------------------*/
 
-enum compression_mode {
-    COMPRESSION_AUTO,
-    COMPRESSION_ON,
-    COMPRESSION_OFF
-};
+enum compression_mode { COMPRESSION_AUTO, COMPRESSION_ON, COMPRESSION_OFF };
 
 #define SUBTREE_MAX_GROUPS 64 /* 1 MiB */
+
+/* Omitted blocks in one request: 512 MiB. They cost the provider work without filling
+ * the stream, so back-pressure does not limit them. */
+#define OMITTED_MAX_BLOCKS (1u << 17)
 
 /* The options that precede a Get or a GetMany whose response is to be encoded.
  *
@@ -32,7 +32,8 @@ struct encoding {
     enum compression_mode compression;
     bool wants_zeros;      /* the response begins with ITEM_ZERO_MAP */
     unsigned frame_groups; /* 1 to SUBTREE_MAX_GROUPS: the content of a frame */
-    uint64_t limit; /* the requester's speed limit in bytes per second; 0: none */
+    uint64_t
+        limit; /* the requester's speed limit in bytes per second; 0: none */
     struct ranges omitted; /* blocks of the root: omission.h */
 };
 
@@ -48,10 +49,10 @@ ERR_RESULT enum err encoding_write(struct buf *b, const struct encoding *enc);
 /* A response is a series of items: u8 kind, u32 LE length, and a body of that length.
  * ZERO and SUBTREE replace the next inner subtree of the verified stream (bao.h). */
 enum item_kind {
-    ITEM_PLAIN,    /* the next bytes of the plain response */
-    ITEM_ZERO,     /* no body; at most ZEROS_MAX_GROUPS groups of zeros */
-    ITEM_SUBTREE,  /* a byte of block kinds for each group, then the sent blocks */
-    ITEM_ZSTD,     /* one Zstandard frame that contains whole items of other kinds */
+    ITEM_PLAIN,   /* the next bytes of the plain response */
+    ITEM_ZERO,    /* no body; at most ZEROS_MAX_GROUPS groups of zeros */
+    ITEM_SUBTREE, /* a byte of block kinds for each group, then the sent blocks */
+    ITEM_ZSTD, /* one Zstandard frame that contains whole items of other kinds */
     ITEM_SPACE,    /* u64 LE: the disk space that the next blob needs */
     ITEM_ZERO_MAP, /* RangeSpec: the groups of the root that are probably zeros */
     ITEM_KINDS

@@ -15,9 +15,10 @@
 #include "quic/conn.h"
 #include "quic/stream.h"
 
-#define LEAST_COMPRESSED 1024    /* bytes of a frame */
-#define LEAST_ATTEMPT (64u << 10) /* of a frame that looks random and is tried */
-#define IDLE_BYTES (16u << 10)   /* with less on its way, a link counts as idle */
+#define LEAST_COMPRESSED 1024 /* bytes of a frame */
+#define LEAST_ATTEMPT                                                          \
+    (64u << 10)                /* of a frame that looks random and is tried */
+#define IDLE_BYTES (16u << 10) /* with less on its way, a link counts as idle */
 #define NO_PLAIN SIZE_MAX
 
 enum writer_state { WRITER_OPEN, WRITER_COMPRESSING, WRITER_SENDING };
@@ -250,12 +251,12 @@ static struct link_mark mark_link(const struct item_writer *w)
     struct conn_stats st;
 
     conn_get_stats(stream_conn(w->cfg.stream), &st);
-    return (struct link_mark){
-        .ns = clock_mono_ns(),
-        .delivered = st.bytes_tx - st.bytes_in_flight,
-        .window_stalls = st.window_stalls,
-        .has_unsent = unsent > 0,
-        .is_idle = unsent + st.bytes_in_flight < IDLE_BYTES};
+    return (struct link_mark){.ns = clock_mono_ns(),
+                              .delivered = st.bytes_tx - st.bytes_in_flight,
+                              .window_stalls = st.window_stalls,
+                              .has_unsent = unsent > 0,
+                              .is_idle =
+                                  unsent + st.bytes_in_flight < IDLE_BYTES};
 }
 
 /* Sample the link since the last mark, and set a new mark. Bytes that wait for a slow
@@ -332,6 +333,7 @@ static void compression_done(struct work *work)
     struct item_writer *w = (struct item_writer *)work;
 
     --*w->cfg.works;
+    w->cfg.compressors->jobs--;
     if (w->is_dead) {
         free_writer(w);
         return;
@@ -366,13 +368,17 @@ void item_writer_close(struct item_writer *w, const struct frame_key *key)
         w->key = *key;
     w->state = WRITER_COMPRESSING;
     ++*w->cfg.works;
+    w->cfg.compressors->jobs++;
     workers_submit(w->cfg.workers, &w->work);
 }
 
-void item_writer_pause(struct item_writer *w)
+bool item_writer_pause(struct item_writer *w)
 {
-    if (stream_unsent(w->cfg.stream) < IDLE_BYTES || !item_writer_compresses(w))
-        item_writer_close(w, NULL);
+    if (w->state != WRITER_OPEN || (item_writer_compresses(w) &&
+                                    stream_unsent(w->cfg.stream) >= IDLE_BYTES))
+        return false;
+    item_writer_close(w, NULL);
+    return true;
 }
 
 enum err item_writer_send_cached(struct item_writer *w,

@@ -90,8 +90,8 @@ void item_writer_count(struct item_writer *w, uint64_t content, uint64_t zeros);
 void item_writer_close(struct item_writer *w, const struct frame_key *key);
 
 /* The owner has to wait for content. Close the frame, unless the link is busy and a
- * larger frame would compress better. */
-void item_writer_pause(struct item_writer *w);
+ * larger frame would compress better. Returns true if the writer needs a pump. */
+bool item_writer_pause(struct item_writer *w);
 
 /* Returns true if frames are being compressed, and if these bytes are worth it. */
 bool item_writer_compresses(const struct item_writer *w);

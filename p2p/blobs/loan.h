@@ -13,7 +13,8 @@ struct blob;
 struct loan {
     size_t refs;
     struct blob *blob; /* own reference; or NULL */
-    void *pages; /* of the blob's mapping; returned to the system at the end, since
+    void *
+        pages; /* of the blob's mapping; returned to the system at the end, since
                     queued bytes still need them */
     size_t pages_len;
     uint8_t *bytes; /* owned; or NULL */

@@ -13,7 +13,8 @@
 
 /* A zeroed struct omits nothing. */
 struct omission {
-    struct ranges blocks; /* block n begins at byte n * BLOCK_BYTES of the blob */
+    struct ranges
+        blocks; /* block n begins at byte n * BLOCK_BYTES of the blob */
     /* Runs on a worker. Fills `out` with `len` bytes of whole blocks of `blocks`, from
      * byte `offset` of the blob. After an error it may leave anything in `out`. */
     void (*read)(void *arg, uint64_t offset, uint8_t *out, size_t len);

@@ -136,8 +136,15 @@ static void on_tick(struct timer *t, void *arg)
 {
     struct provider *p = arg;
     uint64_t now_ms = loop_now_ms(p->cfg.loop);
+    bool is_idle = list_is_empty(&p->answers) && list_is_empty(&p->waiting);
 
-    if (list_is_empty(&p->answers) && list_is_empty(&p->waiting))
+    /* Compressors are freed soon after their last use, even if observers remain. A
+     * worker can still hold one for a response that has ended. */
+    if (is_idle || now_ms >= p->trim_ms) {
+        compressors_trim(&p->compressors);
+        p->trim_ms = now_ms + COMPRESSORS_TRIM_MS;
+    }
+    if (is_idle && p->compressors.jobs == 0)
         timer_stop(t);
     LIST_FOREACH (it, tmp, &p->answers)
         answer_tick(LIST_ENTRY(it, struct answer, node), now_ms);
@@ -218,6 +225,7 @@ static enum err add_conn(struct provider *p, struct conn *c)
         return ERR_NOMEM;
     pc->provider = p;
     pc->conn = c;
+    compression_init(&pc->compression);
     pc->peer = peer_get(p, conn_peer(c));
     if (pc->peer != NULL)
         e = map_set(&p->conns, &c, pc);
@@ -255,6 +263,7 @@ enum err provider_new(const struct provider_config *cfg, struct provider **out)
     map_init(&p->peers, NODE_ID_LEN, SIZE_MAX);
     list_init(&p->answers);
     list_init(&p->waiting);
+    compressors_init(&p->compressors);
     e = timer_new(cfg->loop, on_tick, p, &p->tick);
     if (e != ERR_OK) {
         provider_free(p);
@@ -271,6 +280,11 @@ void provider_set_limits(struct provider *p, size_t max_serving,
     p->cfg.max_serving_per_peer = max_serving_per_peer;
 }
 
+void provider_set_compression(struct provider *p, enum compression_mode mode)
+{
+    p->cfg.compression = mode;
+}
+
 void provider_free(struct provider *p)
 {
     if (p == NULL)
@@ -280,6 +294,7 @@ void provider_free(struct provider *p)
     assert(p->request_bytes == 0);
     loop_defer_cancel(&p->next);
     timer_free(p->tick);
+    compressors_clear(&p->compressors);
     map_clear(&p->conns);
     map_clear(&p->peers);
     free(p);

@@ -10,9 +10,11 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "blobs/item_wire.h"
 #include "crypto/hash.h"
 
 struct conn;
+struct frame_cache;
 struct limits;
 struct loop;
 struct node_id;
@@ -59,6 +61,7 @@ struct provider_config {
     struct traffic *traffic;
     struct limits *limits;
     struct uploads *uploads;
+    struct frame_cache *frames;
     size_t *works; /* counts work items that workers have */
     /* May this peer read the blob, and `with_children` also the blobs that it lists? Must
      * not call back.
@@ -70,6 +73,7 @@ struct provider_config {
     void *may_read_arg;
     size_t max_serving;
     size_t max_serving_per_peer;
+    enum compression_mode compression;
 };
 
 /* ERR_NOMEM, ERR_LIMIT */
@@ -80,11 +84,14 @@ ERR_RESULT enum err provider_new(const struct provider_config *cfg,
 void provider_set_limits(struct provider *p, size_t max_serving,
                          size_t max_serving_per_peer);
 
+/* Applies to later requests. */
+void provider_set_compression(struct provider *p, enum compression_mode mode);
+
 /* Call `may_read` again for every open request. A connection is closed if a response on it
  * is no longer allowed. */
 void provider_check_access(struct provider *p);
 
-/* All connections must be gone. May be NULL. */
+/* All connections must be gone, and no worker may have work of it. May be NULL. */
 void provider_free(struct provider *p);
 
 /* Answer the requests on this connection, dialled or accepted. No error if

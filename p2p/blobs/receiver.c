@@ -3,13 +3,17 @@
  *     feed_head()   its size
  *     feed_small()  at most one group: hashed as a whole
  *     feed_large()  the decoder verifies, struct gather writes
+ *
+ * The encoded stream can replace a subtree of a large part: see "subtrees".
  */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "blobs/item_wire.h"
 #include "blobs/receiver.h"
 #include "crypto/tree.h"
+#include "crypto/zeros.h"
 #include "store/blob.h"
 #include "store/store.h"
 
@@ -20,8 +24,10 @@
 void receiver_init(struct receiver *r, struct blob_part *parts,
                    size_t parts_len, uint64_t max_size)
 {
-    *r = (struct receiver){
-        .parts = parts, .parts_len = parts_len, .max_size = max_size};
+    *r = (struct receiver){.parts = parts,
+                           .parts_len = parts_len,
+                           .max_size = max_size,
+                           .space = UINT64_MAX};
     r->state = parts_len == 0 ? RECEIVER_DONE : RECEIVER_HEAD;
 }
 
@@ -33,6 +39,7 @@ void receiver_clear(struct receiver *r)
     free(r->medium);
     free(r->decoder);
     free(r->gather);
+    ranges_clear(&r->unmatched);
     *r = (struct receiver){.state = RECEIVER_DONE};
 }
 
@@ -51,6 +58,12 @@ uint64_t receiver_whole(const struct receiver *r, uint64_t least)
         return least;
     whole = bao_decoder_whole(r->decoder, least);
     return whole < least && r->at + 1 < r->parts_len ? least : whole;
+}
+
+bool receiver_wants_bytes(const struct receiver *r)
+{
+    return r->state == RECEIVER_HEAD || r->state == RECEIVER_SMALL ||
+           r->state == RECEIVER_LARGE;
 }
 
 bool receiver_is_between(const struct receiver *r)
@@ -113,6 +126,7 @@ static void end_part(struct receiver *r, bool size_proven)
         return;
     }
     r->is_spoilt = false;
+    r->space = UINT64_MAX;
     r->at++;
     r->head_len = 0;
     r->state = r->at == r->parts_len ? RECEIVER_DONE : RECEIVER_HEAD;
@@ -410,6 +424,8 @@ static void begin_large(struct receiver *r)
         set_fault(r, e, e != ERR_CONFLICT && e != ERR_TOO_LARGE);
         return;
     }
+    if (r->space != UINT64_MAX && p->blob != NULL)
+        blob_expect_space(p->blob, r->space);
     gather_init(r->gather, p->blob, r);
     bao_decoder_init(r->decoder, &p->hash, p->chunks, r->max_size);
     r->state = RECEIVER_LARGE;
@@ -429,6 +445,122 @@ void receiver_resume(struct receiver *r)
 {
     assert(r->state == RECEIVER_NEEDS_BLOB && r->parts[r->at].blob != NULL);
     begin_large(r);
+}
+
+/* ---- subtrees -----------------------------------------------------------*/
+
+/* The parents inside such a subtree are not sent. The receiver computes the value of
+ * the subtree from its content, and the decoder compares it with the parent above. */
+
+static_assert(ENCODED_MIN_BLOB >= STORE_BATCH_BLOB_MAX,
+              "a part with subtree items is written through its blob");
+
+void receiver_fail(struct receiver *r, enum err e)
+{
+    set_fault(r, e, e == ERR_NOMEM);
+}
+
+bool receiver_peek(const struct receiver *r, struct bao_subtree *out)
+{
+    return r->state == RECEIVER_LARGE && r->size > ENCODED_MIN_BLOB &&
+           !r->is_beyond && bao_decoder_peek(r->decoder, out);
+}
+
+static enum err verify_subtree(struct receiver *r, const struct hash *value)
+{
+    const struct bao_sink sink = {.parent = sink_parent, .arg = r};
+
+    return bao_decoder_skip(r->decoder, value, &sink);
+}
+
+/* A wrong subtree ends the response at once, because a few further bytes could cost
+ * much hashing. */
+static void reject_subtree(struct receiver *r, const struct bao_subtree *t)
+{
+    note_lie(r, false, t->first * TREE_GROUP, t->groups * TREE_GROUP);
+    set_fault(r, ERR_MISMATCH, false);
+}
+
+static enum err hold_zeros(struct receiver *r, const struct bao_subtree *t)
+{
+    uint64_t bytes = t->groups * TREE_GROUP;
+    enum err e = gather_flush(r->gather);
+
+    if (e == ERR_OK)
+        e = blob_hold_zeros(r->gather->blob, t->first, t->groups);
+    if (e != ERR_OK)
+        return e;
+    return add_receipt(r, &(struct receipt){.kind = RECEIPT_GROUPS,
+                                            .part = r->at,
+                                            .begin = t->first,
+                                            .end = t->first + t->groups,
+                                            .bytes = bytes,
+                                            .zeros = bytes});
+}
+
+void receiver_take_zeros(struct receiver *r)
+{
+    struct bao_subtree t;
+    struct hash value;
+    enum err e;
+
+    (void)bao_decoder_peek(r->decoder, &t);
+    zeros_value(r->size, t.first, t.groups, &value);
+    e = verify_subtree(r, &value);
+    if (e == ERR_MISMATCH) {
+        reject_subtree(r, &t);
+        return;
+    }
+    if (e == ERR_OK)
+        e = hold_zeros(r, &t);
+    if (e != ERR_OK)
+        set_fault(r, e, true);
+}
+
+static enum err write_subtree(struct receiver *r, const struct bao_subtree *t,
+                              const struct hash *values,
+                              const struct subtree_content *c)
+{
+    uint8_t parents[SUBTREE_MAX_GROUPS][TREE_PARENT];
+    struct hash as_root;
+    enum err e = tree_build_outboard(values, t->groups, tree_sink_memory,
+                                     parents, &as_root);
+
+    for (uint64_t i = 0; e == ERR_OK && i + 1 < t->groups; i++)
+        e = gather_parent(r->gather, t->index + i, parents[i]);
+    if (e == ERR_OK)
+        e = gather_data(r->gather, t->first * TREE_GROUP, c->data,
+                        (size_t)t->groups * TREE_GROUP);
+    if (e == ERR_OK)
+        e = gather_flush(r->gather);
+    if (e != ERR_OK)
+        return e;
+    r->receipts[r->receipts_len - 1].zeros = c->zeros;
+    r->receipts[r->receipts_len - 1].supplied = c->supplied;
+    return ERR_OK;
+}
+
+void receiver_take_subtree(struct receiver *r, const struct subtree_content *c)
+{
+    struct hash values[SUBTREE_MAX_GROUPS], value;
+    struct bao_subtree t;
+    enum err e;
+
+    (void)bao_decoder_peek(r->decoder, &t);
+    assert(t.groups <= SUBTREE_MAX_GROUPS);
+    tree_group_cvs(c->data, (size_t)t.groups, t.first, values);
+    tree_join(values, t.groups, false, &value);
+    e = verify_subtree(r, &value);
+    if (e == ERR_MISMATCH && c->supplied == 0) {
+        reject_subtree(r, &t);
+        return;
+    }
+    if (e == ERR_MISMATCH)
+        e = ranges_add(&r->unmatched, t.first, t.first + t.groups);
+    else if (e == ERR_OK)
+        e = write_subtree(r, &t, values, c);
+    if (e != ERR_OK)
+        set_fault(r, e, true);
 }
 
 /* ---- the size in front --------------------------------------------------*/

@@ -27,12 +27,12 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "base/ranges.h"
 #include "crypto/bao.h"
 #include "crypto/hash.h"
 #include "crypto/tree.h"
 
 struct blob;
-struct ranges;
 
 struct blob_part {
     struct hash hash;
@@ -56,6 +56,9 @@ struct receipt {
     size_t part;
     uint64_t begin, end; /* GROUPS */
     uint64_t bytes;      /* of content that this receipt is for */
+    /* Disjoint parts of `bytes` that did not travel: zeros, omitted blocks, and the
+     * saving of compression. */
+    uint64_t zeros, supplied, compression;
     const uint8_t *data; /* SMALL: valid until the receipts are cleared */
     void *owned;         /* to be freed with the receipts; may be NULL */
     uint64_t size;       /* of the blob: PART, SMALL */
@@ -88,6 +91,7 @@ struct receiver {
     uint64_t max_size;
     enum receiver_state state;
     uint64_t size;  /* claimed, of this part */
+    uint64_t space; /* claimed for this part by ITEM_SPACE; UINT64_MAX: none */
     bool is_beyond; /* this part is not kept, see above */
     size_t head_len;
     uint8_t head[8];
@@ -99,6 +103,8 @@ struct receiver {
     size_t lies;     /* pieces that were wrong */
     uint64_t hidden; /* bytes of content that they hide */
     bool is_spoilt;  /* this part has one */
+    /* Groups that failed verification with supplied blocks. They are not lies. */
+    struct ranges unmatched;
     struct receipt *receipts;
     size_t receipts_len, receipts_cap;
     struct receiver_fault fault;
@@ -112,6 +118,9 @@ void receiver_clear(struct receiver *r);
  * Returns how many. */
 size_t receiver_feed(struct receiver *r, const uint8_t *bytes, size_t len);
 
+/* Returns false in the states NEEDS_BLOB, FAULT and DONE. */
+bool receiver_wants_bytes(const struct receiver *r);
+
 /* From NEEDS_BLOB, when parts[at].blob is set. */
 void receiver_resume(struct receiver *r);
 
@@ -124,3 +133,22 @@ uint64_t receiver_whole(const struct receiver *r, uint64_t least);
 
 /* True: no byte of the present part has come. */
 bool receiver_is_between(const struct receiver *r);
+
+/* ---- for the encoded stream (item_reader.h) -----------------------------*/
+
+/* Returns true if the stream has reached an inner subtree that an item may replace. One
+ * of the two functions below may then be called; a wrong subtree is a FAULT. */
+bool receiver_peek(const struct receiver *r, struct bao_subtree *out);
+
+/* The subtree is claimed to be zeros; it has at most ZEROS_MAX_GROUPS groups. */
+void receiver_take_zeros(struct receiver *r);
+
+/* The content of a subtree of at most SUBTREE_MAX_GROUPS groups. */
+struct subtree_content {
+    const uint8_t *data;
+    uint64_t zeros, supplied; /* bytes, as in struct receipt */
+};
+void receiver_take_subtree(struct receiver *r, const struct subtree_content *c);
+
+/* Enter FAULT. ERR_NOMEM counts as a fault of this node, any other as the sender's. */
+void receiver_fail(struct receiver *r, enum err e);

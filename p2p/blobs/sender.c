@@ -8,8 +8,12 @@
  *
  * The encoder gives parents before the data below them. A piece is taken only
  * when the group of the next data is known to be good: then so are the parents
- * on the way to it, since they were checked together. */
+ * on the way to it, since they were checked together.
+ *
+ * An encoded response takes the same walk. Its pieces go to an item writer instead of
+ * the stage, and a subtree that suits an item (subtree_item.h) bypasses the encoder. */
 #include <assert.h>
+#include <endian.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdlib.h>
@@ -19,71 +23,14 @@
 #include "base/err.h"
 #include "base/holes.h"
 #include "blobs/blobs_limits.h"
+#include "blobs/loan.h"
 #include "blobs/sender.h"
+#include "blobs/subtree_item.h"
 #include "blobs/zero_run.h"
 #include "crypto/tree.h"
 #include "limits/limits.h"
 #include "quic/stream.h"
 #include "store/blob.h"
-
-/* ---- bytes lent to the stream -------------------------------------------*/
-
-/* A blob whose bytes are lent to a stream. Its handle is kept until the last
- * byte is acknowledged, or not needed any more. One per blob and answer. */
-struct loan {
-    struct blob *blob;
-    size_t out;  /* sends that are not released */
-    void *pages; /* of its map, to be given back to the system at the end, since
-                    queued bytes still need them */
-    size_t pages_len;
-    bool is_closed;
-};
-
-/* Takes over the reference to `b`, unless the result is ERR_NOMEM. */
-static enum err loan_new(struct blob *b, struct loan **out)
-{
-    struct loan *l = calloc(1, sizeof *l);
-
-    if (l == NULL)
-        return ERR_NOMEM;
-    l->blob = b;
-    *out = l;
-    return ERR_OK;
-}
-
-static void free_loan_if_over(struct loan *l)
-{
-    if (!l->is_closed || l->out > 0)
-        return;
-    if (l->pages_len > 0)
-        (void)madvise(l->pages, l->pages_len, MADV_DONTNEED);
-    blob_unref(l->blob);
-    free(l);
-}
-
-static void loan_take(struct loan *l)
-{
-    assert(!l->is_closed);
-    l->out++;
-}
-
-/* A stream_release_fn. */
-static void loan_release(void *arg)
-{
-    struct loan *l = arg;
-
-    assert(l->out > 0);
-    l->out--;
-    free_loan_if_over(l);
-}
-
-static void loan_close(struct loan *l)
-{
-    if (l == NULL)
-        return;
-    l->is_closed = true;
-    free_loan_if_over(l);
-}
 
 /* ---- what is queued on the stream ---------------------------------------*/
 
@@ -120,10 +67,9 @@ static enum err flush_run(struct stage *st)
         return ERR_OK;
     if (st->stream == NULL)
         return ERR_CLOSED;
-    loan_take(st->run_loan);
-    e = stream_send(st->stream, st->run, len, loan_release, st->run_loan);
-    if (e != ERR_OK)
-        loan_release(st->run_loan);
+    e = stream_send(st->stream, st->run, len, loan_unref, st->run_loan);
+    if (e == ERR_OK)
+        loan_ref(st->run_loan);
     return e;
 }
 
@@ -263,10 +209,10 @@ static void check_done(struct work *w)
             last = &(*last)->next;
         *last = cw->zero_run;
         c->work = NULL;
-        if (cw->err == ERR_OK)
-            c->checked = cw->end;
-        else
+        if (cw->err != ERR_OK)
             c->failed = cw->err;
+        else if (c->checked < cw->end)
+            c->checked = cw->end;
     }
     blob_unref(cw->blob);
     free(cw);
@@ -369,12 +315,35 @@ void sender_init(struct sender *s, struct stream *stream,
     s->ahead.prepares_zeros = true;
     s->loan = NULL;
     s->blob = NULL;
-    s->bytes = 0;
+    s->sent = (struct sent_bytes){0};
+    s->items = NULL;
     s->flow = flow;
     s->unpaid = 0;
     s->is_mapped = false;
     ranges_init(&s->held);
     ranges_init(&s->groups);
+}
+
+enum err sender_encode(struct sender *s, struct item_writer_config cfg)
+{
+    cfg.stream = s->stage.stream;
+    cfg.flow = s->flow;
+    cfg.workers = s->ahead.workers;
+    cfg.works = s->ahead.works;
+    cfg.sent = &s->sent;
+    cfg.wake = s->ahead.wake;
+    cfg.arg = s->ahead.arg;
+    s->encoding = cfg.encoding;
+    return item_writer_new(&cfg, &s->items);
+}
+
+enum err sender_add_zero_map(struct sender *s, const struct buf *spec)
+{
+    enum err e = item_writer_add_head(s->items, ITEM_ZERO_MAP, spec->len);
+
+    return e == ERR_OK
+               ? item_writer_add_body(s->items, NULL, spec->ptr, spec->len)
+               : e;
 }
 
 static uint64_t pages_end(const struct sender *s)
@@ -403,7 +372,7 @@ static void end_blob(struct sender *s)
     check_ahead_stop(&s->ahead);
     ranges_clear(&s->held);
     ranges_clear(&s->groups);
-    loan_close(s->loan);
+    loan_unref(s->loan);
     s->loan = NULL;
     s->blob = NULL;
 }
@@ -411,6 +380,8 @@ static void end_blob(struct sender *s)
 void sender_clear(struct sender *s)
 {
     stage_clear(&s->stage);
+    item_writer_free(s->items);
+    s->items = NULL;
     end_blob(s);
     limit_charge(s->flow, s->unpaid);
     s->unpaid = 0;
@@ -423,7 +394,20 @@ bool sender_is_busy(const struct sender *s)
 
 enum err sender_flush(struct sender *s)
 {
-    return stage_flush(&s->stage);
+    enum err e;
+
+    if (s->items == NULL)
+        return stage_flush(&s->stage);
+    e = item_writer_pause(s->items) ? item_writer_pump(s->items) : ERR_OK;
+    return e == ERR_AGAIN ? ERR_OK : e;
+}
+
+enum err sender_finish(struct sender *s)
+{
+    if (s->items == NULL)
+        return stage_flush(&s->stage);
+    item_writer_close(s->items, NULL);
+    return item_writer_pump(s->items);
 }
 
 /* ---- which groups -------------------------------------------------------*/
@@ -522,8 +506,9 @@ static bool is_mapped(const struct blob *b, uint64_t size)
 }
 
 enum err sender_begin(struct sender *s, struct blob *b,
-                      const struct ranges *chunks)
+                      const struct ranges *chunks, bool is_root)
 {
+    static const struct ranges none;
     bool is_proven = false;
     uint64_t size = blob_size(b, &is_proven);
     enum err e;
@@ -533,12 +518,12 @@ enum err sender_begin(struct sender *s, struct blob *b,
         blob_unref(b);
         return ERR_NOT_FOUND;
     }
-    e = loan_new(b, &s->loan);
-    if (e != ERR_OK) {
-        blob_unref(b);
-        return e;
-    }
+    s->loan = loan_blob(b);
+    if (s->loan == NULL)
+        return ERR_NOMEM;
     s->blob = b;
+    s->omitted = is_root && s->items != NULL ? &s->encoding->omitted : &none;
+    s->plain_end = 0;
     s->is_partial = !blob_is_complete(b);
     e = is_mapped(b, size) ? choose_groups(s, chunks, size) : ERR_NOMEM;
     if (e != ERR_OK) {
@@ -570,13 +555,22 @@ static void tend_pages(struct sender *s, uint64_t offset)
 
 static enum err queue_piece(struct sender *s, const struct bao_piece *p)
 {
+    bool is_copied = s->is_copied || p->place == BAO_IN_ENCODER;
+    size_t content = p->is_data ? p->len : 0;
+
     if (p->is_data) {
-        s->bytes += p->len;
         tend_pages(s, p->offset);
         advance_group(s, p->offset / TREE_GROUP);
     }
+    if (s->items != NULL) {
+        item_writer_count(s->items, content, 0);
+        return item_writer_add_plain(s->items, is_copied ? NULL : s->loan,
+                                     p->ptr, p->len);
+    }
+    s->sent.content += content;
+    s->sent.wire += p->len;
     s->unpaid += p->len;
-    if (s->is_copied || p->place == BAO_IN_ENCODER)
+    if (is_copied)
         return stage_copy(&s->stage, p->ptr, p->len);
     return stage_borrow(&s->stage, s->loan, p->ptr, p->len);
 }
@@ -606,24 +600,97 @@ static enum err supply_zeros(const struct sender *s, struct bao_piece *p)
                : ERR_OK;
 }
 
-static enum err pump_one(struct sender *s, bool *is_end)
+static enum err send_piece(struct sender *s, bool *is_end)
 {
     struct bao_piece p;
-    enum err e = ERR_OK;
+    enum err e = bao_encoder_next(&s->enc, &p);
 
-    if (!may_go_on(s))
-        return ERR_AGAIN;
-    if (s->next_group != UINT64_MAX)
-        e = check_ahead_ready(&s->ahead, s->next_group);
-    if (e != ERR_OK)
-        return e;
-    e = bao_encoder_next(&s->enc, &p);
     *is_end = e == ERR_CLOSED;
     if (*is_end)
         return ERR_OK;
     if (e == ERR_OK)
         e = supply_zeros(s, &p);
     return e == ERR_OK ? queue_piece(s, &p) : e;
+}
+
+static void skip_subtree(struct sender *s, const struct bao_subtree *t)
+{
+    uint64_t end = t->first + t->groups;
+
+    bao_walk_skip(&s->enc.walk);
+    tend_pages(s, t->first * TREE_GROUP);
+    advance_group(s, end - 1);
+    /* The rest of a zero subtree was verified together with its first group. */
+    if (s->ahead.checked < end)
+        s->ahead.checked = end;
+}
+
+/* ERR_UNSUPPORTED: the walk continues with a piece of the encoder. */
+static enum err send_subtree(struct sender *s)
+{
+    const struct subtree_source source = {s->items, s->loan, s->omitted};
+    struct bao_subtree t;
+    enum err e;
+
+    if (!bao_walk_peek(&s->enc.walk, &t) || t.first < s->plain_end ||
+        !ranges_has_all(&s->groups, t.first, t.first + t.groups))
+        return ERR_UNSUPPORTED;
+    e = subtree_item_zero(&source, &t);
+    if (e == ERR_UNSUPPORTED && t.groups <= s->encoding->frame_groups) {
+        e = check_ahead_ready(&s->ahead, t.first + t.groups - 1);
+        if (e != ERR_OK)
+            return e;
+        e = subtree_item_blocks(&source, &t);
+        if (e == ERR_UNSUPPORTED)
+            s->plain_end = t.first + t.groups;
+    }
+    if (e == ERR_OK)
+        skip_subtree(s, &t);
+    return e == ERR_AGAIN ? ERR_OK : e;
+}
+
+static enum err send_space(struct sender *s)
+{
+    uint64_t space = htole64(blob_space_needed(s->blob));
+    enum err e = item_writer_add_head(s->items, ITEM_SPACE, sizeof space);
+
+    return e == ERR_OK ? item_writer_add_body(s->items, NULL, (uint8_t *)&space,
+                                              sizeof space)
+                       : e;
+}
+
+/* One step of an encoded response. */
+static enum err send_item(struct sender *s, bool *is_end)
+{
+    enum err e = ERR_UNSUPPORTED;
+
+    if (s->enc.source.size > ENCODED_MIN_BLOB && s->enc.sent_size)
+        e = send_subtree(s);
+    if (e != ERR_UNSUPPORTED)
+        return e;
+    if (!item_writer_has_room(s->items, ITEM_HEAD + TREE_GROUP)) {
+        item_writer_close(s->items, NULL);
+        return ERR_OK;
+    }
+    e = ERR_OK;
+    if (s->enc.source.size > ENCODED_MIN_BLOB && !s->enc.sent_size)
+        e = send_space(s);
+    return e == ERR_OK ? send_piece(s, is_end) : e;
+}
+
+static enum err pump_one(struct sender *s, bool *is_end)
+{
+    enum err e = ERR_OK;
+
+    if (s->items != NULL)
+        e = item_writer_pump(s->items);
+    else if (!may_go_on(s))
+        e = ERR_AGAIN;
+    if (e == ERR_OK && s->next_group != UINT64_MAX)
+        e = check_ahead_ready(&s->ahead, s->next_group);
+    if (e != ERR_OK)
+        return e;
+    return s->items != NULL ? send_item(s, is_end) : send_piece(s, is_end);
 }
 
 enum err sender_pump(struct sender *s)

@@ -12,6 +12,7 @@
 #include "base/err.h"
 #include "base/ranges.h"
 #include "base/workers.h"
+#include "blobs/item_writer.h"
 #include "crypto/bao.h"
 
 struct blob;
@@ -90,9 +91,13 @@ struct sender {
     bool is_mapped;       /* pages of the file were read by it, */
     uint64_t mapped_from; /* between these offsets */
     uint64_t mapped_to;
-    uint64_t bytes;          /* content queued so far, over all blobs */
-    struct limit_flow *flow; /* borrowed */
-    uint64_t unpaid;         /* bytes queued that it has not taken yet */
+    struct sent_bytes sent;    /* so far, over all blobs */
+    struct limit_flow *flow;   /* borrowed */
+    uint64_t unpaid;           /* bytes queued that it has not taken yet */
+    struct item_writer *items; /* NULL: the response is plain */
+    const struct encoding *encoding; /* borrowed, if there are `items` */
+    const struct ranges *omitted;    /* blocks of this blob; borrowed */
+    uint64_t plain_end; /* the groups before this one get no subtree item */
     struct bao_encoder enc;
 };
 
@@ -102,20 +107,29 @@ void sender_init(struct sender *s, struct stream *stream,
                  struct limit_flow *flow, struct workers *workers,
                  size_t *works, check_ahead_fn *wake, void *arg);
 
+/* Encode the response; call it before the first blob. The sender fills in those fields
+ * of `cfg` that it got from sender_init(). ERR_NOMEM */
+ERR_RESULT enum err sender_encode(struct sender *s,
+                                  struct item_writer_config cfg);
+
+/* Begin an encoded response with ITEM_ZERO_MAP. ERR_NOMEM */
+ERR_RESULT enum err sender_add_zero_map(struct sender *s,
+                                        const struct buf *spec);
+
 /* Drop what is not queued on the stream yet. */
 void sender_clear(struct sender *s);
 
 /* Begin the next blob: `chunks` of it, borrowed until it is done. Takes over
- * the reference, whatever the outcome.
+ * the reference, whatever the outcome. Blocks are omitted only if `is_root`.
  *   ERR_NOT_FOUND  partial, and its size is not proven
  *   ERR_NOMEM */
 ERR_RESULT enum err sender_begin(struct sender *s, struct blob *b,
-                                 const struct ranges *chunks);
+                                 const struct ranges *chunks, bool is_root);
 
 /* Queue more, up to SEND_AHEAD bytes on the stream.
  *   ERR_OK         the blob is queued; begin the next
  *   ERR_AGAIN      the stream is full (its `writable` will run), a check is
- *                  awaited (`wake` will run), or the speed limit is reached
+ *                  awaited or a frame compressed (`wake` will run), or the speed limit is reached
  *                  (the flow will wake): call again then
  *   ERR_NOT_FOUND  the next chunk is not held; all before it is queued
  *   ERR_CORRUPT    damage on disk; nothing of it was queued
@@ -126,6 +140,9 @@ ERR_RESULT enum err sender_pump(struct sender *s);
 /* Was a blob begun and not yet queued whole? */
 bool sender_is_busy(const struct sender *s);
 
-/* Hand collected pieces to the stream; call it before the stream is
- * finished. */
+/* Hand collected pieces to the stream, because the next ones are not ready. */
 ERR_RESULT enum err sender_flush(struct sender *s);
+
+/* Hand everything to the stream, before the stream is finished. ERR_AGAIN as of
+ * sender_pump(). */
+ERR_RESULT enum err sender_finish(struct sender *s);

@@ -52,10 +52,11 @@ static void classify_blocks(const struct subtree_source *s,
 
         if (group >= run_end)
             run_end = blob_find_run(s->loan->blob, group, &is_hole);
-        if (is_hole || holes_is_zero(b->data + i * BLOCK_BYTES, BLOCK_BYTES))
-            kind = BLOCK_ZERO;
-        else if (ranges_has(s->omitted, first + i))
+        if (!is_hole && ranges_has(s->omitted, first + i))
             kind = BLOCK_OMITTED;
+        else if (is_hole ||
+                 holes_is_zero(b->data + i * BLOCK_BYTES, BLOCK_BYTES))
+            kind = BLOCK_ZERO;
         b->kinds[i / GROUP_BLOCKS] |= (uint8_t)(kind << 2 * (i % GROUP_BLOCKS));
         b->count[kind]++;
     }

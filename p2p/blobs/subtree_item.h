@@ -12,8 +12,8 @@ struct loan;
 struct ranges;
 
 struct subtree_source {
-    struct item_writer *writer;   /* all borrowed; the writer must accept items */
-    struct loan *loan;            /* of the blob */
+    struct item_writer *writer; /* all borrowed; the writer must accept items */
+    struct loan *loan;          /* of the blob */
     const struct ranges *omitted; /* blocks */
 };
 

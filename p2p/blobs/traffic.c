@@ -371,6 +371,12 @@ void uploads_add(struct upload *u, uint64_t bytes)
     u->window_bytes = 0;
 }
 
+void uploads_skip(struct upload *u, uint64_t bytes)
+{
+    if (u != NULL)
+        u->bytes += bytes;
+}
+
 void uploads_close(struct upload *u)
 {
     if (u == NULL)

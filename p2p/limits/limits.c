@@ -413,7 +413,7 @@ void limit_charge(struct limit_flow *f, uint64_t bytes)
         spend_bytes(f, gates, gates_of(f, gates), bytes);
 }
 
-size_t limit_piece(const struct limit_flow *f)
+uint64_t limit_rate(const struct limit_flow *f)
 {
     struct gate *gates[GATES];
     uint64_t least = UINT64_MAX;
@@ -423,9 +423,16 @@ size_t limit_piece(const struct limit_flow *f)
         if (gates[i]->bucket.rate < least)
             least = gates[i]->bucket.rate;
     }
-    if (len == 0)
+    return len > 0 ? least : 0;
+}
+
+size_t limit_piece(const struct limit_flow *f)
+{
+    uint64_t rate = limit_rate(f);
+
+    if (rate == 0)
         return SIZE_MAX;
-    return least / 100 > LIMIT_MIN_PIECE ? least / 100 : LIMIT_MIN_PIECE;
+    return rate / 100 > LIMIT_MIN_PIECE ? rate / 100 : LIMIT_MIN_PIECE;
 }
 
 bool limit_is_waiting(const struct limit_flow *f)

@@ -192,6 +192,9 @@ bool limit_take(struct limit_flow *f, uint64_t bytes);
 /* Count bytes without waiting: the rest, at the end. */
 void limit_charge(struct limit_flow *f, uint64_t bytes);
 
+/* The lowest limit that applies to the flow, in bytes per second; 0: none. */
+uint64_t limit_rate(const struct limit_flow *f);
+
 /* A good size of a piece: a hundredth of a second at the lowest limit, and
  * at least LIMIT_MIN_PIECE. SIZE_MAX: there is no limit. */
 #define LIMIT_MIN_PIECE (16u << 10)

@@ -35,6 +35,7 @@
 #include "base/rng.h"
 #include "blobs/blobs_limits.h"
 #include "blobs/getter.h"
+#include "blobs/item_wire.h"
 #include "crypto/tree.h"
 #include "quic/conn.h"
 #include "store/blob.h"
@@ -71,6 +72,10 @@ static void request_freed(void *arg)
 
     list_remove(&rq->node);
     order_clear(&rq->order);
+    ranges_clear(&rq->units);
+    ranges_clear(&rq->omission.blocks);
+    if (rq->omission.release != NULL)
+        rq->omission.release(rq->omission.arg);
     free(rq);
     if (f != NULL && f->cfg.ops->over != NULL)
         f->cfg.ops->over(f, id, f->cfg.arg);
@@ -183,14 +188,50 @@ static void take_receipt(struct fetch *f, struct fetch_request *rq,
                          const struct receipt *r)
 {
     uint64_t fresh = fresh_bytes(f, r);
-    struct tally_content content = {.bytes = r->bytes, .fresh = fresh};
+    struct tally_content content = {.bytes = r->bytes,
+                                    .fresh = fresh,
+                                    .zeros = r->zeros,
+                                    .supplied = r->supplied,
+                                    .compression = r->compression};
+    uint64_t sent;
 
     rq->verified += r->bytes;
     tally_content(f->cfg.transfers, f->cfg.sources, rq->source, &content);
-    count_wasted(f, rq->source, r->bytes - fresh);
+    /* Duplicate zeros and supplied blocks have not cost any traffic. */
+    sent = r->bytes - r->zeros - r->supplied;
+    count_wasted(f, rq->source,
+                 r->bytes - fresh < sent ? r->bytes - fresh : sent);
     f->receipt_of = rq->id;
     f->cfg.ops->receipt(f, &rq->order, r, fresh, f->cfg.arg);
     f->receipt_of = 0;
+}
+
+/* The source's map of zeros is wrong if a request for zeros brings data. */
+static void check_zero_map(struct fetch *f, struct fetch_request *rq,
+                           const struct receipt *r, size_t len)
+{
+    for (size_t i = 0; rq->is_zeros && i < len; i++)
+        if (r[i].zeros < r[i].bytes) {
+            rq->is_zeros = false;
+            fetch_feed(f, (struct fetch_event){.kind = FETCH_ZEROS,
+                                               .source = rq->source});
+            return;
+        }
+}
+
+static void on_zero_map(struct getter *g, const struct ranges *groups,
+                        void *arg)
+{
+    struct fetch_request *rq = arg;
+    struct fetch *f = rq->fetch;
+
+    if (f->watch[rq->source].has_zero_map)
+        return;
+    f->watch[rq->source].has_zero_map = true;
+    assert(!f->is_stepping);
+    fetch_feed(f, (struct fetch_event){.kind = FETCH_ZEROS,
+                                       .source = rq->source,
+                                       .units = groups});
 }
 
 static void on_receipts(struct getter *g, const struct receipt *r, size_t len,
@@ -200,12 +241,10 @@ static void on_receipts(struct getter *g, const struct receipt *r, size_t len,
     struct fetch *f = rq->fetch;
     uint32_t id = rq->id;
 
-    for (size_t i = 0; i < len; i++) {
+    check_zero_map(f, rq, r, len);
+    /* The last receipt ends the fetch, and so this request. */
+    for (size_t i = 0; i < len && find_request(f, id) == rq; i++)
         take_receipt(f, rq, &r[i]);
-        /* The last receipt ends the fetch, and so this request. */
-        if (find_request(f, id) != rq)
-            return;
-    }
 }
 
 static void on_need_blob(struct getter *g, size_t part, uint64_t size,
@@ -351,6 +390,11 @@ static void on_ended(struct getter *g, const struct getter_end *end, void *arg)
         return;
     if (end->err != ERR_OK && end->fault.is_ours) {
         ev = (struct fetch_event){.kind = FETCH_BROKEN, .err = end->err};
+    } else if (fetch_note_unmatched(f, end->unmatched) != ERR_OK) {
+        ev = (struct fetch_event){.kind = FETCH_BROKEN, .err = ERR_NOMEM};
+    } else if (end->err == ERR_OK && !ranges_is_empty(end->unmatched)) {
+        /* The source does not lack the groups that are still missing. */
+        ev.err = ERR_CANCELLED;
     } else if (end->err != ERR_OK && end->err != ERR_CANCELLED) {
         f->cfg.transfers->stats.verify_failures +=
             end->lies > 0 ? end->lies : end->err == ERR_MISMATCH;
@@ -373,6 +417,7 @@ static void on_ended(struct getter *g, const struct getter_end *end, void *arg)
 static const struct getter_ops getter_callbacks = {
     .bytes = on_bytes,
     .receipts = on_receipts,
+    .zero_map = on_zero_map,
     .need_blob = on_need_blob,
     .lied = on_lied,
     .ended = on_ended,
@@ -394,15 +439,25 @@ static enum err open_stream(struct fetch *f, struct fetch_request *rq)
         .own = f->cfg.sources->own,
         .conn = s->conn,
         .request = &rq->order.request,
+        .omission = &rq->omission,
+        .frames = ts->frames,
         .parts = rq->order.parts,
         .parts_len = rq->order.parts_len,
         .max_size = max != 0 ? max : UINT64_MAX,
         .ops = &getter_callbacks,
         .arg = rq,
     };
-    /* The scheduler may not know yet that another request has lost the connection. */
-    enum err e = s->conn != NULL ? getter_new(&cfg, &rq->getter) : ERR_CLOSED;
+    struct encoding encoding;
+    enum err e;
 
+    /* The scheduler may not know yet that another request has lost the connection. */
+    if (s->conn == NULL)
+        return ERR_CLOSED;
+    if (conn_is_extended(s->conn)) {
+        fetch_choose_encoding(f, rq, &encoding);
+        cfg.encoding = &encoding;
+    }
+    e = getter_new(&cfg, &rq->getter);
     rq->is_refused = e == ERR_AGAIN;
     if (rq->is_refused)
         fetch_await_stream(f, rq->source);
@@ -446,9 +501,14 @@ static void ask_source(struct fetch *f, const struct fetch_action *a)
     rq->fetch = f;
     rq->id = a->id;
     rq->source = a->source;
+    rq->is_read = a->is_read;
+    rq->is_zeros = a->is_zeros;
     buf_init(&rq->order.request, REQUEST_MAX);
     list_push_back(&f->requests, &rq->node);
-    e = f->cfg.ops->order(f, a->units, a->wants_last, &rq->order, f->cfg.arg);
+    e = ranges_copy(&rq->units, a->units);
+    if (e == ERR_OK)
+        e = f->cfg.ops->order(f, a->units, a->wants_last, &rq->order,
+                              f->cfg.arg);
     if (e == ERR_OK)
         e = open_stream(f, rq);
     if (e != ERR_OK)
@@ -725,7 +785,8 @@ void fetch_leave(struct fetch *f, uint32_t id, uint64_t unit)
 void fetch_refuse(struct fetch *f, uint32_t id, uint64_t size)
 {
     struct fetch_request *rq = find_request(f, id);
-    struct getter_end end = {.err = ERR_CONFLICT};
+    static const struct ranges none;
+    struct getter_end end = {.err = ERR_CONFLICT, .unmatched = &none};
 
     if (rq == NULL || rq->getter == NULL)
         return;
@@ -870,5 +931,6 @@ void fetch_free(struct fetch *f)
     loop_defer_cancel(&f->tell);
     timer_free(f->timer);
     scheduler_clear(&f->scheduler);
+    ranges_clear(&f->unmatched);
     free(f);
 }

@@ -14,12 +14,14 @@
 #include "base/list.h"
 #include "base/loop.h"
 #include "base/ranges.h"
+#include "blobs/omission.h"
 #include "blobs/receiver.h"
 #include "crypto/hash.h"
 #include "quic/conn.h"
 #include "transfers/scheduler.h"
 #include "transfers/sources.h"
 
+struct encoding;
 struct fetch;
 struct getter;
 struct getter_ops;
@@ -50,6 +52,13 @@ struct fetch_ops {
      * ERR_TOO_LARGE. */
     enum err (*order)(struct fetch *f, const struct ranges *units,
                       bool wants_last, struct order *o, void *arg);
+    /* Name the blocks within `groups` that the owner can supply, in the zeroed `out`.
+     * Runs once for each request, when it is sent, and only if its source accepts
+     * omissions. Groups that fail verification with supplied blocks are requested again
+     * in full. Blocks of the last group, and of a blob of at most ENCODED_MIN_BLOB bytes,
+     * are always sent. May be NULL. */
+    void (*omit)(struct fetch *f, const struct ranges *groups,
+                 struct omission *out, void *arg);
     /* Verified content came; `fresh` of its bytes are new. Call fetch_got(),
      * fetch_count(). */
     void (*receipt)(struct fetch *f, const struct order *o,
@@ -142,6 +151,11 @@ struct fetch_request {
     bool is_left;    /* fetch_leave() */
     uint64_t left;   /* then: the unit */
     struct order order;
+    struct ranges units; /* as the scheduler has assigned them */
+    bool is_read;        /* see struct fetch_action, as for the next */
+    bool is_zeros;
+    bool has_omission; /* fetch_ops.omit has run */
+    struct omission omission;
     struct getter *getter;
     uint64_t verified; /* content bytes */
     uint64_t told_ms;  /* when the scheduler last heard of bytes */
@@ -153,6 +167,7 @@ struct fetch_watch {
     size_t source;
     struct holds_watch *watch; /* NULL: not asked */
     bool is_refused;           /* waits for a stream */
+    bool has_zero_map;         /* the source has reported its zeros */
     struct conn_wait room;     /* for a stream, of a request or the watch */
 };
 
@@ -171,7 +186,8 @@ struct fetch {
     struct list leaving; /* requests that a worker still has */
     struct fetch_watch watch[FETCH_MAX_SOURCES];
     bool is_watching;
-    uint32_t receipt_of; /* request whose receipts are being handled */
+    struct ranges unmatched; /* groups whose supplied blocks were wrong */
+    uint32_t receipt_of;     /* request whose receipts are being handled */
     struct fetch_dial *dials[FETCH_MAX_SOURCES];
     struct fetch_event events[FETCH_EVENTS];
     size_t events_begin, events_len;
@@ -192,6 +208,16 @@ struct loop *fetch_loop(const struct fetch *f);
 /* The source allows no more streams now: requests and watches that need one are
  * tried again when it does. */
 void fetch_await_stream(struct fetch *f, size_t source);
+
+/* ---- fetch_encoding.c ---------------------------------------------------*/
+
+/* Choose the options of an encoded request, and fill in its omission. */
+void fetch_choose_encoding(struct fetch *f, struct fetch_request *rq,
+                           struct encoding *out);
+
+/* Omit no block of these groups any more. ERR_NOMEM */
+ERR_RESULT enum err fetch_note_unmatched(struct fetch *f,
+                                         const struct ranges *groups);
 
 /* ---- sources.c ----------------------------------------------------------*/
 

@@ -5,7 +5,7 @@
 #include "transfers/fetch.h"
 #include "transfers/transfer_int.h"
 
-#define READ_FRAME_GROUPS 4   /* for a waiting reader, and the least for others */
+#define READ_FRAME_GROUPS 4 /* for a waiting reader, and the least for others */
 #define FIRST_FRAME_GROUPS 16 /* while the speed of a source is unknown */
 #define FRAME_MS 500          /* in which a frame should arrive */
 
@@ -39,6 +39,8 @@ static void choose_omission(struct fetch *f, struct fetch_request *rq)
             blocks->len = 0;
     if (blocks->len > SPEC_MAX_WIDTHS / 2)
         blocks->len = SPEC_MAX_WIDTHS / 2;
+    if (ranges_count(blocks) > OMITTED_MAX_BLOCKS)
+        blocks->len = 0;
 }
 
 void fetch_choose_encoding(struct fetch *f, struct fetch_request *rq,

@@ -82,6 +82,7 @@ void scheduler_remove_request(struct scheduler *c, uint64_t now, size_t i)
         c->is_free_stale = c->is_all_stale = true;
     }
     c->is_plan_stale = s->is_stale = true;
+    c->is_all_stale |= q->is_zeros;
     ranges_clear(&q->units);
     ranges_clear(&q->wire);
     *q = c->requests[--c->requests_len];
@@ -228,6 +229,7 @@ static void on_retry(struct scheduler *c, size_t source)
         return;
     ranges_clear(&s->lacks);
     ranges_clear(&s->holds);
+    ranges_clear(&s->zeros);
     init_source(c, source);
     s->is_reserve = is_reserve;
     c->is_rarity_stale = true;
@@ -349,6 +351,8 @@ static enum err on_event(struct scheduler *c, uint64_t now,
         break;
     case FETCH_HOLDS:
         return scheduler_holds(c, now, ev->source, ev->units);
+    case FETCH_ZEROS:
+        return scheduler_zeros(c, ev->source, ev->units);
     case FETCH_URGENT:
     case FETCH_EARLY:
     case FETCH_READER:
@@ -769,6 +773,7 @@ void scheduler_clear(struct scheduler *c)
     for (size_t i = 0; i < c->sources; i++) {
         ranges_clear(&c->source[i].lacks);
         ranges_clear(&c->source[i].holds);
+        ranges_clear(&c->source[i].zeros);
     }
     for (size_t i = 0; i < c->requests_len; i++) {
         ranges_clear(&c->requests[i].units);

@@ -4,6 +4,7 @@
  *     scheduler.c        events, dialling, the end of a fetch
  *     scheduler_ask.c    which source is asked for what: scheduler_ask()
  *     scheduler_books.c  what came from which source, and how fast
+ *     scheduler_zeros.c  requests for the runs of zeros that a source has reported
  *     plan.c             which units of those that a source could bring
  *
  * The parts are units, numbered from 0: the chunk groups of one blob, or the
@@ -132,6 +133,8 @@ enum fetch_event_kind {
     FETCH_SEARCHED, /* the search for sources is over: wait_ms ends */
     FETCH_HOLDS,    /* source: holds `units`; NULL: everything. Before the
                        first report a source is asked for anything. */
+    FETCH_ZEROS,    /* source: claims that `units` are zeros; NULL: its claim
+                       has proved wrong */
     FETCH_URGENT,   /* `units` come before all others too, lowest first; NULL:
                        none do */
     FETCH_EARLY,    /* `units` come after the urgent ones, in the same way */
@@ -174,6 +177,8 @@ struct fetch_action {
     const struct ranges *units; /* of ASK: valid until the next step */
     bool wants_last;            /* of ASK: the last unit proves the number of
                                    units, which is not proven yet */
+    bool is_read;               /* of ASK: a short read waits for the units */
+    bool is_zeros; /* of ASK: the source has claimed that they are zeros */
 };
 
 struct fetch_actions {
@@ -234,6 +239,7 @@ struct scheduler_source {
     bool holds_known;
     bool holds_all;          /* when known */
     struct ranges holds;     /* when known and not all */
+    struct ranges zeros;     /* see FETCH_ZEROS */
     uint64_t lacks_until_ms; /* when `lacks` is forgotten */
     unsigned empty_answers;  /* in a row, that brought nothing */
     bool is_barren;          /* connected, but has no free unit */
@@ -258,6 +264,7 @@ struct scheduler_request {
     uint64_t deadline_ms;
     struct ranges units;  /* missing units that only this request is to bring */
     bool is_read;         /* for short reads */
+    bool is_zeros;        /* see scheduler_zeros.c */
     struct ranges wire;   /* units that its answer still brings, with those that
                               another request took over */
     uint64_t wire_units;  /* number of them */
@@ -372,6 +379,26 @@ ERR_RESULT enum err scheduler_read(struct scheduler *c, uint64_t now,
 /* Give a request to every source that has room for one (scheduler_ask.c). */
 ERR_RESULT enum err scheduler_ask(struct scheduler *c, uint64_t now,
                                   struct fetch_actions *a);
+
+/* Make a request for `units`, which the caller has removed from `free` or from another
+ * request. Owns `units`. The request is then the last one, and so is its action. */
+ERR_RESULT enum err scheduler_request(struct scheduler *c, uint64_t now,
+                                      size_t source, struct ranges *units,
+                                      struct fetch_actions *a);
+
+/* Zeros (scheduler_zeros.c). The functions handle FETCH_ZEROS; make the requests for
+ * zeros; replace `out` with the free units that are left for ordinary requests; and
+ * take the units of short reads out of requests for zeros. ERR_NOMEM */
+ERR_RESULT enum err scheduler_zeros(struct scheduler *c, size_t source,
+                                    const struct ranges *units);
+ERR_RESULT enum err scheduler_ask_zeros(struct scheduler *c, uint64_t now,
+                                        struct fetch_actions *a);
+ERR_RESULT enum err scheduler_free_data(const struct scheduler *c,
+                                        struct ranges *out);
+ERR_RESULT enum err scheduler_release_reads(struct scheduler *c);
+
+/* Disregard the claim of a source; its requests for zeros become ordinary ones. */
+void scheduler_forget_zeros(struct scheduler *c, size_t source);
 
 /* The events of the same names (scheduler_books.c). */
 ERR_RESULT enum err scheduler_got(struct scheduler *c, uint64_t now,

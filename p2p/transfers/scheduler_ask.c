@@ -1,6 +1,7 @@
 /* The rule of which peer is asked for which part: scheduler_ask().
  *
- * Short reads come first: see "short reads" below.
+ * Short reads come first: see "short reads" below. Runs of zeros have requests of their
+ * own, which the rules here ignore: see scheduler_zeros.c.
  *
  * Each source has up to two requests in flight, each as large as what it brings
  * in PLAN_PIECE_MS. Every source with room gets the first of these that there
@@ -29,6 +30,10 @@
 #define RARITY_MS 200    /* rarity is counted at most so often, */
 #define RARITY_RANGES 16 /* or at any time with so few ranges */
 #define TWICE_MIN 1024   /* units, see above */
+
+/* Large requests are aligned to the frames of the encoded stream. Complete frames
+ * compress best, and a source can send the same frame to several nodes. */
+#define FRAME_BYTES (1u << 20)
 
 /* See "short reads". */
 #define READ_LATE_MS 150       /* what is in flight delays a read by so much */
@@ -60,9 +65,8 @@ static bool is_last_wanted(const struct scheduler *c, uint64_t now)
     return true;
 }
 
-/* Owns what `units` holds from here on. */
-static enum err ask(struct scheduler *c, uint64_t now, size_t source,
-                    struct ranges *units, struct fetch_actions *a)
+enum err scheduler_request(struct scheduler *c, uint64_t now, size_t source,
+                           struct ranges *units, struct fetch_actions *a)
 {
     struct scheduler_source *s = &c->source[source];
     struct scheduler_request q = {
@@ -182,7 +186,7 @@ static uint64_t busy_ms(const struct scheduler *c, uint64_t now, size_t source)
     uint64_t rate = scheduler_rate(c, source, now), units = 0;
 
     for (size_t i = 0; i < c->requests_len; i++)
-        if (c->requests[i].source == source)
+        if (c->requests[i].source == source && !c->requests[i].is_zeros)
             units += c->requests[i].wire_units;
     return units * c->cfg.unit_bytes * 1000 /
            (rate > 0 ? rate : PLAN_PIECE_FIRST);
@@ -297,9 +301,10 @@ static enum err serve_reads(struct scheduler *c, uint64_t now, bool *done,
         ranges_clear(&units);
         return e;
     }
-    e = ask(c, now, source, &units, a);
+    e = scheduler_request(c, now, source, &units, a);
     if (e == ERR_OK)
-        c->requests[c->requests_len - 1].is_read = true;
+        c->requests[c->requests_len - 1].is_read = a->at[a->len - 1].is_read =
+            true;
     return e;
 }
 
@@ -311,7 +316,7 @@ static void drop_rest(struct scheduler *c, uint64_t now,
         const struct scheduler_request *q = &c->requests[i];
         uint64_t rate = scheduler_rate(c, q->source, now);
 
-        if (q->is_read || rate >= READS_FAST ||
+        if (q->is_read || q->is_zeros || rate >= READS_FAST ||
             q->wire_units * c->cfg.unit_bytes * 1000 <= READ_LATE_MS * rate)
             continue;
         scheduler_act(a, FETCH_DROP)->id = q->id;
@@ -329,6 +334,8 @@ enum err scheduler_read(struct scheduler *c, uint64_t now,
     if (units != NULL)
         e = ranges_copy(&c->reads, units);
     note_reads(c, now);
+    if (e == ERR_OK)
+        e = scheduler_release_reads(c);
     if (e == ERR_OK && c->are_reads_waiting && c->reader_unit == UINT64_MAX)
         drop_rest(c, now, a);
     return e;
@@ -378,8 +385,9 @@ static enum err ask_piece(struct scheduler *c, uint64_t now, size_t source,
     struct scheduler_source *s = &c->source[source];
     bool is_fast = is_fast_enough(c, source, now);
     uint64_t bytes = piece_bytes(c, now, source);
+    struct ranges data = {0};
     struct plan_wish wish = {
-        .free = &c->free,
+        .free = &data,
         .holds = held_by(s),
         .lacks = &s->lacks,
         .urgent = is_fast ? &c->urgent : &none,
@@ -390,7 +398,8 @@ static enum err ask_piece(struct scheduler *c, uint64_t now, size_t source,
         .start = go_on_from(c, source),
         .chance = scheduler_random(c->cfg.seed + source, c->chances),
         .piece = s->small_units > 0 ? s->small_units : in_units(c, bytes),
-        .align = in_units(c, PLAN_PIECE_MIN),
+        .align = in_units(c, bytes >= 2 * FRAME_BYTES ? FRAME_BYTES
+                                                      : PLAN_PIECE_MIN),
         .max_ranges = c->cfg.max_ranges,
     };
     struct ranges units;
@@ -400,7 +409,10 @@ static enum err ask_piece(struct scheduler *c, uint64_t now, size_t source,
     if (s->is_barren)
         return ERR_OK;
     ranges_init(&units);
-    e = plan_piece(&wish, &units, &s->cursor);
+    e = scheduler_free_data(c, &data);
+    if (e == ERR_OK && !ranges_is_empty(&data))
+        e = plan_piece(&wish, &units, &s->cursor);
+    ranges_clear(&data);
     s->is_barren = ranges_is_empty(&units);
     if (e == ERR_OK && !s->is_barren)
         e = ranges_subtract(&c->free, &units);
@@ -411,7 +423,7 @@ static enum err ask_piece(struct scheduler *c, uint64_t now, size_t source,
     c->chances++;
     c->rest_ms = now;
     pace_asked(&s->pace, bytes, ranges_count(&units) * c->cfg.unit_bytes);
-    return ask(c, now, source, &units, a);
+    return scheduler_request(c, now, source, &units, a);
 }
 
 /* Units that became free while a request of this source still brings them
@@ -426,7 +438,8 @@ static enum err reclaim_units(struct scheduler *c, size_t source)
     for (size_t i = 0; e == ERR_OK && i < c->requests_len; i++) {
         struct scheduler_request *q = &c->requests[i];
 
-        if (q->source != source || ranges_equal(&q->units, &q->wire))
+        if (q->source != source || q->is_zeros ||
+            ranges_equal(&q->units, &q->wire))
             continue;
         e = plan_held(&c->free, &q->wire, &none, &back);
         if (e == ERR_OK)
@@ -447,7 +460,8 @@ static uint64_t bytes_before_end(const struct scheduler *c,
     uint64_t units = 0;
 
     for (size_t i = 0; i < c->requests_len; i++)
-        if (c->requests[i].source == q->source && c->requests[i].id <= q->id)
+        if (c->requests[i].source == q->source && c->requests[i].id <= q->id &&
+            !c->requests[i].is_zeros)
             units += c->requests[i].wire_units;
     return units * c->cfg.unit_bytes;
 }
@@ -485,7 +499,7 @@ static enum err take_over(struct scheduler *c, uint64_t now,
         return e;
     }
     c->twice += ranges_count(units);
-    return ask(c, now, source, units, a);
+    return scheduler_request(c, now, source, units, a);
 }
 
 /* How many units of a request, of at most `most`, a thief takes so that both
@@ -554,7 +568,7 @@ static struct scheduler_request *ends_last(struct scheduler *c, uint64_t now,
         struct scheduler_request *q = &c->requests[i];
         uint64_t in_ms;
 
-        if (q->source == thief || ranges_is_empty(&q->units) ||
+        if (q->source == thief || q->is_zeros || ranges_is_empty(&q->units) ||
             q->asked_ms == now)
             continue;
         in_ms = ends_in_ms(c, now, q);
@@ -647,10 +661,12 @@ static bool has_room(const struct scheduler *c, size_t source)
     if (s->state != FETCH_ASKING || s->small_units > 0)
         return false;
     for (size_t i = 0; i < c->requests_len; i++)
-        if (c->requests[i].source == source) {
+        if (c->requests[i].source == source && !c->requests[i].is_zeros) {
             only = &c->requests[i];
             n++;
         }
+    if (n == 0)
+        return true;
     return n == 1 && (2 * only->wire_units < only->asked_units ||
                       only->asked_units * c->cfg.unit_bytes < PLAN_PIECE_MIN);
 }
@@ -739,6 +755,8 @@ enum err scheduler_ask(struct scheduler *c, uint64_t now,
     note_reads(c, now);
     while (e == ERR_OK && !is_served && c->requests_len < c->cfg.max_requests)
         e = serve_reads(c, now, &is_served, a);
+    if (e == ERR_OK)
+        e = scheduler_ask_zeros(c, now, a);
     for (size_t i = 0; e == ERR_OK && i < c->sources; i++)
         if (is_worth_asking(c, i))
             e = fill_source(c, now, i, a);

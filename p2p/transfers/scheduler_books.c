@@ -218,7 +218,7 @@ static void grade_source(struct scheduler *c, uint64_t now,
 {
     struct scheduler_source *s = &c->source[q->source];
 
-    if (s->small_units == 0)
+    if (s->small_units == 0 || q->is_zeros)
         return;
     if (now - q->asked_ms > pace_piece_ms(&s->pace)) {
         s->small_units = (s->small_units + 1) / 2;
@@ -256,9 +256,11 @@ static void credit_request(struct scheduler *c, uint64_t now,
     q->wire_units = ranges_count(&q->wire);
     if (2 * before >= q->asked_units && 2 * q->wire_units < q->asked_units)
         c->is_plan_stale = true;
-    pace_got(&s->pace, now,
-             c->cfg.is_sequence ? ev->bytes
-                                : (ev->end - ev->begin) * c->cfg.unit_bytes);
+    if (!q->is_zeros)
+        pace_got(&s->pace, now,
+                 c->cfg.is_sequence
+                     ? ev->bytes
+                     : (ev->end - ev->begin) * c->cfg.unit_bytes);
     scheduler_bytes(c, now, q->source);
     s->quiet_ms = s->got_ms = now;
     s->got_units += fresh;
@@ -414,6 +416,8 @@ enum err scheduler_ended(struct scheduler *c, uint64_t now,
         grade_source(c, now, &c->requests[i]);
     }
     if (e == ERR_NOT_FOUND || e == ERR_TRUNCATED) {
+        if (c->requests[i].is_zeros)
+            scheduler_forget_zeros(c, source);
         is_one = c->cfg.is_sequence && e == ERR_NOT_FOUND;
         result = note_lacks(c, now, &c->requests[i],
                             is_one ? ev->begin : UINT64_MAX);

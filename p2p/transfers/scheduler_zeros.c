@@ -12,7 +12,8 @@
 #include "transfers/scheduler.h"
 
 #define ZERO_PIECE (UINT64_C(1) << 30)
-#define ZERO_ALIGN (256u << 20) /* the largest subtree that is verified at once */
+#define ZERO_ALIGN                                                             \
+    (256u << 20)        /* the largest subtree that is verified at once */
 #define ZERO_REQUESTS 2 /* in flight; each keeps one worker busy with hashing */
 #define ZERO_REQUEST_MS 10000
 

@@ -259,7 +259,8 @@ static void describe_end(const struct getter_end *end, char *out, size_t size)
         describe_fault(&end->fault, out, size);
         break;
     case ERR_PROTO:
-        snprintf(out, size, "sent chunks that were not requested");
+        snprintf(out, size,
+                 "sent chunks that were not requested, or a malformed item");
         break;
     case ERR_NOT_FOUND:
         snprintf(out, size, "does not have it");

@@ -57,6 +57,7 @@ struct transfers {
     struct limits *limits;
     struct provider *provider;
     struct tree_provider *trees;
+    struct frame_cache *frames;
     struct uploads *uploads;
     struct smalls *smalls;
     struct run_pool runs;

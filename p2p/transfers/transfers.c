@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/rng.h"
 #include "blobs/blobs_limits.h"
+#include "blobs/frame_cache.h"
 #include "blobs/provider.h"
 #include "blobs/traffic.h"
 #include "blobs/tree_provider.h"
@@ -711,6 +712,8 @@ void transfers_configure(struct transfers *ts,
     ts->cfg.max_attempts = cfg->max_attempts;
     ts->cfg.connect_timeout_ms = cfg->connect_timeout_ms;
     ts->cfg.stall_timeout_ms = cfg->stall_timeout_ms;
+    ts->cfg.compression = cfg->compression;
+    provider_set_compression(ts->provider, cfg->compression);
     provider_set_limits(ts->provider, cfg->max_serving,
                         cfg->max_serving_per_peer);
     loop_defer(ts->cfg.loop, &ts->tidy);
@@ -726,6 +729,7 @@ enum err transfers_new(const struct transfers_config *cfg,
         .store = cfg->store,
         .max_serving = cfg->max_serving,
         .max_serving_per_peer = cfg->max_serving_per_peer,
+        .compression = cfg->compression,
         .may_read = may_read,
         .may_read_arg = ts,
     };
@@ -748,6 +752,9 @@ enum err transfers_new(const struct transfers_config *cfg,
     if (e == ERR_OK)
         e = uploads_new(cfg->loop, &ts->uploads);
     pc.uploads = ts->uploads;
+    if (e == ERR_OK)
+        e = frame_cache_new(cfg->loop, &ts->frames);
+    pc.frames = ts->frames;
     if (e == ERR_OK)
         e = provider_new(&pc, &ts->provider);
     if (e == ERR_OK)
@@ -775,6 +782,7 @@ void transfers_free(struct transfers *ts)
         loop_run_once(ts->cfg.loop, 10);
     provider_free(ts->provider);
     tree_provider_free(ts->trees);
+    frame_cache_free(ts->frames);
     uploads_free(ts->uploads);
     traffic_free(ts->traffic);
     limits_free(ts->limits);
@@ -791,8 +799,10 @@ static void on_accept(struct conn *c, void *arg)
 
 struct quic_protocol transfers_protocol(struct transfers *ts)
 {
-    return (struct quic_protocol){
-        .alpn = BLOBS_ALPN, .accept = on_accept, .arg = ts};
+    return (struct quic_protocol){.alpn = BLOBS_ALPN,
+                                  .extended_alpn = ENCODED_ALPN,
+                                  .accept = on_accept,
+                                  .arg = ts};
 }
 
 static void on_accept_trees(struct conn *c, void *arg)

@@ -44,6 +44,7 @@ struct transfers_config {
                                     long is given up */
     unsigned max_attempts;       /* of a transfer, from 1; see transfer.h */
     uint64_t retry_first_ms, retry_max_ms; /* pauses between them */
+    enum compression_mode compression;     /* of blobs, in both directions */
 };
 void transfers_config_defaults(struct transfers_config *cfg);
 

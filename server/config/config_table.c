@@ -363,6 +363,11 @@ const struct setting config_settings[] = {
 
     INT("transfers.max_concurrent", transfers.max_active, "16", 1, 1024,
         "maximum number of running transfers; further transfers are queued"),
+    CHOICE(
+        "transfers.compression", transfers.compression, "auto", "auto|on|off",
+        "whether blob data between Firn nodes is compressed; auto compresses "
+        "while the link or a speed limit is the bottleneck. If two nodes "
+        "differ, off takes precedence over on, and on over auto"),
     INT("transfers.history", transfers.max_history, "1000", 1, 100000,
         "number of finished transfers kept in the list"),
     INT("transfers.max_attempts", transfers.max_attempts, "5", 1, 1000,
