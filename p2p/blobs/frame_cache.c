@@ -13,14 +13,14 @@
 #define ENTRY_BYTES                                                            \
     1024 /* are charged for each frame, which bounds their number */
 
-struct entry {
+struct cache_entry {
     struct list node;
     struct frame_key key;
     struct cached_frame frame;
     uint64_t expires_ms;
 };
 
-struct demand {
+struct frame_demand {
     struct hash hash;
     struct node_id peer;
     uint64_t expires_ms;
@@ -32,20 +32,20 @@ struct frame_cache {
     struct map by_key;
     struct list entries; /* the oldest first */
     size_t bytes;
-    struct demand demands[DEMANDS];
+    struct frame_demand demands[DEMANDS];
 };
 
-static struct entry *oldest(const struct frame_cache *c)
+static struct cache_entry *oldest(const struct frame_cache *c)
 {
     return list_is_empty(&c->entries)
                ? NULL
-               : LIST_ENTRY(c->entries.next, struct entry, node);
+               : LIST_ENTRY(c->entries.next, struct cache_entry, node);
 }
 
 static void drop_oldest(struct frame_cache *c)
 {
-    struct entry *e =
-        LIST_ENTRY(list_pop_front(&c->entries), struct entry, node);
+    struct cache_entry *e =
+        LIST_ENTRY(list_pop_front(&c->entries), struct cache_entry, node);
 
     c->bytes -= ENTRY_BYTES + e->frame.item->len;
     map_remove(&c->by_key, &e->key);
@@ -95,9 +95,9 @@ void frame_cache_free(struct frame_cache *c)
 static void note_demand(struct frame_cache *c, const struct hash *h,
                         const struct node_id *peer)
 {
-    struct demand *slot = c->demands;
+    struct frame_demand *slot = c->demands;
 
-    for (struct demand *d = c->demands; d < c->demands + DEMANDS; d++) {
+    for (struct frame_demand *d = c->demands; d < c->demands + DEMANDS; d++) {
         if (hash_equal(&d->hash, h) && node_id_equal(&d->peer, peer)) {
             slot = d;
             break;
@@ -105,14 +105,15 @@ static void note_demand(struct frame_cache *c, const struct hash *h,
         if (d->expires_ms < slot->expires_ms)
             slot = d;
     }
-    *slot = (struct demand){*h, *peer, loop_now_ms(c->loop) + FRAME_CACHE_MS};
+    *slot =
+        (struct frame_demand){*h, *peer, loop_now_ms(c->loop) + FRAME_CACHE_MS};
 }
 
 const struct cached_frame *frame_cache_get(struct frame_cache *c,
                                            const struct frame_key *key,
                                            const struct node_id *peer)
 {
-    const struct entry *e = map_get(&c->by_key, key);
+    const struct cache_entry *e = map_get(&c->by_key, key);
 
     note_demand(c, &key->hash, peer);
     return e != NULL ? &e->frame : NULL;
@@ -121,7 +122,8 @@ const struct cached_frame *frame_cache_get(struct frame_cache *c,
 bool frame_cache_wants(const struct frame_cache *c, const struct hash *h,
                        const struct node_id *except)
 {
-    for (const struct demand *d = c->demands; d < c->demands + DEMANDS; d++)
+    for (const struct frame_demand *d = c->demands; d < c->demands + DEMANDS;
+         d++)
         if (d->expires_ms > loop_now_ms(c->loop) && hash_equal(&d->hash, h) &&
             !node_id_equal(&d->peer, except))
             return true;
@@ -131,7 +133,7 @@ bool frame_cache_wants(const struct frame_cache *c, const struct hash *h,
 void frame_cache_put(struct frame_cache *c, const struct frame_key *key,
                      const struct cached_frame *frame)
 {
-    struct entry *e;
+    struct cache_entry *e;
 
     if (map_get(&c->by_key, key) != NULL)
         return;
@@ -140,9 +142,10 @@ void frame_cache_put(struct frame_cache *c, const struct frame_key *key,
         free(e);
         return;
     }
-    *e = (struct entry){.key = *key,
-                        .frame = {loan_ref(frame->item), frame->zeros},
-                        .expires_ms = loop_now_ms(c->loop) + FRAME_CACHE_MS};
+    *e = (struct cache_entry){.key = *key,
+                              .frame = {loan_ref(frame->item), frame->zeros},
+                              .expires_ms =
+                                  loop_now_ms(c->loop) + FRAME_CACHE_MS};
     list_push_back(&c->entries, &e->node);
     c->bytes += ENTRY_BYTES + frame->item->len;
     while (c->bytes > FRAME_CACHE_BYTES)

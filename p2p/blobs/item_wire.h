@@ -74,6 +74,7 @@ static inline unsigned block_kind_at(const uint8_t *kinds, size_t block)
 /* Only a blob above this size can have the items ZERO, SUBTREE and SPACE. */
 #define ENCODED_MIN_BLOB (256u << 10)
 
+/* `len` is the length of the body. */
 void item_head_write(uint8_t out[static ITEM_HEAD], enum item_kind kind,
                      size_t len);
 
