@@ -96,7 +96,8 @@ test('get writes files during the transfer, and resumes with one transfer', asyn
 });
 
 test('an error in a batch names the file', async (t) => {
-  const node = await Firnd.start(t, { args: ['--blobs.max_size=20000'] });
+  // Without p2p, the node does not wait for a peer to repair the damaged file.
+  const node = await Firnd.start(t, { args: ['--blobs.max_size=20000', '--p2p.enabled=false'] });
   const url = node.url('');
   const cwd = makeFolder(t, [...randomFiles(5, 9000), randomBytes(20_001)]);
 
@@ -104,20 +105,21 @@ test('an error in a batch names the file', async (t) => {
   assert.equal(refused.code, code.failed);
   assert.match(refused.err, /many\/5: /);
 
-  const { hash, ticket } = JSON.parse(await ok(node, cwd, 'send', '--json', '--exclude=5', 'many'));
+  const hash = await ok(node, cwd, 'add', '-q', '--exclude=5', 'many');
   const { items } = await node.api('GET', `/collections/${hash}`);
   await node.stop();
   await sql(node, `UPDATE content SET bytes = zeroblob(9000)
     WHERE id = (SELECT content FROM blobs WHERE lower(hex(hash)) = ?)`, items[3].hash);
   await node.restart();
   const to = tempDir(t);
-  const damaged = await firn(['get', ticket], { url: node.url(''), cwd: to });
+  const damaged = await firn(['get', 'many'], { url: node.url(''), cwd: to });
   assert.notEqual(damaged.code, code.ok);
   assert.match(damaged.err, /many\/3: /);
   assert.ok(!existsSync(join(to, 'many')) && !existsSync(join(to, '.many.firn-part/3')));
 
-  // Sending the folder again repairs the file.
-  await ok(node, to, 'get', await ok(node, cwd, 'send', '-q', '--exclude=5', 'many'));
+  // Adding the folder again repairs the file.
+  await ok(node, cwd, 'add', '--exclude=5', 'many');
+  await ok(node, to, 'get', 'many');
   execFileSync('diff', ['-r', '--exclude=5', cwd, to]);
 });
 
