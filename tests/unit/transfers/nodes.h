@@ -74,6 +74,8 @@ static UNUSED void node_listen(struct node *n, const char *listen,
         tune(bc, &qc);
     CHECK_OK(transfers_new(bc, &n->transfers));
     protocols[0] = transfers_protocol(n->transfers);
+    if (n->is_stock)
+        protocols[0].extended_alpn = NULL;
     protocols[1] = n->trees.alpn != NULL
                        ? n->trees
                        : transfers_trees_protocol(n->transfers);
