@@ -311,20 +311,26 @@ static bool status_is_ok(CURL *curl)
     return status >= 200 && status <= 299;
 }
 
+static bool is_sparse(CURL *curl)
+{
+    const char *type = NULL;
+    struct curl_header *etag;
+
+    curl_easy_getinfo(curl, CURLINFO_CONTENT_TYPE, &type);
+    return sparse_is_type(type) ||
+           (curl_easy_header(curl, "ETag", 0, CURLH_HEADER, -1, &etag) ==
+                CURLHE_OK &&
+            strstr(etag->value, SPARSE_ETAG_END) != NULL);
+}
+
 static void tell_size(struct http *h)
 {
     curl_off_t size = -1;
-    const char *type = NULL;
-    struct curl_header *etag;
 
     if (h->has_size || h->rq->on_size == NULL)
         return;
     h->has_size = true;
-    h->reply->is_sparse = curl_easy_header(h->curl, "ETag", 0, CURLH_HEADER, -1,
-                                           &etag) == CURLHE_OK &&
-                          strstr(etag->value, SPARSE_ETAG_END) != NULL;
-    curl_easy_getinfo(h->curl, CURLINFO_CONTENT_TYPE, &type);
-    h->reply->is_sparse |= sparse_is_type(type);
+    h->reply->is_sparse = is_sparse(h->curl);
     curl_easy_getinfo(h->curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &size);
     h->rq->on_size(h->rq->arg, size < 0 ? HTTP_SIZE_UNKNOWN : (uint64_t)size);
 }
@@ -665,6 +671,7 @@ static void note_reply(struct http *h)
 
     curl_easy_getinfo(h->curl, CURLINFO_RETRY_AFTER, &wait_s);
     h->reply->retry_after_s = wait_s > 0 ? (unsigned)wait_s : 0;
+    h->reply->is_sparse = is_sparse(h->curl);
     h->reply->used_stored_login = h->login.is_stored;
     if (curl_easy_header(h->curl, "Date", 0, CURLH_HEADER, -1, &date) ==
         CURLHE_OK)
