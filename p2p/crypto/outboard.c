@@ -52,23 +52,6 @@ bool outboard_split(const uint8_t *outboard, uint64_t size,
     return true;
 }
 
-bool outboard_find(const uint8_t *outboard, uint64_t size, uint64_t begin,
-                   uint64_t end, struct outboard_node *n)
-{
-    while (n->groups > 1) {
-        uint64_t middle = n->first + tree_left(n->groups);
-        struct outboard_node left, right;
-        uint8_t pair[TREE_PARENT];
-
-        if (begin < middle && end > middle)
-            break;
-        if (!outboard_split(outboard, size, n, pair, &left, &right))
-            return false;
-        *n = begin < middle ? left : right;
-    }
-    return true;
-}
-
 enum err outboard_read(const uint8_t *outboard, uint64_t size,
                        const struct outboard_node *n, uint64_t begin,
                        uint64_t end, tree_sink_fn *sink, void *arg)

@@ -34,11 +34,6 @@ bool outboard_split(const uint8_t *outboard, uint64_t size,
                     uint8_t pair[static TREE_PARENT],
                     struct outboard_node *left, struct outboard_node *right);
 
-/* Descend from `*n` to the smallest node that covers the groups [begin, end).
- * Returns false if a parent on the path is missing or damaged. */
-bool outboard_find(const uint8_t *outboard, uint64_t size, uint64_t begin,
-                   uint64_t end, struct outboard_node *n);
-
 /* Pass to `sink`, singly and in pre-order, the parents of `n` and its descendants
  * that lie above any of the groups [begin, end).
  *   ERR_NOT_FOUND  a parent is missing or damaged

@@ -268,6 +268,7 @@ struct blob_fetch {
     uint64_t fetched;
     uint64_t promised; /* bytes that the store reserves */
     bool had_room;
+    bool is_room_pending; /* it is reserved when the first groups arrive */
     uint64_t size;
     bool size_known;   /* proven */
     bool has_no_room;  /* on the disk */
@@ -306,13 +307,23 @@ static void release_room(struct blob_fetch *bf, uint64_t bytes)
     store_promise(bf->cfg.transfers->cfg.store, -(int64_t)n);
 }
 
-/* Content that is missing, with its share of the tree. */
+/* Content that is missing, without its holes, and with its share of the tree. */
 static uint64_t bytes_to_come(const struct blob_fetch *bf)
 {
-    uint64_t held = bf->blob != NULL ? blob_held_bytes(bf->blob) : 0;
-    uint64_t left = bf->size > held ? bf->size - held : 0;
+    uint64_t all = bf->blob != NULL ? blob_space_needed(bf->blob) : bf->size;
+    uint64_t held = bf->blob != NULL ? blob_allocated_bytes(bf->blob) : 0;
+    uint64_t left = all > held ? all - held : 0;
 
     return left + left / (TREE_GROUP / TREE_PARENT);
+}
+
+/* Release the room for what has been written, and for what has turned out to be zeros. */
+static void shrink_room(struct blob_fetch *bf)
+{
+    uint64_t need = bf->promised > 0 ? bytes_to_come(bf) : 0;
+
+    if (need < bf->promised)
+        release_room(bf, bf->promised - need);
 }
 
 static void finish_without_room(struct blob_fetch *bf)
@@ -334,6 +345,7 @@ static void reserve_room(struct blob_fetch *bf)
     struct store *s = bf->cfg.transfers->cfg.store;
     uint64_t need = bytes_to_come(bf);
 
+    bf->is_room_pending = false;
     if (bf->size <= TREE_GROUP)
         return;
     if (need > store_room(s)) {
@@ -473,10 +485,12 @@ static void on_receipt(struct fetch *f, const struct order *o,
     struct blob_fetch *bf = arg;
 
     bf->fetched += fresh;
-    release_room(bf, fresh);
+    shrink_room(bf);
     switch (r->kind) {
     case RECEIPT_GROUPS:
         fetch_got(f, r->begin, r->end);
+        if (bf->is_room_pending)
+            reserve_room(bf);
         check_size(bf);
         if (bf->blob != NULL)
             pulls_on_progress(bf->cfg.transfers, bf->blob);
@@ -698,7 +712,11 @@ static void start_fetch(struct blob_fetch *bf, const struct ranges *first)
     fetch_start(bf->fetch);
     if (!bf->size_known)
         return;
-    reserve_room(bf);
+    /* Only a source can tell how much of the rest is zeros. */
+    bf->is_room_pending =
+        !store_has_room(bf->cfg.transfers->cfg.store, bytes_to_come(bf));
+    if (!bf->is_room_pending)
+        reserve_room(bf);
     fetch_count(bf->fetch, tree_groups(bf->size));
     if (tree_groups(bf->size) > GROUPS_AT_ONCE)
         fetch_watch(bf->fetch);
@@ -763,9 +781,9 @@ void blob_fetch_searched(struct blob_fetch *bf)
         fetch_searched(bf->fetch);
 }
 
-void blob_fetch_copied(struct blob_fetch *bf, uint64_t bytes)
+void blob_fetch_copied(struct blob_fetch *bf)
 {
-    release_room(bf, bytes);
+    shrink_room(bf);
 }
 
 void blob_fetch_read(struct blob_fetch *bf, uint64_t group,

@@ -49,8 +49,8 @@ void blob_fetch_source(struct blob_fetch *bf, size_t source, bool is_new);
 /* The search for sources is over. */
 void blob_fetch_searched(struct blob_fetch *bf);
 
-/* So many bytes came from the base. */
-void blob_fetch_copied(struct blob_fetch *bf, uint64_t bytes);
+/* Groups were copied from the base. */
+void blob_fetch_copied(struct blob_fetch *bf);
 
 /* A reader is at this group, in order; UINT64_MAX: none. Short reads wait for the
  * groups `reads`; borrowed for the call. */

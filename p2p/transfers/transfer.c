@@ -376,7 +376,7 @@ static void on_base_copied(uint64_t bytes, void *arg)
     const struct transfer *t = arg;
 
     if (t->blob_fetch != NULL)
-        blob_fetch_copied(t->blob_fetch, bytes);
+        blob_fetch_copied(t->blob_fetch);
 }
 
 static void on_base_done(void *arg)

@@ -1,8 +1,8 @@
-// Sparse blobs in the store, beside implementations that send and store all zeros.
+// Sparse blobs in the store: under a quota, and beside implementations that send and store all zeros.
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { statSync } from 'node:fs';
+import { statSync, truncateSync } from 'node:fs';
 import { test } from 'node:test';
 
 import { Firnd } from '../lib/firnd.mjs';
@@ -22,6 +22,23 @@ randomBytes(DATA / 2).copy(disk, 9 * MIB + 8192);
 const statFile = (node, hash, suffix) => statSync(fileOf(node, hash, suffix));
 const onDisk = (node, hash) =>
   512 * (statFile(node, hash, '.data').blocks + statFile(node, hash, '.tree').blocks);
+
+test('a disk fits where its data fits, also when the fetch resumes after a restart', async (t) => {
+  const args = ['--store.quota=3MiB'];
+  const [source, node] = await Promise.all([Firnd.start(t), Firnd.start(t, { args })]);
+  const { hash } = await source.addBytes(disk);
+  const ticket = await source.ticket(hash);
+  await node.fetch({ ticket });
+  await node.stop();
+
+  // Without its tree and its data, only the size of the blob is known.
+  for (const suffix of ['.data', '.tree']) truncateSync(fileOf(node, hash, suffix));
+  const restarted = await Firnd.start(t, { args, dir: node.dir });
+  assert.equal((await restarted.api('POST', `/blobs/${hash}/verify`)).ok, false);
+  await restarted.fetch({ ticket });
+  assert.ok((await restarted.getBytes(hash)).equals(disk));
+  assert.ok(onDisk(restarted, hash) <= 1.05 * DATA);
+});
 
 test('a disk is sparse before and after it passes through iroh 0.35', async (t) => {
   const [first, iroh, second] = await Promise.all([
