@@ -116,9 +116,11 @@ struct file_job {
 static enum err write_item(struct file_job *job, struct errmsg *em)
 {
     size_t size = (size_t)job->item->size;
+    size_t last = size > 0 ? (size - 1) / HOLES_BLOCK * HOLES_BLOCK : 0;
     enum err e = holes_write_at(job->fd, job->item->bytes, size, 0);
 
-    if (e == ERR_OK && size > 0 && job->item->bytes[size - 1] == 0 &&
+    if (e == ERR_OK && size > 0 &&
+        holes_is_zero(job->item->bytes + last, size - last) &&
         ftruncate(job->fd, (off_t)size) != 0)
         e = err_from_errno(errno);
     if (e != ERR_OK)
