@@ -1,4 +1,4 @@
-/* The sparse encoding of a file in an HTTP body. docs/protocol.md is the specification.
+/* The sparse encoding of a file in an HTTP body. openapi.yaml is the specification.
  *
  * A body is a sequence of records. A record has a header of SPARSE_HEADER bytes: the kind,
  * an offset and a length, both as little-endian 64-bit numbers. DATA and SOURCE are

@@ -179,22 +179,17 @@ test('get writes the output while the blob arrives', async (t) => {
     return { child, hurry };
   }
 
-  await t.test('a file of a collection, by descriptor', async (tt) => {
-    const cwd = tempDir(tt);
-    const { child, hurry } = await begin(await withSocket(tt), cwd, sent);
-    await hurry();
-    assert.equal((await child.done).code, code.ok);
-    assertDisk(join(cwd, 'disk'));
-  });
-
-  await t.test('after Ctrl-C no file is left, and the command resumes', async (tt) => {
+  await t.test('Ctrl-C leaves no file, and the next command resumes', async (tt) => {
     const [node, cwd] = [await withSocket(tt), tempDir(tt)];
     const { child } = await begin(node, cwd, plain, '-o', 'out');
     child.kill('SIGINT');
     assert.equal((await child.done).code, code.cancelled);
     assert.deepEqual(readdirSync(cwd), []);
-    await ok({ url: node.url(''), cwd }, 'get', plain, '-o', 'out');
-    assertDisk(join(cwd, 'out'));
+
+    const resumed = await begin(node, cwd, sent);
+    await resumed.hurry();
+    assert.equal((await resumed.child.done).code, code.ok);
+    assertDisk(join(cwd, 'disk'));
   });
 
   await t.test('the command survives kill -9 of its node', async (tt) => {

@@ -35,7 +35,7 @@ static dev_t device_of(int fd)
     return st.st_dev;
 }
 
-TEST(only_regular_files_on_the_device_of_the_store_are_accepted)
+TEST(descriptors, only_regular_files_on_the_device_of_the_store_are_accepted)
 {
     int file = memfd_create("file", MFD_CLOEXEC), ends[2];
     struct descriptors *d;
@@ -55,7 +55,7 @@ TEST(only_regular_files_on_the_device_of_the_store_are_accepted)
     descriptors_free(d);
 }
 
-TEST(unused_channels_are_limited_and_cannot_be_guessed)
+TEST(descriptors, unused_channels_are_limited_and_cannot_be_guessed)
 {
     struct descriptors *d;
     uint64_t id = 0;
