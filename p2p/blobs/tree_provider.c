@@ -1,6 +1,7 @@
 /* One answer:
  *
- *     read the request -> look up the blob -> a worker reads the parents -> send
+ *     read the request -> look up the blob -> a worker reads the parents,
+ *                                             or hashes the blocks -> send
  *
  * The parents are compared with the root before they are sent, so damage on this disk
  * is not taken for a lie. An answer has ANSWER_STALL_MS for all of it. */
@@ -119,7 +120,7 @@ static void finish_answer(struct tree_answer *a, enum err e)
         send_answer(a);
         return;
     }
-    log_warn(LOG_BLOBS, "serve part of a hash tree: %s", err_text(e));
+    log_warn(LOG_BLOBS, "serve a hash tree or block list: %s", err_text(e));
     refuse(a, ANSWER_BROKEN);
 }
 
@@ -163,6 +164,9 @@ static void run_work(struct work *w)
         a->err = ERR_NOT_FOUND;
     else if (a->request.kind == TREE_REQUEST_END)
         a->err = read_end(a, &tree);
+    else if (a->request.kind == TREE_REQUEST_BLOCKS)
+        a->err = block_list_write(a->blob, a->request.groups,
+                                  a->request.groups_len, &a->bytes);
     else
         a->err = read_parts(a, &tree);
 }

@@ -1,5 +1,5 @@
-/* Answers the requests of other nodes for parts of hash trees (tree_wire.h), from blobs
- * that are held in full or in part.
+/* Answers the requests of other nodes for parts of hash trees and for block lists
+ * (tree_wire.h), from blobs that are held in full or in part.
  *
  * Thread: the loop. */
 #pragma once

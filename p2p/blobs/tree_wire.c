@@ -22,6 +22,39 @@ static bool read_parts(struct cursor *c, struct tree_request *out)
     return true;
 }
 
+static bool read_groups(struct cursor *c, struct tree_request *out)
+{
+    uint64_t len = 0, at = 0, total = 0;
+
+    if (!cursor_varint(c, &len) || len == 0 || len > LIST_MAX_RANGES)
+        return false;
+    for (; out->groups_len < len; out->groups_len++) {
+        uint64_t gap = 0, n = 0;
+
+        if (!cursor_varint(c, &gap) || gap > INT64_MAX / TREE_GROUP ||
+            !cursor_varint(c, &n) || n == 0 || n > LIST_MAX_GROUPS - total)
+            return false;
+        out->groups[out->groups_len] = (struct range){at + gap, at + gap + n};
+        at += gap + n;
+        total += n;
+    }
+    return true;
+}
+
+static enum err write_groups(struct buf *b, const struct tree_request *r)
+{
+    enum err e = buf_add_varint(b, r->groups_len);
+    uint64_t at = 0;
+
+    for (size_t i = 0; e == ERR_OK && i < r->groups_len; i++) {
+        const struct range *g = &r->groups[i];
+
+        e = buf_add_varints(b, (uint64_t[]){g->begin - at, g->end - g->begin}, 2);
+        at = g->end;
+    }
+    return e;
+}
+
 enum err tree_request_read(const uint8_t *bytes, size_t len,
                            struct tree_request *out)
 {
@@ -29,12 +62,14 @@ enum err tree_request_read(const uint8_t *bytes, size_t len,
     uint8_t kind = 0;
 
     cursor_init(&c, bytes, len);
-    out->len = 0;
-    if (!cursor_u8(&c, &kind) || kind > TREE_REQUEST_PARTS ||
+    out->len = out->groups_len = 0;
+    if (!cursor_u8(&c, &kind) || kind > TREE_REQUEST_BLOCKS ||
         !cursor_bytes(&c, out->hash.b, HASH_SIZE))
         return ERR_PARSE;
     out->kind = (enum tree_request_kind)kind;
     if (out->kind == TREE_REQUEST_PARTS && !read_parts(&c, out))
+        return ERR_PARSE;
+    if (out->kind == TREE_REQUEST_BLOCKS && !read_groups(&c, out))
         return ERR_PARSE;
     return cursor_left(&c) == 0 ? ERR_OK : ERR_PARSE;
 }
@@ -45,6 +80,8 @@ enum err tree_request_write(struct buf *b, const struct tree_request *r)
 
     if (e == ERR_OK)
         e = buf_add(b, r->hash.b, HASH_SIZE);
+    if (e == ERR_OK && r->kind == TREE_REQUEST_BLOCKS)
+        return write_groups(b, r);
     if (e == ERR_OK && r->kind == TREE_REQUEST_PARTS)
         e = buf_add_varint(b, r->len);
     for (size_t i = 0; e == ERR_OK && i < r->len; i++) {

@@ -23,37 +23,18 @@
 #include "base/loop.h"
 #include "base/workers.h"
 #include "blobs/blobs_limits.h"
-#include "blobs/tree_provider.h"
 #include "blobs/tree_wire.h"
 #include "crypto/tree_diff.h"
-#include "limits/limits.h"
-#include "quic/conn.h"
-#include "quic/endpoint.h"
-#include "quic/stream.h"
 #include "store/blob.h"
 #include "transfers/blob_fetch.h"
 #include "transfers/sources.h"
 #include "transfers/transfer_int.h"
+#include "transfers/tree_query.h"
 
-enum tree_source_state {
-    TREE_SOURCE_NEW,
-    TREE_SOURCE_DIALLING,
-    TREE_SOURCE_READY,
-    TREE_SOURCE_OVER
-};
-
-/* Of the source with the same index. */
+/* The state of the source with the same index. */
 struct tree_source {
-    enum tree_source_state state;
-    struct conn *conn; /* own reference */
-    struct tree_dial *dial;
-};
-
-/* Outlives the copy. */
-struct tree_dial {
-    struct base_copy *copy; /* NULL: cancelled */
-    size_t source;
-    struct dial *dial;
+    struct tree_link link;
+    bool is_tried; /* it is dialled only once */
 };
 
 enum base_copy_step { STEP_END, STEP_COMPARE, STEP_LIST, STEP_COPY };
@@ -68,9 +49,7 @@ struct base_copy {
     struct tree_source sources[TRANSFER_MAX_SOURCES];
     size_t asked;    /* source of the request under way */
     bool is_waiting; /* for a source */
-    struct stream *stream;
-    struct timer *timer;
-    struct buf answer;
+    struct tree_query query;
     bool has_answer; /* for the worker */
 
     /* The worker's, while it works. */
@@ -115,8 +94,8 @@ static enum err keep_end(struct base_copy *bc)
     enum err e = blob_set_size(bc->blob, bc->size);
 
     if (e == ERR_OK)
-        e = tree_end_check(&bc->cfg.hash, bc->size, bc->answer.ptr + 8,
-                           bc->answer.len - 8, write_parents, bc->blob, &last);
+        e = tree_end_check(&bc->cfg.hash, bc->size, bc->query.response.ptr + 8,
+                           bc->query.response.len - 8, write_parents, bc->blob, &last);
     if (e != ERR_OK)
         return e;
     iov = (struct iovec){(void *)(uintptr_t)last,
@@ -146,7 +125,7 @@ static enum err compare_trees(struct base_copy *bc)
     if (!bc->is_begun)
         begin_compare(bc);
     else if (bc->has_answer)
-        e = tree_diff_feed(&bc->diff, bc->answer.ptr, bc->answer.len,
+        e = tree_diff_feed(&bc->diff, bc->query.response.ptr, bc->query.response.len,
                            &bc->taken);
     bc->has_lied = e == ERR_MISMATCH;
     return e == ERR_OK || bc->has_lied ? tree_diff_run(&bc->diff) : e;
@@ -299,34 +278,11 @@ static void submit_work(struct base_copy *bc, enum base_copy_step step)
 
 /* ---- the end of the comparison ------------------------------------------*/
 
-static void close_stream(struct base_copy *bc)
-{
-    struct stream *s = bc->stream;
-
-    bc->stream = NULL;
-    timer_stop(bc->timer);
-    if (s == NULL)
-        return;
-    stream_set_ops(s, NULL, NULL);
-    stream_reset(s, 0);
-    stream_stop(s, 0);
-}
-
-static void close_source(struct tree_source *s)
-{
-    if (s->dial != NULL) {
-        s->dial->copy = NULL;
-        quic_dial_cancel(s->dial->dial);
-    }
-    conn_unref(s->conn);
-    *s = (struct tree_source){.state = TREE_SOURCE_OVER};
-}
-
 static void close_sources(struct base_copy *bc)
 {
-    close_stream(bc);
+    tree_query_stop(&bc->query);
     for (size_t i = 0; i < TRANSFER_MAX_SOURCES; i++)
-        close_source(&bc->sources[i]);
+        tree_link_close(&bc->sources[i].link);
 }
 
 static void on_next(struct defer *d)
@@ -366,50 +322,22 @@ static void finish_compare(struct base_copy *bc)
 static void request_tree(struct base_copy *bc);
 static void ask_source(struct base_copy *bc, size_t source);
 
-static void on_dialled(struct conn *c, enum err status, const struct errmsg *em,
-                       void *arg)
+static void on_dialled(struct tree_link *l, void *arg)
 {
-    struct tree_dial *d = arg;
-    struct base_copy *bc = d->copy;
-    struct tree_source *s;
-
-    if (bc == NULL) {
-        if (status == ERR_OK)
-            conn_unref(c);
-        free(d);
-        return;
-    }
-    s = &bc->sources[d->source];
-    free(d);
-    s->dial = NULL;
-    s->state = status == ERR_OK ? TREE_SOURCE_READY : TREE_SOURCE_OVER;
-    s->conn = status == ERR_OK ? c : NULL;
-    if (status == ERR_OK)
-        tree_provider_serve(module_of(bc)->trees, c);
-    if (bc->is_waiting)
-        request_tree(bc);
+    base_copy_source(arg);
 }
 
-static void dial_source(struct base_copy *bc, size_t source)
+/* Returns whether a dial has begun. */
+static bool dial_source(struct base_copy *bc, size_t source)
 {
     const struct source *of = bc->cfg.sources->at[source];
     struct tree_source *s = &bc->sources[source];
-    struct tree_dial *d = NULL;
 
-    s->state = TREE_SOURCE_OVER;
-    if (!of->is_reserve && of->info.err != ERR_MISMATCH)
-        d = calloc(1, sizeof *d);
-    if (d == NULL)
-        return;
-    d->copy = bc;
-    d->source = source;
-    if (source_dial(module_of(bc), of, TREES_ALPN, on_dialled, d, &d->dial) !=
-        ERR_OK) {
-        free(d);
-        return;
-    }
-    s->dial = d;
-    s->state = TREE_SOURCE_DIALLING;
+    if (s->is_tried)
+        return false;
+    s->is_tried = true;
+    return !of->is_reserve && of->info.err != ERR_MISMATCH &&
+           tree_link_open(&s->link, module_of(bc), of, on_dialled, bc) == ERR_OK;
 }
 
 /* Ask a source that is connected, or connect to more. */
@@ -419,18 +347,14 @@ static void request_tree(struct base_copy *bc)
 
     bc->is_waiting = true;
     for (size_t i = 0; i < bc->cfg.sources->len; i++) {
-        if (bc->sources[i].state == TREE_SOURCE_READY) {
+        if (bc->sources[i].link.conn != NULL) {
             ask_source(bc, i);
             return;
         }
-        dialling += bc->sources[i].state == TREE_SOURCE_DIALLING;
+        dialling += bc->sources[i].link.dial != NULL;
     }
-    for (size_t i = 0; i < bc->cfg.sources->len && dialling < BASE_DIALS; i++) {
-        if (bc->sources[i].state != TREE_SOURCE_NEW)
-            continue;
-        dial_source(bc, i);
-        dialling += bc->sources[i].state == TREE_SOURCE_DIALLING;
-    }
+    for (size_t i = 0; i < bc->cfg.sources->len && dialling < BASE_DIALS; i++)
+        dialling += dial_source(bc, i);
     if (dialling == 0 && (bc->has_sources || !bc->cfg.is_searching))
         finish_compare(bc);
 }
@@ -441,8 +365,7 @@ static void drop_source(struct base_copy *bc, const char *why)
 
     node_id_short(&bc->cfg.sources->at[bc->asked]->node.id, id);
     log_debug(LOG_BLOBS, "hash tree from peer %s: %s", id, why);
-    close_stream(bc);
-    close_source(&bc->sources[bc->asked]);
+    tree_link_close(&bc->sources[bc->asked].link);
 }
 
 /* It gave no whole answer: go on with another. */
@@ -493,7 +416,7 @@ static void take_end(struct base_copy *bc)
     const uint8_t *last;
     struct cursor c;
 
-    cursor_init(&c, bc->answer.ptr, bc->answer.len);
+    cursor_init(&c, bc->query.response.ptr, bc->query.response.len);
     if (!cursor_u64le(&c, &bc->size)) {
         leave_source(bc, "it does not have the end of the blob");
         return;
@@ -514,42 +437,13 @@ static void take_end(struct base_copy *bc)
         finish_compare(bc);
 }
 
-static void on_turn(void *arg)
+static void on_response(struct tree_query *q, enum err e)
 {
-}
+    struct base_copy *bc = LIST_ENTRY(q, struct base_copy, query);
 
-/* The answer is small, so it does not wait for a speed limit; but what follows does. */
-static void charge_limits(struct base_copy *bc)
-{
-    struct conn *c = bc->sources[bc->asked].conn;
-    struct limit_flow flow = {0};
-    struct addr remote;
-
-    conn_remote(c, &remote);
-    if (limit_flow_open(module_of(bc)->limits, &flow, LIMIT_DOWN, conn_peer(c),
-                        &remote, bc->cfg.sources->own, on_turn, NULL) != ERR_OK)
-        return;
-    limit_charge(&flow, bc->answer.len);
-    limit_flow_close(&flow);
-}
-
-static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
-                    bool fin, void *arg)
-{
-    struct base_copy *bc = arg;
-
-    stream_consume(s, len);
-    timer_start(bc->timer, module_of(bc)->cfg.stall_timeout_ms);
-    tally_wire(module_of(bc), bc->cfg.sources, len);
-    if (len > 0 && buf_add(&bc->answer, bytes, len) != ERR_OK) {
-        leave_source(bc, "its response is too long");
-        return;
-    }
-    if (!fin)
-        return;
-    close_stream(bc);
-    charge_limits(bc);
-    if (bc->size == 0) {
+    if (e != ERR_OK) {
+        leave_source(bc, err_text(e));
+    } else if (bc->size == 0) {
         take_end(bc);
     } else {
         bc->has_answer = true;
@@ -557,68 +451,20 @@ static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
     }
 }
 
-static void on_reset(struct stream *s, uint64_t code, void *arg)
-{
-    leave_source(arg, "it refused");
-}
-
-static void on_closed(struct stream *s, enum err err, void *arg)
-{
-    struct base_copy *bc = arg;
-
-    bc->stream = NULL;
-    leave_source(bc, "the connection is closed");
-}
-
-static void on_timer(struct timer *t, void *arg)
-{
-    leave_source(arg, "it does not respond");
-}
-
-static const struct stream_ops tree_ops = {
-    .data = on_data,
-    .reset = on_reset,
-    .closed = on_closed,
-};
-
-static enum err send_request(struct base_copy *bc, struct conn *c)
-{
-    struct tree_request *r = calloc(1, sizeof *r);
-    struct buf b;
-    enum err e = ERR_NOMEM;
-
-    buf_init(&b, TREE_REQUEST_MAX);
-    if (r != NULL) {
-        r->hash = bc->cfg.hash;
-        if (bc->size != 0) {
-            r->kind = TREE_REQUEST_PARTS;
-            r->len = bc->diff.missing_len;
-            memcpy(r->parts, bc->diff.missing, sizeof r->parts);
-        }
-        e = tree_request_write(&b, r);
-    }
-    if (e == ERR_OK)
-        e = conn_open_stream(c, &tree_ops, bc, &bc->stream);
-    if (e == ERR_OK)
-        e = stream_send_copy(bc->stream, b.ptr, b.len);
-    if (e == ERR_OK)
-        stream_finish(bc->stream);
-    buf_clear(&b);
-    free(r);
-    return e;
-}
-
 static void ask_source(struct base_copy *bc, size_t source)
 {
+    struct tree_request r = {.hash = bc->cfg.hash};
     enum err e;
 
     bc->is_waiting = false;
     bc->asked = source;
-    buf_clear(&bc->answer);
-    e = send_request(bc, bc->sources[source].conn);
-    if (e == ERR_OK)
-        timer_start(bc->timer, module_of(bc)->cfg.stall_timeout_ms);
-    else
+    if (bc->size != 0) {
+        r.kind = TREE_REQUEST_PARTS;
+        r.len = bc->diff.missing_len;
+        memcpy(r.parts, bc->diff.missing, sizeof r.parts);
+    }
+    e = tree_query_start(&bc->query, bc->sources[source].link.conn, &r);
+    if (e != ERR_OK)
         leave_source(bc, err_text(e));
 }
 
@@ -677,7 +523,7 @@ static void free_memory(struct base_copy *bc)
     if (bc->is_begun)
         tree_diff_clear(&bc->diff);
     ranges_clear(&bc->todo);
-    buf_clear(&bc->answer);
+    tree_query_clear(&bc->query);
     blob_unref(bc->base);
     blob_unref(bc->blob);
     free(bc);
@@ -752,10 +598,13 @@ enum err base_copy_start(const struct base_copy_config *cfg,
     bc->has_sources = cfg->sources->len > 0;
     bc->next.fn = on_next;
     bc->work = (struct work){.run = run_work, .done = on_worked};
-    buf_init(&bc->answer, TREE_ANSWER_MAX);
+    bc->query = (struct tree_query){
+        .transfers = cfg->transfers,
+        .sources = cfg->sources,
+        .timeout_ms = cfg->transfers->cfg.stall_timeout_ms,
+        .done = on_response,
+    };
     ranges_init(&bc->todo);
-    e = timer_new(cfg->transfers->cfg.loop, on_timer, bc, &bc->timer);
-    if (e == ERR_OK)
         e = want_look_up(cfg->transfers->cfg.store, &cfg->base, on_base, bc,
                          &bc->want);
     if (e != ERR_OK) {
@@ -774,9 +623,7 @@ void base_copy_free(struct base_copy *bc)
         return;
     want_cancel(bc->want);
     loop_defer_cancel(&bc->next);
-    if (bc->timer != NULL)
-        close_sources(bc);
-    timer_free(bc->timer);
+    close_sources(bc);
     bc->is_dead = true;
     if (!bc->is_working)
         free_memory(bc);

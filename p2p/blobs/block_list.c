@@ -1,0 +1,185 @@
+#include "blobs/block_list.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <xxhash.h>
+
+#include "store/blob.h"
+
+#define READ_GROUPS 16 /* read at a time; they fit into the processor's cache */
+#define MAX_BLOCKS ((uint64_t)INT64_MAX / LIST_BLOCK) /* of any blob */
+/* Every item but the last has a hash or ends a range of groups. */
+#define MAX_ITEMS (LIST_MAX_GROUPS * (LIST_GROUP_BLOCKS + 1) + 1)
+
+static uint64_t min_u64(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* ---- hashing ------------------------------------------------------------*/
+
+static bool is_zero_block(const uint8_t *block)
+{
+    return block[0] == 0 && memcmp(block, block + 1, LIST_BLOCK - 1) == 0;
+}
+
+static enum err read_bytes(const struct blob *b, uint64_t at, uint8_t *out,
+                           size_t len)
+{
+    for (size_t done = 0; done < len;) {
+        ssize_t n = blob_copy_out(b, at + done, out + done, len - done);
+
+        if (n < 0)
+            return ERR_IO;
+        done += (size_t)n;
+    }
+    return ERR_OK;
+}
+
+enum err block_list_hash(const struct blob *b, uint64_t begin, uint64_t end,
+                         struct block_hash *out, size_t *len)
+{
+    uint64_t block = begin * LIST_GROUP_BLOCKS;
+    uint64_t last =
+        min_u64(end * LIST_GROUP_BLOCKS, blob_size(b, NULL) / LIST_BLOCK);
+    uint64_t step = min_u64(end - begin, READ_GROUPS) * LIST_GROUP_BLOCKS;
+    uint8_t *bytes = malloc(step * LIST_BLOCK);
+    enum err e = bytes != NULL ? ERR_OK : ERR_NOMEM;
+
+    *len = 0;
+    for (; e == ERR_OK && block < last; block += step) {
+        size_t n = min_u64(step, last - block);
+
+        e = read_bytes(b, block * LIST_BLOCK, bytes, n * LIST_BLOCK);
+        for (size_t i = 0; e == ERR_OK && i < n; i++) {
+            const uint8_t *at = bytes + i * LIST_BLOCK;
+
+            if (!is_zero_block(at))
+                out[(*len)++] =
+                    (struct block_hash){block + i, XXH3_64bits(at, LIST_BLOCK)};
+        }
+    }
+    free(bytes);
+    return e;
+}
+
+/* ---- encoding -----------------------------------------------------------*/
+
+/* Encode the groups `r`, whose hashes are `at`. `*block` is the first block that no item
+ * describes yet. */
+static enum err write_items(struct buf *out, uint64_t *block,
+                            const struct range *r, const struct block_hash *at,
+                            size_t len)
+{
+    uint64_t from = r->begin * LIST_GROUP_BLOCKS;
+    uint64_t end = r->end * LIST_GROUP_BLOCKS;
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; e == ERR_OK && from < end; from = *block) {
+        uint64_t first = i < len ? at[i].block : end, n = 0;
+
+        while (i + n < len && at[i + n].block == first + n)
+            n++;
+        e = buf_add_varints(out, (uint64_t[]){from - *block, first - from, n},
+                            3);
+        for (*block = first + n; e == ERR_OK && n > 0; n--)
+            e = buf_add_u64le(out, at[i++].hash);
+    }
+    return e;
+}
+
+/* The first run of held groups in `r`; empty if there is none. */
+static struct range first_held(const struct blob *b, struct range r)
+{
+    uint64_t end;
+
+    if (blob_has_groups(b, r.begin, r.end))
+        return r;
+    while (r.begin < r.end && !blob_has_groups(b, r.begin, r.begin + 1))
+        r.begin++;
+    for (end = r.begin; end < r.end && blob_has_groups(b, end, end + 1);)
+        end++;
+    return (struct range){r.begin, end};
+}
+
+enum err block_list_write(struct blob *b, const struct range *groups,
+                          size_t len, struct buf *out)
+{
+    uint64_t count = tree_groups(blob_size(b, NULL)), block = 0;
+    struct block_hash *hashes =
+        malloc(sizeof *hashes * LIST_MAX_GROUPS * LIST_GROUP_BLOCKS);
+    enum err e = hashes != NULL ? ERR_OK : ERR_NOMEM;
+
+    for (size_t i = 0; e == ERR_OK && i < len; i++) {
+        struct range left = {groups[i].begin, min_u64(groups[i].end, count)};
+
+        while (e == ERR_OK && left.begin < left.end) {
+            struct range held = first_held(b, left);
+            size_t n = 0;
+
+            if (held.begin == held.end)
+                break;
+            e = block_list_hash(b, held.begin, held.end, hashes, &n);
+            if (e == ERR_OK)
+                e = write_items(out, &block, &held, hashes, n);
+            left.begin = held.end;
+        }
+    }
+    free(hashes);
+    return e;
+}
+
+/* ---- decoding -----------------------------------------------------------*/
+
+struct list_position {
+    uint64_t block;  /* the next one */
+    uint64_t listed; /* all blocks from here to `block` are listed */
+};
+
+static enum err read_item(struct cursor *c, const struct ranges *asked,
+                          struct list_position *p, struct block_list *out)
+{
+    uint64_t n[3];
+
+    if (!cursor_varints(c, n, 3) || n[0] > MAX_BLOCKS || n[1] > MAX_BLOCKS ||
+        n[2] > cursor_left(c) / 8 || p->block + n[0] + n[1] > MAX_BLOCKS)
+        return ERR_PARSE;
+    if (n[0] > 0)
+        p->listed = p->block + n[0];
+    for (p->block += n[0] + n[1]; n[2] > 0; n[2]--) {
+        struct block_hash *h = &out->at[out->len];
+
+        if (!ranges_has(asked, p->block / LIST_GROUP_BLOCKS) ||
+            !cursor_u64le(c, &h->hash))
+            return ERR_PARSE;
+        h->block = p->block++;
+        out->len++;
+    }
+    return ranges_add(&out->groups,
+                      (p->listed + LIST_GROUP_BLOCKS - 1) / LIST_GROUP_BLOCKS,
+                      p->block / LIST_GROUP_BLOCKS);
+}
+
+enum err block_list_read(const uint8_t *bytes, size_t len,
+                         const struct ranges *asked, struct block_list *out)
+{
+    struct list_position p = {0};
+    struct cursor c;
+    enum err e;
+
+    *out = (struct block_list){.at = malloc((len / 8 + 1) * sizeof *out->at)};
+    e = out->at != NULL ? ERR_OK : ERR_NOMEM;
+    cursor_init(&c, bytes, len);
+    for (size_t items = 0; e == ERR_OK && cursor_left(&c) > 0; items++)
+        e = items < MAX_ITEMS ? read_item(&c, asked, &p, out) : ERR_PARSE;
+    if (e != ERR_OK)
+        block_list_clear(out);
+    return e;
+}
+
+void block_list_clear(struct block_list *l)
+{
+    free(l->at);
+    ranges_clear(&l->groups);
+    *l = (struct block_list){0};
+}

@@ -1,0 +1,61 @@
+/* Block lists: a short hash of each non-zero block of 4 KiB in some groups of a blob.
+ * The hash does not depend on the block's position, so a receiver can find the block
+ * anywhere in an older version. A list is only a hint and proves nothing.
+ *
+ * An encoded list describes the blob from block 0 on, as a series of items:
+ *
+ *     varint  blocks that are not listed
+ *     varint  blocks that are listed without a hash: zeros, or short or past the end
+ *     varint  blocks that are listed with a hash, then each hash as u64 LE
+ *
+ * Thread: any; no state. The functions that read a blob block, so call them on a worker. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/buf.h"
+#include "base/err.h"
+#include "base/ranges.h"
+#include "crypto/tree.h"
+
+#define LIST_BLOCK 4096 /* bytes */
+#define LIST_GROUP_BLOCKS (TREE_GROUP / LIST_BLOCK)
+#define LIST_MAX_GROUPS 2048 /* in one request: 32 MiB, or 64 KiB of hashes */
+#define LIST_MAX_RANGES 256  /* in one request */
+
+struct blob;
+
+struct block_hash {
+    uint64_t block; /* its number in the blob */
+    uint64_t hash;  /* XXH3, 64 bits */
+};
+
+/* A zeroed struct is an empty list. */
+struct block_list {
+    struct block_hash *at; /* owned; in ascending order of blocks */
+    size_t len;
+    struct ranges groups; /* those whose blocks are all listed */
+};
+
+/* Hash the complete, non-zero blocks of the held groups [begin, end). `out` needs space
+ * for LIST_GROUP_BLOCKS entries per group. ERR_IO, ERR_NOMEM */
+ERR_RESULT enum err block_list_hash(const struct blob *b, uint64_t begin,
+                                    uint64_t end, struct block_hash *out,
+                                    size_t *len);
+
+/* Append the encoded list of those `groups` that are held. The size of the blob must be
+ * proven, and `groups` must be sorted and have at most LIST_MAX_GROUPS groups. Zeros that
+ * follow the last group are listed too. ERR_IO, ERR_NOMEM, ERR_TOO_LARGE */
+ERR_RESULT enum err block_list_write(struct blob *b, const struct range *groups,
+                                     size_t len, struct buf *out);
+
+/* Decode the response to a request for the groups `asked`. Clear `out` afterwards.
+ *   ERR_PARSE  malformed, or a hash of a block that was not requested
+ *   ERR_NOMEM */
+ERR_RESULT enum err block_list_read(const uint8_t *bytes, size_t len,
+                                    const struct ranges *asked,
+                                    struct block_list *out);
+
+void block_list_clear(struct block_list *l);

@@ -1,0 +1,726 @@
+/* A request of the scheduler waits until its groups are listed:
+ *
+ *     request a list -> wait for the index -> match on a worker -> add the runs
+ *
+ * The list comes from the source of the waiting request, which holds those groups.
+ * Therefore partial holders, reserves and failed sources need no rules here. One further
+ * list at a time is prefetched, so that most requests and reads do not wait at all.
+ *
+ * Matching yields to the fetch in three cases:
+ *
+ *   - The index of a large base is incomplete, and a reader waits or the link is about as
+ *     fast as the indexing: see may_bypass_index().
+ *   - The lists find nothing. Then only samples are listed until one matches.
+ *   - A source does not deliver its lists. It is used without them during a backoff. */
+#include "transfers/match.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/holes.h"
+#include "base/log.h"
+#include "base/loop.h"
+#include "base/rng.h"
+#include "base/workers.h"
+#include "blobs/blobs_limits.h"
+#include "blobs/block_list.h"
+#include "blobs/tree_wire.h"
+#include "quic/conn.h"
+#include "store/blob.h"
+#include "transfers/match_index.h"
+#include "transfers/match_runs.h"
+#include "transfers/plan.h"
+#include "transfers/transfer_int.h"
+#include "transfers/tree_query.h"
+
+#define MIB_GROUPS ((1u << 20) / TREE_GROUP)
+
+#define BULK_LISTS 2 /* pending per source */
+#define READ_LISTS 4 /* the same, including those for short reads */
+#define READ_ALIGN MIB_GROUPS /* a read gets the list of its neighbours too */
+#define READ_PREFETCH (4 * MIB_GROUPS) /* a longer list would delay reads */
+#define READS_OVER_MS 1000
+/* Prefetched hashes beyond the blocks that were requested: 8 MiB, for 4 GiB of data. */
+#define PREFETCH_BLOCKS (1u << 20)
+
+#define INDEX_FOR_READ (64 * MIB_GROUPS)   /* a short read waits for so much */
+#define INDEX_FOR_BULK (1024 * MIB_GROUPS) /* any other request, on any link */
+#define INDEX_PROBE_SHARE 256 /* of the indexed data, measures the link */
+#define READER_WAIT_MS 5000   /* well below the timeout of a reader */
+
+#define BARREN_BLOCKS 8192 /* listed in a row almost without a match */
+#define BARREN_SAMPLE 16   /* then one group in so many is listed */
+
+#define BUSY_PAUSE_MS 100
+#define BUSY_TRIES 30
+#define BACKOFF_FIRST_MS 1000
+#define BACKOFF_MAX_MS 60000
+
+/* The state of the source with the same index. */
+struct list_source {
+    struct tree_link link;
+    struct ranges lacks; /* requested for a waiting request, and not listed */
+    bool is_partial;     /* it lacked groups, so it is not used to prefetch */
+    unsigned retries;    /* since its last list */
+    uint64_t busy_until_ms;
+    /* Requests on `failed_conn` do not wait until `failed_until_ms`. A new connection ends
+     * the backoff, because the source may have restarted. Own reference, or NULL. */
+    struct conn *failed_conn;
+    uint64_t failed_until_ms;
+    struct backoff backoff;
+};
+
+/* One list, from its request until its runs are added. */
+struct list_job {
+    struct list node; /* in match.jobs */
+    struct match *match;
+    size_t source;
+    struct ranges asked;
+    struct ranges needed;  /* the part of `asked` for which a request waits */
+    struct ranges sampled; /* the groups that `asked` is a sample of, or none */
+    struct tree_query query;
+    bool has_arrived;
+
+    /* Set by the worker. */
+    enum err err;
+    struct block_list list;
+    uint64_t *from;
+};
+
+enum link_speed { LINK_UNKNOWN, LINK_SLOW, LINK_FAST };
+
+struct match {
+    struct match_config cfg;
+    struct list_source sources[TRANSFER_MAX_SOURCES];
+    struct list jobs; /* those of short reads first */
+    struct timer *timer;
+
+    struct ranges listed; /* groups that need no further list */
+    struct match_runs runs;
+    uint64_t hashes, matches; /* blocks in all lists */
+    uint64_t barren;          /* hashes since the last useful list */
+    uint64_t requested;       /* blocks in all requests */
+    size_t prefetch_source;
+    uint64_t prefetch_group;
+
+    struct ranges reads;
+    uint64_t read_ms; /* when a short read last waited; 0: never */
+    bool has_reader;
+    uint64_t bypass_ms; /* when a request last bypassed the index */
+
+    bool is_started;
+    bool is_off;      /* there is no index, or no memory */
+    bool has_index;   /* the next two fields are valid */
+    uint64_t index_groups, index_left;
+    uint64_t wire_at_start;
+    enum link_speed speed;
+
+    /* These fields belong to the worker while `is_working`. */
+    struct work work;
+    bool is_working;
+    bool is_dead; /* freed while the worker ran */
+    struct ranges same;
+    struct match_index *index;
+    struct list_job *job; /* NULL: the work is a step of the index */
+};
+
+static uint64_t now_ms(const struct match *m)
+{
+    return loop_now_ms(m->cfg.transfers->cfg.loop);
+}
+
+static enum err add_ranges(struct ranges *to, const struct ranges *from)
+{
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; e == ERR_OK && i < from->len; i++)
+        e = ranges_add(to, from->at[i].begin, from->at[i].end);
+    return e;
+}
+
+/* ---- on a worker --------------------------------------------------------*/
+
+static enum err remove_holes(const struct blob *b, struct ranges *groups)
+{
+    uint64_t size = blob_size(b, NULL), at = 0;
+    enum err e = ERR_OK;
+
+    while (e == ERR_OK && at < size) {
+        struct range data = block_list_next_data(b, at);
+
+        e = ranges_remove(groups, (at + TREE_GROUP - 1) / TREE_GROUP,
+                          data.begin / TREE_GROUP);
+        at = data.end;
+    }
+    return e;
+}
+
+/* If most of the base is unchanged, only the changed groups are indexed. A small update
+ * in place then does not read the entire base. */
+static void create_index(struct match *m)
+{
+    struct ranges data = {0}, changed = {0};
+    enum err e = blob_held(m->cfg.base, &data);
+
+    if (e == ERR_OK)
+        e = remove_holes(m->cfg.base, &data);
+    if (e == ERR_OK)
+        e = plan_held(&data, NULL, &m->same, &changed);
+    if (e == ERR_OK) {
+        bool is_in_place = 2 * ranges_count(&changed) < ranges_count(&data);
+        const struct ranges *groups = is_in_place ? &changed : &data;
+
+        if (!ranges_is_empty(groups) &&
+            match_index_new(m->cfg.base, groups, MATCH_INDEX_SLOTS, &m->index) != ERR_OK)
+            m->index = NULL;
+    }
+    ranges_clear(&data);
+    ranges_clear(&changed);
+    ranges_clear(&m->same);
+}
+
+static enum err match_list(struct match_index *index, struct list_job *j)
+{
+    const struct buf *b = &j->query.response;
+    enum err e = block_list_read(b->ptr, b->len, &j->asked, &j->list);
+
+    if (e != ERR_OK)
+        return e;
+    j->from = calloc(j->list.len + 1, sizeof *j->from);
+    if (j->from == NULL)
+        return ERR_NOMEM;
+    match_index_find(index, &j->list, j->from);
+    return ERR_OK;
+}
+
+static void run_work(struct work *w)
+{
+    struct match *m = LIST_ENTRY(w, struct match, work);
+
+    if (m->index == NULL)
+        create_index(m);
+    else if (m->job == NULL)
+        match_index_step(m->index);
+    else
+        m->job->err = match_list(m->index, m->job);
+}
+
+/* The index is completed before the first list is matched. */
+static void submit_work(struct match *m)
+{
+    if (m->is_working || m->is_off)
+        return;
+    if (m->has_index && m->index_left == 0) {
+        LIST_FOREACH (it, tmp, &m->jobs) {
+            struct list_job *j = LIST_ENTRY(it, struct list_job, node);
+
+            if (m->job == NULL && j->has_arrived)
+                m->job = j;
+        }
+        if (m->job == NULL)
+            return;
+    }
+    m->is_working = true;
+    m->cfg.transfers->works++;
+    workers_submit(m->cfg.transfers->cfg.workers, &m->work);
+}
+
+/* ---- sources ------------------------------------------------------------*/
+
+static void prefetch_list(struct match *m);
+
+static void report_progress(struct match *m)
+{
+    m->cfg.progress(m->cfg.arg);
+    prefetch_list(m);
+    submit_work(m);
+}
+
+static void on_timer(struct timer *t, void *arg)
+{
+    report_progress(arg);
+}
+
+/* A busy source gets time, and a lost connection is dialled once more. In both cases the
+ * requests keep waiting. */
+static void fail_source(struct match *m, size_t source, enum err e)
+{
+    const struct source *of = m->cfg.sources->at[source];
+    struct list_source *s = &m->sources[source];
+    char id[NODE_ID_SHORT_SIZE];
+
+    node_id_short(&of->node.id, id);
+    log_debug(LOG_BLOBS, "block list from peer %s: %s", id, err_text(e));
+    if (e == ERR_TIMEOUT && s->link.conn != NULL &&
+        conn_silent_ms(s->link.conn) >= FIRST_BYTE_TIMEOUT_MS / 2)
+        conn_close(s->link.conn, 0, "");
+    if (e != ERR_LIMIT)
+        tree_link_close(&s->link);
+    timer_start(m->timer, e == ERR_LIMIT ? BUSY_PAUSE_MS : 0);
+    if (e == ERR_LIMIT && s->retries++ < BUSY_TRIES) {
+        s->busy_until_ms = now_ms(m) + BUSY_PAUSE_MS;
+    } else if (e != ERR_CLOSED || s->retries++ >= READ_LISTS) {
+        conn_unref(s->failed_conn);
+        s->failed_conn = of->conn != NULL ? conn_ref(of->conn) : NULL;
+        s->failed_until_ms = now_ms(m) + backoff_fail(&s->backoff, rng_u64());
+    }
+}
+
+static bool has_failed(const struct match *m, size_t source)
+{
+    const struct list_source *s = &m->sources[source];
+
+    return now_ms(m) < s->failed_until_ms &&
+           s->failed_conn == m->cfg.sources->at[source]->conn;
+}
+
+static void on_dialled(struct tree_link *l, void *arg)
+{
+    struct match *m = arg;
+    const struct list_source *s = LIST_ENTRY(l, struct list_source, link);
+
+    if (l->conn == NULL)
+        fail_source(m, (size_t)(s - m->sources), ERR_UNREACHABLE);
+    report_progress(m);
+}
+
+/* May a list be requested now? If not, report_progress() runs later. */
+static bool connect_source(struct match *m, size_t source)
+{
+    struct list_source *s = &m->sources[source];
+
+    if (now_ms(m) < s->busy_until_ms) {
+        if (!timer_is_active(m->timer))
+            timer_start(m->timer, BUSY_PAUSE_MS);
+        return false;
+    }
+    if (s->link.conn == NULL && s->link.dial == NULL &&
+        tree_link_open(&s->link, m->cfg.transfers, m->cfg.sources->at[source],
+                       on_dialled, m) != ERR_OK)
+        fail_source(m, source, ERR_UNREACHABLE);
+    return s->link.conn != NULL;
+}
+
+/* ---- requesting lists ---------------------------------------------------*/
+
+static void free_job(struct list_job *j)
+{
+    list_remove(&j->node);
+    tree_query_clear(&j->query);
+    ranges_clear(&j->asked);
+    ranges_clear(&j->needed);
+    ranges_clear(&j->sampled);
+    block_list_clear(&j->list);
+    free(j->from);
+    free(j);
+}
+
+static void on_response(struct tree_query *q, enum err e)
+{
+    struct list_job *j = LIST_ENTRY(q, struct list_job, query);
+
+    j->has_arrived = e == ERR_OK;
+    if (j->has_arrived) {
+        submit_work(j->match);
+        return;
+    }
+    fail_source(j->match, j->source, e);
+    free_job(j);
+}
+
+static bool is_barren(const struct match *m)
+{
+    return m->barren >= BARREN_BLOCKS && m->matches * BARREN_SAMPLE < m->hashes;
+}
+
+/* Remove the groups whose lists are pending at `source`, and count those lists. */
+static enum err remove_pending(const struct match *m, size_t source,
+                               struct ranges *groups, size_t *count)
+{
+    enum err e = ERR_OK;
+
+    *count = 0;
+    LIST_FOREACH (it, tmp, &m->jobs) {
+        const struct list_job *j = LIST_ENTRY(it, struct list_job, node);
+
+        *count += j->source == source;
+        if (e == ERR_OK && j->source == source)
+            e = ranges_subtract(groups, &j->asked);
+    }
+    return e;
+}
+
+/* Keep as much of the beginning of `groups` as fits into one request. */
+static void limit_groups(struct ranges *groups, uint64_t max)
+{
+    size_t len = 0;
+
+    for (; len < groups->len && len < LIST_MAX_RANGES && max > 0; len++) {
+        struct range *r = &groups->at[len];
+
+        if (r->end - r->begin > max)
+            r->end = r->begin + max;
+        max -= r->end - r->begin;
+    }
+    groups->len = len;
+}
+
+/* The job takes the first place in the queue, or the last. */
+static struct list_job *new_job(struct match *m, size_t source, bool is_first)
+{
+    struct transfers *ts = m->cfg.transfers;
+    struct list_job *j = calloc(1, sizeof *j);
+
+    if (j == NULL)
+        return NULL;
+    j->match = m;
+    j->source = source;
+    j->query = (struct tree_query){.transfers = ts,
+                                   .sources = m->cfg.sources,
+                                   .timeout_ms = FIRST_BYTE_TIMEOUT_MS,
+                                   .done = on_response};
+    list_push_back(is_first ? m->jobs.next : &m->jobs, &j->node);
+    return j;
+}
+
+/* `e` is the result of preparing the job. After any error the job is freed. */
+static enum err send_job(struct list_job *j, enum err e)
+{
+    struct match *m = j->match;
+    struct tree_request r = {.kind = TREE_REQUEST_BLOCKS,
+                             .hash = m->cfg.hash,
+                             .groups_len = j->asked.len};
+
+    for (size_t i = 0; e == ERR_OK && i < j->asked.len; i++)
+        r.groups[i] = j->asked.at[i];
+    if (e == ERR_OK)
+        e = tree_query_start(&j->query, m->sources[j->source].link.conn, &r);
+    if (e != ERR_OK) {
+        fail_source(m, j->source, e);
+        free_job(j);
+    }
+    return e;
+}
+
+/* Request the list of the first `groups`, for which a request waits. */
+static enum err request_list(struct match *m, size_t source,
+                             const struct ranges *groups, bool is_read)
+{
+    struct list_job *j = new_job(m, source, is_read);
+    enum err e;
+
+    if (j == NULL) {
+        fail_source(m, source, ERR_NOMEM);
+        return ERR_NOMEM;
+    }
+    e = ERR_OK;
+    for (size_t i = 0; e == ERR_OK && i < groups->len; i++) {
+        uint64_t align = is_read ? READ_ALIGN : 1;
+
+        e = ranges_add(&j->asked, groups->at[i].begin / align * align,
+                       (groups->at[i].end + align - 1) / align * align);
+    }
+    if (e == ERR_OK)
+        e = plan_held(&j->asked, m->cfg.missing, &m->listed, &j->needed);
+    if (e == ERR_OK)
+        e = ranges_copy(&j->asked, &j->needed);
+    limit_groups(&j->asked, LIST_MAX_GROUPS);
+    if (e == ERR_OK)
+        e = plan_held(&j->asked, groups, &m->listed, &j->needed);
+    return send_job(j, e);
+}
+
+/* The sample is the end of the groups. If matching data begins within them, the sample
+ * therefore finds it. */
+static enum err take_sample(struct list_job *j)
+{
+    enum err e = ranges_copy(&j->sampled, &j->asked);
+
+    if (e != ERR_OK)
+        return e;
+    return plan_tail(&j->sampled, ranges_count(&j->sampled) / BARREN_SAMPLE + 1,
+                     &j->asked);
+}
+
+static bool may_prefetch(const struct match *m)
+{
+    return !m->is_off && m->has_index && m->index_left == 0 &&
+           list_is_empty(&m->jobs) &&
+           !m->sources[m->prefetch_source].is_partial &&
+           !has_failed(m, m->prefetch_source) &&
+           m->hashes < m->requested + PREFETCH_BLOCKS &&
+           m->runs.len < MATCH_RUNS_MAX / 2;
+}
+
+/* The scheduler usually continues after its last request, so the lists do too. */
+static void prefetch_list(struct match *m)
+{
+    bool has_reads = m->read_ms != 0 && now_ms(m) - m->read_ms < READS_OVER_MS;
+    struct ranges groups = {0};
+    struct list_job *j = NULL;
+
+    if (may_prefetch(m) &&
+        plan_held(m->cfg.missing, NULL, &m->listed, &groups) == ERR_OK &&
+        !ranges_is_empty(&groups) && connect_source(m, m->prefetch_source))
+        j = new_job(m, m->prefetch_source, false);
+    if (j == NULL) {
+        ranges_clear(&groups);
+        return;
+    }
+    j->asked = groups;
+    if (ranges_has_any(&j->asked, m->prefetch_group, UINT64_MAX))
+        (void)!ranges_clip(&j->asked, m->prefetch_group, UINT64_MAX);
+    limit_groups(&j->asked, has_reads ? READ_PREFETCH : LIST_MAX_GROUPS);
+    (void)send_job(j, is_barren(m) ? take_sample(j) : ERR_OK);
+}
+
+/* ---- results ------------------------------------------------------------*/
+
+static void count_matches(struct match *m, const struct list_job *j)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < j->list.len; i++)
+        n += j->from[i] != MATCH_NONE;
+    m->hashes += j->list.len;
+    m->matches += n;
+    m->barren = n > j->list.len / 64 ? 0 : m->barren + j->list.len;
+}
+
+/* `fresh`: the groups of the list that were not listed before. If the table of runs stays
+ * full, their blocks are fetched. */
+static enum err add_runs(struct match *m, const struct list_job *j,
+                         const struct ranges *fresh)
+{
+    enum err e = match_runs_add(&m->runs, &j->list, j->from, fresh);
+
+    if (e == ERR_LIMIT) {
+        match_runs_keep(&m->runs, m->cfg.missing);
+        e = match_runs_add(&m->runs, &j->list, j->from, fresh);
+    }
+    return e == ERR_LIMIT ? ERR_OK : e;
+}
+
+static enum err take_list(struct match *m, struct list_job *j)
+{
+    const struct ranges *got = &j->list.groups;
+    struct list_source *s = &m->sources[j->source];
+    struct ranges fresh = {0};
+    enum err e = plan_held(&j->asked, got, &m->listed, &fresh);
+
+    count_matches(m, j);
+    if (e == ERR_OK)
+        e = add_runs(m, j, &fresh);
+    if (e == ERR_OK)
+        e = add_ranges(&m->listed, &fresh);
+    ranges_clear(&fresh);
+    /* The last range includes the zeros after the requested groups. */
+    if (e == ERR_OK && got->len > 0)
+        e = ranges_add(&m->listed, got->at[got->len - 1].begin,
+                       got->at[got->len - 1].end);
+    if (e == ERR_OK)
+        e = ranges_subtract(&j->asked, got);
+    if (e == ERR_OK && ranges_is_empty(&j->asked) && is_barren(m))
+        e = add_ranges(&m->listed, &j->sampled);
+    if (e == ERR_OK)
+        e = ranges_subtract(&j->needed, got);
+    s->is_partial |= !ranges_is_empty(&j->asked);
+    s->retries = 0;
+    backoff_reset(&s->backoff);
+    return e == ERR_OK ? add_ranges(&s->lacks, &j->needed) : e;
+}
+
+static void free_memory(struct match *m)
+{
+    LIST_FOREACH (it, tmp, &m->jobs)
+        free_job(LIST_ENTRY(it, struct list_job, node));
+    match_index_free(m->index);
+    match_runs_clear(&m->runs);
+    ranges_clear(&m->listed);
+    ranges_clear(&m->reads);
+    ranges_clear(&m->same);
+    blob_unref(m->cfg.base);
+    free(m);
+}
+
+static void on_worked(struct work *w)
+{
+    struct match *m = LIST_ENTRY(w, struct match, work);
+    struct list_job *j = m->job;
+
+    m->cfg.transfers->works--;
+    m->is_working = false;
+    m->job = NULL;
+    if (m->is_dead) {
+        free_memory(m);
+        return;
+    }
+    if (m->index == NULL) {
+        m->is_off = true;
+    } else if (j == NULL) {
+        m->index_left = match_index_left(m->index);
+        if (!m->has_index)
+            m->index_groups = m->index_left;
+        m->has_index = true;
+    } else {
+        if (j->err != ERR_OK)
+            fail_source(m, j->source, j->err);
+        else if (take_list(m, j) != ERR_OK)
+            m->is_off = true;
+        free_job(j);
+    }
+    report_progress(m);
+}
+
+/* ---- requests of the scheduler ------------------------------------------*/
+
+/* Requests bypass the index of a large base until enough has arrived to compare the link
+ * with the indexing. On a fast link they continue to do so. */
+static void measure_link(struct match *m)
+{
+    uint64_t received = (m->cfg.sources->tally.wire - m->wire_at_start) / TREE_GROUP;
+
+    if (m->speed == LINK_UNKNOWN && received >= m->index_groups / INDEX_PROBE_SHARE)
+        m->speed = 2 * received >= m->index_groups - m->index_left ? LINK_FAST : LINK_SLOW;
+}
+
+static bool may_bypass_index(struct match *m, bool is_read)
+{
+    if (!m->has_index || m->index_left == 0)
+        return false;
+    if (is_read && m->index_left > INDEX_FOR_READ)
+        return true;
+    if (m->has_reader && now_ms(m) - m->bypass_ms >= READER_WAIT_MS) {
+        m->bypass_ms = now_ms(m);
+        return true;
+    }
+    measure_link(m);
+    return m->index_groups > INDEX_FOR_BULK && m->speed != LINK_SLOW;
+}
+
+static bool is_for_read(const struct match *m, const struct ranges *groups)
+{
+    for (size_t i = 0; i < m->reads.len; i++)
+        if (ranges_has_any(groups, m->reads.at[i].begin, m->reads.at[i].end))
+            return true;
+    return false;
+}
+
+/* Request the lists of `groups`, which is changed, as far as the source has capacity. */
+static void request_lists(struct match *m, size_t source, struct ranges *groups,
+                          bool is_read)
+{
+    size_t pending = 0;
+    enum err e;
+
+    do {
+        e = remove_pending(m, source, groups, &pending);
+        if (e != ERR_OK)
+            fail_source(m, source, e);
+    } while (e == ERR_OK && !ranges_is_empty(groups) &&
+             pending < (is_read ? READ_LISTS : BULK_LISTS) &&
+             connect_source(m, source) &&
+             request_list(m, source, groups, is_read) == ERR_OK);
+}
+
+static bool must_wait(struct match *m, size_t source, const struct ranges *groups)
+{
+    bool is_read = is_for_read(m, groups), is_waiting;
+    struct ranges unlisted = {0};
+
+    if (m->is_off || has_failed(m, source) || is_barren(m))
+        return false;
+    is_waiting = plan_held(groups, m->cfg.missing, &m->listed, &unlisted) == ERR_OK &&
+                 ranges_subtract(&unlisted, &m->sources[source].lacks) == ERR_OK &&
+                 !ranges_is_empty(&unlisted) && !may_bypass_index(m, is_read);
+    if (is_waiting)
+        request_lists(m, source, &unlisted, is_read);
+    ranges_clear(&unlisted);
+    return is_waiting;
+}
+
+bool match_is_ready(struct match *m, size_t source, const struct ranges *groups)
+{
+    struct list_source *s = &m->sources[source];
+
+    if (!m->is_started) {
+        m->is_started = true;
+        m->wire_at_start = m->cfg.sources->tally.wire;
+        m->bypass_ms = now_ms(m);
+        m->prefetch_source = source;
+        submit_work(m);
+    }
+    if (must_wait(m, source, groups))
+        return false;
+    /* A partial holder may have these groups when it is asked for them again. */
+    m->is_off |= ranges_subtract(&s->lacks, groups) != ERR_OK;
+    m->requested += ranges_count(groups) * LIST_GROUP_BLOCKS;
+    if (!s->is_partial && !has_failed(m, source))
+        m->prefetch_source = source;
+    if (!ranges_is_empty(groups))
+        m->prefetch_group = groups->at[groups->len - 1].end;
+    prefetch_list(m);
+    return true;
+}
+
+void match_omit(struct match *m, const struct ranges *groups,
+                struct omission *out)
+{
+    match_runs_omit(&m->runs, m->cfg.base, groups, out);
+}
+
+void match_set_reads(struct match *m, const struct ranges *reads,
+                     bool has_reader)
+{
+    m->has_reader = has_reader;
+    if (ranges_copy(&m->reads, reads) != ERR_OK || ranges_is_empty(reads))
+        return;
+    m->read_ms = now_ms(m);
+    /* A request that already waits may cover the read. */
+    if (m->is_started && m->index_left > 0)
+        timer_start(m->timer, 0);
+}
+
+/* ---- life ---------------------------------------------------------------*/
+
+enum err match_new(const struct match_config *cfg, struct match **out)
+{
+    struct match *m = calloc(1, sizeof *m);
+    enum err e;
+
+    if (m == NULL)
+        return ERR_NOMEM;
+    m->cfg = *cfg;
+    m->cfg.base = blob_ref(cfg->base);
+    m->cfg.same = NULL;
+    m->work = (struct work){.run = run_work, .done = on_worked};
+    list_init(&m->jobs);
+    for (size_t i = 0; i < TRANSFER_MAX_SOURCES; i++)
+        backoff_init(&m->sources[i].backoff, BACKOFF_FIRST_MS, BACKOFF_MAX_MS);
+    e = ranges_copy(&m->same, cfg->same);
+    if (e == ERR_OK)
+        e = timer_new(cfg->transfers->cfg.loop, on_timer, m, &m->timer);
+    if (e != ERR_OK) {
+        free_memory(m);
+        return e;
+    }
+    *out = m;
+    return ERR_OK;
+}
+
+void match_free(struct match *m)
+{
+    if (m == NULL)
+        return;
+    LIST_FOREACH (it, tmp, &m->jobs)
+        tree_query_stop(&LIST_ENTRY(it, struct list_job, node)->query);
+    for (size_t i = 0; i < TRANSFER_MAX_SOURCES; i++) {
+        tree_link_close(&m->sources[i].link);
+        conn_unref(m->sources[i].failed_conn);
+        ranges_clear(&m->sources[i].lacks);
+    }
+    timer_free(m->timer);
+    m->is_dead = true;
+    if (!m->is_working)
+        free_memory(m);
+}
