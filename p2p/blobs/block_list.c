@@ -1,9 +1,9 @@
 #include "blobs/block_list.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <xxhash.h>
 
+#include "base/holes.h"
 #include "store/blob.h"
 
 #define READ_GROUPS 16 /* read at a time; they fit into the processor's cache */
@@ -18,9 +18,16 @@ static uint64_t min_u64(uint64_t a, uint64_t b)
 
 /* ---- hashing ------------------------------------------------------------*/
 
-static bool is_zero_block(const uint8_t *block)
+struct range block_list_next_data(const struct blob *b, uint64_t group)
 {
-    return block[0] == 0 && memcmp(block, block + 1, LIST_BLOCK - 1) == 0;
+    uint64_t size = blob_size(b, NULL), count = tree_groups(size);
+    struct range r = {group * TREE_GROUP, size};
+
+    if (group >= count ||
+        (blob_fd(b) >= 0 && !holes_next_data(blob_fd(b), r.begin, size, &r)))
+        return (struct range){count, count};
+    return (struct range){r.begin / TREE_GROUP,
+                          (r.end + TREE_GROUP - 1) / TREE_GROUP};
 }
 
 static enum err read_bytes(const struct blob *b, uint64_t at, uint8_t *out,
@@ -54,7 +61,7 @@ enum err block_list_hash(const struct blob *b, uint64_t begin, uint64_t end,
         for (size_t i = 0; e == ERR_OK && i < n; i++) {
             const uint8_t *at = bytes + i * LIST_BLOCK;
 
-            if (!is_zero_block(at))
+            if (!holes_is_zero(at, LIST_BLOCK))
                 out[(*len)++] =
                     (struct block_hash){block + i, XXH3_64bits(at, LIST_BLOCK)};
         }
@@ -102,7 +109,15 @@ static struct range first_held(const struct blob *b, struct range r)
     return (struct range){r.begin, end};
 }
 
-enum err block_list_write(struct blob *b, const struct range *groups,
+/* The end of the hole that begins at `group`, if all of it is held; otherwise `group`. */
+static uint64_t skip_zeros(const struct blob *b, uint64_t group)
+{
+    uint64_t end = block_list_next_data(b, group).begin;
+
+    return end > group && blob_has_groups(b, group, end) ? end : group;
+}
+
+enum err block_list_write(const struct blob *b, const struct range *groups,
                           size_t len, struct buf *out)
 {
     uint64_t count = tree_groups(blob_size(b, NULL)), block = 0;
@@ -120,6 +135,8 @@ enum err block_list_write(struct blob *b, const struct range *groups,
             if (held.begin == held.end)
                 break;
             e = block_list_hash(b, held.begin, held.end, hashes, &n);
+            if (i == len - 1 && held.end == left.end)
+                held.end = skip_zeros(b, held.end);
             if (e == ERR_OK)
                 e = write_items(out, &block, &held, hashes, n);
             left.begin = held.end;

@@ -39,6 +39,10 @@ struct block_list {
     struct ranges groups; /* those whose blocks are all listed */
 };
 
+/* The first run of groups from `group` on that are not holes in the blob's file. If there
+ * is none, the range is empty and lies at the end of the blob. */
+struct range block_list_next_data(const struct blob *b, uint64_t group);
+
 /* Hash the complete, non-zero blocks of the held groups [begin, end). `out` needs space
  * for LIST_GROUP_BLOCKS entries per group. ERR_IO, ERR_NOMEM */
 ERR_RESULT enum err block_list_hash(const struct blob *b, uint64_t begin,
@@ -48,7 +52,7 @@ ERR_RESULT enum err block_list_hash(const struct blob *b, uint64_t begin,
 /* Append the encoded list of those `groups` that are held. The size of the blob must be
  * proven, and `groups` must be sorted and have at most LIST_MAX_GROUPS groups. Zeros that
  * follow the last group are listed too. ERR_IO, ERR_NOMEM, ERR_TOO_LARGE */
-ERR_RESULT enum err block_list_write(struct blob *b, const struct range *groups,
+ERR_RESULT enum err block_list_write(const struct blob *b, const struct range *groups,
                                      size_t len, struct buf *out);
 
 /* Decode the response to a request for the groups `asked`. Clear `out` afterwards.

@@ -297,13 +297,27 @@ static void on_next(struct defer *d)
     submit_work(bc, STEP_COPY);
 }
 
+/* A claimed size may change, so only a proven one is of use. */
+static bool is_usable(const struct blob *base)
+{
+    bool is_proven = false;
+
+    return base != NULL && blob_size(base, &is_proven) > TREE_GROUP &&
+           is_proven;
+}
+
 static void report_groups(struct base_copy *bc)
 {
+    struct base_comparison c = {.copied = &bc->todo,
+                                .same = &bc->diff.same,
+                                .blob = bc->blob,
+                                .base = is_usable(bc->base) ? bc->base : NULL};
+
     /* Without memory for the list nothing is copied. */
     if (bc->err != ERR_OK)
         ranges_clear(&bc->todo);
     loop_defer(module_of(bc)->cfg.loop, &bc->next);
-    bc->cfg.ops->compared(&bc->todo, bc->blob, bc->cfg.arg);
+    bc->cfg.ops->compared(&c, bc->cfg.arg);
 }
 
 /* What was found to be the same until now is copied. */
@@ -556,15 +570,6 @@ static void on_worked(struct work *w)
 }
 
 /* ---- life ---------------------------------------------------------------*/
-
-/* A claimed size may change, so only a proven one is of use. */
-static bool is_usable(const struct blob *base)
-{
-    bool is_proven = false;
-
-    return base != NULL && blob_size(base, &is_proven) > TREE_GROUP &&
-           is_proven;
-}
 
 static void on_base(enum err e, struct blob *b, void *arg)
 {

@@ -6,7 +6,7 @@
  * The groups are found by comparing the hash trees of both (crypto/tree_diff.h). A source
  * that speaks `/firn/blobs/1` sends what is needed of the new tree. Without one, without a
  * base, or with one that is no larger than a group, nothing is the same, which is no
- * error.
+ * error. Blocks that have moved are found later, during the fetch (match.h).
  *
  * Thread: the loop; the callbacks too, never inside a call. */
 #pragma once
@@ -23,10 +23,17 @@ struct blob;
 struct sources;
 struct transfers;
 
+/* The result of the comparison. All of it is borrowed. */
+struct base_comparison {
+    const struct ranges *copied; /* groups that will be copied */
+    const struct ranges *same;   /* groups that are equal in both versions */
+    struct blob *blob;           /* NULL: the new version is not open */
+    struct blob *base;           /* NULL: the base is missing or too small */
+};
+
 struct base_copy_ops {
-    /* Once. These groups will be copied; borrowed for the call, as the blob, which is NULL
-     * if it is not open. May free the copy. */
-    void (*compared)(const struct ranges *groups, struct blob *blob, void *arg);
+    /* Once. May free the copy. */
+    void (*compared)(const struct base_comparison *c, void *arg);
     /* So many more bytes were copied. Must not free the copy. */
     void (*copied)(uint64_t bytes, void *arg);
     /* Once, after them. Groups that turned out to be damaged are still missing. Free the

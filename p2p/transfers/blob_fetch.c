@@ -22,8 +22,10 @@
 #include "blobs/blobs_limits.h"
 #include "crypto/tree.h"
 #include "store/store.h"
+#include "transfers/base_copy.h"
 #include "transfers/blob_fetch.h"
 #include "transfers/fetch.h"
+#include "transfers/match.h"
 #include "transfers/transfer_int.h"
 
 /* ---- questions to the store ---------------------------------------------*/
@@ -259,6 +261,7 @@ struct blob_fetch {
     struct blob_fetch_config cfg;
     struct blob *blob; /* own reference; NULL: not yet */
     struct fetch *fetch;
+    struct match *match; /* NULL: there is no base */
     struct puts *puts;
     struct blob_want *want; /* asked of the store */
     struct defer tell;      /* reports that nothing was missing, or no room */
@@ -397,6 +400,50 @@ static enum err on_order(struct fetch *f, const struct ranges *units,
         o->parts[0].blob = blob_ref(bf->blob);
     o->parts_len = 1;
     return request_write_root(&o->request, &bf->cfg.hash, &o->sets[0]);
+}
+
+/* ---- blocks from the base -----------------------------------------------*/
+
+/* Without a proven size, the first requests are sent without matching. */
+static bool on_is_ready(struct fetch *f, size_t source, const struct ranges *groups, void *arg)
+{
+    struct blob_fetch *bf = arg;
+
+    return bf->match == NULL || !bf->size_known || match_is_ready(bf->match, source, groups);
+}
+
+static void on_omit(struct fetch *f, const struct ranges *groups, struct omission *out, void *arg)
+{
+    struct blob_fetch *bf = arg;
+
+    if (bf->match != NULL)
+        match_omit(bf->match, groups, out);
+}
+
+static void on_match_progress(void *arg)
+{
+    struct blob_fetch *bf = arg;
+
+    fetch_resume(bf->fetch);
+}
+
+static enum err prepare_match(struct blob_fetch *bf)
+{
+    const struct base_comparison *c = bf->cfg.compared;
+    struct match_config cfg = {
+        .transfers = bf->cfg.transfers,
+        .sources = bf->cfg.sources,
+        .hash = bf->cfg.hash,
+        .progress = on_match_progress,
+        .arg = bf,
+    };
+
+    if (c == NULL || c->base == NULL || bf->fetch == NULL)
+        return ERR_OK;
+    cfg.base = c->base;
+    cfg.same = c->same;
+    cfg.missing = &bf->fetch->scheduler.missing;
+    return match_new(&cfg, &bf->match);
 }
 
 /* ---- claims in conflict -------------------------------------------------*/
@@ -572,6 +619,8 @@ static void on_done(struct fetch *f, enum err e, const struct errmsg *em,
 
 static const struct fetch_ops blob_fetch_ops = {
     .order = on_order,
+    .is_ready = on_is_ready,
+    .omit = on_omit,
     .receipt = on_receipt,
     .need_blob = on_need_blob,
     .over = on_over,
@@ -626,8 +675,8 @@ static enum err find_missing(struct blob_fetch *bf, struct ranges *out)
     e = blob_held(bf->blob, &held);
     if (e == ERR_OK)
         e = ranges_subtract(out, &held);
-    if (e == ERR_OK && bf->cfg.copied != NULL)
-        e = ranges_subtract(out, bf->cfg.copied);
+    if (e == ERR_OK && bf->cfg.compared != NULL)
+        e = ranges_subtract(out, bf->cfg.compared->copied);
     if (e == ERR_OK && proven)
         e = ranges_clip(out, 0, tree_groups(bf->size));
     ranges_clear(&held);
@@ -720,7 +769,9 @@ enum err blob_fetch_start(const struct blob_fetch_config *cfg,
     if (cfg->partial != NULL)
         bf->blob = blob_ref(cfg->partial);
     e = prepare_fetch(bf);
-    bf->cfg.copied = NULL;
+    if (e == ERR_OK)
+        e = prepare_match(bf);
+    bf->cfg.compared = NULL;
     if (e != ERR_OK) {
         blob_fetch_free(bf);
         return e;
@@ -738,6 +789,7 @@ void blob_fetch_free(struct blob_fetch *bf)
     if (bf == NULL)
         return;
     release_room(bf, bf->promised);
+    match_free(bf->match);
     fetch_free(bf->fetch);
     puts_free(bf->puts);
     want_cancel(bf->want);
@@ -771,6 +823,8 @@ void blob_fetch_copied(struct blob_fetch *bf, uint64_t bytes)
 void blob_fetch_read(struct blob_fetch *bf, uint64_t group,
                      const struct ranges *reads)
 {
+    if (bf->match != NULL)
+        match_set_reads(bf->match, reads, group != UINT64_MAX);
     if (bf->fetch != NULL)
         fetch_read(bf->fetch, group, reads);
 }

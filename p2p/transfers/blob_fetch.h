@@ -13,6 +13,7 @@
 #include "crypto/hash.h"
 #include "store/store.h"
 
+struct base_comparison;
 struct blob;
 struct blob_fetch;
 struct blob_want;
@@ -31,8 +32,8 @@ struct blob_fetch_config {
     struct sources *sources; /* borrowed */
     const struct ranges *first;  /* bytes wanted before all others, or NULL;
                                    borrowed for the call */
-    const struct ranges *copied; /* groups that come from the base and are not
-                                    fetched, or NULL; borrowed for the call */
+    /* What the base provides, or NULL; borrowed for the call. */
+    const struct base_comparison *compared;
     bool is_searching;           /* more may be found: blob_fetch_searched() */
     bool is_cached;              /* a new blob is a by-product */
     blob_fetch_done_fn *done;

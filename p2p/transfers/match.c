@@ -17,7 +17,6 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "base/holes.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
@@ -129,6 +128,13 @@ static uint64_t now_ms(const struct match *m)
     return loop_now_ms(m->cfg.transfers->cfg.loop);
 }
 
+static uint64_t timeout_ms(const struct match *m)
+{
+    uint64_t stall_ms = m->cfg.transfers->cfg.stall_timeout_ms;
+
+    return stall_ms < FIRST_BYTE_TIMEOUT_MS ? stall_ms : FIRST_BYTE_TIMEOUT_MS;
+}
+
 static enum err add_ranges(struct ranges *to, const struct ranges *from)
 {
     enum err e = ERR_OK;
@@ -142,14 +148,13 @@ static enum err add_ranges(struct ranges *to, const struct ranges *from)
 
 static enum err remove_holes(const struct blob *b, struct ranges *groups)
 {
-    uint64_t size = blob_size(b, NULL), at = 0;
+    uint64_t count = tree_groups(blob_size(b, NULL));
     enum err e = ERR_OK;
 
-    while (e == ERR_OK && at < size) {
+    for (uint64_t at = 0; e == ERR_OK && at < count;) {
         struct range data = block_list_next_data(b, at);
 
-        e = ranges_remove(groups, (at + TREE_GROUP - 1) / TREE_GROUP,
-                          data.begin / TREE_GROUP);
+        e = ranges_remove(groups, at, data.begin);
         at = data.end;
     }
     return e;
@@ -251,8 +256,9 @@ static void fail_source(struct match *m, size_t source, enum err e)
 
     node_id_short(&of->node.id, id);
     log_debug(LOG_BLOBS, "block list from peer %s: %s", id, err_text(e));
+    /* A dial would return the same dead connection. */
     if (e == ERR_TIMEOUT && s->link.conn != NULL &&
-        conn_silent_ms(s->link.conn) >= FIRST_BYTE_TIMEOUT_MS / 2)
+        conn_heard_ms(s->link.conn) + timeout_ms(m) / 2 < clock_mono_ms())
         conn_close(s->link.conn, 0, "");
     if (e != ERR_LIMIT)
         tree_link_close(&s->link);
@@ -377,9 +383,9 @@ static struct list_job *new_job(struct match *m, size_t source, bool is_first)
     j->source = source;
     j->query = (struct tree_query){.transfers = ts,
                                    .sources = m->cfg.sources,
-                                   .timeout_ms = FIRST_BYTE_TIMEOUT_MS,
+                                   .timeout_ms = timeout_ms(m),
                                    .done = on_response};
-    list_push_back(is_first ? m->jobs.next : &m->jobs, &j->node);
+    list_insert_before(is_first ? m->jobs.next : &m->jobs, &j->node);
     return j;
 }
 
@@ -407,13 +413,12 @@ static enum err request_list(struct match *m, size_t source,
                              const struct ranges *groups, bool is_read)
 {
     struct list_job *j = new_job(m, source, is_read);
-    enum err e;
+    enum err e = ERR_OK;
 
     if (j == NULL) {
         fail_source(m, source, ERR_NOMEM);
         return ERR_NOMEM;
     }
-    e = ERR_OK;
     for (size_t i = 0; e == ERR_OK && i < groups->len; i++) {
         uint64_t align = is_read ? READ_ALIGN : 1;
 
@@ -458,6 +463,7 @@ static void prefetch_list(struct match *m)
     bool has_reads = m->read_ms != 0 && now_ms(m) - m->read_ms < READS_OVER_MS;
     struct ranges groups = {0};
     struct list_job *j = NULL;
+    enum err e = ERR_OK;
 
     if (may_prefetch(m) &&
         plan_held(m->cfg.missing, NULL, &m->listed, &groups) == ERR_OK &&
@@ -469,9 +475,9 @@ static void prefetch_list(struct match *m)
     }
     j->asked = groups;
     if (ranges_has_any(&j->asked, m->prefetch_group, UINT64_MAX))
-        (void)!ranges_clip(&j->asked, m->prefetch_group, UINT64_MAX);
+        e = ranges_clip(&j->asked, m->prefetch_group, UINT64_MAX);
     limit_groups(&j->asked, has_reads ? READ_PREFETCH : LIST_MAX_GROUPS);
-    (void)send_job(j, is_barren(m) ? take_sample(j) : ERR_OK);
+    (void)send_job(j, e == ERR_OK && is_barren(m) ? take_sample(j) : e);
 }
 
 /* ---- results ------------------------------------------------------------*/

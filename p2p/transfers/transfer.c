@@ -331,8 +331,8 @@ static void on_root_done(enum err e, const struct errmsg *em, void *arg)
         finish_root(t);
 }
 
-/* `copied`: groups that come from the base, or NULL. */
-static void fetch_groups(struct transfer *t, const struct ranges *copied)
+/* `compared` is NULL without a base. */
+static void fetch_groups(struct transfer *t, const struct base_comparison *compared)
 {
     struct blob_fetch_config cfg = {
         .transfers = t->transfers,
@@ -340,7 +340,7 @@ static void fetch_groups(struct transfer *t, const struct ranges *copied)
         .partial = t->root,
         .sources = &t->sources,
         .first = t->is_sequence ? NULL : &t->first,
-        .copied = copied,
+        .compared = compared,
         .is_searching = transfer_is_searching(t),
         .is_cached = t->keep == TRANSFER_KEEP_CACHE,
         .done = on_root_done,
@@ -361,14 +361,13 @@ static void fetch_groups(struct transfer *t, const struct ranges *copied)
 /* ---- the base -----------------------------------------------------------*/
 
 /* What the blob shares with its base is copied while the rest is fetched. */
-static void on_base_compared(const struct ranges *groups, struct blob *blob,
-                             void *arg)
+static void on_base_compared(const struct base_comparison *c, void *arg)
 {
     struct transfer *t = arg;
 
-    if (t->root == NULL && blob != NULL)
-        t->root = blob_ref(blob);
-    fetch_groups(t, groups);
+    if (t->root == NULL && c->blob != NULL)
+        t->root = blob_ref(c->blob);
+    fetch_groups(t, c);
 }
 
 static void on_base_copied(uint64_t bytes, void *arg)

@@ -11,17 +11,20 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
     struct tree_request r, again;
+    uint64_t groups = 0;
     struct buf b;
 
     if (tree_request_read(bytes, len, &r) != ERR_OK)
         return 0;
     if (r.len > TREE_DIFF_MISSING ||
-        (r.len > 0) != (r.kind == TREE_REQUEST_PARTS))
+        (r.len > 0) != (r.kind == TREE_REQUEST_PARTS) ||
+        r.groups_len > LIST_MAX_RANGES ||
+        (r.groups_len > 0) != (r.kind == TREE_REQUEST_BLOCKS))
         abort();
     buf_init(&b, TREE_REQUEST_MAX);
     if (tree_request_write(&b, &r) != ERR_OK ||
         tree_request_read(b.ptr, b.len, &again) != ERR_OK ||
-        again.kind != r.kind || again.len != r.len ||
+        again.kind != r.kind || again.len != r.len || again.groups_len != r.groups_len ||
         !hash_equal(&again.hash, &r.hash))
         abort();
     for (size_t i = 0; i < r.len; i++)
@@ -29,6 +32,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
             again.parts[i].levels != r.parts[i].levels ||
             r.parts[i].levels == 0 || r.parts[i].levels > TREE_PART_LEVELS)
             abort();
+    for (size_t i = 0; i < r.groups_len; i++) {
+        groups += r.groups[i].end - r.groups[i].begin;
+        if (memcmp(&again.groups[i], &r.groups[i], sizeof r.groups[i]) != 0 ||
+            r.groups[i].begin >= r.groups[i].end || groups > LIST_MAX_GROUPS ||
+            (i > 0 && r.groups[i].begin < r.groups[i - 1].end))
+            abort();
+    }
     buf_clear(&b);
     return 0;
 }
