@@ -28,9 +28,9 @@
 /* An answer ends when its peer takes nothing for so long. */
 #define ANSWER_STALL_MS 60000
 
-/* Answers with parts of hash trees at once; each needs up to 1 MiB. */
+/* Answers with parts of hash trees or block lists at once; each needs up to 1 MiB. */
 #define TREE_ANSWERS_MAX 32
-#define TREE_ANSWERS_MAX_PER_PEER 4
+#define TREE_ANSWERS_MAX_PER_PEER 8
 
 /* ---- asking -------------------------------------------------------------*/
 
@@ -94,6 +94,8 @@
 #define BASE_DIALS 4
 #define BASE_COPY_STEP (16u << 20)
 #define BASE_READ_STEP (2u << 20)
+/* Bytes of the tree after which an image can be recognized as rebuilt. */
+#define BASE_SAMPLE_BYTES (64u << 10)
 
 /* Small blobs, per peer. */
 #define SMALLS_MAX_LIES 8     /* wrong blobs until it is given up */

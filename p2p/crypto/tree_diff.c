@@ -158,6 +158,7 @@ void tree_diff_init(struct tree_diff *d, const struct tree_view *new,
     d->sink = sink;
     d->arg = arg;
     d->missing_len = d->stack_len = d->parents_len = 0;
+    d->differing = d->skip_groups = 0;
     d->old = *old;
     ranges_init(&d->same);
     push(d, &root);
@@ -221,16 +222,13 @@ static bool find_old(const struct tree_diff *d, const struct tree_diff_node *n,
     return true;
 }
 
-static enum err compare_group(struct tree_diff *d,
-                              const struct tree_diff_node *n)
+static bool is_same(const struct tree_diff *d, const struct tree_diff_node *n)
 {
     const uint8_t *value;
     uint64_t index;
 
-    if (!find_old(d, n, &index, &value) || value == NULL ||
-        memcmp(value, n->value.b, HASH_SIZE) != 0)
-        return ERR_OK;
-    return ranges_add(&d->same, n->first, n->first + 1);
+    return find_old(d, n, &index, &value) && value != NULL &&
+           memcmp(value, n->value.b, HASH_SIZE) == 0;
 }
 
 /* Choose the depth of a request so that all requests of a descent have a
@@ -252,6 +250,19 @@ static void request_part(struct tree_diff *d, const struct tree_diff_node *n)
         (struct tree_part){.index = n->index, .levels = levels_of(n->groups)};
 }
 
+/* End the descent at a group, or at a node whose parent neither tree has. If the values
+ * are equal, such a node is usually a subtree of zeros, which needs no parents. */
+static enum err compare_value(struct tree_diff *d, const struct tree_diff_node *n)
+{
+    if (is_same(d, n))
+        return ranges_add(&d->same, n->first, n->first + n->groups);
+    if (n->groups == 1)
+        d->differing++;
+    else if (n->groups > d->skip_groups && n->first < tree_groups(d->old.size))
+        request_part(d, n);
+    return ERR_OK;
+}
+
 /* Descend if the node's parent is already known. If the parent in the old tree
  * matches instead, the subtrees are identical. */
 static enum err compare_node(struct tree_diff *d,
@@ -263,15 +274,13 @@ static enum err compare_node(struct tree_diff *d,
     enum err e = ERR_OK;
 
     if (n->groups == 1)
-        return compare_group(d, n);
+        return compare_value(d, n);
     if (!split_node(n, pair, &left, &right)) {
         pair = find_old(d, n, &index, &value)
                    ? d->old.outboard + index * TREE_PARENT
                    : NULL;
-        if (pair == NULL || !split_node(n, pair, &left, &right)) {
-            request_part(d, n);
-            return ERR_OK;
-        }
+        if (pair == NULL || !split_node(n, pair, &left, &right))
+            return compare_value(d, n);
         e = add_parent(d, n->index, pair);
     }
     push(d, &right);
@@ -294,6 +303,18 @@ enum err tree_diff_run(struct tree_diff *d)
     if (e == ERR_OK)
         e = written;
     return e == ERR_OK && d->missing_len + d->stack_len > 0 ? ERR_AGAIN : e;
+}
+
+static void push_missing(struct tree_diff *d)
+{
+    while (d->missing_len > 0)
+        push(d, &d->asked[--d->missing_len]);
+}
+
+void tree_diff_skip_leaves(struct tree_diff *d)
+{
+    d->skip_groups = UINT64_C(1) << TREE_PART_LEVELS;
+    push_missing(d);
 }
 
 /* ---- received parts -----------------------------------------------------*/
@@ -345,7 +366,6 @@ enum err tree_diff_feed(struct tree_diff *d, const uint8_t *bytes, size_t len,
     }
     *taken = n;
     written = write_parents(d);
-    while (d->missing_len > 0)
-        push(d, &d->asked[--d->missing_len]);
+    push_missing(d);
     return e == ERR_OK ? written : e;
 }

@@ -9,7 +9,9 @@
  *     tree_diff_run() -> ERR_AGAIN: `missing` -> tree_diff_feed() -> tree_diff_run() ...
  *
  * Every parent is verified against the parent above it, up to the root, so
- * neither the older tree nor the peer is trusted.
+ * neither the older tree nor the peer is trusted. The parents above equal groups are
+ * written to the new tree, except those that the older tree lacks, as it does
+ * inside subtrees of zeros.
  *
  * Thread: none of its own. */
 #pragma once
@@ -88,10 +90,12 @@ struct tree_diff {
     tree_sink_fn *sink;   /* writes parents to new.outboard */
     void *arg;
     struct ranges same; /* the result: groups; in order */
+    uint64_t differing; /* groups that were compared singly and differ */
     size_t missing_len;
     struct tree_part missing[TREE_DIFF_MISSING];
 
     /* private */
+    uint64_t skip_groups; /* no part is requested for a node up to this size */
     struct tree_diff_node asked[TREE_DIFF_MISSING]; /* the nodes of `missing` */
     size_t stack_len;
     struct tree_diff_node stack[TREE_DIFF_STACK];
@@ -109,6 +113,10 @@ void tree_diff_clear(struct tree_diff *d);
  *   ERR_AGAIN  the parts in `missing` are needed; if it is empty, call again
  *   ERR_NOMEM, and what the sink returned */
 ERR_RESULT enum err tree_diff_run(struct tree_diff *d);
+
+/* From now on, request no part that reaches down to single groups. `same` then lacks the
+ * equal groups in those parts. Call tree_diff_run() next. */
+void tree_diff_skip_leaves(struct tree_diff *d);
 
 /* Feed the received parts, in the order of `missing`. `*taken` counts those
  * that were complete and valid; the others are requested again.

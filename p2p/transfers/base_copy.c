@@ -11,6 +11,10 @@
  * One source is asked at a time. It is replaced when it refuses, stops or lies. When no
  * other is left, what was found to be the same until then is copied.
  *
+ * In a rebuilt image nearly all groups differ, so the lowest levels of the tree would be
+ * fetched for nothing. They are skipped if the source has block lists, which find equal
+ * groups too (match.h).
+ *
  * Parents of the new tree are written to its file as soon as they are proven. So after a
  * restart only those are requested that did not come before it. */
 #include "transfers/base_copy.h"
@@ -37,6 +41,9 @@ struct tree_source {
     bool is_tried; /* it is dialled only once */
 };
 
+/* Does a source have block lists? The question is asked once. */
+enum list_probe { PROBE_NOT_SENT, PROBE_SENT, PROBE_OVER };
+
 enum base_copy_step { STEP_END, STEP_COMPARE, STEP_LIST, STEP_COPY };
 
 struct base_copy {
@@ -50,6 +57,8 @@ struct base_copy {
     size_t asked;    /* source of the request under way */
     bool is_waiting; /* for a source */
     struct tree_query query;
+    uint64_t tree_bytes; /* of all parts so far */
+    enum list_probe probe;
     bool has_answer; /* for the worker */
 
     /* The worker's, while it works. */
@@ -455,14 +464,37 @@ static void on_response(struct tree_query *q, enum err e)
 {
     struct base_copy *bc = LIST_ENTRY(q, struct base_copy, query);
 
-    if (e != ERR_OK) {
+    if (bc->probe == PROBE_SENT) {
+        bc->probe = PROBE_OVER;
+        if (e == ERR_OK)
+            tree_diff_skip_leaves(&bc->diff);
+        submit_work(bc, STEP_COMPARE);
+    } else if (e != ERR_OK) {
         leave_source(bc, err_text(e));
     } else if (bc->size == 0) {
         take_end(bc);
     } else {
+        bc->tree_bytes += q->response.len;
         bc->has_answer = true;
         submit_work(bc, STEP_COMPARE);
     }
+}
+
+/* More than a quarter of the received parents led to groups that differ. */
+static bool looks_rebuilt(const struct base_copy *bc)
+{
+    return bc->tree_bytes >= BASE_SAMPLE_BYTES &&
+           4 * bc->diff.differing > bc->tree_bytes / TREE_PARENT;
+}
+
+/* The first requests are short, so that a rebuilt image is recognized early. */
+static size_t count_parts(const struct base_copy *bc)
+{
+    uint64_t most = 2 + 2 * bc->tree_bytes / TREE_PART_MAX;
+
+    return bc->probe == PROBE_NOT_SENT && most < bc->diff.missing_len
+               ? (size_t)most
+               : bc->diff.missing_len;
 }
 
 static void ask_source(struct base_copy *bc, size_t source)
@@ -472,14 +504,19 @@ static void ask_source(struct base_copy *bc, size_t source)
 
     bc->is_waiting = false;
     bc->asked = source;
-    if (bc->size != 0) {
+    if (bc->probe == PROBE_NOT_SENT && looks_rebuilt(bc)) {
+        r.kind = TREE_REQUEST_BLOCKS;
+        r.groups[r.groups_len++] = (struct range){0, 1};
+    } else if (bc->size != 0) {
         r.kind = TREE_REQUEST_PARTS;
-        r.len = bc->diff.missing_len;
+        r.len = count_parts(bc);
         memcpy(r.parts, bc->diff.missing, sizeof r.parts);
     }
     e = tree_query_start(&bc->query, bc->sources[source].link.conn, &r);
     if (e != ERR_OK)
         leave_source(bc, err_text(e));
+    else if (r.kind == TREE_REQUEST_BLOCKS)
+        bc->probe = PROBE_SENT;
 }
 
 /* ---- results of the worker ----------------------------------------------*/

@@ -1,0 +1,118 @@
+// A rebuilt disk image has the blocks of its previous version at other offsets. A node that has
+// the previous version receives only the new blocks.
+
+import assert from 'node:assert/strict';
+import { randomBytes, randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { Firnd } from '../lib/firnd.mjs';
+import { Iroh035 } from '../lib/iroh.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { hasReplica } from '../lib/stored.mjs';
+import { until } from '../lib/wait.mjs';
+
+const BLOCK = 4096;
+const FILE = 61 * BLOCK; // no multiple of a group, so that every alignment occurs
+const released = releasedPrograms('6f22737');
+
+const files = Array.from({ length: 48 }, () => randomBytes(FILE));
+const v1 = Buffer.concat(files);
+const v2 = Buffer.concat([...files.toReversed().flatMap((file) => [randomBytes(2 * BLOCK), file]),
+  Buffer.alloc(1 << 20), randomBytes(777)]);
+const NEW_BYTES = files.length * 2 * BLOCK;
+
+const received = (node) => node.metric('firn_quic_bytes_total{direction="in"}');
+
+async function assertHas(node, hash) {
+  assert.ok(v2.equals(await node.getBytes(hash)));
+}
+
+/** A source with v2, and a node with v1. `request` fetches v2 onto v1. */
+async function prepare(t) {
+  const [source, node] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
+  const [{ hash }, { hash: base }] = await Promise.all([source.addBytes(v2), node.addBytes(v1)]);
+  return { source, node, hash, request: { hash, base, peers: [source.peer] } };
+}
+
+/** Two members that both have v1 of the image x. The first also has v2. */
+async function prepareImage(t) {
+  const options = { cluster: randomUUID(), discovery: ['exchange'] };
+  const [source, node] = await Promise.all([Firnd.start(t, options), Firnd.start(t, options)]);
+  await source.connect(node.peer);
+  await node.addBytes(v1, { tag: 'v1' });
+  await source.api('PUT', '/images/x/1', { body: v1 });
+  const { hash } = await source.api('PUT', '/images/x/2', { body: v2 });
+  await until('both versions are listed',
+    async () => (await node.api('GET', '/images')).items.length === 2);
+  return { source, node, hash };
+}
+
+test('only new blocks are received, and stock iroh and a released node can fetch the result',
+  { skip: released.skip }, async (t) => {
+    const [{ node, hash, request }, iroh, old] = await Promise.all([
+      prepare(t), Iroh035.start(t), Firnd.start(t, { program: released.firnd })]);
+    const done = await node.fetch(request);
+    assert.equal(done.bytes_copied, v1.length);
+    assert.ok(await received(node) < NEW_BYTES + 0.03 * v1.length, `${await received(node)}`);
+    await assertHas(node, hash);
+
+    const copy = join(tempDir(t), 'copy');
+    await iroh.download(await node.ticket(hash));
+    await iroh.exportBlob(hash, copy);
+    assert.ok(v2.equals(readFileSync(copy)));
+    await old.addBytes(v1);
+    await old.fetch({ ...request, peers: [node.peer] });
+    await assertHas(old, hash);
+  });
+
+test('a released node as the first source does not prevent matching', { skip: released.skip },
+  async (t) => {
+    const [{ source, node, hash, request }, old] = await Promise.all([
+      prepare(t), Firnd.start(t, { program: released.firnd })]);
+    await old.addBytes(v2);
+    await old.api('PATCH', '/limits', { json: { upload_bytes_per_s: 100_000 } });
+    const done = await node.fetch({ ...request, peers: [old.peer, source.peer] });
+    assert.ok(done.bytes_copied > v1.length / 2, `${done.bytes_copied}`);
+    await assertHas(node, hash);
+  });
+
+for (const side of ['source', 'node']) {
+  test(`matching continues after kill -9 of the ${side}`, async (t) => {
+    const all = await prepare(t);
+    const { node, hash, request } = all;
+    const limit = (rate) =>
+      all.source.api('PATCH', '/limits', { json: { upload_bytes_per_s: rate } });
+    await limit(65_536);
+    const { id } = await node.startTransfer(request);
+    await until('something is copied', async () => (await node.transfer(id)).bytes_copied > 0);
+    await all[side].kill9();
+    await all[side].restart({ samePort: true });
+    await limit(0);
+    assert.equal((await node.ended(id, 60_000)).state, 'completed');
+    assert.ok(await received(node) < 0.15 * v1.length, `${await received(node)}`);
+    await assertHas(node, hash);
+  });
+}
+
+test('the reads of a VM are matched', async (t) => {
+  const { source, node } = await prepareImage(t);
+  await source.api('PATCH', '/limits', { json: { upload_bytes_per_s: 1_000_000 } });
+  const before = await received(node);
+  const length = 200_000;
+  for (let at = v1.length - length; at > 0; at -= 3 * length) {
+    const read = await node.call('GET', '/api/v1/images/x/2/disk',
+      { headers: { range: `bytes=${at}-${at + length - 1}` } });
+    assert.ok(read.body.equals(v2.subarray(at, at + length)));
+  }
+  assert.ok(await received(node) - before < 0.15 * v1.length, `${await received(node) - before}`);
+});
+
+test('a replica that arrives by policy is matched', async (t) => {
+  const { source, node, hash } = await prepareImage(t);
+  await source.api('PUT', '/images/x/2/placement', { json: { replicas: 'all' } });
+  await until('the node has a replica', () => hasReplica(node, { ref: 'x:2', hash, bytes: v2 }));
+  assert.equal(await node.metric('firn_transfer_copied_bytes_total'), v1.length);
+});

@@ -1,0 +1,327 @@
+/* Blocks that have moved since the base are not fetched, and no block list can damage the
+ * result. */
+#include "blobs/answer.h"
+#include "blobs/block_list.h"
+#include "blobs/tree_wire.h"
+#include "nodes.h"
+#include "store/blob.h"
+#include "transfers/match_index.h"
+
+#define MIB ((size_t)1 << 20)
+#define RUN_BLOCKS 61 /* no multiple of a group, so that every alignment occurs */
+#define RUNS 32
+#define RUN_BYTES ((size_t)RUN_BLOCKS * LIST_BLOCK)
+#define MOVED (RUNS * RUN_BYTES)
+#define SIZE (RUNS * (RUN_BYTES + 2 * LIST_BLOCK) + 777)
+
+static struct world world;
+static struct node server, getter;
+
+/* The new version is at the server, and the old one at the getter. */
+static struct {
+    uint8_t *new;
+    size_t size;
+    struct hash hash, base;
+} v;
+
+/* After `lead` new bytes come the runs of the old version in reverse order. A new block
+ * and a block of zeros follow each run. */
+static void open_all(size_t lead)
+{
+    uint8_t *old = make_bytes(MOVED, 1);
+
+    world_open(&world);
+    node_open(&server, &world, 1);
+    node_open(&getter, &world, 2);
+    v.size = lead + SIZE;
+    v.new = make_bytes(v.size, 2);
+    for (size_t i = 0; i < RUNS; i++) {
+        uint8_t *to = v.new + lead + i * (RUN_BYTES + 2 * LIST_BLOCK);
+
+        memcpy(to, old + (RUNS - 1 - i) * RUN_BYTES, RUN_BYTES);
+        memset(to + RUN_BYTES + LIST_BLOCK, 0, LIST_BLOCK);
+    }
+    v.base = node_add(&getter, old, MOVED);
+    v.hash = node_add(&server, v.new, v.size);
+    free(old);
+}
+
+static void close_all(void)
+{
+    free(v.new);
+    node_close(&server);
+    node_close(&getter);
+    world_close(&world);
+}
+
+static uint64_t start(struct node *const *from, size_t from_len)
+{
+    struct node_addr sources[4];
+    struct transfer_request rq = {.hash = v.hash,
+                                  .base = &v.base,
+                                  .sources = sources,
+                                  .sources_len = from_len};
+    uint64_t id = 0;
+
+    for (size_t i = 0; i < from_len; i++)
+        sources[i] = from[i]->at;
+    CHECK_OK(transfer_start(getter.transfers, &rq, NULL, NULL, &id));
+    return id;
+}
+
+/* Returns the bytes that came from the base. */
+static uint64_t fetch(struct node *const *from, size_t from_len)
+{
+    struct transfer_info *info = node_wait(&getter, start(from, from_len));
+    uint64_t copied = info->bytes_copied;
+    struct blob *b;
+
+    if (info->state != TRANSFER_COMPLETED)
+        test_fail(__FILE__, __LINE__, "%s", info->error);
+    CHECK_EQ_U64(info->bytes_fetched + copied, v.size);
+    for (size_t i = 0; i < info->sources_len; i++)
+        CHECK(info->sources[i].err != ERR_MISMATCH);
+    b = node_get(&getter, &v.hash);
+    CHECK(b != NULL && blob_is_complete(b));
+    CHECK(memcmp(blob_data(b), v.new, v.size) == 0);
+    blob_unref(b);
+    free(info);
+    return copied;
+}
+
+static uint64_t fetch_from(struct node *from)
+{
+    return fetch(&from, 1);
+}
+
+TEST(match, moved_blocks_are_not_fetched)
+{
+    struct transfer_info *info;
+
+    open_all(0);
+    CHECK_EQ_U64(fetch_from(&server), MOVED);
+    info = node_wait(&getter, 1);
+    CHECK(info->bytes_wire < SIZE - MOVED + SIZE / 50);
+    free(info);
+    close_all();
+}
+
+TEST(match, several_sources_share_the_work)
+{
+    struct node lacking, second, *from[] = {&lacking, &second, &server};
+
+    open_all(0);
+    node_open(&lacking, &world, 3);
+    node_open(&second, &world, 4);
+    (void)node_add(&second, v.new, v.size);
+    CHECK_EQ_U64(fetch(from, 3), MOVED);
+    node_close(&lacking);
+    node_close(&second);
+    close_all();
+}
+
+TEST(match, a_transfer_can_be_cancelled_at_any_moment)
+{
+    struct transfer_info *info = calloc(1, sizeof *info);
+    struct node *from = &server;
+    bool is_over = false;
+
+    open_all(0);
+    for (unsigned steps = 0; !is_over; steps += 1 + steps / 8) {
+        uint64_t id = start(&from, 1);
+
+        for (unsigned i = 0; i < steps; i++)
+            loop_run_once(world.loop, 1);
+        is_over = node_has_ended(&getter, id, info);
+        if (!is_over)
+            CHECK_OK(transfer_cancel(getter.transfers, id));
+    }
+    CHECK(info->state == TRANSFER_COMPLETED);
+    free(info);
+    close_all();
+}
+
+/* ---- a source whose responses the test writes ---------------------------*/
+
+enum fault {
+    FAULT_NONE,
+    FAULT_BASE_LIST, /* it sends the list of the base */
+    FAULT_GARBAGE,
+    FAULT_EMPTY,
+    FAULT_REFUSAL,
+    FAULT_BUSY, /* for the first requests */
+    FAULT_NO_TREE
+};
+
+static struct {
+    enum fault fault;
+    struct blob *blob, *base;
+    unsigned lists;
+    uint64_t listed; /* groups */
+} mock;
+
+static void write_list(const struct tree_request *r, struct buf *b)
+{
+    if (mock.fault == FAULT_GARBAGE)
+        CHECK_OK(buf_add(b, v.new, 1000));
+    else if (mock.fault != FAULT_EMPTY)
+        CHECK_OK(block_list_write(mock.fault == FAULT_BASE_LIST ? mock.base : mock.blob,
+                                  r->groups, r->groups_len, b));
+    for (size_t i = 0; i < r->groups_len; i++)
+        mock.listed += r->groups[i].end - r->groups[i].begin;
+}
+
+static void write_tree(const struct tree_request *r, struct buf *b)
+{
+    struct tree_view tree = {v.hash, v.size, blob_outboard(mock.blob)};
+
+    if (r->kind == TREE_REQUEST_END) {
+        CHECK_OK(buf_add_u64le(b, v.size));
+        CHECK_OK(tree_end_read(&tree, v.new + (tree_groups(v.size) - 1) * TREE_GROUP, b));
+    }
+    for (size_t i = 0; i < r->len; i++)
+        CHECK_OK(tree_part_read(&tree, &r->parts[i], b));
+}
+
+static void respond(struct stream *s, const struct tree_request *r)
+{
+    bool is_list = r->kind == TREE_REQUEST_BLOCKS;
+    struct buf b;
+
+    mock.lists += is_list;
+    if (is_list && mock.fault == FAULT_REFUSAL) {
+        stream_reset(s, ANSWER_REFUSED);
+        return;
+    }
+    if (is_list ? mock.fault == FAULT_BUSY && mock.lists < 3 : mock.fault == FAULT_NO_TREE) {
+        stream_reset(s, ANSWER_LIMIT);
+        return;
+    }
+    buf_init(&b, SIZE_MAX);
+    if (is_list)
+        write_list(r, &b);
+    else
+        write_tree(r, &b);
+    if (b.len > 0)
+        CHECK_OK(stream_send(s, b.ptr, b.len, free, b.ptr));
+    stream_finish(s);
+}
+
+static void mock_on_data(struct stream *s, const uint8_t *bytes, size_t len,
+                         bool fin, void *arg)
+{
+    struct buf *request = arg;
+    struct tree_request r;
+
+    stream_consume(s, len);
+    if (len > 0)
+        CHECK_OK(buf_add(request, bytes, len));
+    if (!fin)
+        return;
+    CHECK_OK(tree_request_read(request->ptr, request->len, &r));
+    respond(s, &r);
+}
+
+static void mock_on_closed(struct stream *s, enum err err, void *arg)
+{
+    buf_clear(arg);
+    free(arg);
+}
+
+static void mock_on_stream(struct conn *c, struct stream *s, void *arg)
+{
+    static const struct stream_ops ops = {.data = mock_on_data, .closed = mock_on_closed};
+    struct buf *request = malloc(sizeof *request);
+
+    CHECK(request != NULL);
+    buf_init(request, TREE_REQUEST_MAX);
+    stream_set_ops(s, &ops, request);
+}
+
+static void mock_accept(struct conn *c, void *arg)
+{
+    static const struct conn_ops ops = {.stream = mock_on_stream};
+
+    conn_set_ops(c, &ops, NULL);
+}
+
+static uint64_t fetch_from_mock(enum fault fault, size_t lead)
+{
+    struct node source = {.trees = {.alpn = TREES_ALPN, .accept = mock_accept}};
+    uint64_t copied;
+
+    open_all(lead);
+    node_open_as(&source, &world, 3, NULL);
+    (void)node_add(&source, v.new, v.size);
+    mock.fault = fault;
+    mock.lists = 0;
+    mock.listed = 0;
+    mock.blob = node_get(&source, &v.hash);
+    mock.base = node_get(&getter, &v.base);
+    copied = fetch_from(&source);
+    CHECK(mock.lists > 0);
+    blob_unref(mock.blob);
+    blob_unref(mock.base);
+    node_close(&source);
+    close_all();
+    return copied;
+}
+
+TEST(match, a_wrong_block_list_costs_bytes_and_never_data)
+{
+    for (enum fault f = FAULT_BASE_LIST; f <= FAULT_REFUSAL; f++)
+        CHECK_EQ_U64(fetch_from_mock(f, 0), 0);
+}
+
+TEST(match, a_busy_source_is_asked_again)
+{
+    CHECK_EQ_U64(fetch_from_mock(FAULT_BUSY, 0), MOVED);
+}
+
+/* The first requests prove the size, and are not matched. */
+TEST(match, the_base_is_used_although_no_source_serves_the_tree)
+{
+    CHECK(fetch_from_mock(FAULT_NO_TREE, 0) > 0);
+}
+
+/* ---- the index ----------------------------------------------------------*/
+
+/* Returns how many blocks of the new version an index with so many slots finds. */
+static size_t count_found(size_t slots)
+{
+    struct blob *base = node_get(&getter, &v.base), *new = node_get(&server, &v.hash);
+    struct block_hash hashes[SIZE / LIST_BLOCK];
+    uint64_t from[SIZE / LIST_BLOCK];
+    struct block_list list = {.at = hashes};
+    struct ranges held = {0};
+    struct match_index *ix;
+    size_t found = 0;
+
+    CHECK_OK(blob_held(base, &held));
+    CHECK_OK(match_index_new(base, &held, slots, &ix));
+    while (match_index_left(ix) > 0)
+        match_index_step(ix);
+    CHECK_OK(block_list_hash(new, 0, tree_groups(SIZE), hashes, &list.len));
+    match_index_find(ix, &list, from);
+    for (size_t i = 0; i < list.len; i++) {
+        if (from[i] == MATCH_NONE)
+            continue;
+        CHECK(memcmp(blob_data(base) + from[i] * LIST_BLOCK,
+                     v.new + hashes[i].block * LIST_BLOCK, LIST_BLOCK) == 0);
+        found++;
+    }
+    match_index_free(ix);
+    ranges_clear(&held);
+    blob_unref(base);
+    blob_unref(new);
+    return found;
+}
+
+/* 256 slots for this base correspond to the largest index for 120 GB of data. */
+TEST(match, an_index_of_bounded_size_finds_runs_from_samples)
+{
+    open_all(0);
+    CHECK_EQ_U64(count_found(MATCH_INDEX_SLOTS), MOVED / LIST_BLOCK);
+    CHECK(count_found(256) >= MOVED / LIST_BLOCK * 9 / 10);
+    close_all();
+}
