@@ -24,19 +24,19 @@ static struct {
     struct hash hash, base;
 } v;
 
-/* After `lead` new bytes come the runs of the old version in reverse order. A new block
- * and a block of zeros follow each run. */
-static void open_all(size_t lead)
+/* The new version has the runs of the old version in reverse order. A new block and a
+ * block of zeros follow each run. With another size than SIZE, the versions are unrelated. */
+static void open_all(size_t size)
 {
     uint8_t *old = make_bytes(MOVED, 1);
 
     world_open(&world);
     node_open(&server, &world, 1);
     node_open(&getter, &world, 2);
-    v.size = lead + SIZE;
+    v.size = size;
     v.new = make_bytes(v.size, 2);
-    for (size_t i = 0; i < RUNS; i++) {
-        uint8_t *to = v.new + lead + i * (RUN_BYTES + 2 * LIST_BLOCK);
+    for (size_t i = 0; size == SIZE && i < RUNS; i++) {
+        uint8_t *to = v.new + i * (RUN_BYTES + 2 * LIST_BLOCK);
 
         memcpy(to, old + (RUNS - 1 - i) * RUN_BYTES, RUN_BYTES);
         memset(to + RUN_BYTES + LIST_BLOCK, 0, LIST_BLOCK);
@@ -98,7 +98,7 @@ TEST(match, moved_blocks_are_not_fetched)
 {
     struct transfer_info *info;
 
-    open_all(0);
+    open_all(SIZE);
     CHECK_EQ_U64(fetch_from(&server), MOVED);
     info = node_wait(&getter, 1);
     CHECK(info->bytes_wire < SIZE - MOVED + SIZE / 50);
@@ -110,7 +110,7 @@ TEST(match, several_sources_share_the_work)
 {
     struct node lacking, second, *from[] = {&lacking, &second, &server};
 
-    open_all(0);
+    open_all(SIZE);
     node_open(&lacking, &world, 3);
     node_open(&second, &world, 4);
     (void)node_add(&second, v.new, v.size);
@@ -126,7 +126,7 @@ TEST(match, a_transfer_can_be_cancelled_at_any_moment)
     struct node *from = &server;
     bool is_over = false;
 
-    open_all(0);
+    open_all(SIZE);
     for (unsigned steps = 0; !is_over; steps += 1 + steps / 8) {
         uint64_t id = start(&from, 1);
 
@@ -245,12 +245,12 @@ static void mock_accept(struct conn *c, void *arg)
     conn_set_ops(c, &ops, NULL);
 }
 
-static uint64_t fetch_from_mock(enum fault fault, size_t lead)
+static uint64_t fetch_from_mock(enum fault fault, size_t size)
 {
     struct node source = {.trees = {.alpn = TREES_ALPN, .accept = mock_accept}};
     uint64_t copied;
 
-    open_all(lead);
+    open_all(size);
     node_open_as(&source, &world, 3, NULL);
     (void)node_add(&source, v.new, v.size);
     mock.fault = fault;
@@ -270,18 +270,24 @@ static uint64_t fetch_from_mock(enum fault fault, size_t lead)
 TEST(match, a_wrong_block_list_costs_bytes_and_never_data)
 {
     for (enum fault f = FAULT_BASE_LIST; f <= FAULT_REFUSAL; f++)
-        CHECK_EQ_U64(fetch_from_mock(f, 0), 0);
+        CHECK_EQ_U64(fetch_from_mock(f, SIZE), 0);
 }
 
 TEST(match, a_busy_source_is_asked_again)
 {
-    CHECK_EQ_U64(fetch_from_mock(FAULT_BUSY, 0), MOVED);
+    CHECK_EQ_U64(fetch_from_mock(FAULT_BUSY, SIZE), MOVED);
 }
 
 /* The first requests prove the size, and are not matched. */
 TEST(match, the_base_is_used_although_no_source_serves_the_tree)
 {
-    CHECK(fetch_from_mock(FAULT_NO_TREE, 0) > 0);
+    CHECK(fetch_from_mock(FAULT_NO_TREE, SIZE) > 0);
+}
+
+TEST(match, only_samples_are_listed_where_nothing_matches)
+{
+    CHECK_EQ_U64(fetch_from_mock(FAULT_NONE, 96 * MIB), 0);
+    CHECK(mock.listed * TREE_GROUP < 80 * MIB);
 }
 
 /* ---- the index ----------------------------------------------------------*/
@@ -320,7 +326,7 @@ static size_t count_found(size_t slots)
 /* 256 slots for this base correspond to the largest index for 120 GB of data. */
 TEST(match, an_index_of_bounded_size_finds_runs_from_samples)
 {
-    open_all(0);
+    open_all(SIZE);
     CHECK_EQ_U64(count_found(MATCH_INDEX_SLOTS), MOVED / LIST_BLOCK);
     CHECK(count_found(256) >= MOVED / LIST_BLOCK * 9 / 10);
     close_all();
