@@ -17,9 +17,11 @@
 /* Bytes queued on a stream, beyond which an answer waits; and the run that
  * is checked against the tree before it is sent. */
 #define SEND_AHEAD (4u << 20)
-#define CHECK_RUN_GROUPS 128   /* 2 MiB */
-#define STAGE_SIZE (32u << 10) /* small pieces sent as one */
-#define LOOK_AHEAD 64          /* children looked up before their turn */
+#define CHECK_RUN_GROUPS 128        /* 2 MiB */
+#define STAGE_SIZE (32u << 10)      /* small pieces sent as one */
+#define LOOK_AHEAD 64               /* children looked up before their turn */
+#define LOOK_AHEAD_WAITING 16       /* of them, look-ups under way */
+#define LOOK_AHEAD_BYTES (1u << 20) /* of them, content in memory */
 
 /* Pages of a mapped blob are given back to the system when they were sent, in
  * steps of so many bytes. Else the process would seem to grow. */
@@ -27,6 +29,14 @@
 
 /* An answer ends when its peer takes nothing for so long. */
 #define ANSWER_STALL_MS 60000
+
+/* Compressed frames that are kept for other peers: frame_cache.h. */
+#define FRAME_CACHE_BYTES (64u << 20)
+#define FRAME_CACHE_MS 8000
+
+#define COMPRESSORS_TRIM_MS 2000 /* unused compressors are freed this often */
+
+#define ZERO_MAP_MAX_RANGES 8192 /* runs of zeros that a source reports */
 
 /* Answers with parts of hash trees or block lists at once; each needs up to 1 MiB. */
 #define TREE_ANSWERS_MAX 32

@@ -7,9 +7,9 @@
 #include "store/blob.h"
 
 #define READ_GROUPS 16 /* read at a time; they fit into the processor's cache */
-#define MAX_BLOCKS ((uint64_t)INT64_MAX / LIST_BLOCK) /* of any blob */
+#define MAX_BLOCKS ((uint64_t)INT64_MAX / BLOCK_BYTES) /* of any blob */
 /* Every item but the last has a hash or ends a range of groups. */
-#define MAX_ITEMS (LIST_MAX_GROUPS * (LIST_GROUP_BLOCKS + 1) + 1)
+#define MAX_ITEMS (LIST_MAX_GROUPS * (GROUP_BLOCKS + 1) + 1)
 
 static uint64_t min_u64(uint64_t a, uint64_t b)
 {
@@ -46,24 +46,24 @@ static enum err read_bytes(const struct blob *b, uint64_t at, uint8_t *out,
 enum err block_list_hash(const struct blob *b, uint64_t begin, uint64_t end,
                          struct block_hash *out, size_t *len)
 {
-    uint64_t block = begin * LIST_GROUP_BLOCKS;
+    uint64_t block = begin * GROUP_BLOCKS;
     uint64_t last =
-        min_u64(end * LIST_GROUP_BLOCKS, blob_size(b, NULL) / LIST_BLOCK);
-    uint64_t step = min_u64(end - begin, READ_GROUPS) * LIST_GROUP_BLOCKS;
-    uint8_t *bytes = malloc(step * LIST_BLOCK);
+        min_u64(end * GROUP_BLOCKS, blob_size(b, NULL) / BLOCK_BYTES);
+    uint64_t step = min_u64(end - begin, READ_GROUPS) * GROUP_BLOCKS;
+    uint8_t *bytes = malloc(step * BLOCK_BYTES);
     enum err e = bytes != NULL ? ERR_OK : ERR_NOMEM;
 
     *len = 0;
     for (; e == ERR_OK && block < last; block += step) {
         size_t n = min_u64(step, last - block);
 
-        e = read_bytes(b, block * LIST_BLOCK, bytes, n * LIST_BLOCK);
+        e = read_bytes(b, block * BLOCK_BYTES, bytes, n * BLOCK_BYTES);
         for (size_t i = 0; e == ERR_OK && i < n; i++) {
-            const uint8_t *at = bytes + i * LIST_BLOCK;
+            const uint8_t *at = bytes + i * BLOCK_BYTES;
 
-            if (!holes_is_zero(at, LIST_BLOCK))
+            if (!holes_is_zero(at, BLOCK_BYTES))
                 out[(*len)++] =
-                    (struct block_hash){block + i, XXH3_64bits(at, LIST_BLOCK)};
+                    (struct block_hash){block + i, XXH3_64bits(at, BLOCK_BYTES)};
         }
     }
     free(bytes);
@@ -78,8 +78,8 @@ static enum err write_items(struct buf *out, uint64_t *block,
                             const struct range *r, const struct block_hash *at,
                             size_t len)
 {
-    uint64_t from = r->begin * LIST_GROUP_BLOCKS;
-    uint64_t end = r->end * LIST_GROUP_BLOCKS;
+    uint64_t from = r->begin * GROUP_BLOCKS;
+    uint64_t end = r->end * GROUP_BLOCKS;
     enum err e = ERR_OK;
 
     for (size_t i = 0; e == ERR_OK && from < end; from = *block) {
@@ -122,7 +122,7 @@ enum err block_list_write(const struct blob *b, const struct range *groups,
 {
     uint64_t count = tree_groups(blob_size(b, NULL)), block = 0;
     struct block_hash *hashes =
-        malloc(sizeof *hashes * LIST_MAX_GROUPS * LIST_GROUP_BLOCKS);
+        malloc(sizeof *hashes * LIST_MAX_GROUPS * GROUP_BLOCKS);
     enum err e = hashes != NULL ? ERR_OK : ERR_NOMEM;
 
     for (size_t i = 0; e == ERR_OK && i < len; i++) {
@@ -166,15 +166,15 @@ static enum err read_item(struct cursor *c, const struct ranges *asked,
     for (p->block += n[0] + n[1]; n[2] > 0; n[2]--) {
         struct block_hash *h = &out->at[out->len];
 
-        if (!ranges_has(asked, p->block / LIST_GROUP_BLOCKS) ||
+        if (!ranges_has(asked, p->block / GROUP_BLOCKS) ||
             !cursor_u64le(c, &h->hash))
             return ERR_PARSE;
         h->block = p->block++;
         out->len++;
     }
     return ranges_add(&out->groups,
-                      (p->listed + LIST_GROUP_BLOCKS - 1) / LIST_GROUP_BLOCKS,
-                      p->block / LIST_GROUP_BLOCKS);
+                      (p->listed + GROUP_BLOCKS - 1) / GROUP_BLOCKS,
+                      p->block / GROUP_BLOCKS);
 }
 
 enum err block_list_read(const uint8_t *bytes, size_t len,

@@ -18,10 +18,9 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/ranges.h"
+#include "blobs/omission.h"
 #include "crypto/tree.h"
 
-#define LIST_BLOCK 4096 /* bytes */
-#define LIST_GROUP_BLOCKS (TREE_GROUP / LIST_BLOCK)
 #define LIST_MAX_GROUPS 2048 /* in one request: 32 MiB, or 64 KiB of hashes */
 #define LIST_MAX_RANGES 256  /* in one request */
 
@@ -44,7 +43,7 @@ struct block_list {
 struct range block_list_next_data(const struct blob *b, uint64_t group);
 
 /* Hash the complete, non-zero blocks of the held groups [begin, end). `out` needs space
- * for LIST_GROUP_BLOCKS entries per group. ERR_IO, ERR_NOMEM */
+ * for GROUP_BLOCKS entries per group. ERR_IO, ERR_NOMEM */
 ERR_RESULT enum err block_list_hash(const struct blob *b, uint64_t begin,
                                     uint64_t end, struct block_hash *out,
                                     size_t *len);

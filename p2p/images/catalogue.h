@@ -46,6 +46,9 @@ struct image {
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
     struct hash hash;
     uint64_t size;
+    /* The bytes that a copy occupies, which excludes holes; at most `size`. The entry of an older
+     * node has no such figure, so it equals `size`. */
+    uint64_t allocated;
     enum image_format format;
     /* When the version was added, by the clock of the node that added it; "" if unknown. */
     char added[CLOCK_RFC3339_SIZE];
@@ -108,8 +111,9 @@ const struct image *catalogue_content(struct catalogue *c, const char *name,
                                       const char *version,
                                       const struct hash *hash);
 
-/* Is this blob the content of any version? Takes time linear in the number of versions. */
-bool catalogue_has_hash(struct catalogue *c, const struct hash *hash);
+/* A version whose content is this blob, or NULL. Takes time linear in the number of versions. */
+const struct image *catalogue_find_hash(struct catalogue *c,
+                                        const struct hash *hash);
 
 /* The labels that a node has published (labels.h), or "" if there are none. */
 const char *catalogue_node_labels(const struct catalogue *c,

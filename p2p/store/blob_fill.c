@@ -8,6 +8,7 @@
 #include "base/io.h"
 #include "crypto/bao_check.h"
 #include "crypto/tree.h"
+#include "crypto/zeros.h"
 #include "store/blob_int.h"
 #include "store/cache.h"
 #include "store/db.h"
@@ -168,6 +169,8 @@ static enum err begin_write(struct blob *b, uint64_t offset,
     if (offset > b->size || bytes > b->size - offset)
         return ERR_RANGE;
     *fd = -1;
+    if (b->packed != NULL)
+        return ERR_OK;
     if (blob_is_small(b)) {
         if (bytes > 0)
             write_small(b, offset, iov, len);
@@ -284,7 +287,7 @@ enum err blob_write_parents(struct blob *b, uint64_t first_index,
     enum err e = store_may_write(b->store);
     int fd = -1;
 
-    if (e != ERR_OK)
+    if (e != ERR_OK || b->packed != NULL)
         return e;
     pthread_mutex_lock(&b->lock);
     room = tree_outboard_size(b->size) / TREE_PARENT;
@@ -317,7 +320,10 @@ static enum err prove_size(struct blob *b)
         return hash_equal(&h, &b->hash) ? ERR_OK : ERR_MISMATCH;
     }
     e = bao_verify_groups(&b->hash, b->size, mapping_at(b->tree), last, 1,
-                          mapping_at(b->data) + last * TREE_GROUP, &bad);
+                          ranges_has(&b->zeros.groups, last)
+                              ? ZEROS_GROUP
+                              : mapping_at(b->data) + last * TREE_GROUP,
+                          &bad);
     return e == ERR_OK ? ERR_OK : ERR_MISMATCH;
 }
 
@@ -351,7 +357,10 @@ static enum err mark_held(struct blob *b, uint64_t begin, uint64_t end)
         e = prove_size(b);
     if (e == ERR_OK)
         e = blob_gain(b, begin, end);
-    if (e == ERR_OK)
+    /* Parents may also have been written after their groups were held. */
+    if (e == ERR_OK && b->is_complete)
+        blob_trim_tree(b, 0, groups);
+    else if (e == ERR_OK)
         blob_trim_tree(b, begin, end);
     return e;
 }
@@ -454,7 +463,10 @@ static enum err begin_copy(struct blob *b, const struct blob *from)
     if (e != ERR_OK)
         return e;
     pthread_mutex_lock(&b->lock);
-    e = blob_is_small(b) || from->read_fd < 0 ? ERR_RANGE : blob_writable(b);
+    e = blob_is_small(b) || b->packed != NULL ||
+                (from->read_fd < 0 && from->packed == NULL)
+            ? ERR_RANGE
+            : blob_writable(b);
     pthread_mutex_unlock(&b->lock);
     return e;
 }
@@ -474,8 +486,14 @@ static enum err copy_run(struct blob *b, const struct blob *from, uint64_t *at,
     e = cache_check_room(b->store, is_zero ? 0 : to - begin);
     if (e != ERR_OK)
         return e;
-    e = is_zero ? holes_clear(b->data_fd, begin, to)
-                : copy_range(from->read_fd, b->data_fd, begin, to);
+    if (is_zero)
+        e = holes_clear(b->data_fd, begin, to);
+    else if (from->packed == NULL)
+        e = copy_range(from->read_fd, b->data_fd, begin, to);
+    else if (to <= from->size)
+        e = io_write_at(b->data_fd, from->packed + begin, to - begin, begin);
+    else
+        e = ERR_TRUNCATED;
     store_note_write(b->store, e, false);
     if (e == ERR_OK && !is_zero)
         ask_write_back(b, b->data_fd, to - begin);

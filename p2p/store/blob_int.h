@@ -64,6 +64,7 @@ struct blob {
     unsigned row_saved;  /* row_version that the database has */
     unsigned held_saved; /* held_version that it has */
     uint64_t row_held;   /* held bytes by the row */
+    uint64_t row_holes;  /* hole_bytes by the row */
     struct row keep_row; /* being written */
     struct ranges keep_held; /* being written, if keep_with_held */
     bool keep_with_held;
@@ -89,8 +90,9 @@ struct blob {
     struct ranges checked;    /* groups hashed since opened */
     struct snapshot snapshot; /* of the file that was checked, when complete */
     uint8_t *small;           /* content of at most one group; else files */
-    int read_fd;              /* content, read-only; -1 */
-    int data_fd, tree_fd;     /* for writing; opened when first needed */
+    uint8_t *packed; /* constant: verified content and tree of a packed blob */
+    int read_fd;     /* content, read-only; -1 */
+    int data_fd, tree_fd; /* for writing; opened when first needed */
     struct mapping *data;
     struct mapping *tree;
     struct mapping *old[8]; /* maps of an earlier claim, still readable */
@@ -184,6 +186,7 @@ struct small {
     struct hash hash;
     const void *bytes;
     size_t len;
+    int64_t location; /* not 0: the bytes are in a pack, and replace others */
     enum row_owner owner;   /* of a new row; then, that of the row */
     uint64_t used_ms;       /* of a new row */
     bool is_value;          /* of a document */
@@ -192,6 +195,9 @@ struct small {
 
 /* Store content, unless the row has it. On the store thread, in a transaction. */
 ERR_RESULT enum err small_put_row(struct db *db, struct small *sm);
+
+/* After the commit: update an open handle, and notify the listener. Loop. */
+void small_announce(struct store *s, const struct small *sm);
 
 /* ---- checking: blob_check.c -------------------------------------------------*/
 
@@ -269,7 +275,11 @@ ERR_RESULT enum err find_hole_groups(int fd, uint64_t size, uint64_t begin,
  * zeros that they complete. Locked. */
 void blob_trim_tree(struct blob *b, uint64_t begin, uint64_t end);
 
-/* Returns the held bytes that take no disk space. Locked. */
+/* Returns how many of the `held` bytes in a data file of `size` bytes take no disk
+ * space. */
+uint64_t measure_holes(int fd, uint64_t held, uint64_t size);
+
+/* The same for a handle. Locked. */
 uint64_t blob_measure_holes(const struct blob *b);
 
 /* ---- the table of open handles: store.c. Loop. ------------------------------------*/

@@ -1,7 +1,8 @@
 /* The store: blobs by hash, tags by name and documents, on disk.
  *
  * Rows, tags and blobs of at most one chunk group are in SQLite. Larger content is a
- * plain data file beside a file with its hash tree (files.h). Only the store thread
+ * plain data file beside a file with its hash tree (files.h), or a record in a pack
+ * if it came in a batch (pack/). Only the store thread
  * uses SQLite. Data files are written by adds and by transfers, and read by any thread.
  *
  *     absent --add--> complete
@@ -47,7 +48,7 @@ struct store_config {
     uint64_t max_blob_bytes; /* refuse larger blobs; 0: no limit */
     enum store_policy policy;
     size_t max_open;   /* idle handles that stay open, e.g. 1024 */
-    uint64_t quota;    /* bytes that all blobs may take; 0: no limit */
+    uint64_t quota;    /* allocated bytes of all blobs; 0: no limit */
     uint64_t min_free; /* bytes of the disk that blobs leave free; 0: 5 %,
                                 but at most 1 GiB */
     uint64_t
@@ -132,7 +133,8 @@ struct store_add;
 struct store_added {
     struct hash hash;
     uint64_t size;
-    bool created; /* false: the same content was held already */
+    uint64_t allocated; /* bytes, without holes */
+    bool created;       /* false: the same content was held already */
 };
 
 /* [any] ERR_NO_SPACE, ERR_IO, ERR_NOMEM, ERR_LIMIT, ERR_CLOSED */
@@ -199,7 +201,7 @@ void store_add_abort(struct store_add *a);
 
 #define STORE_BATCH_BLOB_MAX ((size_t)256 << 10) /* bytes of one blob */
 /* A batch of about this size makes the cost of its flushes negligible. */
-#define STORE_BATCH_BYTES ((size_t)4 << 20)
+#define STORE_BATCH_BYTES ((size_t)8 << 20)
 #define STORE_BATCH_BLOBS 1024
 
 struct store_batch_item {
@@ -240,6 +242,7 @@ struct store_item {
     struct hash hash;
     uint64_t size; /* 0 when unknown yet */
     uint64_t held_bytes;
+    uint64_t allocated_bytes; /* held, without holes */
     bool complete;
     uint64_t added_ms; /* wall clock */
     size_t tags_len;
@@ -320,7 +323,8 @@ void store_stat(struct store *s, const struct hash *h, store_list_fn *done,
  * in steps between which other requests run. `hashes` and `out` have `len` elements
  * and are borrowed until `done` has run. */
 struct store_presence {
-    uint64_t size; /* 0 when unknown */
+    uint64_t size;      /* 0 when unknown */
+    uint64_t allocated; /* held bytes, without holes */
     bool is_complete;
 };
 void store_look_up(struct store *s, const struct hash *hashes, size_t len,
@@ -359,6 +363,7 @@ void store_set_children(struct store *s, const struct hash *parent,
 /* [loop] What the blobs are here for: reads all rows beside the store thread. */
 struct store_usage_part {
     uint64_t blobs, bytes; /* held */
+    uint64_t allocated;    /* bytes, without holes */
 };
 struct store_usage {
     struct store_usage_part kept; /* until they are deleted */
@@ -380,6 +385,7 @@ struct store_prune {
 };
 struct store_pruned {
     uint64_t blobs, bytes;
+    uint64_t allocated;             /* bytes, without holes */
     const struct store_item *items; /* the first ones, as they were */
     size_t len;
 };
@@ -401,8 +407,9 @@ typedef void store_verified_fn(enum err e, const struct store_verified *v,
 void store_verify(struct store *s, const struct hash *h,
                   store_verified_fn *done, void *arg);
 
-/* [loop] Is the blob complete, and are its files in place? Reads no content and counts as no
- * use. Files that are missing or cut short are damage, as if store_verify() had found it.
+/* [loop] Is the blob complete, and are its files in place? Reads only the content of a packed
+ * blob, and counts as no use.
+ * Files that are missing or cut short are damage, as if store_verify() had found it.
  *   ERR_NOT_FOUND  it is absent or partial */
 void store_probe(struct store *s, const struct hash *h, store_done_fn *done,
                  void *arg);
@@ -575,7 +582,9 @@ struct store_stats {
     uint64_t bytes_complete, bytes_partial; /* held */
     /* Blobs that only documents and collections need; not among the above. */
     uint64_t contents, bytes_contents;
+    uint64_t bytes_allocated;      /* of all the above, without holes */
     uint64_t cached, bytes_cached; /* by-products; also among the blobs above */
+    uint64_t bytes_cached_allocated;   /* without holes */
     uint64_t freed_blobs, freed_bytes; /* deleted for room since the start */
     uint64_t tags;
     uint64_t adds_open;

@@ -10,8 +10,11 @@
 
 #include "base/log.h"
 #include "crypto/tree.h"
+#include "crypto/zeros.h"
 #include "store/blob_int.h"
 #include "store/db_check.h"
+#include "store/pack/pack_file.h"
+#include "store/pack/recover.h"
 #include "store/store_int.h"
 #include "store/sweep.h"
 
@@ -168,7 +171,9 @@ static enum err find_orphans(struct sweep *sw, struct db *db,
     struct row row;
 
     for (size_t i = 0; i < files->len && e == ERR_OK; i++) {
-        if (row_get(db, &files->at[i], &row) == ERR_NOT_FOUND)
+        enum err found = row_get(db, &files->at[i], &row);
+
+        if (found == ERR_NOT_FOUND || (found == ERR_OK && row.content < 0))
             e = hashes_add(&sw->orphans, &files->at[i]);
     }
     return e;
@@ -227,6 +232,12 @@ static void note_adoption(struct store *s, enum adoption what, uint64_t size)
     s->sweep->found[what]++;
     if (what == ADOPT_WHOLE)
         s->sweep->found_bytes += size;
+}
+
+void sweep_note_adopted(struct store *s, uint64_t size)
+{
+    if (s->sweep != NULL)
+        note_adoption(s, ADOPT_WHOLE, size);
 }
 
 static void orphan_done(void *arg)
@@ -333,6 +344,12 @@ static void continue_sweep(struct sweep *sw)
     next_lot(sw, s);
 }
 
+static void packs_recovered(struct job *j)
+{
+    job_end(j);
+    continue_sweep(to_sweep(j));
+}
+
 enum err sweep_start(struct store *s)
 {
     struct sweep *sw = calloc(1, sizeof *sw);
@@ -341,7 +358,8 @@ enum err sweep_start(struct store *s)
         return ERR_NOMEM;
     s->sweep = sw;
     sw->fan = -1;
-    next_lot(sw, s);
+    job_init(&sw->job, s);
+    recovery_await(&sw->job, packs_recovered);
     return ERR_OK;
 }
 
@@ -371,7 +389,8 @@ struct adopt_op {
     struct hash hash;
     enum adoption what;
     bool has_row;
-    bool is_deleted;
+    bool is_blank;     /* the data file is one hole */
+    bool is_deleted;   /* or packed: the files are not needed */
     struct blob *blob; /* nobody else's */
     struct scan scan;
     struct row row;
@@ -438,10 +457,17 @@ static enum err flush_files(struct job *j)
 
     if (e == ERR_OK)
         e = store_flush(j->store, op->blob->tree_fd);
+    op->row.hole_bytes =
+        measure_holes(op->blob->data_fd, op->row.held_bytes, op->row.size);
     /* Unmapping is too slow for the loop. */
     blob_free(op->blob);
     op->blob = NULL;
     return e == ERR_OK ? store_flush_dir(j->store, &op->hash) : e;
+}
+
+static enum err remove_files(struct job *j)
+{
+    return files_unlink(&j->store->files, &to_adopt(j)->hash);
 }
 
 static void decide_adoption(struct adopt_op *op)
@@ -449,6 +475,10 @@ static void decide_adoption(struct adopt_op *op)
     struct job *j = &op->job;
     const struct ranges *valid = &op->scan.valid;
 
+    if (ranges_is_empty(valid) && op->is_blank) {
+        job_background(j, remove_files, answer_adopt);
+        return;
+    }
     if (ranges_is_empty(valid)) {
         op->what = ADOPT_DAMAGED;
         answer_adopt(j);
@@ -495,6 +525,21 @@ static void files_opened(struct job *j)
         scan_find(&op->scan, j->store, op->blob, adopt_scanned);
 }
 
+/* A data file without blocks is either a blob of zeros, or a download that had not begun.
+ * A large blob of zeros has parents in its tree file. */
+static bool may_be_zeros(const struct files *f, const struct hash *h,
+                         uint64_t size)
+{
+    char name[FILES_NAME_SIZE];
+    struct stat st;
+
+    if (tree_groups(size) <= ZEROS_MAX_GROUPS)
+        return size > STORE_INLINE_MAX;
+    files_name(h, FILE_TREE, name);
+    return fstatat(f->blobs, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+           st.st_blocks > 0;
+}
+
 /* The store writes no file of at most one group: such content is in the database. */
 static enum err open_files(struct job *j)
 {
@@ -508,7 +553,8 @@ static enum err open_files(struct job *j)
     if (fstatat(f->blobs, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
         return errno == ENOENT ? files_unlink(f, &op->hash)
                                : err_from_errno(errno);
-    if (st.st_blocks == 0)
+    op->is_blank = st.st_blocks == 0;
+    if (op->is_blank && !may_be_zeros(f, &op->hash, (uint64_t)st.st_size))
         return files_unlink(f, &op->hash);
     if (!S_ISREG(st.st_mode) || st.st_size <= STORE_INLINE_MAX) {
         op->what = ADOPT_DAMAGED;
@@ -521,19 +567,25 @@ static enum err open_files(struct job *j)
     return e == ERR_OK ? blob_shape(op->blob, op->row.size) : e;
 }
 
-static enum err remove_files(struct job *j)
-{
-    return files_unlink(&j->store->files, &to_adopt(j)->hash);
-}
-
 static void row_looked_up(struct job *j)
 {
-    if (j->err != ERR_OK || to_adopt(j)->has_row)
-        answer_adopt(j);
-    else if (to_adopt(j)->is_deleted)
+    if (j->err == ERR_OK && to_adopt(j)->is_deleted)
         job_background(j, remove_files, answer_adopt);
+    else if (j->err != ERR_OK || to_adopt(j)->has_row)
+        answer_adopt(j);
     else
         job_background(j, open_files, files_opened);
+}
+
+static bool has_surplus_files(struct store *s, const struct hash *h,
+                              const struct row *row)
+{
+    uint64_t len;
+
+    return row->content < 0 &&
+           (files_len(&s->files, h, FILE_DATA, &len) == ERR_OK ||
+            files_len(&s->files, h, FILE_TREE, &len) == ERR_OK) &&
+           pack_check(s, row->content, h, row->size) == ERR_OK;
 }
 
 static enum err find_row(struct job *j, struct db *db)
@@ -543,6 +595,8 @@ static enum err find_row(struct job *j, struct db *db)
     enum err e = row_get(db, &op->hash, &row);
 
     op->has_row = e == ERR_OK;
+    op->is_deleted =
+        op->has_row && has_surplus_files(j->store, &op->hash, &row);
     return e == ERR_NOT_FOUND ? deleted_find(db, &op->hash, &op->is_deleted)
                               : e;
 }
@@ -553,6 +607,11 @@ static void adopt_entered(struct job *j)
         job_later(j, answer_adopt);
     else
         job_db_read(j, find_row, row_looked_up);
+}
+
+static void enter_adoption(struct job *j)
+{
+    job_enter(j, &to_adopt(j)->hash, adopt_entered);
 }
 
 void adopt_files(struct store *s, const struct hash *h, adopt_fn *done,
@@ -570,5 +629,5 @@ void adopt_files(struct store *s, const struct hash *h, adopt_fn *done,
     if (op->job.err != ERR_OK)
         job_later(&op->job, answer_adopt);
     else
-        job_enter(&op->job, h, adopt_entered);
+        recovery_await(&op->job, enter_adoption);
 }

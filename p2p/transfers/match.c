@@ -660,7 +660,7 @@ bool match_is_ready(struct match *m, size_t source, const struct ranges *groups)
         return false;
     /* A partial holder may have these groups when it is asked for them again. */
     m->is_off |= ranges_subtract(&s->lacks, groups) != ERR_OK;
-    m->requested += ranges_count(groups) * LIST_GROUP_BLOCKS;
+    m->requested += ranges_count(groups) * GROUP_BLOCKS;
     if (!s->is_partial && !has_failed(m, source))
         m->prefetch_source = source;
     if (!ranges_is_empty(groups))

@@ -6,7 +6,7 @@
 
 #define PROBES 16 /* slots per look-up, so that chosen hashes cannot slow it */
 #define MISSES 16 /* unmatched blocks after which a run is considered ended */
-#define MAX_GROUPS (UINT32_MAX / LIST_GROUP_BLOCKS) /* a slot has 32 bits */
+#define MAX_GROUPS (UINT32_MAX / GROUP_BLOCKS) /* a slot has 32 bits */
 
 struct index_slot {
     uint32_t tag;   /* the upper half of the hash */
@@ -25,7 +25,7 @@ struct match_index {
     /* The hashes of the group that was read last. */
     uint64_t group;
     size_t hashes_len;
-    struct block_hash hashes[MATCH_INDEX_STEP * LIST_GROUP_BLOCKS];
+    struct block_hash hashes[MATCH_INDEX_STEP * GROUP_BLOCKS];
 };
 
 static bool is_sampled(const struct match_index *ix, uint64_t hash)
@@ -63,7 +63,7 @@ enum err match_index_new(const struct blob *base, const struct ranges *groups,
     ix->base = base;
     ix->left = ranges_count(&ix->todo);
     /* The table is at most 3/4 full, and at most 3/8 unless it has its maximum size. */
-    wanted = ix->left * LIST_GROUP_BLOCKS * 4 / 3;
+    wanted = ix->left * GROUP_BLOCKS * 4 / 3;
     while (slots < 2 * wanted && slots < max_slots)
         slots *= 2;
     while (wanted >> ix->sample_bits > slots)
@@ -126,7 +126,7 @@ void match_index_step(struct match_index *ix)
 /* `block` may be any number, also one that has wrapped around. */
 static bool has_hash(struct match_index *ix, uint64_t block, uint64_t hash)
 {
-    uint64_t group = block / LIST_GROUP_BLOCKS;
+    uint64_t group = block / GROUP_BLOCKS;
 
     if (group != ix->group) {
         ix->group = group;

@@ -91,7 +91,7 @@ enum err match_runs_add(struct match_runs *runs, const struct block_list *list,
     for (size_t i = 0; e == ERR_OK && i < list->len; i++) {
         uint64_t block = list->at[i].block;
 
-        if (from[i] != MATCH_NONE && ranges_has(groups, block / LIST_GROUP_BLOCKS))
+        if (from[i] != MATCH_NONE && ranges_has(groups, block / GROUP_BLOCKS))
             e = append_run(&new, (struct match_run){block, (uint32_t)from[i], 1});
     }
     if (e == ERR_OK)
@@ -109,8 +109,8 @@ void match_runs_keep(struct match_runs *runs, const struct ranges *groups)
     for (size_t i = 0; i < runs->len; i++) {
         const struct match_run *r = &runs->at[i];
 
-        if (ranges_has_any(groups, r->block / LIST_GROUP_BLOCKS,
-                           (r->block + r->len - 1) / LIST_GROUP_BLOCKS + 1))
+        if (ranges_has_any(groups, r->block / GROUP_BLOCKS,
+                           (r->block + r->len - 1) / GROUP_BLOCKS + 1))
             runs->at[len++] = *r;
     }
     runs->len = len;
@@ -130,15 +130,15 @@ static void read_blocks(void *arg, uint64_t offset, uint8_t *out, size_t len)
     const struct supply *s = arg;
 
     while (len > 0) {
-        size_t i = find_run(&s->runs, offset / LIST_BLOCK);
+        size_t i = find_run(&s->runs, offset / BLOCK_BYTES);
         const struct match_run *r = &s->runs.at[i];
         uint64_t skip, left;
         ssize_t n = -1;
 
-        if (i < s->runs.len && r->block <= offset / LIST_BLOCK) {
-            skip = offset - r->block * LIST_BLOCK;
-            left = (uint64_t)r->len * LIST_BLOCK - skip;
-            n = blob_copy_out(s->base, (uint64_t)r->from * LIST_BLOCK + skip,
+        if (i < s->runs.len && r->block <= offset / BLOCK_BYTES) {
+            skip = offset - r->block * BLOCK_BYTES;
+            left = (uint64_t)r->len * BLOCK_BYTES - skip;
+            n = blob_copy_out(s->base, (uint64_t)r->from * BLOCK_BYTES + skip,
                               out, left < len ? (size_t)left : len);
         }
         if (n < 0) {
@@ -164,8 +164,8 @@ static enum err omit_range(const struct match_runs *runs,
                            const struct range *groups, struct supply *s,
                            struct ranges *blocks)
 {
-    uint64_t begin = groups->begin * LIST_GROUP_BLOCKS;
-    uint64_t end = groups->end * LIST_GROUP_BLOCKS;
+    uint64_t begin = groups->begin * GROUP_BLOCKS;
+    uint64_t end = groups->end * GROUP_BLOCKS;
     enum err e = ERR_OK;
 
     for (size_t i = find_run(runs, begin);

@@ -82,6 +82,7 @@ void scheduler_remove_request(struct scheduler *c, uint64_t now, size_t i)
         c->is_free_stale = c->is_all_stale = true;
     }
     c->is_plan_stale = s->is_stale = true;
+    c->is_all_stale |= q->is_zeros;
     ranges_clear(&q->units);
     ranges_clear(&q->wire);
     *q = c->requests[--c->requests_len];
@@ -228,18 +229,19 @@ static void on_retry(struct scheduler *c, size_t source)
         return;
     ranges_clear(&s->lacks);
     ranges_clear(&s->holds);
+    ranges_clear(&s->zeros);
     init_source(c, source);
     s->is_reserve = is_reserve;
     c->is_rarity_stale = true;
 }
 
-static void on_bytes(struct scheduler *c, uint64_t now, uint32_t id)
+static void on_bytes(struct scheduler *c, uint64_t now, const struct fetch_event *ev)
 {
-    size_t i = scheduler_find_request(c, id);
+    size_t i = scheduler_find_request(c, ev->id);
 
     if (i == c->requests_len)
         return;
-    c->requests[i].deadline_ms = now + c->cfg.stall_ms;
+    c->requests[i].deadline_ms = now + (ev->begin != 0 ? c->cfg.first_byte_ms : c->cfg.stall_ms);
     c->requests[i].is_stalled = false;
     scheduler_bytes(c, now, c->requests[i].source);
 }
@@ -320,7 +322,7 @@ static enum err on_event(struct scheduler *c, uint64_t now,
         on_connection(c, now, ev, a);
         break;
     case FETCH_BYTES:
-        on_bytes(c, now, ev->id);
+        on_bytes(c, now, ev);
         break;
     case FETCH_GOT:
         return scheduler_got(c, now, ev, a);
@@ -349,6 +351,8 @@ static enum err on_event(struct scheduler *c, uint64_t now,
         break;
     case FETCH_HOLDS:
         return scheduler_holds(c, now, ev->source, ev->units);
+    case FETCH_ZEROS:
+        return scheduler_zeros(c, ev->source, ev->units);
     case FETCH_URGENT:
     case FETCH_EARLY:
     case FETCH_READER:
@@ -769,6 +773,7 @@ void scheduler_clear(struct scheduler *c)
     for (size_t i = 0; i < c->sources; i++) {
         ranges_clear(&c->source[i].lacks);
         ranges_clear(&c->source[i].holds);
+        ranges_clear(&c->source[i].zeros);
     }
     for (size_t i = 0; i < c->requests_len; i++) {
         ranges_clear(&c->requests[i].units);

@@ -57,6 +57,7 @@ struct transfers {
     struct limits *limits;
     struct provider *provider;
     struct tree_provider *trees;
+    struct frame_cache *frames;
     struct uploads *uploads;
     struct smalls *smalls;
     struct run_pool runs;
@@ -205,6 +206,9 @@ void transfer_describe(struct transfer *t, struct transfer_info *out);
 /* Content bytes copied from the base so far, and fetched. */
 uint64_t transfer_copied(const struct transfer *t);
 uint64_t transfer_fetched(const struct transfer *t);
+
+/* The bytes that its root blob occupies so far; 0 if the blob is not open. */
+uint64_t transfer_allocated(const struct transfer *t);
 
 /* ---- the children of a sequence (seq_fetch.c) ---------------------------*/
 

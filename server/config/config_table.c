@@ -340,9 +340,9 @@ const struct setting config_settings[] = {
         "other nodes. Surplus replicas are also kept for this long"),
 
     SIZE("store.quota", store.quota, "0", 0, INT64_MAX,
-         "maximum total size of all blobs; 0: no limit. When the quota is "
-         "reached, the node evicts cached files. If that does not free enough "
-         "space, the node rejects new blobs"),
+         "maximum disk space of all blobs, not counting holes; 0: no limit. "
+         "When the quota is reached, the node evicts cached files. If that "
+         "does not free enough space, the node rejects new blobs"),
     SIZE("store.min_free", store.min_free, "0", 0, INT64_MAX,
          "disk space to leave free. If less space is free, the node evicts "
          "cached files and then rejects new blobs, as for store.quota. 0 means "
@@ -363,6 +363,11 @@ const struct setting config_settings[] = {
 
     INT("transfers.max_concurrent", transfers.max_active, "16", 1, 1024,
         "maximum number of running transfers; further transfers are queued"),
+    CHOICE(
+        "transfers.compression", transfers.compression, "auto", "auto|on|off",
+        "whether blob data between Firn nodes is compressed; auto compresses "
+        "while the link or a speed limit is the bottleneck. If two nodes "
+        "differ, off takes precedence over on, and on over auto"),
     INT("transfers.history", transfers.max_history, "1000", 1, 100000,
         "number of finished transfers kept in the list"),
     INT("transfers.max_attempts", transfers.max_attempts, "5", 1, 1000,

@@ -20,7 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
         ranges_has_any(&list.groups, INT64_MAX / TREE_GROUP + 1024, UINT64_MAX))
         abort();
     for (size_t i = 0; i < list.len; i++)
-        if (!ranges_has(&asked, list.at[i].block / LIST_GROUP_BLOCKS) ||
+        if (!ranges_has(&asked, list.at[i].block / GROUP_BLOCKS) ||
             (i > 0 && list.at[i].block <= list.at[i - 1].block))
             abort();
     block_list_clear(&list);

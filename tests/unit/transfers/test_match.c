@@ -10,9 +10,9 @@
 #define MIB ((size_t)1 << 20)
 #define RUN_BLOCKS 61 /* no multiple of a group, so that every alignment occurs */
 #define RUNS 32
-#define RUN_BYTES ((size_t)RUN_BLOCKS * LIST_BLOCK)
+#define RUN_BYTES ((size_t)RUN_BLOCKS * BLOCK_BYTES)
 #define MOVED (RUNS * RUN_BYTES)
-#define SIZE (RUNS * (RUN_BYTES + 2 * LIST_BLOCK) + 777)
+#define SIZE (RUNS * (RUN_BYTES + 2 * BLOCK_BYTES) + 777)
 
 static struct world world;
 static struct node server, getter;
@@ -36,10 +36,10 @@ static void open_all(size_t size)
     v.size = size;
     v.new = make_bytes(v.size, 2);
     for (size_t i = 0; size == SIZE && i < RUNS; i++) {
-        uint8_t *to = v.new + i * (RUN_BYTES + 2 * LIST_BLOCK);
+        uint8_t *to = v.new + i * (RUN_BYTES + 2 * BLOCK_BYTES);
 
         memcpy(to, old + (RUNS - 1 - i) * RUN_BYTES, RUN_BYTES);
-        memset(to + RUN_BYTES + LIST_BLOCK, 0, LIST_BLOCK);
+        memset(to + RUN_BYTES + BLOCK_BYTES, 0, BLOCK_BYTES);
     }
     v.base = node_add(&getter, old, MOVED);
     v.hash = node_add(&server, v.new, v.size);
@@ -296,8 +296,8 @@ TEST(match, only_samples_are_listed_where_nothing_matches)
 static size_t count_found(size_t slots)
 {
     struct blob *base = node_get(&getter, &v.base), *new = node_get(&server, &v.hash);
-    struct block_hash hashes[SIZE / LIST_BLOCK];
-    uint64_t from[SIZE / LIST_BLOCK];
+    struct block_hash hashes[SIZE / BLOCK_BYTES];
+    uint64_t from[SIZE / BLOCK_BYTES];
     struct block_list list = {.at = hashes};
     struct ranges held = {0};
     struct match_index *ix;
@@ -312,8 +312,8 @@ static size_t count_found(size_t slots)
     for (size_t i = 0; i < list.len; i++) {
         if (from[i] == MATCH_NONE)
             continue;
-        CHECK(memcmp(blob_data(base) + from[i] * LIST_BLOCK,
-                     v.new + hashes[i].block * LIST_BLOCK, LIST_BLOCK) == 0);
+        CHECK(memcmp(blob_data(base) + from[i] * BLOCK_BYTES,
+                     v.new + hashes[i].block * BLOCK_BYTES, BLOCK_BYTES) == 0);
         found++;
     }
     match_index_free(ix);
@@ -327,7 +327,7 @@ static size_t count_found(size_t slots)
 TEST(match, an_index_of_bounded_size_finds_runs_from_samples)
 {
     open_all(SIZE);
-    CHECK_EQ_U64(count_found(MATCH_INDEX_SLOTS), MOVED / LIST_BLOCK);
-    CHECK(count_found(256) >= MOVED / LIST_BLOCK * 9 / 10);
+    CHECK_EQ_U64(count_found(MATCH_INDEX_SLOTS), MOVED / BLOCK_BYTES);
+    CHECK(count_found(256) >= MOVED / BLOCK_BYTES * 9 / 10);
     close_all();
 }
