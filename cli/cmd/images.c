@@ -233,20 +233,26 @@ struct older_version {
     const char *hash; /* hash of the requested image */
     char *base;       /* the result; HASH_TEXT_SIZE bytes */
     bool is_passed;   /* the list is past the requested image */
+    bool is_complete; /* the result is complete on the node */
 };
 
 /* Choose the closest earlier version that is complete on the node, or else the
- * closest later one. */
+ * closest later one. Without either, choose a partial version. */
 static enum err compare_older(const json_t *image, void *arg)
 {
     struct older_version *v = arg;
     const char *hash = api_str(image, "hash");
+    const char *state = api_str(image, "state");
+    bool is_complete = strcmp(state, "complete") == 0;
+    bool is_closer = !v->is_complete && (!v->is_passed || v->base[0] == '\0');
 
-    if (strcmp(hash, v->hash) == 0)
+    if (strcmp(hash, v->hash) == 0) {
         v->is_passed = true;
-    else if (strcmp(api_str(image, "state"), "complete") == 0)
+    } else if (is_complete || (is_closer && strcmp(state, "partial") == 0)) {
         snprintf(v->base, HASH_TEXT_SIZE, "%s", hash);
-    return v->is_passed && v->base[0] != '\0' ? ERR_EXISTS : ERR_OK;
+        v->is_complete = is_complete;
+    }
+    return v->is_passed && v->is_complete ? ERR_EXISTS : ERR_OK;
 }
 
 /* Find a local version from which the node can copy unchanged data. A poor

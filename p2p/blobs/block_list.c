@@ -62,8 +62,8 @@ enum err block_list_hash(const struct blob *b, uint64_t begin, uint64_t end,
             const uint8_t *at = bytes + i * BLOCK_BYTES;
 
             if (!holes_is_zero(at, BLOCK_BYTES))
-                out[(*len)++] =
-                    (struct block_hash){block + i, XXH3_64bits(at, BLOCK_BYTES)};
+                out[(*len)++] = (struct block_hash){
+                    block + i, XXH3_64bits(at, BLOCK_BYTES)};
         }
     }
     free(bytes);

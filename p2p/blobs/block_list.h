@@ -51,8 +51,9 @@ ERR_RESULT enum err block_list_hash(const struct blob *b, uint64_t begin,
 /* Append the encoded list of those `groups` that are held. The size of the blob must be
  * proven, and `groups` must be sorted and have at most LIST_MAX_GROUPS groups. Zeros that
  * follow the last group are listed too. ERR_IO, ERR_NOMEM, ERR_TOO_LARGE */
-ERR_RESULT enum err block_list_write(const struct blob *b, const struct range *groups,
-                                     size_t len, struct buf *out);
+ERR_RESULT enum err block_list_write(const struct blob *b,
+                                     const struct range *groups, size_t len,
+                                     struct buf *out);
 
 /* Decode the response to a request for the groups `asked`. Clear `out` afterwards.
  *   ERR_PARSE  malformed, or a hash of a block that was not requested

@@ -49,7 +49,8 @@ static enum err write_groups(struct buf *b, const struct tree_request *r)
     for (size_t i = 0; e == ERR_OK && i < r->groups_len; i++) {
         const struct range *g = &r->groups[i];
 
-        e = buf_add_varints(b, (uint64_t[]){g->begin - at, g->end - g->begin}, 2);
+        e = buf_add_varints(b, (uint64_t[]){g->begin - at, g->end - g->begin},
+                            2);
         at = g->end;
     }
     return e;

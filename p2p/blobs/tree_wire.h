@@ -23,7 +23,11 @@
 #define TREE_ANSWER_MAX (1u << 20)
 #define TREE_REQUEST_MAX (64 + 12 * LIST_MAX_RANGES)
 
-enum tree_request_kind { TREE_REQUEST_END = 0, TREE_REQUEST_PARTS = 1, TREE_REQUEST_BLOCKS = 2 };
+enum tree_request_kind {
+    TREE_REQUEST_END = 0,
+    TREE_REQUEST_PARTS = 1,
+    TREE_REQUEST_BLOCKS = 2
+};
 
 struct tree_request {
     enum tree_request_kind kind;

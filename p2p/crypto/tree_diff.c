@@ -252,7 +252,8 @@ static void request_part(struct tree_diff *d, const struct tree_diff_node *n)
 
 /* End the descent at a group, or at a node whose parent neither tree has. If the values
  * are equal, such a node is usually a subtree of zeros, which needs no parents. */
-static enum err compare_value(struct tree_diff *d, const struct tree_diff_node *n)
+static enum err compare_value(struct tree_diff *d,
+                              const struct tree_diff_node *n)
 {
     if (is_same(d, n))
         return ranges_add(&d->same, n->first, n->first + n->groups);

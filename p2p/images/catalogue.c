@@ -25,6 +25,7 @@
 #include "documents/read.h"
 #include "documents/write.h"
 #include "images/placement.h"
+#include "store/store.h"
 
 #define PAGE 1000
 /* If more keys than this have changed, a full read is faster than reading each key. */
@@ -762,6 +763,19 @@ const struct image *catalogue_find(struct catalogue *c, const char *name,
     channel = catalogue_channel(c, name, word);
     return channel != NULL ? catalogue_version(c, name, channel->image.version)
                            : NULL;
+}
+
+size_t catalogue_choose_base(const struct store_presence *others, size_t len)
+{
+    size_t partial = len;
+
+    for (size_t i = 0; i < len; i++) {
+        if (others[i].is_complete)
+            return i;
+        if (others[i].size > 0 && partial == len)
+            partial = i;
+    }
+    return partial;
 }
 
 size_t catalogue_others(struct catalogue *c, const struct image *im,

@@ -126,6 +126,11 @@ const char *catalogue_node_labels(const struct catalogue *c,
 size_t catalogue_others(struct catalogue *c, const struct image *im,
                         struct hash *out, size_t max);
 
+/* Choose the base of a transfer among those versions: the first complete one, or else the first
+ * that is partly local, as after the reads of a VM. Returns its index, or `len` if there is none. */
+struct store_presence;
+size_t catalogue_choose_base(const struct store_presence *others, size_t len);
+
 /* Iterate, in order of name, over the channels that point to this version. Start with
  * *it = 0. */
 const char *catalogue_next_channel(const struct catalogue *c, size_t *it,

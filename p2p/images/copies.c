@@ -107,7 +107,8 @@ struct copies {
     struct copies_shortage shortage; /* result of the last complete pass */
     struct copies_shortage counted;  /* accumulated by the running pass */
     bool is_full, is_publishing;
-    uint64_t full_from; /* the smallest image that did not fit; allocated bytes */
+    uint64_t
+        full_from; /* the smallest image that did not fit; allocated bytes */
     bool is_closing;
     size_t fetching;
     size_t alive; /* running calls to the store and catalogue */
@@ -510,7 +511,8 @@ static bool admit_replica(struct own_copy *o)
 
 /* The space that a replica needs, if its blob has `size` bytes and has `allocated` bytes so far.
  * The holes of an entry are believed only while the blob does not contradict the entry. */
-static uint64_t estimate_space(const struct own_copy *o, uint64_t size, uint64_t allocated)
+static uint64_t estimate_space(const struct own_copy *o, uint64_t size,
+                               uint64_t allocated)
 {
     const struct image *im = catalogue_content(o->copies->cfg.catalogue,
                                                o->name, o->version, &o->hash);
@@ -716,10 +718,11 @@ static void on_bases(enum err e, void *arg)
                                   .has_priority = true,
                                   .priority = PRIORITY_LOW,
                                   .watch = &o->watch};
+    size_t base =
+        e == ERR_OK ? catalogue_choose_base(b->presence, b->len) : b->len;
 
-    for (size_t i = 0; i < b->len && e == ERR_OK && rq.base == NULL; i++)
-        if (b->presence[i].is_complete)
-            rq.base = &b->hashes[i];
+    if (base < b->len)
+        rq.base = &b->hashes[base];
     boot_profiles_prioritize(k->cfg.catalogue, &o->hash, &rq);
     if (end_call(k)) {
         k->fetching--;

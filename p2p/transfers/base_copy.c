@@ -104,7 +104,8 @@ static enum err keep_end(struct base_copy *bc)
 
     if (e == ERR_OK)
         e = tree_end_check(&bc->cfg.hash, bc->size, bc->query.response.ptr + 8,
-                           bc->query.response.len - 8, write_parents, bc->blob, &last);
+                           bc->query.response.len - 8, write_parents, bc->blob,
+                           &last);
     if (e != ERR_OK)
         return e;
     iov = (struct iovec){(void *)(uintptr_t)last,
@@ -134,8 +135,8 @@ static enum err compare_trees(struct base_copy *bc)
     if (!bc->is_begun)
         begin_compare(bc);
     else if (bc->has_answer)
-        e = tree_diff_feed(&bc->diff, bc->query.response.ptr, bc->query.response.len,
-                           &bc->taken);
+        e = tree_diff_feed(&bc->diff, bc->query.response.ptr,
+                           bc->query.response.len, &bc->taken);
     bc->has_lied = e == ERR_MISMATCH;
     return e == ERR_OK || bc->has_lied ? tree_diff_run(&bc->diff) : e;
 }
@@ -360,7 +361,8 @@ static bool dial_source(struct base_copy *bc, size_t source)
         return false;
     s->is_tried = true;
     return !of->is_reserve && of->info.err != ERR_MISMATCH &&
-           tree_link_open(&s->link, module_of(bc), of, on_dialled, bc) == ERR_OK;
+           tree_link_open(&s->link, module_of(bc), of, on_dialled, bc) ==
+               ERR_OK;
 }
 
 /* Ask a source that is connected, or connect to more. */
@@ -647,8 +649,8 @@ enum err base_copy_start(const struct base_copy_config *cfg,
         .done = on_response,
     };
     ranges_init(&bc->todo);
-        e = want_look_up(cfg->transfers->cfg.store, &cfg->base, on_base, bc,
-                         &bc->want);
+    e = want_look_up(cfg->transfers->cfg.store, &cfg->base, on_base, bc,
+                     &bc->want);
     if (e != ERR_OK) {
         base_copy_free(bc);
         return e;

@@ -405,14 +405,17 @@ static enum err on_order(struct fetch *f, const struct ranges *units,
 /* ---- blocks from the base -----------------------------------------------*/
 
 /* Without a proven size, the first requests are sent without matching. */
-static bool on_is_ready(struct fetch *f, size_t source, const struct ranges *groups, void *arg)
+static bool on_is_ready(struct fetch *f, size_t source,
+                        const struct ranges *groups, void *arg)
 {
     struct blob_fetch *bf = arg;
 
-    return bf->match == NULL || !bf->size_known || match_is_ready(bf->match, source, groups);
+    return bf->match == NULL || !bf->size_known ||
+           match_is_ready(bf->match, source, groups);
 }
 
-static void on_omit(struct fetch *f, const struct ranges *groups, struct omission *out, void *arg)
+static void on_omit(struct fetch *f, const struct ranges *groups,
+                    struct omission *out, void *arg)
 {
     struct blob_fetch *bf = arg;
 

@@ -30,12 +30,12 @@ struct blob_fetch_config {
     struct blob *partial;    /* what is held already, or NULL; borrowed for the
                              call */
     struct sources *sources; /* borrowed */
-    const struct ranges *first;  /* bytes wanted before all others, or NULL;
+    const struct ranges *first; /* bytes wanted before all others, or NULL;
                                    borrowed for the call */
     /* What the base provides, or NULL; borrowed for the call. */
     const struct base_comparison *compared;
-    bool is_searching;           /* more may be found: blob_fetch_searched() */
-    bool is_cached;              /* a new blob is a by-product */
+    bool is_searching; /* more may be found: blob_fetch_searched() */
+    bool is_cached;    /* a new blob is a by-product */
     blob_fetch_done_fn *done;
     void *arg;
 };

@@ -500,7 +500,8 @@ static bool must_wait(struct fetch *f, const struct fetch_request *rq)
 /* The time for the first byte of the response begins again. */
 static void restart_timeout(struct fetch *f, uint32_t id)
 {
-    fetch_feed(f, (struct fetch_event){.kind = FETCH_BYTES, .id = id, .begin = 1});
+    fetch_feed(f,
+               (struct fetch_event){.kind = FETCH_BYTES, .id = id, .begin = 1});
 }
 
 void fetch_resume(struct fetch *f)

@@ -55,7 +55,8 @@ struct fetch_ops {
     /* May the request for `groups` be sent to `source` now? If not, the request waits
      * without a timeout, and the question is repeated by fetch_resume(). Precedes `omit`,
      * under the same condition. Must not call the fetch. May be NULL. */
-    bool (*is_ready)(struct fetch *f, size_t source, const struct ranges *groups, void *arg);
+    bool (*is_ready)(struct fetch *f, size_t source,
+                     const struct ranges *groups, void *arg);
     /* Name the blocks within `groups` that the owner can supply, in the zeroed `out`.
      * Runs once for each request, when it is sent, and only if its source accepts
      * omissions. Groups that fail verification with supplied blocks are requested again

@@ -34,8 +34,8 @@
 
 #define MIB_GROUPS ((1u << 20) / TREE_GROUP)
 
-#define BULK_LISTS 2 /* pending per source */
-#define READ_LISTS 4 /* the same, including those for short reads */
+#define BULK_LISTS 2          /* pending per source */
+#define READ_LISTS 4          /* the same, including those for short reads */
 #define READ_ALIGN MIB_GROUPS /* a read gets the list of its neighbours too */
 #define READ_PREFETCH (4 * MIB_GROUPS) /* a longer list would delay reads */
 #define READS_OVER_MS 1000
@@ -108,8 +108,8 @@ struct match {
     uint64_t bypass_ms; /* when a request last bypassed the index */
 
     bool is_started;
-    bool is_off;      /* there is no index, or no memory */
-    bool has_index;   /* the next two fields are valid */
+    bool is_off;    /* there is no index, or no memory */
+    bool has_index; /* the next two fields are valid */
     uint64_t index_groups, index_left;
     uint64_t wire_at_start;
     enum link_speed speed;
@@ -176,7 +176,8 @@ static void create_index(struct match *m)
         const struct ranges *groups = is_in_place ? &changed : &data;
 
         if (!ranges_is_empty(groups) &&
-            match_index_new(m->cfg.base, groups, MATCH_INDEX_SLOTS, &m->index) != ERR_OK)
+            match_index_new(m->cfg.base, groups, MATCH_INDEX_SLOTS,
+                            &m->index) != ERR_OK)
             m->index = NULL;
     }
     ranges_clear(&data);
@@ -584,10 +585,13 @@ static void on_worked(struct work *w)
  * with the indexing. On a fast link they continue to do so. */
 static void measure_link(struct match *m)
 {
-    uint64_t received = (m->cfg.sources->tally.wire - m->wire_at_start) / TREE_GROUP;
+    uint64_t received =
+        (m->cfg.sources->tally.wire - m->wire_at_start) / TREE_GROUP;
 
-    if (m->speed == LINK_UNKNOWN && received >= m->index_groups / INDEX_PROBE_SHARE)
-        m->speed = 2 * received >= m->index_groups - m->index_left ? LINK_FAST : LINK_SLOW;
+    if (m->speed == LINK_UNKNOWN &&
+        received >= m->index_groups / INDEX_PROBE_SHARE)
+        m->speed = 2 * received >= m->index_groups - m->index_left ? LINK_FAST
+                                                                   : LINK_SLOW;
 }
 
 static bool may_bypass_index(struct match *m, bool is_read)
@@ -629,16 +633,18 @@ static void request_lists(struct match *m, size_t source, struct ranges *groups,
              request_list(m, source, groups, is_read) == ERR_OK);
 }
 
-static bool must_wait(struct match *m, size_t source, const struct ranges *groups)
+static bool must_wait(struct match *m, size_t source,
+                      const struct ranges *groups)
 {
     bool is_read = is_for_read(m, groups), is_waiting;
     struct ranges unlisted = {0};
 
     if (m->is_off || has_failed(m, source) || is_barren(m))
         return false;
-    is_waiting = plan_held(groups, m->cfg.missing, &m->listed, &unlisted) == ERR_OK &&
-                 ranges_subtract(&unlisted, &m->sources[source].lacks) == ERR_OK &&
-                 !ranges_is_empty(&unlisted) && !may_bypass_index(m, is_read);
+    is_waiting =
+        plan_held(groups, m->cfg.missing, &m->listed, &unlisted) == ERR_OK &&
+        ranges_subtract(&unlisted, &m->sources[source].lacks) == ERR_OK &&
+        !ranges_is_empty(&unlisted) && !may_bypass_index(m, is_read);
     if (is_waiting)
         request_lists(m, source, &unlisted, is_read);
     ranges_clear(&unlisted);

@@ -44,7 +44,8 @@ void match_free(struct match *m);
 
 /* May the request for `groups` be sent to the source at index `source` now? If not, the
  * missing lists are requested from that source. The size of the blob must be proven. */
-bool match_is_ready(struct match *m, size_t source, const struct ranges *groups);
+bool match_is_ready(struct match *m, size_t source,
+                    const struct ranges *groups);
 
 /* Fill `out` with the blocks in `groups` that the base can supply. */
 void match_omit(struct match *m, const struct ranges *groups,

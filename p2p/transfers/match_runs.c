@@ -92,7 +92,8 @@ enum err match_runs_add(struct match_runs *runs, const struct block_list *list,
         uint64_t block = list->at[i].block;
 
         if (from[i] != MATCH_NONE && ranges_has(groups, block / GROUP_BLOCKS))
-            e = append_run(&new, (struct match_run){block, (uint32_t)from[i], 1});
+            e = append_run(&new,
+                           (struct match_run){block, (uint32_t)from[i], 1});
     }
     if (e == ERR_OK)
         e = reserve_runs(runs, new.len);

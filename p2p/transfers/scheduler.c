@@ -235,13 +235,15 @@ static void on_retry(struct scheduler *c, size_t source)
     c->is_rarity_stale = true;
 }
 
-static void on_bytes(struct scheduler *c, uint64_t now, const struct fetch_event *ev)
+static void on_bytes(struct scheduler *c, uint64_t now,
+                     const struct fetch_event *ev)
 {
     size_t i = scheduler_find_request(c, ev->id);
 
     if (i == c->requests_len)
         return;
-    c->requests[i].deadline_ms = now + (ev->begin != 0 ? c->cfg.first_byte_ms : c->cfg.stall_ms);
+    c->requests[i].deadline_ms =
+        now + (ev->begin != 0 ? c->cfg.first_byte_ms : c->cfg.stall_ms);
     c->requests[i].is_stalled = false;
     scheduler_bytes(c, now, c->requests[i].source);
 }

@@ -332,7 +332,8 @@ static void on_root_done(enum err e, const struct errmsg *em, void *arg)
 }
 
 /* `compared` is NULL without a base. */
-static void fetch_groups(struct transfer *t, const struct base_comparison *compared)
+static void fetch_groups(struct transfer *t,
+                         const struct base_comparison *compared)
 {
     struct blob_fetch_config cfg = {
         .transfers = t->transfers,

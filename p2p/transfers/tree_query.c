@@ -49,7 +49,8 @@ enum err tree_link_open(struct tree_link *l, struct transfers *ts,
 
     if (d == NULL)
         return ERR_NOMEM;
-    *d = (struct tree_dial){.link = l, .transfers = ts, .done = done, .arg = arg};
+    *d = (struct tree_dial){
+        .link = l, .transfers = ts, .done = done, .arg = arg};
     e = source_dial(ts, s, TREES_ALPN, on_dialled, d, &d->dial);
     if (e == ERR_OK)
         l->dial = d;

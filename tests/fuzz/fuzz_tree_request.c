@@ -24,8 +24,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
     buf_init(&b, TREE_REQUEST_MAX);
     if (tree_request_write(&b, &r) != ERR_OK ||
         tree_request_read(b.ptr, b.len, &again) != ERR_OK ||
-        again.kind != r.kind || again.len != r.len || again.groups_len != r.groups_len ||
-        !hash_equal(&again.hash, &r.hash))
+        again.kind != r.kind || again.len != r.len ||
+        again.groups_len != r.groups_len || !hash_equal(&again.hash, &r.hash))
         abort();
     for (size_t i = 0; i < r.len; i++)
         if (again.parts[i].index != r.parts[i].index ||

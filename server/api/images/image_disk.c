@@ -61,15 +61,16 @@ static void on_looked_up(enum err e, void *arg)
 {
     struct disk_job *disk = arg;
     struct blob_open_job *get = &disk->get;
+    size_t base;
 
     if (e != ERR_OK || !job_is_open(&get->job)) {
         job_finish(&get->job, e);
         return;
     }
-    for (size_t i = 1; i <= IMAGE_OTHERS && !get->has_base; i++) {
-        get->has_base = disk->presence[i].is_complete;
-        get->base = disk->hashes[i];
-    }
+    base = catalogue_choose_base(disk->presence + 1, IMAGE_OTHERS);
+    get->has_base = base < IMAGE_OTHERS;
+    if (get->has_base)
+        get->base = disk->hashes[1 + base];
     if (disk->is_listed)
         note_read(disk);
     get->has_holder = disk->presence[0].size == 0 && has_holder(get);

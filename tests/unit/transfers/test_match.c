@@ -8,7 +8,8 @@
 #include "transfers/match_index.h"
 
 #define MIB ((size_t)1 << 20)
-#define RUN_BLOCKS 61 /* no multiple of a group, so that every alignment occurs */
+#define RUN_BLOCKS                                                             \
+    61 /* no multiple of a group, so that every alignment occurs */
 #define RUNS 32
 #define RUN_BYTES ((size_t)RUN_BLOCKS * BLOCK_BYTES)
 #define MOVED (RUNS * RUN_BYTES)
@@ -36,7 +37,7 @@ static void open_all(size_t size)
     v.size = size;
     v.new = make_bytes(v.size, 2);
     for (size_t i = 0; size == SIZE && i < RUNS; i++) {
-        uint8_t *to = v.new + i * (RUN_BYTES + 2 * BLOCK_BYTES);
+        uint8_t *to = v.new + i *(RUN_BYTES + 2 * BLOCK_BYTES);
 
         memcpy(to, old + (RUNS - 1 - i) * RUN_BYTES, RUN_BYTES);
         memset(to + RUN_BYTES + BLOCK_BYTES, 0, BLOCK_BYTES);
@@ -165,7 +166,8 @@ static void write_list(const struct tree_request *r, struct buf *b)
     if (mock.fault == FAULT_GARBAGE)
         CHECK_OK(buf_add(b, v.new, 1000));
     else if (mock.fault != FAULT_EMPTY)
-        CHECK_OK(block_list_write(mock.fault == FAULT_BASE_LIST ? mock.base : mock.blob,
+        CHECK_OK(block_list_write(mock.fault == FAULT_BASE_LIST ? mock.base
+                                                                : mock.blob,
                                   r->groups, r->groups_len, b));
     for (size_t i = 0; i < r->groups_len; i++)
         mock.listed += r->groups[i].end - r->groups[i].begin;
@@ -177,7 +179,8 @@ static void write_tree(const struct tree_request *r, struct buf *b)
 
     if (r->kind == TREE_REQUEST_END) {
         CHECK_OK(buf_add_u64le(b, v.size));
-        CHECK_OK(tree_end_read(&tree, v.new + (tree_groups(v.size) - 1) * TREE_GROUP, b));
+        CHECK_OK(tree_end_read(
+            &tree, v.new + (tree_groups(v.size) - 1) * TREE_GROUP, b));
     }
     for (size_t i = 0; i < r->len; i++)
         CHECK_OK(tree_part_read(&tree, &r->parts[i], b));
@@ -193,7 +196,8 @@ static void respond(struct stream *s, const struct tree_request *r)
         stream_reset(s, ANSWER_REFUSED);
         return;
     }
-    if (is_list ? mock.fault == FAULT_BUSY && mock.lists < 3 : mock.fault == FAULT_NO_TREE) {
+    if (is_list ? mock.fault == FAULT_BUSY && mock.lists < 3
+                : mock.fault == FAULT_NO_TREE) {
         stream_reset(s, ANSWER_LIMIT);
         return;
     }
@@ -230,7 +234,8 @@ static void mock_on_closed(struct stream *s, enum err err, void *arg)
 
 static void mock_on_stream(struct conn *c, struct stream *s, void *arg)
 {
-    static const struct stream_ops ops = {.data = mock_on_data, .closed = mock_on_closed};
+    static const struct stream_ops ops = {.data = mock_on_data,
+                                          .closed = mock_on_closed};
     struct buf *request = malloc(sizeof *request);
 
     CHECK(request != NULL);
@@ -295,7 +300,8 @@ TEST(match, only_samples_are_listed_where_nothing_matches)
 /* Returns how many blocks of the new version an index with so many slots finds. */
 static size_t count_found(size_t slots)
 {
-    struct blob *base = node_get(&getter, &v.base), *new = node_get(&server, &v.hash);
+    struct blob *base = node_get(&getter, &v.base),
+                *new = node_get(&server, &v.hash);
     struct block_hash hashes[SIZE / BLOCK_BYTES];
     uint64_t from[SIZE / BLOCK_BYTES];
     struct block_list list = {.at = hashes};
@@ -313,7 +319,7 @@ static size_t count_found(size_t slots)
         if (from[i] == MATCH_NONE)
             continue;
         CHECK(memcmp(blob_data(base) + from[i] * BLOCK_BYTES,
-                     v.new + hashes[i].block * BLOCK_BYTES, BLOCK_BYTES) == 0);
+                     v.new + hashes[i].block *BLOCK_BYTES, BLOCK_BYTES) == 0);
         found++;
     }
     match_index_free(ix);
