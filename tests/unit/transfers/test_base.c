@@ -35,11 +35,12 @@ static void close_all(void)
     world_close(&world);
 }
 
-/* Some groups are different. */
+/* Some groups are different in all their blocks. */
 static void change(uint8_t *bytes, size_t size)
 {
     for (size_t at = 0; at < size; at += 20 * TREE_GROUP)
-        bytes[at] ^= 0x55;
+        for (size_t i = at; i < at + TREE_GROUP && i < size; i += BLOCK_BYTES)
+            bytes[i] ^= 0x55;
 }
 
 struct versions {
@@ -477,6 +478,10 @@ static void lie_on_data(struct stream *s, const uint8_t *bytes, size_t len,
         return;
     CHECK_OK(tree_request_read(liar.request.ptr, liar.request.len, &r));
     buf_clear(&liar.request);
+    if (r.kind == TREE_REQUEST_BLOCKS) {
+        stream_reset(s, 1);
+        return;
+    }
     buf_init(&b, SIZE_MAX);
     write_answer(&r, &b);
     for (size_t at = 0; at < b.len; at += STREAM_COPY_MAX)
