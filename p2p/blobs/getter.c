@@ -415,7 +415,8 @@ static void check_lies(struct getter *g)
 static void keep_frame(struct getter *g)
 {
     const struct receiver *r = &g->receiver;
-    const struct receipt *rc = &r->receipts[r->receipts_len - 1];
+    const struct receipt *rc =
+        &r->receipts[r->receipts_len - 1 - (r->state == RECEIVER_DONE)];
     const struct frame_key key = {r->parts[rc->part].hash, rc->begin};
     const struct buf *body = &g->items.body;
     struct cached_frame frame = {.zeros = rc->zeros};

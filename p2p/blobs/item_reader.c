@@ -227,7 +227,8 @@ static bool is_reusable(const struct receiver *r, size_t receipts_before)
 {
     const struct receipt *rc;
 
-    if (r->receipts_len != receipts_before + 1)
+    /* The end of the response has a receipt of its own. */
+    if (r->receipts_len != receipts_before + 1 + (r->state == RECEIVER_DONE))
         return false;
     rc = &r->receipts[receipts_before];
     return rc->end - rc->begin == SUBTREE_MAX_GROUPS && rc->supplied == 0;

@@ -481,6 +481,15 @@ static void reject_subtree(struct receiver *r, const struct bao_subtree *t)
     set_fault(r, ERR_MISMATCH, false);
 }
 
+/* A subtree may be the last piece of its part. */
+static void end_subtree(struct receiver *r, enum err e)
+{
+    if (e != ERR_OK)
+        set_fault(r, e, true);
+    else if (r->decoder->is_done)
+        end_part(r, r->decoder->size_proven);
+}
+
 static enum err hold_zeros(struct receiver *r, const struct bao_subtree *t)
 {
     uint64_t bytes = t->groups * TREE_GROUP;
@@ -513,8 +522,7 @@ void receiver_take_zeros(struct receiver *r)
     }
     if (e == ERR_OK)
         e = hold_zeros(r, &t);
-    if (e != ERR_OK)
-        set_fault(r, e, true);
+    end_subtree(r, e);
 }
 
 static enum err write_subtree(struct receiver *r, const struct bao_subtree *t,
@@ -559,8 +567,7 @@ void receiver_take_subtree(struct receiver *r, const struct subtree_content *c)
         e = ranges_add(&r->unmatched, t.first, t.first + t.groups);
     else if (e == ERR_OK)
         e = write_subtree(r, &t, values, c);
-    if (e != ERR_OK)
-        set_fault(r, e, true);
+    end_subtree(r, e);
 }
 
 /* ---- the size in front --------------------------------------------------*/
