@@ -2390,10 +2390,10 @@ paths:
         | no peer is reached, connections are lost, or another program takes the disk space for the blob | the transfer is `queued` again with an `error` and `next_attempt`, up to `transfers.max_attempts` times |
         | the blob does not fit on the disk from the start | the transfer fails at once (`no_space`) |
 
-        With `base`, only the changed parts of a new version are fetched: each 16 KiB block that
-        is identical at the same offset is copied from the older version. That helps for raw
-        images that were written in place. It does not help for compressed or rebuilt files, or
-        for data that follows an insertion.
+        With `base`, only the changed parts of a new version are fetched: each 4 KiB block that
+        the older version has at any multiple of 4 KiB is copied. That helps for disk images that
+        were written in place or rebuilt. It does not help for compressed files, or for data that
+        follows an insertion of another length.
       requestBody:
         required: true
         content:
@@ -5756,8 +5756,8 @@ components:
         base:
           $ref: "#/components/schemas/Hash"
           description: |
-            An older version of a raw blob. Each 16 KiB block that is identical at the same
-            offset is copied from that version, and only the others are fetched. This needs a
+            An older version of a raw blob. Each 4 KiB block that it has at any multiple of
+            4 KiB is copied from that version, and only the others are fetched. This needs a
             peer that runs Firn; without one, or if this node does not have the older version,
             everything is fetched.
       oneOf:

@@ -1009,7 +1009,7 @@ const struct cmd get_commands[] = {
          "which node offered the file, and writes only to ./NAME.\n"
          "\n"
          "With --base, only the changed parts of a disk image are downloaded,\n"
-         "provided that the image is raw and was modified in place.\n"
+         "even if the image was rebuilt. The image must not be compressed.\n"
          "\n"
          "When standard output is not a terminal and -o is not given, the\n"
          "content of a HASH goes to standard output. In the same situation, a\n"

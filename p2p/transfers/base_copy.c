@@ -13,7 +13,7 @@
  *
  * In a rebuilt image nearly all groups differ, so the lowest levels of the tree would be
  * fetched for nothing. They are skipped if the source has block lists, which find equal
- * groups too (match.h).
+ * groups too (matcher.h).
  *
  * Parents of the new tree are written to its file as soon as they are proven. So after a
  * restart only those are requested that did not come before it. */

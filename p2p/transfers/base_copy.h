@@ -6,7 +6,7 @@
  * The groups are found by comparing the hash trees of both (crypto/tree_diff.h). A source
  * that speaks `/firn/blobs/1` sends what is needed of the new tree. Without one, without a
  * base, or with one that is no larger than a group, nothing is the same, which is no
- * error. Blocks that have moved are found later, during the fetch (match.h).
+ * error. Blocks that have moved are found later, during the fetch (matcher.h).
  *
  * Thread: the loop; the callbacks too, never inside a call. */
 #pragma once

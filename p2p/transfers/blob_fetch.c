@@ -25,7 +25,7 @@
 #include "transfers/base_copy.h"
 #include "transfers/blob_fetch.h"
 #include "transfers/fetch.h"
-#include "transfers/match.h"
+#include "transfers/matcher.h"
 #include "transfers/transfer_int.h"
 
 /* ---- questions to the store ---------------------------------------------*/
@@ -261,7 +261,7 @@ struct blob_fetch {
     struct blob_fetch_config cfg;
     struct blob *blob; /* own reference; NULL: not yet */
     struct fetch *fetch;
-    struct match *match; /* NULL: there is no base */
+    struct matcher *matcher; /* NULL: there is no base */
     struct puts *puts;
     struct blob_want *want; /* asked of the store */
     struct defer tell;      /* reports that nothing was missing, or no room */
@@ -422,8 +422,8 @@ static bool on_is_ready(struct fetch *f, size_t source,
 {
     struct blob_fetch *bf = arg;
 
-    return bf->match == NULL || !bf->size_known ||
-           match_is_ready(bf->match, source, groups);
+    return bf->matcher == NULL || !bf->size_known ||
+           matcher_is_ready(bf->matcher, source, groups);
 }
 
 static void on_omit(struct fetch *f, const struct ranges *groups,
@@ -431,8 +431,8 @@ static void on_omit(struct fetch *f, const struct ranges *groups,
 {
     struct blob_fetch *bf = arg;
 
-    if (bf->match != NULL)
-        match_omit(bf->match, groups, out);
+    if (bf->matcher != NULL)
+        matcher_omit(bf->matcher, groups, out);
 }
 
 static void on_match_progress(void *arg)
@@ -445,7 +445,7 @@ static void on_match_progress(void *arg)
 static enum err prepare_match(struct blob_fetch *bf)
 {
     const struct base_comparison *c = bf->cfg.compared;
-    struct match_config cfg = {
+    struct matcher_config cfg = {
         .transfers = bf->cfg.transfers,
         .sources = bf->cfg.sources,
         .hash = bf->cfg.hash,
@@ -458,7 +458,7 @@ static enum err prepare_match(struct blob_fetch *bf)
     cfg.base = c->base;
     cfg.same = c->same;
     cfg.missing = &bf->fetch->scheduler.missing;
-    return match_new(&cfg, &bf->match);
+    return matcher_new(&cfg, &bf->matcher);
 }
 
 /* ---- claims in conflict -------------------------------------------------*/
@@ -810,7 +810,7 @@ void blob_fetch_free(struct blob_fetch *bf)
     if (bf == NULL)
         return;
     release_room(bf, bf->promised);
-    match_free(bf->match);
+    matcher_free(bf->matcher);
     fetch_free(bf->fetch);
     puts_free(bf->puts);
     want_cancel(bf->want);
@@ -844,8 +844,8 @@ void blob_fetch_copied(struct blob_fetch *bf)
 void blob_fetch_read(struct blob_fetch *bf, uint64_t group,
                      const struct ranges *reads)
 {
-    if (bf->match != NULL)
-        match_set_reads(bf->match, reads, group != UINT64_MAX);
+    if (bf->matcher != NULL)
+        matcher_set_reads(bf->matcher, reads, group != UINT64_MAX);
     if (bf->fetch != NULL)
         fetch_read(bf->fetch, group, reads);
 }

@@ -1,7 +1,7 @@
 /* Block matching for one fetch: finds the blocks of the new blob in its base, wherever they
  * have moved, so that requests can omit them.
  *
- *     match_is_ready() false -> block lists arrive -> `progress` -> ... true -> match_omit()
+ *     matcher_is_ready() false -> block lists arrive -> `progress` -> ... true -> matcher_omit()
  *
  * Matching never fails. If a list, memory or the base is unavailable, fewer blocks are
  * omitted. The receiver verifies every group, so a wrong match costs only bytes.
@@ -17,41 +17,41 @@
 #include "crypto/hash.h"
 
 struct blob;
-struct match;
+struct matcher;
 struct omission;
 struct sources;
 struct transfers;
 
-struct match_config {
+struct matcher_config {
     struct transfers *transfers; /* borrowed */
     struct sources *sources;     /* borrowed */
     struct hash hash;
-    struct blob *base;         /* the match takes its own reference */
+    struct blob *base;         /* the matcher takes its own reference */
     const struct ranges *same; /* groups that are equal in both blobs; copied */
     /* The groups that the fetch still lacks. Borrowed, and updated by the fetch. */
     const struct ranges *missing;
-    /* Call match_is_ready() again for the waiting requests. Must not free the match. */
+    /* Call matcher_is_ready() again for the waiting requests. Must not free the matcher. */
     void (*progress)(void *arg);
     void *arg;
 };
 
-/* No work begins before the first match_is_ready(). ERR_NOMEM */
-ERR_RESULT enum err match_new(const struct match_config *cfg,
-                              struct match **out);
+/* No work begins before the first matcher_is_ready(). ERR_NOMEM */
+ERR_RESULT enum err matcher_new(const struct matcher_config *cfg,
+                                struct matcher **out);
 
 /* No callback runs afterwards. May be NULL. */
-void match_free(struct match *m);
+void matcher_free(struct matcher *m);
 
 /* May the request for `groups` be sent to the source at index `source` now? If not, the
  * missing lists are requested from that source. The size of the blob must be proven. */
-bool match_is_ready(struct match *m, size_t source,
-                    const struct ranges *groups);
+bool matcher_is_ready(struct matcher *m, size_t source,
+                      const struct ranges *groups);
 
 /* Fill `out` with the blocks in `groups` that the base can supply. */
-void match_omit(struct match *m, const struct ranges *groups,
-                struct omission *out);
+void matcher_omit(struct matcher *m, const struct ranges *groups,
+                  struct omission *out);
 
 /* Short reads wait for the groups `reads`, which are copied. `has_reader`: a sequential
  * reader exists. */
-void match_set_reads(struct match *m, const struct ranges *reads,
-                     bool has_reader);
+void matcher_set_reads(struct matcher *m, const struct ranges *reads,
+                       bool has_reader);

@@ -12,7 +12,7 @@
  *     fast as the indexing: see may_bypass_index().
  *   - The lists find nothing. Then only samples are listed until one matches.
  *   - A source does not deliver its lists. It is used without them during a backoff. */
-#include "transfers/match.h"
+#include "transfers/matcher.h"
 
 #include <stdlib.h>
 
@@ -71,8 +71,8 @@ struct list_source {
 
 /* One list, from its request until its runs are added. */
 struct list_job {
-    struct list node; /* in match.jobs */
-    struct match *match;
+    struct list node; /* in matcher.jobs */
+    struct matcher *matcher;
     size_t source;
     struct ranges asked;
     struct ranges needed;  /* the part of `asked` for which a request waits */
@@ -88,8 +88,8 @@ struct list_job {
 
 enum link_speed { LINK_UNKNOWN, LINK_SLOW, LINK_FAST };
 
-struct match {
-    struct match_config cfg;
+struct matcher {
+    struct matcher_config cfg;
     struct list_source sources[TRANSFER_MAX_SOURCES];
     struct list jobs; /* those of short reads first */
     struct timer *timer;
@@ -123,12 +123,12 @@ struct match {
     struct list_job *job; /* NULL: the work is a step of the index */
 };
 
-static uint64_t now_ms(const struct match *m)
+static uint64_t now_ms(const struct matcher *m)
 {
     return loop_now_ms(m->cfg.transfers->cfg.loop);
 }
 
-static uint64_t timeout_ms(const struct match *m)
+static uint64_t timeout_ms(const struct matcher *m)
 {
     uint64_t stall_ms = m->cfg.transfers->cfg.stall_timeout_ms;
 
@@ -162,7 +162,7 @@ static enum err remove_holes(const struct blob *b, struct ranges *groups)
 
 /* If most of the base is unchanged, only the changed groups are indexed. A small update
  * in place then does not read the entire base. */
-static void create_index(struct match *m)
+static void create_index(struct matcher *m)
 {
     struct ranges data = {0}, changed = {0};
     enum err e = blob_held(m->cfg.base, &data);
@@ -201,7 +201,7 @@ static enum err match_list(struct match_index *index, struct list_job *j)
 
 static void run_work(struct work *w)
 {
-    struct match *m = LIST_ENTRY(w, struct match, work);
+    struct matcher *m = LIST_ENTRY(w, struct matcher, work);
 
     if (m->index == NULL)
         create_index(m);
@@ -212,7 +212,7 @@ static void run_work(struct work *w)
 }
 
 /* The index is completed before the first list is matched. */
-static void submit_work(struct match *m)
+static void submit_work(struct matcher *m)
 {
     if (m->is_working || m->is_off)
         return;
@@ -233,9 +233,9 @@ static void submit_work(struct match *m)
 
 /* ---- sources ------------------------------------------------------------*/
 
-static void prefetch_list(struct match *m);
+static void prefetch_list(struct matcher *m);
 
-static void report_progress(struct match *m)
+static void report_progress(struct matcher *m)
 {
     m->cfg.progress(m->cfg.arg);
     prefetch_list(m);
@@ -249,7 +249,7 @@ static void on_timer(struct timer *t, void *arg)
 
 /* A busy source gets time, and a lost connection is dialled once more. In both cases the
  * requests keep waiting. */
-static void fail_source(struct match *m, size_t source, enum err e)
+static void fail_source(struct matcher *m, size_t source, enum err e)
 {
     const struct source *of = m->cfg.sources->at[source];
     struct list_source *s = &m->sources[source];
@@ -273,7 +273,7 @@ static void fail_source(struct match *m, size_t source, enum err e)
     }
 }
 
-static bool has_failed(const struct match *m, size_t source)
+static bool has_failed(const struct matcher *m, size_t source)
 {
     const struct list_source *s = &m->sources[source];
 
@@ -283,7 +283,7 @@ static bool has_failed(const struct match *m, size_t source)
 
 static void on_dialled(struct tree_link *l, void *arg)
 {
-    struct match *m = arg;
+    struct matcher *m = arg;
     const struct list_source *s = LIST_ENTRY(l, struct list_source, link);
 
     if (l->conn == NULL)
@@ -292,7 +292,7 @@ static void on_dialled(struct tree_link *l, void *arg)
 }
 
 /* May a list be requested now? If not, report_progress() runs later. */
-static bool connect_source(struct match *m, size_t source)
+static bool connect_source(struct matcher *m, size_t source)
 {
     struct list_source *s = &m->sources[source];
 
@@ -328,20 +328,20 @@ static void on_response(struct tree_query *q, enum err e)
 
     j->has_arrived = e == ERR_OK;
     if (j->has_arrived) {
-        submit_work(j->match);
+        submit_work(j->matcher);
         return;
     }
-    fail_source(j->match, j->source, e);
+    fail_source(j->matcher, j->source, e);
     free_job(j);
 }
 
-static bool is_barren(const struct match *m)
+static bool is_barren(const struct matcher *m)
 {
     return m->barren >= BARREN_BLOCKS && m->matches * BARREN_SAMPLE < m->hashes;
 }
 
 /* Remove the groups whose lists are pending at `source`, and count those lists. */
-static enum err remove_pending(const struct match *m, size_t source,
+static enum err remove_pending(const struct matcher *m, size_t source,
                                struct ranges *groups, size_t *count)
 {
     enum err e = ERR_OK;
@@ -373,14 +373,14 @@ static void limit_groups(struct ranges *groups, uint64_t max)
 }
 
 /* The job takes the first place in the queue, or the last. */
-static struct list_job *new_job(struct match *m, size_t source, bool is_first)
+static struct list_job *new_job(struct matcher *m, size_t source, bool is_first)
 {
     struct transfers *ts = m->cfg.transfers;
     struct list_job *j = calloc(1, sizeof *j);
 
     if (j == NULL)
         return NULL;
-    j->match = m;
+    j->matcher = m;
     j->source = source;
     j->query = (struct tree_query){.transfers = ts,
                                    .sources = m->cfg.sources,
@@ -393,7 +393,7 @@ static struct list_job *new_job(struct match *m, size_t source, bool is_first)
 /* `e` is the result of preparing the job. After any error the job is freed. */
 static enum err send_job(struct list_job *j, enum err e)
 {
-    struct match *m = j->match;
+    struct matcher *m = j->matcher;
     struct tree_request r = {.kind = TREE_REQUEST_BLOCKS,
                              .hash = m->cfg.hash,
                              .groups_len = j->asked.len};
@@ -410,7 +410,7 @@ static enum err send_job(struct list_job *j, enum err e)
 }
 
 /* Request the list of the first `groups`, for which a request waits. */
-static enum err request_list(struct match *m, size_t source,
+static enum err request_list(struct matcher *m, size_t source,
                              const struct ranges *groups, bool is_read)
 {
     struct list_job *j = new_job(m, source, is_read);
@@ -448,7 +448,7 @@ static enum err take_sample(struct list_job *j)
                      &j->asked);
 }
 
-static bool may_prefetch(const struct match *m)
+static bool may_prefetch(const struct matcher *m)
 {
     return !m->is_off && m->has_index && m->index_left == 0 &&
            list_is_empty(&m->jobs) &&
@@ -459,7 +459,7 @@ static bool may_prefetch(const struct match *m)
 }
 
 /* The scheduler usually continues after its last request, so the lists do too. */
-static void prefetch_list(struct match *m)
+static void prefetch_list(struct matcher *m)
 {
     bool has_reads = m->read_ms != 0 && now_ms(m) - m->read_ms < READS_OVER_MS;
     struct ranges groups = {0};
@@ -483,7 +483,7 @@ static void prefetch_list(struct match *m)
 
 /* ---- results ------------------------------------------------------------*/
 
-static void count_matches(struct match *m, const struct list_job *j)
+static void count_matches(struct matcher *m, const struct list_job *j)
 {
     size_t n = 0;
 
@@ -496,7 +496,7 @@ static void count_matches(struct match *m, const struct list_job *j)
 
 /* `fresh`: the groups of the list that were not listed before. If the table of runs stays
  * full, their blocks are fetched. */
-static enum err add_runs(struct match *m, const struct list_job *j,
+static enum err add_runs(struct matcher *m, const struct list_job *j,
                          const struct ranges *fresh)
 {
     enum err e = match_runs_add(&m->runs, &j->list, j->from, fresh);
@@ -508,7 +508,7 @@ static enum err add_runs(struct match *m, const struct list_job *j,
     return e == ERR_LIMIT ? ERR_OK : e;
 }
 
-static enum err take_list(struct match *m, struct list_job *j)
+static enum err take_list(struct matcher *m, struct list_job *j)
 {
     const struct ranges *got = &j->list.groups;
     struct list_source *s = &m->sources[j->source];
@@ -537,7 +537,7 @@ static enum err take_list(struct match *m, struct list_job *j)
     return e == ERR_OK ? add_ranges(&s->lacks, &j->needed) : e;
 }
 
-static void free_memory(struct match *m)
+static void free_memory(struct matcher *m)
 {
     LIST_FOREACH (it, tmp, &m->jobs)
         free_job(LIST_ENTRY(it, struct list_job, node));
@@ -552,7 +552,7 @@ static void free_memory(struct match *m)
 
 static void on_worked(struct work *w)
 {
-    struct match *m = LIST_ENTRY(w, struct match, work);
+    struct matcher *m = LIST_ENTRY(w, struct matcher, work);
     struct list_job *j = m->job;
 
     m->cfg.transfers->works--;
@@ -583,7 +583,7 @@ static void on_worked(struct work *w)
 
 /* Requests bypass the index of a large base until enough has arrived to compare the link
  * with the indexing. On a fast link they continue to do so. */
-static void measure_link(struct match *m)
+static void measure_link(struct matcher *m)
 {
     uint64_t received =
         (m->cfg.sources->tally.wire - m->wire_at_start) / TREE_GROUP;
@@ -594,7 +594,7 @@ static void measure_link(struct match *m)
                                                                    : LINK_SLOW;
 }
 
-static bool may_bypass_index(struct match *m, bool is_read)
+static bool may_bypass_index(struct matcher *m, bool is_read)
 {
     if (!m->has_index || m->index_left == 0)
         return false;
@@ -608,7 +608,7 @@ static bool may_bypass_index(struct match *m, bool is_read)
     return m->index_groups > INDEX_FOR_BULK && m->speed != LINK_SLOW;
 }
 
-static bool is_for_read(const struct match *m, const struct ranges *groups)
+static bool is_for_read(const struct matcher *m, const struct ranges *groups)
 {
     for (size_t i = 0; i < m->reads.len; i++)
         if (ranges_has_any(groups, m->reads.at[i].begin, m->reads.at[i].end))
@@ -617,8 +617,8 @@ static bool is_for_read(const struct match *m, const struct ranges *groups)
 }
 
 /* Request the lists of `groups`, which is changed, as far as the source has capacity. */
-static void request_lists(struct match *m, size_t source, struct ranges *groups,
-                          bool is_read)
+static void request_lists(struct matcher *m, size_t source,
+                          struct ranges *groups, bool is_read)
 {
     size_t pending = 0;
     enum err e;
@@ -633,7 +633,7 @@ static void request_lists(struct match *m, size_t source, struct ranges *groups,
              request_list(m, source, groups, is_read) == ERR_OK);
 }
 
-static bool must_wait(struct match *m, size_t source,
+static bool must_wait(struct matcher *m, size_t source,
                       const struct ranges *groups)
 {
     bool is_read = is_for_read(m, groups), is_waiting;
@@ -651,7 +651,8 @@ static bool must_wait(struct match *m, size_t source,
     return is_waiting;
 }
 
-bool match_is_ready(struct match *m, size_t source, const struct ranges *groups)
+bool matcher_is_ready(struct matcher *m, size_t source,
+                      const struct ranges *groups)
 {
     struct list_source *s = &m->sources[source];
 
@@ -675,14 +676,14 @@ bool match_is_ready(struct match *m, size_t source, const struct ranges *groups)
     return true;
 }
 
-void match_omit(struct match *m, const struct ranges *groups,
-                struct omission *out)
+void matcher_omit(struct matcher *m, const struct ranges *groups,
+                  struct omission *out)
 {
     match_runs_omit(&m->runs, m->cfg.base, groups, out);
 }
 
-void match_set_reads(struct match *m, const struct ranges *reads,
-                     bool has_reader)
+void matcher_set_reads(struct matcher *m, const struct ranges *reads,
+                       bool has_reader)
 {
     m->has_reader = has_reader;
     if (ranges_copy(&m->reads, reads) != ERR_OK || ranges_is_empty(reads))
@@ -695,9 +696,9 @@ void match_set_reads(struct match *m, const struct ranges *reads,
 
 /* ---- life ---------------------------------------------------------------*/
 
-enum err match_new(const struct match_config *cfg, struct match **out)
+enum err matcher_new(const struct matcher_config *cfg, struct matcher **out)
 {
-    struct match *m = calloc(1, sizeof *m);
+    struct matcher *m = calloc(1, sizeof *m);
     enum err e;
 
     if (m == NULL)
@@ -720,7 +721,7 @@ enum err match_new(const struct match_config *cfg, struct match **out)
     return ERR_OK;
 }
 
-void match_free(struct match *m)
+void matcher_free(struct matcher *m)
 {
     if (m == NULL)
         return;
