@@ -182,6 +182,16 @@ static size_t list_holders(const struct hash *h, struct node_id *out,
                          max);
 }
 
+static uint64_t space_needed(const struct hash *h, void *arg)
+{
+    const struct image *im =
+        catalogue_find_hash(((struct daemon *)arg)->images, h);
+
+    if (im == NULL)
+        return 0;
+    return im->allocated > 0 ? im->allocated : 1;
+}
+
 static void find_holders(const struct hash *h, struct lookup_options *out,
                          void *arg)
 {
@@ -260,8 +270,8 @@ static enum err open_images(struct daemon *d)
     if (e == ERR_OK)
         e = catalogue_new(&cfg, &d->images);
     if (e == ERR_OK)
-        d->node->catalogue =
-            (struct node_catalogue){find_holders, list_holders, d};
+        d->node->catalogue = (struct node_catalogue){find_holders, list_holders,
+                                                     space_needed, d};
     profiles.catalogue = copies.catalogue = d->images;
     copies.labels = d->labels;
     if (e == ERR_OK)

@@ -100,6 +100,7 @@ static void send_answer(struct tree_answer *a)
 
     if (b->len > 0) {
         charge_limits(a, b->len);
+        a->provider->cfg.stats->bytes_wire_tx += b->len;
         if (stream_send(a->stream, b->ptr, b->len, free, b->ptr) == ERR_OK)
             *b = (struct buf){0};
     }

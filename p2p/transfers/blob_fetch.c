@@ -338,16 +338,30 @@ static void finish_without_room(struct blob_fetch *bf)
     finish_fetch(bf, ERR_NO_SPACE, &em);
 }
 
+/* The plain stream does not announce the zeros of a blob, although they are stored as holes. */
+static void expect_known_space(struct blob_fetch *bf)
+{
+    const struct transfers_peers *p = &bf->cfg.transfers->peers;
+    uint64_t space =
+        p->space_needed != NULL ? p->space_needed(&bf->cfg.hash, p->arg) : 0;
+
+    if (space > 0 && bf->blob != NULL)
+        blob_expect_space(bf->blob, space);
+}
+
 /* Only for a proven size, since a wrong claim must not take room from others. A
  * failure is reported from the loop, since an answer is being handled here. */
 static void reserve_room(struct blob_fetch *bf)
 {
     struct store *s = bf->cfg.transfers->cfg.store;
-    uint64_t need = bytes_to_come(bf);
+    uint64_t need;
 
     bf->is_room_pending = false;
     if (bf->size <= TREE_GROUP)
         return;
+    if (!store_has_room(s, bytes_to_come(bf)))
+        expect_known_space(bf);
+    need = bytes_to_come(bf);
     if (need > store_room(s)) {
         bf->has_no_room = true;
         loop_defer(bf->cfg.transfers->cfg.loop, &bf->tell);

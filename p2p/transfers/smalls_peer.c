@@ -220,6 +220,7 @@ static void on_data(struct stream *stream, const uint8_t *bytes, size_t len,
     stream_consume(stream, len);
     p->moved_ms = now_ms(p);
     p->unpaid += len;
+    p->all->transfers->stats.bytes_wire += len;
     if (is_in_one_packet(s, len, fin)) {
         read_answer(s, bytes, len, fin);
     } else if (keep_bytes(s, bytes, len) == ERR_OK) {

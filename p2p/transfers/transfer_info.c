@@ -232,7 +232,8 @@ static void sample_data_rate(struct transfer *t, uint64_t data)
     double weight = t->samples_len < TRANSFER_RATE_SAMPLES && t->samples_len > 0
                         ? 1.0 / (double)t->samples_len
                         : (double)PROGRESS_TICK_MS / SMOOTH_MS;
-    double now = (double)(data - t->data_sample) * 1000 / PROGRESS_TICK_MS;
+    uint64_t added = data > t->data_sample ? data - t->data_sample : 0;
+    double now = (double)added * 1000 / PROGRESS_TICK_MS;
 
     if (t->samples_len > 0)
         t->data_rate += (now - t->data_rate) * weight;
@@ -244,7 +245,7 @@ void transfer_sample(struct transfer *t)
     const struct transfer_tally *tally = &t->sources.tally;
     uint64_t data = transfer_fetched(t) - tally->zeros;
 
-    sample_data_rate(t, data + transfer_copied(t));
+    sample_data_rate(t, transfer_allocated(t));
     transfer_refresh(t);
     transfer_save_name(t);
     if (t->samples_len == TRANSFER_RATE_SAMPLES) {

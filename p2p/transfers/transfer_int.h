@@ -158,8 +158,8 @@ struct transfer {
     bool size_known;
     uint64_t samples[TRANSFER_RATE_SAMPLES]; /* fetched bytes without zeros */
     size_t samples_len;
-    /* For the remaining time: the bytes fetched or copied at the latest sample,
-     * without zeros, and their smoothed rate in bytes per second. */
+    /* For the remaining time: the allocated bytes at the latest sample, and
+     * their smoothed rate in bytes per second. */
     uint64_t data_sample;
     double data_rate;
 };

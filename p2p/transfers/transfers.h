@@ -128,6 +128,9 @@ struct transfers_peers {
     /* As provider_config.may_read. */
     enum err (*may_read)(const struct node_id *peer, const struct hash *h,
                          bool with_children, void *arg);
+    /* The allocated bytes of the complete blob, for a source that cannot report them;
+     * 0: unknown. The value is only an estimate. May be NULL. */
+    uint64_t (*space_needed)(const struct hash *h, void *arg);
     /* This node can now serve a part of this blob, with a proven size, or all
      * of it. */
     void (*holding)(const struct hash *h, uint64_t size, bool is_whole,

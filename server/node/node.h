@@ -227,6 +227,8 @@ struct node_catalogue {
     /* Write up to `max` other holders of the image, online or not. Returns their number. */
     size_t (*list_holders)(const struct hash *h, struct node_id *out,
                            size_t max, void *arg);
+    /* The allocated bytes of the image with this content; 0 if there is no such image. */
+    uint64_t (*space_needed)(const struct hash *h, void *arg);
     void *arg;
 };
 

@@ -512,6 +512,13 @@ static const char *site_of(const struct config_texts *labels)
     return NULL;
 }
 
+static uint64_t space_needed(const struct hash *h, void *arg)
+{
+    const struct node_catalogue *c = &((struct node *)arg)->catalogue;
+
+    return c->space_needed != NULL ? c->space_needed(h, c->arg) : 0;
+}
+
 enum err node_peers_open(struct node *n, struct errmsg *em)
 {
     struct transfers_peers hooks = {.find = node_peers_find,
@@ -521,6 +528,7 @@ enum err node_peers_open(struct node *n, struct errmsg *em)
                                     .name = node_sources_name,
                                     .label = node_sources_label,
                                     .is_trusted = node_sources_is_trusted,
+                                    .space_needed = space_needed,
                                     .holding = node_sources_tell,
                                     .may_read = node_may_read_blob,
                                     .arg = n};
