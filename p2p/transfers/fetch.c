@@ -488,6 +488,49 @@ static void ask_failed(struct fetch *f, struct fetch_request *rq, enum err e)
     fetch_feed(f, ev);
 }
 
+static bool must_wait(struct fetch *f, const struct fetch_request *rq)
+{
+    const struct conn *c = f->cfg.sources->at[rq->source]->conn;
+
+    return f->cfg.ops->is_ready != NULL && !rq->is_zeros && c != NULL &&
+           conn_is_extended(c) &&
+           !f->cfg.ops->is_ready(f, rq->source, &rq->units, f->cfg.arg);
+}
+
+/* The time for the first byte of the response begins again. */
+static void restart_timeout(struct fetch *f, uint32_t id)
+{
+    fetch_feed(f,
+               (struct fetch_event){.kind = FETCH_BYTES, .id = id, .begin = 1});
+}
+
+void fetch_resume(struct fetch *f)
+{
+    uint32_t ids[FETCH_MAX_REQUESTS];
+    size_t len = 0;
+
+    /* Sending one request may end others. */
+    LIST_FOREACH (it, tmp, &f->requests) {
+        struct fetch_request *rq = LIST_ENTRY(it, struct fetch_request, node);
+
+        if (rq->is_waiting && len < FETCH_MAX_REQUESTS)
+            ids[len++] = rq->id;
+    }
+    for (size_t i = 0; i < len; i++) {
+        struct fetch_request *rq = find_request(f, ids[i]);
+        enum err e;
+
+        if (rq == NULL || must_wait(f, rq))
+            continue;
+        rq->is_waiting = false;
+        e = open_stream(f, rq);
+        if (e == ERR_OK)
+            restart_timeout(f, ids[i]);
+        else
+            ask_failed(f, rq, e);
+    }
+}
+
 static void ask_source(struct fetch *f, const struct fetch_action *a)
 {
     struct fetch_request *rq = calloc(1, sizeof *rq);
@@ -509,7 +552,8 @@ static void ask_source(struct fetch *f, const struct fetch_action *a)
     if (e == ERR_OK)
         e = f->cfg.ops->order(f, a->units, a->wants_last, &rq->order,
                               f->cfg.arg);
-    if (e == ERR_OK)
+    rq->is_waiting = e == ERR_OK && must_wait(f, rq);
+    if (e == ERR_OK && !rq->is_waiting)
         e = open_stream(f, rq);
     if (e != ERR_OK)
         ask_failed(f, rq, e);
@@ -560,6 +604,10 @@ static void stop_stalled(struct fetch *f, uint32_t id)
 
     if (rq == NULL)
         return;
+    if (rq->is_waiting) {
+        restart_timeout(f, id);
+        return;
+    }
     /* It waits for a stream, or its bytes wait for a worker or the disk
      * here. */
     if (rq->is_refused || (rq->getter != NULL && getter_is_busy(rq->getter))) {
