@@ -24,7 +24,7 @@ const v2 = Buffer.concat([...files.toReversed().flatMap((file) => [randomBytes(2
   Buffer.alloc(1 << 20), randomBytes(777)]);
 const NEW_BYTES = files.length * 2 * BLOCK;
 
-const received = (node) => node.metric('firn_transfer_wire_bytes_total');
+const received = (node) => node.metric('firn_transfer_wire_bytes_total{direction="in"}');
 
 async function assertHas(node, hash) {
   assert.ok(v2.equals(await node.getBytes(hash)));
