@@ -56,6 +56,11 @@ void fetch_choose_encoding(struct fetch *f, struct fetch_request *rq,
     if (f->cfg.ops->omit != NULL && !rq->is_zeros && !rq->has_omission)
         choose_omission(f, rq);
     rq->has_omission = true;
+    /* While the source passes over omitted blocks, even a slow link idles and would seem
+     * too fast for compression. The few remaining blocks are cheap to compress. */
+    if (out->compression == COMPRESSION_AUTO &&
+        ranges_count(&rq->omission.blocks) / 2 > ranges_count(&rq->units))
+        out->compression = COMPRESSION_ON;
 }
 
 enum err fetch_note_unmatched(struct fetch *f, const struct ranges *groups)
