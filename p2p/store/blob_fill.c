@@ -355,14 +355,7 @@ static enum err mark_held(struct blob *b, uint64_t begin, uint64_t end)
     }
     if (e == ERR_OK && end == groups)
         e = prove_size(b);
-    if (e == ERR_OK)
-        e = blob_gain(b, begin, end);
-    /* Parents may also have been written after their groups were held. */
-    if (e == ERR_OK && b->is_complete)
-        blob_trim_tree(b, 0, groups);
-    else if (e == ERR_OK)
-        blob_trim_tree(b, begin, end);
-    return e;
+    return e == ERR_OK ? blob_gain(b, begin, end) : e;
 }
 
 enum err blob_mark_held(struct blob *b, uint64_t begin, uint64_t end)
@@ -372,6 +365,8 @@ enum err blob_mark_held(struct blob *b, uint64_t begin, uint64_t end)
     pthread_mutex_lock(&b->lock);
     e = mark_held(b, begin, end);
     pthread_mutex_unlock(&b->lock);
+    if (e == ERR_OK)
+        blob_trim_tree(b, begin, end);
     return e;
 }
 

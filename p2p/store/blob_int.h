@@ -272,7 +272,7 @@ ERR_RESULT enum err find_hole_groups(int fd, uint64_t size, uint64_t begin,
                                      uint64_t end, struct ranges *out);
 
 /* The groups [begin, end) are held now: free the stored parents of the subtrees of
- * zeros that they complete. Locked. */
+ * zeros that they complete. */
 void blob_trim_tree(struct blob *b, uint64_t begin, uint64_t end);
 
 /* Returns how many of the `held` bytes in a data file of `size` bytes take no disk

@@ -132,9 +132,11 @@ enum err blob_read_parents(const struct blob *b, uint64_t begin, uint64_t end,
 
 #define TRIM_GROUPS 256 /* the smallest subtree to trim: 16 KiB of parents */
 
-/* Locked. */
-static void trim_node(const struct blob *b, const struct range *gained,
-                      uint64_t first, uint64_t groups, uint64_t index)
+/* Add to `blocks` those of the tree file that lie inside held subtrees of zeros with any
+ * of the `gained` groups. Locked. */
+static void find_trimmed(const struct blob *b, const struct range *gained,
+                         uint64_t first, uint64_t groups, uint64_t index,
+                         struct ranges *blocks)
 {
     uint64_t end = first + groups, left;
 
@@ -143,25 +145,40 @@ static void trim_node(const struct blob *b, const struct range *gained,
         return;
     if (groups <= ZEROS_MAX_GROUPS && ranges_has_all(&b->held, first, end) &&
         ranges_has_all(&b->zeros.groups, first, end)) {
-        /* Only whole blocks can be freed. */
-        uint64_t from = (index * TREE_PARENT + HOLES_BLOCK - 1) / HOLES_BLOCK;
-        uint64_t to = (index + groups - 1) * TREE_PARENT / HOLES_BLOCK;
-        struct range data;
-
-        if (holes_next_data(b->tree_fd, from * HOLES_BLOCK, to * HOLES_BLOCK,
-                            &data))
-            (void)holes_punch(b->tree_fd, from * HOLES_BLOCK, to * HOLES_BLOCK);
+        /* Without memory the parents stay, which only costs space. */
+        (void)!ranges_add(blocks,
+                          (index * TREE_PARENT + HOLES_BLOCK - 1) / HOLES_BLOCK,
+                          (index + groups - 1) * TREE_PARENT / HOLES_BLOCK);
         return;
     }
     left = tree_left(groups);
-    trim_node(b, gained, first, left, index + 1);
-    trim_node(b, gained, first + left, groups - left, index + left);
+    find_trimmed(b, gained, first, left, index + 1, blocks);
+    find_trimmed(b, gained, first + left, groups - left, index + left, blocks);
 }
 
 void blob_trim_tree(struct blob *b, uint64_t begin, uint64_t end)
 {
-    if (b->tree_fd >= 0 && !blob_is_small(b))
-        trim_node(b, &(struct range){begin, end}, 0, blob_groups(b), 0);
+    struct range gained = {begin, end}, data;
+    struct ranges blocks;
+    int fd;
+
+    ranges_init(&blocks);
+    pthread_mutex_lock(&b->lock);
+    /* Parents may also have been written after their groups were held. */
+    if (b->is_complete)
+        gained = (struct range){0, UINT64_MAX};
+    fd = b->tree_fd;
+    if (fd >= 0)
+        find_trimmed(b, &gained, 0, blob_groups(b), 0, &blocks);
+    pthread_mutex_unlock(&b->lock);
+    for (size_t i = 0; i < blocks.len; i++) {
+        uint64_t from = blocks.at[i].begin * HOLES_BLOCK;
+        uint64_t to = blocks.at[i].end * HOLES_BLOCK;
+
+        if (holes_next_data(fd, from, to, &data))
+            (void)holes_punch(fd, from, to);
+    }
+    ranges_clear(&blocks);
 }
 
 /* ---- disk space ---------------------------------------------------------*/

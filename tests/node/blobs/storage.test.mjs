@@ -151,8 +151,8 @@ test('only cached files are evicted, least recently used first', (t) =>
     const { small, kept, cached: [a, b, c, d] } = made;
     const first = await storage(small);
     assert.equal(first.quota, QUOTA);
-    assert.deepEqual(first.by.cache, { blobs: 4, bytes: 32 * MB });
-    assert.deepEqual(first.by.kept, { blobs: 1, bytes: 10 * MB });
+    assert.deepEqual(first.by.cache, { blobs: 4, bytes: 32 * MB, allocated: 32 * MB });
+    assert.deepEqual(first.by.kept, { blobs: 1, bytes: 10 * MB, allocated: 10 * MB });
     await read(small, a);
     await small.stop();
     await small.restart();
@@ -167,7 +167,7 @@ test('only cached files are evicted, least recently used first', (t) =>
     const more = (await source.addBytes(fresh(15 * MB))).hash;
     const { id } = await small.startTransfer({ hash: more, peers: [source.peer] });
     assert.equal((await small.ended(id)).state, 'completed');
-    assert.deepEqual((await storage(small)).by.cache, { blobs: 0, bytes: 0 });
+    assert.deepEqual((await storage(small)).by.cache, { blobs: 0, bytes: 0, allocated: 0 });
     assert.deepEqual(await listed(small), [kept, hash, more].sort());
     assert.ok(await small.metric('firn_gc_freed_bytes_total') >= 16 * MB);
   }));
