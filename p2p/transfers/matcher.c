@@ -43,7 +43,7 @@
 #define PREFETCH_BLOCKS (1u << 20)
 
 #define INDEX_FOR_READ (64 * MIB_GROUPS)   /* a short read waits for so much */
-#define INDEX_FOR_BULK (1024 * MIB_GROUPS) /* any other request, on any link */
+#define INDEX_FOR_BULK (4096 * MIB_GROUPS) /* any other request, on any link */
 #define INDEX_PROBE_SHARE 256 /* of the indexed data, measures the link */
 #define READER_WAIT_MS 5000   /* well below the timeout of a reader */
 
