@@ -183,6 +183,23 @@ test('files and folders cross the clients', { skip: missing }, async (t) => {
       ['files/unnamed/one.txt', 20_000]]);
   });
 
+  await t.test('the page sends small files in a batch, or singly if the batch fails', async (tt) => {
+    const batches = '**/blob-batch?*';
+    for (const [name, respond] of [['batch', (route) => route.continue()],
+      ['no batch', (route) => route.fulfill({ status: 404, json: { code: 'route_not_found' } })]]) {
+      const item = makeItem(tt, name, true);
+      const dir = tempDir(tt);
+      let seen = 0;
+      const page = await from.page.context().newPage();
+      await page.route(batches, (route) => { seen++; return respond(route); });
+      await page.goto(from.page.url());
+      await fetchers.client(to, await adders.page({ page }, item), dir);
+      await page.close();
+      assert.deepEqual(filesIn(dir), filesIn(item.dir));
+      assert.equal(seen, 1);
+    }
+  });
+
   await t.test('an entry that cannot be stored does not stop the upload of its folder', async (tt) => {
     const item = makeItem(tt, 'from a Mac', true);
     const dir = tempDir(tt);

@@ -202,7 +202,7 @@ export const answers = (path, ms) =>
 
 /**
  * A browser reports a file that it cannot read only as a failed request.
- * @type {(file: File) => Promise<boolean>}
+ * @type {(file: Blob) => Promise<boolean>}
  */
 const isReadable = (file) =>
   file.slice(0, 1).arrayBuffer().then(() => true, () => false);
@@ -213,9 +213,10 @@ const unreadable = () => localProblem('unreadable', 'The browser cannot read the
 /**
  * Sends a file by XMLHttpRequest, since fetch() does not report progress.
  * @param {string} path
- * @param {File} file
+ * @param {Blob} file
  * @param {(bytes: number) => void} onProgress
- * @returns {{ done: Promise<{ hash: string, created: boolean }>, abort: () => void }}
+ * @returns {{ done: Promise<{ hash: string, created: boolean, hashes?: string[] }>,
+ *   abort: () => void }}
  */
 export function upload(path, file, onProgress) {
   const request = new XMLHttpRequest();

@@ -38,6 +38,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {() => Path<Rest.Topology>} topology
  * @property {(filter?: Query) => Path<Rest.EventPoll>} events
  * @property {(filter?: Query) => Path<Page<Rest.Blob>>} blobs
+ * @property {(options?: Query) => string} blobBatch
  * @property {(hash: string, options?: Query) => Path<never, null>} blob
  * @property {(hash: string, options?: Query) => Path<Share>} blobTicket
  * @property {(id: string) => Path<never, null>} share
@@ -135,6 +136,7 @@ export const routes = /** @type {Routes} */ ({
   topology: () => `${base}/topology`,
   events: (filter = {}) => `${base}/events${query(filter)}`,
   blobs: (filter = {}) => `${base}/blobs${query(filter)}`,
+  blobBatch: (options = {}) => `${base}/blob-batch${query(options)}`,
   blob: (hash, options = {}) => `${base}/blobs/${part(hash)}${query(options)}`,
   blobTicket: (hash, options = {}) =>
     `${base}/blobs/${part(hash)}/ticket${query(options)}`,

@@ -143,6 +143,28 @@ function byPath(a, b) {
   return x < y ? -1 : x > y ? 1 : 0;
 }
 
+// The limits of POST /blob-batch are higher, except for the size of one file.
+const batchMax = { fileBytes: 256 << 10, bytes: 2 << 20, files: 200 };
+
+/**
+ * Removes the leading small files from the list, as many as fit into a batch.
+ * @type {(files: UploadFile[]) => UploadFile[]}
+ */
+function takeBatch(files) {
+  let bytes = 0;
+  const end = files.findIndex(({ file }, i) => i === batchMax.files ||
+    file.size > batchMax.fileBytes || (bytes += file.size) > batchMax.bytes);
+  return files.splice(0, end < 0 ? files.length : end);
+}
+
+/** @type {(files: UploadFile[]) => Blob} */
+const batchBody = (files) => new Blob(files.flatMap(({ file }) => {
+  const head = new DataView(new ArrayBuffer(9));
+  head.setUint8(0, 1);
+  head.setUint32(1, file.size, true);
+  return [head, file];
+}));
+
 /**
  * The files are uploaded as cached files until the collection refers to them, so a
  * cancelled upload does not occupy space permanently.
@@ -157,31 +179,73 @@ function sendFolder(u, onProgress) {
   for (const path of u.emptyFolders.filter(isStorable)) entries.push({ path, kind: 'folder' });
   /** @type {Set<() => void>} */
   const running = new Set();
-  const rest = u.files.filter(({ path }) => isStorable(path));
+  const rest = u.files.filter(({ path }) => isStorable(path))
+    .sort((a, b) => b.file.size - a.file.size);
+  /** The files of failed batches are sent singly, which finds the unreadable ones and
+   * works with older nodes. @type {UploadFile[]} */
+  const singles = [];
   let sent = 0;
+  let isAborted = false;
 
   const abort = () => {
-    rest.length = 0;
+    rest.length = singles.length = 0;
+    isAborted = true;
     running.forEach((stop) => stop());
   };
-  async function sendSome() {
-    for (let next = rest.shift(); next; next = rest.shift()) {
-      const { path, file } = next;
-      let mine = 0;
-      const one = upload(routes.blobs({ name: file.name, keep: 'cache' }), file, (bytes) => {
-        sent += bytes - mine;
-        mine = bytes;
-        onProgress(sent);
-      });
-      running.add(one.abort);
-      try {
-        entries.push({ path, hash: (await one.done).hash });
-        skipped.delete(path); // of an earlier attempt
-      } catch (error) {
-        if (asProblem(error).code !== 'unreadable') throw error;
-        skipped.add(path);
-      }
+  /** `size` is that of the content in `body`. @type {(path: string, body: Blob, size: number) =>
+   *   ReturnType<typeof upload>['done']} */
+  async function send(path, body, size) {
+    let mine = 0;
+    /** @param {number} bytes */
+    const count = (bytes) => {
+      sent += Math.min(bytes, size) - mine;
+      mine = Math.min(bytes, size);
+      onProgress(sent);
+    };
+    const one = upload(path, body, count);
+    running.add(one.abort);
+    try {
+      return await one.done;
+    } catch (error) {
+      sent -= mine;
+      throw error;
+    } finally {
       running.delete(one.abort);
+    }
+  }
+  /** @type {(path: string, hash: string | undefined) => void} */
+  function addEntry(path, hash) {
+    entries.push({ path, hash });
+    skipped.delete(path); // of an earlier attempt
+  }
+  /** @param {UploadFile} one */
+  async function sendSingle({ path, file }) {
+    try {
+      const to = routes.blobs({ name: file.name, keep: 'cache' });
+      addEntry(path, (await send(to, file, file.size)).hash);
+    } catch (error) {
+      if (asProblem(error).code !== 'unreadable') throw error;
+      skipped.add(path);
+    }
+  }
+  /** @param {UploadFile[]} files */
+  async function sendBatch(files) {
+    try {
+      const { hashes } = await send(routes.blobBatch({ keep: 'cache' }), batchBody(files),
+        files.reduce((sum, { file }) => sum + file.size, 0));
+      files.forEach(({ path }, i) => addEntry(path, hashes?.[i]));
+    } catch (error) {
+      if (isAborted) throw error;
+      singles.push(...files);
+    }
+  }
+  async function sendSome() {
+    for (;;) {
+      const batch = singles.length ? [] : takeBatch(rest);
+      const next = batch.length ? undefined : singles.shift() ?? rest.shift();
+      if (batch.length) await sendBatch(batch);
+      else if (next) await sendSingle(next);
+      else return;
     }
   }
   async function sendAll() {
