@@ -4,8 +4,10 @@
 #include <string.h>
 
 #include "base/buf.h"
+#include "base/holes.h"
 #include "crypto/blake3.h"
 #include "crypto/outboard.h"
+#include "crypto/zeros.h"
 
 /* Compute the children of `n` from `pair`. Returns false if `pair` does not
  * hash to the value of `n`. */
@@ -160,6 +162,7 @@ void tree_diff_init(struct tree_diff *d, const struct tree_view *new,
     d->missing_len = d->stack_len = d->parents_len = 0;
     d->differing = d->skip_groups = 0;
     d->old = *old;
+    d->old_held = NULL;
     ranges_init(&d->same);
     push(d, &root);
 }
@@ -222,15 +225,6 @@ static bool find_old(const struct tree_diff *d, const struct tree_diff_node *n,
     return true;
 }
 
-static bool is_same(const struct tree_diff *d, const struct tree_diff_node *n)
-{
-    const uint8_t *value;
-    uint64_t index;
-
-    return find_old(d, n, &index, &value) && value != NULL &&
-           memcmp(value, n->value.b, HASH_SIZE) == 0;
-}
-
 /* Choose the depth of a request so that all requests of a descent have a
  * similar depth. */
 static unsigned levels_of(uint64_t groups)
@@ -250,39 +244,56 @@ static void request_part(struct tree_diff *d, const struct tree_diff_node *n)
         (struct tree_part){.index = n->index, .levels = levels_of(n->groups)};
 }
 
-/* End the descent at a group, or at a node whose parent neither tree has. If the values
- * are equal, such a node is usually a subtree of zeros, which needs no parents. */
-static enum err compare_value(struct tree_diff *d,
-                              const struct tree_diff_node *n)
+/* The older tree has no values inside its subtrees of zeros. There the node is compared
+ * with zeros instead, unless the caller has given up the details. */
+static bool is_same(const struct tree_diff *d, const struct tree_diff_node *n,
+                    const uint8_t *old_value)
 {
-    if (is_same(d, n))
-        return ranges_add(&d->same, n->first, n->first + n->groups);
-    if (n->groups == 1)
-        d->differing++;
-    else if (n->groups > d->skip_groups && n->first < tree_groups(d->old.size))
-        request_part(d, n);
-    return ERR_OK;
+    struct hash zeros;
+
+    if (old_value == NULL)
+        return false;
+    if (!holes_is_zero(old_value, HASH_SIZE))
+        return memcmp(old_value, n->value.b, HASH_SIZE) == 0;
+    if (n->groups > ZEROS_MAX_GROUPS || d->skip_groups > 0)
+        return false;
+    zeros_value(d->new.size, n->first, n->groups, &zeros);
+    return hash_equal(&zeros, &n->value);
 }
 
-/* Descend if the node's parent is already known. If the parent in the old tree
- * matches instead, the subtrees are identical. */
+/* Descend if either tree has the node's parent. If the older tree has it, the subtrees
+ * are identical. An identical subtree whose parent the older tree lacks consists of zeros,
+ * and needs no parents. */
 static enum err compare_node(struct tree_diff *d,
                              const struct tree_diff_node *n)
 {
+    const uint8_t *value, *old_pair = NULL;
     struct tree_diff_node left, right;
-    const uint8_t *value, *pair = d->new.outboard + n->index *TREE_PARENT;
     uint64_t index;
     enum err e = ERR_OK;
 
-    if (n->groups == 1)
-        return compare_value(d, n);
-    if (!split_node(n, pair, &left, &right)) {
-        pair = find_old(d, n, &index, &value)
-                   ? d->old.outboard + index * TREE_PARENT
-                   : NULL;
-        if (pair == NULL || !split_node(n, pair, &left, &right))
-            return compare_value(d, n);
-        e = add_parent(d, n->index, pair);
+    if (d->old_held != NULL
+            ? !ranges_has_any(d->old_held, n->first, n->first + n->groups)
+            : n->first >= tree_groups(d->old.size))
+        return ERR_OK;
+    if (!find_old(d, n, &index, &value))
+        value = NULL;
+    else if (n->groups > 1)
+        old_pair = d->old.outboard + index * TREE_PARENT;
+    if (old_pair != NULL && split_node(n, old_pair, &left, &right)) {
+        if (memcmp(d->new.outboard + n->index *TREE_PARENT, old_pair,
+                   TREE_PARENT) != 0)
+            e = add_parent(d, n->index, old_pair);
+    } else if (is_same(d, n, value)) {
+        return ranges_add(&d->same, n->first, n->first + n->groups);
+    } else if (n->groups == 1) {
+        d->differing++;
+        return ERR_OK;
+    } else if (!split_node(n, d->new.outboard + n->index *TREE_PARENT, &left,
+                           &right)) {
+        if (n->groups > d->skip_groups)
+            request_part(d, n);
+        return ERR_OK;
     }
     push(d, &right);
     push(d, &left);

@@ -89,6 +89,9 @@ struct tree_diff {
     struct tree_view old; /* likewise; its size need not be proven */
     tree_sink_fn *sink;   /* writes parents to new.outboard */
     void *arg;
+    /* The groups of the older version that are worth comparing, or NULL for all. Borrowed;
+     * set it after tree_diff_init(). */
+    const struct ranges *old_held;
     struct ranges same; /* the result: groups; in order */
     uint64_t differing; /* groups that were compared singly and differ */
     size_t missing_len;

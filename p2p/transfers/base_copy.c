@@ -71,6 +71,7 @@ struct base_copy {
     bool has_lied;
     bool is_begun;
     struct tree_diff diff;
+    struct ranges base_held;
     struct ranges todo; /* groups to copy */
     uint64_t copied_to; /* group */
     uint64_t reader;    /* group that a pull waits for, or UINT64_MAX */
@@ -114,7 +115,7 @@ static enum err keep_end(struct base_copy *bc)
     return e == ERR_OK ? blob_mark_held(bc->blob, groups - 1, groups) : e;
 }
 
-static void begin_compare(struct base_copy *bc)
+static enum err begin_compare(struct base_copy *bc)
 {
     struct tree_view new = {.root = bc->cfg.hash,
                             .size = bc->size,
@@ -124,7 +125,9 @@ static void begin_compare(struct base_copy *bc)
                             .outboard = blob_outboard(bc->base)};
 
     tree_diff_init(&bc->diff, &new, &old, write_parents, bc->blob);
+    bc->diff.old_held = &bc->base_held;
     bc->is_begun = true;
+    return blob_held(bc->base, &bc->base_held);
 }
 
 static enum err compare_trees(struct base_copy *bc)
@@ -133,7 +136,7 @@ static enum err compare_trees(struct base_copy *bc)
 
     bc->taken = 0;
     if (!bc->is_begun)
-        begin_compare(bc);
+        e = begin_compare(bc);
     else if (bc->has_answer)
         e = tree_diff_feed(&bc->diff, bc->query.response.ptr,
                            bc->query.response.len, &bc->taken);
@@ -170,9 +173,7 @@ static enum err list_groups(struct base_copy *bc)
     ranges_init(&held);
     ranges_init(&missing);
     ranges_init(&common);
-    e = blob_held(bc->base, &held);
-    if (e == ERR_OK)
-        e = add_common(&bc->diff.same, &held, &common);
+    e = add_common(&bc->diff.same, &bc->base_held, &common);
     if (e == ERR_OK)
         e = blob_held(bc->blob, &held);
     if (e == ERR_OK)
@@ -575,6 +576,7 @@ static void free_memory(struct base_copy *bc)
 {
     if (bc->is_begun)
         tree_diff_clear(&bc->diff);
+    ranges_clear(&bc->base_held);
     ranges_clear(&bc->todo);
     tree_query_clear(&bc->query);
     blob_unref(bc->base);

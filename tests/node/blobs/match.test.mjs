@@ -79,6 +79,20 @@ test('a released node as the first source does not prevent matching', { skip: re
     await assertHas(node, hash);
   });
 
+test('the zeros of a sparse base are not fetched from a released node', { skip: released.skip },
+  async (t) => {
+    const [node, old] = await Promise.all([
+      Firnd.start(t), Firnd.start(t, { program: released.firnd })]);
+    const disk = Buffer.alloc(40 << 20);
+    files[0].copy(disk);
+    const { hash: base } = await node.addBytes(disk);
+    files[1].copy(disk, 19 << 20);
+    const { hash } = await old.addBytes(disk);
+    const done = await node.fetch({ hash, base, peers: [old.peer] });
+    assert.ok(done.bytes_wire < 2 * FILE, `${done.bytes_wire}`);
+    assert.ok(disk.equals(await node.getBytes(hash)));
+  });
+
 for (const side of ['source', 'node']) {
   test(`matching continues after kill -9 of the ${side}`, async (t) => {
     const all = await prepare(t);
