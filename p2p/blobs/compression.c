@@ -7,9 +7,15 @@ static const int LEVELS[] = {0, 1, 3, 6, 9};
 #define STEPS (sizeof LEVELS / sizeof *LEVELS)
 #define FIRST_STEP 2
 
-#define DECISION_BYTES (2u << 20) /* are compressed between two decisions */
+#define DECISION_BYTES (2u << 20)  /* are compressed between two decisions */
+#define RESERVE_BYTES (768u << 10) /* in the queue bridge some slow frames */
 #define PLAIN_SAMPLE_NS (100 * CLOCK_NS_PER_MS)
-#define LINK_MEMORY_NS (2 * CLOCK_NS_PER_S)
+#define LINK_MEMORY_NS (10 * CLOCK_NS_PER_S)
+#define USELESS_DECISIONS 3 /* in a row switch compression off */
+
+/* A contended compressor starves any link. That alone is no reason to stop compressing,
+ * unless the link has carried this many bytes per second meanwhile. */
+#define PROMISING_LINK (40u << 20)
 
 #define RANDOM_FIRST (8u << 20) /* bytes before the first attempt */
 #define RANDOM_PAUSE (64u << 20)
@@ -40,14 +46,22 @@ int compression_level(const struct compression *c, uint64_t limit,
     return LEVELS[c->step];
 }
 
-static void step_down(struct compression *c, uint64_t now_ns)
+/* Remember a measured speed, or forget one that the link has clearly exceeded. */
+static void note_link(struct compression *c, uint64_t now_ns, uint64_t link,
+                      bool is_measured)
 {
-    bool is_known_slow = c->link_ns != 0 &&
-                         now_ns - c->link_ns < LINK_MEMORY_NS &&
-                         is_slow(c, c->link);
+    if (is_measured) {
+        c->link = link;
+        c->link_ns = now_ns;
+    } else if (link > 3 * c->link) {
+        c->link_ns = 0;
+    }
+}
 
-    if (c->step > 1 || (c->step == 1 && !is_known_slow))
-        c->step--;
+static bool is_known_slow(const struct compression *c, uint64_t now_ns)
+{
+    return c->link_ns != 0 && now_ns - c->link_ns < LINK_MEMORY_NS &&
+           is_slow(c, c->link);
 }
 
 /* Compare what the compressor has produced with what the link has taken meanwhile. */
@@ -57,24 +71,30 @@ static void decide(struct compression *c, uint64_t now_ns)
     uint64_t output = per_second(s->out, s->link.ns);
     uint64_t link = per_second(s->link.delivered, s->link.ns);
     bool is_measured = c->saturated == c->frames;
-    bool is_starved = 2 * c->saturated < c->frames && s->limit == 0;
+    bool is_starved = 2 * c->saturated < c->frames && s->limit == 0 &&
+                      output < link + link / 2;
+    bool is_held_up = s->link.is_stalled && s->limit == 0;
+    bool has_reserve = s->unsent >= RESERVE_BYTES;
     bool is_contended = s->link.ns > 2 * s->cpu_ns;
+    bool is_useless =
+        is_held_up || (is_starved && (!is_contended || link > PROMISING_LINK));
 
     if (c->step <= 1)
-        c->speed = per_second(s->in, s->link.ns);
+        c->speed = per_second(s->in, is_contended ? 2 * s->cpu_ns : s->link.ns);
     if (s->limit > 0 && (!is_measured || s->limit < link)) {
         link = s->limit;
         is_measured = true;
     }
-    if (is_measured) {
-        c->link = link;
-        c->link_ns = now_ns;
-    }
-    if (is_measured && !is_contended && output > link * 5 / 2)
-        c->step += c->step + 1 < STEPS;
-    else if (is_starved || output < link ||
-             (is_contended && c->step > FIRST_STEP))
-        step_down(c, now_ns);
+    note_link(c, now_ns, link, is_measured);
+    c->useless = is_useless ? c->useless + 1 : 0;
+    if (is_contended && c->step > FIRST_STEP)
+        c->step--;
+    else if (is_measured && output > (has_reserve ? 2 : 3) * link)
+        c->step += c->step + 1 < (is_contended ? FIRST_STEP + 1 : STEPS);
+    else if (c->step > 1)
+        c->step -= is_starved || is_held_up || (output < link && !has_reserve);
+    else if (c->useless >= USELESS_DECISIONS && !is_known_slow(c, now_ns))
+        c->step = 0;
 }
 
 void compression_note_frame(struct compression *c, uint64_t now_ns,
@@ -89,8 +109,10 @@ void compression_note_frame(struct compression *c, uint64_t now_ns,
     s->out += f->out;
     s->cpu_ns += f->cpu_ns;
     s->limit = f->limit;
+    s->unsent = f->unsent;
     s->link.ns += f->link.ns;
     s->link.delivered += f->link.delivered;
+    s->link.is_stalled |= f->link.is_stalled;
     c->frames++;
     c->saturated += f->link.is_saturated;
     if (s->in < DECISION_BYTES)
@@ -109,8 +131,7 @@ void compression_note_plain(struct compression *c, uint64_t now_ns,
     c->plain.delivered += l->delivered;
     if (c->plain.ns < PLAIN_SAMPLE_NS)
         return;
-    c->link = per_second(c->plain.delivered, c->plain.ns);
-    c->link_ns = now_ns;
+    note_link(c, now_ns, per_second(c->plain.delivered, c->plain.ns), true);
     c->plain = (struct link_sample){0};
     if (c->link >= COMPRESSION_FAST_LINK)
         c->step = 0;

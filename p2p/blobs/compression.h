@@ -22,14 +22,16 @@ struct link_sample {
     uint64_t ns;
     uint64_t delivered; /* bytes that the peer has acknowledged */
     bool is_saturated;  /* bytes were waiting for the link all the time */
+    bool is_stalled;    /* bytes were waiting for a slow receiver instead */
 };
 
 /* One frame that was compressed. */
 struct frame_sample {
     uint64_t in, out; /* bytes */
     uint64_t cpu_ns;
-    uint64_t limit; /* bytes per second; 0: none */
-    bool was_idle;  /* the link had nothing to send at the start */
+    uint64_t limit;  /* bytes per second; 0: none */
+    uint64_t unsent; /* bytes that wait for the link at the end */
+    bool was_idle;   /* the link had nothing to send at the start */
     struct link_sample
         link; /* from the submission to a worker until the result */
 };
@@ -38,6 +40,8 @@ struct compression {
     unsigned step;           /* index of the level; 0: off */
     struct frame_sample sum; /* of the frames since the last decision */
     unsigned frames, saturated;
+    unsigned
+        useless; /* decisions in a row at which the link was not the bottleneck */
     struct link_sample
         plain;      /* sum of the saturated periods without compression */
     uint64_t speed; /* bytes per second at the lowest level; 0: unknown */

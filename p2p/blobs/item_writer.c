@@ -259,20 +259,21 @@ static struct link_mark mark_link(const struct item_writer *w)
                                   unsent + st.bytes_in_flight < IDLE_BYTES};
 }
 
-/* Sample the link since the last mark, and set a new mark. Bytes that wait for a slow
- * receiver do not count as waiting for the link. */
+/* Sample the link since the last mark, and set a new mark. */
 static struct link_sample sample_link(struct item_writer *w)
 {
     struct link_mark was = w->mark;
+    bool is_stalled;
 
     w->mark = mark_link(w);
+    is_stalled = w->mark.window_stalls != was.window_stalls;
     return (struct link_sample){
         .ns = w->mark.ns - was.ns,
         .delivered = w->mark.delivered > was.delivered
                          ? w->mark.delivered - was.delivered
                          : 0,
-        .is_saturated =
-            w->mark.has_unsent && w->mark.window_stalls == was.window_stalls};
+        .is_saturated = w->mark.has_unsent && !is_stalled,
+        .is_stalled = is_stalled};
 }
 
 /* ---- compressing --------------------------------------------------------*/
@@ -303,6 +304,7 @@ static enum err take_compressed(struct item_writer *w)
                                   .out = w->item_len,
                                   .cpu_ns = w->cpu_ns,
                                   .limit = speed_limit(w),
+                                  .unsent = stream_unsent(w->cfg.stream),
                                   .was_idle = w->mark.is_idle};
     enum err e;
 
