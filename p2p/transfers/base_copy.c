@@ -11,6 +11,10 @@
  * One source is asked at a time. It is replaced when it refuses, stops or lies. When no
  * other is left, what was found to be the same until then is copied.
  *
+ * In a rebuilt image nearly all groups differ, so the lowest levels of the tree would be
+ * fetched for nothing. They are skipped if the source has block lists, which find equal
+ * groups too (matcher.h).
+ *
  * Parents of the new tree are written to its file as soon as they are proven. So after a
  * restart only those are requested that did not come before it. */
 #include "transfers/base_copy.h"
@@ -23,38 +27,22 @@
 #include "base/loop.h"
 #include "base/workers.h"
 #include "blobs/blobs_limits.h"
-#include "blobs/tree_provider.h"
 #include "blobs/tree_wire.h"
 #include "crypto/tree_diff.h"
-#include "limits/limits.h"
-#include "quic/conn.h"
-#include "quic/endpoint.h"
-#include "quic/stream.h"
 #include "store/blob.h"
 #include "transfers/blob_fetch.h"
 #include "transfers/sources.h"
 #include "transfers/transfer_int.h"
+#include "transfers/tree_query.h"
 
-enum tree_source_state {
-    TREE_SOURCE_NEW,
-    TREE_SOURCE_DIALLING,
-    TREE_SOURCE_READY,
-    TREE_SOURCE_OVER
-};
-
-/* Of the source with the same index. */
+/* The state of the source with the same index. */
 struct tree_source {
-    enum tree_source_state state;
-    struct conn *conn; /* own reference */
-    struct tree_dial *dial;
+    struct tree_link link;
+    bool is_tried; /* it is dialled only once */
 };
 
-/* Outlives the copy. */
-struct tree_dial {
-    struct base_copy *copy; /* NULL: cancelled */
-    size_t source;
-    struct dial *dial;
-};
+/* Does a source have block lists? The question is asked once. */
+enum list_probe { PROBE_NOT_SENT, PROBE_SENT, PROBE_OVER };
 
 enum base_copy_step { STEP_END, STEP_COMPARE, STEP_LIST, STEP_COPY };
 
@@ -68,9 +56,9 @@ struct base_copy {
     struct tree_source sources[TRANSFER_MAX_SOURCES];
     size_t asked;    /* source of the request under way */
     bool is_waiting; /* for a source */
-    struct stream *stream;
-    struct timer *timer;
-    struct buf answer;
+    struct tree_query query;
+    uint64_t tree_bytes; /* of all parts so far */
+    enum list_probe probe;
     bool has_answer; /* for the worker */
 
     /* The worker's, while it works. */
@@ -115,8 +103,9 @@ static enum err keep_end(struct base_copy *bc)
     enum err e = blob_set_size(bc->blob, bc->size);
 
     if (e == ERR_OK)
-        e = tree_end_check(&bc->cfg.hash, bc->size, bc->answer.ptr + 8,
-                           bc->answer.len - 8, write_parents, bc->blob, &last);
+        e = tree_end_check(&bc->cfg.hash, bc->size, bc->query.response.ptr + 8,
+                           bc->query.response.len - 8, write_parents, bc->blob,
+                           &last);
     if (e != ERR_OK)
         return e;
     iov = (struct iovec){(void *)(uintptr_t)last,
@@ -146,8 +135,8 @@ static enum err compare_trees(struct base_copy *bc)
     if (!bc->is_begun)
         begin_compare(bc);
     else if (bc->has_answer)
-        e = tree_diff_feed(&bc->diff, bc->answer.ptr, bc->answer.len,
-                           &bc->taken);
+        e = tree_diff_feed(&bc->diff, bc->query.response.ptr,
+                           bc->query.response.len, &bc->taken);
     bc->has_lied = e == ERR_MISMATCH;
     return e == ERR_OK || bc->has_lied ? tree_diff_run(&bc->diff) : e;
 }
@@ -299,34 +288,11 @@ static void submit_work(struct base_copy *bc, enum base_copy_step step)
 
 /* ---- the end of the comparison ------------------------------------------*/
 
-static void close_stream(struct base_copy *bc)
-{
-    struct stream *s = bc->stream;
-
-    bc->stream = NULL;
-    timer_stop(bc->timer);
-    if (s == NULL)
-        return;
-    stream_set_ops(s, NULL, NULL);
-    stream_reset(s, 0);
-    stream_stop(s, 0);
-}
-
-static void close_source(struct tree_source *s)
-{
-    if (s->dial != NULL) {
-        s->dial->copy = NULL;
-        quic_dial_cancel(s->dial->dial);
-    }
-    conn_unref(s->conn);
-    *s = (struct tree_source){.state = TREE_SOURCE_OVER};
-}
-
 static void close_sources(struct base_copy *bc)
 {
-    close_stream(bc);
+    tree_query_stop(&bc->query);
     for (size_t i = 0; i < TRANSFER_MAX_SOURCES; i++)
-        close_source(&bc->sources[i]);
+        tree_link_close(&bc->sources[i].link);
 }
 
 static void on_next(struct defer *d)
@@ -341,13 +307,27 @@ static void on_next(struct defer *d)
     submit_work(bc, STEP_COPY);
 }
 
+/* A claimed size may change, so only a proven one is of use. */
+static bool is_usable(const struct blob *base)
+{
+    bool is_proven = false;
+
+    return base != NULL && blob_size(base, &is_proven) > TREE_GROUP &&
+           is_proven;
+}
+
 static void report_groups(struct base_copy *bc)
 {
+    struct base_comparison c = {.copied = &bc->todo,
+                                .same = &bc->diff.same,
+                                .blob = bc->blob,
+                                .base = is_usable(bc->base) ? bc->base : NULL};
+
     /* Without memory for the list nothing is copied. */
     if (bc->err != ERR_OK)
         ranges_clear(&bc->todo);
     loop_defer(module_of(bc)->cfg.loop, &bc->next);
-    bc->cfg.ops->compared(&bc->todo, bc->blob, bc->cfg.arg);
+    bc->cfg.ops->compared(&c, bc->cfg.arg);
 }
 
 /* What was found to be the same until now is copied. */
@@ -366,50 +346,23 @@ static void finish_compare(struct base_copy *bc)
 static void request_tree(struct base_copy *bc);
 static void ask_source(struct base_copy *bc, size_t source);
 
-static void on_dialled(struct conn *c, enum err status, const struct errmsg *em,
-                       void *arg)
+static void on_dialled(struct tree_link *l, void *arg)
 {
-    struct tree_dial *d = arg;
-    struct base_copy *bc = d->copy;
-    struct tree_source *s;
-
-    if (bc == NULL) {
-        if (status == ERR_OK)
-            conn_unref(c);
-        free(d);
-        return;
-    }
-    s = &bc->sources[d->source];
-    free(d);
-    s->dial = NULL;
-    s->state = status == ERR_OK ? TREE_SOURCE_READY : TREE_SOURCE_OVER;
-    s->conn = status == ERR_OK ? c : NULL;
-    if (status == ERR_OK)
-        tree_provider_serve(module_of(bc)->trees, c);
-    if (bc->is_waiting)
-        request_tree(bc);
+    base_copy_source(arg);
 }
 
-static void dial_source(struct base_copy *bc, size_t source)
+/* Returns whether a dial has begun. */
+static bool dial_source(struct base_copy *bc, size_t source)
 {
     const struct source *of = bc->cfg.sources->at[source];
     struct tree_source *s = &bc->sources[source];
-    struct tree_dial *d = NULL;
 
-    s->state = TREE_SOURCE_OVER;
-    if (!of->is_reserve && of->info.err != ERR_MISMATCH)
-        d = calloc(1, sizeof *d);
-    if (d == NULL)
-        return;
-    d->copy = bc;
-    d->source = source;
-    if (source_dial(module_of(bc), of, TREES_ALPN, on_dialled, d, &d->dial) !=
-        ERR_OK) {
-        free(d);
-        return;
-    }
-    s->dial = d;
-    s->state = TREE_SOURCE_DIALLING;
+    if (s->is_tried)
+        return false;
+    s->is_tried = true;
+    return !of->is_reserve && of->info.err != ERR_MISMATCH &&
+           tree_link_open(&s->link, module_of(bc), of, on_dialled, bc) ==
+               ERR_OK;
 }
 
 /* Ask a source that is connected, or connect to more. */
@@ -419,18 +372,14 @@ static void request_tree(struct base_copy *bc)
 
     bc->is_waiting = true;
     for (size_t i = 0; i < bc->cfg.sources->len; i++) {
-        if (bc->sources[i].state == TREE_SOURCE_READY) {
+        if (bc->sources[i].link.conn != NULL) {
             ask_source(bc, i);
             return;
         }
-        dialling += bc->sources[i].state == TREE_SOURCE_DIALLING;
+        dialling += bc->sources[i].link.dial != NULL;
     }
-    for (size_t i = 0; i < bc->cfg.sources->len && dialling < BASE_DIALS; i++) {
-        if (bc->sources[i].state != TREE_SOURCE_NEW)
-            continue;
-        dial_source(bc, i);
-        dialling += bc->sources[i].state == TREE_SOURCE_DIALLING;
-    }
+    for (size_t i = 0; i < bc->cfg.sources->len && dialling < BASE_DIALS; i++)
+        dialling += dial_source(bc, i);
     if (dialling == 0 && (bc->has_sources || !bc->cfg.is_searching))
         finish_compare(bc);
 }
@@ -441,8 +390,7 @@ static void drop_source(struct base_copy *bc, const char *why)
 
     node_id_short(&bc->cfg.sources->at[bc->asked]->node.id, id);
     log_debug(LOG_BLOBS, "hash tree from peer %s: %s", id, why);
-    close_stream(bc);
-    close_source(&bc->sources[bc->asked]);
+    tree_link_close(&bc->sources[bc->asked].link);
 }
 
 /* It gave no whole answer: go on with another. */
@@ -493,7 +441,7 @@ static void take_end(struct base_copy *bc)
     const uint8_t *last;
     struct cursor c;
 
-    cursor_init(&c, bc->answer.ptr, bc->answer.len);
+    cursor_init(&c, bc->query.response.ptr, bc->query.response.len);
     if (!cursor_u64le(&c, &bc->size)) {
         leave_source(bc, "it does not have the end of the blob");
         return;
@@ -514,112 +462,63 @@ static void take_end(struct base_copy *bc)
         finish_compare(bc);
 }
 
-static void on_turn(void *arg)
+static void on_response(struct tree_query *q, enum err e)
 {
-}
+    struct base_copy *bc = LIST_ENTRY(q, struct base_copy, query);
 
-/* The answer is small, so it does not wait for a speed limit; but what follows does. */
-static void charge_limits(struct base_copy *bc)
-{
-    struct conn *c = bc->sources[bc->asked].conn;
-    struct limit_flow flow = {0};
-    struct addr remote;
-
-    conn_remote(c, &remote);
-    if (limit_flow_open(module_of(bc)->limits, &flow, LIMIT_DOWN, conn_peer(c),
-                        &remote, bc->cfg.sources->own, on_turn, NULL) != ERR_OK)
-        return;
-    limit_charge(&flow, bc->answer.len);
-    limit_flow_close(&flow);
-}
-
-static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
-                    bool fin, void *arg)
-{
-    struct base_copy *bc = arg;
-
-    stream_consume(s, len);
-    timer_start(bc->timer, module_of(bc)->cfg.stall_timeout_ms);
-    tally_wire(module_of(bc), bc->cfg.sources, len);
-    if (len > 0 && buf_add(&bc->answer, bytes, len) != ERR_OK) {
-        leave_source(bc, "its response is too long");
-        return;
-    }
-    if (!fin)
-        return;
-    close_stream(bc);
-    charge_limits(bc);
-    if (bc->size == 0) {
+    if (bc->probe == PROBE_SENT) {
+        bc->probe = PROBE_OVER;
+        if (e == ERR_OK)
+            tree_diff_skip_leaves(&bc->diff);
+        submit_work(bc, STEP_COMPARE);
+    } else if (e != ERR_OK) {
+        leave_source(bc, err_text(e));
+    } else if (bc->size == 0) {
         take_end(bc);
     } else {
+        bc->tree_bytes += q->response.len;
         bc->has_answer = true;
         submit_work(bc, STEP_COMPARE);
     }
 }
 
-static void on_reset(struct stream *s, uint64_t code, void *arg)
+/* More than a quarter of the received parents led to groups that differ. */
+static bool looks_rebuilt(const struct base_copy *bc)
 {
-    leave_source(arg, "it refused");
+    return bc->tree_bytes >= BASE_SAMPLE_BYTES &&
+           4 * bc->diff.differing > bc->tree_bytes / TREE_PARENT;
 }
 
-static void on_closed(struct stream *s, enum err err, void *arg)
+/* The first requests are short, so that a rebuilt image is recognized early. */
+static size_t count_parts(const struct base_copy *bc)
 {
-    struct base_copy *bc = arg;
+    uint64_t most = 2 + 2 * bc->tree_bytes / TREE_PART_MAX;
 
-    bc->stream = NULL;
-    leave_source(bc, "the connection is closed");
-}
-
-static void on_timer(struct timer *t, void *arg)
-{
-    leave_source(arg, "it does not respond");
-}
-
-static const struct stream_ops tree_ops = {
-    .data = on_data,
-    .reset = on_reset,
-    .closed = on_closed,
-};
-
-static enum err send_request(struct base_copy *bc, struct conn *c)
-{
-    struct tree_request *r = calloc(1, sizeof *r);
-    struct buf b;
-    enum err e = ERR_NOMEM;
-
-    buf_init(&b, TREE_REQUEST_MAX);
-    if (r != NULL) {
-        r->hash = bc->cfg.hash;
-        if (bc->size != 0) {
-            r->kind = TREE_REQUEST_PARTS;
-            r->len = bc->diff.missing_len;
-            memcpy(r->parts, bc->diff.missing, sizeof r->parts);
-        }
-        e = tree_request_write(&b, r);
-    }
-    if (e == ERR_OK)
-        e = conn_open_stream(c, &tree_ops, bc, &bc->stream);
-    if (e == ERR_OK)
-        e = stream_send_copy(bc->stream, b.ptr, b.len);
-    if (e == ERR_OK)
-        stream_finish(bc->stream);
-    buf_clear(&b);
-    free(r);
-    return e;
+    return bc->probe == PROBE_NOT_SENT && most < bc->diff.missing_len
+               ? (size_t)most
+               : bc->diff.missing_len;
 }
 
 static void ask_source(struct base_copy *bc, size_t source)
 {
+    struct tree_request r = {.hash = bc->cfg.hash};
     enum err e;
 
     bc->is_waiting = false;
     bc->asked = source;
-    buf_clear(&bc->answer);
-    e = send_request(bc, bc->sources[source].conn);
-    if (e == ERR_OK)
-        timer_start(bc->timer, module_of(bc)->cfg.stall_timeout_ms);
-    else
+    if (bc->probe == PROBE_NOT_SENT && looks_rebuilt(bc)) {
+        r.kind = TREE_REQUEST_BLOCKS;
+        r.groups[r.groups_len++] = (struct range){0, 1};
+    } else if (bc->size != 0) {
+        r.kind = TREE_REQUEST_PARTS;
+        r.len = count_parts(bc);
+        memcpy(r.parts, bc->diff.missing, sizeof r.parts);
+    }
+    e = tree_query_start(&bc->query, bc->sources[source].link.conn, &r);
+    if (e != ERR_OK)
         leave_source(bc, err_text(e));
+    else if (r.kind == TREE_REQUEST_BLOCKS)
+        bc->probe = PROBE_SENT;
 }
 
 /* ---- results of the worker ----------------------------------------------*/
@@ -677,7 +576,7 @@ static void free_memory(struct base_copy *bc)
     if (bc->is_begun)
         tree_diff_clear(&bc->diff);
     ranges_clear(&bc->todo);
-    buf_clear(&bc->answer);
+    tree_query_clear(&bc->query);
     blob_unref(bc->base);
     blob_unref(bc->blob);
     free(bc);
@@ -711,15 +610,6 @@ static void on_worked(struct work *w)
 
 /* ---- life ---------------------------------------------------------------*/
 
-/* A claimed size may change, so only a proven one is of use. */
-static bool is_usable(const struct blob *base)
-{
-    bool is_proven = false;
-
-    return base != NULL && blob_size(base, &is_proven) > TREE_GROUP &&
-           is_proven;
-}
-
 static void on_base(enum err e, struct blob *b, void *arg)
 {
     struct base_copy *bc = arg;
@@ -752,12 +642,15 @@ enum err base_copy_start(const struct base_copy_config *cfg,
     bc->has_sources = cfg->sources->len > 0;
     bc->next.fn = on_next;
     bc->work = (struct work){.run = run_work, .done = on_worked};
-    buf_init(&bc->answer, TREE_ANSWER_MAX);
+    bc->query = (struct tree_query){
+        .transfers = cfg->transfers,
+        .sources = cfg->sources,
+        .timeout_ms = cfg->transfers->cfg.stall_timeout_ms,
+        .done = on_response,
+    };
     ranges_init(&bc->todo);
-    e = timer_new(cfg->transfers->cfg.loop, on_timer, bc, &bc->timer);
-    if (e == ERR_OK)
-        e = want_look_up(cfg->transfers->cfg.store, &cfg->base, on_base, bc,
-                         &bc->want);
+    e = want_look_up(cfg->transfers->cfg.store, &cfg->base, on_base, bc,
+                     &bc->want);
     if (e != ERR_OK) {
         base_copy_free(bc);
         return e;
@@ -774,9 +667,7 @@ void base_copy_free(struct base_copy *bc)
         return;
     want_cancel(bc->want);
     loop_defer_cancel(&bc->next);
-    if (bc->timer != NULL)
-        close_sources(bc);
-    timer_free(bc->timer);
+    close_sources(bc);
     bc->is_dead = true;
     if (!bc->is_working)
         free_memory(bc);

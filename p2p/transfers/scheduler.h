@@ -110,7 +110,8 @@ enum fetch_event_kind {
     FETCH_START,
     FETCH_CONNECTED,     /* source; begin: its round-trip time in ms */
     FETCH_NOT_CONNECTED, /* source, err; also when a connection was lost */
-    FETCH_BYTES,         /* id: something came, or this node is the slow one */
+    FETCH_BYTES,         /* id: something came, or this node is the slow one;
+                            begin 1: this node has delayed the request itself */
     FETCH_GOT,           /* [begin, end): verified and kept, by request `id`, or
                             0: in another way. Of a sequence `bytes` long */
     FETCH_COUNT,         /* there are `end` units, which is proven */
