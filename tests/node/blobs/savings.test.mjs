@@ -1,0 +1,179 @@
+// What a transfer reports about its cost: the bytes on the wire, and what zeros, compression and
+// the base saved. The figures must agree with each other, with the metrics and with the network.
+
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+
+import { code, firn, program } from '../lib/cli.mjs';
+import { assertAddsUp, hexText, MIB, writeSparse } from '../lib/disk_image.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { Scope, tempDir } from '../lib/scope.mjs';
+import { onTerminal } from '../lib/terminal.mjs';
+import { until } from '../lib/wait.mjs';
+
+const SIZE = 256 * MIB;
+const DATA = 4 * MIB;
+const OVERHEAD = MIB; // hashes, block lists, and requests that were repeated
+const SLOW = 4 * MIB; // bytes per second; a speed limit turns compression on
+const LAST_LINE = /([\d.]+ \w+) in [\d.]+ (?:min \d+ )?s: ([\d.]+) (\w+) transferred\r\n$/;
+
+const old = releasedPrograms('6f22737');
+const scope = new Scope();
+const dir = tempDir(scope);
+const [first, second] = [hexText(DATA / 2), hexText(DATA / 2)];
+const v1 = writeSparse(join(dir, 'v1'), SIZE, [[0, first], [200 * MIB, second]]);
+const v2 = writeSparse(join(dir, 'v2'), SIZE,
+  [[4096, first], [100 * MIB + 8192, second], [150 * MIB, randomBytes(MIB / 4)]]);
+const hashes = {};
+let publisher;
+
+async function succeed(node, args, options) {
+  const done = await firn(args, { url: node.url(''), ...options });
+  assert.equal(done.code, code.ok, done.err);
+  return done;
+}
+
+const add = async (node, path) => (await succeed(node, ['add', '-q', path])).out.trim();
+
+async function screenOf(node, args, options) {
+  const done = await onTerminal([program, ...args], { env: { FIRN_URL: node.url('') }, ...options });
+  assert.equal(done.code, code.ok, done.screen);
+  return done.screen;
+}
+
+/** The size as it is printed, and the transferred bytes. */
+function lastLine(screen) {
+  assert.match(screen, LAST_LINE);
+  const [, size, number, unit] = screen.match(LAST_LINE);
+  return { size, wire: number * 1024 ** ['B', 'KiB', 'MiB'].indexOf(unit) };
+}
+
+const figuresOf = (t) =>
+  [t.bytes_fetched, t.bytes_wire, t.saved_zeros, t.saved_compression, t.bytes_copied];
+
+const countersOf = (node) => Promise.all([
+  'bytes_total{direction="in",kind="verified"}', 'wire_bytes_total{direction="in"}',
+  'saved_bytes_total{reason="zeros"}', 'saved_bytes_total{reason="compression"}',
+  'saved_bytes_total{reason="base"}',
+].map((name) => node.metric(`firn_transfer_${name}`)));
+
+before(async () => {
+  publisher = await Firnd.start(scope);
+  hashes.v1 = await add(publisher, v1);
+  hashes.v2 = await add(publisher, v2);
+});
+after(() => scope.close());
+
+describe('the figures of a transfer', { concurrency: true }, () => {
+  test('zeros and compression are reported everywhere, and after a restart', async (t) => {
+    const node = await Firnd.start(t);
+    const done = await node.fetch({ hash: hashes.v1, peers: [publisher.peer], max_bps: SLOW });
+    assert.equal(done.bytes_fetched, SIZE);
+    assert.ok(done.saved_zeros >= SIZE - DATA - MIB && done.saved_zeros <= SIZE - DATA);
+    assert.ok(done.saved_compression > DATA / 8, JSON.stringify(done));
+    assert.equal(done.remaining_s, null);
+    assertAddsUp(done, OVERHEAD);
+    assert.deepEqual(await countersOf(node), figuresOf(done));
+    const received = await node.metric('firn_quic_bytes_total{direction="in"}');
+    assert.ok(received >= done.bytes_wire && received < 2 * DATA, `${received}`);
+    assert.ok(await publisher.metric('firn_transfer_wire_bytes_total{direction="out"}') >=
+      done.bytes_wire);
+    assert.match(await screenOf(node, ['transfers'], { columns: 120 }),
+      /SIZE +TRANSFERRED +ZEROS +COMPRESSION +HASH[^]* 256 MiB +\d\.\d+ MiB +25\d MiB +[\d.]+ [KM]iB /);
+    assert.equal((await succeed(node, ['transfers'])).out.split('\t').length, 11);
+
+    await node.stop();
+    await node.restart();
+    assert.deepEqual(figuresOf(await node.transfer(done.id)), figuresOf(done));
+  });
+
+  test('blocks that moved count as saved by the base', async (t) => {
+    const node = await Firnd.start(t);
+    await add(node, v1);
+    const done = await node.fetch({ hash: hashes.v2, peers: [publisher.peer], base: hashes.v1 });
+    assert.equal(done.bytes_fetched + done.bytes_copied, SIZE);
+    assert.ok(done.bytes_copied >= 0.95 * DATA && done.bytes_copied <= DATA + MIB,
+      JSON.stringify(done));
+    assert.ok(done.bytes_wire < MIB, JSON.stringify(done));
+    assertAddsUp(done, OVERHEAD);
+    assert.deepEqual(await countersOf(node), figuresOf(done));
+
+    await node.stop();
+    await node.restart();
+    assert.deepEqual(figuresOf(await node.transfer(done.id)), figuresOf(done));
+  });
+
+  test('zeros distort neither the rate nor the remaining time, and a restart loses no figure',
+    async (t) => {
+      const node = await Firnd.start(t);
+      const path = writeSparse(join(tempDir(t), 'disk'), SIZE, [[64 * MIB, randomBytes(2 * DATA)]]);
+      const hash = await add(publisher, path);
+      const { id } = await node.startTransfer({ hash, peers: [publisher.peer], max_bps: MIB / 2 });
+      const running = await until('zeros and data have arrived', async () => {
+        const now = await node.transfer(id);
+        for (const { rate_bps: rate } of [now, ...now.sources]) assert.ok(rate < 32 * MIB, `${rate}`);
+        return now.saved_zeros > 32 * MIB && now.remaining_s !== null && now;
+      });
+      // The estimate concerns the missing data, not the 184 MiB of zeros after it.
+      assert.ok(running.remaining_s * running.rate_bps < 64 * MIB, JSON.stringify(running));
+      assert.ok((await node.api('GET', '/transfers/stats')).totals.in <= 2 * DATA + MIB);
+
+      await node.stop();
+      await node.restart();
+      await node.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });
+      const done = await node.ended(id);
+      assert.equal(done.state, 'completed');
+      // Groups that were being written at the stop are found in the store, and are not counted.
+      assert.ok(done.saved_zeros >= running.saved_zeros && done.bytes_wire > running.bytes_wire);
+      assert.ok(done.bytes_fetched <= SIZE, JSON.stringify(done));
+      assertAddsUp(done, 2 * DATA);
+    });
+
+  test('a read that fetches the file ends with the figures of its transfer', async (t) => {
+    const node = await Firnd.start(t);
+    await node.connect(publisher.peer);
+    const line = lastLine(await screenOf(node, ['get', hashes.v1, '-o', join(tempDir(t), 'copy')]));
+    const [done] = (await node.api('GET', '/transfers')).items;
+    assert.equal(line.size, '256 MiB');
+    assert.ok(line.wire > DATA / 4 && line.wire <= done.bytes_wire, JSON.stringify(line));
+    assertAddsUp(done, OVERHEAD);
+  });
+
+  test('a folder is reported as a whole, and only on a terminal', async (t) => {
+    const folder = join(tempDir(t), 'folder');
+    mkdirSync(folder);
+    writeSparse(join(folder, 'disk'), 64 * MIB, [[MIB, randomBytes(MIB)]]);
+    for (let i = 0; i < 20; i++) writeFileSync(join(folder, `file-${i}`), hexText(100 + i * 4000));
+    const [node, other] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
+    const ticket = (await succeed(publisher, ['send', '-q', folder])).out.trim();
+    const cwd = tempDir(t);
+
+    const line = lastLine(await screenOf(node, ['get', ticket], { cwd }));
+    const { items } = await node.api('GET', '/transfers');
+    const wire = items.reduce((sum, transfer) => sum + transfer.bytes_wire, 0);
+    assert.equal(line.size, '64.7 MiB');
+    assert.ok(line.wire > 0.99 * wire && line.wire <= wire && wire < 3 * MIB, `${line.wire} ${wire}`);
+    for (const transfer of items) assertAddsUp(transfer, OVERHEAD);
+
+    assert.doesNotMatch(await screenOf(node, ['get', ticket], { cwd }), /transferred/);
+    const piped = await succeed(other, ['get', ticket], { cwd: tempDir(t) });
+    assert.doesNotMatch(piped.out + piped.err, /transferred/);
+  });
+
+  test('the plain stream of a released node saves nothing', { skip: old.skip }, async (t) => {
+    const [node, released] = await Promise.all([Firnd.start(t), Firnd.start(t, { program: old.firnd })]);
+    const { hash } = await released.addBytes(Buffer.alloc(2 * DATA));
+    const done = await node.fetch({ hash, peers: [released.peer] });
+    assert.deepEqual([done.saved_zeros, done.saved_compression, done.bytes_copied], [0, 0, 0]);
+    assertAddsUp(done, OVERHEAD);
+
+    // A released node does not count the bytes on the wire, so the client reports the content.
+    const ticket = await node.ticket((await node.addBytes(hexText(DATA))).hash);
+    assert.deepEqual(lastLine(await screenOf(released, ['get', '--keep', ticket])),
+      { size: '4.00 MiB', wire: DATA });
+  });
+});
