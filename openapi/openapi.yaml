@@ -2431,7 +2431,7 @@ paths:
       description: |
         Counts the blob bytes received (and verified) and sent since the daemon started. Lists
         at most 256 peers, those with the most traffic. Rates cover approximately the last
-        second. Zeros that were not sent are not counted.
+        second. The bytes that zeros and compression saved are not counted.
       responses:
         "200":
           description: The statistics, at most a second old.
@@ -5951,7 +5951,7 @@ components:
         size: {type: [integer, "null"], minimum: 0, description: Null while unknown.}
         bytes_done: {$ref: "#/components/schemas/Bytes", description: "Verified bytes on this node, from any source."}
         bytes_fetched: {$ref: "#/components/schemas/Bytes", description: "Content bytes fetched by this transfer, including zeros and before compression."}
-        rate_bps: {type: integer, minimum: 0, description: "Fetched bytes per second, not counting `saved_zeros`."}
+        rate_bps: {type: integer, minimum: 0, description: "Fetched bytes per second, after the savings by zeros and compression."}
         sources: {type: array, items: {$ref: "#/components/schemas/Source"}}
         tag: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/TagName"}]}
         name: {type: [string, "null"], description: Name of the file on this node or on another member of the cluster.}

@@ -286,24 +286,33 @@ static struct blobs_stats *stats(struct answer *a)
     return a->provider->cfg.stats;
 }
 
+/* The content that crossed the network, after zeros and compression. Rates use this figure, so
+ * that they can be compared with speed limits. */
+static uint64_t net_content(const struct sent_bytes *sent)
+{
+    uint64_t data = sent->content - sent->zeros;
+
+    return data < sent->wire ? data : sent->wire;
+}
+
 static void count_bytes(struct answer *a)
 {
     const struct node_id *peer = conn_peer(a->conn->conn);
     const struct sent_bytes *sent;
-    uint64_t content, zeros;
+    uint64_t content, net;
 
     if (a->get == NULL)
         return;
     sent = &a->get->sender.sent;
     content = sent->content - a->in_stats.content;
-    zeros = sent->zeros - a->in_stats.zeros;
+    net = net_content(sent) - net_content(&a->in_stats);
+    net = net < content ? net : content;
     if (a->upload == NULL && sent->content > 0)
         a->upload =
             uploads_open(a->provider->cfg.uploads, peer, &a->request.hash);
-    /* Gigabytes of zeros are sent at once and would dominate every rate. */
-    uploads_add(a->upload, content - zeros);
-    uploads_skip(a->upload, zeros);
-    traffic_add(a->provider->cfg.traffic, peer, 0, content - zeros);
+    uploads_add(a->upload, net);
+    uploads_skip(a->upload, content - net);
+    traffic_add(a->provider->cfg.traffic, peer, 0, net);
     stats(a)->bytes_tx += content;
     stats(a)->bytes_wire_tx += sent->wire - a->in_stats.wire;
     a->in_stats = *sent;

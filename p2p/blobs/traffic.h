@@ -98,7 +98,7 @@ struct upload *uploads_open(struct uploads *all, const struct node_id *peer,
                             const struct hash *h);
 /* More content was sent. `u` may be NULL, as below. */
 void uploads_add(struct upload *u, uint64_t bytes);
-/* The same for zeros, which do not count for the rate. */
+/* The same for what zeros and compression saved, which does not count for the rate. */
 void uploads_skip(struct upload *u, uint64_t bytes);
 /* The answer has ended. */
 void uploads_close(struct upload *u);

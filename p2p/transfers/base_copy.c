@@ -75,7 +75,8 @@ struct base_copy {
     uint64_t copied_to; /* group */
     uint64_t reader;    /* group that a pull waits for, or UINT64_MAX */
     bool is_copied;     /* all of them */
-    uint64_t step_copied;
+    uint64_t step_copied,
+        step_zeros; /* bytes; the zeros are among the copied */
 
     struct defer next;
     uint64_t size, copied, fetched;
@@ -221,13 +222,28 @@ static bool find_run(const struct base_copy *bc, uint64_t begin, uint64_t end,
     return false;
 }
 
+static uint64_t count_zeros(const struct blob *b, const struct range *groups)
+{
+    uint64_t zeros = 0, end;
+    bool is_zero;
+
+    for (uint64_t at = groups->begin; at < groups->end; at = end) {
+        end = blob_find_run(b, at, &is_zero);
+        end = end < groups->end ? end : groups->end;
+        zeros += is_zero ? (end - at) * TREE_GROUP : 0;
+    }
+    return zeros;
+}
+
 static enum err copy_run(struct base_copy *bc, const struct range *r)
 {
     uint64_t copied;
     enum err e =
         blob_copy_groups(bc->blob, bc->base, r->begin, r->end, &copied);
+    uint64_t zeros = count_zeros(bc->blob, r);
 
     bc->step_copied += copied;
+    bc->step_zeros += zeros < copied ? zeros : copied;
     return e;
 }
 
@@ -280,7 +296,7 @@ static void run_work(struct work *w)
 static void submit_work(struct base_copy *bc, enum base_copy_step step)
 {
     bc->step = step;
-    bc->step_copied = 0;
+    bc->step_copied = bc->step_zeros = 0;
     bc->is_working = true;
     module_of(bc)->works++;
     workers_submit(module_of(bc)->cfg.workers, &bc->work);
@@ -560,7 +576,8 @@ static void on_copied(struct base_copy *bc)
     char h[HASH_SHORT_SIZE];
 
     bc->copied += bc->step_copied;
-    module_of(bc)->stats.bytes_copied += bc->step_copied;
+    tally_copy(module_of(bc), bc->cfg.sources, bc->asked, bc->step_copied,
+               bc->step_zeros);
     bc->cfg.ops->copied(bc->step_copied, bc->cfg.arg);
     if (bc->err != ERR_OK) {
         hash_format_short(&bc->cfg.base, h);

@@ -139,7 +139,7 @@ void source_sample(struct source *s)
         memmove(at, at + 1, sizeof *at * (SOURCE_RATE_SAMPLES - 1));
         s->samples_len--;
     }
-    at[s->samples_len++] = s->data_bytes;
+    at[s->samples_len++] = s->sent_bytes;
     ms = (s->samples_len - 1) * PROGRESS_TICK_MS;
     if (ms > 0)
         s->info.rate_bps = (at[s->samples_len - 1] - at[0]) * 1000 / ms;

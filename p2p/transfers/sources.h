@@ -34,8 +34,8 @@ struct source {
                            did not answer */
     /* The second connection to the node of an earlier source: sources.c. */
     bool is_second;
-    uint64_t data_bytes; /* info.bytes without zeros, in this process */
-    uint64_t samples[SOURCE_RATE_SAMPLES]; /* of data_bytes */
+    uint64_t sent_bytes; /* info.bytes minus the savings, in this process */
+    uint64_t samples[SOURCE_RATE_SAMPLES]; /* of sent_bytes */
     size_t samples_len;
     struct transfer_source info;
 };

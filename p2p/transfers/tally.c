@@ -26,18 +26,33 @@ void tally_content(struct transfers *ts, struct sources *all, size_t source,
     uint64_t supplied = fresh_share(c, c->supplied);
     uint64_t compression = fresh_share(c, c->compression);
     uint64_t fetched = c->fresh - supplied;
+    uint64_t sent = fetched - zeros - compression;
 
     assert(c->fresh <= c->bytes);
     assert(c->zeros + c->supplied + c->compression <= c->bytes);
     all->tally.zeros += zeros;
-    all->tally.supplied += supplied;
+    all->tally.to_copied += supplied;
     all->tally.compression += compression;
     info->bytes += fetched;
     ts->stats.bytes_rx += fetched;
     ts->stats.bytes_copied += supplied;
     ts->stats.bytes_zeros += zeros;
     ts->stats.bytes_compression += compression;
-    /* Gigabytes of zeros complete at once and would dominate every rate. */
-    all->at[source]->data_bytes += fetched - zeros;
-    traffic_add(ts->traffic, &info->peer, fetched - zeros, 0);
+    /* Rates describe the network, so that they can be compared with speed limits. */
+    all->at[source]->sent_bytes += sent;
+    traffic_add(ts->traffic, &info->peer, sent, 0);
+}
+
+void tally_copy(struct transfers *ts, struct sources *all, size_t source,
+                uint64_t bytes, uint64_t zeros)
+{
+    struct tally_content c = {.bytes = zeros, .fresh = zeros, .zeros = zeros};
+
+    assert(zeros <= bytes);
+    if (zeros > 0 && source < all->len) {
+        tally_content(ts, all, source, &c);
+        all->tally.to_copied -= zeros;
+        bytes -= zeros;
+    }
+    ts->stats.bytes_copied += bytes;
 }

@@ -15,8 +15,10 @@ struct transfer_tally {
     uint64_t wire; /* see struct transfer_info, as for the next two */
     uint64_t zeros;
     uint64_t compression;
-    uint64_t supplied; /* taken from the base during a request; the fetch counts
-                          these bytes as fetched, but they are shown as copied */
+    /* Add this to transfer_copied() and subtract it from transfer_fetched(), modulo 2^64.
+     * A request counts supplied blocks as fetched, but they are shown as copied. A base
+     * copy counts zeros as copied, but they are shown as fetched. */
+    uint64_t to_copied;
 };
 
 /* Verified content of one response, in bytes. The three savings are disjoint
@@ -37,3 +39,9 @@ void tally_wire(struct transfers *ts, struct sources *all, uint64_t bytes);
  * so the savings are reduced in proportion if some was a duplicate. */
 void tally_content(struct transfers *ts, struct sources *all, size_t source,
                    const struct tally_content *c);
+
+/* Count `bytes` that were taken from the base outside a request. Of these, `zeros`
+ * are credited to `source`, whose hash tree described them: they would have cost
+ * nothing without the base. */
+void tally_copy(struct transfers *ts, struct sources *all, size_t source,
+                uint64_t bytes, uint64_t zeros);

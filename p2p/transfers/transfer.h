@@ -160,7 +160,7 @@ struct transfer_info {
     uint64_t saved_compression; /* of bytes_fetched, removed by compression */
     bool has_base;
     struct hash base;
-    /* Fetched bytes per second without zeros, mean of the last second. */
+    /* Fetched bytes per second minus the savings, mean of the last second. */
     uint64_t rate_bps;
     uint64_t space_needed; /* see blob_space_minimum(); UINT64_MAX: unknown */
     uint64_t remaining_s;  /* an estimate; UINT64_MAX: unknown */

@@ -147,8 +147,8 @@ void transfer_describe(struct transfer *t, struct transfer_info *out)
         .size_known = t->size_known,
         .size = t->size,
         .bytes_done = t->shown,
-        .bytes_fetched = transfer_fetched(t) - tally->supplied,
-        .bytes_copied = transfer_copied(t) + tally->supplied,
+        .bytes_fetched = transfer_fetched(t) - tally->to_copied,
+        .bytes_copied = transfer_copied(t) + tally->to_copied,
         .bytes_wire = tally->wire,
         .saved_zeros = tally->zeros,
         .saved_compression = tally->compression,
@@ -243,7 +243,7 @@ static void sample_data_rate(struct transfer *t, uint64_t data)
 void transfer_sample(struct transfer *t)
 {
     const struct transfer_tally *tally = &t->sources.tally;
-    uint64_t data = transfer_fetched(t) - tally->zeros;
+    uint64_t fetched = transfer_fetched(t) - tally->to_copied;
 
     sample_data_rate(t, transfer_allocated(t));
     transfer_refresh(t);
@@ -253,7 +253,7 @@ void transfer_sample(struct transfer *t)
                 sizeof t->samples[0] * (TRANSFER_RATE_SAMPLES - 1));
         t->samples_len--;
     }
-    t->samples[t->samples_len++] = data - tally->supplied;
+    t->samples[t->samples_len++] = fetched - tally->zeros - tally->compression;
     for (size_t i = 0; i < t->sources.len; i++)
         source_sample(t->sources.at[i]);
 }

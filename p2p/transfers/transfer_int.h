@@ -156,7 +156,8 @@ struct transfer {
     uint64_t shown;         /* largest bytes_done so far */
     uint64_t size;
     bool size_known;
-    uint64_t samples[TRANSFER_RATE_SAMPLES]; /* fetched bytes without zeros */
+    uint64_t
+        samples[TRANSFER_RATE_SAMPLES]; /* fetched bytes minus the savings */
     size_t samples_len;
     /* For the remaining time: the allocated bytes at the latest sample, and
      * their smoothed rate in bytes per second. */

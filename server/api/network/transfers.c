@@ -179,15 +179,14 @@ static void start_local(enum err e, const struct store_item *items, size_t len,
 static void on_versions(enum err e, void *arg)
 {
     struct transfer_start_job *start = arg;
+    size_t base = catalogue_choose_base(start->presence, IMAGE_OTHERS);
 
     if (!job_is_open(&start->job)) {
         job_finish(&start->job, ERR_CLOSED);
         return;
     }
-    for (size_t i = 0;
-         e == ERR_OK && start->request.base == NULL && i < IMAGE_OTHERS; i++)
-        if (start->presence[i].is_complete)
-            start->request.base = &start->versions[i];
+    if (e == ERR_OK && base < IMAGE_OTHERS)
+        start->request.base = &start->versions[base];
     start_now(start);
 }
 

@@ -80,6 +80,9 @@ describe('the figures of a transfer', { concurrency: true }, () => {
     assert.deepEqual(await countersOf(node), figuresOf(done));
     const received = await node.metric('firn_quic_bytes_total{direction="in"}');
     assert.ok(received >= done.bytes_wire && received < 2 * DATA, `${received}`);
+    await until('the traffic counts the compressed data', async () =>
+      (await node.api('GET', '/transfers/stats')).totals.in ===
+        SIZE - done.saved_zeros - done.saved_compression);
     assert.ok(await publisher.metric('firn_transfer_wire_bytes_total{direction="out"}') >=
       done.bytes_wire);
     assert.match(await screenOf(node, ['transfers'], { columns: 120 }),
@@ -113,13 +116,12 @@ describe('the figures of a transfer', { concurrency: true }, () => {
       const path = writeSparse(join(tempDir(t), 'disk'), SIZE, [[64 * MIB, randomBytes(2 * DATA)]]);
       const hash = await add(publisher, path);
       const { id } = await node.startTransfer({ hash, peers: [publisher.peer], max_bps: MIB / 2 });
-      const running = await until('zeros and data have arrived', async () => {
+      const running = await until('the remaining time concerns the data, not the zeros after it', async () => {
         const now = await node.transfer(id);
         for (const { rate_bps: rate } of [now, ...now.sources]) assert.ok(rate < 32 * MIB, `${rate}`);
-        return now.saved_zeros > 32 * MIB && now.remaining_s !== null && now;
+        return now.saved_zeros > 32 * MIB && now.remaining_s !== null &&
+          now.remaining_s * now.rate_bps < 32 * MIB && now;
       });
-      // The estimate concerns the missing data, not the 184 MiB of zeros after it.
-      assert.ok(running.remaining_s * running.rate_bps < 64 * MIB, JSON.stringify(running));
       assert.ok((await node.api('GET', '/transfers/stats')).totals.in <= 2 * DATA + MIB);
 
       await node.stop();
@@ -127,8 +129,8 @@ describe('the figures of a transfer', { concurrency: true }, () => {
       await node.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });
       const done = await node.ended(id);
       assert.equal(done.state, 'completed');
-      // Groups that were being written at the stop are found in the store, and are not counted.
       assert.ok(done.saved_zeros >= running.saved_zeros && done.bytes_wire > running.bytes_wire);
+      // Groups that were being written at the stop are found in the store, and are not counted.
       assert.ok(done.bytes_fetched <= SIZE, JSON.stringify(done));
       assertAddsUp(done, 2 * DATA);
     });

@@ -228,7 +228,7 @@ const secondsTaken = (t) => (t.started && t.ended
 /** Of one that has come: the mean. @type {(t: Rest.Transfer) => string} */
 function speedOf(t) {
   const mean = t.state === 'completed' && secondsTaken(t) > 0
-    ? (t.bytes_fetched - (t.saved_zeros ?? 0)) / secondsTaken(t) : 0;
+    ? (t.bytes_wire ?? t.bytes_fetched) / secondsTaken(t) : 0;
   const bps = t.state === 'running' ? t.rate_bps : mean;
   return bps > 0 ? rate(bps, units.value === 'bits') : '';
 }
@@ -323,7 +323,7 @@ const dragOf = (t) => (t.state !== 'queued' || !t.position ? {} : {
 
 /** @param {TransferProps} props */
 const TransferMore = ({ t }) => html`
-  <tr class="transfer-more"><td colspan="7">
+  <tr class="transfer-more"><td colspan="6">
     ${!isOver(t) && html`<label class="priority-line">Priority <${Priority} t=${t} /></label>`}
     <p class="facts-line">${factsOf(t)}${terms(t) && ` · ${terms(t)}`}</p>
     <p class="facts-line"><code class="wrap">${t.hash}</code></p>
@@ -339,10 +339,11 @@ function TransferRows({ transfer: t }) {
       <tr>
         <th scope="row"><button type="button" class="fold-button" aria-expanded=${String(isOpen)}
           title=${name} onClick=${() => setOpen(!isOpen)}>
-          <${Icon} name=${isOpen ? 'down' : 'right'} /><span class="cut">${name}</span></button></th>
+          <${Icon} name=${isOpen ? 'down' : 'right'} /><span class="cut">${name}</span></button>
+          ${!isOpen && t.bytes_wire > 0 && t.bytes_wire < 0.9 * t.bytes_done && html`
+            <span class="sub muted" title=${savingsOf(t).join('\n')}>${savingsOf(t)[0]}</span>`}</th>
         <td><${Progress} t=${t} /></td>
         <td class="num second" title=${exact(t.size)}>${t.size == null ? '' : size(t.size)}</td>
-        <td class="num extra" title=${savingsOf(t).join('\n')}>${t.bytes_wire > 0 && size(t.bytes_wire)}</td>
         <td class="num extra">${speedOf(t)}</td>
         <td class="num second">${whenOf(t)}</td>
         <td class="cell-actions">${isLost(t) ? html`
@@ -350,7 +351,7 @@ function TransferRows({ transfer: t }) {
           : !isOver(t) && html`<${PauseButton} t=${t} />`}
           <${Menu} label=${`More for the transfer of ${name}`} items=${transferActions(t)} /></td>
       </tr>
-      ${t.error && html`<tr class="trouble"><td colspan="7">
+      ${t.error && html`<tr class="trouble"><td colspan="6">
         <span class="transfer-error">${isOpen ? withNames(t.error.detail) : reasonOf(t.error)}</span></td></tr>`}
       ${isOpen && html`<${TransferMore} t=${t} />`}
     </tbody>`;
@@ -366,7 +367,6 @@ export function TransferTable({ list }) {
       <caption class="offscreen">Transfers</caption>
       <thead><tr><th scope="col">Name</th><th scope="col" class="cell-progress">Progress</th>
         <th scope="col" class="num second cell-size">Size</th>
-        <th scope="col" class="num extra cell-speed">Transferred</th>
         <th scope="col" class="num extra cell-speed">Speed</th>
         <th scope="col" class="num second cell-when">Time</th>
         <th scope="col" class="cell-actions"><span class="offscreen">Actions</span></th></tr></thead>
