@@ -4,9 +4,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <linux/fiemap.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -303,6 +306,35 @@ enum err pack_check(struct store *s, int64_t location, const struct hash *h,
 
     free(bytes);
     return e;
+}
+
+static bool has_shared_extent(int fd)
+{
+    struct fiemap *map = calloc(1, sizeof *map + sizeof map->fm_extents[0]);
+    bool is_shared;
+
+    if (map == NULL)
+        return false;
+    map->fm_length = FIEMAP_MAX_OFFSET;
+    map->fm_extent_count = 1;
+    is_shared = ioctl(fd, FS_IOC_FIEMAP, map) == 0 &&
+                (map->fm_extents[0].fe_flags & FIEMAP_EXTENT_SHARED) != 0;
+    free(map);
+    return is_shared;
+}
+
+bool pack_is_shared(struct store *s, uint64_t id)
+{
+    struct stat st;
+    bool is_shared;
+    int fd;
+
+    if (open_pack(s, id, PACK_RECORDS, O_RDONLY, &fd) != ERR_OK)
+        return false;
+    is_shared =
+        (fstat(fd, &st) == 0 && st.st_nlink > 1) || has_shared_extent(fd);
+    close(fd);
+    return is_shared;
 }
 
 void pack_evict(struct store *s, int64_t location)

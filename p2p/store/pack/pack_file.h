@@ -85,5 +85,9 @@ ERR_RESULT enum err pack_load(struct store *s, int64_t location,
 ERR_RESULT enum err pack_check(struct store *s, int64_t location,
                                const struct hash *h, uint64_t size);
 
+/* Does a backup or a snapshot share the blocks of the pack, by a hard link or a reflink?
+ * Removing it then frees no space. */
+bool pack_is_shared(struct store *s, uint64_t id);
+
 /* Drop the pack from the page cache, so that the next read comes from the disk. */
 void pack_evict(struct store *s, int64_t location);

@@ -49,6 +49,7 @@ struct reclaim {
     bool takes_any;              /* this round does */
     bool is_salvage;             /* this round has a pack of `salvage` */
     bool is_paused;              /* after a failure, until the timer runs */
+    enum err last_err; /* of the round before; it is not logged twice */
     uint64_t *salvage;
     size_t salvage_len, salvage_cap;
 };
@@ -91,10 +92,11 @@ static void end_round(struct job *j)
                     (is_idle && r->takes_any && dead_bytes(s) > 0);
     bool has_moved = j->err == ERR_OK && r->round->len > 0;
 
-    if (has_failed && !atomic_load(&s->is_closing))
+    if (has_failed && j->err != r->last_err && !atomic_load(&s->is_closing))
         log_warn(LOG_STORE,
                  "store: cannot reclaim the space of deleted blobs: %s",
                  err_text(j->err));
+    r->last_err = j->err;
     free(r->round);
     r->round = NULL;
     job_end(j);
@@ -189,12 +191,18 @@ static enum err copy_blob(struct store *s, struct reclaim_round *round,
     return e == ERR_CORRUPT ? ERR_OK : e;
 }
 
-/* The copy ignores the quota and store.min_free, because it frees more than it takes. */
+/* The copy ignores the quota and store.min_free, because it frees more than it takes;
+ * unless a backup keeps the old pack. */
 static enum err copy_blobs(struct job *j)
 {
     struct reclaim_round *round = to_reclaim(j)->round;
+    uint64_t bytes = 0;
     enum err e = ERR_OK;
 
+    for (size_t i = 0; i < round->len; i++)
+        bytes += round->blobs[i].size;
+    if (pack_is_shared(j->store, round->id))
+        e = room_check(&j->store->room, bytes);
     for (size_t i = 0; i < round->len && e == ERR_OK; i++)
         e = copy_blob(j->store, round, i);
     return e == ERR_OK ? pack_seal(j->store, &round->writer) : e;

@@ -396,6 +396,28 @@ TEST(packs, an_older_database_finds_new_and_rewritten_packs)
     fixture_close(&f);
 }
 
+TEST(packs, a_pack_that_a_backup_keeps_is_not_rewritten_below_min_free)
+{
+    struct fixture f;
+    struct batch b;
+    struct answer a = {0};
+    char dir[500];
+
+    snprintf(dir, sizeof dir, "%s/backup", test_dir());
+    fixture_open(&f);
+    batch_make(&b, 10, SIZE, 1);
+    CHECK_OK(batch_store(&f, &b));
+    make_backup(&f, dir, NULL);
+    batch_delete(&f, &b, 0, 1);
+    store_set_room(f.store, 0, stats_of(&f).disk_total, STORE_LRU);
+    store_make_room(f.store, SIZE, got_done, &a);
+    wait_for(&f, &a);
+    CHECK_ERR(a.e, ERR_NO_SPACE);
+    CHECK_EQ_U64(find_packs(f.dir).bytes, 10 * RECORD);
+    batch_clear(&b);
+    fixture_close(&f);
+}
+
 static struct fixture source;
 static struct batch source_blobs;
 
