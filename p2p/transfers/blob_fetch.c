@@ -22,8 +22,10 @@
 #include "blobs/blobs_limits.h"
 #include "crypto/tree.h"
 #include "store/store.h"
+#include "transfers/base_copy.h"
 #include "transfers/blob_fetch.h"
 #include "transfers/fetch.h"
+#include "transfers/matcher.h"
 #include "transfers/transfer_int.h"
 
 /* ---- questions to the store ---------------------------------------------*/
@@ -259,6 +261,7 @@ struct blob_fetch {
     struct blob_fetch_config cfg;
     struct blob *blob; /* own reference; NULL: not yet */
     struct fetch *fetch;
+    struct matcher *matcher; /* NULL: there is no base */
     struct puts *puts;
     struct blob_want *want; /* asked of the store */
     struct defer tell;      /* reports that nothing was missing, or no room */
@@ -268,6 +271,7 @@ struct blob_fetch {
     uint64_t fetched;
     uint64_t promised; /* bytes that the store reserves */
     bool had_room;
+    bool is_room_pending; /* it is reserved when the first groups arrive */
     uint64_t size;
     bool size_known;   /* proven */
     bool has_no_room;  /* on the disk */
@@ -306,13 +310,23 @@ static void release_room(struct blob_fetch *bf, uint64_t bytes)
     store_promise(bf->cfg.transfers->cfg.store, -(int64_t)n);
 }
 
-/* Content that is missing, with its share of the tree. */
+/* Content that is missing, without its holes, and with its share of the tree. */
 static uint64_t bytes_to_come(const struct blob_fetch *bf)
 {
-    uint64_t held = bf->blob != NULL ? blob_held_bytes(bf->blob) : 0;
-    uint64_t left = bf->size > held ? bf->size - held : 0;
+    uint64_t all = bf->blob != NULL ? blob_space_needed(bf->blob) : bf->size;
+    uint64_t held = bf->blob != NULL ? blob_allocated_bytes(bf->blob) : 0;
+    uint64_t left = all > held ? all - held : 0;
 
     return left + left / (TREE_GROUP / TREE_PARENT);
+}
+
+/* Release the room for what has been written, and for what has turned out to be zeros. */
+static void shrink_room(struct blob_fetch *bf)
+{
+    uint64_t need = bf->promised > 0 ? bytes_to_come(bf) : 0;
+
+    if (need < bf->promised)
+        release_room(bf, bf->promised - need);
 }
 
 static void finish_without_room(struct blob_fetch *bf)
@@ -327,15 +341,30 @@ static void finish_without_room(struct blob_fetch *bf)
     finish_fetch(bf, ERR_NO_SPACE, &em);
 }
 
+/* The plain stream does not announce the zeros of a blob, although they are stored as holes. */
+static void expect_known_space(struct blob_fetch *bf)
+{
+    const struct transfers_peers *p = &bf->cfg.transfers->peers;
+    uint64_t space =
+        p->space_needed != NULL ? p->space_needed(&bf->cfg.hash, p->arg) : 0;
+
+    if (space > 0 && bf->blob != NULL)
+        blob_expect_space(bf->blob, space);
+}
+
 /* Only for a proven size, since a wrong claim must not take room from others. A
  * failure is reported from the loop, since an answer is being handled here. */
 static void reserve_room(struct blob_fetch *bf)
 {
     struct store *s = bf->cfg.transfers->cfg.store;
-    uint64_t need = bytes_to_come(bf);
+    uint64_t need;
 
+    bf->is_room_pending = false;
     if (bf->size <= TREE_GROUP)
         return;
+    if (!store_has_room(s, bytes_to_come(bf)))
+        expect_known_space(bf);
+    need = bytes_to_come(bf);
     if (need > store_room(s)) {
         bf->has_no_room = true;
         loop_defer(bf->cfg.transfers->cfg.loop, &bf->tell);
@@ -397,6 +426,53 @@ static enum err on_order(struct fetch *f, const struct ranges *units,
         o->parts[0].blob = blob_ref(bf->blob);
     o->parts_len = 1;
     return request_write_root(&o->request, &bf->cfg.hash, &o->sets[0]);
+}
+
+/* ---- blocks from the base -----------------------------------------------*/
+
+/* Without a proven size, the first requests are sent without matching. */
+static bool on_is_ready(struct fetch *f, size_t source,
+                        const struct ranges *groups, void *arg)
+{
+    struct blob_fetch *bf = arg;
+
+    return bf->matcher == NULL || !bf->size_known ||
+           matcher_is_ready(bf->matcher, source, groups);
+}
+
+static void on_omit(struct fetch *f, const struct ranges *groups,
+                    struct omission *out, void *arg)
+{
+    struct blob_fetch *bf = arg;
+
+    if (bf->matcher != NULL)
+        matcher_omit(bf->matcher, groups, out);
+}
+
+static void on_match_progress(void *arg)
+{
+    struct blob_fetch *bf = arg;
+
+    fetch_resume(bf->fetch);
+}
+
+static enum err prepare_match(struct blob_fetch *bf)
+{
+    const struct base_comparison *c = bf->cfg.compared;
+    struct matcher_config cfg = {
+        .transfers = bf->cfg.transfers,
+        .sources = bf->cfg.sources,
+        .hash = bf->cfg.hash,
+        .progress = on_match_progress,
+        .arg = bf,
+    };
+
+    if (c == NULL || c->base == NULL || bf->fetch == NULL)
+        return ERR_OK;
+    cfg.base = c->base;
+    cfg.same = c->same;
+    cfg.missing = &bf->fetch->scheduler.missing;
+    return matcher_new(&cfg, &bf->matcher);
 }
 
 /* ---- claims in conflict -------------------------------------------------*/
@@ -473,10 +549,12 @@ static void on_receipt(struct fetch *f, const struct order *o,
     struct blob_fetch *bf = arg;
 
     bf->fetched += fresh;
-    release_room(bf, fresh);
+    shrink_room(bf);
     switch (r->kind) {
     case RECEIPT_GROUPS:
         fetch_got(f, r->begin, r->end);
+        if (bf->is_room_pending)
+            reserve_room(bf);
         check_size(bf);
         if (bf->blob != NULL)
             pulls_on_progress(bf->cfg.transfers, bf->blob);
@@ -572,6 +650,8 @@ static void on_done(struct fetch *f, enum err e, const struct errmsg *em,
 
 static const struct fetch_ops blob_fetch_ops = {
     .order = on_order,
+    .is_ready = on_is_ready,
+    .omit = on_omit,
     .receipt = on_receipt,
     .need_blob = on_need_blob,
     .over = on_over,
@@ -626,8 +706,8 @@ static enum err find_missing(struct blob_fetch *bf, struct ranges *out)
     e = blob_held(bf->blob, &held);
     if (e == ERR_OK)
         e = ranges_subtract(out, &held);
-    if (e == ERR_OK && bf->cfg.copied != NULL)
-        e = ranges_subtract(out, bf->cfg.copied);
+    if (e == ERR_OK && bf->cfg.compared != NULL)
+        e = ranges_subtract(out, bf->cfg.compared->copied);
     if (e == ERR_OK && proven)
         e = ranges_clip(out, 0, tree_groups(bf->size));
     ranges_clear(&held);
@@ -698,7 +778,11 @@ static void start_fetch(struct blob_fetch *bf, const struct ranges *first)
     fetch_start(bf->fetch);
     if (!bf->size_known)
         return;
-    reserve_room(bf);
+    /* Only a source can tell how much of the rest is zeros. */
+    bf->is_room_pending =
+        !store_has_room(bf->cfg.transfers->cfg.store, bytes_to_come(bf));
+    if (!bf->is_room_pending)
+        reserve_room(bf);
     fetch_count(bf->fetch, tree_groups(bf->size));
     if (tree_groups(bf->size) > GROUPS_AT_ONCE)
         fetch_watch(bf->fetch);
@@ -720,7 +804,9 @@ enum err blob_fetch_start(const struct blob_fetch_config *cfg,
     if (cfg->partial != NULL)
         bf->blob = blob_ref(cfg->partial);
     e = prepare_fetch(bf);
-    bf->cfg.copied = NULL;
+    if (e == ERR_OK)
+        e = prepare_match(bf);
+    bf->cfg.compared = NULL;
     if (e != ERR_OK) {
         blob_fetch_free(bf);
         return e;
@@ -738,6 +824,7 @@ void blob_fetch_free(struct blob_fetch *bf)
     if (bf == NULL)
         return;
     release_room(bf, bf->promised);
+    matcher_free(bf->matcher);
     fetch_free(bf->fetch);
     puts_free(bf->puts);
     want_cancel(bf->want);
@@ -763,14 +850,16 @@ void blob_fetch_searched(struct blob_fetch *bf)
         fetch_searched(bf->fetch);
 }
 
-void blob_fetch_copied(struct blob_fetch *bf, uint64_t bytes)
+void blob_fetch_copied(struct blob_fetch *bf)
 {
-    release_room(bf, bytes);
+    shrink_room(bf);
 }
 
 void blob_fetch_read(struct blob_fetch *bf, uint64_t group,
                      const struct ranges *reads)
 {
+    if (bf->matcher != NULL)
+        matcher_set_reads(bf->matcher, reads, group != UINT64_MAX);
     if (bf->fetch != NULL)
         fetch_read(bf->fetch, group, reads);
 }

@@ -13,6 +13,7 @@
 #include "crypto/hash.h"
 #include "store/store.h"
 
+struct base_comparison;
 struct blob;
 struct blob_fetch;
 struct blob_want;
@@ -29,12 +30,12 @@ struct blob_fetch_config {
     struct blob *partial;    /* what is held already, or NULL; borrowed for the
                              call */
     struct sources *sources; /* borrowed */
-    const struct ranges *first;  /* bytes wanted before all others, or NULL;
+    const struct ranges *first; /* bytes wanted before all others, or NULL;
                                    borrowed for the call */
-    const struct ranges *copied; /* groups that come from the base and are not
-                                    fetched, or NULL; borrowed for the call */
-    bool is_searching;           /* more may be found: blob_fetch_searched() */
-    bool is_cached;              /* a new blob is a by-product */
+    /* What the base provides, or NULL; borrowed for the call. */
+    const struct base_comparison *compared;
+    bool is_searching; /* more may be found: blob_fetch_searched() */
+    bool is_cached;    /* a new blob is a by-product */
     blob_fetch_done_fn *done;
     void *arg;
 };
@@ -49,8 +50,8 @@ void blob_fetch_source(struct blob_fetch *bf, size_t source, bool is_new);
 /* The search for sources is over. */
 void blob_fetch_searched(struct blob_fetch *bf);
 
-/* So many bytes came from the base. */
-void blob_fetch_copied(struct blob_fetch *bf, uint64_t bytes);
+/* Groups were copied from the base. */
+void blob_fetch_copied(struct blob_fetch *bf);
 
 /* A reader is at this group, in order; UINT64_MAX: none. Short reads wait for the
  * groups `reads`; borrowed for the call. */

@@ -52,6 +52,11 @@ struct fetch_ops {
      * ERR_TOO_LARGE. */
     enum err (*order)(struct fetch *f, const struct ranges *units,
                       bool wants_last, struct order *o, void *arg);
+    /* May the request for `groups` be sent to `source` now? If not, the request waits
+     * without a timeout, and the question is repeated by fetch_resume(). Precedes `omit`,
+     * under the same condition. Must not call the fetch. May be NULL. */
+    bool (*is_ready)(struct fetch *f, size_t source,
+                     const struct ranges *groups, void *arg);
     /* Name the blocks within `groups` that the owner can supply, in the zeroed `out`.
      * Runs once for each request, when it is sent, and only if its source accepts
      * omissions. Groups that fail verification with supplied blocks are requested again
@@ -128,6 +133,9 @@ void fetch_early(struct fetch *f, const struct ranges *units);
  * units `reads`; borrowed for the call. */
 void fetch_read(struct fetch *f, uint64_t unit, const struct ranges *reads);
 
+/* Send the waiting requests for which fetch_ops.is_ready now returns true. */
+void fetch_resume(struct fetch *f);
+
 /* Stop verifying for now, or go on. */
 void fetch_hold(struct fetch *f, bool hold);
 
@@ -146,6 +154,7 @@ struct fetch_request {
     uint32_t id;
     size_t source;
     bool is_refused; /* waits, since the peer allows no more streams */
+    bool is_waiting; /* for fetch_ops.is_ready */
     bool is_open;    /* counted in its source */
     bool has_lied;   /* its source was reported */
     bool is_left;    /* fetch_leave() */
