@@ -253,9 +253,10 @@ static bool is_same(const struct tree_diff *d, const struct tree_diff_node *n,
 
     if (old_value == NULL)
         return false;
-    if (!holes_is_zero(old_value, HASH_SIZE))
-        return memcmp(old_value, n->value.b, HASH_SIZE) == 0;
-    if (n->groups > ZEROS_MAX_GROUPS || d->skip_groups > 0)
+    if (memcmp(old_value, n->value.b, HASH_SIZE) == 0)
+        return true;
+    if (!holes_is_zero(old_value, HASH_SIZE) || n->groups > ZEROS_MAX_GROUPS ||
+        d->skip_groups > 0)
         return false;
     zeros_value(d->new.size, n->first, n->groups, &zeros);
     return hash_equal(&zeros, &n->value);

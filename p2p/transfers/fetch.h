@@ -195,6 +195,7 @@ struct fetch {
     struct list leaving; /* requests that a worker still has */
     struct fetch_watch watch[FETCH_MAX_SOURCES];
     bool is_watching;
+    uint64_t omitted_blocks; /* in all requests so far */
     struct ranges unmatched; /* groups whose supplied blocks were wrong */
     uint32_t receipt_of;     /* request whose receipts are being handled */
     struct fetch_dial *dials[FETCH_MAX_SOURCES];

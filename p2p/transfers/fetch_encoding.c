@@ -41,6 +41,16 @@ static void choose_omission(struct fetch *f, struct fetch_request *rq)
         blocks->len = SPEC_MAX_WIDTHS / 2;
     if (ranges_count(blocks) > OMITTED_MAX_BLOCKS)
         blocks->len = 0;
+    f->omitted_blocks += ranges_count(blocks);
+}
+
+/* While a source passes over omitted blocks, even a slow link idles and would seem too
+ * fast for compression. The remaining blocks are few enough to compress on any link. */
+static bool is_mostly_omitted(const struct fetch *f)
+{
+    const struct transfer_tally *t = &f->cfg.sources->tally;
+
+    return f->omitted_blocks * BLOCK_BYTES > t->wire + t->compression;
 }
 
 void fetch_choose_encoding(struct fetch *f, struct fetch_request *rq,
@@ -56,10 +66,7 @@ void fetch_choose_encoding(struct fetch *f, struct fetch_request *rq,
     if (f->cfg.ops->omit != NULL && !rq->is_zeros && !rq->has_omission)
         choose_omission(f, rq);
     rq->has_omission = true;
-    /* While the source passes over omitted blocks, even a slow link idles and would seem
-     * too fast for compression. The few remaining blocks are cheap to compress. */
-    if (out->compression == COMPRESSION_AUTO &&
-        ranges_count(&rq->omission.blocks) / 2 > ranges_count(&rq->units))
+    if (out->compression == COMPRESSION_AUTO && is_mostly_omitted(f))
         out->compression = COMPRESSION_ON;
 }
 
