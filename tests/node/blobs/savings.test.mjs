@@ -18,7 +18,6 @@ import { until } from '../lib/wait.mjs';
 const SIZE = 256 * MIB;
 const DATA = 4 * MIB;
 const OVERHEAD = MIB; // hashes, block lists, and requests that were repeated
-const SLOW = 4 * MIB; // bytes per second; a speed limit turns compression on
 const LAST_LINE = /([\d.]+ \w+) in [\d.]+ (?:min \d+ )?s: ([\d.]+) (\w+) transferred\r\n$/;
 
 const old = releasedPrograms('6f22737');
@@ -62,7 +61,7 @@ const countersOf = (node) => Promise.all([
 ].map((name) => node.metric(`firn_transfer_${name}`)));
 
 before(async () => {
-  publisher = await Firnd.start(scope);
+  publisher = await Firnd.start(scope, { args: ['--transfers.compression=on'] });
   hashes.v1 = await add(publisher, v1);
   hashes.v2 = await add(publisher, v2);
 });
@@ -71,7 +70,7 @@ after(() => scope.close());
 describe('the figures of a transfer', { concurrency: true }, () => {
   test('zeros and compression are reported everywhere, and after a restart', async (t) => {
     const node = await Firnd.start(t);
-    const done = await node.fetch({ hash: hashes.v1, peers: [publisher.peer], max_bps: SLOW });
+    const done = await node.fetch({ hash: hashes.v1, peers: [publisher.peer] });
     assert.equal(done.bytes_fetched, SIZE);
     assert.ok(done.saved_zeros >= SIZE - DATA - MIB && done.saved_zeros <= SIZE - DATA);
     assert.ok(done.saved_compression > DATA / 8, JSON.stringify(done));
