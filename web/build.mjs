@@ -12,9 +12,9 @@ const budget = 100 * 1024; // bytes, gzipped, all files together
 
 /**
  * Removes what htm ignores in templates: the indentation, which is a twelfth of the bundle, line
- * breaks between tags, the names in closing tags, and the space before "/>". Line breaks between
- * attributes become spaces, which compress better. No other string in src/ spans several lines or
- * contains a tag.
+ * breaks between tags and values, the names in closing tags, and the space before "/>". Line breaks
+ * between attributes become spaces, which compress better. No other string in src/ spans several
+ * lines or contains a tag.
  * @type {import('esbuild').Plugin}
  */
 const flat = {
@@ -23,7 +23,7 @@ const flat = {
     const src = path.join(here, 'src') + path.sep;
     of.onLoad({ filter: /\.js$/ }, async ({ path: file }) => (file.startsWith(src)
       ? { contents: (await readFile(file, 'utf8')).replace(/^ +/gm, '')
-        .replace(/<\/(\w+|\$\{\w+\})>/g, '</>').replace(/([>`])\n(?=<)/g, '$1')
+        .replace(/<\/(\w+|\$\{\w+\})>/g, '</>').replace(/([>`}])\n(?=<|\$\{)/g, '$1')
         .replace(/(?<=["}]) \/>/g, '/>').replace(/(?<=["}])\n(?=[a-zA-Z-]+=["$])/g, ' ') } : undefined));
   },
 };

@@ -182,7 +182,7 @@ function Matrix({ versions }) {
                 ${im.conflict && html` <span class="state bad" title="Two nodes added this version with different content">conflict</span>`}
                 <span class="sub muted">${ago(im.added, now.value)}</span></th>
               <td class="num" title=${exact(im.size)}>${size(im.size)}
-                <span class="muted">${onDisk(im.size, im.allocated_size)}</span></td>
+                <div class="muted">${onDisk(im.size, im.allocated_size)}</div></td>
               <td class="num">${kept}${of?.replicas != null && ` of ${of.wanted}`}</td>
               ${columns.map(([id, name]) => {
                 const it = of?.items.find((one) => one.node === id);
