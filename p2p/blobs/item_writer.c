@@ -19,6 +19,7 @@
 #define LEAST_ATTEMPT                                                          \
     (64u << 10)                /* of a frame that looks random and is tried */
 #define IDLE_BYTES (16u << 10) /* with less on its way, a link counts as idle */
+#define FRAMES_PER_S 2         /* at least, under a speed limit */
 #define NO_PLAIN SIZE_MAX
 
 enum writer_state { WRITER_OPEN, WRITER_COMPRESSING, WRITER_SENDING };
@@ -144,10 +145,27 @@ void item_writer_count(struct item_writer *w, uint64_t content, uint64_t zeros)
     w->count.zeros += zeros;
 }
 
+/* The lower of both nodes' limits in bytes per second; 0: none. */
+static uint64_t speed_limit(const struct item_writer *w)
+{
+    uint64_t ours = limit_rate(w->cfg.flow), theirs = w->cfg.encoding->limit;
+
+    return ours == 0 || (theirs != 0 && theirs < ours) ? theirs : ours;
+}
+
+/* The requester does not know the limit of this node before it has measured it. */
+unsigned item_writer_frame_groups(const struct item_writer *w)
+{
+    uint64_t limit = speed_limit(w), most = w->cfg.encoding->frame_groups;
+    uint64_t groups = 1 + limit / FRAMES_PER_S / TREE_GROUP;
+
+    return (unsigned)(limit != 0 && groups < most ? groups : most);
+}
+
 /* The allowance of one group covers the parents and heads beside the content. */
 bool item_writer_has_room(const struct item_writer *w, size_t len)
 {
-    size_t most = ((size_t)w->cfg.encoding->frame_groups + 1) * TREE_GROUP;
+    size_t most = ((size_t)item_writer_frame_groups(w) + 1) * TREE_GROUP;
 
     return w->bytes == 0 || w->bytes + len <= most;
 }
@@ -195,14 +213,6 @@ static enum err send_item(struct item_writer *w, struct loan *item)
 static const struct node_id *peer_of(const struct item_writer *w)
 {
     return conn_peer(stream_conn(w->cfg.stream));
-}
-
-/* The lower of both nodes' limits in bytes per second; 0: none. */
-static uint64_t speed_limit(const struct item_writer *w)
-{
-    uint64_t ours = limit_rate(w->cfg.flow), theirs = w->cfg.encoding->limit;
-
-    return ours == 0 || (theirs != 0 && theirs < ours) ? theirs : ours;
 }
 
 static bool has_mode(const struct item_writer *w, enum compression_mode mode)

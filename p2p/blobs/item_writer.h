@@ -64,6 +64,9 @@ void item_writer_free(struct item_writer *w);
  *   ERR_CLOSED, ERR_NOMEM */
 ERR_RESULT enum err item_writer_pump(struct item_writer *w);
 
+/* The groups of content that a frame should hold at most. */
+unsigned item_writer_frame_groups(const struct item_writer *w);
+
 /* Returns true if `len` further bytes, heads included, fit into the open frame. */
 bool item_writer_has_room(const struct item_writer *w, size_t len);
 

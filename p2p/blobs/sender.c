@@ -636,7 +636,8 @@ static enum err send_subtree(struct sender *s)
         !ranges_has_all(&s->groups, t.first, t.first + t.groups))
         return ERR_UNSUPPORTED;
     e = subtree_item_zero(&source, &t);
-    if (e == ERR_UNSUPPORTED && t.groups <= s->encoding->frame_groups) {
+    if (e == ERR_UNSUPPORTED &&
+        t.groups <= item_writer_frame_groups(s->items)) {
         e = check_ahead_ready(&s->ahead, t.first + t.groups - 1);
         if (e != ERR_OK)
             return e;
