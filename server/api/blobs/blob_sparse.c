@@ -329,6 +329,14 @@ static enum err put_records(struct sparse_reader *r, uint8_t *out, size_t max,
     return ERR_OK;
 }
 
+static const char *describe_failure(enum err e)
+{
+    if (e == ERR_CORRUPT || e == ERR_IO)
+        return "its bytes on disk are damaged";
+    return e == ERR_CLOSED ? "the node is stopping"
+                           : "no peer delivered the remaining bytes";
+}
+
 static ssize_t on_read(void *cls, uint64_t pos, char *out, size_t max)
 {
     struct sparse_reader *r = cls;
@@ -341,10 +349,7 @@ static ssize_t on_read(void *cls, uint64_t pos, char *out, size_t max)
         e = put_records(r, (uint8_t *)out, max, &len);
     }
     if (e != ERR_OK)
-        return blob_break_off(r->conn, &r->hash,
-                              e == ERR_CORRUPT || e == ERR_IO
-                                  ? "its bytes on disk are damaged"
-                                  : "no peer delivered the remaining bytes");
+        return blob_break_off(r->conn, &r->hash, describe_failure(e));
     if (r->held_at < r->held_len) {
         len = r->held_len - r->held_at < max ? r->held_len - r->held_at : max;
         memcpy(out, r->held + r->held_at, len);

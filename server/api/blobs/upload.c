@@ -23,6 +23,7 @@
 
 #include "base/base64.h"
 #include "base/holes.h"
+#include "crypto/tree.h"
 #include "server/api/routes.h"
 #include "server/http/descriptors.h"
 #include "server/http/json.h"
@@ -393,7 +394,8 @@ static void read_step(struct call *c)
     if (len > READ_STEP)
         (void)holes_next_data(u->sparse.fd, at, last, &data);
     if (len > READ_STEP && data.begin - at >= READ_STEP) {
-        add_zeros(c, data.begin - at);
+        /* The store can clone only from the start of a group. */
+        add_zeros(c, (data.begin - at) / TREE_GROUP * TREE_GROUP);
         return;
     }
     len = len < READ_STEP ? len : READ_STEP;
