@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 
 import { quality } from '../../web/src/lib/health.js';
 import { openBrowser, openPage } from './lib/browser.mjs';
-import { pattern } from './lib/content.mjs';
+import { noise } from './lib/content.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { scoped } from './lib/scope.mjs';
 import { until } from './lib/wait.mjs';
@@ -17,7 +17,7 @@ let turn = 0;
 
 /** Adds a file with unique content. */
 const add = (node, name, mib) => {
-  const body = pattern(mib * MIB);
+  const body = noise(mib * MIB);
   body.writeUInt32LE(++turn);
   return node.api('PUT', `/blobs?name=${name}`, { body });
 };

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { openBrowser, openPage } from './lib/browser.mjs';
-import { pattern } from './lib/content.mjs';
+import { noise } from './lib/content.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { scoped } from './lib/scope.mjs';
 import { until } from './lib/wait.mjs';
@@ -24,7 +24,7 @@ const sizes = [[1440, 900], [1024, 768], [390, 844]];
 let turn = 0;
 /** A file whose content no other one has. */
 const add = (node, name, mib) => {
-  const body = pattern(Math.round(mib * MIB));
+  const body = noise(Math.round(mib * MIB));
   body.writeUInt32LE(++turn);
   return node.api('PUT', `/blobs?name=${encodeURIComponent(name)}`, { body });
 };

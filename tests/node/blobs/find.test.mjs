@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 
 import { code, firn, program } from '../lib/cli.mjs';
+import { noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Scope, tempDir } from '../lib/scope.mjs';
 import { onTerminal } from '../lib/terminal.mjs';
@@ -56,7 +57,7 @@ test('a file of another node is found by its name, and fetched from there', asyn
 });
 
 test('a file keeps its name when it is fetched by its hash', async () => {
-  const hash = await add(cellar, Buffer.alloc(4_000_000), 'name=Grüße%202026.odt');
+  const hash = await add(cellar, noise(4_000_000), 'name=Grüße%202026.odt');
   // A transfer does not wait for the name, so a fast one may end without it.
   const { id } = await here.startTransfer({ hash, peers: [cellar.peer], max_bps: 50_000 });
   await until('the transfer has the name', async () => (await here.transfer(id)).name);

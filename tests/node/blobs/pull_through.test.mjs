@@ -7,7 +7,7 @@ import { request } from 'node:http';
 import { test } from 'node:test';
 
 import { code, start } from '../lib/cli.mjs';
-import { pattern } from '../lib/content.mjs';
+import { noise, pattern } from '../lib/content.mjs';
 import { startEvil } from '../lib/evil.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { record } from '../lib/speed.mjs';
@@ -15,7 +15,7 @@ import { until } from '../lib/wait.mjs';
 
 const SIZE = 1_000_003;
 const BIG = 12_000_001;
-const BYTES = pattern(BIG);
+const BYTES = noise(BIG);
 const SLOW = ['--limits.upload=4MiB']; // so BIG takes three seconds
 const SLOWER = ['--limits.upload=1MiB'];
 const HURRIED = ['--http.drain_timeout=100ms']; // readers that are cut off

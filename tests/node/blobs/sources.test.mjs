@@ -17,7 +17,8 @@ import { until } from '../lib/wait.mjs';
 const SIZE = 8_000_001;
 const BYTES = pattern(SIZE);
 const NOWHERE = 'ab'.repeat(32);
-const SLOW = ['--limits.upload=1MiB'];
+// The content must be the pattern of the evil provider, which compression would speed up.
+const SLOW = ['--limits.upload=1MiB', '--transfers.compression=off'];
 
 const nodes = (t, n, args = []) =>
   Promise.all(Array.from({ length: n }, () => Firnd.start(t, { args })));

@@ -28,6 +28,10 @@ before(() => writeFileSync(file, Buffer.alloc(SIZE, pattern(251))));
 const each = (list, fn) => Promise.all(list.map(fn));
 const count = (n) => Array.from({ length: n }, (_, i) => i);
 
+// The content is a pattern, which compression would carry past every speed limit.
+const start = (t, { args = [], ...options } = {}) =>
+  Firnd.start(t, { args: ['--transfers.compression=off', ...args], ...options });
+
 function limit(node, { up = 0, down = 0 }) {
   return node.api('PATCH', '/limits',
     { json: { upload_bytes_per_s: up, download_bytes_per_s: down } });
@@ -43,7 +47,7 @@ function largeFile() {
 
 /** Nodes that have the blob, each sending at most `up` bytes per second. */
 async function providers(t, n, up, path = file) {
-  const nodes = await each(count(n), () => Firnd.start(t));
+  const nodes = await each(count(n), () => start(t));
   await each(nodes, (node) => node.addFile(path));
   await each(nodes, (node) => limit(node, { up }));
   return nodes;
@@ -56,7 +60,7 @@ test('four peers of 50 Mbit/s share the work', { timeout: LONG_MS },
   async (t) => {
     const large = largeFile();
     const nodes = await providers(t, 4, 50 * MBIT, large);
-    const sink = await Firnd.start(t);
+    const sink = await start(t);
     const { hash } = await nodes[0].addFile(large);
     const done = await sink.fetch(
       { hash, peers: nodes.map((n) => n.peer) }, LONG_MS);
@@ -73,7 +77,7 @@ test('two Firn nodes and two of stock iroh 0.35 share the work',
     const irohs = await each(count(2), () => Iroh035.start(t));
     const [{ hash }] = await each(nodes, (n) => n.addFile(file));
     await each(irohs, (n) => n.addFile(file));
-    const sink = await Firnd.start(t);
+    const sink = await start(t);
     // Stock iroh has no speed limit, so the receiver limits each peer.
     await sink.api('PATCH', '/limits',
       { json: { per_peer: { download_bytes_per_s: 50 * MBIT } } });
@@ -95,7 +99,7 @@ test('one dies, one crawls, one lies: the rest does it, and the liar is named',
     const { hash } = await nodes[0].addFile(largeFile());
     const liar = await startEvil(t, 'wrong-hash 50000', { size: FAN_OUT });
     await limit(nodes[3], { up: 1000 });
-    const sink = await Firnd.start(t);
+    const sink = await start(t);
     const { id } = await sink.startTransfer(
       { hash, peers: [liar.peer, ...nodes.map((n) => n.peer)] });
     await until('a third of it is there',
@@ -114,10 +118,10 @@ test('one dies, one crawls, one lies: the rest does it, and the liar is named',
 
 test('from one to eight nodes, which help each other', { timeout: LONG_MS },
   async (t) => {
-    const origin = await Firnd.start(t, { discovery: ['exchange'] });
+    const origin = await start(t, { discovery: ['exchange'] });
     const { hash } = await origin.addFile(largeFile());
     const sinks = await each(count(8),
-      () => Firnd.start(t, { discovery: ['exchange'] }));
+      () => start(t, { discovery: ['exchange'] }));
     await each(sinks, (n) => n.connect(origin.peer));
     await until('all are connected', async () => (await each(sinks, async (n) =>
       (await n.node()).peers.connected === 8)).every(Boolean));

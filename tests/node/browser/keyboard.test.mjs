@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { assertCalm, missing, openBrowser, openPage, overflow } from '../lib/browser.mjs';
-import { pattern } from '../lib/content.mjs';
+import { noise, pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -122,7 +122,7 @@ test('a cluster of twelve nodes', { skip: missing }, async (t) => {
     await page.keyboard.type('2 MB/s');
     await page.keyboard.press('Enter');
     await notice('The limits were saved');
-    const { hash } = await second.addBytes(pattern(12_000_000));
+    const { hash } = await second.addBytes(noise(12_000_000));
     await press(page, 'Overview');
     await tabTo(page, 'Ticket or hash');
     await page.keyboard.insertText(await second.ticket(hash));

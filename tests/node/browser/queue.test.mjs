@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { assertCalm, goTo, missing, openBrowser, openPage } from '../lib/browser.mjs';
-import { pattern } from '../lib/content.mjs';
+import { noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -22,7 +22,7 @@ test('the queue and the ceilings of a real node', { skip: missing }, async (t) =
   const inState = (hash, state) =>
     page.locator(`.transfer[data-hash="${hash}"][data-state=${state}]`).waitFor();
   const blobs = await Promise.all([1, 2, 3].map((n) =>
-    a.addBytes(Buffer.concat([pattern(SIZE), Buffer.from([n])]))));
+    a.addBytes(Buffer.concat([noise(SIZE), Buffer.from([n])]))));
   const [first, second, third] = blobs.map((blob) => blob.hash);
   const limits = () => b.api('GET', '/limits');
 

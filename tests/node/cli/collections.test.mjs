@@ -1,5 +1,6 @@
 // Files and folders by their names: add, send, get.
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import {
@@ -260,7 +261,7 @@ test('an interrupted get resumes', async (t) => {
   const [from, to] = [tempDir(t), tempDir(t)];
   mkdirSync(join(from, 'many'));
   for (let i = 0; i < 300; i++)
-    writeFileSync(join(from, 'many', `${i}`), Buffer.alloc(50_000, `${i} `));
+    writeFileSync(join(from, 'many', `${i}`), randomBytes(50_000));
   const { out } = await firn(['send', '-q', 'many'], { url: a.url(''), cwd: from });
   const args = ['get', out.trim()];
   const options = { url: b.url(''), cwd: to };

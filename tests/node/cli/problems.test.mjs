@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { code, firn, start } from '../lib/cli.mjs';
-import { pattern } from '../lib/content.mjs';
+import { noise } from '../lib/content.mjs';
 import { fakeNode } from '../lib/fake_node.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { cli } from '../lib/kv.mjs';
@@ -197,7 +197,7 @@ test('rm of a file in a folder names the folder', async (t) => {
 test('get reports an interruption, a revoked share and an offline sender', async (t) => {
   const [grove, atlas] = await Promise.all([startNode(t, 'grove'), startNode(t, 'atlas')]);
   await cli(grove, 'cluster', 'new');
-  const { hash } = await grove.addBytes(pattern(8 << 20));
+  const { hash } = await grove.addBytes(noise(8 << 20));
   const ticket = await grove.ticket(hash);
   const child = start(['get', ticket, '--max-rate', '200kB/s'], { url: atlas.url('') });
   await until('the download has begun', async () =>

@@ -1,6 +1,6 @@
 // Content for tests: patterns, random files, collections, recorded streams.
 
-import { createHash, randomFillSync } from 'node:crypto';
+import { createCipheriv, createHash, randomFillSync } from 'node:crypto';
 import { closeSync, createReadStream, openSync, readFileSync, writeSync }
   from 'node:fs';
 import { pipeline } from 'node:stream/promises';
@@ -12,6 +12,12 @@ const PERIOD = Uint8Array.from({ length: 251 }, (_, i) => i);
 /** BLAKE3's own test pattern. */
 export function pattern(size) {
   return Buffer.alloc(size, PERIOD);
+}
+
+/** Bytes that do not compress, and are the same in each call. Use them where a test relies on
+ * a speed limit, or counts bytes on the wire. */
+export function noise(size) {
+  return createCipheriv('aes-128-ctr', Buffer.alloc(16), Buffer.alloc(16)).update(Buffer.alloc(size));
 }
 
 /** A file of random bytes. */

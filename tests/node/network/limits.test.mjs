@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { pattern } from '../lib/content.mjs';
+import { noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { record } from '../lib/speed.mjs';
@@ -33,7 +33,7 @@ async function state(node, id) {
 
 async function fetchOne(node, other, seed) {
   const blob = await other.addBytes(
-    Buffer.concat([pattern(SIZE), Buffer.from(String(seed))]));
+    Buffer.concat([noise(SIZE), Buffer.from(String(seed))]));
   const begin = performance.now();
   const { id } = await node.startTransfer(
     { ticket: await other.ticket(blob.hash) });
@@ -70,7 +70,7 @@ test('what is set holds: either end, the node or a peer', async (t) => {
 
 test('a change counts for bytes that wait', async (t) => {
   const [a, b] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
-  const blob = await a.addBytes(pattern(SIZE));
+  const blob = await a.addBytes(noise(SIZE));
 
   await patch(a, { upload_bytes_per_s: 20_000 }); // more than six minutes
   const { id } = await b.startTransfer({ ticket: await a.ticket(blob.hash) });

@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { sha256, writeRandom } from '../lib/content.mjs';
+import { noise, sha256, writeRandom } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -218,7 +218,7 @@ test('delay and loss on one of two links show, and the score knows',
     await c.connect(g.peerInNetwork);
     await c.connect(`${b.id}@${relay}`);
     // Packets are what loss is measured by.
-    const bytes = Buffer.alloc(40_000_000, 'firn');
+    const bytes = noise(40_000_000);
     const { hash } = await c.addBytes(bytes);
     const ticket = await c.ticket(hash);
     await g.fetch({ ticket }, 60_000);

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { pattern } from '../lib/content.mjs';
+import { noise } from '../lib/content.mjs';
 import { arrives, FirnDoc } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
@@ -39,8 +39,8 @@ async function checkFall(t, shrink) {
   const sender = await Firnd.start(t,
     { ns: a, args: ['--limits.upload=3MB'] });
   const receiver = await Firnd.start(t, { ns: b });
-  const { hash } = await sender.addBytes(pattern(SIZE));
-  const small = await sender.addBytes(pattern(100_000));
+  const { hash } = await sender.addBytes(noise(SIZE));
+  const small = await sender.addBytes(noise(100_000));
   const peers = [sender.peerInNetwork];
 
   const doc = await FirnDoc.create(sender, 'shared');
@@ -53,14 +53,14 @@ async function checkFall(t, shrink) {
     (await receiver.transfer(id)).bytes_done > 1_000_000);
   await Promise.all([a, b].map(shrink));
 
-  const value = pattern(50_000);
+  const value = noise(50_000);
   await doc.putAll(Array.from({ length: 50 }, (_, i) => [`${i}`, `v${i}`]));
   await doc.put('after', value);
   const [first, second] = await Promise.all([
     receiver.ended(id), receiver.fetch({ hash: small.hash, peers })]);
   assert.equal(first.state, 'completed', JSON.stringify(first));
   assert.equal(second.bytes_done, 100_000);
-  assert.ok((await receiver.getBytes(hash)).equals(pattern(SIZE)));
+  assert.ok((await receiver.getBytes(hash)).equals(noise(SIZE)));
   await arrives(theirs, '49', 'v49');
   await arrives(theirs, 'after', value);
 }

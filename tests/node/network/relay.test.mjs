@@ -117,7 +117,9 @@ function remembers(pid, text) {
 
 test('a relaying node forwards the bytes and never sees the plaintext',
   { skip: netnsMissing() }, async (t) => {
-    const { nodes } = await startHosts(t, ['a', 'b', 'c'], [['a', 'b'], ['b', 'c']]);
+    // Compression would hide the text even without encryption.
+    const { nodes } = await startHosts(t, ['a', 'b', 'c'], [['a', 'b'], ['b', 'c']],
+      () => ({ env: { FIRN_TRANSFERS_COMPRESSION: 'off' } }));
     const { a, b, c } = nodes;
     await join(nodes, 'a', [['b', 'a'], ['c', 'b']]);
     await until('a and c are connected', async () => await a.isConnectedTo(c.id));

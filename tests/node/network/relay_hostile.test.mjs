@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { join, pathOf, startHosts } from '../lib/cables.mjs';
-import { pattern, writeRandom } from '../lib/content.mjs';
+import { noise, pattern, writeRandom } from '../lib/content.mjs';
 import { netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -77,7 +77,7 @@ test('a relaying node that alters bytes delays a transfer but cannot corrupt it'
   await join(nodes, 'a', [['b', 'a'], ['c', 'b']]);
   await until('a and c are connected', async () => await a.isConnectedTo(c.id));
   assert.equal((await pathOf(a, c)).kind, 'relay');
-  const content = pattern(20_000_000);
+  const content = noise(20_000_000);
   const { hash } = await c.addBytes(content);
   const { bytes_fetched: fetched } = await a.fetch({ hash, peers: [c.id] });
   assert.ok(await b.metric('firn_relay_bytes_total') > content.length);
@@ -87,7 +87,9 @@ test('a relaying node that alters bytes delays a transfer but cannot corrupt it'
 
 test('a packet capture on the relaying node reveals no content',
   { skip: skip || netnsMissing({ tcpdump: true }) }, async (t) => {
-    const { nodes, hosts } = await startHosts(t, ['a', 'b', 'c'], [['a', 'b'], ['b', 'c']]);
+    // Compression would hide the text even without encryption.
+    const { nodes, hosts } = await startHosts(t, ['a', 'b', 'c'], [['a', 'b'], ['b', 'c']],
+      () => ({ env: { FIRN_TRANSFERS_COMPRESSION: 'off' } }));
     const { a, c } = nodes;
     await join(nodes, 'a', [['b', 'a'], ['c', 'b']]);
     await until('a and c are connected', async () => await a.isConnectedTo(c.id));

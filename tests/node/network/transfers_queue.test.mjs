@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { firn } from '../lib/cli.mjs';
-import { pattern } from '../lib/content.mjs';
+import { noise, pattern } from '../lib/content.mjs';
 import { startEvil } from '../lib/evil.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { untilStored } from '../lib/stored.mjs';
@@ -69,7 +69,7 @@ test('the critical one added last starts next', async (t) => {
 test('a pause gives the place to the next and keeps what came', async (t) => {
   const [node, sender] = await pair(t);
   const [large, small] = await Promise.all([
-    sender.addBytes(pattern(SIZE)), sender.addBytes(pattern(5000))]);
+    sender.addBytes(noise(SIZE)), sender.addBytes(pattern(5000))]);
   const { id } = await node.startTransfer(
     { hash: large.hash, peers: [sender.peer], max_bps: SLOW });
   const next = await node.startTransfer(
@@ -107,7 +107,7 @@ for (const way of ['stop', 'kill9']) {
   test(`${way}: it goes on by itself and fetches nothing twice`, async (t) => {
     const [node, sender] = await pair(t);
     const [large, small] = await Promise.all([
-      sender.addBytes(pattern(SIZE)), sender.addBytes(pattern(5000))]);
+      sender.addBytes(noise(SIZE)), sender.addBytes(pattern(5000))]);
     const ask = { peers: [sender.peer], max_bps: SLOW };
     const { id } = await node.startTransfer({ hash: large.hash, ...ask });
     const queued = await node.startTransfer({ hash: small.hash, ...ask });
@@ -144,7 +144,7 @@ test('a deadline ends what is not complete by then', async (t) => {
 
 test('both ends list it', async (t) => {
   const [node, sender] = await pair(t);
-  const { hash } = await sender.addBytes(pattern(SIZE));
+  const { hash } = await sender.addBytes(noise(SIZE));
   const { id } = await node.startTransfer(
     { hash, peers: [sender.peer], max_bps: SLOW });
   const uploads = async () =>

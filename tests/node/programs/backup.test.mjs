@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { code, firn, lines, start } from '../lib/cli.mjs';
+import { noise } from '../lib/content.mjs';
 import { Firnd, startInVain } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -151,7 +152,7 @@ test('a backup that breaks off leaves the one before it whole', async (t) => {
 test('a transfer that was under way goes on from the backup', async (t) => {
   const [node, source] = await Promise.all([
     Firnd.start(t, { cluster: '' }), Firnd.start(t)]);
-  const bytes = content('far', 3_000_000);
+  const bytes = noise(3_000_000);
   const { hash } = await source.addBytes(bytes);
   const { id } = await node.startTransfer(
     { hash, peers: [source.peer], max_bps: 200_000 });

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { pattern } from '../lib/content.mjs';
+import { noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { FullDisk } from '../lib/full_disk.mjs';
 import { scoped } from '../lib/scope.mjs';
@@ -37,7 +37,7 @@ async function fetchAndFill(scope, t, args) {
   }
   const source = await Firnd.start(scope, { args: ['--limits.upload=8MB'] });
   const node = await Firnd.start(scope, { dir: `${disk.dir}/data`, args });
-  const { hash } = await source.addBytes(pattern(SIZE));
+  const { hash } = await source.addBytes(noise(SIZE));
   const { id } = await node.startTransfer({ hash, peers: [source.peer] });
   await until('a part has come', async () =>
     (await node.transfer(id)).bytes_done > 2 << 20);
@@ -60,7 +60,7 @@ test('a transfer whose room was taken goes on when there is room again', (t) =>
     disk.clear();
     const end = await node.ended(id);
     assert.equal(end.state, 'completed', JSON.stringify(end));
-    assert.ok((await node.getBytes(hash)).equals(pattern(SIZE)));
+    assert.ok((await node.getBytes(hash)).equals(noise(SIZE)));
   }));
 
 test('a transfer for which there is no room fails', (t) =>
@@ -75,7 +75,7 @@ test('a transfer for which there is no room fails', (t) =>
 
     // A blob that is larger than the disk is not tried again.
     disk.clear();
-    const { hash } = await source.addBytes(pattern(80 << 20));
+    const { hash } = await source.addBytes(noise(80 << 20));
     const other = await node.startTransfer({ hash, peers: [source.peer] });
     const refused = await node.ended(other.id);
     assert.equal(refused.state, 'failed');
