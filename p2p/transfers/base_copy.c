@@ -27,6 +27,7 @@
 #include "base/loop.h"
 #include "base/workers.h"
 #include "blobs/blobs_limits.h"
+#include "blobs/item_wire.h"
 #include "blobs/tree_wire.h"
 #include "crypto/tree_diff.h"
 #include "store/blob.h"
@@ -335,10 +336,13 @@ static bool is_usable(const struct blob *base)
 
 static void report_groups(struct base_copy *bc)
 {
-    struct base_comparison c = {.copied = &bc->todo,
-                                .same = &bc->diff.same,
-                                .blob = bc->blob,
-                                .base = is_usable(bc->base) ? bc->base : NULL};
+    /* No block of a small blob can be omitted. */
+    bool is_small = bc->size != 0 && bc->size <= ENCODED_MIN_BLOB;
+    struct base_comparison c = {
+        .copied = &bc->todo,
+        .same = &bc->diff.same,
+        .blob = bc->blob,
+        .base = is_usable(bc->base) && !is_small ? bc->base : NULL};
 
     /* Without memory for the list nothing is copied. */
     if (bc->err != ERR_OK)

@@ -28,7 +28,7 @@ struct base_comparison {
     const struct ranges *copied; /* groups that will be copied */
     const struct ranges *same;   /* groups that are equal in both versions */
     struct blob *blob;           /* NULL: the new version is not open */
-    struct blob *base;           /* NULL: the base is missing or too small */
+    struct blob *base;           /* NULL: no blocks can be matched */
 };
 
 struct base_copy_ops {

@@ -430,14 +430,12 @@ static enum err on_order(struct fetch *f, const struct ranges *units,
 
 /* ---- blocks from the base -----------------------------------------------*/
 
-/* Without a proven size, the first requests are sent without matching. */
 static bool on_is_ready(struct fetch *f, size_t source,
                         const struct ranges *groups, void *arg)
 {
     struct blob_fetch *bf = arg;
 
-    return bf->matcher == NULL || !bf->size_known ||
-           matcher_is_ready(bf->matcher, source, groups);
+    return bf->matcher == NULL || matcher_is_ready(bf->matcher, source, groups);
 }
 
 static void on_omit(struct fetch *f, const struct ranges *groups,

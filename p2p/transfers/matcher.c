@@ -8,8 +8,8 @@
  *
  * Matching yields to the fetch in three cases:
  *
- *   - The index of a large base is incomplete, and a reader waits or the link is about as
- *     fast as the indexing: see may_bypass_index().
+ *   - The index of a large base is incomplete, and a reader waits, little is missing, or
+ *     the link is about as fast as the indexing: see may_bypass_index().
  *   - The lists find nothing. Then only samples are listed until one matches.
  *   - A source does not deliver its lists. It is used without them during a backoff. */
 #include "transfers/matcher.h"
@@ -598,7 +598,9 @@ static bool may_bypass_index(struct matcher *m, bool is_read)
 {
     if (!m->has_index || m->index_left == 0)
         return false;
-    if (is_read && m->index_left > INDEX_FOR_READ)
+    if (m->index_left > INDEX_FOR_READ &&
+        (is_read ||
+         ranges_count(m->cfg.missing) < m->index_left / INDEX_PROBE_SHARE))
         return true;
     if (m->has_reader && now_ms(m) - m->bypass_ms >= READER_WAIT_MS) {
         m->bypass_ms = now_ms(m);

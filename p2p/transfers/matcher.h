@@ -43,7 +43,7 @@ ERR_RESULT enum err matcher_new(const struct matcher_config *cfg,
 void matcher_free(struct matcher *m);
 
 /* May the request for `groups` be sent to the source at index `source` now? If not, the
- * missing lists are requested from that source. The size of the blob must be proven. */
+ * missing lists are requested from that source. */
 bool matcher_is_ready(struct matcher *m, size_t source,
                       const struct ranges *groups);
 

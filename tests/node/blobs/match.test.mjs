@@ -37,12 +37,12 @@ async function prepare(t) {
   return { source, node, hash, request: { hash, base, peers: [source.peer] } };
 }
 
-/** Two members that both have v1 of the image x. The first also has v2. */
-async function prepareImage(t) {
+/** Two members. The source has both versions of the image x, and the node has v1. */
+async function prepareImage(t, { hasBase = true } = {}) {
   const options = { cluster: randomUUID(), discovery: ['exchange'] };
   const [source, node] = await Promise.all([Firnd.start(t, options), Firnd.start(t, options)]);
   await source.connect(node.peer);
-  await node.addBytes(v1, { tag: 'v1' });
+  if (hasBase) await node.addBytes(v1, { tag: 'v1' });
   await source.api('PUT', '/images/x/1', { body: v1 });
   const { hash } = await source.api('PUT', '/images/x/2', { body: v2 });
   await until('both versions are listed',
@@ -129,4 +129,17 @@ test('a replica that arrives by policy is matched', async (t) => {
   await source.api('PUT', '/images/x/2/placement', { json: { replicas: 'all' } });
   await until('the node has a replica', () => hasReplica(node, { ref: 'x:2', hash, bytes: v2 }));
   assert.equal(await node.metric('firn_transfer_copied_bytes_total'), v1.length);
+});
+
+test('a version that is only partly local serves as the base', async (t) => {
+  const { source, node } = await prepareImage(t, { hasBase: false });
+  const limit = (rate) => source.api('PATCH', '/limits', { json: { upload_bytes_per_s: rate } });
+  const read = (version, at) => node.call('GET', `/api/v1/images/x/${version}/disk`,
+    { headers: { range: `bytes=${at}-${at + FILE - 1}` } });
+  await limit(500_000);
+  await read(1, 0);
+  const { items: [first] } = await node.api('GET', '/transfers');
+  await node.cancel(first.id);
+  assert.ok((await read(2, v2.indexOf(files[0]))).body.equals(files[0]));
+  assert.ok(await node.metric('firn_transfer_copied_bytes_total') >= FILE);
 });

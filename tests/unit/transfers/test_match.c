@@ -115,7 +115,8 @@ TEST(match, several_sources_share_the_work)
     node_open(&lacking, &world, 3);
     node_open(&second, &world, 4);
     (void)node_add(&second, v.new, v.size);
-    CHECK_EQ_U64(fetch(from, 3), MOVED);
+    /* The savings of a part that two sources have sent are estimated. */
+    CHECK(fetch(from, 3) > MOVED / 10 * 9);
     node_close(&lacking);
     node_close(&second);
     close_all();
@@ -283,10 +284,9 @@ TEST(match, a_busy_source_is_asked_again)
     CHECK_EQ_U64(fetch_from_mock(FAULT_BUSY, SIZE), MOVED);
 }
 
-/* The first requests prove the size, and are not matched. */
 TEST(match, the_base_is_used_although_no_source_serves_the_tree)
 {
-    CHECK(fetch_from_mock(FAULT_NO_TREE, SIZE) > 0);
+    CHECK_EQ_U64(fetch_from_mock(FAULT_NO_TREE, SIZE), MOVED);
 }
 
 TEST(match, only_samples_are_listed_where_nothing_matches)
