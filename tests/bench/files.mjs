@@ -1,7 +1,7 @@
 // From file to file on loopback: `firn send` and `firn get`, and rsync over ssh.
 
 import { randomBytes, randomInt } from 'node:crypto';
-import { closeSync, ftruncateSync, mkdirSync, openSync, rmSync, writeFileSync, writeSync }
+import { closeSync, ftruncateSync, mkdirSync, openSync, rmSync, statSync, writeFileSync, writeSync }
   from 'node:fs';
 import { basename, join } from 'node:path';
 
@@ -38,9 +38,10 @@ const cases = (size) => [
 ];
 
 /** Runs `copy(dir, scope)`, and checks that it has copied the source into `dir`. */
-function checked(source, copy) {
+function checked(outer, source, copy) {
   return scoped(async (scope) => {
-    const dir = tempDir(scope);
+    // ext4 creates files more slowly after many were deleted, so folders stay until the end.
+    const dir = tempDir(statSync(source).isDirectory() ? outer : scope);
     const result = await copy(dir, scope);
     await command('diff', '-rq', source, join(dir, basename(source)));
     return result;
@@ -62,8 +63,8 @@ export function compareFiles(o) {
     for (const { name, write, flags } of cases(o.size).filter((c) => c.name.includes(o.path))) {
       write(source);
       const results = await inTurn(o.pairs, {
-        rsync: () => checked(source, (dir) => rsync(source, dir, flags)),
-        Firn: () => checked(source, (dir, scope) => sendAndGet(scope, source, dir)),
+        rsync: () => checked(outer, source, (dir) => rsync(source, dir, flags)),
+        Firn: () => checked(outer, source, (dir, scope) => sendAndGet(scope, source, dir)),
       });
       const firn = ['seconds', 'get'].map((key) => results.Firn.map((result) => result[key]));
       rows.push([name, spread(results.rsync), ...firn.map((times) => spread(times)),
