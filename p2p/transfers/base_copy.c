@@ -71,11 +71,13 @@ struct base_copy {
     bool has_lied;
     bool is_begun;
     struct tree_diff diff;
+    struct ranges base_held;
     struct ranges todo; /* groups to copy */
     uint64_t copied_to; /* group */
     uint64_t reader;    /* group that a pull waits for, or UINT64_MAX */
     bool is_copied;     /* all of them */
-    uint64_t step_copied;
+    uint64_t step_copied,
+        step_zeros; /* bytes; the zeros are among the copied */
 
     struct defer next;
     uint64_t size, copied, fetched;
@@ -114,7 +116,7 @@ static enum err keep_end(struct base_copy *bc)
     return e == ERR_OK ? blob_mark_held(bc->blob, groups - 1, groups) : e;
 }
 
-static void begin_compare(struct base_copy *bc)
+static enum err begin_compare(struct base_copy *bc)
 {
     struct tree_view new = {.root = bc->cfg.hash,
                             .size = bc->size,
@@ -124,7 +126,9 @@ static void begin_compare(struct base_copy *bc)
                             .outboard = blob_outboard(bc->base)};
 
     tree_diff_init(&bc->diff, &new, &old, write_parents, bc->blob);
+    bc->diff.old_held = &bc->base_held;
     bc->is_begun = true;
+    return blob_held(bc->base, &bc->base_held);
 }
 
 static enum err compare_trees(struct base_copy *bc)
@@ -133,7 +137,7 @@ static enum err compare_trees(struct base_copy *bc)
 
     bc->taken = 0;
     if (!bc->is_begun)
-        begin_compare(bc);
+        e = begin_compare(bc);
     else if (bc->has_answer)
         e = tree_diff_feed(&bc->diff, bc->query.response.ptr,
                            bc->query.response.len, &bc->taken);
@@ -170,9 +174,7 @@ static enum err list_groups(struct base_copy *bc)
     ranges_init(&held);
     ranges_init(&missing);
     ranges_init(&common);
-    e = blob_held(bc->base, &held);
-    if (e == ERR_OK)
-        e = add_common(&bc->diff.same, &held, &common);
+    e = add_common(&bc->diff.same, &bc->base_held, &common);
     if (e == ERR_OK)
         e = blob_held(bc->blob, &held);
     if (e == ERR_OK)
@@ -221,13 +223,28 @@ static bool find_run(const struct base_copy *bc, uint64_t begin, uint64_t end,
     return false;
 }
 
+static uint64_t count_zeros(const struct blob *b, const struct range *groups)
+{
+    uint64_t zeros = 0, end;
+    bool is_zero;
+
+    for (uint64_t at = groups->begin; at < groups->end; at = end) {
+        end = blob_find_run(b, at, &is_zero);
+        end = end < groups->end ? end : groups->end;
+        zeros += is_zero ? (end - at) * TREE_GROUP : 0;
+    }
+    return zeros;
+}
+
 static enum err copy_run(struct base_copy *bc, const struct range *r)
 {
     uint64_t copied;
     enum err e =
         blob_copy_groups(bc->blob, bc->base, r->begin, r->end, &copied);
+    uint64_t zeros = count_zeros(bc->blob, r);
 
     bc->step_copied += copied;
+    bc->step_zeros += zeros < copied ? zeros : copied;
     return e;
 }
 
@@ -280,7 +297,7 @@ static void run_work(struct work *w)
 static void submit_work(struct base_copy *bc, enum base_copy_step step)
 {
     bc->step = step;
-    bc->step_copied = 0;
+    bc->step_copied = bc->step_zeros = 0;
     bc->is_working = true;
     module_of(bc)->works++;
     workers_submit(module_of(bc)->cfg.workers, &bc->work);
@@ -560,7 +577,8 @@ static void on_copied(struct base_copy *bc)
     char h[HASH_SHORT_SIZE];
 
     bc->copied += bc->step_copied;
-    module_of(bc)->stats.bytes_copied += bc->step_copied;
+    tally_copy(module_of(bc), bc->cfg.sources, bc->asked, bc->step_copied,
+               bc->step_zeros);
     bc->cfg.ops->copied(bc->step_copied, bc->cfg.arg);
     if (bc->err != ERR_OK) {
         hash_format_short(&bc->cfg.base, h);
@@ -575,6 +593,7 @@ static void free_memory(struct base_copy *bc)
 {
     if (bc->is_begun)
         tree_diff_clear(&bc->diff);
+    ranges_clear(&bc->base_held);
     ranges_clear(&bc->todo);
     tree_query_clear(&bc->query);
     blob_unref(bc->base);
