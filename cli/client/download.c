@@ -18,7 +18,6 @@
 
 #define RANGES_MAX (1u << 20) /* bounds the memory for a malformed response */
 #define ARRIVAL_POLL_MS 10
-#define ZEROS_SIZE (64u << 10)
 
 /* The node's file was not accessible, so later requests of this process do not ask for it. */
 static atomic_bool avoids_source;
@@ -98,23 +97,6 @@ static enum err write_data(struct download_attempt *r,
     else
         e = io_write_until(r->d->fd, rec->bytes, len, interrupt_seen);
     return e == ERR_OK ? ERR_OK : fail_output(r);
-}
-
-static enum err write_zeros(struct download_attempt *r, uint64_t len)
-{
-    static uint8_t
-        zeros[ZEROS_SIZE]; /* not const, which would enlarge the program */
-
-    while (len > 0 && r->origin < 0) {
-        size_t n = len < sizeof zeros ? (size_t)len : sizeof zeros;
-
-        if (is_stopped(r->d))
-            return ERR_CANCELLED;
-        if (io_write_until(r->d->fd, zeros, n, interrupt_seen) != ERR_OK)
-            return fail_output(r);
-        len -= n;
-    }
-    return ERR_OK;
 }
 
 /* Give a regular file its length, which includes a final hole. */
@@ -226,10 +208,8 @@ static enum err write_range(struct download_attempt *r,
     const struct download *d = r->d;
     enum err e = claim_range(r, rec);
 
-    if (e == ERR_OK)
-        e = rec->kind == SPARSE_DATA   ? write_data(r, rec)
-            : rec->kind == SPARSE_ZERO ? write_zeros(r, rec->len)
-                                       : copy_range(r, rec);
+    if (e == ERR_OK && rec->kind != SPARSE_ZERO)
+        e = rec->kind == SPARSE_DATA ? write_data(r, rec) : copy_range(r, rec);
     if (e != ERR_OK)
         return e;
     r->done += rec->len;
@@ -274,6 +254,8 @@ static enum err on_bytes(void *arg, const void *bytes, size_t len)
     const struct sparse_record plain = {SPARSE_DATA, r->done, len, bytes};
     enum err e = ERR_OK;
 
+    if (r->reply.is_sparse && r->origin < 0)
+        return ERR_PROTO;
     if (r->reply.is_sparse)
         return sparse_parse(&r->parser, bytes, len, on_record, r);
     if (!r->has_begun)
@@ -304,19 +286,27 @@ static enum err check_complete(struct download_attempt *r)
 
 /* ---- the request ---- */
 
+/* A pipe or a device gets the plain bytes. While it consumed the zeros of a large hole, the
+ * connection would stand still until the node or a proxy closed it. */
+static const char *choose_type(const struct download_attempt *r)
+{
+    if (r->asks_for_source)
+        return SPARSE_TYPE "; unordered=1; local=1, */*";
+    if (r->d->is_new_file)
+        return SPARSE_TYPE "; unordered=1, */*";
+    return r->origin >= 0 ? SPARSE_TYPE ", */*" : "*/*";
+}
+
 static enum err request(struct cli *c, struct download_attempt *r)
 {
     const struct download *d = r->d;
-    struct http_request rq = {
-        .method = "GET",
-        .write = on_bytes,
-        .on_size = on_size,
-        .arg = r,
-        .accept = r->asks_for_source ? SPARSE_TYPE "; unordered=1; local=1, */*"
-                  : d->is_new_file   ? SPARSE_TYPE "; unordered=1, */*"
-                                     : SPARSE_TYPE ", */*",
-        .stall_s = API_STALL_S,
-        .stop = d->stop};
+    struct http_request rq = {.method = "GET",
+                              .write = on_bytes,
+                              .on_size = on_size,
+                              .arg = r,
+                              .accept = choose_type(r),
+                              .stall_s = API_STALL_S,
+                              .stop = d->stop};
     struct path p;
     enum err e;
 

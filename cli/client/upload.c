@@ -15,17 +15,39 @@
 
 /* Below this size, the query for the node's methods costs more than it can save. */
 #define ENCODE_MIN (UINT64_C(1) << 20)
+#define SAMPLED_MIN (UINT64_C(64) << 20)
+#define SAMPLES 128
 #define OPTIONS_PATH "/api/v1/upload-options"
 
 struct blob_upload {
     struct infile *f;
-    bool is_regular;   /* a regular file that is sent from its first byte */
-    uint64_t data_end; /* no hole begins before this offset */
-    int channel;       /* see server/http/descriptors.h */
-    char type[160];    /* Content-Type */
+    bool is_regular;    /* a regular file that is sent from its first byte */
+    uint64_t allocated; /* the space that the node is to reserve */
+    uint64_t data_end;  /* no hole begins before this offset */
+    int channel;        /* see server/http/descriptors.h */
+    char type[160];     /* Content-Type */
 };
 
 /* ---- the sparse encoding ---- */
+
+/* Estimate the bytes that are not zeros in a regular file at position 0. A large file without
+ * holes may still consist of written zeros, so some of its blocks are read. */
+static uint64_t estimate_data(const struct infile *f)
+{
+    uint64_t bytes = holes_data_bytes(f->fd, 0, f->size);
+    uint64_t stride = f->size / SAMPLES / HOLES_BLOCK * HOLES_BLOCK;
+    uint8_t block[HOLES_BLOCK];
+
+    (void)lseek(f->fd, 0, SEEK_SET);
+    if (bytes < f->size || bytes < SAMPLED_MIN)
+        return bytes;
+    for (uint64_t i = 0; i < SAMPLES; i++)
+        if (pread(f->fd, block, sizeof block, (off_t)(i * stride)) ==
+                sizeof block &&
+            holes_is_zero(block, sizeof block))
+            bytes -= stride;
+    return bytes;
+}
 
 /* Returns the length of the hole at the current position, and moves behind it. The last byte
  * is always read, so that infile_read() notices a file that has become shorter. */
@@ -70,15 +92,14 @@ static enum err read_sparse(void *arg, void *out, size_t cap, size_t *len_out)
 static struct http_request sparse_request(struct blob_upload *u,
                                           const char *path, const char *channel)
 {
-    uint64_t size = u->f->size, allocated = holes_allocated(u->f->fd);
+    uint64_t size = u->f->size;
 
     if (size == HTTP_SIZE_UNKNOWN)
         snprintf(u->type, sizeof u->type, SPARSE_TYPE);
     else
         snprintf(u->type, sizeof u->type,
                  SPARSE_TYPE "; size=%" PRIu64 "; allocated=%" PRIu64 "%s%.20s",
-                 size, allocated < size ? allocated : size,
-                 channel != NULL ? "; channel=" : "",
+                 size, u->allocated, channel != NULL ? "; channel=" : "",
                  channel != NULL ? channel : "");
     return (struct http_request){.path = path,
                                  .read = read_sparse,
@@ -163,6 +184,8 @@ static enum err put_descriptor(struct cli *c, struct blob_upload *u,
     if (f->count != NULL)
         atomic_fetch_sub(f->count, f->done);
     f->done = 0;
+    /* The node has moved the position, which both descriptors share. */
+    (void)lseek(f->fd, 0, SEEK_SET);
     return ERR_AGAIN;
 }
 
@@ -197,6 +220,8 @@ enum err upload_blob(struct cli *c, struct infile *f, const char *path,
     /* After an error, the plain upload meets the same error and reports it. */
     if (f->size >= ENCODE_MIN)
         (void)!api_call(c, "GET", OPTIONS_PATH, NULL, &options, &ignored);
+    if (offers_sparse(options))
+        u.allocated = u.is_regular ? estimate_data(f) : f->size;
     if (!offers_sparse(options))
         e = infile_put(c, f, path, out, em);
     else if (http_is_here(c->http, &here))
@@ -219,7 +244,7 @@ bool upload_may_be_needless(struct cli *c, const struct infile *f)
     bool may_exist;
     size_t i;
 
-    if (holes_allocated(f->fd) < f->size / 2)
+    if (estimate_data(f) < f->size / 2)
         return false;
     if (api_call(c, "GET", "/api/v1/blobs?sort=size&order=desc&limit=1000",
                  NULL, &page, &ignored) != ERR_OK)

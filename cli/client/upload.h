@@ -21,6 +21,6 @@ ERR_RESULT enum err upload_blob(struct cli *c, struct infile *f,
                                 struct errmsg *em);
 
 /* Returns whether hashing the file may save its upload. That is not so if the node has no
- * blob of this size, or if the file consists mostly of holes, which cost more to hash than
+ * blob of this size, or if the file consists mostly of zeros, which cost more to hash than
  * to send. */
 bool upload_may_be_needless(struct cli *c, const struct infile *f);

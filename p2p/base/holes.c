@@ -97,6 +97,16 @@ bool holes_next_data(int fd, uint64_t from, uint64_t end, struct range *out)
     return true;
 }
 
+uint64_t holes_data_bytes(int fd, uint64_t from, uint64_t end)
+{
+    struct range data = {.end = from};
+    uint64_t sum = 0;
+
+    while (holes_next_data(fd, data.end, end, &data))
+        sum += data.end - data.begin;
+    return sum;
+}
+
 bool holes_punch(int fd, uint64_t from, uint64_t end)
 {
     return fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,

@@ -38,6 +38,10 @@ ERR_RESULT enum err holes_write_at(int fd, const void *bytes, size_t len,
  * if there is none. Bytes beyond the end of the file count as a hole. */
 bool holes_next_data(int fd, uint64_t from, uint64_t end, struct range *out);
 
+/* Returns the number of bytes in [from, end) that are not holes. Unlike holes_allocated(),
+ * it is not affected by compression or preallocation. */
+uint64_t holes_data_bytes(int fd, uint64_t from, uint64_t end);
+
 /* Free the blocks of [from, end). Returns false if the file system cannot do
  * that; the content is then unchanged. */
 bool holes_punch(int fd, uint64_t from, uint64_t end);

@@ -233,7 +233,7 @@ static void reply_blob(struct call *c, struct blob *b, struct reading **reading,
         const struct blob_open_job *get = c->job;
 
         reply_sparse(c, blob_hash(b), b, take_feed(c, reading).reading,
-                     get != NULL ? get->wait_ms : 0);
+                     reading != NULL ? get->wait_ms : 0);
         return;
     }
     etag_format(blob_hash(b), etag);

@@ -26,6 +26,7 @@
 #include "server/http/server.h"
 #include "store/store.h"
 
+#define COPY_TIMEOUT_S 86400u
 #define PAUSE_MIN_MS 10
 #define PAUSE_MAX_MS 160
 #define BLOCK_BYTES (256u << 10)
@@ -235,6 +236,9 @@ static size_t put_begin(struct sparse_reader *r)
                      socket_len > 0 && fstat(blob_fd(r->blob), &st) == 0;
     if (!r->uses_source)
         return len;
+    /* The records in a socket buffer can keep the client busy for hours. */
+    (void)MHD_set_connection_option(r->conn, MHD_CONNECTION_OPTION_TIMEOUT,
+                                    COPY_TIMEOUT_S);
     len += sparse_put_header(r->held + len, SPARSE_SOURCE, st.st_ino,
                              sizeof device + socket_len);
     device = htole64(st.st_dev);
@@ -337,6 +341,16 @@ static const char *describe_failure(enum err e)
                            : "no peer delivered the remaining bytes";
 }
 
+static ssize_t end_response(const struct sparse_reader *r)
+{
+    uint64_t timeout_ms = api_config(r->api)->http_idle_timeout_ms;
+
+    if (r->uses_source)
+        (void)MHD_set_connection_option(r->conn, MHD_CONNECTION_OPTION_TIMEOUT,
+                                        (unsigned)((timeout_ms + 999) / 1000));
+    return MHD_CONTENT_READER_END_OF_STREAM;
+}
+
 static ssize_t on_read(void *cls, uint64_t pos, char *out, size_t max)
 {
     struct sparse_reader *r = cls;
@@ -345,7 +359,7 @@ static ssize_t on_read(void *cls, uint64_t pos, char *out, size_t max)
 
     if (r->held_at == r->held_len) {
         if (is_all_sent(r))
-            return MHD_CONTENT_READER_END_OF_STREAM;
+            return end_response(r);
         e = put_records(r, (uint8_t *)out, max, &len);
     }
     if (e != ERR_OK)

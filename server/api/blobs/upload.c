@@ -230,15 +230,14 @@ bool upload_is_welcome(struct call *c)
 
 /* ---- http: the body -----------------------------------------------------*/
 
-/* Count `len` more bytes of content. False: replied. */
-static bool count_bytes(struct call *c, uint64_t len, bool is_stored)
+/* Count `len` more bytes of content, of which `stored` may take space. False: replied. */
+static bool count_bytes(struct call *c, uint64_t len, uint64_t stored)
 {
     struct upload_job *u = c->job;
     uint64_t *reserved = &u->sparse.reserved;
 
     u->size += len;
-    if (is_stored)
-        *reserved -= len < *reserved ? len : *reserved;
+    *reserved -= stored < *reserved ? stored : *reserved;
     return c->response == NULL && upload_fits(c, u->size);
 }
 
@@ -249,7 +248,7 @@ static void add_bytes(struct call *c, const void *bytes, size_t len)
 
     if (u->size == 0 && u->begun != NULL)
         u->begun(c, bytes, len);
-    if (!count_bytes(c, len, true))
+    if (!count_bytes(c, len, len))
         return;
     e = store_add_write(u->add, bytes, len);
     if (e != ERR_OK)
@@ -259,8 +258,7 @@ static void add_bytes(struct call *c, const void *bytes, size_t len)
 static void add_zeros(struct call *c, uint64_t len)
 {
     struct upload_job *u = c->job;
-    enum err e =
-        count_bytes(c, len, false) ? store_add_zeros(u->add, len) : ERR_OK;
+    enum err e = count_bytes(c, len, 0) ? store_add_zeros(u->add, len) : ERR_OK;
 
     if (e != ERR_OK)
         upload_reply_failed(c, e);
@@ -389,6 +387,7 @@ static void read_step(struct call *c)
     struct upload_job *u = c->job;
     uint64_t at = u->size, last = u->sparse.size - 1, len = last + 1 - at;
     struct range data = {last, last};
+    uint64_t stored;
     enum err e;
 
     if (len > READ_STEP)
@@ -399,7 +398,8 @@ static void read_step(struct call *c)
         return;
     }
     len = len < READ_STEP ? len : READ_STEP;
-    if (!count_bytes(c, len, false))
+    stored = holes_data_bytes(u->sparse.fd, at, at + len);
+    if (waits_for_room(c, (size_t)stored) || !count_bytes(c, len, stored))
         return;
     e = store_add_read(u->add, u->sparse.fd, at, len);
     if (e == ERR_NO_SPACE || e == ERR_TOO_LARGE)
@@ -426,7 +426,7 @@ static void end_descriptor(struct call *c)
         return;
     }
     /* The wait also lets this thread serve its other connections. */
-    if (c->response == NULL)
+    if (c->response == NULL && !c->is_waiting)
         wait_for_room(c, 0);
 }
 

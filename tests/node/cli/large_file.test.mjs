@@ -110,7 +110,6 @@ test('zeros are neither sent nor written', async (t) => {
   assertSparse('get of an image');
   assertDisk(join(cwd, 'image'));
   assert.ok((await firn(['get', hash], options)).bytes.equals(disk), 'a pipe receives zeros');
-  assertSparse('get into a pipe');
 
   // A file with a second link is overwritten in place.
   writeFileSync(join(cwd, 'old'), Buffer.alloc(disk.length + MiB, 1));
