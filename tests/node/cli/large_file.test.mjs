@@ -6,8 +6,8 @@ import { spawnSync } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import {
-  closeSync, linkSync, openSync, readdirSync, readFileSync, statSync, truncateSync, writeFileSync,
-  writeSync,
+  closeSync, linkSync, openSync, readdirSync, readFileSync, rmSync, statSync, truncateSync,
+  writeFileSync, writeSync,
 } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { connect, createServer } from 'node:net';
@@ -146,6 +146,19 @@ test('a local client passes descriptors, with the rights of its login', async (t
   assertDisk(join(cwd, 'viewed'));
   assert.equal((await firn(['get', hash, '-o', 'denied'], { url, cwd })).code, code.failed);
   assert.deepEqual(readdirSync(cwd).sort(), ['copy', 'disk', 'viewed']);
+});
+
+test('without access to the socket, the content passes through HTTP', async (t) => {
+  const node = await withSocket(t);
+  rmSync((await node.node()).http_socket);
+  await roundTrip(t, { url: node.url('') });
+});
+
+test('written zeros do not count against the quota', async (t) => {
+  const node = await withSocket(t, { env: { FIRN_STORE_QUOTA: '32MiB' } });
+  const file = join(tempDir(t), 'zeros');
+  writeFileSync(file, Buffer.alloc(64 * MiB));
+  await ok({ url: node.url('') }, 'add', file);
 });
 
 test('damage in the store never reaches a copied file', async (t) => {
