@@ -59,7 +59,7 @@ test('a folder is returned as it was added', async () => {
   const made = await collect([...files, folder, latin1, link, odd],
     '?name=photos&tag=summer');
   assert.deepEqual(made,
-    { hash: made.hash, name: 'photos', files: 4, bytes: 3 + 5 + 3 + 5 });
+    { hash: made.hash, name: 'photos', files: 4, bytes: 3 + 5 + 3 + 5, allocated_bytes: 16 });
 
   const { items, ...rest } = await list(made.hash);
   assert.deepEqual(rest,
@@ -67,7 +67,7 @@ test('a folder is returned as it was added', async () => {
   const sizes = { [one]: 3, [two]: 5 };
   assert.deepEqual(items, [
     ...[...files, latin1].map((f) =>
-      ({ ...f, kind: 'file', size: sizes[f.hash], held: true })),
+      ({ ...f, kind: 'file', size: sizes[f.hash], space_needed: sizes[f.hash], held: true })),
     folder, link, odd,
   ]);
   const tag = await node.api('GET', '/tags/summer');
