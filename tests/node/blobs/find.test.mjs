@@ -46,7 +46,7 @@ test('a file of another node is found by its name, and fetched from there', asyn
   assert.equal(level, 'peer');
   assert.equal(matches.length, 1);
   assert.deepEqual(matches[0], {
-    hash, format: 'raw', size: 6, state: 'absent', held_bytes: 0, tags: [],
+    hash, format: 'raw', size: 6, state: 'absent', held_bytes: 0, allocated_bytes: 0, tags: [],
     names: ['disk ü.img'], added: null, peers: [attic.peer],
   });
   assert.equal((await find(here, 'base')).matches[0].hash, hash, 'by its tag');
