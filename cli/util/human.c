@@ -61,7 +61,7 @@ void human_size(uint64_t bytes, char out[static HUMAN_SIZE])
 
 bool human_is_sparse(uint64_t bytes, uint64_t allocated)
 {
-    return allocated < bytes - bytes / 10;
+    return allocated < bytes - bytes / 10 && bytes - allocated >= 1024 * 1024;
 }
 
 void human_size_on_disk(uint64_t bytes, uint64_t allocated,

@@ -24,7 +24,7 @@ ERR_RESULT enum err rate_parse(const char *text, uint64_t *bytes_per_s,
  * part is never shown as the whole. */
 void human_size(uint64_t bytes, char out[static HUMAN_SIZE]);
 
-/* Do holes save at least a tenth of `bytes`? */
+/* Do holes save at least a tenth of `bytes`, and at least 1 MiB? */
 bool human_is_sparse(uint64_t bytes, uint64_t allocated);
 
 /* "4.00 GiB (407 MiB on disk)" if human_is_sparse(), otherwise "4.00 GiB". */
