@@ -3,11 +3,14 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/clock.h"
 #include "cli/util/cli.h"
 #include "cli/util/human.h"
 #include "cli/util/when.h"
+
+enum { POLL_MS = 20, END_TIMEOUT_MS = 5000 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct summary {
@@ -46,25 +49,40 @@ void summary_add(const json_t *transfer, bool is_part)
     pthread_mutex_unlock(&lock);
 }
 
-/* The list starts with the newest transfer. */
-void summary_add_read(struct cli *c, const char *hash)
+/* The newest transfer of this blob, or NULL. The caller releases it. */
+static json_t *find_transfer(struct cli *c, const char *hash)
 {
-    const json_t *transfer;
-    json_t *list = NULL;
+    json_t *list = NULL, *transfer, *found = NULL;
     size_t i;
 
-    if (!cli_shows_progress(c) ||
-        api_call(c, "GET", "/api/v1/transfers?limit=50", NULL, &list, NULL) !=
-            ERR_OK)
-        return;
+    if (api_call(c, "GET", "/api/v1/transfers?limit=50", NULL, &list, NULL) !=
+        ERR_OK)
+        return NULL;
     json_array_foreach(json_object_get(list, "items"), i, transfer)
     {
-        if (strcmp(api_str(transfer, "hash"), hash) == 0) {
-            summary_add(transfer, false);
-            break;
-        }
+        if (found == NULL && strcmp(api_str(transfer, "hash"), hash) == 0)
+            found = json_incref(transfer);
     }
     json_decref(list);
+    return found;
+}
+
+/* A reader can receive the last bytes just before the transfer has counted them. */
+void summary_add_read(struct cli *c, const char *hash)
+{
+    const struct timespec interval = {.tv_nsec = POLL_MS * 1000000L};
+    uint64_t until_ms = clock_mono_ms() + END_TIMEOUT_MS;
+    json_t *transfer = cli_shows_progress(c) ? find_transfer(c, hash) : NULL;
+
+    while (strcmp(api_str(transfer, "state"), "running") == 0 &&
+           clock_mono_ms() < until_ms) {
+        nanosleep(&interval, NULL);
+        json_decref(transfer);
+        transfer = find_transfer(c, hash);
+    }
+    if (transfer != NULL)
+        summary_add(transfer, false);
+    json_decref(transfer);
 }
 
 /* "0.4 s", "12 s", "3 min 5 s", "2 h 10 min" */
