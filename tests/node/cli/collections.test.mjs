@@ -1,8 +1,7 @@
 // Files and folders by their names: add, send, get.
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
 import { execFileSync } from 'node:child_process';
-import { randomUUID } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import {
   chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync,
   unlinkSync, writeFileSync,
