@@ -7,6 +7,9 @@ static const int LEVELS[] = {0, 1, 3, 6, 9};
 #define STEPS (sizeof LEVELS / sizeof *LEVELS)
 #define FIRST_STEP 2
 
+/* On a link that is known to be slow, decisions are rarer, so that one delayed frame
+ * does not lower the level. */
+#define SLOW_DECISION_BYTES (8u << 20)
 #define DECISION_BYTES (2u << 20)  /* are compressed between two decisions */
 #define RESERVE_BYTES (768u << 10) /* in the queue bridge some slow frames */
 #define PLAIN_SAMPLE_NS (100 * CLOCK_NS_PER_MS)
@@ -70,7 +73,7 @@ static void decide(struct compression *c, uint64_t now_ns)
     const struct frame_sample *s = &c->sum;
     uint64_t output = per_second(s->out, s->link.ns);
     uint64_t link = per_second(s->link.delivered, s->link.ns);
-    bool is_measured = c->saturated == c->frames;
+    bool is_measured = 4 * c->saturated >= 3 * c->frames;
     bool is_starved = 2 * c->saturated < c->frames && s->limit == 0 &&
                       output < link + link / 2;
     bool is_held_up = s->link.is_stalled && s->limit == 0;
@@ -115,7 +118,8 @@ void compression_note_frame(struct compression *c, uint64_t now_ns,
     s->link.is_stalled |= f->link.is_stalled;
     c->frames++;
     c->saturated += f->link.is_saturated;
-    if (s->in < DECISION_BYTES)
+    if (s->in <
+        (is_known_slow(c, now_ns) ? SLOW_DECISION_BYTES : DECISION_BYTES))
         return;
     decide(c, now_ns);
     *s = (struct frame_sample){0};
