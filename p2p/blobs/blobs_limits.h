@@ -32,7 +32,7 @@
 
 /* Compressed frames that are kept for other peers: frame_cache.h. */
 #define FRAME_CACHE_BYTES (64u << 20)
-#define FRAME_CACHE_MS 8000
+#define FRAME_CACHE_MS 16000
 
 #define COMPRESSORS_TRIM_MS 2000 /* unused compressors are freed this often */
 

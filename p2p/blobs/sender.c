@@ -277,6 +277,19 @@ static void check_now(struct check_ahead *c, const struct range *run)
         c->failed = e;
 }
 
+/* Returns true if the run begins with a subtree that becomes a zero item. The item needs
+ * only the parents above its first group; preparing the others would be wasted. */
+static bool begins_zero_item(const struct check_ahead *c,
+                             const struct range *run)
+{
+    bool is_zero;
+
+    return c->skips_zeros && run->begin % SUBTREE_MAX_GROUPS == 0 &&
+           blob_find_run(c->blob, run->begin, &is_zero) >=
+               run->begin + SUBTREE_MAX_GROUPS &&
+           is_zero;
+}
+
 /* Check up to the run after the one of `group`, as far as possible now. */
 static void go_ahead(struct check_ahead *c, uint64_t group)
 {
@@ -284,6 +297,11 @@ static void go_ahead(struct check_ahead *c, uint64_t group)
 
     while (c->work == NULL && c->failed == ERR_OK &&
            c->checked <= group + CHECK_RUN_GROUPS && next_run(c, &run)) {
+        if (begins_zero_item(c, &run)) {
+            if (run.begin > group)
+                return;
+            run.end = run.begin + 1;
+        }
         if (blob_is_checked(c->blob, run.begin, run.end) &&
             !blob_may_have_zeros(c->blob, run.begin, run.end) &&
             blob_is_resident(c->blob, run.begin, run.end))
@@ -334,6 +352,7 @@ enum err sender_encode(struct sender *s, struct item_writer_config cfg)
     cfg.wake = s->ahead.wake;
     cfg.arg = s->ahead.arg;
     s->encoding = cfg.encoding;
+    s->ahead.skips_zeros = true;
     return item_writer_new(&cfg, &s->items);
 }
 

@@ -44,7 +44,9 @@ struct check_ahead {
     struct check_work *work;     /* on a worker */
     enum err failed;             /* ERR_CORRUPT, ERR_NOMEM; sticky */
     bool prepares_zeros;         /* set by the owner: it needs `zero_runs` */
-    struct zero_run *zero_runs;  /* checked runs with zeros, in rising order */
+    bool
+        skips_zeros; /* set by the owner: it sends subtrees of zeros as one item */
+    struct zero_run *zero_runs; /* checked runs with zeros, in rising order */
 };
 
 void check_ahead_init(struct check_ahead *c, struct workers *workers,

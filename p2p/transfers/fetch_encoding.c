@@ -7,7 +7,7 @@
 
 #define READ_FRAME_GROUPS 4 /* for a waiting reader, and the least for others */
 #define FIRST_FRAME_GROUPS 16 /* while the speed of a source is unknown */
-#define FRAME_MS 500          /* in which a frame should arrive */
+#define FRAME_MS 1000         /* in which a frame should arrive */
 
 /* Nothing of a frame can be used before its end. Large frames compress better, but on
  * a slow path they would delay readers and the measurement of the speed. */

@@ -7,7 +7,7 @@
  * not count for the speed or the load of their source.
  *
  * The report is only a claim. The scheduler disregards it when a request for zeros
- * brings data, lacks units or takes too long, so a false claim cannot hold up the
+ * brings data, lacks units or is too slow, so a false claim cannot hold up the
  * fetch. */
 #include "transfers/scheduler.h"
 
@@ -15,7 +15,8 @@
 #define ZERO_ALIGN                                                             \
     (256u << 20)        /* the largest subtree that is verified at once */
 #define ZERO_REQUESTS 2 /* in flight; each keeps one worker busy with hashing */
-#define ZERO_REQUEST_MS 10000
+#define ZERO_REQUEST_MS 10000       /* from this age on, a request must have */
+#define ZERO_LEAST_RATE (16u << 10) /* brought so many bytes per ms */
 
 enum err scheduler_zeros(struct scheduler *c, size_t source,
                          const struct ranges *units)
@@ -124,14 +125,24 @@ static size_t count_requests(const struct scheduler *c)
     return n;
 }
 
+/* A busy node hashes slowly, so a request is judged by its progress and not by its age
+ * alone. */
+static bool is_too_slow(const struct scheduler *c, uint64_t now,
+                        const struct scheduler_request *q)
+{
+    uint64_t ms = now - q->asked_ms;
+
+    return !c->is_paced && ms >= ZERO_REQUEST_MS &&
+           q->got_units * c->cfg.unit_bytes < ms * ZERO_LEAST_RATE;
+}
+
 enum err scheduler_ask_zeros(struct scheduler *c, uint64_t now,
                              struct fetch_actions *a)
 {
     enum err e = ERR_OK;
 
     for (size_t i = 0; i < c->requests_len; i++)
-        if (c->requests[i].is_zeros && !c->is_paced &&
-            now - c->requests[i].asked_ms >= ZERO_REQUEST_MS)
+        if (c->requests[i].is_zeros && is_too_slow(c, now, &c->requests[i]))
             scheduler_forget_zeros(c, c->requests[i].source);
     for (size_t i = 0; i < c->sources; i++) {
         bool is_asked = serves_zeros(c, i);

@@ -109,7 +109,8 @@ TEST(compression, a_speed_limit_counts_as_a_slow_link)
     m.limit = 5000000;
     send_frames(&m, 100);
     CHECK_EQ_U64(m.frames[0], 0);
-    CHECK(m.frames[9] > 80);
+    send_frames(&m, 100);
+    CHECK_EQ_U64(m.frames[9], 100);
 }
 
 TEST(compression, a_slow_receiver_does_not_count_as_a_slow_link)
