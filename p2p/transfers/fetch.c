@@ -917,6 +917,7 @@ enum err fetch_new(const struct fetch_config *cfg, struct fetch **out)
         .stall_ms = bc->stall_timeout_ms,
         .is_sequence = cfg->is_sequence,
         .unit_bytes = cfg->is_sequence ? CHILD_GUESS : TREE_GROUP,
+        .frame_bytes = cfg->is_sequence ? 0 : SUBTREE_MAX_GROUPS * TREE_GROUP,
         .want_sources = SWARM_SOURCES,
         .max_dials = SWARM_DIALS,
         .wait_ms = cfg->is_searching ? SWARM_WAIT_MS : 0,

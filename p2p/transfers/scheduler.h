@@ -204,6 +204,8 @@ struct scheduler_config {
     bool is_sequence;         /* units are children: of any size, each requested
                                  from one source at a time */
     uint64_t unit_bytes; /* of a sequence a guess, improved by what comes */
+    uint64_t
+        frame_bytes; /* large requests end at multiples of it; 0: no matter */
     size_t want_sources; /* connected sources that are aimed at */
     size_t max_dials;    /* at once */
     uint64_t wait_ms;    /* after START the first FETCH_SOURCE is awaited for so

@@ -31,10 +31,6 @@
 #define RARITY_RANGES 16 /* or at any time with so few ranges */
 #define TWICE_MIN 1024   /* units, see above */
 
-/* Large requests are aligned to the frames of the encoded stream. Complete frames
- * compress best, and a source can send the same frame to several nodes. */
-#define FRAME_BYTES (1u << 20)
-
 /* See "short reads". */
 #define READ_LATE_MS 150       /* what is in flight delays a read by so much */
 #define READ_PAUSE_MS 20       /* the next read may come so soon */
@@ -378,6 +374,14 @@ static uint64_t go_on_from(const struct scheduler *c, size_t source)
     return at;
 }
 
+/* Complete frames compress best, and a source can send the same frame to several nodes. */
+static uint64_t alignment_of(const struct scheduler *c, uint64_t bytes)
+{
+    uint64_t frame = c->cfg.frame_bytes;
+
+    return frame > 0 && bytes >= 2 * frame ? frame : PLAN_PIECE_MIN;
+}
+
 static enum err ask_piece(struct scheduler *c, uint64_t now, size_t source,
                           struct fetch_actions *a)
 {
@@ -398,8 +402,7 @@ static enum err ask_piece(struct scheduler *c, uint64_t now, size_t source,
         .start = go_on_from(c, source),
         .chance = scheduler_random(c->cfg.seed + source, c->chances),
         .piece = s->small_units > 0 ? s->small_units : in_units(c, bytes),
-        .align = in_units(c, bytes >= 2 * FRAME_BYTES ? FRAME_BYTES
-                                                      : PLAN_PIECE_MIN),
+        .align = in_units(c, alignment_of(c, bytes)),
         .max_ranges = c->cfg.max_ranges,
     };
     struct ranges units;
