@@ -649,7 +649,7 @@ static void answer_lookup(struct job *j)
     void *arg = op->arg;
 
     if (b != NULL && b->is_cached)
-        cache_note_use(op->job.store, &b->hash);
+        cache_note_use(op->job.store, b);
     op_free(op);
     done(e, b, arg);
 }
@@ -781,7 +781,7 @@ struct blob *store_peek(struct store *s, const struct hash *h)
         return blob_ref(s->empty);
     b = table_take(s, h);
     if (b != NULL && b->is_cached)
-        cache_note_use(s, h);
+        cache_note_use(s, b);
     return b;
 }
 

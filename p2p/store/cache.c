@@ -195,13 +195,15 @@ void store_promise(struct store *s, int64_t bytes)
 
 /* ---- when by-products were used ---------------------------------------------*/
 
-void cache_note_use(struct store *s, const struct hash *h)
+void cache_note_use(struct store *s, const struct blob *b)
 {
     struct cache *c = s->cache;
-
+    const struct hash *h = &b->hash;
     uintptr_t times = (uintptr_t)map_get(&c->used, h) >> TIME_BITS;
 
-    if (times < TIMES_MAX)
+    /* A partial blob is opened by its transfer and by every query of the progress. Those
+     * uses would favour slow downloads over files that are read often. */
+    if (times < TIMES_MAX && blob_is_complete(b))
         times++;
     /* Without memory the blob goes earlier. */
     if (c->used.len < USES_MAX)

@@ -16,6 +16,7 @@
 #include "base/err.h"
 #include "crypto/hash.h"
 
+struct blob;
 struct store;
 
 /* [loop] ERR_NOMEM */
@@ -25,8 +26,8 @@ void cache_save(
     struct store *s); /* writes all uses; the store thread has ended */
 void cache_free(struct store *s); /* [loop] after its last job has ended */
 
-/* [loop] A by-product was read or sent. */
-void cache_note_use(struct store *s, const struct hash *h);
+/* [loop] A cached blob was opened. This counts as a use once the blob is complete. */
+void cache_note_use(struct store *s, const struct blob *b);
 
 /* [loop] Files of deleted collections, or packs, have gone: look again. */
 void cache_go_on(struct store *s);

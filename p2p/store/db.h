@@ -57,8 +57,9 @@ struct store;
     X(ROW_GET, "SELECT size, proven, state, held, content, added_ms, owner, "  \
                "used_ms, holes FROM blobs WHERE hash = ?1")                    \
     X(ROW_PUT, "REPLACE INTO blobs (hash, size, proven, state, held, "         \
-               "content, added_ms, owner, used_ms, holes) "                    \
-               "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)")             \
+               "content, added_ms, owner, used_ms, holes, uses) "              \
+               "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, "             \
+               "ifnull((SELECT uses FROM blobs WHERE hash = ?1), 0))")         \
     X(ROW_ADD, "INSERT INTO blobs (hash, size, proven, state, held, "          \
                "content, added_ms, owner, used_ms, holes) "                    \
                "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)")             \

@@ -177,7 +177,7 @@ test('with store.eviction=lfu the least frequently used files are evicted first'
     const made = await almostFull(own, t, ['--store.eviction=lfu']);
     if (!made) return;
     const { small, kept, cached: [a, b, c, d] } = made;
-    for (const often of [a, b, a, b, c, d]) await read(small, often);
+    for (const often of [a, b, a, b, a, b, a, b, c, d]) await read(small, often);
     await small.stop();
     await small.restart();
     const { hash } = await small.addBytes(fresh(20 * MB));
