@@ -68,8 +68,10 @@ const filesWith = (dir, bytes) => pathsIn(dir).filter((path) =>
 // ---- encryption ---------------------------------------------------------------
 
 // One node has only IPv4 and the other only IPv6, so they cannot bypass the forwarder.
+// Compression is off, because it would hide the markers even without encryption.
 async function separatedNodes(t, tcp) {
-  const [near, far] = await Promise.all([start(t, { args: ['--relay.tcp=false'] }),
+  const [near, far] = await Promise.all([
+    start(t, { args: ['--relay.tcp=false', '--transfers.compression=off'] }),
     start(t, { args: ['--p2p.listen=[::1]:0', `--relay.tcp=${tcp}`] })]);
   return { near, far };
 }

@@ -16,7 +16,7 @@ test('status fits on one screen', async (t) => {
   const cluster = randomUUID();
   const [a, b] = await Promise.all(['attic', 'cellar'].map((name) =>
     Firnd.start(t, { cluster, args: [`--node.name=${name}`] })));
-  await a.addBytes(Buffer.alloc(3 << 20));
+  await a.addBytes(Buffer.alloc(3 << 20, 1));
   await b.connect(a.peer);
   const run = async (...args) => {
     const got = await firn(args, { url: a.url('') });
