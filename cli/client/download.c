@@ -18,9 +18,19 @@
 
 #define RANGES_MAX (1u << 20) /* bounds the memory for a malformed response */
 #define ARRIVAL_POLL_MS 10
+#define RETRIES_MAX 3 /* of aborted responses, without progress */
 
 /* The node's file was not accessible, so later requests of this process do not ask for it. */
 static atomic_bool avoids_source;
+
+/* What one request passes on to the next. */
+struct download_state {
+    bool follows;
+    unsigned
+        retries; /* since `furthest` last grew; 0: no response was aborted */
+    uint64_t furthest; /* the most bytes that an aborted response delivered */
+    uint64_t piped;    /* bytes in an output that cannot be emptied */
+};
 
 /* The state of one request. */
 struct download_attempt {
@@ -37,6 +47,7 @@ struct download_attempt {
     bool has_begun;
     uint64_t size;           /* or HTTP_SIZE_UNKNOWN */
     uint64_t done;           /* bytes in `written` */
+    uint64_t skip;           /* bytes to drop, because the output has them */
     struct ranges written;   /* of a new file */
     struct bulk_writer bulk; /* of a new file */
 
@@ -251,13 +262,16 @@ static void on_size(void *arg, uint64_t size)
 static enum err on_bytes(void *arg, const void *bytes, size_t len)
 {
     struct download_attempt *r = arg;
-    const struct sparse_record plain = {SPARSE_DATA, r->done, len, bytes};
+    size_t skip = r->skip < len ? (size_t)r->skip : len;
+    const struct sparse_record plain = {SPARSE_DATA, r->done, len - skip,
+                                        (const uint8_t *)bytes + skip};
     enum err e = ERR_OK;
 
     if (r->reply.is_sparse && r->origin < 0)
         return ERR_PROTO;
     if (r->reply.is_sparse)
         return sparse_parse(&r->parser, bytes, len, on_record, r);
+    r->skip -= skip;
     if (!r->has_begun)
         e = begin(r, r->size, r->size);
     return e == ERR_OK ? write_range(r, &plain) : e;
@@ -327,25 +341,60 @@ static enum err request(struct cli *c, struct download_attempt *r)
     return e;
 }
 
-/* Empty the file for another request. */
-static enum err start_over(struct download_attempt *r)
+/* Prepare for another request: empty a file, or note how much a pipe has received. */
+static enum err start_over(struct download_attempt *r, struct download_state *s)
 {
-    if (r->d->done != NULL)
+    if (r->origin < 0)
+        s->piped = r->done;
+    else if (r->d->done != NULL)
         atomic_fetch_sub(r->d->done, r->done);
     err_set(r->em, "%s", "");
     return set_length(r, 0);
 }
 
-/* Returns ERR_AGAIN if a simpler request may succeed. *follows and `avoids_source` then
- * describe that request. */
-static enum err attempt(struct cli *c, const struct download *d, bool *follows,
-                        struct errmsg *em)
+/* The node aborts a response when it finds damage, and the next request waits for the repair.
+ * Returns ERR_AGAIN if that request is to be made, ERR_MISMATCH if the damage remains, and
+ * otherwise `e`. */
+static enum err check_damage(struct cli *c, const struct download_attempt *r,
+                             struct download_state *s, enum err e)
+{
+    struct thing t = {.method = "GET",
+                      .prefix = "/api/v1/blobs/",
+                      .name = r->d->hash,
+                      .suffix = "/status"};
+    json_t *status = NULL;
+    bool is_partial;
+
+    if (r->d->fetches || (e != ERR_RESET && s->retries == 0) ||
+        thing_call(c, &t, NULL, &status, NULL) != ERR_OK)
+        return e;
+    is_partial = strcmp(api_str(status, "state"), "partial") == 0;
+    json_decref(status);
+    if (r->done > s->furthest) {
+        s->furthest = r->done;
+        s->retries = 0;
+    }
+    if (e == ERR_RESET && s->retries++ < RETRIES_MAX)
+        return ERR_AGAIN;
+    if (!is_partial)
+        return e;
+    err_set(r->em, "the node's copy is damaged, and no peer has delivered the "
+                   "damaged parts");
+    return ERR_MISMATCH;
+}
+
+/* Returns ERR_AGAIN if another request may succeed. *s and `avoids_source` then describe that
+ * request. */
+static enum err attempt(struct cli *c, const struct download *d,
+                        struct download_state *s, struct errmsg *em)
 {
     struct addr here;
     struct download_attempt r = {
         .d = d,
         .em = em,
-        .follows = *follows,
+        .follows = s->follows,
+        .done = s->piped,
+        .skip = s->piped,
         .asks_for_source = d->is_new_file && !atomic_load(&avoids_source) &&
                            http_is_here(c->http, &here),
         .size = HTTP_SIZE_UNKNOWN,
@@ -364,10 +413,10 @@ static enum err attempt(struct cli *c, const struct download *d, bool *follows,
     if (r.has_source_failed)
         atomic_store(&avoids_source, true);
     else if (r.follows)
-        *follows = false; /* the node is older, or was restarted */
-    else
+        s->follows = false; /* the node is older, or was restarted */
+    else if ((e = check_damage(c, &r, s, e)) != ERR_AGAIN)
         return e;
-    e = start_over(&r);
+    e = start_over(&r, s);
     return e == ERR_OK ? ERR_AGAIN : e;
 }
 
@@ -379,13 +428,13 @@ static bool is_arriving(const struct download *d)
 enum err download_blob(struct cli *c, const struct download *d,
                        struct errmsg *em)
 {
-    bool follows = d->is_new_file && is_arriving(d);
+    struct download_state s = {.follows = d->is_new_file && is_arriving(d)};
     enum err e;
 
     do {
-        while (!follows && is_arriving(d) && !is_stopped(d))
+        while (!s.follows && is_arriving(d) && !is_stopped(d))
             (void)poll(NULL, 0, ARRIVAL_POLL_MS);
-        e = is_stopped(d) ? ERR_CANCELLED : attempt(c, d, &follows, em);
+        e = is_stopped(d) ? ERR_CANCELLED : attempt(c, d, &s, em);
     } while (e == ERR_AGAIN);
     if (e == ERR_CANCELLED)
         err_set(em, "interrupted");

@@ -41,6 +41,7 @@ struct download {
 
 /* The caller flushes and closes the file. Errors are those of http_send() and
  * api_problem(), those of writing, and:
- *   ERR_PROTO  the response is malformed */
+ *   ERR_PROTO     the response is malformed
+ *   ERR_MISMATCH  the node's copy is damaged, and the node could not repair it */
 ERR_RESULT enum err download_blob(struct cli *c, const struct download *d,
                                   struct errmsg *em);

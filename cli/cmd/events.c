@@ -506,7 +506,7 @@ static enum err cmd_events(struct cli *c, const struct opts *o,
 
 static const struct opt events_options[] = {
     {"types", 0, "TYPES", OPT_EVENT_TYPES,
-     "comma-separated types; \"reset\" is always printed"},
+     "comma-separated types; \"reset\" is always printed", .is_list = true},
     {"since", 0, "ID", OPT_NOTHING, "start after the event with this id"},
     {0},
 };

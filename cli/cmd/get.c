@@ -547,6 +547,10 @@ static enum err fetch(struct cli *c, const struct opts *o,
     struct space space;
     enum err e;
 
+    /* A file that is requested by name is cached, with or without -o. */
+    if (out != NULL && src->is_named && !src->is_collection &&
+        !opts_has(o, "keep"))
+        f.keep = "cache";
     if (to != NULL && !src->is_collection) {
         space_open(&space, c, to);
         f.check = space_check_transfer;

@@ -445,7 +445,7 @@ static const struct opt limits_options[] = {
 
 static const struct opt schedule_options[] = {
     {"days", 0, "DAYS", OPT_NOTHING,
-     "days when the period starts: mon-fri, sat,sun, etc."},
+     "days when the period starts: mon-fri, sat,sun, etc.", .is_list = true},
     {"upload", 0, "SPEED", OPT_NOTHING, "total upload limit"},
     {"download", 0, "SPEED", OPT_NOTHING, "total download limit"},
     {"remove", 0, "N", OPT_NOTHING, "remove the entry with this number"},

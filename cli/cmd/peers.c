@@ -830,7 +830,7 @@ static enum err cmd_unban(struct cli *c, const struct opts *o,
 
 static const struct opt peers_options[] = {
     {"state", 's', "STATE", OPT_PEER_STATES,
-     "comma-separated states; \"closed\" = not connected"},
+     "comma-separated states; \"closed\" = not connected", .is_list = true},
     {"sort", 0, "ORDER", OPT_PEER_ORDERS,
      "sort by id, name, score, rtt, goodput or since"},
     {0},

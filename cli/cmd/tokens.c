@@ -178,7 +178,7 @@ static enum err cmd_token_rm(struct cli *c, const struct opts *o,
 
 static const struct opt new_options[] = {
     {"scope", 0, "SCOPE,...", OPT_NOTHING,
-     "see `firn help token` (default operator)"},
+     "see `firn help token` (default operator)", .is_list = true},
     {"days", 0, "N", OPT_NOTHING, "expire after N days"},
     {0},
 };

@@ -1,6 +1,7 @@
 #include <assert.h>
 #include <ctype.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,6 +11,7 @@
 struct given_option {
     const struct opt *opt;
     const char *value; /* NULL for a switch */
+    char *joined;      /* owns `value` if the option is a repeated list */
 };
 
 struct opts {
@@ -32,6 +34,8 @@ void opts_free(struct opts *o)
 {
     if (o == NULL)
         return;
+    for (size_t i = 0; i < o->given_len; i++)
+        free(o->given[i].joined);
     free(o->given);
     free(o->args);
     free(o);
@@ -203,6 +207,23 @@ static enum err parse_all(struct parse *p, bool stop_at_arg, struct errmsg *em)
     return e;
 }
 
+/* Prefix the value of a list with the value of its previous occurrence. */
+static enum err join_list(struct opts *o, size_t i)
+{
+    struct given_option *g = &o->given[i];
+    char *joined;
+
+    while (g->opt->is_list && i-- > 0) {
+        if (o->given[i].opt != g->opt)
+            continue;
+        if (asprintf(&joined, "%s,%s", o->given[i].value, g->value) < 0)
+            return ERR_NOMEM;
+        g->value = g->joined = joined;
+        break;
+    }
+    return ERR_OK;
+}
+
 enum err opts_parse(const struct opt *own, const struct opt *shared, int argc,
                     const char *const *argv, bool stop_at_arg,
                     struct opts **out, struct errmsg *em)
@@ -218,6 +239,8 @@ enum err opts_parse(const struct opt *own, const struct opt *shared, int argc,
     if (p.o->given == NULL || p.o->args == NULL)
         goto fail;
     e = parse_all(&p, stop_at_arg, em);
+    for (size_t i = 0; e == ERR_OK && i < p.o->given_len; i++)
+        e = join_list(p.o, i);
     if (e != ERR_OK)
         goto fail;
     *out = p.o;

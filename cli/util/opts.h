@@ -35,6 +35,7 @@ struct opt {
     const char *value; /* what the value is called in help; NULL: a switch */
     enum opt_complete complete;
     const char *help;
+    bool is_list; /* comma-separated; a repetition extends the value */
 };
 
 struct opts;
@@ -53,7 +54,7 @@ void opts_free(struct opts *o); /* may be NULL */
 
 bool opts_has(const struct opts *o, const char *name);
 
-/* The last value given, NULL when there was none. */
+/* The last value given or, for a list, all values joined by commas. NULL when there was none. */
 const char *opts_value(const struct opts *o, const char *name);
 
 /* The value given at position `n` from 0, or NULL. */

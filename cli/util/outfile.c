@@ -1,5 +1,6 @@
 #include "cli/util/outfile.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -7,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -106,12 +108,79 @@ static char *temp_name(const char *name)
     return out;
 }
 
+#define TEMP_RANDOM 6 /* the length of "XXXXXX" */
+#define TEMP_END ".part"
+
+/* Returns whether mkostemps() can make `name` from `pattern`. */
+static bool is_temp_name(const char *name, const char *pattern)
+{
+    size_t len = strlen(pattern), end = len - strlen(TEMP_END);
+
+    return strlen(name) == len &&
+           strncmp(name, pattern, end - TEMP_RANDOM) == 0 &&
+           strcmp(name + end, TEMP_END) == 0;
+}
+
+static void remove_if_unlocked(int dir, const char *name)
+{
+    struct stat st;
+    int fd;
+
+    if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
+        !S_ISREG(st.st_mode) || st.st_uid != geteuid())
+        return;
+    fd = openat(dir, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0)
+        return;
+    if (flock(fd, LOCK_SH | LOCK_NB) == 0)
+        unlinkat(dir, name, 0);
+    close(fd);
+}
+
+/* Delete the temporary files that killed commands have left for the same target. */
+static void remove_leftovers(const char *pattern)
+{
+    const char *slash = strrchr(pattern, '/');
+    const char *base = slash != NULL ? slash + 1 : pattern;
+    char path[PATH_MAX];
+    const struct dirent *entry;
+    DIR *dir;
+
+    snprintf(path, sizeof path, "%.*s.", (int)(base - pattern), pattern);
+    dir = opendir(path);
+    if (dir == NULL)
+        return;
+    while ((entry = readdir(dir)) != NULL) {
+        if (is_temp_name(entry->d_name, base))
+            remove_if_unlocked(dirfd(dir), entry->d_name);
+    }
+    closedir(dir);
+}
+
+/* The lock marks the file as in use. Another command can delete the file before it is locked. */
+static int create_locked(char *pattern)
+{
+    char *random = pattern + strlen(pattern) - strlen(TEMP_END) - TEMP_RANDOM;
+
+    for (;;) {
+        int fd = mkostemps(pattern, (int)strlen(TEMP_END), O_CLOEXEC);
+        struct stat st;
+
+        if (fd < 0 || flock(fd, LOCK_EX) != 0 || stat(pattern, &st) == 0 ||
+            errno != ENOENT)
+            return fd;
+        close(fd);
+        memset(random, 'X', TEMP_RANDOM);
+    }
+}
+
 static enum err open_temp(struct outfile *f, struct errmsg *em)
 {
     f->temp = temp_name(f->name);
     if (f->temp == NULL)
         return ERR_NOMEM;
-    f->fd = mkostemps(f->temp, (int)strlen(".part"), O_CLOEXEC);
+    remove_leftovers(f->temp);
+    f->fd = create_locked(f->temp);
     if (f->fd < 0) {
         enum err e = fail_output(em, "write", f->name);
 

@@ -16,7 +16,8 @@
  *
  * The data is written to ".NAME.XXXXXX.part" beside the target, flushed to disk
  * and renamed over the target. The new file gets the mode, owner and ACL of the
- * old one. A symbolic link is followed.
+ * old one. A symbolic link is followed. The temporary file is locked while it is in
+ * use, and unlocked ones of the same target and user are deleted.
  *
  * A rename cannot replace a file that has hard links, has an owner that cannot
  * be copied, is a mount point, or is in a read-only directory. Such a file is

@@ -186,6 +186,11 @@ bool store_has_room(struct store *s, uint64_t bytes)
     return left >= 0 && (uint64_t)left >= bytes;
 }
 
+bool store_exceeds_quota(const struct store *s, uint64_t bytes)
+{
+    return s->quota != 0 && bytes > s->quota;
+}
+
 void store_promise(struct store *s, int64_t bytes)
 {
     room_promise(&s->room, bytes);

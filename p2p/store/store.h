@@ -566,6 +566,9 @@ void store_promise(struct store *s, int64_t bytes);
  * anything? Else call store_make_room() before writing. */
 bool store_has_room(struct store *s, uint64_t bytes);
 
+/* [any] Returns whether this much content exceeds the quota even in an empty store. */
+bool store_exceeds_quota(const struct store *s, uint64_t bytes);
+
 /* [loop] Wait until by-products were deleted for that. ERR_NO_SPACE: there are not enough
  * of them. */
 void store_make_room(struct store *s, uint64_t bytes, store_done_fn *done,

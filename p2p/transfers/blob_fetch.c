@@ -311,13 +311,22 @@ static void release_room(struct blob_fetch *bf, uint64_t bytes)
 }
 
 /* Content that is missing, without its holes, and with its share of the tree. */
-static uint64_t bytes_to_come(const struct blob_fetch *bf)
+static uint64_t space_missing(uint64_t all, uint64_t held)
 {
-    uint64_t all = bf->blob != NULL ? blob_space_needed(bf->blob) : bf->size;
-    uint64_t held = bf->blob != NULL ? blob_allocated_bytes(bf->blob) : 0;
     uint64_t left = all > held ? all - held : 0;
 
     return left + left / (TREE_GROUP / TREE_PARENT);
+}
+
+static uint64_t blob_space_missing(const struct blob *b)
+{
+    return space_missing(blob_space_needed(b), blob_allocated_bytes(b));
+}
+
+static uint64_t bytes_to_come(const struct blob_fetch *bf)
+{
+    return bf->blob != NULL ? blob_space_missing(bf->blob)
+                            : space_missing(bf->size, 0);
 }
 
 /* Release the room for what has been written, and for what has turned out to be zeros. */
@@ -342,14 +351,26 @@ static void finish_without_room(struct blob_fetch *bf)
 }
 
 /* The plain stream does not announce the zeros of a blob, although they are stored as holes. */
-static void expect_known_space(struct blob_fetch *bf)
+static void expect_known_space(const struct transfers *ts, struct blob *b)
 {
-    const struct transfers_peers *p = &bf->cfg.transfers->peers;
+    const struct transfers_peers *p = &ts->peers;
     uint64_t space =
-        p->space_needed != NULL ? p->space_needed(&bf->cfg.hash, p->arg) : 0;
+        p->space_needed != NULL ? p->space_needed(blob_hash(b), p->arg) : 0;
 
-    if (space > 0 && bf->blob != NULL)
-        blob_expect_space(bf->blob, space);
+    if (space > 0)
+        blob_expect_space(b, space);
+}
+
+bool blob_fetch_fits(const struct transfers *ts, struct blob *b)
+{
+    struct store *s = ts->cfg.store;
+
+    if (store_has_room(s, blob_space_missing(b)))
+        return true;
+    expect_known_space(ts, b);
+    /* store_room() counts the held part of a cached blob as evictable. */
+    return !store_exceeds_quota(s, blob_space_needed(b)) &&
+           blob_space_missing(b) <= store_room(s);
 }
 
 /* Only for a proven size, since a wrong claim must not take room from others. A
@@ -357,22 +378,18 @@ static void expect_known_space(struct blob_fetch *bf)
 static void reserve_room(struct blob_fetch *bf)
 {
     struct store *s = bf->cfg.transfers->cfg.store;
-    uint64_t need;
 
     bf->is_room_pending = false;
     if (bf->size <= TREE_GROUP)
         return;
-    if (!store_has_room(s, bytes_to_come(bf)))
-        expect_known_space(bf);
-    need = bytes_to_come(bf);
-    if (need > store_room(s)) {
+    if (!blob_fetch_fits(bf->cfg.transfers, bf->blob)) {
         bf->has_no_room = true;
         loop_defer(bf->cfg.transfers->cfg.loop, &bf->tell);
         return;
     }
-    bf->promised = need;
+    bf->promised = bytes_to_come(bf);
     bf->had_room = true;
-    store_promise(s, (int64_t)need);
+    store_promise(s, (int64_t)bf->promised);
 }
 
 /* ---- asking -------------------------------------------------------------*/
@@ -523,7 +540,11 @@ static void on_size_proven(struct blob_fetch *bf, uint64_t size)
         return;
     bf->size = size;
     bf->size_known = true;
-    reserve_room(bf);
+    /* A proof can arrive before any group, and thus before the store knows the size and how
+     * much of it is zeros. */
+    bf->is_room_pending = !is_proven(bf);
+    if (!bf->is_room_pending)
+        reserve_room(bf);
     claims_prove(&bf->claims, size);
     fetch_count(bf->fetch, tree_groups(size));
     refuse_claims(bf);
@@ -551,7 +572,7 @@ static void on_receipt(struct fetch *f, const struct order *o,
     switch (r->kind) {
     case RECEIPT_GROUPS:
         fetch_got(f, r->begin, r->end);
-        if (bf->is_room_pending)
+        if (bf->is_room_pending && bf->blob != NULL)
             reserve_room(bf);
         check_size(bf);
         if (bf->blob != NULL)

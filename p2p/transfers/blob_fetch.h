@@ -69,6 +69,10 @@ struct blob_fetch_progress {
 void blob_fetch_get_progress(const struct blob_fetch *bf,
                              struct blob_fetch_progress *out);
 
+/* Returns whether the store has space for the missing data of `b`, whose size is proven, if
+ * it evicts cached files. Space that a fetch has reserved counts as used. */
+bool blob_fetch_fits(const struct transfers *ts, struct blob *b);
+
 /* Before or after the end. May be NULL. */
 void blob_fetch_free(struct blob_fetch *bf);
 

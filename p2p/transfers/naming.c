@@ -109,8 +109,15 @@ void transfer_end_naming(struct transfer *t, bool is_here)
     n->is_here = is_here;
     if (n->is_asking)
         return;
-    if (is_here && n->name[0] != '\0')
+    if (is_here && n->name[0] != '\0') {
         store_name(n);
-    else
+    } else if (is_here && t->is_restored && t->name[0] == '\0' &&
+               t->transfers->peers.name != NULL) {
+        /* The first query ran at the start of the node, when no member was connected. */
+        n->is_asking = true;
+        t->transfers->peers.name(&t->hash, t->is_sequence, on_found, n,
+                                 t->transfers->peers.arg);
+    } else {
         free(n);
+    }
 }

@@ -10,6 +10,9 @@
  * wait for the next attempt, up to their time limit. So do patient ones, for which the
  * transfer makes more attempts than others: a virtual machine outlives its source.
  *
+ * A pull gets no byte until the rest of the blob is known to fit in the store. Otherwise a
+ * response would begin, and then be cut off when the transfer is refused.
+ *
  * Short reads that follow each other are a run. What it will read next is
  * requested with it, a quarter of its length so far: a reader in order then seldom
  * waits for a round trip, and one that stops has cost little. */
@@ -35,6 +38,7 @@ struct pull {
     struct blob *blob;    /* own reference, once it is known */
     uint64_t at;          /* what is, or was last, waited for */
     bool has_byte;        /* one came */
+    bool has_room;        /* the rest of the blob was found to fit */
     pull_ready_fn *ready; /* NULL: no wait */
     void *arg;
     struct timer *timer;
@@ -48,6 +52,27 @@ static bool is_for_blob(const struct pull *p, const struct hash *h)
     return hash_equal(&p->cfg.hash, h);
 }
 
+static bool waits_for_data(const struct pull *p)
+{
+    return p->at != PULL_SIZE || p->cfg.is_unordered;
+}
+
+static void check_room(struct pull *p)
+{
+    const struct transfers *ts = p->cfg.transfers;
+    struct blob_fetch_progress fetch = {0};
+    const struct transfer *t;
+    bool is_proven = false;
+
+    if (p->has_room || p->blob == NULL || p->err == ERR_NO_SPACE)
+        return;
+    t = map_get(&ts->owners, &p->cfg.hash);
+    if (t != NULL && t->blob_fetch != NULL)
+        blob_fetch_get_progress(t->blob_fetch, &fetch);
+    (void)blob_size(p->blob, &is_proven);
+    p->has_room = fetch.had_room || (is_proven && blob_fetch_fits(ts, p->blob));
+}
+
 static bool is_available(const struct pull *p)
 {
     uint64_t group = p->at / TREE_GROUP;
@@ -59,7 +84,7 @@ static bool is_available(const struct pull *p)
     size = blob_size(p->blob, &is_proven);
     if (blob_is_complete(p->blob))
         return true;
-    if (!is_proven)
+    if (!is_proven || (waits_for_data(p) && !p->has_room))
         return false;
     return p->at == PULL_SIZE || p->at >= size ||
            blob_has_groups(p->blob, group, group + 1);
@@ -197,8 +222,7 @@ static void on_tell(struct defer *d)
         return;
     p->ready = NULL;
     timer_stop(p->timer);
-    p->has_byte = p->has_byte ||
-                  (e == ERR_OK && (p->at != PULL_SIZE || p->cfg.is_unordered));
+    p->has_byte = p->has_byte || (e == ERR_OK && waits_for_data(p));
     set_reader_of(p->cfg.transfers, &p->cfg.hash);
     ready(e, &p->em, p->arg);
 }
@@ -248,6 +272,7 @@ void pulls_on_progress(struct transfers *ts, struct blob *blob)
             continue;
         if (p->blob == NULL)
             p->blob = blob_ref(blob);
+        check_room(p);
         if (p->ready != NULL && is_available(p))
             end_wait_soon(p);
     }
@@ -358,6 +383,7 @@ void pull_wait(struct pull *p, uint64_t at, pull_ready_fn *ready, void *arg)
     p->at = at;
     p->ready = ready;
     p->arg = arg;
+    check_room(p);
     if (p->err != ERR_OK || is_available(p)) {
         end_wait_soon(p);
         return;

@@ -300,6 +300,7 @@ static enum err read_row(const struct store_transfer *row, struct transfer *t)
     enum err e;
 
     (void)priority_parse(row->priority, &p);
+    t->is_restored = true;
     (void)transfer_keep_parse(row->keep, &t->keep);
     if (!parse_state(row->state, &t->state))
         return ERR_PARSE;

@@ -106,6 +106,7 @@ struct transfer {
     char tag[STORE_TAG_MAX + 1];
     char name[STORE_NAME_MAX + 1]; /* of the file; "": not known */
     bool is_name_due;      /* of the request; the end waits for its commit */
+    bool is_restored;      /* from the store, at the start of the node */
     bool is_name_saved;    /* by transfer_save_name() */
     struct naming *naming; /* looks for the name */
     enum transfer_keep keep;

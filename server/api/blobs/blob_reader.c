@@ -452,7 +452,7 @@ static ssize_t wait_for(struct reader *r, uint64_t at)
     return 0;
 }
 
-static bool has_waited_well(struct reader *r)
+static enum err end_wait(struct reader *r)
 {
     enum err e = ERR_OK;
 
@@ -461,7 +461,15 @@ static bool has_waited_well(struct reader *r)
         job_unref(&r->wait->job);
         r->wait = NULL;
     }
-    return e == ERR_OK;
+    return e;
+}
+
+const char *reading_describe(enum err e)
+{
+    if (e == ERR_NO_SPACE)
+        return "the store has no space for the remaining bytes";
+    return e == ERR_CLOSED ? "the node is stopping"
+                           : "no peer delivered the remaining bytes";
 }
 
 /* ---- http: reading ------------------------------------------------------*/
@@ -508,10 +516,11 @@ static ssize_t on_read(void *cls, uint64_t pos, char *out, size_t max)
     struct reader *r = cls;
     const struct piece *p;
     uint64_t text_len, left;
+    enum err e = end_wait(r);
     ssize_t got;
 
-    if (!has_waited_well(r))
-        return break_off(r, "no peer delivered the remaining bytes");
+    if (e != ERR_OK)
+        return break_off(r, reading_describe(e));
     while (r->at < r->len && r->offset == piece_len(&r->pieces[r->at])) {
         r->at++;
         r->offset = 0;

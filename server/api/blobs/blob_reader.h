@@ -84,3 +84,6 @@ ERR_RESULT enum err reading_error(const struct reading *r);
 /* [any] End the reading; the transfer goes on. No wait may be under way. May be
  * NULL. */
 void reading_close(struct reading *r);
+
+/* Why a response ends after its wait for bytes has failed with `e`; for the log. */
+const char *reading_describe(enum err e);

@@ -337,8 +337,7 @@ static const char *describe_failure(enum err e)
 {
     if (e == ERR_CORRUPT || e == ERR_IO)
         return "its bytes on disk are damaged";
-    return e == ERR_CLOSED ? "the node is stopping"
-                           : "no peer delivered the remaining bytes";
+    return reading_describe(e);
 }
 
 static ssize_t end_response(const struct sparse_reader *r)

@@ -270,12 +270,29 @@ static enum err held_bytes(const struct blob *b, uint64_t size,
     return e;
 }
 
+/* After a crash, the row is out of date until opening the blob has scanned its files. */
+static enum err read_handle(struct blob_status_job *status,
+                            const struct blob *b)
+{
+    uint64_t allocated = blob_allocated_bytes(b), held = 0;
+    enum err e;
+
+    status->item.complete = blob_is_complete(b);
+    status->item.size = blob_size(b, NULL);
+    e = held_bytes(b, status->item.size, &status->held);
+    for (size_t i = 0; i < status->held.len; i++)
+        held += status->held.at[i].end - status->held.at[i].begin;
+    status->item.held_bytes = held;
+    status->item.allocated_bytes = allocated < held ? allocated : held;
+    return e;
+}
+
 static void status_got(enum err e, struct blob *b, void *arg)
 {
     struct blob_status_job *status = arg;
 
     if (e == ERR_OK && job_is_open(&status->job))
-        e = held_bytes(b, blob_size(b, NULL), &status->held);
+        e = read_handle(status, b);
     blob_unref(b);
     job_finish(&status->job, e);
 }

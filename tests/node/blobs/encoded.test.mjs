@@ -52,6 +52,8 @@ for (const victim of ['sender', 'receiver']) {
     const node = { sender, receiver }[victim];
     await node.kill9();
     await node.restart({ samePort: true });
+    const first = await receiver.status(hash);
+    assert.equal(first.held_bytes, first.held.reduce((sum, { begin, end }) => sum + end - begin, 0));
     assert.equal((await receiver.api('POST', `/blobs/${hash}/verify`)).bad_bytes, 0);
     const { held } = await receiver.status(hash);
     assert.ok(held.reduce((sum, { begin, end }) => sum + end - begin, 0) >= seen.bytes_done);

@@ -75,3 +75,27 @@ test('6f22737 fetches a sparse disk onto a base, and its written zeros survive a
     assert.deepEqual([after.ino, after.mtimeMs], [before.ino, before.mtimeMs]);
     assert.ok(onDisk(upgraded, hash) >= disk.length);
   });
+
+test('a lazy read is refused before it begins, unless the data of the blob fits', async (t) => {
+  const [source, small, large] = await Promise.all([[], ['--store.quota=8MiB'], ['--store.quota=20MiB']]
+    .map((args) => Firnd.start(t, { args })));
+  const bytes = Buffer.concat([randomBytes(16 * MIB), Buffer.alloc(24 * MIB)]);
+  const { hash } = await source.addBytes(bytes);
+  const read = (node, begin, end) => fetch(node.url(`/api/v1/blobs/${hash}?fetch=peers`),
+    { headers: { range: `bytes=${begin}-${end - 1}` } });
+  for (const node of [small, large]) await node.connect(source.peer);
+
+  // The later requests begin with bytes that the refused ones have left in the store.
+  for (const begin of [0, 0, 3 * MIB, 0]) {
+    const response = await read(small, begin, begin + 12 * MIB);
+    assert.equal(response.status, 507);
+    await response.arrayBuffer();
+  }
+  // This request proves the size without delivering a group.
+  assert.equal((await read(large, 50 * MIB, 51 * MIB)).status, 416);
+  for (const begin of [13 * MIB, 3 * MIB, 30 * MIB]) {
+    const response = await read(large, begin, begin + MIB);
+    assert.equal(response.status, 206);
+    assert.ok(Buffer.from(await response.arrayBuffer()).equals(bytes.subarray(begin, begin + MIB)));
+  }
+});

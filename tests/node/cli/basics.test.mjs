@@ -206,3 +206,10 @@ test('the client with real nodes', async (t) => {
     assert.notEqual(got.code, code.ok);
   });
 });
+
+test('a repeated list option extends the list', async (t) => {
+  const url = (await Firnd.start(t)).url('');
+  const got = await firn(['token', 'new', 'rb', '--json', '--scope', 'images:read,docs:read',
+    '--scope', 'blobs:read'], { url });
+  assert.deepEqual(JSON.parse(got.out).scopes.sort(), ['blobs:read', 'docs:read', 'images:read']);
+});

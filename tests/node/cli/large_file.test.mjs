@@ -20,7 +20,7 @@ import { HOST, LISTEN, noHost } from '../lib/login.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { scoped, tempDir } from '../lib/scope.mjs';
 import { SmallDisk } from '../lib/small_disk.mjs';
-import { fileOf } from '../lib/stored.mjs';
+import { fileOf, flipBit } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const MiB = 1 << 20;
@@ -168,7 +168,7 @@ test('damage in the store never reaches a copied file', async (t) => {
   const fd = openSync(fileOf(node, hash), 'r+');
   writeSync(fd, randomBytes(16), 0, 16, 17 * MiB + 500);
   closeSync(fd);
-  assert.notEqual((await firn(['get', hash, '-o', 'copy'], { url: node.url(''), cwd })).code, code.ok);
+  assert.equal((await firn(['get', hash, '-o', 'copy'], { url: node.url(''), cwd })).code, code.mismatch);
   assert.deepEqual(readdirSync(cwd), []);
 });
 
@@ -308,4 +308,67 @@ test('the client writes no file from a malformed sparse response', async (t) => 
   records = [begin, record('Z', 2, 2), record('Z', 0, 0), ab];
   assert.equal((await get()).code, code.ok);
   assert.equal(readFileSync(join(cwd, 'out'), 'latin1'), 'ab\0\0');
+});
+
+test('get continues after the repair of damage, and exits with 5 without one', async (t) => {
+  const [node, other] = await Promise.all([withSocket(t), Firnd.start(t)]);
+  const options = { url: node.url(''), cwd: tempDir(t) };
+  const { hash } = await node.addBytes(disk);
+  await other.addBytes(disk);
+  await other.connect(node.peer);
+  async function damage() {
+    await until('the blob is complete', async () => (await node.status(hash)).state === 'complete');
+    await node.stop();
+    for (const at of [2 * MiB, 17 * MiB + 500]) flipBit(fileOf(node, hash), at);
+    await node.restart({ samePort: true });
+    options.url = node.url('');
+  }
+
+  await damage();
+  await node.connect(other.peer);
+  await ok(options, 'get', hash, '-o', 'copy');
+  assertDisk(join(options.cwd, 'copy'));
+
+  await damage();
+  await node.connect(other.peer);
+  const piped = await firn(['get', hash], options);
+  assert.equal(piped.code, code.ok, piped.err);
+  assert.ok(piped.bytes.equals(disk));
+
+  await other.api('DELETE', `/blobs/${hash}`);
+  await damage();
+  const failed = await firn(['get', hash, '-o', 'copy'], options);
+  assert.equal(failed.code, code.mismatch, failed.err);
+  assert.match(failed.err, /copy is damaged/);
+});
+
+test('a download by name survives kill -9 of the client and the node', async (t) => {
+  const cluster = randomUUID();
+  const [source, node] = await Promise.all([Firnd.start(t, { cluster }), Firnd.start(t, { cluster })]);
+  const cwd = tempDir(t);
+  const { hash } = await source.api('POST', '/blobs?name=k3', { body: disk });
+  const other = await source.api('POST', '/blobs?name=k4', { body: 'another file' });
+  await node.connect(source.peer);
+  await until('both are members', async () => (await node.api('GET', '/nodes')).items.length === 2);
+  const options = () => ({ url: node.url(''), cwd });
+  const child = start(['get', 'k3', '--max-rate', '100kB/s', '-o', 'out'], options());
+  const [part] = await until('the output has data', () =>
+    readdirSync(cwd).some((name) => allocated(join(cwd, name)) > 0) && readdirSync(cwd));
+  await ok(options(), 'get', 'k4', '-o', 'out');
+  assert.deepEqual(readdirSync(cwd).sort(), [part, 'out'], 'a file in use remains');
+
+  child.kill('SIGKILL');
+  await child.done;
+  await node.kill9();
+  await node.restart({ samePort: true });
+  const { items } = await node.api('GET', '/transfers');
+  const { id } = items.find((transfer) => transfer.hash === hash);
+  await until('the node has reconnected', () => node.isLinkedTo(source.id));
+  await node.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });
+  await until('the file has its name', async () => (await node.status(hash)).names.includes('k3'));
+  await ok(options(), 'get', 'k3', '-o', 'out');
+  assert.deepEqual(readdirSync(cwd), ['out']);
+  assertDisk(join(cwd, 'out'));
+  const cached = await ok(options(), 'prune', '-n');
+  assert.ok(cached.includes(hash) && cached.includes(other.hash), cached);
 });

@@ -125,7 +125,7 @@ const UploadTo = ({ u }) => {
       <p><a class="source-name" href=${hrefOf('machines', u.peer)} title=${u.peer}>
           ${visible(nameOf(u.peer)) || shortHash(u.peer)}</a>
         ${isOn ? ' is downloading ' : ' downloaded '}<span class="file-name">${titleOf(u)}</span></p>
-      <p class="facts-line"><span title=${exact(u.bytes)}>${size(u.bytes)}</span>${' · '}${
+      <p class="facts-line">With zeros, uncompressed: <span title=${exact(u.bytes)}>${size(u.bytes)}</span>${' · '}${
         isOn ? `${rate(u.rate_bps, units.value === 'bits')} · for ${
           duration((now.value - Date.parse(u.started)) / 1000)}`
           : ago(u.ended, now.value)}</p>
