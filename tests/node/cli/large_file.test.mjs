@@ -162,7 +162,9 @@ test('written zeros do not count against the quota', async (t) => {
 });
 
 test('damage in the store never reaches a copied file', async (t) => {
-  const node = await withSocket(t);
+  // Without any peer, the node would wait for one before it gives up the repair.
+  const [node, empty] = await Promise.all([withSocket(t), Firnd.start(t)]);
+  await node.connect(empty.peer);
   const cwd = tempDir(t);
   const { hash } = await node.addBytes(disk);
   const fd = openSync(fileOf(node, hash), 'r+');
@@ -352,8 +354,9 @@ test('a download by name survives kill -9 of the client and the node', async (t)
   await until('both are members', async () => (await node.api('GET', '/nodes')).items.length === 2);
   const options = () => ({ url: node.url(''), cwd });
   const child = start(['get', 'k3', '--max-rate', '100kB/s', '-o', 'out'], options());
-  const [part] = await until('the output has data', () =>
-    readdirSync(cwd).some((name) => allocated(join(cwd, name)) > 0) && readdirSync(cwd));
+  await until('a part has arrived', async () =>
+    (await node.api('GET', '/transfers')).items.some((transfer) => transfer.bytes_fetched > 0));
+  const [part] = readdirSync(cwd);
   await ok(options(), 'get', 'k4', '-o', 'out');
   assert.deepEqual(readdirSync(cwd).sort(), [part, 'out'], 'a file in use remains');
 
