@@ -14,6 +14,7 @@
 #include "cli/cmd/collections.h"
 #include "cli/cmd/get.h"
 #include "cli/cmd/peers.h"
+#include "cli/cmd/verify.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
 #include "cli/util/human.h"
@@ -462,7 +463,7 @@ static enum err cmd_ls(struct cli *c, const struct opts *o, struct errmsg *em)
     return e;
 }
 
-/* ---- firn rm, verify ---- */
+/* ---- firn rm ---- */
 
 /* The search for the folder that contains a file. */
 struct folder_search {
@@ -527,49 +528,6 @@ static enum err remove_one(struct cli *c, const struct opts *o,
 static enum err cmd_rm(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     return resolve_each(c, o, 0, "rm", remove_one);
-}
-
-/* For a damaged or incomplete blob, the node responds with status 200 and
- * {"ok":false}, because the check itself succeeded. */
-static enum err check_verified(const json_t *v, struct errmsg *em)
-{
-    if (!json_is_false(json_object_get(v, "ok")))
-        return ERR_OK;
-    if (api_u64(v, "bad_bytes", 0) > 0)
-        err_set(em, "the file is damaged on disk; the node will fetch it again "
-                    "from another node that has it");
-    else
-        err_set(em, "the file is incomplete; `firn get` fetches the rest");
-    return ERR_MISMATCH;
-}
-
-static enum err verify_one(struct cli *c, const struct opts *o,
-                           const char *hash, struct errmsg *em)
-{
-    struct thing t = {.method = "POST",
-                      .prefix = "/api/v1/blobs/",
-                      .name = hash,
-                      .suffix = "/verify",
-                      .is_slow = true};
-    json_t *v = NULL;
-    enum err e = thing_call(c, &t, NULL, &v, em);
-
-    if (e == ERR_OK && c->json)
-        e = cli_print_json(v);
-    if (e == ERR_OK)
-        e = check_verified(v, em);
-    if (e == ERR_OK && !c->json) {
-        term_put(stdout, hash);
-        puts(c->quiet ? "" : "  ok");
-    }
-    json_decref(v);
-    return e;
-}
-
-static enum err cmd_verify(struct cli *c, const struct opts *o,
-                           struct errmsg *em)
-{
-    return resolve_each(c, o, 0, "verify", verify_one);
 }
 
 /* ---- firn ticket, providers ---- */
@@ -994,8 +952,10 @@ const struct cmd blobs_commands[] = {
     {.name = "verify",
      .synopsis = "WHAT...",
      .summary = "check stored files for damage",
-     .help = "Read each file from disk and compare it with its hash. The exit\n"
-             "code is 5 if a file is damaged or incomplete.",
+     .help =
+         "Read each file from disk and compare it with its hash. The exit\n"
+         "code is 5 if a file is damaged or incomplete. For a folder, all of\n"
+         "its files are checked, and those that fail are named.",
      .min_args = 1,
      .max_args = CMD_MANY,
      .complete = OPT_THINGS,

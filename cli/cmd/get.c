@@ -189,6 +189,7 @@ static enum err follow(struct cli *c, const struct opts *o,
     char label[17];
     struct follow what = {.label = f->label != NULL ? f->label : label,
                           .is_resumable = !f->is_part,
+                          .expected = f->expected,
                           .check = f->check,
                           .arg = f->arg};
     unsigned timeout_s = 0;

@@ -64,6 +64,7 @@ struct fetch_params {
     const char *keep;       /* field `keep` of the transfer, or NULL */
     const char *base;       /* field `base`, or NULL */
     const char *label;      /* progress bar label; NULL: the hash */
+    uint64_t expected;      /* see struct follow */
     bool has_no_tag;        /* ignore --tag */
     bool is_part;           /* no tag, no progress bar */
     follow_check_fn *check; /* an error cancels the transfer; may be NULL */

@@ -157,6 +157,10 @@ enum err copy_fill(void *arg, size_t i, int fd, struct errmsg *em)
     if (e != ERR_OK)
         return e;
     e = job->item != NULL ? write_item(job, em) : request_file(job, blob, em);
+    /* A complete blob becomes partial only if the node finds damage. */
+    if (e == ERR_CONFLICT && blob->is_held)
+        err_set(em, "the node's copy is damaged\n"
+                    "`firn verify` names all damaged files of a folder.");
     if (e != ERR_OK && e != ERR_CANCELLED)
         err_wrap(em, "%.*s", (int)path->len, (const char *)path->ptr);
     return e;

@@ -28,6 +28,7 @@
 #include "cli/cmd/get_list.h"
 #include "cli/util/human.h"
 #include "cli/util/opts.h"
+#include "cli/util/progress.h"
 #include "cli/util/space.h"
 #include "cli/util/table.h"
 #include "crypto/tree.h"
@@ -53,7 +54,7 @@ struct get_job {
     json_t *transfer;      /* the transfer of all files, or NULL */
     atomic_bool may_write; /* the space check has seen the total size */
     const char *label;     /* of the progress bars */
-    uint64_t total;        /* bytes to write, for the progress bar */
+    uint64_t total;        /* bytes to write, or PROGRESS_UNKNOWN */
     const atomic_bool *stop; /* during the transfer: writing has failed */
     pthread_mutex_t lock;    /* protects `notes` and `notes_len` */
     struct buf notes;        /* printed after the progress bar ends */
@@ -342,16 +343,25 @@ static enum err check_space(struct get_job *g, struct errmsg *em)
 
 struct size_walk {
     struct get_job *g;
-    size_t next;
+    size_t next;    /* index of an entry */
+    size_t counted; /* wanted files whose size is in `total` */
+    uint64_t total;
 };
 
 static enum err keep_size(const json_t *item, void *arg)
 {
     struct size_walk *walk = arg;
+    struct get_job *g = walk->g;
+    uint64_t size = api_u64(item, "size", TREE_SIZE_UNKNOWN);
 
-    if (walk->next < walk->g->list.len)
-        walk->g->sizes[walk->next++] = api_u64(
-            item, "space_needed", api_u64(item, "size", TREE_SIZE_UNKNOWN));
+    if (walk->counted < g->wanted_len &&
+        g->wanted[walk->counted] == walk->next && size != TREE_SIZE_UNKNOWN) {
+        walk->total += size;
+        if (++walk->counted == g->wanted_len)
+            g->total = walk->total;
+    }
+    if (walk->next < g->list.len)
+        g->sizes[walk->next++] = api_u64(item, "space_needed", size);
     return ERR_OK;
 }
 
@@ -493,7 +503,8 @@ static enum err fetch_files(void *arg, const atomic_bool *stop,
                              .keep = choose_keep(g),
                              .check = check_transfer,
                              .arg = g,
-                             .label = g->label};
+                             .label = g->label,
+                             .expected = g->src->bytes};
     json_t *of_file = NULL;
     enum err e = ERR_OK;
 
@@ -511,7 +522,8 @@ static enum err fetch_files(void *arg, const atomic_bool *stop,
         g->transfer = json_incref(of_file);
     }
     json_decref(of_file);
-    if (g->total == 0)
+    /* The transfer of a collection counts identical files only once. */
+    if (!g->src->is_collection)
         g->total = api_u64(g->transfer, "size", TRANSFER_SIZE_UNKNOWN);
     return e;
 }
@@ -555,6 +567,9 @@ static enum err write_files(struct get_job *g, const char *label,
 
     g->label = label;
     g->total = g->writer.wanted;
+    for (size_t i = 0; i < g->wanted_len; i++)
+        if (g->list.entries[g->wanted[i]].size == TREE_SIZE_UNKNOWN)
+            g->total = PROGRESS_UNKNOWN;
     return copy_files(g->c, &config, em);
 }
 
@@ -568,12 +583,13 @@ static int first_part(const struct slice *path)
 }
 
 #define TOPS 3
+#define DESCRIPTION_SIZE (TOPS * (MANIFEST_PART_MAX + 72))
 
 /* A top-level file or folder. */
 struct top_entry {
     struct slice name;
     bool is_folder;
-    size_t files;
+    size_t files, links;
 };
 
 /* Find the first `cap` top-level entries and count the files in each. Returns
@@ -603,12 +619,14 @@ static size_t find_tops(const struct file_list *l, struct top_entry *tops,
         tops[at].is_folder |=
             entry->kind == MANIFEST_FOLDER || name.len < entry->path.len;
         tops[at].files += entry->kind == MANIFEST_FILE;
+        tops[at].links += entry->kind == MANIFEST_LINK;
     }
     return len;
 }
 
-/* "disk.qcow2, photos/ (500 files)" */
-static void describe(const struct file_list *l, char *out, size_t cap)
+/* "disk.qcow2, photos/ (500 files, 2 links)" */
+static void describe(const struct file_list *l, bool counts_links, char *out,
+                     size_t cap)
 {
     struct top_entry tops[TOPS];
     bool has_more;
@@ -617,25 +635,34 @@ static void describe(const struct file_list *l, char *out, size_t cap)
     out[0] = '\0';
     for (size_t i = 0; i < n && len < cap; i++) {
         const struct top_entry *t = &tops[i];
+        char links[32] = "";
 
+        if (counts_links && t->links > 0)
+            snprintf(links, sizeof links, ", %zu link%s", t->links,
+                     t->links == 1 ? "" : "s");
         len +=
             (size_t)snprintf(out + len, cap - len, "%s%.*s", i > 0 ? ", " : "",
                              (int)t->name.len, (const char *)t->name.ptr);
         if (t->is_folder && len < cap)
-            len += (size_t)snprintf(out + len, cap - len, "/ (%zu file%s)",
-                                    t->files, t->files == 1 ? "" : "s");
+            len += (size_t)snprintf(out + len, cap - len, "/ (%zu file%s%s)",
+                                    t->files, t->files == 1 ? "" : "s", links);
     }
     if (has_more && len < cap)
         snprintf(out + len, cap - len, " and more");
 }
 
-static enum err print_written(const struct get_job *g, const char *what)
+static enum err print_written(const struct get_job *g)
 {
     const size_t *count = g->writer.count;
     uint64_t fetched = api_u64(g->transfer, "bytes_fetched", 0);
     struct transfer_view t;
     char from[HUMAN_SIZE + 40] = "", size[HUMAN_SIZE];
+    char what[DESCRIPTION_SIZE];
+    bool prints_counts = count[TREE_LEFT_OUT] > 0 ||
+                         (count[TREE_WRITTEN] > 0 && count[TREE_SAME] > 0);
 
+    /* The counts include links. */
+    describe(&g->list, prints_counts, what, sizeof what);
     transfer_read(g->transfer, &t);
     if (g->c->json) {
         json_t *v = json_pack(
@@ -663,6 +690,13 @@ static enum err print_written(const struct get_job *g, const char *what)
         cli_note(g->c, "%s: %zu written%s", what, count[TREE_WRITTEN], from);
     else
         cli_note(g->c, "%s written%s", what, from);
+    if (count[TREE_WRITTEN] == 0 && g->src->is_named && !g->src->is_image &&
+        g->src->peers == NULL)
+        cli_note(g->c,
+                 "This is version %.12s, which this node has; other nodes were "
+                 "not asked.\n"
+                 "To get another version, use its ticket from `firn send`.",
+                 g->src->hash);
     /* Existing scripts read this line. */
     if (g->c->quiet || !term_is_tty(stdout))
         term_line(stdout, g->src->hash);
@@ -671,9 +705,12 @@ static enum err print_written(const struct get_job *g, const char *what)
 
 static enum err check_left_out(const struct get_job *g, struct errmsg *em)
 {
+    const size_t *count = g->writer.count;
+
     if (g->notes_len == 0)
         return ERR_OK;
-    err_set(em, "%zu of %zu were not written%s", g->notes_len, g->list.len,
+    err_set(em, "%zu of %zu were not written%s", g->notes_len,
+            g->notes_len + count[TREE_WRITTEN] + count[TREE_SAME],
             g->writer.different > 0 ? "; --force replaces files that differ"
                                     : "");
     return ERR_CONFLICT;
@@ -731,7 +768,7 @@ static enum err write_list(struct get_job *g, const char *to, struct errmsg *em)
                                  .compare = compare_file,
                                  .note = note_path,
                                  .arg = g};
-    char what[TOPS * (MANIFEST_PART_MAX + 40)], label[sizeof what];
+    char what[DESCRIPTION_SIZE], label[sizeof what];
     char name[MANIFEST_PART_MAX + 1];
     enum err e;
 
@@ -740,7 +777,7 @@ static enum err write_list(struct get_job *g, const char *to, struct errmsg *em)
     e = tree_writer_open(&g->writer, &config, em);
     if (e != ERR_OK)
         return e;
-    describe(&g->list, what, sizeof what);
+    describe(&g->list, false, what, sizeof what);
     drop_slashes(what, label);
     e = find_wanted(g);
     if (e == ERR_OK)
@@ -752,7 +789,7 @@ static enum err write_list(struct get_job *g, const char *to, struct errmsg *em)
     tree_writer_close(&g->writer);
     print_notes(g);
     if (e == ERR_OK)
-        e = print_written(g, what);
+        e = print_written(g);
     return e == ERR_OK ? check_left_out(g, em) : e;
 }
 

@@ -206,6 +206,18 @@ static enum err print_now(const json_t *v)
     return e == ERR_OK ? output_flush() : e;
 }
 
+/* The node knows the size of a collection only at the end of its transfer. Until then,
+ * the expected size is used, unless the transfer has exceeded it. */
+static void estimate_size(const struct follow *what, struct transfer_view *t)
+{
+    uint64_t data = t->done > t->zeros ? t->done - t->zeros : 0;
+
+    if (t->size != TRANSFER_SIZE_UNKNOWN || data >= what->expected)
+        return;
+    t->size = what->expected;
+    t->done = data;
+}
+
 /* Store and display the new state of the transfer. Other data is skipped,
  * because a newer node may send more kinds of events. */
 static enum err on_event(const struct sse_event *ev, void *arg)
@@ -223,6 +235,7 @@ static enum err on_event(const struct sse_event *ev, void *arg)
     json_decref(w->last);
     w->last = v;
     w->is_over = transfer_is_over(&t);
+    estimate_size(w->what, &t);
     /* Only the node knows which bytes were zeros or came from a base. */
     progress_report(&w->bar, t.rate,
                     transfer_left(&t, &left_s) ? left_s : PROGRESS_UNKNOWN);
@@ -325,15 +338,19 @@ static enum err listen_to_end(struct cli *c, struct transfer_watch *w,
     }
 }
 
-/* `last` is the latest state of the transfer, or NULL. */
-static void report_stop(const json_t *last, struct errmsg *em)
+static void report_stop(const struct transfer_watch *w, struct errmsg *em)
 {
     struct transfer_view t;
+    char done[HUMAN_SIZE];
 
-    transfer_read(last, &t);
-    err_set(em, "Stopped at %u %%. Run the command again to resume.",
-            t.size != TRANSFER_SIZE_UNKNOWN ? human_percent(t.done, t.size)
-                                            : 0);
+    transfer_read(w->last, &t);
+    estimate_size(w->what, &t);
+    human_size(t.done, done);
+    if (t.size == TRANSFER_SIZE_UNKNOWN && t.done > 0)
+        err_set(em, "Stopped after %s. Run the command again to resume.", done);
+    else
+        err_set(em, "Stopped at %u %%. Run the command again to resume.",
+                human_percent(t.done, t.size));
 }
 
 enum err follow_transfer(struct cli *c, const struct follow *what,
@@ -350,7 +367,7 @@ enum err follow_transfer(struct cli *c, const struct follow *what,
     progress_end(&w.bar);
     sse_clear(&w.sse);
     if (e == ERR_CANCELLED && what->is_resumable)
-        report_stop(w.last, em);
+        report_stop(&w, em);
     if (e != ERR_OK) {
         json_decref(w.last);
         return e;

@@ -67,6 +67,9 @@ struct follow {
     bool print_json;      /* print each event's transfer as a line */
     bool is_resumable;    /* after Ctrl-C, by repeating the command */
     uint64_t deadline_ms; /* on clock_mono_ms(); 0: none */
+    /* Bytes without holes, as a ticket claims them; 0: unknown. They are shown as the
+     * total while the node reports no size. */
+    uint64_t expected;
 
     /* Called for each event except the last; may be NULL. An error stops
      * following. Cannot be combined with `print_json`. */

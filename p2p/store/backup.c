@@ -729,14 +729,21 @@ static enum err copy_until_whole(struct backup_work *w)
 
 /* ---- finishing ------------------------------------------------------------*/
 
+#define COUNT_BLOBS                                                            \
+    "SELECT count(*), total(size) FROM blobs WHERE state > 0 AND "
+
+/* The files of collections have the same owner as the values of documents, which are not
+ * counted. Old layouts have no collections. */
 static enum err count_blobs(struct backup_work *w)
 {
+    bool has_children = sqlite3_exec(w->db, "SELECT 1 FROM children LIMIT 0",
+                                     NULL, NULL, NULL) == SQLITE_OK;
+    const char *sql = has_children ? COUNT_BLOBS
+                          "(owner <> 1 OR hash IN (SELECT child FROM children))"
+                                   : COUNT_BLOBS "owner <> 1";
     sqlite3_stmt *st;
 
-    if (sqlite3_prepare_v2(w->db,
-                           "SELECT count(*), total(size) FROM blobs "
-                           "WHERE state > 0 AND owner <> 1",
-                           -1, &st, NULL) != SQLITE_OK ||
+    if (sqlite3_prepare_v2(w->db, sql, -1, &st, NULL) != SQLITE_OK ||
         sqlite3_step(st) != SQLITE_ROW)
         return db_failed(w, w->db, "read firn.db");
     w->b->blobs = (uint64_t)sqlite3_column_int64(st, 0);

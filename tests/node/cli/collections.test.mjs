@@ -181,7 +181,7 @@ test('the command that send prints downloads files and folders on another node',
     await b.api('POST', '/storage/prune', { json: {} }).catch(() => {});
     const got = await get(more);
     assert.equal(got.code, code.ok, got.err);
-    assert.match(got.err, /photos\/ \(6 files\): 1 written, 6 already up to date/);
+    assert.match(got.err, /photos\/ \(6 files, 1 link\): 1 written, 6 already up to date/);
     assertSame(join(from, 'photos'), join(to, 'photos'));
     assert.equal(statSync(join(to, 'photos', 'run')).ino, before);
   });
@@ -192,7 +192,7 @@ test('the command that send prints downloads files and folders on another node',
     const got = await get(ticket);
     assert.equal(got.code, code.failed);
     assert.match(got.err, /^firn: not written: photos\/run: it already exists with different content$/m);
-    assert.match(got.err, /1 of 8 were not written; --force replaces files/);
+    assert.match(got.err, /1 of 7 were not written; --force replaces files/);
     assert.equal(readFileSync(join(to, 'photos', 'run'), 'utf8'), 'mine');
     assert.ok(existsSync(join(to, 'photos', 'large')), 'the rest is written');
     assert.equal((await get(ticket, '--force')).code, code.ok);

@@ -2,15 +2,16 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { code, firn, start } from '../lib/cli.mjs';
+import { code, firn, program, start } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { sql } from '../lib/stored.mjs';
+import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
 const BATCH_BLOB_MAX = 256 << 10;
@@ -114,13 +115,67 @@ test('an error in a batch names the file', async (t) => {
   const to = tempDir(t);
   const damaged = await firn(['get', 'many'], { url: node.url(''), cwd: to });
   assert.notEqual(damaged.code, code.ok);
-  assert.match(damaged.err, /many\/3: /);
+  assert.match(damaged.err, /many\/3: the node's copy is damaged/);
   assert.ok(!existsSync(join(to, 'many')) && !existsSync(join(to, '.many.firn-part/3')));
 
   // Adding the folder again repairs the file.
   await ok(node, cwd, 'add', '--exclude=5', 'many');
   await ok(node, to, 'get', 'many');
   execFileSync('diff', ['-r', '--exclude=5', cwd, to]);
+});
+
+test('verify and backup cover the files of a folder', async (t) => {
+  const node = await Firnd.start(t, { args: ['--p2p.enabled=false'] });
+  const contents = randomFiles(8, 30_000);
+  const cwd = makeFolder(t, [...contents, contents[2]]);
+  const hash = await ok(node, cwd, 'add', '-q', 'many');
+  assert.equal(await ok(node, cwd, 'verify', 'many'), `${hash}  ok`);
+
+  const backup = JSON.parse(await ok(node, cwd, 'backup', '--json', join(tempDir(t), 'backup')));
+  assert.ok(backup.blobs > 8 && backup.bytes > 8 * 30_000, JSON.stringify(backup));
+
+  const packs = join(node.dir, 'blobs', 'packs');
+  for (const name of readdirSync(packs)) {
+    const bytes = readFileSync(join(packs, name));
+    const at = bytes.indexOf(contents[2]);
+    if (at >= 0) writeFileSync(join(packs, name), bytes.fill(1, at, at + 100), { flag: 'r+' });
+  }
+  for (const what of ['many', hash]) {
+    const got = await firn(['verify', '--json', what], { url: node.url('') });
+    assert.equal(got.code, code.mismatch, got.err);
+    assert.deepEqual(got.err.match(/^firn: (damaged|incomplete): .*/gm),
+      ['firn: damaged: many/2', 'firn: damaged: many/8']);
+    assert.equal(JSON.parse(got.out).ok, false);
+  }
+  await ok(node, cwd, 'add', 'many');
+  await ok(node, cwd, 'verify', 'many');
+  assert.match((await firn(['get', 'many'], { url: node.url(''), cwd })).err,
+    new RegExp(`version ${hash.slice(0, 12)}, which this node has`));
+});
+
+test('the progress of a folder has the right total', async (t) => {
+  const [a, b] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
+
+  await t.test('identical files count each time that they are written', async (tt) => {
+    const from = makeFolder(tt, Array(100).fill(randomBytes(10_240)));
+    const { screen } = await onTerminal([program, 'get', await ok(a, from, 'send', '-q', 'many')],
+      { cwd: tempDir(tt), env: { FIRN_URL: b.url('') } });
+    const units = { B: 1, KiB: 1024, MiB: 1 << 20 };
+    for (const [line, done, unit, total, totalUnit] of
+      screen.matchAll(/([\d.]+) (\w*B) of ([\d.]+) (\w*B)/g)) {
+      assert.ok(done * units[unit] <= total * units[totalUnit], line);
+    }
+  });
+
+  await t.test('an interruption reports the share of the size in the ticket', async (tt) => {
+    const ticket = await ok(a, makeFolder(tt, randomFiles(200, 30_000)), 'send', '-q', 'many');
+    const cwd = tempDir(tt);
+    const slow = start(['get', ticket, '--max-rate', '200kB/s'], { url: b.url(''), cwd });
+    await until('a twentieth has arrived', async () => (await b.api('GET', '/transfers')).items
+      .some((one) => one.state === 'running' && one.bytes_done > 300_000));
+    slow.kill('SIGINT');
+    assert.match((await slow.done).err, /Stopped at [1-9]\d? %/);
+  });
 });
 
 test('batches work through --node', async (t) => {
