@@ -374,12 +374,16 @@ static uint64_t go_on_from(const struct scheduler *c, size_t source)
     return at;
 }
 
-/* Complete frames compress best, and a source can send the same frame to several nodes. */
-static uint64_t alignment_of(const struct scheduler *c, uint64_t bytes)
+/* Complete frames compress best, and a source can send the same frame to several nodes.
+ * A request for half a frame or more is therefore rounded to complete frames. */
+static uint64_t alignment_of(const struct scheduler *c, uint64_t *bytes)
 {
     uint64_t frame = c->cfg.frame_bytes;
 
-    return frame > 0 && bytes >= 2 * frame ? frame : PLAN_PIECE_MIN;
+    if (frame == 0 || *bytes < frame / 2)
+        return PLAN_PIECE_MIN;
+    *bytes = (*bytes + frame / 2) / frame * frame;
+    return frame;
 }
 
 static enum err ask_piece(struct scheduler *c, uint64_t now, size_t source,
@@ -389,6 +393,7 @@ static enum err ask_piece(struct scheduler *c, uint64_t now, size_t source,
     struct scheduler_source *s = &c->source[source];
     bool is_fast = is_fast_enough(c, source, now);
     uint64_t bytes = piece_bytes(c, now, source);
+    uint64_t align = alignment_of(c, &bytes);
     struct ranges data = {0};
     struct plan_wish wish = {
         .free = &data,
@@ -402,7 +407,7 @@ static enum err ask_piece(struct scheduler *c, uint64_t now, size_t source,
         .start = go_on_from(c, source),
         .chance = scheduler_random(c->cfg.seed + source, c->chances),
         .piece = s->small_units > 0 ? s->small_units : in_units(c, bytes),
-        .align = in_units(c, alignment_of(c, bytes)),
+        .align = in_units(c, align),
         .max_ranges = c->cfg.max_ranges,
     };
     struct ranges units;
