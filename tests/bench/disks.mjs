@@ -1,14 +1,15 @@
 // Real disk images over 200 Mbit/s: the bytes on the wire beside those of `rsync -z --sparse`, and
 // the use of disk space and memory.
 
-import { closeSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { peakBytes } from '../node/lib/proc.mjs';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { createLan, publish, startCluster } from './lan.mjs';
 import { startRsync } from './rsync.mjs';
-import { allocatedBytes, command, inside, inTurn, median, MB, MiB, spread, table } from './runs.mjs';
+import { allocatedBytes, checkEqual, command, inside, inTurn, median, MB, MiB, spread, table }
+  from './runs.mjs';
 
 const BLOCK = 4096;
 const CASES = { v1: 'v1 to an empty node', v2: 'v2 onto v1', v3: 'v3 onto v1' };
@@ -48,7 +49,7 @@ async function withFirn(scope, hosts, fileOf) {
     result[version] = await counted(hosts[1], async () =>
       (await receiver.firn('images', 'get', image, '-o', out)).seconds);
     result.disk ??= [sender.stored(), receiver.stored(), allocatedBytes(out)];
-    await command('cmp', fileOf(version), out);
+    await checkEqual(fileOf(version), out);
   }
   return { ...result, seconds: result.v1.seconds };
 }
@@ -95,7 +96,7 @@ async function copyEmptyDisk(scope, hosts) {
     process.env.FIRN, `--url=${services[i].node.http}`, '--quiet', ...words));
   const { seconds, bytes } = await counted(hosts[1], async () =>
     await client(0, 'add', '--tag=empty', file) + await client(1, 'get', 'empty', '-o', out));
-  if (statSync(out).size !== statSync(file).size) throw new Error('the empty disk has another size');
+  await checkEqual(file, out);
   const clients = readFileSync(peak, 'utf8').trim().split('\n').map((kib) => kib * 1024);
   return {
     seconds,

@@ -9,7 +9,7 @@ import { writeRandom } from '../node/lib/content.mjs';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { startService } from './client.mjs';
 import { startRsync } from './rsync.mjs';
-import { command, inTurn, median, MB, MiB, spread, table } from './runs.mjs';
+import { checkEqual, inTurn, median, MB, MiB, spread, table } from './runs.mjs';
 
 const FILES = 20_000;
 
@@ -43,7 +43,7 @@ function checked(outer, source, copy) {
     // ext4 creates files more slowly after many were deleted, so folders stay until the end.
     const dir = tempDir(statSync(source).isDirectory() ? outer : scope);
     const result = await copy(dir, scope);
-    await command('diff', '-rq', source, join(dir, basename(source)));
+    await checkEqual(source, join(dir, basename(source)));
     return result;
   });
 }

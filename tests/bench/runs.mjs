@@ -2,7 +2,7 @@
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { guard } from '../node/lib/scope.mjs';
@@ -82,6 +82,14 @@ export async function command(file, ...args) {
 /** The words that run a command in the network namespace `ns`, which may be undefined. */
 export function inside(ns, file, ...args) {
   return ns ? ns.command(file, args).flat() : [file, ...args];
+}
+
+/** Throws unless two files or folders have the same content. Unlike cmp, qemu-img does not read
+ * holes, which would fill the page cache before the next run. */
+export async function checkEqual(a, b) {
+  if (statSync(a).isDirectory()) return command('diff', '-rq', a, b);
+  if (statSync(a).size !== statSync(b).size) throw new Error(`${a} and ${b} differ in size`);
+  return command('qemu-img', 'compare', '-q', '-f', 'raw', '-F', 'raw', a, b);
 }
 
 /** The disk space that a file or folder takes. */

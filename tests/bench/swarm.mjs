@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { createLan, publish, startCluster } from './lan.mjs';
 import { startRsync } from './rsync.mjs';
-import { command, inTurn, median, spread, table } from './runs.mjs';
+import { checkEqual, command, inTurn, median, spread, table } from './runs.mjs';
 
 const RECEIVERS = 8;
 const TRACKER_PORT = 6969;
@@ -37,7 +37,7 @@ async function toAll(scope, file, name, copy) {
   const start = performance.now();
   await Promise.all(dirs.map((dir, i) => copy(i + 1, dir)));
   const seconds = (performance.now() - start) / 1000;
-  for (const dir of dirs) await command('cmp', file, join(dir, name));
+  for (const dir of dirs) await checkEqual(file, join(dir, name));
   return seconds;
 }
 
