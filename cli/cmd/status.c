@@ -188,7 +188,8 @@ static void print_storage(const json_t *storage)
     uint64_t cache = api_u64(cached, "allocated", api_u64(cached, "bytes", 0));
     char used[HUMAN_SIZE], free_bytes[HUMAN_SIZE], text[HUMAN_SIZE];
 
-    human_size(api_u64(storage, "allocated", api_u64(storage, "used", 0)), used);
+    human_size(api_u64(storage, "allocated", api_u64(storage, "used", 0)),
+               used);
     human_size(api_u64(storage, "free", 0), free_bytes);
     printf("storage    %s used, %s free\n", used, free_bytes);
     if (cache == 0)

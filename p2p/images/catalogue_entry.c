@@ -169,7 +169,8 @@ static bool parse_image(struct catalogue_record *r, json_t *metadata)
         return false;
     im->size = (uint64_t)json_integer_value(size);
     im->allocated = im->size;
-    if (json_is_integer(allocated) && (uint64_t)json_integer_value(allocated) <= im->size)
+    if (json_is_integer(allocated) &&
+        (uint64_t)json_integer_value(allocated) <= im->size)
         im->allocated = (uint64_t)json_integer_value(allocated);
     else
         json_object_del(metadata, "allocated_size");

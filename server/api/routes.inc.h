@@ -40,8 +40,8 @@ ROUTE("POST", V1 "/blobs", "addBlob", "tag name name_b64 keep", BODY_STREAM,
       SCOPE_BLOBS_WRITE, handle_upload)
 ROUTE("PUT", V1 "/blobs", "putBlob", "tag name name_b64 keep", BODY_STREAM,
       SCOPE_BLOBS_WRITE, handle_upload)
-ROUTE("GET", V1 "/blobs/{hash}", "getBlob", "download fetch follow timeout", BODY_NONE,
-      SCOPE_BLOBS_READ, handle_blob_get)
+ROUTE("GET", V1 "/blobs/{hash}", "getBlob", "download fetch follow timeout",
+      BODY_NONE, SCOPE_BLOBS_READ, handle_blob_get)
 ROUTE("PUT", V1 "/blobs/{hash}", "putBlobVerified", "tag name name_b64 keep",
       BODY_STREAM, SCOPE_BLOBS_WRITE, handle_upload)
 ROUTE("DELETE", V1 "/blobs/{hash}", "deleteBlob", "force", BODY_NONE,
