@@ -52,7 +52,7 @@ static void check_holds(struct node *n, const struct hash *h,
     CHECK_EQ_U64(blob_size(blob, NULL), len);
     if (len > 0)
         CHECK_OK(blob_check(blob, 0, tree_groups(len)));
-    CHECK(memcmp(blob_data(blob), bytes, len) == 0);
+    CHECK(len == 0 || memcmp(blob_data(blob), bytes, len) == 0);
     blob_unref(blob);
 }
 
