@@ -9,7 +9,7 @@ import { writeRandom } from '../node/lib/content.mjs';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { startService } from './client.mjs';
 import { startRsync } from './rsync.mjs';
-import { checkEqual, inTurn, median, MB, MiB, spread, table } from './runs.mjs';
+import { checkEqual, inTurn, median, MB, MiB, spread, table, warmMemory } from './runs.mjs';
 
 const FILES = 20_000;
 
@@ -48,9 +48,13 @@ function checked(outer, source, copy) {
   });
 }
 
+/** The host takes free memory back after two seconds. Like rsync, each command therefore starts
+ * directly after warmMemory(), which is not timed. */
 async function sendAndGet(scope, source, cwd) {
   const [sender, receiver] = [await startService(scope), await startService(scope, { cwd })];
+  await warmMemory();
   const sent = await sender.firn('send', '--json', source);
+  await warmMemory();
   const got = await receiver.firn('get', JSON.parse(sent.out).ticket);
   return { seconds: sent.seconds + got.seconds, get: got.seconds };
 }

@@ -57,7 +57,7 @@ function describe(result) {
 /** A virtual machine gives free memory back to its host, and getting it again takes
  * several times as long as writing to it. This gets the memory before a run, and not by
  * a file, which would keep the disk busy into the run. */
-async function warmMemory() {
+export async function warmMemory() {
   await command('dd', 'if=/dev/zero', 'of=/dev/null', `bs=${WARM}`, 'count=1',
     'status=none');
 }
