@@ -70,21 +70,18 @@ async function withBitTorrent(scope, hosts, file) {
     [...ARIA2, `--on-bt-download-complete=${hook}`, `--dir=${to}`, torrent]).stdout, 'data'));
 }
 
-export function compareSwarms(o) {
-  return scoped(async (outer) => {
-    const hosts = await createLan(outer, 1 + RECEIVERS);
-    const run = (how, format) => () =>
-      scoped((scope) => how(scope, hosts, join(o.images, `v1.${format}`)));
-    const results = await inTurn(o.pairs, Object.fromEntries(Object.entries({
-      'Firn, qcow2': run(withFirn, 'qcow2'),
-      'Firn, raw': run(withFirn, 'raw'),
-      'BitTorrent (aria2c), qcow2': run(withBitTorrent, 'qcow2'),
-      'rsync -z --sparse, qcow2': run(withRsync, 'qcow2'),
-    }).filter(([name]) => name.startsWith('Firn') || name.includes(o.path))));
-    const firn = ['Firn, qcow2', 'Firn, raw'].map((name) => median(results[name]));
-    return table(`v1 from one host to ${RECEIVERS}, each at 200 Mbit/s`,
-      ['', 'seconds', '/ Firn, qcow2', '/ Firn, raw'],
-      Object.entries(results).map(([name, times]) =>
-        [name, spread(times, 1), ...firn.map((time) => (median(times) / time).toFixed(2))]));
-  });
+export async function compareSwarms(o) {
+  // Each run has its own network, because the programs in a network end with that network.
+  const run = (how, format) => () => scoped(async (scope) =>
+    how(scope, await createLan(scope, 1 + RECEIVERS), join(o.images, `v1.${format}`)));
+  const results = await inTurn(o.pairs, Object.fromEntries(Object.entries({
+    'Firn, qcow2': run(withFirn, 'qcow2'),
+    'Firn, raw': run(withFirn, 'raw'),
+    'BitTorrent (aria2c), qcow2': run(withBitTorrent, 'qcow2'),
+    'rsync -z --sparse, qcow2': run(withRsync, 'qcow2'),
+  }).filter(([name]) => name.includes(o.path) || name === 'Firn, qcow2')));
+  return table(`v1 from one host to ${RECEIVERS}, each at 200 Mbit/s`,
+    ['', 'seconds', 'divided by Firn, qcow2'],
+    Object.entries(results).map(([name, times]) =>
+      [name, spread(times, 1), (median(times) / median(results['Firn, qcow2'])).toFixed(2)]));
 }
