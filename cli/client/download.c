@@ -23,7 +23,7 @@
 /* The node's file was not accessible, so later requests of this process do not ask for it. */
 static atomic_bool avoids_source;
 
-/* What one request passes on to the next. */
+/* The state of a download across its requests. */
 struct download_state {
     bool follows;
     unsigned

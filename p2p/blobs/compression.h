@@ -17,7 +17,7 @@
  * second. */
 #define COMPRESSION_FAST_LINK (250u << 20)
 
-/* What happened on the connection during a period. */
+/* The statistics of a connection for one period. */
 struct link_sample {
     uint64_t ns;
     uint64_t delivered; /* bytes that the peer has acknowledged */

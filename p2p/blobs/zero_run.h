@@ -1,4 +1,4 @@
-/* What the plain stream needs to send a run of groups that includes zeros.
+/* The data for sending a run of groups with zeros in the plain stream.
  *
  * The store may lack the parents inside zeros, and reading a hole through the
  * mapping would take memory. A worker therefore collects the run's parents

@@ -32,7 +32,7 @@ struct blob_fetch_config {
     struct sources *sources; /* borrowed */
     const struct ranges *first; /* bytes wanted before all others, or NULL;
                                    borrowed for the call */
-    /* What the base provides, or NULL; borrowed for the call. */
+    /* The comparison with the base, or NULL; borrowed for the call. */
     const struct base_comparison *compared;
     bool is_searching; /* more may be found: blob_fetch_searched() */
     bool is_cached;    /* a new blob is a by-product */

@@ -1,4 +1,4 @@
-// What a transfer reports about its cost: the bytes on the wire, and what zeros, compression and
+// A transfer reports its cost: the bytes on the wire, and what zeros, compression and
 // the base saved. The figures must agree with each other, with the metrics and with the network.
 
 import assert from 'node:assert/strict';
