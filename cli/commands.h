@@ -67,7 +67,6 @@ extern const struct cmd transfers_commands[];
 cmd_fn cmd_cluster_prepare;
 cmd_fn cmd_docs_export;
 cmd_fn cmd_docs_import;
-cmd_fn cmd_images_overlay;
 
 /* In the next three functions, a NULL `group` means the top level. */
 

@@ -6,11 +6,13 @@
 #include <jansson.h>
 
 #include "base/err.h"
+#include "cli/commands.h"
 #include "cli/util/cli.h"
 
 struct get_source;
 
 #define IMAGES_PATH "/api/v1/images/"
+#define IMAGE_LATEST "latest"
 #define IMAGE_REF_SIZE 256 /* per part; the node enforces a lower limit */
 
 /* A reference to an image, such as "debian:12.4". */
@@ -25,12 +27,41 @@ struct image_ref {
 ERR_RESULT enum err image_ref_read(const char *text, const char *version,
                                    struct image_ref *out, struct errmsg *em);
 
+/* Returns ERR_INVALID for "latest", which cannot be added, set or deleted. */
+ERR_RESULT enum err image_ref_check(const char *version, struct errmsg *em);
+
+/* Build the API path of an image. The caller clears `p`. */
+void image_path(struct path *p, const char *name, const char *version,
+                const char *suffix);
+
+/* Query the image with exactly this name; without a version, the latest. The
+ * caller releases *out. Errors are those of api_call(). */
+ERR_RESULT enum err image_query(struct cli *c, const struct image_ref *ref,
+                                json_t **out, struct errmsg *em);
+
 /* Query the node for an image; without a version, for the latest. The caller
  * releases *out. If the name differs from an existing one only in case, `ref`
  * is corrected.
  *   ERR_NOT_FOUND  `em` suggests a similar image */
 ERR_RESULT enum err image_find(struct cli *c, struct image_ref *ref,
                                json_t **out, struct errmsg *em);
+
+/* Find the image in the first argument, and store its exact version in
+ * `ref`. */
+ERR_RESULT enum err image_from_arg(struct cli *c, const struct opts *o,
+                                   struct image_ref *ref, json_t **out,
+                                   struct errmsg *em);
+
+/* List the nodes that have read this version in the past day, joined by commas
+ * and truncated to `size`. If `hash` is not NULL, only the readers of that
+ * content are listed or, with `is_other`, only those of other content. Returns
+ * false if the list is empty. */
+bool image_readers(const json_t *image, const char *hash, bool is_other,
+                   char *out, size_t size);
+
+/* Suggest a version to follow the latest version of `ref->name`. */
+void image_suggest_version(struct cli *c, const struct image_ref *ref,
+                           char out[static IMAGE_REF_SIZE]);
 
 /* Find the image name most similar to `name`, ignoring case. `out` is "" if no
  * name is similar. */
@@ -60,3 +91,16 @@ void image_warn_if_archive(const struct cli *c, const json_t *image,
  * get`, with a file name such as "debian-12.4.qcow2". */
 ERR_RESULT enum err image_source(struct cli *c, struct image_ref *ref,
                                  struct get_source *out, struct errmsg *em);
+
+/* The commands that commands.c lists. */
+cmd_fn cmd_images_add;
+cmd_fn cmd_images_copies;
+cmd_fn cmd_images_get;
+cmd_fn cmd_images_ls;
+cmd_fn cmd_images_overlay;
+cmd_fn cmd_images_pin;
+cmd_fn cmd_images_prefetch;
+cmd_fn cmd_images_promote;
+cmd_fn cmd_images_rm;
+cmd_fn cmd_images_unpin;
+cmd_fn cmd_images_url;

@@ -12,8 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/cmd/images.h"
 #include "cli/commands.h"
+#include "cli/images/images.h"
 #include "cli/util/opts.h"
 #include "cli/util/secret.h"
 

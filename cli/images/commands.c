@@ -1,0 +1,263 @@
+/* The options and help of `firn images`. */
+
+#include "cli/commands.h"
+#include "cli/images/images.h"
+#include "cli/util/opts.h"
+
+static const struct opt add_options[] = {
+    {"os", 0, "NAME", OPT_NOTHING, "operating system, such as linux"},
+    {"arch", 0, "NAME", OPT_NOTHING, "processor architecture, such as amd64"},
+    {"description", 0, "TEXT", OPT_NOTHING, "description of the version"},
+    {"label", 'l', "KEY=VALUE", OPT_NOTHING,
+     "additional metadata; can be repeated"},
+    {0},
+};
+
+static const struct opt ls_options[] = {
+    {"os", 0, "NAME", OPT_NOTHING,
+     "list only images for this operating system"},
+    {"arch", 0, "NAME", OPT_NOTHING, "list only images for this architecture"},
+    {"label", 'l', "KEY[=VALUE]", OPT_NOTHING,
+     "list only images with this label"},
+    {"format", 0, "FORMAT", OPT_NOTHING,
+     "list only raw, qcow2, vmdk, vhdx or iso"},
+    {0},
+};
+
+static const struct opt get_options[] = {
+    {"output", 'o', "FILE", OPT_FILES,
+     "write to FILE; \"-\" is standard output"},
+    {"force", 'f', NULL, OPT_NOTHING, "replace a file that differs"},
+    {"keep", 'k', NULL, OPT_NOTHING,
+     "download to the node without writing a file"},
+    {"detach", 'd', NULL, OPT_NOTHING,
+     "start the transfer, print its id and exit"},
+    {"peer", 'p', "ID@IP:PORT", OPT_NOTHING,
+     "also try this node; can be repeated"},
+    {"priority", 0, "LEVEL", OPT_NOTHING, "low, normal, high or critical"},
+    {"max-rate", 0, "RATE", OPT_NOTHING,
+     "speed limit, such as 10MB/s or 500KiB/s"},
+    {"timeout", 0, "SECONDS", OPT_NOTHING,
+     "cancel the transfer after this time"},
+    {0},
+};
+
+static const struct opt overlay_options[] = {
+    {"token", 0, "TOKEN", OPT_NOTHING,
+     "token for the VM, if the node requires a login"},
+    {"token-file", 0, "FILE", OPT_FILES,
+     "read the token from FILE; \"-\" is standard input"},
+    {0},
+};
+
+static const struct opt copies_options[] = {
+    {"where", 0, "KEY=VALUE", OPT_NOTHING,
+     "use only nodes with this label; can be repeated"},
+    {"spread", 0, "KEY", OPT_NOTHING,
+     "spread replicas by this label, such as rack"},
+    {0},
+};
+
+static const struct opt prefetch_options[] = {
+    {"on", 0, "NODE", OPT_NODES, "fetch to this node; can be repeated"},
+    {"all", 'a', NULL, OPT_NOTHING, "fetch to all nodes"},
+    {"priority", 0, "LEVEL", OPT_NOTHING,
+     "low (default), normal, high or critical"},
+    {"deadline", 0, "SECONDS", OPT_NOTHING,
+     "stop unfinished transfers after this time"},
+    {0},
+};
+
+static const struct opt rm_options[] = {
+    {"hash", 0, "HASH", OPT_NOTHING,
+     "if a version has a conflict, delete only this hash"},
+    {0},
+};
+
+static const struct cmd images_subcommands[] = {
+    {.name = "images add",
+     .synopsis = "NAME:VERSION FILE",
+     .summary = "add a version of an image",
+     .help =
+         "Add FILE as a version of an image. FILE is a local file, \"-\" for\n"
+         "standard input, or a tag, file name or hash that the node knows. A\n"
+         "file that is on another node is fetched first.\n"
+         "\n"
+         "The content of a version never changes. A file whose name ends in\n"
+         ".qcow2, .vmdk, .vhdx or .iso must have that format and must not\n"
+         "depend on other files.\n"
+         "\n"
+         "  firn images add debian:12.4 debian.qcow2 --os linux --arch amd64",
+     .options = add_options,
+     .min_args = 1,
+     .max_args = 3,
+     .complete = OPT_FILES,
+     .exec = cmd_images_add},
+    {.name = "images ls",
+     .synopsis = "[NAME]",
+     .summary = "list images",
+     .help =
+         "List the images. The latest version of each image is listed last. A\n"
+         "terminal shows the file size, the virtual disk size if it differs\n"
+         "from the file size, the channels, and whether this node has the\n"
+         "file. For a sparse file, ALLOCATED is the space that a copy takes.\n"
+         "\n"
+         "In a pipe, the tab-separated fields are NAME:VERSION, format, file\n"
+         "size and disk size in bytes, os, arch, channels (joined by commas),\n"
+         "state, time, hash, and \"conflict\" or nothing.",
+     .options = ls_options,
+     .max_args = 2,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_ls},
+    {.name = "images get",
+     .synopsis = "NAME[:VERSION]",
+     .summary = "write an image to a file",
+     .help =
+         "Write the image to a file such as debian-12.4.qcow2. The default\n"
+         "VERSION is the latest. Missing parts are fetched from other nodes;\n"
+         "if the node has another version, it fetches only the changes.\n"
+         "`firn get NAME:VERSION` is equivalent to this command.",
+     .options = get_options,
+     .min_args = 1,
+     .max_args = 2,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_get},
+    {.name = "images url",
+     .synopsis = "NAME[:VERSION]",
+     .summary = "print the URL of an image",
+     .help = "Print the URL from which qemu and other programs can read the\n"
+             "image. The node fetches missing parts as they are read. The URL\n"
+             "contains the hash of the content, so it always serves the same\n"
+             "bytes. To create the disk of a VM, use `firn images overlay`.\n"
+             "\n"
+             "  qemu-img info \"$(firn images url debian:stable)\"",
+     .min_args = 1,
+     .max_args = 2,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_url},
+    {.name = "images overlay",
+     .synopsis = "NAME[:VERSION] FILE",
+     .summary = "create the disk of a VM",
+     .help =
+         "Create FILE, a qcow2 disk that stores the writes of a VM and reads\n"
+         "everything else from the image. The node fetches missing parts as\n"
+         "the VM reads them; a read waits up to 10 minutes for other nodes.\n"
+         "FILE refers to the image by its hash. An existing file is not\n"
+         "replaced.\n"
+         "\n"
+         "  firn images overlay debian:12.4 vm.qcow2",
+     .options = overlay_options,
+     .min_args = 2,
+     .max_args = 3,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_overlay},
+    {.name = "images promote",
+     .synopsis = "NAME:VERSION CHANNEL",
+     .summary = "point a channel at a version",
+     .help = "Point CHANNEL, a name such as stable, at this version. Commands\n"
+             "that accept a version also accept a channel.\n"
+             "\n"
+             "  firn images promote debian:12.4 stable\n"
+             "  firn images get debian:stable",
+     .min_args = 2,
+     .max_args = 3,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_promote},
+    {.name = "images copies",
+     .synopsis = "NAME:VERSION [N|all|none]",
+     .summary = "show or set the replicas of an image",
+     .help =
+         "Show which nodes have a replica and which are due to get one. If N\n"
+         "is given, set the number of replicas: the cluster chooses N nodes,\n"
+         "which fetch the image and keep it. A node that is offline for\n"
+         "longer than images.grace (default 10 minutes) is replaced by\n"
+         "another node. With \"none\", the cluster no longer enforces a "
+         "replica\n"
+         "count; existing replicas are kept.\n"
+         "\n"
+         "  firn images copies debian:12.4 3 --where site=berlin --spread "
+         "rack\n"
+         "\n"
+         "The labels of a node are in its setting node.labels.",
+     .options = copies_options,
+     .min_args = 1,
+     .max_args = 2,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_copies},
+    {.name = "images prefetch",
+     .synopsis = "NAME[:VERSION]",
+     .summary = "fetch an image before it is needed",
+     .help =
+         "Fetch the image to this node or to other nodes. The image is stored\n"
+         "as a cached file, which a node evicts when it needs space. --all\n"
+         "and --on require a login.\n"
+         "\n"
+         "  export FIRN_TOKEN=$(firn token new -q me)\n"
+         "  firn images prefetch debian:12.4 --all",
+     .options = prefetch_options,
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_prefetch},
+    {.name = "images pin",
+     .synopsis = "NAME:VERSION",
+     .summary = "keep a replica on this node",
+     .help =
+         "Fetch the image to this node and keep it until you run\n"
+         "`firn images unpin`, regardless of the replica count. To pin the\n"
+         "image on another node, use --node.",
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_pin},
+    {.name = "images unpin",
+     .synopsis = "NAME:VERSION",
+     .summary = "undo `firn images pin`",
+     .help =
+         "Turn the pinned replica on this node into a cached file. The node\n"
+         "still keeps the file if `firn images copies` placed a replica here.",
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_unpin},
+    {.name = "images rm",
+     .synopsis = "NAME:VERSION...",
+     .summary = "delete versions or channels",
+     .help =
+         "Delete each version, and the channels that point at it, on all\n"
+         "nodes of the cluster. If the argument names a channel, only the\n"
+         "channel is deleted. Nodes evict the files when they need space. If\n"
+         "a VM has read the version in the past day, the command prints a\n"
+         "warning, and the file is kept until one day after the latest read.",
+     .options = rm_options,
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_rm},
+    {0},
+};
+
+const struct cmd images_commands[] = {
+    {.name = "images",
+     .synopsis = "COMMAND",
+     .summary = "manage images: VM disks and other versioned files",
+     .help =
+         "An image is a file with a name and a version, usually the disk of a\n"
+         "VM. All nodes of the cluster list the same images, and fetch the\n"
+         "files from each other on demand.\n"
+         "\n"
+         "  firn images add debian:12.4 debian.qcow2\n"
+         "  firn images promote debian:12.4 stable\n"
+         "  firn images get debian:stable                # on any node\n"
+         "  firn images overlay debian:stable web.qcow2  # a disk for a VM\n"
+         "\n"
+         "NAME without a version means the latest version, as does\n"
+         "NAME:latest. A pre-release such as 2.0-rc1 is the latest version\n"
+         "only if the image has only pre-releases.\n"
+         "\n"
+         "See also docs/images.md.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .group = images_subcommands},
+    {0},
+};

@@ -1,0 +1,212 @@
+/* firn images copies. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/commands.h"
+#include "cli/images/images.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+static bool is_online(const json_t *place)
+{
+    return json_is_true(json_object_get(place, "connected"));
+}
+
+/* Returns whether an online node has a replica. */
+static bool has_source(const json_t *placement)
+{
+    const json_t *place;
+    size_t i;
+
+    json_array_foreach(json_object_get(placement, "items"), i, place)
+    {
+        const char *state = api_str(place, "state");
+
+        if (is_online(place) &&
+            (strcmp(state, "kept") == 0 || strcmp(state, "surplus") == 0))
+            return true;
+    }
+    return false;
+}
+
+static const char *replica_text(const json_t *place, const json_t *placement)
+{
+    const char *state = api_str(place, "state");
+
+    if (strcmp(state, "none") == 0)
+        return "no";
+    if (!is_online(place))
+        return "offline";
+    if (strcmp(state, "wanted") == 0)
+        return has_source(placement) ? "coming" : "missing";
+    /* A replica is not shown as surplus while the policy is unmet. */
+    return strcmp(state, "kept") == 0 || *api_str(placement, "warning") != '\0'
+               ? "yes"
+               : "too many";
+}
+
+static enum err print_places(struct cli *c, const json_t *placement)
+{
+    static const struct table_column columns[] = {
+        {"NODE", false, 0}, {"COPY", false, 0}, {"WHY", false, 0}};
+    const json_t *place;
+    struct table t;
+    enum err e;
+    size_t i;
+
+    if (c->json)
+        return cli_print_json(placement);
+    table_init(&t, columns, 3, term_is_tty(stdout), stdout);
+    json_array_foreach(json_object_get(placement, "items"), i, place)
+    {
+        const char *name = api_str(place, "name");
+
+        if (c->quiet && strcmp(api_str(place, "state"), "kept") != 0)
+            continue;
+        if (c->quiet) {
+            term_line(stdout, *name != '\0' ? name : api_str(place, "node"));
+            continue;
+        }
+        table_cell(&t, *name != '\0' ? name : api_str(place, "node"));
+        table_cell(&t, replica_text(place, placement));
+        table_cell(&t, api_str(place, "reason"));
+    }
+    e = table_print(&t);
+    table_clear(&t);
+    return e;
+}
+
+/* Returns whether the missing replicas will arrive without intervention. */
+static bool are_replicas_coming(const json_t *placement)
+{
+    const json_t *place;
+    size_t i;
+
+    json_array_foreach(json_object_get(placement, "items"), i, place)
+    {
+        if (strcmp(api_str(place, "state"), "none") != 0 && !is_online(place))
+            return false;
+    }
+    return json_is_true(json_object_get(placement, "satisfiable"));
+}
+
+static bool has_any_label(const json_t *placement, const char *key)
+{
+    const json_t *place;
+    size_t i;
+
+    json_array_foreach(json_object_get(placement, "items"), i, place)
+    {
+        if (json_object_get(json_object_get(place, "labels"), key) != NULL)
+            return true;
+    }
+    return false;
+}
+
+/* A new policy always starts with too few replicas, so that alone causes no
+ * warning. Warnings go to standard error even with --quiet and --json. */
+static void warn_about_policy(const json_t *placement, bool is_new)
+{
+    const char *warning = api_str(placement, "warning");
+    const char *spread = api_str(placement, "spread");
+    struct errmsg em = {0};
+
+    fflush(stdout);
+    if (*warning != '\0' && !(is_new && are_replicas_coming(placement))) {
+        err_set(&em, "warning: %s.", warning);
+        cli_complain(ERR_OK, &em);
+    }
+    if (*spread != '\0' && !has_any_label(placement, spread)) {
+        err_set(&em,
+                "warning: --spread has no effect, because none of these nodes "
+                "has the label \"%s\". Set the label in node.labels.",
+                spread);
+        cli_complain(ERR_OK, &em);
+    }
+}
+
+/* Add the KEY=VALUE of each --where to `where`. */
+static enum err read_where(const struct opts *o, json_t *where,
+                           struct errmsg *em)
+{
+    const char *text;
+
+    for (size_t i = 0; (text = opts_nth(o, "where", i)) != NULL; i++) {
+        const char *equals = strchr(text, '=');
+        char key[IMAGE_REF_SIZE];
+
+        if (equals == NULL || equals == text ||
+            (size_t)(equals - text) >= sizeof key) {
+            err_set(
+                em,
+                "--where %s: the value must be KEY=VALUE, such as site=berlin",
+                text);
+            return ERR_INVALID;
+        }
+        snprintf(key, sizeof key, "%.*s", (int)(equals - text), text);
+        if (json_object_set_new(where, key, json_string(equals + 1)) != 0) {
+            err_set(em, "--where %s: the value is not UTF-8 text", text);
+            return ERR_INVALID;
+        }
+    }
+    return ERR_OK;
+}
+
+static enum err read_number(const char *text, json_t **out, struct errmsg *em)
+{
+    char *end;
+    long n = strtol(text, &end, 10);
+
+    if (strcmp(text, "all") == 0)
+        *out = json_string("all");
+    else if (*text != '\0' && *end == '\0' && n >= 1 && n <= 1000)
+        *out = json_integer(n);
+    else
+        err_set(em, "%s: the number of replicas must be 1 to 1000, all or none",
+                text);
+    return *out != NULL ? ERR_OK : ERR_INVALID;
+}
+
+static enum err set_copies(struct cli *c, const struct opts *o, struct path *p,
+                           const char *number, json_t **out, struct errmsg *em)
+{
+    json_t *replicas = NULL, *where = json_object(), *body;
+    const char *spread = opts_value(o, "spread");
+    enum err e = read_number(number, &replicas, em);
+
+    if (e == ERR_OK)
+        e = read_where(o, where, em);
+    body = json_pack("{s:o*, s:o, s:s*}", "replicas", replicas, "where", where,
+                     "spread", spread);
+    if (e == ERR_OK)
+        e = api_call(c, "PUT", path_text(p), body, out, em);
+    json_decref(body);
+    return e;
+}
+
+enum err cmd_images_copies(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
+{
+    const char *number = opts_arg(o, 1);
+    json_t *image = NULL, *placement = NULL;
+    struct image_ref ref;
+    struct path p;
+    enum err e = image_from_arg(c, o, &ref, &image, em);
+
+    image_path(&p, ref.name, ref.version, "/placement");
+    if (e == ERR_OK && number != NULL && strcmp(number, "none") == 0)
+        e = api_call(c, "DELETE", path_text(&p), NULL, NULL, em);
+    else if (e == ERR_OK && number != NULL)
+        e = set_copies(c, o, &p, number, &placement, em);
+    if (e == ERR_OK && placement == NULL)
+        e = api_call(c, "GET", path_text(&p), NULL, &placement, em);
+    if (e == ERR_OK)
+        e = print_places(c, placement);
+    if (e == ERR_OK)
+        warn_about_policy(placement, number != NULL);
+    path_clear(&p);
+    json_decref(image);
+    json_decref(placement);
+    return cli_result(e, em, "images copies %s", opts_arg(o, 0));
+}
