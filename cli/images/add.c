@@ -19,7 +19,7 @@
 #include "cli/util/human.h"
 #include "cli/util/infile.h"
 #include "cli/util/opts.h"
-#include "cli/util/term.h"
+#include "cli/util/table.h"
 
 #define SIZE_UNKNOWN UINT64_MAX
 

@@ -6,7 +6,7 @@
 #include "cli/commands.h"
 #include "cli/images/images.h"
 #include "cli/util/opts.h"
-#include "cli/util/term.h"
+#include "cli/util/table.h"
 
 #define PIN_TAG "pinned:"
 #define ID_PREFIX_MIN 8 /* hex digits needed to identify a node */

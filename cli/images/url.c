@@ -6,7 +6,7 @@
 #include "cli/commands.h"
 #include "cli/images/images.h"
 #include "cli/util/opts.h"
-#include "cli/util/term.h"
+#include "cli/util/table.h"
 
 /* Choose a loopback URL from the addresses on which the node listens. */
 static bool find_loopback(const json_t *node, char *out, size_t size)
