@@ -35,6 +35,7 @@ struct http {
     char *base;         /* without a slash at the end */
     const char *socket; /* in `base`: path of the Unix socket; NULL: none */
     char *node;         /* path of another node behind `base`; NULL: none */
+    bool is_default;    /* the user has not named the node */
     bool may_change;
     bool is_loopback;              /* then no proxy is asked */
     struct addr here;              /* where that is */
@@ -51,6 +52,8 @@ struct http {
     struct http_reply *reply;
     enum err cb_err;
     bool has_size; /* on_size was called */
+    struct curl_slist *headers;
+    bool is_unpinned; /* see http_must_repeat() */
 };
 
 /* ---- the URL of the node ---- */
@@ -252,6 +255,7 @@ enum err http_choose_node(struct http *h, const char *name)
 
 void http_may_change(struct http *h)
 {
+    h->is_default = true;
     /* The file `owner` may be left from another node that had this address. */
     h->may_change = (h->login.token[0] == '\0' || h->login.is_owner) &&
                     access(DEFAULT_SOCKET, R_OK | W_OK) == 0;
@@ -460,6 +464,8 @@ static enum err set_headers(struct http *h, struct curl_slist **list)
     if (rq->coding != NULL && !add_header(list, "Content-Encoding", rq->coding))
         return ERR_NOMEM;
     if (id != NULL && *id != '\0' && !add_header(list, "Last-Event-ID", id))
+        return ERR_NOMEM;
+    if (rq->range != NULL && !add_header(list, "Range", rq->range))
         return ERR_NOMEM;
     if (rq->if_match != NULL && !add_header(list, "If-Match", rq->if_match))
         return ERR_NOMEM;
@@ -715,30 +721,18 @@ static void try_socket(struct http *h)
     h->login = (struct http_login){0};
 }
 
-/* The key of the node is not the pinned one, as after http.tls_cert was set or
- * renewed. A certificate that verifies for the host name is as good. The handshake
- * failed before the request was sent, so the body is still unread. */
-static CURLcode retry_verified(struct http *h)
+void http_choose_again(struct http *h)
 {
-    CURLcode rc;
-
-    curl_easy_setopt(h->curl, CURLOPT_PINNEDPUBLICKEY, NULL);
-    curl_easy_setopt(h->curl, CURLOPT_SSL_VERIFYPEER, 1L);
-    curl_easy_setopt(h->curl, CURLOPT_SSL_VERIFYHOST, 2L);
-    curl_easy_setopt(h->curl, CURLOPT_SSL_SESSIONID_CACHE, 0L);
-    rc = curl_easy_perform(h->curl);
-    if (rc == CURLE_PEER_FAILED_VERIFICATION)
-        return CURLE_SSL_PINNEDPUBKEYNOTMATCH;
-    if (rc == CURLE_OK)
-        h->login.pin[0] = '\0';
-    return rc;
+    if (!h->is_default || h->socket != NULL)
+        return;
+    http_may_change(h);
+    if (h->may_change)
+        try_socket(h);
 }
 
-enum err http_send(struct http *h, const struct http_request *rq,
-                   struct http_reply *out, struct errmsg *em)
+enum err http_begin(struct http *h, const struct http_request *rq,
+                    struct http_reply *out, void **curl)
 {
-    struct curl_slist *headers = NULL;
-    CURLcode rc;
     enum err e;
 
     if (h->may_change)
@@ -749,26 +743,68 @@ enum err http_send(struct http *h, const struct http_request *rq,
     h->reply = out;
     h->cb_err = ERR_OK;
     h->has_size = false;
+    h->is_unpinned = false;
 
     curl_easy_reset(h->curl);
     e = set_url(h, rq->path);
     if (e != ERR_OK)
         return e;
     set_body(h);
-    e = set_headers(h, &headers);
+    e = set_headers(h, &h->headers);
     if (e != ERR_OK)
         return e;
     set_limits(h);
     set_trust(h);
-    rc = curl_easy_perform(h->curl);
-    if (rc == CURLE_SSL_PINNEDPUBKEYNOTMATCH)
-        rc = retry_verified(h);
+    *curl = h->curl;
+    return ERR_OK;
+}
+
+/* The key of the node is not the pinned one, as after http.tls_cert was set or
+ * renewed. A certificate that verifies for the host name is as good. The handshake
+ * failed before the request was sent, so the body is still unread. */
+bool http_must_repeat(struct http *h, int result)
+{
+    if (result != CURLE_SSL_PINNEDPUBKEYNOTMATCH || h->is_unpinned)
+        return false;
+    h->is_unpinned = true;
+    curl_easy_setopt(h->curl, CURLOPT_PINNEDPUBLICKEY, NULL);
+    curl_easy_setopt(h->curl, CURLOPT_SSL_VERIFYPEER, 1L);
+    curl_easy_setopt(h->curl, CURLOPT_SSL_VERIFYHOST, 2L);
+    curl_easy_setopt(h->curl, CURLOPT_SSL_SESSIONID_CACHE, 0L);
+    return true;
+}
+
+enum err http_end(struct http *h, int result, struct errmsg *em)
+{
+    CURLcode rc = (CURLcode)result;
+    enum err e;
+
+    if (h->is_unpinned && rc == CURLE_PEER_FAILED_VERIFICATION)
+        rc = CURLE_SSL_PINNEDPUBKEYNOTMATCH;
+    if (h->is_unpinned && rc == CURLE_OK)
+        h->login.pin[0] = '\0';
     note_reply(h);
-    curl_slist_free_all(headers);
+    curl_slist_free_all(h->headers);
+    h->headers = NULL;
     e = h->cb_err != ERR_OK ? say_callback(h, em) : translate(h, rc, em);
     if (e != ERR_OK && em != NULL)
         redact(em->text, sizeof em->text); /* the URL may contain a password */
     return e;
+}
+
+enum err http_send(struct http *h, const struct http_request *rq,
+                   struct http_reply *out, struct errmsg *em)
+{
+    CURL *curl;
+    int result;
+    enum err e = http_begin(h, rq, out, &curl);
+
+    if (e != ERR_OK)
+        return e;
+    do
+        result = (int)curl_easy_perform(curl);
+    while (http_must_repeat(h, result));
+    return http_end(h, result, em);
 }
 
 /* ---- calls with JSON ---- */

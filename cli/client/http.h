@@ -46,6 +46,7 @@ struct http_request {
     const char *accept;        /* NULL: application/json */
     const char *last_event_id; /* NULL or "": not sent, as the next two */
     const char *if_match, *if_none_match;
+    const char *range;    /* "bytes=0-99", or NULL */
     uint32_t stall_s;     /* give up after so long without a byte; 0: never */
     uint64_t deadline_ms; /* on clock_mono_ms(); 0: none */
     const atomic_bool *stop; /* NULL, or ends the request when it is true */
@@ -110,6 +111,10 @@ ERR_RESULT enum err http_new_worker(const struct http *from, struct http **out,
  * of this machine's node if the user may. To be called before the first request. */
 void http_may_change(struct http *h);
 
+/* Repeat that choice now, for a command that runs longer than the node. Without an earlier
+ * http_may_change(), the function does nothing. */
+void http_choose_again(struct http *h);
+
 /* For the next requests; may be changed. */
 struct http_login *http_login(struct http *h);
 
@@ -136,3 +141,12 @@ void http_serve_output(struct http *h, bool is_on);
 ERR_RESULT enum err http_send(struct http *h, const struct http_request *rq,
                               struct http_reply *out, struct errmsg *em);
 void http_reply_clear(struct http_reply *r);
+
+/* The steps of http_send(), for a caller that runs many requests in a multi handle of libcurl.
+ * http_begin() prepares the easy handle `*curl`, and can fail with ERR_NOMEM. The caller performs
+ * the handle, and does so again if http_must_repeat() is true for the CURLcode `result`.
+ * http_end() returns the result of http_send(), and must also follow an abandoned request. */
+ERR_RESULT enum err http_begin(struct http *h, const struct http_request *rq,
+                               struct http_reply *out, void **curl);
+bool http_must_repeat(struct http *h, int result);
+ERR_RESULT enum err http_end(struct http *h, int result, struct errmsg *em);
