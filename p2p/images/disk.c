@@ -1,0 +1,93 @@
+#include "images/disk.h"
+
+#include "images/boot_profiles.h"
+#include "store/blob.h"
+
+/* Returns false after it has reported the error. */
+static bool may_continue(struct disk *d, enum err e)
+{
+    if (e == ERR_OK && !d->is_wanted(d->arg))
+        e = ERR_CLOSED;
+    if (e != ERR_OK)
+        d->done(e, d->arg);
+    return e == ERR_OK;
+}
+
+static void on_looked_up(enum err e, void *arg)
+{
+    struct disk *d = arg;
+    size_t base;
+
+    if (!may_continue(d, e))
+        return;
+    base = catalogue_choose_base(d->presence + 1, IMAGE_OTHERS);
+    d->has_base = base < IMAGE_OTHERS;
+    if (d->has_base)
+        d->base = d->hashes[1 + base];
+    d->is_local = d->presence[0].size > 0;
+    d->done(ERR_OK, d->arg);
+}
+
+/* If the disk's blob is complete and already open, no base version is needed, so skip the
+ * look-up on the store thread. */
+static void look_up_versions(struct disk *d, size_t len)
+{
+    struct blob *b = store_peek(d->modules.store, &d->address.hash);
+
+    if (b != NULL && blob_is_complete(b)) {
+        d->presence[0].size = blob_size(b, NULL);
+        on_looked_up(ERR_OK, d);
+    } else {
+        store_look_up(d->modules.store, d->hashes, len, d->presence,
+                      on_looked_up, d);
+    }
+    blob_unref(b);
+}
+
+static void on_leased(enum err e, void *arg)
+{
+    struct disk *d = arg;
+    const struct disk_address *a = &d->address;
+    const struct image *im;
+    size_t others = 0;
+
+    if (!may_continue(d, e))
+        return;
+    im = catalogue_content(d->modules.catalogue, a->name, a->version, &a->hash);
+    d->is_listed = im != NULL;
+    if (im != NULL) {
+        d->image = *im;
+        others = catalogue_others(d->modules.catalogue, im, d->hashes + 1,
+                                  IMAGE_OTHERS);
+    }
+    d->hashes[0] = a->hash;
+    look_up_versions(d, 1 + others);
+}
+
+static void on_synced(enum err e, void *arg)
+{
+    struct disk *d = arg;
+    struct disk_address *a = &d->address;
+
+    /* An existing lease is valid even while the node has no catalogue. */
+    if (!may_continue(d, e == ERR_NOT_FOUND ? ERR_OK : e))
+        return;
+    e = leases_acquire(d->modules.leases, a, on_leased, d);
+    if (e == ERR_CONFLICT)
+        d->image = *catalogue_find(d->modules.catalogue, a->name, a->version,
+                                   &(bool){false});
+    if (e != ERR_OK)
+        d->done(e, d->arg);
+}
+
+void disk_resolve(struct disk *d)
+{
+    catalogue_sync(d->modules.catalogue, on_synced, d);
+}
+
+void disk_note_read(const struct disk *d, uint64_t offset, uint64_t len)
+{
+    if (d->is_listed)
+        boot_profiles_read(d->modules.profiles, &d->image, offset, len,
+                           d->is_local, d->has_base ? &d->base : NULL);
+}
