@@ -328,6 +328,8 @@ static void on_poll(uv_poll_t *h, int status, int events)
 {
     struct poller *p = h->data;
 
+    if (status < 0) /* libuv has stopped polling; poller_want() restarts it */
+        p->events = 0;
     p->fn(p, p->arg);
 }
 

@@ -91,3 +91,27 @@ void disk_note_read(const struct disk *d, uint64_t offset, uint64_t len)
         boot_profiles_read(d->modules.profiles, &d->image, offset, len,
                            d->is_local, d->has_base ? &d->base : NULL);
 }
+
+void disk_verify_holes(struct blob *b, uint64_t begin, uint64_t end)
+{
+    struct ranges holes, held;
+    enum err e;
+
+    ranges_init(&holes);
+    ranges_init(&held);
+    e = blob_hole_groups(b, begin, end, &holes);
+    if (e == ERR_OK)
+        e = blob_held(b, &held);
+    for (size_t i = 0, k = 0; e == ERR_OK && i < holes.len && k < held.len;) {
+        const struct range *x = &holes.at[i], *y = &held.at[k];
+        uint64_t from = x->begin > y->begin ? x->begin : y->begin;
+        uint64_t to = x->end < y->end ? x->end : y->end;
+
+        if (from < to && !blob_is_checked(b, from, to))
+            e = blob_check(b, from, to);
+        i += x->end == to;
+        k += y->end == to;
+    }
+    ranges_clear(&holes);
+    ranges_clear(&held);
+}

@@ -55,3 +55,8 @@ void disk_resolve(struct disk *d);
 /* Record a read in the boot profile. If no part of the disk is local, start its transfer with the
  * ranges of the profile first. `len` may be 0. */
 void disk_note_read(const struct disk *d, uint64_t offset, uint64_t len);
+
+/* [worker] Hash the held groups of [begin, end) that are holes, so that blob_find_run() reports
+ * them as zeros. A hole alone proves nothing, because missing and lost groups are holes too. After
+ * an error, fewer zeros are known. The first call takes up to 0.3 s for each GiB. */
+void disk_verify_holes(struct blob *b, uint64_t begin, uint64_t end);

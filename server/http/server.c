@@ -20,7 +20,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -28,6 +27,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/mailbox.h"
+#include "base/unix_socket.h"
 #include "server/auth/tokens.h"
 #include "server/http/call.h"
 #include "server/http/clients.h"
@@ -367,105 +367,6 @@ static enum err listener_open(const struct addr *a, int *fd_out,
     return ERR_OK;
 }
 
-/* ---- the Unix socket ----------------------------------------------------*/
-
-static void name_socket(struct sockaddr_un *un, const char *path,
-                        const char *tail)
-{
-    *un = (struct sockaddr_un){.sun_family = AF_UNIX};
-    snprintf(un->sun_path, sizeof un->sun_path, "%s%s", path, tail);
-}
-
-/* Returns ERR_OK if `path` is free or a stale socket, such as a killed node leaves
- * behind. */
-static enum err check_stale(const char *path)
-{
-    struct sockaddr_un un;
-    struct stat st;
-    int fd, why;
-
-    if (lstat(path, &st) != 0)
-        return errno == ENOENT ? ERR_OK : err_from_errno(errno);
-    if (!S_ISSOCK(st.st_mode))
-        return ERR_EXISTS;
-    fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0)
-        return err_from_errno(errno);
-    name_socket(&un, path, "");
-    why = connect(fd, (struct sockaddr *)&un, sizeof un) == 0 ? 0 : errno;
-    close(fd);
-    if (why == 0 || why == EAGAIN)
-        return ERR_BUSY;
-    return why == ECONNREFUSED ? ERR_OK : err_from_errno(why);
-}
-
-/* The socket is renamed into place after chmod(), so no client can connect before its
- * mode is set. */
-static enum err bind_socket(int fd, const char *path, ino_t *inode)
-{
-    struct sockaddr_un un;
-    struct stat st;
-
-    name_socket(&un, path, ".new");
-    (void)unlink(un.sun_path);
-    if (bind(fd, (struct sockaddr *)&un, sizeof un) != 0)
-        return err_from_errno(errno);
-    if (chmod(un.sun_path, 0660) != 0 || listen(fd, BACKLOG) != 0 ||
-        stat(un.sun_path, &st) != 0 || rename(un.sun_path, path) != 0) {
-        enum err e = err_from_errno(errno);
-
-        (void)unlink(un.sun_path);
-        return e;
-    }
-    *inode = st.st_ino;
-    return ERR_OK;
-}
-
-static const char *socket_advice(enum err e)
-{
-    switch (e) {
-    case ERR_BUSY:
-        return "another program is listening on it";
-    case ERR_EXISTS:
-        return "the file exists and is not a socket";
-    case ERR_NOT_FOUND:
-        return "its directory is missing; create it, or let systemd create it "
-               "with RuntimeDirectory=";
-    default:
-        return err_text(e);
-    }
-}
-
-/* Errors as for listener_open(). */
-static enum err socket_open(const char *path, int *fd_out, ino_t *inode,
-                            struct errmsg *em)
-{
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    enum err e = fd < 0 ? err_from_errno(errno) : check_stale(path);
-
-    if (e == ERR_OK)
-        e = bind_socket(fd, path, inode);
-    if (e == ERR_OK) {
-        *fd_out = fd;
-        return ERR_OK;
-    }
-    err_set(em, "http.listen: listen on unix:%s: %s", path, socket_advice(e));
-    if (fd >= 0)
-        close(fd);
-    return e;
-}
-
-/* The socket file stays if another node has replaced it. */
-static void remove_socket(const struct api *api)
-{
-    const char *path = api_socket(api);
-    struct stat st;
-
-    if (*path != '\0' && lstat(path, &st) == 0 &&
-        st.st_ino == api->socket_inode)
-        (void)unlink(path);
-}
-
 /* ---- stopping -----------------------------------------------------------*/
 
 static struct timespec deadline_in(uint64_t ms)
@@ -497,7 +398,8 @@ static void wait_for_calls(struct api *api)
 
 static void close_listeners(struct api *api)
 {
-    remove_socket(api);
+    if (api->has_socket)
+        unix_socket_remove(api_socket(api), api->socket_inode);
     for (size_t i = 0; i < api->listeners_len; i++) {
         struct listener *l = &api->listeners[i];
 
@@ -661,7 +563,9 @@ static enum err listen_on(struct api *api, size_t i, struct errmsg *why)
         return listener_open(&want->at[i], &l->fd, &l->addr, why);
     l->addr.in = (struct sockaddr_in){
         .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    e = socket_open(want->socket, &l->fd, &api->socket_inode, why);
+    e = unix_socket_listen(want->socket, &l->fd, &api->socket_inode, why);
+    if (e != ERR_OK)
+        err_wrap(why, "http.listen");
     api->has_socket = e == ERR_OK;
     return e;
 }
